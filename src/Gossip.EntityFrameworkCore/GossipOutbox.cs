@@ -8,7 +8,7 @@ namespace Gossip.EntityFrameworkCore;
 /// <summary>Checks a job as its queue would, and writes it to the outbox.</summary>
 sealed class GossipOutbox(GossipNode node, IEnumerable<OutboxSource> sources) : IGossipOutbox
 {
-    readonly QueueJson json = new(node.Options.Queues.Json, node.Options.Legacy);
+    readonly ItemWriter items = new(node);
 
     DateTimeOffset Now => (node.Current is null ? node.App.Time : node.ClusterTime).GetUtcNow();
 
@@ -16,7 +16,7 @@ sealed class GossipOutbox(GossipNode node, IEnumerable<OutboxSource> sources) : 
         DbContext context, string queue, TItem item, EnqueueOptions? options = null, CancellationToken cancel = default)
     {
         cancel.ThrowIfCancellationRequested();
-        var job = CreateJob(queue, item, options ?? new());
+        var job = CreateJob(queue, await items.WriteAsync(queue, item, cancel).ConfigureAwait(false), options ?? new());
         var commits = SourceOf(context).Commits;
         commits.Watch(context);
         if (TryTrack(context, job)) return job.JobId;
@@ -28,7 +28,9 @@ sealed class GossipOutbox(GossipNode node, IEnumerable<OutboxSource> sources) : 
 
     public string Enqueue<TItem>(DbContext context, string queue, TItem item, EnqueueOptions? options = null)
     {
-        var job = CreateJob(queue, item, options ?? new());
+        // This waits only for a type that cannot always be read, and then only for this host's own node.
+        var body = items.WriteAsync(queue, item, CancellationToken.None).AsTask().GetAwaiter().GetResult();
+        var job = CreateJob(queue, body, options ?? new());
         var commits = SourceOf(context).Commits;
         commits.Watch(context);
         if (TryTrack(context, job)) return job.JobId;
@@ -70,12 +72,11 @@ sealed class GossipOutbox(GossipNode node, IEnumerable<OutboxSource> sources) : 
         }
     }
 
-    OutboxJob CreateJob<TItem>(string queue, TItem item, EnqueueOptions options)
+    OutboxJob CreateJob(string queue, byte[] body, EnqueueOptions options)
     {
         if (options.After is { Count: > 0 })
             throw new ArgumentException("The outbox does not support After. Give the jobs one Key to run them in order.", nameof(options));
         GossipQueues.Check(queue, options);
-        var body = json.Write(item);
         QueueArguments.CheckSize(queue, body.Length);
         return new OutboxJob
         {
@@ -97,7 +98,7 @@ sealed class GossipOutbox(GossipNode node, IEnumerable<OutboxSource> sources) : 
         var source = sources.FirstOrDefault(one => one.ContextType == type)
             ?? sources.FirstOrDefault(one => one.ContextType.IsAssignableFrom(type))
             ?? throw new InvalidOperationException($"{type.Name} has no outbox. Call services.AddGossipOutbox<{type.Name}>().");
-        if (OutboxTable.LocationOf(context) is { } used && source.Location is { } relayed
+        if (OutboxLocation.Of(context) is { } used && source.Location is { } relayed
             && !relayed.Equals(used, StringComparison.OrdinalIgnoreCase))
             throw new InvalidOperationException($"This {type.Name} writes to '{used}', but its outbox is read from '{relayed}'. "
                 + "Use the same connection string, or give each database a context type of its own.");

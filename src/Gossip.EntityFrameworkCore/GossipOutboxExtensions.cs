@@ -1,5 +1,6 @@
 using Gossip.Core.Wire;
 using Gossip.EntityFrameworkCore;
+using Gossip.Node;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Metadata.Builders;
 using Microsoft.Extensions.DependencyInjection;
@@ -28,7 +29,7 @@ public static class GossipOutboxExtensions
         var source = new OutboxSource(typeof(TContext), interval,
             scope => scope.GetService<IDbContextFactory<TContext>>()?.CreateDbContext());
         services.TryAddSingleton<IGossipOutbox, GossipOutbox>();
-        return services.AddSingleton(source)
+        return services.AddSingleton(source).AddSingleton<IHealthSource>(source.Health)
             .ConfigureDbContext<TContext>(options => options.AddInterceptors(source.Commits))
             .AddSingleton<IHostedService>(provider => ActivatorUtilities.CreateInstance<OutboxRelay>(provider, source));
     }

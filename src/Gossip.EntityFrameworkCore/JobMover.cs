@@ -11,7 +11,7 @@ namespace Gossip.EntityFrameworkCore;
 /// Enqueues rows, and then deletes them. Hosts need no lock for this: the queue ignores an id that it knows, and each host enqueues a row
 /// only after the earlier ones of its key are in the queue.
 /// </summary>
-sealed partial class JobMover(OutboxTable table, GossipNode node, Meter meter, ILogger logger)
+sealed partial class JobMover(OutboxTable table, OutboxHealth health, GossipNode node, Meter meter, ILogger logger)
 {
     /// <param name="Error">Null if the job is in its queue.</param>
     sealed record Outcome(OutboxJob Job, Exception? Error);
@@ -23,6 +23,7 @@ sealed partial class JobMover(OutboxTable table, GossipNode node, Meter meter, I
     public async Task<bool> MoveAsync(string queue, CancellationToken stop)
     {
         List<(long Sequence, string? Key)> skipped = [];
+        string? firstError = null;
         while (true)
         {
             var batch = await table.OldestAsync(queue, skipped, stop);
@@ -32,6 +33,8 @@ sealed partial class JobMover(OutboxTable table, GossipNode node, Meter meter, I
             if (moved.Count > 0) await table.DeleteAsync(moved, stop);
 
             var failed = outcomes.FindAll(outcome => outcome.Error is not null);
+            firstError ??= failed.FirstOrDefault()?.Error!.Message;
+            health.OnMoved(queue, firstError);
             await ReportAsync(queue, failed, stop);
             if (failed.Any(outcome => outcome.Error is not (ArgumentException or QueueException { Error: QueueError.TooLarge })))
                 return false;

@@ -11,7 +11,7 @@ sealed partial class OutboxRelay(OutboxSource source, IServiceScopeFactory scope
 {
     static readonly TimeSpan MaxRetryDelay = TimeSpan.FromSeconds(5);
 
-    readonly OutboxTable table = new(source, scopes);
+    readonly OutboxTable table = new(source, scopes, node.App.Time);
     readonly ILogger logger = node.App.LoggerOf("Gossip.Outbox");
     readonly Channel<bool> wakeUps = Channel.CreateBounded<bool>(1);
     readonly Lock gate = new();
@@ -30,34 +30,49 @@ sealed partial class OutboxRelay(OutboxSource source, IServiceScopeFactory scope
         // A node that has not found its cluster yet would not know the ids that others have relayed.
         await gossip.JoinedAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!node.IsSynced || node.Current is not { } running) return; // The host is stopping.
-        var mover = new JobMover(table, node, running.Meter, logger);
+        var mover = new JobMover(table, source.Health, node, running.Meter, logger);
         using var poll = node.App.Time.CreateTimer(_ => Wake(), null, source.PollInterval, source.PollInterval);
+        // With a long poll interval, jobs and health would otherwise wait that long after a repair.
+        using var retry = source.PollInterval > MaxRetryDelay
+            ? node.App.Time.CreateTimer(_ => WakeAfterError(), null, MaxRetryDelay, MaxRetryDelay)
+            : null;
         source.Commits.Committed += Wake;
+        source.Health.SetRelaying(true);
         List<Task> tasks = [];
         try
         {
             do
             {
                 tasks.RemoveAll(task => task.IsCompleted);
-                foreach (var queue in await LogErrorAsync(table.QueuesAsync(stop), stop) ?? [])
+                foreach (var queue in await FindQueuesAsync(stop))
                     if (MarkNewRows(queue)) tasks.Add(RelayAsync(mover, queue, stop));
             }
             while (await wakeUps.Reader.ReadAsync(stop));
         }
+        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        {
+            // The rows that are left stay for another host.
+        }
         finally
         {
             source.Commits.Committed -= Wake;
-            await Task.WhenAll(tasks);
+            source.Health.SetRelaying(false);
+            await Task.WhenAll(tasks).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
     void Wake() => wakeUps.Writer.TryWrite(true);
 
+    void WakeAfterError()
+    {
+        if (source.Health.HasErrors) Wake();
+    }
+
     async Task RelayAsync(JobMover mover, string queue, CancellationToken stop)
     {
         while (TakeNewRows(queue))
         {
-            if (await LogErrorAsync(mover.MoveAsync(queue, stop), stop)) continue;
+            if (await TryMoveAsync(mover, queue, stop)) continue;
 
             // Without the pause, each commit would retry a full queue.
             await Task.Delay(source.PollInterval < MaxRetryDelay ? source.PollInterval : MaxRetryDelay, node.App.Time, stop);
@@ -87,19 +102,39 @@ sealed partial class OutboxRelay(OutboxSource source, IServiceScopeFactory scope
         }
     }
 
-    async Task<T?> LogErrorAsync<T>(Task<T> work, CancellationToken stop)
+    async Task<List<string>> FindQueuesAsync(CancellationToken stop)
     {
         try
         {
-            return await work;
+            var queues = await table.QueuesAsync(stop);
+            source.Health.OnRead(queues);
+            return queues;
         }
         catch (Exception error)
         {
             stop.ThrowIfCancellationRequested();
             LogFailed(source.ContextType.Name, error);
-            return default;
+            source.Health.OnReadFailed(FirstLineOf(error));
+            return [];
         }
     }
+
+    async Task<bool> TryMoveAsync(JobMover mover, string queue, CancellationToken stop)
+    {
+        try
+        {
+            return await mover.MoveAsync(queue, stop);
+        }
+        catch (Exception error)
+        {
+            stop.ThrowIfCancellationRequested();
+            LogFailed(source.ContextType.Name, error);
+            source.Health.OnMoved(queue, FirstLineOf(error));
+            return false;
+        }
+    }
+
+    static string FirstLineOf(Exception error) => error.GetBaseException().Message.Split('\n')[0].TrimEnd();
 
     [LoggerMessage(1, LogLevel.Warning, "cannot relay the outbox of {Context}, and will retry. Is the database up, and migrated?")]
     partial void LogFailed(string context, Exception error);

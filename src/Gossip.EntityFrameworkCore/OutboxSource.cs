@@ -8,6 +8,8 @@ sealed record OutboxSource(Type ContextType, TimeSpan PollInterval, Func<IServic
 {
     public CommitWatcher Commits { get; } = new();
 
-    /// <summary>Where the relay reads, once it has started. See <see cref="OutboxTable.LocationOf"/>.</summary>
+    public OutboxHealth Health { get; } = new(ContextType.Name);
+
+    /// <summary>Where the relay reads, once it has started. See <see cref="OutboxLocation"/>.</summary>
     public string? Location { get; set; }
 }

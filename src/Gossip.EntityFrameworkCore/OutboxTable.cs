@@ -1,30 +1,16 @@
-using System.Data.Common;
+using System.Transactions;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Gossip.EntityFrameworkCore;
 
 /// <summary>The relay's queries. They run one at a time, so the relay takes one connection from the app's pool.</summary>
-sealed class OutboxTable(OutboxSource source, IServiceScopeFactory scopes)
+sealed class OutboxTable(OutboxSource source, IServiceScopeFactory scopes, TimeProvider time)
 {
     /// <summary>At most 32 MiB of JSON.</summary>
     public const int BatchSize = 128;
 
-    static readonly string[] LocationKeys =
-        ["Host", "Port", "Server", "Data Source", "DataSource", "Filename", "Search Path", "SearchPath"];
-
     readonly SemaphoreSlim gate = new(1);
-
-    /// <summary>The server, database and table, without credentials. Null if the context has no connection string yet.</summary>
-    public static string? LocationOf(DbContext context)
-    {
-        var entity = context.Model.FindEntityType(typeof(OutboxJob)) ?? throw new InvalidOperationException(
-            $"{context.GetType().Name} has no outbox table. Call AddGossipOutbox() in its OnModelCreating, and add a migration.");
-        var connection = context.Database.GetDbConnection();
-        var settings = new DbConnectionStringBuilder { ConnectionString = connection.ConnectionString };
-        var server = LocationKeys.Where(settings.ContainsKey).Select(key => $"{settings[key]}");
-        return settings.Count == 0 ? null : string.Join('/', [.. server, connection.Database, entity.GetSchemaQualifiedTableName()]);
-    }
 
     /// <summary>Throws if the app is set up wrongly. It does not connect.</summary>
     public Task CheckAsync(CancellationToken cancel) => WithContextAsync(_ => Task.FromResult(true), cancel);
@@ -38,9 +24,9 @@ sealed class OutboxTable(OutboxSource source, IServiceScopeFactory scopes)
     {
         var sequences = skipped.Select(job => job.Sequence).ToList();
         var keys = skipped.Select(job => job.Key).OfType<string>().ToList();
-        return QueryAsync(jobs => jobs
+        return WithContextAsync(context => CommittedRows.ReadAsync(context, JobsOf(context)
             .Where(job => job.Queue == queue && !sequences.Contains(job.Sequence) && (job.Key == null || !keys.Contains(job.Key)))
-            .OrderBy(job => job.Sequence).Take(BatchSize).ToListAsync(cancel), cancel);
+            .OrderBy(job => job.Sequence).Take(BatchSize), cancel), cancel);
     }
 
     public Task DeleteAsync(List<long> sequences, CancellationToken cancel) =>
@@ -51,21 +37,27 @@ sealed class OutboxTable(OutboxSource source, IServiceScopeFactory scopes)
         cancel);
 
     Task<T> QueryAsync<T>(Func<IQueryable<OutboxJob>, Task<T>> query, CancellationToken cancel) =>
-        WithContextAsync(context => query(context.Set<OutboxJob>().IgnoreQueryFilters().AsNoTracking()), cancel);
+        WithContextAsync(context => query(JobsOf(context)), cancel);
+
+    static IQueryable<OutboxJob> JobsOf(DbContext context) => context.Set<OutboxJob>().IgnoreQueryFilters().AsNoTracking();
 
     async Task<T> WithContextAsync<T>(Func<DbContext, Task<T>> use, CancellationToken cancel)
     {
         await gate.WaitAsync(cancel);
         try
         {
+            // The host may have been started within one of the app's transactions.
+            using var outside = new TransactionScope(TransactionScopeOption.Suppress, TransactionScopeAsyncFlowOption.Enabled);
+            source.Health.SetQueryStart(time.GetTimestamp());
             await using var scope = scopes.CreateAsyncScope();
             await using var created = source.FromFactory(scope.ServiceProvider);
             var context = created ?? (DbContext)scope.ServiceProvider.GetRequiredService(source.ContextType);
-            source.Location = LocationOf(context);
+            source.Location = OutboxLocation.Of(context);
             return await use(context);
         }
         finally
         {
+            source.Health.SetQueryStart(null);
             gate.Release();
         }
     }

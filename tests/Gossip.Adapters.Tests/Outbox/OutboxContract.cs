@@ -1,8 +1,12 @@
 using System.Collections.Concurrent;
+using System.Data.Common;
 using System.Transactions;
 using Gossip.Adapters.Tests.Support;
+using Gossip.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
 
 namespace Gossip.Adapters.Tests.Outbox;
 
@@ -20,14 +24,15 @@ public abstract class OutboxContract(Nodes nodes) : Apps(nodes)
     protected abstract Task<string> NewDatabaseAsync();
 
     /// <param name="polls">If false, only a commit can wake a relay.</param>
-    protected async Task StartAsync(bool polls = false, bool retries = false)
+    protected async Task StartAsync(bool polls = false, bool retries = false, Func<string, string>? respell = null)
     {
         var database = await NewDatabaseAsync();
         Outside = ShopDb.Open(database);
-        void Configure(DbContextOptionsBuilder options) => ShopDb.Configure(options, database, retries);
+        void Configure(DbContextOptionsBuilder options) => ShopDb.Configure(options, respell?.Invoke(database) ?? database, retries);
         await StartAsync(3, (host, services) =>
         {
             services.AddGossipOutbox<ShopDb>(polls ? TimeSpan.FromSeconds(1) : TimeSpan.FromDays(1));
+            services.AddHealthChecks().AddGossip();
             if (host == 0) services.AddDbContext<ShopDb>(Configure);
             else if (host == 1) services.AddDbContextPool<ShopDb>(Configure);
             else services.AddPooledDbContextFactory<ShopDb>(Configure);
@@ -46,6 +51,21 @@ public abstract class OutboxContract(Nodes nodes) : Apps(nodes)
         await UntilAsync(() => Runs.Count >= expected.Length && !Outside.Jobs.Any());
         Assert.Equal(expected, Runs);
         Runs.Clear();
+    }
+
+    /// <param name="cause">Null to wait until the outbox is no longer reported.</param>
+    protected async Task AssertHealthAsync(string? cause)
+    {
+        await UntilAsync(() => Get<OutboxSource>(0).Health.HasErrors == cause is not null);
+        var health = await HealthAsync();
+        if (cause is null) Assert.DoesNotContain("OutboxStuck", health);
+        else Assert.Matches($"^Degraded .*OutboxStuck: .*{cause}", health);
+    }
+
+    protected async Task<string> HealthAsync()
+    {
+        var check = (await RunAsync(Get<HealthCheckService>(0).CheckHealthAsync())).Entries["gossip"];
+        return $"{check.Status} {check.Description}";
     }
 
     [Fact]
@@ -203,9 +223,48 @@ public sealed class SqliteOutboxTests(Servers servers) : OutboxContract(Nodes.In
         await Outside.Database.ExecuteSqlRawAsync("ALTER TABLE GossipOutbox RENAME TO Hidden");
         await Cluster.AdvanceAsync(TimeSpan.FromSeconds(3));
         Assert.Empty(Runs);
+        await AssertHealthAsync("no such table");
         await Outside.Database.ExecuteSqlRawAsync("ALTER TABLE Hidden RENAME TO GossipOutbox");
 
         await AssertRunsAsync("late");
+        await AssertHealthAsync(null);
+    }
+
+    [Fact]
+    public async Task Health_shows_a_row_that_cannot_be_moved_and_a_relay_that_has_stopped()
+    {
+        await StartAsync();
+        await using var db = Open();
+        db.Add(new OutboxJob { Queue = "Not a name", JobId = "1", Json = "1" });
+        Outbox.Enqueue(db, new QueueName<string>("mail"), "wakes the relay");
+        await db.SaveChangesAsync();
+
+        await AssertHealthAsync("not a DNS label");
+        await Outside.Jobs.ExecuteDeleteAsync();
+        await AssertHealthAsync(null);
+        Assert.StartsWith("Healthy", await HealthAsync());
+
+        await RunAsync(Get<IEnumerable<IHostedService>>(0).OfType<OutboxRelay>().Single().StopAsync(default));
+        await HealthAsync();
+        await Cluster.AdvanceAsync(TimeSpan.FromSeconds(15));
+        Assert.Matches("^Degraded .*has no relay", await HealthAsync());
+    }
+
+    [Fact]
+    public async Task A_connection_that_would_show_uncommitted_rows_gives_none()
+    {
+        var database = $"{await NewDatabaseAsync()};Cache=Shared;Default Timeout=1";
+        await using ShopDb writer = ShopDb.Open(database), reader = ShopDb.Open(database);
+        await reader.Database.OpenConnectionAsync();
+        await reader.Database.ExecuteSqlRawAsync("PRAGMA read_uncommitted = 1");
+        await using var transaction = await writer.Database.BeginTransactionAsync();
+        writer.Add(new OutboxJob { Queue = "mail", JobId = "1", Json = "1" });
+        await writer.SaveChangesAsync();
+        Assert.Single(reader.Jobs);
+
+        Assert.Empty(await CommittedRows.ReadAsync(writer, writer.Jobs, default));
+        var blocked = await Assert.ThrowsAnyAsync<DbException>(() => CommittedRows.ReadAsync(reader, reader.Jobs, default));
+        Assert.Contains("locked", blocked.Message);
     }
 
     [Fact]
@@ -222,6 +281,7 @@ public sealed class SqliteOutboxTests(Servers servers) : OutboxContract(Nodes.In
         Assert.Throws<ArgumentException>(() => Outbox.Enqueue(db, "Not a name", "x"));
         Assert.Equal(QueueError.TooLarge, Assert.Throws<QueueException>(() => Outbox.Enqueue(db, "mail", new byte[300_000])).Error);
         Assert.Throws<NotSupportedException>(() => Outbox.Enqueue(db, "mail", typeof(int)));
+        Assert.Throws<NotSupportedException>(() => Outbox.Enqueue(db, new QueueName<IReadOnlySet<int>>("sets"), new HashSet<int>()));
         Assert.Contains("AddGossipOutbox", Assert.Throws<InvalidOperationException>(() => Outbox.Enqueue(unregistered, "mail", 1)).Message);
         Assert.Equal(0, await db.SaveChangesAsync());
     }
@@ -247,6 +307,33 @@ public sealed class SqliteOutboxTests(Servers servers) : OutboxContract(Nodes.In
 public sealed class PostgresOutboxTests(Servers servers) : OutboxContract(Nodes.OnSockets)
 {
     protected override Task<string> NewDatabaseAsync() => servers.NewPostgresAsync();
+
+    [Fact]
+    public async Task A_connection_string_that_the_driver_rewrites_is_the_same_database()
+    {
+        await StartAsync(respell: database => database.Replace("Host=", "port=5432;SERVER=").Replace("Database=", "SearchPath=public;DB="));
+        await using var db = Open();
+
+        Outbox.Enqueue(Outside, "mail", "other spelling", InOrder);
+        await Outside.SaveChangesAsync();
+        await using var transaction = await db.Database.BeginTransactionAsync();
+        await Outbox.EnqueueAsync(db, new QueueName<string>("mail"), "opened", InOrder);
+        await transaction.CommitAsync();
+
+        await AssertRunsAsync("other spelling", "opened");
+    }
+
+    [Fact]
+    public async Task The_relay_does_not_inherit_the_isolation_level_of_its_connection()
+    {
+        await using var db = ShopDb.Open(await NewDatabaseAsync());
+        await db.Database.OpenConnectionAsync();
+        await db.Database.ExecuteSqlRawAsync("SET default_transaction_isolation = 'read uncommitted'");
+        var level = db.Database.SqlQueryRaw<string>("SELECT current_setting('transaction_isolation') AS \"Value\"")
+            .Select(text => new OutboxJob { Queue = "", JobId = "", Json = text });
+
+        Assert.Equal("read committed", Assert.Single(await CommittedRows.ReadAsync(db, level, default)).Json);
+    }
 
     [Fact]
     public async Task An_ambient_transaction_decides()

@@ -12,7 +12,7 @@ public sealed class ShopDb(DbContextOptions<ShopDb> options) : DbContext(options
 
     public static void Configure(DbContextOptionsBuilder options, string database, bool retries = false)
     {
-        if (database.StartsWith("Host=", StringComparison.Ordinal)) options.UseNpgsql(database, use => use.ExecutionStrategy(Strategy));
+        if (database.Contains("=postgres", StringComparison.Ordinal)) options.UseNpgsql(database, use => use.ExecutionStrategy(Strategy));
         else options.UseSqlite(database, use => use.ExecutionStrategy(Strategy));
 
         IExecutionStrategy Strategy(ExecutionStrategyDependencies uses) =>
