@@ -13,7 +13,7 @@ sealed class Outbox(Database database, IHttpClientFactory clients, TimeProvider 
             foreach (var receipt in database.Unmailed)
             {
                 var client = clients.CreateClient("cluster");
-                using var response = await client.PostAsJsonAsync("http://mailer:8080/internal/mail", receipt, stop);
+                using var response = await client.PostAsJsonAsync("http://mailer/internal/mail", receipt, stop);
                 response.EnsureSuccessStatusCode();
                 database.MarkMailed(receipt, context.FencingToken);
             }

@@ -1,4 +1,6 @@
 using Gossip;
+using OpenTelemetry;
+using OpenTelemetry.Trace;
 using Shop;
 
 var builder = WebApplication.CreateBuilder(args);
@@ -6,11 +8,14 @@ builder.Services.AddSingleton(TimeProvider.System).AddSingleton<Database>().AddS
 builder.Services.AddSingleton<MailService>();
 builder.Services.AddGossip(builder.Configuration.GetSection("Gossip"), gossip =>
 {
+    // Under Aspire the replicas share an address, so each tells the others its port.
+    gossip.HttpPort ??= builder.Configuration["urls"]?.Split(';').Select(BindingAddress.Parse)
+        .FirstOrDefault(url => url is { Scheme: "http", Port: > 0 })?.Port ?? 8080;
     gossip.AddOnEveryHost<PriceRefresher>("prices");
     gossip.AddWorkload("mailer", copies: 2, (context, stop) => Task.Delay(Timeout.Infinite, stop),
         workload => workload.Requests(cpu: "100m", memory: "64Mi").OnHostsWith("disk", "ssd"));
-    gossip.AddQueue<Order, Receipt, Checkout>("checkout", queue => queue.MaxAttempts = 3); // The customer is waiting.
-    gossip.AddQueue<string, Statements>("statements",
+    gossip.AddQueue<Order, Receipt, Checkout>(Checkout.Queue, queue => queue.MaxAttempts = 3); // The customer is waiting.
+    gossip.AddQueue<string, Statements>(Statements.Queue,
         queue => queue.RetryFor(TimeSpan.FromDays(1)).LimitRate(10, per: TimeSpan.FromSeconds(1)));
     gossip.AddSingleton<Outbox>("outbox");
     gossip.AddSchedule<NightlyReport>("report", "0 3 * * *");
@@ -18,6 +23,14 @@ builder.Services.AddGossip(builder.Configuration.GetSection("Gossip"), gossip =>
 });
 builder.Services.AddHttpClient("cluster").AddGossipDiscovery();
 builder.Services.AddHealthChecks().AddGossip();
+if (builder.Configuration["OTEL_EXPORTER_OTLP_ENDPOINT"] is not null) // Aspire sets it.
+{
+    builder.Services.AddOpenTelemetry()
+        .WithTracing(tracing => tracing.AddAspNetCoreInstrumentation().AddSource("Gossip", "System.Net.Http"))
+        .WithMetrics(metrics => metrics.AddMeter("Gossip"))
+        .WithLogging(null, logging => logging.IncludeScopes = logging.IncludeFormattedMessage = true)
+        .UseOtlpExporter();
+}
 
 var app = builder.Build();
 app.MapHealthChecks("/health");
@@ -29,7 +42,7 @@ app.MapGet("/cluster", (IGossip gossip, CancellationToken cancel) => gossip.Look
 app.MapPost("/orders", async (Order order, IGossipQueues queues, CancellationToken cancel) =>
 {
     var options = new EnqueueOptions { Id = order.Id, Key = order.Account };
-    var job = await queues.EnqueueAsync<Order, Receipt>("checkout", order, options, cancel);
+    var job = await queues.EnqueueAsync(Checkout.Queue, order, options, cancel);
     try
     {
         return Results.Ok(await job.ResultAsync(cancel));
@@ -39,13 +52,13 @@ app.MapPost("/orders", async (Order order, IGossipQueues queues, CancellationTok
         return Results.Problem(failed.Message, statusCode: StatusCodes.Status422UnprocessableEntity);
     }
 });
-app.MapGet("/orders/failed", (IGossipQueues queues, CancellationToken cancel) => queues.GetDeadLettersAsync("checkout", cancel));
+app.MapGet("/orders/failed", (IGossipQueues queues, CancellationToken cancel) => queues.GetDeadLettersAsync(Checkout.Queue, cancel));
 app.MapGet("/orders/{id}", async (string id, IGossipJobs jobs, CancellationToken cancel) =>
-    await jobs.FindAsync("checkout", id, cancel) is { } job ? Results.Ok(job) : Results.NotFound());
+    await jobs.FindAsync(Checkout.Queue, id, cancel) is { } job ? Results.Ok(job) : Results.NotFound());
 
 // Each account chooses the hour of its daily statement.
 app.MapPut("/statements/{account}/{hour:range(0,23)}", (string account, int hour, IGossipJobs jobs, CancellationToken cancel) =>
-    jobs.ScheduleAsync($"statement/{account}", $"0 {hour} * * *", "statements", account, cancel));
+    jobs.ScheduleAsync($"statement/{account}", $"0 {hour} * * *", Statements.Queue, account, cancel));
 app.MapDelete("/statements/{account}", (string account, IGossipJobs jobs, CancellationToken cancel) =>
     jobs.RemoveScheduleAsync($"statement/{account}", cancel));
 
@@ -63,7 +76,7 @@ app.MapPost("/report", (IGossipSchedules schedules, CancellationToken cancel) =>
 // Any host forwards a visit to the host that owns the tenant's shard, which counts it in memory.
 app.MapPost("/visits/{tenant}", async (string tenant, IHttpClientFactory clients, CancellationToken cancel) =>
 {
-    using var request = new HttpRequestMessage(HttpMethod.Post, $"http://tenants:8080/internal/visits/{Uri.EscapeDataString(tenant)}");
+    using var request = new HttpRequestMessage(HttpMethod.Post, $"http://tenants/internal/visits/{Uri.EscapeDataString(tenant)}");
     using var response = await clients.CreateClient("cluster").SendAsync(request.WithShardKey(tenant), cancel);
     return Results.Text(await response.Content.ReadAsStringAsync(cancel), statusCode: (int)response.StatusCode);
 });

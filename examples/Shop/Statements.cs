@@ -12,6 +12,8 @@ public class MailService
 /// <summary>Runs at each tick of an account's own schedule.</summary>
 sealed class Statements(MailService mail) : IQueueHandler<string>
 {
+    public static readonly QueueName<string> Queue = new("statements");
+
     public Task HandleAsync(string account, QueueContext context, CancellationToken stop) =>
         mail.SendAsync(account, "Your statement is ready", stop);
 }

@@ -1,0 +1,75 @@
+using System.Net.Http.Json;
+using System.Text.Json;
+using Gossip.Node;
+using Gossip.Node.Sealing;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Mvc.Testing;
+using Microsoft.AspNetCore.TestHost;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Shop.Tests;
+
+/// <summary>Each host of a <see cref="WebApplicationFactory{TEntryPoint}"/> is a cluster of its own, unless the test joins them.</summary>
+public sealed class FactoryTests : IDisposable
+{
+    readonly string key = Keyring.Generate().Reveal();
+    readonly string directory = Directory.CreateTempSubdirectory("shop-").FullName;
+
+    string Data => Path.Combine(directory, "data");
+
+    public void Dispose() => Directory.Delete(directory, recursive: true);
+
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_host_stays_alone_whatever_the_settings_of_the_app_say(bool usesKestrel)
+    {
+        await using var first = new ShopFactory(key, _ => { });
+        var address = NodeOf(first).Address;
+        var settings = new { Seeds = $"{address}", address.Port, DataFolder = Data };
+        await using var second = new ShopFactory(key, host => AddAppSettings(host, settings));
+        if (usesKestrel) second.UseKestrel(0);
+
+        // A checkout takes a lock, although appsettings.json expects three hosts.
+        var response = await second.CreateClient().PostAsJsonAsync("/orders", new Order("1", "acme", "tea"));
+
+        response.EnsureSuccessStatusCode();
+        Assert.NotEqual(GossipOptions.DefaultPort, address.Port);
+        Assert.Single((await NodeOf(first).LookAsync()).Nodes);
+        Assert.Single((await NodeOf(second).LookAsync()).Nodes);
+        Assert.False(Directory.Exists(Data));
+    }
+
+    [Theory, InlineData("setting"), InlineData("code"), InlineData("opt out")]
+    public async Task A_test_can_join_hosts_and_keep_their_data(string way)
+    {
+        await using var first = new ShopFactory(key, _ => { });
+        var seed = $"{NodeOf(first).Address}";
+        await using var second = new ShopFactory(key, host => _ = way switch
+        {
+            "setting" => host.UseSetting("Gossip:Seeds:0", seed).UseSetting("Gossip:DataFolder", Data),
+            "code" => host.ConfigureTestServices(services =>
+                services.AddGossip(gossip => gossip.Seeds.Add(seed)).Configure<GossipOptions>(gossip => gossip.DataFolder = Data)),
+            _ => AddAppSettings(host, new { IsolateInTests = false, Seeds = seed, Port = 0, DataFolder = Data }),
+        });
+
+        var met = second.Services.GetRequiredService<IGossip>().WatchAsync().FirstAsync(state => state.Members.Length == 2);
+
+        await met.AsTask().WaitAsync(TimeSpan.FromMinutes(1));
+        Assert.Equal(Data, NodeOf(second).DataFolder);
+    }
+
+    static GossipNode NodeOf(ShopFactory factory) => factory.Services.GetRequiredService<GossipNode>();
+
+    IWebHostBuilder AddAppSettings(IWebHostBuilder host, object gossip)
+    {
+        var file = Path.Combine(directory, "appsettings.json");
+        File.WriteAllText(file, JsonSerializer.Serialize(new { Gossip = gossip }));
+        return host.ConfigureAppConfiguration(configuration => configuration.AddJsonFile(file));
+    }
+
+    sealed class ShopFactory(string key, Action<IWebHostBuilder> configure) : WebApplicationFactory<Program>
+    {
+        protected override void ConfigureWebHost(IWebHostBuilder builder) => configure(builder.UseSetting("Gossip:Keyring", key)
+            .UseSetting("Gossip:BindAddress", "127.0.0.1").UseSetting("Logging:LogLevel:Default", "None"));
+    }
+}
