@@ -74,10 +74,13 @@ sealed class GossipOutbox(GossipNode node, IEnumerable<OutboxSource> sources) : 
 
     OutboxJob CreateJob(string queue, byte[] body, EnqueueOptions options)
     {
-        if (options.After is { Count: > 0 })
-            throw new ArgumentException("The outbox does not support After. Give the jobs one Key to run them in order.", nameof(options));
+        if (options is { After.Count: > 0 } or { AfterEnded.Count: > 0 })
+            throw new ArgumentException(
+                "The outbox does not support After or AfterEnded. Give the jobs one Key to run them in order.", nameof(options));
         GossipQueues.Check(queue, options);
         QueueArguments.CheckSize(queue, body.Length);
+        var now = Now;
+        var delay = options.DelayFrom(now);
         return new OutboxJob
         {
             Queue = queue,
@@ -85,7 +88,7 @@ sealed class GossipOutbox(GossipNode node, IEnumerable<OutboxSource> sources) : 
             Json = Encoding.UTF8.GetString(body),
             Key = options.Key,
             Priority = options.Priority,
-            DueAt = options.Delay > TimeSpan.Zero ? Now + options.Delay : null,
+            DueAt = delay > TimeSpan.Zero ? now + delay : null,
             Trace = QueueTracing.Capture(),
         };
     }

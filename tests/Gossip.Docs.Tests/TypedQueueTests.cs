@@ -22,6 +22,7 @@ public sealed class TypedQueueTests
         .. Calls("Invoice", "new Invoice(7)"),
         .. Calls("Invoice", "new Reminder()"),
         "options.AddQueue(plain, (invoice, context, stop) => Task.CompletedTask);",
+        "options.AddQueue(plain, (invoice, context, stop) => Task.CompletedTask, queue => queue.Requests(cpu: \"500m\", memory: \"1Gi\"));",
         "options.AddQueue<Invoice, Handler>(plain).AddQueue<Invoice, int, Handler>(priced);",
         "int cents = await (await queues.EnqueueAsync(priced, new(7))).ResultAsync();",
         "await jobs.PauseQueueAsync(plain); await queues.CancelAsync(priced, \"id\");",

@@ -44,7 +44,7 @@ public sealed class ReadBackTests
     }
 
     [Fact]
-    public async Task State_and_broadcasts_are_checked_too()
+    public async Task Broadcasts_are_checked_too_and_state_may_be_read_as_another_type()
     {
         IDurableState? state = null;
         await using var cluster = await StartAsync(gossip => gossip.AddSingleton("keeper", (context, stop) =>
@@ -56,10 +56,9 @@ public sealed class ReadBackTests
         using var same = broadcast.Subscribe<Tagged>("same");
         using var other = broadcast.Subscribe<Listed>("other");
 
-        await RejectsAsync(cluster, state!.SetAsync("key", Unreadable));
         await RejectsAsync(cluster, broadcast.PublishAsync("same", Unreadable));
 
-        await cluster.RunAsync(state.SetAsync<object>("key", Unreadable));
+        await cluster.RunAsync(state!.SetAsync("key", Unreadable));
         Assert.Equal(["new"], (await cluster.RunAsync(state.GetAsync<Listed>("key")))!.Tags);
         await cluster.RunAsync(broadcast.PublishAsync("other", Unreadable));
         Assert.Equal(["new"], (await cluster.RunAsync(other.ReadAllAsync().FirstAsync().AsTask())).Tags);

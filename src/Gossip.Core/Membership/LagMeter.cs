@@ -17,9 +17,15 @@ sealed class LagMeter
     /// <summary>One pause, however long, is not yet an overload. Each further one may raise the lag fourfold.</summary>
     static readonly TimeSpan FirstLimit = TimeSpan.FromSeconds(1);
 
+    /// <summary>A process stalls at its start, while its code is compiled. That must not slow every failover for half a minute.</summary>
+    static readonly TimeSpan WindowAtStart = TimeSpan.FromSeconds(2);
+
     TimeSpan windowPeak, limit;
     Instant windowEnds;
     Instant? raisedAt;
+
+    /// <summary>When the node took its first turn.</summary>
+    public Instant? StartedAt { get; set; }
 
     /// <summary>The exact value, up to <see cref="Max"/>.</summary>
     public TimeSpan Peak { get; private set; }
@@ -36,7 +42,7 @@ sealed class LagMeter
         {
             SetPeak(windowPeak, now);
             windowPeak = TimeSpan.Zero;
-            windowEnds = now + Window;
+            windowEnds = now + (now - StartedAt < Window && Lag <= FirstLimit ? WindowAtStart : Window);
         }
         if (wait <= windowPeak) return;
 

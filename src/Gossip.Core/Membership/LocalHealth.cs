@@ -53,7 +53,11 @@ sealed class LocalHealth(NodeConfig config, MemberTable table)
         return sum < LagMeter.Max ? sum : LagMeter.Max;
     }
 
-    public void BeginTurn(Turn turn) => meter.Add(turn.Effects.Waited, turn.Monotonic);
+    public void BeginTurn(Turn turn)
+    {
+        meter.StartedAt ??= turn.Monotonic;
+        meter.Add(turn.Effects.Waited, turn.Monotonic);
+    }
 
     /// <summary>A timer fires. True if it is later than expected (GC, SIGSTOP, no CPU) or overtakes a backlog.</summary>
     public bool Stalls(Instant due, Turn turn)

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using Gossip.Core.Ports;
+using Gossip.Core.Queues;
 using Gossip.Core.View;
 using Gossip.Node;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -38,6 +39,7 @@ namespace Gossip.Node
                 if (isReadiness)
                     return WhyNotReady(view, members, problems) is { } why ? Bad(context, why) : HealthCheckResult.Healthy("ready", data);
                 var causes = problems.Concat(node.App.CheckHealth()).Select(problem => $"{problem.Type}: {problem.Message}").ToList();
+                causes.AddRange(QueueProblemsOfPeers(view));
                 if (members > 1 && view.Voters is null) causes.Insert(0, NoVoters);
                 if (causes.Count > 0) return HealthCheckResult.Degraded(string.Join("; ", causes), data: data);
                 if (members > 1) return HealthCheckResult.Healthy($"{members} members", data);
@@ -53,6 +55,13 @@ namespace Gossip.Node
                 return Bad(context, stopped.Message);
             }
         }
+
+        static IEnumerable<string> QueueProblemsOfPeers(ClusterView view) =>
+            from peer in view.Nodes
+            where peer.Member.IsLive && peer.Member.Id != view.Self
+            from condition in ReportedConditions.Of(peer.Member.Name, view)
+            where QueueHealth.IsOfWholeQueue(condition.Type)
+            select $"{condition.Type}: {condition.Message}";
 
         string? WhyNotReady(ClusterView view, int members, IReadOnlyList<HealthProblem> problems)
         {

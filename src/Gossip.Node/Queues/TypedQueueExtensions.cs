@@ -82,6 +82,16 @@ public static class TypedQueueExtensions
         this IGossipQueues queues, IQueueName queue, string id, CancellationToken cancel = default) =>
         queues.DeleteDeadLetterAsync(queue.Name, id, cancel);
 
+    /// <inheritdoc cref="IGossipQueues.RetryDeadLettersAsync"/>
+    public static Task<int> RetryDeadLettersAsync(
+        this IGossipQueues queues, IQueueName queue, string? search = null, CancellationToken cancel = default) =>
+        queues.RetryDeadLettersAsync(queue.Name, search, cancel);
+
+    /// <inheritdoc cref="IGossipQueues.DeleteDeadLettersAsync"/>
+    public static Task<int> DeleteDeadLettersAsync(
+        this IGossipQueues queues, IQueueName queue, string? search = null, CancellationToken cancel = default) =>
+        queues.DeleteDeadLettersAsync(queue.Name, search, cancel);
+
     /// <inheritdoc cref="IGossipQueues.GetDeadLettersAsync"/>
     public static IAsyncEnumerable<DeadLetter> GetDeadLettersAsync(
         this IGossipQueues queues, IQueueName queue, CancellationToken cancel = default) =>

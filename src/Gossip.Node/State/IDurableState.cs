@@ -1,4 +1,3 @@
-using Gossip.Node.Payloads;
 using Gossip.Node.Queues;
 
 namespace Gossip;
@@ -36,8 +35,7 @@ public sealed class StateBatch
     /// <inheritdoc cref="IDurableState.SetAsync"/>
     public StateBatch Set<T>(string key, T value)
     {
-        // The next run of the same code reads it, and can name any type but an anonymous one.
-        Changes.Add((key, json => json.Write(value, reader: Members.IsAnonymous(typeof(T)) ? null : typeof(T))));
+        Changes.Add((key, json => json.Write(value)));
         return this;
     }
 

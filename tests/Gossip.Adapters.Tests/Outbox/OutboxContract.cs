@@ -275,7 +275,10 @@ public sealed class SqliteOutboxTests(Servers servers) : OutboxContract(Nodes.In
         await using var unregistered = new DbContext(new DbContextOptions<DbContext>());
         var earlier = await RunAsync(Get<IGossipQueues>(0).EnqueueAsync("mail", "earlier"));
         EnqueueOptions[] bad =
-            [new() { Id = "" }, new() { Key = new('k', 5000) }, new() { Delay = TimeSpan.MaxValue }, new() { After = [earlier] }];
+        [
+            new() { Id = "" }, new() { Key = new('k', 5000) }, new() { Delay = TimeSpan.MaxValue }, new() { After = [earlier] },
+            new() { RunAt = DateTimeOffset.MaxValue }, new() { AfterEnded = [earlier] },
+        ];
 
         Assert.All(bad, options => Assert.ThrowsAny<ArgumentException>(() => Outbox.Enqueue(db, "mail", "x", options)));
         Assert.Throws<ArgumentException>(() => Outbox.Enqueue(db, "Not a name", "x"));

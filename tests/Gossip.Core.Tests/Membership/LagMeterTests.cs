@@ -34,6 +34,17 @@ public sealed class LagMeterTests
     }
 
     [Fact]
+    public void The_stall_of_a_start_is_forgotten_within_seconds()
+    {
+        meter.StartedAt = now;
+        Assert.Equal(1, LagAfterPause(0.9));
+
+        for (var turn = 0; turn < 42; turn++) LagAfterPause(0);
+
+        Assert.Equal(TimeSpan.Zero, meter.Lag);
+    }
+
+    [Fact]
     public void A_lag_is_forgotten_after_15_to_30_seconds()
     {
         LagAfterPause(1);

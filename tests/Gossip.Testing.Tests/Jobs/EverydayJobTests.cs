@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Gossip.Testing.Tests.Jobs;
 
@@ -112,6 +114,22 @@ public sealed class EverydayJobTests : JobTest
         Assert.Contains("its key", (await FindAsync("001")).WaitReason);
         Assert.Contains("LimitConcurrency", (await FindAsync("002")).WaitReason);
         Assert.Contains("has a handler", (await Cluster.RunAsync(Jobs.GetQueueAsync("misspelled", Cancel))).WaitReason);
+    }
+
+    [Fact]
+    public async Task No_host_is_healthy_while_a_job_has_no_handler()
+    {
+        await using var cluster = await TestCluster.StartAsync(
+            3, (_, services) => services.AddGossip(_ => { }).AddHealthChecks().AddGossip(), new() { SkipIdleTime = false });
+        var job = await cluster.RunAsync(cluster.Hosts[0].Get<IGossipQueues>().EnqueueAsync("misspelled", 1, Cancel));
+
+        foreach (var expected in (HealthStatus[])[HealthStatus.Degraded, HealthStatus.Healthy])
+        {
+            await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+            foreach (var host in cluster.Hosts)
+                Assert.Equal(expected, (await cluster.RunAsync(host.Get<HealthCheckService>().CheckHealthAsync(Cancel))).Status);
+            await cluster.RunAsync(job.CancelAsync(Cancel));
+        }
     }
 
     static async Task SaveOrder(int depth)

@@ -14,6 +14,10 @@ static class QueueHealth
     /// <summary>Longer than an ordinary failover.</summary>
     static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(10);
 
+    /// <summary>Only a queue's owner finds these, but they concern every host that uses the queue.</summary>
+    public static bool IsOfWholeQueue(string type) => type is Full or Blocked or ScheduleTicker.Failing
+        or DispatchHealth.NoHandler or DispatchHealth.Stalled or DispatchHealth.Failing or DispatchHealth.Suspected;
+
     public static void Check(IReadOnlyCollection<LocalQueue> queues, bool missesHosts, Instant now, List<HealthProblem> problems)
     {
         if (Names(queue => queue.Replica.Offered.Lost > 0) is { } incomplete)
