@@ -42,7 +42,7 @@ sealed class LagMeter
         {
             SetPeak(windowPeak, now);
             windowPeak = TimeSpan.Zero;
-            windowEnds = now + (now - StartedAt < Window && Lag <= FirstLimit ? WindowAtStart : Window);
+            windowEnds = now + (now - StartedAt < Window ? (Lag > WindowAtStart ? Lag : WindowAtStart) : Window);
         }
         if (wait <= windowPeak) return;
 

@@ -97,8 +97,10 @@ sealed class QueueFeature : IHostFeature
     /// <param name="hurry">The host's shutdown timeout.</param>
     public async Task DrainAsync(CancellationToken hurry)
     {
-        await context.Loop.AskAsync(new ServeWaitingCallers(IsOn: false), CancellationToken.None).ConfigureAwait(false);
         var deadline = hasEnded ? Task.CompletedTask : timeIsUp;
+        // A running item may await another, for which this host has the only handler.
+        await Task.WhenAll(runners.Values.Select(runner => runner.FinishAsync(deadline, hurry))).ConfigureAwait(false);
+        await context.Loop.AskAsync(new ServeWaitingCallers(IsOn: false), CancellationToken.None).ConfigureAwait(false);
         await Task.WhenAll(runners.Values.Select(runner => runner.StopAsync(deadline, Grace, hurry))).ConfigureAwait(false);
     }
 

@@ -63,12 +63,18 @@ sealed partial class QueueRunner(string queue, QueueHandler handler, FeatureCont
         foreach (var (run, _) in unreported) context.App.Cancel(run.Stop);
     }
 
-    /// <summary>Gives the running items until the deadline, and <paramref name="grace"/> after their tokens are cancelled.</summary>
-    public async Task StopAsync(Task deadline, TimeSpan grace, CancellationToken hurry)
+    /// <summary>Waits for the items that run now.</summary>
+    public async Task FinishAsync(Task deadline, CancellationToken hurry)
     {
         isStopping = true;
         Task finished = Task.WhenAny(EndOf(unreported.Keys), deadline);
         await finished.WaitAsync(hurry).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <summary>Gives the running items until the deadline, and <paramref name="grace"/> after their tokens are cancelled.</summary>
+    public async Task StopAsync(Task deadline, TimeSpan grace, CancellationToken hurry)
+    {
+        await FinishAsync(deadline, hurry).ConfigureAwait(false);
         CancelAll();
         await WaitAsync(EndOf(unreported.Keys), grace, hurry).ConfigureAwait(false);
         await WaitAsync(ExclusiveRuns(), MinGrace, CancellationToken.None).ConfigureAwait(false);

@@ -214,7 +214,7 @@ sealed class ItemTable : IDisposable
                 (isReading, after) = (true, Math.Max(after, row.Number(0)));
             }
         }
-        catch (SqliteException) when (isReading)
+        catch (SqliteException failure) when (isReading && !failure.IsDeviceError)
         {
             // The caller continues after the damage.
         }

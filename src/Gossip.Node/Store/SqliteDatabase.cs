@@ -7,7 +7,7 @@ namespace Gossip.Node.Store;
 /// <param name="code">SQLite's primary result code.</param>
 sealed class SqliteException(int code, string message) : IOException(message)
 {
-    public const int Error = 1, Corrupt = 11, CannotOpen = 14, NotADatabase = 26;
+    public const int Error = 1, IOError = 10, Corrupt = 11, CannotOpen = 14, NotADatabase = 26;
 
     /// <summary>The statements are fixed, so a plain error means that the file lacks a table or column.</summary>
     public bool IsCorruption => code is Error or Corrupt or NotADatabase;
@@ -102,7 +102,7 @@ sealed class SqliteDatabase : IDisposable
         var systemError = Marshal.GetLastPInvokeError();
         var isDeviceError = code == SqliteException.Corrupt && !OperatingSystem.IsWindows() && systemError is EIO or ENXIO or ERANGE;
         var message = isDeviceError ? Marshal.GetPInvokeErrorMessage(systemError) : Marshal.PtrToStringUTF8(sqlite3_errmsg(handle));
-        throw new SqliteException(code, message ?? "") { IsDeviceError = isDeviceError };
+        throw new SqliteException(code, message ?? "") { IsDeviceError = isDeviceError || code == SqliteException.IOError };
     }
 
     /// <summary>One use of a prepared statement. Parameters count from 1, columns from 0. Disposing it ends its read.</summary>

@@ -36,7 +36,7 @@ sealed class SqliteItemStore : IItemStore, IDisposable
         }
     }
 
-    /// <summary>Puts leave this many bytes of the disk free, for the node's log.</summary>
+    /// <summary>Puts leave this many bytes of the disk to the node's log.</summary>
     public long Headroom { get; init; } = 256 << 20;
 
     /// <summary>A read that fails is repeated for so long. Meanwhile the node stands still, as it would on a disk that hangs.</summary>
@@ -145,7 +145,7 @@ sealed class SqliteItemStore : IItemStore, IDisposable
             Load();
             return true;
         }
-        catch (SqliteException failure) when (failure.IsCorruption)
+        catch (SqliteException failure) when (failure.IsDamage)
         {
             Close();
             return false;
@@ -178,9 +178,11 @@ sealed class SqliteItemStore : IItemStore, IDisposable
         writer = null;
     }
 
-    /// <summary>A record is written twice: to SQLite's log, and to the database.</summary>
-    bool HasRoomFor(StoredItem[] puts) =>
-        Reserve.DriveOf(folder) is not { } drive || drive.AvailableFreeSpace - puts.Sum(item => 2L * item.Record.Length) >= Headroom;
+    /// <summary>
+    /// A record is written twice: to SQLite's log, and to the database. What the node's log takes is part of the headroom, or an item
+    /// that was loaded and has failed could never go back.
+    /// </summary>
+    bool HasRoomFor(StoredItem[] puts) => MeasureLogRoom() - puts.Sum(item => 2L * item.Record.Length) >= Headroom;
 
     long MeasureLogRoom()
     {
@@ -215,10 +217,10 @@ sealed class SqliteItemStore : IItemStore, IDisposable
             }
             catch (SqliteException failure) when (Stopwatch.GetElapsedTime(began) >= ReadTimeout)
             {
-                if (failure.IsDeviceError) OnDamage(failure); // It may be a bad sector, which the next start must work around.
                 // No IOException: after one, the node would go on for a while with a turn that is half done.
                 throw new InvalidOperationException(
-                    $"{files.Database} cannot be read: {failure.Message}. Nothing was deleted. Check the disk, and start again", failure);
+                    $"{files.Database} cannot be read: {failure.Message}. Nothing was deleted. Check the disk, and start again. "
+                    + "If the error lasts, move that file away, and other hosts send their copies", failure);
             }
             catch (SqliteException)
             {

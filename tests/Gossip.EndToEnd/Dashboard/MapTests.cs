@@ -72,7 +72,7 @@ public sealed class MapTests(DashboardCluster cluster) : BrowserTest(cluster)
     [Fact]
     public async Task It_says_when_it_is_stale_and_catches_up_by_itself()
     {
-        await OpenAsync(Cluster.Host.Dashboard);
+        await OpenAsync($"{Cluster.Host.Dashboard}#/");
         await Tab.SeeAsync("[data-node=shop].is-ready");
 
         Cluster.Host.Cut();

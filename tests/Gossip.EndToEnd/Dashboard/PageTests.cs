@@ -127,7 +127,7 @@ public sealed class PageTests(DashboardCluster cluster) : BrowserTest(cluster)
         var host = Cluster.Host;
         await using var held = await host.Locks.AcquireAsync(Markup);
         await host.Queues.EnqueueAsync(HostApp.Queue, "invoice 7", new EnqueueOptions { Id = Markup });
-        await OpenAsync($"{host.Dashboard}#/host");
+        await OpenAsync(host.Dashboard);
         await Tab.SeeAsync(".host-singletons tr", $"outbox{HostApp.Name}");
         await Tab.SeeAsync(".host-locks tr", $"{Markup}{HostApp.Name}");
         await Tab.SeeAsync(".host-shards tr", "0-7");
@@ -144,6 +144,15 @@ public sealed class PageTests(DashboardCluster cluster) : BrowserTest(cluster)
         await Tab.ClickAsync("td button", "Retry");
         await Tab.SeeAsync(".empty", "No failed jobs");
         Assert.Equal("invoice 7", await host.Mailed.Task.WaitAsync(TimeSpan.FromMinutes(1)));
+
+        await host.Queues.EnqueueAsync(HostApp.Queue, "invoice 8", new EnqueueOptions { Id = "eighth" });
+        await Tab.ClickAsync("td a", "eighth");
+        await Tab.ClickAsync(".runs summary", "Details");
+        await Tab.SeeAsync(".runs pre", nameof(HostApp));
+        await Tab.ClickAsync(".crumbs a", HostApp.Queue);
+        await Tab.ClickAsync(".bulk button", "Retry all");
+        await Tab.ClickAsync("dialog button", "Retry jobs");
+        await Tab.SeeAsync(".toast", "Retried jobs: 1");
 
         await OpenAsync($"{host.Dashboard}#/nodes/{HostApp.Name}");
         await Tab.SeeAsync(".node-groups li", "This node owns 8 of 8 shards");
@@ -169,6 +178,7 @@ public sealed class PageTests(DashboardCluster cluster) : BrowserTest(cluster)
         await Tab.UntilAsync("document.querySelectorAll('tbody tr').length === 1");
         await Tab.ClickAsync("td a", name);
         await Tab.SeeAsync(".json", "unwanted");
+        await Tab.SeeAsync(".notice", "the queue is paused");
         await Tab.ClickAsync("button", "Cancel");
         await Tab.ClickAsync("dialog button", "Cancel job");
         await Tab.SeeAsync(".heading .badge", "Cancelled");

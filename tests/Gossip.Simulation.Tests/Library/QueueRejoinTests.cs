@@ -26,15 +26,17 @@ public sealed class QueueRejoinTests
         Assert.Empty(cluster.Problems);
     }
 
-    [Fact]
-    public void A_new_host_does_not_run_the_old_data_of_the_only_host_that_it_reaches()
+    [Theory, InlineData(0), InlineData(40)]
+    public void A_new_host_does_not_run_the_old_data_of_the_only_host_that_it_reaches(int headStart)
     {
         var stale = OutdateOwner();
         var others = Others(stale);
         foreach (var node in others) node.LosePower();
         others[0].LoseDisk();
 
-        cluster.Serve(stale, others[0]);
+        cluster.Serve(others[0]);
+        cluster.Run(headStart);
+        cluster.Serve(stale);
         cluster.Run(15);
         cluster.Serve(others[1]);
         cluster.Run(30);
@@ -123,15 +125,36 @@ public sealed class QueueRejoinTests
     [InlineData((int)QueueOperation.Enqueue, "cancelled")]
     [InlineData((int)QueueOperation.Cancel, "unknown")]
     [InlineData((int)QueueOperation.BeginSnapshot, "backup")]
-    public void A_call_that_old_data_cannot_decide_fails_with_the_reason(int operation, string id)
+    public void A_call_that_old_data_cannot_decide_waits_for_the_peers(int operation, string id)
     {
         var stale = OutdateOwner();
         cluster.CutOff(stale);
         cluster.Serve(stale);
 
-        var reply = cluster.Hosts.Ask(stale, new CallQueue(HostCluster.Queue, QueueCall.Of((QueueOperation)operation, id)));
+        Reply? reply = null;
+        stale.Ask(new CallQueue(HostCluster.Queue, QueueCall.Of((QueueOperation)operation, id)), given => reply = given);
+        cluster.Run(60);
+        Assert.Null(reply);
+        cluster.Heal();
+        cluster.Run(20);
 
-        Assert.Contains("may have newer data", Assert.IsType<Refused>(reply).Message);
+        Assert.Equal(id == "unknown" ? QueueStatus.NotFound : QueueStatus.Done, Assert.IsType<QueueReply>(reply).Result.Status);
+    }
+
+    [Fact]
+    public void The_only_survivor_goes_on_although_it_keeps_being_restarted()
+    {
+        cluster.Hosts.Enqueue(cluster.Nodes[0], "old");
+        var survivor = cluster.Owner;
+
+        for (var start = 0; start < 5; start++)
+        {
+            foreach (var node in cluster.Nodes) node.LosePower();
+            cluster.Serve(survivor);
+            cluster.Run(45);
+        }
+
+        Assert.Equal(["old"], cluster.Started);
     }
 
     /// <summary>The owner dies with two items. The others cancel one, and run the other.</summary>

@@ -34,6 +34,16 @@ public sealed class QueueStandstillTests
     }
 
     [Fact]
+    public void A_run_that_hangs_and_holds_its_key()
+    {
+        cluster.Seconds = _ => 308;
+        cluster.Serve(cluster.Nodes);
+        foreach (var id in (string[])["first", "second"])
+            cluster.Hosts.Call(cluster.Nodes[0], HostCluster.Item(id, 0) with { Details = new JobDetails { OrderKey = "key" } });
+        Expect(DispatchHealth.Stalled, after: 305, remedy: () => { });
+    }
+
+    [Fact]
     public void A_handler_that_always_throws()
     {
         cluster.Outcome = RunOutcome.Failed;

@@ -30,6 +30,23 @@ public sealed class JobLifetimeTests
         Assert.Equal(runs, events.Count);
     }
 
+    [Fact]
+    public async Task A_job_on_the_only_host_gets_the_result_of_another_during_the_shutdown()
+    {
+        await using var cluster = await Clusters.StartAsync(gossip => gossip.AddQueue<string>("work", async (item, context, stop) =>
+        {
+            await DelayAsync(context.Services, 5, stop);
+            var queues = context.Services.GetRequiredService<IGossipQueues>();
+            if (item == "parent") await (await queues.EnqueueAsync("work", "child", stop)).WaitAsync(stop);
+            events.Enqueue(item);
+        }), hosts: 1);
+        await cluster.RunAsync(cluster.Hosts[0].Get<IGossipQueues>().EnqueueAsync("work", "parent"));
+
+        await cluster.Hosts[0].StopAsync();
+
+        Assert.Equal(["child", "parent"], events);
+    }
+
     [Theory, InlineData(40), InlineData(1000)]
     public async Task A_key_does_not_move_while_its_handler_outlives_the_node(int takes)
     {

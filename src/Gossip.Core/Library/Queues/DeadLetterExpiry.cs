@@ -29,6 +29,7 @@ sealed class DeadLetterExpiry(QueueHost host, QueueStore store)
         if (maxAge == 0 || store.Dead.Count == 0 || turn.Now.IsWallUncertain) return;
         var cutoff = turn.Wall.UnixMilliseconds - maxAge;
         if (position is null && oldest > cutoff) return;
+        if (!host.HasMajority) return; // The other side may have retried one, and a deletion would win.
         if (turn.Monotonic >= stepAt) Step(cutoff, retention, turn);
         host.FlushAt(stepAt, turn);
     }

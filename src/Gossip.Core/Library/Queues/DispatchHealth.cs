@@ -54,9 +54,13 @@ sealed class DispatchHealth(string queue)
 
     public void OnSuspectWaits(Instant now) => suspectWaitedAt = now;
 
-    public void Check(List<HealthProblem> problems, Instant now)
+    public void Check(List<HealthProblem> problems, QueueStore store, Now time)
     {
+        var now = time.Monotonic;
         if (FindStandstill(now) is { } standstill) problems.Add(standstill);
+        else if (store.Index.Running.Any(entry => HoldsUpItsKey(entry.Item, store, time.Wall)))
+            problems.Add(new HealthProblem(Stalled, $"jobs of queue {queue} wait for a run with their key, which has neither ended nor "
+                + $"reported progress in {StalledAfter.TotalMinutes:0} minutes. Cancel it, or give the queue a Timeout"));
         // Only the exception's type: its message may hold the app's data, and health is widely visible.
         if (failures >= FailuresInARow && now - failedAt < FailingFor)
             problems.Add(new HealthProblem(Failing,
@@ -65,6 +69,10 @@ sealed class DispatchHealth(string queue)
             problems.Add(new HealthProblem(Suspected,
                 $"jobs of queue {queue} take turns or run alone, because hosts crashed while they ran. Restart those hosts"));
     }
+
+    static bool HoldsUpItsKey(QueueItem running, QueueStore store, WallTime now) => running.Details.Percent < 0
+        && now.UnixMilliseconds - running.Since.UnixMilliseconds >= StalledAfter.TotalMilliseconds
+        && store.Order.LastSequence(running.Details.KeyHash) > running.Details.Sequence;
 
     HealthProblem? FindStandstill(Instant now) => Obstacle switch
     {

@@ -16,6 +16,8 @@ static class ItemCrashRules
 
     public static bool IsSuspect(QueueItem item) => item.Interruptions >= SuspectAfter;
 
+    public static bool TakesTurns(QueueItem item) => item.Interruptions >= SmallGroupAfter;
+
     public static bool MustRunAlone(QueueItem item) => item.Details.Suspicion > 0;
 
     /// <summary>How long a suspect's run is on trial. It doubles, so an item that crashes late is found too.</summary>
@@ -26,7 +28,7 @@ static class ItemCrashRules
 
     /// <summary>Whether a suspect may start beside those of its queue that are on trial.</summary>
     public static bool MayJoin(QueueItem suspect, List<QueueItem> trial) =>
-        trial.Count < (suspect.Interruptions < SmallGroupAfter ? int.MaxValue : SmallGroup)
+        (!TakesTurns(suspect) || trial.Count < SmallGroup)
         && (trial.Count == 0 || !(MustRunAlone(suspect) || trial.Exists(MustRunAlone)));
 
     /// <summary>The next version of a running item whose host is gone.</summary>

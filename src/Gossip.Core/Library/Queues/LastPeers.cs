@@ -8,10 +8,19 @@ namespace Gossip.Core.Queues;
 /// <summary>Stores which hosts were running beside this one. After its restart, those are the ones that may have newer data.</summary>
 sealed class LastPeers(OwnRecords records)
 {
-    const string PeersKey = "rejoin/peers", StoppedKey = "rejoin/stopped";
+    const string PeersKey = "rejoin/peers", StoppedKey = "rejoin/stopped", WaitedKey = "rejoin/waited";
 
     /// <summary>An empty value would delete the record, so each has a first byte that is not part of the list.</summary>
     const int HeaderBytes = 1;
+
+    /// <summary>How long the host has waited for them. It adds up, so that one which keeps being restarted also goes on.</summary>
+    public TimeSpan Waited => TimeSpan.FromSeconds((long)records.Number(WaitedKey));
+
+    public void SetWaited(TimeSpan time, Turn turn)
+    {
+        var seconds = (ulong)time.TotalSeconds / 10 * 10;
+        if (seconds != records.Number(WaitedKey)) records.KeepNumber(WaitedKey, seconds, turn);
+    }
 
     /// <summary>Null if the host had no queues, or an earlier release wrote the directory.</summary>
     public NodeId[]? Read() => records.Held.TryGetValue(PeersKey, out var stored)

@@ -164,6 +164,9 @@ sealed class QueueClient(string queue, QueueHost host)
     /// <returns>The other calls.</returns>
     Pending[] RejectExtensions(Pending[] batch, Turn turn)
     {
+        if (Array.Exists(batch, pending => pending.Call.Operation == QueueOperation.BeginSnapshot))
+            turn.Note(new NodeNote(NoteLevel.Warning, "BackupWithoutSnapshot", queue,
+                $"the backup can miss a job that passes between queues, because {NeedsExtensions}"));
         foreach (var pending in batch)
             if (pending.Call.NeedsExtensions && IsOpen(pending))
                 End(pending, new Refused(RefusedBecause.Unavailable, NeedsExtensions), turn);
@@ -187,13 +190,14 @@ sealed class QueueClient(string queue, QueueHost host)
     /// <summary>A call that only waits for its turn in a long burst does not time out while the owner responds.</summary>
     void TimeOut(Turn turn)
     {
+        // The wait for missing hosts ends by itself. An error could stop an app that makes the call at its start.
+        if (host.Rejoin.IsWaiting) respondedAt = turn.Monotonic;
         while (deadlines.TryPeek(out var oldest))
         {
             if (IsOpen(oldest.Call))
             {
                 if (turn.Monotonic < oldest.At || turn.Monotonic < respondedAt + Timeout) return;
-                var why = host.Rejoin.IsWaiting ? host.Rejoin.Explanation
-                    : $"no two hosts confirmed the request within {Timeout.TotalSeconds:0} s. Check their network and disks";
+                var why = $"no two hosts confirmed the request within {Timeout.TotalSeconds:0} s. Check their network and disks";
                 End(oldest.Call, new Refused(RefusedBecause.Unavailable, why), turn);
             }
             deadlines.Dequeue();

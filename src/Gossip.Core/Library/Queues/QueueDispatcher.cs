@@ -75,7 +75,9 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
         foreach (var report in pull.Reports)
         {
             Health.OnReport(report, turn.Monotonic);
-            Apply(session, report, turn.Wall);
+            // A backlog that keeps failing must not fill a disk with its stack traces.
+            var lacksRoom = report.Exception.Length > 0 && (host.HeldBytes > host.MaxHeldBytes / 2 || replica.HasFullPeer);
+            Apply(session, lacksRoom ? report with { Exception = "" } : report, turn.Wall);
             if (report.Outcome != RunOutcome.Progress) session.Confirm(new QueueRun(report.Key, report.Version), store.Changes);
         }
         if (isKnown && pull.IsHeartbeat) OnHeartbeat(session, pull.Held, turn);
@@ -180,7 +182,10 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
     {
         var trial = store.Index.Running.Select(entry => entry.Item).Where(item => ItemCrashRules.IsOnTrial(item, now)).ToList();
         if (!ItemCrashRules.MayJoin(suspect, trial)) return null;
-        return trial is [var first, ..] ? sessions.Find(session => session.Worker == first.Runner && session.HasRoom) : offered;
+        if (trial is not [var first, ..]) return offered;
+        // To wait for that host in a busy queue would cost the item its place, which is too much after only two losses.
+        return sessions.Find(session => session.Worker == first.Runner && session.HasRoom)
+            ?? (ItemCrashRules.TakesTurns(suspect) ? null : offered);
     }
 
     bool MayRisk(QueueItem item, WorkerSession session, WallTime now) =>

@@ -18,7 +18,7 @@ static class QueueHealth
     public static bool IsOfWholeQueue(string type) => type is Full or Blocked or ScheduleTicker.Failing
         or DispatchHealth.NoHandler or DispatchHealth.Stalled or DispatchHealth.Failing or DispatchHealth.Suspected;
 
-    public static void Check(IReadOnlyCollection<LocalQueue> queues, bool missesHosts, Instant now, List<HealthProblem> problems)
+    public static void Check(IReadOnlyCollection<LocalQueue> queues, bool missesHosts, Now now, List<HealthProblem> problems)
     {
         if (Names(queue => queue.Replica.Offered.Lost > 0) is { } incomplete)
             problems.Add(new HealthProblem(ItemsLost,
@@ -50,7 +50,7 @@ static class QueueHealth
 
         string? Names(Func<LocalQueue, bool> hasProblem) => List(queues.Where(hasProblem).Select(queue => queue.Name));
 
-        bool IsLate(Instant? since) => since is { } start && now - start >= MaxWait;
+        bool IsLate(Instant? since) => since is { } start && now.Monotonic - start >= MaxWait;
 
         bool HasOneCopy(LocalQueue queue) => queue.Placement is { Spec.Copies: > 1 } && (queue.Replica.IsAlone
             ? queue.Replica.Store.Backlog.Count > 0 && missesHosts

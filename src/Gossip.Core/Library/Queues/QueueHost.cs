@@ -43,6 +43,9 @@ sealed class QueueHost(IMemberList members, OwnRecords records, Outbox outbox, R
     public RunBudget Budget => field ??= new RunBudget(this);
     public QueueRejoin Rejoin => field ??= new QueueRejoin(this, Timings, KnownPeers);
 
+    /// <summary>Of the hosts that have not shut down.</summary>
+    public bool HasMajority => Authority.Count(members, ignoresStopped: true).HasMajority;
+
     /// <summary>The other side of a partition may be the larger. Hosts that have shut down are on neither side.</summary>
     public bool IsOutnumbered
     {

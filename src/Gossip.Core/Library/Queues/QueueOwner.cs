@@ -18,6 +18,7 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
     readonly QueueDispatcher dispatcher = new(queue, host, replica);
     readonly QueueWatches watches = new(host, replica);
     readonly DeadLetterExpiry expiry = new(host, replica.Store);
+    readonly ProvisionalItems provisional = new(replica.Store);
     readonly OwnerCalls ownCalls = new(host);
     readonly Queue<Action<Turn>> deferred = [];
     readonly Queue<(long Change, NodeId Caller, QueueResult Result, bool NeedsCopies)> responses = [];
@@ -87,6 +88,7 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
         Ticker?.OnChanged(item);
         Dependencies.OnChanged(item);
         expiry.OnChanged(item);
+        provisional.OnChanged(item);
     }
 
     public void Decide(Turn turn)
@@ -103,15 +105,16 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
         if (!host.Rejoin.IsCurrent) return;
         Snapshots.Sweep(turn);
         Dependencies.Flush(turn);
+        provisional.Flush(dispatcher.Policy.Retention, turn.Wall);
         if (Ticker is { } ticker) ticker.Tick(turn);
         else dispatcher.Assign(placement.HasOldHosts, Snapshots.IsFull, turn);
-        if (!host.IsOutnumbered) expiry.Flush(dispatcher.DeadLetterRetention, dispatcher.Policy.Retention, turn);
+        expiry.Flush(dispatcher.DeadLetterRetention, dispatcher.Policy.Retention, turn);
         watches.Sweep(turn);
     }
 
-    public void CheckHealth(List<HealthProblem> problems, Instant now)
+    public void CheckHealth(List<HealthProblem> problems, Now now)
     {
-        dispatcher.Health.Check(problems, now);
+        dispatcher.Health.Check(problems, store, now);
         if (CheckLimits(QueueCall.Of(QueueOperation.Enqueue, "")) is { } full)
             problems.Add(new HealthProblem(QueueHealth.Full, full.Explain(queue)));
         if (watches.WaitsForDeadLetter)

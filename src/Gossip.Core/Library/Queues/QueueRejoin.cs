@@ -20,7 +20,7 @@ sealed class QueueRejoin(QueueHost host, NodeTimings timings, KnownPeers known)
     /// <summary>For a peer that has died, and is not declared dead yet.</summary>
     static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>Where newer data is unlikely. It is below the timeout of a call, so no call fails because of it.</summary>
+    /// <summary>Where newer data is unlikely.</summary>
     readonly TimeSpan shortWait = TimeSpan.FromSeconds(Math.Min(25, timings.PartitionGrace.TotalSeconds));
 
     readonly LastPeers lastPeers = new(host.Records);
@@ -28,6 +28,11 @@ sealed class QueueRejoin(QueueHost host, NodeTimings timings, KnownPeers known)
     readonly Dictionary<NodeId, Instant> firstAsked = [];
     NodeId[] awaited = [];
     bool wasAlone, hasJustStopped, hasConnected, hasLogged;
+
+    /// <summary>It began without data, and has met no host that is up to date. So its word cannot end another's wait.</summary>
+    bool isBlank;
+
+    TimeSpan waitedBefore;
     ulong? storedVersion;
     Instant startedAt, askAt;
     Instant? majorityAt, currentAt;
@@ -40,7 +45,7 @@ sealed class QueueRejoin(QueueHost host, NodeTimings timings, KnownPeers known)
     /// <summary>The owners on this host have begun without knowing all their peers.</summary>
     public bool HasWaited { get; private set; }
 
-    public string Explanation => "jobs wait, because hosts that may have newer data have not been reached since the start. Start them, or "
+    string Explanation => "jobs wait, because hosts that may have newer data have not been reached since the start. Start them, or "
         + $"check the network. Without them, jobs go on within {timings.PartitionGrace.TotalSeconds:0} s";
 
     /// <param name="hasItems">The data directory has queues.</param>
@@ -48,6 +53,8 @@ sealed class QueueRejoin(QueueHost host, NodeTimings timings, KnownPeers known)
     {
         startedAt = turn.Monotonic;
         var stored = lastPeers.Read();
+        isBlank = stored is null && !hasItems;
+        waitedBefore = lastPeers.Waited;
         wasAlone = stored is [];
         hasJustStopped = lastPeers.StoppedAloneWithin(shortWait, turn.Wall);
         if (stored is not null) awaited = stored;
@@ -66,6 +73,13 @@ sealed class QueueRejoin(QueueHost host, NodeTimings timings, KnownPeers known)
 
     public void OnReport(NodeId sender, in RejoinReport report, Turn turn)
     {
+        isBlank &= report.State == RejoinState.Waiting;
+        if (isBlank && !IsOver(turn.Monotonic))
+        {
+            // The sender is about to copy its old items here.
+            IsCurrent = false;
+            currentAt = null;
+        }
         if (!IsCurrent) reports[sender] = report.State;
         if (report.WantsResponse && host.Members.Find(sender) is { } peer)
             host.SendDatagram(peer, new RejoinReport(OwnState(turn.Monotonic), WantsResponse: false), turn);
@@ -104,7 +118,7 @@ sealed class QueueRejoin(QueueHost host, NodeTimings timings, KnownPeers known)
         var own = OwnState(now);
         var peers = LivePeers();
         if (own == RejoinState.Current) currentAt ??= now;
-        if (currentAt is null && now >= askAt) Ask(peers, own, turn);
+        if (currentAt is null && (now >= askAt || peers.Any(peer => !firstAsked.ContainsKey(peer.Id)))) Ask(peers, own, turn);
 
         RejoinState?[] states = [own, .. peers.Select(peer => StateOf(peer, now))];
         var isResolved = states.Contains(RejoinState.Current) || Array.TrueForAll(states, state => state == RejoinState.Complete);
@@ -112,8 +126,10 @@ sealed class QueueRejoin(QueueHost host, NodeTimings timings, KnownPeers known)
         if (isResolved && host.HasSynced) currentAt ??= HasWaited && peers.Length > 0 ? now + timings.Comeback : now;
 
         IsCurrent = currentAt <= now;
-        IsWaiting = host.HasSynced && currentAt is null && states.Contains(RejoinState.Waiting);
+        IsWaiting = host.HasSynced && currentAt is null && states.Contains(RejoinState.Waiting) && !states.Contains(null);
         HasWaited |= IsWaiting;
+        isBlank &= !states.Skip(1).Contains(RejoinState.Current);
+        if (IsCurrent || IsWaiting) lastPeers.SetWaited(IsCurrent ? TimeSpan.Zero : now - startedAt + waitedBefore, turn);
         if (IsWaiting && !hasLogged && !IsInShortWait(now))
         {
             hasLogged = true;
@@ -134,7 +150,7 @@ sealed class QueueRejoin(QueueHost host, NodeTimings timings, KnownPeers known)
 
     RejoinState OwnState(Instant now)
     {
-        if (IsCurrent || now >= startedAt + timings.PartitionGrace) return RejoinState.Current;
+        if (IsCurrent || IsOver(now)) return RejoinState.Current;
         if (currentAt is not null) return RejoinState.Complete;
         var members = host.Members;
         var missing = awaited.Count(IsMissing);
@@ -156,6 +172,8 @@ sealed class QueueRejoin(QueueHost host, NodeTimings timings, KnownPeers known)
         if (reports.TryGetValue(peer.Id, out var state)) return state;
         return firstAsked.TryGetValue(peer.Id, out var asked) && now - asked >= ResponseTimeout ? RejoinState.Complete : null;
     }
+
+    bool IsOver(Instant now) => !IsInShortWait(now) && now - startedAt + waitedBefore >= timings.PartitionGrace;
 
     bool IsMissing(NodeId peer) =>
         host.Members.Find(peer) is not ({ IsLive: true } or { State: MemberState.Left }) && !host.Members.IsDeleted(peer);

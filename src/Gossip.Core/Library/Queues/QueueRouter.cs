@@ -260,7 +260,7 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
 
     public void CheckHealth(List<HealthProblem> problems, Now now)
     {
-        if (queues.Count > 0) QueueHealth.Check(queues.Values, host.Auction.MissesHosts, now.Monotonic, problems);
+        if (queues.Count > 0) QueueHealth.Check(queues.Values, host.Auction.MissesHosts, now, problems);
         if (queues.Count > 0) host.Rejoin.CheckHealth(problems);
         host.Pager.CheckHealth(problems, now.Monotonic);
     }

@@ -59,7 +59,7 @@ sealed class ReadyItems(QueueHost host, QueueStore store)
         {
             if (item.Details.IsProvisional)
             {
-                store.Merge(CheckId(item, retention, now), now);
+                store.Merge(ProvisionalItems.CheckId(item, store, retention, now), now);
                 continue;
             }
             if (item.Details.KeyHash == 0 || NextOf(item.Details.KeyHash) == item.Key) return item;
@@ -67,27 +67,6 @@ sealed class ReadyItems(QueueHost host, QueueStore store)
             SetHeld(item, true, now);
         }
         return null;
-    }
-
-    /// <summary>The next version of a provisional item. A duplicate does not run, but ends as the item that had its id first.</summary>
-    QueueItem CheckId(QueueItem item, long retention, WallTime now)
-    {
-        var original = store.FindOwned(item.Id, now).Select(twin => twin.Item)
-            .FirstOrDefault(twin => twin is { Details.IsProvisional: false, State: not (ItemState.Cancelled or ItemState.Deleted) });
-        return original switch
-        {
-            null => item with { Version = item.Version + 1, Details = item.Details with { IsProvisional = false } },
-            { State: ItemState.Succeeded } => item.Finish(ItemState.Succeeded, now, retention, original.Body),
-            { State: ItemState.Dead } => item.To(ItemState.Dead, now) with { Failures = original.Failures, Error = original.Error },
-            _ => item.To(ItemState.Waiting, now) with
-            {
-                Details = item.Details with
-                {
-                    After = [new JobRef(store.Rows.Queue, original.Id, original.Key, original.Slot) { AcceptsAnyEnd = true }],
-                    Sequence = Math.Max(item.Details.Sequence, original.Details.Sequence + 1), // Or they would wait for each other.
-                },
-            },
-        };
     }
 
     Dot? NextOf(ulong keyHash) => stopping.Count > 0 && stopping.ContainsValue(keyHash) ? null : store.Order.Next(keyHash);

@@ -2,7 +2,7 @@ using Gossip.Core.Turns;
 
 namespace Gossip.Core.Queues;
 
-/// <summary>Which calls an owner executes while its host waits to rejoin. Callers repeat the others until their timeout.</summary>
+/// <summary>Which calls an owner executes while its host waits to rejoin. Callers repeat the others until the wait is over.</summary>
 static class RejoinCalls
 {
     public static bool MayExecute(string queue, in QueueCall call, QueueStore store, QueueRejoin rejoin, Turn turn)

@@ -182,7 +182,7 @@ static class WireSamples
         }),
         Of(new QueueGrant("mail", 9, 3, [Item], [new QueueRun(Item.Key, 1)], [new QueueRun(Item.Key, 2)]) { HasWaiting = true }),
         Of(new QueuePush("mail", 9, 4, [new KeyRange(Item.Key, 8)], [Item]) { Slots = new(5) }),
-        Of(new QueuePushAck("mail", 9, 4)),
+        Of(new QueuePushAck("mail", 9, 4) { IsFull = true }),
         Of(new QueueProbe("mail", 9, 5) { Slots = new(5) }),
         Of(new QueueDrained("mail", 5)),
         Of(new QueueOffer("mail", 6, [new KeyRange(new Dot(new WriterId(7), 1), 3)]) { Slots = new(5) }),

@@ -18,7 +18,8 @@ public sealed class OfferedItemsTests
     {
         var host = new QueueHost(members, null!, null!, new RandomStream(1), () => 0)
         {
-            PartitionGrace = TimeSpan.Zero,
+            Timings = NodeTimings.Lan,
+            KnownPeers = new(),
             Auction = null!,
             SpecOf = _ => QueueSpec.Default,
             IsPaused = _ => false,
