@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Gossip.Cli.Demo;
 using Gossip.Node;
 using Gossip.Node.Sealing;
@@ -9,6 +10,9 @@ namespace Gossip.Bench.Peers;
 /// <summary>Three Gossip hosts on loopback, with data directories and default timings.</summary>
 static class GossipHosts
 {
+    /// <summary>In a host: the timestamp at which <see cref="IHost.StartAsync"/> returned.</summary>
+    public static long StartedAt { get; private set; }
+
     /// <summary>The arguments of each host, for <see cref="Configure"/>.</summary>
     public static string[][] Arguments(BenchRun run)
     {
@@ -35,6 +39,7 @@ static class GossipHosts
         });
         var host = builder.Build();
         await host.StartAsync();
+        StartedAt = Stopwatch.GetTimestamp();
         await foreach (var state in host.Services.GetRequiredService<IGossip>().WatchAsync())
             if (state.Members.Length == BenchRun.Hosts) break;
         return host;

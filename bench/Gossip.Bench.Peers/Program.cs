@@ -51,6 +51,7 @@ Dictionary<string, Func<BenchRun, Task<Row[]>>> benchmarks = new()
     ["state"] = StateBench.RunAsync,
     ["lock"] = LockBench.RunAsync,
     ["singleton"] = SingletonBench.RunAsync,
+    ["takeover"] = SingletonBench.RunTakeoversAsync,
     ["schedule"] = ScheduleBench.RunAsync,
     ["idle"] = IdleBench.RunAsync,
     ["idle-shards"] = IdleShardsBench.RunAsync,

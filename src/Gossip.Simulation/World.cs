@@ -74,6 +74,7 @@ internal sealed class World
     public SimNetwork Network { get; }
     public SimNode[] Nodes { get; }
     public SimLoad Load => field ??= new(this);
+    public SimWatches Watches => field ??= new(this);
     public NodeTimings Timings { get; }
 
     /// <summary>The root of all that is random in this run; take a stream with <see cref="Core.Primitives.RandomStream.For"/>.</summary>

@@ -160,7 +160,7 @@ public sealed class TestHost
 
     bool HasTimers => sandbox.WallTimers.Next != long.MaxValue;
 
-    MemoryDisk NewDisk() => new(Cluster.Timekeeper.OnActivity);
+    MemoryDisk NewDisk() => new(Cluster.Timekeeper.OnActivity, () => (uint)sandbox.RandomSeed);
 
     void Kill()
     {

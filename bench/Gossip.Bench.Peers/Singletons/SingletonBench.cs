@@ -9,6 +9,7 @@ namespace Gossip.Bench.Peers.Singletons;
 static class SingletonBench
 {
     const int Kill = 9, Terminate = 15, Stop = 19;
+    const string Fast = "fast";
 
     static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250), Timeout = TimeSpan.FromSeconds(Row.MaxSeconds);
 
@@ -49,20 +50,74 @@ static class SingletonBench
             [.. systems.Zip(seconds, (system, value) => new Result(system.Name, value)).Skip(1)]);
     }
 
+    /// <summary>The takeovers that wait for no lease. Only one cluster runs at a time. Each figure is a median.</summary>
+    public static async Task<Row[]> RunTakeoversAsync(BenchRun run)
+    {
+        var postgres = Postgres.Start(run);
+        var redis = RedisServer.Start(run);
+        List<Row> samples = [];
+        for (var left = run.Count(full: 5, quick: 1); left > 0; left--)
+        {
+            samples.Add(await CompareAsync("SIGTERM", Terminate, [], PeerLocks.OnRedis, redis));
+            samples.Add(await CompareAsync("kill -9 with FastFailover", Kill, [Fast], PeerLocks.OnPostgres, postgres));
+            samples.Add(await RestartAsync(run.Options));
+            foreach (var line in samples[^3..].SelectMany(row => row.Markdown())) Console.Error.WriteLine(line);
+        }
+        return [.. samples.GroupBy(row => row.What).Select(rows => new Row(rows.Key, "s", Row.Percentile(rows.Select(row => row.Ours), 50),
+            rows.First().Peers[0] with { Value = Row.Percentile(rows.Select(row => row.Peers[0].Value), 50) }))];
+
+        async Task<Row> CompareAsync(string what, int signal, string[] options, string peer, string connection)
+        {
+            using var sample = new BenchRun(run.Options);
+            string[][] arguments = [.. GossipHosts.Arguments(sample).Select(args => args.Concat(options).ToArray())];
+            var ours = await FailOverAsync(await StartSettledAsync(sample, "gossip-singleton", arguments), signal);
+            sample.Dispose();
+            var peers = await StartSettledAsync(sample, "peer-election", PeerLocks.Arguments(peer, connection));
+            return new Row($"Takeover: {what} to running elsewhere", "s", ours, new Result(peer, await FailOverAsync(peers, signal)));
+        }
+    }
+
+    static async Task<Row> RestartAsync(BenchOptions options)
+    {
+        using var sample = new BenchRun(options);
+        var arguments = GossipHosts.Arguments(sample);
+        var cluster = await StartSettledAsync(sample, "gossip-singleton", arguments);
+        var (holder, _) = (await LatestStartAsync(cluster, after: 0))!.Value;
+        var index = Array.IndexOf(cluster, holder);
+        var killed = Stopwatch.GetTimestamp();
+        holder.Process.Kill();
+        await holder.Process.WaitForExitAsync();
+        var launched = Stopwatch.GetTimestamp();
+        cluster[index] = (await sample.StartAllAsync("gossip-singleton", [arguments[index]]))[0];
+        var next = await LatestStartAsync(cluster, after: killed) ?? throw new TimeoutException("the singleton did not start again");
+        var appStart = Stopwatch.GetElapsedTime(launched, long.Parse(await cluster[index].CallAsync("app")));
+        return new Row("Takeover: kill -9 and restart to running again", "s", Stopwatch.GetElapsedTime(killed, next.At).TotalSeconds,
+            new Result("The app's own start", appStart.TotalSeconds));
+    }
+
+    static async Task<HostProcess[]> StartSettledAsync(BenchRun run, string kind, string[][] arguments)
+    {
+        var cluster = await run.StartAllAsync(kind, arguments);
+        _ = await LatestStartAsync(cluster, after: 0) ?? throw new TimeoutException($"no {kind} host started the singleton");
+        await Task.Delay(Random.Shared.Next(1_500, 2_500));
+        return cluster;
+    }
+
     public static async Task RunGossipHostAsync(string[] args)
     {
         using var host = await GossipHosts.StartAsync(args, options => options.AddSingleton("outbox", (_, stop) =>
         {
             OnStarted();
             return Task.Delay(System.Threading.Timeout.Infinite, stop);
-        }));
+        }, singleton => singleton.FastFailover = args[^1] == Fast));
         await Task.WhenAny(ServeAsync(), host.WaitForShutdownAsync());
     }
 
     /// <summary>In a host: the singleton's code has begun. All processes of a Linux machine share this clock.</summary>
     public static void OnStarted() => Volatile.Write(ref startedAt, Stopwatch.GetTimestamp());
 
-    public static Task ServeAsync() => HostProcess.ServeAsync(_ => Task.FromResult($"{Volatile.Read(ref startedAt)}"));
+    public static Task ServeAsync() =>
+        HostProcess.ServeAsync(words => Task.FromResult($"{(words is ["app"] ? GossipHosts.StartedAt : Volatile.Read(ref startedAt))}"));
 
     static Task<double[]> FailOverAllAsync(List<HostProcess[]> clusters, int signal) => Task.WhenAll(clusters.Select(async cluster =>
     {
@@ -76,6 +131,7 @@ static class SingletonBench
         var (holder, _) = (await LatestStartAsync(cluster, after: 0))!.Value;
         var signalled = Stopwatch.GetTimestamp();
         if (Signal(holder.Process.Id, signal) != 0) throw new IOException("the singleton's host has exited by itself");
+        await Task.Delay(PollInterval); // A poll would compete with the takeover for the processors.
         var next = await LatestStartAsync([.. cluster.Where(host => host != holder)], after: signalled);
         return next is { At: var started } ? Stopwatch.GetElapsedTime(signalled, started).TotalSeconds : double.PositiveInfinity;
     }

@@ -273,8 +273,8 @@ sealed class Beliefs(NodeConfig config, ulong boot, Outbox outbox, List<MemberCh
         else RememberedAddresses.Remove(after.Id);
         if (before?.State != after.State)
             turn.Note(new NodeNote(
-                after.State == MemberState.Alive ? NoteLevel.Information : NoteLevel.Warning, "MemberChanged", after.Name,
-                $"{after.State} at incarnation {after.Incarnation}"));
+                after.State is MemberState.Suspect or MemberState.Dead ? NoteLevel.Warning : NoteLevel.Information, "MemberChanged",
+                after.Name, $"{after.State} at incarnation {after.Incarnation}"));
     }
 
     void Put(Member? before, Member after)

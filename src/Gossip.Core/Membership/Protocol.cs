@@ -22,8 +22,10 @@ static class Protocol
     public const ProtocolLevel Autoscalers = ProtocolLevel.V2;
     public const ProtocolLevel Broadcasts = ProtocolLevel.V3;
     public const ProtocolLevel BulkRounds = ProtocolLevel.V3;
+    public const ProtocolLevel ClaimReports = ProtocolLevel.V4;
     public const ProtocolLevel ClusterIds = ProtocolLevel.V3;
     public const ProtocolLevel ClusterRanges = ProtocolLevel.V2;
+    public const ProtocolLevel FastFailover = ProtocolLevel.V4;
     public const ProtocolLevel Finalizers = ProtocolLevel.V2;
     public const ProtocolLevel FloatingAddresses = ProtocolLevel.V3;
     public const ProtocolLevel ForgottenKeys = ProtocolLevel.V3;

@@ -1,3 +1,4 @@
+using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Turns;
 
@@ -14,13 +15,17 @@ sealed class Refusals(NodeConfig config, Beliefs beliefs, ProbeCycle probe, Loca
     /// <param name="Number">Of the wait for relays, or 0 while only a stream was asked.</param>
     readonly record struct Refusal(Incarnation Of, ulong Number, Instant Due = default);
 
+    /// <summary>Replaces a gossip tick when an established connection was reset as well.</summary>
+    static readonly TimeSpan TickAfterReset = TimeSpan.FromMilliseconds(10);
+
     readonly Dictionary<NodeId, Refusal> open = [];
     ulong last;
 
-    public void OnRefused(Member member, Turn turn)
+    public void OnRefused(Member member, StreamFailure why, Turn turn)
     {
         if (member.DownPaths != LinkPaths.None) return; // a firewall's, and probes of the link keep causing more
-        if (!open.TryGetValue(member.Id, out var refusal) || refusal.Of != member.Incarnation)
+        if (why == StreamFailure.ResetAndRefused) AskRelays(member, turn, TickAfterReset);
+        else if (!open.TryGetValue(member.Id, out var refusal) || refusal.Of != member.Incarnation)
         {
             open[member.Id] = new Refusal(member.Incarnation, 0);
             probe.AskByStream(member, turn);
@@ -28,9 +33,9 @@ sealed class Refusals(NodeConfig config, Beliefs beliefs, ProbeCycle probe, Loca
         else if (refusal.Number == 0) AskRelays(member, turn);
     }
 
-    void AskRelays(Member member, Turn turn)
+    void AskRelays(Member member, Turn turn, TimeSpan? tick = null)
     {
-        var wait = Timeouts.For(beliefs.Links.SlowestRoundTrip, config.Timings.GossipInterval) * 2;
+        var wait = Timeouts.For(beliefs.Links.SlowestRoundTrip, tick ?? config.Timings.GossipInterval) * 2;
         wait += health.LagWith(member.Id);
         open[member.Id] = new Refusal(member.Incarnation, ++last, turn.Monotonic + wait);
         probe.AskRelays(member, turn);

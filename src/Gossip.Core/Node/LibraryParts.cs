@@ -26,31 +26,36 @@ sealed class LibraryParts
     readonly LockPeers peers;
 
     public LibraryParts(
-        NodeConfig config, bool hasMetOthers, Voter voter, LeaseHolder leases, VoterBook voters, Proposer proposer, SlotTable slots,
-        Swim swim, Replicator replicator, IItemStore? items, Outbox outbox)
+        NodeConfig config, bool hasMetOthers, VoterParts voting, LeaseHolder leases, VoterBook voters, Proposer proposer, SlotTable slots,
+        Swim swim, Replicator replicator, StoreContents contents, Outbox outbox)
     {
         var registers = new TextRegisters(proposer, slots.Objects);
         var epochs = new FencingEpochs(registers);
         peers = new LockPeers(voters, swim, outbox);
         var lookups = new LockLookups(voters, swim, peers);
         var wasAlone = voters.List is not null && !hasMetOthers && !replicator.IsDamaged;
-        Locks = new LockClient(config, leases, voters, swim, epochs, peers, lookups, outbox);
+        var claims = new OwnClaims(config, contents.Processes, outbox);
+        Locks = new LockClient(config, leases, voters, swim, epochs, peers, lookups, claims, outbox);
+        Watch = new HolderWatch(config, voting.Voter, Locks, swim);
+        var grantees = new GranteeLog(voting.Voter, swim, replicator.Own);
+        var recovery = new GrantRecovery(config, contents.Processes, voting, grantees, voters, swim, outbox);
         scheduler = new Scheduler(new ScheduleContext(config.Card.Name, registers, Locks, peers, swim), slots);
         var auction = Auction = new GroupAuction(swim, slots);
-        Queues = new QueueRouter(config, swim, auction, slots.Objects, replicator.Own, items, outbox);
+        Queues = new QueueRouter(config, swim, auction, slots.Objects, replicator.Own, contents.Items, outbox);
         var (bids, records) = (new OwnBids(auction, swim), new GroupRecords(registers, slots.Objects));
-        var shards = new ShardController(config, swim, voters, bids, outbox);
+        var shards = new ShardController(config, swim, voters, bids, outbox) { FollowsCrash = contents.Processes?.Crashed.Length > 0 };
         var copies = new StateHost(config, swim, auction, records, new StateServer(swim, replicator.Own, outbox), replicator.Own, outbox);
         State = new StateRouter(copies, Locks, shards, bids, slots.Objects, replicator.IsDamaged);
-        var hostLocks = new HostLocks(Locks) { OwnerChanged = State.OnLock };
+        var hostLocks = new HostLocks(Locks, peers) { OwnerChanged = State.OnLock };
         var placements = new GroupPlacements(swim, auction, shards, Queues, records);
         crashes = new CrashGuard(swim, new WorkLedger(swim, replicator.Own, outbox), Queues.Isolation);
         All =
         [
-            new LockVoter(voter, voters, swim, epochs, outbox, wasAlone), Locks, lookups, hostLocks,
+            new LockVoter(voting.Voter, voters, swim, epochs, recovery, Watch, outbox, wasAlone),
+            recovery, Watch, claims, Locks, lookups, hostLocks,
             scheduler,
             auction, Queues, shards, State, crashes,
-            new ReachabilityHealth(voters, swim),
+            new ReachabilityHealth(voters, swim), new WorkHealth(config, slots),
             new Broadcaster(swim, outbox),
             new HostSurvey(swim, peers, hostLocks, scheduler, shards, Queues, placements, outbox),
         ];
@@ -59,6 +64,8 @@ sealed class LibraryParts
     public INodePart[] All { get; }
     public GroupAuction Auction { get; }
     public LockClient Locks { get; }
+
+    public HolderWatch Watch { get; }
     public QueueRouter Queues { get; }
     public StateRouter State { get; }
 

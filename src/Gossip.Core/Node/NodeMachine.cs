@@ -124,7 +124,7 @@ sealed class NodeMachine
         strong = new Proposer(Voters, swim, slots.Objects, replicator, new Mirror(slots.Objects, replicator), outbox);
         voting = new VoterParts(config, HasMetOthers(config), Voters, Registers, strong, slots, swim, replicator, outbox, contents);
         Library = new LibraryParts(
-            config, HasMetOthers(config), voting.Voter, leases, Voters, strong, slots, swim, replicator, contents.Items, outbox);
+            config, HasMetOthers(config), voting, leases, Voters, strong, slots, swim, replicator, contents, outbox);
         parts = new NodeParts([
             clock = new ClockMonitor(swim, replicator.Stamps), identity = new ClusterIdentity(config.Timings, swim, Voters, replicator.Own),
             swim, WatchAuthority(config), replicator, slots, new LingeringPods(slots, swim), new QuotaBook(slots, swim), views, bidder,
@@ -220,6 +220,7 @@ sealed class NodeMachine
                 break;
             case NodeInputKind.StreamFailed:
                 swim.OnStreamFailed(input.Peer, input.Failure, turn);
+                Library.Watch.OnStreamFailed(input.Peer, input.Failure, turn);
                 break;
             case NodeInputKind.TimerDue:
                 parts.Fire(input.Timer, turn);

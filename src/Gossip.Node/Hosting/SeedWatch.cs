@@ -4,6 +4,7 @@ using Gossip.Core;
 using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Core.Requests;
 using Gossip.Node.Loop;
 using Gossip.Node.Transport;
 using Microsoft.Extensions.Logging;
@@ -56,7 +57,7 @@ sealed partial class SeedWatch(
                 await Task.Delay(IsAlone ? timings.JoinRetry : timings.DeadRetry, cancel).ConfigureAwait(false);
                 await FindAgainAsync(cancel).ConfigureAwait(false);
                 if (!IsAlone || Clocks.Read().Monotonic < tellAt) continue;
-                await TellAsync(cancel).ConfigureAwait(false);
+                if (!await HaveAllPeersLeftAsync(cancel).ConfigureAwait(false)) await TellAsync(cancel).ConfigureAwait(false);
                 tellAt = Clocks.Read().Monotonic + Again;
             }
         }
@@ -64,6 +65,12 @@ sealed partial class SeedWatch(
         {
         }
     }
+
+    /// <summary>Then it is no fault that the seeds are silent.</summary>
+    async Task<bool> HaveAllPeersLeftAsync(CancellationToken cancel) =>
+        await loop.AskAsync(Look.WithoutPods, cancel).ConfigureAwait(false) is Seen { View: var view }
+        && view.Nodes.Select(node => node.Member).Where(member => member.Id != view.Self).ToArray() is [_, ..] peers
+        && Array.TrueForAll(peers, peer => peer.State is MemberState.Left or MemberState.Away);
 
     async Task FindAgainAsync(CancellationToken cancel)
     {

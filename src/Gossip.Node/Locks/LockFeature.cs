@@ -42,12 +42,12 @@ sealed partial class LockFeature : IHostFeature
         (await AcquireAsync(scope, name, Timeout.InfiniteTimeSpan, cancel).ConfigureAwait(false))!;
 
     /// <summary>For declared work, which has no caller to tell that this host holds too many locks, and so keeps trying.</summary>
-    public async Task<IGossipLock> AcquireForWorkAsync(LockScope scope, string name, CancellationToken cancel)
+    public async Task<IGossipLock> AcquireForWorkAsync(LockScope scope, string name, bool fastFailover, CancellationToken cancel)
     {
         while (true)
             try
             {
-                return await AcquireAsync(scope, name, cancel).ConfigureAwait(false);
+                return (await AcquireAsync(scope, name, Timeout.InfiniteTimeSpan, fastFailover, cancel).ConfigureAwait(false))!;
             }
             catch (GossipRefusedException error)
             {
@@ -57,7 +57,10 @@ sealed partial class LockFeature : IHostFeature
     }
 
     /// <param name="timeout">Null not to wait for a holder: the result is then null if there is one.</param>
-    public async Task<IGossipLock?> AcquireAsync(LockScope scope, string name, TimeSpan? timeout, CancellationToken cancel)
+    public Task<IGossipLock?> AcquireAsync(LockScope scope, string name, TimeSpan? timeout, CancellationToken cancel) =>
+        AcquireAsync(scope, name, timeout, fastFailover: false, cancel);
+
+    async Task<IGossipLock?> AcquireAsync(LockScope scope, string name, TimeSpan? timeout, bool fastFailover, CancellationToken cancel)
     {
         cancel.ThrowIfCancellationRequested();
         var held = new HeldLock(Interlocked.Increment(ref lastId), scope, name, ReleaseAsync);
@@ -66,7 +69,7 @@ sealed partial class LockFeature : IHostFeature
         open[held.Id] = held;
         try
         {
-            var outcome = await WaitAsync(held, timeout, cancel).ConfigureAwait(false);
+            var outcome = await WaitAsync(held, timeout, fastFailover, cancel).ConfigureAwait(false);
             if (outcome.Status == LockStatus.Unavailable) throw new TimeoutException();
             result = outcome.Status == LockStatus.Held ? "acquired" : "busy";
             return outcome.Status == LockStatus.Held ? held : null;
@@ -88,9 +91,9 @@ sealed partial class LockFeature : IHostFeature
         }
     }
 
-    async Task<LockChanged> WaitAsync(HeldLock held, TimeSpan? timeout, CancellationToken cancel)
+    async Task<LockChanged> WaitAsync(HeldLock held, TimeSpan? timeout, bool fastFailover, CancellationToken cancel)
     {
-        var request = new AcquireLock(held.Id, FullName(held.Scope, held.Name), Waits: timeout is not null);
+        var request = new AcquireLock(held.Id, FullName(held.Scope, held.Name), Waits: timeout is not null) { FastFailover = fastFailover };
         if (await context.Loop.AskAsync(request, CancellationToken.None).ConfigureAwait(false) is Refused refused)
             throw refused.Because == RefusedBecause.TooLarge ? new GossipRefusedException(refused.Message) : Stopped();
         if (hasEnded) throw Stopped();

@@ -32,6 +32,8 @@ sealed class LoopEffects(
         transport.SendFrame(to, frame);
     }
 
+    public override void Watch(NodeAddress peer, bool isWatched) => transport.Watch(peer, isWatched);
+
     public override void Wake(NodeTimer timer, TimeSpan after) => timers.Add(timer, Now + after);
     public override void Cancel(NodeTimer timer) => timers.Remove(timer);
     public override int UnreadInputs => arrivals.ProbeCount;

@@ -1,5 +1,7 @@
 using System.Diagnostics;
 using Gossip.Core.Ports;
+using Gossip.Node.Features;
+using Gossip.Node.Loop;
 using Gossip.Node.Metrics;
 using Gossip.Node.Work;
 using Gossip.Node.Workloads;
@@ -12,6 +14,9 @@ namespace Gossip.Node.Runtimes;
 sealed record WorkloadHost(WorkloadSet Workloads, string Node, HostApp App, NodeMeter? Meter = null)
 {
     public WorkRunner Runner { get; init; } = new(Node, App, Meter);
+
+    /// <summary>It is created after the runtimes.</summary>
+    public Func<NodeLoop?> Loop { get; init; } = () => null;
 }
 
 /// <summary>One attempt of one container: a run of a workload's code, from the start of its scope to the end of it.</summary>
@@ -98,7 +103,13 @@ sealed partial class WorkloadRun(WorkloadHost host, Workload workload, PodLaunch
                 else if (!stop.IsCancellationRequested) Returned(context.PodName);
             },
         };
+        var failures = new FailureReporter($"replica {launch.Name}", host.App.Time, host.Loop(), launch.Pod)
+        {
+            MayHaveFailed = report.Attempt > 0,
+        };
+        failures.OnStarting();
         var (outcome, error) = await host.Runner.RunAsync(run, stop.Token).ConfigureAwait(false);
+        failures.OnEnded(new WorkResult(outcome, error));
         if (outcome == WorkOutcome.Returned && workload is { IsOnEveryHost: true, Options.RestartPolicy: RestartPolicy.OnFailure })
         {
             // What it did may last only as long as this process, so the pod stays, and runs again when the host restarts.

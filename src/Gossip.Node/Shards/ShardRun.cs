@@ -15,6 +15,7 @@ sealed partial class ShardRun(FeatureContext context, LockFeature locks, StateFe
     readonly CancellationTokenSource moved = new();
     readonly ILogger logger = context.App.LoggerOf($"Gossip.Shard.{set.Name}");
     readonly string id = string.Create(CultureInfo.InvariantCulture, $"{set.Name}/{index}");
+    readonly FailureReporter failures = new(FormattableString.Invariant($"shard {set.Name}/{index}"), context.App.Time, context.Loop);
     int attempts;
 
     /// <summary>Runs none of the app's code on the caller's thread.</summary>
@@ -29,7 +30,9 @@ sealed partial class ShardRun(FeatureContext context, LockFeature locks, StateFe
         while (!owned.IsCancellationRequested)
             try
             {
-                await using var held = set.Options.Exclusive ? await locks.AcquireForWorkAsync(LockScope.Shard, id, owned.Token) : null;
+                await using var held = set.Options.Exclusive
+                    ? await locks.AcquireForWorkAsync(LockScope.Shard, id, set.Options.FastFailover, owned.Token)
+                    : null;
                 using var stop = CancellationTokenSource.CreateLinkedTokenSource(owned.Token, held?.Lost ?? default);
                 await RestartUntilAsync(held, stop.Token);
             }
@@ -46,14 +49,18 @@ sealed partial class ShardRun(FeatureContext context, LockFeature locks, StateFe
         while (!stop.IsCancellationRequested)
         {
             var started = time.GetTimestamp();
+            failures.OnStarting();
+            WorkResult result = default;
             // Its own task, so that even a handler which blocks its thread can be abandoned.
-            var handler = context.App.Run(() => CallAsync(held, stop));
+            var handler = context.App.Run(async () => result = await CallAsync(held, stop));
             await handler.WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await handler.WaitAsync(set.Options.StopWithin, time, CancellationToken.None)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (!handler.IsCompleted) LogAbandoned();
+            else if (handler.IsCompletedSuccessfully) failures.OnEnded(result);
             await restart.WaitAsync(started, stop);
         }
+        failures.Clear();
     }
 
     Task<WorkResult> CallAsync(IGossipLock? held, CancellationToken stop) =>

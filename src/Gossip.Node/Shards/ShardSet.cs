@@ -18,6 +18,8 @@ sealed record ShardSet(string Name, int Count, ShardOptions Options, Func<ShardC
                 yield return $"Shards: {set.Name} has {set.Count} shards; must be from 1 to {ShardLayout.MaxCount}";
             if (WorkTimeout.Error(set.Options.Timeout) is { } timeout) yield return $"Shards: {set.Name}: {timeout}";
             foreach (var error in set.Options.PlacementErrors()) yield return $"Shards: {set.Name}: {error}";
+            if (set.Options is { FastFailover: true, Exclusive: false })
+                yield return $"Shards: {set.Name}: FastFailover needs Exclusive. Other shards wait for no lease, so remove it";
             if (set.Options.StopWithin < TimeSpan.Zero || set.Options.StopWithin > TimeSpan.FromDays(1))
                 yield return $"Shards: {set.Name}: StopWithin: {set.Options.StopWithin} must be from 0 to one day";
         }

@@ -17,6 +17,13 @@ public sealed class SingletonOptions : PlacementOptions
     /// How long a run may take, at most 45 days. Then its token is cancelled, and it fails and restarts. Default: null, for no limit.
     /// </summary>
     public TimeSpan? Timeout { get; set; }
+
+    /// <summary>
+    /// Another host takes over as soon as the holder's machine resets its connections and refuses new ones, as after a crash of the
+    /// process. A proxy or firewall can fake that, and two runs may then overlap. Fencing tokens and durable state stay safe.
+    /// Needs the default transport. Default: false, to wait until the lease has expired.
+    /// </summary>
+    public bool FastFailover { get; set; }
 }
 
 /// <summary>What one run of a singleton is given. Tests may create their own.</summary>

@@ -37,7 +37,9 @@ sealed partial class SingletonFeature(FeatureContext context, LockFeature locks,
         {
             await earlier.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             using var placement = CancellationTokenSource.CreateLinkedTokenSource(moved.Token, stopping.Token);
-            await ContendAsync(name, placement.Token);
+            var failures = new FailureReporter($"singleton {name}", context.App.Time, context.Loop);
+            await ContendAsync(name, failures, placement.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            failures.Clear();
         }), moved);
     }
 
@@ -53,19 +55,23 @@ sealed partial class SingletonFeature(FeatureContext context, LockFeature locks,
 
     ILogger LoggerOf(string name) => context.App.LoggerOf($"Gossip.Singleton.{name}");
 
-    async Task ContendAsync(string name, CancellationToken placed)
+    async Task ContendAsync(string name, FailureReporter failures, CancellationToken placed)
     {
         var (time, restart) = (context.App.Time, new RestartDelay(context.App.Time));
-        for (var attempt = 1; ; attempt++)
+        var fastFailover = context.Options.Singletons[name].Options.FastFailover;
+        for (var attempt = 1; !placed.IsCancellationRequested; attempt++)
         {
-            await using var held = await locks.AcquireForWorkAsync(LockScope.Singleton, name, placed);
+            failures.OnStarting(); // A long wait shows that it runs well on another host.
+            await using var held = await locks.AcquireForWorkAsync(LockScope.Singleton, name, fastFailover, placed);
             using var stop = CancellationTokenSource.CreateLinkedTokenSource(held.Lost, placed);
             var started = time.GetTimestamp();
-            var hasFailed = (await RunAsync(name, attempt, held, stop.Token)).Outcome == WorkOutcome.Failed;
+            failures.OnStarting();
+            var result = await RunAsync(name, attempt, held, stop.Token);
+            failures.OnEnded(result);
             if (stop.IsCancellationRequested) continue;
 
             // The cause of a failure may lie in this host, so another gets its turn at once. After a return, all wait.
-            if (hasFailed) await held.DisposeAsync();
+            if (result.Outcome == WorkOutcome.Failed) await held.DisposeAsync();
             await restart.WaitAsync(started, stop.Token);
         }
     }

@@ -59,7 +59,7 @@ sealed class FileStore(string folder, string node, Keyring? keyring = null) : IS
             MigrationCopy = migration?.Copy;
             var contents = ReadBack();
             reserve.TryTake();
-            return contents;
+            return contents with { Processes = held.RecordProcess() };
         });
     }
 

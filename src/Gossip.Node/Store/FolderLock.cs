@@ -1,4 +1,5 @@
 using System.Globalization;
+using Gossip.Core.Ports;
 
 namespace Gossip.Node.Store;
 
@@ -11,6 +12,7 @@ sealed class FolderLock : IDisposable
     const string OwnerSuffix = ".pid"; // beside it: a locked file cannot be read by others
 
     readonly FileStream held;
+    bool isRecorded;
 
     FolderLock(FileStream held) => this.held = held;
 
@@ -52,7 +54,36 @@ sealed class FolderLock : IDisposable
         }
     }
 
-    public void Dispose() => held.Dispose();
+    /// <summary>Null if the lock proves nothing here. The leases of a crashed process then have to expire.</summary>
+    public ProcessHistory? RecordProcess()
+    {
+        // Some file systems ignore locks, and .NET has a switch that turns them off.
+        if (!OperatingSystem.IsLinux() || Conflict(Path.GetDirectoryName(held.Name)!) is null) return null;
+        try
+        {
+            isRecorded = true;
+            return ProcessRecord.Append(held.SafeFileHandle, File.ReadAllText("/proc/sys/kernel/random/boot_id"));
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>This process goes on, perhaps with code that ignores its stop token. So it must not pass for crashed.</summary>
+    public void Dispose()
+    {
+        try
+        {
+            if (isRecorded) RandomAccess.SetLength(held.SafeFileHandle, 0);
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            // The disk has failed. The next process trusts the record only if it can truncate the file itself.
+        }
+        isRecorded = false;
+        held.Dispose();
+    }
 
     static StoreFault InUse(string folder, string path, Exception cause) =>
         new($"another node is using the data directory {folder} (pid {OwnerOf(path)}). Stop it, or choose another directory", cause);

@@ -37,6 +37,15 @@ static class Posix
         Sync(folder);
     }
 
+    /// <summary>The device and inode of an open file, which no other open file of this machine has. Null if they are unknown.</summary>
+    public static byte[]? InodeOf(SafeFileHandle file)
+    {
+        const int EmptyPath = 0x1000, DeviceAt = 136;
+        Span<byte> stat = stackalloc byte[256];
+        if (!OperatingSystem.IsLinux() || statx((int)file.DangerousGetHandle(), [0], EmptyPath, StatInode, stat) != 0) return null;
+        return (BitConverter.ToUInt32(stat) & StatInode) == 0 ? null : [.. stat.Slice(DeviceAt, 8), .. stat.Slice(InodeAt, 8)];
+    }
+
     /// <summary>
     /// Two numbers that no copy of this very file has, not even one with all times preserved. The first it keeps when it is renamed or
     /// written to: its inode and the time of its birth. The second it keeps while nobody touches it: the time of its last change, which

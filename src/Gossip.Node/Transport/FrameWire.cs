@@ -16,6 +16,7 @@ static class FrameWire
     public const int LengthPrefix = 4;
     public const int SealedMax = Limits.FramePayload + Limits.SealOverhead;
     public const int Hello = 18; // address 16, port 2
+    public const int WatchHello = Hello + 1; // see PeerWatch
     public const int SessionHello = Hello + SealContext.ChallengeLength;
     public const int SessionHelloSealed = SessionHello + Limits.SealOverhead;
 

@@ -25,6 +25,7 @@ abstract class NetworkTransport(TransportKind kind, string cluster, Keyring keyr
     readonly SealContext context = SealContext.ForDatagrams(cluster);
     readonly ReplayWindows replays = new(); // they outlive a change of address
     readonly ConcurrentDictionary<NodeAddress, StreamToPeer> streams = [];
+    readonly ConcurrentDictionary<NodeAddress, CancellationTokenSource> watches = [];
     volatile DatagramSocket datagrams = null!;
     volatile CancellationTokenSource stop = new(); // of all that uses the current address
     volatile StrongBox<NodeAddress> address = new();
@@ -135,8 +136,17 @@ abstract class NetworkTransport(TransportKind kind, string cluster, Keyring keyr
         }
     }
 
+    public void Watch(NodeAddress peer, bool isWatched)
+    {
+        if (watches.TryRemove(peer, out var earlier)) _ = earlier.CancelAsync();
+        if (!isWatched || kind != TransportKind.Sockets) return;
+        var ended = watches[peer] = new CancellationTokenSource();
+        _ = Task.Run(() => new PeerWatch(peer, () => Address, context, () => keyring, arrivals!).RunAsync(ended.Token));
+    }
+
     public async ValueTask DisposeAsync()
     {
+        foreach (var peer in watches.Keys) Watch(peer, isWatched: false);
         await stop.CancelAsync().ConfigureAwait(false);
         await CloseAsync().ConfigureAwait(false);
         datagrams.Dispose();

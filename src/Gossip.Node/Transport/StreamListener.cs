@@ -69,7 +69,8 @@ sealed class StreamListener(
             await socket.SendAsync(challenge, cancel).ConfigureAwait(false);
             var (hello, why) = await reader.ReadAsync(FrameWire.SessionHelloSealed, FrameWire.Handshake).ConfigureAwait(false);
             var isSession = hello.Length == FrameWire.SessionHello;
-            if (why == Reject.None && hello.Length != FrameWire.Hello && !(isSession && sessions is not null)) why = Reject.Malformed;
+            var isPlain = hello.Length is FrameWire.Hello or FrameWire.WatchHello;
+            if (why == Reject.None && !isPlain && !(isSession && sessions is not null)) why = Reject.Malformed;
             if (why == Reject.None)
             {
                 if (!strangers.Leave(stranger)) return; // pushed out a moment before
@@ -85,6 +86,8 @@ sealed class StreamListener(
 
             // The stream must be closed once the transport has stopped, or the peer's next frame would be lost in it.
             using var closing = cancel.Register(socket.Dispose);
+            if (why == Reject.None && hello.Length == FrameWire.WatchHello)
+                why = await ServeWatchAsync(reader, from, cancel).ConfigureAwait(false);
             while (why == Reject.None) why = await ServeFrameAsync(reader, from, cancel).ConfigureAwait(false);
             arrivals.Rejected(from, why);
         }
@@ -97,6 +100,20 @@ sealed class StreamListener(
         {
             Interlocked.Decrement(ref streams);
             if (stranger is not null) strangers.Leave(stranger);
+        }
+    }
+
+    /// <summary>Waits for the frame with which a <see cref="PeerWatch"/> ends in order.</summary>
+    async Task<Reject> ServeWatchAsync(FrameReader reader, NodeAddress from, CancellationToken cancel)
+    {
+        try
+        {
+            return (await reader.ReadAsync(Limits.SealOverhead, FrameWire.ReceiverIdle).ConfigureAwait(false)).Why;
+        }
+        catch (Exception reset) when (reset is SocketException or EndOfStreamException && !cancel.IsCancellationRequested)
+        {
+            arrivals.StreamFailed(from, StreamFailure.WatcherReset);
+            throw;
         }
     }
 

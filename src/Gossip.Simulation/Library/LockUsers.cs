@@ -66,7 +66,7 @@ internal sealed class LockUsers(World world) : IHostApp
         var id = ++lastId;
         var name = random.Chance(0.2) ? FormattableString.Invariant($"order-{id}") : FormattableString.Invariant($"lock-{random.Below(3)}");
         var call = calls[id] = new Call(node, node.Life, name);
-        node.Ask(new AcquireLock(id, name, Waits: random.Chance(0.7)), _ => { });
+        node.Ask(new AcquireLock(id, name, Waits: random.Chance(0.7)) { FastFailover = name == "lock-0" }, _ => { });
         if (random.Chance(0.3))
             HostAppScenario.After(node, TimeSpan.FromSeconds(random.Unit() * random.Unit()), () =>
             {

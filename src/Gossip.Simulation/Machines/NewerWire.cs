@@ -27,7 +27,8 @@ internal sealed class NewerWire
         while (Envelope.TryNext(ref rest, out var kind, out var body, out _))
         {
             // These leave their last field out where it says nothing, and a new one comes after all that were known before.
-            var endsEarly = kind is MessageKind.Ask or MessageKind.Award or MessageKind.Refusal or MessageKind.MemberSync;
+            var endsEarly = kind is MessageKind.Ask or MessageKind.Award or MessageKind.Refusal or MessageKind.MemberSync
+                or MessageKind.LockRequest;
             var grows = !endsEarly && room >= Field.Length && !body.IsEmpty && body.Span[0] is >= LeastArray and < MostArray;
             WriteHeader((byte)kind, body.Length + (grows ? Field.Length : 0));
             var start = said.Length;

@@ -158,6 +158,7 @@ internal sealed class SimNode : NodeEffects, ISimHost
     {
         if (!IsUp) return;
         World.Sometimes.Count("a process is killed");
+        World.Watches.OnEnded(this);
         Machine = null;
         IsPaused = false;
         IsDiskFull = false;
@@ -179,8 +180,8 @@ internal sealed class SimNode : NodeEffects, ISimHost
     /// <summary>The machine is gone, with its process, its pods, and what its disk had not synced.</summary>
     public void LosePower()
     {
-        Kill();
         HasPower = false;
+        Kill();
         PowerCycles++;
         if (Store.LosePower()) Disks++;
         Runtime.LosePower();
@@ -329,6 +330,8 @@ internal sealed class SimNode : NodeEffects, ISimHost
         World.Network.SendFrame(this, World.NodeAt(to), to, newer is null ? frame : newer.Say(frame, Limits.FramePayload));
         World.Sent(this, to, frame);
     }
+
+    public override void Watch(NodeAddress peer, bool isWatched) => World.Watches.Set(this, peer, isWatched);
 
     public override void Rerouted(NodeAddress to, ReadOnlySpan<byte> payload) => World.Sent(this, to, payload);
 

@@ -26,10 +26,14 @@ internal sealed class SimStore(NodeId owner, RandomStream random, Sometimes some
     StoreCard? card;
     ulong generation;
     uint snapshotSum;
+    ulong opens;
     int synced, durable;
     CleanEnd? closed;
     bool isDamaged, lies;
     SimDisk? before; // what a disk that lies has, when all that came since is in its cache
+
+    /// <summary>What the lock of the data directory proves. A test clears it to make the disk a copy.</summary>
+    public ProcessHistory? Processes { get; set; }
 
     public bool Keeps => keeps;
 
@@ -80,7 +84,9 @@ internal sealed class SimStore(NodeId owner, RandomStream random, Sometimes some
         card = new StoreCard(owner, HasLog: true, [.. read.Contents.Damage]);
         Sync();
         closed = null;
-        return read.Contents with { Items = Items };
+        var id = (uint)StableHash.Mix(owner.Value, ++opens);
+        Processes = Processes?.AfterCrash(id) ?? new ProcessHistory(id, []);
+        return read.Contents with { Items = Items, Processes = Processes };
     }
 
     public void Append(ReadOnlySpan<byte> record)
@@ -119,11 +125,13 @@ internal sealed class SimStore(NodeId owner, RandomStream random, Sometimes some
     {
         Sync();
         closed = new CleanEnd(generation, log.Length);
+        Processes = null;
     }
 
     /// <summary>The power goes: of what was not synced, a prefix of any length survives; true when something that was is gone.</summary>
     public bool LosePower()
     {
+        Processes = null;
         if (before is { } older && random.Below(3) is > 0 and var how)
         {
             sometimes.Count("a disk that lied loses a snapshot");
@@ -145,6 +153,7 @@ internal sealed class SimStore(NodeId owner, RandomStream random, Sometimes some
     /// <summary>Somebody put an empty disk in.</summary>
     public void Wipe()
     {
+        Processes = null;
         snapshot = null;
         card = null;
         Items = new MemoryItemStore();

@@ -3,11 +3,12 @@ using Gossip.Core.Ports;
 namespace Gossip.Testing.Machines;
 
 /// <summary>A host's data directory. It outlives the host's process, and keeps only what was synced.</summary>
-sealed class MemoryDisk(Action onWrite) : IStore
+sealed class MemoryDisk(Action onWrite, Func<uint> newProcessId) : IStore
 {
     readonly List<ReadOnlyMemory<byte>> records = [];
     readonly MemoryItemStore items = new();
     ReadOnlyMemory<byte>? snapshot;
+    ProcessHistory? processes;
     int synced;
     bool isClean;
 
@@ -17,7 +18,9 @@ sealed class MemoryDisk(Action onWrite) : IStore
     public StoreContents Open()
     {
         records.RemoveRange(synced, records.Count - synced);
-        var contents = new StoreContents(snapshot, [.. records], isClean) { Items = items };
+        var id = newProcessId();
+        processes = processes?.AfterCrash(id) ?? new ProcessHistory(id, []);
+        var contents = new StoreContents(snapshot, [.. records], isClean) { Items = items, Processes = processes };
         isClean = false;
         return contents;
     }
@@ -46,5 +49,5 @@ sealed class MemoryDisk(Action onWrite) : IStore
         isClean = true;
     }
 
-    public void Dispose() { }
+    public void Dispose() => processes = null;
 }

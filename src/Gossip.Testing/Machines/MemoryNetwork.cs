@@ -49,9 +49,20 @@ sealed class MemoryNetwork(Action onSend)
         onSend();
     }
 
+    /// <summary>The kernel closes the connections of a process that ends.</summary>
+    void ResetWatches(Port closed)
+    {
+        foreach (var peer in listening.Values.Where(peer => Connects(closed.Address, peer.Address)))
+        {
+            if (peer.Watches(closed)) peer.Arrivals?.StreamFailed(closed.Address, StreamFailure.ResetAndRefused);
+            if (closed.Watches(peer)) peer.Arrivals?.StreamFailed(closed.Address, StreamFailure.WatcherReset);
+        }
+    }
+
     /// <summary>The port of one process. It is never opened again once it is closed.</summary>
     public sealed class Port(MemoryNetwork network, NodeAddress address, TimeProvider time) : ITransport
     {
+        readonly ConcurrentDictionary<NodeAddress, bool> watched = [];
         volatile IArrivals? arrivals;
         volatile bool isClosed;
 
@@ -66,7 +77,16 @@ sealed class MemoryNetwork(Action onSend)
 
         public void Send(NodeAddress to, ReadOnlySpan<byte> datagram) => network.Send(this, to, datagram, isFrame: false);
         public void SendFrame(NodeAddress to, ReadOnlySpan<byte> frame) => network.Send(this, to, frame, isFrame: true);
-        public void Close() => isClosed = true;
+        public void Watch(NodeAddress peer, bool isWatched) => watched[peer] = isWatched;
+
+        public bool Watches(Port peer) => watched.GetValueOrDefault(peer.Address);
+
+        public void Close()
+        {
+            if (isClosed) return;
+            isClosed = true;
+            network.ResetWatches(this);
+        }
 
         public void FailLater(NodeAddress to) =>
             time.CreateTimer(_ => Arrivals?.StreamFailed(to, StreamFailure.Unreachable), null, ConnectTimeout, Timeout.InfiniteTimeSpan);

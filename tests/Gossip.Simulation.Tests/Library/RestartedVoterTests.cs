@@ -66,7 +66,7 @@ public class RestartedVoterTests
 
     void RestartVoter()
     {
-        world.Nodes[0].Kill();
+        world.Nodes[0].LosePower();
         world.Nodes[0].Start();
     }
 

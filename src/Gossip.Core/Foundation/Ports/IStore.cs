@@ -67,4 +67,7 @@ sealed record StoreContents(ReadOnlyMemory<byte>? Snapshot, IReadOnlyList<ReadOn
 
     /// <summary>Null if the node has none. Its queues are then bounded by its memory.</summary>
     public IItemStore? Items { get; init; }
+
+    /// <summary>Null if the store cannot prove that a process has ended.</summary>
+    public ProcessHistory? Processes { get; init; }
 }

@@ -24,6 +24,12 @@ interface ITransport : IAsyncDisposable
     /// <see cref="IArrivals.StreamFailed"/>. At most <see cref="Limits.FramePayload"/> bytes.
     /// </summary>
     void SendFrame(NodeAddress to, ReadOnlySpan<byte> frame);
+
+    /// <summary>
+    /// Starts or stops keeping an idle connection to a peer, for <see cref="StreamFailure.ResetAndRefused"/>. A transport whose
+    /// connections the kernel does not know does nothing.
+    /// </summary>
+    void Watch(NodeAddress peer, bool isWatched) { }
 }
 
 /// <summary>What a transport tells its node. Thread-safe.</summary>

@@ -20,6 +20,9 @@ abstract class NodeEffects
     /// </summary>
     public abstract void SendFrame(NodeAddress to, ReadOnlySpan<byte> frame);
 
+    /// <inheritdoc cref="ITransport.Watch"/>
+    public virtual void Watch(NodeAddress peer, bool isWatched) { }
+
     /// <summary>A datagram or frame travels inside other messages. For the simulator's checkers.</summary>
     public virtual void Rerouted(NodeAddress to, ReadOnlySpan<byte> payload) { }
 

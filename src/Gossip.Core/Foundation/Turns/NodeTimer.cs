@@ -61,6 +61,12 @@ enum NodeTimerKind : byte
 
     /// <summary>To ask for the next report on replicated volumes.</summary>
     VolumeDue,
+
+    /// <summary>To ask again which locks the other nodes claim.</summary>
+    ClaimsDue,
+
+    /// <summary>To stop watching a dead holder of locks. Subject: the node.</summary>
+    HolderWatchEnds,
 }
 
 /// <summary>

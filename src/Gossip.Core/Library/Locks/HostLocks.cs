@@ -1,11 +1,16 @@
 using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
 using Gossip.Core.Turns;
 
 namespace Gossip.Core.Locks;
 
 /// <summary>The outcome follows as <see cref="LockChanged"/>.</summary>
 /// <param name="Id">Chosen by the host, and unique within its process.</param>
-sealed record AcquireLock(long Id, string Name, bool Waits) : DisklessRequest;
+sealed record AcquireLock(long Id, string Name, bool Waits) : DisklessRequest
+{
+    /// <summary>See <see cref="HolderWatch"/>. All requests of a host for one lock must agree on it.</summary>
+    public bool FastFailover { get; init; }
+}
 
 /// <summary>Ends a hold or a wait.</summary>
 sealed record ReleaseLock(long Id) : DisklessRequest;
@@ -30,7 +35,7 @@ static class LockNames
 readonly record struct LockInfo(string Name, bool IsHeld, long Token, long Since);
 
 /// <summary>Turns the host app's requests into tickets, and their changes into events.</summary>
-sealed class HostLocks(LockClient client) : INodePart
+sealed class HostLocks(LockClient client, LockPeers peers) : INodePart
 {
     /// <summary>As many as a voter keeps grants of.</summary>
     public const int MaxTickets = 65_536;
@@ -55,6 +60,14 @@ sealed class HostLocks(LockClient client) : INodePart
         .OrderBy(one => (one.Name.StartsWith(LockNames.Lock, StringComparison.Ordinal), !one.IsHeld))
         .ThenBy(one => one.Name, StringComparer.Ordinal);
 
+    public void CheckHealth(List<HealthProblem> problems, Now now)
+    {
+        if (tickets.Count == 0 || peers.HasLostMajority) return; // NoMajority reports that.
+        var stuck = tickets.Values.Where(ticket => client.IsUndecided(ticket) && LockNames.IsOfGroup(ticket.Name));
+        if (stuck.Select(ticket => ticket.Name).Min(StringComparer.Ordinal) is { } name)
+            problems.Add(new HealthProblem("LockUnavailable", $"{name} cannot start: {peers.WhyNoDecision()}"));
+    }
+
     Reply Acquire(AcquireLock request, Turn turn)
     {
         if (tickets.Count >= MaxTickets)
@@ -64,7 +77,10 @@ sealed class HostLocks(LockClient client) : INodePart
             if (changed.Status is LockStatus.Busy or LockStatus.Unavailable) tickets.Remove(request.Id);
             Report(changed, later);
             later.Signal(new LockChanged(request.Id, changed.Status, changed.Token, changed.Why));
-        });
+        })
+        {
+            FastFailover = request.FastFailover,
+        };
         tickets.Add(request.Id, ticket);
         client.Acquire(ticket, turn);
         return accepted;

@@ -12,6 +12,8 @@ sealed class LockAttempt(LockClaim claim, long token, VoterList list, Lease gran
     public long Token => token;
     public VoterList List => list;
     public Lease Grants => grants;
+    public bool FastFailover { get; init; }
+
     public uint Requests { get; set; }
     public List<(NodeId Voter, LockResponse Response)> Rejections { get; } = [];
 
@@ -34,6 +36,8 @@ sealed class LockLine(ulong hash, Instant since)
 
     /// <summary>Nodes that have asked to be told of the release, in order of arrival.</summary>
     public List<NodeId> OtherNodes { get; } = [];
+
+    public bool WantsFastFailover => Waiters.First?.Value.FastFailover == true;
 
     /// <summary>Under way, or held.</summary>
     public LockAttempt? Attempt { get; set; }
@@ -58,6 +62,14 @@ sealed class LockLine(ulong hash, Instant since)
     /// <summary>The other node's claim that the last attempt met, and since when it has been met.</summary>
     public (NodeId Node, ulong Attempt, Instant Since)? Blocker { get; set; }
 
+    /// <summary>When it was last found that the voters decide nothing.</summary>
+    public Instant? UndecidedAt { get; set; }
+
     /// <summary>When the voters last had a reason not to grant it that will pass.</summary>
     public Instant LastProgress { get; set; } = since;
+
+    public void Enqueue(NodeId waiter)
+    {
+        if (OtherNodes.Count < LockFreed.MaxWaiters && !OtherNodes.Contains(waiter)) OtherNodes.Add(waiter);
+    }
 }

@@ -17,7 +17,7 @@ namespace Gossip.Core.Locks;
 /// </remarks>
 sealed class LockClient(
     NodeConfig config, LeaseHolder leases, VoterBook voters, IMemberList members, FencingEpochs epochs, LockPeers peers,
-    LockLookups lookups, Outbox outbox) : INodePart
+    LockLookups lookups, OwnClaims claims, Outbox outbox) : INodePart, IMemberObserver
 {
     /// <summary>How long the voters may decide nothing before a ticket that does not wait fails, and the log says why.</summary>
     static readonly TimeSpan DecisionTimeout = TimeSpan.FromSeconds(10);
@@ -28,13 +28,9 @@ sealed class LockClient(
     static readonly TimeSpan Handover = TimeSpan.FromMilliseconds(25);
 
     readonly TimeSpan term = config.Timings.LeaseTerm;
-    readonly Dictionary<ulong, LockLine> lines = []; // looked up only
-
-    /// <summary>Those that must not be released yet. A lost one stays until its holder's code has ended.</summary>
-    readonly Dictionary<ulong, LockAttempt> attempts = []; // looked up only
+    readonly Dictionary<ulong, LockLine> lines = []; // looked up, or sorted
+    readonly Dictionary<ulong, LockAttempt> attempts = claims.Attempts;
     readonly List<LockLine> awaitingEpoch = [];
-    readonly ulong firstAttempt = StableHash.Mix(config.Seed, outbox.Boot);
-    ulong attemptCount;
     long highestToken;
     Instant nextWarning;
 
@@ -50,6 +46,9 @@ sealed class LockClient(
     /// <summary>By the clock, so also right after a pause, before the holder has been told of a loss.</summary>
     public bool Holds(LockTicket ticket, Instant now) =>
         ticket is { Status: LockStatus.Held, Attempt: { } number } && StateOf(attempts[number], now) != LeaseState.Lost;
+
+    public bool IsUndecided(LockTicket ticket) => ticket.Status == LockStatus.Waiting
+        && lines.TryGetValue(StableHash.Of(ticket.Name), out var line) && line.UndecidedAt == line.LastProgress;
 
     LeaseState StateOf(LockAttempt attempt, Instant now) => leases.Term.StateOf(attempt.Holder is null ? null : attempt.HeldFrom, now);
 
@@ -96,17 +95,46 @@ sealed class LockClient(
         else OnFreed(Codec.Read<LockFreed>(message.Body), turn);
     }
 
+    /// <summary>With fast failover, the voters may just have ended a dead holder's grants.</summary>
+    public void OnMember(in MemberChange change, Turn turn)
+    {
+        if (!change.ChangesLiveness || change.After is not { State: MemberState.Dead } || lines.Count == 0) return;
+        foreach (var line in Lines(line => line.WantsFastFailover))
+        {
+            line.Failures = 0;
+            line.Due = turn.Monotonic;
+            Advance(line, turn);
+        }
+    }
+
+    /// <summary>That voter may take this process for dead, and end its grants.</summary>
+    public void OnReset(NodeId voter, Turn turn)
+    {
+        foreach (var line in Lines(line => line.Attempt is { FastFailover: true }))
+        {
+            if (line.Attempt is not { } hold || !hold.Grants.Revoke(voter) || hold.Holder is null) continue;
+            if (hold.Grants.From(voters.List) is { } from) hold.HeldFrom = from;
+            else Lose(line, hold, $"its connection with the voter {members.NameOf(voter)} was reset", turn);
+            Advance(line, turn);
+        }
+    }
+
+    LockLine[] Lines(Func<LockLine, bool> matches) => [.. lines.Values.Where(matches).OrderBy(line => line.Hash)];
+
+    void Lose(LockLine line, LockAttempt hold, string why, Turn turn)
+    {
+        leases.Shared.Remove(hold.Grants);
+        line.Attempt = null;
+        line.Due = line.LastProgress = turn.Monotonic;
+        hold.Holder!.Why = why;
+        hold.Holder.Become(LockStatus.Lost, turn);
+    }
+
     /// <summary>Does what is due for a lock, and sets its timer.</summary>
     void Advance(LockLine line, Turn turn)
     {
         var now = turn.Monotonic;
-        if (line.Attempt is { Holder: { } holder } hold && StateOf(hold, now) == LeaseState.Lost)
-        {
-            leases.Shared.Remove(hold.Grants);
-            (line.Attempt, line.Due, line.LastProgress) = (null, now, now);
-            holder.Why = peers.WhyNoDecision();
-            holder.Become(LockStatus.Lost, turn);
-        }
+        if (line.Attempt is { } hold && StateOf(hold, now) == LeaseState.Lost) Lose(line, hold, peers.WhyNoDecision(), turn);
         if (line.Attempt?.Holder is null && now >= line.LastProgress + DecisionTimeout) ReportNoDecision(line, turn);
         if (lines.GetValueOrDefault(line.Hash) != line) return; // A callback has released it.
         if (line.Attempt is { Holder: null } open
@@ -151,14 +179,15 @@ sealed class LockClient(
             }
 
             // A node that knows no token proposes 0, which the voters reject with theirs.
-            var (claim, token) = (new LockClaim(line.Hash, firstAttempt + attemptCount++), highestToken == 0 ? 0 : ++highestToken);
-            line.Attempt = new LockAttempt(claim, token, list, new Lease(claim.Run, now, new Inquiry(members, outbox, term)));
+            var (claim, token) = (claims.Next(line.Hash), highestToken == 0 ? 0 : ++highestToken);
+            var grants = new Lease(claim.Run, now, new Inquiry(members, outbox, term));
+            line.Attempt = new LockAttempt(claim, token, list, grants) { FastFailover = line.WantsFastFailover };
             attempts.Add(claim.Attempt, line.Attempt);
         }
         var attempt = line.Attempt;
         attempt.Grants.Asked(++attempt.Requests, now, list.Version);
         var step = attempt.Holder is null ? LockStep.Acquire : LockStep.Renew;
-        peers.SendToVoters(new LockRequest(attempt.Claim, step, attempt.Requests, list.Version, attempt.Token), turn);
+        peers.Request(new LockRequest(attempt.Claim, step, attempt.Requests, list.Version, attempt.Token), attempt.FastFailover, turn);
     }
 
     /// <summary>Nodes near the voters use up tokens while a far node's request is on its way, so that node has to aim ahead.</summary>
@@ -221,6 +250,9 @@ sealed class LockClient(
             attempt.Grants.Review ??= later =>
             {
                 OnGranted(line, attempt, later);
+                // With a bare majority of grants, the crash of one voter would end the hold.
+                if (attempt.FastFailover && peers.LacksGrant(attempt.Grants, later.Monotonic - leases.Term.OverdueAfter))
+                    Request(line, later);
                 Advance(line, later);
             };
             leases.Shared.Add(attempt.Grants, turn);
@@ -302,13 +334,12 @@ sealed class LockClient(
 
     void OnWait(LockClaim claim, NodeId waiter, Turn turn)
     {
-        // The process that made a claim before this node's start may still run, on a machine that is cut off.
-        if (claim.Attempt - firstAttempt >= attemptCount) return;
+        if (!claims.Knows(claim)) return;
         var hasEnded = !attempts.ContainsKey(claim.Attempt);
         if (hasEnded) peers.SendToVoters(new LockRelease(claim), turn);
 
         // A far waiter always names a hold that has ended. It queues behind this node's next one.
-        if (lines.TryGetValue(claim.Lock, out var line) && (line.Attempt is not null || line.IsQueued)) Enqueue(line, waiter);
+        if (lines.TryGetValue(claim.Lock, out var line) && (line.Attempt is not null || line.IsQueued)) line.Enqueue(waiter);
         else if (hasEnded) peers.Send(waiter, new LockFreed(claim.Lock, 0, []), turn);
     }
 
@@ -321,7 +352,7 @@ sealed class LockClient(
             if (freed.Waiters is [var next, ..]) peers.Send(next, freed with { Waiters = freed.Waiters[1..] }, turn);
             return;
         }
-        foreach (var waiter in freed.Waiters) Enqueue(line, waiter);
+        foreach (var waiter in freed.Waiters) line.Enqueue(waiter);
         if (freed.Token > 0 && line.Attempt?.Holder is null) line.TurnRetries = 2;
         if (line.Attempt is not null || (freed.Token == 0 && line.IsQueued)) return;
         if (freed.Token > 0) line.Failures = 0;
@@ -330,14 +361,9 @@ sealed class LockClient(
         Advance(line, turn);
     }
 
-    static void Enqueue(LockLine line, NodeId waiter)
-    {
-        if (line.OtherNodes.Count < LockFreed.MaxWaiters && !line.OtherNodes.Contains(waiter)) line.OtherNodes.Add(waiter);
-    }
-
     void ReportNoDecision(LockLine line, Turn turn)
     {
-        line.LastProgress = turn.Monotonic;
+        line.UndecidedAt = line.LastProgress = turn.Monotonic;
         if (line.Waiters.First?.Value is not { } first) return;
         line.Blocker = null;
         if (turn.Monotonic >= nextWarning)
@@ -366,7 +392,7 @@ sealed class LockClient(
 
     /// <summary>Random, or contenders that have split the votes would do so again.</summary>
     TimeSpan Backoff(LockLine line) => Timeouts.For(peers.RoundTrip / 2, Doubled(FirstBackoff, line.Failures, term / 60))
-        * (0.5 + (StableHash.Mix(firstAttempt, attemptCount) % 1024 / 1024.0));
+        * (0.5 + claims.Jitter);
 
     static TimeSpan Doubled(TimeSpan first, int times, TimeSpan max) =>
         TimeSpan.FromTicks(Math.Min(first.Ticks << Math.Clamp(times, 0, 20), max.Ticks));

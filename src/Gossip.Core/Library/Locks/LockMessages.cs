@@ -13,6 +13,9 @@ readonly record struct LockClaim(ulong Lock, ulong Attempt)
     /// <summary>Voters keep a lock's grant among those of singleton pods, so it survives a change of the voter list as they do.</summary>
     public PodRun Run => new(new PodId(new Uid(Lock, Attempt), default, 0), Epoch.First);
 
+    /// <summary>The id of the process that made it. The lower half counts that process's attempts.</summary>
+    public uint Process => (uint)(Attempt >> 32);
+
     public static LockClaim Of(PodRun run) => new(run.Pod.Workload.Birth.Writer.Value, run.Pod.Workload.Birth.Seq);
 
     public void Write(ref MessagePackWriter writer, int fields)
@@ -36,15 +39,19 @@ enum LockStep : byte { Acquire = 0, Renew = 1, Query = 2 }
 /// <param name="List">The version of the voter list that the sender counts by.</param>
 readonly record struct LockRequest(LockClaim Claim, LockStep Step, uint Number, uint List, long Token) : IWireMessage<LockRequest>
 {
+    /// <summary>See <see cref="HolderWatch"/>.</summary>
+    public bool FastFailover { get; init; }
+
     public static MessageKind Kind => MessageKind.LockRequest;
 
     public static void Write(ref MessagePackWriter writer, in LockRequest message)
     {
-        message.Claim.Write(ref writer, 6);
+        message.Claim.Write(ref writer, message.FastFailover ? 7 : 6);
         writer.Write((byte)message.Step);
         writer.Write(message.Number);
         writer.Write(message.List);
         writer.Write(message.Token);
+        if (message.FastFailover) writer.Write(true);
     }
 
     public static LockRequest Read(ref MessagePackReader reader)
@@ -52,7 +59,8 @@ readonly record struct LockRequest(LockClaim Claim, LockStep Step, uint Number, 
         var request = new LockRequest(
             LockClaim.Read(ref reader, 6, out var unknown), (LockStep)Codec.ReadUpTo(ref reader, (byte)LockStep.Query, "lock.step"),
             reader.ReadUInt32(), reader.ReadUInt32(), FencingEpochs.ReadToken(ref reader));
-        Codec.SkipRest(ref reader, unknown);
+        if (unknown > 0) request = request with { FastFailover = reader.ReadBoolean() };
+        Codec.SkipRest(ref reader, Math.Max(0, unknown - 1));
         return request;
     }
 }

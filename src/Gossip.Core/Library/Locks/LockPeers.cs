@@ -1,3 +1,4 @@
+using Gossip.Core.Leases;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
@@ -23,6 +24,8 @@ sealed class LockPeers(VoterBook voters, IMemberList members, Outbox outbox)
     /// <summary>To the farthest live voter.</summary>
     public TimeSpan RoundTrip => members.MaxRoundTrip((voters.List?.Ids ?? []).AsSpan());
 
+    public bool HasLostMajority => LiveVoters < voters.List?.Majority;
+
     public bool HasMajority => voters.List is { } list && list.Ids.Count(CanRespond) >= list.Majority;
 
     public void Send<T>(NodeId node, in T message, Turn turn) where T : IWireMessage<T>
@@ -34,6 +37,16 @@ sealed class LockPeers(VoterBook voters, IMemberList members, Outbox outbox)
     {
         foreach (var voter in voters.List?.Ids ?? []) Send(voter, message, turn);
     }
+
+    /// <summary>A voter of an older release gets a plain request, and keeps its grant for the whole term.</summary>
+    public void Request(in LockRequest request, bool fastFailover, Turn turn)
+    {
+        foreach (var voter in voters.List?.Ids ?? [])
+            Send(voter, request with { FastFailover = fastFailover && members.Find(voter) is { Level: >= Protocol.FastFailover } }, turn);
+    }
+
+    /// <summary>Whether a live voter has not granted the lease since that time.</summary>
+    public bool LacksGrant(Lease lease, Instant since) => voters.List is { } list && lease.GrantsOf(list, since) < LiveVoters;
 
     public bool CanRespond(NodeId node) => members.Find(node) is { IsLive: true, Level: >= Protocol.Locks };
 

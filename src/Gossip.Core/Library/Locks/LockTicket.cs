@@ -24,6 +24,9 @@ sealed class LockTicket(string name, bool waits, Action<LockTicket, Turn> change
 {
     public string Name => name;
     public bool Waits => waits;
+    /// <inheritdoc cref="AcquireLock.FastFailover"/>
+    public bool FastFailover { get; init; }
+
     public LockStatus Status { get; set; }
     public long Token { get; set; }
 

@@ -13,7 +13,9 @@ namespace Gossip.Core.Locks;
 /// </summary>
 /// <remarks>Inputs: <see cref="LockRequest"/>, <see cref="LockRelease"/>. Outputs: <see cref="LockResponse"/>.</remarks>
 /// <param name="wasAlone">Its intact data shows that it never met another node, so its earlier locks ended with its process.</param>
-sealed class LockVoter(Voter voter, VoterBook voters, IMemberList members, FencingEpochs epochs, Outbox outbox, bool wasAlone) : INodePart
+sealed class LockVoter(
+    Voter voter, VoterBook voters, IMemberList members, FencingEpochs epochs, GrantRecovery recovery, HolderWatch watch, Outbox outbox,
+    bool wasAlone) : INodePart
 {
     /// <summary>Locks share these counters, so a released lock leaves nothing. Sharing one only costs an occasional retry.</summary>
     const int Counters = 256;
@@ -41,7 +43,10 @@ sealed class LockVoter(Voter voter, VoterBook voters, IMemberList members, Fenci
     {
         var now = turn.Monotonic;
         if (voters.List is not { } list || !list.Has(members.Self) || list.Version != request.List) return notReady;
-        if (now < voter.SilentUntil && !(wasAlone && list.Ids.Length == 1))
+        // At a process's first request, whatever the verdict, so that a standby does not wait for the disk when its turn comes.
+        var isRecorded = request.Step == LockStep.Query || recovery.TryRecord(sender, request.Claim, turn);
+        if (request.FastFailover) watch.Add(sender, request.Claim.Process, turn);
+        if (now < voter.SilentUntil && !recovery.IsRecovered(list) && !(wasAlone && list.Ids.Length == 1))
             return notReady with { Verdict = LockVerdict.Silent, Remaining = voter.SilentUntil - now };
         var lease = new LeaseAsk(0, request.Claim.Run, request.List, request.Claim.Lock);
         if (voter.OtherHolder(sender, lease, now) is { } other)
@@ -60,7 +65,7 @@ sealed class LockVoter(Voter voter, VoterBook voters, IMemberList members, Fenci
             var isRepeated = request.Token > ceiling && voter.HasGranted(sender, lease.Run, now);
             if (!isRepeated && request.Token <= Math.Max(token, ceiling)) return notReady with { Verdict = LockVerdict.TokenTooLow };
         }
-        if (!voter.TryGrantLock(sender, lease, request.Step == LockStep.Renew, now)) return notReady;
+        if (!isRecorded || !voter.TryGrantLock(sender, lease, request.Step == LockStep.Renew, request.FastFailover, now)) return notReady;
         token = Math.Max(token, request.Token);
         highest = Math.Max(highest, token);
         return notReady with { Verdict = LockVerdict.Granted };

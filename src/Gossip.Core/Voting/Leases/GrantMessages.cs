@@ -14,6 +14,9 @@ readonly record struct Grant(NodeId Holder, PodRun Run, ulong Place, ulong Numbe
 {
     /// <summary>A <see cref="LeaseRenewal"/> covers it. Locks that are held only briefly stay out, or no digest would ever match.</summary>
     public bool IsShared { get; init; }
+
+    /// <summary>Its holder has agreed to lose it when its connections are reset. Copies of the grant lack this.</summary>
+    public bool FastFailover { get; init; }
 }
 
 /// <summary>A <see cref="Grant"/> on the wire. Nodes share no clock, so it carries the time that remains.</summary>

@@ -77,6 +77,9 @@ sealed class Lease(PodRun run, Instant since, Inquiry inquiry)
         if (!granted.TryGetValue(voter, out var before) || before.Sent < sent) granted[voter] = (sent, list);
     }
 
+    /// <summary>False if the voter had not granted it.</summary>
+    public bool Revoke(NodeId voter) => granted.Remove(voter);
+
     public bool Knows(ulong number) => asks.Exists(ask => ask.Number == number);
 
     public void Forget()

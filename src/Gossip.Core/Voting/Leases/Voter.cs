@@ -32,7 +32,7 @@ sealed class Voter(NodeConfig config, VoterBook voters, IMemberList members, Out
     Instant OwnSilence => voters.List?.Row == foundedRow && firstContactUntil < silentUntil ? firstContactUntil : silentUntil;
 
     /// <summary>Its own grants and those that it inherited. Some may have expired.</summary>
-    IEnumerable<Grant> Honoured => grants.Values.Concat(inherited.All);
+    public IEnumerable<Grant> Honoured => grants.Values.Concat(inherited.All);
 
     public ReadOnlySpan<MessageKind> Messages =>
         [MessageKind.LeaseAsk, MessageKind.LeaseEnd, MessageKind.ListFounded, MessageKind.LeaseRenewal];
@@ -53,10 +53,11 @@ sealed class Voter(NodeConfig config, VoterBook voters, IMemberList members, Out
         grants.TryGetValue(run.Pod, out var grant) && IsOf(grant, run, sender) && now < grant.Until;
 
     /// <summary>False at the limit of leases. The caller has checked the list, the silence and <see cref="OtherHolder"/>.</summary>
-    public bool TryGrantLock(NodeId sender, in LeaseAsk ask, bool isRenewal, Instant now)
+    public bool TryGrantLock(NodeId sender, in LeaseAsk ask, bool isRenewal, bool fastFailover, Instant now)
     {
         if (IsRetired || grants.Count >= GrantsMost && !grants.ContainsKey(ask.Run.Pod) && !MakeRoom(now)) return false;
-        Give(new Grant(sender, ask.Run, ask.Place, ask.Number, now + config.Timings.LeaseTerm) { IsShared = isRenewal });
+        var until = now + config.Timings.LeaseTerm;
+        Give(new Grant(sender, ask.Run, ask.Place, ask.Number, until) { IsShared = isRenewal, FastFailover = fastFailover });
         return true;
     }
 

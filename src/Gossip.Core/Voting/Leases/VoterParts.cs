@@ -19,6 +19,8 @@ sealed class VoterParts
         var changes = new VoterChange(Voter, voters, members, tables, outbox);
         Founder = new VoterFounder(config, hasMetOthers, voters, members, tables, changes, outbox);
         var lastBoot = tables.IsDamaged ? 0 : Recovery.BootOf(contents);
+        LastBoot = lastBoot;
+        Registers = registers;
         Saved = new SavedGrants(Voter, registers, tables.Own, outbox, lastBoot);
         All =
         [
@@ -38,6 +40,11 @@ sealed class VoterParts
     }
 
     public Voter Voter { get; }
+    public RegisterBook Registers { get; }
+
+    /// <summary>The last start that the data directory records; 0 if it is damaged.</summary>
+    public ulong LastBoot { get; }
+
     public SavedGrants Saved { get; }
     public VoterFounder Founder { get; }
     public INodePart[] All { get; }

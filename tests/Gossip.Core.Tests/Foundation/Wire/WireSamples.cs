@@ -139,7 +139,7 @@ static class WireSamples
         Of(new VoteCount(5, 2)),
         Of(new VoteCountAck(5, 2, 3)),
         Of(new VoterLeaving(5)),
-        Of(new LockRequest(new LockClaim(21, 22), LockStep.Renew, 3, 4, 7_000_001)),
+        Of(new LockRequest(new LockClaim(21, 22), LockStep.Renew, 3, 4, 7_000_001) { FastFailover = true }),
         Of(new LockResponse(new LockClaim(21, 22), 3, LockVerdict.Held, 7_000_002)
         {
             Holder = Node, HolderAttempt = 23, Remaining = TimeSpan.FromSeconds(7),
@@ -147,6 +147,8 @@ static class WireSamples
         Of(new LockRelease(new LockClaim(21, 22))),
         Of(new LockWait(new LockClaim(21, 23))),
         Of(new LockFreed(21, 7_000_001, [Node])),
+        Of(new ClaimQuery(7)),
+        Of(new ClaimReport(7, [8], [new LockClaim(21, 22)])),
         Of(new ShardReport(7, 8, IsLeaving: true, [new HostedShards("tenants", new ShardLayout(12, IsExclusive: true), [0x81, 0x02])])
         {
             Bids = ShardReport.NoBids.Add("shard/tenants", new GroupBid(BidTier.Reserved, 500, "node is cordoned")),
