@@ -13,10 +13,10 @@ namespace Gossip.Core.Membership;
 sealed class Refusals(NodeConfig config, Beliefs beliefs, ProbeCycle probe, LocalHealth health)
 {
     /// <param name="Number">Of the wait for relays, or 0 while only a stream was asked.</param>
-    readonly record struct Refusal(Incarnation Of, ulong Number, Instant Due = default);
+    readonly record struct Refusal(Incarnation Of, ulong Number, Instant Due = default, bool WasReset = false);
 
-    /// <summary>Replaces a gossip tick when an established connection was reset as well.</summary>
-    static readonly TimeSpan TickAfterReset = TimeSpan.FromMilliseconds(10);
+    /// <summary>The wait when an established connection was reset as well. Overload causes no reset, so it adds nothing.</summary>
+    static readonly TimeSpan WaitAfterReset = TimeSpan.FromMilliseconds(10);
 
     readonly Dictionary<NodeId, Refusal> open = [];
     ulong last;
@@ -24,7 +24,7 @@ sealed class Refusals(NodeConfig config, Beliefs beliefs, ProbeCycle probe, Loca
     public void OnRefused(Member member, StreamFailure why, Turn turn)
     {
         if (member.DownPaths != LinkPaths.None) return; // a firewall's, and probes of the link keep causing more
-        if (why == StreamFailure.ResetAndRefused) AskRelays(member, turn, TickAfterReset);
+        if (why == StreamFailure.ResetAndRefused) AskRelays(member, turn, wasReset: true);
         else if (!open.TryGetValue(member.Id, out var refusal) || refusal.Of != member.Incarnation)
         {
             open[member.Id] = new Refusal(member.Incarnation, 0);
@@ -33,11 +33,12 @@ sealed class Refusals(NodeConfig config, Beliefs beliefs, ProbeCycle probe, Loca
         else if (refusal.Number == 0) AskRelays(member, turn);
     }
 
-    void AskRelays(Member member, Turn turn, TimeSpan? tick = null)
+    void AskRelays(Member member, Turn turn, bool wasReset = false)
     {
-        var wait = Timeouts.For(beliefs.Links.SlowestRoundTrip, tick ?? config.Timings.GossipInterval) * 2;
+        var wait = Timeouts.For(beliefs.Links.SlowestRoundTrip, config.Timings.GossipInterval) * 2;
         wait += health.LagWith(member.Id);
-        open[member.Id] = new Refusal(member.Incarnation, ++last, turn.Monotonic + wait);
+        if (wasReset) wait = Timeouts.For(beliefs.Links.SlowestRoundTrip, WaitAfterReset);
+        open[member.Id] = new Refusal(member.Incarnation, ++last, turn.Monotonic + wait, wasReset);
         probe.AskRelays(member, turn);
         probe.AskByDatagram(member, turn);
         turn.Wake(new NodeTimer(NodeTimerKind.RefusalEnds, member.Id.Value, last), wait);
@@ -51,7 +52,7 @@ sealed class Refusals(NodeConfig config, Beliefs beliefs, ProbeCycle probe, Loca
         if (!open.TryGetValue(node, out var refusal) || refusal.Number != due.Epoch) return; // it answered
         open.Remove(node);
         if (beliefs.Table.Find(node) is not { IsLive: true } member || member.Incarnation != refusal.Of) return;
-        if (health.Stalls(refusal.Due, turn)) AskRelays(member, turn); // its answer may be unread
+        if (health.Stalls(refusal.Due, turn)) AskRelays(member, turn, refusal.WasReset); // its answer may be unread
         else beliefs.Judge(member, MemberState.Dead, turn);
     }
 }

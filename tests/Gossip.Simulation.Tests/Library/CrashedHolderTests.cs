@@ -42,7 +42,7 @@ public class CrashedHolderTests
         Nodes[0].Kill();
         Assert.False(Acquires(1, id: 2, seconds: 5));
         Nodes[0].Start();
-        Assert.True(IsAcquired(2, seconds: 4));
+        Assert.True(IsAcquired(2, seconds: 0.5));
     }
 
     [Theory]

@@ -70,7 +70,7 @@ sealed class LockClient(
     public void Release(LockTicket ticket, Turn turn)
     {
         var line = lines.GetValueOrDefault(StableHash.Of(ticket.Name));
-        if (ticket.Status == LockStatus.Waiting && line is not null) ticket.Why = Describe(line);
+        if (ticket.Status == LockStatus.Waiting && line is not null) ticket.Why = peers.Describe(line);
         ticket.Status = LockStatus.Released;
         ticket.Place?.List?.Remove(ticket.Place);
         if (ticket.Attempt is { } number && attempts.TryGetValue(number, out var hold))
@@ -95,11 +95,17 @@ sealed class LockClient(
         else OnFreed(Codec.Read<LockFreed>(message.Body), turn);
     }
 
-    /// <summary>With fast failover, the voters may just have ended a dead holder's grants.</summary>
+    /// <summary>A holder that has restarted may release its locks. With fast failover, the voters do so for a dead one.</summary>
     public void OnMember(in MemberChange change, Turn turn)
     {
-        if (!change.ChangesLiveness || change.After is not { State: MemberState.Dead } || lines.Count == 0) return;
-        foreach (var line in Lines(line => line.WantsFastFailover))
+        if (change is not { Before: { } before, After: { } after } || lines.Count == 0) return;
+        if (after.Incarnation.Boot > before.Incarnation.Boot) RetryNow(after.Id, turn);
+        else if (before.IsLive && after.State == MemberState.Dead) RetryNow(restarted: null, turn);
+    }
+
+    void RetryNow(NodeId? restarted, Turn turn)
+    {
+        foreach (var line in Lines(line => restarted is null ? line.WantsFastFailover : line.Blocker?.Node == restarted))
         {
             line.Failures = 0;
             line.Due = turn.Monotonic;
@@ -153,7 +159,7 @@ sealed class LockClient(
     void Remove(LockLine line, Turn turn)
     {
         lines.Remove(line.Hash);
-        WakeOthers(line, turn);
+        peers.WakeOthers(line, turn);
     }
 
     /// <summary>Begins an attempt, repeats its request, or renews a hold.</summary>
@@ -282,7 +288,7 @@ sealed class LockClient(
             line.Due = now;
             return;
         }
-        WakeOthers(line, turn);
+        peers.WakeOthers(line, turn);
         line.Due = now + Backoff(line);
         foreach (var (_, silent) in attempt.Rejections.Where(one => one.Response.Verdict == LockVerdict.Silent))
             if (now + silent.Remaining > line.LastProgress) line.LastProgress = now + silent.Remaining;
@@ -325,12 +331,6 @@ sealed class LockClient(
 
     /// <summary>How long a node may need to hear of its turn and reach the voters. An earlier poll would take the turn from it.</summary>
     TimeSpan HandoverTo(NodeId node) => Timeouts.For(members.RoundTrip(node) + peers.RoundTrip, Handover);
-
-    void WakeOthers(LockLine line, Turn turn)
-    {
-        foreach (var node in line.OtherNodes) peers.Send(node, new LockFreed(line.Hash, 0, []), turn);
-        line.OtherNodes.Clear();
-    }
 
     void OnWait(LockClaim claim, NodeId waiter, Turn turn)
     {
@@ -381,14 +381,10 @@ sealed class LockClient(
         foreach (var ticket in line.Waiters.Where(ticket => !ticket.Waits).ToArray())
         {
             line.Waiters.Remove(ticket.Place!);
-            ticket.Why = Describe(line);
+            ticket.Why = peers.Describe(line);
             ticket.Become(status, turn);
         }
     }
-
-    string Describe(LockLine line) => line.Attempt?.Holder is not null ? "it is held on this host"
-        : line.Blocker is { } blocker ? $"it is held on {members.NameOf(blocker.Node)}"
-        : peers.WhyNoDecision();
 
     /// <summary>Random, or contenders that have split the votes would do so again.</summary>
     TimeSpan Backoff(LockLine line) => Timeouts.For(peers.RoundTrip / 2, Doubled(FirstBackoff, line.Failures, term / 60))

@@ -50,6 +50,17 @@ sealed class LockPeers(VoterBook voters, IMemberList members, Outbox outbox)
 
     public bool CanRespond(NodeId node) => members.Find(node) is { IsLive: true, Level: >= Protocol.Locks };
 
+    public void WakeOthers(LockLine line, Turn turn)
+    {
+        foreach (var node in line.OtherNodes) Send(node, new LockFreed(line.Hash, 0, []), turn);
+        line.OtherNodes.Clear();
+    }
+
+    /// <summary>For people: what the waiters wait for.</summary>
+    public string Describe(LockLine line) => line.Attempt?.Holder is not null ? "it is held on this host"
+        : line.Blocker is { } blocker ? $"it is held on {members.NameOf(blocker.Node)}"
+        : WhyNoDecision();
+
     /// <summary>For people: why the voters decide nothing, and the remedy.</summary>
     public string WhyNoDecision() => voters.List is not { } list
         ? "the cluster has no voters yet: if every host has Seeds or Discover, set ExpectedHosts to their number, and start that many"

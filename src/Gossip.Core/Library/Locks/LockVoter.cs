@@ -48,6 +48,8 @@ sealed class LockVoter(
         if (request.FastFailover) watch.Add(sender, request.Claim.Process, turn);
         if (now < voter.SilentUntil && !recovery.IsRecovered(list) && !(wasAlone && list.Ids.Length == 1))
             return notReady with { Verdict = LockVerdict.Silent, Remaining = voter.SilentUntil - now };
+        // Also while the lock is held, so that waiters start a new epoch before the handover.
+        var knowsCeiling = request.Step == LockStep.Acquire && KnowsCeiling(list, turn);
         var lease = new LeaseAsk(0, request.Claim.Run, request.List, request.Claim.Lock);
         if (voter.OtherHolder(sender, lease, now) is { } other)
             return notReady with
@@ -61,7 +63,7 @@ sealed class LockVoter(
         ref var token = ref (tokens ??= new long[Counters])[request.Claim.Lock % Counters];
         if (request.Step == LockStep.Acquire)
         {
-            if (!KnowsCeiling(list, turn)) return notReady;
+            if (!knowsCeiling) return notReady;
             var isRepeated = request.Token > ceiling && voter.HasGranted(sender, lease.Run, now);
             if (!isRepeated && request.Token <= Math.Max(token, ceiling)) return notReady with { Verdict = LockVerdict.TokenTooLow };
         }
