@@ -87,6 +87,36 @@ public class CrashedHolderTests
     }
 
     [Fact]
+    public void A_copy_of_an_ended_grant_does_not_cost_the_holder_its_lock()
+    {
+        Start(3, 1);
+        Hold(1);
+        Nodes[1].Pause();
+        Assert.True(Acquires(2, id: 2, seconds: 20));
+        Nodes[1].Resume();
+        world.RunFor(5.Seconds());
+        Restart(0); // Both report a claim, because the first has not released what it lost.
+        world.RunFor(20.Seconds());
+        Assert.DoesNotContain((2, LockStatus.Lost), events);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Only_a_crash_is_logged_as_a_warning(bool leaves)
+    {
+        Start(3, 1);
+        using var log = new StringWriter();
+        world.Log = log;
+        SimShutdown.Begin(Nodes[2], leaves);
+        world.RunFor(20.Seconds());
+        Assert.DoesNotContain("Warning", log.ToString());
+        Nodes[1].Kill();
+        world.RunFor(5.Seconds());
+        Assert.Contains("Warning MemberChanged", log.ToString());
+    }
+
+    [Fact]
     public void A_voter_grants_nothing_to_a_process_that_is_not_on_its_disk_yet()
     {
         Start(2, 1);

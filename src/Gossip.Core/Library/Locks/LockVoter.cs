@@ -51,7 +51,9 @@ sealed class LockVoter(
         // Also while the lock is held, so that waiters start a new epoch before the handover.
         var knowsCeiling = request.Step == LockStep.Acquire && KnowsCeiling(list, turn);
         var lease = new LeaseAsk(0, request.Claim.Run, request.List, request.Claim.Lock);
-        if (voter.OtherHolder(sender, lease, now) is { } other)
+        // A copied grant may have been released long ago. It need not block a renewal, which counts only while the hold is unbroken.
+        if (voter.OtherHolder(sender, lease, now) is { } other
+            && (request.Step != LockStep.Renew || voter.HasGranted(other.Holder, other.Run, now)))
             return notReady with
             {
                 Verdict = LockVerdict.Held,
