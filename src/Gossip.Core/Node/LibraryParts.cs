@@ -43,7 +43,8 @@ sealed class LibraryParts
         var auction = Auction = new GroupAuction(swim, slots);
         Queues = new QueueRouter(config, swim, auction, slots.Objects, replicator.Own, contents.Items, outbox);
         var (bids, records) = (new OwnBids(auction, swim), new GroupRecords(registers, slots.Objects));
-        var shards = new ShardController(config, swim, voters, bids, outbox) { FollowsCrash = contents.Processes?.Crashed.Length > 0 };
+        var followsCrash = contents.Processes?.Crashed.Length > 0 && !replicator.IsDamaged;
+        var shards = new ShardController(config, swim, voters, bids, outbox) { FollowsCrash = followsCrash };
         var copies = new StateHost(config, swim, auction, records, new StateServer(swim, replicator.Own, outbox), replicator.Own, outbox);
         State = new StateRouter(copies, Locks, shards, bids, slots.Objects, replicator.IsDamaged);
         var hostLocks = new HostLocks(Locks, peers) { OwnerChanged = State.OnLock };

@@ -107,7 +107,8 @@ sealed partial class ScheduleFeature(FeatureContext context) : IHostFeature
             LogEnd = end =>
             {
                 if (end.Error is not null) LogFailed(logger, id, end.Error);
-                else if (end.Outcome == WorkOutcome.Interrupted) LogInterrupted(logger, id);
+                else if (end.Outcome == WorkOutcome.Interrupted)
+                    LogInterrupted(logger, stopped.IsCompleted ? LogLevel.Warning : LogLevel.Information, id); // A shutdown is no fault.
             },
         }, stop);
         return new EndTick(tick.Id, error is null ? null : $"{error.GetType().Name}: {error.Message}", outcome == WorkOutcome.Interrupted);
@@ -116,8 +117,8 @@ sealed partial class ScheduleFeature(FeatureContext context) : IHostFeature
     [LoggerMessage(105, LogLevel.Debug, "{Tick} starting, attempt {Attempt}")]
     static partial void LogStarting(ILogger logger, string tick, int attempt);
 
-    [LoggerMessage(106, LogLevel.Warning, "{Tick} was interrupted")]
-    static partial void LogInterrupted(ILogger logger, string tick);
+    [LoggerMessage(EventId = 106, Message = "{Tick} was interrupted")]
+    static partial void LogInterrupted(ILogger logger, LogLevel level, string tick);
 
     [LoggerMessage(107, LogLevel.Error, "{Tick} failed")]
     static partial void LogFailed(ILogger logger, string tick, Exception error);

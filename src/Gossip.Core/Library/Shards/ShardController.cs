@@ -48,7 +48,7 @@ sealed class ShardController(NodeConfig config, IMemberList members, VoterBook v
     /// <summary>Long enough to find a relay to a host that runs shards behind a broken link.</summary>
     TimeSpan ExchangeTimeout => config.Timings.SyncWait + (8 * members.Timeout(config.Timings.ProbeInterval));
 
-    /// <summary>The node's last process is known to have crashed.</summary>
+    /// <summary>The node's last process is known to have crashed, and its data is intact.</summary>
     public bool FollowsCrash { get; init; }
 
     /// <summary>A sole voter that misses no peer has nobody to sync with, so its work need not wait for that to time out.</summary>
