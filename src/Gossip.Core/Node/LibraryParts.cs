@@ -24,6 +24,7 @@ sealed class LibraryParts
     readonly Scheduler scheduler;
     readonly CrashGuard crashes;
     readonly LockPeers peers;
+    readonly HolderWatch watch;
 
     public LibraryParts(
         NodeConfig config, bool hasMetOthers, VoterParts voting, LeaseHolder leases, VoterBook voters, Proposer proposer, SlotTable slots,
@@ -36,7 +37,7 @@ sealed class LibraryParts
         var wasAlone = voters.List is not null && !hasMetOthers && !replicator.IsDamaged;
         var claims = new OwnClaims(config, contents.Processes, outbox);
         Locks = new LockClient(config, leases, voters, swim, epochs, peers, lookups, claims, outbox);
-        Watch = new HolderWatch(config, voting.Voter, Locks, swim);
+        watch = new HolderWatch(config, voting.Voter, Locks, swim);
         var grantees = new GranteeLog(voting.Voter, swim, replicator.Own);
         var recovery = new GrantRecovery(config, contents.Processes, voting, grantees, voters, swim, outbox);
         scheduler = new Scheduler(new ScheduleContext(config.Card.Name, registers, Locks, peers, swim), slots);
@@ -52,8 +53,8 @@ sealed class LibraryParts
         crashes = new CrashGuard(swim, new WorkLedger(swim, replicator.Own, outbox), Queues.Isolation);
         All =
         [
-            new LockVoter(voting.Voter, voters, swim, epochs, recovery, Watch, outbox, wasAlone),
-            recovery, Watch, claims, Locks, lookups, hostLocks,
+            new LockVoter(voting.Voter, voters, swim, epochs, recovery, watch, outbox, wasAlone),
+            recovery, watch, claims, Locks, lookups, hostLocks,
             scheduler,
             auction, Queues, shards, State, crashes,
             new ReachabilityHealth(voters, swim), new WorkHealth(config, slots),
@@ -66,7 +67,6 @@ sealed class LibraryParts
     public GroupAuction Auction { get; }
     public LockClient Locks { get; }
 
-    public HolderWatch Watch { get; }
     public QueueRouter Queues { get; }
     public StateRouter State { get; }
 
@@ -80,4 +80,6 @@ sealed class LibraryParts
 
     /// <summary>When the next delayed item on this node becomes due, for drivers that skip time.</summary>
     public WallTime? NextQueueItem(WallTime now) => Queues.NextDue(now);
+
+    public void OnStreamFailed(NodeAddress peer, StreamFailure why, Turn turn) => watch.OnStreamFailed(peer, why, turn);
 }

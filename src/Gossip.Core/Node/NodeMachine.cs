@@ -220,7 +220,7 @@ sealed class NodeMachine
                 break;
             case NodeInputKind.StreamFailed:
                 swim.OnStreamFailed(input.Peer, input.Failure, turn);
-                Library.Watch.OnStreamFailed(input.Peer, input.Failure, turn);
+                Library.OnStreamFailed(input.Peer, input.Failure, turn);
                 break;
             case NodeInputKind.TimerDue:
                 parts.Fire(input.Timer, turn);
