@@ -66,7 +66,6 @@ sealed class LibraryParts
     public INodePart[] All { get; }
     public GroupAuction Auction { get; }
     public LockClient Locks { get; }
-
     public QueueRouter Queues { get; }
     public StateRouter State { get; }
 

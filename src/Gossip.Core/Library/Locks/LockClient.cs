@@ -281,6 +281,8 @@ sealed class LockClient(
         (line.Attempt, line.Failures) = (null, line.Failures + 1);
         var isStale = attempt.Rejections.Exists(one => one.Response.Verdict == LockVerdict.TokenTooLow);
         line.StaleTokens = isStale ? line.StaleTokens + 1 : 0;
+        // The voters decide again, as after a change of their list, so the back-off starts over.
+        if (line.Blocker is null && (line.StaleTokens == 1 || attempt.LikelyHolder is not null)) line.Failures = 1;
         if (line.TurnRetries > 0)
         {
             // The attempt has met the last holder's grants, or another waiter's poll.
@@ -354,8 +356,8 @@ sealed class LockClient(
         }
         foreach (var waiter in freed.Waiters) line.Enqueue(waiter);
         if (freed.Token > 0 && line.Attempt?.Holder is null) line.TurnRetries = 2;
-        if (line.Attempt is not null || (freed.Token == 0 && line.IsQueued)) return;
         if (freed.Token > 0) line.Failures = 0;
+        if (line.Attempt is not null || (freed.Token == 0 && line.IsQueued)) return;
         var retry = freed.Token > 0 ? turn.Monotonic : turn.Monotonic + Backoff(line);
         if (retry < line.Due) line.Due = retry;
         Advance(line, turn);
