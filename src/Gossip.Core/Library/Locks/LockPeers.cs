@@ -1,3 +1,4 @@
+using Gossip.Core.Leases;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
@@ -23,6 +24,8 @@ sealed class LockPeers(VoterBook voters, IMemberList members, Outbox outbox)
     /// <summary>To the farthest live voter.</summary>
     public TimeSpan RoundTrip => members.MaxRoundTrip((voters.List?.Ids ?? []).AsSpan());
 
+    public bool HasLostMajority => LiveVoters < voters.List?.Majority;
+
     public bool HasMajority => voters.List is { } list && list.Ids.Count(CanRespond) >= list.Majority;
 
     public void Send<T>(NodeId node, in T message, Turn turn) where T : IWireMessage<T>
@@ -35,7 +38,28 @@ sealed class LockPeers(VoterBook voters, IMemberList members, Outbox outbox)
         foreach (var voter in voters.List?.Ids ?? []) Send(voter, message, turn);
     }
 
+    /// <summary>A voter of an older release gets a plain request, and keeps its grant for the whole term.</summary>
+    public void Request(in LockRequest request, bool fastFailover, Turn turn)
+    {
+        foreach (var voter in voters.List?.Ids ?? [])
+            Send(voter, request with { FastFailover = fastFailover && members.Find(voter) is { Level: >= Protocol.FastFailover } }, turn);
+    }
+
+    /// <summary>Whether a live voter has not granted the lease since that time.</summary>
+    public bool LacksGrant(Lease lease, Instant since) => voters.List is { } list && lease.GrantsOf(list, since) < LiveVoters;
+
     public bool CanRespond(NodeId node) => members.Find(node) is { IsLive: true, Level: >= Protocol.Locks };
+
+    public void WakeOthers(LockLine line, Turn turn)
+    {
+        foreach (var node in line.OtherNodes) Send(node, new LockFreed(line.Hash, 0, []), turn);
+        line.OtherNodes.Clear();
+    }
+
+    /// <summary>For people: what the waiters wait for.</summary>
+    public string Describe(LockLine line) => line.Attempt?.Holder is not null ? "it is held on this host"
+        : line.Blocker is { } blocker ? $"it is held on {members.NameOf(blocker.Node)}"
+        : WhyNoDecision();
 
     /// <summary>For people: why the voters decide nothing, and the remedy.</summary>
     public string WhyNoDecision() => voters.List is not { } list

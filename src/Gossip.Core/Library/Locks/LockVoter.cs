@@ -13,7 +13,9 @@ namespace Gossip.Core.Locks;
 /// </summary>
 /// <remarks>Inputs: <see cref="LockRequest"/>, <see cref="LockRelease"/>. Outputs: <see cref="LockResponse"/>.</remarks>
 /// <param name="wasAlone">Its intact data shows that it never met another node, so its earlier locks ended with its process.</param>
-sealed class LockVoter(Voter voter, VoterBook voters, IMemberList members, FencingEpochs epochs, Outbox outbox, bool wasAlone) : INodePart
+sealed class LockVoter(
+    Voter voter, VoterBook voters, IMemberList members, FencingEpochs epochs, GrantRecovery recovery, HolderWatch watch, Outbox outbox,
+    bool wasAlone) : INodePart
 {
     /// <summary>Locks share these counters, so a released lock leaves nothing. Sharing one only costs an occasional retry.</summary>
     const int Counters = 256;
@@ -41,10 +43,17 @@ sealed class LockVoter(Voter voter, VoterBook voters, IMemberList members, Fenci
     {
         var now = turn.Monotonic;
         if (voters.List is not { } list || !list.Has(members.Self) || list.Version != request.List) return notReady;
-        if (now < voter.SilentUntil && !(wasAlone && list.Ids.Length == 1))
+        // At a process's first request, whatever the verdict, so that a standby does not wait for the disk when its turn comes.
+        var isRecorded = request.Step == LockStep.Query || recovery.TryRecord(sender, request.Claim, turn);
+        if (request.FastFailover) watch.Add(sender, request.Claim.Process, turn);
+        if (now < voter.SilentUntil && !recovery.IsRecovered(list) && !(wasAlone && list.Ids.Length == 1))
             return notReady with { Verdict = LockVerdict.Silent, Remaining = voter.SilentUntil - now };
+        // Also while the lock is held, so that waiters start a new epoch before the handover.
+        var knowsCeiling = request.Step == LockStep.Acquire && KnowsCeiling(list, turn);
         var lease = new LeaseAsk(0, request.Claim.Run, request.List, request.Claim.Lock);
-        if (voter.OtherHolder(sender, lease, now) is { } other)
+        // A copied grant may have been released long ago. It need not block a renewal, which counts only while the hold is unbroken.
+        if (voter.OtherHolder(sender, lease, now) is { } other
+            && (request.Step != LockStep.Renew || voter.HasGranted(other.Holder, other.Run, now)))
             return notReady with
             {
                 Verdict = LockVerdict.Held,
@@ -56,11 +65,11 @@ sealed class LockVoter(Voter voter, VoterBook voters, IMemberList members, Fenci
         ref var token = ref (tokens ??= new long[Counters])[request.Claim.Lock % Counters];
         if (request.Step == LockStep.Acquire)
         {
-            if (!KnowsCeiling(list, turn)) return notReady;
+            if (!knowsCeiling) return notReady;
             var isRepeated = request.Token > ceiling && voter.HasGranted(sender, lease.Run, now);
             if (!isRepeated && request.Token <= Math.Max(token, ceiling)) return notReady with { Verdict = LockVerdict.TokenTooLow };
         }
-        if (!voter.TryGrantLock(sender, lease, request.Step == LockStep.Renew, now)) return notReady;
+        if (!isRecorded || !voter.TryGrantLock(sender, lease, request.Step == LockStep.Renew, request.FastFailover, now)) return notReady;
         token = Math.Max(token, request.Token);
         highest = Math.Max(highest, token);
         return notReady with { Verdict = LockVerdict.Granted };
