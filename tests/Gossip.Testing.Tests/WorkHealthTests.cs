@@ -28,6 +28,20 @@ public sealed class WorkHealthTests
     }
 
     [Fact]
+    public async Task A_schedule_that_always_throws_is_reported_until_it_succeeds()
+    {
+        var isBroken = true;
+        await using var cluster = await StartAsync(3, (_, gossip) =>
+            gossip.Add(WorkKind.Schedule, "importer", (_, _) => isBroken ? throw new FormatException() : Task.CompletedTask));
+        await cluster.AdvanceAsync(TimeSpan.FromMinutes(3));
+        Assert.Matches("ScheduleFailing: .*importer", await ProblemsAsync(cluster));
+
+        isBroken = false;
+        await cluster.AdvanceAsync(TimeSpan.FromMinutes(2));
+        Assert.Equal("", await ProblemsAsync(cluster));
+    }
+
+    [Fact]
     public async Task One_failure_is_not_reported()
     {
         var runs = 0;

@@ -5,7 +5,6 @@ using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
 using Gossip.Core.View;
-using Gossip.Node.Queues;
 using Gossip.Node.Sealing;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -166,33 +165,13 @@ public sealed partial class GossipNode : IHostedService, IAsyncDisposable
             if (running is not { } stopping) return;
             // If the host failed to start, code that was held back never runs, and there is nothing to wait for.
             ready.TrySetCanceled(CancellationToken.None);
-            var queues = stopping.Features.Get<QueueFeature>();
-            if (queues.HasHandlers)
-            {
-                // Jobs end first, because they may use locks and other features.
-                stopping.BeginStop();
-                await queues.DrainAsync(hurry).ConfigureAwait(false);
-            }
-            if (queues.ExclusiveRuns() is { IsCompleted: false } runs)
-            {
-                // Once this node has left, their keys start elsewhere. So it stays until they end, or the process does.
-                await queues.Handover.FinishAsync(hurry).ConfigureAwait(false);
-                _ = StopAfterAsync(runs, stopping, CancellationToken.None);
-                return;
-            }
-            await StopAfterAsync(Task.CompletedTask, stopping, hurry).ConfigureAwait(false);
+            await stopping.StopAsync(hurry).ConfigureAwait(false);
+            Stopped(stopping.Name);
         }
         finally
         {
             running = null;
         }
-    }
-
-    async Task StopAfterAsync(Task runs, RunningNode stopping, CancellationToken hurry)
-    {
-        await runs.ConfigureAwait(false);
-        await stopping.StopAsync(hurry).ConfigureAwait(false);
-        Stopped(stopping.Name);
     }
 
     /// <summary>Stops it at once, if it runs.</summary>

@@ -15,6 +15,7 @@ using Gossip.Node.Beacons;
 using Gossip.Node.Features;
 using Gossip.Node.Loop;
 using Gossip.Node.Metrics;
+using Gossip.Node.Queues;
 using Gossip.Node.Runtimes;
 using Gossip.Node.Sealing;
 using Gossip.Node.Store;
@@ -22,7 +23,6 @@ using Gossip.Node.Streams;
 using Gossip.Node.Transport;
 using Gossip.Node.Work;
 using Gossip.Node.Workloads;
-using static Gossip.Node.FeatureLabels;
 using HostQuestion = Gossip.Core.Scheduling.HostQuestion;
 using HostRules = Gossip.Node.Scheduling.HostRules;
 
@@ -299,12 +299,27 @@ sealed class RunningNode
 
     async Task StopAsync(bool leaves, CancellationToken hurry)
     {
+        var queues = Features.Get<QueueFeature>();
+        if (queues.HasHandlers)
+        {
+            // Jobs end first, because they may use locks and other features.
+            BeginStop();
+            await queues.DrainAsync(hurry).ConfigureAwait(false);
+        }
         await stop.CancelAsync().ConfigureAwait(false);
         await Task.WhenAll(background).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         discovery?.Dispose();
         BeginStop();
         var goodbye = new Goodbye(Loop, options, inProcess, app);
         await Task.WhenAll(goodbye.HandOverAsync(hurry), Features.StopAsync(hurry)).ConfigureAwait(false);
+        // Once this node has left, the keys of handlers that ignore their token start elsewhere. It stays until they or the process end.
+        if (Loop.LiveMembers > 1 && queues.ExclusiveRuns() is { IsCompleted: false } runs)
+            _ = runs.ContinueWith(_ => EndAsync(leaves, goodbye, CancellationToken.None), TaskScheduler.Default);
+        else await EndAsync(leaves, goodbye, hurry).ConfigureAwait(false);
+    }
+
+    async Task EndAsync(bool leaves, Goodbye goodbye, CancellationToken hurry)
+    {
         if (leaves)
         {
             await conditions.WithdrawAsync(Name, Loop, hurry).ConfigureAwait(false);
@@ -351,23 +366,8 @@ sealed class RunningNode
 
     NodeConfig Config(ImmutableArray<NodeAddress> seeds, IEnumerable<IPodRuntime> own)
     {
-        var oci = own.Where(runtime => runtime.Classes[0] == RuntimeNames.Oci).ToList();
-        var names = own.Except(oci).SelectMany(runtime => runtime.Classes)
-            .Concat(options.Workloads.Keys.Select(name => $"{RuntimeNames.InProcess}/{name}"));
-        var isolates = Labels.Of((NetworkTerms.PoliciesLabel, network?.Terms.IsolatesPods == true ? "true" : "false"));
-        var card = new NodeCard(
-            Name, Address, Labels.Of([.. isolates, .. own.SelectMany(runtime => runtime.NodeLabels), .. options.Labels]),
-                [.. options.Taints], folder is null ? options.Resources : MachineFacts.WithDisk(options.Resources, Folder),
-            [.. names.Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)], options.ApiUrl)
-        {
-            TunnelKey = network?.Terms.TunnelKey ?? "",
-        };
-        card = Cluster.HttpPorts.AddTo(card, options.HttpPort);
-        card = OptionalClasses.AddTo(PlatformLabels.AddTo(card, note), oci.SelectMany(runtime => runtime.Classes), note);
-        if (Images is not null) card = WithLabel(card, ImageNodes.Label);
-        if (card.Runtimes.Contains(RuntimeNames.Containers)) card = WithLabel(card, ContainerAnnotations.NodeLabel);
-        if (Volumes is { CanReplicate: true }) card = WithLabel(card, Core.Tables.Claims.ReplicaNodes.Label);
-        card = Queues.ItemWriter.LabelsOf(options).Aggregate(card, WithLabel);
+        var resources = folder is null ? options.Resources : MachineFacts.WithDisk(options.Resources, Folder);
+        var card = OwnCard.Create(this, options, resources, own, network, note);
         Span<byte> randomSeed = stackalloc byte[8];
         RandomNumberGenerator.Fill(randomSeed);
         return new NodeConfig(

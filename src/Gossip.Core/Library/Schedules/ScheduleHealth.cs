@@ -3,15 +3,15 @@ using Gossip.Core.Primitives;
 
 namespace Gossip.Core.Schedules;
 
-/// <summary>Finds the schedules whose ticks do not start. Times are Unix milliseconds.</summary>
+/// <summary>Finds the schedules whose ticks do not start, or keep failing. Times are Unix milliseconds.</summary>
 static class ScheduleHealth
 {
-    public const string Overdue = "ScheduleOverdue", Ahead = "ScheduleAhead";
+    public const string Overdue = "ScheduleOverdue", Ahead = "ScheduleAhead", Failing = "ScheduleFailing";
 
     /// <summary>Longer than a failover, and shorter than <see cref="ScheduleSpec.MissedAfter"/>, so a skipped tick is reported.</summary>
     const long MaxDelay = 30_000;
 
-    const int MaxNames = 3;
+    const int MaxNames = 3, FailuresInARow = 3;
 
     public static void Check(List<DeclaredSchedule> schedules, ScheduleContext context, long now, List<HealthProblem> problems)
     {
@@ -22,7 +22,12 @@ static class ScheduleHealth
         if (Names(schedules, record => record.Known.Settled > now + MaxDelay) is { } ahead)
             problems.Add(new HealthProblem(Ahead,
                 $"the stored progress of schedule {ahead} lies in the future, so ticks may be skipped: correct the hosts' clocks"));
+        if (Names(schedules, KeepsFailing) is { } failing)
+            problems.Add(new HealthProblem(Failing, $"the last {FailuresInARow} runs of schedule {failing} have failed: see its history"));
     }
+
+    static bool KeepsFailing(ScheduleRecord record) =>
+        !record.Known.IsPaused && record.Known.RecentRuns.TakeWhile(run => run.Error is not null).Count() >= FailuresInARow;
 
     static bool IsOverdue(ScheduleRecord record, ScheduleContext context, long now)
     {
