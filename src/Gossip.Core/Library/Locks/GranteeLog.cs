@@ -49,8 +49,8 @@ sealed class GranteeLog(Voter voter, IMemberList members, OwnRecords disk)
         // Grants of pods have another place.
         var holders = voter.Honoured.Where(grant => turn.Monotonic < grant.Until && LockClaim.Of(grant.Run).Lock == grant.Place)
             .Select(grant => (Node: grant.Holder, LockClaim.Of(grant.Run).Process)).ToHashSet();
-        foreach (var (node, process) in holders.Except(grantees.Keys).Order().ToArray()) Store(node, process, turn);
-        foreach (var (node, process) in gone.Except(holders).Order())
+        foreach (var (node, process) in holders.Except(grantees.Keys).OrderBy(one => one).ToArray()) Store(node, process, turn);
+        foreach (var (node, process) in gone.Except(holders).OrderBy(one => one))
         {
             grantees.Remove((node, process));
             disk.Keep(KeyOf(node, process), default, turn);

@@ -29,7 +29,7 @@ sealed class LastPeers(OwnRecords records)
 
     public void Write(IEnumerable<NodeId> peers, Turn turn)
     {
-        ulong[] ids = [.. peers.Select(peer => peer.Value).Order()];
+        ulong[] ids = [.. peers.Select(peer => peer.Value).Order(Comparer<ulong>.Default)];
         var value = new byte[HeaderBytes + (ids.Length * sizeof(ulong))];
         foreach (var (index, id) in ids.Index())
             BinaryPrimitives.WriteUInt64LittleEndian(value.AsSpan(HeaderBytes + (index * sizeof(ulong))), id);
