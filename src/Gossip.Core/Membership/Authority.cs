@@ -65,5 +65,12 @@ readonly record struct Authority(AuthorityState State, int Live, int Known, Wall
         return counted.HasMajority || known == 0 ? counted : counted with { State = AuthorityState.Minority };
     }
 
+    /// <summary>Counts only the members that this process has heard of, and that have not announced their shutdown.</summary>
+    public static Authority AmongRunning(IMemberList members)
+    {
+        var counted = Count(members, ignoresStopped: true);
+        return counted with { Known = counted.Known - members.Missed };
+    }
+
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"is alone: sees {Live} of {Known} nodes");
 }

@@ -11,6 +11,7 @@ sealed class QueueFeature : IHostFeature
 {
     readonly FeatureContext context;
     readonly ClusterTime time;
+    readonly TimeSpan shutdownTime;
     readonly Lazy<QueueJson> json;
     readonly Dictionary<string, QueueRunner> runners;
 
@@ -31,6 +32,8 @@ sealed class QueueFeature : IHostFeature
         Handover = new QueueHandover(context);
         runners = context.Options.Queues.Handlers.ToDictionary(
             queue => queue.Key, queue => new QueueRunner(queue.Key, queue.Value, context, Json, Metrics), StringComparer.Ordinal);
+        // Now, because the app's services may be disposed when the node stops.
+        if (HasHandlers) shutdownTime = ShutdownTime.ForJobs(context.Options, context.App.Services);
     }
 
     public QueueJson Json => json.Value;
@@ -80,7 +83,7 @@ sealed class QueueFeature : IHostFeature
     public void BeginStop()
     {
         _ = context.Loop.AskAsync(new ServeWaitingCallers(IsOn: true), CancellationToken.None);
-        if (HasHandlers) timeIsUp = Task.Delay(ShutdownTime.ForJobs(context.Options, context.App.Services), context.App.Time);
+        if (HasHandlers) timeIsUp = Task.Delay(shutdownTime, context.App.Time);
         _ = ReleaseRunsAsync();
         _ = Handover.WarnWhileSlowAsync();
     }

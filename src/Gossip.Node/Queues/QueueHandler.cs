@@ -18,8 +18,9 @@ sealed class QueueHandlers
 
     public JsonSerializerOptions? Json { get; set; }
 
-    public IEnumerable<string> Errors(LegacyBehaviors legacy)
+    public IEnumerable<string> Errors(LegacyBehaviors legacy, int? maxConcurrentJobs)
     {
+        if (maxConcurrentJobs < 1) yield return $"MaxConcurrentJobs: {maxConcurrentJobs} must be at least 1";
         if (Handlers.Count == 0) yield break;
         var json = new QueueJson(Json, legacy);
         foreach (var (name, handler) in Handlers)

@@ -39,13 +39,37 @@ sealed class WorkRunner(string node, HostApp app, NodeMeter? meter = null)
         {
             result = ResultOf(run, error, stop.IsCancellationRequested || run.IsStopping?.Invoke() == true);
         }
+        if (result.Error is { } thrown) result = result with { Error = Printable(thrown) };
         var hasFailed = result.Outcome == WorkOutcome.Failed;
         if (hasFailed) span?.SetStatus(ActivityStatusCode.Error, result.Error!.Message).AddException(result.Error);
         if (hasFailed) span?.SetTag("error.type", result.Error!.GetType().FullName);
         meter?.Ran(run.KindName, run.Name, hasFailed);
         meter?.RunTook(run.KindName, run.Name, app.Time.GetElapsedTime(started));
-        run.LogEnd(result);
+        try
+        {
+            run.LogEnd(result);
+        }
+        catch (AggregateException)
+        {
+            // A logging provider has thrown. The others have the entry, and the run must end anyway.
+        }
         return result;
+    }
+
+    /// <summary>An exception's message is the app's code too, and can throw.</summary>
+    static Exception Printable(Exception error)
+    {
+        try
+        {
+            _ = error.ToString();
+            _ = ExceptionText.Whole(error);
+            return error;
+        }
+        catch (Exception failure)
+        {
+            var message = $"{error.GetType().FullName} was thrown, and reading its text failed with {failure.GetType().FullName}";
+            return error is PermanentFailureException ? new PermanentFailureException(message) : new InvalidOperationException(message);
+        }
     }
 
     static WorkResult ResultOf(WorkRun run, Exception error, bool isStopping) => error switch

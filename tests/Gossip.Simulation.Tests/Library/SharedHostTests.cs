@@ -54,6 +54,22 @@ public sealed class SharedHostTests
         Assert.Equal(slots, peak);
     }
 
+    [Theory, InlineData(1, 0), InlineData(0, 5)]
+    public void A_queue_with_a_limit_of_its_own_is_not_starved_by_long_runs(int maxRunning, int rate)
+    {
+        var limited = B with { Policy = B.Policy with { MaxRunning = maxRunning, Rate = rate, RatePeriod = 1000 } };
+        var cluster = new JobCluster(2) { Handlers = [A, limited], Seconds = run => run.Queue == "a" ? 10 : 0.02 };
+        foreach (var node in cluster.Nodes) node.Ask(new LimitRuns(4), _ => { });
+        cluster.Serve(cluster.Nodes);
+        Enqueue(cluster, "a", 100);
+        cluster.Run(1);
+
+        Enqueue(cluster, "b", 30);
+        cluster.Run(17);
+
+        Assert.Equal(30, cluster.Ended.Count(id => id[0] == 'b'));
+    }
+
     [Fact]
     public void A_large_job_starts_only_when_it_fits_and_small_ones_do_not_starve_it()
     {

@@ -24,6 +24,16 @@ public sealed class EverydayJobTests : JobTest
         Assert.Equal(1, await Cluster.RunAsync(Queues.DeleteDeadLettersAsync("work", "COLUMN", Cancel)));
     }
 
+    [Fact]
+    public async Task An_exception_whose_message_throws_ends_its_run()
+    {
+        await StartAsync((_, _, _) => throw new IOException("outer", new UnreadableException()), queue => queue.MaxAttempts = 1);
+        await EnqueueAsync("job");
+        await AdvanceAsync(1);
+
+        Assert.Equal(JobState.Failed, (await FindAsync("job")).State);
+    }
+
     [Theory, InlineData(1), InlineData(4)]
     public async Task Dead_letters_are_retried_and_deleted_by_a_search(int shards)
     {
@@ -136,5 +146,10 @@ public sealed class EverydayJobTests : JobTest
     {
         if (depth == 0) throw new InvalidOperationException("Saving failed.", new IOException("the column is too short"));
         await SaveOrder(depth - 1);
+    }
+
+    sealed class UnreadableException : Exception
+    {
+        public override string Message => throw new ObjectDisposedException("response");
     }
 }

@@ -1,3 +1,4 @@
+using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Turns;
 
@@ -29,7 +30,8 @@ sealed class DeadLetterExpiry(QueueHost host, QueueStore store)
         if (maxAge == 0 || store.Dead.Count == 0 || turn.Now.IsWallUncertain) return;
         var cutoff = turn.Wall.UnixMilliseconds - maxAge;
         if (position is null && oldest > cutoff) return;
-        if (!host.HasMajority) return; // The other side may have retried one, and a deletion would win.
+        // The other side of a partition may have retried one, and a deletion would win.
+        if (!host.Members.Authority.HasMajority && (host.Members.Missed > 0 || !Authority.AmongRunning(host.Members).HasMajority)) return;
         if (turn.Monotonic >= stepAt) Step(cutoff, retention, turn);
         host.FlushAt(stepAt, turn);
     }

@@ -96,6 +96,10 @@ sealed class JobDependencies(QueueHost host, QueueStore store, OwnerCalls calls,
                 {
                     Error = $"it waited for {worst}, which is lost or finished too long ago to tell how. Retry this job to run it anyway",
                 },
+                ItemState.Deleted => child.Finish(ItemState.Cancelled, now, retention()) with
+                {
+                    Error = $"it waited for {worst}, which was a dead letter, and is deleted",
+                },
                 _ => child.Finish(ItemState.Cancelled, now, retention()) with { Error = $"it waited for {worst}, which was cancelled" },
             },
             now);

@@ -43,20 +43,9 @@ sealed class QueueHost(IMemberList members, OwnRecords records, Outbox outbox, R
     public RunBudget Budget => field ??= new RunBudget(this);
     public QueueRejoin Rejoin => field ??= new QueueRejoin(this, Timings, KnownPeers);
 
-    /// <summary>Of the hosts that have not shut down.</summary>
-    public bool HasMajority => Authority.Count(members, ignoresStopped: true).HasMajority;
-
     /// <summary>The other side of a partition may be the larger. Hosts that have shut down are on neither side.</summary>
-    public bool IsOutnumbered
-    {
-        get
-        {
-            if (members.Authority is not { IsOutnumbered: true, MayProceed: false }) return false;
-            // Those that it has not heard of since its start were the rejoin's concern.
-            var counted = Authority.Count(members, ignoresStopped: true);
-            return 2 * counted.Live < counted.Known - members.Missed;
-        }
-    }
+    public bool IsOutnumbered =>
+        members.Authority is { IsOutnumbered: true, MayProceed: false } && Authority.AmongRunning(members).IsOutnumbered;
 
     /// <summary>What <see cref="OwnerCalls"/> has for the clients. A call without an action is to be abandoned.</summary>
     public Queue<(CallQueue Call, Action<Reply, Turn>? Then)> OwnCalls { get; } = [];

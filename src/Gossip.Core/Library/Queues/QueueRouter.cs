@@ -144,7 +144,7 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
         if (!host.OnTimer(timer)) return;
         if (queues.Count > 0) AdvanceRejoin(turn);
         host.Isolation.Flush(turn);
-        host.Budget.Divide();
+        host.Budget.Divide(turn.Monotonic);
         foreach (var queue in queues.Values)
         {
             queue.Flush(turn);

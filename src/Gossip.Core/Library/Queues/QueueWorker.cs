@@ -53,6 +53,9 @@ sealed class QueueWorker(ServeQueue handler, QueueHost host, QueueClient client)
     /// <summary>When it last started an item.</summary>
     public Instant StartedAt { get; private set; }
 
+    /// <summary>When its last run ended.</summary>
+    public Instant? EndedAt { get; private set; }
+
     /// <summary>How many more items the host's <see cref="RunBudget"/> lets it ask for.</summary>
     public int Share { get; set; }
 
@@ -113,6 +116,7 @@ sealed class QueueWorker(ServeQueue handler, QueueHost host, QueueClient client)
         }
         SendProgress(report.Key);
         running.Remove(report.Key);
+        EndedAt = turn.Monotonic;
         host.Isolation.RunningItems--;
         EndIsolation(report.Key, turn);
         var known = hasExtensions ? report : report with { Exception = "", TraceId = "" };

@@ -1,3 +1,5 @@
+using Gossip.Core.Primitives;
+
 namespace Gossip.Core.Queues;
 
 /// <summary>What runs take of their host. CPU is in thousandths of a core, and memory in bytes.</summary>
@@ -18,6 +20,12 @@ readonly record struct RunCost(long Runs, long Cpu, long Memory)
 /// </summary>
 sealed class RunBudget(QueueHost host)
 {
+    /// <summary>
+    /// A key or a limit lets a queue's next item start only a moment after the last. So long it keeps one place, which a long run of
+    /// another queue would otherwise take each time.
+    /// </summary>
+    static readonly TimeSpan KeepPlaceFor = TimeSpan.FromSeconds(1.5);
+
     readonly List<QueueWorker> workers = [];
 
     /// <summary>Of all queues together; null for no limit.</summary>
@@ -43,7 +51,7 @@ sealed class RunBudget(QueueHost host)
     /// <summary>Its items would not fit even if no other ran.</summary>
     public bool IsTooSmallFor(QueueWorker worker) => !Total.Covers(worker.Cost with { Runs = 0 });
 
-    public void Divide()
+    public void Divide(Instant now)
     {
         List<QueueWorker>? wanting = null;
         foreach (var worker in workers)
@@ -52,12 +60,12 @@ sealed class RunBudget(QueueHost host)
             if (!Limits(worker)) continue;
             // An owner of an earlier release does not report waiting items. It is offered one run, which may then be declined.
             worker.Share = worker.HasOldOwner && HasRoomFor(worker) ? 1 : 0;
-            if (worker.HasWaitingItems && !IsTooSmallFor(worker)) (wanting ??= []).Add(worker);
+            if (Demand(worker, now) > 0 && !IsTooSmallFor(worker)) (wanting ??= []).Add(worker);
         }
         if (wanting is null) return;
 
         var left = Unused;
-        while (wanting.Where(one => one.Share < one.Free).MinBy(one => (one.Running + one.Share, one.StartedAt.Ticks)) is { } next)
+        while (NextOf(wanting, now) is { } next)
         {
             if (left.Covers(next.Cost))
             {
@@ -70,4 +78,11 @@ sealed class RunBudget(QueueHost host)
             if (next.Running + next.Share == 0) left = left.Minus(next.Cost with { Runs = 0 });
         }
     }
+
+    static QueueWorker? NextOf(List<QueueWorker> wanting, Instant now) => wanting.Where(worker => worker.Share < Demand(worker, now))
+        .MinBy(worker => (worker.Running + worker.Share, !worker.HasWaitingItems, worker.StartedAt.Ticks));
+
+    static int Demand(QueueWorker worker, Instant now) => worker.HasWaitingItems ? worker.Free
+        : worker.Running == 0 && now - worker.EndedAt < KeepPlaceFor ? Math.Min(1, worker.Free)
+        : 0;
 }
