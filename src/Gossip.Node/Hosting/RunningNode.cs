@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using System.Collections.Immutable;
 using System.Security.Cryptography;
 using Gossip.Core;
-using Gossip.Core.Images;
 using Gossip.Core.Leases;
 using Gossip.Core.Membership;
 using Gossip.Core.Pods.Access;
