@@ -28,6 +28,9 @@ internal static class QueuePromises
 
         // A child can end without a start, and the first item of a key can wait minutes for a retry. Q2 checks that both end.
         bool IsBlocked(SimItem item) => item.Parent is not null || (item.Details.KeyHash != 0
-            && items.Exists(other => other is { FailedRuns: > 0, Outcomes.Count: 0 } && other.SharesKeyWith(item)));
+            && items.Exists(other => other.FailedRuns > 0 && IsOpen(other) && other.SharesKeyWith(item)));
+
+        // Both sides of a partition can accept an id, and each copy holds the key until it has ended.
+        static bool IsOpen(SimItem item) => item.Outcomes.Count == 0 || !item.Keys.All(item.Outcomes.ContainsKey);
     }
 }

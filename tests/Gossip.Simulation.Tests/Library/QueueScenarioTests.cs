@@ -12,6 +12,10 @@ public sealed class QueueScenarioTests
     [SystemTest]
     public void Queues_keep_their_promises_in_more_seeds() => Run(4, 27);
 
+    [Fact]
+    [SystemTest]
+    public void A_key_may_wait_for_the_retry_of_an_id_that_both_sides_accepted() => Run(84, 3);
+
     static void Run(ulong first, ulong count)
     {
         var seen = new Sometimes();
