@@ -112,7 +112,7 @@ sealed class SqliteItemStore : IItemStore, IDisposable
             var isDurable = false;
             try
             {
-                if (write.Puts.Length > 0 && !HasRoomFor(write.Puts))
+                if (write.Puts.Length > 0 && !HasRoomFor(write))
                     return $"the disk of the data directory {folder} is nearly full: queue items must leave {Headroom >> 20} MiB free "
                         + "for the node's log. Free some space";
                 Open().Write(write);
@@ -182,7 +182,8 @@ sealed class SqliteItemStore : IItemStore, IDisposable
     /// A record is written twice: to SQLite's log, and to the database. What the node's log takes is part of the headroom, or an item
     /// that was loaded and has failed could never go back.
     /// </summary>
-    bool HasRoomFor(StoredItem[] puts) => MeasureLogRoom() - puts.Sum(item => 2L * item.Record.Length) >= Headroom;
+    bool HasRoomFor(ItemWrite write) =>
+        MeasureLogRoom() - write.Puts.Sum(item => 2L * item.Record.Length) >= (write.IsUrgent ? Headroom / 2 : Headroom);
 
     long MeasureLogRoom()
     {

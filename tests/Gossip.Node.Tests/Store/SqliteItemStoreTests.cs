@@ -119,6 +119,19 @@ public sealed class SqliteItemStoreTests : ItemStoreContract, IDisposable
     }
 
     [Fact]
+    public void A_nearly_full_disk_takes_back_the_items_that_would_otherwise_fill_the_log()
+    {
+        var headroom = store.LogRoom / 2 * 3;
+        directory.Dispose();
+        using var seal = FolderSeal.Find(folder.FullName, keyring)!;
+        using var full = new SqliteItemStore(folder.FullName, seal) { Headroom = headroom };
+        var write = new ItemWrite(1, Items(1), [], null);
+
+        Assert.NotNull(full.Write(write));
+        Assert.Null(full.Write(write with { IsUrgent = true }));
+    }
+
+    [Fact]
     public void A_write_that_fails_says_why_and_the_next_can_succeed()
     {
         Directory.CreateDirectory(Database);

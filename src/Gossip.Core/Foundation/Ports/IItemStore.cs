@@ -31,7 +31,11 @@ readonly record struct StoredItem(string Queue, ItemHeader Header, string Id, lo
 /// <summary>One transaction. No key occurs twice in it, and a put replaces the item with its key.</summary>
 /// <param name="Generation">Becomes the store's.</param>
 /// <param name="Retime">If set, each delayed item becomes due at min(Since, Retime) + Wait.</param>
-sealed record ItemWrite(ulong Generation, StoredItem[] Puts, (string Queue, Dot Key)[] Deletes, WallTime? Retime);
+sealed record ItemWrite(ulong Generation, StoredItem[] Puts, (string Queue, Dot Key)[] Deletes, WallTime? Retime)
+{
+    /// <summary>The puts may use a reserve of the disk, because they would take even more of it in the log.</summary>
+    public bool IsUrgent { get; init; }
+}
 
 /// <summary>The driver's response to an <see cref="ItemWrite"/>.</summary>
 /// <param name="Error">Null if the write is durable. Otherwise why nothing was written.</param>

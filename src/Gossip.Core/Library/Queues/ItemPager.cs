@@ -22,11 +22,14 @@ sealed class ItemPager(QueueHost host)
     readonly List<Action<Turn>> throttled = [];
     Write? open;
     ulong generation;
-    bool isBusy, mustRetime;
-    Instant putAt, deleteAt, damagedAt;
+    bool isBusy, mustRetime, isUrgent;
+    Instant putAt, urgentPutAt, deleteAt, damagedAt;
     string? error, damage;
 
     public bool IsWriting => open is not null;
+
+    /// <summary>No more items should be loaded until its write has ended.</summary>
+    public bool IsBehind => isBusy && host.IsOverfull;
 
     /// <summary>A directory that was copied while the node ran, or restored in part, has files from two moments.</summary>
     public void Start(IItemStore items, Turn turn)
@@ -61,7 +64,9 @@ sealed class ItemPager(QueueHost host)
         if (host.Items is null || isBusy) return;
         var outdated = queues.Sum(queue => queue.Replica.Store.Rows.Outdated);
         var excess = host.HeldBytes - host.MemoryBytes;
-        var (mayPut, isDue) = (excess > 0 && turn.Monotonic >= putAt, turn.Monotonic >= deleteAt);
+        isUrgent = host.IsOverfull;
+        var mayPut = excess > 0 && turn.Monotonic >= (isUrgent ? urgentPutAt : putAt);
+        var isDue = turn.Monotonic >= deleteAt;
         if (outdated > 0 || mustRetime) host.FlushAt(isDue ? turn.Monotonic + QueueHost.Heartbeat : deleteAt, turn);
         if (!mayPut && !(isDue && (outdated > 0 || mustRetime)) && !(outdated >= EagerDeletes && error is null)) return;
 
@@ -76,7 +81,10 @@ sealed class ItemPager(QueueHost host)
         (open, isBusy, mustRetime) = (write, true, false);
         turn.Effects.WriteItems(new ItemWrite(
             generation + 1, [.. write.Puts.Select(put => put.Rows.RowOf(put.Entry))],
-            [.. write.Deletes.Select(delete => (delete.Rows.Queue, delete.Key))], write.Retimes ? turn.Wall : null));
+            [.. write.Deletes.Select(delete => (delete.Rows.Queue, delete.Key))], write.Retimes ? turn.Wall : null)
+        {
+            IsUrgent = isUrgent,
+        });
     }
 
     public void OnWritten(string? failure, IReadOnlyCollection<LocalQueue> queues, Turn turn)
@@ -88,6 +96,7 @@ sealed class ItemPager(QueueHost host)
         {
             if (error is null) turn.Note(new NodeNote(NoteLevel.Warning, Failing, "queues.db", failure));
             (error, putAt, isBusy) = (failure, turn.Monotonic + RetryPutsAfter, false);
+            if (isUrgent) urgentPutAt = putAt;
             mustRetime |= write.Retimes;
             foreach (var (rows, key) in write.Deletes) rows.OnOutdated(key);
             foreach (var (rows, entry, _) in write.Puts) rows.OnOutdated(entry.Item.Key);
@@ -128,12 +137,12 @@ sealed class ItemPager(QueueHost host)
             }
         }
         // Running items cannot move. Looking again at every flush would be wasted.
-        if (write.Puts.Count == 0) putAt = turn.Monotonic + host.Retry;
+        if (write.Puts.Count == 0) urgentPutAt = putAt = turn.Monotonic + host.Retry;
     }
 
     void Confirm(Write write, IReadOnlyCollection<LocalQueue> queues, Turn turn)
     {
-        if (write.Puts.Count > 0) error = null;
+        if (write.Puts.Count > 0 && !isUrgent) error = null;
         foreach (var (rows, key) in write.Deletes) rows.OnDeleted(key);
         var hasRows = write.Puts.Count > 0 || queues.Any(queue => !queue.Replica.Store.Rows.IsEmpty);
         host.Records.KeepNumber(GenerationKey, (2 * ++generation) + (hasRows ? 1UL : 0), turn, later =>

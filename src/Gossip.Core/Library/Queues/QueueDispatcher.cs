@@ -95,6 +95,7 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
     {
         if (turn.Monotonic >= checkAt) CheckWorkers(turn);
         if (sessions.Count > 0) host.FlushAt(checkAt, turn);
+        if (host.Pager.IsBehind) return;
         ready.Advance(turn);
         RateLimitedUntil = null;
         var obstacle = IsPaused ? QueueObstacle.Paused : waitsForBackup ? QueueObstacle.Backup : GrantReady(hasOldHosts, turn);

@@ -74,6 +74,9 @@ sealed class QueueHost(IMemberList members, OwnRecords records, Outbox outbox, R
 
     public bool IsFull => HeldBytes is >= MinHeldBytes and var held && held >= MaxHeldBytes;
 
+    /// <summary>New items cannot cause this. Those that were loaded from disk can, if they fail and have to wait again.</summary>
+    public bool IsOverfull => HeldBytes is var held && held > MemoryBytes && held > MaxHeldBytes + (MaxHeldBytes / 4);
+
     /// <summary>Work that loads items from disk by itself slows down, so that enqueues still have room.</summary>
     public bool IsShortOfMemory => HeldBytes > MaxHeldBytes / 4;
 
