@@ -241,7 +241,8 @@ static class NodeHost
             var orders = settings.Acme is null ? null : new CertificateOrders(
                 settings.Acme, node.AskAsync, (secret, why) => Output.Note($"no certificate for {secret}: {why}"), node.ClusterTime);
             return await IngressServer.StartAsync(
-                settings.Ingress, settings.IngressTls, node.EndpointChangesSinceAsync, orders, settings.Options.Legacy);
+                settings.Ingress, settings.IngressTls, node.EndpointChangesSinceAsync, orders, settings.Options.Legacy,
+                traffic: node.Current?.Traffic);
         }
         catch (Exception failed) when (failed is IOException or SocketException)
         {

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Security;
+using System.Runtime.CompilerServices;
 using System.Text;
 using Gossip.Core.Network;
 using Gossip.Core.Ports;
@@ -9,6 +10,7 @@ using Gossip.Ingress.Acme;
 using Gossip.Ingress.Proxying;
 using Gossip.Ingress.Routing;
 using Gossip.Kubernetes.Api;
+using Gossip.Node.Traffic;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
@@ -93,7 +95,7 @@ sealed class IngressServer : IAsyncDisposable
     /// <exception cref="IOException">A port is taken.</exception>
     public static async Task<IngressServer> StartAsync(
         IPEndPoint? http, IPEndPoint? https, Func<ulong, CancellationToken, Task<ClusterView>> changes, CertificateOrders? orders = null,
-        LegacyBehaviors legacy = LegacyBehaviors.None, bool isFree = false)
+        LegacyBehaviors legacy = LegacyBehaviors.None, bool isFree = false, ServiceTraffic? traffic = null)
     {
         var server = new IngressServer(http, https, isFree);
         try
@@ -107,23 +109,28 @@ sealed class IngressServer : IAsyncDisposable
         }
         server.Urls = [.. server.kestrel.Features.Get<IServerAddressesFeature>()!.Addresses.Select(address => new Uri(address))];
         if (https is not null) server.handler.TlsPort = server.Urls[^1].Port;
-        server.following = server.FollowAsync(changes, legacy);
+        server.following = server.FollowAsync(changes, legacy, traffic);
         if (orders is not null)
             server.ordering = orders.RunAsync(
                 () => server.known is { } now ? (now.Sites, now.View) : (SiteTable.Empty, null), server.certificates, server.stop.Token);
         return server;
     }
 
-    async Task FollowAsync(Func<ulong, CancellationToken, Task<ClusterView>> changes, LegacyBehaviors legacy)
+    async Task FollowAsync(Func<ulong, CancellationToken, Task<ClusterView>> changes, LegacyBehaviors legacy, ServiceTraffic? traffic)
     {
         var (policies, planner) = (new PolicyPlanner(), new NetworkPlanner { Legacy = legacy });
+        var backends = new ConditionalWeakTable<ClusterView, Backends>();
+        Backends BackendsOf(ClusterView view) => backends.GetValue(view, missing =>
+        {
+            lock (policies) return new Backends(missing, new TargetGuard(missing, policies.IndexOf(missing), planner));
+        });
         try
         {
             while (true)
             {
                 var view = await changes(known?.View.Version ?? 0, stop.Token);
                 var sites = known is { } before && !SiteTable.Differs(before.View, view) ? before.Sites : SiteTable.Of(view, legacy);
-                known = new Snapshot(sites, new Backends(view, new TargetGuard(view, policies.IndexOf(view), planner)), view);
+                known = new Snapshot(sites, BackendsOf(view), view) { Traffic = traffic, BackendsOf = BackendsOf };
                 await Task.Delay(Pace, stop.Token);
             }
         }

@@ -31,7 +31,8 @@ public static partial class IngressServices
             var orders = acme is null
                 ? null
                 : new CertificateOrders(acme, node.AskAsync, (secret, why) => NoCertificate(logger, $"{secret}", why), node.ClusterTime);
-            return IngressServer.StartAsync(http, https, node.EndpointChangesSinceAsync, orders, node.Options.Legacy);
+            return IngressServer.StartAsync(
+                http, https, node.EndpointChangesSinceAsync, orders, node.Options.Legacy, traffic: node.Current?.Traffic);
         }));
     }
 

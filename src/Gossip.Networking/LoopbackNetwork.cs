@@ -27,7 +27,7 @@ public sealed class LoopbackNetwork : IPodNetwork
 
     LoopbackNetwork(RuntimeFacts facts)
     {
-        proxies = new ServiceProxies(facts.Note, facts.Relay);
+        proxies = new ServiceProxies(facts.Note, facts.Relay) { Traffic = facts.Traffic };
         self = IPAddress.Parse(facts.Address.Host);
     }
 

@@ -11,6 +11,7 @@ using Gossip.Networking.Machine;
 using Gossip.Networking.Names;
 using Gossip.Networking.Proxies;
 using Gossip.Networking.Rules;
+using Gossip.Networking.Tracking;
 
 namespace Gossip.Networking;
 
@@ -44,6 +45,8 @@ public sealed class MachineNetwork : IPodNetwork
     readonly FirewallWatch firewall;
     readonly Hairpins hairpins;
     readonly ServiceProxies loopback;
+    readonly WakeListener wakes;
+    readonly ConnectionCounter counter = new(Conntrack.List);
     readonly AddressHolder floating;
     readonly Ipv4 firstAddress;
     readonly NetworkTerms terms;
@@ -79,7 +82,8 @@ public sealed class MachineNetwork : IPodNetwork
         firewall = new FirewallWatch(ip, links);
         hairpins = new Hairpins(ip);
         floating = new AddressHolder(facts.TakeoverCommand, note);
-        loopback = new ServiceProxies(note, relay: null) { LeavesTakenPorts = true };
+        loopback = new ServiceProxies(note, relay: null) { LeavesTakenPorts = true, Traffic = facts.Traffic };
+        wakes = new WakeListener(facts.Traffic);
         terms = new NetworkTerms(AddressPlan.Services, AddressPlan.Resolver) { IsolatesPods = true, TunnelKey = encrypted?.Key ?? "" };
         if (conntrack is null)
             note(new NodeNote(NoteLevel.Warning, "ConnectionsNotCut", "conntrack",
@@ -128,6 +132,10 @@ public sealed class MachineNetwork : IPodNetwork
 
     void IPodNetwork.Hold(HoldAddresses order, Action<PodReport> report) => floating.Hold(order, report);
 
+    /// <summary>Of several nodes on one machine, the one that writes the rules counts.</summary>
+    Dictionary<ObjectName, int> IPodNetwork.CountConnections(Predicate<ObjectName> maySleep) =>
+        applied.Balancers.IsEmpty ? [] : counter.Count(applied, maySleep);
+
     async Task<ImmutableArray<NetworkFinding>> IPodNetwork.CheckAsync(CancellationToken cancel)
     {
         var plan = wanted?.Plan ?? Nothing;
@@ -171,6 +179,7 @@ public sealed class MachineNetwork : IPodNetwork
         names?.Dispose();
         unanswered?.Dispose();
         loopback.Dispose();
+        wakes.Dispose();
         writer.Dispose();
     }
 
@@ -229,6 +238,7 @@ public sealed class MachineNetwork : IPodNetwork
         }
         if (isCheck || plan.Running != applied.Running) await hairpins.EnableAsync(plan, isCheck).ConfigureAwait(false);
         loopback.Serve(LoopbackPortsOf(plan));
+        unopened += wakes.Use(plan);
         FindDnsServers(plan);
         if (await WriteAsync(RuleSet.Of(plan, rules, dnsServers), isCheck).ConfigureAwait(false) is { Length: > 0 } refused)
             return Tell("rules", refused);

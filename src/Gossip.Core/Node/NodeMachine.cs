@@ -141,6 +141,7 @@ sealed class NodeMachine
             new AddressElection(swim, slots, Voters, views, replicator, outbox),
             .. RequestParts(services, workloads), .. Library.All, new ContainerAdder(slots, replicator, replicator),
             new PodStatusWriter(slots, replicator, replicator),
+            new Sleep.SleepController(config, slots, views.Sleepers, services, swim, replicator),
             new Sweeper(slots, swim, replicator), router, new LinkMonitor(config, swim, swim.Links, router, random.For("links")),
         ]);
         memberObservers = parts.That<IMemberObserver>();

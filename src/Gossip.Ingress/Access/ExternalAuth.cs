@@ -1,6 +1,7 @@
 using Gossip.Ingress.Proxying;
 using Gossip.Ingress.Routing;
 using Gossip.Kubernetes.Ingresses;
+using Gossip.Node.Traffic;
 using Microsoft.AspNetCore.Http;
 
 namespace Gossip.Ingress.Access;
@@ -77,7 +78,8 @@ sealed class ExternalAuth(HttpMessageInvoker client)
         try
         {
             var (scheme, backend) = await FindAsync(call, rule, url, cancel);
-            foreach (var server in backend.Servers.OrderBy(_ => Random.Shared.Next()))
+            using var counted = new BackendCall(call.Cluster, backend, ServiceLoad.OneRequest);
+            await foreach (var server in counted.ServersAsync(current => current.Servers.Shuffle(), cancel))
             {
                 using var request = RequestFor(call, rule, new($"{scheme}://{server.At}{target}", BackendClient.Verbatim), url.Authority);
                 try

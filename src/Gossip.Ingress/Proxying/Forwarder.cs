@@ -1,5 +1,6 @@
 using System.Net;
 using Gossip.Ingress.Routing;
+using Gossip.Node.Traffic;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Yarp.ReverseProxy.Forwarder;
@@ -14,7 +15,7 @@ sealed class Forwarder(IHttpForwarder yarp, HttpMessageInvoker client)
     public async Task<LocalReply?> SendAsync(Call call, Site site, Backend backend, string target)
     {
         var (context, rules) = (call.Context, site.Options.Proxy);
-        if (backend.Servers.IsEmpty) return new LocalReply(StatusCodes.Status503ServiceUnavailable, backend.Problem);
+        if (!backend.CanServe) return new LocalReply(StatusCodes.Status503ServiceUnavailable, backend.Problem);
         if (rules.MaxBodySize is { } max)
         {
             if (call.Request.ContentLength > max) return TooLarge;
@@ -31,7 +32,8 @@ sealed class Forwarder(IHttpForwarder yarp, HttpMessageInvoker client)
             ActivityTimeout = (hasBody && rules.SendTimeout > rules.ReadTimeout ? rules.SendTimeout : rules.ReadTimeout)
                 ?? Timeout.InfiniteTimeSpan,
         };
-        foreach (var server in Balancing.Order(call, rules, backend))
+        using var counted = new BackendCall(call.Cluster, backend, ServiceLoad.OneRequest);
+        await foreach (var server in counted.ServersAsync(current => Balancing.Order(call, rules, current), context.RequestAborted))
         {
             context.Response.StatusCode = StatusCodes.Status200OK; // YARP has set 502 for the server before, and would not go on
             var origin = $"{SchemeOf(site, backend)}://{server.At}";
@@ -43,7 +45,8 @@ sealed class Forwarder(IHttpForwarder yarp, HttpMessageInvoker client)
             var why = error == ForwarderError.RequestTimedOut ? "it was idle for longer than proxy-read-timeout" : error.ToString();
             return new LocalReply(context.Response.StatusCode, $"the request to the service {site.Service} failed: {why}");
         }
-        return new LocalReply(StatusCodes.Status503ServiceUnavailable, $"no pod behind the service {site.Service} accepts connections");
+        return new LocalReply(
+            StatusCodes.Status503ServiceUnavailable, counted.Failure ?? $"no pod behind the service {site.Service} accepts connections");
     }
 
     public static string SchemeOf(Site site, Backend backend) =>

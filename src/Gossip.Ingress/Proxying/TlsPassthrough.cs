@@ -5,6 +5,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Gossip.Ingress.Routing;
+using Gossip.Node.Traffic;
 using Microsoft.AspNetCore.Connections;
 
 namespace Gossip.Ingress.Proxying;
@@ -28,7 +29,7 @@ static class TlsPassthrough
             var (access, caller) = (site.Options.Access, Call.Unmapped((connection.RemoteEndPoint as IPEndPoint)?.Address));
             if (site.Options.Problem is null && !access.Denies(caller) && access.Allows(caller)
                 && cluster.Backends.Guard.MayBeCalled(caller, (connection.LocalEndPoint as IPEndPoint)?.Port ?? 0))
-                await RelayAsync(connection, site, await cluster.Backends.OfAsync(site.Service, connection.ConnectionClosed));
+                await RelayAsync(connection, site, cluster);
         }
         catch (Exception gone) when (gone is IOException or SocketException or OperationCanceledException)
         {
@@ -37,9 +38,11 @@ static class TlsPassthrough
         return true;
     }
 
-    static async Task RelayAsync(ConnectionContext connection, Site site, Backend backend)
+    static async Task RelayAsync(ConnectionContext connection, Site site, Snapshot cluster)
     {
-        foreach (var server in backend.Servers.OrderBy(_ => Random.Shared.Next()))
+        var backend = await cluster.Backends.OfAsync(site.Service, connection.ConnectionClosed);
+        using var counted = new BackendCall(cluster, backend, ServiceLoad.OneConnection);
+        await foreach (var server in counted.ServersAsync(current => current.Servers.Shuffle(), connection.ConnectionClosed))
         {
             NetworkStream pod;
             try

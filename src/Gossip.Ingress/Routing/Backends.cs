@@ -26,6 +26,15 @@ sealed record Backend(ImmutableArray<Server> Servers, string AppProtocol = "")
     /// <summary>Set if the servers are outside the cluster: their DNS name and port.</summary>
     public DnsEndPoint? External { get; init; }
 
+    /// <summary>The Service that selects the servers, after any ExternalNames.</summary>
+    public ObjectName? Service { get; init; }
+
+    /// <summary>Set if the Service may sleep: finds its servers in another view.</summary>
+    public Func<Backends, Backend>? FindAgain { get; init; }
+
+    /// <summary>It has servers, or gets some when it is called.</summary>
+    public bool CanServe => !Servers.IsEmpty || FindAgain is not null;
+
     public static Backend None(string problem) => new([]) { Problem = problem };
 }
 
@@ -40,8 +49,9 @@ sealed class Backends(ClusterView view, TargetGuard guard)
 
     public TargetGuard Guard => guard;
 
-    public ValueTask<Backend> OfAsync(ServiceRef service, CancellationToken cancel) =>
-        ResolveAsync(found.GetOrAdd(service, wanted => Checked(Find(wanted, MaxAliases))), cancel);
+    public ValueTask<Backend> OfAsync(ServiceRef service, CancellationToken cancel) => ResolveAsync(Cached(service), cancel);
+
+    Backend Cached(ServiceRef service) => found.GetOrAdd(service, wanted => Checked(Find(wanted, MaxAliases)));
 
     /// <summary>For the host of a URL: a Service's DNS name, or a name outside the cluster.</summary>
     public ValueTask<Backend> OfAsync(string host, int port, CancellationToken cancel) =>
@@ -117,9 +127,21 @@ sealed class Backends(ClusterView view, TargetGuard guard)
             var aliased = Named(spec.Alias, target, aliases - 1);
             return protocol.Length > 0 ? aliased with { AppProtocol = protocol } : aliased;
         }
-        var usable = ServiceEndpoint.Usable(ServiceEndpoint.Of(name, spec, view, given.Value.GetValueOrDefault(name, []))
-            .Where(one => one.On(port) != 0 && (hostname is null || one.Hostname == hostname)));
-        if (usable.Length == 0) return Backend.None($"no pod behind the service {wanted} is ready");
+        var endpoints = ServiceEndpoint.Awake(name, view, ServiceEndpoint.Of(name, spec, view, given.Value.GetValueOrDefault(name, [])));
+        var backend = OfEndpoints(wanted, port, protocol, endpoints.Where(one => hostname is null || one.Hostname == hostname));
+        if (!view.Sleepers.MaySleep(name)) return backend with { Service = name };
+        if (backend.Servers.IsEmpty && guard.ObjectionToWaking(name, port.Number) is { } objection) return Backend.None(objection);
+        return backend with
+        {
+            Service = name,
+            FindAgain = later => hostname is null ? later.Cached(wanted) : later.Checked(later.Find(wanted, aliases, hostname)),
+        };
+    }
+
+    Backend OfEndpoints(ServiceRef wanted, ServicePort port, string protocol, IEnumerable<ServiceEndpoint> endpoints)
+    {
+        var usable = ServiceEndpoint.Usable(endpoints.Where(one => one.On(port) != 0));
+        if (usable.Length == 0) return Backend.None($"no pod behind the service {wanted} is ready") with { AppProtocol = protocol };
         var suspects = view.Nodes.Where(node => !node.Member.IsReachable).Select(node => node.Member.Name).ToHashSet();
         if (Array.FindAll(usable, one => !suspects.Contains(one.NodeName)) is [_, ..] sure) usable = sure;
         return new Backend(

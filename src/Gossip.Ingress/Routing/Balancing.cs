@@ -13,7 +13,7 @@ static class Balancing
         var (backends, cancel) = (call.Cluster.Backends, call.Context.RequestAborted);
         var main = await backends.OfAsync(site.Service, cancel);
         if (site.Canary is { Options: { Problem: null, Canary: { } rule } } canary
-            && await backends.OfAsync(canary.Service, cancel) is { Servers.IsEmpty: false } other)
+            && await backends.OfAsync(canary.Service, cancel) is { CanServe: true } other)
         {
             var kept = KeptServer(call, site.Options.Proxy.Cookie);
             var wanted = IsAskedFor(call, rule)
@@ -21,7 +21,7 @@ static class Balancing
                     || !main.Servers.Any(server => server.Key == kept) && Random.Shared.Next(rule.Total) < rule.Weight);
             if (wanted) return (canary, other);
         }
-        if (!main.Servers.IsEmpty || site.Options.Proxy.DefaultBackend is not { Length: > 0 } spare) return (site, main);
+        if (main.CanServe || site.Options.Proxy.DefaultBackend is not { Length: > 0 } spare) return (site, main);
         return (site, await backends.OfAsync(new ServiceRef(site.Service.Namespace, spare), cancel));
     }
 

@@ -2,13 +2,21 @@ using System.Globalization;
 using System.Net;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Ingresses;
+using Gossip.Node.Traffic;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
 namespace Gossip.Ingress.Routing;
 
 /// <summary>The routes and backends of one view of the cluster.</summary>
-sealed record Snapshot(SiteTable Sites, Backends Backends, ClusterView View);
+sealed record Snapshot(SiteTable Sites, Backends Backends, ClusterView View)
+{
+    /// <summary>Null if no node counts the requests.</summary>
+    public ServiceTraffic? Traffic { get; init; }
+
+    /// <summary>The backends of another view.</summary>
+    public required Func<ClusterView, Backends> BackendsOf { get; init; }
+}
 
 /// <summary>One request, with its path and query as the client sent them.</summary>
 sealed class Call

@@ -17,6 +17,8 @@ namespace Gossip.Ingress.Routing;
 /// </summary>
 sealed class TargetGuard
 {
+    const string NotAdmitted = $"the backend's NetworkPolicies do not admit the Ingress: allow the namespace {Party.IngressNamespace}";
+
     readonly ClusterView view;
     readonly ClusterRanges ranges;
     readonly PolicyIndex? policies;
@@ -52,9 +54,14 @@ sealed class TargetGuard
     /// <summary>Why the Ingress must not connect there; null if it may.</summary>
     public string? Objection(IPEndPoint target) => objections.GetOrAdd(target, at =>
         checksPorts && IsOfNode(at) ? "the backend is a node's API or gossip port, which no Ingress may lead to"
-        : policies is not null && !IsAdmitted(at)
-            ? $"the backend's NetworkPolicies do not admit the Ingress: allow the namespace {Party.IngressNamespace}"
+        : policies is not null && !IsAdmitted(at) ? NotAdmitted
         : null);
+
+    /// <summary>Why the Ingress must not wake a Service; null if it may.</summary>
+    public string? ObjectionToWaking(ObjectName service, ushort port) =>
+        policies is null || HeldCallers.TargetsOf(view, service, port).Any(target => Allows(target.Pod, Traffic.Ingress, target.Port))
+            ? null
+            : NotAdmitted;
 
     /// <summary>False for a pod of this machine whose egress rules do not lead to the Ingress. Other machines check their own.</summary>
     public bool MayBeCalled(IPAddress? caller, int port) => policies is null || caller is null || IPAddress.IsLoopback(caller)

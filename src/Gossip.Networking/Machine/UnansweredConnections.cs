@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Net.Sockets;
 using Gossip.Core.Network;
 using Gossip.Core.Primitives;
+using static Gossip.Networking.Tracking.Netlink;
 using static Gossip.SocketCalls;
 
 namespace Gossip.Networking.Machine;
@@ -81,11 +82,6 @@ sealed class UnansweredConnections : IDisposable
         ];
         BitConverter.TryWriteBytes(message, message.Length);
         return message;
-
-        static byte[] Attribute(ushort kind, byte[] value) =>
-        [
-            .. BitConverter.GetBytes((ushort)(4 + value.Length)), .. BitConverter.GetBytes(kind), .. value, .. new byte[-value.Length & 3],
-        ];
     }
 
     async Task ReadAsync(Action<Ipv4> report)

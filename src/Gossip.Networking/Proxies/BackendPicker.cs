@@ -25,7 +25,7 @@ sealed class BackendPicker
         }
     }
 
-    static bool IsAllowed(Balancer balancer, IPAddress caller) => balancer.Sources is not { } ranges
+    public static bool IsAllowed(Balancer balancer, IPAddress caller) => balancer.Sources is not { } ranges
         || Ipv4.TryParse(caller.ToString()) is { } address && ranges.Any(range => range.Contains(address));
 
     int Recall(Balancer balancer, IPAddress caller)

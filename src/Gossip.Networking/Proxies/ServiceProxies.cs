@@ -15,6 +15,7 @@ sealed class ServiceProxies(Action<NodeNote> note, Relay? relay) : IDisposable
     HashSet<(PortProtocol, IPEndPoint)> failed = [];
 
     public int Count => proxies.Count;
+    public IServiceTraffic? Traffic { get; init; }
 
     /// <summary>A port that another program had is not tried again, or that program would find it taken after a restart.</summary>
     public bool LeavesTakenPorts { get; init; }
@@ -30,7 +31,7 @@ sealed class ServiceProxies(Action<NodeNote> note, Relay? relay) : IDisposable
             var key = (balancer.Protocol, at);
             if (LeavesTakenPorts && reported.Contains(key)) failed.Add(key);
             // Where nobody listens, callers are refused.
-            if (balancer.To.IsEmpty || failed.Contains(key)) continue;
+            if (balancer is { To.IsEmpty: true, MaySleep: false } || failed.Contains(key)) continue;
             left.Remove(key);
             try
             {
@@ -48,7 +49,7 @@ sealed class ServiceProxies(Action<NodeNote> note, Relay? relay) : IDisposable
     }
 
     IServiceProxy Open(PortProtocol protocol, IPEndPoint at) =>
-        protocol == PortProtocol.Udp ? new DatagramProxy(at) : new ConnectionProxy(at, relay, end.Token);
+        protocol == PortProtocol.Udp ? new DatagramProxy(at) : new ConnectionProxy(at, relay, end.Token) { Traffic = Traffic };
 
     /// <summary>Also ends the open connections.</summary>
     public void Dispose()

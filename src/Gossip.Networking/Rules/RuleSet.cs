@@ -61,7 +61,7 @@ sealed class RuleSet
         foreach (var balancer in plan.Balancers)
         {
             if (balancer.Protocol == PortProtocol.Sctp) continue;
-            var texts = rules.texts[balancer] = before?.texts.GetValueOrDefault(balancer) ?? TextsOf(balancer);
+            var texts = rules.texts[balancer] = before?.texts.GetValueOrDefault(balancer) ?? TextsOf(balancer, plan.Ranges);
             if (!texts.Rules.IsEmpty) rules.Chains[texts.Chain] = texts.Rules;
             foreach (var (set, key, chain) in texts.Elements) rules.Add(set, key, chain);
             if (!balancer.KeepsClients) continue;
@@ -105,12 +105,16 @@ sealed class RuleSet
         }
     }
 
-    static Texts TextsOf(Balancer balancer)
+    static Texts TextsOf(Balancer balancer, ClusterRanges ranges)
     {
         var protocol = balancer.Protocol == PortProtocol.Udp ? "udp" : "tcp";
-        var isServed = !balancer.To.IsEmpty;
-        var texts = new Texts(
-            ChainOf(ToService, balancer.Name), [.. RulesOf(balancer, protocol).Select(rule => Noted(rule, balancer.Name))], []);
+        var rules = RulesOf(balancer, protocol, ranges).ToArray();
+        var isServed = rules.Length > 0;
+
+        // All sleeping Services have the same rules, and share one chain.
+        var name = balancer is { To.IsEmpty: true, Sources: null } ? "sleeping services" : balancer.Name;
+        var texts = new Texts(ChainOf(ToService, name), [.. rules.Select(rule => Noted(rule, name))], []);
+
         // A range may cover the ports from which the machine itself calls, and a refusal would hit the responses too.
         foreach (var (address, port) in isServed || balancer.IsForAllPorts || !balancer.KeepsPort ? balancer.At : [])
         {
@@ -137,10 +141,15 @@ sealed class RuleSet
         elements.TryAdd(key, chain); // two services that name one external address: the first in order has it
     }
 
-    static IEnumerable<string> RulesOf(Balancer balancer, string protocol)
+    static IEnumerable<string> RulesOf(Balancer balancer, string protocol, ClusterRanges ranges)
     {
-        if (balancer.To.IsEmpty) yield break;
+        if (balancer is { To.IsEmpty: true, MaySleep: false }) yield break;
         if (balancer.Sources is { } sources) yield return sources.IsEmpty ? "drop" : $"ip saddr != {{ {string.Join(", ", sources)} }} drop";
+        if (balancer.To.IsEmpty)
+        {
+            foreach (var rule in WakeRules.Redirect(ranges)) yield return rule;
+            yield break;
+        }
         var mark = balancer.ShowsCaller ? "" : FormattableString.Invariant($"meta mark set meta mark or 0x{Masqueraded:x} ");
         var dnat = balancer.KeepsPort ? "dnat ip to" : $"meta l4proto {protocol} dnat ip to";
         if (balancer.KeepsClients)
@@ -231,6 +240,7 @@ sealed class RuleSet
           map egress { type ipv4_addr : verdict; }
         {{NodeTraffic(ranges)}}
         {{Refusals(ranges)}}
+        {{WakeRules.Fixed(ranges)}}
           chain balance {
             ip daddr . meta l4proto . th dport vmap @services
             ip daddr vmap @addresses
@@ -270,6 +280,7 @@ sealed class RuleSet
             ip saddr {{Mask}} @ranges meta l4proto . th dport @nodeports drop
             ip saddr {{Mask}} @ranges udp dport {{PodRoutes.TunnelPort}} drop
             ct state established,related accept
+            {{WakeRules.Match(ranges)}} accept
             ip daddr {{ranges.Resolver}} ip saddr vmap @egress
           }
         {{FirewallMarks(ranges)}}
@@ -325,6 +336,7 @@ sealed class RuleSet
           chain pods-need {
             type filter hook input priority -1; policy accept;
             ip saddr @machines udp dport { {{PodRoutes.TunnelPort}}, {{WireGuard.Port}} } goto allow
+            {{WakeRules.Match(ranges)}} goto allow
             ip saddr != {{ranges.Pods}} accept
             ip daddr {{ranges.Resolver}} meta l4proto { tcp, udp } th dport 53 goto allow
             ip daddr {{ranges.Resolver}} meta l4proto . th dport @apiports goto allow

@@ -19,6 +19,7 @@ using Gossip.Node.Runtimes;
 using Gossip.Node.Sealing;
 using Gossip.Node.Store;
 using Gossip.Node.Streams;
+using Gossip.Node.Traffic;
 using Gossip.Node.Transport;
 using Gossip.Node.Work;
 using Gossip.Node.Workloads;
@@ -84,10 +85,11 @@ sealed class RunningNode
             if (app.Sandbox is null && options.Images is { } images) undo.Push(Images = images.Create(facts, Link(new ImagesQuestion())));
             Volumes = options.Volumes?.Invoke(facts with { SetCondition = conditions.Set }, Link(new VolumesQuestion()));
             var own = Runtimes(options, facts with { SetCondition = conditions.Set, Images = Images }, inProcess);
+            Traffic = new ServiceTraffic(() => Loop!, app.Time, note);
             network = options.Network?.Invoke(facts with
             {
                 Relay = (pod, port, caller, cancel) => Pods!.ForwardAsync(pod.Namespace, pod.Name, port, caller, caller, cancel),
-                SetCondition = conditions.Set, TakeoverCommand = options.TakeoverCommand,
+                SetCondition = conditions.Set, TakeoverCommand = options.TakeoverCommand, Traffic = Traffic,
             });
             abandoned = new AbandonedNodes(
                 (path, dead) => Runtimes(options, facts with { Folder = path, Node = dead, Hidden = [path] }, inProcess: null), facts.Note);
@@ -108,7 +110,7 @@ sealed class RunningNode
             Features = new HostFeatures(new FeatureContext(Name, options, app, Loop, meter, runner));
             host = new HostRules(options.Scheduling, answer => Loop.Leave(NodeInput.HostAnswered(answer)), app.Sandbox is not null);
             claims = new ClaimSweeper(Folder, Loop, facts.Note);
-            driver = network is null ? null : new NetworkDriver(Loop, network, options);
+            driver = network is null ? null : new NetworkDriver(Loop, network, Traffic, options);
             var kills = new OomKills(Loop);
             runtimes = new RuntimeHost(own, kills, app.Logger, driver is null ? null : driver.IsolateAsync) { Time = app.Time };
             var handler = new PodRequestHandler(runtimes.RuntimeOf, AddressOfAsync, network, Images)
@@ -158,6 +160,7 @@ sealed class RunningNode
     public HostFeatures Features { get; }
     public System.Diagnostics.Metrics.Meter Meter => meter.Meter;
     public PodAccess Pods { get; }
+    public ServiceTraffic Traffic { get; }
     public IImageService? Images { get; }
     public IVolumeService? Volumes { get; }
     public Task Completion { get; private set; } = Task.CompletedTask;
@@ -210,6 +213,7 @@ sealed class RunningNode
         if (node.Sockets is { } sockets) node.WatchMachine(sockets, seeds);
         if (node.driver is { } driver)
             node.Begin(stop => Task.WhenAll(driver.RunAsync(stop), driver.TellTroubleAsync(node.Name, stop)));
+        node.Begin(stop => node.Traffic.RunAsync(node.network, stop));
         if (node.Images is { } images) node.Begin(images.RunAsync);
         if (node.Volumes is { } volumes) node.Begin(volumes.RunAsync);
         if (options.ApiUrl.Length > 0) node.conditions.Machine = MachineReport.Read();

@@ -9,11 +9,12 @@ using Gossip.Core.Requests;
 using Gossip.Core.View;
 using Gossip.Core.Wire;
 using Gossip.Node.Loop;
+using Gossip.Node.Traffic;
 
 namespace Gossip.Node.Runtimes;
 
 /// <summary>Has the machine's network follow what the node knows.</summary>
-sealed class NetworkDriver(NodeLoop loop, IPodNetwork network, GossipOptions options)
+sealed class NetworkDriver(NodeLoop loop, IPodNetwork network, ServiceTraffic traffic, GossipOptions options)
 {
     /// <summary>Between two looks at whether the node's tables may be believed: that is within seconds of its start.</summary>
     static readonly TimeSpan Look = TimeSpan.FromMilliseconds(100);
@@ -52,9 +53,10 @@ sealed class NetworkDriver(NodeLoop loop, IPodNetwork network, GossipOptions opt
                 version = view.Version;
                 var plan = planner.Plan(view);
                 if (plan.Claimed.IsEmpty && RangesRecord.Of(view) is null) continue; // a new cluster is about to get its ranges
+                traffic.Publish(view, plan);
                 if (!plan.Equals(last)) done = network.Apply(last = plan);
                 if (!plan.HasPolicies) Move(0); // whoever waits need not
-                _ = KeepAsync(done, version);
+                _ = KeepAsync(done, view);
             }
         }
         catch (Exception end) when (end is ChannelClosedException or OperationCanceledException)
@@ -122,10 +124,11 @@ sealed class NetworkDriver(NodeLoop loop, IPodNetwork network, GossipOptions opt
     static bool HasAddress(ClusterView view, PodRun pod) =>
         view.PodIndex.Find(pod.Pod)?.Admissions.Any(run => run.Run == pod && run.Status.Ip.Length > 0) == true;
 
-    async Task KeepAsync(Task done, ulong version)
+    async Task KeepAsync(Task done, ClusterView view)
     {
         await done.ConfigureAwait(false);
-        Move(version);
+        traffic.OnApplied(view);
+        Move(view.Version);
     }
 
     void Move(ulong version)

@@ -16,12 +16,14 @@ sealed class BalancerPlanner
     readonly Dictionary<string, NodeView> nodes;
     readonly NodeView? self;
     readonly ClusterRanges ranges;
+    readonly SleeperIndex sleepers;
 
     public BalancerPlanner(ClusterView view)
     {
         nodes = view.Nodes.ToDictionary(node => node.Member.Name, StringComparer.Ordinal);
         self = view.Nodes.FirstOrDefault(node => node.Member.Id == view.Self);
         ranges = RangesRecord.RangesOf(view);
+        sleepers = view.Sleepers;
     }
 
     /// <param name="isAtNodes">It is a LoadBalancer that got its ports.</param>
@@ -41,6 +43,8 @@ sealed class BalancerPlanner
                 ShowsCaller: true)
             {
                 KeepsPort = true,
+                Service = name,
+                MaySleep = sleepers.MaySleep(name),
             };
         foreach (var port in spec.Ports)
         {
@@ -51,6 +55,9 @@ sealed class BalancerPlanner
                 {
                     AffinitySeconds = spec.AffinitySeconds,
                     IsOnLoopback = spec.IsPublished && port.Last == 0,
+                    Service = name,
+                    ServicePort = port.Number,
+                    MaySleep = port.Protocol == PortProtocol.Tcp && !isLocal && sleepers.MaySleep(name),
                 };
             if (spec is { HasAddress: true, Address: { } address })
                 yield return Make("", [new Frontend(address, port.Number)], spec.IsLocalInside, showsCaller: true);

@@ -53,7 +53,7 @@ sealed class NetworkPlanner
     }
 
     /// <summary>As in a burst of pods that no Service selects, when every node plans many times a second.</summary>
-    bool DiffersOnlyInPods(ClusterView view) => view.EndpointIndex == last.EndpointIndex
+    bool DiffersOnlyInPods(ClusterView view) => view.EndpointIndex == last.EndpointIndex && view.Sleepers == last.Sleepers
         && (view.Nodes == last.Nodes || view.Nodes.Select(CardOf).SequenceEqual(last.Nodes.Select(CardOf)))
         && view.ObjectIndex.Since(last.ObjectIndex).All(one => ObjectKinds.RoleOf((one.After ?? one.Before)!.Name) == KindRole.Workload);
 
@@ -146,6 +146,7 @@ sealed class NetworkPlanner
             changed.UnionWith(before.Except(floating.Services).Concat(floating.Services.Except(before)).Select(one => one.Key));
         }
         changed.UnionWith(view.EndpointIndex.All.Since(last.EndpointIndex.All).Select(pair => (pair.Before ?? pair.After)!.Service));
+        changed.UnionWith(view.Sleepers.Since(last.Sleepers));
         if (isWritten)
         {
             changed.UnionWith(written.Keys);
@@ -171,7 +172,7 @@ sealed class NetworkPlanner
         var endpoints = ServiceEndpoint.Of(name, spec, view, written.GetValueOrDefault(name, []));
         var isAtNodes = balanced.GetValueOrDefault(name) is "" && LoadBalancers.IsOne(service);
         var balancers = services.BalancersOf(
-            name, spec, endpoints, isAtNodes, floating!.Services.GetValueOrDefault(name).Address,
+            name, spec, ServiceEndpoint.Awake(name, view, endpoints), isAtNodes, floating!.Services.GetValueOrDefault(name).Address,
             (at, protocol) => rejected.Contains((name, at, protocol)));
         return new Planned(name, [.. balancers], services.NameOf(name, spec, endpoints));
     }

@@ -29,10 +29,17 @@ sealed class PolicyIndex
 
     /// <summary>The TCP ports that a pod's policies allow between it and an address.</summary>
     /// <param name="isIngress">The address is the Ingress's, so selectors can match it too.</param>
-    public ImmutableArray<Interval> TcpPorts(Party pod, Traffic way, Ipv4 peer, bool isIngress)
+    public ImmutableArray<Interval> TcpPorts(Party pod, Traffic way, Ipv4 peer, bool isIngress) =>
+        TcpPorts(pod, way, peer, isIngress ? [Party.Ingress(peer)] : []);
+
+    /// <param name="parties">Those that have the peer's address.</param>
+    public bool Allows(Party pod, Traffic way, Ipv4 peer, IEnumerable<Party> parties, ushort tcpPort) =>
+        TcpPorts(pod, way, peer, parties).Any(ports => ports.Contains(tcpPort));
+
+    ImmutableArray<Interval> TcpPorts(Party pod, Traffic way, Ipv4 peer, IEnumerable<Party> parties)
     {
         if (Selecting(pod, way) is not [_, ..] selecting) return [Passage.AnyPort];
-        var peers = new PolicyPeers(isIngress ? [Party.Ingress(peer)] : [], Namespaces);
+        var peers = new PolicyPeers(parties, Namespaces);
         return Interval.Union(selecting.SelectMany(policy => policy.Says.Rules(way) ?? [])
             .SelectMany(rule => peers.Passages(rule, pod.Namespace, way == Traffic.Ingress ? pod : null))
             .Where(passage => passage.Protocol is null or PortProtocol.Tcp && passage.Has(peer))

@@ -137,7 +137,7 @@ sealed class PolicyPlanner
     /// Every run of a pod that has an address of the cluster's. Those with the network of their machine are the machine, which no policy
     /// speaks of. What a dead node of this machine ran may run on, and stays isolated.
     /// </summary>
-    static List<Party> PartiesOf(ClusterView view)
+    public static List<Party> PartiesOf(ClusterView view)
     {
         var nodes = view.Nodes.ToDictionary(node => node.Member.Id, node => node.Member);
         var here = nodes.TryGetValue(view.Self, out var self) ? self.Card.Address.Host : "";

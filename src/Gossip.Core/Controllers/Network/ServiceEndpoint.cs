@@ -59,6 +59,16 @@ sealed record ServiceEndpoint(string Ip, string Hostname, string NodeName, bool 
             };
     }
 
+    /// <summary>
+    /// Leaves out what a Service that may sleep must not use. Its connections can wait, so none goes to a pod that is starting or ending.
+    /// </summary>
+    public static ServiceEndpoint[] Awake(ObjectName service, ClusterView view, ServiceEndpoint[] endpoints)
+    {
+        if (view.Sleepers.Behind(service) is not [_, ..] sleepers) return endpoints;
+        if (sleepers.Any(sleeper => sleeper.State.Phase != Tables.SleepPhase.Awake)) return [];
+        return Array.FindAll(endpoints, one => one is { IsServing: true, IsTerminating: false });
+    }
+
     /// <summary>Where new connections go: to the ready endpoints, or if there is none, to the terminating ones that still serve.</summary>
     public static ServiceEndpoint[] Usable(IEnumerable<ServiceEndpoint> endpoints)
     {

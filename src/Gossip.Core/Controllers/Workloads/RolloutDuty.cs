@@ -29,7 +29,7 @@ sealed class RolloutDuty(IMemberList members, Keepership keepership, IRowWriter 
     public Instant? Look(CatalogObject workload, Turn turn)
     {
         var (uid, now) = (workload.Uid, turn.Monotonic);
-        if (workload.Spec?.Template is not { } wish || workload.Rollout is { IsWhole: true } last && last.Target == wish.Hash)
+        if (workload.Spec?.Template is not { } wish || workload.IsRolledOut || workload.IsAsleep && !RolloutRules.BeginsAsleep(workload))
         {
             watches.Remove(uid);
             return null;
@@ -50,7 +50,8 @@ sealed class RolloutDuty(IMemberList members, Keepership keepership, IRowWriter 
         var mayTurnBack = rules.TurnsBack && ((authority.HasMajority && authority.MayDecide) || authority.IsUnshared(changedAt));
         watch.Note(rules.IsPaused, now);
         var seen = RolloutSight.Of(workload, wish.Hash, rules.MinReady, watch, keepership, members, now, ownership.PodsAdoptedBy(workload));
-        if (workload is { Rollout: null, Revisions.IsEmpty: true, Adopted: null } && seen.IsWhole && rules.MinReady == TimeSpan.Zero)
+        if (workload is { Rollout: null, Revisions.IsEmpty: true, Adopted: null, IdleTimeout: null }
+            && seen.IsWhole && rules.MinReady == TimeSpan.Zero)
         {
             watches.Remove(uid); // its first pods came by themselves, and everybody sees that they are ready
             return null;

@@ -35,6 +35,11 @@ public interface IPodNetwork : IAsyncDisposable
     /// <summary>Called by the event loop, so it must not wait. A network that cannot hold addresses never reports.</summary>
     internal void Hold(HoldAddresses order, Action<PodReport> report) { }
 
+    /// <summary>Counts the open TCP connections that the kernel forwards to each Service. One call at a time.</summary>
+    /// <param name="maySleep">Such a Service is also listed, with 0, if it had other traffic since the last call.</param>
+    /// <exception cref="IOException">The kernel does not tell.</exception>
+    internal Dictionary<ObjectName, int> CountConnections(Predicate<ObjectName> maySleep) => [];
+
     /// <summary>Tries out from this machine what the last plan promises.</summary>
     internal Task<ImmutableArray<NetworkFinding>> CheckAsync(CancellationToken cancel);
 
@@ -154,7 +159,7 @@ readonly record struct PodRoute(Ipv4Range To, Ipv4 Via, string Key);
 /// <summary>Connections to any of these addresses go to one of these pods.</summary>
 /// <param name="Name">Its own in the plan: <c>default/frontend:80/tcp</c>.</param>
 /// <param name="At">Where callers find it. Port 0 stands for every port and protocol.</param>
-/// <param name="To">In order of address. None: connections are refused.</param>
+/// <param name="To">In order of address. None: connections are refused, or held if it may sleep.</param>
 /// <param name="KeepsClients">One client's connections go to the same pod, as long as that is among the backends.</param>
 /// <param name="ShowsCaller">The pod sees who calls; so it must be on this machine.</param>
 sealed record Balancer(
@@ -164,6 +169,15 @@ sealed record Balancer(
 
     /// <summary>How long after its last connection a client keeps its pod.</summary>
     public int AffinitySeconds { get; init; } = DefaultAffinitySeconds;
+
+    /// <summary>Null for the API and for host ports.</summary>
+    public ObjectName? Service { get; init; }
+
+    /// <summary>The Service's port that it stands for; 0 for all.</summary>
+    public ushort ServicePort { get; init; }
+
+    /// <summary>While it has no backends, TCP connections are held and wake the Service.</summary>
+    public bool MaySleep { get; init; }
 
     /// <summary>The callers that it accepts; null for all.</summary>
     public ImmutableArray<Ipv4Range>? Sources { get; init; }
@@ -185,7 +199,7 @@ sealed record Balancer(
         && Protocol == other.Protocol && AffinitySeconds == other.AffinitySeconds
         && Sources.HasValue == other.Sources.HasValue && (Sources ?? []).AsSpan().SequenceEqual((other.Sources ?? []).AsSpan())
         && KeepsClients == other.KeepsClients && ShowsCaller == other.ShowsCaller
-        && IsOnLoopback == other.IsOnLoopback && KeepsPort == other.KeepsPort
+        && IsOnLoopback == other.IsOnLoopback && KeepsPort == other.KeepsPort && MaySleep == other.MaySleep
         && At.AsSpan().SequenceEqual(other.At.AsSpan()) && To.AsSpan().SequenceEqual(other.To.AsSpan());
 
     /// <inheritdoc/>

@@ -131,6 +131,11 @@ public readonly record struct PodId(Uid Workload, SlotKey Key, ulong Template) :
     /// <summary>Not a pod: what the tables say of a workload as a whole stands under it.</summary>
     internal static PodId WholeOf(Uid workload) => new(workload, SlotKey.Whole, 0);
 
+    /// <summary>Not a pod: the key of what one node reports about a workload.</summary>
+    internal static PodId NodeReportOf(Uid workload, NodeId node) => new(workload, SlotKey.Whole, node.Value);
+
+    internal bool IsNodeReport => Key == SlotKey.Whole && Template != 0;
+
     /// <summary>Its number among the workload's replicas, from 0.</summary>
     public int Ordinal => Key.Ordinal;
     /// <inheritdoc/>

@@ -59,6 +59,9 @@ enum NodeTimerKind : byte
     /// <summary>To renew, report and take floating addresses.</summary>
     AddressesDue,
 
+    /// <summary>To see which workloads have become idle.</summary>
+    SleepDue,
+
     /// <summary>To ask for the next report on replicated volumes.</summary>
     VolumeDue,
 

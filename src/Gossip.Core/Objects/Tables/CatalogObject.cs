@@ -46,6 +46,19 @@ sealed class CatalogObject
     /// <summary>How far its pods are on their way to its present template; null while nobody has led them anywhere.</summary>
     public Rollout? Rollout { get; private set; }
 
+    /// <summary>Its present template has been available. A first template is recorded so only if it has an idle timeout.</summary>
+    public bool IsRolledOut => Rollout is { IsWhole: true } rollout && rollout.Target == Spec?.Template?.Hash;
+
+    /// <summary>Null for a workload that never sleeps. Written by <see cref="WorkloadReader"/>.</summary>
+    public TimeSpan? IdleTimeout { get; internal set; }
+
+    public SleepState Sleep { get; private set; } = SleepState.Initial;
+    public bool MaySleep => IdleTimeout is not null && DesiredPods > 0;
+    public bool IsAsleep => Sleep.Phase == SleepPhase.Asleep;
+
+    /// <summary>Its version is proven, and connections wait for its pods. So those who depend on it need not.</summary>
+    public bool ServesOnDemand => MaySleep && IsRolledOut && Sleep.Obstacle.Length == 0;
+
     /// <summary>Of a workload: its pods that have other owners, or none. Written by <see cref="OwnershipBook"/>.</summary>
     public ImmutableSortedDictionary<PodId, PodOwnership> Ownerships { get; internal set; } = PodOwnership.Empty;
 
@@ -65,6 +78,7 @@ sealed class CatalogObject
     internal void Take(PodFacts? own)
     {
         Rollout = Rollouts.Rollout.Read(own?.Greatest(Fields.Rollout));
+        Sleep = SleepState.Read(own?.Greatest(SleepState.Field));
         End = JobEnd.Read(own?.Greatest(Fields.Ended));
         LastTick = CronTicks.Last(own?.Greatest(Fields.Ticked), own?.Greatest(Fields.Rewound));
         LastSuccess = own?.Greatest(Fields.LastSuccess) is { } success ? new WallTime(1000L * success.Generation) : null;

@@ -51,8 +51,13 @@ sealed class Dependencies(SlotTable slots, IMemberList members)
     /// <summary>A Job's pod may end before this node has seen it run.</summary>
     bool HasStarted(ObjectName service, Instant now) =>
         slots.Objects.Find(service) is { } held && SelectorOf(held) is { IsEmpty: false } selector
-        && slots.Slots.Any(slot => slot.Workload.Namespace == service.Namespace && selector.Matches(slot.Labels)
-            && (slot.Succeeded || slot.IsDesired && slots.Standing(slot, now) is { Status.Phase: PodPhase.Running }));
+        && (slots.Slots.Any(slot => slot.Workload.Namespace == service.Namespace && selector.Matches(slot.Labels)
+                && (slot.Succeeded || slot.IsDesired && slots.Standing(slot, now) is { Status.Phase: PodPhase.Running }))
+            || ServesOnDemand(service.Namespace, selector));
+
+    bool ServesOnDemand(string @namespace, Selector selector) =>
+        slots.Objects.OfKind(DeploymentKind.Kind, @namespace).Concat(slots.Objects.OfKind(StatefulSetKind.Kind, @namespace))
+            .Any(workload => workload is { ServesOnDemand: true, IsDeleting: false } && selector.Matches(workload.Spec!.Template!.Labels));
 
     /// <summary>Whether a pod is one of those that serve what the other depends on.</summary>
     public static bool Serves(Slot slot, Slot dependent, SlotTable slots)
@@ -106,7 +111,7 @@ sealed class Dependencies(SlotTable slots, IMemberList members)
             service.Witness = slot.Id;
             return true;
         }
-        return false;
+        return ServesOnDemand(name.Namespace, selector);
     }
 
     /// <summary>As endpoints are shown: wanted, and its owner is live and says that it is ready.</summary>

@@ -69,6 +69,14 @@ sealed class Slot
     /// <summary>Why the runs before the least epoch ended.</summary>
     public RunEnd LeastBecause { get; internal set; }
 
+    /// <summary>Adds the <see cref="SleepState.MinEpoch"/> of its workload to what its own facts say.</summary>
+    internal void EndRunsBefore(Epoch min)
+    {
+        if (Facts is not null && min <= LeastEpoch) return;
+        LeastEpoch = min;
+        LeastBecause = RunEnd.Deleted;
+    }
+
     /// <summary>That run was evicted, and its pod is to run elsewhere.</summary>
     public bool IsEvicted(Epoch epoch) => IsDesired && LeastBecause == RunEnd.Evicted && epoch < LeastEpoch;
 

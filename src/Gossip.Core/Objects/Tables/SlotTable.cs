@@ -166,11 +166,14 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
             case RowKind.Slot:
                 if (facts.Take(change) is not { } pod) break;
                 Touch(pod, now);
-                if (catalog.Find(pod.Workload) is not { } moved) break;
+                if (catalog.Find(pod.Workload) is not { } moved || pod.IsNodeReport) break;
+                var minEpoch = moved.Sleep.MinEpoch;
                 if (pod.Key == SlotKey.Whole) moved.Take(FactsOf(moved.Uid));
                 else if (loading || ObjectKinds.WorkloadOf(moved.Name) is not { RunsToEnd: true } && moved.Ownerships.IsEmpty) break;
                 moved.Version = Version;
                 Derive(moved, gone: false, now);
+                if (moved.Sleep.MinEpoch != minEpoch)
+                    foreach (var slot in moved.Slots.ToArray()) Touch(slot.Id, now);
                 break;
         }
     }
@@ -374,6 +377,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
         if (slot is null && known is { IsEmpty: true }) facts.Drop(pod);
         if (slot is null) return;
         known?.CopyTo(slot);
+        slot.EndRunsBefore(catalog.Find(pod.Workload)?.Sleep.MinEpoch ?? Epoch.None);
         if (known is not null && known.Renamed != slot.Renamed) byName.Rekey(slot, known.Renamed, static (one, to) => one.Renamed = to);
         foreach (var observer in observers) observer.OnFacts(slot);
         slot.Version = Version;

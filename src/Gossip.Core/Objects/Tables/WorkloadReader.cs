@@ -25,6 +25,7 @@ sealed class WorkloadReader
             return false;
         }
         if (change.Before is not null && changed.Spec is not null && !IsOther(change.Before, change.After)) return false;
+        if (IdleTimeout.AppliesTo(changed.Name.Kind)) changed.IdleTimeout = IdleTimeout.In(changed.Json(Fields.Annotations));
         var earlier = changed.Spec?.Template;
         var sameTemplate = change.Before?[Fields.Template]?.Dot == change.After[Fields.Template]?.Dot;
         changed.Spec = kind.Derive(

@@ -44,6 +44,8 @@ public sealed record ClusterView(
     internal PodIndex PodIndex { get; init; } = PodIndex.Of(Pods);
     internal EndpointIndex EndpointIndex { get; init; } = EndpointIndex.Of(Endpoints);
 
+    internal SleeperIndex Sleepers { get; init; } = SleeperIndex.Empty;
+
     /// <inheritdoc cref="View.PodAddresses.Build"/>
     internal ImmutableArray<Ipv4> PodAddresses { get; init; } = [];
 
@@ -115,6 +117,15 @@ public sealed record ObjectView(
 
     /// <summary>Of a workload: the hash in the ids of its present template's pods.</summary>
     internal ulong? TemplateHash { get; init; }
+
+    /// <summary>Of a workload; null if it never sleeps.</summary>
+    internal TimeSpan? IdleTimeout { get; init; }
+
+    /// <summary>It has no pods until a connection comes. False from the moment that it has a version which was not checked yet.</summary>
+    internal bool IsAsleep { get; init; }
+
+    /// <inheritdoc cref="SleepState.Obstacle"/>
+    internal string StaysAwakeBecause { get; init; } = "";
 
     /// <summary>Of a Job: how it does; null for other kinds.</summary>
     public JobView? Job { get; init; }

@@ -28,6 +28,7 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
     WorkloadEvents WorkloadEvents => field ??= new(slots, events);
 
     public VoterBook? Voters { get; init; }
+    public SleeperViews Sleepers { get; } = new(slots.Objects);
 
     /// <summary>Notes events (Scheduled, Started, NodeNotReady …). Called after the slot table took the change.</summary>
     public void OnRow(in RowChange change, Turn turn)
@@ -37,6 +38,7 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
             objects.Note(change);
             if ((built ?? withNetworkPods ?? withoutPods) is not null) NoteObject(change);
         }
+        if (Sleepers.Note(change)) partialChangedAt = slots.Version;
         if (change.Kind == RowKind.Admission) addresses.Note(slots.LastAdmission.Before, slots.LastAdmission.After);
         if (notesEvents) EventRules.Note(change, slots, NameOf, events, turn.Wall);
         if (notesEvents) WorkloadEvents.Note(change, turn.Wall);
@@ -115,6 +117,7 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
             UnwantedPodChanges = unwantedPodChanges,
             Budgets = [.. budgets.All.Select(budget => new BudgetView(budget.Uid, budget.Status, budget.Says.Problem))],
             Voters = Voters?.List,
+            Sleepers = Sleepers.Index,
         };
 
     /// <summary>
@@ -200,6 +203,9 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
             Usage = VolumeUsage.Of(held.Row),
             FloatingAddress = ObjectKinds.RoleOf(held.Name) == KindRole.Service
                 ? Ipv4.TryParse(System.Text.Encoding.UTF8.GetString(held.Json(FloatingPoolKind.AssignedField).Span)) : null,
+            IdleTimeout = held.IdleTimeout,
+            IsAsleep = held is { IsAsleep: true, ServesOnDemand: true },
+            StaysAwakeBecause = held.MaySleep ? held.Sleep.Obstacle : "",
             LastTick = held.LastTick,
             LastSuccess = held.LastSuccess,
             Rollout = held.Rollout is { } now ? new RolloutView(now.Target, now.IsWhole, now.Failed, now.Failure) : null,

@@ -20,9 +20,19 @@ sealed class WorkloadEvents(SlotTable slots, EventLog events)
         if (slots.Objects.Find(pod.Workload) is not { } about) return;
         if (ControllerEvent.Read(Changed(change, Fields.Event)) is { } reported)
             events.Note(about.Name, about.Uid.ToString(), reported.IsWarning, reported.Reason, reported.Message, at);
+        if (Changed(change, SleepState.Field) is { } sleep) NoteSleep(about, change.Before?[SleepState.Field], sleep, at);
         if (JobEnd.Read(Changed(change, Fields.Ended)) is not { } end) return;
         var (reason, message) = end.Failure.Length > 0 ? (end.Failure, end.Message) : ("Completed", "Job completed");
         events.Note(about.Name, about.Uid.ToString(), end.Failure.Length > 0, reason, message, end.At);
+    }
+
+    void NoteSleep(CatalogObject workload, Cell? before, Cell after, WallTime at)
+    {
+        var state = SleepState.Read(after);
+        var uid = workload.Uid.ToString();
+        if (state.Obstacle.Length > 0) events.Note(workload.Name, uid, true, "StaysAwake", $"Stays awake: {state.Obstacle}", at);
+        else if (state.Phase == SleepPhase.Asleep) events.Note(workload.Name, uid, false, "Asleep", "Stopped its idle pods", at);
+        else if (SleepState.Read(before).Phase == SleepPhase.Asleep) events.Note(workload.Name, uid, false, "Woke", "Starts its pods", at);
     }
 
     /// <summary>Pods that are forbidden together share one string, and get one event. A Deployment's is on its ReplicaSet too.</summary>

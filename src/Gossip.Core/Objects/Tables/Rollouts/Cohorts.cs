@@ -20,7 +20,7 @@ static class Cohorts
     /// <param name="facts">Of all pods; a Job's follow from how the earlier ones ended.</param>
     public static ImmutableArray<Cohort> Of(CatalogObject workload, FactsBook? facts = null)
     {
-        if (workload.Spec is not { Template: { } wish } spec) return [];
+        if (workload.Spec is not { Template: { } wish } spec || workload.IsAsleep) return [];
         var kind = ObjectKinds.WorkloadOf(workload.Name)!;
         if (kind.RunsToEnd && facts is not null) return [new Cohort(wish, JobPods.Of(workload, facts))];
         // Its template never changed; or its pods are a gang, which starts together or not at all, and so changes together.

@@ -16,7 +16,7 @@ static class OrderedScaleDown
     /// <summary>The surplus pods whose turn has not come.</summary>
     public static HashSet<PodId>? Waiting(CatalogObject workload, IMemberList members)
     {
-        if (workload.IsDeleting || workload.NameConflict || !HasSurplus(workload)) return null;
+        if (workload.IsDeleting || workload.NameConflict || workload.IsAsleep || !HasSurplus(workload)) return null;
         var spec = workload.Spec!;
         var ready = workload.Slots.Count(slot => !IsSurplus(slot, spec) && PodJudge.First(slot, members) is { Status.Ready: true });
         var isBlocked = ready < spec.Keys.Count;

@@ -38,6 +38,10 @@ sealed record RolloutRules(
 
     static readonly Share Quarter = Share.TryRead("\"25%\""u8)!.Value;
 
+    /// <summary>Whether a sleeping workload's rollout takes its first step before the wake, because it would only stop old pods.</summary>
+    public static bool BeginsAsleep(CatalogObject workload) => workload.Rollout is { IsWhole: true }
+        && Of(workload) is { IsPaused: false } and ({ IsRecreate: true } or { HasPlaces: true, IsOnDelete: false, Partition: 0 });
+
     /// <summary>Those of a workload. A pod that cannot start beside its predecessor is replaced in its place.</summary>
     public static RolloutRules Of(CatalogObject workload)
     {

@@ -1,0 +1,253 @@
+using Gossip.Core.Kinds;
+using Gossip.Core.Membership;
+using Gossip.Core.Network;
+using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
+using Gossip.Core.Replication;
+using Gossip.Core.Tables;
+using Gossip.Core.Turns;
+using Gossip.Core.View;
+using Gossip.Core.Workloads;
+
+namespace Gossip.Core.Sleep;
+
+/// <summary>
+/// Puts idle workloads to sleep, and wakes them. Every node reports its own use and may wake a workload. Only the workload's ring owner
+/// takes the other <see cref="SleepDecisions"/>. See docs/internals/protocols/sleep.md.
+/// </summary>
+/// <remarks>
+/// Inputs: <see cref="TrafficSampled"/>, <see cref="WakeService"/>, the tables, and a timer that stops while all are asleep.
+/// Outputs: <see cref="SleepState"/> and <see cref="UseReport"/>.
+/// </remarks>
+sealed class SleepController : INodePart, IMemberObserver, IRowObserver, ISlotObserver, IReportObserver
+{
+    static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(250);
+
+    readonly SlotTable slots;
+    readonly SleeperViews sleepers;
+    readonly IMemberList members;
+    readonly Replicator tables;
+    readonly Keepership ring;
+    readonly WorkloadFacts facts;
+    readonly UseReports reports;
+    readonly SleepObstacles obstacles;
+    readonly SleepDecisions decisions;
+    readonly Dictionary<Uid, LocalState> local = []; // looked up only
+    readonly SortedSet<ObjectName> dueNow = [], dueAtTick = [];
+    bool isTicking, isSynced;
+
+    /// <summary>What this node remembers of one sleeper.</summary>
+    sealed class LocalState
+    {
+        public Instant? UsedAt { get; set; }
+        public UseReport? Drained { get; set; }
+        public bool IsWriting { get; set; }
+        public string? ReportedFailure { get; set; }
+    }
+
+    public SleepController(
+        NodeConfig config, SlotTable slots, SleeperViews sleepers, ServiceBook services, IMemberList members, Replicator tables)
+    {
+        this.slots = slots;
+        this.sleepers = sleepers;
+        this.members = members;
+        this.tables = tables;
+        ring = new Keepership(config, members);
+        facts = new WorkloadFacts(slots, tables, tables);
+        reports = new UseReports(slots, members, tables, tables);
+        obstacles = new SleepObstacles(slots.Objects, services, members);
+        decisions = new SleepDecisions(members, reports, obstacles);
+        sleepers.Changed = name => dueNow.Add(name);
+    }
+
+    public ReadOnlySpan<NodeTimerKind> Timers => [NodeTimerKind.SleepDue];
+    public ReadOnlySpan<Type> Questions => new[] { typeof(WakeService) };
+
+    public void Start(Turn turn)
+    {
+        ring.Start(turn);
+        foreach (var workload in slots.Objects.OfRole(KindRole.Workload)) obstacles.TrackAffinity(workload.Uid);
+    }
+
+    public void OnSynced(Turn turn)
+    {
+        ring.OnSynced(turn);
+        isSynced = true;
+
+        // The time of the last use is not stored, so the timeout begins again.
+        foreach (var sleeper in sleepers.Index.All.Where(one => one.State.Phase != SleepPhase.Asleep))
+            if (reports.Of(sleeper.Uid, members.Self) == UseReport.InUse) NoteUse(sleeper, turn);
+        ReviewAll(turn);
+    }
+
+    public void OnMember(in MemberChange change, Turn turn)
+    {
+        if (change.ChangesLiveness || change.Before?.Level != change.After?.Level) ReviewAll(turn);
+    }
+
+    public void OnRow(in RowChange change, Turn turn)
+    {
+        if (change.Kind != RowKind.Object) return;
+        if (obstacles.TrackAffinity(change.Uid)) ReviewAll(turn);
+        if (change.After is null) Forget(change.Uid);
+        else if (slots.Objects.Find(change.Uid) is { IsAsleep: true } workload) dueNow.Add(workload.Name);
+    }
+
+    /// <summary>A report, a state or a step of a rollout has arrived.</summary>
+    public void OnSlot(PodId pod, Turn turn)
+    {
+        if (pod.Key != SlotKey.Whole || slots.Objects.Find(pod.Workload) is not { } workload) return;
+        if (IdleTimeout.AppliesTo(workload.Name.Kind)) dueNow.Add(workload.Name);
+        if (obstacles.TrackAffinity(workload.Uid)) ReviewAll(turn);
+    }
+
+    public void OnReport(PodReport report, Turn turn)
+    {
+        if (report is not TrafficSampled sample) return;
+        foreach (var draining in sample.Routed.All.Where(one => one.State.Phase == SleepPhase.Draining))
+        {
+            if (slots.Objects.Find(draining.Uid) is null) continue;
+            StateOf(draining.Uid).Drained = UseReport.Drained(draining.State);
+            dueNow.Add(draining.Name);
+        }
+
+        // Only a held connection wakes a workload, and not what the kernel remembers of an earlier one.
+        foreach (var sleeper in sample.Used.SelectMany(service => sleepers.Index.Behind(service)))
+            if (sleeper.State.Phase != SleepPhase.Asleep) NoteUse(sleeper, turn);
+    }
+
+    public void OnQuestion(RequestId id, Request question, Turn turn)
+    {
+        List<WakeFailure?> failures = [];
+        var service = ((WakeService)question).Service;
+        if (!sleepers.Index.MaySleep(service)) failures.Add(new WakeFailure("Stopped", "it was deleted, or scaled to 0"));
+        foreach (var sleeper in sleepers.Index.Behind(service))
+        {
+            NoteUse(sleeper, turn);
+            failures.Add(FindFailure(sleeper, turn));
+        }
+        turn.Reply(id, new WakeStatus(failures.Contains(null) ? null : failures[0]));
+    }
+
+    public void OnTimer(NodeTimer timer, Turn turn)
+    {
+        isTicking = false;
+        dueNow.UnionWith(dueAtTick);
+        dueAtTick.Clear();
+        if (obstacles.FindOlderNode(turn.Monotonic)) ReviewAll(turn);
+    }
+
+    public void OnSettled(Turn turn)
+    {
+        if (dueNow.Count == 0 || !isSynced) return;
+        foreach (var name in dueNow)
+            if (slots.Objects.Find(name) is { } workload && Reconcile(workload, turn)) dueAtTick.Add(name);
+        dueNow.Clear();
+        KeepTicking(turn);
+    }
+
+    void ReviewAll(Turn turn)
+    {
+        if (sleepers.Index.IsEmpty) return;
+        dueAtTick.UnionWith(sleepers.Index.All.Select(sleeper => sleeper.Name));
+        KeepTicking(turn);
+    }
+
+    void KeepTicking(Turn turn)
+    {
+        if (isTicking || dueAtTick.Count == 0) return;
+        isTicking = true;
+        turn.Wake(new NodeTimer(NodeTimerKind.SleepDue), Tick);
+    }
+
+    /// <returns>Whether time alone may change the outcome.</returns>
+    bool Reconcile(CatalogObject workload, Turn turn)
+    {
+        if (sleepers.Index.Find(workload.Name) is not { } sleeper)
+        {
+            reports.Write(workload.Uid, members.Self, null, turn);
+            Forget(workload.Uid);
+            return false;
+        }
+        var state = StateOf(workload.Uid);
+        var isInUse = turn.Monotonic < state.UsedAt + sleeper.Timeout;
+        if (isInUse && workload.IsAsleep) Write(workload, workload.Sleep.Next(SleepPhase.Awake), turn);
+        if (state.Drained != UseReport.Drained(workload.Sleep)) state.Drained = null;
+        reports.Write(workload.Uid, members.Self, isInUse ? UseReport.InUse : state.Drained, turn);
+
+        if (OwnerOf(workload.Uid) != members.Self)
+        {
+            decisions.Forget(workload.Uid);
+            return isInUse;
+        }
+        if (!ring.HasSettled(workload.Uid, turn.Monotonic)) return true;
+        reports.RemoveStale(workload.Uid, turn);
+        if (decisions.Next(workload, sleeper, turn.Monotonic) is { } next) Write(workload, next, turn);
+        else if (obstacles.OlderNode is not null) PublishMinEpoch(workload, turn);
+        return !workload.IsAsleep;
+    }
+
+    /// <summary>An older node would not wake its share of the workloads, so it is skipped.</summary>
+    NodeId OwnerOf(Uid workload)
+    {
+        if (obstacles.OlderNode is null) return ring.KeeperOf(workload);
+        foreach (var member in members.Live)
+            if (member.Supports(Protocol.Sleep)) return member.Id;
+        return NodeId.None;
+    }
+
+    /// <summary>Older nodes read a minimum epoch only from a pod's own facts, and would start runs that the others take for ended.</summary>
+    void PublishMinEpoch(CatalogObject workload, Turn turn)
+    {
+        var state = StateOf(workload.Uid);
+        var min = workload.Sleep.MinEpoch;
+        if (state.IsWriting) return;
+        foreach (var slot in workload.Slots.Where(slot => (slot.Facts?.Greatest(Fields.LeastEpoch)?.Generation ?? 0) < min.Value))
+        {
+            state.IsWriting = true;
+            RunEnds.Raise(slot, min, RunEnd.Deleted, tables, tables, turn, (_, _) => state.IsWriting = false);
+        }
+    }
+
+    void Write(CatalogObject workload, SleepState next, Turn turn)
+    {
+        var state = StateOf(workload.Uid);
+        if (state.IsWriting) return;
+        state.IsWriting = true;
+        facts.Raise(workload.Uid, SleepState.Field, next.Generation, next.ToBytes(), turn, (_, _) =>
+        {
+            state.IsWriting = false;
+            dueNow.Add(workload.Name); // the tables do not change if a later state has arrived meanwhile
+        });
+    }
+
+    WakeFailure? FindFailure(Sleeper sleeper, Turn turn)
+    {
+        var failure = WakeFailure.Of(slots.Objects.Find(sleeper.Uid)!, members, turn.Monotonic);
+        var state = StateOf(sleeper.Uid);
+        if (failure is not null && failure.Reason != state.ReportedFailure)
+        {
+            var message = $"Connections fail with {failure.Reason}: {failure.Message}";
+            facts.Report(sleeper.Uid, new ControllerEvent(IsWarning: true, "FailedWake", message), turn);
+            turn.Note(new NodeNote(NoteLevel.Warning, "FailedWake", $"{sleeper.Name.Namespace}/{sleeper.Name.Name}", message));
+        }
+        state.ReportedFailure = failure?.Reason;
+        return failure;
+    }
+
+    void NoteUse(Sleeper sleeper, Turn turn)
+    {
+        var state = StateOf(sleeper.Uid);
+        state.UsedAt = turn.Monotonic;
+        state.Drained = null;
+        dueNow.Add(sleeper.Name);
+    }
+
+    LocalState StateOf(Uid workload) => local.TryGetValue(workload, out var state) ? state : local[workload] = new LocalState();
+
+    void Forget(Uid workload)
+    {
+        local.Remove(workload);
+        decisions.Forget(workload);
+    }
+}

@@ -1,0 +1,73 @@
+using Gossip.Core.Membership;
+using Gossip.Core.Network;
+using Gossip.Core.Primitives;
+using Gossip.Core.Tables;
+using Gossip.Core.Templates;
+using Gossip.Core.View;
+
+namespace Gossip.Core.Sleep;
+
+/// <summary>Finds out why a workload must stay awake although it is idle: some of its callers could not wake it.</summary>
+sealed class SleepObstacles(Catalog catalog, ServiceBook services, IMemberList members)
+{
+    /// <summary>Until a node reports its release, it looks like one of 0.1.0. That must not wake everything.</summary>
+    static readonly TimeSpan ReleaseTimeout = TimeSpan.FromSeconds(15);
+
+    readonly SortedSet<Uid> withAffinity = [];
+
+    /// <summary>The name of a live node that can neither hold connections nor count them; null for none.</summary>
+    public string? OlderNode { get; private set; }
+
+    /// <returns>Whether time alone may change <see cref="OlderNode"/>.</returns>
+    public bool FindOlderNode(Instant now)
+    {
+        OlderNode = null;
+        var isAnyUnknown = false;
+        foreach (var member in members.Live)
+        {
+            if (member.Supports(Protocol.Sleep)) continue;
+            if (member.Level == ProtocolLevel.V1 && now < member.LiveSince + ReleaseTimeout) isAnyUnknown = true;
+            else OlderNode ??= member.Name;
+        }
+        return isAnyUnknown;
+    }
+
+    /// <returns>Whether the workload's pods must run next to others.</returns>
+    public bool TrackAffinity(Uid workload)
+    {
+        var hasAffinity = catalog.Find(workload) is { Spec.Template.PodAffinity.Required.IsEmpty: false };
+        if (hasAffinity) withAffinity.Add(workload);
+        else withAffinity.Remove(workload);
+        return hasAffinity;
+    }
+
+    /// <summary>The cause and the remedy; empty if it may sleep.</summary>
+    public string Of(Sleeper sleeper)
+    {
+        if (OlderNode is not null) return $"node {OlderNode} is older than 0.4.0 and could not wake it; upgrade that node";
+        if (sleeper.Template.HostNetwork || !sleeper.Template.HostPorts.IsDefaultOrEmpty)
+            return "a connection to a host port could not wake it; publish its ports with a Service";
+        var hasAddress = false;
+        foreach (var name in sleeper.Services)
+        {
+            if (services.All.GetValueOrDefault(name) is not { } spec) continue;
+            if (spec.IsLocalInside || spec.IsLocalOutside)
+                return $"it might wake on another node than the caller's; set the traffic policies of the Service {name.Name} to Cluster";
+            hasAddress |= spec.HasStableAddress || spec.HasAddress && spec.Ports.Any(port => port.Protocol == PortProtocol.Tcp);
+        }
+
+        // A Service is often deleted just before its workload, which should not start for that.
+        var isAbandoned = sleeper is { Services.IsEmpty: true, State.Phase: SleepPhase.Asleep };
+        if (!hasAddress && !isAbandoned) return "nothing could wake it; add a Service with a cluster IP and a TCP port";
+        return withAffinity.Select(uid => catalog.Find(uid)).FirstOrDefault(other => Needs(other, sleeper)) is { } neighbour
+            ? $"the pods of {neighbour.Name.Name} must run next to it"
+            : "";
+    }
+
+    /// <summary>Pods that match their own term can start without another.</summary>
+    static bool Needs(CatalogObject? other, Sleeper sleeper) =>
+        other is { IsAsleep: false, End: null, DesiredPods: > 0, Spec.Template: { } template }
+        && template.PodAffinity.Required.Any(term =>
+            term.Pods.Selector is { } selector && selector.Matches(sleeper.Template.Labels) && !selector.Matches(template.Labels)
+            && (term.Pods.NamespaceSelector is not null || term.Pods.IsIn(sleeper.Name.Namespace, other.Name.Namespace, _ => Labels.Empty)));
+}

@@ -1,0 +1,67 @@
+using Gossip.Core.Kinds;
+using Gossip.Core.Membership;
+using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
+using Gossip.Core.Tables;
+
+namespace Gossip.Core.Sleep;
+
+/// <summary>Why none of a workload's pods is about to serve.</summary>
+/// <param name="Reason">One word, which a caller from outside may see.</param>
+/// <param name="Message">For the event and the log.</param>
+sealed record WakeFailure(string Reason, string Message)
+{
+    /// <summary>Time for a second auction, and for a preemption.</summary>
+    static readonly TimeSpan PlacementTimeout = TimeSpan.FromSeconds(2);
+
+    /// <summary>Time for a replicated volume to fail over.</summary>
+    static readonly TimeSpan VolumeTimeout = TimeSpan.FromSeconds(20);
+
+    /// <summary>Null while any of its pods may yet start.</summary>
+    public static WakeFailure? Of(CatalogObject workload, IMemberList members, Instant now)
+    {
+        // A run that is ending still has the capacity that its successor may need.
+        var isAnyEnding = workload.Slots.Any(slot => slot.Admissions.Any(run =>
+            PodJudge.IsOver(slot, run.Run.Epoch) && !run.Status.HasEnded && members.Find(run.Node) is { IsLive: true }));
+        WakeFailure? failure = null;
+        foreach (var slot in workload.Slots.Where(slot => slot.IsDesired))
+        {
+            if (PodJudge.First(slot, members) is { } run) failure = OfRun(slot, run);
+            else failure = isAnyEnding ? null : OfPending(slot, members, now);
+
+            // In an ordered StatefulSet, the other pods wait for the first.
+            if (failure is null || ObjectKinds.WorkloadOf(workload.Name)!.StartsInOrder(workload.Json)) break;
+        }
+        return failure;
+    }
+
+    static WakeFailure? OfPending(Slot slot, IMemberList members, Instant now)
+    {
+        if (slot.Home is { } home && members.Find(home) is not { HasPods: true })
+            return now - slot.OpenSince > VolumeTimeout
+                ? new WakeFailure("Unschedulable", $"{slot.Name} has its volume on {members.NameOf(home)}, which is down")
+                : null;
+        var wasRejected = slot.LastRound is { } round && round.Winner == NodeId.None && round.Run.Epoch >= slot.NextEpoch;
+        return slot.IsGated || wasRejected && now - slot.OpenSince > PlacementTimeout
+            ? new WakeFailure("Unschedulable", $"{slot.Name}: {PendingReason.Of(slot, members.NameOf)}")
+            : null;
+    }
+
+    static WakeFailure? OfRun(Slot slot, Admission run)
+    {
+        if (run.Status.Reason is PodReasons.FailedMount or PodReasons.VolumeLost)
+            return new WakeFailure(run.Status.Reason, $"{slot.Name}: {run.Status.Message}");
+        foreach (var container in run.Status.Containers)
+        {
+            var hasExited = container.Stage == ContainerStage.Terminated && slot.Template.Containers.Any(one => one.Name == container.Name);
+            if (hasExited) return new WakeFailure("Exited", $"{slot.Name}, container {container.Name}: it has exited");
+            if (container.Stage == ContainerStage.Waiting && IsLasting(container.Reason))
+                return new WakeFailure(container.Reason, $"{slot.Name}, container {container.Name}: {container.Message}");
+        }
+        return null;
+    }
+
+    static bool IsLasting(string reason) => reason.EndsWith(PodReasons.Error, StringComparison.Ordinal) || reason
+        is PodReasons.CrashLoopBackOff or PodReasons.ErrImagePull or PodReasons.ImagePullBackOff
+        or ImageUnavailable.NeverPulled or ImageUnavailable.InvalidName;
+}

@@ -1,0 +1,31 @@
+using Gossip.Core.Primitives;
+using Gossip.Core.Templates;
+
+namespace Gossip.Core.Kinds;
+
+/// <summary>The annotation that lets a Deployment or StatefulSet sleep.</summary>
+static class IdleTimeout
+{
+    public const string Annotation = "gossip.dev/idle-timeout";
+
+    /// <summary>Completes an error message that begins with the annotation's or option's name.</summary>
+    public const string Requirement = "must be a duration from 1s to 720h, such as 30s, 5m or 1h30m";
+
+    public static readonly TimeSpan Min = TimeSpan.FromSeconds(1), Max = TimeSpan.FromDays(30);
+
+    public static bool AppliesTo(string kind) => kind is DeploymentKind.Kind or StatefulSetKind.Kind;
+
+    /// <summary>Null if the text does not meet the <see cref="Requirement"/>.</summary>
+    public static TimeSpan? Parse(string text) =>
+        (double?)GoDuration.Seconds(text) is { } seconds && seconds >= Min.TotalSeconds && seconds <= Max.TotalSeconds
+            ? TimeSpan.FromSeconds(seconds)
+            : null;
+
+    /// <param name="annotations">An object's, as JSON.</param>
+    public static TimeSpan? In(ReadOnlyMemory<byte> annotations)
+    {
+        // Annotations can be large, and few workloads have this one.
+        if (annotations.Span.IndexOf("idle-timeout"u8) < 0) return null;
+        return JsonTexts.TryParse(annotations) is { } map && JsonTexts.Text(map, Annotation) is { Length: > 0 } text ? Parse(text) : null;
+    }
+}
