@@ -16,6 +16,6 @@ internal static class AllMutants
         .. RegisterMutants.List, .. VoterMutants.List, .. LockMutants.List,
         .. HandoverMutants.List, .. AuthorityMutants.List,
         .. QueueMutants.List, .. ShardMutants.List, .. ImageMutants.List, .. LinkMutants.List, .. GroupMutants.List,
-        .. VolumeMutants.List,
+        .. VolumeMutants.List, .. SleepMutants.List,
     ];
 }

@@ -29,6 +29,7 @@ static class SimVerb
         var library = new Option<string?>("--library") { Description = "Simulate host apps that use this feature of the library" };
         library.AcceptOnlyFromAmong(SimOptions.LibraryFeatures);
         var rotten = Flag("--rotten-disks", "Also corrupt disks: flip bits in logs and snapshots, and delete files");
+        var sleep = Flag("--sleep", "Also call workloads that sleep when they are idle");
         var json = ServerOption.Json();
         var command = new Command("sim", """
             Simulate whole clusters under faults, in virtual time.
@@ -42,7 +43,7 @@ static class SimVerb
             Examples:
               gossip sim --nodes 50 --pods 500 --seeds 200
               gossip sim --nodes 50 --pods 500 --seed 17
-            """) { nodes, pods, seeds, seed, from, only, anyRules, noFaults, registers, deployments, library, rotten, json };
+            """) { nodes, pods, seeds, seed, from, only, anyRules, noFaults, registers, deployments, library, rotten, sleep, json };
         command.SetAction((parsed, cancel) =>
         {
             var wantsJson = parsed.GetValue(json);
@@ -54,6 +55,7 @@ static class SimVerb
                 Deployments = parsed.GetValue(deployments),
                 Library = parsed.GetValue(library),
                 RottenDisks = parsed.GetValue(rotten),
+                Sleep = parsed.GetValue(sleep),
                 FirstSeed = parsed.GetValue(from),
                 Only = parsed.GetValue(only) is { } some ? Numbers(some) : null,
                 Shrinks = parsed.GetValue(only) is null && !parsed.GetValue(registers),
@@ -67,6 +69,7 @@ static class SimVerb
             Refuse(parsed, "--registers", registers, nodes, pods, anyRules, rotten, only);
             Refuse(parsed, "--deployments", deployments, nodes, pods, anyRules, registers, rotten, only);
             Refuse(parsed, "--library", library, nodes, pods, anyRules, noFaults, registers, deployments, rotten, only);
+            Refuse(parsed, "--sleep", sleep, anyRules, noFaults, registers, deployments, library);
             return Task.FromResult(Run(options, wantsJson, cancel));
         });
         return command;

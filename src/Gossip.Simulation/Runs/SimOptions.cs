@@ -34,6 +34,9 @@ public sealed record SimOptions(int Nodes, int Pods, int Seeds, ulong FirstSeed 
     /// <summary>Beside all other faults disks forget: bits of logs and snapshots turn, files are gone.</summary>
     public bool RottenDisks { get; init; }
 
+    /// <summary>Also calls workloads that have an idle timeout.</summary>
+    public bool Sleep { get; init; }
+
     /// <summary>Of what a seed draws to go wrong, the numbers of what does; null for all.</summary>
     public ImmutableArray<int>? Only { get; init; }
 

@@ -4,6 +4,7 @@ using Gossip.Core.Primitives;
 using Gossip.Simulation.Checkers;
 using Gossip.Simulation.Faults;
 using Gossip.Simulation.Runs;
+using Gossip.Simulation.Sleep;
 
 namespace Gossip.Simulation.Scenarios;
 
@@ -37,6 +38,7 @@ internal sealed class RandomScenario : IScenario
     readonly Labellers labellers;
     readonly FaultPlan plan;
     readonly Operators operators;
+    readonly SleepUsers? sleepers;
     readonly int pods;
     readonly RandomStream random;
 
@@ -57,6 +59,7 @@ internal sealed class RandomScenario : IScenario
         var rot = options.RottenDisks ? new DiskRot(World, World.RandomStream.For("disk rot")) : null;
         plan = new FaultPlan(World, users, ledger, World.RandomStream.For("faults"), options.Only, rot);
         operators = new Operators(World, World.RandomStream.For("operators"));
+        if (options.Sleep) sleepers = new SleepUsers(World);
     }
 
     public World World { get; }
@@ -68,7 +71,7 @@ internal sealed class RandomScenario : IScenario
     public IReadOnlyList<PlannedFault> Faults => plan.Planned;
 
     static string Replay(SimOptions options, ulong seed) =>
-        (options.RottenDisks ? "gossip sim --rotten-disks " : "gossip sim ")
+        (options.RottenDisks ? "gossip sim --rotten-disks " : "gossip sim ") + (options.Sleep ? "--sleep " : "")
         + string.Create(CultureInfo.InvariantCulture, $"--nodes {options.Nodes} --pods {options.Pods} --seed {seed}")
         + (options.Only is { } only ? $" --only {(only.IsEmpty ? "none" : string.Join(',', only))}" : "");
 
@@ -91,6 +94,7 @@ internal sealed class RandomScenario : IScenario
         operators.Begin(length);
         ledger.Begin(TimeSpan.FromSeconds(2), length);
         labellers.Begin(TimeSpan.FromSeconds(2), length);
+        sleepers?.Begin(length);
         World.RunFor(length);
         ledger.WhenAcknowledged = null;
         plan.Heal();
@@ -112,10 +116,11 @@ internal sealed class RandomScenario : IScenario
         World.RunFor(Quiet);
         if (World.Violations.Count == 0) World.AtRest();
         World.Health.ExpectNoFalseReport();
+        sleepers?.CheckWithoutFaults();
         if (!LastingLinkFaults.TryBegin(World)) return;
         users.Create("late", 2, 0); // The nodes may have no CPU left.
         LastingLinkFaults.Expect(World, () => (ClusterState.RunsWhyNot(World, "late") ?? WhyNot())?.What);
     }
 
-    Shortcoming? WhyNot() => ClusterState.WhyNot(World, users) ?? ledger.WhyNot() ?? labellers.WhyNot();
+    Shortcoming? WhyNot() => ClusterState.WhyNot(World, users) ?? ledger.WhyNot() ?? labellers.WhyNot() ?? sleepers?.WhyNot();
 }
