@@ -108,7 +108,8 @@ sealed class BackupRun(
             if (claims.Remove(name, out var claim) && claim.LocalVolume is not null)
                 index.LeftOut.Add($"the volume of {name}, which a restore starts empty: {why}");
         await LeaveOutEmptyAsync(claims, view, cancel);
-        var uses = view.Pods.Select(pod => ClaimGroup.MountedBy(pod).Select(claim => $"{pod.Namespace}/{claim}")).ToArray();
+        var uses = view.Pods.Concat(SleepingPods.All(view))
+            .Select(pod => ClaimGroup.MountedBy(pod).Select(claim => $"{pod.Namespace}/{claim}")).ToArray();
         var byNode = claims.Where(one => one.Value.LocalVolume is not null).GroupBy(one => one.Value.LocalVolume!.Node, one => one.Key);
         // Somebody waits for a backup that is not scheduled, and can end it.
         var round = new VolumeRound(context, restic, index, tags, TimeSpan.FromDays(request.IsScheduled ? 1 : 45), call);

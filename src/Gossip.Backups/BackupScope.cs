@@ -118,7 +118,7 @@ static class BackupScope
 
     /// <summary>Those that may hold data: a pod writes there, and it is not one of the machine's own directories.</summary>
     static IEnumerable<string> HostPaths(ClusterView view) => (
-        from pod in view.Pods
+        from pod in view.Pods.Concat(SleepingPods.All(view))
         from host in pod.Template.Volumes.OfType<HostPathVolume>()
         where host.Path.Split('/') is not (["", "dev" or "proc" or "sys" or "run" or "tmp", ..] or ["", "var", "run" or "log", ..])
         where pod.Template.AllContainers.Any(container => container.Mounts.Any(mount => mount.Volume == host.Name && !mount.ReadOnly))

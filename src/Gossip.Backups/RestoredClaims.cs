@@ -29,6 +29,7 @@ static class RestoredClaims
         })]);
 
         IEnumerable<IGrouping<ObjectName, Core.View.PodView>> Users(Core.View.ClusterView seen) => seen.Pods
+            .Concat(Core.View.SleepingPods.All(seen))
             .Where(pod => !pod.Deleting && !pod.HasEnded && ClaimGroup.MountedBy(pod).Any(one => claims.Contains($"{pod.Namespace}/{one}")))
             .GroupBy(pod => pod.Owner);
     }

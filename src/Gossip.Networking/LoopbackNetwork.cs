@@ -76,6 +76,7 @@ public sealed class LoopbackNetwork : IPodNetwork
     IEnumerable<IPEndPoint> PlacesOf(Balancer balancer, ClusterRanges ranges)
     {
         var terms = ((IPodNetwork)this).Terms.In(ranges);
+        if (balancer.IsOnLoopbackOnly) yield return new IPEndPoint(IPAddress.Loopback, balancer.ServicePort);
         foreach (var (address, port) in balancer.At)
             if (address is null)
                 foreach (var own in new[] { IPAddress.Loopback, self }.Distinct()) yield return new IPEndPoint(own, port);

@@ -82,7 +82,7 @@ public sealed class MachineNetwork : IPodNetwork
         firewall = new FirewallWatch(ip, links);
         hairpins = new Hairpins(ip);
         floating = new AddressHolder(facts.TakeoverCommand, note);
-        loopback = new ServiceProxies(note, relay: null) { LeavesTakenPorts = true, Traffic = facts.Traffic };
+        loopback = new ServiceProxies(note, facts.Relay) { LeavesTakenPorts = true, Traffic = facts.Traffic };
         wakes = new WakeListener(facts.Traffic);
         terms = new NetworkTerms(AddressPlan.Services, AddressPlan.Resolver) { IsolatesPods = true, TunnelKey = encrypted?.Key ?? "" };
         if (conntrack is null)
@@ -273,7 +273,7 @@ public sealed class MachineNetwork : IPodNetwork
     static IEnumerable<(Balancer, IPEndPoint)> LoopbackPortsOf(NetworkPlan plan) =>
         from balancer in plan.Balancers
         where balancer.IsOnLoopback
-        from at in balancer.At
+        from at in balancer.IsOnLoopbackOnly ? [new Frontend(null, balancer.ServicePort)] : balancer.At
         where at.Address is null && !(balancer.Protocol == PortProtocol.Tcp && plan.LocalApiPorts.Contains(at.Port))
         select (balancer, new IPEndPoint(IPAddress.Loopback, at.Port));
 

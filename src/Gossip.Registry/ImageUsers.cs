@@ -21,7 +21,7 @@ static class ImageUsers
                         where !workload.Deleting && workload.Job?.EndedAt is null && ImagesOf(workload).Any(image => Matches(image))
                         select workload.Name;
         // During a rollout, pods still have a template that their workload has left. They also keep a digest that their tag has left.
-        var pods = from pod in view.PodIndex.All
+        var pods = from pod in view.PodIndex.All.Concat(SleepingPods.All(view))
                    where !pod.HasEnded && !pod.Deleting && ImagesOf(pod).Any(image => Matches(image, pod))
                    select pod.Owner;
         return workloads.Concat(pods).Distinct();

@@ -1,3 +1,4 @@
+using System.Net;
 using Gossip.Core.Membership;
 using Gossip.Node.Cluster;
 using Microsoft.Extensions.ServiceDiscovery;
@@ -6,7 +7,8 @@ namespace Gossip.ServiceDiscovery;
 
 /// <summary>Chooses the scheme and port of a query, and finds the replicas behind them.</summary>
 sealed class EndpointLookup(
-    ReplicaPicker picker, ServiceEndpointQuery query, GossipServiceEndpointOptions options, ServiceDiscoveryOptions discovery)
+    ReplicaPicker picker, ServiceEndpointQuery query, GossipServiceEndpointOptions options, ServiceDiscoveryOptions discovery,
+    WakeRelays relays)
 {
     /// <summary>Empty if no replica is ready; null if the name is not one of the cluster's.</summary>
     public async Task<string[]?> FindAsync(CancellationToken cancel)
@@ -14,6 +16,11 @@ sealed class EndpointLookup(
         if (await picker.FindAsync(query.ServiceName, port: 0, cancel).ConfigureAwait(false) is null) return null;
         foreach (var (scheme, port) in await CandidatesAsync(cancel).ConfigureAwait(false))
         {
+            if (await WakingCalls.ForAsync(picker, query.ServiceName, port, cancel).ConfigureAwait(false) is not null)
+            {
+                var relay = relays.AddressOf(new DnsEndPoint(query.ServiceName, port));
+                return [query.IncludedSchemes.Count > 0 ? $"{scheme}://{relay}" : $"{relay}"];
+            }
             if (await picker.FindAsync(query.ServiceName, port, cancel).ConfigureAwait(false) is not { IsEmpty: false } replicas) continue;
             List<Replica> usable = [];
             foreach (var replica in replicas)

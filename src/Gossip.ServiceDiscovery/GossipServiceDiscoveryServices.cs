@@ -20,6 +20,7 @@ public static class GossipServiceDiscoveryServices
             .Configure(options => configure?.Invoke(options))
             .Validate(options => options.Ports.Values.All(port => port is > 0 and <= ushort.MaxValue), "Ports must be from 1 to 65535.");
         services.TryAddSingleton<ReplicaPicker>();
+        services.TryAddSingleton<WakeRelays>();
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IServiceEndpointProviderFactory, EndpointProviderFactory>());
 
         // The pass-through provider resolves every name, so it has to stay last. Its type is internal.

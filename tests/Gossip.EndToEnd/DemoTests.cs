@@ -21,6 +21,7 @@ public class DemoTests
         using var report = JsonDocument.Parse(outcome.Output);
         Assert.All(report.RootElement.GetProperty("steps").EnumerateArray(), step =>
             Assert.True(step.GetProperty("held").GetBoolean(), step.ToString()));
+        Assert.Contains("one request wakes it", outcome.Output);
         Assert.Equal(0, outcome.ExitCode);
         leftovers.AssertNone();
     }

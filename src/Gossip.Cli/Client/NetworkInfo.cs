@@ -14,7 +14,10 @@ sealed record NetworkInfo(IReadOnlyList<RangeInfo> Ranges, IReadOnlyList<Service
 sealed record RangeInfo(string Node, string Range, string Address, bool Encrypted, string State);
 
 sealed record ServiceInfo(
-    string Namespace, string Name, string Type, string Address, IReadOnlyList<string> Ports, IReadOnlyList<EndpointInfo> Endpoints);
+    string Namespace, string Name, string Type, string Address, IReadOnlyList<string> Ports, IReadOnlyList<EndpointInfo> Endpoints)
+{
+    public bool Asleep { get; init; }
+}
 
 /// <param name="TakesCalls">New connections go there.</param>
 sealed record EndpointInfo(string Pod, string Node, string Address, bool TakesCalls, string Why);

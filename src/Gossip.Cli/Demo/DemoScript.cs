@@ -4,13 +4,14 @@ using Gossip.Cli.Client;
 using Gossip.Cli.Display;
 using Gossip.Core.Templates;
 using Gossip.Formats.Applying;
+using Gossip.Kubernetes.Kinds.Showing;
 
 namespace Gossip.Cli.Demo;
 
 /// <summary>What the demo does, in order, as a person would read it. Each step waits for a condition and tells what it saw.</summary>
 sealed class DemoScript(DemoCluster cluster, DemoScreen screen, CancellationToken cancel)
 {
-    const string Pods = "api/v1/namespaces/default/pods";
+    const string Pods = "api/v1/namespaces/default/pods", Sleepy = "apis/apps/v1/namespaces/default/deployments/sleepy";
     static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
     static readonly TimeSpan Look = TimeSpan.FromMilliseconds(50);
 
@@ -32,7 +33,9 @@ sealed class DemoScript(DemoCluster cluster, DemoScreen screen, CancellationToke
             {
                 await PlaceAsync();
                 await AnswerAsync("requests through the service's endpoints");
+                await ApplyAsync("sleepy.yaml");
                 await BurstAsync();
+                await WakeAsync();
             }
             await CheckLibraryAsync("runs");
             await LoseTwoAsync(runsPods);
@@ -175,6 +178,22 @@ sealed class DemoScript(DemoCluster cluster, DemoScreen screen, CancellationToke
         Tell("fifty more pods run", admitted && running, $"between {perNode.Min()} and {perNode.Max()} per node, in {Seconds(clock)}");
     }
 
+    async Task WakeAsync()
+    {
+        screen.Doing("waiting for examples/manifests/sleepy.yaml to fall asleep");
+        var isAsleep = await UntilAsync(async () =>
+            SleepCondition.IsAsleep((await node.GetAsync(Sleepy, cancel)).AsObject()) && !(await PodsAsync()).Any(IsSleepy));
+        Tell("an idle service falls asleep", isAsleep, isAsleep ? "sleepy has no pod after 1 s without a connection" : "sleepy is awake");
+
+        // The demo's nodes open no Service ports, so the request goes through the API's proxy.
+        using var patient = new NodeClient(node.Server, Patience, cluster.NewCredentials());
+        var clock = Stopwatch.StartNew();
+        using var body = new StreamReader(await patient.StreamAsync("api/v1/namespaces/default/services/sleepy/proxy/", cancel));
+        var greeting = (await body.ReadToEndAsync(cancel)).Trim();
+        figures.Add(new DemoFigure("first request to a sleeping service", clock.Elapsed.TotalSeconds, 1));
+        Tell("one request wakes it, and is served", greeting.StartsWith("hello from", StringComparison.Ordinal), greeting);
+    }
+
     async Task LoseTwoAsync(bool runsPods)
     {
         // With fewer than five voters, two losses could take the majority that the singleton needs.
@@ -182,7 +201,8 @@ sealed class DemoScript(DemoCluster cluster, DemoScreen screen, CancellationToke
         await UntilAsync(async () => (await node.GetAsync("gossip/v1/voters", cancel)).Texts("voters").Count() == cluster.Nodes.Count);
         DemoNode[] lost = [talkingTo, leader is null || leader == talkingTo ? cluster.Nodes[^1] : leader];
         var names = lost.Select(machine => machine.Name).ToHashSet(StringComparer.Ordinal);
-        var before = (await PodsAsync()).Where(pod => names.Contains(pod.Node)).Select(pod => pod.Name).ToHashSet(StringComparer.Ordinal);
+        var before = (await PodsAsync()).Where(pod => names.Contains(pod.Node) && !IsSleepy(pod))
+            .Select(pod => pod.Name).ToHashSet(StringComparer.Ordinal);
         screen.Doing($"losing {string.Join(" and ", names)}: SIGKILL to each node and to all {before.Count} pods on them");
         var clock = Stopwatch.StartNew();
         await Task.WhenAll(lost.Select(machine => machine.LoseAsync()));
@@ -261,6 +281,8 @@ sealed class DemoScript(DemoCluster cluster, DemoScreen screen, CancellationToke
     }
 
     static bool IsHello(DemoPod pod) => pod.Name.StartsWith("hello-", StringComparison.Ordinal);
+    static bool IsSleepy(DemoPod pod) => pod.Name.StartsWith("sleepy-", StringComparison.Ordinal);
+
     static bool IsBurst(DemoPod pod) => pod.Name.StartsWith("burst-", StringComparison.Ordinal);
     static string Seconds(Stopwatch clock) => clock.Elapsed.TotalSeconds.ToString("0.0 s", CultureInfo.InvariantCulture);
 }

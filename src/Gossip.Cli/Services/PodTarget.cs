@@ -41,7 +41,7 @@ sealed record PodTarget(string Namespace, string Name, Workload? Service)
         if (Service is null) return Name;
         var pods = (await new WorkloadReader(node).PodsOfAsync(Service, cancel)).Select(pod => new Replica(pod));
         return pods.Where(pod => pod.IsRunning).OrderBy(pod => pod.IsEnding).ThenByDescending(pod => pod.IsReady).FirstOrDefault()?.Name
-            ?? throw new CliFailure($"{Service} has no running pod. 'gossip ps -n {Namespace}' shows its state");
+            ?? throw Service.NoPod($"{Service} has no running pod");
     }
 
     /// <summary>The container that the user named, or else that of a Compose service which shares its pod. Null for the default.</summary>
@@ -56,7 +56,7 @@ sealed record PodTarget(string Namespace, string Name, Workload? Service)
     public async Task<string> WorstPodAsync(NodeClient node, CancellationToken cancel) => Service is null ? Name
         : (await new WorkloadReader(node).PodsOfAsync(Service, cancel)).Select(pod => new Replica(pod))
             .OrderBy(pod => pod.IsEnding).ThenBy(pod => pod.IsReady).FirstOrDefault()?.Name
-            ?? throw new CliFailure($"{Service} has no pod. 'gossip ps -n {Namespace}' shows its state");
+            ?? throw Service.NoPod($"{Service} has no pod");
 
     /// <summary>A user may be allowed to read a pod's log, and not the pod.</summary>
     static async Task<bool> MayBePodAsync(

@@ -1,4 +1,6 @@
 using System.Text.Json.Nodes;
+using Gossip.Core.Network;
+using Gossip.Formats;
 using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Cli.Services;
@@ -17,7 +19,9 @@ sealed class PublishedAddresses(JsonObject[] services, JsonObject[] ingresses)
     {
         string[] nodes = [.. pods.Where(pod => !pod.HasEnded).Select(pod => pod.Pod.Below("status", "hostIP").AsText())
             .Where(address => address.Length > 0).Distinct().Order(StringComparer.Ordinal)];
-        return [.. ServicesOf(workload).SelectMany(service => PortsOf(service, nodes)).Concat(HostPortsOf(workload, nodes))
+        // A node port is open on every node, also while there is no pod.
+        string[] open = workload.IsAsleep ? ["0.0.0.0"] : nodes;
+        return [.. ServicesOf(workload).SelectMany(service => PortsOf(service, open)).Concat(HostPortsOf(workload, nodes))
             .DistinctBy(port => $"{port.Port}/{port.Protocol} {string.Join(' ', port.Addresses)}").OrderBy(port => port.Port)];
     }
 
@@ -43,6 +47,7 @@ sealed class PublishedAddresses(JsonObject[] services, JsonObject[] ingresses)
     {
         var type = service.Below("spec", "type").AsText();
         string[] addresses = [.. Texts(service.Below("spec", "externalIPs")).Concat(BalancersOf(service)).Distinct()];
+        if (service.Annotation(ServiceSpec.PublishedAnnotation) == ServiceSpec.Loopback) addresses = ["127.0.0.1", .. addresses];
         foreach (var port in Replica.Objects(service.Below("spec", "ports")))
         {
             var target = (port["targetPort"] ?? port["port"])?.ToString() ?? "";

@@ -47,8 +47,7 @@ sealed class ServiceLog(NodeClient node, Workload service, LogRequest request, S
         var all = await ContainersAsync(cancel);
         var started = all.FindAll(container => container.HasStarted && (!request.Previous || container.Restarts > 0));
         if (started.Count == 0)
-            throw new CliFailure($"no container of {service} has {(request.Previous ? "restarted" : "started")}. "
-                + $"'gossip ps -n {service.Namespace}' shows its state");
+            throw service.NoPod($"no container of {service} has {(request.Previous ? "restarted" : "started")}");
         var isComplete = true;
         var next = new PriorityQueue<(ContainerLog Log, IAsyncEnumerator<TimedLine> Lines), DateTimeOffset>();
         foreach (var log in started.ConvertAll(LogOf)) await AdvanceAsync(log, log.ReadAsync(request, cancel).GetAsyncEnumerator(cancel));
@@ -76,6 +75,7 @@ sealed class ServiceLog(NodeClient node, Workload service, LogRequest request, S
     /// <summary>Also follows restarts and new replicas. Ends when the service is deleted, or has ended for good.</summary>
     async Task<int> FollowAsync(CancellationToken cancel)
     {
+        if (service.IsAsleep) Output.Note($"{service} is asleep. Its log begins when a connection wakes it");
         Dictionary<string, Follower> followers = [];
         for (var isFirst = true; ; isFirst = false)
         {
@@ -112,7 +112,7 @@ sealed class ServiceLog(NodeClient node, Workload service, LogRequest request, S
 
     async Task<bool> IsOverAsync(bool hasPods, CancellationToken cancel) =>
         await reader.NamedAsync(service.Kind, service.Namespace, service.Name, cancel) is not [var now]
-        || (now.Kind == "Job" ? now.IsFinished : hasPods && now.Kind != "CronJob");
+        || (now.Kind == "Job" ? now.IsFinished : hasPods && now.Kind != "CronJob" && now.Sleep is null);
 
     async Task<bool> CopyAsync(ContainerLog log, LogRequest lines, bool isQuiet, CancellationToken cancel)
     {

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Gossip.Cli.Client;
 using Gossip.Cli.Storage;
+using Gossip.Core.View;
 using Gossip.Formats;
 using Gossip.Kubernetes.Manifests;
 
@@ -8,7 +9,7 @@ namespace Gossip.Cli.Services;
 
 /// <summary>A row of <c>gossip ps</c>.</summary>
 /// <param name="Application">Empty for an object that belongs to none.</param>
-/// <param name="State">One of <see cref="Replica.State"/>, or degraded (only some replicas are ready), stopped or scheduled.</param>
+/// <param name="State">One of <see cref="Replica.State"/>, or degraded (only some are ready), asleep, stopped or scheduled.</param>
 /// <param name="ExitCode">Null unless it has exited.</param>
 /// <param name="Message">Why a replica does not run, or else the worst problem of a volume, or an empty text.</param>
 sealed record ServiceStatus(
@@ -71,7 +72,7 @@ sealed record ServiceStatus(
             SurvivesNodeLoss = (bool?)survival["survivesNodeLoss"],
             Risks = SurvivalInfo.RisksOf(survival),
             Volumes = volumes,
-            State = stopping.Name is not null && State is "healthy" or "running" ? "degraded" : State,
+            State = stopping.Name is not null && State is "healthy" or "running" or "asleep" ? "degraded" : State,
             Message = Message.Length > 0 || worst.Name is null ? Message : $"volume {worst.Name}: {worst.Message}",
         };
     }
@@ -95,12 +96,13 @@ sealed record ServiceStatus(
         var exitCode = state is "exited" or "scheduled"
             ? pods.Select(pod => pod.ExitCode).OrderBy(code => code == 0).FirstOrDefault()
             : null;
+        var obstacle = workload.Sleep is { Reason: SleepStatus.CannotSleep } sleep ? sleep.Message : "";
         return new ServiceStatus(
             workload.Namespace, workload.Root.Label(ObjectMeta.ApplicationName), workload.Name, workload.Kind, state, exitCode,
             pods.Count(pod => pod.IsReady), desired, pods.Sum(pod => pod.Restarts),
             [.. pods.Select(pod => pod.Node).Where(name => name.Length > 0).Distinct().Order(StringComparer.Ordinal)],
             [.. pods.Select(pod => pod.Name).Order(StringComparer.Ordinal)], published.PortsOf(workload, pods), published.UrlsOf(workload),
-            pods.Where(pod => !pod.IsReady).Select(pod => pod.Problem).FirstOrDefault(problem => problem.Length > 0, ""));
+            pods.Where(pod => !pod.IsReady).Select(pod => pod.Problem).FirstOrDefault(problem => problem.Length > 0, obstacle));
     }
 
     static int DesiredOf(Workload workload, Replica[] pods) => workload.Kind switch
@@ -113,6 +115,7 @@ sealed record ServiceStatus(
 
     static string StateOf(Workload workload, Replica[] pods, int desired, DateTimeOffset now)
     {
+        if (workload.IsAsleep) return "asleep";
         var isActive = pods.Any(pod => !pod.HasEnded);
         if (!isActive && UnitStatus.IsStopped(workload.Root)) return "stopped";
         if (!isActive && workload.Kind == "CronJob") return "scheduled";

@@ -1,5 +1,7 @@
 using System.Text.Json.Nodes;
+using Gossip.Core.View;
 using Gossip.Formats;
+using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Cli.Services;
@@ -26,6 +28,17 @@ sealed record Workload(string Kind, JsonObject Root)
     /// <summary>Of a Job: it starts no more pods.</summary>
     public bool IsFinished => Root.Below("status", "conditions") is JsonArray conditions
         && conditions.Any(each => each.Below("type").AsText() is "Complete" or "Failed" && each.Below("status").AsText() == "True");
+
+    public bool IsAsleep => SleepCondition.IsAsleep(Root);
+
+    /// <summary>Null without an idle timeout.</summary>
+    public SleepStatus? Sleep =>
+        SleepCondition.In(Root) is { } condition ? new(condition.Below("reason").AsText(), condition.Below("message").AsText()) : null;
+
+    /// <summary>For a command that needs a pod, and has found none.</summary>
+    public CliFailure NoPod(string problem) => new(IsAsleep
+        ? $"{this} is asleep, so it has no pod. Connect to its Service to wake it: 'gossip net' shows the address"
+        : $"{problem}. 'gossip ps -n {Namespace}' shows its state");
 
     public override string ToString() => $"{Kind.ToLowerInvariant()}/{Name}";
 

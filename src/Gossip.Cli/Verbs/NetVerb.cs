@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
+using Gossip.Core.View;
 
 namespace Gossip.Cli.Verbs;
 
@@ -85,7 +86,8 @@ static class NetVerb
         foreach (var service in network.Services)
         {
             Cell[] head = [service.Namespace, service.Name, service.Address, string.Join(',', service.Ports)];
-            if (service.Endpoints.Count == 0) table.Add([.. head, "", "", "", new Cell("no endpoints", Tone.Bad)]);
+            var whyNone = service.Asleep ? new Cell(SleepStatus.AsleepMessage, Tone.Quiet) : new Cell("no endpoints", Tone.Bad);
+            if (service.Endpoints.Count == 0) table.Add([.. head, "", "", "", whyNone]);
             foreach (var one in service.Endpoints)
             {
                 table.Add([.. head, one.Pod, one.Node, one.Address, new Cell(one.Why, one.TakesCalls ? Tone.Good : Tone.Waiting)]);

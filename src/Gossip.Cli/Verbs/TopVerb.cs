@@ -3,7 +3,9 @@ using System.Globalization;
 using System.Text.Json.Nodes;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
+using Gossip.Cli.Services;
 using Gossip.Core.Primitives;
+using Gossip.Kubernetes.Kinds.Showing;
 
 namespace Gossip.Cli.Verbs;
 
@@ -35,10 +37,23 @@ static class TopVerb
             var list = await node.GetAsync($"apis/metrics.k8s.io/v1beta1/{path}", cancel);
             var used = list.Items("items").Select(Read).ToArray();
             if (parsed.GetValue(json)) Output.Json(used, ReportJson.Default.PodUseArray);
-            else Screen.Draw(Table(used, everywhere).Draw());
+            else
+            {
+                Screen.Draw(Table(used, everywhere).Draw());
+                await NoteSleepersAsync(new WorkloadReader(node), everywhere ? "" : parsed.GetValue(ns)!, cancel);
+            }
             return 0;
         });
         return command;
+    }
+
+    static async Task NoteSleepersAsync(WorkloadReader reader, string scope, CancellationToken cancel)
+    {
+        var asleep = 0;
+        foreach (var kind in (string[])["Deployment", "StatefulSet"])
+            asleep += (await reader.ListAsync(kind, scope, cancel)).Count(SleepCondition.IsAsleep);
+        if (asleep > 0)
+            Output.Note($"{asleep} {(asleep == 1 ? "service is" : "services are")} asleep until the next connection: see 'gossip ps'");
     }
 
     static PodUse Read(JsonNode? pod)

@@ -3,6 +3,7 @@ using System.Net;
 using System.Text.Json.Nodes;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
+using Gossip.Cli.Services;
 
 namespace Gossip.Cli.Verbs;
 
@@ -42,11 +43,19 @@ static class WhyVerb
             {
                 if (await FindAsync(node, name, cancel) is { } group) return Print(group, parsed.GetValue(json));
                 var target = await PodOptions.FindAsync(node, parsed, name, ns, cancel);
-                var pod = await target.WorstPodAsync(node, cancel);
-                return Print(await node.WhyAsync(target.Namespace, pod, cancel), parsed.GetValue(json));
+                return Print(await ExplainAsync(node, target, cancel), parsed.GetValue(json));
             }
         });
         return command;
+    }
+
+    static async Task<WhyInfo> ExplainAsync(NodeClient node, PodTarget target, CancellationToken cancel)
+    {
+        string[] sleep = target.Service?.Sleep is { } status ? [$"{target.Service}: {status.Message}"] : [];
+        if (target.Service is { IsAsleep: true } service)
+            return new WhyInfo(Pod: "", $"{service}", "Asleep", Placed: false, Node: "", sleep[0], Answers: [], Remarks: [], sleep);
+        var why = await node.WhyAsync(target.Namespace, await target.WorstPodAsync(node, cancel), cancel);
+        return why with { Remarks = [.. why.Remarks, .. sleep], Lines = [.. why.Lines, .. sleep] };
     }
 
     static int Print(WhyInfo why, bool asJson)

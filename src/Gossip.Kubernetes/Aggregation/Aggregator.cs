@@ -64,8 +64,12 @@ sealed class Aggregator(ClusterAccess node)
     {
         if (Reach(service, cluster).Upstream is not { } upstream) return Task.FromResult<string?>(null);
         var from = $"{service.Spec.ToJsonString()} {string.Join(' ', upstream.Backends)}";
+        // Discovery must not keep a server awake, so one that may sleep is asked once for each version.
+        var sleepers = upstream.Backends[0].Wakes is { } target ? cluster.View.Sleepers.Behind(target.Service) : [];
+        from += string.Concat(sleepers.Select(sleeper => $" {cluster.Find(sleeper.Name)?.Rollout}"));
         if (!discovered.TryGetValue(service.Path, out var known) || known.From != from
-            || node.Clock.GetElapsedTime(known.At) > DiscoveryKept)
+            || node.Clock.GetElapsedTime(known.At) > DiscoveryKept
+            && (sleepers.IsEmpty || known.Resources is not { IsCompletedSuccessfully: true, Result: not null }))
             discovered[service.Path] = known = new Fetched(from, node.Clock.GetTimestamp(), FetchAsync(upstream, service.Path));
         return known.Resources;
     }

@@ -29,6 +29,7 @@ static class NetworkDocuments
                 ["name"] = service.Name,
                 ["type"] = service.Type,
                 ["address"] = service.Address,
+                ["asleep"] = SleepStatus.IsServiceAsleep(Kinds.ServiceKind.Instance.Name(service.Namespace, service.Name), view),
                 ["ports"] = new JsonArray([.. service.Ports.Select(port => (JsonNode)port)]),
                 ["endpoints"] = new JsonArray([.. service.Endpoints.Select(one => (JsonNode)new JsonObject
                 {

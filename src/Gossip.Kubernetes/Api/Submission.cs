@@ -57,7 +57,7 @@ sealed record Submission(
             await node.LookAsync(ct), isUpdate ? Operation.Update : Operation.Create, kind,
             kind.Name(path.Namespace, set.Manifests[0].Name), path.Subresource) { DryRun = dryRun };
         var isIntercepted = node.Admission.Intercepts(request);
-        if (isUpdate && (isIntercepted || kind.Schema is not null && !set.Faults.IsEmpty))
+        if (isUpdate && (isIntercepted || kind.Schema is not null && !set.Faults.IsEmpty || set.Faults.Any(IdleTimeoutRule.IsBadValue)))
         {
             madeOf ??= (await node.FindAsync(kind, path.Namespace, path.Name, ct))?.Shown.Parse();
             if (madeOf is null) return (null, Statuses.NotFound(kind, path.Name));
@@ -66,7 +66,8 @@ sealed record Submission(
             (set, refused) = Parse(JsonBytes.Of(mutated), path);
         if (set is null) return (null, refused);
         var manifest = set.Manifests[0];
-        if (CustomSchemaRule.Ratchet(set.Faults, kind, manifest.Root, madeOf) is { Count: > 0 } faults)
+        var added = IdleTimeoutRule.Ratchet(set.Faults, manifest.Root, madeOf);
+        if (CustomSchemaRule.Ratchet(added, kind, manifest.Root, madeOf) is { Count: > 0 } faults)
             return (null, Statuses.Invalid(kind, manifest.Name, faults));
         return (new Submission(kind, kind.Name(path.Namespace, manifest.Name), manifest, warnings, write.Manager, dryRun), null);
     }
@@ -76,7 +77,7 @@ sealed record Submission(
     public Submission With(JsonObject root)
     {
         var (set, refused) = Parse(JsonBytes.Of(root), new ResourcePath(Kind, Name.Namespace, Name.Name, ""));
-        return set is { Faults.IsEmpty: true }
+        return set is not null && IdleTimeoutRule.Ratchet(set.Faults, root, Root) is []
             ? this with { Manifest = set.Manifests[0] }
             : throw new RequestRejected(refused ?? Statuses.Invalid(Kind, Name.Name, set!.Faults));
     }

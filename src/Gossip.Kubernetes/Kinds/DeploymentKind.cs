@@ -22,7 +22,7 @@ sealed class DeploymentKind : WorkloadKind
     public override IReadOnlyList<Column> Columns { get; } =
     [
         Column.OfName,
-        new("Ready", (shown, _) => $"{StatusOf(shown, "readyReplicas")}/{Wanted(shown)}"),
+        new("Ready", (shown, _) => ReadyOf(shown)),
         new("Up-to-date", (shown, _) => StatusOf(shown, "updatedReplicas"), Type: "integer", Format: "int32"),
         new("Available", (shown, _) => StatusOf(shown, "availableReplicas"), Type: "integer", Format: "int32"),
         Column.OfAge,
@@ -65,14 +65,14 @@ sealed class DeploymentKind : WorkloadKind
         status["updatedReplicas"] = updated;
         var desired = cluster.PodsOf(held.Uid).Count(pod => !pod.Deleting);
         if (desired > available) status["unavailableReplicas"] = desired - available;
-        var isAvailable = available >= BoundsOf(held, wanted).MinAvailable;
+        var isAvailable = held.IsAsleep || available >= BoundsOf(held, wanted).MinAvailable;
         // A rollout that is complete stays so when the Deployment is scaled, or loses a pod.
         var isDone = held.Rollout is { IsWhole: true } whole && whole.Target == hash && pods.Length == updated
             || updated == wanted && pods.Length == updated && available >= wanted;
         status["conditions"] = new JsonArray(
             Condition("Available", isAvailable, isAvailable ? "MinimumReplicasAvailable" : "MinimumReplicasUnavailable",
-                $"{available} of {wanted} pods are available", held),
-            Progress(held, hash, isDone, $"{updated} of {wanted} pods are up to date"));
+                held.IsAsleep ? SleepStatus.AsleepMessage : $"{available} of {wanted} pods are available", held),
+            Progress(held, hash, isDone, held.IsAsleep ? SleepStatus.AsleepMessage : $"{updated} of {wanted} pods are up to date"));
         AddReplicaFailure(status, cluster.PodsOf(held.Uid));
     }
 

@@ -132,6 +132,12 @@ sealed class ReplicaSetKind : WorkloadKind
         };
         if (sent.Below("spec", "minReadySeconds") is { } seconds) root["spec"]!["minReadySeconds"] = seconds.DeepClone();
         AddReplicaFailure((JsonObject)root["status"]!, desired);
+        // Helm waits for a Deployment's newest ReplicaSet.
+        if (deployment.IsAsleep && revision.Template == deployment.TemplateHash)
+        {
+            root["spec"]!["replicas"] = Wanted(sent);
+            SleepCondition.AddTo((JsonObject)root["status"]!, deployment, Wanted(sent), cluster.View);
+        }
         return root;
     }
 

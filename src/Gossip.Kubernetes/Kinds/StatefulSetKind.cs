@@ -26,7 +26,7 @@ sealed class StatefulSetKind : WorkloadKind
     public override IReadOnlyList<Column> Columns { get; } =
     [
         Column.OfName,
-        new("Ready", (shown, _) => $"{StatusOf(shown, "readyReplicas")}/{Wanted(shown)}"),
+        new("Ready", (shown, _) => ReadyOf(shown)),
         Column.OfAge,
         new("Containers", (shown, _) => OfContainers(shown, "name"), Wide: true),
         new("Images", (shown, _) => OfContainers(shown, "image"), Wide: true),

@@ -25,8 +25,8 @@ abstract class WorkloadKind : ServedKind
     [
         Column.OfName,
         new("Desired", (shown, _) => Wanted(shown), Type: "integer", Format: "int32"),
-        new("Current", (shown, _) => StatusOf(shown, "replicas"), Type: "integer", Format: "int32"),
-        new("Ready", (shown, _) => StatusOf(shown, "readyReplicas"), Type: "integer", Format: "int32"),
+        new("Current", (shown, _) => PodsIn(shown, "replicas"), Type: "integer", Format: "int32"),
+        new("Ready", (shown, _) => PodsIn(shown, "readyReplicas"), Type: "integer", Format: "int32"),
         Column.OfAge,
         .. WideColumns,
     ];
@@ -46,7 +46,7 @@ abstract class WorkloadKind : ServedKind
     public override StatusRole StatusIs => StatusRole.WrittenApart;
 
     /// <summary>The types of the conditions that are computed.</summary>
-    protected virtual string[] OwnConditions => ["ReplicaFailure"];
+    protected virtual string[] OwnConditions => ["ReplicaFailure", SleepStatus.Condition];
 
     /// <summary>Whether it adopts the bare pods that it selects when it is created.</summary>
     protected virtual bool AdoptsPods => false;
@@ -123,7 +123,11 @@ abstract class WorkloadKind : ServedKind
     protected override ulong? StampOf(ObjectView held, ClusterIndex cluster) => null;
 
     public override IEnumerable<ObjectName>? Changed(ClusterChange change) =>
-        change.Names(Kind).Concat(change.Pods.SelectMany(OwnersOf).Where(owner => owner.Kind == Kind));
+        change.Names(Kind).Concat(change.Pods.SelectMany(OwnersOf).Concat(SleepersOf(change)).Where(owner => owner.Kind == Kind));
+
+    /// <summary>A node that is away keeps them awake, and their condition says so.</summary>
+    static IEnumerable<ObjectName> SleepersOf(ClusterChange change) =>
+        change is { After.View.Sleepers: { IsEmpty: false } sleepers, MovesNodes: true } ? sleepers.All.Select(one => one.Name) : [];
 
     static ObjectName[] OwnersOf(PodView pod) => pod.Adopter is { } adopter ? [pod.Owner, adopter.Name] : [pod.Owner];
 
@@ -139,6 +143,7 @@ abstract class WorkloadKind : ServedKind
             ["availableReplicas"] = pods.Count(pod => Revisions.IsAvailable(pod, held, cluster.View.At)),
         };
         Complete(status, held, pods, (int)Wanted(root), cluster);
+        SleepCondition.AddTo(status, held, Wanted(root), cluster.View);
         foreach (var condition in OthersConditions(root["status"])) ((JsonArray)(status["conditions"] ??= new JsonArray())).Add(condition);
         root["status"] = status;
         OwnerReferences.Show((JsonObject)root["metadata"]!, held.Adopter);
@@ -165,6 +170,12 @@ abstract class WorkloadKind : ServedKind
     protected static long Wanted(JsonObject shown) => shown.Below("spec", "replicas").AsInteger() ?? 1;
 
     protected static long StatusOf(JsonObject shown, string field) => Cells.Number(shown.Below("status", field));
+
+    /// <summary>Without sleeping replicas, which the status counts.</summary>
+    static long PodsIn(JsonObject shown, string field) => SleepCondition.IsAsleep(shown) ? 0 : StatusOf(shown, field);
+
+    protected static string ReadyOf(JsonObject shown) =>
+        $"{PodsIn(shown, "readyReplicas")}/{Wanted(shown)}{(SleepCondition.IsAsleep(shown) ? " (asleep)" : "")}";
 
     protected static string OfContainers(JsonObject shown, string field)
     {

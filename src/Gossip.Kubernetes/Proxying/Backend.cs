@@ -1,10 +1,15 @@
 using Gossip.Core.Primitives;
+using Gossip.Node.Traffic;
 
 namespace Gossip.Kubernetes.Proxying;
 
 /// <summary>One address that the API can connect to.</summary>
 /// <param name="Pod">The pod at that address, which is reached through its node; null for a host that is dialled directly.</param>
-sealed record Backend(string Host, int Port, ObjectName? Pod = null);
+sealed record Backend(string Host, int Port, ObjectName? Pod = null)
+{
+    /// <summary>Set for a Service that may sleep. Its pod is chosen when a connection is opened.</summary>
+    public WakeTarget? Wakes { get; init; }
+}
 
 /// <summary>A server that the API calls: a webhook, an extension API server, or a pod behind a proxy subresource.</summary>
 /// <param name="Backends">Any one will do.</param>

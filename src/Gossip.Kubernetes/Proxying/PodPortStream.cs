@@ -2,6 +2,7 @@ using System.IO.Pipelines;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Node;
+using Gossip.Node.Traffic;
 
 namespace Gossip.Kubernetes.Proxying;
 
@@ -14,7 +15,8 @@ sealed class PodPortStream : Stream
     /// <summary>Thrown after the last byte. Completing the pipe with it would drop a response that came before a reset.</summary>
     volatile IOException? broken;
 
-    public PodPortStream(PodAccess pods, ObjectName pod, int port)
+    /// <param name="counted">Ends with the connection.</param>
+    public PodPortStream(PodAccess pods, ObjectName pod, int port, ServiceCall? counted = null)
     {
         var (toPod, fromPod) = (new Pipe(), new Pipe());
         (input, output) = (fromPod.Reader.AsStream(), toPod.Writer.AsStream());
@@ -22,9 +24,13 @@ sealed class PodPortStream : Stream
 
         async Task RelayAsync()
         {
+            using var call = counted;
             try
             {
-                await pods.ForwardAsync(pod.Namespace, pod.Name, port, toPod.Reader.AsStream(), fromPod.Writer.AsStream(), closed.Token);
+                var sent = toPod.Reader.AsStream();
+                var received = fromPod.Writer.AsStream();
+                if (call is null) await pods.ForwardAsync(pod.Namespace, pod.Name, port, sent, received, closed.Token);
+                else await pods.RelayAsync(pod.Namespace, pod.Name, port, sent, received, closed.Token);
             }
             catch (Exception error) when (error is not OutOfMemoryException)
             {
@@ -32,6 +38,25 @@ sealed class PodPortStream : Stream
             }
             await fromPod.Writer.CompleteAsync();
             await toPod.Reader.CompleteAsync();
+        }
+    }
+
+    /// <summary>Connects to any pod of a Service that may sleep.</summary>
+    /// <exception cref="IOException">It did not wake.</exception>
+    public static async Task<Stream> WakeAsync(PodAccess pods, WakeTarget target, CancellationToken ct)
+    {
+        var call = pods.Traffic!.Begin(target.Service, ServiceLoad.OneConnection);
+        try
+        {
+            var serving = await target.PodsAsync(call, ct).FirstOrDefaultAsync(ct) ?? throw new IOException(call.Failure);
+            var chosen = serving[Random.Shared.Next(serving.Length)];
+            var pod = Kinds.PodKind.Instance.Name(target.Service.Namespace, chosen.PodName);
+            return new PodPortStream(pods, pod, chosen.On(target.Port), call);
+        }
+        catch
+        {
+            call.Dispose();
+            throw;
         }
     }
 

@@ -86,7 +86,7 @@ static class ProxySubresource
     static (Backend?, ApiAnswer?) OfService(ClusterIndex cluster, ObjectName service, string port)
     {
         var (backends, problem) = ServiceBackends.Of(cluster, service, port);
-        return backends.Where(backend => backend.Pod is not null).ToArray() is { Length: > 0 } pods
+        return backends.Where(backend => backend.Pod is not null || backend.Wakes is not null).ToArray() is { Length: > 0 } pods
             ? (pods[Random.Shared.Next(pods.Length)], null)
             : (null, Statuses.Unavailable(problem?.Message ?? $"no endpoints available for service \"{service.Name}\": none is a pod"));
     }

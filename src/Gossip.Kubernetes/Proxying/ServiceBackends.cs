@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Gossip.Core.Network;
 using Gossip.Core.Primitives;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Kinds.Showing;
@@ -27,6 +28,11 @@ static class ServiceBackends
         if (SpecOf(cluster, service) is not { } spec) return ([], new("ServiceNotFound", $"service \"{service.Name}\" not found"));
         if (TcpPorts(spec).FirstOrDefault(one => one["name"].AsText() == port || $"{one["port"]}" == port) is not { } served)
             return ([], new("ServicePortError", $"service \"{service.Name}\" has no TCP port \"{port}\""));
+        if (cluster.View.Sleepers.MaySleep(service) && cluster.Find(service) is { } stored)
+        {
+            var listed = ServiceSpec.Of(stored).Ports.FirstOrDefault(one => one.Name == served["name"].AsText());
+            return ([new Backend($"{service.Name}.{service.Namespace}.svc", listed.Number) { Wakes = new(service, listed) }], null);
+        }
         Backend[] found =
         [
             .. from endpoint in Endpoints(cluster, service)

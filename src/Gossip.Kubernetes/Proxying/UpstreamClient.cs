@@ -9,6 +9,7 @@ using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Node.Cluster;
+using Gossip.Node.Traffic;
 
 namespace Gossip.Kubernetes.Proxying;
 
@@ -21,6 +22,8 @@ sealed class UpstreamClient
     /// <summary>A backend on a dead node is listed until the failure is detected. It must not use up the whole request's timeout.</summary>
     static readonly TimeSpan NextBackendAfter = TimeSpan.FromSeconds(3);
 
+    static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(30);
+
     static readonly HttpRequestOptionsKey<Upstream> Destination = new(nameof(Upstream));
 
     readonly ClusterAccess node;
@@ -32,7 +35,6 @@ sealed class UpstreamClient
         UseCookies = false,
         ActivityHeadersPropagator = null,
         ConnectCallback = ConnectAsync,
-        ConnectTimeout = TimeSpan.FromSeconds(30),
         PooledConnectionIdleTimeout = TimeSpan.FromSeconds(10),
         RequestHeaderEncodingSelector = (_, _) => Encoding.UTF8,
     }));
@@ -89,7 +91,22 @@ sealed class UpstreamClient
     async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken ct)
     {
         context.InitialRequestMessage.Options.TryGetValue(Destination, out var upstream);
-        var backends = upstream!.Backends.ToArray();
+        var timeout = upstream!.Backends[0].Wakes is null ? ConnectTimeout : ServiceCall.HoldTimeout + ConnectTimeout;
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        limit.CancelAfter(timeout);
+        try
+        {
+            return await OpenAnyAsync(upstream, limit.Token);
+        }
+        catch (OperationCanceledException) when (!ct.IsCancellationRequested)
+        {
+            throw new IOException($"no connection within {timeout.TotalSeconds:0} s");
+        }
+    }
+
+    async Task<Stream> OpenAnyAsync(Upstream upstream, CancellationToken ct)
+    {
+        var backends = upstream.Backends.ToArray();
         Random.Shared.Shuffle(backends);
         foreach (var backend in backends[1..])
         {
@@ -109,8 +126,8 @@ sealed class UpstreamClient
 
     async Task<Stream> OpenAsync(Backend backend, UpstreamTls? tls, CancellationToken ct)
     {
-        var stream = backend.Pod is { } pod
-            ? new PodPortStream(node.Pods, pod, backend.Port)
+        var stream = backend.Wakes is { } sleeper ? await PodPortStream.WakeAsync(node.Pods, sleeper, ct)
+            : backend.Pod is { } pod ? new PodPortStream(node.Pods, pod, backend.Port)
             : await ClusterDialer.OpenAsync(new DnsEndPoint(backend.Host, backend.Port), Timeout.InfiniteTimeSpan, ct);
         if (tls is null) return stream;
         var secured = new SslStream(stream);

@@ -105,6 +105,7 @@ sealed record Readiness(ReadyState State, string Message)
 
     static Readiness OfReplicas(ObjectView held, PodView[] pods, PodView[] current, ulong? template, ClusterView view)
     {
+        if (held.IsAsleep) return new(ReadyState.Ready, SleepStatus.AsleepMessage);
         var isDaemon = held.Name.Kind == "DaemonSet";
         var wanted = isDaemon ? pods.DistinctBy(pod => pod.Id.Key).Count() : WorkloadSpec.ReadReplicas(held[Fields.Replicas] ?? default);
         var ready = current.Count(pod => pod.Ready);

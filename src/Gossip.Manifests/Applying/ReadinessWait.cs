@@ -1,3 +1,4 @@
+using Gossip.Core.Network;
 using Gossip.Core.Primitives;
 using Gossip.Kubernetes.Manifests;
 
@@ -57,9 +58,12 @@ static class ReadinessWait
     [
         .. (from application in applications
             from manifest in application.Objects
-            where manifest.Kind == "Service" ? manifest.Spec.Below("type").AsText() == "LoadBalancer" : Readiness.AppliesTo(manifest.Kind)
+            where manifest.Kind == "Service" ? NeedsPorts(manifest) : Readiness.AppliesTo(manifest.Kind)
             select application.NameOf(manifest)).Distinct(),
     ];
+
+    static bool NeedsPorts(Manifest service) => service.Spec.Below("type").AsText() == "LoadBalancer"
+        || service.Root.Annotation(ServiceSpec.PublishedAnnotation) == ServiceSpec.Loopback;
 
     static async Task<string[]> LastLinesAsync(IObjectStore store, string @namespace, PodTrouble trouble, CancellationToken cancel)
     {

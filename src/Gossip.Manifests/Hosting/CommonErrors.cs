@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Gossip.Core.Kinds;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
 using Gossip.Formats.Score;
@@ -13,6 +14,9 @@ static class CommonErrors
     {
         foreach (var (key, value) in document.Below("metadata", "labels").AsTexts())
             if ((Names.Key(key) ?? Names.Value(value)) is { } problem) yield return $"metadata.labels[{key}]: {problem}";
+        if (IdleTimeout.AppliesTo(document["kind"].AsText())
+            && document.Below("metadata", "annotations", IdleTimeout.Annotation) is { } idle && IdleTimeout.Parse(idle.AsText()) is null)
+            yield return $"metadata.annotations[{IdleTimeout.Annotation}]: {IdleTimeout.Requirement}";
         if (PodTemplates.Of(document) is not { } template) yield break;
         if (template.Below("spec", "runtimeClassName").AsText() != RuntimeNames.Process
             && template.Below("spec", "containers")!.AsArray().Any(container => container.Below("image").AsText().Length == 0))

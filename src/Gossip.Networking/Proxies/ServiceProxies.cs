@@ -29,7 +29,8 @@ sealed class ServiceProxies(Action<NodeNote> note, Relay? relay) : IDisposable
         foreach (var (balancer, at) in places.Where(place => place.Balancer.Protocol != PortProtocol.Sctp))
         {
             var key = (balancer.Protocol, at);
-            if (LeavesTakenPorts && reported.Contains(key)) failed.Add(key);
+            // A loopback-only port often takes over from its own pod's host port.
+            if (LeavesTakenPorts && !balancer.IsOnLoopbackOnly && reported.Contains(key)) failed.Add(key);
             // Where nobody listens, callers are refused.
             if (balancer is { To.IsEmpty: true, MaySleep: false } || failed.Contains(key)) continue;
             left.Remove(key);

@@ -88,7 +88,7 @@ sealed class RunningNode
             Traffic = new ServiceTraffic(() => Loop!, app.Time, note);
             network = options.Network?.Invoke(facts with
             {
-                Relay = (pod, port, caller, cancel) => Pods!.ForwardAsync(pod.Namespace, pod.Name, port, caller, caller, cancel),
+                Relay = (pod, port, caller, cancel) => Pods!.RelayAsync(pod.Namespace, pod.Name, port, caller, caller, cancel),
                 SetCondition = conditions.Set, TakeoverCommand = options.TakeoverCommand, Traffic = Traffic,
             });
             abandoned = new AbandonedNodes(
@@ -121,7 +121,7 @@ sealed class RunningNode
             };
             Sockets?.SessionHandler = handler.ServeAsync;
             Sockets?.Owner = new TransportOwner(NodeId.Of(Name), PeersAsync, to => Loop.Leave(NodeInput.AddressChanged(to)), note);
-            Pods = new PodAccess(NodeId.Of(Name), LookAsync, handler, new PodCalls(OpenSessionAsync));
+            Pods = new PodAccess(NodeId.Of(Name), LookAsync, handler, new PodCalls(OpenSessionAsync)) { Traffic = Traffic };
         }
         catch
         {

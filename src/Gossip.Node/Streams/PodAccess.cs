@@ -9,6 +9,7 @@ using Gossip.Core.Tables;
 using Gossip.Core.View;
 using Gossip.Node.Metrics;
 using Gossip.Node.Streams;
+using Gossip.Node.Traffic;
 using MessagePack;
 
 namespace Gossip.Node;
@@ -50,6 +51,8 @@ public sealed class PodAccess
     }
 
     internal NodeMeter? Meter => handler.Metrics?.Meter;
+
+    internal ServiceTraffic? Traffic { get; init; }
 
     /// <summary>Writes a container's output as it was. Followed, it ends with the container.</summary>
     /// <param name="container">Null for the only one.</param>
@@ -214,12 +217,26 @@ public sealed class PodAccess
         CancellationToken cancel) =>
         AskAsync(ns, pod, found => question(PlaceOf(found), Container(found, container)), console, cancel);
 
+    /// <summary>Like <see cref="ForwardAsync"/>, for a connection that is counted already.</summary>
+    internal Task RelayAsync(string ns, string pod, int port, Stream input, Stream output, CancellationToken cancel) => AskAsync(
+        ns, pod, found => new ForwardQuestion(PlaceOf(found), (ushort)port), new PodConsole(input, output, Stream.Null, null), cancel,
+        isCounted: true);
+
     async Task<int> AskAsync(
-        string ns, string pod, Func<PodView, PodQuestion> question, PodConsole console, CancellationToken cancel)
+        string ns, string pod, Func<PodView, PodQuestion> question, PodConsole console, CancellationToken cancel, bool isCounted = false)
     {
         var view = await look(cancel).ConfigureAwait(false);
         var found = Find(view, ns, pod);
         var asked = question(found);
+
+        // A session keeps its workload awake. Following a log does not, or a log collector would keep everything awake.
+        using var session = !isCounted && asked is not LogsQuestion ? KeepAwake(found, view) : null;
+        if (session?.Routes.View.Sleepers.Find(found.Owner) is { State.Phase: SleepPhase.Draining })
+        {
+            if (!await session.WaitAsync(wasRefused: false, cancel).ConfigureAwait(false)) throw new PodAccessException(session.Failure);
+            return await AskAsync(ns, pod, question, console, cancel, isCounted: true).ConfigureAwait(false);
+        }
+
         if (found.Standing!.Node == self) return await handler.PerformAsync(asked, console, cancel).ConfigureAwait(false);
         return await calls.AskAsync(found.NodeName, Address(view, found.Standing.Node), asked, console, cancel).ConfigureAwait(false);
     }
@@ -278,6 +295,10 @@ public sealed class PodAccess
             : throw new PodAccessException(
                 $"pod {name} is not running yet: {(pod.PendingBecause.Length > 0 ? pod.PendingBecause : "it waits for a node")}");
     }
+
+    /// <summary>Until the result is disposed. Null for a pod that never sleeps.</summary>
+    internal ServiceCall? KeepAwake(PodView pod, ClusterView view) =>
+        WakeTarget.ServiceOf(pod.Owner, view) is { } service ? Traffic?.Begin(service, ServiceLoad.OneConnection) : null;
 
     static PodPlace PlaceOf(PodView pod) => new(pod.Standing!.Run, pod.Template.RuntimeClass);
 

@@ -33,7 +33,7 @@ static class VolumeList
                 && (@namespace.Length == 0 || claim.Name.Namespace == @namespace)
                 && (node.Length == 0 || ClaimGroup.NodeOf(claim) == node)),
         ];
-        var pods = (from pod in view.PodIndex.All
+        var pods = (from pod in view.PodIndex.All.Concat(SleepingPods.All(view))
                     where !pod.HasEnded
                     from claim in ClaimGroup.MountedBy(pod).Distinct()
                     select (Claim: (pod.Namespace, claim), pod.Name)).ToLookup(use => use.Claim, use => use.Name);

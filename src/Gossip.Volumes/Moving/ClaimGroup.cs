@@ -20,7 +20,8 @@ sealed record ClaimGroup(IReadOnlyList<ObjectView> Claims, IReadOnlyList<PodView
     {
         var claims = view.ObjectIndex.OfKind(PersistentVolumeClaimKind.Kind, claim.Namespace).Where(one => !one.NameConflict)
             .DistinctBy(one => one.Name).ToDictionary(one => one.Name.Name);
-        PodView[] pods = [.. view.PodIndex.All.Where(pod => pod.Namespace == claim.Namespace && !pod.HasEnded && !pod.Deleting)];
+        var all = view.PodIndex.All.Concat(SleepingPods.All(view));
+        PodView[] pods = [.. all.Where(pod => pod.Namespace == claim.Namespace && !pod.HasEnded && !pod.Deleting)];
         // A PersistentVolume that all nodes reach ties nothing together.
         var sets = pods.Select(NeededBy).Concat(view.ObjectIndex.InNamespace(claim.Namespace).SelectMany(one => NeededBy(one, claims.Keys)))
             .Select(set => set.Where(name => claims.GetValueOrDefault(name) is not { Volume.Length: > 0 } one || IsTied(one)).ToArray())

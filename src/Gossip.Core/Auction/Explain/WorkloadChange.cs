@@ -1,5 +1,6 @@
 using Gossip.Core.Kinds;
 using Gossip.Core.Primitives;
+using Gossip.Core.Replication;
 using Gossip.Core.Tables;
 using Gossip.Core.Templates;
 using Gossip.Core.View;
@@ -44,6 +45,8 @@ sealed class WorkloadChange
             return null;
         }
         var held = view.Objects.FirstOrDefault(held => held.Name == intent.Name && !held.Deleting && !held.NameConflict);
+        if (held is { IsAsleep: true } && held.TemplateHash == template.Hash && IdleTimeout.In(Json(Fields.Annotations)) is not null)
+            return new WorkloadChange(intent.Name, template, before: 0, after: 0); // it stays asleep
         var present = held is null ? [] : pods[held.Uid].Where(pod => !pod.Deleting).ToArray();
         var keys = (kind switch
         {

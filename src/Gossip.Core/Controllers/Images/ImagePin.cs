@@ -29,9 +29,14 @@ sealed record ImagePin(string Digest, string Access)
     public static bool AppliesTo(ClusterView view, PodId pod) =>
         view.ObjectIndex.Find(pod.Workload) is { } workload && !PodKind.IsOf(workload.Name);
 
-    /// <summary>The only pod of its template resolves the name anew, as in Kubernetes, and leaves the pin for later replicas.</summary>
+    /// <summary>
+    /// The only pod of its template resolves the name anew, as in Kubernetes, and leaves the pin for later replicas. One that wakes does
+    /// not: it would start an image that no rollout has checked.
+    /// </summary>
     public static bool IsAlone(ClusterView view, PodId pod) =>
-        !view.PodIndex.OfOwner(pod.Workload).Any(other => other.Id.IsLike(pod) && other.Id != pod);
+        (view.ObjectIndex.Find(pod.Workload) is not { IdleTimeout: not null, Rollout: { IsWhole: true } last }
+            || last.Target != pod.Template)
+        && !view.PodIndex.OfOwner(pod.Workload).Any(other => other.Id.IsLike(pod) && other.Id != pod);
 
     /// <summary>Until a pod of the template has started, a pin that cannot be pulled may be dropped: a corrected tag then helps.</summary>
     public static bool HasStarted(ClusterView view, PodId pod) =>
@@ -50,6 +55,7 @@ sealed record ImagePin(string Digest, string Access)
         && view.ObjectIndex.Find(uid) is { } workload
         && ulong.TryParse(templateText, CultureInfo.InvariantCulture, out var template)
         && ulong.TryParse(Text(stored, GenerationField), CultureInfo.InvariantCulture, out var generation)
+        && workload.SleepingSpec?.Template?.Hash != template
         && workload.Generation > generation && !view.PodIndex.OfOwner(uid).Any(pod => pod.Id.Template == template);
 
     public ImmutableArray<ObjectField> ToFields(ObjectView workload) =>

@@ -87,6 +87,25 @@ sealed class BalancerPlanner
         }
     }
 
+    /// <summary>Pods of other machines are reached through their nodes, so no NetworkPolicy has to admit more than a host port.</summary>
+    public IEnumerable<Balancer> OnLoopback(ObjectName name, ServiceSpec spec, ServiceEndpoint[] endpoints) =>
+        from port in spec.Ports
+        where port.Protocol == PortProtocol.Tcp
+        let backends =
+            from one in Prefer(ServiceEndpoint.Usable(endpoints.Where(one => one.Pod is not null && one.On(port) != 0)), IsReachable)
+            let address = Ipv4.TryParse(one.Ip)
+            where address is not null
+            select new Backend(address.Value, one.On(port)) { Far = IsOnThisMachine(one) ? null : new FarPod(name.Namespace, one.PodName) }
+        select new Balancer(
+            string.Create(CultureInfo.InvariantCulture, $"{name.Namespace}/{name.Name}:{port.Number}/tcp on loopback"), port.Protocol,
+            At: [], [.. backends], KeepsClients: false, ShowsCaller: false)
+        {
+            IsOnLoopback = true,
+            Service = name,
+            ServicePort = port.Number,
+            MaySleep = sleepers.MaySleep(name),
+        };
+
     public ServiceName NameOf(ObjectName name, ServiceSpec spec, ServiceEndpoint[] endpoints)
     {
         var hosts =

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
 using Gossip.Core.View;
 
 namespace Gossip.Core.Network;
@@ -33,6 +34,19 @@ sealed class HostNames(ClusterView view, NetworkPlan plan, string @namespace)
             }
         return null;
     }
+
+    /// <summary>The Service with this name or alias, if it may sleep.</summary>
+    public ObjectName? SleepingServiceOf(string host) => view.Sleepers.IsEmpty
+        ? null
+        : NameTable.Completed(host.TrimEnd('.'), @namespace).SelectMany(full => SleepingServices[full]).FirstOrDefault();
+
+    ILookup<string, ObjectName?> SleepingServices => field ??= (
+        from name in plan.Names
+        let service = new ObjectName(Kinds.ServiceKind.Kind, name.Namespace, name.Name)
+        where view.Sleepers.MaySleep(service)
+        from label in name.DnsAliases.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).Prepend(name.Name)
+        select (Host: NameTable.Completed(label, name.Namespace).First(), Service: (ObjectName?)service))
+        .ToLookup(one => one.Host, one => one.Service, StringComparer.OrdinalIgnoreCase);
 
     /// <summary>The ready pods of the workload with this name. Null if it has no pods at all.</summary>
     public PodView[]? ReadyPodsOf(string workload)

@@ -2,6 +2,7 @@ using System.Globalization;
 using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
+using Gossip.Core.Replication;
 using Gossip.Core.Templates;
 using Gossip.Core.View;
 
@@ -23,7 +24,7 @@ static class LoadBalancers
     {
         var verdicts = new Dictionary<ObjectName, string>();
         Dictionary<(int, PortProtocol), string>? taken = null;
-        var services = view.ObjectIndex.OfKind(ServiceKind.Kind).Where(IsOne);
+        var services = view.ObjectIndex.OfKind(ServiceKind.Kind).Where(service => IsOne(service) || IsOnLoopbackOnly(service));
         foreach (var service in services.OrderBy(held => held.CreatedAt).ThenBy(held => held.Name))
         {
             taken ??= ReservedBy(view.Nodes.Select(node => node.Member.Card));
@@ -32,7 +33,7 @@ static class LoadBalancers
             var lost = Array.Find(ports, port => taken.ContainsKey(port) || IsNodePort(port.Number));
             var owner = taken.GetValueOrDefault(lost, "the node ports");
             verdicts[service.Name] = lost.Number == 0 ? "" : string.Create(CultureInfo.InvariantCulture,
-                $"port {lost.Number} of the nodes belongs to {owner}: use another, or its node port");
+                $"port {lost.Number} of the nodes belongs to {owner}: use another{(IsOne(service) ? ", or its node port" : "")}");
             if (lost.Number != 0) continue;
             foreach (var port in ports) taken[port] = "an older service";
         }
@@ -43,6 +44,10 @@ static class LoadBalancers
     public static bool IsOne(ObjectView service) =>
         service is { Deleting: false, NameConflict: false } && service["spec.type"]?.Span.SequenceEqual("\"LoadBalancer\""u8) == true
         && service[ServiceSpec.ClassField] is not { Length: > 2 };
+
+    /// <summary>Such a Service competes for the same ports. Every plan asks this of every Service, so few are parsed.</summary>
+    static bool IsOnLoopbackOnly(ObjectView service) => service is { Deleting: false, NameConflict: false }
+        && service[Fields.Annotations]?.Span.IndexOf("\"loopback\""u8) >= 0 && ServiceSpec.Of(service).IsOnLoopbackOnly;
 
     public static bool IsNodePort(int port) => (uint)(port - AddressPlan.FirstNodePort) < AddressPlan.NodePorts;
 

@@ -174,6 +174,8 @@ sealed class NetworkPlanner
         var balancers = services.BalancersOf(
             name, spec, ServiceEndpoint.Awake(name, view, endpoints), isAtNodes, floating!.Services.GetValueOrDefault(name).Address,
             (at, protocol) => rejected.Contains((name, at, protocol)));
+        if (spec.IsOnLoopbackOnly && balanced.GetValueOrDefault(name) is "")
+            balancers = balancers.Concat(services.OnLoopback(name, spec, ServiceEndpoint.Awake(name, view, endpoints)));
         return new Planned(name, [.. balancers], services.NameOf(name, spec, endpoints));
     }
 

@@ -68,6 +68,9 @@ sealed record ServiceSpec(
 
     public const string PublishedAnnotation = "gossip.dev/published", PortRangesAnnotation = "gossip.dev/port-ranges";
 
+    /// <summary>A value of <see cref="PublishedAnnotation"/>, for a ClusterIP Service.</summary>
+    public const string Loopback = "loopback";
+
     const string SourceRangesAnnotation = "service.beta.kubernetes.io/load-balancer-source-ranges";
 
     /// <summary>A client stays with its pod, for <see cref="AffinitySeconds"/> after its last connection.</summary>
@@ -108,6 +111,9 @@ sealed record ServiceSpec(
     /// <summary>Like a port that Docker publishes: it also answers on loopback, and pods of the called machine see the client.</summary>
     public bool IsPublished { get; init; }
 
+    /// <summary>Its TCP ports are open at 127.0.0.1 of every node. Nodes before release 0.4.0 open nothing.</summary>
+    public bool IsOnLoopbackOnly { get; init; }
+
     /// <summary>It wants an address of its own.</summary>
     public bool HasAddress => Type != ServiceType.ExternalName && !IsHeadless;
 
@@ -138,6 +144,7 @@ sealed record ServiceSpec(
             HasStableAddress = isStable,
             StableAddress = isStable ? Ipv4.TryParse(Annotation(AssignedAnnotation)) : null,
             IsPublished = Annotation(PublishedAnnotation) == "true",
+            IsOnLoopbackOnly = Annotation(PublishedAnnotation) == Loopback && Text(json("spec.type")) is "" or "ClusterIP",
             KeepsClients = Text(json("spec.sessionAffinity")) == "ClientIP",
             IsLocalOutside = Text(json("spec.externalTrafficPolicy")) == "Local",
             IsLocalInside = Text(json("spec.internalTrafficPolicy")) == "Local",

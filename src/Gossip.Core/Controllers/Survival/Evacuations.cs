@@ -20,9 +20,12 @@ sealed class Evacuations(ClusterView view)
     /// <param name="Replica">The only node that it can go to; null for any.</param>
     sealed record Mover(Slot Slot, string? Replica);
 
-    ILookup<string?, PodView> ByNode => field ??= view.PodIndex.All.ToLookup(NodeOf);
+    /// <summary>A pod that is falling asleep counts again when it has ended.</summary>
+    IEnumerable<PodView> Pods => view.PodIndex.All.Concat(SleepingPods.All(view).Where(pod => view.PodIndex.Find(pod.Id) is null));
 
-    ILookup<ObjectName, PodView> ByClaim => field ??= view.PodIndex.All.Where(IsWanted)
+    ILookup<string?, PodView> ByNode => field ??= Pods.ToLookup(NodeOf);
+
+    ILookup<ObjectName, PodView> ByClaim => field ??= Pods.Where(IsWanted)
         .SelectMany(pod => PodStorage.ClaimsOf(pod, view), (pod, use) => (pod, use.Claim.Name)).ToLookup(use => use.Name, use => use.pod);
 
     public IEnumerable<PodView> PodsOf(ObjectName claim) => ByClaim[claim];

@@ -24,7 +24,7 @@ sealed class SurvivalCheck(ClusterView view)
     /// <summary>Null if none of its pods has a node or a volume yet.</summary>
     public LossRisk[]? OfWorkload(Uid workload)
     {
-        lock (gate) return OfReplicas(view.PodsOf(workload));
+        lock (gate) return OfReplicas(view.PodsOf(workload).Concat(SleepingPods.Of(workload, view)));
     }
 
     /// <summary>Of the volume and of every pod that mounts it. Null for a claim without a volume on a node.</summary>

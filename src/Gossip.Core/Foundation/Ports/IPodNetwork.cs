@@ -185,6 +185,9 @@ sealed record Balancer(
     /// <summary>Its ports on the machine's addresses are open on loopback too.</summary>
     public bool IsOnLoopback { get; init; }
 
+    /// <summary>Its <see cref="ServicePort"/> is open on loopback, and nowhere else.</summary>
+    public bool IsOnLoopbackOnly => IsOnLoopback && At.IsEmpty;
+
     /// <summary>It forwards all that is sent to its address, whatever <see cref="Protocol"/> says.</summary>
     public bool IsForAllPorts => At is [{ Port: 0 }];
 

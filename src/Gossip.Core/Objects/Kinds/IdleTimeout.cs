@@ -21,6 +21,14 @@ static class IdleTimeout
             ? TimeSpan.FromSeconds(seconds)
             : null;
 
+    /// <summary>In the largest unit that is exact.</summary>
+    public static string Format(TimeSpan timeout)
+    {
+        if (timeout.Ticks % TimeSpan.TicksPerHour == 0) return FormattableString.Invariant($"{timeout.TotalHours}h");
+        if (timeout.Ticks % TimeSpan.TicksPerMinute == 0) return FormattableString.Invariant($"{timeout.TotalMinutes}m");
+        return FormattableString.Invariant($"{timeout.TotalSeconds}s");
+    }
+
     /// <param name="annotations">An object's, as JSON.</param>
     public static TimeSpan? In(ReadOnlyMemory<byte> annotations)
     {

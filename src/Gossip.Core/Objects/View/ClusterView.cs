@@ -124,6 +124,9 @@ public sealed record ObjectView(
     /// <summary>It has no pods until a connection comes. False from the moment that it has a version which was not checked yet.</summary>
     internal bool IsAsleep { get; init; }
 
+    /// <summary>For <see cref="SleepingPods"/>; null while it is awake.</summary>
+    internal WorkloadSpec? SleepingSpec { get; init; }
+
     /// <inheritdoc cref="SleepState.Obstacle"/>
     internal string StaysAwakeBecause { get; init; } = "";
 

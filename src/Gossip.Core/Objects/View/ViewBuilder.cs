@@ -206,6 +206,7 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
             IdleTimeout = held.IdleTimeout,
             IsAsleep = held is { IsAsleep: true, ServesOnDemand: true },
             StaysAwakeBecause = held.MaySleep ? held.Sleep.Obstacle : "",
+            SleepingSpec = held.IsAsleep ? held.Spec : null,
             LastTick = held.LastTick,
             LastSuccess = held.LastSuccess,
             Rollout = held.Rollout is { } now ? new RolloutView(now.Target, now.IsWhole, now.Failed, now.Failure) : null,

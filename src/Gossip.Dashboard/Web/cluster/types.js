@@ -25,7 +25,7 @@
 
 /**
  * @typedef {{key: string, desired: number, ready: number, updated: number, state: string, host?: boolean}} Workload
- * @typedef {{key: string, type: string, address: string, ports: string[], ready: number, notReady: number}} Service
+ * @typedef {{key: string, type: string, address: string, ports: string[], ready: number, notReady: number, asleep?: boolean}} Service
  * @typedef {{type: 'pod'|'workload'|'node'|'cluster', key: string}} Subject
  * @typedef {{kind: string, severity: 'critical'|'warning', subject: Subject, workload?: string, count: number, message: string}} Problem
  * @typedef {{type: 'Normal'|'Warning', reason: string, message: string, count: number, last: number, about: string}} ClusterEvent

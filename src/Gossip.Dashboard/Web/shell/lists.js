@@ -54,9 +54,9 @@ export const NodeList = () => html`
       Version: node => node.version,
     }} />`;
 
-const endpoints = ({ type, ready, notReady }) => type !== 'ExternalName' && ready !== null && html`
-  <${Badge} tone=${!ready ? 'bad' : notReady ? 'warn' : 'good'}
-    text=${ready + notReady ? `${ready} of ${ready + notReady} in` : 'None'} />`;
+const endpoints = ({ type, ready, notReady, asleep }) => type !== 'ExternalName' && ready !== null && html`
+  <${Badge} tone=${asleep ? 'quiet' : !ready ? 'bad' : notReady ? 'warn' : 'good'}
+    text=${asleep ? 'Asleep' : ready + notReady ? `${ready} of ${ready + notReady} in` : 'None'} />`;
 
 export const ServiceList = () => html`
   <${List} title="Services" table=${cluster.services}

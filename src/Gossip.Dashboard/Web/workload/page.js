@@ -45,7 +45,7 @@ export function WorkloadPage({ id }) {
             'Images': tags(workload.images.filter(Boolean)), 'Runs in': workload.host && 'Host apps', 'Strategy': workload.strategy,
             'Autoscaler': workload.autoscaler, 'Schedule': workload.schedule && html`<code>${workload.schedule}</code>`,
             'Last run': time(workload.lastRun), 'Jobs': jobs.length > 0 && joined(jobs.map(workloadLink)),
-            'Created': time(workload.createdAt), 'Labels': labels(workload.labels),
+            'Sleep': workload.sleep && capitalize(workload.sleep), 'Created': time(workload.createdAt), 'Labels': labels(workload.labels),
           }} />
         <//>
         <${Survival} ...${workload} />

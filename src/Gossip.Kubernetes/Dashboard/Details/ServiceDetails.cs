@@ -44,7 +44,8 @@ static class ServiceDetails
         if (!isVisible || selector is not null && !visitor.MayList(PodKind.Instance, name.Namespace)) return Complete(page, notes, null);
         var endpoints = ServiceEndpoint.Of(name, spec, cluster.View, given);
         Entry[] entries = [.. OfEndpoints(endpoints, spec, cluster), .. OfOtherPods(name.Namespace, selector, endpoints, cluster)];
-        if (entries.Length == 0)
+        if (SleepStatus.IsServiceAsleep(name, cluster.View)) notes.Add(SleepStatus.AsleepMessage);
+        else if (entries.Length == 0)
             notes.Add(selector is null
                 ? "it has no selector, and no Endpoints or EndpointSlice gives it an address"
                 : $"the selector matches no pod in the namespace {name.Namespace}");

@@ -30,6 +30,7 @@ static class WorkloadDetails
         var page = row.ToJson();
         (page["kind"], page["name"], page["namespace"]) = (name.Kind, name.Name, ns);
         page["message"] = MessageOf(row, cluster, visitor);
+        if (SleepStatus.Of(row.Workload, cluster.View) is { } sleep) page["sleep"] = sleep.Message;
         page["createdAt"] = workload.CreatedAt.UnixMilliseconds;
         page["labels"] = Json.Field(workload, Fields.Labels) ?? new JsonObject();
         page["images"] = ImagesOf(template);

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Gossip.Core.Network;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
+using Gossip.Core.View;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Kinds.Showing;
 
@@ -26,7 +27,8 @@ static class ServiceRow
         var ready = (selected?.Ready.Length ?? 0) + written.Count(one => one.IsReady);
         var notReady = (selected?.NotReady.Length ?? 0) + written.Count(one => !one.IsReady);
         var type = spec.IsHeadless ? "Headless" : spec.Type == ServiceType.ClusterIp ? "ClusterIP" : spec.Type.ToString();
-        return Row(type, spec.Address, spec.Ports.Select(port => Port(port.Number, port.NodePort, port.Protocol)), ready, notReady);
+        return Row(type, spec.Address, spec.Ports.Select(port => Port(port.Number, port.NodePort, port.Protocol)), ready, notReady)
+            .With("asleep", SleepStatus.IsServiceAsleep(name, cluster.View) ? true : null);
 
         JsonObject Row(string type, Ipv4? address, IEnumerable<string> ports, int ready, int notReady) => new()
         {

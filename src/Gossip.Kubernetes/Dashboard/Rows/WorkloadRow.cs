@@ -67,6 +67,7 @@ sealed record WorkloadRow(ObjectView Workload, int Desired, int Ready, int Updat
         var desired = workload.Name.Kind == DaemonSetKind.Kind
             ? pods.DistinctBy(pod => pod.Id.Key).Count()
             : WorkloadSpec.ReadReplicas(workload[Fields.Replicas] ?? default);
+        if (workload.IsAsleep) return new(workload, desired, Ready: 0, Updated: desired, "asleep");
         var isPaused = DashboardAction.IsPaused(workload);
         var isDone = ready >= desired && (updated == all || !Formats.Applying.Readiness.RollsOutFully(workload));
         if (!isDone && workload.Rollout is { Failed: not 0 } rollout && rollout.Failed == template)

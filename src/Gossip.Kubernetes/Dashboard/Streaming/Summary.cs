@@ -94,7 +94,8 @@ sealed class Summary(Visitor visitor, ClusterIndex first)
         var withWrittenEndpoints = change.Names(EndpointsKind.Instance.Kind).Concat(change.Names(EndpointSliceKind.Instance.Kind))
             .Select(name => name.Namespace).Distinct()
             .SelectMany(ns => after.View.ObjectIndex.OfKind(ServiceKind.Instance.Kind, ns)).Select(held => held.Name);
-        AddServices(change.Services.Union(withWrittenEndpoints).Union(lostOrBack.Count > 0 ? [SystemService.Api] : []), after);
+        var services = change.Services.Union(after.View.Sleepers.Since(before.View.Sleepers));
+        AddServices(services.Union(withWrittenEndpoints).Union(lostOrBack.Count > 0 ? [SystemService.Api] : []), after);
 
         static JsonNode? RowOf(ObjectName name, ClusterIndex cluster) =>
             PodInstances.Find(name, cluster) is { } pod ? PodRow.ToJson(pod, cluster) : null;

@@ -36,6 +36,7 @@ static class SurvivalJson
     public static JsonArray VolumesOf(ObjectView workload, ClusterIndex cluster) => new(
     [
         .. cluster.PodsOf(workload.Uid).Where(pod => pod is { Deleting: false, HasEnded: false })
+            .Concat(SleepingPods.Of(workload.Uid, cluster.View))
             .SelectMany(pod => PodStorage.ClaimsOf(pod, cluster.View)).Select(use => use.Claim).DistinctBy(claim => claim.Uid)
             .Select(claim => Of(claim, ClaimReport.Of(claim, cluster.NodeStates))),
     ]);

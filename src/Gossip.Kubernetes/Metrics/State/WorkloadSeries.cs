@@ -34,7 +34,7 @@ static class WorkloadSeries
         .Field("status_ready_replicas", "status.readyReplicas");
 
     static KindSeries StatefulSets => new KindSeries(StatefulSetKind.Instance)
-        .Created().Labels()
+        .Created().Labels().Conditions()
         .Field("metadata_generation", "metadata.generation")
         .Field("replicas", "spec.replicas", absent: 1)
         .Field("status_observed_generation", "status.observedGeneration")

@@ -36,6 +36,7 @@ sealed class PublishedPorts(Target target)
     sealed record Front(string Suffix, string? Type, string? Address = null);
 
     static readonly Front Balanced = new("published", "LoadBalancer"), NodePort = new("nodeport", "NodePort");
+    static readonly Front Loopback = new("loopback", null);
 
     /// <returns>The container's ports.</returns>
     public IReadOnlyList<PodPort> Publish(Service service, bool isInternal)
@@ -64,7 +65,7 @@ sealed class PublishedPorts(Target target)
                 ("type", front.Key.Type), ("externalIPs", List(front.Key.Address)), ("selector", TextMap(service.Labels)),
                 ("ports", List(front.DistinctBy(port => port["name"]!.ToString()))));
             var root = ObjectMeta.New("v1", "Service", $"{service.Name}-{front.Key.Suffix}").Set("spec", spec)
-                .WithAnnotation(ServiceSpec.PublishedAnnotation, "true");
+                .WithAnnotation(ServiceSpec.PublishedAnnotation, front.Key == Loopback ? ServiceSpec.Loopback : "true");
             var ranges = ports.Where(port => port.Last is not null).Select(port => $"{port.Number}-{port.Last}/{port.Protocol}");
             if (front.Key == Balanced && ranges.Any()) root.WithAnnotation(ServiceSpec.PortRangesAnnotation, string.Join(',', ranges));
             target.Add(root, service["ports"]);
@@ -131,17 +132,29 @@ sealed class PublishedPorts(Target target)
         var (port, published) = (new PodPort(inner.First, entry["protocol"].Text!, IsPublic: true), range.Value.First);
         var isAnywhere = address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
         var isLocal = IPAddress.IsLoopback(address);
+        var hostPort = published == 0 ? port.Number : published;
+        var maySleep = new IdleLabel(service, target).Timeout is not null;
+        // A host port could not wake the service, so the nodes listen in its place.
+        if (maySleep && address.Equals(IPAddress.Loopback) && port.Protocol == "tcp" && entry["mode"].Text != "host"
+            && !Reserved.Contains(hostPort) && !LoadBalancers.IsNodePort(hostPort))
+        {
+            if (!TryOwn(entry, hostPort, service)) return null;
+            fronts.Add((Loopback, port.ToServicePort(hostPort)));
+            return port with { IsPublic = false };
+        }
         if (entry["mode"].Text == "host" || isLocal || Reserved.Contains(published)
             || !isAnywhere && address.AddressFamily != AddressFamily.InterNetwork)
         {
-            if (entry["mode"].Text != "host")
+            if (maySleep)
+                diagnostics.Warn(entry, "keeps the service awake, because a port of the pod's node could not wake it: "
+                    + "use the form \"8000:80\" or \"127.0.0.1:8000:80\", with a port that the nodes do not need");
+            else if (entry["mode"].Text != "host")
                 diagnostics.Warn(entry, isAnywhere
                     ? $"answers only on the pod's node, since machines may need port {published}: publish another to have it on all"
                     : !isLocal && address.AddressFamily == AddressFamily.InterNetwork
                     ? $"answers only if {address} is the pod's node's own: for port {published} of a floating address, "
                         + "write a LoadBalancer Service with loadBalancerIP"
                     : $"answers only at {address} of the pod's node: use kubectl port-forward from elsewhere");
-            var hostPort = published == 0 ? port.Number : published;
             return port with { IsPublic = !isLocal, HostPort = hostPort, HostIp = isAnywhere ? null : $"{address}" };
         }
         if (isAnywhere && published != 0 && !TryOwn(entry, published, service)) return null;

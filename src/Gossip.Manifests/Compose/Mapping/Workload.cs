@@ -17,6 +17,7 @@ sealed class Workload(Service service, Target target, Mounts mounts, IReadOnlyLi
     readonly Diagnostics diagnostics = target.Diagnostics;
     readonly Placement placement = new(service, target.Diagnostics);
     readonly Security security = new(service, target.Diagnostics);
+    readonly IdleLabel idle = new(service, target);
     readonly Restarts restarts = new(service);
     readonly Entry update = service.Deploy["update_config"];
 
@@ -33,6 +34,7 @@ sealed class Workload(Service service, Target target, Mounts mounts, IReadOnlyLi
         foreach (var (key, value) in annotations) root.WithAnnotation(key, value!);
         if (update["failure_action"].Text == "rollback" && root["kind"].AsText() == "Deployment")
             root.WithAnnotation("gossip.dev/auto-rollback", "true");
+        if (idle.Timeout is { } timeout) root.WithAnnotation(IdleLabel.Key, timeout);
         return root.Set("spec", (service.IsJob ? JobSpec() : LastingSpec()).Set("template", Template()));
     }
 
@@ -40,6 +42,7 @@ sealed class Workload(Service service, Target target, Mounts mounts, IReadOnlyLi
     {
         var mode = service.Deploy["mode"];
         restarts.Check(diagnostics);
+        idle.Check();
         if (mode.Text == "global-job" || service.IsGlobal && service.IsJob)
             diagnostics.Error(mode, "cannot run a one-off task on every node: use replicated-job");
         if (service.IsGlobal && service.Replicas.IsSet) diagnostics.Error(service.Replicas, "cannot be combined with mode: global");
@@ -79,7 +82,7 @@ sealed class Workload(Service service, Target target, Mounts mounts, IReadOnlyLi
     JsonObject Template()
     {
         var (labels, annotations) = Metadata(service["labels"]);
-        foreach (var (key, value) in service["annotations"].Fields)
+        foreach (var (key, value) in service["annotations"].Fields.Remove(IdleLabel.Key))
             if (Names.Key(key) is { } problem) diagnostics.Warn(value, $"has no effect: {problem}");
             else annotations.Add((key, value.Text));
         var pids = service.Deploy["resources"]["limits"]["pids"].Or(service["pids_limit"]).Number;
@@ -151,14 +154,14 @@ sealed class Workload(Service service, Target target, Mounts mounts, IReadOnlyLi
     /// <summary>A built service has a path of this machine in it, which must not make a difference between two checkouts.</summary>
     string VersionOf(string key) =>
         target.Services.FirstOrDefault(each => each.Key == key) is { } other && images.ImageOf(other) is { } image
-            ? $"{other.Entry.Without("build")}{image}{images.UnpinnedDigestOf(other)}"
-            : target.Project.Services[key].ToString();
+            ? $"{IdleLabel.RemoveFrom(other.Entry).Without("build")}{image}{images.UnpinnedDigestOf(other)}"
+            : IdleLabel.RemoveFrom(target.Project.Services[key]).ToString();
 
     /// <summary>Docker's labels take any value. Those that a Kubernetes label cannot hold become annotations.</summary>
     (List<(string, string?)> Labels, List<(string, string?)> Annotations) Metadata(Entry written)
     {
         List<(string, string?)> labels = [], annotations = [];
-        foreach (var (key, value) in written.Fields)
+        foreach (var (key, value) in written.Fields.Remove(IdleLabel.Key))
             if (Names.Key(key) is { } problem) diagnostics.Warn(value, $"has no effect: {problem}");
             else (Names.Value(value.Text ?? "") is null ? labels : annotations).Add((key, value.Text ?? ""));
         return (labels, annotations);

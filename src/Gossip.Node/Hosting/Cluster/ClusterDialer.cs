@@ -15,6 +15,13 @@ sealed class ClusterDialer(ReplicaPicker picker)
         var isRouted = context.InitialRequestMessage.Options.TryGetValue(ConnectTimeout, out var timeout);
         if (isRouted && IPAddress.TryParse(asked.Host, out var address))
             return await OpenAsync(new IPEndPoint(address, asked.Port), timeout, cancel).ConfigureAwait(false);
+        return await ConnectAsync(asked, cancel).ConfigureAwait(false);
+    }
+
+    public async Task<Stream> ConnectAsync(DnsEndPoint asked, CancellationToken cancel)
+    {
+        if (await WakingCalls.ForAsync(picker, asked.Host, asked.Port, cancel).ConfigureAwait(false) is { } waking)
+            return await waking.ConnectAsync(cancel).ConfigureAwait(false);
         if (await picker.FindAsync(asked.Host, asked.Port, cancel).ConfigureAwait(false) is not { } found)
             return await OpenAsync(asked, Timeout.InfiniteTimeSpan, cancel).ConfigureAwait(false);
         SocketException? error = null;
@@ -38,7 +45,11 @@ sealed class ClusterDialer(ReplicaPicker picker)
         new(HttpRequestError.ConnectionError, $"no replica of {host} is ready on port {port}", cause);
 
     /// <exception cref="SocketException">Also after the timeout.</exception>
-    public static async Task<Stream> OpenAsync(EndPoint at, TimeSpan timeout, CancellationToken cancel)
+    public static async Task<Stream> OpenAsync(EndPoint at, TimeSpan timeout, CancellationToken cancel) =>
+        new NetworkStream(await OpenSocketAsync(at, timeout, cancel).ConfigureAwait(false), ownsSocket: true);
+
+    /// <inheritdoc cref="OpenAsync"/>
+    public static async Task<Socket> OpenSocketAsync(EndPoint at, TimeSpan timeout, CancellationToken cancel)
     {
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
@@ -46,7 +57,7 @@ sealed class ClusterDialer(ReplicaPicker picker)
         try
         {
             await socket.ConnectAsync(at, limit.Token).ConfigureAwait(false);
-            return new NetworkStream(socket, ownsSocket: true);
+            return socket;
         }
         catch (Exception error)
         {

@@ -34,6 +34,11 @@ sealed class DiscoveryHandler(ReplicaPicker picker, GossipDiscoveryOptions optio
         if (request.Options.TryGetValue(ShardExtensions.ShardKey, out var key) || (key = options.ShardKey?.Invoke(request)) is not null)
             return await SendToOwnerAsync(request, url, key, cancellationToken).ConfigureAwait(false);
 
+        if (await WakingCalls.ForAsync(picker, url.Host, url.Port, cancellationToken).ConfigureAwait(false) is { } waking)
+            return await waking.SendAsync(
+                request, url, replica => SendToAsync(replica, request, url, hasAlternative: false, cancellationToken), cancellationToken)
+                .ConfigureAwait(false);
+
         HashSet<IPEndPoint> tried = [];
         Exception? error = null;
         while (await picker.FindAsync(url.Host, url.Port, cancellationToken).ConfigureAwait(false) is { } found)
@@ -172,7 +177,7 @@ sealed class DiscoveryHandler(ReplicaPicker picker, GossipDiscoveryOptions optio
     }
 
     /// <summary>Not after a redirect: the replica has then handled the request.</summary>
-    static bool MayResend(HttpRequestMessage request, Uri url, HttpRequestException error) => request.RequestUri == url
+    public static bool MayResend(HttpRequestMessage request, Uri url, HttpRequestException error) => request.RequestUri == url
         && (error.HttpRequestError == HttpRequestError.ConnectionError || IsReplicaError(error) && IsSafeToRepeat(request));
 
     static bool IsReplicaError(HttpRequestException error) =>

@@ -46,9 +46,13 @@ public sealed record WorkloadState(string Name, int Copies, ImmutableArray<CopyS
     /// <summary>How many run.</summary>
     public int Ready => Running.Count(copy => copy.IsReady);
 
+    /// <summary>Its <see cref="ContainerOptions.IdleTimeout"/> has passed, so it has no replicas until the next call.</summary>
+    public bool IsAsleep { get; init; }
+
     /// <summary>By what they say, not by which arrays say it.</summary>
     public bool Equals(WorkloadState? other) =>
-        other is not null && Name == other.Name && Copies == other.Copies && Running.AsSpan().SequenceEqual(other.Running.AsSpan());
+        other is not null && Name == other.Name && Copies == other.Copies && IsAsleep == other.IsAsleep
+            && Running.AsSpan().SequenceEqual(other.Running.AsSpan());
 
     /// <inheritdoc/>
     public override int GetHashCode() => HashCode.Combine(Name, Copies, Running.Length);

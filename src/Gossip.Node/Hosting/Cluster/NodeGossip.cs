@@ -116,7 +116,7 @@ sealed class NodeGossip(GossipNode node) : IGossip
             ? new(held.Name.Name, pods.Count(pod => !pod.Deleting),
                 [.. pods.OrderBy(pod => pod.NodeName, StringComparer.Ordinal).Select(pod => CopyOf(pod) with { Ordinal = 0 })])
             : new(held.Name.Name, WorkloadSpec.ReadReplicas(held[Fields.Replicas] ?? default),
-                [.. pods.OrderBy(pod => pod.Id.Ordinal).Select(CopyOf)]);
+                [.. pods.OrderBy(pod => pod.Id.Ordinal).Select(CopyOf)]) { IsAsleep = held.IsAsleep };
     }
 
     static string ErrorOf(PodView pod) => pod.Error ?? string.Join("; ",

@@ -8,6 +8,7 @@ using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
 using Gossip.Core.Templates;
 using Gossip.Core.View;
+using Gossip.Node.Traffic;
 using Gossip.Node.Workloads;
 
 namespace Gossip.Node.Cluster;
@@ -50,8 +51,25 @@ sealed class ReplicaPicker(GossipNode node)
         var found = await LookAsync(cancel).ConfigureAwait(false) is { } now
             ? now.Found.GetOrAdd((host, port), static (name, now) => Find(now, name.Host, name.Port), now)
             : null;
-        return found ?? (isDeclared ? [] : null);
+        return found ?? (isDeclared || await FindSleeperAsync(host, port, cancel).ConfigureAwait(false) is not null ? [] : null);
     }
+
+    /// <summary>Null if the name never sleeps, or does not have the port. A Service takes precedence over a workload.</summary>
+    public async ValueTask<WakeTarget?> FindSleeperAsync(string host, int port, CancellationToken cancel)
+    {
+        if (IPAddress.IsValid(host) || await LookAsync(cancel).ConfigureAwait(false) is not { View.Sleepers.IsEmpty: false } now)
+            return null;
+        if (now.Names.SleepingServiceOf(host) is { } service) return WakeTarget.Of(service, port, now.View);
+        if (now.Names.Find(host, (ushort)port) is not null) return null;
+        return WakeTarget.OfWorkload(Declaration.NameOf(host), port, now.View)
+            ?? WakeTarget.OfWorkload(new ObjectName(Core.Kinds.StatefulSetKind.Kind, Declaration.Namespace, host), port, now.View);
+    }
+
+    /// <summary>Of a workload with an idle timeout: its Deployment or its Service does not exist yet.</summary>
+    public async ValueTask<bool> IsBeingDeclaredAsync(string workload, CancellationToken cancel) =>
+        await LookAsync(cancel).ConfigureAwait(false) is { View: var view }
+        && view.ObjectIndex.Find(Declaration.NameOf(workload)) is null or { IdleTimeout: not null }
+        && view.ObjectIndex.Find(DeclaredServices.NameOf(workload)) is null;
 
     /// <inheritdoc cref="HostNames.PortOf"/>
     public async ValueTask<int?> PortOfAsync(string host, string portName, CancellationToken cancel) =>

@@ -14,6 +14,22 @@ public sealed class ContainerOptions : WorkloadOptions
     string[] command = [], arguments = [];
     string? workingDirectory;
 
+    /// <summary>
+    /// Stops the replicas after this long without a call, from 1 second to 30 days. The next call starts them, and waits. Null, the
+    /// default, keeps them running. It needs a TCP port from <see cref="WithPort"/>. A host port is then open on every host, and needs
+    /// <see cref="Node.GossipOptions.Network"/>.
+    /// </summary>
+    public TimeSpan? IdleTimeout { get; set; }
+
+    internal IReadOnlyList<(int Port, int? HostPort, ProtocolType Protocol)> Ports => ports;
+
+    /// <summary>Sets <see cref="IdleTimeout"/>.</summary>
+    public ContainerOptions WithIdleTimeout(TimeSpan timeout)
+    {
+        IdleTimeout = timeout;
+        return this;
+    }
+
     /// <summary>Sets the program and its arguments, in place of an image's entry point. No shell is involved.</summary>
     public ContainerOptions WithCommand(params string[] command)
     {
@@ -110,10 +126,11 @@ public sealed class ContainerOptions : WorkloadOptions
     /// <summary>In a pod, <c>$(NAME)</c> is a variable and <c>$$</c> one dollar sign.</summary>
     static JsonNode Literal(string text) => text.Replace("$", "$$", StringComparison.Ordinal);
 
-    static JsonNode PortOf((int Port, int? HostPort, ProtocolType Protocol) port)
+    JsonNode PortOf((int Port, int? HostPort, ProtocolType Protocol) port)
     {
         var json = new JsonObject { ["containerPort"] = port.Port, ["protocol"] = port.Protocol == ProtocolType.Udp ? "UDP" : "TCP" };
-        if (port.HostPort is { } hostPort) json["hostPort"] = hostPort;
+        // A host port could not wake it, so a Service takes its place.
+        if (IdleTimeout is null && port.HostPort is { } hostPort) json["hostPort"] = hostPort;
         return json;
     }
 }

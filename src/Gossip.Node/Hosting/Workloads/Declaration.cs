@@ -16,6 +16,8 @@ sealed class Declaration
     public const string TextAnnotation = "gossip.dev/declaration", StampAnnotation = "gossip.dev/declared-at";
     public const string Kind = "Deployment", EveryHostKind = DaemonSetKind.Kind, Namespace = "default";
 
+    const string IdleTimeoutKey = "idleTimeout";
+
     readonly Workload workload;
 
     public Declaration(Workload workload)
@@ -37,6 +39,11 @@ sealed class Declaration
         // A hash, because the text is logged and the environment may hold secrets.
         if (workload.Program is { } program)
             text[program.RuntimeClass] = StableHash.Of(Container().ToJsonString()).ToString("x16", CultureInfo.InvariantCulture);
+        if (options is ContainerOptions { IdleTimeout: { } idle } container)
+        {
+            text[IdleTimeoutKey] = IdleTimeout.Format(idle);
+            text["hostPorts"] = string.Join(',', container.Ports.Select(port => port.HostPort));
+        }
         Text = text.ToJsonString();
     }
 
@@ -75,6 +82,10 @@ sealed class Declaration
     public ImmutableArray<ObjectField> ToFields(DeclarationStamp stamp, ObjectView? held = null)
     {
         var annotations = (held?[Fields.Annotations] is { } json ? Parse(json) : null) ?? [];
+        // An idle timeout that an operator has added stays.
+        if (TextOf(annotations, TextAnnotation)?.Contains($"\"{IdleTimeoutKey}\":", StringComparison.Ordinal) == true)
+            annotations.Remove(IdleTimeout.Annotation);
+        if (workload.Options is ContainerOptions { IdleTimeout: { } idle }) annotations[IdleTimeout.Annotation] = IdleTimeout.Format(idle);
         annotations[TextAnnotation] = Text;
         annotations[StampAnnotation] = stamp.ToString();
         var labels = Labels();

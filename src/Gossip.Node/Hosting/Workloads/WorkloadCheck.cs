@@ -14,6 +14,7 @@ static class WorkloadCheck
             var errors = OptionErrors(workload).Concat(NeighbourErrors(workload, options.Workloads)).ToList();
             if (errors.Count == 0 && NameGrammar.IsDnsLabel(workload.Name) && workload.Options.StopWithin >= TimeSpan.Zero)
                 errors.AddRange(new Declaration(workload).TemplateErrors());
+            errors.AddRange(DeclaredServices.Errors(workload, options));
             foreach (var error in errors) yield return $"Workloads: {workload.Name}: {error}";
         }
     }

@@ -54,6 +54,7 @@ sealed partial class WorkloadDeclarer
                 version = view.Version;
                 if (!loop.IsSynced || !HasSettled(view)) continue;
                 foreach (var declaration in declarations) await DeclareAsync(declaration, view, cancel).ConfigureAwait(false);
+                await DeclareServicesAsync(cancel).ConfigureAwait(false);
                 await RetireAsync(view, cancel).ConfigureAwait(false);
             }
             catch (Exception ended) when (ended is OperationCanceledException or ChannelClosedException)
@@ -124,6 +125,20 @@ sealed partial class WorkloadDeclarer
             // those are looked at again
             else if (replaced is Refused { Because: not (RefusedBecause.Conflict or RefusedBecause.NotFound) } refused)
                 Refused(declaration.Name, refused.Message);
+        }
+    }
+
+    /// <summary>With a new view, which has the Deployments that were just written.</summary>
+    async Task DeclareServicesAsync(CancellationToken cancel)
+    {
+        if (await loop.AskAsync(Look.Around, cancel).ConfigureAwait(false) is not Seen { View: var view }) return;
+        foreach (var declaration in declarations)
+        {
+            if (view.ObjectIndex.Find(declaration.ObjectName) is not { Deleting: false } stored
+                || Declaration.Read(stored)?.Text != declaration.Text) continue;
+            foreach (var change in DeclaredServices.Changes(declaration.Workload, stored, view))
+                if (await loop.AskAsync(change, cancel).ConfigureAwait(false) is Refused { Because: RefusedBecause.Invalid } rejected)
+                    Refused(declaration.Name, rejected.Message);
         }
     }
 

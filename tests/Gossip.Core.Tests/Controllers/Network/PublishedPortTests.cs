@@ -50,6 +50,21 @@ public class PublishedPortTests
         Assert.Equal([true, false], [At(8000).IsOnLoopback, At(9000).IsOnLoopback]);
     }
 
+    [Fact]
+    public void A_loopback_only_port_is_at_no_address_of_the_node_and_belongs_to_the_older_service()
+    {
+        foreach (var name in (string[])["first", "second"])
+            cluster.Create(
+                new ObjectName("Service", "default", name), Field("spec.selector", """{"app":"hello"}"""),
+                Field("spec.ports", """[{"port":8000}]"""), Field("metadata.annotations", """{"gossip.dev/published":"loopback"}"""));
+
+        var port = Assert.Single(Plan.Balancers, one => one.IsOnLoopbackOnly);
+        Assert.Equal("first", port.Service?.Name);
+        Assert.Equal([false, true], port.To.Select(pod => pod.Far is not null));
+        Assert.DoesNotContain(Plan.Balancers, one => one.Service is not null && one.At.Any(at => at.Address is null));
+        Assert.DoesNotContain(new NetworkPlanner { RestrictsPods = true }.Plan(cluster.View).Balancers, one => one.IsOnLoopbackOnly);
+    }
+
     [Theory, InlineData("", false, true), InlineData("", true, false), InlineData("baseline", false, false)]
     [InlineData("privileged", true, true)]
     public void Only_a_privileged_namespace_gets_a_port_on_loopback(string level, bool isDefaultRestricted, bool opens)

@@ -104,6 +104,11 @@ public class ManifestRulesTests
             "spec.containers"),
         ("PodChoices", Pod($"restartPolicy: Sometimes, containers: [{Container}]"), "spec.restartPolicy"),
         ("PodSupport", Pod($"runtimeClassName: kata, containers: [{Container}]"), "spec.runtimeClassName"),
+        ("IdleTimeout", "{apiVersion: v1, kind: ConfigMap, metadata: {name: x, annotations: {gossip.dev/idle-timeout: 5m}}}",
+            "metadata.annotations[gossip.dev/idle-timeout]"),
+        ("IdleTimeout", "{apiVersion: apps/v1, kind: Deployment, metadata: {name: x}, spec: {selector: {matchLabels: {a: b}}, template: "
+            + "{metadata: {labels: {a: b}, annotations: {gossip.dev/idle-timeout: 5m}}, spec: {containers: [{name: c, image: i}]}}}}",
+            "spec.template.metadata.annotations[gossip.dev/idle-timeout]"),
         ("KubernetesLimits", Pod($"serviceAccountName: A, containers: [{Container}]"), "spec.serviceAccountName"),
         ("PodNames", Pod($"nodeName: A, containers: [{Container}]"), "spec.nodeName"),
         ("GracePeriod", Pod($"terminationGracePeriodSeconds: -1, containers: [{Container}]"), "spec.terminationGracePeriodSeconds"),

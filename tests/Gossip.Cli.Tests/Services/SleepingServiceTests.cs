@@ -1,0 +1,133 @@
+using System.IO.Pipelines;
+using System.Text.Json.Nodes;
+using Gossip.Core.Kinds;
+using Gossip.Core.Primitives;
+using Gossip.Core.Requests;
+
+namespace Gossip.Cli.Tests.Services;
+
+/// <summary>What users see of a service that sleeps, on a real node.</summary>
+public sealed class SleepingServiceTests : IDisposable
+{
+    const string Asleep = "asleep until the next connection";
+
+    readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("gossip-sleep-");
+    readonly ScriptedContainers containers = new();
+    readonly ScriptedServer server = new();
+
+    public void Dispose()
+    {
+        server.Dispose();
+        directory.Delete(recursive: true);
+    }
+
+    [Theory, InlineData("Deployment"), InlineData("StatefulSet")]
+    public async Task Every_command_shows_that_it_sleeps_and_only_a_new_version_or_a_request_wakes_it(string kind)
+    {
+        await using var node = await StartAsync();
+        var file = Write(kind);
+        await OkAsync(node, "apply", "-f", file, "--wait");
+        await UntilAsleepAsync(node);
+
+        Assert.Matches("web +asleep +0/1", await OkAsync(node, "ps"));
+        Assert.Contains(Asleep, await OkAsync(node, "why", "web"));
+        Assert.Contains("\"asleep\": true", await OkAsync(node, "net", "--json"));
+        Assert.Contains(Asleep, await OkAsync(node, "top"));
+        Assert.Contains("is asleep", (await node.RunAsync("logs", "web")).Error);
+        Assert.Contains("is asleep", (await node.RunAsync("exec", "web", "--", "true")).Error);
+        Assert.Contains("0 pods would be placed", await OkAsync(node, "plan", "-f", file));
+        Assert.Contains(Asleep, await OkAsync(node, "apply", "-f", file, "--wait"));
+        var status = (await node.GetAsync($"apis/apps/v1/namespaces/default/{kind.ToLowerInvariant()}s/web"))["status"]!;
+        Assert.All(["readyReplicas", "availableReplicas", "updatedReplicas"], count => Assert.Equal(1, (int)status[count]!));
+        Assert.All(status["conditions"]!.AsArray(), condition => Assert.Equal("True", (string?)condition!["status"]));
+        Assert.Equal("asleep", (string?)(await node.GetAsync($"gossip/v1/dashboard/workloads/{kind}/default/web"))["state"]);
+        var view = await node.Node.LookAsync();
+        Assert.Equal("web", Assert.Single(Core.View.SleepingPods.All(view)).Owner.Name);
+        Assert.Equal(1, containers.Starts["main"]);
+
+        await OkAsync(node, "apply", "-f", Write(kind, container: "next"), "--wait");
+        Assert.Equal(1, containers.Starts["next"]);
+        await UntilAsleepAsync(node);
+
+        using var body = new StreamReader(await node.Client.StreamAsync("api/v1/namespaces/default/services/web/proxy/", default));
+        Assert.Equal("hi", await body.ReadToEndAsync());
+        Assert.Equal(2, containers.Starts["next"]);
+    }
+
+    [Fact]
+    public async Task A_forwarded_connection_counts_as_use_until_it_ends()
+    {
+        await using var node = await StartAsync();
+        await OkAsync(node, "apply", "-f", Write(timeout: "60m"), "--wait");
+        await ServedNode.UntilAsync(async () => (await OkAsync(node, "why", "web")).Contains("sleeps after 1h", StringComparison.Ordinal));
+        var input = new Pipe();
+        var pod = Assert.Single((await node.Node.LookAsync()).Pods);
+
+        var forward = node.Node.Pods.ForwardAsync("default", pod.Name, server.Port, input.Reader.AsStream(), Stream.Null);
+        await ServedNode.UntilAsync(() => Task.FromResult(Connections() == 1));
+        await input.Writer.CompleteAsync();
+        await forward;
+
+        Assert.Equal(0, Connections());
+
+        int Connections() => node.Node.Current!.Traffic.Counters.LoadOf(new("Service", "default", "web"), default).Connections;
+    }
+
+    [Fact]
+    public async Task A_host_port_gets_a_warning_and_ps_says_why_it_stays_awake()
+    {
+        await using var node = await StartAsync();
+        var file = Write(container: "main, ports: [{containerPort: 80, hostPort: 8000}]");
+        Assert.Contains("has no effect with a hostPort", await OkAsync(node, "apply", "-f", file));
+        await ServedNode.UntilAsync(async () =>
+            (await OkAsync(node, "ps", "--json")).Contains("stays awake: a connection to a host port", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_bad_timeout_is_rejected_unless_it_is_stored_already()
+    {
+        const string Path = "apis/apps/v1/namespaces/default/deployments/web";
+        await using var node = await StartAsync();
+        Assert.Contains("such as 30s", (await node.RunAsync("apply", "-f", Write(timeout: "soon"))).Error);
+        await OkAsync(node, "apply", "-f", Write());
+        var stored = (await node.Node.LookAsync()).ObjectIndex.Find(new ObjectName("Deployment", "default", "web"))!;
+        var bad = new ObjectField("metadata.annotations", """{"gossip.dev/idle-timeout":"soon"}"""u8.ToArray());
+        await node.Node.AskAsync(new ReplaceObject(stored.Name, 0, [bad, .. stored.Fields.Where(field => field.Path != bad.Path)]));
+
+        var scaled = await node.Client.PatchAsync(Path, JsonNode.Parse("""{"spec":{"replicas":0}}""")!, default);
+        Assert.Contains("soon", scaled.ToJsonString());
+        var worse = JsonNode.Parse("""{"metadata":{"annotations":{"gossip.dev/idle-timeout":"later"}}}""")!;
+        await Assert.ThrowsAsync<CliFailure>(() => node.Client.PatchAsync(Path, worse, default));
+    }
+
+    static Task UntilAsleepAsync(ServedNode node) =>
+        ServedNode.UntilAsync(async () => await node.Node.LookAsync() is { Pods: [] } view && view.Objects.Any(one => one.IsAsleep));
+
+    static async Task<string> OkAsync(ServedNode node, params string[] arguments)
+    {
+        var run = await node.RunAsync(arguments);
+        Assert.True(run.ExitCode == 0, run.Error);
+        return run.Output + run.Error;
+    }
+
+    Task<ServedNode> StartAsync() => ServedNode.StartAsync(configure: options => options.Runtimes.Add(_ => containers));
+
+    string Write(string kind = "Deployment", string timeout = "1s", string container = "main")
+    {
+        var path = Path.Combine(directory.FullName, "web.yaml");
+        File.WriteAllText(path, $$"""
+            apiVersion: v1
+            kind: Service
+            metadata: {name: web}
+            spec: {selector: {app: web}, ports: [{targetPort: {{server.Port}}, port: 80}]}
+            ---
+            apiVersion: apps/v1
+            kind: {{kind}}
+            metadata: {name: web, annotations: {gossip.dev/idle-timeout: {{timeout}} } }
+            spec:
+              selector: {matchLabels: {app: web} }
+              template: {metadata: {labels: {app: web} }, spec: {containers: [{name: {{container}}, image: web}]} }
+            """);
+        return path;
+    }
+}
