@@ -159,6 +159,8 @@ sealed class Cluster : IAsyncDisposable
 
     public Task<Stream> OpenAsync(string query, CancellationToken cancel) => http.GetStreamAsync(query, cancel);
 
+    public string PathOf(string file) => script.PathOf(file);
+
     public string[] ReadLog(string program) => script.ReadLog(program);
 
     public async ValueTask DisposeAsync()

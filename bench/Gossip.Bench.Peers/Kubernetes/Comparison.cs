@@ -9,8 +9,10 @@ sealed class Comparison(Dictionary<string, RunSettings> systems, int runs)
 
     const string Spread = "spread", AntiAffinity = "anti-affinity", Mixed = "mixed", Latency = "latency";
     const string Pods = "pods", OneReplica = "failover-1", TwoReplicas = "failover-2";
+    const string Wake = "wake", Awake = "awake", Asleep = "asleep";
 
-    public static readonly string[] Rows = [Plain, Spread, AntiAffinity, Mixed, Latency, Scale, Pods, OneReplica, TwoReplicas];
+    public static readonly string[] Rows =
+        [Plain, Spread, AntiAffinity, Mixed, Latency, Scale, Pods, OneReplica, TwoReplicas, Wake, Awake, Asleep];
 
     readonly List<(string What, string Unit, string System, double Value)> samples = [];
 
@@ -19,6 +21,7 @@ sealed class Comparison(Dictionary<string, RunSettings> systems, int runs)
     public async Task MeasureAsync(string row, int[] sizes, int pods)
     {
         if (row is Pods or OneReplica or TwoReplicas) await MeasureMachinesAsync(row);
+        else if (row is Wake or Awake or Asleep) await MeasureSleepAsync(row);
         else if (row == Scale) foreach (var nodes in sizes) await MeasureScaleAsync(nodes, pods);
         else foreach (var nodes in sizes) await MeasurePlacementAsync(WorkloadOf(row, nodes, pods));
     }
@@ -56,6 +59,17 @@ sealed class Comparison(Dictionary<string, RunSettings> systems, int runs)
                 });
     }
 
+    async Task MeasureSleepAsync(string row)
+    {
+        for (var run = 0; run < runs; run++)
+            foreach (var (system, settings) in systems.Where(one => one.Key == Ours || row == Wake && !one.Value.IsGossip))
+                await TryAsync(row, system, prefix: "", record =>
+                {
+                    var measurements = new SleepMeasurements(settings, record, peer => RecorderOf(peer, prefix: ""));
+                    return row == Wake ? measurements.WakeAsync() : row == Awake ? measurements.AwakeAsync() : measurements.AsleepAsync();
+                });
+    }
+
     async Task MeasurePlacementAsync(Workload workload)
     {
         for (var run = 0; run < runs; run++)
@@ -77,6 +91,12 @@ sealed class Comparison(Dictionary<string, RunSettings> systems, int runs)
     Task PlaceAsync(string title, string system, RunSettings settings, Workload workload) =>
         TryAsync(title, system, prefix: $"{title}: ", record => PlacementRun.MeasureAsync(settings, workload, record));
 
+    Recorder RecorderOf(string system, string prefix) => (what, unit, value) =>
+    {
+        samples.Add((prefix + what, unit, system, value));
+        Console.Error.WriteLine($"{what}\t{system}\t{value:0.###} {unit}");
+    };
+
     /// <summary>The samples of a run that fails are shown, but stay out of the medians. The other runs go on.</summary>
     async Task TryAsync(string title, string system, string prefix, Func<Recorder, Task> measure)
     {
@@ -84,11 +104,7 @@ sealed class Comparison(Dictionary<string, RunSettings> systems, int runs)
         var before = samples.Count;
         try
         {
-            await measure((what, unit, value) =>
-            {
-                samples.Add((prefix + what, unit, system, value));
-                Console.Error.WriteLine($"{what}\t{system}\t{value:0.###} {unit}");
-            });
+            await measure(RecorderOf(system, prefix));
         }
         catch (Exception error) when (error is IOException or TimeoutException or HttpRequestException or OperationCanceledException)
         {

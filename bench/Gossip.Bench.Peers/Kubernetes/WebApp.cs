@@ -36,13 +36,15 @@ sealed class WebApp(Cluster cluster, string name, int replicas)
     }
 
     /// <summary>The response's body; null if the call failed.</summary>
-    public async Task<string?> CallAsync(TimeSpan timeout)
+    public Task<string?> CallAsync(TimeSpan timeout) => CallAsync(new IPEndPoint(IPAddress.Parse($"10.0.0.{Entry}"), port), timeout);
+
+    public static async Task<string?> CallAsync(IPEndPoint server, TimeSpan timeout)
     {
         using var limit = new CancellationTokenSource(timeout);
         using var client = new TcpClient();
         try
         {
-            await client.ConnectAsync(IPAddress.Parse($"10.0.0.{Entry}"), port, limit.Token);
+            await client.ConnectAsync(server, limit.Token);
             await client.GetStream().WriteAsync("GET / HTTP/1.0\r\n\r\n"u8.ToArray(), limit.Token);
             using var reader = new StreamReader(client.GetStream(), Encoding.ASCII);
             return (await reader.ReadToEndAsync(limit.Token)).Split("\r\n\r\n") is [_, ['v', ..] body] ? body : null;

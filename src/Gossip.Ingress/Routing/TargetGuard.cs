@@ -88,10 +88,16 @@ sealed class TargetGuard
     {
         if (pods.Value.Contains(at.Address.ToString())) return IsAdmittedByPods(at);
         var address = Ipv4.TryParse(at.Address.ToString());
-        return plan.Value.Balancers
+        var services = plan.Value.Balancers
             .Where(service => service.Protocol == PortProtocol.Tcp && service.At.Any(front => (front.Port == 0 || front.Port == at.Port)
                 && (front.Address is { } named ? named == address : IsOfAnyMachine(at.Address))))
-            .SelectMany(service => service.TargetsOf((ushort)at.Port))
+            .ToArray();
+
+        // A sleeping Service has no pod to ask, and would take the Ingress for any program of this machine.
+        foreach (var sleeping in services.Where(service => service.MaySleep))
+            if (ObjectionToWaking(sleeping.Service!.Value, sleeping.KeepsPort ? (ushort)at.Port : sleeping.ServicePort) is not null)
+                return false;
+        return services.SelectMany(service => service.TargetsOf((ushort)at.Port))
             .Select(to => new IPEndPoint(IPAddress.Parse(to.Address.ToString()), to.Port))
             .Append(at).All(IsAdmittedByPods);
     }
