@@ -124,7 +124,7 @@ sealed class SurvivalCheck(ClusterView view)
         if (depth >= MaxDependencyDepth || view.EndpointIndex.Find(service) is not { } endpoints) return false;
         depth++;
         var pods = endpoints.Ready.Concat(endpoints.NotReady).SelectMany(one => view.PodIndex.Named(service.Namespace, one.PodName));
-        var risks = OfReplicas(pods) ?? [];
+        var risks = OfReplicas(pods.Concat(view.Sleepers.Behind(service).SelectMany(one => SleepingPods.Of(one.Uid, view)))) ?? [];
         depth--;
         return Array.Exists(risks, risk => risk.Node == lost);
     }

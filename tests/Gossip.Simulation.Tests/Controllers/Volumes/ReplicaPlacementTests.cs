@@ -11,10 +11,12 @@ namespace Gossip.Simulation.Tests.Volumes;
 public sealed class ReplicaPlacementTests
 {
     [Theory]
-    [InlineData("small"), InlineData("tainted"), InlineData("unlabelled"), InlineData("without the runtime")]
-    public void A_node_that_could_never_run_the_pod_gets_no_copy(string kind)
+    [InlineData("small"), InlineData("tainted"), InlineData("unlabelled"), InlineData("without the runtime"), InlineData("small", true)]
+    public void A_node_that_could_never_run_the_pod_gets_no_copy(string kind, bool isAsleep = false)
     {
-        var cluster = new VolumeCluster(pod: """ "nodeSelector":{"db":"yes"}, """, card: Card).Settle();
+        const string Pod = """ "nodeSelector":{"db":"yes"}, """;
+        var cluster = new VolumeCluster(pod: Pod, card: Card).Settle();
+        if (isAsleep) cluster.FallAsleep(Pod);
         var unsuited = cluster.World.Nodes[2];
 
         cluster.Replica.LosePower();

@@ -12,6 +12,7 @@ using Gossip.Core.Volumes;
 using Gossip.Simulation.Checkers;
 using Gossip.Simulation.Machines;
 using Gossip.Simulation.Scenarios;
+using Gossip.Simulation.Sleep;
 using Gossip.Simulation.Time;
 using Gossip.Simulation.Volumes;
 
@@ -91,6 +92,18 @@ sealed class VolumeCluster
     }
 
     public void Deploy(string pod = "", int milliCpu = 100) => Write(new ReplaceObject(Database, 0, SpecOf(pod, milliCpu)));
+
+    /// <summary>Gives the database an idle timeout, and waits until it has no pod.</summary>
+    public void FallAsleep(string pod)
+    {
+        _ = new SimTraffic(World);
+        var selector = new ObjectField(Fields.Selector, """{"app":"db"}"""u8.ToArray());
+        var ports = new ObjectField("spec.ports", """[{"port":5432}]"""u8.ToArray());
+        var timeout = new ObjectField(Fields.Annotations, """{"gossip.dev/idle-timeout":"5s"}"""u8.ToArray());
+        Write(new CreateObject(new ObjectName(ServiceKind.Kind, "default", "db"), "v1", [selector, ports]));
+        Write(new ReplaceObject(Database, 0, [timeout, .. SpecOf(pod)]));
+        Until("it sleeps", () => World.Nodes.All(node => node.Machine!.Slots.Objects.Find(Database)!.IsAsleep && !Volume.RunsPod(node)));
+    }
 
     public void Grow(long size) => Write(new ReplaceObject(Volume.Claim, 0, ClaimOf(size)));
 

@@ -132,7 +132,7 @@ sealed class ReplicaPlanner(IMemberList members, SlotTable slots, ClaimBook clai
     string? Refuge(VolumeRecord record, VolumeGroup group, Instant now)
     {
         var isWaiting = group.Leader.IsReplicated
-            && bids.WithRunnablePods(group).Pods.Exists(pod => !pod.IsGated && !pod.Admissions.Any(pod.Counts));
+            && bids.WithRunnablePods(group).Pods.Exists(pod => pod.IsDesired && !pod.IsGated && !pod.Admissions.Any(pod.Counts));
         var tier = isWaiting && !Self.Capacity.IsStopping ? bids.Of(Self, group).Tier : BidTier.Ready;
         var patience = IsLasting(Self, tier) ? TimeSpan.Zero : HandOverAfter;
         if (!HasLasted(ref blockedSince, tier != BidTier.Ready, patience, now)) return null;
