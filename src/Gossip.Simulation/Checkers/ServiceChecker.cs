@@ -8,6 +8,7 @@ namespace Gossip.Simulation.Checkers;
 /// <summary>
 /// N1: at rest every service has the address and the node ports that it wants, and none of them has two owners.
 /// N2: a node sends nothing to a pod that is not ready by its own tables, nor to one on a node that it believes dead.
+/// The pods of a node whose process restarts keep serving.
 /// N3: the plan of a node is a function of its tables, whatever it planned before.
 /// </summary>
 internal sealed class ServiceChecker(World world) : Checker(world, "N1")
@@ -32,7 +33,7 @@ internal sealed class ServiceChecker(World world) : Checker(world, "N1")
                 World.Sometimes.Count("a service leads to a pod");
                 if (!machine.Slots.Slots.Any(slot => slot.Admissions.Any(admission =>
                     admission.Status is { Ready: true } status && status.Ip == backend.Address.ToString()
-                    && machine.Members.Find(admission.Node) is { IsLive: true })))
+                    && machine.Members.Find(admission.Node) is { HasPods: true })))
                     World.Violate("N2", node, $"sends {balancer.Name} to {backend.Address}, where it knows of nobody who is ready");
             }
     }

@@ -223,7 +223,7 @@ sealed class SleepController : INodePart, IMemberObserver, IRowObserver, ISlotOb
 
     WakeFailure? FindFailure(Sleeper sleeper, Turn turn)
     {
-        var failure = WakeFailure.Of(slots.Objects.Find(sleeper.Uid)!, members, turn.Monotonic);
+        var failure = WakeFailure.Of(slots.Objects.Find(sleeper.Uid)!, slots.Objects, members, turn.Monotonic);
         var state = StateOf(sleeper.Uid);
         if (failure is not null && failure.Reason != state.ReportedFailure)
         {

@@ -3,6 +3,7 @@ using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
+using Gossip.Core.Tables.Claims;
 
 namespace Gossip.Core.Sleep;
 
@@ -15,10 +16,13 @@ sealed record WakeFailure(string Reason, string Message)
     static readonly TimeSpan PlacementTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>Time for a replicated volume to fail over.</summary>
-    static readonly TimeSpan VolumeTimeout = TimeSpan.FromSeconds(20);
+    static readonly TimeSpan VolumeTimeout = TimeSpan.FromMinutes(1);
+
+    /// <summary>Time for a node to sync, and to find its runtimes.</summary>
+    static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>Null while any of its pods may yet start.</summary>
-    public static WakeFailure? Of(CatalogObject workload, IMemberList members, Instant now)
+    public static WakeFailure? Of(CatalogObject workload, Catalog objects, IMemberList members, Instant now)
     {
         // A run that is ending still has the capacity that its successor may need.
         var isAnyEnding = workload.Slots.Any(slot => slot.Admissions.Any(run =>
@@ -27,7 +31,7 @@ sealed record WakeFailure(string Reason, string Message)
         foreach (var slot in workload.Slots.Where(slot => slot.IsDesired))
         {
             if (PodJudge.First(slot, members) is { } run) failure = OfRun(slot, run);
-            else failure = isAnyEnding ? null : OfPending(slot, members, now);
+            else failure = isAnyEnding ? null : OfPending(slot, objects, members, now);
 
             // In an ordered StatefulSet, the other pods wait for the first.
             if (failure is null || ObjectKinds.WorkloadOf(workload.Name)!.StartsInOrder(workload.Json)) break;
@@ -35,16 +39,24 @@ sealed record WakeFailure(string Reason, string Message)
         return failure;
     }
 
-    static WakeFailure? OfPending(Slot slot, IMemberList members, Instant now)
+    static WakeFailure? OfPending(Slot slot, Catalog objects, IMemberList members, Instant now)
     {
+        var mayFailOver = MountedVolumes.Of(slot, objects).Any(volume => volume.IsReplicated);
+        if (!slot.IsGated && !(now - slot.OpenSince > (mayFailOver ? VolumeTimeout : PlacementTimeout))) return null;
         if (slot.Home is { } home && members.Find(home) is not { HasPods: true })
-            return now - slot.OpenSince > VolumeTimeout
-                ? new WakeFailure("Unschedulable", $"{slot.Name} has its volume on {members.NameOf(home)}, which is down")
-                : null;
-        var wasRejected = slot.LastRound is { } round && round.Winner == NodeId.None && round.Run.Epoch >= slot.NextEpoch;
-        return slot.IsGated || wasRejected && now - slot.OpenSince > PlacementTimeout
+            return new WakeFailure("Unschedulable", $"{slot.Name} has its volume on {members.NameOf(home)}, which is down");
+        return slot.IsGated || IsRejectedByAll(slot, members, now)
             ? new WakeFailure("Unschedulable", $"{slot.Name}: {PendingReason.Of(slot, members.NameOf)}")
             : null;
+    }
+
+    /// <summary>A node that is silent, restarting or has only just started may yet take it.</summary>
+    static bool IsRejectedByAll(Slot slot, IMemberList members, Instant now)
+    {
+        foreach (var member in members.All)
+            if (member.HasPods && (member.State != MemberState.Alive || now < member.LiveSince + StartTimeout)) return false;
+        return slot.Summary is { } round && round.Winner == NodeId.None && round.Run.Epoch >= slot.NextEpoch
+            && round.Answers.Length >= Math.Min(round.Asked, RoundSummary.AnswersMax);
     }
 
     static WakeFailure? OfRun(Slot slot, Admission run)
