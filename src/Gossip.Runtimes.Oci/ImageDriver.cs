@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
 using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
 using Gossip.Runtimes.Oci.Access;
 using Gossip.Runtimes.Oci.Containers;
 using Gossip.Runtimes.Oci.Files;
+using Gossip.Runtimes.Oci.Shim;
 using Gossip.Runtimes.Processes;
 using Gossip.Runtimes.Processes.Containers;
 using Gossip.Runtimes.Volumes;
@@ -14,6 +16,9 @@ namespace Gossip.Runtimes.Oci;
 /// <param name="images">Null for a runtime that only stops the pods of an earlier run.</param>
 sealed class ImageDriver(ProcessContext context, IImageSource? images) : IContainerDriver
 {
+    readonly ContainerShim shim =
+        new(context.Root, why => context.Reports.Note(NoteLevel.Warning, "ShimNotUsable", RuntimeNames.Oci, why));
+
     public ImmutableArray<string> Classes => [RuntimeNames.Oci, RuntimeNames.Containers];
     public IImageSource? Images => images;
 
@@ -30,7 +35,9 @@ sealed class ImageDriver(ProcessContext context, IImageSource? images) : IContai
                 context.Reports.Report(new ContainerProgress(pod.Launch.Pod, spec.Name, start.Attempt, reason, message)));
             var image = await images.UnpackAsync(request, cancel).ConfigureAwait(false);
             await VolumeSeeder.SeedAsync(request, pod.Volumes, images, CopyAsync, cancel).ConfigureAwait(false);
-            return () => new ImageContainer(context, pod, spec.Name).StartAsync(spec, start, image);
+            // Only runc holds a terminal. It also relays an input that ends: a named pipe, reopened as /dev/stdin, would then block.
+            var shimPath = spec.Terminal || spec.StdinOnce ? null : await shim.FindAsync().ConfigureAwait(false);
+            return () => new ImageContainer(context, pod, spec.Name).StartAsync(spec, start, image, shimPath);
         }
         catch (ImageUnavailable error)
         {

@@ -28,7 +28,7 @@ public sealed class PauseImageTests
         var folder = Directory.CreateTempSubdirectory("gossip-pause-");
         try
         {
-            using var build = Process.Start("/bin/sh", [Source("build.sh"), folder.FullName]);
+            using var build = Process.Start("/bin/sh", [Source("scripts/assemble"), folder.FullName]);
             await build.WaitForExitAsync(TestContext.Current.CancellationToken);
             Assert.Equal(0, build.ExitCode);
             foreach (var architecture in (string[])["amd64", "arm64"])
@@ -46,6 +46,6 @@ public sealed class PauseImageTests
         var folder = new DirectoryInfo(AppContext.BaseDirectory);
         while (folder is not null && !File.Exists(Path.Combine(folder.FullName, "Gossip.sln"))) folder = folder.Parent;
         Assert.NotNull(folder);
-        return Path.Combine(folder.FullName, "src/Gossip.Runtimes.Docker/Pause", file);
+        return Path.Combine(folder.FullName, file);
     }
 }

@@ -1,5 +1,5 @@
 # The program of the container that holds a pod's network: it waits for SIGTERM or SIGINT, reaps the children that the kernel
-# gives to the first process, and does nothing else. Built by build.sh beside it.
+# gives to the first process, and does nothing else. Built by scripts/assemble.
 #
 # The first process of a container gets no signal that it did not ask for, but blocked signals are kept for it. So it blocks the
 # three and waits for one of them: rt_sigprocmask(2), rt_sigtimedwait(2), wait4(2), exit(2).

@@ -51,7 +51,6 @@ static class ImageBundle
         process["capabilities"]!["permitted"] = process["capabilities"]!["bounding"]!.DeepClone();
         if (security.Privileged) config["linux"]!["devices"] = MachineDevices.List();
         foreach (var device in HostDevices.Of(template, spec)) MachineDevices.Add(device, config["linux"]!);
-        if (!spec.Terminal) config["hooks"] = new JsonObject { ["createRuntime"] = new JsonArray(Hook(OpenOutputToAll)) };
         config["annotations"] = new JsonObject
         {
             [StopSignal] = spec.StopSignal.Length > 0 ? spec.StopSignal : image.Settings.StopSignal,
@@ -59,6 +58,10 @@ static class ImageBundle
         };
         return config;
     }
+
+    /// <summary>Lets every user of the container open the output pipes that runc makes.</summary>
+    public static void ShareOutput(JsonObject config) =>
+        config["hooks"] = new JsonObject { ["createRuntime"] = new JsonArray(Hook(OpenOutputToAll)) };
 
     /// <summary>What a later run of the node needs to know. A damaged file must not keep it from adopting the pod.</summary>
     public static (string ImageId, string StopSignal, string Directory) Read(ContainerFolder folder)

@@ -13,8 +13,8 @@ using Gossip.Runtimes.Volumes;
 namespace Gossip.Runtimes.Oci.Containers;
 
 /// <summary>
-/// A container that runs an image. The image's program is PID 1, and runc stays outside as its parent, to copy its output to the log and
-/// to hand its exit code to the <see cref="ContainerShell"/>. Both outlive the node.
+/// A container that runs an image. The image's program is PID 1, and its parent outside is the shim, or else runc. That copies its output
+/// to the log, and hands its exit code to the <see cref="ContainerShell"/>. Both outlive the node.
 /// </summary>
 sealed class ImageContainer(ProcessContext context, ProcessPod pod, string name)
 {
@@ -38,8 +38,9 @@ sealed class ImageContainer(ProcessContext context, ProcessPod pod, string name)
     Cgroup Group => context.GroupOf(pod, name)!;
 
     /// <summary>Returns when the image's program runs, or has run.</summary>
+    /// <param name="shim">The path of the <see cref="Shim.ContainerShim"/>; null to keep runc in the foreground.</param>
     /// <exception cref="StartError">runc could not start it.</exception>
-    public async Task StartAsync(ContainerSpec spec, ContainerStart start, UnpackedImage image)
+    public async Task StartAsync(ContainerSpec spec, ContainerStart start, UnpackedImage image, string? shim)
     {
         // The scratch directory counts as the pod's ephemeral storage. The mounted image must not, so it is elsewhere.
         var (root, scratch) = (memory.RootOf(name), $"{Folder.Path}/scratch");
@@ -51,13 +52,14 @@ sealed class ImageContainer(ProcessContext context, ProcessPod pod, string name)
         {
             Overlay.Mount(root, image.Layers.Select(layer => Path.Combine(image.LayerDirectory, layer)), scratch);
             var config = ImageBundle.Build(pod, spec, start, image, Group, root, scratch, Staging);
+            if (shim is null && !spec.Terminal) ImageBundle.ShareOutput(config);
             if (ContainerAnnotations.HasInit(pod.Launch.Template.Annotations, name) && !InitProcess.TryAdd(config))
                 context.Reports.Report(new ContainerProgress(pod.Launch.Pod, name, start.Attempt, "NoInit", InitProcess.Missing));
             ContainerConfig.Write(Folder, ContainerConfig.Complete(config, context, pod, spec, start));
             Group.Remove();
             Group.Create();
             Group.Limit(spec.Requests, spec.Limits);
-            await RunAsync(spec, start.Attempt).ConfigureAwait(false);
+            await RunAsync(spec, start.Attempt, shim).ConfigureAwait(false);
         }
         finally
         {
@@ -98,14 +100,15 @@ sealed class ImageContainer(ProcessContext context, ProcessPod pod, string name)
         }
     }
 
-    async Task RunAsync(ContainerSpec spec, int attempt)
+    async Task RunAsync(ContainerSpec spec, int attempt, string? shim)
     {
         var log = new RuncLog($"{State}/run.log");
-        string[] words =
+        string[] container = ["--pid-file", PidPath, "--bundle", Folder.Path, IsolatedContainer.Name];
+        string[] words = shim is not null ? [shim, PidPath, .. Runc, .. log.Options, "run", "--detach", .. container] :
         [
             .. spec.Terminal ? [ContainerShell.ShellPath, "-c", WithTerminal, "gossip-terminal"] : (string[])[],
             // --keep leaves the cgroup, which tells whether the program ran out of memory.
-            .. CleanStart.Of(Runc), .. log.Options, "run", "--keep", "--pid-file", PidPath, "--bundle", Folder.Path, IsolatedContainer.Name,
+            .. CleanStart.Of(Runc), .. log.Options, "run", "--keep", .. container,
         ];
         await ContainerShell.StartImageAsync(Folder, attempt, words, Group.MembersPath, Folder.Input(spec), PodLease.Of(pod))
             .ConfigureAwait(false);

@@ -87,8 +87,8 @@ static class ContainerShell
 
         """;
 
-    // runc stays as the parent of an image's program, which has no shell to wait for it. It copies the output to the log. If runc is
-    // killed, so is the container, before the guard is.
+    // The shim or runc stays as the parent of an image's program, which has no shell to wait for it. It copies the output to the log. If it
+    // is killed, so is the container, before the guard is.
     const string RunImage = RunPlain + """
         kill_group
         [ -z "$lease" ] || { kill -USR2 0; wait; }
@@ -145,7 +145,7 @@ static class ContainerShell
         StartAsync(folder, attempt, words, "/", input, Outside(folder.Path), lease, RunIsolated);
 
     /// <summary>Returns once the container is recorded on disk and runc is about to run.</summary>
-    /// <param name="words">runc, which runs the container in the foreground.</param>
+    /// <param name="words">The shim or runc, which exits when the container does.</param>
     /// <param name="members">The file that lists the processes of its cgroup. An image's programs do not carry the mark.</param>
     public static Task StartImageAsync(
         ContainerFolder folder, int attempt, IEnumerable<string> words, string members, string input, string lease)

@@ -3,6 +3,7 @@ using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
 using Gossip.Runtimes.Oci;
+using Gossip.Runtimes.Oci.Shim;
 using Gossip.Runtimes.Processes.Isolation;
 using Gossip.Tests.Runtimes;
 
@@ -44,7 +45,7 @@ public abstract class OciContract : PodPolicyContract
     public override async ValueTask DisposeAsync()
     {
         await base.DisposeAsync();
-        Assert.Empty(Directory.GetFileSystemEntries($"{Data}/oci"));
+        Assert.All(Directory.GetFileSystemEntries($"{Data}/oci"), left => Assert.Equal(ContainerShim.Name, Path.GetFileName(left)));
         Assert.DoesNotContain(Data, await File.ReadAllTextAsync("/proc/self/mountinfo"), StringComparison.Ordinal);
         Assert.Empty(IsolationTools.FindGroups($"{Data}/oci")!.Pods());
         Assert.Empty(Images.Users);

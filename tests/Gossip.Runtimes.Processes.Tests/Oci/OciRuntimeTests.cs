@@ -46,6 +46,26 @@ public class OciRuntimeTests : OciImageContract
         Assert.Equal(["app/", "app/data=kept"], await CopyAsync(launch, "/app"));
     }
 
+    /// <summary>With <c>stdinOnce</c> a container runs as all did in release 0.3.0.</summary>
+    [Theory, InlineData(false, "gossip-shim"), InlineData(true, "runc")]
+    public async Task The_parent_of_a_program_keeps_its_output_and_exit_code_while_the_node_is_down(bool inputEnds, string parent)
+    {
+        var container = Shell("main", "trap 'seq 30000; exit 7' TERM; echo ready; sleep 1000 & wait");
+        var launch = await RunAsync(Launch(container with { Stdin = true, StdinOnce = inputEnds }));
+        await Runtime.DisposeAsync();
+        var pod = Directory.GetDirectories($"{Data}/oci")[0];
+        var mark = $"GOSSIP_CONTAINER={pod}/containers";
+        IEnumerable<string?> Beside() =>
+            ProcessTable.Members(session: 0, mark).Select(one => ProcessTable.ReadText($"/proc/{one.Pid}/comm"));
+        await UntilAsync(() => Beside().Where(name => name != "sh\n").SequenceEqual([$"{parent}\n"]));
+
+        Libc.Signal(IsolationTools.FindGroups($"{Data}/oci")!.Group($"{Path.GetFileName(pod)}/main").First!.Value, Libc.Term);
+        await UntilAsync(() => !Beside().Any());
+        await RestartRuntimeAsync();
+        Assert.Equal(7, Survivors[0].Containers[0].ExitCode);
+        Assert.Equal($"ready\n{string.Join('\n', Enumerable.Range(1, 30000))}\n", await LogAsync(launch.Pod, "main"));
+    }
+
     [Fact]
     public async Task A_copy_follows_links_only_inside_the_container()
     {
