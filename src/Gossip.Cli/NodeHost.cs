@@ -133,6 +133,7 @@ static class NodeHost
         if (!options.IsWitness) options.Volumes = new BackupSources(export.ListAsync, export.SaveAsync, () => node).CreateVolumeService;
         await using var server = await ListenAsync(api, settings.Api, settings.ApiForPods);
         options.ApiUrl = UrlOf(server, options);
+        if (!options.IsWitness) options.MetricsApi = api.Adapters.ReadAsync;
         if (security is not null) GivePodsCredentials(options, security, server.PodUrl);
         await using var started = await StartAsync(settings, options, logs);
         node = started;

@@ -1,4 +1,6 @@
 using System.Net;
+using Gossip.Core.Ports;
+using Gossip.Kubernetes.Aggregation;
 using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Security;
 using Gossip.Kubernetes.Security.Tokens;
@@ -25,16 +27,28 @@ public static class ApiServices
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(port);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(port, ushort.MaxValue);
+        services.AddSingleton(_ => new LateAdapters());
+        services.AddOptions<GossipOptions>().PostConfigure<LateAdapters>((options, adapters) => options.MetricsApi = adapters.ReadAsync);
         services.PostConfigure<GossipOptions>(options =>
         {
             options.ApiUrl = options.ApiUrl.Length > 0 ? options.ApiUrl : $"https://127.0.0.1:{port}";
             options.Credentials = new PodCredentials(new ApiSecurity(() => options.Keyring!), new Uri(options.ApiUrl));
         });
-        return services.AddHostedService(provider =>
-            new Hosted(provider.GetRequiredService<GossipNode>(), provider.GetRequiredService<IOptions<GossipOptions>>(), port));
+        return services.AddHostedService(provider => new Hosted(
+            provider.GetRequiredService<GossipNode>(), provider.GetRequiredService<IOptions<GossipOptions>>(),
+            provider.GetRequiredService<LateAdapters>(), port));
     }
 
-    sealed class Hosted(GossipNode node, IOptions<GossipOptions> options, int port) : IHostedService
+    /// <summary>The node starts before its API does.</summary>
+    sealed class LateAdapters
+    {
+        public MetricsClient? Client { get; set; }
+
+        public Task<MetricReading> ReadAsync(MetricQuery query, CancellationToken ct) =>
+            Client?.ReadAsync(query, ct) ?? Task.FromResult(MetricReading.Failed("the node's API server is starting"));
+    }
+
+    sealed class Hosted(GossipNode node, IOptions<GossipOptions> options, LateAdapters adapters, int port) : IHostedService
     {
         ApiServer? server;
 
@@ -44,6 +58,7 @@ public static class ApiServices
                 node.AskAsync, node.ClusterTime, pods: () => node.Pods, hosts: [new Uri(options.Value.ApiUrl).Authority],
                 changes: node.ChangesSinceAsync, security: new ApiSecurity(() => node.Keyring),
                 podSecurity: new(default, options.Value.Legacy));
+            adapters.Client = api.Adapters;
             server = await ApiServer.StartAsync(api, new IPEndPoint(IPAddress.Loopback, port), ct);
         }
 

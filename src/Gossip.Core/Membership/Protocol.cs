@@ -48,6 +48,7 @@ static class Protocol
     public const ProtocolLevel QueueOffers = ProtocolLevel.V3;
     public const ProtocolLevel Queues = ProtocolLevel.V2;
     public const ProtocolLevel RowPush = ProtocolLevel.V2;
+    public const ProtocolLevel ScalingMetrics = ProtocolLevel.V4;
     public const ProtocolLevel Shards = ProtocolLevel.V2;
     public const ProtocolLevel Sketches = ProtocolLevel.V2;
     public const ProtocolLevel Sleep = ProtocolLevel.V4;

@@ -41,6 +41,16 @@ sealed class Aggregator(ClusterAccess node)
         }.SendAsync(context, node.Upstreams);
     }
 
+    /// <summary>A request of the API server's own.</summary>
+    /// <param name="path">Below the group and version, already escaped.</param>
+    /// <exception cref="UpstreamFailure">No JSON object came back in time.</exception>
+    public Task<JsonObject> GetAsync(ApiService service, string path, ClusterIndex cluster, TimeSpan timeout, CancellationToken ct)
+    {
+        var (upstream, problem) = Reach(service, cluster);
+        if (upstream is null) throw new UpstreamFailure($"{service.Group}/{service.Version} is not available: {problem!.Message}");
+        return node.Upstreams.CallAsync(upstream, service.Path + path, null, timeout, ct, headers => FrontProxy.Identify(Myself, headers));
+    }
+
     /// <param name="withResources">Asks the servers what they serve.</param>
     public async Task<IReadOnlyList<RemoteVersion>> DiscoverAsync(bool withResources, CancellationToken ct)
     {

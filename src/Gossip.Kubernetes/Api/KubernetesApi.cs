@@ -77,6 +77,7 @@ sealed class KubernetesApi
             Tokens = identities?.Tokens ?? (keys is null ? null : new BearerTokens(keys, cluster)),
         };
         Histories = cluster.Histories;
+        Adapters = new MetricsClient(cluster, aggregator);
         dashboard = new DashboardEndpoints(cluster, authorizer);
         route = new(() => Routes.Build(routes =>
         {
@@ -99,6 +100,9 @@ sealed class KubernetesApi
     public Func<HttpRequest, ApiAnswer?>? Filter { get; init; }
 
     internal Histories Histories { get; }
+
+    /// <summary>For the autoscalers of its node, and of nodes without an API server.</summary>
+    internal MetricsClient Adapters { get; }
 
     /// <summary>Those of the server, which it tells of each.</summary>
     internal Connections Connections { get; } = new(ApiServer.ConnectionsMax, ApiServer.Reserve);

@@ -40,8 +40,10 @@ sealed class HorizontalPodAutoscalerKind() : StoredKind(typeof(V2HorizontalPodAu
     static string TargetsOf(JsonObject scaler)
     {
         var current = scaler.Below("status", "currentMetrics") as JsonArray ?? [];
-        var wanted = (scaler.Below("spec", "metrics") as JsonArray ?? []).Select(metric =>
+        var wanted = (scaler.Below("spec", "metrics") as JsonArray ?? []).Select((metric, at) =>
         {
+            if (metric.Below("type").AsText().ToLowerInvariant() is ("pods" or "object" or "external") and var type)
+                return TargetOf(type, metric.Below(type, "target"), current.ElementAtOrDefault(at).Below(type, "current"));
             var resource = ResourceOf(metric);
             var name = resource.Below("name").AsText();
             var known = current.Select(ResourceOf).FirstOrDefault(one => one.Below("name").AsText() == name
@@ -51,7 +53,19 @@ sealed class HorizontalPodAutoscalerKind() : StoredKind(typeof(V2HorizontalPodAu
                 : $"{name}: {(known.Below("current", "averageValue").AsText() is { Length: > 0 } value ? value : "<unknown>")}"
                     + $"/{resource.Below("target", "averageValue")}";
         }).ToArray();
-        return wanted.Length == 0 ? "<none>" : string.Join(", ", wanted);
+        return wanted.Length switch
+        {
+            0 => "<none>",
+            <= 2 => string.Join(", ", wanted),
+            _ => $"{wanted[0]}, {wanted[1]} + {wanted.Length - 2} more...",
+        };
+    }
+
+    static string TargetOf(string type, JsonNode? target, JsonNode? current)
+    {
+        var field = target.Below("averageValue") is null ? "value" : "averageValue";
+        var suffix = field == "averageValue" && type != "pods" ? " (avg)" : "";
+        return $"{current.Below(field)?.ToString() ?? "<unknown>"}/{target.Below(field)}{suffix}";
     }
 
     static JsonNode? ResourceOf(JsonNode? metric) => metric.Below("resource") ?? metric.Below("containerResource");

@@ -251,6 +251,9 @@ public sealed class GossipOptions
     /// <summary>What pods show to the API; whoever serves one with users sets it.</summary>
     internal IPodCredentials? Credentials { get; set; }
 
+    /// <summary>Null on a node without an API server.</summary>
+    internal Node.Scaling.MetricsApiReader? MetricsApi { get; set; }
+
     internal IDictionary<string, Workload> Workloads { get; } = new SortedDictionary<string, Workload>(StringComparer.Ordinal);
 
     internal SortedDictionary<string, Node.Singletons.Singleton> Singletons { get; } = new(StringComparer.Ordinal);

@@ -16,6 +16,7 @@ using Gossip.Node.Loop;
 using Gossip.Node.Metrics;
 using Gossip.Node.Queues;
 using Gossip.Node.Runtimes;
+using Gossip.Node.Scaling;
 using Gossip.Node.Sealing;
 using Gossip.Node.Store;
 using Gossip.Node.Streams;
@@ -47,6 +48,7 @@ sealed class RunningNode
     readonly HostRules host;
     readonly ClaimSweeper claims;
     readonly UsageHistory usage;
+    readonly MetricReader readings;
     readonly RangeOptions ranges;
     readonly Action<NodeNote> note;
     readonly AbandonedNodes abandoned;
@@ -117,6 +119,7 @@ sealed class RunningNode
             {
                 Metrics = new NodeMetrics(Name, meter, own, kills, LookAsync),
                 History = usage = new UsageHistory(own, cancel => LookAsync(Look.AtNetworkPods, cancel)),
+                Readings = readings = new MetricReader(Loop, Traffic, new PodCalls(OpenSessionAsync), options.MetricsApi, note),
                 Volumes = Volumes,
             };
             Sockets?.SessionHandler = handler.ServeAsync;
@@ -244,21 +247,8 @@ sealed class RunningNode
 
     void OnCall(HostCall call)
     {
-        if (call is UsageCall usage) _ = Task.Run(() => MeasureAsync(usage));
+        if (call is UsageCall usage) _ = Task.Run(() => readings.MeasureAsync(usage, Pods, stop.Token));
         else host.Ask((HostQuestion)call);
-    }
-
-    /// <summary>If this fails, as when the node stops, the autoscaler tries again in its next period.</summary>
-    async Task MeasureAsync(UsageCall call)
-    {
-        try
-        {
-            Loop.Leave(NodeInput.PodReported(await Pods.MeasureAsync(call, stop.Token).ConfigureAwait(false)));
-        }
-        catch (Exception failed) when (failed is PodAccessException or OperationCanceledException)
-        {
-            if (!stop.IsCancellationRequested) note(new NodeNote(NoteLevel.Warning, "FailedGetResourceMetric", Name, failed.Message));
-        }
     }
 
     Task<SealedConnection> OpenSessionAsync(NodeAddress to, CancellationToken cancel) =>

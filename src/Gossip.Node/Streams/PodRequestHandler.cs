@@ -4,6 +4,7 @@ using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Wire;
 using Gossip.Node.Metrics;
+using Gossip.Node.Scaling;
 using MessagePack;
 
 namespace Gossip.Node.Streams;
@@ -34,6 +35,9 @@ sealed class PodRequestHandler(
 
     /// <inheritdoc cref="Metrics"/>
     public UsageHistory? History { get; init; }
+
+    /// <inheritdoc cref="Metrics"/>
+    public MetricReader? Readings { get; init; }
 
     /// <summary>Null on a node without one.</summary>
     public IVolumeService? Volumes { get; init; }
@@ -133,6 +137,11 @@ sealed class PodRequestHandler(
             case HistoryQuestion history:
                 var points = History is null ? [] : await History.ReadAsync(history.At, cancel).ConfigureAwait(false);
                 await console.Output.WriteAsync(UsagePoint.Write(points), cancel).ConfigureAwait(false);
+                return 0;
+            case ReadingsQuestion request:
+                if (Readings is null) throw new PodAccessException("the node has no metrics");
+                var readings = await Readings.ReadLocalAsync(request, cancel).ConfigureAwait(false);
+                await console.Output.WriteAsync(ReadingsCodec.Write(readings), cancel).ConfigureAwait(false);
                 return 0;
             case MetricsQuestion scrape:
                 if (Metrics is null) throw new PodAccessException("the node has no metrics");

@@ -15,11 +15,17 @@ internal sealed class SimLoad(World world)
     /// <summary>A node that gets no measurements scales nothing.</summary>
     public Predicate<SimNode> IsMeasuredBy { get; set; } = _ => true;
 
+    /// <summary>The value of any other metric.</summary>
+    public Func<MetricQuery, MetricReading> Read { get; set; } = _ => MetricReading.Failed("nothing serves it");
+
     /// <summary>Pods on a machine whose node is down are left out.</summary>
     public UsageMeasured Measure(UsageCall call)
     {
         var running = call.Pods.Where(pod => world.Nodes.Any(node => node.IsUp && node.Runtime.Pods.ContainsKey(pod))).ToArray();
-        return new UsageMeasured(call.Number, [.. running.Select(pod => (pod, Usage(pod, Total / 1000.0 / running.Length)))]);
+        return new UsageMeasured(call.Number, [.. running.Select(pod => (pod, Usage(pod, Total / 1000.0 / running.Length)))])
+        {
+            Readings = [.. call.Queries.Select(query => (query, Read(query)))],
+        };
     }
 
     ImmutableArray<ContainerUsage> Usage(PodRun pod, double cores)

@@ -44,8 +44,6 @@ sealed class NotActedOnRule : ManifestRule
             "glusterfs", "iscsi", "photonPersistentDisk", "portworxVolume", "quobyte", "rbd", "scaleIO", "storageos",
             "volumeAttributesClassName", "volumeMode=Filesystem", "vsphereVolume"),
         [typeof(V1LocalVolumeSource)] = Of("fsType"),
-        [typeof(V2MetricSpec)] = Of("external", "object", "pods"),
-        [typeof(V2MetricTarget)] = Of("value"),
         [typeof(V1ServiceAccount)] = Of("secrets"),
         [typeof(V1StorageClass)] = Of("allowVolumeExpansion=true", "allowedTopologies", "mountOptions", "parameters"),
         [typeof(V1RuntimeClass)] = Of("handler", "overhead", "scheduling"),

@@ -11,7 +11,8 @@ namespace Gossip.Kubernetes.Metrics.State;
 /// <summary>The metrics of the kinds that make or scale pods.</summary>
 static class WorkloadSeries
 {
-    static readonly (string Field, string Type)[] TargetTypes = [("averageUtilization", "utilization"), ("averageValue", "average")];
+    static readonly (string Field, string Type)[] TargetTypes =
+        [("averageUtilization", "utilization"), ("averageValue", "average"), ("value", "value")];
 
     public static IEnumerable<KindSeries> All => [Deployments, ReplicaSets, StatefulSets, DaemonSets, Jobs, CronJobs, .. Autoscalers];
 
@@ -91,9 +92,9 @@ static class WorkloadSeries
             .Field("spec_max_replicas", "spec.maxReplicas")
             .Field("status_current_replicas", "status.currentReplicas")
             .Field("status_desired_replicas", "status.desiredReplicas")
-            .Add("spec_target_metric", "The targets of resource metrics.", (text, row) =>
+            .Add("spec_target_metric", "The targets of its metrics.", (text, row) =>
                 WriteTargets(text, row, row.Shown.Below("spec", "metrics"), "target"))
-            .Add("status_target_metric", "The current values of resource metrics.", (text, row) =>
+            .Add("status_target_metric", "The current values of its metrics.", (text, row) =>
                 WriteTargets(text, row, row.Shown.Below("status", "currentMetrics"), "current")),
         // The name in kube-state-metrics 1, which widely used dashboards still count.
         new KindSeries(HorizontalPodAutoscalerKind.Instance, "hpa") { Prefix = "kube_hpa" }.Labels(),
@@ -119,10 +120,12 @@ static class WorkloadSeries
 
     static void WriteTargets(MetricsText text, ObjectRow row, JsonNode? metrics, string part)
     {
-        var resources = (metrics as JsonArray ?? []).Select(metric => metric.Below("resource")).OfType<JsonObject>();
-        foreach (var resource in resources.DistinctBy(one => one["name"].AsText()))
+        static string NameOf(JsonNode source) => (source.Below("name") ?? source.Below("metric", "name")).AsText();
+        var sources = (metrics as JsonArray ?? [])
+            .Select(metric => metric.Below("resource") ?? metric.Below("pods") ?? metric.Below("object") ?? metric.Below("external"));
+        foreach (var source in sources.OfType<JsonNode>().DistinctBy(NameOf))
             foreach (var (field, type) in TargetTypes)
-                if (KindSeries.NumberOf(resource.Below(part, field)) is { } value)
-                    text.Series(row.Labels).Label("metric_name", resource["name"].AsText()).Label("metric_target_type", type).Value(value);
+                if (KindSeries.NumberOf(source.Below(part, field)) is { } value)
+                    text.Series(row.Labels).Label("metric_name", NameOf(source)).Label("metric_target_type", type).Value(value);
     }
 }

@@ -5,15 +5,31 @@ using Gossip.Core.Tables;
 namespace Gossip.Core.Workloads.Scaling;
 
 /// <summary>A pod of the target, and where it runs; null while it has no node.</summary>
-readonly record struct ScaledPod(Slot Slot, Admission? Placed);
+readonly record struct ScaledPod(Slot Slot, Admission? Placed)
+{
+    public bool IsReady => Placed is { Status: { Phase: PodPhase.Running, Ready: true } };
+}
 
 /// <summary>One decision of a HorizontalPodAutoscaler, which it explains in its status with Kubernetes' conditions.</summary>
-sealed class ScalingDecision(ScalingTerms terms, ScalingStatus status, ScalingHistory history, PodMeter meter, Now now)
+sealed class ScalingDecision(ScalingTerms terms, ScalingStatus status, ScalingHistory history, Now now)
 {
     const string AbleToScale = "AbleToScale", ScalingActive = "ScalingActive";
 
     /// <summary>What happened, if it is worth an event.</summary>
     public ControllerEvent? Event { get; private set; }
+
+    /// <summary>The first measurement of CPU never has a value, which is not worth an event.</summary>
+    public bool IsFirst { get; init; }
+
+    /// <summary>Nor is any missing value just after the target has woken.</summary>
+    public bool IsWaking { get; init; }
+
+    public void LeaveAsleep(int current)
+    {
+        status.SetCondition(ScalingActive, false, "ScalingDisabled", "scaling is disabled while the target sleeps");
+        status.SetMetrics([]);
+        status.SetReplicas(current, current);
+    }
 
     public void FailToFind() => Fail(AbleToScale, "FailedGetScale",
         $"the HPA controller was unable to get the target's current scale: {terms.Target.Kind} \"{terms.Target.Name}\" "
@@ -21,7 +37,7 @@ sealed class ScalingDecision(ScalingTerms terms, ScalingStatus status, ScalingHi
 
     /// <param name="rival">Another autoscaler of the same target, if there is one.</param>
     /// <returns>The replica count that the target is to have.</returns>
-    public int Decide(int current, ScaledPod[] pods, string? rival)
+    public int Decide(int current, MetricResult[] results, string? rival)
     {
         status.SetCondition(AbleToScale, true, "SucceededGetScale", "the HPA controller was able to get the target's current scale");
         var (next, why) = (current, "");
@@ -31,7 +47,7 @@ sealed class ScalingDecision(ScalingTerms terms, ScalingStatus status, ScalingHi
         else if (current > terms.Max) (next, why) = (terms.Max, "Current number of replicas above Spec.MaxReplicas");
         else if (current < terms.Min) (next, why) = (terms.Min, "Current number of replicas below Spec.MinReplicas");
         else if (rival is not null) Fail(ScalingActive, "AmbiguousSelector", $"the target's pods are also controlled by the HPA {rival}");
-        else if (Recommend(current, pods) is var (recommendation, metric))
+        else if (Recommend(current, results) is var (recommendation, metric))
         {
             next = Normalize(current, recommendation);
             why = next > current ? $"{metric} above target" : "All metrics below target";
@@ -46,38 +62,20 @@ sealed class ScalingDecision(ScalingTerms terms, ScalingStatus status, ScalingHi
     }
 
     /// <summary>The greatest count that a metric needs. A metric without a value may need more, so it prevents a scale-down.</summary>
-    (int Replicas, string Metric)? Recommend(int current, ScaledPod[] pods)
+    (int Replicas, string Metric)? Recommend(int current, MetricResult[] results)
     {
-        var results = terms.Metrics.Select(metric => (Metric: metric, Measure: Measure(metric, current, pods))).ToArray();
         status.SetMetrics(results);
-        var (greatest, measure) = results.MaxBy(one => one.Measure?.Replicas ?? -1);
-        if (results.FirstOrDefault(one => one.Measure is null).Metric is { } failed && !(measure?.Replicas >= current))
+        var greatest = results.MaxBy(one => one.Measure?.Replicas ?? -1)!;
+        if (results.FirstOrDefault(one => !one.IsComplete) is { } failed && !(greatest.Measure?.Replicas >= current))
         {
-            var problem = ProblemOf(failed, pods);
-            Fail(ScalingActive, $"FailedGet{failed.Type}Metric", "the HPA was unable to compute the replica count: "
-                + (problem ?? "did not receive metrics for targeted pods (pods might be unready)"));
-            if (problem is null && !meter.IsWarm) Event = null; // the first measurement of CPU never has a value
+            Fail(ScalingActive, $"FailedGet{failed.Metric.Type}Metric", "the HPA was unable to compute the replica count: "
+                + (failed.Problem ?? "did not receive metrics for targeted pods (pods might be unready)"));
+            if (IsWaking || (IsFirst && failed.Problem is null)) Event = null;
             return null;
         }
-        var name = $"{greatest.Resource} resource{(greatest.Utilization is null ? "" : " utilization (percentage of request)")}";
+        var name = greatest.Metric.Description;
         status.SetCondition(ScalingActive, true, "ValidMetricFound", $"the HPA was able to calculate a replica count from {name}");
-        return (measure!.Value.Replicas, name);
-    }
-
-    ScalingMeasure? Measure(ScalingMetric metric, int current, ScaledPod[] pods) => ProblemOf(metric, pods) is not null
-        ? null
-        : ScalingMeasure.Of(metric, terms, current, [.. pods.Select(pod => meter.Of(pod.Slot.Template, pod.Placed, metric, now.Wall))]);
-
-    static string? ProblemOf(ScalingMetric metric, ScaledPod[] pods)
-    {
-        if (metric is not { Type: "Resource" or "ContainerResource", Resource: "cpu" or "memory" })
-            return "only the cpu and memory of pods are measured";
-        if (metric.Utilization is null) return metric.Average > 0 ? null : "the metric has neither averageUtilization nor averageValue";
-        return (
-            from pod in pods
-            from container in PodMeter.ContainersOf(pod.Slot.Template, metric)
-            where PodMeter.RequestOf(container, metric) == 0
-            select $"missing request for {metric.Resource} in container {container.Name} of Pod {pod.Slot.Name}").FirstOrDefault();
+        return (greatest.Measure!.Value.Replicas, name);
     }
 
     int Normalize(int current, int recommendation)

@@ -1,12 +1,12 @@
 namespace Gossip.Core.Workloads.Scaling;
 
-/// <summary>A pod's part in a metric, in millicores or bytes.</summary>
+/// <summary>A pod's part in a metric, in thousandths or bytes.</summary>
 /// <param name="Used">Null if it was not measured.</param>
 /// <param name="IsStarting">What it uses says nothing yet about the load.</param>
 readonly record struct PodLoad(long? Used, long Requested, bool IsStarting = false);
 
 /// <summary>How pods stand to one metric, and how many replicas would meet it.</summary>
-/// <param name="Average">Of the pods that were measured.</param>
+/// <param name="Average">Of the pods that were measured. For a target of the type <c>Value</c>, the whole value.</param>
 /// <param name="Utilization">In percent of their requests; null for a target that is an amount.</param>
 readonly record struct ScalingMeasure(int Replicas, long Average, int? Utilization)
 {
@@ -18,7 +18,6 @@ readonly record struct ScalingMeasure(int Replicas, long Average, int? Utilizati
     /// <returns>Null if no pod was measured.</returns>
     public static ScalingMeasure? Of(ScalingMetric metric, ScalingTerms terms, int current, IReadOnlyCollection<PodLoad> pods)
     {
-        bool IsMet(double ratio) => ratio <= 1 + terms.Up.Tolerance && ratio >= 1 - terms.Down.Tolerance;
         List<PodLoad> counted = [.. pods.Where(pod => pod is { IsStarting: false, Used: not null })];
         if (counted.Count == 0) return null;
         var (ratio, utilization) = Ratio(metric, counted);
@@ -31,11 +30,29 @@ readonly record struct ScalingMeasure(int Replicas, long Average, int? Utilizati
                 Used = metric.Utilization is { } percent ? (long)(pod.Requested * (Math.Max(100, percent) / 100.0)) : metric.Average,
             }));
         var (assumed, _) = Ratio(metric, counted);
-        if (IsMet(assumed) || ratio > 1 != assumed > 1) return measure;
-        var replicas = (int)Math.Min(int.MaxValue, Math.Ceiling(assumed * counted.Count));
+        if (IsMet(assumed, terms) || ratio > 1 != assumed > 1) return measure;
+        var replicas = RoundUp(assumed * counted.Count);
         var isReversed = counted.Count > measured && (assumed > 1 ? replicas < current : replicas > current);
         return isReversed ? measure : measure with { Replicas = replicas };
     }
+
+    /// <summary>Kubernetes' algorithm for a metric that has one value for the whole workload.</summary>
+    /// <param name="pods">How many the target has, ready or not.</param>
+    public static ScalingMeasure OfTotal(ScalingMetric metric, ScalingTerms terms, int current, long total, int pods, int ready)
+    {
+        if (metric.Total is { } target)
+        {
+            var ratio = (double)total / target;
+            return new ScalingMeasure(IsMet(ratio, terms) ? current : RoundUp(ratio * ready), total, null);
+        }
+        var needed = (double)total / metric.Average;
+        var replicas = pods > 0 && IsMet(needed / pods, terms) ? pods : RoundUp(needed);
+        return new ScalingMeasure(replicas, (long)Math.Ceiling((double)total / Math.Max(1, pods)), null);
+    }
+
+    static bool IsMet(double ratio, ScalingTerms terms) => ratio <= 1 + terms.Up.Tolerance && ratio >= 1 - terms.Down.Tolerance;
+
+    static int RoundUp(double replicas) => (int)Math.Clamp(Math.Ceiling(replicas), 0, int.MaxValue);
 
     static (double Ratio, int? Utilization) Ratio(ScalingMetric metric, List<PodLoad> pods)
     {

@@ -39,17 +39,36 @@ sealed class ScalingStatus(ReadOnlyMemory<byte> stored, WallTime now)
     }
 
     /// <summary>kubectl pairs the entries with the spec's by position, so a metric without a value has an empty one.</summary>
-    public void SetMetrics(IEnumerable<(ScalingMetric Metric, ScalingMeasure? Measure)> metrics) =>
+    public void SetMetrics(IEnumerable<MetricResult> metrics) =>
         status["currentMetrics"] = new JsonArray([.. metrics.Select(one => (JsonNode)Show(one.Metric, one.Measure))]);
 
     static JsonObject Show(ScalingMetric metric, ScalingMeasure? value)
     {
         if (value is not { } measure) return new JsonObject { ["type"] = "" };
+        if (metric.Query is not null) return ShowQueried(metric, measure);
         var average = metric.IsCpu ? measure.Average : measure.Average >> 10 << 10;
         var current = new JsonObject { ["averageValue"] = ResourceList.Format(metric.Resource, average) };
         if (measure.Utilization is { } percent) current["averageUtilization"] = percent;
         var source = new JsonObject { ["name"] = metric.Resource, ["current"] = current };
         if (metric.Container.Length > 0) source["container"] = metric.Container;
         return new JsonObject { ["type"] = metric.Type, [metric.Container.Length > 0 ? "containerResource" : "resource"] = source };
+    }
+
+    static JsonObject ShowQueried(ScalingMetric metric, ScalingMeasure measure)
+    {
+        var source = JsonObject.Create(metric.Source)!;
+        source.Remove("target");
+        source["current"] = new JsonObject { [metric.Total is null ? "averageValue" : "value"] = FormatMilli(measure.Average) };
+        return new JsonObject { ["type"] = metric.Type, [metric.Type.ToLowerInvariant()] = source };
+    }
+
+    /// <summary>A quantity in its canonical form, with the largest suffix that keeps it whole.</summary>
+    static string FormatMilli(long amount)
+    {
+        if (amount == 0) return "0";
+        ReadOnlySpan<string> suffixes = ["m", "", "k", "M", "G", "T", "P"];
+        var step = 0;
+        for (; amount % 1000 == 0; step++) amount /= 1000;
+        return string.Create(CultureInfo.InvariantCulture, $"{amount}{suffixes[step]}");
     }
 }

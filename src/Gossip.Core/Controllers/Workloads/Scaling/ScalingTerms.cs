@@ -5,18 +5,6 @@ using Gossip.Core.Tables.Quotas;
 
 namespace Gossip.Core.Workloads.Scaling;
 
-/// <summary>What pods are to use of one resource on average.</summary>
-/// <param name="Type">Only <c>Resource</c> and <c>ContainerResource</c> can be measured.</param>
-/// <param name="Container">The one that counts; empty for all.</param>
-/// <param name="Utilization">In percent of their requests; null where <paramref name="Average"/> is the target.</param>
-/// <param name="Average">In millicores or bytes.</param>
-sealed record ScalingMetric(string Type, string Resource, string Container, int? Utilization, long Average)
-{
-    public bool IsCpu => Resource == "cpu";
-
-    public bool Counts(string container) => Container.Length == 0 || Container == container;
-}
-
 /// <summary>So many pods, or percent of them, may come or go within a period.</summary>
 readonly record struct ScalingPolicy(bool IsPercent, int Value, TimeSpan Period);
 
@@ -42,21 +30,36 @@ sealed record ScalingTerms(ObjectName Target, int Min, int Max, ImmutableArray<S
             Math.Min(min, Kinds.WorkloadSpec.ReplicasMax),
             Math.Min(Math.Max(min, Number(Field("maxReplicas")) ?? 1), Kinds.WorkloadSpec.ReplicasMax),
             Field("metrics") is { ValueKind: JsonValueKind.Array } metrics && metrics.GetArrayLength() > 0
-                ? [.. metrics.EnumerateArray().Select(ReadMetric)]
+                ? [.. metrics.EnumerateArray().Select(metric => ReadMetric(metric, @namespace))]
                 : [new ScalingMetric("Resource", "cpu", "", 80, 0)],
             ReadRules(Member(behavior, "scaleUp"), TimeSpan.Zero, [new(true, 100, Period), new(false, 4, Period)]),
             ReadRules(Member(behavior, "scaleDown"), TimeSpan.FromMinutes(5), [new(true, 100, Period)]));
     }
 
-    static ScalingMetric ReadMetric(JsonElement metric)
+    static ScalingMetric ReadMetric(JsonElement metric, string @namespace)
     {
         var type = JsonTexts.Text(metric, "type") ?? "";
+        if (type is "Pods" or "Object" or "External") return ReadQueried(type, Member(metric, type.ToLowerInvariant()), @namespace);
         var source = Member(metric, type == "ContainerResource" ? "containerResource" : "resource");
         var (resource, target) = (JsonTexts.Text(source, "name") ?? "", Member(source, "target"));
         return new ScalingMetric(
             type, resource, JsonTexts.Text(source, "container") ?? "",
             Number(Member(target, "averageUtilization")) is > 0 and var percent ? percent : null,
             ResourceList.Parse(resource, Scalar(Member(target, "averageValue"))) ?? 0);
+    }
+
+    static ScalingMetric ReadQueried(string type, JsonElement source, string @namespace)
+    {
+        var target = Member(source, "target");
+        long Milli(string name) => Quantity.TryReadMilli(Scalar(Member(target, name)), out var amount, out _) ? amount : 0;
+        var isTotal = type != "Pods" && Milli("value") > 0 && (Milli("averageValue") == 0 || JsonTexts.Text(target, "type") == "Value");
+        return new ScalingMetric(type, "", "", null, isTotal ? 0 : Milli("averageValue"))
+        {
+            Total = isTotal ? Milli("value") : null,
+            Source = source,
+            Query = MetricQueries.Read(type, Member(source, "metric"), Member(source, "describedObject"), @namespace, out var problem),
+            Problem = problem,
+        };
     }
 
     static ScalingRules ReadRules(JsonElement rules, TimeSpan window, ImmutableArray<ScalingPolicy> usual) => new(
