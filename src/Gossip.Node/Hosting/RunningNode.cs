@@ -48,7 +48,6 @@ sealed class RunningNode
     readonly HostRules host;
     readonly ClaimSweeper claims;
     readonly UsageHistory usage;
-    readonly MetricReader readings;
     readonly RangeOptions ranges;
     readonly Action<NodeNote> note;
     readonly AbandonedNodes abandoned;
@@ -119,7 +118,7 @@ sealed class RunningNode
             {
                 Metrics = new NodeMetrics(Name, meter, own, kills, LookAsync),
                 History = usage = new UsageHistory(own, cancel => LookAsync(Look.AtNetworkPods, cancel)),
-                Readings = readings = new MetricReader(Loop, Traffic, new PodCalls(OpenSessionAsync), options.MetricsApi, note),
+                Readings = Readings = new MetricReader(Loop, Traffic, new PodCalls(OpenSessionAsync), options.MetricsApi, note),
                 Volumes = Volumes,
             };
             Sockets?.SessionHandler = handler.ServeAsync;
@@ -163,6 +162,7 @@ sealed class RunningNode
     public HostFeatures Features { get; }
     public System.Diagnostics.Metrics.Meter Meter => meter.Meter;
     public PodAccess Pods { get; }
+    public MetricReader Readings { get; }
     public ServiceTraffic Traffic { get; }
     public IImageService? Images { get; }
     public IVolumeService? Volumes { get; }
@@ -247,7 +247,7 @@ sealed class RunningNode
 
     void OnCall(HostCall call)
     {
-        if (call is UsageCall usage) _ = Task.Run(() => readings.MeasureAsync(usage, Pods, stop.Token));
+        if (call is UsageCall usage) _ = Task.Run(() => Readings.MeasureAsync(usage, Pods, stop.Token));
         else host.Ask((HostQuestion)call);
     }
 

@@ -55,7 +55,8 @@ sealed class MetricReader(NodeLoop loop, ServiceTraffic traffic, PodCalls calls,
             _ => Task.FromResult(MetricReading.Failed("a node has an ApiUrl but no API server: call AddGossipApi there")),
         }));
 
-    async Task<MetricReading> ReadAsync(MetricQuery query, CancellationToken stop)
+    /// <summary>For the whole cluster.</summary>
+    public async Task<MetricReading> ReadAsync(MetricQuery query, CancellationToken stop)
     {
         if (query.Source == MetricSource.Backlog) return await ReadBacklogAsync(query.Subject.Name, stop).ConfigureAwait(false);
         if (!query.IsBuiltIn && api is not null) return await api(query, stop).ConfigureAwait(false);

@@ -37,6 +37,24 @@ public class ScalingTests
     public void As_many_as_would_meet_the_target(int replicas, params int[] used) =>
         Assert.Equal(replicas, Replicas(used.Length, [.. used.Select(one => Uses(one))]));
 
+    /// <summary>Of four pods, three are ready.</summary>
+    [Theory]
+    [InlineData("value", 20, 6, 20_000), InlineData("value", 10, 4, 10_000), InlineData("value", -5, 0, -5000)]
+    [InlineData("averageValue", 43, 4, 10_750), InlineData("averageValue", 45, 5, 11_250), InlineData("averageValue", 0, 0, 0)]
+    public void One_value_for_the_whole_workload(string target, long value, int replicas, long shown)
+    {
+        var terms = Terms(metrics: $$"""[{"type":"External","external":{"metric":{"name":"m"},"target":{"{{target}}":10} } }]""");
+        Assert.Equal(new ScalingMeasure(replicas, shown, null), ScalingMeasure.OfTotal(terms.Metrics[0], terms, 4, value * 1000, 4, 3));
+    }
+
+    [Theory]
+    [InlineData("""{"type":"Pods"}""", "pods.metric.name is missing")]
+    [InlineData("""{"type":"Object","object":{"metric":{"name":"m"}}}""", "describedObject")]
+    [InlineData("""{"type":"Pods","pods":{"metric":{"name":"gossip_open_connections"}}}""", "a Service")]
+    [InlineData("""{"type":"External","external":{"metric":{"name":"gossip_queue_backlog"}}}""", "queue: NAME")]
+    public void An_incomplete_metric_says_what_it_needs(string metric, string problem) =>
+        Assert.Contains(problem, Terms(metrics: $"[{metric}]").Metrics[0].Problem, StringComparison.Ordinal);
+
     [Theory]
     [InlineData("0.05", 54, 3), InlineData("0.05", 46, 2), InlineData("500m", 70, 2)]
     public void The_tolerance_can_be_set(string tolerance, int used, int replicas) => Assert.Equal(
