@@ -1,15 +1,19 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Text.Json.Nodes;
+using Gossip.Cli.Demo;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Tests.Api;
 using Gossip.Kubernetes.Tests.Api.Pods;
+using Gossip.Node;
 using Gossip.Node.Jobs;
 using Gossip.Node.Queues;
 using Gossip.Node.Traffic;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace Gossip.Kubernetes.Tests.Webhooks;
 
@@ -96,6 +100,25 @@ public sealed class ScalingMetricsTests : IAsyncLifetime
         Assert.Equal(1_999_000, (await ReadAsync(MetricSource.ExternalApi, "lag", Web)).Total);
         Assert.Contains("no values", (await ReadAsync(MetricSource.ExternalApi, "none", Web)).Problem);
         Assert.Contains("invalid value", (await ReadAsync(MetricSource.ExternalApi, "broken", Web)).Problem);
+    }
+
+    [Fact]
+    public async Task A_host_app_with_an_API_server_reads_adapters_itself()
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddGossip(options =>
+        {
+            options.Keyring = Node.Sealing.Keyring.Generate();
+            options.BindAddress = "127.0.0.1";
+            options.Port = 0;
+        });
+        builder.Services.AddGossipApi(FreePorts.Take());
+        using var host = builder.Build();
+        await host.StartAsync();
+        var reader = host.Services.GetRequiredService<GossipNode>().Current!.Readings;
+        var reading = await reader.ReadAsync(new MetricQuery(MetricSource.ExternalApi, "lag", Web), default);
+        await host.StopAsync();
+        Assert.Contains("no APIService serves external.metrics.k8s.io", reading.Problem);
     }
 
     async Task ServeAdapterAsync()
