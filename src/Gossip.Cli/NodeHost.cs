@@ -129,11 +129,9 @@ static class NodeHost
             Modules = [registry, new Volumes.Api.VolumesApi(() => node), new BackupApi(() => node)],
             Filter = options.IsWitness ? request => WitnessPaths.Reject(request, node?.Name ?? "this node") : null,
         };
-        var export = new Backups.ObjectExport(api, security);
-        if (!options.IsWitness) options.Volumes = new BackupSources(export.ListAsync, export.SaveAsync, () => node).CreateVolumeService;
+        if (!options.IsWitness) UseApi(options, api, security, () => node);
         await using var server = await ListenAsync(api, settings.Api, settings.ApiForPods);
         options.ApiUrl = UrlOf(server, options);
-        if (!options.IsWitness) options.MetricsApi = api.Adapters.ReadAsync;
         if (security is not null) GivePodsCredentials(options, security, server.PodUrl);
         await using var started = await StartAsync(settings, options, logs);
         node = started;
@@ -159,6 +157,14 @@ static class NodeHost
             throw new CliFailure($"node {started.Name} stopped after an error: {fault.Message}");
         }
         return 1;
+    }
+
+    /// <summary>Backups and autoscalers read through the node's own API.</summary>
+    static void UseApi(GossipOptions options, KubernetesApi api, ApiSecurity? security, Func<GossipNode?> node)
+    {
+        var export = new Backups.ObjectExport(api, security);
+        options.Volumes = new BackupSources(export.ListAsync, export.SaveAsync, node).CreateVolumeService;
+        options.MetricsApi = api.Adapters.ReadAsync;
     }
 
     static async Task StopAsync(GossipNode node, GossipOptions options, MachineShutdownWatch machine)

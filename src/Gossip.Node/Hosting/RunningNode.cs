@@ -114,13 +114,9 @@ sealed class RunningNode
             driver = network is null ? null : new NetworkDriver(Loop, network, Traffic, options);
             var kills = new OomKills(Loop);
             runtimes = new RuntimeHost(own, kills, app.Logger, driver is null ? null : driver.IsolateAsync) { Time = app.Time };
-            var handler = new PodRequestHandler(runtimes.RuntimeOf, AddressOfAsync, network, Images)
-            {
-                Metrics = new NodeMetrics(Name, meter, own, kills, LookAsync),
-                History = usage = new UsageHistory(own, cancel => LookAsync(Look.AtNetworkPods, cancel)),
-                Readings = Readings = new MetricReader(Loop, Traffic, new PodCalls(OpenSessionAsync), options.MetricsApi, note),
-                Volumes = Volumes,
-            };
+            usage = new UsageHistory(own, cancel => LookAsync(Look.AtNetworkPods, cancel));
+            Readings = new MetricReader(Loop, Traffic, new PodCalls(OpenSessionAsync), options.MetricsApi, note);
+            var handler = CreateHandler(new NodeMetrics(Name, meter, own, kills, LookAsync));
             Sockets?.SessionHandler = handler.ServeAsync;
             Sockets?.Owner = new TransportOwner(NodeId.Of(Name), PeersAsync, to => Loop.Leave(NodeInput.AddressChanged(to)), note);
             Pods = new PodAccess(NodeId.Of(Name), LookAsync, handler, new PodCalls(OpenSessionAsync));
@@ -131,6 +127,11 @@ sealed class RunningNode
             throw;
         }
     }
+
+    PodRequestHandler CreateHandler(NodeMetrics metrics) => new(runtimes.RuntimeOf, AddressOfAsync, network, Images)
+    {
+        Metrics = metrics, History = usage, Readings = Readings, Volumes = Volumes,
+    };
 
     WorkRunner CreateRunner() => new(Name, app, meter)
     {

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Gossip.Core.Kinds;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
@@ -30,7 +31,7 @@ static class MetricQueries
         };
         var subject = type switch
         {
-            "Pods" => new ObjectName("Pod", @namespace, MetricQuery.AllPods),
+            "Pods" => new ObjectName(PodKind.Kind, @namespace, MetricQuery.AllPods),
             "Object" => new ObjectName(JsonTexts.Text(described, "kind") ?? "", @namespace, JsonTexts.Text(described, "name") ?? ""),
             _ => new ObjectName("", @namespace, name == Backlog ? selector.Pairs["queue"] ?? "" : ""),
         };
@@ -38,7 +39,7 @@ static class MetricQueries
         problem = name switch
         {
             "" => $"{type.ToLowerInvariant()}.metric.name is missing",
-            Connections or Requests when subject.Kind != "Service" || group.Length > 0 || !selector.IsEmpty =>
+            Connections or Requests when ObjectKinds.Of(subject) is not ServiceKind || group.Length > 0 || !selector.IsEmpty =>
                 $"{name} needs the type Object, a Service as describedObject, and no selector",
             Backlog when type != "External" || !NameGrammar.IsDnsLabel(subject.Name) || selector.Pairs.Count + selector.Terms.Length > 1 =>
                 $"{name} needs the type External, and the selector {{matchLabels: {{queue: NAME}}}}",
