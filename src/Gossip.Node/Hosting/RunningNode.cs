@@ -16,6 +16,7 @@ using Gossip.Node.Loop;
 using Gossip.Node.Metrics;
 using Gossip.Node.Queues;
 using Gossip.Node.Runtimes;
+using Gossip.Node.Scaling;
 using Gossip.Node.Sealing;
 using Gossip.Node.Store;
 using Gossip.Node.Streams;
@@ -113,12 +114,9 @@ sealed class RunningNode
             driver = network is null ? null : new NetworkDriver(Loop, network, Traffic, options);
             var kills = new OomKills(Loop);
             runtimes = new RuntimeHost(own, kills, app.Logger, driver is null ? null : driver.IsolateAsync) { Time = app.Time };
-            var handler = new PodRequestHandler(runtimes.RuntimeOf, AddressOfAsync, network, Images)
-            {
-                Metrics = new NodeMetrics(Name, meter, own, kills, LookAsync),
-                History = usage = new UsageHistory(own, cancel => LookAsync(Look.AtNetworkPods, cancel)),
-                Volumes = Volumes,
-            };
+            usage = new UsageHistory(own, cancel => LookAsync(Look.AtNetworkPods, cancel));
+            Readings = new MetricReader(Loop, Traffic, new PodCalls(OpenSessionAsync), options.MetricsApi, note);
+            var handler = CreateHandler(new NodeMetrics(Name, meter, own, kills, LookAsync));
             Sockets?.SessionHandler = handler.ServeAsync;
             Sockets?.Owner = new TransportOwner(NodeId.Of(Name), PeersAsync, to => Loop.Leave(NodeInput.AddressChanged(to)), note);
             Pods = new PodAccess(NodeId.Of(Name), LookAsync, handler, new PodCalls(OpenSessionAsync)) { Traffic = Traffic };
@@ -129,6 +127,11 @@ sealed class RunningNode
             throw;
         }
     }
+
+    PodRequestHandler CreateHandler(NodeMetrics metrics) => new(runtimes.RuntimeOf, AddressOfAsync, network, Images)
+    {
+        Metrics = metrics, History = usage, Readings = Readings, Volumes = Volumes,
+    };
 
     WorkRunner CreateRunner() => new(Name, app, meter)
     {
@@ -160,6 +163,7 @@ sealed class RunningNode
     public HostFeatures Features { get; }
     public System.Diagnostics.Metrics.Meter Meter => meter.Meter;
     public PodAccess Pods { get; }
+    public MetricReader Readings { get; }
     public ServiceTraffic Traffic { get; }
     public IImageService? Images { get; }
     public IVolumeService? Volumes { get; }
@@ -244,21 +248,8 @@ sealed class RunningNode
 
     void OnCall(HostCall call)
     {
-        if (call is UsageCall usage) _ = Task.Run(() => MeasureAsync(usage));
+        if (call is UsageCall usage) _ = Task.Run(() => Readings.MeasureAsync(usage, Pods, stop.Token));
         else host.Ask((HostQuestion)call);
-    }
-
-    /// <summary>If this fails, as when the node stops, the autoscaler tries again in its next period.</summary>
-    async Task MeasureAsync(UsageCall call)
-    {
-        try
-        {
-            Loop.Leave(NodeInput.PodReported(await Pods.MeasureAsync(call, stop.Token).ConfigureAwait(false)));
-        }
-        catch (Exception failed) when (failed is PodAccessException or OperationCanceledException)
-        {
-            if (!stop.IsCancellationRequested) note(new NodeNote(NoteLevel.Warning, "FailedGetResourceMetric", Name, failed.Message));
-        }
     }
 
     Task<SealedConnection> OpenSessionAsync(NodeAddress to, CancellationToken cancel) =>
