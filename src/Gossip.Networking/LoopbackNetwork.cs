@@ -84,6 +84,12 @@ public sealed class LoopbackNetwork : IPodNetwork
                 yield return new IPEndPoint(IPAddress.Parse(terms.SeenByPods(address.Value).ToString()), port);
     }
 
+    /// <summary>The proxies count for themselves. What they cannot see is taken to be in use.</summary>
+    Dictionary<ObjectName, int> IPodNetwork.CountConnections(Predicate<ObjectName> maySleep)
+    {
+        lock (proxies) return proxies.Bypassed.ToDictionary(service => service, _ => 0);
+    }
+
     /// <summary>It has no routes and no rules that could differ from the plan.</summary>
     Task<ImmutableArray<NetworkFinding>> IPodNetwork.CheckAsync(CancellationToken cancel)
     {

@@ -15,6 +15,9 @@ sealed class ConnectionForwarder(Relay? relay, CancellationToken cut)
     const int BufferSize = 32 * 1024;
     static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(3);
 
+    /// <summary>As long as the kernel tracks such a connection.</summary>
+    static readonly TimeSpan HalfClosedTimeout = TimeSpan.FromMinutes(1);
+
     readonly BackendPicker picker = new();
 
     /// <summary>Calls back for each connection until the listener is closed, and closes the connection afterwards.</summary>
@@ -40,7 +43,8 @@ sealed class ConnectionForwarder(Relay? relay, CancellationToken cut)
 
     /// <param name="counted">Null if the balancer is not a Service's.</param>
     /// <param name="prepare">Called before a socket connects to a backend. If it returns false, that attempt has failed.</param>
-    public async Task ForwardAsync(Socket caller, Balancer balancer, IServiceConnection? counted, Func<Socket, Backend, bool>? prepare = null)
+    public async Task ForwardAsync(
+        Socket caller, Balancer balancer, IServiceConnection? counted, Func<Socket, Backend, bool>? prepare = null)
     {
         caller.NoDelay = true;
         var address = ((IPEndPoint)caller.RemoteEndPoint!).Address;
@@ -48,7 +52,7 @@ sealed class ConnectionForwarder(Relay? relay, CancellationToken cut)
         {
             balancer = counted?.Route() ?? balancer;
             foreach (var backend in picker.For(balancer, address))
-                if (await TryJoinAsync(caller, backend, prepare).ConfigureAwait(false)) return;
+                if (await TryJoinAsync(caller, backend, counted, prepare).ConfigureAwait(false)) return;
         }
         while (counted is not null && await counted.WaitAsync(wasRefused: !balancer.To.IsEmpty, cut).ConfigureAwait(false));
         if (balancer.MaySleep) Reset(caller);
@@ -69,7 +73,7 @@ sealed class ConnectionForwarder(Relay? relay, CancellationToken cut)
     }
 
     /// <returns>False when the pod refused, and nothing of the caller's has been read.</returns>
-    async Task<bool> TryJoinAsync(Socket caller, Backend backend, Func<Socket, Backend, bool>? prepare)
+    async Task<bool> TryJoinAsync(Socket caller, Backend backend, IServiceConnection? counted, Func<Socket, Backend, bool>? prepare)
     {
         if (backend.Far is { } far && relay is not null)
         {
@@ -89,7 +93,13 @@ sealed class ConnectionForwarder(Relay? relay, CancellationToken cut)
         {
             return false;
         }
-        await Task.WhenAll(PumpAsync(caller, pod), PumpAsync(pod, caller)).ConfigureAwait(false);
+        var sending = PumpAsync(caller, pod);
+        await PumpAsync(pod, caller).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        // A client's pool may never notice that the pod has closed its side.
+        await sending.WaitAsync(HalfClosedTimeout, cut).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        counted?.Dispose();
+        await sending.ConfigureAwait(false);
         return true;
     }
 

@@ -17,6 +17,9 @@ sealed class ServiceProxies(Action<NodeNote> note, Relay? relay) : IDisposable
     public int Count => proxies.Count;
     public IServiceTraffic? Traffic { get; init; }
 
+    /// <summary>Services that may sleep, and whose own process has their port. Their connections pass no proxy.</summary>
+    public HashSet<ObjectName> Bypassed { get; } = [];
+
     /// <summary>A port that another program had is not tried again, or that program would find it taken after a restart.</summary>
     public bool LeavesTakenPorts { get; init; }
 
@@ -26,13 +29,15 @@ sealed class ServiceProxies(Action<NodeNote> note, Relay? relay) : IDisposable
         var left = proxies.Keys.ToHashSet();
         var reported = failed;
         failed = [];
+        Bypassed.Clear();
         foreach (var (balancer, at) in places.Where(place => place.Balancer.Protocol != PortProtocol.Sctp))
         {
             var key = (balancer.Protocol, at);
             // A loopback-only port often takes over from its own pod's host port.
             if (LeavesTakenPorts && !balancer.IsOnLoopbackOnly && reported.Contains(key)) failed.Add(key);
             // Where nobody listens, callers are refused.
-            if (balancer is { To.IsEmpty: true, MaySleep: false } || failed.Contains(key)) continue;
+            var holds = balancer.MaySleep && (at.Port != balancer.UntriedPort || proxies.ContainsKey(key));
+            if (balancer.To.IsEmpty && !holds || failed.Contains(key)) continue;
             left.Remove(key);
             try
             {
@@ -41,8 +46,12 @@ sealed class ServiceProxies(Action<NodeNote> note, Relay? relay) : IDisposable
             }
             catch (SocketException taken)
             {
+                var isBypassed = balancer.MaySleep && taken.SocketErrorCode == SocketError.AddressAlreadyInUse
+                    && balancer.To.Any(pod => pod.Port == at.Port && IPAddress.IsLoopback(SharedSocket.PlaceOf(pod).Address));
+                if (isBypassed) Bypassed.Add(balancer.Service!.Value);
+                var remedy = isBypassed ? ". It cannot sleep: give the Service another port than the process, or listen on $POD_IP" : "";
                 if (failed.Add(key) && !reported.Contains(key))
-                    note(new NodeNote(NoteLevel.Warning, "ServiceNotOpened", balancer.Name, $"{at}: {taken.Message}"));
+                    note(new NodeNote(NoteLevel.Warning, "ServiceNotOpened", balancer.Name, $"{at}: {taken.Message}{remedy}"));
             }
         }
         foreach (var gone in left)

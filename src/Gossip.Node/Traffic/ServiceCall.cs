@@ -23,6 +23,7 @@ sealed class ServiceCall : IDisposable
     readonly ServiceLoad load;
     readonly long startedAt;
     long? refusedAt;
+    bool hasEnded;
 
     public ServiceCall(ServiceTraffic traffic, ObjectName service, ServiceLoad load)
     {
@@ -66,7 +67,10 @@ sealed class ServiceCall : IDisposable
         }
     }
 
-    public void Dispose() => traffic.Counters.Remove(service, load);
+    public void Dispose()
+    {
+        if (!Interlocked.Exchange(ref hasEnded, true)) traffic.Counters.Remove(service, load);
+    }
 
     bool HasEndpoints() => Routes.View.EndpointIndex.Find(service) is { Ready.IsEmpty: false };
 

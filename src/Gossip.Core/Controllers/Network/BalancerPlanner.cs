@@ -58,6 +58,7 @@ sealed class BalancerPlanner
                     Service = name,
                     ServicePort = port.Number,
                     MaySleep = port.Protocol == PortProtocol.Tcp && !isLocal && sleepers.MaySleep(name),
+                    UntriedPort = sleepers.Behind(name) is [{ State.MinEpoch.Value: 0 } first, ..] ? port.On(first.Template) : default,
                 };
             if (spec is { HasAddress: true, Address: { } address })
                 yield return Make("", [new Frontend(address, port.Number)], spec.IsLocalInside, showsCaller: true);

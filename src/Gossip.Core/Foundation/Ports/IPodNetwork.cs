@@ -179,6 +179,11 @@ sealed record Balancer(
     /// <summary>While it has no backends, TCP connections are held and wake the Service.</summary>
     public bool MaySleep { get; init; }
 
+    /// <summary>
+    /// The port of pods that have never slept; else 0. A process may open it on all addresses, so no proxy must take it before they do.
+    /// </summary>
+    public ushort UntriedPort { get; init; }
+
     /// <summary>The callers that it accepts; null for all.</summary>
     public ImmutableArray<Ipv4Range>? Sources { get; init; }
 
@@ -202,7 +207,8 @@ sealed record Balancer(
         && Protocol == other.Protocol && AffinitySeconds == other.AffinitySeconds
         && Sources.HasValue == other.Sources.HasValue && (Sources ?? []).AsSpan().SequenceEqual((other.Sources ?? []).AsSpan())
         && KeepsClients == other.KeepsClients && ShowsCaller == other.ShowsCaller
-        && IsOnLoopback == other.IsOnLoopback && KeepsPort == other.KeepsPort && MaySleep == other.MaySleep
+        && IsOnLoopback == other.IsOnLoopback && KeepsPort == other.KeepsPort
+        && MaySleep == other.MaySleep && UntriedPort == other.UntriedPort
         && At.AsSpan().SequenceEqual(other.At.AsSpan()) && To.AsSpan().SequenceEqual(other.To.AsSpan());
 
     /// <inheritdoc/>
