@@ -64,6 +64,25 @@ public sealed class LoopbackNetworkTests : IAsyncDisposable
     }
 
     [Fact]
+    public void A_process_that_takes_the_port_of_its_service_can_start_and_counts_as_in_use()
+    {
+        var name = new ObjectName("Service", "default", "web");
+        var starting = new Balancer("web", PortProtocol.Tcp, [new Frontend(Service, 18_061)], [], false, true)
+        {
+            Service = name,
+            MaySleep = true,
+            UntriedPort = 18_061,
+        };
+        network.Apply(new NetworkPlan([starting], [], [], []));
+        using var process = new TcpListener(Seen, 18_061);
+        process.Start();
+
+        network.Apply(new NetworkPlan([starting with { To = [Web(1) with { Port = 18_061 }] }], [], [], []));
+        Assert.Equal([name], network.CountConnections(_ => true).Keys);
+        Assert.Contains("cannot sleep", Assert.Single(notes).ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Callers_are_shared_out_and_a_pod_that_refuses_costs_them_nothing()
     {
         var (one, two) = (Web(1), Web(2));

@@ -65,8 +65,9 @@ sealed class WakeListener(IServiceTraffic? traffic) : IDisposable
         // Whoever calls this port directly has passed no Service's rules.
         var balancer = address == ranges.Resolver && port == Port ? null : frontends.Value.Find(PortProtocol.Tcp, address, port);
         using var counted = balancer?.Service is null ? null : traffic?.Accept(balancer, caller, port);
+        var forwarder = new ConnectionForwarder(relay: null, end.Token);
         if (counted is null) ConnectionForwarder.Reset(socket);
-        else await new ConnectionForwarder(relay: null, end.Token).ForwardAsync(socket, balancer!, counted, KeepSource).ConfigureAwait(false);
+        else await forwarder.ForwardAsync(socket, balancer!, counted, KeepSource).ConfigureAwait(false);
 
         // The pod, and the policies of its machine, must see the same caller as on the kernel's path.
         bool KeepSource(Socket outgoing, Backend pod)

@@ -96,7 +96,7 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
         new("sim", "--seed", ["--nodes", "3", "--pods", "2"], "5"),
         new("sim", "--any-rules", Small), new("sim", "--registers", Small), new("sim", "--json", Small),
         new("sim", "--deployments", Small), new("sim", "--no-faults", Small), new("sim", "--library", Small, "locks"),
-        new("sim", "--rotten-disks", Small), new("sim", "--from", Small, "7"),
+        new("sim", "--rotten-disks", Small), new("sim", "--sleep", Small), new("sim", "--from", Small, "7"),
         new("sim", "--only", ["--nodes", "3", "--pods", "2", "--seed", "5"], "none"),
         new("doctor", "--data", ["--data", "{data}"], "{folder}"), new("doctor", "--json", ["--data", "{data}"]),
         new("doctor", "--key-file", ["--data", "{data}"], "{new}"),

@@ -196,7 +196,7 @@ sealed class SleepController : INodePart, IMemberObserver, IRowObserver, ISlotOb
         return NodeId.None;
     }
 
-    /// <summary>Older nodes read a minimum epoch only from a pod's own facts, and would start runs that the others take for ended.</summary>
+    /// <summary>Older nodes read a minimum epoch only from a pod's own facts, and would start runs that others take for ended.</summary>
     void PublishMinEpoch(CatalogObject workload, Turn turn)
     {
         var state = StateOf(workload.Uid);

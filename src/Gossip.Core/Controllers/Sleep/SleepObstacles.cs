@@ -69,5 +69,6 @@ sealed class SleepObstacles(Catalog catalog, ServiceBook services, IMemberList m
         other is { IsAsleep: false, End: null, DesiredPods: > 0, Spec.Template: { } template }
         && template.PodAffinity.Required.Any(term =>
             term.Pods.Selector is { } selector && selector.Matches(sleeper.Template.Labels) && !selector.Matches(template.Labels)
-            && (term.Pods.NamespaceSelector is not null || term.Pods.IsIn(sleeper.Name.Namespace, other.Name.Namespace, _ => Labels.Empty)));
+            && (term.Pods.NamespaceSelector is not null
+                || term.Pods.IsIn(sleeper.Name.Namespace, other.Name.Namespace, _ => Labels.Empty)));
 }
