@@ -3,6 +3,7 @@ using Gossip.Bench.Peers;
 using Gossip.Bench.Peers.Convergence;
 using Gossip.Bench.Peers.Floating;
 using Gossip.Bench.Peers.Idle;
+using Gossip.Bench.Peers.Instances;
 using Gossip.Bench.Peers.Jobs;
 using Gossip.Bench.Peers.Kubernetes;
 using Gossip.Bench.Peers.Locks;
@@ -25,6 +26,8 @@ Dictionary<string, Func<string[], Task>> hosts = new()
     ["nats"] = NatsCluster.RunHostAsync,
     ["gossip-state"] = StateBench.RunGossipHostAsync,
     ["etcd"] = EtcdCluster.RunHostAsync,
+    ["gossip-instances"] = InstanceBench.RunGossipHostAsync,
+    ["orleans-grains"] = InstanceBench.RunOrleansHostAsync,
     ["gossip-lock"] = LockBench.RunGossipHostAsync,
     ["peer-lock"] = LockBench.RunPeerHostAsync,
     ["gossip-singleton"] = SingletonBench.RunGossipHostAsync,
@@ -49,6 +52,7 @@ Dictionary<string, Func<BenchRun, Task<Row[]>>> benchmarks = new()
     ["idle-schedules"] = JobsBench.IdleSchedulesAsync,
     ["schedule-burst"] = JobsBench.BurstAsync,
     ["state"] = StateBench.RunAsync,
+    ["instances"] = InstanceBench.RunAsync,
     ["lock"] = LockBench.RunAsync,
     ["singleton"] = SingletonBench.RunAsync,
     ["takeover"] = SingletonBench.RunTakeoversAsync,

@@ -50,7 +50,10 @@ sealed class HostAppDownload : IDisposable
     }
 
     public static BackupSummary SummaryOf(JsonNode? counts) =>
-        new(counts.Part("items").GetValue<long>(), counts.Number("schedules"), counts.Number("states"));
+        new(counts.Part("items").GetValue<long>(), counts.Number("schedules"), counts.Number("states"))
+        {
+            Instances = (int?)counts?["instances"] ?? 0,
+        };
 
     public void Dispose()
     {

@@ -108,11 +108,15 @@ static class BackupVerb
     public static Option<bool> ObjectsOnly() =>
         new("--objects-only") { Description = "Leave out the queues, schedules and state of host apps" };
 
-    public static JsonObject ToJson(BackupSummary saved) =>
-        new() { ["queueItems"] = saved.Items, ["schedules"] = saved.Schedules, ["states"] = saved.States };
+    public static JsonObject ToJson(BackupSummary saved)
+    {
+        var json = new JsonObject { ["queueItems"] = saved.Items, ["schedules"] = saved.Schedules, ["states"] = saved.States };
+        if (saved.Instances > 0) json["instances"] = saved.Instances;
+        return json;
+    }
 
-    public static string Describe(BackupSummary saved) =>
-        $"{Count(saved.Items, "queue item")}, {Count(saved.Schedules, "schedule")} and {Count(saved.States, "state")}";
+    public static string Describe(BackupSummary saved) => (saved.Instances > 0 ? $"{Count(saved.Instances, "instance")}, " : "")
+        + $"{Count(saved.Items, "queue item")}, {Count(saved.Schedules, "schedule")} and {Count(saved.States, "state")}";
 
     static async Task<int> WriteAsync(
         NodeClient node, string path, string? keyFile, bool isPlain, bool objectsOnly, bool json, CancellationToken cancel)

@@ -9,11 +9,14 @@ namespace Gossip.Cli.Verbs;
 /// <summary>Why a pod, singleton, shard set or queue is where it is, or why it is nowhere.</summary>
 static class WhyVerb
 {
-    static readonly string[] Resources = ["singletons", "shards", "queues"];
+    static readonly string[] Resources = ["singletons", "shards", "queues", "instances"];
 
     public static Command Create()
     {
-        var subject = new Argument<string>("NAME") { Description = "A pod or a service, or singleton/NAME, shards/NAME or queue/NAME" };
+        var subject = new Argument<string>("NAME")
+        {
+            Description = "A pod or a service, or singleton/NAME, shards/NAME, queue/NAME, instances/NAME or instance/NAME/KEY",
+        };
         var ns = PodOptions.Namespace();
         var server = ServerOption.Create();
         var json = ServerOption.Json();
@@ -59,15 +62,19 @@ static class WhyVerb
     static (string? Resource, string Name) Read(string subject) => subject.Split('/') switch
     {
         [var name] => (null, name),
+        [var kind, [not '.', ..], _, ..] when IsKind("instances", kind) => ("instances", subject[(kind.Length + 1)..]),
         [var kind, [not '.', ..] name] when Resources.Append("pods").FirstOrDefault(resource => IsKind(resource, kind)) is { } resource =>
             (resource, name),
-        _ => throw new CliFailure($"'{subject}' is not a pod's name, singleton/NAME, shards/NAME or queue/NAME", 2),
+        _ => throw new CliFailure($"'{subject}' is not a pod's name, singleton/NAME, shards/NAME, queue/NAME or instance/NAME/KEY", 2),
     };
 
     static bool IsKind(string resource, string kind) =>
         resource.Equals(kind, StringComparison.OrdinalIgnoreCase) || resource.Equals($"{kind}s", StringComparison.OrdinalIgnoreCase);
 
-    static string PathOf(string resource, string name) => $"gossip/v1/dashboard/groups/{resource}/{Uri.EscapeDataString(name)}";
+    /// <summary>An instance's key is any text, which a path cannot carry.</summary>
+    static string PathOf(string resource, string name) => name.Split('/', 2) is [var set, var key]
+        ? $"{PathOf(resource, set)}?key={Uri.EscapeDataString(key)}"
+        : $"gossip/v1/dashboard/groups/{resource}/{Uri.EscapeDataString(name)}";
 
     static async Task<JsonNode> GetAsync(NodeClient node, string resource, string name, CancellationToken cancel)
     {
@@ -78,7 +85,9 @@ static class WhyVerb
         catch (CliFailure failed)
             when (failed.Status == HttpStatusCode.NotFound && !failed.Message.StartsWith(resource, StringComparison.Ordinal))
         {
-            throw new CliFailure($"the node runs release 0.2.0 or earlier, which cannot explain {resource}. Choose another with --server");
+            var release = resource == "instances" ? "0.3.0" : "0.2.0";
+            throw new CliFailure(
+                $"the node runs release {release} or earlier, which cannot explain {resource}. Choose another with --server");
         }
     }
 

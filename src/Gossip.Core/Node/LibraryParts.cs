@@ -1,6 +1,7 @@
 using Gossip.Core.Broadcasts;
 using Gossip.Core.Crashes;
 using Gossip.Core.Groups;
+using Gossip.Core.Instances;
 using Gossip.Core.Leases;
 using Gossip.Core.Locks;
 using Gossip.Core.Membership;
@@ -9,7 +10,9 @@ using Gossip.Core.Primitives;
 using Gossip.Core.Queues;
 using Gossip.Core.Registers;
 using Gossip.Core.Replication;
+using Gossip.Core.Requests;
 using Gossip.Core.Schedules;
+using Gossip.Core.Scheduling;
 using Gossip.Core.Shards;
 using Gossip.Core.State;
 using Gossip.Core.Survey;
@@ -28,7 +31,7 @@ sealed class LibraryParts
 
     public LibraryParts(
         NodeConfig config, bool hasMetOthers, VoterParts voting, LeaseHolder leases, VoterBook voters, Proposer proposer, SlotTable slots,
-        Swim swim, Replicator replicator, StoreContents contents, Outbox outbox)
+        Swim swim, Replicator replicator, StoreContents contents, OwnRoom room, Outbox outbox)
     {
         var registers = new TextRegisters(proposer, slots.Objects);
         var epochs = new FencingEpochs(registers);
@@ -43,6 +46,8 @@ sealed class LibraryParts
         scheduler = new Scheduler(new ScheduleContext(config.Card.Name, registers, Locks, peers, swim), slots);
         var auction = Auction = new GroupAuction(swim, slots);
         Queues = new QueueRouter(config, swim, auction, slots.Objects, replicator, contents.Items, outbox);
+        room.Jobs.InUse = Queues.Budget.InUse;
+        Queues.Budget.FreeOfPods = () => room.Books.Free;
         var (bids, records) = (new OwnBids(auction, swim), new GroupRecords(registers, slots.Objects));
         var followsCrash = contents.Processes?.Crashed.Length > 0 && !replicator.IsDamaged;
         var shards = new ShardController(config, swim, voters, bids, outbox) { FollowsCrash = followsCrash };
@@ -79,6 +84,17 @@ sealed class LibraryParts
 
     /// <summary>When the next delayed item on this node becomes due, for drivers that skip time.</summary>
     public WallTime? NextQueueItem(WallTime now) => Queues.NextDue(now);
+
+    public INodePart[] InstanceParts(SlotTable slots, Swim swim, Replicator replicator, WriteOrder order, Outbox outbox)
+    {
+        var writer = new InstanceWriter(slots, replicator, order, new RandomStream(outbox.StartId).For("instances"));
+        var idle = new IdleInstances(slots, swim, writer);
+        return
+        [
+            new InstanceRouter(slots, new InstanceReader(slots, swim), writer, idle), idle, writer,
+            new InstanceSweeper(slots, swim, replicator, replicator), new DormantStates(slots, swim, State, Locks),
+        ];
+    }
 
     public void OnStreamFailed(NodeAddress peer, StreamFailure why, Turn turn) => watch.OnStreamFailed(peer, why, turn);
 }

@@ -124,7 +124,7 @@ sealed class NodeMachine
         strong = new Proposer(Voters, swim, slots.Objects, replicator, new Mirror(slots.Objects, replicator), outbox);
         voting = new VoterParts(config, HasMetOthers(config), Voters, Registers, strong, slots, swim, replicator, outbox, contents);
         Library = new LibraryParts(
-            config, HasMetOthers(config), voting, leases, Voters, strong, slots, swim, replicator, contents, outbox);
+            config, HasMetOthers(config), voting, leases, Voters, strong, slots, swim, replicator, contents, room, outbox);
         parts = new NodeParts([
             clock = new ClockMonitor(swim, replicator.Stamps), identity = new ClusterIdentity(config.Timings, swim, Voters, replicator.Own),
             swim, WatchAuthority(config), replicator, slots, new LingeringPods(slots, swim), new QuotaBook(slots, swim), views, bidder,
@@ -322,7 +322,8 @@ sealed class NodeMachine
         var homes = new HomeClient(sync, swim, outbox);
         var order = new WriteOrder(swim, homes);
         var handler = new RequestHandler(slots, Gangs, services.Complete, replicator, replicator, workloads, views, order);
-        return [new HomeServer(sync, swim, outbox), homes, order, handler, new ConflictReporter(replicator, slots.Objects)];
+        var instances = Library.InstanceParts(slots, swim, replicator, order, outbox);
+        return [new HomeServer(sync, swim, outbox), homes, order, handler, new ConflictReporter(replicator, slots.Objects), .. instances];
     }
 
     /// <summary>Everything this node knows, as of now. The same object as long as nothing changed.</summary>

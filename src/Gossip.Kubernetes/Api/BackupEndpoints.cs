@@ -147,5 +147,6 @@ sealed class BackupEndpoints(ClusterAccess node, Authorizer authorizer)
     ];
 
     static JsonObject Counts(BackupSummary summary) =>
-        new() { ["items"] = summary.Items, ["schedules"] = summary.Schedules, ["states"] = summary.States };
+        new JsonObject { ["items"] = summary.Items, ["schedules"] = summary.Schedules, ["states"] = summary.States }
+            .With("instances", summary.Instances > 0 ? summary.Instances : null);
 }

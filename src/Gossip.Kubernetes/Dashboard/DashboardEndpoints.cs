@@ -34,6 +34,8 @@ sealed class DashboardEndpoints(ClusterAccess node, Authorizer authorizer)
                 await new SummaryStream(context, node, authorizer, visitor, usage).RunAsync();
                 return null;
             case DashboardPage.Host: return new ApiAnswer(200, await hosts.ShowAsync(visitor, context.RequestAborted));
+            case DashboardPage.Group when route.Subject.Kind == InstancePages.Resource:
+                return await InstancePages.ExplainAsync(node, name, context.Request.Query["key"].ToString(), context.RequestAborted);
             case DashboardPage.Group: return await hosts.ExplainAsync(route.Subject.Kind, name, context.RequestAborted);
             case DashboardPage.FailedItems: return await HostActions.ListFailedAsync(context, node, visitor, name);
             case DashboardPage.ChangeJob: return await HostActions.ChangeJobAsync(context, node, visitor, name, route.Choice);

@@ -40,7 +40,7 @@ sealed record DashboardRoute(DashboardPage Page, Permission Permission, ObjectNa
         ("GET", ["pods", var ns, var name, "usage"]) => OfUsage(DashboardPage.PodUsage, PodKind.Instance, ns, name),
         ("GET", ["nodes", var name, "usage"]) => OfUsage(DashboardPage.NodeUsage, NodeKind.Instance, "", name),
         ("GET", ["nodes", var name, "groups"]) => OfObject(DashboardPage.NodeGroups, NodeKind.Instance, "", name),
-        ("GET", ["groups", ("singletons" or "shards" or "queues") and var resource, var name]) =>
+        ("GET", ["groups", ("singletons" or "shards" or "queues" or "instances") and var resource, var name]) =>
             new(DashboardPage.Group, Visitor.OnHosts("list", resource), new ObjectName(resource, "", name)),
         ("GET", ["workloads", var kind, var ns, var name]) when WorkloadKindOf(kind) is { } served =>
             OfObject(DashboardPage.Workload, served, ns, name),

@@ -5,7 +5,7 @@ using System.Text.Json.Serialization;
 
 namespace Gossip.Node.Backup;
 
-/// <summary>A backup is JSON Lines: a header, items, schedules and states, and an end that counts the lines before it.</summary>
+/// <summary>A backup is JSON Lines: a header, items, schedules, states and instances, and an end that counts the lines before it.</summary>
 [JsonPolymorphic(TypeDiscriminatorPropertyName = "type")]
 [JsonDerivedType(typeof(HeaderLine), "gossip-backup")]
 [JsonDerivedType(typeof(ItemLine), "item")]
@@ -14,6 +14,7 @@ namespace Gossip.Node.Backup;
 [JsonDerivedType(typeof(PausedQueueLine), "paused-queue")]
 [JsonDerivedType(typeof(StateLine), "state")]
 [JsonDerivedType(typeof(EntryLine), "entry")]
+[JsonDerivedType(typeof(InstanceLine), "instance")]
 [JsonDerivedType(typeof(EndLine), "end")]
 record BackupLine
 {
@@ -73,6 +74,8 @@ sealed record ScheduleLine(string Name, string Progress) : BackupLine;
 sealed record StateLine(string Group, int Entries) : BackupLine;
 
 sealed record EntryLine(string Key, byte[] Value) : BackupLine;
+
+sealed record InstanceLine(string Name, string Key, byte[] Argument) : BackupLine;
 
 sealed record EndLine(long Lines) : BackupLine;
 

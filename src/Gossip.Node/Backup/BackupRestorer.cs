@@ -1,10 +1,12 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text;
+using Gossip.Core.Instances;
 using Gossip.Core.Queues;
 using Gossip.Core.Schedules;
 using Gossip.Core.Shards;
 using Gossip.Core.State;
+using Gossip.Core.Tables.Instances;
 using Gossip.Core.Templates;
 
 namespace Gossip.Node.Backup;
@@ -22,6 +24,7 @@ sealed class BackupRestorer(BackupNode node)
         ItemLine => summary with { Items = summary.Items + 1 },
         ScheduleLine or JobScheduleLine => summary with { Schedules = summary.Schedules + 1 },
         StateLine or StateContent => summary with { States = summary.States + 1 },
+        InstanceLine => summary with { Instances = summary.Instances + 1 },
         _ => summary,
     };
 
@@ -42,6 +45,7 @@ sealed class BackupRestorer(BackupNode node)
         {
             summary = Count(summary, line);
             if (line is QueueLine item) open.Enqueue(RestoreAsync(item, cancel));
+            else if (line is InstanceLine instance) open.Enqueue(RestoreAsync(instance, cancel));
             else if (line is PausedQueueLine paused) await PauseAsync(paused.Queue, cancel).ConfigureAwait(false);
             else if (line is StateContent state)
                 await node.AskAsync<StateResult>(new ImportState(state.Group, state.Entries), $"state of {state.Group}", cancel)
@@ -62,6 +66,10 @@ sealed class BackupRestorer(BackupNode node)
         if (reply.Result.Status is not (QueueStatus.Done or QueueStatus.Duplicate))
             throw new GossipRefusedException(reply.Result.Explain(call.Queue));
     }
+
+    Task<InstanceWritten> RestoreAsync(InstanceLine line, CancellationToken cancel) => node.AskAsync<InstanceWritten>(
+        new StartInstance(InstanceId.Of(line.Name, line.Key), line.Key, line.Argument) { IsRestore = true },
+        $"instances {line.Name}", cancel);
 
     async Task PauseAsync(string queue, CancellationToken cancel)
     {
@@ -88,7 +96,7 @@ sealed class BackupRestorer(BackupNode node)
             if (hasEnded || number == 0 != line is HeaderLine || state is not null != line is EntryLine || !IsValid(line, number))
                 throw new InvalidDataException($"line {number + 1} is out of place or has a bad value. Use an unedited backup");
             (number, hasEnded) = (number + 1, line is EndLine);
-            if (line is QueueLine or PausedQueueLine or ScheduleLine) yield return line;
+            if (line is QueueLine or PausedQueueLine or ScheduleLine or InstanceLine) yield return line;
             if (line is StateLine next) (state, bytes) = (next, 0);
             if (line is EntryLine entry) entries.Add(new StateEntry(entry.Key, entry.Value));
             if (line is EntryLine && (bytes += entries[^1].Size) > StateLimits.GroupBytes)
@@ -108,6 +116,8 @@ sealed class BackupRestorer(BackupNode node)
         ScheduleLine schedule => NameGrammar.IsDnsLabel(schedule.Name) && ScheduleJson.Read(schedule.Progress) is not null,
         StateLine state => state.Entries >= 0 && IsGroup(state.Group),
         EntryLine entry => Fits(entry.Key, StateLimits.KeyBytes) && entry.Value.Length is > 0 and <= StateLimits.ValueBytes,
+        InstanceLine instance => NameGrammar.IsDnsLabel(instance.Name) && instance.Key.Length > 0
+            && Fits(instance.Key, Instance.MaxKeyBytes) && instance.Argument.Length is > 0 and <= Instance.MaxArgumentBytes,
         EndLine end => end.Lines == linesBefore,
         _ => false,
     };
@@ -115,6 +125,7 @@ sealed class BackupRestorer(BackupNode node)
     static bool IsGroup(string name) => name.Split('/') switch
     {
         ["singleton", var singleton] => NameGrammar.IsDnsLabel(singleton),
+        ["instance", var hash] => hash.Length == InstanceId.HashLength && hash.All(char.IsAsciiHexDigitLower),
         ["shard", var set, var shard] => NameGrammar.IsDnsLabel(set) && shard.Length <= 4
             && int.TryParse(shard, NumberStyles.None, CultureInfo.InvariantCulture, out var index) && index < ShardLayout.MaxCount,
         _ => false,

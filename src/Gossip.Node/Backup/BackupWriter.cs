@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Gossip.Core.Instances;
 using Gossip.Core.Queues;
 using Gossip.Core.Schedules;
 using Gossip.Core.State;
@@ -44,6 +45,8 @@ sealed class BackupWriter(BackupNode node)
             yield return new StateLine(group, state.Entries.Length);
             foreach (var (key, value) in state.Entries) yield return new EntryLine(key, value.ToArray());
         }
+        // After the states, so that a restored instance finds its own.
+        await foreach (var instance in ReadInstancesAsync(cancel).ConfigureAwait(false)) yield return instance;
         var hosts = await SurveyAsync(cancel).ConfigureAwait(false);
         foreach (var (name, progress) in hosts.Schedules.OrderBy(schedule => schedule.Key, StringComparer.Ordinal))
             yield return new ScheduleLine(name, progress.Write());
@@ -59,6 +62,19 @@ sealed class BackupWriter(BackupNode node)
             if (!queues.IsLost) yield break;
         }
         throw new GossipRefusedException("the queues kept moving between hosts during the backup. Try again when the deployment is over");
+    }
+
+    async IAsyncEnumerable<InstanceLine> ReadInstancesAsync([EnumeratorCancellation] CancellationToken cancel)
+    {
+        foreach (var set in (await node.AskAsync<InstanceCounts>(new CountInstances(), "instances", cancel).ConfigureAwait(false)).Sets)
+        {
+            var request = new ListInstances(set.Name);
+            while (await node.AskAsync<InstancePage>(request, "instances", cancel).ConfigureAwait(false) is { Items: [.., var last] page })
+            {
+                foreach (var one in page) yield return new InstanceLine(set.Name, one.Instance.Key, one.Instance.Argument.ToArray());
+                request = request with { After = last.Instance.Id.Hash };
+            }
+        }
     }
 
     static IEnumerable<string> QueuesOf(HostsSurveyed hosts) =>

@@ -1,6 +1,6 @@
 namespace Gossip;
 
-/// <summary>Saves and restores the cluster's queues, schedules and durable state, from any host and while it runs.</summary>
+/// <summary>Saves and restores the cluster's queues, schedules, instances and durable state, from any host and while it runs.</summary>
 /// <remarks>Both calls throw <see cref="Node.GossipRefusedException"/> if a part cannot be read or stored.</remarks>
 public interface IGossipBackup
 {
@@ -11,7 +11,7 @@ public interface IGossipBackup
     Task<BackupSummary> WriteAsync(Stream destination, CancellationToken cancel = default);
 
     /// <summary>
-    /// Adds the items whose ids are not known, and replaces each saved state, which restarts its singleton or shard. If it fails, the
+    /// Adds the unknown items and instances, and replaces each saved state, which restarts its singleton or shard. If it fails, the
     /// parts before the failure stay restored, and the call can be repeated.
     /// </summary>
     /// <exception cref="InvalidDataException">
@@ -23,5 +23,9 @@ public interface IGossipBackup
 /// <summary>What a backup holds.</summary>
 /// <param name="Items">Unfinished items and dead letters, of all queues.</param>
 /// <param name="Schedules">The schedules that have stored their progress, and those that were added at run time.</param>
-/// <param name="States">The singletons and shards that have used their state.</param>
-public sealed record BackupSummary(long Items, int Schedules, int States);
+/// <param name="States">The singletons, shards and instances that have used their state.</param>
+public sealed record BackupSummary(long Items, int Schedules, int States)
+{
+    /// <summary>The instances, awake or asleep.</summary>
+    public int Instances { get; init; }
+}

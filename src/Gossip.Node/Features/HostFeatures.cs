@@ -1,5 +1,6 @@
 using Gossip.Core.Ports;
 using Gossip.Node.Broadcasts;
+using Gossip.Node.Instances;
 using Gossip.Node.Locks;
 using Gossip.Node.Queues;
 using Gossip.Node.Schedules;
@@ -27,7 +28,7 @@ sealed class HostFeatures
             new ScheduleFeature(context),
             new QueueFeature(context),
             new ShardFeature(context, locks, state),
-            new BroadcastFeature(context),
+            new BroadcastFeature(context), new InstanceFeature(context, locks, state),
         ];
         context.Loop.Signalled = OnEvent;
     }

@@ -33,6 +33,7 @@ public static class GossipServices
         services.TryAddSingleton<Subscriptions>();
         services.TryAddSingleton<IGossipBroadcast, GossipBroadcast>();
         services.TryAddSingleton<IGossipShards, Gossip.Node.Shards.GossipShards>();
+        services.TryAddSingleton<IGossipInstances, Gossip.Node.Instances.GossipInstances>();
         services.TryAddSingleton<IGossipLocks, GossipLocks>();
         services.TryAddSingleton<IGossipSchedules, GossipSchedules>();
         services.TryAddSingleton<IGossipJobs, Gossip.Node.Jobs.GossipJobs>();

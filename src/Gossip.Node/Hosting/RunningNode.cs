@@ -80,7 +80,8 @@ sealed class RunningNode
             var runner = CreateRunner();
             if (workloads.All.Count > 0)
                 inProcess = new InProcessRuntime(
-                    new WorkloadHost(workloads, Name, app, meter) { Runner = runner, Loop = () => Loop }, $"{Address.ToIPAddress()}");
+                    new WorkloadHost(workloads, Name, app, meter) { Runner = runner, Running = () => this },
+                    $"{Address.ToIPAddress()}");
             if (app.Sandbox is null && options.Images is { } images) undo.Push(Images = images.Create(facts, Link(new ImagesQuestion())));
             Volumes = options.Volumes?.Invoke(facts with { SetCondition = conditions.Set }, Link(new VolumesQuestion()));
             var own = Runtimes(options, facts with { SetCondition = conditions.Set, Images = Images }, inProcess);

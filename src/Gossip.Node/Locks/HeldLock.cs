@@ -3,7 +3,7 @@ using Gossip.Core.Locks;
 namespace Gossip.Node.Locks;
 
 /// <summary>Keeps the names of the app's locks apart from those that the library takes for it.</summary>
-enum LockScope { Lock, Singleton, Shard }
+enum LockScope { Lock, Singleton, Shard, Instance }
 
 /// <summary>A lock from its request to its release. The app gets it once it is held.</summary>
 sealed class HeldLock(long id, LockScope scope, string name, Func<HeldLock, Task> release) : IGossipLock

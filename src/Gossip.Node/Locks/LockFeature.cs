@@ -149,8 +149,13 @@ sealed partial class LockFeature : IHostFeature
         }
     }
 
-    public static string FullName(LockScope scope, string name) =>
-        scope switch { LockScope.Singleton => LockNames.Singleton, LockScope.Shard => LockNames.Shard, _ => LockNames.Lock } + name;
+    public static string FullName(LockScope scope, string name) => scope switch
+    {
+        LockScope.Singleton => LockNames.Singleton + name,
+        LockScope.Shard => LockNames.Shard + name,
+        LockScope.Instance => LockNames.Instance + name,
+        _ => LockNames.Lock + name,
+    };
 
     static OperationCanceledException Stopped() => new("The node has stopped.");
 

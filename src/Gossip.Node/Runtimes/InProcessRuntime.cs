@@ -64,13 +64,12 @@ sealed class InProcessRuntime(WorkloadHost host, string ip) : IPodRuntime
         {
             if (running.Containers.TryGetValue(container, out var already) && !already.HasEnded)
             {
-                reports.Report(already.Report); // it runs: asked twice
+                if (workload.Instances is null) reports.Report(already.Report); // it runs: asked twice
                 return Task.CompletedTask;
             }
             var started = new ContainerStarted(pod, container, attempt, host.App.Now.Wall);
-            reports.Report(started);
             var run = running.Containers[container] = new WorkloadRun(host, workload, running.Launch, started, reports);
-            run.Start(attempt == 0 ? running.Since : host.App.Time.GetTimestamp(), start.Replica);
+            run.Start(attempt == 0 ? running.Since : host.App.Time.GetTimestamp(), start);
         }
         return Task.CompletedTask;
     }

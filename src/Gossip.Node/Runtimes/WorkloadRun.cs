@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Gossip.Core.Ports;
 using Gossip.Node.Features;
+using Gossip.Node.Instances;
 using Gossip.Node.Loop;
 using Gossip.Node.Metrics;
 using Gossip.Node.Work;
@@ -16,7 +17,7 @@ sealed record WorkloadHost(WorkloadSet Workloads, string Node, HostApp App, Node
     public WorkRunner Runner { get; init; } = new(Node, App, Meter);
 
     /// <summary>It is created after the runtimes.</summary>
-    public Func<NodeLoop?> Loop { get; init; } = () => null;
+    public Func<RunningNode?> Running { get; init; } = () => null;
 }
 
 /// <summary>One attempt of one container: a run of a workload's code, from the start of its scope to the end of it.</summary>
@@ -37,10 +38,17 @@ sealed partial class WorkloadRun(WorkloadHost host, Workload workload, PodLaunch
     public bool HasEnded => Volatile.Read(ref isTold) == 1;
 
     /// <param name="since">When the pod was asked for, as a timestamp of <see cref="HostApp.Time"/>.</param>
-    /// <param name="replica">Null if the pod's workload is gone.</param>
-    public void Start(long since, (int Ordinal, int Count)? replica)
+    public void Start(long since, ContainerStart start)
     {
-        var (ordinal, copies) = replica ?? (workload.IsOnEveryHost ? 0 : launch.Pod.Pod.Ordinal, workload.Copies);
+        if (workload.Instances is not null)
+        {
+            var instances = host.Running()!.Features.Get<InstanceFeature>();
+            // Its start is reported only when its code is ready, because requests follow that report.
+            running = host.App.Run(() => WatchAsync(() => instances.RunAsync(workload, start, () => reports.Report(report), stop.Token)));
+            return;
+        }
+        reports.Report(report);
+        var (ordinal, copies) = start.Replica ?? (workload.IsOnEveryHost ? 0 : launch.Pod.Pod.Ordinal, workload.Copies);
         var context = new WorkloadContext
         {
             Workload = workload.Name,
@@ -83,7 +91,7 @@ sealed partial class WorkloadRun(WorkloadHost host, Workload workload, PodLaunch
         host.App.Cancel(stop);
     }
 
-    async Task RunAsync(WorkloadContext context, long since)
+    Task RunAsync(WorkloadContext context, long since)
     {
         var run = new WorkRun(WorkKind.Workload, workload.Name, context.PodName, context.Restarts + 1, logger)
         {
@@ -103,12 +111,17 @@ sealed partial class WorkloadRun(WorkloadHost host, Workload workload, PodLaunch
                 else if (!stop.IsCancellationRequested) Returned(context.PodName);
             },
         };
-        var failures = new FailureReporter($"replica {launch.Name}", host.App.Time, host.Loop(), launch.Pod)
+        return WatchAsync(() => host.Runner.RunAsync(run, stop.Token));
+    }
+
+    async Task WatchAsync(Func<Task<WorkResult>> run)
+    {
+        var failures = new FailureReporter($"replica {launch.Name}", host.App.Time, host.Running()?.Loop, launch.Pod)
         {
             MayHaveFailed = report.Attempt > 0,
         };
         failures.OnStarting();
-        var (outcome, error) = await host.Runner.RunAsync(run, stop.Token).ConfigureAwait(false);
+        var (outcome, error) = await run().ConfigureAwait(false);
         failures.OnEnded(new WorkResult(outcome, error));
         if (outcome == WorkOutcome.Returned && workload is { IsOnEveryHost: true, Options.RestartPolicy: RestartPolicy.OnFailure })
         {

@@ -34,9 +34,9 @@ sealed class DurableState(string group, long token, Lazy<QueueJson> json, Func<R
         });
     }
 
-    /// <summary>For a shard that can run on two hosts at once.</summary>
-    public static DurableState NotExclusive(string set) => new(set, 0, DefaultJson, (_, _) =>
-        throw new InvalidOperationException($"Only exclusive shards have state. Set {nameof(ShardOptions.Exclusive)} for '{set}'."));
+    /// <summary>For a shard or instance that can run on two hosts at once.</summary>
+    public static DurableState NotExclusive(string set, string kind = "shards") => new(set, 0, DefaultJson, (_, _) =>
+        throw new InvalidOperationException($"Only exclusive {kind} have state. Set {nameof(ShardOptions.Exclusive)} for '{set}'."));
 
     public async Task<T?> GetAsync<T>(string key, CancellationToken cancel = default) =>
         await CallAsync(new GetState(group, token, Checked(key)), cancel).ConfigureAwait(false) is { Entries: [var entry] }

@@ -28,6 +28,9 @@ public enum WorkKind
 
     /// <summary>A replica of an in-process workload.</summary>
     Workload,
+
+    /// <summary>An instance. Its id is its key.</summary>
+    Instance,
 }
 
 /// <summary>What middleware knows of one run. Tests may create their own.</summary>

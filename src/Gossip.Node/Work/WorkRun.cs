@@ -28,6 +28,9 @@ sealed record WorkRun(WorkKind Kind, string Name, string Id, int Attempt, ILogge
     /// <summary>Names the shard or replica whose crashes count together, on whichever host it runs.</summary>
     public string? Part { get; init; }
 
+    /// <summary>False for an instance's first placement, so most starts cost no record. A crash then shows as its second.</summary>
+    public bool CountsCrashes { get; init; } = true;
+
     /// <summary>Whether it is a tick whose attempts the voters count.</summary>
     public bool IsRecorded { get; init; }
 

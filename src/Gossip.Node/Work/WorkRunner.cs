@@ -21,7 +21,8 @@ sealed class WorkRunner(string node, HostApp app, NodeMeter? meter = null)
         await app.Ready.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         // A queue counts the crashes of its items itself, in the items.
-        return await (Crashes is null || run.Kind == WorkKind.Queue ? StartAsync(run, stop) : Crashes.RunAsync(run, StartAsync, stop));
+        var isUncounted = run.Kind == WorkKind.Queue || !run.CountsCrashes;
+        return await (Crashes is null || isUncounted ? StartAsync(run, stop) : Crashes.RunAsync(run, StartAsync, stop));
     }
 
     async Task<WorkResult> StartAsync(WorkRun run, CancellationToken stop)

@@ -36,6 +36,7 @@ internal sealed class HostAppScenario : IScenario
         faults = seed % 2 == 0 ? new RegisterScenario(seed / 2, replay) : new DeploymentScenario(seed / 2, replay: replay);
         app = create(World);
         (app as StateUsers)?.MayLoseAll = faults is DeploymentScenario { HasFaults: true };
+        (app as InstanceUsers)?.IsCalm = faults is DeploymentScenario { HasFaults: false };
         foreach (var promise in app.Promises) World.Health.Add(promise);
         lives = new int[World.Nodes.Length];
         foreach (var node in World.Nodes) node.Signalled = app.OnEvent;

@@ -9,6 +9,7 @@ internal static class LibraryScenarios
 {
     public static readonly SortedDictionary<string, Func<ulong, IScenario>> ByName = new(StringComparer.Ordinal)
     {
+        ["instances"] = seed => new HostAppScenario(seed, Replay("instances", seed), world => new InstanceUsers(world)),
         ["locks"] = seed => new HostAppScenario(seed, Replay("locks", seed), world => new LockUsers(world)),
         ["queues"] = seed => new QueueScenario(seed, Replay("queues", seed)),
         ["schedules"] = seed => new HostAppScenario(seed, Replay("schedules", seed), world => new ScheduleUsers(world)),

@@ -257,7 +257,7 @@ internal sealed class DeploymentScenario : IScenario
 
         // A host that is only away may come back, and keeps its vote while no other host can take it.
         if (plan is { Leaves: true, HasFaults: false } && list.Names.Length != VoterList.SizeFor(plan.Hosts)) return voters;
-        var running = hosts.Sum(host => host.Runtime.Pods.Values.Count(pod => pod.Runs));
+        var running = hosts.Sum(host => host.Runtime.Pods.Values.Count(pod => pod.Runs && pod.Launch.Template.IsSingleton));
         if (running != Singletons) return $"{running} of {Singletons} singletons run; {voters}";
         return electors.Any(elector => elector.Leads) ? null : $"nobody leads; {voters}";
     }

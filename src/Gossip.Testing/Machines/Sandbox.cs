@@ -49,7 +49,8 @@ sealed class Sandbox : ISandbox
 
     /// <summary>A replica waits for its restart, or the node for its peers. Both take minutes, and count in protocol time.</summary>
     public bool HasLongWait =>
-        loop?.Stepped.Timers is { } timers && (timers.Has(NodeTimerKind.PodDue) || timers.Has(NodeTimerKind.AloneDue));
+        loop?.Stepped.Timers is { } timers
+        && (timers.Has(NodeTimerKind.PodDue) || timers.Has(NodeTimerKind.AloneDue) || timers.Has(NodeTimerKind.InstanceIdle));
 
     /// <summary>The wall times of the node's next tick and of its next delayed queue item.</summary>
     public IEnumerable<long> Appointments()

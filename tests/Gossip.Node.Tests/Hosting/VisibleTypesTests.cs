@@ -15,6 +15,7 @@ public class VisibleTypesTests
         "ISingleton", "SingletonContext", "IGossipLocks", "IGossipLock", "IGossipBroadcast", "IGossipSubscription",
         "IGossipSchedules", "IScheduledJob", "ScheduleTick", "ScheduleOptions", "MissedTicks", "ScheduleStatus", "ScheduleRun",
         "IGossipShards", "IShard", "ShardContext", "ShardOptions",
+        "IGossipInstances", "InstanceContext", "InstanceInfo", "InstanceOptions", "InstanceState",
         "CronDialect", "IWorkMiddleware", "WorkContext", "WorkKind", "PostponeJobException", "PermanentFailureException",
         "IGossipJobs", "JobInfo", "JobState", "JobAttempt", "AttemptOutcome", "JobProgress", "JobQuery", "JobPage", "QueueSummary",
         "QueueActivity", "JobSchedule", "JobScheduleOptions", "JobScheduleRun",

@@ -77,10 +77,16 @@ sealed class BidMaker(
         var lots = ImmutableArray.CreateBuilder<LotBid>(bid.Request.Lots.Length);
         for (var lot = 0; lot < bid.Request.Lots.Length; lot++) lots.Add(BidFor(bid, lot, turn));
         if (bid.Questions > 0) return; // all lots are judged again with the host app's answers
-        var response = new BidResponse(bid.Request.Round, room.Books.Announced, lots.MoveToImmutable(), rules.AskHost);
+        var response = new BidResponse(bid.Request.Round, FreeFor(bid.Request), lots.MoveToImmutable(), rules.AskHost);
         bid.Response = response;
         replies.Send(bid.Caller, bid.Request, response, turn);
     }
+
+    /// <summary>One figure serves all lots. If it is too high for some, the check of their award rejects them.</summary>
+    Resources FreeFor(in BidRequest request) =>
+        request.Lots.Any(lot => lot.MayEvict || (slots.Find(lot.First.Pod) is { } slot && JobLoad.GivesWayTo(slot)))
+            ? room.Books.Announced
+            : room.Books.Announced - room.Jobs.InUse();
 
     LotBid BidFor(OpenBid bid, int lot, Turn turn)
     {

@@ -21,7 +21,11 @@ sealed class OwnNode(NodeConfig config, SlotTable slots, PlacedPods placed, Typi
     /// The auctioneer alone limits the skew of a hard spread, because it counts the round's other awards. Only a node that chooses victims
     /// must count by itself.
     /// </summary>
-    public NodeFacts FactsForAuction(Slot slot, bool mayEvict) => Facts(slot, placed.Around(slot) with { IgnoresSkew = !mayEvict });
+    public NodeFacts FactsForAuction(Slot slot, bool mayEvict) =>
+        Facts(slot, placed.Around(slot) with { IgnoresSkew = !mayEvict }) with
+        {
+            Free = mayEvict ? room.Books.Free : room.Jobs.FreeFor(slot),
+        };
 
     NodeFacts Facts(Slot slot, in Surroundings around)
     {

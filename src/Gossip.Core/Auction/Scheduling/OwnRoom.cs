@@ -31,6 +31,8 @@ sealed class OwnRoom
 
     public Books Books { get; }
 
+    public JobLoad Jobs => field ??= new JobLoad(Books);
+
     /// <summary>What this node tells of its room, and what keeps it from bidding.</summary>
     public CapacityAnnouncer Capacity { get; }
 
@@ -74,6 +76,13 @@ sealed class OwnRoom
         return true;
     }
 
+    /// <summary>A running pod, which has no devices, requests something else from now on.</summary>
+    public void Resize(PodRun run, PodTemplate template, Turn turn)
+    {
+        Books.Remove(run);
+        Adopt(run, template, runs: true, turn);
+    }
+
     /// <summary>It is being ended: its room is free before long.</summary>
     public void Leaves(PodRun run)
     {
@@ -84,6 +93,7 @@ sealed class OwnRoom
     public void Free(PodRun run, Turn turn)
     {
         if (!Books.Remove(run)) return;
+        Jobs.Forget(run);
         Frees++;
         Capacity.Changed(turn);
     }

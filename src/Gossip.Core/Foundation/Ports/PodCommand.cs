@@ -95,6 +95,8 @@ public sealed record ContainerStart(
     /// <summary>For a host app's code: its replica number, and its workload's desired count as of this start.</summary>
     internal (int Ordinal, int Count)? Replica { get; init; }
 
+    internal InstanceStart? Instance { get; init; }
+
     /// <summary>The devices that the container may use; null on a node that declares none. Nothing in a manifest can add one.</summary>
     internal ImmutableArray<NodeDevice>? Devices { get; init; }
 
@@ -149,3 +151,7 @@ public enum ActionPurpose : byte
     /// <summary>The hook before the stop.</summary>
     PreStop,
 }
+
+/// <summary>What a run of a host app's instance is given.</summary>
+/// <param name="IsRerun">Another process ran it before, and may have died of it.</param>
+sealed record InstanceStart(string Key, ReadOnlyMemory<byte> Argument, bool IsRerun);

@@ -50,6 +50,9 @@ enum NodeTimerKind : byte
     /// <summary>To stop waiting for the receivers of broadcasts.</summary>
     BroadcastDue,
 
+    /// <summary>The idle timeout of an instance may be over.</summary>
+    InstanceIdle,
+
     /// <summary>To ping a peer again whose pods do not answer.</summary>
     QuickPing,
 

@@ -23,11 +23,13 @@ sealed record LockChanged(long Id, LockStatus Status, long Token, string Why) : 
 /// <summary>How the name of a host app's lock begins.</summary>
 static class LockNames
 {
-    public const string Lock = "lock/", Singleton = "singleton/", Shard = "shard/";
+    public const string Lock = "lock/", Singleton = "singleton/", Shard = "shard/", Instance = "instance/";
 
-    /// <summary>Whether the library takes it for a singleton or a shard.</summary>
+    public static bool IsOfInstance(string name) => name.StartsWith(Instance, StringComparison.Ordinal);
+
+    /// <summary>Whether the library takes it for a singleton, a shard or an instance.</summary>
     public static bool IsOfGroup(string name) =>
-        name.StartsWith(Singleton, StringComparison.Ordinal) || name.StartsWith(Shard, StringComparison.Ordinal);
+        name.StartsWith(Singleton, StringComparison.Ordinal) || name.StartsWith(Shard, StringComparison.Ordinal) || IsOfInstance(name);
 }
 
 /// <summary>A lock that a host holds or awaits.</summary>
@@ -52,10 +54,10 @@ sealed class HostLocks(LockClient client, LockPeers peers) : INodePart
     public void OnQuestion(RequestId id, Request question, Turn turn) =>
         turn.Reply(id, question is AcquireLock acquire ? Acquire(acquire, turn) : Release((ReleaseLock)question, turn));
 
-    /// <summary>Singletons, then held locks, then awaited ones, each by name. The locks of shards are left out.</summary>
+    /// <summary>Singletons, then held locks, then awaited ones, each by name. The locks of shards and instances are left out.</summary>
     public IEnumerable<LockInfo> List() => tickets.Values
         .Where(ticket => ticket.Status is LockStatus.Held or LockStatus.Waiting)
-        .Where(ticket => !ticket.Name.StartsWith(LockNames.Shard, StringComparison.Ordinal))
+        .Where(ticket => !ticket.Name.StartsWith(LockNames.Shard, StringComparison.Ordinal) && !LockNames.IsOfInstance(ticket.Name))
         .Select(ticket => new LockInfo(ticket.Name, ticket.Status == LockStatus.Held, ticket.Token, ticket.ChangedAt)).Distinct()
         .OrderBy(one => (one.Name.StartsWith(LockNames.Lock, StringComparison.Ordinal), !one.IsHeld))
         .ThenBy(one => one.Name, StringComparer.Ordinal);

@@ -49,6 +49,8 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
 
     public Isolation Isolation => host.Isolation;
 
+    public RunBudget Budget => host.Budget;
+
     public ReadOnlySpan<MessageKind> Messages =>
     [
         MessageKind.QueueCalls, MessageKind.QueueResults, MessageKind.QueuePull, MessageKind.QueueGrant,

@@ -31,11 +31,22 @@ sealed class RunBudget(QueueHost host)
     /// <summary>Of all queues together; null for no limit.</summary>
     public int? MaxRuns { get; set; }
 
+    /// <summary>What this host's pods leave. Its announcement lags behind their placements.</summary>
+    public Func<Resources>? FreeOfPods { get; set; }
+
+    public Resources InUse()
+    {
+        var used = Resources.Zero;
+        foreach (var worker in workers)
+            used += new Resources(new(worker.Running * worker.Cost.Cpu), new(worker.Running * worker.Cost.Memory), default, 0, []);
+        return used;
+    }
+
     RunCost Total
     {
         get
         {
-            var free = host.Members.Find(host.Members.Self)!.Capacity.Free;
+            var free = FreeOfPods?.Invoke() ?? host.Members.Find(host.Members.Self)!.Capacity.Free;
             return new RunCost(MaxRuns ?? int.MaxValue, free.Cpu.Value, free.Memory.Value);
         }
     }

@@ -14,6 +14,9 @@ sealed class GroupRecords(TextRegisters registers, Catalog objects)
     const string Prefix = "gossip-state.";
     const int ShardsPerRegister = 64;
 
+    /// <summary>A quarter of a cluster's registers. Each has room for 120 to 200 records, by the length of the hosts' names.</summary>
+    const ulong InstanceRegisters = 1024;
+
     /// <param name="Change">Returns null to write nothing. It may be called several times.</param>
     /// <param name="Done">Given the stored record, or why the voters did not decide.</param>
     sealed record Pending(string Group, Func<GroupRecord, GroupRecord?> Change, Action<GroupRecord, string?, Turn> Done);
@@ -70,6 +73,7 @@ sealed class GroupRecords(TextRegisters registers, Catalog objects)
     {
         [_, var set, var shard] when int.TryParse(shard, NumberStyles.None, CultureInfo.InvariantCulture, out var index) =>
             string.Create(CultureInfo.InvariantCulture, $"{set}.{index / ShardsPerRegister}"),
+        ["instance", var hash] => string.Create(CultureInfo.InvariantCulture, $"instances.r{StableHash.Of(hash) % InstanceRegisters}"),
         _ => group[LockNames.Singleton.Length..],
     });
 

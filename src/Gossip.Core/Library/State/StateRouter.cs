@@ -39,6 +39,8 @@ sealed class StateRouter(StateHost host, LockClient locks, ShardController shard
 
     IEnumerable<StateOwner> InUse => owners.Values.Select(held => held.Owner).Where(owner => owner.Stage != OwnerStage.Unused);
 
+    public bool IsAtRest(string group) => !owners.TryGetValue(group, out var held) || held.Owner.IsAtRest;
+
     public void Start(Turn turn)
     {
         host.Server.Start(isDamaged, turn);
@@ -172,7 +174,10 @@ sealed class StateRouter(StateHost host, LockClient locks, ShardController shard
             .Where(member => !member.IsWitness).Select(member => member.Id).ToHashSet();
         var declared = shards.Reports().Where(one => staying.Contains(one.Host.Id) && !one.Report.IsLeaving)
             .SelectMany(one => one.Report.Bids.Keys).ToHashSet(StringComparer.Ordinal);
-        if (host.Server.Groups.Any(group => declared.Contains(OwnBids.GroupOf(group)) && host.Records.Copy(group) is { } record
+        // Any host moves the state of an instance.
+        var movesInstances = staying.Any(node => host.Members.Find(node)!.Supports(Protocol.Instances));
+        if (host.Server.Groups.Any(group => (LockNames.IsOfInstance(group) ? movesInstances : declared.Contains(OwnBids.GroupOf(group)))
+            && host.Records.Copy(group) is { } record
             && record.Lists(host.Members.Self) && record.InSync.Count(holder => staying.Contains(holder.Id)) < Math.Min(2, staying.Count)))
         {
             host.TickLater(turn);

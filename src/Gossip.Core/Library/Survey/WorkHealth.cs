@@ -48,12 +48,7 @@ sealed class WorkHealth(NodeConfig config, SlotTable slots) : INodePart
         var work = ((WorkReport)question).Work;
         failures.Remove(work, out var before);
         if (question is WorkFailed failed && failed.RanFor < config.Timings.RestartBackoffReset)
-        {
-            // A pod that is deleted during its back-off sends no report.
-            if (before is null && failed.Pod is not null)
-                foreach (var gone in failures.Values.Where(HasLeft).ToArray()) failures.Remove(gone.Last.Work);
             failures[work] = new Failure(failed, IsRepeated: failed.RanFor < before?.Probation);
-        }
         else if (question is WorkRetried && before is not null) failures[work] = before with { RetriedAt = turn.Monotonic };
         turn.Reply(id, new WorkAccepted());
     }
@@ -75,6 +70,9 @@ sealed class WorkHealth(NodeConfig config, SlotTable slots) : INodePart
     void Scan(Instant now)
     {
         nextScan = now + ScanInterval;
+        // A pod that is deleted during its back-off sends no report.
+        if (failures.Count > 0)
+            foreach (var gone in failures.Values.Where(HasLeft).ToArray()) failures.Remove(gone.Last.Work);
         unplacedSince = Unplaced(now).Distinct().ToDictionary(name => name, name => unplacedSince.GetValueOrDefault(name, now));
     }
 
@@ -90,7 +88,8 @@ sealed class WorkHealth(NodeConfig config, SlotTable slots) : INodePart
     IEnumerable<string> Unplaced(Instant now) =>
         from slot in slots.Slots
         where slot is { IsDesired: true, Succeeded: false, IsLost: false, Home: null, Template.RuntimeClass: RuntimeNames.InProcess }
-        where slots.Standing(slot, now) is null && HostedWorkloads.Has(config.Card.Runtimes, slot.Workload.Name)
+        where slot.Instance is null && slots.Standing(slot, now) is null
+        where HostedWorkloads.Has(config.Card.Runtimes, slot.Workload.Name)
         select slot.Workload.Name;
 
     bool HasLeft(Failure failure) => failure.Last.Pod is { } run

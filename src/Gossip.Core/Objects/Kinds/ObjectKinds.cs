@@ -16,6 +16,7 @@ static class ObjectKinds
         [DaemonSetKind.Kind] = new DaemonSetKind(),
         [StatefulSetKind.Kind] = new StatefulSetKind(),
         [JobKind.Kind] = new JobKind(),
+        [InstanceSetKind.Kind] = new InstanceSetKind(),
         [CronJobKind.Kind] = new CronJobKind(),
         [PersistentVolumeClaimKind.Kind] = new PersistentVolumeClaimKind(),
         [PersistentVolumeKind.Kind] = new PersistentVolumeKind(),

@@ -86,7 +86,7 @@ sealed class Garbage(ITables tables, Catalog catalog, FactsBook facts, PodOwners
     }
 
     /// <summary>Everything known of an object's pods, with a slot and without.</summary>
-    IEnumerable<(PodId Pod, PodFacts Facts)> PodsOf(Uid uid, CatalogObject? workload)
+    public IEnumerable<(PodId Pod, PodFacts Facts)> PodsOf(Uid uid, CatalogObject? workload)
     {
         foreach (var pod in strays.GetViewBetween(new PodId(uid, 0, 0), new PodId(uid, SlotKey.Whole, ulong.MaxValue)))
             yield return (pod, facts.Find(pod)!);

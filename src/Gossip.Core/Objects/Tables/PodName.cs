@@ -15,7 +15,7 @@ readonly record struct PodName(string Namespace, string Workload, uint? Template
 
     public const string EndingMark = "-run";
 
-    public static PodName Of(Slot slot) => Of(
+    public static PodName Of(Slot slot) => slot.Instance is { } instance ? new(slot.Workload.Namespace, instance.PodName, null, 0) : Of(
         slot.Workload, slot.Renamed == 0 ? slot.Id : slot.Id with { Template = StableHash.Mix(slot.Id.Template, slot.Renamed) },
         slot.IsSinceV3);
 

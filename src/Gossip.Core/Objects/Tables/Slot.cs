@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Tables.Claims;
+using Gossip.Core.Tables.Instances;
 using Gossip.Core.Tables.Owners;
 using Gossip.Core.Tables.Topology;
 using Gossip.Core.Templates;
@@ -25,6 +26,9 @@ sealed class Slot
     internal bool IsSinceV3 { get; init; }
 
     public required PodTemplate Template { get; init; }
+
+    /// <summary>Of an instance's pod: its key and argument, which never change for one pod. Null for others.</summary>
+    internal Instance? Instance { get; set; }
 
     /// <summary>The template's labels with those that its kind adds. Written by <see cref="PodLabels"/>.</summary>
     internal Labels InitialLabels { get => Ownership?.Labels ?? field ?? Template.Labels; set; }

@@ -2,6 +2,7 @@ using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
+using Gossip.Core.Tables.Instances;
 using Gossip.Core.Tables.Owners;
 using Gossip.Core.Tables.Rollouts;
 using Gossip.Core.Tables.Topology;
@@ -55,7 +56,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     public SlotTable Load(params ITableObserver[] told)
     {
         Check.That(loading);
-        observers = [new PodLabels(slots), Ownership, garbage.Owners, .. told];
+        observers = [new PodLabels(slots), Ownership, garbage.Owners, Instances, .. told];
         Version = tables.Version;
         foreach (var member in members.All) Place(member.Id, default);
         foreach (var kind in (RowKind[])[RowKind.Object, RowKind.Slot, RowKind.Admission, RowKind.Summary])
@@ -120,6 +121,8 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     public IEnumerable<Uid> Removable(Instant now) => garbage.IsEmpty ? [] : Unneeded(now); // a turn without garbage allocates nothing
     internal Garbage Garbage => garbage;
     internal OwnershipBook Ownership { get; }
+
+    internal InstanceIndex Instances => field ??= new InstanceIndex(this);
 
     /// <summary>The operator's side of a node (labels, taints, cordon), laid over its card.</summary>
     public NodeSettings SettingsOf(NodeId node) => nodes.SettingsOf(node);
@@ -236,6 +239,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
         }
         garbage.Note(changed, gone: change.After is null);
         if (kind is WorkloadKind workload) derives |= workloads.Read(workload, changed, change);
+        else if (InstanceId.Of(changed.Name) is { } instance) Instances.Apply(instance, changed.Name, now);
         else Hear(kind.Role, changed, gone: change.After is null, now);
         var reowned = kind is WorkloadKind ? Ownership.Note(changed, change) : null;
         if (kind.Role == KindRole.Workload && (derives || reowned is not null)) Derive(changed, change.After is null, now);
@@ -291,19 +295,13 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     /// <summary>Makes an object's slots what its spec says: only those that come or go are touched.</summary>
     internal void Derive(CatalogObject workload, bool gone, Now now)
     {
+        if (Instances.TryDerive(workload, now)) return;
         if (ObjectKinds.WorkloadOf(workload.Name) is { IsOnEveryNode: true } && workload.Spec is { Template: { } daemon } spec)
             workload.Spec = spec with { Keys = nodes.AdmittedBy(workload.Uid, daemon, facts) };
         var cohorts = Ownership.Complete(workload, gone || workload.IsDeleting || workload.NameConflict ? [] : Cohorts.Of(workload, facts));
         var waiting = gone ? null : OrderedScaleDown.Waiting(workload, members);
         foreach (var slot in workload.Slots.ToArray())
-        {
-            var keep = Cohorts.Have(cohorts, slot.Id) || slot.IsDesired && waiting?.Contains(slot.Id) == true;
-            if (slot.IsDesired == keep) continue;
-            slot.IsDesired = keep;
-            foreach (var observer in observers) observer.OnWanted(slot);
-            if (keep) byName.Put(slot);
-            Touch(slot.Id, now);
-        }
+            SetDesired(slot, Cohorts.Have(cohorts, slot.Id) || slot.IsDesired && waiting?.Contains(slot.Id) == true, now);
         foreach (var (template, keys) in cohorts)
             foreach (var key in keys)
             {
@@ -311,6 +309,15 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
                 var known = Find(pod)?.Template;
                 if (!ReferenceEquals(known?.Declared?.Template ?? known, template)) Add(workload, pod, template, now);
             }
+    }
+
+    internal void SetDesired(Slot slot, bool isDesired, Now now)
+    {
+        if (slot.IsDesired == isDesired) return;
+        slot.IsDesired = isDesired;
+        foreach (var observer in observers) observer.OnWanted(slot);
+        if (isDesired) byName.Put(slot);
+        Touch(slot.Id, now);
     }
 
     /// <summary>Tells a node's labels and taints to whoever counts by them; a node that is not live is in no domain.</summary>
@@ -324,12 +331,13 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     }
 
     /// <summary>Puts a desired pod into the table, in the place of one with another form of its template.</summary>
-    internal void Add(CatalogObject workload, PodId pod, PodTemplate template, Now now)
+    internal void Add(CatalogObject workload, PodId pod, PodTemplate template, Now now, Instance? instance = null)
     {
         var home = ObjectKinds.WorkloadOf(workload.Name) is { IsOnEveryNode: true } ? pod.Key.Node : default(NodeId?);
         var (name, isSinceV3) = (workload.Name, workload.Birth.IsSinceV3);
         var slot = new Slot { Id = pod, Workload = name, IsSinceV3 = isSinceV3, Template = template, IsDesired = true, Home = home };
         var replaced = Find(slot.Id);
+        slot.Instance = instance ?? replaced?.Instance;
         if (replaced is not null)
         {
             slot.OpenSince = replaced.OpenSince;

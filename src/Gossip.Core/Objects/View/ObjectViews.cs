@@ -34,7 +34,8 @@ sealed class ObjectViews(SlotTable slots)
         changed?.UnionWith(adopted);
         adopted = [.. slots.Ownership.Sources.Select(held => held.Name)];
         changed?.UnionWith(adopted);
-        foreach (var name in changed ?? [.. index.All.Select(view => view.Name), .. catalog.All.Select(held => held.Name)])
+        foreach (var name in changed
+            ?? [.. index.All.Select(view => view.Name), .. catalog.All.Where(ViewBuilder.IsShown).Select(held => held.Name)])
             Renew(name, removed, added);
         changed = [];
         return index = index.With(removed, added);

@@ -5,6 +5,7 @@ using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Tables;
 using Gossip.Core.Tables.Claims;
+using Gossip.Core.Tables.Instances;
 using Gossip.Core.Turns;
 
 namespace Gossip.Core.View;
@@ -32,6 +33,7 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
     /// <summary>Notes events (Scheduled, Started, NodeNotReady …). Called after the slot table took the change.</summary>
     public void OnRow(in RowChange change, Turn turn)
     {
+        if (change.Kind == RowKind.Object && Instance.IsOf(change.After ?? change.Before!)) return; // Views show only its pod.
         if (change.Kind == RowKind.Object)
         {
             objects.Note(change);
@@ -121,7 +123,8 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
     /// The row of a strong object comes a moment before what it shows. Two nodes may each have made one, of one register: one is shown.
     /// </summary>
     internal static bool IsShown(CatalogObject held) =>
-        held.Strong is null ? !held.Birth.IsCopy : held is { NameConflict: false, IsDeleting: false };
+        held.Strong is null ? held.Birth is { IsCopy: false, Name.Kind: not InstanceId.Kind }
+            : held is { NameConflict: false, IsDeleting: false };
 
     /// <summary>What a register has.</summary>
     /// <param name="version">To a reader who compares it with others of one source.</param>

@@ -91,6 +91,13 @@ const shards = {
   Placement,
 };
 
+const instances = {
+  Name,
+  Running: set => number(set.running),
+  Asleep: set => number(set.asleep),
+  Waiting: ({ waiting, reason }) => waiting ? html`<div>${nobody(number(waiting))}<p class="message">${reason}</p></div>` : '0',
+};
+
 export function HostPage() {
   const { data: host, error, refresh } = useResource('host', POLL);
   const filter = useFilter();
@@ -98,7 +105,7 @@ export function HostPage() {
   const hasAdded = added?.items.length > 0 || !!added?.next;
   if (!host) return html`<${Missing} title="Host apps" error=${error} />`;
   const sections = Object.entries({
-    schedules: schedules(host.can, refresh), queues: queues(host.can), singletons, locks: holders, shards,
+    schedules: schedules(host.can, refresh), queues: queues(host.can), singletons, locks: holders, shards, instances,
   }).map(([name, columns]) => ({ name, columns, rows: host[name]?.filter(row => filter.matches(row.name)) }));
   const unused = sections.filter(({ rows }) => rows?.length === 0).map(({ name }) => name);
   return html`
@@ -120,6 +127,6 @@ export function HostPage() {
 }
 
 const NothingYet = () => html`
-  <${Empty} title="No schedules, queues, singletons, locks or shards">
+  <${Empty} title="No schedules, queues, singletons, locks, shards or instances">
     They appear here when a .NET app declares them in <code>AddGossip()</code>.
   <//>`;

@@ -42,4 +42,5 @@ export function setQuery(changes) {
 export const podHref = key => href(`pods/${key}`);
 export const nodeHref = name => href(`nodes/${name}`);
 export const serviceHref = key => href(`services/${key}`);
-export const workloadHref = key => key.startsWith('Pod/') ? podHref(key.slice('Pod/'.length)) : href(`workloads/${key}`);
+export const workloadHref = key => key.startsWith('Pod/') ? podHref(key.slice('Pod/'.length))
+  : key.startsWith('InstanceSet.') ? href('host') : href(`workloads/${key}`);

@@ -21,7 +21,7 @@ sealed class HostPage(ClusterAccess node)
 {
     const int MaxLocks = 500, MaxBids = 12;
 
-    static readonly string[] Resources = ["singletons", "locks", "schedules", "shards", "queues"];
+    static readonly string[] Resources = ["singletons", "locks", "schedules", "shards", "queues", InstancePages.Resource];
 
     readonly Lock gate = new();
 
@@ -45,6 +45,7 @@ sealed class HostPage(ClusterAccess node)
             ["schedules"] = IfSeen("schedules", SchedulesOf(found)),
             ["shards"] = IfSeen("shards", Placed(GroupKind.Shards, found.Shards.Select(ShardsOf), found)),
             ["queues"] = IfSeen("queues", Placed(GroupKind.Queue, QueuesOf(found, cluster), found)),
+            ["instances"] = Sees(InstancePages.Resource, visitor) ? Json.Array(await InstancePages.ListAsync(node, cancel)) : null,
             ["can"] = new JsonObject
             {
                 ["run"] = visitor.MayAct(Visitor.OnHosts("create", "schedules", "run")),

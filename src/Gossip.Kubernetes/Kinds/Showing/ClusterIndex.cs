@@ -120,5 +120,6 @@ sealed class ClusterIndex(ClusterView view)
         }
     }
 
-    static ulong? HashOf(ObjectView held) => held[Fields.Template] is { } json ? PodTemplateReader.TryRead(json, out _)?.Hash : null;
+    static ulong? HashOf(ObjectView held) => held.Name.Kind == Core.Kinds.InstanceSetKind.Kind ? held.TemplateHash
+        : held[Fields.Template] is { } json ? PodTemplateReader.TryRead(json, out _)?.Hash : null;
 }

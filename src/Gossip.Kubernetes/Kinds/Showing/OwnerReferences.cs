@@ -15,6 +15,9 @@ static class OwnerReferences
     public static JsonObject? ControllerOf(PodView pod) =>
         pod.Ownership is not { Control: PodControl.None } && ServedKinds.Of(pod.Owner.Kind) is WorkloadKind workload
             ? workload.OwnerOf(pod)
+            // kubectl drains no pod that lacks a controller.
+            : pod.Owner.Kind == Core.Kinds.InstanceSetKind.Kind
+            ? ShownObject.OwnerReference(Core.Kinds.InstanceSetKind.ApiVersion, "InstanceSet", pod.Owner.Name, $"{pod.OwnerUid}")
             : Of(pod.Adopter);
 
     public static void Show(JsonObject metadata, PodView pod)

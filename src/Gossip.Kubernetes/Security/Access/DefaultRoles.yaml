@@ -124,7 +124,7 @@ rules:
   resources: [images, jobschedules, queues/failed, queues/jobs]
   verbs: [get]
 - apiGroups: [gossip.dev]
-  resources: [jobschedules, locks, queues, schedules, shards, singletons]
+  resources: [instances, jobschedules, locks, queues, schedules, shards, singletons]
   verbs: [list]
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -4,6 +4,7 @@ using System.Net.Http.Json;
 using System.Net.Sockets;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
+using Gossip.Node.Instances;
 using Gossip.Node.Shards;
 using Gossip.Node.Transport;
 
@@ -19,6 +20,7 @@ sealed class DiscoveryHandler(ReplicaPicker picker, GossipDiscoveryOptions optio
     static readonly TimeSpan OwnerTimeout = TimeSpan.FromSeconds(15);
 
     readonly GossipShards shards = new(picker.Node);
+    readonly InstanceCalls instances = new(picker);
     readonly ConcurrentDictionary<IPEndPoint, (long At, Task<bool> Accepts)> probes = []; // The factory replaces this handler regularly.
 
     /// <summary>The primary handler's; null if the app has chosen a proxy or a connect callback of its own.</summary>
@@ -31,6 +33,8 @@ sealed class DiscoveryHandler(ReplicaPicker picker, GossipDiscoveryOptions optio
     {
         if (request.RequestUri is not { IsAbsoluteUri: true } url)
             return await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
+        if (request.Options.TryGetValue(InstanceExtensions.InstanceKey, out var instance))
+            return await SendToInstanceAsync(request, url, instance, cancellationToken).ConfigureAwait(false);
         if (request.Options.TryGetValue(ShardExtensions.ShardKey, out var key) || (key = options.ShardKey?.Invoke(request)) is not null)
             return await SendToOwnerAsync(request, url, key, cancellationToken).ConfigureAwait(false);
 
@@ -55,13 +59,21 @@ sealed class DiscoveryHandler(ReplicaPicker picker, GossipDiscoveryOptions optio
         if (picker.Node.Options.ShardSets.ContainsKey(url.Host))
             throw new HttpRequestException(HttpRequestError.NameResolutionError,
                 $"{url.Host} is a shard set: give the request a key with WithShardKey, or set GossipDiscoveryOptions.ShardKey");
+        if (InstanceHandler.Find(picker.Node.Options, url.Host) is not null)
+            throw new HttpRequestException(HttpRequestError.NameResolutionError,
+                $"{url.Host} has instances: give the request a key with WithInstanceKey");
         return await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
     }
+
+    Task<HttpResponseMessage> SendToInstanceAsync(HttpRequestMessage request, Uri url, string key, CancellationToken cancel) =>
+        instances.SendAsync(request, url, key, host => SendToAsync(host, request, url, hasAlternative: false, cancel), cancel);
 
     /// <summary>No other host will do, so this waits for the owner to recover or to change.</summary>
     async Task<HttpResponseMessage> SendToOwnerAsync(HttpRequestMessage request, Uri url, string key, CancellationToken cancel)
     {
         await picker.Node.StartedAsync(cancel).ConfigureAwait(false);
+        if (shards.ShardOf(url.Host, key) is null && await instances.IsSetAsync(url.Host, cancel).ConfigureAwait(false))
+            return await SendToInstanceAsync(request, url, key, cancel).ConfigureAwait(false);
         var started = picker.Time.GetTimestamp();
         Exception? error = null;
         do
@@ -172,7 +184,7 @@ sealed class DiscoveryHandler(ReplicaPicker picker, GossipDiscoveryOptions optio
     }
 
     /// <summary>Not after a redirect: the replica has then handled the request.</summary>
-    static bool MayResend(HttpRequestMessage request, Uri url, HttpRequestException error) => request.RequestUri == url
+    public static bool MayResend(HttpRequestMessage request, Uri url, HttpRequestException error) => request.RequestUri == url
         && (error.HttpRequestError == HttpRequestError.ConnectionError || IsReplicaError(error) && IsSafeToRepeat(request));
 
     static bool IsReplicaError(HttpRequestException error) =>

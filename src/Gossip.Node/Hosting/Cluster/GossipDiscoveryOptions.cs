@@ -16,7 +16,7 @@ public sealed class GossipDiscoveryOptions
 
     /// <summary>
     /// Returns a request's shard key, or null if it has none. A request with a key goes to the key's owner in the shard set that the
-    /// URL's host names. <see cref="ShardExtensions.WithShardKey"/> takes precedence.
+    /// URL's host names, or to the key's instance of that name. <see cref="ShardExtensions.WithShardKey"/> takes precedence.
     /// </summary>
     public Func<HttpRequestMessage, string?>? ShardKey { get; set; }
 }

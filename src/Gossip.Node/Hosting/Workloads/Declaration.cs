@@ -34,6 +34,7 @@ sealed class Declaration
         if (workload.IsOnEveryHost) text["copies"] = "every host";
         if (options.Placement.Requests.ToJson() is { } requests) text["requests"] = requests;
         if (options.Placement.ToAffinity() is { } affinity) text["affinity"] = affinity;
+        if (IdleSeconds > 0) text["idleTimeout"] = IdleSeconds;
         // A hash, because the text is logged and the environment may hold secrets.
         if (workload.Program is { } program)
             text[program.RuntimeClass] = StableHash.Of(Container().ToJsonString()).ToString("x16", CultureInfo.InvariantCulture);
@@ -41,14 +42,19 @@ sealed class Declaration
     }
 
     public Workload Workload => workload;
-    public string Name => workload.Name;
+
+    public string ApiVersion => workload.Instances is null ? "apps/v1" : InstanceSetKind.ApiVersion;
+
+    long IdleSeconds => Seconds(workload.Instances?.Options.IdleTimeout ?? TimeSpan.Zero);
+    public string Name => workload.Id;
 
     /// <summary>All of it in one line: two declarations that say the same have the same text.</summary>
     public string Text { get; }
 
     public static ObjectName NameOf(string workload) => new(Kind, Namespace, workload);
 
-    public ObjectName ObjectName => new(workload.IsOnEveryHost ? EveryHostKind : Kind, Namespace, Name);
+    public ObjectName ObjectName => workload.Instances is not null ? InstanceSetKind.NameOf(workload.Name)
+        : new(workload.IsOnEveryHost ? EveryHostKind : Kind, Namespace, Name);
 
     /// <summary>The object that another deployment of the app may have declared under this name.</summary>
     public ObjectName OtherObjectName => new(workload.IsOnEveryHost ? Kind : EveryHostKind, Namespace, Name);
@@ -87,6 +93,7 @@ sealed class Declaration
             Field(Fields.Template, Template(labels)),
         ];
         if (workload.IsOnEveryHost) own = own.RemoveAll(field => field.Path == Fields.Replicas);
+        if (workload.Instances is not null) own = own.Add(Field(InstanceSetKind.IdleField, JsonValue.Create(IdleSeconds)));
         return held is null ? own : [.. own, .. held.Fields.Where(field => own.All(mine => mine.Path != field.Path))];
     }
 
@@ -149,7 +156,7 @@ sealed class Declaration
 
     JsonObject Container()
     {
-        var container = new JsonObject { ["name"] = workload.Name, ["image"] = workload.Program?.Image ?? workload.Name };
+        var container = new JsonObject { ["name"] = workload.Name, ["image"] = workload.Program?.Image ?? workload.Id };
         if (workload.Options.Placement.Requests.ToJson() is { } requests)
             container["resources"] = new JsonObject { ["requests"] = requests };
         (workload.Options as ContainerOptions)?.WriteTo(container);

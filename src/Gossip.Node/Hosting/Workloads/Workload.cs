@@ -1,4 +1,5 @@
 using Gossip.Core.Ports;
+using Gossip.Node.Instances;
 
 namespace Gossip.Node.Workloads;
 
@@ -15,15 +16,21 @@ sealed record Workload(string Name, int Copies, WorkloadOptions Options, Func<Wo
 
     /// <summary>Null for code of the app. If it is set, the options are <see cref="ContainerOptions"/>.</summary>
     public ExternalProgram? Program { get; init; }
+
+    /// <summary>If it is set, the workload's pods are instances, and run this in place of <see cref="Run"/>.</summary>
+    public InstanceHandler? Instances { get; init; }
+
+    /// <summary>How node metadata and the image of its pods name it.</summary>
+    public string Id => Instances is null ? Name : InstanceHandler.IdOf(Name);
 }
 
 /// <summary>A host app's workloads.</summary>
 sealed class WorkloadSet(IEnumerable<Workload> workloads)
 {
-    readonly Dictionary<string, Workload> byName = workloads.ToDictionary(workload => workload.Name, StringComparer.Ordinal);
+    readonly Dictionary<string, Workload> byName = workloads.ToDictionary(workload => workload.Id, StringComparer.Ordinal);
 
     public IReadOnlyCollection<Workload> All => byName.Values;
 
     /// <summary>Null unless it is code of the app.</summary>
-    public Workload? Find(string name) => byName.GetValueOrDefault(name) is { Run: not null } workload ? workload : null;
+    public Workload? Find(string name) => byName.GetValueOrDefault(name) is { Program: null } workload ? workload : null;
 }

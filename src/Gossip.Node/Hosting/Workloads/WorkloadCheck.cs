@@ -12,9 +12,11 @@ static class WorkloadCheck
         foreach (var workload in options.Workloads.Values)
         {
             var errors = OptionErrors(workload).Concat(NeighbourErrors(workload, options.Workloads)).ToList();
+            errors.AddRange(workload.Instances?.Errors(options) ?? []);
             if (errors.Count == 0 && NameGrammar.IsDnsLabel(workload.Name) && workload.Options.StopWithin >= TimeSpan.Zero)
                 errors.AddRange(new Declaration(workload).TemplateErrors());
-            foreach (var error in errors) yield return $"Workloads: {workload.Name}: {error}";
+            var section = workload.Instances is null ? "Workloads" : "Instances";
+            foreach (var error in errors) yield return $"{section}: {workload.Name}: {error}";
         }
     }
 

@@ -130,11 +130,12 @@ sealed partial class WorkloadDeclarer
     async Task<bool> CreateAsync(Declaration declaration, CancellationToken cancel)
     {
         var created = await loop.AskAsync(
-            new CreateObject(declaration.ObjectName, "apps/v1", declaration.ToFields(stamps[declaration.Name])), cancel)
+            new CreateObject(declaration.ObjectName, declaration.ApiVersion, declaration.ToFields(stamps[declaration.Name])), cancel)
                 .ConfigureAwait(false);
         if (created is Refused { Because: not RefusedBecause.AlreadyExists } refused) Refused(declaration.Name, refused.Message);
         else if (created is ObjectStored && declaration.Workload.IsOnEveryHost) DeclaredOnEveryHost(declaration.Name);
-        else if (created is ObjectStored) Declared(declaration.Name, declaration.Workload.Copies);
+        else if (created is ObjectStored && declaration.Workload.Instances is null)
+            Declared(declaration.Name, declaration.Workload.Copies);
         return created is ObjectStored;
     }
 

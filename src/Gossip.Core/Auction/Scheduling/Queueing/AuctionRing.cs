@@ -30,7 +30,8 @@ sealed class AuctionRing(NodeTimings timings, IMemberList members, ITables table
 
     /// <summary>A pod that only one node can take is auctioned by that node, unless it is part of a gang.</summary>
     public ulong PointOf(Slot slot) =>
-        IsMixed ? slot.Gang?.Point ?? slot.Point
+        IsMixed && slot.Instance is not null ? PointOfInstances(slot)
+        : IsMixed ? slot.Gang?.Point ?? slot.Point
         : slot is { Gang: null, Home: { } home } ? home.Value
         : StableHash.Of(slot.Workload.Namespace);
 
@@ -110,6 +111,10 @@ sealed class AuctionRing(NodeTimings timings, IMemberList members, ITables table
 
     /// <summary>A node that is away for its upgrade counts too, or the owners would change with each restart.</summary>
     static bool IsOlder(Member member) => member.HasPods && !member.Supports(Protocol.Lots);
+
+    /// <summary>An older node derives no pods from instances, so it would never auction them.</summary>
+    ulong PointOfInstances(Slot slot) =>
+        Ahead(StableHash.Of(slot.Workload.Namespace), members.Live.Length).FirstOrDefault(member => !IsOlder(member))?.Id.Value ?? 0;
 
     NodeId OwnerOf(ulong point) => members.Live[members.Successor(point)].Id;
 

@@ -1,0 +1,48 @@
+using Gossip.Core.Membership;
+using Gossip.Core.Ports;
+using Gossip.Core.Tables.Instances;
+
+namespace Gossip.Core.Instances;
+
+/// <summary>Stores an instance, or gives it a new argument.</summary>
+sealed record StartInstance(InstanceId Id, string Key, ReadOnlyMemory<byte> Argument) : Request
+{
+    /// <summary>From a backup: an existing instance stays as it is, and one that may sleep begins asleep.</summary>
+    public bool IsRestore { get; init; }
+}
+
+sealed record StopInstance(InstanceId Id) : Request;
+
+sealed record InstanceWritten(bool HasChanged) : Reply;
+
+/// <summary>The response is <see cref="InstanceFound"/>, as for the next two.</summary>
+sealed record FindInstance(InstanceId Id) : DisklessRequest;
+
+/// <summary>Wakes the instance, and keeps it awake until its idle timeout has passed after the <see cref="EndInstanceUse"/>.</summary>
+sealed record BeginInstanceUse(InstanceId Id) : DisklessRequest;
+
+sealed record EndInstanceUse(InstanceId Id) : DisklessRequest;
+
+/// <param name="Status">Null if there is no such instance.</param>
+/// <param name="IsCallable">It is running, and will not fall asleep while this node uses it.</param>
+/// <param name="IsKnownSet">The name is declared, or has instances.</param>
+sealed record InstanceFound(InstanceStatus? Status, bool IsCallable, bool IsKnownSet) : Reply;
+
+/// <param name="After">The hash that the previous page ended with.</param>
+sealed record ListInstances(string Set, string After = "") : DisklessRequest;
+
+/// <param name="Items">Empty after the last page.</param>
+sealed record InstancePage(InstanceStatus[] Items) : Reply;
+
+sealed record CountInstances : DisklessRequest;
+
+sealed record InstanceCounts(InstanceSetCount[] Sets) : Reply;
+
+/// <param name="FirstWaiting">Null if none waits.</param>
+sealed record InstanceSetCount(string Name, int Running, int Waiting, int Asleep, InstanceStatus? FirstWaiting);
+
+enum InstancePhase : byte { Waiting, Running, Asleep }
+
+/// <param name="Host">Null unless it is placed on a live node.</param>
+/// <param name="Reason">Why it waits.</param>
+sealed record InstanceStatus(Instance Instance, InstancePhase Phase, Member? Host = null, string? Reason = null);

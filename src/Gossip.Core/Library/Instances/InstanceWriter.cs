@@ -1,0 +1,90 @@
+using Gossip.Core.Kinds;
+using Gossip.Core.Primitives;
+using Gossip.Core.Replication;
+using Gossip.Core.Requests;
+using Gossip.Core.Tables;
+using Gossip.Core.Tables.Instances;
+using Gossip.Core.Turns;
+
+namespace Gossip.Core.Instances;
+
+/// <summary>Changes instances in the order of <see cref="WriteOrder"/>, so each change sees all earlier ones.</summary>
+sealed class InstanceWriter(SlotTable slots, IRowWriter writer, WriteOrder order, RandomStream random) : INodePart
+{
+    /// <summary>More would overflow the home nodes' socket buffers.</summary>
+    public const int MaxConcurrent = 128;
+
+    sealed record Change(InstanceId Id, Func<Instance?, Turn, Instance?> Apply, Action<bool, Turn> Done);
+
+    readonly Dictionary<InstanceId, Queue<Change>> changes = []; // looked up only
+    readonly Queue<Change> ready = [];
+    readonly Queue<Action<Turn>> stored = [];
+    readonly Dictionary<string, ulong> lastSlots = new(StringComparer.Ordinal); // looked up only
+    int active, creating;
+
+    public bool IsFull => slots.Instances.Count + creating >= Instance.MaxCount;
+
+    /// <summary>Consecutive keys share a lot in the auction. Each process starts at a random one, so none is ever used twice.</summary>
+    public SlotKey NextSlot(string set)
+    {
+        // The mask keeps ordinals positive for a billion starts.
+        var last = lastSlots.TryGetValue(set, out var known) ? known : random.Next() & 0x7FFF_FFFF_3FFF_FC00;
+        lastSlots[set] = last + 1;
+        return new SlotKey(last + 1);
+    }
+
+    /// <param name="apply">Returns what the instance is to be: the same object for no change, or null for none.</param>
+    /// <param name="done">Told whether anything changed, once that is on disk and in the index.</param>
+    public void Write(InstanceId id, Func<Instance?, Turn, Instance?> apply, Action<bool, Turn> done)
+    {
+        var change = new Change(id, apply, done);
+        if (changes.TryAdd(id, [])) ready.Enqueue(change);
+        else changes[id].Enqueue(change);
+    }
+
+    public void OnSettled(Turn turn)
+    {
+        while (stored.TryDequeue(out var finish)) finish(turn);
+        while (active < MaxConcurrent && ready.TryDequeue(out var change)) Lock(change, turn);
+    }
+
+    void Lock(Change change, Turn turn)
+    {
+        active++;
+        order.Lock(change.Id.Name, turn, (locks, later) => Perform(change, locks, later));
+    }
+
+    void Perform(Change change, WriteLocks locks, Turn turn)
+    {
+        var name = change.Id.Name;
+        var before = slots.Instances.Find(change.Id);
+        var after = change.Apply(before, turn);
+        // A partition may have left several rows of the name. The one that counts comes last.
+        Uid[] rows = [.. slots.Objects.Every(name).OrderBy(row => !row.NameConflict).Select(row => row.Uid)];
+        var isNew = rows.Length == 0;
+
+        if (ReferenceEquals(before, after)) Finish(false, turn);
+        else if (after is null)
+            foreach (var row in rows) writer.Remove(row, turn, row == rows[^1] ? OnStored : null);
+        else if (isNew)
+        {
+            creating++;
+            var birth = new ObjectBirth(name, InstanceSetKind.ApiVersion) { IsProvisional = order.IsUnjoined };
+            (string, ReadOnlyMemory<byte>)[] use = after.IsIdle ? [after.UseCell()] : [];
+            writer.Create(RowKind.Object, [(Fields.Birth, birth.ToBytes()), after.SpecCell(), .. use], turn, OnStored);
+        }
+        else writer.Edit(rows[^1], [after.FirstSlot == before?.FirstSlot ? after.UseCell() : after.SpecCell()], turn, OnStored);
+
+        void OnStored(Uid row, Turn now) => stored.Enqueue(later => Finish(true, later));
+
+        void Finish(bool hasChanged, Turn now)
+        {
+            active--;
+            if (hasChanged && isNew) creating--;
+            order.Unlock(locks, now);
+            if (changes[change.Id].TryDequeue(out var next)) ready.Enqueue(next);
+            else changes.Remove(change.Id);
+            change.Done(hasChanged, now);
+        }
+    }
+}

@@ -1,0 +1,95 @@
+using System.Buffers;
+using Gossip.Core.Primitives;
+using Gossip.Core.Replication;
+using Gossip.Core.Wire;
+using MessagePack;
+
+namespace Gossip.Core.Tables.Instances;
+
+/// <summary>A process that has recently sent requests to an instance.</summary>
+readonly record struct InstanceCaller(NodeId Node, ulong Boot);
+
+/// <summary>
+/// The row of one instance. What the app asked for and who uses it are separate cells, so a wake cannot undo a concurrent new argument.
+/// </summary>
+/// <param name="FirstSlot">The pod that the argument was stored with.</param>
+sealed record Instance(InstanceId Id, string Key, ReadOnlyMemory<byte> Argument, SlotKey FirstSlot)
+{
+    /// <summary>In a cluster. Every node holds all of them in memory, with their keys and arguments.</summary>
+    public const int MaxCount = 100_000;
+
+    public const int MaxKeyBytes = 1024, MaxArgumentBytes = 4096;
+
+    const string SpecField = "gossip.instance", UseField = "gossip.use";
+
+    /// <summary>Each wake gets a new pod, so no caller can take the run that is ending for the one that it woke.</summary>
+    public SlotKey Slot { get; init; } = FirstSlot;
+
+    /// <summary>It has no pod, as long as its set has an idle timeout.</summary>
+    public bool IsIdle { get; init; }
+
+    public InstanceCaller[] Callers { get; init; } = [];
+
+    public string PodName => field ??= Id.PodNameFor(Key);
+
+    public (string, ReadOnlyMemory<byte>) SpecCell()
+    {
+        var buffer = new ArrayBufferWriter<byte>();
+        var writer = new MessagePackWriter(buffer);
+        writer.WriteArrayHeader(3);
+        writer.Write(Key);
+        writer.Write(Argument.Span);
+        writer.Write(FirstSlot.Value);
+        writer.Flush();
+        return (SpecField, buffer.WrittenMemory);
+    }
+
+    public (string, ReadOnlyMemory<byte>) UseCell()
+    {
+        var buffer = new ArrayBufferWriter<byte>();
+        var writer = new MessagePackWriter(buffer);
+        writer.WriteArrayHeader(4);
+        writer.Write(FirstSlot.Value);
+        writer.Write(Slot.Value);
+        writer.Write(IsIdle);
+        writer.WriteMapHeader(Callers.Length);
+        foreach (var caller in Callers)
+        {
+            writer.Write(caller.Node.Value);
+            writer.Write(caller.Boot);
+        }
+        writer.Flush();
+        return (UseField, buffer.WrittenMemory);
+    }
+
+    public static bool IsOf(Row row) => row[SpecField] is not null;
+
+    /// <summary>Null if the row cannot be read.</summary>
+    public static Instance? Read(InstanceId id, Row row)
+    {
+        try
+        {
+            var reader = new MessagePackReader(row[SpecField]?.Value ?? default);
+            Codec.ReadArray(ref reader, 3, "instance");
+            var key = Codec.ReadText(ref reader, MaxKeyBytes, "instance.key");
+            var instance = new Instance(id, key, WireBytes.Read(ref reader, Limits.ObjectBytes), new SlotKey(reader.ReadUInt64()));
+            return row[UseField] is { IsNull: false } use ? instance.WithUse(use.Value) : instance;
+        }
+        catch (Exception malformed) when (Codec.IsMalformed(malformed))
+        {
+            return null;
+        }
+    }
+
+    Instance WithUse(ReadOnlyMemory<byte> cell)
+    {
+        var reader = new MessagePackReader(cell);
+        Codec.ReadArray(ref reader, 4, "instance.use");
+        var isOfThisArgument = reader.ReadUInt64() == FirstSlot.Value;
+        var slot = new SlotKey(reader.ReadUInt64());
+        var isIdle = reader.ReadBoolean();
+        var callers = new InstanceCaller[reader.ReadMapHeader()];
+        for (var i = 0; i < callers.Length; i++) callers[i] = new InstanceCaller(new NodeId(reader.ReadUInt64()), reader.ReadUInt64());
+        return isOfThisArgument ? this with { Slot = slot, IsIdle = isIdle, Callers = callers } : this with { Callers = callers };
+    }
+}

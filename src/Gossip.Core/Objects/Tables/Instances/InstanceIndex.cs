@@ -1,0 +1,91 @@
+using System.Runtime.InteropServices;
+using Gossip.Core.Kinds;
+using Gossip.Core.Primitives;
+
+namespace Gossip.Core.Tables.Instances;
+
+/// <summary>Derives one pod of its set for each instance that is awake. A change of one instance touches no other.</summary>
+sealed class InstanceIndex(SlotTable slots) : ITableObserver
+{
+    readonly SortedDictionary<string, Dictionary<string, Instance>> sets = new(StringComparer.Ordinal);
+    readonly Dictionary<InstanceId, List<Slot>> ending = [];
+
+    public int Count { get; private set; }
+
+    /// <summary>The names that have instances.</summary>
+    public IEnumerable<string> Sets => sets.Keys;
+
+    /// <summary>Pods that are not desired any more, and still have a placement.</summary>
+    public IEnumerable<Slot> Ending => ending.Values.SelectMany(pods => pods);
+
+    public IEnumerable<Slot> EndingOf(InstanceId id) => ending.GetValueOrDefault(id) ?? Enumerable.Empty<Slot>();
+
+    public IEnumerable<Instance> Of(string set) => sets.TryGetValue(set, out var instances) ? instances.Values : [];
+
+    public Instance? Find(InstanceId id) => sets.GetValueOrDefault(id.Set)?.GetValueOrDefault(id.Hash);
+
+    /// <summary>Null until a host has declared the name.</summary>
+    public CatalogObject? FindSet(string set) => slots.Objects.Find(InstanceSetKind.NameOf(set));
+
+    public Slot? SlotOf(Instance instance) =>
+        FindSet(instance.Id.Set) is { } set && slots.Find(PodOf(set, instance)) is { IsDesired: true } slot ? slot : null;
+
+    public TimeSpan? IdleTimeoutOf(string set) => FindSet(set) is { } found ? IdleTimeoutOf(found) : null;
+
+    /// <summary>The row of an instance came, changed or went.</summary>
+    public void Apply(InstanceId id, ObjectName name, Now now)
+    {
+        if (!sets.TryGetValue(id.Set, out var instances)) sets.Add(id.Set, instances = new(StringComparer.Ordinal));
+        if (instances.Remove(id.Hash, out var before)) Count--;
+        var after = slots.Objects.Find(name) is { } stored ? Instance.Read(id, stored.Row) : null;
+        if (after is not null && instances.TryAdd(id.Hash, after)) Count++;
+        if (instances.Count == 0) sets.Remove(id.Set);
+
+        if (FindSet(id.Set) is not { } set) return;
+        if (before is not null && before.Slot != after?.Slot) End(PodOf(set, before), now);
+        if (after is not null) Derive(set, after, now);
+    }
+
+    /// <summary>Derives all pods of a set anew. False for any other workload.</summary>
+    public bool TryDerive(CatalogObject workload, Now now)
+    {
+        if (workload.Name.Kind != InstanceSetKind.Kind) return false;
+        if (FindSet(workload.Name.Name) == workload)
+            foreach (var instance in Of(workload.Name.Name)) Derive(workload, instance, now);
+        else
+            foreach (var slot in workload.Slots.ToArray()) End(slot.Id, now);
+        return true;
+    }
+
+    public void OnWanted(Slot slot)
+    {
+        if (slot is { IsDesired: false, Instance.Id: var id })
+            (CollectionsMarshal.GetValueRefOrAddDefault(ending, id, out _) ??= []).Add(slot);
+    }
+
+    public void OnSlot(Slot? before, Slot? after)
+    {
+        if (before?.Instance?.Id is not { } id || !ending.TryGetValue(id, out var pods)) return;
+        pods.Remove(before);
+        if (pods.Count == 0) ending.Remove(id);
+    }
+
+    void Derive(CatalogObject set, Instance instance, Now now)
+    {
+        var pod = PodOf(set, instance);
+        if (set.Spec?.Template is not { } template || (instance.IsIdle && IdleTimeoutOf(set) is not null)) End(pod, now);
+        else if (slots.Find(pod) is { IsDesired: true, Template: var used } && ReferenceEquals(used.Declared?.Template ?? used, template))
+            slots.Dirty.Add(pod);
+        else slots.Add(set, pod, template, now, instance);
+    }
+
+    void End(PodId pod, Now now)
+    {
+        if (slots.Find(pod) is { } slot) slots.SetDesired(slot, false, now);
+    }
+
+    static PodId PodOf(CatalogObject set, Instance instance) => new(set.Uid, instance.Slot, InstanceSetKind.TemplateHash);
+
+    static TimeSpan? IdleTimeoutOf(CatalogObject set) =>
+        WorkloadSpec.ReadNumber(set.Json(InstanceSetKind.IdleField), 0) is > 0 and var seconds ? TimeSpan.FromSeconds(seconds) : null;
+}

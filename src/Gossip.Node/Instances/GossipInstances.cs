@@ -1,0 +1,99 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
+using System.Text;
+using Gossip.Core.Instances;
+using Gossip.Core.Ports;
+using Gossip.Core.Requests;
+using Gossip.Core.Tables.Instances;
+using Gossip.Core.Templates;
+
+namespace Gossip.Node.Instances;
+
+/// <summary><see cref="IGossipInstances"/> by this process's node.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "The semaphore's wait handle is never used.")]
+sealed class GossipInstances(GossipNode node) : IGossipInstances
+{
+    static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+
+    /// <summary>A burst waits here, where it can be cancelled, and does not delay the wakes of other instances.</summary>
+    readonly SemaphoreSlim writes = new(InstanceWriter.MaxConcurrent);
+
+    public async Task StartAsync<T>(string name, string key, T argument, CancellationToken cancel = default)
+    {
+        var id = IdOf(name, key);
+        var running = await node.StartNowAsync(cancel).ConfigureAwait(false);
+        var json = running.Features.Get<InstanceFeature>().Json.Write(argument, InstanceHandler.Find(node.Options, name)?.Argument);
+        if (json.Length > Instance.MaxArgumentBytes)
+            throw new ArgumentException(
+                $"The argument takes {json.Length} bytes as JSON, and the limit is {Instance.MaxArgumentBytes}. Pass an id of the data.",
+                nameof(argument));
+        await WriteAsync(new StartInstance(id, key, json), cancel).ConfigureAwait(false);
+    }
+
+    public Task<bool> StopAsync(string name, string key, CancellationToken cancel = default) =>
+        WriteAsync(new StopInstance(IdOf(name, key)), cancel);
+
+    public async Task<InstanceInfo?> FindAsync(string name, string key, CancellationToken cancel = default) =>
+        await FindAsync(IdOf(name, key), cancel).ConfigureAwait(false) is { Status: { } status } ? InfoOf(status) : null;
+
+    public async IAsyncEnumerable<InstanceInfo> ListAsync(string name, [EnumeratorCancellation] CancellationToken cancel = default)
+    {
+        var request = new ListInstances(Checked(name));
+        while (await AskAsync<InstancePage>(request, cancel).ConfigureAwait(false) is { Items: [.., var last] items })
+        {
+            foreach (var status in items) yield return InfoOf(status);
+            request = request with { After = last.Instance.Id.Hash };
+        }
+    }
+
+    public async Task<InstanceFound> FindAsync(InstanceId id, CancellationToken cancel)
+    {
+        if (await AskAsync<InstanceFound>(new FindInstance(id), cancel).ConfigureAwait(false) is { Status: not null } found) return found;
+        // Another host may have started it just now.
+        await AskAsync<Reply>(new RefreshObject(id.Name), cancel).ConfigureAwait(false);
+        return await AskAsync<InstanceFound>(new FindInstance(id), cancel).ConfigureAwait(false);
+    }
+
+    /// <summary>Waits until the node has heard from its peers. Before that, it would take the cluster for empty.</summary>
+    public async Task<TReply> AskAsync<TReply>(Request request, CancellationToken cancel) where TReply : Reply
+    {
+        var running = await node.StartNowAsync(cancel).ConfigureAwait(false);
+        while (!running.Loop.IsSynced && !running.Completion.IsCompleted)
+            await Task.Delay(TimeSpan.FromMilliseconds(20), node.App.Time, cancel).ConfigureAwait(false);
+        var reply = await running.Loop.AskAsync(request, cancel).ConfigureAwait(false);
+        return reply as TReply ?? throw new GossipRefusedException(((Refused)reply).Message);
+    }
+
+    async Task<bool> WriteAsync(Request request, CancellationToken cancel)
+    {
+        await writes.WaitAsync(cancel).ConfigureAwait(false);
+        try
+        {
+            return (await AskAsync<InstanceWritten>(request, cancel).ConfigureAwait(false)).HasChanged;
+        }
+        finally
+        {
+            writes.Release();
+        }
+    }
+
+    /// <summary>Half a surrogate pair is rejected too: two such keys could become one in UTF-8.</summary>
+    static InstanceId IdOf(string name, string key)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(key);
+        return StrictUtf8.GetByteCount(key) <= Instance.MaxKeyBytes ? InstanceId.Of(Checked(name), key)
+            : throw new ArgumentException($"A key may take {Instance.MaxKeyBytes} bytes of UTF-8. Hash a longer one.", nameof(key));
+    }
+
+    static string Checked(string name) => name is not null && NameGrammar.IsDnsLabel(name) ? name
+        : throw new ArgumentException($"'{name}' is not a DNS label (a-z, 0-9 and '-', at most 63).", nameof(name));
+
+    static InstanceInfo InfoOf(InstanceStatus status) => new()
+    {
+        Key = status.Instance.Key,
+        State = (InstanceState)status.Phase,
+        Host = status.Host?.Name,
+        Reason = status.Reason,
+        PodName = status.Instance.PodName,
+    };
+}

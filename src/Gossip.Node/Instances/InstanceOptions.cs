@@ -1,0 +1,45 @@
+using Gossip.Node;
+
+namespace Gossip;
+
+/// <summary>How and where the instances of a name run.</summary>
+public sealed class InstanceOptions
+{
+    /// <summary>
+    /// Each instance runs only while its host holds a lock on it, and gets a fencing token and durable state. In a partition, only the
+    /// side with a majority of the voters then runs instances.
+    /// </summary>
+    public bool Exclusive { get; set; }
+
+    /// <summary>
+    /// An instance falls asleep when it has had no request by key for this long, and the next one starts it. It is rounded up to whole
+    /// seconds, and at most 30 days. Default: null, for never.
+    /// </summary>
+    public TimeSpan? IdleTimeout { get; set; }
+
+    /// <summary>
+    /// Requests wait until the code calls <see cref="InstanceContext.SetReady"/>. By default they wait only for its first <c>await</c>.
+    /// </summary>
+    public bool WaitForReady { get; set; }
+
+    /// <summary>How long a run may take to end once its token is cancelled, at most a day. Then it is abandoned. Default: 30 s.</summary>
+    public TimeSpan StopWithin { get => Workload.StopWithin; set => Workload.StopWithin = value; }
+
+    internal WorkloadOptions Workload { get; } = new() { Spread = false };
+
+    /// <summary>Reserves resources for each instance that is awake. It waits while no host has that much free.</summary>
+    /// <param name="cpu">Cores, such as <c>2</c> or <c>500m</c>.</param>
+    /// <param name="memory">Bytes, such as <c>256Mi</c> or <c>1G</c>.</param>
+    public InstanceOptions Requests(string? cpu = null, string? memory = null)
+    {
+        Workload.Requests(cpu, memory);
+        return this;
+    }
+
+    /// <inheritdoc cref="WorkloadOptions.OnHostsWith"/>
+    public InstanceOptions OnHostsWith(string label, params string[] values)
+    {
+        Workload.OnHostsWith(label, values);
+        return this;
+    }
+}
