@@ -15,6 +15,7 @@ internal static class AllMutants
         .. SchedulingMutants.List, .. WorkloadMutants.List, .. PodMutants.List, .. NodeMutants.List, .. NetworkMutants.List,
         .. RegisterMutants.List, .. VoterMutants.List, .. LockMutants.List,
         .. HandoverMutants.List, .. AuthorityMutants.List,
+        .. InstanceMutants.List,
         .. QueueMutants.List, .. ShardMutants.List, .. ImageMutants.List, .. LinkMutants.List, .. GroupMutants.List,
         .. VolumeMutants.List,
     ];

@@ -4,7 +4,11 @@ namespace Gossip.Packages.Tests;
 static class Tour
 {
     /// <summary>What a lone host prints once each feature has worked.</summary>
-    public static readonly string[] Lines = ["tour: warm", "tour: pump", "tour: report", "tour: shard 63", "tour: 5 42 on True"];
+    public static readonly string[] Lines =
+    [
+        "tour: warm", "tour: pump", "tour: report", "tour: shard 63", "tour: 5 42 on True",
+        "tour: door-17 rtsp://10.0.0.17", "tour: stopped True",
+    ];
 
     const string Source = """
         using System.Text.Json.Serialization;
@@ -24,6 +28,8 @@ static class Tour
                     gossip.AddSchedule("report", "0 3 * * *", (tick, stop) => Report(tick.ScheduledAt, stop));
                     gossip.AddShards("tenants", count: 64, (shard, stop) => Serve(shard.Index, stop));
                     gossip.AddQueue<string, int>("measure", (item, context, stop) => Task.FromResult(item.Length));
+                    gossip.AddInstances<Camera>("camera", (camera, context, stop) => Watch(context.Key, camera, stop),
+                        instance => instance.Requests(cpu: "100m", memory: "64Mi"));
                 });
                 builder.Services.AddHttpClient("mail").AddGossipDiscovery();
 
@@ -51,11 +57,19 @@ static class Tour
                 var product = await services.GetRequiredService<IGossipQueues>().EnqueueAsync<Pair, int>("multiply", new(6, 7), cancel);
                 await services.GetRequiredService<IGossipSchedules>().TriggerAsync("report", cancel);
                 Console.WriteLine($"tour: {length} {await product.ResultAsync(cancel)} on {host is not null}");
+
+                var instances = services.GetRequiredService<IGossipInstances>();
+                await instances.StartAsync("camera", "door-17", new Camera("rtsp://10.0.0.17"));
+                while (await instances.FindAsync("camera", "door-17") is not { Host: not null, State: InstanceState.Running })
+                    await Task.Delay(100, cancel);
+                await foreach (var one in instances.ListAsync("camera"))
+                    Console.WriteLine($"tour: stopped {await instances.StopAsync("camera", one.Key)}");
             }
 
             static readonly TaskCompletionSource served = new();
 
             static Task SendMail(CancellationToken stop) => Run("mail", stop);
+            static Task Watch(string key, Camera camera, CancellationToken stop) => Run($"{key} {camera.Url}", stop);
             static Task Warm(CancellationToken stop) => Run("warm", stop);
             static Task Pump(long token, CancellationToken stop) => Run("pump", stop);
             static Task Report(DateTimeOffset at, CancellationToken stop) => Console.Out.WriteLineAsync("tour: report");
@@ -76,12 +90,15 @@ static class Tour
 
         sealed record Pair(int A, int B);
 
+        sealed record Camera(string Url);
+
         sealed class Multiply : IQueueHandler<Pair, int>
         {
             public Task<int> HandleAsync(Pair item, QueueContext context, CancellationToken stop) => Task.FromResult(item.A * item.B);
         }
 
         [JsonSerializable(typeof(Pair))]
+        [JsonSerializable(typeof(Camera))]
         sealed partial class TourJson : JsonSerializerContext;
         """;
 

@@ -78,10 +78,8 @@ sealed class RunningNode
             var facts = new RuntimeFacts(
                 Folder, NodeId.Of(Name), Address, [Folder, .. options.HiddenFromPods], note) { Legacy = options.Legacy };
             var runner = CreateRunner();
-            if (workloads.All.Count > 0)
-                inProcess = new InProcessRuntime(
-                    new WorkloadHost(workloads, Name, app, meter) { Runner = runner, Running = () => this },
-                    $"{Address.ToIPAddress()}");
+            var code = new WorkloadHost(workloads, Name, app, meter) { Runner = runner, Loop = () => Loop, Features = () => Features };
+            if (workloads.All.Count > 0) inProcess = new InProcessRuntime(code, $"{Address.ToIPAddress()}");
             if (app.Sandbox is null && options.Images is { } images) undo.Push(Images = images.Create(facts, Link(new ImagesQuestion())));
             Volumes = options.Volumes?.Invoke(facts with { SetCondition = conditions.Set }, Link(new VolumesQuestion()));
             var own = Runtimes(options, facts with { SetCondition = conditions.Set, Images = Images }, inProcess);

@@ -52,7 +52,7 @@ public sealed class InstanceInfo
     /// <summary>Why it waits; null if it does not.</summary>
     public string? Reason { get; init; }
 
-    /// <summary>Its name for <c>kubectl</c> and <see cref="IGossip.WhyAsync"/>, while it is awake.</summary>
+    /// <summary>Its name for <c>kubectl</c> and <see cref="Node.IGossip.WhyAsync"/>, while it is awake.</summary>
     public string PodName { get; init; } = "";
 
     /// <inheritdoc/>

@@ -17,7 +17,9 @@ sealed record WorkloadHost(WorkloadSet Workloads, string Node, HostApp App, Node
     public WorkRunner Runner { get; init; } = new(Node, App, Meter);
 
     /// <summary>It is created after the runtimes.</summary>
-    public Func<RunningNode?> Running { get; init; } = () => null;
+    public Func<NodeLoop?> Loop { get; init; } = () => null;
+
+    public Func<HostFeatures?> Features { get; init; } = () => null;
 }
 
 /// <summary>One attempt of one container: a run of a workload's code, from the start of its scope to the end of it.</summary>
@@ -42,7 +44,7 @@ sealed partial class WorkloadRun(WorkloadHost host, Workload workload, PodLaunch
     {
         if (workload.Instances is not null)
         {
-            var instances = host.Running()!.Features.Get<InstanceFeature>();
+            var instances = host.Features()!.Get<InstanceFeature>();
             // Its start is reported only when its code is ready, because requests follow that report.
             running = host.App.Run(() => WatchAsync(() => instances.RunAsync(workload, start, () => reports.Report(report), stop.Token)));
             return;
@@ -116,7 +118,7 @@ sealed partial class WorkloadRun(WorkloadHost host, Workload workload, PodLaunch
 
     async Task WatchAsync(Func<Task<WorkResult>> run)
     {
-        var failures = new FailureReporter($"replica {launch.Name}", host.App.Time, host.Running()?.Loop, launch.Pod)
+        var failures = new FailureReporter($"replica {launch.Name}", host.App.Time, host.Loop(), launch.Pod)
         {
             MayHaveFailed = report.Attempt > 0,
         };

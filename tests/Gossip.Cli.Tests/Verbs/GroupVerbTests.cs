@@ -14,8 +14,12 @@ public sealed class GroupVerbTests
             options.AddSingleton("mail", Idle);
             options.AddSingleton("gpu", Idle, singleton => singleton.OnHostsWith("gpu", "yes"));
             options.AddShards("tenants", 4, Idle);
+            options.AddInstances<int>("camera", (_, _, _) => Task.CompletedTask, instance => instance.OnHostsWith("gpu"));
             options.AddQueue<string>("mail", (_, _, _) => Task.CompletedTask);
         });
+        await new Gossip.Node.Instances.GossipInstances(node.Node).StartAsync("camera", "door/1", 0);
+        await SeeAsync(node, "instance/camera/door/1", "waits: 0/1 nodes fit");
+        await SeeAsync(node, "camera", "0 running, 1 waiting, 0 asleep");
         await SeeAsync(node, "singletons/mail", "singleton/mail is owned by");
         await SeeAsync(node, "shard/tenants", "owns 4 of 4 shards");
         await SeeAsync(node, "Queue/mail", "queue/mail is owned by");

@@ -90,6 +90,26 @@ public sealed class HostPageTests
 
     [Fact]
     [SystemTest]
+    public async Task Instances_are_counted_explained_and_shown_as_pods()
+    {
+        await using var cluster = await RealCluster.StartAsync(1, configure: options => options
+            .AddInstances<int>("camera", (_, _, stop) => Task.Delay(Timeout.Infinite, stop), instance => instance.Requests(cpu: "10m")));
+        using var page = Page.Of(cluster.UrlOf(0));
+        var instances = new Gossip.Node.Instances.GossipInstances(cluster[0]);
+        await page.WatchAsync();
+        await instances.StartAsync("camera", "door/1", 0);
+
+        await page.UntilAsync("host", host => One(host, "instances", "name", "running", "asleep") == "camera 1 0");
+        Assert.Equal("instance/camera/door/1 runs on n1.", (await page.GetAsync("groups/instances/camera?key=door%2F1")).Of("headline"));
+        Assert.Equal(404, (await page.SendAsync("GET", "groups/instances/camera?key=other")).Code);
+        var name = (await instances.FindAsync("camera", "door/1"))!.PodName;
+        await page.UntilAsync($"pods/default/{name}", shown => shown.Of("node") == "n1");
+        var pod = await page.GetAsync($"/api/v1/namespaces/default/pods/{name}");
+        Assert.Equal("InstanceSet camera", One(pod["metadata"]!, "ownerReferences", "kind", "name"));
+    }
+
+    [Fact]
+    [SystemTest]
     public async Task A_stream_ends_when_its_node_stops()
     {
         await using var cluster = await RealCluster.StartAsync(1);

@@ -59,16 +59,14 @@ sealed class IdleInstances(SlotTable slots, IMemberList members, InstanceWriter 
     public void OnSynced(Turn turn)
     {
         isSynced = true;
-        foreach (var slot in slots.Slots)
-            if (slot.Instance is not null) OnSlot(slot.Id, turn);
-        AdvanceAll(turn);
+        WatchAll(turn);
     }
 
     public void OnRow(in RowChange change, Turn turn)
     {
-        if (watches.Count == 0 || change.Kind != RowKind.Object) return;
+        if (watches.Count + slots.Instances.Count == 0 || change.Kind != RowKind.Object) return;
         if (Catalog.TryReadBirth(change.After ?? change.Before!) is not { Name: var name }) return;
-        if (name.Kind == Kinds.InstanceSetKind.Kind) AdvanceAll(turn);
+        if (name.Kind == Kinds.InstanceSetKind.Kind) WatchAll(turn);
         else if (InstanceId.Of(name) is { } id && watches.TryGetValue(id, out var watch)) Advance(watch, turn);
     }
 
@@ -91,6 +89,12 @@ sealed class IdleInstances(SlotTable slots, IMemberList members, InstanceWriter 
     }
 
     Watch WatchOf(InstanceId id) => watches.TryGetValue(id, out var watch) ? watch : watches[id] = new Watch(id);
+
+    void WatchAll(Turn turn)
+    {
+        foreach (var slot in slots.Slots) OnSlot(slot.Id, turn);
+        AdvanceAll(turn);
+    }
 
     void AdvanceAll(Turn turn)
     {

@@ -21,7 +21,7 @@ sealed class InstanceReader(SlotTable slots, IMemberList members)
         if (slots.Standing(slot, now) is not { } placement) return Waiting(PendingReason.Of(slot, members.NameOf));
         if (members.Find(placement.Node) is not { IsLive: true } host) return Waiting($"its host {members.NameOf(placement.Node)} is down");
 
-        var messages = placement.Status.Containers.Select(container => container.Message).Append(placement.Status.Message);
+        var messages = placement.Status.Containers.Select(MessageOf).Append(placement.Status.Message);
         return Waiting(messages.FirstOrDefault(message => message.Length > 0) ?? "it is starting") with { Host = host };
 
         InstanceStatus Waiting(string reason) => new(instance, InstancePhase.Waiting, Reason: reason);
@@ -56,6 +56,11 @@ sealed class InstanceReader(SlotTable slots, IMemberList members)
         }
         return new InstanceSetCount(name, running, waiting, all.Count() - running - waiting, first);
     }
+
+    static string MessageOf(ContainerState container) =>
+        container is { Reason: PodReasons.CrashLoopBackOff, Last: { } last }
+            ? $"its code {(last.Message.Length > 0 ? $"failed with {last.Message}" : "has ended")}, and starts again after a delay"
+            : container.Message;
 
     Member? RunningOn(Slot slot)
     {

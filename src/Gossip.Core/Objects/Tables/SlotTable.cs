@@ -122,25 +122,12 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     internal Garbage Garbage => garbage;
     internal OwnershipBook Ownership { get; }
 
-    internal InstanceIndex Instances => field ??= new InstanceIndex(this);
+    internal InstanceIndex Instances => field ??= new(catalog, slots, Add, (slot, now) => SetDesired(slot, false, now));
 
     /// <summary>The operator's side of a node (labels, taints, cordon), laid over its card.</summary>
     public NodeSettings SettingsOf(NodeId node) => nodes.SettingsOf(node);
 
-    /// <summary>
-    /// By its class as the tables have it now, for its next admission; one that stands keeps the priority of its birth. 0 while
-    /// <see cref="LacksClass"/>.
-    /// </summary>
-    public int PriorityOf(Slot slot) => priorities.Of(slot.Template)?.Value ?? 0;
-
-    /// <summary>Whether it may have pods of lower priority evicted when it fits nowhere.</summary>
-    public bool MayPreempt(Slot slot) => slot.Template.MayPreempt ?? priorities.Of(slot.Template) is { MayPreempt: true };
-
-    /// <summary>It names a PriorityClass that is not there: nobody may run it before that is, for its priority would be a guess.</summary>
-    public bool LacksClass(Slot slot) => priorities.Of(slot.Template) is null;
-
-    /// <summary>The class that pods without one get by some object's word, other than the one named; null when there is none.</summary>
-    internal PriorityClass? DefaultClassBesides(string name) => priorities.DefaultBesides(name);
+    internal PriorityBook Priorities => priorities;
 
     /// <summary>Of any admission there is; null when there is none. A pod below or at it has nobody to evict.</summary>
     internal int? LeastPriority => admissions.LeastPriority;
@@ -211,7 +198,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     /// <summary>Desired, unfinished, not gated, with its class and voters, and unplaced. Notes since when: time may open it.</summary>
     public bool IsOpen(Slot slot, Instant now)
     {
-        var open = slot.IsDesired && !slot.Succeeded && !slot.IsGated && !LacksClass(slot) && !slot.LacksVoters
+        var open = slot.IsDesired && !slot.Succeeded && !slot.IsGated && !slot.LacksVoters && priorities.Of(slot.Template) is not null
             && Holders.Holding(slot, now) is null;
         if (open == slot.OpenSince is not null) return open;
         slot.OpenSince = open ? now : null;
@@ -311,7 +298,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
             }
     }
 
-    internal void SetDesired(Slot slot, bool isDesired, Now now)
+    void SetDesired(Slot slot, bool isDesired, Now now)
     {
         if (slot.IsDesired == isDesired) return;
         slot.IsDesired = isDesired;

@@ -3,6 +3,8 @@ using Gossip.Core.Instances;
 using Gossip.Core.Ports;
 using Gossip.Core.Tables.Instances;
 using Gossip.Kubernetes.Api;
+using Gossip.Kubernetes.Api.Http;
+using Gossip.Kubernetes.Dashboard.Rows;
 
 namespace Gossip.Kubernetes.Dashboard.Hosts;
 

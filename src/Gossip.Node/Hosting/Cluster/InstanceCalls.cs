@@ -70,7 +70,7 @@ sealed class InstanceCalls(ReplicaPicker picker)
 
         async Task<HttpResponseMessage?> TrySendAsync(Core.Membership.Member host)
         {
-            var address = new IPEndPoint(host.Address.ToIPAddress(), HttpPorts.Of(host.Card.Labels, url.Port));
+            var address = new IPEndPoint(host.Address.ToIPAddress(), HttpPorts.ByLabels(host.Card.Labels, url.Port));
             var response = await send(new Replica(address, host.Id)).ConfigureAwait(false);
             // With 421 the app says that the instance has just left, and that it did not handle the request.
             if (response.StatusCode != HttpStatusCode.MisdirectedRequest || request.RequestUri != url) return response;

@@ -1,11 +1,16 @@
 using System.Runtime.InteropServices;
 using Gossip.Core.Kinds;
 using Gossip.Core.Primitives;
+using Gossip.Core.Templates;
 
 namespace Gossip.Core.Tables.Instances;
 
 /// <summary>Derives one pod of its set for each instance that is awake. A change of one instance touches no other.</summary>
-sealed class InstanceIndex(SlotTable slots) : ITableObserver
+/// <param name="add">Puts a desired pod into the slot table.</param>
+/// <param name="end">Makes a pod undesired.</param>
+sealed class InstanceIndex(
+    Catalog catalog, SlotSet<PodId> slots, Action<CatalogObject, PodId, PodTemplate, Now, Instance> add, Action<Slot, Now> end)
+    : ITableObserver
 {
     readonly SortedDictionary<string, Dictionary<string, Instance>> sets = new(StringComparer.Ordinal);
     readonly Dictionary<InstanceId, List<Slot>> ending = [];
@@ -25,7 +30,7 @@ sealed class InstanceIndex(SlotTable slots) : ITableObserver
     public Instance? Find(InstanceId id) => sets.GetValueOrDefault(id.Set)?.GetValueOrDefault(id.Hash);
 
     /// <summary>Null until a host has declared the name.</summary>
-    public CatalogObject? FindSet(string set) => slots.Objects.Find(InstanceSetKind.NameOf(set));
+    public CatalogObject? FindSet(string set) => catalog.Find(InstanceSetKind.NameOf(set));
 
     public Slot? SlotOf(Instance instance) =>
         FindSet(instance.Id.Set) is { } set && slots.Find(PodOf(set, instance)) is { IsDesired: true } slot ? slot : null;
@@ -37,7 +42,7 @@ sealed class InstanceIndex(SlotTable slots) : ITableObserver
     {
         if (!sets.TryGetValue(id.Set, out var instances)) sets.Add(id.Set, instances = new(StringComparer.Ordinal));
         if (instances.Remove(id.Hash, out var before)) Count--;
-        var after = slots.Objects.Find(name) is { } stored ? Instance.Read(id, stored.Row) : null;
+        var after = catalog.Find(name) is { } stored ? Instance.Read(id, stored.Row) : null;
         if (after is not null && instances.TryAdd(id.Hash, after)) Count++;
         if (instances.Count == 0) sets.Remove(id.Set);
 
@@ -74,14 +79,14 @@ sealed class InstanceIndex(SlotTable slots) : ITableObserver
     {
         var pod = PodOf(set, instance);
         if (set.Spec?.Template is not { } template || (instance.IsIdle && IdleTimeoutOf(set) is not null)) End(pod, now);
-        else if (slots.Find(pod) is { IsDesired: true, Template: var used } && ReferenceEquals(used.Declared?.Template ?? used, template))
-            slots.Dirty.Add(pod);
-        else slots.Add(set, pod, template, now, instance);
+        else if (slots.Find(pod) is not { IsDesired: true, Template: var used }
+            || !ReferenceEquals(used.Declared?.Template ?? used, template))
+            add(set, pod, template, now, instance);
     }
 
     void End(PodId pod, Now now)
     {
-        if (slots.Find(pod) is { } slot) slots.SetDesired(slot, false, now);
+        if (slots.Find(pod) is { } slot) end(slot, now);
     }
 
     static PodId PodOf(CatalogObject set, Instance instance) => new(set.Uid, instance.Slot, InstanceSetKind.TemplateHash);
