@@ -16,7 +16,7 @@ static class QueueDeclarer
         for (; ; await Task.Delay(RetryDelay, context.App.Time).ConfigureAwait(false))
         {
             var isSynced = loop.IsSynced;
-            if (await loop.AskAsync(Look.Around, CancellationToken.None).ConfigureAwait(false) is not Seen { View: var view }) return;
+            if (await loop.AskAsync(Look.AtObjects, CancellationToken.None).ConfigureAwait(false) is not Seen { View: var view }) return;
             if (!isSynced) continue;
             var stored = view.ObjectIndex.OfKind(name.Kind, name.Namespace).FirstOrDefault(one => one.Name == name && !one.NameConflict);
             if (spec.Matches(stored is null ? QueueSpec.Default : QueueSpec.Read(path => stored[path] ?? default))) return;

@@ -8,7 +8,7 @@ namespace Gossip.Testing.Tests.Instances;
 
 sealed record Camera(string Url);
 
-/// <summary>A web app with instances, on hosts of one core each.</summary>
+/// <summary>A web app with instances, on hosts of 1.1 cores each.</summary>
 sealed class Cameras : IAsyncDisposable
 {
     public TestCluster Cluster { get; private set; } = null!;
@@ -59,7 +59,8 @@ sealed class Cameras : IAsyncDisposable
         builder.Services.AddHttpClient("cluster").AddGossipDiscovery();
         builder.Services.AddGossip(gossip =>
         {
-            gossip.Resources = gossip.Resources with { Cpu = new(1000) };
+            gossip.DataFolder = "data";
+            gossip.Resources = gossip.Resources with { Cpu = new(1100) };
             if (Declares(host)) gossip.AddInstances<Camera>("camera", RunAsync, Options);
         });
         var app = builder.Build();

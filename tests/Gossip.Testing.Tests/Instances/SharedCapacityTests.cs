@@ -10,7 +10,7 @@ public sealed class SharedCapacityTests
         await using var cluster = await TestCluster.StartAsync(2, (host, services) => services.AddGossip(gossip =>
         {
             // The host with the jobs is larger, and would win if the auction did not see them.
-            gossip.Resources = gossip.Resources with { Cpu = new(host.Index == 0 ? 3000 : 2000) };
+            gossip.Resources = gossip.Resources with { Cpu = new(host.Index == 0 ? 3100 : 2100) };
             gossip.AddInstances<int>("camera", (_, _, stop) => Clusters.Idle(stop), instance => instance.Requests(cpu: "2"));
             if (host.Index > 0) return;
             gossip.AddQueue<int>(

@@ -65,9 +65,10 @@ sealed class IdleInstances(SlotTable slots, IMemberList members, InstanceWriter 
     public void OnRow(in RowChange change, Turn turn)
     {
         if (watches.Count + slots.Instances.Count == 0 || change.Kind != RowKind.Object) return;
-        if (Catalog.TryReadBirth(change.After ?? change.Before!) is not { Name: var name }) return;
+        var birth = slots.Objects.Find(change.Uid)?.Birth ?? Catalog.TryReadBirth(change.After ?? change.Before!);
+        if (birth is not { Name: var name }) return;
         if (name.Kind == Kinds.InstanceSetKind.Kind) WatchAll(turn);
-        else if (InstanceId.Of(name) is { } id && watches.TryGetValue(id, out var watch)) Advance(watch, turn);
+        else if (watches.Count > 0 && InstanceId.Of(name) is { } id && watches.TryGetValue(id, out var watch)) Advance(watch, turn);
     }
 
     public void OnSlot(PodId pod, Turn turn)

@@ -12,7 +12,10 @@ namespace Gossip.Core.Instances;
 sealed class InstanceWriter(SlotTable slots, IRowWriter writer, WriteOrder order, RandomStream random) : INodePart
 {
     /// <summary>More would overflow the home nodes' socket buffers.</summary>
-    public const int MaxConcurrent = 128;
+    public const int MaxConcurrent = 256;
+
+    /// <summary>While so many are in progress, further changes gather, to share their datagrams, syncs and auction rounds.</summary>
+    const int Batch = 64;
 
     sealed record Change(InstanceId Id, Func<Instance?, Turn, Instance?> Apply, Action<bool, Turn> Done);
 
@@ -45,6 +48,7 @@ sealed class InstanceWriter(SlotTable slots, IRowWriter writer, WriteOrder order
     public void OnSettled(Turn turn)
     {
         while (stored.TryDequeue(out var finish)) finish(turn);
+        if (active >= Batch && Math.Min(ready.Count, MaxConcurrent - active) < Batch) return;
         while (active < MaxConcurrent && ready.TryDequeue(out var change)) Lock(change, turn);
     }
 

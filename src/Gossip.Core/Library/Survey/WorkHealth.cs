@@ -1,4 +1,5 @@
 using Gossip.Core.Crashes;
+using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
@@ -86,10 +87,11 @@ sealed class WorkHealth(NodeConfig config, SlotTable slots) : INodePart
 
     /// <summary>A replica for every host has a home, and is not meant to run on a host that does not match.</summary>
     IEnumerable<string> Unplaced(Instant now) =>
-        from slot in slots.Slots
+        from workload in slots.Objects.OfRole(KindRole.Workload)
+        where workload.Name.Kind != InstanceSetKind.Kind && HostedWorkloads.Has(config.Card.Runtimes, workload.Name.Name)
+        from slot in workload.Slots
         where slot is { IsDesired: true, Succeeded: false, IsLost: false, Home: null, Template.RuntimeClass: RuntimeNames.InProcess }
-        where slot.Instance is null && slots.Standing(slot, now) is null
-        where HostedWorkloads.Has(config.Card.Runtimes, slot.Workload.Name)
+        where slots.Standing(slot, now) is null
         select slot.Workload.Name;
 
     bool HasLeft(Failure failure) => failure.Last.Pod is { } run

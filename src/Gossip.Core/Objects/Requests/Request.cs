@@ -123,7 +123,12 @@ public sealed record Look : Request
 
     internal static readonly Look WithoutPods = new() { Scope = ViewScope.NoPods };
 
+    /// <summary>Without pods too, but with the latest workloads.</summary>
+    internal static readonly Look AtObjects = new() { Scope = ViewScope.NoPods, IsFresh = true };
+
     internal ViewScope Scope { get; private init; }
+
+    internal bool IsFresh { get; private init; }
 }
 
 /// <summary>The object was created or changed: as it is shown now.</summary>

@@ -45,7 +45,7 @@ sealed class RequestHandler(
     {
         if (request is Look look)
         {
-            turn.Reply(id, new Seen(views.Build(turn.Now, look.Scope)));
+            turn.Reply(id, new Seen(look.IsFresh ? views.BuildObjects(turn.Now) : views.Build(turn.Now, look.Scope)));
             return;
         }
         if (request is CheckWrite check)

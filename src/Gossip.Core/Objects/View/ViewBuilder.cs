@@ -74,6 +74,8 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
         _ => BuildFull(now),
     };
 
+    public ClusterView BuildObjects(Now now) => Assemble(PodIndex.Empty, EndpointIndex.Empty, now);
+
     ClusterView BuildFull(Now now)
     {
         var isTurned = now.Monotonic >= pods.TurnsAt;
@@ -105,7 +107,7 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
     ClusterView BuildWithoutPods(Now now) =>
         withoutPods?.Version >= partialChangedAt && withoutPods.UnwantedPodChanges == unwantedPodChanges
             ? withoutPods
-            : withoutPods = Assemble(PodIndex.Empty, EndpointIndex.Empty, now);
+            : withoutPods = BuildObjects(now);
 
     ClusterView Assemble(PodIndex podIndex, EndpointIndex endpointIndex, Now now) =>
         new(slots.Version, now.Wall, members.Self, Nodes(), [], [], [], [])

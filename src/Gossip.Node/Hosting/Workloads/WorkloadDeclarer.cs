@@ -82,7 +82,8 @@ sealed partial class WorkloadDeclarer
             {
             }
         }
-        return await loop.AskAsync(Look.Around, cancel).ConfigureAwait(false) is Seen now ? now.View : throw new ChannelClosedException();
+        return await loop.AskAsync(Look.AtObjects, cancel).ConfigureAwait(false) is Seen now ? now.View
+            : throw new ChannelClosedException();
     }
 
     bool HasSettled(ClusterView view) =>

@@ -133,11 +133,17 @@ sealed class OfferRanking(LotBids lot, RoundLedger ledger, SchedulingRules rules
 
     int Compare(ulong seed, RankedOffer one, RankedOffer other)
     {
+        // Among thousands of instances, the spread score no longer tells nodes apart.
+        if (siblings is null && lot.Template.Hash == Kinds.InstanceSetKind.TemplateHash && one.Score == other.Score
+            && (one.Bid.Evicts ?? other.Bid.Evicts) is null && OfWorkload(other) - OfWorkload(one) is not 0 and var fewer)
+            return fewer;
         var isBySpread = lot.Template.SpreadsFirst && one.Constrained != other.Constrained && (one.Bid.Evicts ?? other.Bid.Evicts) is null;
         return isBySpread
             ? other.Constrained.CompareTo(one.Constrained)
             : BidOrder.Compare(seed, one.Node.Bidder.Id, one.Score, one.Bid.Evicts, other.Node.Bidder.Id, other.Score, other.Bid.Evicts);
     }
+
+    int OfWorkload(RankedOffer offer) => offer.Bid.OfWorkload + offer.Node.OfWorkload.GetValueOrDefault(lot.Pods[0].Run.Pod.Workload);
 
     static bool Outscores(ulong seed, RankedOffer one, RankedOffer other) =>
         BidOrder.Compare(seed, one.Node.Bidder.Id, one.Score, one.Bid.Evicts, other.Node.Bidder.Id, other.Score, other.Bid.Evicts) > 0;
@@ -146,7 +152,7 @@ sealed class OfferRanking(LotBids lot, RoundLedger ledger, SchedulingRules rules
     {
         Free = offer.Node.Free,
         Taken = offer.Node.Ports,
-        OfWorkload = offer.Bid.OfWorkload + offer.Node.OfWorkload.GetValueOrDefault(pod.Run.Pod.Workload),
+        OfWorkload = OfWorkload(offer),
         Around = pod.Around with { With = ledger.Arrivals },
     };
 

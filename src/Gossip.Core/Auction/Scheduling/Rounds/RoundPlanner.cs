@@ -81,7 +81,7 @@ sealed class RoundPlanner(
     Siblings? SiblingsOf(Slot slot, Dictionary<Uid, List<Siblings>> known)
     {
         if (!rules.SpreadsByDefault(slot) || slots.Objects.Find(slot.Id.Workload) is not { Slots.Count: > 1 } workload) return null;
-        // Instances come one at a time, and each round would count them all. Load and the tie-break spread so many well enough.
+        // Instances come one at a time, and each round would count them all. So many are spread by their hosts' own counts.
         if (slot.Instance is not null && workload.Slots.Count > Chunk.Size) return null;
         var ofWorkload = CollectionsMarshal.GetValueRefOrAddDefault(known, slot.Id.Workload, out _) ??= [];
         if (ofWorkload.Find(counted => counted.Includes(slot.Id)) is { } shared) return shared;

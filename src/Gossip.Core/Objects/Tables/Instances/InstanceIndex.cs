@@ -14,6 +14,7 @@ sealed class InstanceIndex(
 {
     readonly SortedDictionary<string, Dictionary<string, Instance>> sets = new(StringComparer.Ordinal);
     readonly Dictionary<InstanceId, List<Slot>> ending = [];
+    readonly Dictionary<string, (CatalogObject? Set, TimeSpan? IdleTimeout)> declared = new(StringComparer.Ordinal); // looked up only
 
     public int Count { get; private set; }
 
@@ -30,12 +31,12 @@ sealed class InstanceIndex(
     public Instance? Find(InstanceId id) => sets.GetValueOrDefault(id.Set)?.GetValueOrDefault(id.Hash);
 
     /// <summary>Null until a host has declared the name.</summary>
-    public CatalogObject? FindSet(string set) => catalog.Find(InstanceSetKind.NameOf(set));
+    public CatalogObject? FindSet(string set) => declared.GetValueOrDefault(set).Set;
 
     public Slot? SlotOf(Instance instance) =>
         FindSet(instance.Id.Set) is { } set && slots.Find(PodOf(set, instance)) is { IsDesired: true } slot ? slot : null;
 
-    public TimeSpan? IdleTimeoutOf(string set) => FindSet(set) is { } found ? IdleTimeoutOf(found) : null;
+    public TimeSpan? IdleTimeoutOf(string set) => declared.GetValueOrDefault(set).IdleTimeout;
 
     /// <summary>The row of an instance came, changed or went.</summary>
     public void Apply(InstanceId id, ObjectName name, Now now)
@@ -55,7 +56,9 @@ sealed class InstanceIndex(
     public bool TryDerive(CatalogObject workload, Now now)
     {
         if (workload.Name.Kind != InstanceSetKind.Kind) return false;
-        if (FindSet(workload.Name.Name) == workload)
+        var counting = catalog.Find(InstanceSetKind.NameOf(workload.Name.Name));
+        declared[workload.Name.Name] = (counting, counting is null ? null : IdleTimeoutOf(counting));
+        if (counting == workload)
             foreach (var instance in Of(workload.Name.Name)) Derive(workload, instance, now);
         else
             foreach (var slot in workload.Slots.ToArray()) End(slot.Id, now);
