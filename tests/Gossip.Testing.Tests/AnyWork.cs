@@ -14,6 +14,7 @@ static class AnyWork
                 gossip.AddSchedule(name, "* * * * *", (run, stop) => code(run.Services, stop), its => its.Timeout = timeout),
             WorkKind.Singleton => gossip.AddSingleton(name, (run, stop) => code(run.Services, stop), its => its.Timeout = timeout),
             WorkKind.Shard => gossip.AddShards(name, 1, (run, stop) => code(run.Services, stop), its => its.Timeout = timeout),
+            WorkKind.Instance => gossip.AddInstances<int>(name, (_, run, stop) => code(run.Services, stop), its => its.Timeout = timeout),
             _ => gossip.AddWorkload(name, 1, (run, stop) => code(run.Services, stop), its => its.Timeout = timeout),
         };
 }

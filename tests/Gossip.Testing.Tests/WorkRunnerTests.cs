@@ -59,6 +59,7 @@ public sealed class WorkRunnerTests : IDisposable
         }, hosts: 1, log.Options);
 
         await cluster.RunAsync(cluster.Hosts[0].Get<IGossipQueues>().EnqueueAsync("queue", 1));
+        await cluster.RunAsync(cluster.Hosts[0].Get<IGossipInstances>().StartAsync("instance", "key", 1));
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(70));
 
         Assert.All(Kinds.Select(NameOf), kind =>
@@ -86,6 +87,7 @@ public sealed class WorkRunnerTests : IDisposable
         }));
 
         await cluster.RunAsync(cluster.Hosts[0].Get<IGossipQueues>().EnqueueAsync("queue", 1));
+        await cluster.RunAsync(cluster.Hosts[0].Get<IGossipInstances>().StartAsync("instance", "key", 1));
         await cluster.AdvanceUntilAsync(() => seen.Count == Kinds.Length, TimeSpan.FromMinutes(2));
 
         Assert.All(Kinds, kind => Assert.Equal($"{NameOf(kind)} 1 before work after", seen[kind]));

@@ -68,7 +68,7 @@ sealed partial class InstanceFeature(FeatureContext context, LockFeature locks, 
         {
             Part = id.PodNameFor(key),
             CountsCrashes = isRerun,
-            Timeout = null,
+            Timeout = handler.Options.Timeout,
             Code = CallAsync,
             LogEnd = end =>
             {

@@ -25,6 +25,9 @@ public sealed class InstanceOptions
     /// <summary>How long a run may take to end once its token is cancelled, at most a day. Then it is abandoned. Default: 30 s.</summary>
     public TimeSpan StopWithin { get => Workload.StopWithin; set => Workload.StopWithin = value; }
 
+    /// <inheritdoc cref="ShardOptions.Timeout"/>
+    public TimeSpan? Timeout { get => Workload.Timeout; set => Workload.Timeout = value; }
+
     internal WorkloadOptions Workload { get; } = new() { Spread = false };
 
     /// <summary>Reserves resources for each instance that is awake. It waits while no host has that much free.</summary>

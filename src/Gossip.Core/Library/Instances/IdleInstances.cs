@@ -1,3 +1,4 @@
+using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
@@ -67,7 +68,7 @@ sealed class IdleInstances(SlotTable slots, IMemberList members, InstanceWriter 
         if (watches.Count + slots.Instances.Count == 0 || change.Kind != RowKind.Object) return;
         var birth = slots.Objects.Find(change.Uid)?.Birth ?? Catalog.TryReadBirth(change.After ?? change.Before!);
         if (birth is not { Name: var name }) return;
-        if (name.Kind == Kinds.InstanceSetKind.Kind) WatchAll(turn);
+        if (InstanceSetKind.IsOf(name)) WatchAll(turn);
         else if (watches.Count > 0 && InstanceId.Of(name) is { } id && watches.TryGetValue(id, out var watch)) Advance(watch, turn);
     }
 

@@ -88,7 +88,7 @@ sealed class WorkHealth(NodeConfig config, SlotTable slots) : INodePart
     /// <summary>A replica for every host has a home, and is not meant to run on a host that does not match.</summary>
     IEnumerable<string> Unplaced(Instant now) =>
         from workload in slots.Objects.OfRole(KindRole.Workload)
-        where workload.Name.Kind != InstanceSetKind.Kind && HostedWorkloads.Has(config.Card.Runtimes, workload.Name.Name)
+        where !InstanceSetKind.IsOf(workload.Name) && HostedWorkloads.Has(config.Card.Runtimes, workload.Name.Name)
         from slot in workload.Slots
         where slot is { IsDesired: true, Succeeded: false, IsLost: false, Home: null, Template.RuntimeClass: RuntimeNames.InProcess }
         where slots.Standing(slot, now) is null

@@ -16,6 +16,8 @@ sealed class InstanceSetKind : ReplicatedKind
 
     public override bool IsScaled => false;
 
+    public static bool IsOf(in ObjectName name) => name.Kind == Kind;
+
     public static ObjectName NameOf(string set) => new(Kind, Namespace, set);
 
     /// <summary>An instance has no process or address, so it does not count toward a node's max pods.</summary>

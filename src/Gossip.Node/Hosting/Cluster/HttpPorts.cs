@@ -17,7 +17,8 @@ static class HttpPorts
         port is null ? card : card with { Labels = card.Labels.With(Labels.Of((Label, $"{port}"))) };
 
     /// <summary>The port on which a host takes the calls for a URL's port.</summary>
-    public static int Of(ClusterView view, NodeId host, int port) => ByLabels(view.Nodes.FirstOrDefault(node => node.Member.Id == host)?.Labels ?? Labels.Empty, port);
+    public static int Of(ClusterView view, NodeId host, int port) =>
+        ByLabels(view.Nodes.FirstOrDefault(node => node.Member.Id == host)?.Labels ?? Labels.Empty, port);
 
     public static int ByLabels(Labels ofHost, int port) =>
         port == Default && ofHost[Label] is { } text

@@ -55,7 +55,7 @@ sealed class InstanceIndex(
     /// <summary>Derives all pods of a set anew. False for any other workload.</summary>
     public bool TryDerive(CatalogObject workload, Now now)
     {
-        if (workload.Name.Kind != InstanceSetKind.Kind) return false;
+        if (!InstanceSetKind.IsOf(workload.Name)) return false;
         var counting = catalog.Find(InstanceSetKind.NameOf(workload.Name.Name));
         declared[workload.Name.Name] = (counting, counting is null ? null : IdleTimeoutOf(counting));
         if (counting == workload)
