@@ -24,6 +24,11 @@ sealed class CrashGuard(IMemberList members, WorkLedger ledger, Isolation isolat
 
     const ulong SoonTimer = 1;
 
+    /// <summary>A pass visits all work, so a host with very many instances makes fewer: with 50,000, two a second.</summary>
+    const int WorksPerDelay = 5000;
+
+    static readonly TimeSpan PassDelay = TimeSpan.FromMilliseconds(50);
+
     readonly Dictionary<string, GuardedWork> works = new(StringComparer.Ordinal);
     long startedAt;
     Instant? armed;
@@ -269,7 +274,7 @@ sealed class CrashGuard(IMemberList members, WorkLedger ledger, Isolation isolat
     /// <summary>By a timer, so that many shards which start at once share one pass and one message.</summary>
     void AdvanceSoon(Turn turn)
     {
-        if (!isAdvanceDue) turn.Wake(new NodeTimer(NodeTimerKind.WorkDue, SoonTimer), TimeSpan.Zero);
+        if (!isAdvanceDue) turn.Wake(new NodeTimer(NodeTimerKind.WorkDue, SoonTimer), PassDelay * (works.Count / WorksPerDelay));
         isAdvanceDue = true;
     }
 }

@@ -18,7 +18,10 @@ sealed class Catalog
     readonly Dictionary<ObjectName, SortedSet<Uid>> byName = []; // looked up only
     readonly SortedSet<ObjectName> names = [];
     readonly Dictionary<KindRole, SortedSet<Uid>> byRole = []; // looked up only
-    readonly SortedSet<Uid> overruled = [];
+    readonly SortedSet<Uid> overruled = [], copies = [];
+
+    /// <summary>The copies of the voters' registers, in order of uid.</summary>
+    public IEnumerable<CatalogObject> Copies => copies.Select(uid => byUid[uid]);
 
     /// <summary>Provisional objects that lost their name.</summary>
     public IEnumerable<CatalogObject> Overruled => overruled.Select(uid => byUid[uid]);
@@ -80,6 +83,7 @@ sealed class Catalog
         {
             if (!byUid.Remove(change.Uid, out var gone)) return null;
             all.Remove(gone.Uid);
+            copies.Remove(gone.Uid);
             overruled.Remove(gone.Uid);
             var left = byName[gone.Name];
             left.Remove(gone.Uid);
@@ -95,6 +99,7 @@ sealed class Catalog
             held = new CatalogObject { Uid = row.Uid, Birth = birth };
             byUid.Add(row.Uid, held);
             all.Add(row.Uid);
+            if (birth.IsCopy) copies.Add(row.Uid);
             if (names.Add(birth.Name)) byName.Add(birth.Name, []);
             byName[birth.Name].Add(row.Uid);
             var role = ObjectKinds.RoleOf(birth.Name);

@@ -54,7 +54,7 @@ sealed class RegisterKeeper(RegisterBook book, SlotTable slots, VoterBook voters
     }
 
     IEnumerable<ObjectName> Names() =>
-        book.All.Keys.Concat(slots.Objects.All.Where(held => held.Birth.IsCopy).Select(held => held.Name)).Distinct();
+        book.All.Keys.Concat(slots.Objects.Copies.Select(held => held.Name)).Distinct();
 
     /// <summary>The rows for a name are not what this node's register has.</summary>
     bool Differs(ObjectName name)
