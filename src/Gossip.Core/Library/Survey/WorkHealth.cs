@@ -1,4 +1,5 @@
 using Gossip.Core.Crashes;
+using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
@@ -48,12 +49,7 @@ sealed class WorkHealth(NodeConfig config, SlotTable slots) : INodePart
         var work = ((WorkReport)question).Work;
         failures.Remove(work, out var before);
         if (question is WorkFailed failed && failed.RanFor < config.Timings.RestartBackoffReset)
-        {
-            // A pod that is deleted during its back-off sends no report.
-            if (before is null && failed.Pod is not null)
-                foreach (var gone in failures.Values.Where(HasLeft).ToArray()) failures.Remove(gone.Last.Work);
             failures[work] = new Failure(failed, IsRepeated: failed.RanFor < before?.Probation);
-        }
         else if (question is WorkRetried && before is not null) failures[work] = before with { RetriedAt = turn.Monotonic };
         turn.Reply(id, new WorkAccepted());
     }
@@ -75,6 +71,9 @@ sealed class WorkHealth(NodeConfig config, SlotTable slots) : INodePart
     void Scan(Instant now)
     {
         nextScan = now + ScanInterval;
+        // A pod that is deleted during its back-off sends no report.
+        if (failures.Count > 0)
+            foreach (var gone in failures.Values.Where(HasLeft).ToArray()) failures.Remove(gone.Last.Work);
         unplacedSince = Unplaced(now).Distinct().ToDictionary(name => name, name => unplacedSince.GetValueOrDefault(name, now));
     }
 
@@ -88,9 +87,11 @@ sealed class WorkHealth(NodeConfig config, SlotTable slots) : INodePart
 
     /// <summary>A replica for every host has a home, and is not meant to run on a host that does not match.</summary>
     IEnumerable<string> Unplaced(Instant now) =>
-        from slot in slots.Slots
+        from workload in slots.Objects.OfRole(KindRole.Workload)
+        where !InstanceSetKind.IsOf(workload.Name) && HostedWorkloads.Has(config.Card.Runtimes, workload.Name.Name)
+        from slot in workload.Slots
         where slot is { IsDesired: true, Succeeded: false, IsLost: false, Home: null, Template.RuntimeClass: RuntimeNames.InProcess }
-        where slots.Standing(slot, now) is null && HostedWorkloads.Has(config.Card.Runtimes, slot.Workload.Name)
+        where slots.Standing(slot, now) is null
         select slot.Workload.Name;
 
     bool HasLeft(Failure failure) => failure.Last.Pod is { } run

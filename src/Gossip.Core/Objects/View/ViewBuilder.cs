@@ -5,6 +5,7 @@ using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Tables;
 using Gossip.Core.Tables.Claims;
+using Gossip.Core.Tables.Instances;
 using Gossip.Core.Turns;
 
 namespace Gossip.Core.View;
@@ -33,6 +34,7 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
     /// <summary>Notes events (Scheduled, Started, NodeNotReady …). Called after the slot table took the change.</summary>
     public void OnRow(in RowChange change, Turn turn)
     {
+        if (change.Kind == RowKind.Object && Instance.IsOf(change.After ?? change.Before!)) return; // Views show only its pod.
         if (change.Kind == RowKind.Object)
         {
             objects.Note(change);
@@ -74,6 +76,8 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
         _ => BuildFull(now),
     };
 
+    public ClusterView BuildObjects(Now now) => Assemble(PodIndex.Empty, EndpointIndex.Empty, now);
+
     ClusterView BuildFull(Now now)
     {
         var isTurned = now.Monotonic >= pods.TurnsAt;
@@ -105,7 +109,7 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
     ClusterView BuildWithoutPods(Now now) =>
         withoutPods?.Version >= partialChangedAt && withoutPods.UnwantedPodChanges == unwantedPodChanges
             ? withoutPods
-            : withoutPods = Assemble(PodIndex.Empty, EndpointIndex.Empty, now);
+            : withoutPods = BuildObjects(now);
 
     ClusterView Assemble(PodIndex podIndex, EndpointIndex endpointIndex, Now now) =>
         new(slots.Version, now.Wall, members.Self, Nodes(), [], [], [], [])
@@ -124,7 +128,8 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
     /// The row of a strong object comes a moment before what it shows. Two nodes may each have made one, of one register: one is shown.
     /// </summary>
     internal static bool IsShown(CatalogObject held) =>
-        held.Strong is null ? !held.Birth.IsCopy : held is { NameConflict: false, IsDeleting: false };
+        held.Strong is null ? held.Birth is { IsCopy: false, Name.Kind: not InstanceId.Kind }
+            : held is { NameConflict: false, IsDeleting: false };
 
     /// <summary>What a register has.</summary>
     /// <param name="version">To a reader who compares it with others of one source.</param>

@@ -83,7 +83,8 @@ sealed partial class WorkloadDeclarer
             {
             }
         }
-        return await loop.AskAsync(Look.Around, cancel).ConfigureAwait(false) is Seen now ? now.View : throw new ChannelClosedException();
+        return await loop.AskAsync(Look.AtObjects, cancel).ConfigureAwait(false) is Seen now ? now.View
+            : throw new ChannelClosedException();
     }
 
     bool HasSettled(ClusterView view) =>
@@ -145,11 +146,12 @@ sealed partial class WorkloadDeclarer
     async Task<bool> CreateAsync(Declaration declaration, CancellationToken cancel)
     {
         var created = await loop.AskAsync(
-            new CreateObject(declaration.ObjectName, "apps/v1", declaration.ToFields(stamps[declaration.Name])), cancel)
+            new CreateObject(declaration.ObjectName, declaration.ApiVersion, declaration.ToFields(stamps[declaration.Name])), cancel)
                 .ConfigureAwait(false);
         if (created is Refused { Because: not RefusedBecause.AlreadyExists } refused) Refused(declaration.Name, refused.Message);
         else if (created is ObjectStored && declaration.Workload.IsOnEveryHost) DeclaredOnEveryHost(declaration.Name);
-        else if (created is ObjectStored) Declared(declaration.Name, declaration.Workload.Copies);
+        else if (created is ObjectStored && declaration.Workload.Instances is null)
+            Declared(declaration.Name, declaration.Workload.Copies);
         return created is ObjectStored;
     }
 
