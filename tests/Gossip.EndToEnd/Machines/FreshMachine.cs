@@ -110,7 +110,7 @@ public sealed class FreshMachine : IAsyncDisposable
         { nft list tables; iptables -S; ip -o link; } | grep -E 'gossip( |0|-for|-unanswered|$)|gsp-' || true
         grep -E '/lib/(gossip|data)/| /run/gossip' /proc/mounts || true # other tests' pods were mounted before this machine began
         ip route show proto 73; ip route show proto 74
-        cat /proc/[0-9]*/comm 2>/dev/null | grep -E '^(gossip|runc|tail)$' || true
+        cat /proc/[0-9]*/comm 2>/dev/null | grep -E '^(gossip|gossip-shim|runc|tail)$' || true
         """);
 
     public async ValueTask DisposeAsync()
