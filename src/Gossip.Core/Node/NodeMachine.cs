@@ -19,6 +19,7 @@ using Gossip.Core.Registers;
 using Gossip.Core.Replication;
 using Gossip.Core.Requests;
 using Gossip.Core.Scheduling;
+using Gossip.Core.Sleep;
 using Gossip.Core.Tables;
 using Gossip.Core.Tables.Claims;
 using Gossip.Core.Tables.Quotas;
@@ -140,8 +141,7 @@ sealed class NodeMachine
             new RangeKeeper(config, Ranges, slots.Objects, swim, replicator), new ServiceKeeper(services, slots.Objects, swim, replicator),
             new AddressElection(swim, slots, Voters, views, replicator, outbox),
             .. RequestParts(services, workloads), .. Library.All, new ContainerAdder(slots, replicator, replicator),
-            new PodStatusWriter(slots, replicator, replicator),
-            new Sleep.SleepController(config, slots, views.Sleepers, services, swim, replicator),
+            new PodStatusWriter(slots, replicator, replicator), new SleepController(config, slots, views, services, swim, replicator),
             new Sweeper(slots, swim, replicator), router, new LinkMonitor(config, swim, swim.Links, router, random.For("links")),
         ]);
         memberObservers = parts.That<IMemberObserver>();

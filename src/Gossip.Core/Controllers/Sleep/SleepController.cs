@@ -46,10 +46,10 @@ sealed class SleepController : INodePart, IMemberObserver, IRowObserver, ISlotOb
     }
 
     public SleepController(
-        NodeConfig config, SlotTable slots, SleeperViews sleepers, ServiceBook services, IMemberList members, Replicator tables)
+        NodeConfig config, SlotTable slots, ViewBuilder views, ServiceBook services, IMemberList members, Replicator tables)
     {
         this.slots = slots;
-        this.sleepers = sleepers;
+        sleepers = views.Sleepers;
         this.members = members;
         this.tables = tables;
         ring = new Keepership(config, members);

@@ -31,7 +31,7 @@ sealed class SleeperViews
         var row = change.After ?? change.Before!;
         if (change.Kind == RowKind.Object && (catalog.Find(change.Uid)?.Name ?? Catalog.TryReadBirth(row)?.Name) is { } name)
         {
-            if (name.Kind == ServiceKind.Kind) ReadService(name);
+            if (ObjectKinds.RoleOf(name) == KindRole.Service) ReadService(name);
             else ReadWorkload(name);
         }
         else if (change.Kind == RowKind.Slot && row[SleepState.Field] is not null
