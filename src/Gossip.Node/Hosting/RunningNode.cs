@@ -88,7 +88,7 @@ sealed class RunningNode
             Traffic = new ServiceTraffic(() => Loop!, app.Time, note);
             network = options.Network?.Invoke(facts with
             {
-                Relay = (pod, port, caller, cancel) => Pods!.RelayAsync(pod.Namespace, pod.Name, port, caller, caller, cancel),
+                Relay = new PodRelay(() => Pods!, Traffic).JoinAsync,
                 SetCondition = conditions.Set, TakeoverCommand = options.TakeoverCommand, Traffic = Traffic,
             });
             abandoned = new AbandonedNodes(

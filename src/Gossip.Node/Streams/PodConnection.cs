@@ -6,6 +6,8 @@ namespace Gossip.Node.Streams;
 /// <summary>A TCP connection to a pod, joined to somebody's two streams.</summary>
 static class PodConnection
 {
+    public const string CannotConnect = "cannot connect to the pod";
+
     /// <summary>Until the pod has said everything: who asks may have ended long before.</summary>
     /// <exception cref="PodAccessException">Nobody listens there, or the connection broke.</exception>
     public static async Task JoinAsync(string ip, int port, PodConsole console, CancellationToken cancel)
@@ -17,7 +19,7 @@ static class PodConnection
         }
         catch (SocketException refused)
         {
-            throw new PodAccessException($"cannot connect to the pod at {ip}:{port}: {refused.Message}");
+            throw new PodAccessException($"{CannotConnect} at {ip}:{port}: {refused.Message}");
         }
         using var over = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         var sending = SendAsync(console.Input!, socket, over.Token);

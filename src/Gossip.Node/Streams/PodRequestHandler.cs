@@ -26,6 +26,9 @@ sealed class PodRequestHandler(
     /// <summary>Of those, connections to ports of pods: the callers of a service leave room for who reads a log.</summary>
     const int ConnectionsMax = 48;
 
+    /// <summary>Ends the rejection of a request that was not begun.</summary>
+    public const string TryAgainLater = "try again later";
+
     static readonly TimeSpan AskWithin = TimeSpan.FromSeconds(2);
 
     int sessions, connections;
@@ -92,7 +95,7 @@ sealed class PodRequestHandler(
             if (Interlocked.Increment(ref sessions) <= SessionsMax) await AnswerAsync(question, session, cancel).ConfigureAwait(false);
             else
                 await session.RefuseAsync(
-                    $"the pod's node has reached its limit of {SessionsMax} log and exec sessions: try again later").ConfigureAwait(false);
+                    $"the pod's node has reached its limit of {SessionsMax} log and exec sessions: {TryAgainLater}").ConfigureAwait(false);
         }
         finally
         {
@@ -182,7 +185,7 @@ sealed class PodRequestHandler(
         try
         {
             if (question is ForwardQuestion && Interlocked.Increment(ref connections) > ConnectionsMax)
-                throw new PodAccessException($"the pod's node already relays {ConnectionsMax} connections: try again later");
+                throw new PodAccessException($"the pod's node already relays {ConnectionsMax} connections: {TryAgainLater}");
             await session.DoneAsync(await PerformAsync(question, console, cancel).ConfigureAwait(false)).ConfigureAwait(false);
             return;
         }

@@ -72,7 +72,7 @@ sealed class ServiceCall : IDisposable
         if (!Interlocked.Exchange(ref hasEnded, true)) traffic.Counters.Remove(service, load);
     }
 
-    bool HasEndpoints() => Routes.View.EndpointIndex.Find(service) is { Ready.IsEmpty: false };
+    bool HasEndpoints() => Routes.View.EndpointIndex.Find(service) is { Ready.IsEmpty: false } or { NotReady.IsEmpty: false };
 
     /// <returns>Why waiting does not help; null if it may.</returns>
     async Task<string?> WakeAsync(CancellationToken cancel)

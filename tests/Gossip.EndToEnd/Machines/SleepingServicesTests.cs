@@ -197,7 +197,11 @@ public sealed class SleepingServicesTests
 
         output.WriteLine($"{pages.Count} responses from {pages.Distinct().Count()} runs, {deploys} deploys, {failures.Count} failures");
         Assert.True(failures.IsEmpty, string.Join('\n', failures));
+        if (requests >= 1000) Assert.True(pages.Distinct().Count() > 2 * deploys + numbers.Length, "too few fell asleep between requests");
         foreach (var number in numbers) await UntilAsleepAsync(cluster, $"web-{number}");
+
+        // More at once than a node relays for another machine.
+        await Task.WhenAll(Enumerable.Range(0, 120).Select(index => GetAsync(link.Machines[index % 2], "127.0.0.1", PublishedPorts + 1)));
 
         Task DeployAsync(int number) =>
             cluster.KubectlAsync(number % 2, "set", "env", $"deploy/web-{number}", $"VERSION={Interlocked.Increment(ref deploys)}");

@@ -1,6 +1,7 @@
 using System.Text;
 using Gossip.Core.Kinds;
 using Gossip.Core.Replication;
+using Gossip.Core.Requests;
 using Gossip.Core.Tables;
 using Gossip.Simulation.Runs;
 using Gossip.Simulation.Sleep;
@@ -240,13 +241,34 @@ public class SleepTests
         Assert.NotNull(call.Pod);
     }
 
-    void Deploy(string name = Web, string spec = "", string container = "")
+    [Fact]
+    public void The_claim_of_a_sleeping_workload_is_protected_from_deletion()
+    {
+        var claim = Workloads.NameOf("PersistentVolumeClaim/data");
+        cluster.ApplyOn(0, claim, """{"accessModes":["ReadWriteOnce"]}""");
+        Deploy(pod: """ "volumes":[{"name":"data","persistentVolumeClaim":{"claimName":"data"}}], """);
+        UntilAsleep();
+        cluster.Send<Deleted>(0, new DeleteObject(claim, null));
+        Assert.NotNull(cluster.For(30.Seconds()).ObjectsOn(0).FindEvenTerminating(claim));
+        Assert.Null(cluster.ApplyOn(0, Web, """{"replicas":0}""").For(30.Seconds()).ObjectsOn(0).FindEvenTerminating(claim));
+    }
+
+    [Fact]
+    public void A_service_that_publishes_unready_pods_leads_to_them()
+    {
+        foreach (var node in cluster.World.Nodes) node.Runtime.Faults = node.Runtime.Faults with { ActionFails = 1 };
+        Deploy(container: """ "readinessProbe":{"tcpSocket":{"port":80}}, """);
+        cluster.ApplyOn(0, "Service/web", """{"publishNotReadyAddresses":true}""");
+        Assert.NotNull(Call(0).Pod);
+    }
+
+    void Deploy(string name = Web, string spec = "", string container = "", string pod = "")
     {
         var annotations = new ObjectField(Fields.Annotations, Encoding.UTF8.GetBytes($$"""{"{{IdleTimeout.Annotation}}":"5s"}"""));
         cluster.ApplyOn(0, "Service/web", """{"selector":{"app":"web"},"ports":[{"port":80}]}""");
         cluster.ApplyOn(0, name, $$"""
             { {{spec}} "template":{"metadata":{"labels":{"app":"web"} },
-              "spec":{"runtimeClassName":"process","containers":[{ {{container}} "name":"main","image":"i"}]} } }
+              "spec":{ {{pod}} "runtimeClassName":"process","containers":[{ {{container}} "name":"main","image":"i"}]} } }
             """, annotations);
     }
 

@@ -66,7 +66,11 @@ sealed record ServiceEndpoint(string Ip, string Hostname, string NodeName, bool 
     {
         if (view.Sleepers.Behind(service) is not [_, ..] sleepers) return endpoints;
         if (sleepers.Any(sleeper => sleeper.State.Phase != Tables.SleepPhase.Awake)) return [];
-        return Array.FindAll(endpoints, one => one is { IsServing: true, IsTerminating: false });
+
+        // Replicas may need such a Service to find each other before they are ready.
+        var wantsUnready = view.ObjectIndex.Find(service) is { } stored
+            && ServiceSpec.Of(stored) is { ShowsUnready: true, HasAddress: true };
+        return Array.FindAll(endpoints, one => !one.IsTerminating && (one.IsServing || wantsUnready));
     }
 
     /// <summary>Where new connections go: to the ready endpoints, or if there is none, to the terminating ones that still serve.</summary>

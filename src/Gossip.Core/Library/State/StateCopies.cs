@@ -1,4 +1,5 @@
 using Gossip.Core.Groups;
+using Gossip.Core.Locks;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Turns;
@@ -63,7 +64,11 @@ sealed class StateCopies(string group, GroupRules rules, StateClaim claim, State
         var candidates = host.Auction.Candidates(group, rules, Protocol.Groups).Where(one => one.Member.Id != host.Members.Self)
             .Select(one => turn.Monotonic < avoided.GetValueOrDefault(one.Member.Id) ? Avoided(one)
                 : one with { Rank = IsCurrent(one.Member.Id) ? 0 : one.Rank | 1 });
-        var best = CopyCandidate.InOrder(candidates, [host.Auction.ZoneOf(host.Members.Self)]).FirstOrDefault().Member;
+
+        // An older host would stop without handing an instance's state over.
+        var best = CopyCandidate.InOrder(candidates, [host.Auction.ZoneOf(host.Members.Self)])
+            .OrderBy(one => one.Bid.Tier).ThenBy(one => LockNames.IsOfInstance(group) && !one.Member.Supports(Protocol.Instances))
+            .FirstOrDefault().Member;
         wanted = best is null ? null
             : links.Find(link => !link.IsBroken && link.Peer.Id == best.Id && link.Peer.Incarnation.Boot == best.Incarnation.Boot)
                 ?? new StateLink(group, claim.Epoch, best, from, host, wake);

@@ -44,11 +44,21 @@ sealed class Finalizers(SlotTable slots)
     {
         if (slots.Objects.Find(claim.Name) is { } counting && counting != claim) return false;
         if (ClaimFiles.StateOf(claim) == FilesState.Lost) return false;
+        if (IsOfSleeper(claim, now)) return true;
         var users = ClaimBook.NodeOf(claim) is { } node
             ? slots.AdmissionsOf(NodeId.Of(node))
             : ClaimBook.VolumeOf(claim).Length > 0 ? slots.Slots.SelectMany(slot => slot.Admissions) : [];
         return users.Any(held => held.Status is { HasEnded: false, StartedAt.UnixMilliseconds: > 0 }
             && slots.Nodes.Answers(held.Node, TimeSpan.Zero, now) && slots.Find(held.Run.Pod) is { } slot
             && slot.Template.Volumes.Any(volume => volume is ClaimVolume mounted && ClaimBook.NameOf(mounted, slot) == claim.Name));
+    }
+
+    /// <summary>A workload that sleeps still uses its volume, so it must be deleted or scaled to 0 first.</summary>
+    bool IsOfSleeper(CatalogObject claim, Instant now)
+    {
+        var hasFiles = ClaimBook.NodeOf(claim) is { } node
+            ? slots.Nodes.Answers(NodeId.Of(node), TimeSpan.Zero, now)
+            : ClaimBook.VolumeOf(claim).Length > 0;
+        return hasFiles && MountedVolumes.PodsByClaim(claim.Name.Namespace, slots.Objects, one => one.MaySleep).Contains(claim.Name);
     }
 }

@@ -98,7 +98,8 @@ sealed class ReplicaPicker(GossipNode node)
     /// <summary>Alive if nothing is known against it. Suspect also if the link to its host is down.</summary>
     public async ValueTask<MemberState> StateOfAsync(Replica replica, CancellationToken cancel)
     {
-        if (await LookAsync(cancel).ConfigureAwait(false) is not { } now) return MemberState.Alive;
+        if (node.Current is not { } running) return MemberState.Alive;
+        if (await running.Loop.AskAsync(Look.WithoutPods, cancel).ConfigureAwait(false) is not Seen now) return MemberState.Alive;
         foreach (var seen in now.View.Nodes)
             if (seen.Member.Id == replica.Node)
                 return !seen.Member.HasPods ? seen.Member.State : seen.Member.IsReachable ? MemberState.Alive : MemberState.Suspect;

@@ -132,7 +132,7 @@ sealed partial class WorkloadDeclarer
     /// <summary>With a new view, which has the Deployments that were just written.</summary>
     async Task DeclareServicesAsync(CancellationToken cancel)
     {
-        if (await loop.AskAsync(Look.Around, cancel).ConfigureAwait(false) is not Seen { View: var view }) return;
+        if (await loop.AskAsync(Look.AtObjects, cancel).ConfigureAwait(false) is not Seen { View: var view }) return;
         foreach (var declaration in declarations)
         {
             if (view.ObjectIndex.Find(declaration.ObjectName) is not { Deleting: false } stored

@@ -1,4 +1,3 @@
-using Gossip.Core.Kinds;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
 using Gossip.Core.Tables.Claims;
@@ -13,7 +12,7 @@ sealed record VolumeGroup(List<ObjectName> Claims, List<LocalVolume> Volumes, Li
     {
         List<ObjectName> names = [volume.Claim];
         List<Slot> pods = [];
-        var sleeping = SleepingIn(volume.Claim.Namespace, objects);
+        var sleeping = MountedVolumes.PodsByClaim(volume.Claim.Namespace, objects, workload => workload.IsAsleep);
         for (var i = 0; i < names.Count; i++)
             foreach (var pod in claims.PodsOf(names[i]).Concat(sleeping[names[i]]).Except(pods).ToArray())
             {
@@ -33,16 +32,6 @@ sealed record VolumeGroup(List<ObjectName> Claims, List<LocalVolume> Volumes, Li
     /// <summary>Whether the other volumes on the node could go to the target at once. The pods then stop only one time.</summary>
     public bool AreOthersReady(string node, string target) => Volumes.Skip(1).Where(one => one.IsReplicated && one.Node == node)
         .All(one => one.Replica is { IsInSync: true } replica && replica.Node == target);
-
-    /// <summary>By claim, the pods that must be able to run where its copies are when they wake. They are not desired yet.</summary>
-    static ILookup<ObjectName, Slot> SleepingIn(string @namespace, Catalog objects) => (
-        from workload in objects.OfKind(DeploymentKind.Kind, @namespace).Concat(objects.OfKind(StatefulSetKind.Kind, @namespace))
-        where workload is { IsAsleep: true, IsDeleting: false, Spec.Template.Volumes.IsEmpty: false }
-        let template = workload.Spec!.Template!
-        from key in workload.Spec!.Keys
-        let pod = new Slot { Id = new PodId(workload.Uid, key, template.Hash), Workload = workload.Name, Template = template }
-        from claim in ClaimsOf(pod)
-        select (Claim: claim, Pod: pod)).ToLookup(use => use.Claim, use => use.Pod);
 
     static IEnumerable<ObjectName> ClaimsOf(Slot pod) =>
         pod.Template.Volumes.OfType<ClaimVolume>().Select(volume => ClaimBook.NameOf(volume, pod));

@@ -1,3 +1,5 @@
+using Gossip.Core.Kinds;
+using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
 
 namespace Gossip.Core.Tables.Claims;
@@ -8,4 +10,14 @@ static class MountedVolumes
     public static IEnumerable<LocalVolume> Of(Slot slot, Catalog objects) => slot.Template.Volumes.OfType<ClaimVolume>()
         .Select(volume => objects.Find(ClaimBook.NameOf(volume, slot)) is { } claim ? LocalVolume.Of(claim) : null)
         .OfType<LocalVolume>();
+
+    /// <summary>The pods that some Deployments and StatefulSets have when they are awake.</summary>
+    public static ILookup<ObjectName, Slot> PodsByClaim(string @namespace, Catalog objects, Predicate<CatalogObject> isWanted) => (
+        from workload in objects.OfKind(DeploymentKind.Kind, @namespace).Concat(objects.OfKind(StatefulSetKind.Kind, @namespace))
+        where workload is { IsDeleting: false, Spec.Template.Volumes.IsEmpty: false } && isWanted(workload)
+        let template = workload.Spec!.Template!
+        from key in workload.Spec!.Keys
+        let pod = new Slot { Id = new PodId(workload.Uid, key, template.Hash), Workload = workload.Name, Template = template }
+        from volume in template.Volumes.OfType<ClaimVolume>()
+        select (Claim: ClaimBook.NameOf(volume, pod), Pod: pod)).ToLookup(use => use.Claim, use => use.Pod);
 }
