@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using System.Text.Json.Nodes;
 using Gossip.Kubernetes.Tests.Api;
 using Gossip.Node;
@@ -106,6 +107,17 @@ public sealed class HostPageTests
         await page.UntilAsync($"pods/default/{name}", shown => shown.Of("node") == "n1");
         var pod = await page.GetAsync($"/api/v1/namespaces/default/pods/{name}");
         Assert.Equal("InstanceSet camera", One(pod["metadata"]!, "ownerReferences", "kind", "name"));
+
+        using var listener = new MeterListener();
+        List<string> samples = [];
+        listener.InstrumentPublished = (gauge, _) =>
+        {
+            if (gauge.Name == "gossip.instances") listener.EnableMeasurementEvents(gauge);
+        };
+        listener.SetMeasurementEventCallback<int>((_, value, tags, _) => samples.Add($"{tags[0].Value} {tags[1].Value} {value}"));
+        listener.Start();
+        for (var tries = 0; samples.Count == 0 && tries < 100; tries++) listener.RecordObservableInstruments();
+        Assert.Equal(["camera running 1", "camera waiting 0", "camera asleep 0"], samples);
     }
 
     [Fact]
