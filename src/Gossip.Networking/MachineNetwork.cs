@@ -37,6 +37,7 @@ public sealed class MachineNetwork : IPodNetwork
 
     readonly SystemTool nft;
     readonly RuleWriter writer;
+    readonly RuleGeneration generation;
     readonly Connections connections = new();
     readonly SystemTool? conntrack;
     readonly MachineLinks links;
@@ -73,12 +74,13 @@ public sealed class MachineNetwork : IPodNetwork
     {
         this.nft = nft;
         writer = new RuleWriter(nft);
+        generation = new RuleGeneration(nft);
         note = facts.Note;
         conntrack = SystemTool.Find("conntrack");
         firstAddress = Ipv4.TryParse(facts.Address.Host) ?? default;
         links = new MachineLinks(ip, SystemTool.Find("iptables"));
         routes = new PodRoutes(ip, SystemTool.Find("bridge"), encrypted);
-        forwarding = new Forwarding(ip, nft);
+        forwarding = new Forwarding(ip, nft, generation);
         firewall = new FirewallWatch(ip, links);
         hairpins = new Hairpins(ip);
         floating = new AddressHolder(facts.TakeoverCommand, note);
@@ -244,7 +246,7 @@ public sealed class MachineNetwork : IPodNetwork
             return Tell("rules", refused);
         if (!plan.Routes.IsEmpty && (isFresh || isCheck || applied.Routes.IsEmpty)) await WatchConnectionsAsync(plan).ConfigureAwait(false);
         if (Ipv6HostPorts.Script(plan) is var script && (script != ipv6Rules || isCheck && !plan.HostPorts.IsEmpty))
-            await nft.RunAsync(["-f", "-"], ipv6Rules = script).ConfigureAwait(false); // fails on a kernel without IPv6
+            await generation.WriteOtherTableAsync(ipv6Rules = script).ConfigureAwait(false); // fails on a kernel without IPv6
         if (conntrack is not null)
             foreach (var words in connections.Outdated(applied, plan)) await conntrack.RunAsync(words).ConfigureAwait(false);
         foreach (var rejected in plan.RejectedAddresses.Except(applied.RejectedAddresses))
@@ -263,7 +265,8 @@ public sealed class MachineNetwork : IPodNetwork
         {
             foreach (var route in applied.Routes.Where(route => route.To.Contains(pod))) onUnanswered?.Invoke(new(route.Via));
         });
-        if (unanswered is not null) await nft.RunAsync(["-f", "-"], UnansweredConnections.Script(plan.Ranges.Pods)).ConfigureAwait(false);
+        if (unanswered is not null)
+            await generation.WriteOtherTableAsync(UnansweredConnections.Script(plan.Ranges.Pods)).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -332,7 +335,7 @@ public sealed class MachineNetwork : IPodNetwork
     /// <returns>What went wrong; empty when nothing did.</returns>
     async Task<string> WriteAsync(RuleSet next, bool isCheck)
     {
-        if (isCheck && rules is not null)
+        if (isCheck && rules is not null && generation.TakeChanged())
         {
             var (json, _) = await nft.RunAsync(["-j", "list", "table", "ip", "gossip"]).ConfigureAwait(false);
             if (!ReadRules.Match(json, rules))

@@ -75,7 +75,7 @@ sealed class SleepMeasurements(RunSettings settings, Recorder record, Func<strin
         recordPeer("No services")(what, "ms/s", await IdleCpuAsync());
         for (var i = 1; i <= count; i++)
         {
-            var deployment = JsonNode.Parse(Manifests.Web($"web-{i}", 1))!;
+            var deployment = JsonNode.Parse(Manifests.Web($"web-{i}", 1, rule: """ "enableServiceLinks": false, """))!;
             deployment["metadata"]!["annotations"] = Timeout("1s");
             await cluster.SendAsync(HttpMethod.Post, Cluster.Services, Manifests.Service($"web-{i}"));
             await cluster.SendAsync(HttpMethod.Post, Cluster.Deployments, deployment.ToJsonString());

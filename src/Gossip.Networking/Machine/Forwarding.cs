@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Networking.Rules;
 
 namespace Gossip.Networking.Machine;
 
@@ -9,7 +10,7 @@ namespace Gossip.Networking.Machine;
 /// pods and calls to node ports arrive on any. So that the machine does not become a router between its networks, a table of its own
 /// drops everything else that arrives on those devices. The table also remembers them across restarts.
 /// </summary>
-sealed class Forwarding(SystemTool ip, SystemTool nft)
+sealed class Forwarding(SystemTool ip, SystemTool nft, RuleGeneration generation)
 {
     const string Table = "gossip-forwarding", Settings = "/proc/sys/net/ipv4/conf";
 
@@ -36,7 +37,7 @@ sealed class Forwarding(SystemTool ip, SystemTool nft)
         enabled.UnionWith(off);
         if (enabled.Count == 0) return "";
         var uplink = devices.Find(device => device.Addresses.Any(address => (string?)address!["local"] == self.ToString())).Name;
-        (_, problem) = await nft.RunAsync(["-f", "-"], Script(ranges, uplink ?? "lo")).ConfigureAwait(false);
+        problem = await generation.WriteOtherTableAsync(Script(ranges, uplink ?? "lo")).ConfigureAwait(false);
         if (problem.Length > 0) return problem;
         try
         {

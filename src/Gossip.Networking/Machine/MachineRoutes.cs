@@ -39,6 +39,9 @@ static class MachineRoutes
         {
             if (((string?)route!["dst"], (string?)route["dev"]) is not ({ } to, { } device)) continue;
             if (MachineLinks.IsOurs(device) || (string?)route["protocol"] == PodRoutes.Ours) continue;
+
+            // A device that is deleted during the listing, as a pod's often is, has only its index for a name.
+            if (device is ['i', 'f', .. var index] && uint.TryParse(index, out _) && !to.Contains('/')) continue;
             if (Ipv4Range.TryParse(to.Contains('/') ? to : $"{to}/32") is { Bits: >= MinBits } range) routes.Add((range, device));
         }
         return routes;
