@@ -21,6 +21,7 @@ sealed class SleepMeasurements(RunSettings settings, Recorder record, Func<strin
         await warmUp.DeleteAsync();
         var app = new WebApp(cluster, "web", 1);
         await app.CreateAsync();
+        var seccomp = settings.IsGossip ? SeccompFilterOf(cluster) : null;
         if (settings.IsGossip) await SetTimeoutAsync(cluster, "1s");
 
         for (var i = 0; i < (settings.IsQuick ? 3 : 9); i++)
@@ -28,7 +29,11 @@ sealed class SleepMeasurements(RunSettings settings, Recorder record, Func<strin
             if (!settings.IsGossip) await ScaleAsync(cluster, 0);
             await UntilNoPodsAsync(cluster);
             await Task.Delay(TimeSpan.FromSeconds(1 + Random.Shared.NextDouble())); // out of step with periodic work
-            if (settings.IsGossip) recordPeer("runc")(FirstRequest, "ms", await StartByHandAsync(cluster.PathOf("image")));
+            if (settings.IsGossip)
+            {
+                recordPeer("runc")(FirstRequest, "ms", await StartByHandAsync(cluster.PathOf("image"), seccomp));
+                recordPeer("runc without seccomp")(FirstRequest, "ms", await StartByHandAsync(cluster.PathOf("image"), seccomp: null));
+            }
             app.Entry = i % 3 + 1;
 
             var clock = Stopwatch.StartNew();
@@ -95,14 +100,16 @@ sealed class SleepMeasurements(RunSettings settings, Recorder record, Func<strin
     }
 
     /// <summary>Until the same server responds. Its files are unpacked, and it shares this network, so nothing else is set up.</summary>
-    static async Task<double> StartByHandAsync(string bundle)
+    static async Task<double> StartByHandAsync(string bundle, JsonNode? seccomp)
     {
-        File.WriteAllText($"{bundle}/config.json", """
+        var config = JsonNode.Parse("""
             {"ociVersion": "1.0.2", "root": {"path": "root"}, "mounts": [{"destination": "/proc", "type": "proc", "source": "proc"},
               {"destination": "/dev", "type": "tmpfs", "source": "tmpfs"}],
              "process": {"cwd": "/", "args": ["/bin/sh", "-c", "echo v1 >/tmp/index.html; exec /bin/httpd -f -p 8080 -h /tmp"]},
              "linux": {"namespaces": [{"type": "pid"}, {"type": "ipc"}, {"type": "uts"}, {"type": "mount"}]}}
-            """);
+            """)!;
+        config["linux"]!["seccomp"] = seccomp?.DeepClone();
+        File.WriteAllText($"{bundle}/config.json", config.ToJsonString());
         var id = $"bench-{Guid.NewGuid():N}";
         var clock = Stopwatch.StartNew();
         using var runc = Process.Start("runc", ["--root", $"{bundle}/state", "run", "--bundle", bundle, id]);
@@ -116,6 +123,11 @@ sealed class SleepMeasurements(RunSettings settings, Recorder record, Func<strin
         await Task.WhenAll(kill.WaitForExitAsync(), runc.WaitForExitAsync(), Task.Delay(TimeSpan.FromSeconds(0.5)));
         return took;
     }
+
+    /// <summary>That of the one container that runs.</summary>
+    static JsonNode SeccompFilterOf(Cluster cluster) => Enumerable.Range(1, 3)
+        .SelectMany(node => Directory.EnumerateFiles(cluster.PathOf($"n{node}/oci"), "config.json", SearchOption.AllDirectories))
+        .Select(file => JsonNode.Parse(File.ReadAllText(file))!["linux"]?["seccomp"]).OfType<JsonNode>().First();
 
     static JsonObject Timeout(string? timeout) => new() { ["gossip.dev/idle-timeout"] = timeout };
 

@@ -46,6 +46,11 @@ sealed class HeldCalls(Func<Request, Task<Reply>> ask, TimeProvider time)
         }
     }
 
+    public int CountOf(ObjectName service)
+    {
+        lock (gate) return services.GetValueOrDefault(service)?.Calls ?? 0;
+    }
+
     /// <summary>For a call that was added.</summary>
     public Task<Reply> WakeAsync(ObjectName service)
     {

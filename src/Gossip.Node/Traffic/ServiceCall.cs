@@ -18,11 +18,14 @@ sealed class ServiceCall : IDisposable
 
     static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(50);
 
+    /// <summary>From the first replica that is ready, for the others.</summary>
+    static readonly TimeSpan ReplicasTimeout = TimeSpan.FromSeconds(1);
+
     readonly ServiceTraffic traffic;
     readonly ObjectName service;
     readonly ServiceLoad load;
     readonly long startedAt;
-    long? refusedAt;
+    long? refusedAt, firstReadyAt;
     bool hasEnded;
 
     public ServiceCall(ServiceTraffic traffic, ObjectName service, ServiceLoad load)
@@ -58,7 +61,7 @@ sealed class ServiceCall : IDisposable
                 cancel.ThrowIfCancellationRequested();
                 Routes = traffic.Routes;
             }
-            while (!wasRefused && (Routes == tried || !HasEndpoints()));
+            while (!wasRefused && (Routes == tried || !HasEndpoints() || AwaitsReplicas()));
             return true;
         }
         finally
@@ -73,6 +76,16 @@ sealed class ServiceCall : IDisposable
     }
 
     bool HasEndpoints() => Routes.View.EndpointIndex.Find(service) is { Ready.IsEmpty: false } or { NotReady.IsEmpty: false };
+
+    /// <summary>Otherwise the first replica would get a whole burst, and keep the connections of every pool.</summary>
+    bool AwaitsReplicas()
+    {
+        var ready = Routes.View.EndpointIndex.Find(service)!.Ready.Length;
+        var useful = Math.Min(traffic.Held.CountOf(service), Routes.View.Sleepers.Behind(service).Sum(sleeper => sleeper.Replicas));
+        if (ready == 0 || ready >= useful) return false;
+        firstReadyAt ??= traffic.Time.GetTimestamp();
+        return traffic.Time.GetElapsedTime(firstReadyAt.Value) < ReplicasTimeout;
+    }
 
     /// <returns>Why waiting does not help; null if it may.</returns>
     async Task<string?> WakeAsync(CancellationToken cancel)

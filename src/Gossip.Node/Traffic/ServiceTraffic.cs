@@ -3,7 +3,6 @@ using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Sleep;
 using Gossip.Core.Tables;
-using Gossip.Core.Turns;
 using Gossip.Core.View;
 using Gossip.Node.Loop;
 

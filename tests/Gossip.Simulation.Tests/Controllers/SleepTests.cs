@@ -262,12 +262,29 @@ public class SleepTests
         Assert.NotNull(Call(0).Pod);
     }
 
-    void Deploy(string name = Web, string spec = "", string container = "", string pod = "")
+    [Fact]
+    public void A_version_that_has_run_wakes_without_its_migration_job()
+    {
+        const string AfterJob = """ "gossip.dev/after-jobs":"job/migrate" """;
+        cluster.Apply("Job/migrate", Workloads.Job("once", "\"completions\":1"));
+        Deploy(podAnnotations: AfterJob);
+        UntilAsleep();
+        var proven = cluster.Object(Web).TemplateHash;
+        cluster.Send<Deleted>(0, new DeleteObject(Workloads.NameOf("Job/migrate"), null));
+        Call(1);
+
+        UntilAsleep();
+        Deploy(container: """ "args":["2"], """, podAnnotations: AfterJob);
+        cluster.For(30.Seconds());
+        Assert.Equal(proven, Call(1).Pod!.Value.Pod.Template);
+    }
+
+    void Deploy(string name = Web, string spec = "", string container = "", string pod = "", string podAnnotations = "")
     {
         var annotations = new ObjectField(Fields.Annotations, Encoding.UTF8.GetBytes($$"""{"{{IdleTimeout.Annotation}}":"5s"}"""));
         cluster.ApplyOn(0, "Service/web", """{"selector":{"app":"web"},"ports":[{"port":80}]}""");
         cluster.ApplyOn(0, name, $$"""
-            { {{spec}} "template":{"metadata":{"labels":{"app":"web"} },
+            { {{spec}} "template":{"metadata":{"labels":{"app":"web"},"annotations":{ {{podAnnotations}} } },
               "spec":{ {{pod}} "runtimeClassName":"process","containers":[{ {{container}} "name":"main","image":"i"}]} } }
             """, annotations);
     }

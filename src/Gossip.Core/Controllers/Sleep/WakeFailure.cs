@@ -56,7 +56,7 @@ sealed record WakeFailure(string Reason, string Message)
         foreach (var member in members.All)
             if (member.HasPods && (member.State != MemberState.Alive || now < member.LiveSince + StartTimeout)) return false;
         return slot.Summary is { } round && round.Winner == NodeId.None && round.Run.Epoch >= slot.NextEpoch
-            && round.Answers.Length >= Math.Min(round.Asked, RoundSummary.AnswersMax);
+            && round.Answers.All(answer => answer.Why != "no response");
     }
 
     static WakeFailure? OfRun(Slot slot, Admission run)

@@ -48,6 +48,11 @@ sealed class Dependencies(SlotTable slots, IMemberList members)
         return null;
     }
 
+    /// <summary>Its version ran before its workload slept. It would have kept running, whatever has become of its Jobs since.</summary>
+    public bool IsWaking(Slot slot) =>
+        slots.Objects.Find(slot.Id.Workload) is { MaySleep: true, Sleep.MinEpoch.Value: > 0, Rollout: { } rollout }
+        && slot.Id.Template == (rollout.IsWhole ? rollout.Target : rollout.Proven);
+
     /// <summary>A Job's pod may end before this node has seen it run.</summary>
     bool HasStarted(ObjectName service, Instant now) =>
         slots.Objects.Find(service) is { } held && SelectorOf(held) is { IsEmpty: false } selector

@@ -8,7 +8,7 @@ namespace Gossip.Core.View;
 /// <summary>A workload that has an idle timeout and replicas, or that has not yet woken since it lost either.</summary>
 /// <param name="Services">Those that select its pods, in order.</param>
 sealed record Sleeper(
-    Uid Uid, ObjectName Name, PodTemplate Template, TimeSpan Timeout, SleepState State, ImmutableArray<ObjectName> Services);
+    Uid Uid, ObjectName Name, PodTemplate Template, int Replicas, TimeSpan Timeout, SleepState State, ImmutableArray<ObjectName> Services);
 
 /// <summary>The sleepers of a view, by their names and by those of their Services. Immutable.</summary>
 sealed class SleeperIndex(

@@ -50,7 +50,8 @@ sealed class SleeperViews
             return;
         }
         var services = ServicesOf(workload, known);
-        var sleeper = new Sleeper(workload.Uid, name, template, workload.IdleTimeout ?? IdleTimeout.Min, workload.Sleep, services);
+        var sleeper = new Sleeper(
+            workload.Uid, name, template, workload.DesiredPods, workload.IdleTimeout ?? IdleTimeout.Min, workload.Sleep, services);
         if (sleeper != known) Put(name, sleeper);
     }
 
