@@ -79,6 +79,9 @@ sealed class ConnectionForwarder(Relay? relay, CancellationToken cut)
         {
             using var stream = new NetworkStream(caller);
             await relay(far, backend.Port, stream, cut).ConfigureAwait(false);
+
+            // Without this, closing a socket that is still being read resets it, and the response may be lost.
+            caller.Shutdown(SocketShutdown.Send);
             return true;
         }
         using var pod = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };

@@ -65,6 +65,7 @@ public sealed class NodeMetricsTests
     {
         var options = new GossipOptions { Name = "host", Keyring = Keyring.Generate(), BindAddress = "127.0.0.1", Port = 0 };
         options.AddShards("tenants", 1, (_, _) => Task.CompletedTask);
+        options.AddInstances<string>("camera", (_, _, _) => Task.CompletedTask);
         await using var node = new GossipNode(Microsoft.Extensions.Options.Options.Create(options));
         await node.StartAsync(default);
         string[] served =

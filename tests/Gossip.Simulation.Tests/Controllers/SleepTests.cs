@@ -265,7 +265,7 @@ public class SleepTests
     [Fact]
     public void A_version_that_has_run_wakes_without_its_migration_job()
     {
-        const string AfterJob = """ "gossip.dev/after-jobs":"job/migrate" """;
+        const string AfterJob = """ "gossip.dev/after-jobs":"migrate" """;
         cluster.Apply("Job/migrate", Workloads.Job("once", "\"completions\":1"));
         Deploy(podAnnotations: AfterJob);
         UntilAsleep();
