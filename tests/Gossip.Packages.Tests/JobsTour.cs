@@ -102,6 +102,7 @@ static class JobsTour
 
         [JsonSerializable(typeof(Basket))]
         [JsonSerializable(typeof(Pair))]
+        [JsonSerializable(typeof(Camera))]
         sealed partial class JobsJson : JsonSerializerContext;
         """;
 

@@ -70,7 +70,7 @@ public sealed class OciRuntimeTests
         await machine.OkAsync($"gossip init; kubectl run web --image {await AddWebImageAsync(registry)}");
         await machine.UntilAsync("kubectl get pod web", "Running");
         await machine.OkAsync("kill -9 $(cat /var/lib/gossip/lock.pid)");
-        Assert.Contains("runc", await machine.TracesAsync(), StringComparison.Ordinal);
+        Assert.Contains("gossip-shim", await machine.TracesAsync(), StringComparison.Ordinal);
         await machine.OkAsync("gossip leave --force --delete-data");
 
         Assert.Equal("", await machine.TracesAsync());
