@@ -72,6 +72,7 @@ public sealed class MachineNetwork : IPodNetwork
 
     MachineNetwork(SystemTool ip, SystemTool nft, WireGuard? encrypted, RuntimeFacts facts)
     {
+        Upstream.InitializeClient();
         this.nft = nft;
         writer = new RuleWriter(nft);
         generation = new RuleGeneration(nft);

@@ -98,6 +98,14 @@ public sealed class ContentsTests(Workshop workshop)
     }
 
     [Fact]
+    public void A_package_has_its_own_readme_without_relative_links() => Assert.All(Packages(), package =>
+    {
+        var readme = Encoding.UTF8.GetString(package.Files["README.md"]);
+        Assert.StartsWith($"# {package.Id}\n", readme, StringComparison.Ordinal);
+        Assert.DoesNotMatch(@"\]\((?!https://)", readme);
+    });
+
+    [Fact]
     public void A_library_brings_what_it_names_in_its_project_and_no_more()
     {
         foreach (var package in Packages().Where(each => each.Metadata("packageTypes") is null))

@@ -5,6 +5,7 @@ using Gossip.Core.Primitives;
 using Gossip.Formats;
 using Gossip.Formats.Applying;
 using Gossip.Kubernetes.Kinds;
+using Gossip.Kubernetes.Kinds.Showing;
 
 namespace Gossip.Cli.Client;
 
@@ -15,7 +16,7 @@ sealed class ApiObjectStore(NodeClient node, IReadOnlyDictionary<ObjectName, str
     public TimeProvider Time => TimeProvider.System;
 
     public bool Matches(JsonObject present, JsonObject document) =>
-        ObjectUpdate.Contains(present, ServedKinds.Of(document)?.AsSpelled(document) ?? document);
+        ObjectUpdate.Contains(TokenVolume.Without(present), ServedKinds.Of(document)?.AsSpelled(document) ?? document);
 
     public async Task<JsonObject?> FindAsync(ObjectName name, CancellationToken cancel)
     {

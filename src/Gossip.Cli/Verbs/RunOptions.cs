@@ -74,7 +74,7 @@ sealed class RunOptions
     };
     readonly Option<bool> acceptLoss = new("--accept-loss")
     {
-        Description = "Start with a damaged data directory even if no other node can repair it; see 'gossip doctor'",
+        Description = "Start with a damaged data directory even if no other node can repair it. Use it once; see 'gossip doctor'",
     };
     readonly Option<string?> key = new("--key")
     {

@@ -4,7 +4,7 @@ namespace Gossip.Core.Membership;
 
 /// <summary>
 /// The time of day that every part of a node acts on. It runs with the monotonic clock, and moves only when most members' wall clocks
-/// are on one side of it. So one wrong clock changes nothing, even among two nodes. (ALGORITHM.md, Time.)
+/// are on one side of it. So one wrong clock changes nothing, even among two nodes. (protocols/time.md)
 /// </summary>
 /// <remarks>Clocks are compared by their <see cref="ClockOffset.OriginOf"/> on this node's monotonic clock.</remarks>
 sealed class ClusterClock(MemberTable table)

@@ -169,7 +169,10 @@ sealed class ClusterAccess
             var (found, of) = diagnoses.For(view);
             return latest is { } known && ReferenceEquals(known.View, view) && known.Diagnoses == found
                 ? known
-                : latest = new ClusterIndex(view) { Credentials = credentials, Diagnoses = found, Diagnosed = of };
+                : latest = new ClusterIndex(view)
+                {
+                    Credentials = credentials, Legacy = PodSecurity.Legacy, Diagnoses = found, Diagnosed = of,
+                };
         }
     }
 

@@ -15,7 +15,7 @@ static class PodMetadataWrites
 {
     /// <summary>Everything else follows from the pod's workload.</summary>
     public static bool ChangesOnlyMetadata(JsonObject present, JsonObject wanted) =>
-        JsonNode.DeepEquals(present["spec"], WithNodeOf(present, wanted["spec"]))
+        JsonNode.DeepEquals(TokenVolume.Without(present)["spec"], WithNodeOf(present, TokenVolume.Without(wanted)["spec"]))
         && Terminating.FinalizersOf(present).SequenceEqual(Terminating.FinalizersOf(wanted));
 
     /// <summary>A client may have read the pod before it got its node, which its version does not reveal.</summary>

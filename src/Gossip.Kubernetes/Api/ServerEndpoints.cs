@@ -28,7 +28,8 @@ sealed class ServerEndpoints(ClusterAccess cluster, Aggregator aggregator)
         Tell("/api", (context, kinds) => Discovery.CoreVersions(FormOf(context), kinds));
         routes.Get("/apis", async context => Discovery.Groups(
             FormOf(context), (await cluster.KindsAsync(context.RequestAborted)).All,
-            await aggregator.DiscoverAsync(withResources: FormOf(context) == AnswerForm.GroupDiscovery, context.RequestAborted)));
+            await aggregator.DiscoverAsync(withResources: FormOf(context) == AnswerForm.GroupDiscovery, context.RequestAborted))
+            with { IsCacheable = true });
         routes.Get("/apis/{group}", async context => Discovery.GroupNamed(
             context.Routed("group"), (await cluster.KindsAsync(context.RequestAborted)).All,
             await aggregator.DiscoverAsync(withResources: false, context.RequestAborted)) ?? Statuses.NotFoundPath(context.Request.Path));
@@ -38,7 +39,9 @@ sealed class ServerEndpoints(ClusterAccess cluster, Aggregator aggregator)
         Tell("/openapi/v3/{*root}", (context, kinds) => OpenApiDocuments.Version3(context.Routed("root"), kinds));
 
         void Tell(string pattern, Func<HttpContext, IReadOnlyList<ServedKind>, ApiAnswer?> answer) => routes.Get(pattern, async context =>
-            answer(context, (await cluster.KindsAsync(context.RequestAborted)).All) ?? Statuses.NotFoundPath(context.Request.Path));
+            answer(context, (await cluster.KindsAsync(context.RequestAborted)).All) is { } found
+                ? found with { IsCacheable = true }
+                : Statuses.NotFoundPath(context.Request.Path));
     }
 
     async Task<ApiAnswer?> ReadinessAsync(CancellationToken cancel)

@@ -59,7 +59,8 @@ sealed class DaemonSetKind : WorkloadKind
         status["currentNumberScheduled"] = pods.Count(pod => pod.Standing is not null);
         status["numberMisscheduled"] = misscheduled.Length;
         status["numberReady"] = pods.Count(pod => pod.Ready);
-        status["updatedNumberScheduled"] = pods.Count(pod => pod.Id.Template == cluster.TemplateHash(held.Uid));
+        status["updatedNumberScheduled"] =
+            pods.Count(pod => pod.Id.Template == cluster.TemplateHash(held.Uid) && !PodInstances.AwaitsItsTurn(pod, cluster));
         status["numberAvailable"] = available;
         if (desired > available) status["numberUnavailable"] = desired - available;
     }

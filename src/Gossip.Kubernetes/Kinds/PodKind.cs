@@ -170,7 +170,9 @@ sealed class PodKind : ServedKind
         var isChanged = spec.Remove("priority") | spec.Remove(DebugContainers.Field);
         var metadata = root["metadata"];
         var name = Name(metadata.Below("namespace").AsText(), metadata.Below("name").AsText());
-        if (cluster.Find(name) is not { } held) return isChanged;
+        var held = cluster.Find(name);
+        isChanged |= TokenVolume.TakeOut(spec, name.Namespace, held, cluster);
+        if (held is null) return isChanged;
         isChanged |= OwnerReferences.TakeOut(root, held.Adopter);
         if (held["spec.nodeName"] is null) isChanged |= spec.Remove("nodeName");
         return isChanged | PodResources.TakeOut(spec, held);
@@ -203,6 +205,7 @@ sealed class PodKind : ServedKind
         if (pod.NodeName.Length > 0) spec["nodeName"] = pod.NodeName;
         spec["priority"] = pod.Priority;
         if (!isReplica) PodResources.Show(spec, pod.Template);
+        if (!isReplica && TokenVolume.IsGivenTo(pod, cluster)) TokenVolume.Show(spec, pod.Template);
         spec.Remove(DebugContainers.Field); // of a workload's template, which has no run
         if (!pod.Added.IsDefaultOrEmpty) spec[DebugContainers.Field] = DebugContainers.Show(pod.Added);
         root["status"] = PodStatus.Of(pod, cluster);

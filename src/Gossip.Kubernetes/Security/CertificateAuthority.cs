@@ -32,15 +32,15 @@ sealed class CertificateAuthority
         signer = X509SignatureGenerator.CreateForECDsa(key);
         id = new X509SubjectKeyIdentifierExtension(signer.PublicKey, critical: false);
         var name = new X500DistinguishedName($"CN=gossip {id.SubjectKeyIdentifier![..8]}");
-        Certificate = Certify(name, signer.PublicKey, id, name);
+        Certificate = Certify(name, signer.PublicKey, id, name, new DeterministicSigner(signer, PrivateKey(seed)));
     }
 
-    /// <summary>What clients trust. Its bytes differ from node to node, since a signature is random; what they say does not.</summary>
+    /// <summary>What clients trust. It has the same bytes on every node, so its fingerprint can be pinned.</summary>
     public X509Certificate2 Certificate { get; }
 
     /// <summary>Says that another authority is one too: who trusts this one then trusts what the other signed.</summary>
     public X509Certificate2 Vouch(CertificateAuthority other) =>
-        Certify(other.Certificate.SubjectName, other.signer.PublicKey, other.id, Certificate.SubjectName);
+        Certify(other.Certificate.SubjectName, other.signer.PublicKey, other.id, Certificate.SubjectName, signer);
 
     /// <summary>A certificate, and its fresh private key, for a server that goes by some names.</summary>
     public X509Certificate2 IssueServer(SubjectAlternativeNameBuilder names, DateTimeOffset from, DateTimeOffset until) =>
@@ -72,7 +72,8 @@ sealed class CertificateAuthority
     }
 
     X509Certificate2 Certify(
-        X500DistinguishedName subject, PublicKey key, X509SubjectKeyIdentifierExtension keyId, X500DistinguishedName issuer)
+        X500DistinguishedName subject, PublicKey key, X509SubjectKeyIdentifierExtension keyId, X500DistinguishedName issuer,
+        X509SignatureGenerator generator)
     {
         var request = new CertificateRequest(subject, key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, critical: true));
@@ -83,7 +84,7 @@ sealed class CertificateAuthority
         // The same on every node, and another for each pair of keys.
         var serial = SHA256.HashData([.. keyId.SubjectKeyIdentifierBytes.Span, .. id.SubjectKeyIdentifierBytes.Span])[..16];
         serial[0] = (byte)(serial[0] & 0x3F | 0x40);
-        return request.Create(issuer, signer, From, Until, serial);
+        return request.Create(issuer, generator, From, Until, serial);
     }
 
     /// <summary>A number from 1 to the order less one (FIPS 186-5, appendix A.2.1).</summary>

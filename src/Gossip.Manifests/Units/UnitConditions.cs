@@ -5,12 +5,26 @@ namespace Gossip.Formats.Units;
 /// <summary>The <c>Condition…=</c> and <c>Assert…=</c> settings, which the runner checks before it does anything else.</summary>
 static partial class UnitConditions
 {
+    /// <summary>Only x86 has the processor flag. Elsewhere the device tree or the firmware's DMI table names the hypervisor.</summary>
+    public const string DetectVm = """
+        if command -v systemd-detect-virt >/dev/null; then systemd-detect-virt --quiet --vm; else
+          grep -qsw hypervisor /proc/cpuinfo || ls /sys/firmware/devicetree/base 2>/dev/null | grep -qE '^hypervisor$|fw-cfg' || {
+            ! grep -qsE '[.]metal(-|$)' /sys/class/dmi/id/product_name &&
+            grep -qsE -e '^(Amazon EC2|Apple Virtualization|BHYVE|Bochs|Google Compute Engine|Hyper-V|innotek|KubeVirt|KVM)' \
+              -e '^(OpenStack|Parallels|QEMU|VirtualBox|VM[Ww]|Xen)' /sys/class/dmi/id/*_vendor /sys/class/dmi/id/product_[nv]*
+          }
+        fi
+        """;
+
+    /// <summary>The script is part of the pod's template. A unit that never runs this keeps its text, or apply would restart it.</summary>
+    const string UnusedDetectVm = "grep -qw hypervisor /proc/cpuinfo";
+
     /// <summary>Each setting is <c>CheckN=Key=[|][!]value</c>. What it does not know, it leaves to the machine's systemd-analyze.</summary>
-    public const string Script = """
+    public static string Script(bool checksVirtualization) => $$"""
         is() { case $1 in 0 | n | no | f | false | off) ! "$2" ;; *) "$2" ;; esac; }
         matches() { case $1 in $2) ;; *) return 1 ;; esac; }
         in_container() { [ -e /.dockerenv ] || [ -e /run/.containerenv ] || [ -s /run/systemd/container ]; }
-        in_vm() { ! in_container && grep -qw hypervisor /proc/cpuinfo; }
+        in_vm() { ! in_container && {{(checksVirtualization ? DetectVm : UnusedDetectVm)}}; }
         in_any() { in_container || in_vm; }
         on_mains() {
           u_y=$(grep -lsx Mains /sys/class/power_supply/*/type) || return 0
@@ -107,6 +121,7 @@ static partial class UnitConditions
             // An isolated pod has few capabilities, so the unit would be skipped where systemd would start it.
             if (kind == "Capability" && form["not"].Length == 0 && value.StartsWith("CAP_", StringComparison.OrdinalIgnoreCase))
                 pod.AddCapability(value["CAP_".Length..].ToUpperInvariant());
+            pod.ChecksVirtualization |= kind == "Virtualization" && value != "container";
             pod.Set($"Check{++number}", $"{entry.Key}={form["or"].Value}{form["not"].Value}{value}");
         }
         pod.HasChecks = number > 0;

@@ -37,6 +37,9 @@ sealed partial class UnitPod
     /// <summary>Only then does the pod carry the code for conditions.</summary>
     public bool HasChecks { get; set; }
 
+    /// <summary>Only then does the pod carry <see cref="UnitConditions.DetectVm"/>.</summary>
+    public bool ChecksVirtualization { get; set; }
+
     /// <summary>Only then does the pod carry <see cref="UnitHelpers.Reaper"/>.</summary>
     public bool Forks { get; set; }
 
@@ -72,9 +75,10 @@ sealed partial class UnitPod
     public JsonObject ToTemplate()
     {
         Container["args"] = Texts(arguments.Select(Literal));
+        var checks = HasChecks ? UnitConditions.Script(ChecksVirtualization) : "";
         List<KeyValuePair<string, string>> own =
         [
-            new(UnitRunner.ScriptVariable, UnitRunner.Script(HasChecks ? UnitConditions.Script : "").ReplaceLineEndings("\n")),
+            new(UnitRunner.ScriptVariable, UnitRunner.Script(checks).ReplaceLineEndings("\n")),
             new(UnitRunner.PlannerVariable, CommandPlanner.Program.ReplaceLineEndings("\n")),
             new(UnitHelpers.ListenerVariable, UnitHelpers.Listener.ReplaceLineEndings("\n")),
         ];

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Runtime.CompilerServices;
 using ARSoft.Tools.Net.Dns;
 
 namespace Gossip.Networking.Names;
@@ -24,6 +25,22 @@ sealed class Upstream(Func<IReadOnlyList<IPEndPoint>> read, IPEndPoint self)
     IReadOnlyList<IPEndPoint> servers = [];
     IPEndPoint? preferred;
     long readUntil, preferredUntil;
+
+    /// <summary>
+    /// The DNS client lists the network interfaces once, and is unusable if that fails because one vanishes meanwhile. So call this
+    /// before pods come and go.
+    /// </summary>
+    public static void InitializeClient()
+    {
+        try
+        {
+            RuntimeHelpers.RunClassConstructor(typeof(DnsClientBase).TypeHandle);
+        }
+        catch (TypeInitializationException)
+        {
+            // Each query throws it again. The rest of the network still works.
+        }
+    }
 
     /// <returns>The first usable response, else any error that a server returned, else null.</returns>
     public async Task<DnsMessage?> QueryAsync(DnsQuestion question, DnsQueryOptions options)

@@ -107,8 +107,9 @@ public sealed class GossipOptions
     public string? DataFolder { get; set; }
 
     /// <summary>
-    /// Starts on a damaged <see cref="DataFolder"/> although no other node is known that could have the rest: what could not be read is
-    /// given up. Of no effect on a folder that is whole.
+    /// Gives up lost data instead of waiting for it. The node starts on a damaged <see cref="DataFolder"/> that no known node can repair,
+    /// and durable state continues without its latest writes when no reachable host has them, even if this directory is intact.
+    /// Set it for one start only: left on, it turns a later outage into a loss of acknowledged writes.
     /// </summary>
     public bool AcceptLoss { get; set; }
 

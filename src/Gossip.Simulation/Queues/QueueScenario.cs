@@ -22,7 +22,7 @@ internal enum QueueFaultLevel
     Chaos,
 }
 
-/// <summary>One seed's run of two queues on three to five hosts. ALGORITHM.md states the invariants Q1 to Q11.</summary>
+/// <summary>One seed's run of two queues on three to five hosts. protocols/queues.md states the invariants Q1 to Q11.</summary>
 internal sealed class QueueScenario : IScenario
 {
     static readonly TimeSpan Recovery = TimeSpan.FromSeconds(15), SettlesWithin = TimeSpan.FromMinutes(3);

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text.Json.Nodes;
 using Gossip.Kubernetes.Proxying;
 using Gossip.Kubernetes.Tests.Security;
@@ -35,6 +36,20 @@ public sealed class ClientExpectationTests : ServedTest
         Assert.True(published.Remove("x-kubernetes-group-version-kind"));
         foreach (var field in (string[])["apiVersion", "kind", "metadata"]) (published["properties"] as JsonObject)?.Remove(field);
         Assert.True(JsonNode.DeepEquals(JsonNode.Parse(expected), published), published.ToJsonString());
+    }
+
+    [Theory, InlineData("openapi/v2"), InlineData("openapi/v3"), InlineData("apis")]
+    public async Task A_client_with_the_ETag_gets_a_body_only_after_a_change(string path)
+    {
+        using var first = await Served.Http.GetAsync(path);
+        Served.Http.DefaultRequestHeaders.Add("If-None-Match", $"\"other\", W/{first.Headers.ETag!.Tag}");
+        using var same = await Served.Http.GetAsync(path);
+        Assert.Equal(HttpStatusCode.NotModified, same.StatusCode);
+
+        await DefineAsync(Schema);
+        using var changed = await Served.Http.GetAsync(path);
+        Assert.Equal(HttpStatusCode.OK, changed.StatusCode);
+        Assert.NotEqual(first.Headers.ETag, changed.Headers.ETag);
     }
 
     [Fact]

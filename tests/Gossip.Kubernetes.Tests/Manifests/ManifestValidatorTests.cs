@@ -152,7 +152,7 @@ public class ManifestValidatorTests
     [InlineData(
         "containers:\n  - name: c", "runtimeClassName: docket\n  containers:\n  - name: c", "spec.runtimeClassName",
         "containers, docker, podman, oci, process, in-process", 14)]
-    public void What_keeps_a_pod_from_starting_gets_a_warning(string good, string bad, string field, string message, int line)
+    public void What_cannot_work_in_a_pod_gets_a_warning(string good, string bad, string field, string message, int line)
     {
         var set = Check(Pod.Replace(good, bad, StringComparison.Ordinal));
         Assert.Empty(set.Faults);

@@ -20,6 +20,18 @@ public sealed class AuthoritiesTests
         Assert.NotEmpty(why);
     }
 
+    [Fact]
+    public void Every_node_derives_the_same_certificate_with_a_valid_signature()
+    {
+        var keyring = Keyring.Generate();
+        var bytes = new Authorities(keyring).Primary.Certificate.RawData;
+        Assert.Equal(bytes, new Authorities(keyring).Primary.Certificate.RawData);
+
+        // Building a chain does not check a root's own signature.
+        var parsed = new Org.BouncyCastle.X509.X509Certificate(bytes);
+        Assert.True(parsed.IsSignatureValid(parsed.GetPublicKey()));
+    }
+
     [Theory]
     [InlineData(0)]
     [InlineData(255)]

@@ -42,6 +42,7 @@ public sealed class UnitRunnerTests : IDisposable
     [InlineData("ConditionPathExists=|/absent\nConditionFileNotEmpty=|/etc", 250), InlineData("ConditionFirstBoot=yes", 250)]
     [InlineData("ConditionPathExists=|/\nConditionArchitecture=alpha", 250), InlineData("ConditionArchitecture=native", 0)]
     [InlineData("ConditionKernelCommandLine=absent", 250), InlineData("ConditionPathExists=/absent\nConditionHost=", 0)]
+    [InlineData("ConditionVirtualization=|vm\nConditionVirtualization=|!vm", 0)]
     [InlineData("AssertPathExists=/absent", 251), InlineData("AssertPathExists=/absent\nConditionPathExists=/absent", 250)]
     [InlineData("ConditionPathExists=/absent\n[Service]\nUser=absent-user\nEnvironmentFile=/absent", 250)]
     public async Task Nothing_runs_unless_the_conditions_and_assertions_hold(string checks, int code)

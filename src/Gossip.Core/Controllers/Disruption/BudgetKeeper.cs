@@ -10,7 +10,7 @@ namespace Gossip.Core.Disruption;
 /// <summary>
 /// Grants disruptions, one after another. Every budget has one keeper, the live successor of its uid's hash on the ring, as an
 /// auction has its auctioneer; it alone ends runs that the budget guards, and what it ended it sees in its own tables
-/// before it looks at the next, so two drains cannot both take the last disruption. (ALGORITHM.md, Evictions.)
+/// before it looks at the next, so two drains cannot both take the last disruption. (protocols/evictions.md)
 /// </summary>
 /// <remarks>Inputs: <see cref="EvictionAsk"/>. Outputs: <see cref="EvictionReply"/>, least epochs of slots.</remarks>
 sealed class BudgetKeeper(

@@ -11,7 +11,7 @@ namespace Gossip.Core.Workloads;
 
 /// <summary>
 /// Leads the pods of workloads to their present templates: looks at what is available by this node's own tables, asks
-/// <see cref="RolloutPlan"/> for the next step, and writes it as a fact. (ALGORITHM.md, Workloads.)
+/// <see cref="RolloutPlan"/> for the next step, and writes it as a fact. (protocols/workloads.md)
 /// </summary>
 sealed class RolloutDuty(IMemberList members, Keepership keepership, IRowWriter writer, WorkloadFacts facts, OwnershipKeeper ownership)
     : IDuty

@@ -9,7 +9,7 @@ namespace Gossip.Core.Workloads;
 
 /// <summary>
 /// Sees to the objects that the ring gives to this node, so that each has one keeper: its rollout, the end of a Job, the ticks of a
-/// CronJob. What the keeper decides is a fact in the tables, from which every node derives the same pods. (ALGORITHM.md, Workloads.)
+/// CronJob. What the keeper decides is a fact in the tables, from which every node derives the same pods. (protocols/workloads.md)
 /// </summary>
 /// <remarks>Inputs: slots, objects and members that change, the timer WorkloadDue. Outputs: what each <see cref="IDuty"/> writes.</remarks>
 sealed class WorkloadKeeper : INodePart, IMemberObserver, IRowObserver, ISlotObserver

@@ -13,7 +13,9 @@ static class ApiAccess
     /// <summary>The ConfigMap of every namespace that holds the authority's certificates, though no object does.</summary>
     public const string AuthorityMap = "kube-root-ca.crt", AuthorityKey = "ca.crt";
 
-    const string VolumeName = "kube-api-access", MountPath = "/var/run/secrets/kubernetes.io/serviceaccount";
+    public const string MountPath = "/var/run/secrets/kubernetes.io/serviceaccount";
+
+    const string VolumeName = "kube-api-access";
     const int Mode = 0b110_100_100; // rw-r--r--: whoever a container runs as reads it, and nobody outside the pod reaches it
 
     /// <summary>The account that a pod says it is; empty when it names none.</summary>
@@ -52,7 +54,7 @@ static class ApiAccess
     {
         var token = new VolumeMount(DefaultVolume.Name, MountPath, "", ReadOnly: true);
         ContainerSpec Mounted(ContainerSpec container) =>
-            container.Mounts.Any(mount => IsInTheWay(mount, pod)) ? container : container with { Mounts = container.Mounts.Add(token) };
+            IsMountedIn(container, pod) ? container with { Mounts = container.Mounts.Add(token) } : container;
         return pod with
         {
             Volumes = pod.Volumes.Add(DefaultVolume),
@@ -60,6 +62,14 @@ static class ApiAccess
             Containers = [.. pod.Containers.Select(Mounted)],
         };
     }
+
+    /// <summary>The pod names an account or asks for a token.</summary>
+    public static bool IsInTemplate(PodTemplate pod) => pod.Volumes.Any(volume => ReferenceEquals(volume, Volume));
+
+    /// <summary>Whether a container mounts the token, if its pod gets one.</summary>
+    public static bool IsMountedIn(ContainerSpec container, PodTemplate pod) => pod.LeavesTokenToNode
+        ? !container.Mounts.Any(mount => IsInTheWay(mount, pod))
+        : container.Mounts.Any(mount => mount is { Volume: VolumeName, Path: MountPath });
 
     /// <summary>Only in a writable emptyDir can the mount point be created without leaving a trace.</summary>
     static bool IsInTheWay(VolumeMount mount, PodTemplate pod)

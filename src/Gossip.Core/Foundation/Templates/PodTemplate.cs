@@ -154,6 +154,9 @@ public sealed record PodTemplate(
     /// <summary>Why its pods cannot start; mostly empty.</summary>
     internal ImmutableArray<TemplateProblem> Obstacles { get; init; } = [];
 
+    /// <inheritdoc cref="TemplateFaults.Warnings"/>
+    internal ImmutableArray<TemplateProblem> Warnings { get; init; } = [];
+
     /// <summary>Group that owns the volumes.</summary>
     public long? FsGroup { get; init; }
 

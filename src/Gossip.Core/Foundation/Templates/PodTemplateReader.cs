@@ -125,7 +125,7 @@ public sealed class PodTemplateReader
             HostIpc = JsonTexts.IsTrue(spec, "hostIPC"), FsGroup = security.FsGroup, Sysctls = security.Sysctls,
             ChangesGroupOnRootMismatch = security.ChangesGroupOnRootMismatch,
             ActiveDeadline = ReadActiveDeadline(spec),
-            PullSecrets = ReadPullSecrets(spec), Obstacles = faults.Obstacles,
+            PullSecrets = ReadPullSecrets(spec), Obstacles = faults.Obstacles, Warnings = faults.Warnings,
         };
         return WithAnnotations(WithOptions(template, spec), gossips);
     }

@@ -15,7 +15,11 @@ namespace Gossip.Core.Templates;
 [JsonDerivedType(typeof(GrpcAction), "grpc")]
 [JsonDerivedType(typeof(SleepAction), "sleep")]
 [EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record PodAction;
+public abstract record PodAction
+{
+    /// <summary>It names a port that its container does not declare.</summary>
+    internal bool HasUnknownPort => this is HttpGetAction { Port: 0 } or TcpSocketAction { Port: 0 } or GrpcAction { Port: 0 };
+}
 
 /// <summary>A command inside the container; 0 passes.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]

@@ -103,7 +103,7 @@ sealed class ProbeReader(TemplateFaults faults, ImmutableArray<ContainerPort> po
     static bool IsToken(string text) =>
         text.Length > 0 && text.All(c => char.IsAsciiLetterOrDigit(c) || "!#$%&'*+-.^_`|~".Contains(c, StringComparison.Ordinal));
 
-    /// <summary>A number, also as text, or the name of one of the container's ports.</summary>
+    /// <summary>A number, also as text, or the name of one of the container's ports. Zero for an unknown name.</summary>
     ushort Port(JsonElement of, string path)
     {
         if (!of.TryGetProperty("port", out var value) || value.ValueKind is not (JsonValueKind.Number or JsonValueKind.String))
@@ -117,7 +117,7 @@ sealed class ProbeReader(TemplateFaults faults, ImmutableArray<ContainerPort> po
         if (ushort.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number != 0) return number;
         var names = string.Join(", ", ports.Where(port => port.Name.Length > 0).Select(port => port.Name).DefaultIfEmpty("it names none"));
         if (!NameGrammar.IsPortName(text)) faults.Refuse($"{path}.port", $"{text} is not a port");
-        else faults.Obstruct($"{path}.port", $"\"{text}\" names no port of the container ({names})");
+        else faults.Warn($"{path}.port", $"\"{text}\" names no port of the container ({names}), so it never succeeds. Declare that port");
         return 0;
     }
 

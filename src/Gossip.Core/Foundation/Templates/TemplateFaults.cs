@@ -40,6 +40,14 @@ sealed class TemplateFaults
         if (Obstacles.Length < Max) Obstacles = Obstacles.Add(new TemplateProblem(field, message));
     }
 
+    /// <summary>Likely mistakes with which the pod runs, as it does in Kubernetes.</summary>
+    public ImmutableArray<TemplateProblem> Warnings { get; private set; } = [];
+
+    public void Warn(string field, string message)
+    {
+        if (Warnings.Length < Max) Warnings = Warnings.Add(new TemplateProblem(field, message));
+    }
+
     public void RefuseIf(bool wrong, string field, string message)
     {
         if (wrong) Refuse(field, message);

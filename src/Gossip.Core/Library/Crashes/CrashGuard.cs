@@ -9,7 +9,7 @@ namespace Gossip.Core.Crashes;
 
 /// <summary>
 /// Decides when a singleton, shard, tick or replica that is placed here may start, so that one which kills its process is found and set
-/// aside. Times are Unix milliseconds. (ALGORITHM.md, Crashing work.)
+/// aside. Times are Unix milliseconds. (protocols/crashing-work.md)
 /// </summary>
 sealed class CrashGuard(IMemberList members, WorkLedger ledger, Isolation isolation) : INodePart, IMemberObserver
 {

@@ -9,7 +9,7 @@ namespace Gossip.Core.Locks;
 
 /// <summary>
 /// Acquires, renews and releases locks for this node. One round trip to a majority of the voters acquires a free lock. A node that waits
-/// queues at the holder, which passes the queue on with its release, and it polls in case that fails. (ALGORITHM.md, Locks.)
+/// queues at the holder, which passes the queue on with its release, and it polls in case that fails. (protocols/locks.md)
 /// </summary>
 /// <remarks>
 /// Inputs: <see cref="LockResponse"/>, <see cref="LockWait"/>, <see cref="LockFreed"/>, the timer LockDue. Outputs: the last two,

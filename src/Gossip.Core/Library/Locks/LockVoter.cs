@@ -9,7 +9,7 @@ namespace Gossip.Core.Locks;
 
 /// <summary>
 /// This node's vote on locks. A lock is a lease (<see cref="Voter"/>) that is granted only with a token above the lock's earlier ones.
-/// Any two majorities share a voter, so tokens only grow. (ALGORITHM.md, Locks.)
+/// Any two majorities share a voter, so tokens only grow. (protocols/locks.md)
 /// </summary>
 /// <remarks>Inputs: <see cref="LockRequest"/>, <see cref="LockRelease"/>. Outputs: <see cref="LockResponse"/>.</remarks>
 /// <param name="wasAlone">Its intact data shows that it never met another node, so its earlier locks ended with its process.</param>

@@ -8,7 +8,7 @@ using Gossip.Core.Wire;
 
 namespace Gossip.Core.Schedules;
 
-/// <summary>Runs the schedules that the host app declares, and triggers or reads those of any host. (ALGORITHM.md, Schedules.)</summary>
+/// <summary>Runs the schedules that the host app declares, and triggers or reads those of any host. (protocols/schedules.md)</summary>
 /// <remarks>Inputs: the requests beside <see cref="DeclareSchedule"/>, the timer ScheduleDue. Outputs: events for the host.</remarks>
 sealed class Scheduler(ScheduleContext context, SlotTable tables) : INodePart, IMemberObserver
 {

@@ -8,7 +8,7 @@ namespace Gossip.Core.Links;
 
 /// <summary>
 /// Probes the links that are in use or in doubt, and finds relays. A path is down when the peer keeps responding in other ways but not
-/// on it. A peer that does not respond at all is left to the failure detector. (ALGORITHM.md, Links.)
+/// on it. A peer that does not respond at all is left to the failure detector. (protocols/links.md)
 /// </summary>
 /// <remarks>Messages: <see cref="LinkProbe"/>. Timers: LinkRound, LinkIdleCheck.</remarks>
 sealed class LinkMonitor(NodeConfig config, IMemberList members, LinkTable links, LinkRouter router, RandomStream random)

@@ -7,7 +7,7 @@ namespace Gossip.Core.Links;
 
 /// <summary>
 /// Sends all that leaves the <see cref="Outbox"/> by a route that works, so features need not know of broken links. Small datagrams
-/// fall back to a relay, large ones to frames, and frames to a tunnel of small datagrams. (ALGORITHM.md, Links.)
+/// fall back to a relay, large ones to frames, and frames to a tunnel of small datagrams. (protocols/links.md)
 /// </summary>
 /// <remarks>Messages: <see cref="Relayed"/>, <see cref="Fragment"/>, <see cref="FragmentAck"/>. Timers: TunnelDue.</remarks>
 sealed class LinkRouter(IMemberList members, LinkTable links, Outbox outbox) : INodePart, IMemberObserver, IRouter

@@ -16,7 +16,7 @@ sealed record WriteLocks(List<HomeCall> Calls, string? Unreachable)
 /// the name at both, receives their state of it, writes to its own disk, and unlocks with the result. Two nodes whose member lists differ
 /// by one join or failure still share a home, so they exclude each other. A silent home is skipped, and the client is warned.
 /// </summary>
-/// <remarks>Inputs: <see cref="RefreshObject"/>. ALGORITHM.md, "Writes through several nodes", has the reasoning.</remarks>
+/// <remarks>Inputs: <see cref="RefreshObject"/>. protocols/writes-through-several-nodes.md has the reasoning.</remarks>
 sealed class WriteOrder(IMemberList members, HomeClient client) : INodePart
 {
     const int Homes = 2;

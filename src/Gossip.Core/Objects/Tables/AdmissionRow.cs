@@ -204,7 +204,7 @@ public sealed record Admission
     internal Admission As(Row now, AdmissionStatus status) => this with { Row = now, Status = status };
 
     /// <summary>
-    /// The order of two admissions of one pod (ALGORITHM.md, Auction 5): rank, highest first, then who admitted first (last,
+    /// The order of two admissions of one pod (protocols/auction.md): rank, highest first, then who admitted first (last,
     /// where the pod keeps the newest), then node id. Never readiness: a rule by readiness drains both copies when each is unready to the
     /// other.
     /// </summary>

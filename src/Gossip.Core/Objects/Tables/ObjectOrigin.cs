@@ -6,7 +6,9 @@ namespace Gossip.Core.Tables;
 static class ObjectOrigin
 {
     /// <summary>From a Compose file, a unit or a Score file.</summary>
-    public static bool IsConverted(CatalogObject held) => Has(held, "\"gossip.dev/checksum\""u8);
+    public static bool IsConverted(CatalogObject held) => IsConverted(held.Json(Fields.Annotations));
+
+    public static bool IsConverted(ReadOnlyMemory<byte> annotations) => annotations.Span.IndexOf("\"gossip.dev/checksum\""u8) >= 0;
 
     /// <summary>From any file, by <c>gossip apply</c> or a host app.</summary>
     public static bool IsApplied(CatalogObject held) => IsConverted(held) || Has(held, "\"gossip.dev/applied\""u8);

@@ -8,7 +8,7 @@ namespace Gossip.Core.Leases;
 
 /// <summary>
 /// Lets the voter list change again before the leases of earlier lists have expired. Each voter of a new list copies the grants of a
-/// majority of that list, which includes a voter that knows each live lease. (ALGORITHM.md, Singletons.)
+/// majority of that list, which includes a voter that knows each live lease. (protocols/singletons.md)
 /// </summary>
 /// <remarks>Inputs and outputs: <see cref="GrantPull"/>, <see cref="GrantPage"/>. Timer: GrantsDue.</remarks>
 sealed class GrantTransfer(Voter voter, VoterBook voters, IMemberList members, Outbox outbox) : INodePart

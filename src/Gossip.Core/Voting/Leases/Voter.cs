@@ -11,7 +11,7 @@ namespace Gossip.Core.Leases;
 /// <summary>
 /// This node's vote: it grants a place to one run on one node at a time, for a term of its own monotonic clock. What it granted
 /// is in memory only; instead of remembering it over a restart it grants nothing for the first term of each life.
-/// (Gray, Cheriton, "Leases", 1989; ALGORITHM.md, Singletons.)
+/// (Gray, Cheriton, "Leases", 1989; protocols/singletons.md)
 /// </summary>
 /// <remarks>Inputs: <see cref="LeaseAsk"/>, <see cref="LeaseEnd"/>. Outputs: <see cref="LeaseReply"/>.</remarks>
 sealed class Voter(NodeConfig config, VoterBook voters, IMemberList members, Outbox outbox) : INodePart

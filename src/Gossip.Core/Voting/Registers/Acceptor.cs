@@ -9,7 +9,7 @@ namespace Gossip.Core.Registers;
 
 /// <summary>
 /// This node's vote on registers: an acceptor of CASPaxos (Rystsov, "CASPaxos: replicated state machines without logs", 2018). It takes
-/// a state unless it has promised a later ballot, and says so once it is durable. (ALGORITHM.md, Registers.)
+/// a state unless it has promised a later ballot, and says so once it is durable. (protocols/registers.md)
 /// </summary>
 /// <remarks>Inputs: <see cref="RegisterAsk"/>. Outputs: <see cref="RegisterReply"/>, its own records.</remarks>
 sealed class Acceptor(RegisterBook book, VoterBook voters, IMemberList members, Outbox outbox) : INodePart

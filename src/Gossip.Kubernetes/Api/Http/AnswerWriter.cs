@@ -1,9 +1,11 @@
 using System.Buffers;
 using System.Globalization;
+using System.Security.Cryptography;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using Gossip.Kubernetes.Manifests;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Net.Http.Headers;
 
 namespace Gossip.Kubernetes.Api.Http;
 
@@ -21,6 +23,19 @@ static class AnswerWriter
 
     public static void Warn(HttpResponse response, string warning) => response.Headers.Append("Warning", $"299 - \"{Quoted(warning)}\"");
 
+    /// <summary>Sets the ETag, and the status 304 if the client has this body already.</summary>
+    static bool TryAnswerNotModified(HttpContext context, ReadOnlySpan<byte> body)
+    {
+        var tag = new EntityTagHeaderValue($"\"{Convert.ToHexString(SHA256.HashData(body))}\"");
+        context.Response.Headers.ETag = tag.ToString();
+        context.Response.Headers.Vary = HeaderNames.Accept;
+        var known = context.Request.GetTypedHeaders().IfNoneMatch;
+        // A proxy that compresses the body makes its tag weak.
+        if (!known.Any(one => one.Equals(EntityTagHeaderValue.Any) || one.Compare(tag, useStrongComparison: false))) return false;
+        context.Response.StatusCode = StatusCodes.Status304NotModified;
+        return true;
+    }
+
     static async Task WriteBodyAsync(HttpContext context, ApiAnswer answer)
     {
         var response = context.Response;
@@ -32,6 +47,7 @@ static class AnswerWriter
         if (answer.Raw is { } || answer.Items is null)
         {
             var whole = answer.Raw ?? JsonBytes.Plain(answer.Body);
+            if (answer.IsCacheable && TryAnswerNotModified(context, whole.Span)) return;
             response.ContentLength = whole.Length; // without it the end is a packet of its own
             await response.BodyWriter.WriteAsync(whole, context.RequestAborted);
             return;

@@ -15,6 +15,9 @@ sealed record ApiAnswer(int Code, JsonObject Body, string ItemsField = "", IEnum
     /// <summary>Written instead of the body: what is written already, or is not JSON.</summary>
     public ReadOnlyMemory<byte>? Raw { get; init; }
 
+    /// <summary>It gets an ETag, so that a client can ask whether it has changed.</summary>
+    public bool IsCacheable { get; init; }
+
     /// <summary>kubectl prints these.</summary>
     public IReadOnlyList<string> Warnings { get; init; } = [];
 

@@ -33,6 +33,9 @@ sealed class ClusterIndex(ClusterView view)
     /// <summary>Null where the cluster's key is not known.</summary>
     public IClusterCredentials? Credentials { get; init; }
 
+    /// <summary>Those of this node.</summary>
+    public LegacyBehaviors Legacy { get; init; }
+
     /// <summary>What keeps pending pods from every node.</summary>
     public Diagnoses Diagnoses { get; init; } = new(view);
 

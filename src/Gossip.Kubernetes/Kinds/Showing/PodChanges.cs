@@ -11,7 +11,15 @@ static class PodChanges
 {
     /// <summary>The pods that may be shown differently, some more than once.</summary>
     public static IEnumerable<PodView> Of(ClusterChange change) =>
-        change.Pods.Concat(OfOwners(change)).Concat(change.MovesNodes ? OfNodes(change) : []).Concat(Rediagnosed(change));
+        change.Pods.Concat(OfOwners(change)).Concat(OfAccounts(change)).Concat(change.MovesNodes ? OfNodes(change) : [])
+            .Concat(Rediagnosed(change));
+
+    static IEnumerable<PodView> OfAccounts(ClusterChange change) =>
+        from account in change.Objects(ServiceAccountKind.Instance.Kind)
+        where TokenVolume.OptsOut(account)
+        from pod in change.After.View.PodIndex.InNamespace(account.Name.Namespace)
+        where pod.Template.ServiceAccount == account.Name.Name
+        select pod;
 
     static IEnumerable<PodView> OfOwners(ClusterChange change) =>
         from pair in change.After.View.ObjectIndex.Since(change.Before.View.ObjectIndex)

@@ -6,7 +6,7 @@ namespace Gossip.Kubernetes.Kinds.Showing;
 
 /// <summary>
 /// The pods that clients see. A workload's pod keeps its name when it is replaced, so an instance that is still ending is listed as
-/// <c>NAME-runN</c>. In a StatefulSet the next one cannot start before that, so the ending one keeps the name, as in Kubernetes.
+/// <c>NAME-runN</c>. In a StatefulSet or DaemonSet the next one cannot start before that, so the ending one keeps the name.
 /// </summary>
 static class PodInstances
 {
@@ -38,17 +38,30 @@ static class PodInstances
     public static IEnumerable<string> NamesOf(PodView pod, ClusterIndex cluster)
     {
         var names = pod.Admissions.Select(held => PodName.OfEnding(pod.Name, held.Run.Epoch)).Prepend(pod.Name);
+        if (pod.Deleting && IsDaemon(pod)) return names.Concat(OthersOnItsNode(pod, cluster).Select(other => other.Name));
         return IsOfSet(pod)
             ? names.Concat([OwnName(pod), NameAt(pod, 1)]).Concat(PredecessorsOf(pod, cluster).Select(other => other.Name))
             : names;
     }
 
-    /// <summary>With <c>OrderedReady</c>, Kubernetes creates a pod once the one below it is ready. Until then it is hidden.</summary>
+    /// <summary>Kubernetes would not have created the pod yet, so it is hidden.</summary>
     public static bool AwaitsItsTurn(PodView pod, ClusterIndex cluster) =>
-        pod is { Phase: PodPhase.Pending, Id.Ordinal: > 0 } && IsOfSet(pod)
+        IsDaemon(pod) ? AwaitsOldDaemon(pod, cluster) : IsOfSet(pod) && AwaitsLowerOrdinal(pod, cluster);
+
+    static bool IsUnstarted(PodView pod) => pod.Phase == PodPhase.Pending
         && (pod.Standing is { Status.Containers: var containers }
             ? containers.IsDefaultOrEmpty || containers.All(container => container.Reason == PodReasons.WaitingForHandover)
-            : pod.Admissions.IsEmpty)
+            : pod.Admissions.IsEmpty);
+
+    static bool AwaitsOldDaemon(PodView pod, ClusterIndex cluster) =>
+        IsUnstarted(pod) && OthersOnItsNode(pod, cluster).Any(old => old is { Deleting: true, HasEnded: false });
+
+    static IEnumerable<PodView> OthersOnItsNode(PodView daemon, ClusterIndex cluster) =>
+        cluster.View.PodIndex.OfOwner(daemon.OwnerUid).Where(other => other.Id.Key == daemon.Id.Key && other.Id != daemon.Id);
+
+    /// <summary>With <c>OrderedReady</c>, a pod waits until the one below it is ready.</summary>
+    static bool AwaitsLowerOrdinal(PodView pod, ClusterIndex cluster) =>
+        pod.Id.Ordinal > 0 && IsUnstarted(pod)
         && cluster.Object(pod.OwnerUid) is { } set
         && Core.Kinds.ObjectKinds.WorkloadOf(set.Name)!.StartsInOrder(path => set[path] ?? default)
         && cluster.View.PodIndex.Named(pod.Namespace, NameAt(pod, -1)).Any(below => !below.Ready);
@@ -59,6 +72,7 @@ static class PodInstances
     static PodView? AwaitedBy(PodView pod, ClusterIndex cluster) =>
         pod is not { Deleting: false, Phase: PodPhase.Pending } ? null
         : IsOfSet(pod) ? EndingOf(pod, cluster).Concat(PredecessorsOf(pod, cluster)).FirstOrDefault()
+        : IsDaemon(pod) ? EndingOf(pod, cluster).FirstOrDefault()
         : pod is { Standing: null, Admissions.IsEmpty: false }
             ? EndingOf(pod, cluster).FirstOrDefault(ending => ending.Standing!.Status.Reason == PodReasons.Preempted)
             : null;
@@ -93,6 +107,8 @@ static class PodInstances
     }
 
     static bool IsOfSet(PodView pod) => pod.Owner.Kind == Core.Kinds.StatefulSetKind.Kind;
+
+    static bool IsDaemon(PodView pod) => pod.Owner.Kind == Core.Kinds.DaemonSetKind.Kind;
 
     static string OwnName(PodView pod) => PodName.Of(pod.Owner, pod.Id).ToString();
 }

@@ -16,7 +16,7 @@ static class ReplicaTemplates
     /// <summary>A small workload would only be kept in memory twice.</summary>
     const int MinOrdinal = 16;
 
-    static readonly ConditionalWeakTable<PodTemplate, StrongBox<JsonElement>> Documents = [];
+    static readonly ConditionalWeakTable<PodTemplate, StrongBox<JsonElement>> WithToken = [], WithoutToken = [];
 
     /// <summary>False for the pods of a kind that adds fields to each.</summary>
     public static bool Covers(PodView pod, ClusterIndex cluster) =>
@@ -26,12 +26,15 @@ static class ReplicaTemplates
 
     public static JsonObject Of(ServedKind kind, PodView pod, ClusterIndex cluster)
     {
-        if (!Documents.TryGetValue(pod.Template, out var document))
+        var hasToken = TokenVolume.IsGivenTo(pod, cluster);
+        var documents = hasToken ? WithToken : WithoutToken;
+        if (!documents.TryGetValue(pod.Template, out var document))
         {
             var first = PodSpecOf.Template(kind, pod, cluster);
             PodResources.Show((JsonObject)first["spec"]!, pod.Template);
+            if (hasToken) TokenVolume.Show((JsonObject)first["spec"]!, pod.Template);
             document = new StrongBox<JsonElement>(JsonElement.Parse(JsonBytes.Plain(Defaults.FillIn(first, kind.Model))));
-            Documents.AddOrUpdate(pod.Template, document);
+            documents.AddOrUpdate(pod.Template, document);
         }
         var root = JsonObject.Create(document.Value)!;
         root["metadata"]!["namespace"] = pod.Namespace;

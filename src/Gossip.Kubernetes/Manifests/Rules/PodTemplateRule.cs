@@ -21,6 +21,8 @@ sealed class PodTemplateRule : ManifestRule
                 findings.Fault(pod.Prefix + problem.Field, Find(pod.Template, problem.Field), FaultReason.Invalid, problem.Message);
         foreach (var (field, message) in parsed.Template?.Obstacles ?? [])
             findings.Warn(pod.Prefix + field, Find(pod.Template, field), FaultReason.Unsupported, $"{message}. The pod will not start");
+        foreach (var (field, message) in parsed.Template?.Warnings ?? [])
+            findings.Warn(pod.Prefix + field, Find(pod.Template, field), FaultReason.Invalid, message);
     }
 
     /// <summary>Of a template for Jobs, which is none of the object itself.</summary>

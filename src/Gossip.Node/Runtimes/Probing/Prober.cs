@@ -61,6 +61,7 @@ sealed class Prober : IDisposable
 
     Task<Outcome> BeginAsync(RunAction action, IPodRuntime? runtime, CancellationToken cancel) => action.Action switch
     {
+        { HasUnknownPort: true } => Task.FromResult(new Outcome(false, "it names a port that the container does not declare")),
         HttpGetAction get => http.ActAsync(get, action.Ip, cancel),
         TcpSocketAction tcp => TcpProbe.ActAsync(tcp, action.Ip, cancel),
         GrpcAction call => grpc.ActAsync(call, action.Ip, cancel),

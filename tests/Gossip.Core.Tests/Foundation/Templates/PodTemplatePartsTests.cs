@@ -170,8 +170,6 @@ public class PodTemplatePartsTests
     }
 
     [Theory]
-    [InlineData(""" "livenessProbe":{"httpGet":{"port":"web"}} """, """ "emptyDir":{} """, "names no port")]
-    [InlineData(""" "lifecycle":{"postStart":{"httpGet":{"port":"web"}}} """, """ "emptyDir":{} """, "names no port")]
     [InlineData(""" "image":"i" """, """ "cephfs":{"monitors":["x"]} """, "not a supported volume type")]
     [InlineData(""" "image":"i" """, """ "emptyDir":{"medium":"HugePages"} """, "neither")]
     [InlineData(""" "image":"i" """, """ "ephemeral":{"volumeClaimTemplate":{"spec":{"volumeMode":"Block"}}} """, "block volumes")]

@@ -13,7 +13,7 @@ namespace Gossip.Core.Workloads.Scaling;
 
 /// <summary>
 /// Runs the HorizontalPodAutoscalers that the ring gives to this node. In each round it has the metrics of one read, and writes the
-/// replica count, as a user would. A cluster without autoscalers has no timer. (ALGORITHM.md, Workloads.)
+/// replica count, as a user would. A cluster without autoscalers has no timer. (protocols/workloads.md)
 /// </summary>
 sealed class Autoscaler(NodeConfig config, SlotTable slots, IMemberList members, ITables tables, IRowWriter writer)
     : INodePart, IRowObserver, IReportObserver

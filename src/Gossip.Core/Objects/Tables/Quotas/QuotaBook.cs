@@ -9,7 +9,7 @@ namespace Gossip.Core.Tables.Quotas;
 
 /// <summary>
 /// Applies ResourceQuotas and LimitRanges to derived pods: gives each its defaults, and forbids those that do not fit. Every node decides
-/// the same from the same rows, so nothing is written. (ALGORITHM.md, Workloads.)
+/// the same from the same rows, so nothing is written. (protocols/workloads.md)
 /// </summary>
 /// <remarks>It judges pods before the other slot observers hear of them.</remarks>
 sealed class QuotaBook(SlotTable slots, IMemberList members) : INodePart, IRowObserver, ISlotObserver

@@ -1,0 +1,103 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Gossip.Core.Ports;
+using Gossip.Core.Tables;
+using Gossip.Core.Templates;
+using Gossip.Core.View;
+using Gossip.Kubernetes.Manifests;
+using Fields = Gossip.Core.Replication.Fields;
+
+namespace Gossip.Kubernetes.Kinds.Showing;
+
+/// <summary>
+/// Shows the volume of <see cref="ApiAccess"/> in a pod's spec, where Kubernetes' admission puts it. It is not stored, because another
+/// spec would make another pod.
+/// </summary>
+static class TokenVolume
+{
+    /// <summary>Tools recognise the prefix. Kubernetes' random suffixes have no zero, so no exported pod has this name.</summary>
+    const string Name = "kube-api-access-00000";
+
+    const string Automount = "automountServiceAccountToken";
+
+    static readonly JsonElement Volume = JsonElement.Parse($$$"""
+        {"name":"{{{Name}}}","projected":{"defaultMode":420,"sources":[
+          {"serviceAccountToken":{"expirationSeconds":{{{(int)TokenSource.Usual.TotalSeconds}}},"path":"token"}},
+          {"configMap":{"name":"{{{ApiAccess.AuthorityMap}}}","items":[{"key":"ca.crt","path":"ca.crt"}]}},
+          {"downwardAPI":{"items":[{"path":"namespace","fieldRef":{"apiVersion":"v1","fieldPath":"metadata.namespace"}}]}}]}}
+        """);
+
+    static readonly JsonElement Mount =
+        JsonElement.Parse($$"""{"name":"{{Name}}","readOnly":true,"mountPath":"{{ApiAccess.MountPath}}"}""");
+
+    public static bool IsGivenTo(PodView pod, ClusterIndex cluster)
+    {
+        var template = pod.Template;
+        if (!template.InsistsOnToken && OptsOut(pod.Namespace, template.ServiceAccount, cluster)) return false;
+        if (!template.LeavesTokenToNode) return ApiAccess.IsInTemplate(template);
+        return cluster.Credentials is not null && !cluster.Legacy.HasFlag(LegacyBehaviors.NoDefaultToken)
+            && ContainerAnnotations.HasClusterVariables(template.Annotations)
+            && cluster.Object(pod.OwnerUid) is { } owner && !ObjectOrigin.IsConverted(owner[Fields.Annotations] ?? default);
+    }
+
+    public static bool OptsOut(ObjectView? account) => account?[Automount] is { } value && value.Span.SequenceEqual("false"u8);
+
+    public static void Show(JsonObject spec, PodTemplate pod)
+    {
+        if (Named(spec["volumes"]).Any()) return;
+        var containers = PodResources.ContainersOf(spec)
+            .Where(container => pod.Find(container["name"].AsText()) is { } actual && ApiAccess.IsMountedIn(actual, pod)).ToArray();
+        foreach (var container in containers) Append(container, "volumeMounts", Mount);
+        if (containers.Length > 0) Append(spec, "volumes", Volume);
+    }
+
+    /// <summary>Takes it out of a pod that is sent back or copied, unless the pod has no token without it.</summary>
+    /// <param name="held">Null for a new pod.</param>
+    public static bool TakeOut(JsonObject spec, string @namespace, ObjectView? held, ClusterIndex cluster)
+    {
+        if (!Named(spec["volumes"]).Any()) return false;
+        var account = spec["serviceAccountName"].AsText() is { Length: > 0 } named ? named : Core.Kinds.ServiceAccountKind.Default;
+        var isDeclared = held is null
+            ? spec[Automount]?.GetValueKind() == JsonValueKind.False || OptsOut(@namespace, account, cluster)
+            : held["spec.volumes"] is { } stored && Named(JsonNode.Parse(stored.Span)).Any();
+        return !isDeclared && TakeOut(spec);
+    }
+
+    /// <summary>For comparing a pod with its file, or with what an older node shows.</summary>
+    public static JsonObject Without(JsonObject pod)
+    {
+        if (!Named(pod.Below("spec", "volumes")).Any()) return pod;
+        var copy = (JsonObject)pod.DeepClone();
+        TakeOut((JsonObject)copy["spec"]!);
+        return copy;
+    }
+
+    /// <summary>False if the volume or a mount was edited, which makes it the pod's own.</summary>
+    static bool TakeOut(JsonObject spec)
+    {
+        var volumes = Named(spec["volumes"]).ToArray();
+        var mounts = PodResources.ContainersOf(spec).SelectMany(container => Named(container["volumeMounts"])).ToArray();
+        if (volumes is not [var volume] || !IsSame(volume, Volume) || !mounts.All(mount => IsSame(mount, Mount))) return false;
+        foreach (var item in mounts.Append(volume))
+        {
+            var list = (JsonArray)item.Parent!;
+            list.Remove(item);
+            if (list.Count == 0) list.Parent!.AsObject().Remove(list.GetPropertyName());
+        }
+        return true;
+    }
+
+    static bool OptsOut(string @namespace, string account, ClusterIndex cluster) =>
+        OptsOut(cluster.Find(ServiceAccountKind.Instance.Name(@namespace, account)));
+
+    static IEnumerable<JsonObject> Named(JsonNode? list) =>
+        (list as JsonArray ?? []).OfType<JsonObject>().Where(item => item["name"].AsText() == Name);
+
+    static bool IsSame(JsonObject item, JsonElement shown) => JsonNode.DeepEquals(item, JsonObject.Create(shown));
+
+    static void Append(JsonObject parent, string field, JsonElement item)
+    {
+        if (parent[field] is not JsonArray list) parent[field] = list = [];
+        list.Add((JsonNode?)JsonObject.Create(item));
+    }
+}
