@@ -3,7 +3,7 @@ namespace Gossip.Packages.Tests;
 /// <summary>The library example of README.md.</summary>
 static class Readme
 {
-    const string Heading = "## Use it as a library", Fence = "```";
+    const string Fence = "```";
     const string Web = "WebApplication.CreateBuilder(args)", Console = "Host.CreateApplicationBuilder(args)";
 
     /// <summary>As it stands: for an ASP.NET app.</summary>
@@ -12,11 +12,10 @@ static class Readme
     /// <summary>With the other builder that the comment beside it names.</summary>
     public static string ConsoleProgram { get; } = WebProgram.Replace($"= {Web}", $"= {Console}", StringComparison.Ordinal);
 
-    // The first C# block below the heading.
+    // The first C# block.
     static string Program()
     {
         var block = File.ReadLines(Path.Combine(Repository.Root, "README.md"))
-            .SkipWhile(each => each != Heading)
             .SkipWhile(each => each != $"{Fence}csharp")
             .Skip(1)
             .TakeWhile(each => each != Fence);
