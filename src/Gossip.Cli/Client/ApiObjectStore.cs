@@ -4,8 +4,8 @@ using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Formats;
 using Gossip.Formats.Applying;
+using Gossip.Kubernetes.Embedding;
 using Gossip.Kubernetes.Kinds;
-using Gossip.Kubernetes.Kinds.Showing;
 
 namespace Gossip.Cli.Client;
 
@@ -15,8 +15,7 @@ sealed class ApiObjectStore(NodeClient node, IReadOnlyDictionary<ObjectName, str
 {
     public TimeProvider Time => TimeProvider.System;
 
-    public bool Matches(JsonObject present, JsonObject document) =>
-        ObjectUpdate.Contains(TokenVolume.Without(present), ServedKinds.Of(document)?.AsSpelled(document) ?? document);
+    public bool Matches(JsonObject present, JsonObject document) => WriterObjectStore.MatchesShown(present, document);
 
     public async Task<JsonObject?> FindAsync(ObjectName name, CancellationToken cancel)
     {

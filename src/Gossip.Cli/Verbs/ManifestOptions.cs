@@ -47,7 +47,7 @@ sealed class ManifestOptions
 
     readonly Option<bool> uncheckedComponents = new("--unchecked-components")
     {
-        Description = "Let the namespace's components and inventories use all your rights, as in 0.2.0, although its users can edit them",
+        Description = "Let the namespace's components and inventories use all your rights, although its users can edit them",
     };
 
     /// <summary>Only the commands that take it add it.</summary>

@@ -54,6 +54,7 @@ static class Protocol
     public const ProtocolLevel Sketches = ProtocolLevel.V2;
     public const ProtocolLevel Sleep = ProtocolLevel.V4;
     public const ProtocolLevel StatusWrites = ProtocolLevel.V3;
+    public const ProtocolLevel TokenVolumes = ProtocolLevel.V4;
     public const ProtocolLevel UsageHistory = ProtocolLevel.V3;
     public const ProtocolLevel VolumeHandover = ProtocolLevel.V4;
     public const ProtocolLevel Volumes = ProtocolLevel.V3;

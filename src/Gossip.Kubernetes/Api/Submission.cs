@@ -5,6 +5,7 @@ using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Applying;
 using Gossip.Kubernetes.CustomKinds;
 using Gossip.Kubernetes.Kinds;
+using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Kubernetes.Manifests.Rules;
 using Gossip.Kubernetes.Webhooks;
@@ -98,6 +99,7 @@ sealed record Submission(
         if (root["metadata"] is JsonObject metadata && Complete(metadata, path) is { } problem) return (null, Statuses.BadRequest(problem));
         // Only a write to its subresource sets the status, so only that is judged by it.
         if (kind.StatusIs == StatusRole.WrittenApart && path.Subresource.Length == 0) root.Remove(ManifestMapper.Status);
+        if (kind is PodKind && root["spec"] is JsonObject spec) TokenVolume.RestoreForMounts(spec);
         return (ManifestValidator.Check(set, path.Namespace.Length > 0 ? path.Namespace : ManifestValidator.DefaultNamespace, kind), null);
     }
 

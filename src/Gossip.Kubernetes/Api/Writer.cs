@@ -121,7 +121,7 @@ sealed class Writer(ClusterAccess node)
         var isCompleted = !submission.OfStatus && NamespaceBounds.Complete(root, present, kind, name.Namespace, cluster);
         isCompleted |= CertificateRequests.NameRequester(kind, root, present, node.Admission.Requester?.Caller);
         var wanted = submission.OfStatus
-            ? StatusWrites.WithMetadata(WithStatus(present, root["status"]), root, kind) : kind.AsShown(root);
+            ? StatusWrites.WithMetadata(WithStatus(present, root["status"]), root, kind) : TokenVolume.AsIn(present, kind.AsShown(root));
         if (kind.ForbiddenChanges(present, wanted).Concat(Terminating.NewFinalizers(present, wanted)).ToArray() is { Length: > 0 } changes)
             return Statuses.Invalid(
                 kind, name.Name,
@@ -175,7 +175,7 @@ sealed class Writer(ClusterAccess node)
         Submission submission, ObjectName apart, Found found, JsonObject present, CancellationToken ct)
     {
         var (kind, name) = (submission.Kind, submission.Name);
-        var wanted = kind.AsShown(submission.Root);
+        var wanted = TokenVolume.AsIn(present, kind.AsShown(submission.Root));
         if (!PodMetadataWrites.ChangesOnlyMetadata(kind.AsShown(present), wanted))
             return Statuses.NotAllowed(kind.WhyNotWritten(name.Name, present));
         submission = submission with { Warnings = [] }; // they are about the template

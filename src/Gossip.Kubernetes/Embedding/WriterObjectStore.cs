@@ -6,6 +6,7 @@ using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Applying;
 using Gossip.Kubernetes.Kinds;
+using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Kubernetes.Patching;
 using Gossip.Node;
@@ -26,8 +27,11 @@ sealed class WriterObjectStore(GossipNode node) : NodeObjectStore(node)
         return ManifestValidator.Check(set, defaultNamespace);
     }
 
-    public override bool Matches(JsonObject present, JsonObject document) =>
-        ObjectUpdate.Contains(present, ServedKinds.Of(document)?.AsSpelled(document) ?? document);
+    public override bool Matches(JsonObject present, JsonObject document) => MatchesShown(present, document);
+
+    /// <summary>For an object as the API shows it.</summary>
+    public static bool MatchesShown(JsonObject present, JsonObject document) =>
+        ObjectUpdate.Contains(TokenVolume.Without(present), TokenVolume.Without(ServedKinds.Of(document)?.AsSpelled(document) ?? document));
 
     public override async Task<JsonObject?> FindAsync(ObjectName name, CancellationToken cancel)
     {

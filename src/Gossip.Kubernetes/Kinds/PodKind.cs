@@ -205,7 +205,7 @@ sealed class PodKind : ServedKind
         if (pod.NodeName.Length > 0) spec["nodeName"] = pod.NodeName;
         spec["priority"] = pod.Priority;
         if (!isReplica) PodResources.Show(spec, pod.Template);
-        if (!isReplica && TokenVolume.IsGivenTo(pod, cluster)) TokenVolume.Show(spec, pod.Template);
+        if (!isReplica && TokenVolume.IsShownIn(pod, cluster)) TokenVolume.Show(spec, pod.Template);
         spec.Remove(DebugContainers.Field); // of a workload's template, which has no run
         if (!pod.Added.IsDefaultOrEmpty) spec[DebugContainers.Field] = DebugContainers.Show(pod.Added);
         root["status"] = PodStatus.Of(pod, cluster);

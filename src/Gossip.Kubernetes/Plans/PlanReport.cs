@@ -104,7 +104,7 @@ static class PlanReport
     /// <summary>The apply's own record is no change that a reader cares about.</summary>
     static ImmutableArray<ObjectField> FieldsOf(JsonObject document, ServedKind kind)
     {
-        var copy = (JsonObject)document.DeepClone();
+        var copy = (JsonObject)TokenVolume.Without(document).DeepClone();
         if (copy.Below("metadata", "annotations") is JsonObject annotations && annotations.Remove(AppliedKeys.Annotation)
             && annotations.Count == 0) copy["metadata"]!.AsObject().Remove("annotations");
         return ManifestMapper.ToFields(copy, kind);

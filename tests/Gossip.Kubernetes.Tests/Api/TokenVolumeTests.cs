@@ -1,4 +1,6 @@
 using System.Text.Json.Nodes;
+using Gossip.Kubernetes.Embedding;
+using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
 using static Gossip.Kubernetes.Tests.Api.WorkloadClient;
 
@@ -57,6 +59,41 @@ public sealed class TokenVolumeTests(TwoNodes nodes)
         Assert.All(await client.PodsAsync(18), pod => AssertTokens(1, pod));
         AssertTokens(0, set.Body.Below("spec", "template")!);
         await nodes.OkAsync("DELETE", $"{client.Apps}/replicasets/web");
+    }
+
+    [Fact]
+    public async Task Clients_that_know_nothing_of_the_volume_still_compare_patch_and_debug_the_pod()
+    {
+        var client = await StartAsync(nodes);
+        var path = $"{client.Core}/pods/p";
+        const string Manifest = """
+            {"apiVersion":"v1","kind":"Pod","metadata":{"name":"p"},"spec":{"volumes":[{"name":"v","emptyDir":{}}],
+             "containers":[{"name":"main","image":"one","volumeMounts":[{"name":"v","mountPath":"/v"}]}]}}
+            """;
+        await nodes.OkAsync("POST", $"{client.Core}/pods", Manifest);
+        await client.PodsAsync(1);
+        var pod = await nodes.OkAsync("GET", path);
+
+        Assert.True(WriterObjectStore.MatchesShown(pod.Body.AsObject(), JsonNode.Parse(Manifest)!.AsObject()));
+        var replaced = await nodes.OkAsync("PUT", $"{path}?dryRun=All", Manifest);
+        Assert.True(JsonNode.DeepEquals(pod.Body.Below("spec", "volumes"), replaced.Body.Below("spec", "volumes")));
+        var patched = await nodes.OkAsync("PATCH", path, """{"spec":{"volumes":[{"name":"v","emptyDir":{}}]}}""");
+        Assert.Equal(pod["metadata", "uid"], patched["metadata", "uid"]);
+        var mounts = pod.Body["spec"]!["containers"]![0]!["volumeMounts"];
+        var debugged = await nodes.OkAsync("PATCH", $"{path}/ephemeralcontainers", $$$"""
+            {"spec":{"ephemeralContainers":[{"name":"debug","image":"one","volumeMounts":{{{mounts}}} }]}}
+            """);
+        Assert.Contains("no service account token", debugged.Warnings, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_volume_is_hidden_while_an_older_node_could_store_it()
+    {
+        var view = await nodes.Cluster[0].LookAsync();
+        var old = view.Nodes[1] with { Member = view.Nodes[1].Member with { Release = "0.3.0" } };
+
+        Assert.True(new ClusterIndex(view).ShowsTokenVolumes);
+        Assert.False(new ClusterIndex(view with { Nodes = [view.Nodes[0], old] }).ShowsTokenVolumes);
     }
 
     static void AssertTokens(int count, JsonNode pod)

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using System.Text.Json.Nodes;
 using Gossip.Core.Explain;
+using Gossip.Core.Membership;
 using Gossip.Core.Network;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
@@ -24,6 +25,7 @@ sealed class ClusterIndex(ClusterView view)
 
     readonly Dictionary<Uid, JsonObject?> templates = [];
     Dictionary<NodeId, NodeView>? nodes;
+    StrongBox<bool>? showsTokenVolumes;
     ILookup<string, ObjectView>? dependents, jobs;
     Dictionary<ObjectName, string>? balanced;
     readonly ConcurrentDictionary<string, NamespaceUsage> usages = new(StringComparer.Ordinal);
@@ -35,6 +37,10 @@ sealed class ClusterIndex(ClusterView view)
 
     /// <summary>Those of this node.</summary>
     public LegacyBehaviors Legacy { get; init; }
+
+    /// <summary>An older node would store the volume of a pod that is sent back to it, and so replace the pod.</summary>
+    public bool ShowsTokenVolumes =>
+        (showsTokenVolumes ??= new(view.Nodes.All(node => !node.Member.HasPods || node.Member.Supports(Protocol.TokenVolumes)))).Value;
 
     /// <summary>What keeps pending pods from every node.</summary>
     public Diagnoses Diagnoses { get; init; } = new(view);

@@ -12,7 +12,8 @@ static class PodChanges
     /// <summary>The pods that may be shown differently, some more than once.</summary>
     public static IEnumerable<PodView> Of(ClusterChange change) =>
         change.Pods.Concat(OfOwners(change)).Concat(OfAccounts(change)).Concat(change.MovesNodes ? OfNodes(change) : [])
-            .Concat(Rediagnosed(change));
+            .Concat(Rediagnosed(change))
+            .Concat(change.Before.ShowsTokenVolumes == change.After.ShowsTokenVolumes ? [] : change.After.View.PodIndex.All.AsEnumerable());
 
     static IEnumerable<PodView> OfAccounts(ClusterChange change) =>
         from account in change.Objects(ServiceAccountKind.Instance.Kind)

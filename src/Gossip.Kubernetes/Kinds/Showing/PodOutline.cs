@@ -48,7 +48,7 @@ sealed record PodOutline(PodView Pod, ClusterIndex Cluster)
             && ReferenceEquals(before.Template, Pod.Template)
             && before with { Version = Pod.Version, Standing = now, Admissions = Pod.Admissions, Summary = Pod.Summary } == Pod
             && ReferenceEquals(earlier.Cluster.Object(Pod.OwnerUid), Cluster.Object(Pod.OwnerUid))
-            && TokenVolume.IsGivenTo(before, earlier.Cluster) == TokenVolume.IsGivenTo(Pod, Cluster)
+            && TokenVolume.IsShownIn(before, earlier.Cluster) == TokenVolume.IsShownIn(Pod, Cluster)
             && earlier.Cluster.Node(now.Node)?.Member.Address == Cluster.Node(now.Node)?.Member.Address;
     }
 

@@ -26,7 +26,7 @@ static class ReplicaTemplates
 
     public static JsonObject Of(ServedKind kind, PodView pod, ClusterIndex cluster)
     {
-        var hasToken = TokenVolume.IsGivenTo(pod, cluster);
+        var hasToken = TokenVolume.IsShownIn(pod, cluster);
         var documents = hasToken ? WithToken : WithoutToken;
         if (!documents.TryGetValue(pod.Template, out var document))
         {

@@ -30,8 +30,9 @@ static class TokenVolume
     static readonly JsonElement Mount =
         JsonElement.Parse($$"""{"name":"{{Name}}","readOnly":true,"mountPath":"{{ApiAccess.MountPath}}"}""");
 
-    public static bool IsGivenTo(PodView pod, ClusterIndex cluster)
+    public static bool IsShownIn(PodView pod, ClusterIndex cluster)
     {
+        if (!cluster.ShowsTokenVolumes) return false;
         var template = pod.Template;
         if (!template.InsistsOnToken && OptsOut(pod.Namespace, template.ServiceAccount, cluster)) return false;
         if (!template.LeavesTokenToNode) return ApiAccess.IsInTemplate(template);
@@ -42,13 +43,32 @@ static class TokenVolume
 
     public static bool OptsOut(ObjectView? account) => account?[Automount] is { } value && value.Span.SequenceEqual("false"u8);
 
-    public static void Show(JsonObject spec, PodTemplate pod)
+    public static void Show(JsonObject spec, PodTemplate pod) =>
+        AddTo(spec, name => pod.Find(name) is { } container && ApiAccess.IsMountedIn(container, pod));
+
+    /// <summary>An update as it will be shown, so that checks and webhooks see no change where a manifest lacks the volume.</summary>
+    public static JsonObject AsIn(JsonObject present, JsonObject wanted)
     {
-        if (Named(spec["volumes"]).Any()) return;
-        var containers = PodResources.ContainersOf(spec)
-            .Where(container => pod.Find(container["name"].AsText()) is { } actual && ApiAccess.IsMountedIn(actual, pod)).ToArray();
-        foreach (var container in containers) Append(container, "volumeMounts", Mount);
-        if (containers.Length > 0) Append(spec, "volumes", Volume);
+        if (!IsIn(present)) return wanted;
+        var mounting = PodResources.ContainersOf(present["spec"]).Where(container => Named(container["volumeMounts"]).Any())
+            .Select(container => container["name"].AsText()).ToHashSet();
+        var shown = Without((JsonObject)wanted.DeepClone());
+        AddTo((JsonObject)shown["spec"]!, mounting.Contains);
+        return shown;
+    }
+
+    /// <summary>A patch that replaces the list of volumes leaves the mounts behind, which would make the pod invalid.</summary>
+    public static void RestoreForMounts(JsonObject spec)
+    {
+        if (spec["volumes"] is null or JsonArray && !Named(spec["volumes"]).Any() && MountsOf(spec).Any()) Append(spec, "volumes", Volume);
+    }
+
+    /// <summary>For an ephemeral container that copies the mounts of its target. False if it has none of this volume.</summary>
+    public static bool Unmount(JsonNode container)
+    {
+        var mounts = Named(container["volumeMounts"]).ToArray();
+        foreach (var mount in mounts) Remove(mount);
+        return mounts.Length > 0;
     }
 
     /// <summary>Takes it out of a pod that is sent back or copied, unless the pod has no token without it.</summary>
@@ -63,10 +83,10 @@ static class TokenVolume
         return !isDeclared && TakeOut(spec);
     }
 
-    /// <summary>For comparing a pod with its file, or with what an older node shows.</summary>
+    /// <summary>For comparing a pod with its file, either of which may have the volume.</summary>
     public static JsonObject Without(JsonObject pod)
     {
-        if (!Named(pod.Below("spec", "volumes")).Any()) return pod;
+        if (!IsIn(pod)) return pod;
         var copy = (JsonObject)pod.DeepClone();
         TakeOut((JsonObject)copy["spec"]!);
         return copy;
@@ -76,16 +96,31 @@ static class TokenVolume
     static bool TakeOut(JsonObject spec)
     {
         var volumes = Named(spec["volumes"]).ToArray();
-        var mounts = PodResources.ContainersOf(spec).SelectMany(container => Named(container["volumeMounts"])).ToArray();
+        var mounts = MountsOf(spec).ToArray();
         if (volumes is not [var volume] || !IsSame(volume, Volume) || !mounts.All(mount => IsSame(mount, Mount))) return false;
-        foreach (var item in mounts.Append(volume))
-        {
-            var list = (JsonArray)item.Parent!;
-            list.Remove(item);
-            if (list.Count == 0) list.Parent!.AsObject().Remove(list.GetPropertyName());
-        }
+        foreach (var item in mounts.Append(volume)) Remove(item);
         return true;
     }
+
+    static void AddTo(JsonObject spec, Func<string, bool> isMountedIn)
+    {
+        if (Named(spec["volumes"]).Any()) return;
+        var containers = PodResources.ContainersOf(spec).Where(container => isMountedIn(container["name"].AsText())).ToArray();
+        foreach (var container in containers) Append(container, "volumeMounts", Mount);
+        if (containers.Length > 0) Append(spec, "volumes", Volume);
+    }
+
+    static void Remove(JsonObject item)
+    {
+        var list = (JsonArray)item.Parent!;
+        list.Remove(item);
+        if (list.Count == 0) list.Parent!.AsObject().Remove(list.GetPropertyName());
+    }
+
+    static bool IsIn(JsonObject document) => ServedKinds.Of(document) is PodKind && Named(document.Below("spec", "volumes")).Any();
+
+    static IEnumerable<JsonObject> MountsOf(JsonObject spec) =>
+        PodResources.ContainersOf(spec).SelectMany(container => Named(container["volumeMounts"]));
 
     static bool OptsOut(string @namespace, string account, ClusterIndex cluster) =>
         OptsOut(cluster.Find(ServiceAccountKind.Instance.Name(@namespace, account)));
