@@ -249,6 +249,7 @@ public sealed partial class GossipNode : IHostedService, IAsyncDisposable
     {
         Running.Use(keyring);
         options.Keyring = keyring;
+        _ = AskAsync(new RenewCredentials());
     }
 
     /// <summary>The keys that it uses now; before it started, those that it will.</summary>

@@ -25,11 +25,14 @@ public class ConformanceTests
         var table = new StringBuilder(page[..page.IndexOf("\n| kubectl |", StringComparison.Ordinal)]);
         table.Append($"\n| kubectl | {string.Join(" | ", Versions)} | Note |\n|---|{string.Concat(Versions.Select(_ => "---|"))}---|\n");
         Behaviour[] all = [.. Objects.Behaviours, .. Pods.Behaviours];
+        var working = 0;
         for (var i = 0; i < all.Length; i++)
         {
             var marks = outcomes.Select(outcome => outcome[i] is not { } wrong ? "-" : wrong.Length == 0 ? "Y" : "N");
-            table.Append($"| {all[i].Does} | {string.Join(" | ", marks)} | {all[i].Note} |\n");
+            if (marks.All(mark => mark == "Y")) working++;
+            else table.Append($"| {all[i].Does} | {string.Join(" | ", marks)} | {all[i].Note} |\n");
         }
+        table.Append($"| {working} other uses, from apply to drain |{string.Concat(Versions.Select(_ => " Y |"))} |\n");
         if (Environment.GetEnvironmentVariable("GOSSIP_WRITE_DOCS") == "1") await File.WriteAllTextAsync(path, table.ToString());
         var failed = string.Join('\n', outcomes.SelectMany(outcome => outcome).Where(one => one is { Length: > 0 }));
         TestContext.Current.TestOutputHelper?.WriteLine(failed);

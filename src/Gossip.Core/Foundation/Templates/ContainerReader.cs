@@ -15,6 +15,8 @@ sealed class ContainerReader(TemplateFaults faults, JsonElement spec, string run
     static readonly string[] StopSignals =
         ["SIGTERM", "SIGINT", "SIGQUIT", "SIGHUP", "SIGUSR1", "SIGUSR2", "SIGWINCH", "SIGKILL"];
 
+    static readonly string[] Devices = ["/dev/null", "/dev/zero", "/dev/full", "/dev/random", "/dev/urandom", "/dev/tty", "/dev/ptmx"];
+
     readonly bool onHost = JsonTexts.IsTrue(spec, "hostNetwork");
     readonly ResourceReader resources = new(faults);
     readonly EnvironmentReader environment = new(faults, spec);
@@ -109,10 +111,24 @@ sealed class ContainerReader(TemplateFaults faults, JsonElement spec, string run
     string ReadMessagePath(JsonElement item, string path)
     {
         if (JsonTexts.Text(item, "terminationMessagePath") is not { Length: > 0 } given) return ContainerSpec.DefaultMessagePath;
+        var file = FromRoot(given);
         faults.RefuseIf(
-            !given.StartsWith('/') || given.EndsWith('/') || given.AsSpan().ContainsAny(':', '\0') || VolumeReader.HasParent(given),
-            $"{path}.terminationMessagePath", $"\"{given}\" is not the absolute path of a file without ':' and \"..\"");
-        return given;
+            file == "/" || given.EndsWith('/') || given.Contains('\0'), $"{path}.terminationMessagePath",
+            $"\"{given}\" is not the path of a file");
+        // A file mounted over one of these would break the container.
+        return Devices.Contains(file) ? ContainerSpec.DefaultMessagePath : file;
+    }
+
+    /// <summary>As in Kubernetes, a relative path starts at the root, and <c>..</c> never leaves it.</summary>
+    static string FromRoot(string path)
+    {
+        List<string> parts = [];
+        foreach (var part in path.Split('/'))
+        {
+            if (part is not ("" or "." or "..")) parts.Add(part);
+            else if (part == ".." && parts.Count > 0) parts.RemoveAt(parts.Count - 1);
+        }
+        return "/" + string.Join('/', parts);
     }
 
     bool ReadMessagePolicy(JsonElement item, string path)
@@ -194,10 +210,8 @@ sealed class ContainerReader(TemplateFaults faults, JsonElement spec, string run
         {
             var volume = faults.Name(item, "name", field, Wire.Limits.Label);
             var at = JsonTexts.Text(item, "mountPath") ?? "";
-            // As in Kubernetes, a relative path starts at the root.
-            if (at.Length == 0 || at.AsSpan().ContainsAny(':', '\0') || VolumeReader.HasParent(at))
-                faults.Refuse($"{field}.mountPath", $"\"{at}\" is not an absolute path without ':' and \"..\"");
-            var whole = "/" + string.Join('/', at.Split('/', StringSplitOptions.RemoveEmptyEntries).Where(part => part != "."));
+            faults.RefuseIf(at.Length == 0 || at.Contains('\0'), $"{field}.mountPath", $"\"{at}\" is not a path");
+            var whole = FromRoot(at);
             faults.RefuseIf(whole == "/" && at.Length > 0, $"{field}.mountPath", "must not be the root directory");
             if (!taken.TryAdd(whole, volume))
                 faults.Refuse($"{field}.mountPath", $"\"{whole}\" is where \"{taken[whole]}\" is mounted already");

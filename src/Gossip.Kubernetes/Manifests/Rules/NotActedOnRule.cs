@@ -59,7 +59,7 @@ sealed class NotActedOnRule : ManifestRule
     {
         if (kind.PodOf(manifest.Root) is { } pod)
         {
-            if (pod.Spec["priority"] is { } given && manifest.Metadata?["uid"] is null)
+            if (pod.Spec["priority"] is { } given && given.AsInteger() != 0 && manifest.Metadata?["uid"] is null)
                 findings.Warn(
                     $"{pod.Field}.priority", given, FaultReason.Unsupported,
                     "has no effect: a pod's priority is that of its priorityClassName");

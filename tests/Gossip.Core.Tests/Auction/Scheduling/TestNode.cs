@@ -146,6 +146,8 @@ sealed class TestNode : NodeEffects, IMemberList
     public void Answer(ulong question, string? refusal = null, string fault = "") =>
         Turn(() => Bidder.OnHostAnswer(new HostAnswer(question, refusal, 0, "", fault), new Turn(Now, this)));
 
+    public void RenewCredentials() => Turn(() => Keeper.OnQuestion(default, new RenewCredentials(), new Turn(Now, this)));
+
     public void Report(PodReport report) => Turn(() =>
     {
         Bidder.OnReport(report, new Turn(Now, this));
@@ -297,7 +299,7 @@ sealed class TestNode : NodeEffects, IMemberList
     public override void Persist(LogPosition position, ReadOnlySpan<byte> record) => Assert.Fail("rows persist themselves here");
     public override void Perform(PodCommand command) => Commands.Add(command);
     public override void AskHost(HostCall question) => Asked.Add((HostQuestion)question);
-    public override void Reply(RequestId request, Reply reply) => Assert.Fail("nobody asked");
+    public override void Reply(RequestId request, Reply reply) => Assert.IsType<CredentialsRenewed>(reply);
     public override void Rejected(NodeAddress from, Reject why) => Assert.Fail($"rejected {why}");
     public override void Note(NodeNote note) { }
 }

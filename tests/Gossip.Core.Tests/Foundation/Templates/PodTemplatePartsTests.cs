@@ -136,7 +136,7 @@ public class PodTemplatePartsTests
     [InlineData("""{"name":"a","restartPolicy":"Soon"}""", "restartPolicy", "neither")]
     [InlineData("""{"name":"a","volumeMounts":[{"name":"x","mountPath":"/x"}]}""", "volumeMounts[0].name", "not among")]
     [InlineData("""{"name":"a","volumeMounts":[{"name":"v","mountPath":""}]}""", "volumeMounts[0].mountPath", "absolute")]
-    [InlineData("""{"name":"a","volumeMounts":[{"name":"v","mountPath":"/x/../y"}]}""", "volumeMounts[0].mountPath", "absolute")]
+    [InlineData("""{"name":"a","volumeMounts":[{"name":"v","mountPath":"/x/../.."}]}""", "volumeMounts[0].mountPath", "root directory")]
     [InlineData("""{"name":"a","volumeMounts":[{"name":"v","mountPath":"/"}]}""", "volumeMounts[0].mountPath", "root")]
     [InlineData("""{"name":"a","volumeMounts":[{"name":"v","mountPath":"/x"},{"name":"w","mountPath":"//x/"}]}""", "volumeMounts[1].mountPath", "\"v\" is mounted already")]
     [InlineData("""{"name":"a","volumeMounts":[{"name":"v","mountPath":"/x","subPath":"a/../../b"}]}""", "volumeMounts[0].subPath", "relative")]
@@ -177,6 +177,20 @@ public class PodTemplatePartsTests
     {
         var json = $$"""{"spec":{"containers":[{"name":"a",{{container}} }],"volumes":[{"name":"v",{{volume}} }]} }""";
         Assert.Contains(because, Assert.Single(PodTemplateReader.TryRead(Encoding.UTF8.GetBytes(json), out _)!.Obstacles).Message);
+    }
+
+    [Theory]
+    [InlineData("data", "/data", "/data"), InlineData("/a/../../b", "/b", "/b"), InlineData("c:/x", "/c:/x", "/c:/x")]
+    [InlineData("/dev/null", "/dev/null", "/dev/termination-log")]
+    public void Paths_in_a_container_stay_below_its_root_and_a_message_hides_no_device(string path, string mount, string message)
+    {
+        var json = $$$"""
+            {"spec":{"volumes":[{"name":"v"}],
+             "containers":[{"name":"a","terminationMessagePath":"{{{path}}}","volumeMounts":[{"name":"v","mountPath":"{{{path}}}"}]}]}}
+            """;
+        var container = PodTemplateReader.TryRead(Encoding.UTF8.GetBytes(json), out _)!.Containers[0];
+        Assert.Equal(mount, container.Mounts[0].Path);
+        Assert.Equal(message, container.MessagePath);
     }
 
     [Fact]
