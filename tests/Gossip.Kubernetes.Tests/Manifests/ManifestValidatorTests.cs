@@ -126,7 +126,7 @@ public class ManifestValidatorTests
     [InlineData(
         "- {name: v, mountPath: /v}", "- {name: v, mountPath: /v}\n    - {name: v, mountPath: /v/}",
         "spec.containers[0].volumeMounts[1].mountPath", "mounted already", 20)]
-    [InlineData("mountPath: /v", "mountPath: /v/..", "spec.containers[0].volumeMounts[0].mountPath", "absolute", 19)]
+    [InlineData("mountPath: /v", "mountPath: /v/..", "spec.containers[0].volumeMounts[0].mountPath", "root directory", 19)]
     [InlineData("mountPath: /v", "mountPath: /v, subPath: ../x", "spec.containers[0].volumeMounts[0].subPath", "relative", 19)]
     [InlineData("- name: v\n    emptyDir: {}", "- name: v\n  - name: v", "spec.volumes[1].name", "twice", 10)]
     [InlineData("svc/db", "\"svc/db\\tsvc/x\"", "metadata.annotations[gossip.dev/depends-on]", "not a service", 6)]

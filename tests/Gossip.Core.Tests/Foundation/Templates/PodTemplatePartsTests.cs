@@ -135,7 +135,7 @@ public class PodTemplatePartsTests
     [InlineData("""{"name":"a","imagePullPolicy":"Soon"}""", "imagePullPolicy", "neither")]
     [InlineData("""{"name":"a","restartPolicy":"Soon"}""", "restartPolicy", "neither")]
     [InlineData("""{"name":"a","volumeMounts":[{"name":"x","mountPath":"/x"}]}""", "volumeMounts[0].name", "not among")]
-    [InlineData("""{"name":"a","volumeMounts":[{"name":"v","mountPath":""}]}""", "volumeMounts[0].mountPath", "absolute")]
+    [InlineData("""{"name":"a","volumeMounts":[{"name":"v","mountPath":""}]}""", "volumeMounts[0].mountPath", "not a path")]
     [InlineData("""{"name":"a","volumeMounts":[{"name":"v","mountPath":"/x/../.."}]}""", "volumeMounts[0].mountPath", "root directory")]
     [InlineData("""{"name":"a","volumeMounts":[{"name":"v","mountPath":"/"}]}""", "volumeMounts[0].mountPath", "root")]
     [InlineData("""{"name":"a","volumeMounts":[{"name":"v","mountPath":"/x"},{"name":"w","mountPath":"//x/"}]}""", "volumeMounts[1].mountPath", "\"v\" is mounted already")]
