@@ -90,7 +90,13 @@ static class LeaveVerb
             Output.Line("'gossip join SEED' (on the last node, 'gossip init') uses them again. 'gossip leave --delete-data' deletes them.");
         }
         if (report.Voters.Count == 0) return;
-        Output.Line($"Voters: {string.Join(", ", report.Voters)}."
-            + (report.Voters.Count < 3 ? " With fewer than three, Leases and singletons stop if one of them fails." : ""));
+        // The others shrink a list of two after this node has gone.
+        Output.Line(report.Voters.Count switch
+        {
+            1 => $"Voters: {report.Voters[0]}. Leases and singletons stop if it fails.",
+            2 => $"Voters: {string.Join(", ", report.Voters)}. Without a third node, only one of them keeps its vote, "
+                + "and Leases and singletons stop if it fails. 'gossip voters' shows which.",
+            _ => $"Voters: {string.Join(", ", report.Voters)}.",
+        });
     }
 }

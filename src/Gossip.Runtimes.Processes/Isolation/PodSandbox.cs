@@ -15,12 +15,13 @@ sealed class PodSandbox(ProcessStat holder)
     // Waiting at a pipe that nobody writes to needs no further program. It is in no control group: entering one costs
     // a wait for every core of the machine (RCU), and a sleeper has nothing to limit.
     // It ignores SIGTERM except from systemd-shutdown (the kernel cuts the name short), which would wait 90 s for it at each reboot.
-    const string Holder = """
+    // In a system container /proc/sys may be read-only. Only then is a program started to set the host name.
+    public const string Holder = """
         folder=$1
         umask 077
         trap : HUP INT QUIT USR1 USR2 ALRM PIPE
         trap 'read -r init </proc/1/comm; [ "$init" != systemd-shutdow ] || exit' TERM
-        printf %s "$2" >/proc/sys/kernel/hostname || exit 1
+        printf %s "$2" 2>/dev/null >/proc/sys/kernel/hostname || hostname -- "$2" || exit 1
         while IFS='=' read -r name value; do
             [ -z "$name" ] || printf '%s\n' "$value" >"/proc/sys/$name" || exit 1
         done <<END
