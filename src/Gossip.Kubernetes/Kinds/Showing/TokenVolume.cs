@@ -38,7 +38,7 @@ static class TokenVolume
         if (!template.LeavesTokenToNode) return ApiAccess.IsInTemplate(template);
         return cluster.Credentials is not null && !cluster.Legacy.HasFlag(LegacyBehaviors.NoDefaultToken)
             && ContainerAnnotations.HasClusterVariables(template.Annotations)
-            && cluster.Object(pod.OwnerUid) is { } owner && !ObjectOrigin.IsConverted(owner[Fields.Annotations] ?? default);
+            && !ObjectOrigin.IsConverted(cluster.Object(pod.OwnerUid)?[Fields.Annotations] ?? default);
     }
 
     public static bool OptsOut(ObjectView? account) => account?[Automount] is { } value && value.Span.SequenceEqual("false"u8);
