@@ -10,6 +10,7 @@ public sealed class DebianUnitsTests
     const string Install = $$"""
         mount -t overlay -o ro,lowerdir={{Unpacked}}/usr:/usr none /usr
         cp -r {{Unpacked}}/etc/nginx {{Unpacked}}/etc/haproxy {{Unpacked}}/etc/redis /etc
+        rm -f /etc/nginx/sites-enabled/default
         echo 'server { listen 80; location / { return 200 "from nginx\n"; } }' >/etc/nginx/sites-enabled/test
         printf 'listen test\n bind :81\n server nginx 127.0.0.1:80\n' >>/etc/haproxy/haproxy.cfg
         echo haproxy:x:4243:4243::/:/bin/false >>/etc/passwd; echo haproxy:x:4243: >>/etc/group
