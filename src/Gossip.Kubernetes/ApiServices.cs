@@ -64,7 +64,7 @@ public static class ApiServices
 
         public async Task StopAsync(CancellationToken ct)
         {
-            if (server is not null) await server.DisposeAsync();
+            if (Interlocked.Exchange(ref server, null) is { } running) await running.DisposeAsync();
         }
     }
 }

@@ -34,7 +34,7 @@ public sealed partial class GossipNode : IHostedService, IAsyncDisposable
     /// <summary>Set until the stop has ended, so that the app's code can use the node while it shuts down.</summary>
     volatile RunningNode? running;
     volatile Task? start;
-    volatile bool isStopping;
+    volatile Shutdown? shutdown;
     volatile Exception? startError;
     Exception? fatalError;
     bool startedEarly;
@@ -80,7 +80,7 @@ public sealed partial class GossipNode : IHostedService, IAsyncDisposable
     public Task Completion => Running.Completion;
 
     /// <summary>Whether it runs: started, and neither stopped nor ended by a fault.</summary>
-    internal bool IsRunning => !isStopping && running is { Completion.IsCompleted: false };
+    internal bool IsRunning => shutdown is null && running is { Completion.IsCompleted: false };
 
     /// <summary>Its tables are as good as its peers', or it stands alone.</summary>
     internal bool IsSynced => running is { Loop.IsSynced: true };
@@ -113,7 +113,8 @@ public sealed partial class GossipNode : IHostedService, IAsyncDisposable
     Task Start(CancellationToken cancel)
     {
         if (start is not null) return start;
-        (isStopping, startError) = (false, null);
+        shutdown = null;
+        startError = null;
         start = StartNodeAsync(cancel);
         startAsked.TrySetResult();
         return start;
@@ -141,6 +142,7 @@ public sealed partial class GossipNode : IHostedService, IAsyncDisposable
 
     /// <summary>
     /// Ends the host app's workloads and, if it leaves (<see cref="GossipOptions.LeaveOnStop"/>), all its pods; then the node.
+    /// A call during a stop waits for that stop.
     /// </summary>
     /// <param name="cancellationToken">There is no time left: what runs has a second to end.</param>
     /// <exception cref="InvalidOperationException">The node has failed, and that is why its host stops.</exception>
@@ -153,10 +155,19 @@ public sealed partial class GossipNode : IHostedService, IAsyncDisposable
 
     async Task StopOnceAsync(CancellationToken hurry)
     {
+        Shutdown current;
+        bool isFirst;
         lock (gate)
         {
-            if (isStopping) return;
-            isStopping = true;
+            isFirst = shutdown is null;
+            current = shutdown ??= new Shutdown(new(), new(TaskCreationOptions.RunContinuationsAsynchronously));
+        }
+        using var link = hurry.Register(current.Hurry.Cancel);
+        if (!isFirst)
+        {
+            // A host that is stopped during Run stops twice, and disposes its services when either call returns.
+            await current.Ended.Task.ConfigureAwait(false);
+            return;
         }
         startAsked.TrySetResult();
         try
@@ -165,14 +176,18 @@ public sealed partial class GossipNode : IHostedService, IAsyncDisposable
             if (running is not { } stopping) return;
             // If the host failed to start, code that was held back never runs, and there is nothing to wait for.
             ready.TrySetCanceled(CancellationToken.None);
-            await stopping.StopAsync(hurry).ConfigureAwait(false);
+            await stopping.StopAsync(current.Hurry.Token).ConfigureAwait(false);
             Stopped(stopping.Name);
         }
         finally
         {
             running = null;
+            current.Ended.SetResult();
         }
     }
+
+    /// <summary>Shared by all callers of one stop. Any of them can cut it short.</summary>
+    sealed record Shutdown(CancellationTokenSource Hurry, TaskCompletionSource Ended);
 
     /// <summary>Stops it at once, if it runs.</summary>
     public async ValueTask DisposeAsync() => await StopOnceAsync(new CancellationToken(canceled: true)).ConfigureAwait(false);
@@ -276,7 +291,7 @@ public sealed partial class GossipNode : IHostedService, IAsyncDisposable
         lock (gate)
         {
             startedEarly |= start is null;
-            starting = start ?? (isStopping ? Task.CompletedTask : Start(CancellationToken.None));
+            starting = start ?? (shutdown is null ? Start(CancellationToken.None) : Task.CompletedTask);
         }
         await starting.WaitAsync(cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancel.ThrowIfCancellationRequested();

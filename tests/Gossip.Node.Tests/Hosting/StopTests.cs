@@ -80,4 +80,50 @@ public sealed class StopTests : IDisposable
         await node.StopAsync(default).WaitAsync(Patience);
         Assert.Equal(0, copies.Count);
     }
+
+    [Fact]
+    public async Task A_second_stop_waits_for_the_first()
+    {
+        await using var cluster = new TestCluster();
+        var cleanUp = new TaskCompletionSource();
+        var node = await StartSingletonAsync(cluster, cleanUp.Task);
+
+        var first = node.StopAsync(default);
+        var second = node.StopAsync(default);
+
+        Assert.False(second.IsCompleted);
+        cleanUp.SetResult();
+        await second.WaitAsync(Patience);
+        Assert.Null(node.Current);
+        await first;
+    }
+
+    [Fact]
+    public async Task Disposing_cuts_a_stop_short_and_waits_for_it()
+    {
+        await using var cluster = new TestCluster();
+        var node = await StartSingletonAsync(cluster, new TaskCompletionSource().Task);
+
+        var stopping = node.StopAsync(default);
+        await node.DisposeAsync().AsTask().WaitAsync(Patience);
+
+        Assert.Null(node.Current);
+        await stopping;
+    }
+
+    static async Task<GossipNode> StartSingletonAsync(TestCluster cluster, Task work)
+    {
+        var begun = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var node = await cluster.StartAsync("a", options =>
+        {
+            options.LeaveWithin = FarOff;
+            options.AddSingleton("slow", (_, _) =>
+            {
+                begun.TrySetResult();
+                return work;
+            });
+        });
+        await begun.Task.WaitAsync(Patience);
+        return node;
+    }
 }
