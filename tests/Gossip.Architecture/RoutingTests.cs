@@ -15,7 +15,7 @@ public class RoutingTests
 
     [Fact]
     public void A_node_has_one_outbox_and_one_router() =>
-        Assert.Equal(["Node/NodeMachine.cs"], FilesWith(@"new Outbox\(|Outbox \w+ = new|\.Router =", "src/Gossip.Core"));
+        Assert.Equal(["Membership/MembershipParts.cs"], FilesWith(@"new Outbox\(|Outbox \w+ = new|\.Router =", "src/Gossip.Core"));
 
     [Fact]
     public void Features_do_not_judge_links() => Assert.All(

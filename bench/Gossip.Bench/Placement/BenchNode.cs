@@ -27,11 +27,12 @@ sealed class BenchNode : NodeEffects, INodePart, ICommandStep
         Room = new OwnRoom(Config, cluster.Placed, swim);
         var members = cluster.Ring.As(card.Id);
         var ring = new AuctionRing(Config.Timings, members, cluster.Tables);
+        var open = new OpenPods(Config.Timings, cluster.Slots, cluster.Placed, members, ring);
         Auctioneer = new Auctioneer(
-            Config, cluster.Slots, cluster.Placed, cluster.Typical, ring, members, cluster.Tables, cluster.Tables,
+            Config, cluster.Slots, cluster.Placed, cluster.Typical, ring, open, members, cluster.Tables, cluster.Tables,
             new RandomStream((ulong)index + 7), outbox, SchedulingRules.Default);
         bidder = new Bidder(
-            Config, cluster.Slots, cluster.Placed, cluster.Typical, Room, ring, Auctioneer.Open, members, cluster.Tables, outbox,
+            Config, cluster.Slots, cluster.Placed, cluster.Typical, Room, ring, open, members, cluster.Tables, outbox,
             SchedulingRules.Default);
         parts = new NodeParts(bidder, this, Auctioneer);
         bidder.Start(Turn);
@@ -61,7 +62,7 @@ sealed class BenchNode : NodeEffects, INodePart, ICommandStep
         Flush();
     }
 
-    public void OnSlot(PodId pod) => Auctioneer.OnSlot(pod, Turn);
+    public void OnSlot(PodId pod) => Auctioneer.Open.OnSlot(pod, Turn);
 
     /// <summary>What is free is told at once.</summary>
     public void Tell()

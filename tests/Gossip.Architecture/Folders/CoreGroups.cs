@@ -12,6 +12,7 @@ static class CoreGroups
     {
         // These files put the node together, so each uses many parts. Listed singly, their dependencies stay visible.
         ["Node", var file] => $"Node/{file}",
+        [var group, var file] when file.EndsWith("Parts.cs", StringComparison.Ordinal) => $"{group}/{file}",
         [var group, var folder, _, ..] => $"{group}/{folder}",
         _ => path[0],
     };

@@ -8,11 +8,11 @@ internal static class NodeMutants
     public static readonly Mutant[] List =
     [
         new("a damaged node takes writes before it has compared", "NodeMachine.Handle",
-            "replicator.IsDamaged && !keeper.HasSynced && input.Question is not (Look or DisklessRequest)", "false"),
+            "Tables.IsDamaged && !Keeper.HasSynced && input.Question is not (Look or DisklessRequest)", "false"),
         new("a failed disk takes writes", "NodeMachine.Handle",
-            "disk.Objection(input.Question!) is { } objection", "disk.Objection(input.Question!) is { Length: > 9999 } objection"),
+            "Disk.Objection(input.Question!) is { } objection", "Disk.Objection(input.Question!) is { Length: > 9999 } objection"),
         new("a malformed message ends the node", "Inbox.ReadMessages", "Codec.IsMalformed(malformed)", "false"),
-        new("a damaged node that is alone starts", "NodeMachine.NodeMachine", "replicator.NeedsPeer && !KnowsOthers(config)", "false"),
+        new("a damaged node that is alone starts", "NodeMachine.NodeMachine", "Tables.NeedsPeer && !objects.KnowsOthers", "false"),
         new("a disk that failed is well again", "Disk/DiskHealth.Take", "told.State != DiskState.Failing", "true"),
         new("a hanging write is not noticed", "Disk/DiskHealth.Look",
             "BeSlow(took, isDone: confirmed.Value >= waited.Value);", "{ }"),

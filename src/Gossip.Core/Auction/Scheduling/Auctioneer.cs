@@ -15,10 +15,10 @@ namespace Gossip.Core.Scheduling;
 /// <remarks>
 /// A pod passes <see cref="OpenPods"/>, <see cref="AuctionQueue"/>, <see cref="RoundPlanner"/>, <see cref="BidCollector"/>,
 /// <see cref="RoundCloser"/> and <see cref="AwardTracker"/>. Inputs only record what happened; rounds move on when the turn has settled.
-/// Inputs: <see cref="BidResponse"/>, <see cref="AwardResponse"/>, slots, members. Outputs: <see cref="BidRequest"/>,
+/// Inputs: <see cref="BidResponse"/>, <see cref="AwardResponse"/>, open pods, members. Outputs: <see cref="BidRequest"/>,
 /// <see cref="AwardRequest"/>, summary rows. <see cref="LegacyBidders"/> translates for older nodes.
 /// </remarks>
-sealed class Auctioneer : INodePart, IMemberObserver, ISlotObserver
+sealed class Auctioneer : INodePart, IMemberObserver
 {
     readonly NodeTimings timings;
     readonly IMemberList members;
@@ -39,17 +39,17 @@ sealed class Auctioneer : INodePart, IMemberObserver, ISlotObserver
     ulong lastNumber;
 
     public Auctioneer(
-        NodeConfig config, SlotTable slots, PlacedPods placed, TypicalPods typical, AuctionRing ring, IMemberList members, ITables tables,
-        IRowWriter writer, RandomStream random, Outbox outbox, SchedulingRules rules)
+        NodeConfig config, SlotTable slots, PlacedPods placed, TypicalPods typical, AuctionRing ring, OpenPods open, IMemberList members,
+        ITables tables, IRowWriter writer, RandomStream random, Outbox outbox, SchedulingRules rules)
     {
         this.members = members;
         this.outbox = outbox;
         this.ring = ring;
+        this.open = open;
         timings = config.Timings;
         hearsay = new Hearsay(slots, typical, members);
-        distrust = new Distrust(members, timings);
+        distrust = open.Distrust;
         legacy = new LegacyBidders(members, hearsay, outbox);
-        open = new OpenPods(timings, slots, placed, members, ring, distrust);
         queue = new AuctionQueue(timings, slots, placed, members, open, ring, hearsay, random);
         pacer = new RoundPacer(members);
         planner = new RoundPlanner(rules, slots, placed, members, open, ring, new Candidates(members, hearsay, rules), distrust);
@@ -104,8 +104,6 @@ sealed class Auctioneer : INodePart, IMemberObserver, ISlotObserver
             changed.Add(round);
         }
     }
-
-    public void OnSlot(PodId pod, Turn turn) => open.OnSlot(pod, turn);
 
     /// <summary>A member came, went, or has other capacity: the ring may have turned, a pod may fit now.</summary>
     public void OnMember(in MemberChange change, Turn turn)

@@ -86,7 +86,7 @@ sealed class BidMaker(
     Resources FreeFor(in BidRequest request) =>
         request.Lots.Any(lot => lot.MayEvict || (slots.Find(lot.First.Pod) is { } slot && JobLoad.GivesWayTo(slot)))
             ? room.Books.Announced
-            : room.Books.Announced - room.Jobs.InUse();
+            : room.Books.Announced - room.Jobs.InUse;
 
     LotBid BidFor(OpenBid bid, int lot, Turn turn)
     {

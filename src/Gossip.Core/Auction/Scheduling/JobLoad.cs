@@ -12,20 +12,27 @@ sealed class JobLoad(Books books)
     readonly Dictionary<PodRun, Resources> waiting = []; // looked up only
     Resources reserved = Resources.Zero;
 
-    public Func<Resources> InUse { get; set; } = () => Resources.Zero;
+    /// <summary>The requests of the running jobs.</summary>
+    public Resources InUse { get; private set; } = Resources.Zero;
+
+    /// <summary>What this node's pods leave for jobs. Its announcement lags behind their placements.</summary>
+    public Resources FreeOfPods => books.Free;
+
+    public void OnJobStarted(in Resources requests) => InUse += requests;
+
+    public void OnJobEnded(in Resources requests) => InUse -= requests;
 
     /// <summary>Whether a round has found no node for the pod's next run.</summary>
     public static bool GivesWayTo(Slot slot) =>
         slot.LastRound is { } round && round.Winner == NodeId.None && round.Run.Epoch == slot.NextEpoch;
 
-    public Resources FreeFor(Slot slot) =>
-        InUse() is var used && used != Resources.Zero && !GivesWayTo(slot) ? books.Free - used : books.Free;
+    public Resources FreeFor(Slot slot) => InUse != Resources.Zero && !GivesWayTo(slot) ? books.Free - InUse : books.Free;
 
     /// <summary>False while jobs still use what a placed pod has requested.</summary>
     public bool TryStart(PodRun run, in Resources requests)
     {
         Forget(run);
-        var used = InUse();
+        var used = InUse;
         // Other pods that wait here use nothing yet.
         var free = books.Free + reserved;
         if (!Lacks(requests.Cpu.Value, used.Cpu.Value, free.Cpu.Value)

@@ -13,23 +13,33 @@ sealed class Precedence(SlotTable slots, OpenPods open, OwnRoom room, OwnNode no
     /// <summary>Lets their auctioneer hear of the capacity. A pod that fits here but is not placed delays others no longer.</summary>
     static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(1);
 
+    /// <summary>Since when this node's capacity is kept for each lot, and <see cref="OwnRoom.Frees"/> then.</summary>
+    readonly Dictionary<Lot, (long Frees, Instant Since)> kept = [];
+
     (Lot Lot, Slot Sample, int Priority)[] rivals = [];
     (string Namespace, ulong Version) cachedFor;
 
     public bool MustWait(Slot slot, Instant now)
     {
-        if (cachedFor != (slot.Workload.Namespace, slots.Version)) rivals = [.. RivalsOf(slot.Workload.Namespace)];
-        cachedFor = (slot.Workload.Namespace, slots.Version);
+        if (cachedFor != (slot.Workload.Namespace, slots.Version)) Refresh(slot.Workload.Namespace);
         var own = slots.PriorityOf(slot);
         var mustWait = false;
         foreach (var (lot, rival, priority) in rivals)
         {
             var comesFirst = priority > own || priority == own && slot.Gang is not null && rival.Gang is not null && IsOlder(rival, slot);
             if (!comesFirst || rival.HasHomeOtherThan(node.Id) || !Filtering.Passes(rival.Template, node.Facts(rival))) continue;
-            if (lot.Kept?.Frees != room.Frees) lot.Kept = (room.Frees, now);
-            mustWait |= now - lot.Kept.Value.Since < MaxWait;
+            if (!kept.TryGetValue(lot, out var last) || last.Frees != room.Frees) kept[lot] = (room.Frees, now);
+            mustWait |= now - kept[lot].Since < MaxWait;
         }
         return mustWait;
+    }
+
+    void Refresh(string @namespace)
+    {
+        cachedFor = (@namespace, slots.Version);
+        rivals = [.. RivalsOf(@namespace)];
+        foreach (var lot in kept.Keys)
+            if (lot.Pods.Count == 0) kept.Remove(lot); // an empty lot never gets pods again
     }
 
     IEnumerable<(Lot, Slot, int)> RivalsOf(string @namespace) =>

@@ -3,6 +3,7 @@ using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
+using Gossip.Core.Scheduling;
 using Gossip.Core.Turns;
 using Gossip.Core.Wire;
 
@@ -33,6 +34,8 @@ sealed class QueueHost(IMemberList members, OwnRecords records, Outbox outbox, R
 
     public required GroupAuction Auction { get; init; }
 
+    public required JobLoad Load { get; init; }
+
     public required Func<string, QueueSpec> SpecOf { get; init; }
 
     public required Func<string, bool> IsPaused { get; init; }
@@ -40,7 +43,7 @@ sealed class QueueHost(IMemberList members, OwnRecords records, Outbox outbox, R
     public ulong Boot => outbox.Boot;
 
     public Isolation Isolation => field ??= new Isolation(this);
-    public RunBudget Budget => field ??= new RunBudget(this);
+    public RunBudget Budget => field ??= new RunBudget(Load);
     public QueueRejoin Rejoin => field ??= new QueueRejoin(this, Timings, KnownPeers);
 
     /// <summary>The other side of a partition may be the larger. Hosts that have shut down are on neither side.</summary>

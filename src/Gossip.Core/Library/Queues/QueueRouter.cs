@@ -3,6 +3,7 @@ using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
+using Gossip.Core.Scheduling;
 using Gossip.Core.Tables;
 using Gossip.Core.Turns;
 using Gossip.Core.Wire;
@@ -31,8 +32,8 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
     bool hasMoved;
 
     public QueueRouter(
-        NodeConfig config, IMemberList members, GroupAuction auction, Catalog objects, Replicator replicator, IItemStore? items,
-        Outbox outbox)
+        NodeConfig config, IMemberList members, GroupAuction auction, JobLoad load, Catalog objects, Replicator replicator,
+        IItemStore? items, Outbox outbox)
     {
         var random = new RandomStream(StableHash.Mix(config.Seed, outbox.Boot)).For("queues");
         host = new QueueHost(members, replicator.Own, outbox, random, HeldBytes)
@@ -40,6 +41,7 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
             Timings = config.Timings,
             KnownPeers = replicator.Peers,
             Auction = auction,
+            Load = load,
             SpecOf = queue => queue == ScheduleQueue.Name ? ScheduleQueue.Spec : QueueSpec.Of(queue, objects),
             IsPaused = queue => QueuePause.Of(queue, objects),
             Items = items,
@@ -48,8 +50,6 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
     }
 
     public Isolation Isolation => host.Isolation;
-
-    public RunBudget Budget => host.Budget;
 
     public ReadOnlySpan<MessageKind> Messages =>
     [

@@ -116,6 +116,7 @@ sealed class QueueWorker(ServeQueue handler, QueueHost host, QueueClient client)
         }
         SendProgress(report.Key);
         running.Remove(report.Key);
+        host.Load.OnJobEnded(Cost.ToResources());
         EndedAt = turn.Monotonic;
         host.Isolation.RunningItems--;
         EndIsolation(report.Key, turn);
@@ -208,6 +209,7 @@ sealed class QueueWorker(ServeQueue handler, QueueHost host, QueueClient client)
             StartedAt = turn.Monotonic;
             if (suspects.TryGetValue(item.Key, out var suspect)) suspect.Until = turn.Monotonic + ItemCrashRules.WindowOf(item);
             running.Add(item.Key, (item.Version, slot));
+            host.Load.OnJobStarted(Cost.ToResources());
             host.Isolation.RunningItems++;
             turn.Signal(new RunItem(handler.Queue, item));
         }

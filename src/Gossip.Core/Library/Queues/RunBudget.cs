@@ -1,4 +1,5 @@
 using Gossip.Core.Primitives;
+using Gossip.Core.Scheduling;
 
 namespace Gossip.Core.Queues;
 
@@ -6,6 +7,8 @@ namespace Gossip.Core.Queues;
 readonly record struct RunCost(long Runs, long Cpu, long Memory)
 {
     public static readonly RunCost OneRun = new(1, 0, 0);
+
+    public Resources ToResources() => new(new(Cpu), new(Memory), default, 0, []);
 
     public RunCost Minus(in RunCost cost, int times = 1) =>
         new(Runs - (times * cost.Runs), Cpu - (times * cost.Cpu), Memory - (times * cost.Memory));
@@ -18,7 +21,7 @@ readonly record struct RunCost(long Runs, long Cpu, long Memory)
 /// Divides a host's limit of runs, and the CPU and memory that its pods leave, among its queues. Only a queue with waiting items gets a
 /// share, so an idle one holds nothing back. The queue with the fewest runs comes first.
 /// </summary>
-sealed class RunBudget(QueueHost host)
+sealed class RunBudget(JobLoad load)
 {
     /// <summary>
     /// A key or a limit lets a queue's next item start only a moment after the last. So long it keeps one place, which a long run of
@@ -31,22 +34,11 @@ sealed class RunBudget(QueueHost host)
     /// <summary>Of all queues together; null for no limit.</summary>
     public int? MaxRuns { get; set; }
 
-    /// <summary>What this host's pods leave. Its announcement lags behind their placements.</summary>
-    public Func<Resources>? FreeOfPods { get; set; }
-
-    public Resources InUse()
-    {
-        var used = Resources.Zero;
-        foreach (var worker in workers)
-            used += new Resources(new(worker.Running * worker.Cost.Cpu), new(worker.Running * worker.Cost.Memory), default, 0, []);
-        return used;
-    }
-
     RunCost Total
     {
         get
         {
-            var free = FreeOfPods?.Invoke() ?? host.Members.Find(host.Members.Self)!.Capacity.Free;
+            var free = load.FreeOfPods;
             return new RunCost(MaxRuns ?? int.MaxValue, free.Cpu.Value, free.Memory.Value);
         }
     }

@@ -198,15 +198,16 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     /// <summary>Readers see another slot, though nothing of its own changed: its owner's grace is over, its gang stands.</summary>
     internal void Turned(Slot slot) => slot.Version = ++Version;
 
-    /// <summary>Desired, unfinished, not gated, with its class and voters, and unplaced. Notes since when: time may open it.</summary>
-    public bool IsOpen(Slot slot, Instant now)
+    /// <summary>Desired, unfinished, not gated, with its class and voters, and unplaced.</summary>
+    public bool IsOpen(Slot slot, Instant now) => slot.IsDesired && !slot.Succeeded && !slot.IsGated && !slot.LacksVoters
+        && priorities.Of(slot.Template) is not null && Holders.Holding(slot, now) is null;
+
+    /// <summary>Records that a slot has opened or closed. The end of a grace opens one without any change of the rows.</summary>
+    public void UpdateOpenSince(Slot slot, Instant now)
     {
-        var open = slot.IsDesired && !slot.Succeeded && !slot.IsGated && !slot.LacksVoters && priorities.Of(slot.Template) is not null
-            && Holders.Holding(slot, now) is null;
-        if (open == slot.OpenSince is not null) return open;
-        slot.OpenSince = open ? now : null;
-        slot.Version = ++Version;
-        return open;
+        if (IsOpen(slot, now) == slot.OpenSince is not null) return;
+        slot.OpenSince = slot.OpenSince is null ? now : null;
+        Turned(slot);
     }
 
     PodId[] WatchedIds() => [.. Watching.Select(slot => slot.Id)];
@@ -379,7 +380,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
         if (!slot.IsDesired && slot.Admissions.IsEmpty) Drop(slot);
         else if (slot.IsDesired && !slot.Succeeded && !PodJudge.IsHeld(slot, members)) watched.Put(slot);
         else if (watched.Count > 0) watched.Remove(slot);
-        if (!loading) IsOpen(slot, now.Monotonic);
+        if (!loading) UpdateOpenSince(slot, now.Monotonic);
     }
 
     void Drop(Slot slot)

@@ -2,43 +2,49 @@ using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Core.Registers;
 using Gossip.Core.Replication;
-using Gossip.Core.Tables;
 using Gossip.Core.Turns;
 
 namespace Gossip.Core.Leases;
 
-/// <summary>The components that cast this node's vote and maintain the voter list.</summary>
+/// <summary>What needs a majority: leases, registers, this node's vote and the voter list.</summary>
 sealed class VoterParts
 {
-    public VoterParts(
-        NodeConfig config, bool hasMetOthers, VoterBook voters, RegisterBook registers, Proposer proposer, SlotTable slots,
-        IMemberList members, Replicator tables, Outbox outbox, StoreContents contents)
+    public VoterParts(NodeConfig config, StoreContents contents, MembershipParts membership, TableParts tables, ObjectParts objects)
     {
+        var members = membership.Swim;
+        var outbox = membership.Outbox;
+        var rows = tables.Replicator;
+        var slots = objects.Slots;
+        var voters = objects.Voters;
+        Leases = new LeaseHolder(config, voters, members, outbox);
+        Registers = new RegisterBook(rows.Own, rows.IsDamaged);
+        Proposer = new Proposer(voters, members, slots.Objects, rows, new Mirror(slots.Objects, rows), outbox);
         Voter = new Voter(config, voters, members, outbox);
         var grants = new GrantTransfer(Voter, voters, members, outbox);
-        var changes = new VoterChange(Voter, voters, members, tables, outbox);
-        Founder = new VoterFounder(config, hasMetOthers, voters, members, tables, changes, outbox);
-        var lastBoot = tables.IsDamaged ? 0 : Recovery.BootOf(contents);
-        LastBoot = lastBoot;
-        Registers = registers;
-        Saved = new SavedGrants(Voter, registers, tables.Own, outbox, lastBoot);
+        var changes = new VoterChange(Voter, voters, members, rows, outbox);
+        Founder = new VoterFounder(config, objects.HasMetOthers, voters, members, rows, changes, outbox);
+        LastBoot = rows.IsDamaged ? 0 : Recovery.BootOf(contents);
+        Saved = new SavedGrants(Voter, Registers, rows.Own, outbox, LastBoot);
         All =
         [
-            new VoteWitness(voters, tables.Own, outbox),
-            new RollbackCheck(config, registers, voters, members, tables.Own, outbox, isEmpty: lastBoot == 0),
+            Leases, Leases.Shared,
+            new VoteWitness(voters, rows.Own, outbox),
+            new RollbackCheck(config, Registers, voters, members, rows.Own, outbox, isEmpty: LastBoot == 0),
             Voter, Saved, grants,
-            new Takeover(registers, voters, slots.Objects, tables, members, outbox),
-            new Acceptor(registers, voters, members, outbox),
-            proposer,
-            new RegisterKeeper(registers, slots, voters, members, proposer),
-            new Consent(config, voters, registers, members, tables, tables, outbox, grants),
+            new Takeover(Registers, voters, slots.Objects, rows, members, outbox),
+            new Acceptor(Registers, voters, members, outbox),
+            Proposer,
+            new RegisterKeeper(Registers, slots, voters, members, Proposer),
+            new Consent(config, voters, Registers, members, rows, rows, outbox, grants),
             changes, Founder,
             new VoterKeeper(config, voters, members, slots.Nodes, changes, outbox),
-            new VoterRecovery(config, voters, members, tables, proposer, changes),
+            new VoterRecovery(config, voters, members, rows, Proposer, changes),
             new VoterHealth(voters, members),
         ];
     }
 
+    public LeaseHolder Leases { get; }
+    public Proposer Proposer { get; }
     public Voter Voter { get; }
     public RegisterBook Registers { get; }
 

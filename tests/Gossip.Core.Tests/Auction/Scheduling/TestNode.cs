@@ -73,10 +73,12 @@ sealed class TestNode : NodeEffects, IMemberList
         Slots.Load(Placed, Budgets, new Gangs(), typical, voters, services);
         Hearsay = new Hearsay(Slots, typical, this);
         Room = new OwnRoom(config, Placed, swim);
+        var open = new OpenPods(config.Timings, Slots, Placed, this, ring);
         Auctioneer = new Auctioneer(
-            config, Slots, Placed, typical, ring, this, Tables, Tables, new RandomStream(2), outbox, rules ?? SchedulingRules.Default);
+            config, Slots, Placed, typical, ring, open, this, Tables, Tables, new RandomStream(2), outbox,
+            rules ?? SchedulingRules.Default);
         Bidder = new Bidder(
-            config, Slots, Placed, typical, Room, ring, Auctioneer.Open, this, Tables, outbox, rules ?? SchedulingRules.Default);
+            config, Slots, Placed, typical, Room, ring, open, this, Tables, outbox, rules ?? SchedulingRules.Default);
         Keeper = new PodKeeper(
             config, Slots, Placed, services, new RangeBook(config.Card.Name), Hearsay, this, Tables, Tables, Room, new MoveReasons(),
             new LeaseHolder(config, voters, this, outbox));
@@ -259,7 +261,7 @@ sealed class TestNode : NodeEffects, IMemberList
             foreach (var pod in dirty)
             {
                 Keeper.OnSlot(pod, new Turn(Now, this));
-                Auctioneer.OnSlot(pod, new Turn(Now, this));
+                Auctioneer.Open.OnSlot(pod, new Turn(Now, this));
             }
             foreach (var config in Slots.DirtyConfig) Keeper.OnConfig(config, new Turn(Now, this));
             Slots.DirtyConfig.Clear();

@@ -21,6 +21,7 @@ public sealed class OfferedItemsTests
             Timings = NodeTimings.Lan,
             KnownPeers = new(),
             Auction = null!,
+            Load = null!,
             SpecOf = _ => QueueSpec.Default,
             IsPaused = _ => false,
         };

@@ -129,6 +129,8 @@ public class SlotTableTests
         var before = cluster.View;
         cluster.Pass(NodeTimings.Lan.LossGrace);
         Assert.True(cluster.Slots.IsOpen(slot, cluster.Now.Monotonic));
+        Assert.Null(slot.OpenSince); // a query changes nothing
+        cluster.Slots.UpdateOpenSince(slot, cluster.Now.Monotonic);
         Assert.Equal((cluster.Now.Monotonic, new Epoch(2)), (slot.OpenSince, slot.NextEpoch));
         Assert.True(cluster.View.Version > before.Version);
 

@@ -77,6 +77,7 @@ sealed class AuctionQueue(
         var schedule = ScheduleAt(turn.Monotonic);
         foreach (var lot in open.Changed)
         {
+            open.UpdateOpenSince(lot, turn.Monotonic);
             var (pods, next) = schedule.Check(lot);
             if (pods is not null) (CollectionsMarshal.GetValueRefOrAddDefault(due, lot.Namespace, out _) ??= []).Add(lot);
             if (next is not { } at || lot.WakeAt <= at) continue;

@@ -53,9 +53,6 @@ sealed class Lot(LotKey key, string @namespace, Instant opened)
     /// <summary>When <see cref="AuctionQueue"/> looks at it again; null if only a change makes it do so.</summary>
     public Instant? WakeAt { get; set; }
 
-    /// <summary>Since when <see cref="Precedence"/> keeps this node's capacity for it, and <see cref="OwnRoom.Frees"/> then.</summary>
-    public (long Frees, Instant Since)? Kept { get; set; }
-
     /// <summary>The last summary of a failed round that this node wrote for it.</summary>
     public RoundSummary? LastFailure { get; set; }
 

@@ -70,7 +70,7 @@ sealed class LotSchedule(NodeTimings timings, SlotTable slots, IMemberList membe
         if (rank > 0 && slots.Standing(slot, now) is not null) rank -= ring.SuspectsAhead(point, rank);
         if (rank == 0) return at;
         if (ring.IsAnothers(slot, point)) return null;
-        var lastSign = Max(pod.Lot.LastSign, Max(pod.Opened, slot.OpenSince!.Value));
+        var lastSign = Max(pod.Lot.LastSign, Max(pod.Opened, slot.OpenSince ?? now));
         return Max(at, ring.TakeoverAt(point, rank, lastSign, open.Count));
     }
 

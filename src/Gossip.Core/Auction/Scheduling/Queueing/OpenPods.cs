@@ -11,10 +11,14 @@ namespace Gossip.Core.Scheduling;
 /// The pods that no live node holds, in lots. Every node keeps this index, so that any can take an auction over. It follows the slots,
 /// and counts this node's awards in the tallies until their placements arrive.
 /// </summary>
-sealed class OpenPods(NodeTimings timings, SlotTable slots, PlacedPods placed, IMemberList members, AuctionRing ring, Distrust distrust)
+sealed class OpenPods(NodeTimings timings, SlotTable slots, PlacedPods placed, IMemberList members, AuctionRing ring)
+    : INodePart, ISlotObserver
 {
     readonly Dictionary<PodId, OpenPod> pods = [];
     readonly Dictionary<LotKey, Lot> lots = [];
+
+    /// <summary>The nodes whose awards came to nothing.</summary>
+    public Distrust Distrust { get; } = new(members, timings);
 
     public int Count => pods.Count;
 
@@ -66,6 +70,13 @@ sealed class OpenPods(NodeTimings timings, SlotTable slots, PlacedPods placed, I
         Touch(known.Lot, slot);
     }
 
+    /// <summary>Records which of a lot's pods have opened as time passed.</summary>
+    public void UpdateOpenSince(Lot lot, Instant now)
+    {
+        foreach (var pod in lot.Pods)
+            if (pod.Stage != AuctionStage.Awarded && slots.Find(pod.Run.Pod) is { } slot) slots.UpdateOpenSince(slot, now);
+    }
+
     /// <summary>The pods join a round.</summary>
     public void Begin(List<DueLot> due, Now now)
     {
@@ -75,7 +86,7 @@ sealed class OpenPods(NodeTimings timings, SlotTable slots, PlacedPods placed, I
             if (pod.Stage != AuctionStage.Accepted) continue;
 
             // Its node accepted it, and no placement came.
-            distrust.Ignored(pod.Node, now);
+            Distrust.Ignored(pod.Node, now);
             Reopen(pod, now.Monotonic);
         }
         foreach (var (lot, sample, _) in due) lot.SeenNeighbours = sample.Rules?.Version ?? 0;
@@ -141,7 +152,7 @@ sealed class OpenPods(NodeTimings timings, SlotTable slots, PlacedPods placed, I
     {
         if (slot is not null && slots.Holders.Holding(slot, turn.Monotonic) is { } placement)
         {
-            if (placement.Node == pod.Node) distrust.Kept(pod.Node);
+            if (placement.Node == pod.Node) Distrust.Kept(pod.Node);
             if (pod.Stage == AuctionStage.Awarded) Measure(pod, turn); // the placement outran the response
             if (pod.Node == NodeId.None && pod.Lot.LastSign != turn.Monotonic)
             {

@@ -1,6 +1,5 @@
 using Gossip.Core.Broadcasts;
 using Gossip.Core.Crashes;
-using Gossip.Core.Groups;
 using Gossip.Core.Instances;
 using Gossip.Core.Leases;
 using Gossip.Core.Locks;
@@ -12,7 +11,6 @@ using Gossip.Core.Registers;
 using Gossip.Core.Replication;
 using Gossip.Core.Requests;
 using Gossip.Core.Schedules;
-using Gossip.Core.Scheduling;
 using Gossip.Core.Shards;
 using Gossip.Core.State;
 using Gossip.Core.Survey;
@@ -30,38 +28,45 @@ sealed class LibraryParts
     readonly HolderWatch watch;
 
     public LibraryParts(
-        NodeConfig config, bool hasMetOthers, VoterParts voting, LeaseHolder leases, VoterBook voters, Proposer proposer, SlotTable slots,
-        Swim swim, Replicator replicator, StoreContents contents, OwnRoom room, Outbox outbox)
+        NodeConfig config, StoreContents contents, MembershipParts membership, TableParts tables, ObjectParts objects,
+        AuctionParts auction, VoterParts voting)
     {
-        var registers = new TextRegisters(proposer, slots.Objects);
+        var swim = membership.Swim;
+        var outbox = membership.Outbox;
+        var replicator = tables.Replicator;
+        var slots = objects.Slots;
+        var voters = objects.Voters;
+        var groups = auction.Groups;
+
+        var registers = new TextRegisters(voting.Proposer, slots.Objects);
         var epochs = new FencingEpochs(registers);
         peers = new LockPeers(voters, swim, outbox);
         var lookups = new LockLookups(voters, swim, peers);
-        var wasAlone = voters.List is not null && !hasMetOthers && !replicator.IsDamaged;
+        var wasAlone = voters.List is not null && !objects.HasMetOthers && !replicator.IsDamaged;
         var claims = new OwnClaims(config, contents.Processes, outbox);
-        Locks = new LockClient(config, leases, voters, swim, epochs, peers, lookups, claims, outbox);
+        Locks = new LockClient(config, voting.Leases, voters, swim, epochs, peers, lookups, claims, outbox);
         watch = new HolderWatch(config, voting.Voter, Locks, swim);
         var grantees = new GranteeLog(voting.Voter, swim, replicator.Own);
         var recovery = new GrantRecovery(config, contents.Processes, voting, grantees, voters, swim, outbox);
         scheduler = new Scheduler(new ScheduleContext(config.Card.Name, registers, Locks, peers, swim), slots);
-        var auction = Auction = new GroupAuction(swim, slots);
-        Queues = new QueueRouter(config, swim, auction, slots.Objects, replicator, contents.Items, outbox);
-        room.Jobs.InUse = Queues.Budget.InUse;
-        Queues.Budget.FreeOfPods = () => room.Books.Free;
-        var (bids, records) = (new OwnBids(auction, swim), new GroupRecords(registers, slots.Objects));
+
+        Queues = new QueueRouter(config, swim, groups, auction.Room.Jobs, slots.Objects, replicator, contents.Items, outbox);
+        var bids = new OwnBids(groups, swim);
+        var records = new GroupRecords(registers, slots.Objects);
         var followsCrash = contents.Processes?.Crashed.Length > 0 && !replicator.IsDamaged;
         var shards = new ShardController(config, swim, voters, bids, outbox) { FollowsCrash = followsCrash };
-        var copies = new StateHost(config, swim, auction, records, new StateServer(swim, replicator.Own, outbox), replicator.Own, outbox);
+        var copies = new StateHost(config, swim, groups, records, new StateServer(swim, replicator.Own, outbox), replicator.Own, outbox);
         State = new StateRouter(copies, Locks, shards, bids, slots.Objects, replicator.IsDamaged);
         var hostLocks = new HostLocks(Locks, peers) { OwnerChanged = State.OnLock };
-        var placements = new GroupPlacements(swim, auction, shards, Queues, records);
+        var placements = new GroupPlacements(swim, groups, shards, Queues, records);
         crashes = new CrashGuard(swim, new WorkLedger(swim, replicator.Own, outbox), Queues.Isolation);
         All =
         [
+            .. InstanceParts(slots, swim, replicator, objects.WriteOrder, outbox),
             new LockVoter(voting.Voter, voters, swim, epochs, recovery, watch, outbox, wasAlone),
             recovery, watch, claims, Locks, lookups, hostLocks,
             scheduler,
-            auction, Queues, shards, State, crashes,
+            Queues, shards, State, crashes,
             new ReachabilityHealth(voters, swim), new WorkHealth(config, slots),
             new Broadcaster(swim, outbox),
             new HostSurvey(swim, peers, hostLocks, scheduler, shards, Queues, placements, outbox),
@@ -69,7 +74,6 @@ sealed class LibraryParts
     }
 
     public INodePart[] All { get; }
-    public GroupAuction Auction { get; }
     public LockClient Locks { get; }
     public QueueRouter Queues { get; }
     public StateRouter State { get; }
@@ -85,7 +89,7 @@ sealed class LibraryParts
     /// <summary>When the next delayed item on this node becomes due, for drivers that skip time.</summary>
     public WallTime? NextQueueItem(WallTime now) => Queues.NextDue(now);
 
-    public INodePart[] InstanceParts(SlotTable slots, Swim swim, Replicator replicator, WriteOrder order, Outbox outbox)
+    INodePart[] InstanceParts(SlotTable slots, Swim swim, Replicator replicator, WriteOrder order, Outbox outbox)
     {
         var writer = new InstanceWriter(slots, replicator, order, new RandomStream(outbox.StartId).For("instances"));
         var idle = new IdleInstances(slots, swim, writer);

@@ -1,11 +1,9 @@
 using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
-using Gossip.Core.Tables;
-using Gossip.Core.Tables.Rollouts;
 using Gossip.Core.Turns;
 
-namespace Gossip.Core.Workloads;
+namespace Gossip.Core.Tables.Rollouts;
 
 /// <summary>
 /// Some pods are desired only because they run: a StatefulSet's surplus (<see cref="OrderedScaleDown"/>), and a daemon's pod on a node

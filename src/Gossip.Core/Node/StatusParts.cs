@@ -1,0 +1,39 @@
+using Gossip.Core.Membership;
+using Gossip.Core.Nodes;
+using Gossip.Core.Turns;
+using Gossip.Core.Upgrades;
+
+namespace Gossip.Core;
+
+/// <summary>The node's status in its cluster: its clock and identity, whether it may decide, and which members are gone.</summary>
+sealed class StatusParts
+{
+    public StatusParts(
+        NodeConfig config, MembershipParts membership, TableParts tables, ObjectParts objects, AuctionParts auction,
+        ControllerParts controllers)
+    {
+        var swim = membership.Swim;
+        var rows = tables.Replicator;
+        Clock = new ClockMonitor(swim, rows.Stamps);
+        Identity = new ClusterIdentity(config.Timings, swim, objects.Voters, rows.Own);
+        Authority = new AuthorityWatch(
+            config, swim, objects.HasMetOthers, controllers.Alone.HadPeers, () => objects.Voters.List?.Ids ?? []);
+        swim.AuthorityWatch = Authority;
+        NewerData = new NewerDataWatch(config, rows.Table, objects.Slots.Objects, swim, auction.Room.Capacity);
+        Conditions = [new LagAnnouncer(swim), NewerData];
+        Deletion = new NodeDeletion(swim, objects.Slots.Objects, rows);
+        FormerMembers = [new MemberMemory(config.Timings, rows.Own, swim, swim.Former), Deletion];
+    }
+
+    public ClockMonitor Clock { get; }
+    public ClusterIdentity Identity { get; }
+    public AuthorityWatch Authority { get; }
+    public NewerDataWatch NewerData { get; }
+    public NodeDeletion Deletion { get; }
+
+    /// <summary>The parts that tell peers when this node is overloaded, or has data that it cannot read.</summary>
+    public INodePart[] Conditions { get; }
+
+    /// <summary>The parts that track dead and deleted members.</summary>
+    public INodePart[] FormerMembers { get; }
+}
