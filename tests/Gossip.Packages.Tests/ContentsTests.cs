@@ -119,6 +119,19 @@ public sealed class ContentsTests(Workshop workshop)
     }
 
     [Fact]
+    public void The_libraries_are_marked_as_AOT_compatible()
+    {
+        var unmarked =
+            from package in Packages()
+            where package.Metadata("packageTypes") is null
+            let library = package.Files[$"lib/net10.0/{AssemblyOf(package)}.dll"]
+            where !Holds(library, "IsAotCompatible\u0004True") || !Holds(library, "IsTrimmable\u0004True")
+            select package.Id;
+
+        Assert.Equal(["Gossip.EntityFrameworkCore", "Gossip.SignalR", "Gossip.Testing"], unmarked.Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
     public void No_package_knows_where_it_was_built()
     {
         foreach (var package in Packages().SelectMany(each => new[] { each, Open(Path.ChangeExtension(each.Path, ".snupkg")) }))
