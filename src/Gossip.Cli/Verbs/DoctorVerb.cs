@@ -32,6 +32,7 @@ static class DoctorVerb
             the firewall, address ranges, ports, the clock and restic, and prints a fix
             for each problem. It uses the options of the installed node, or else the
             defaults of 'gossip init'. Exit code: 1 if there is an error, else 0.
+            It also shows the version of .NET that this executable runs on.
 
             With --data it verifies the directory's format, its checksums and that its
             files belong together, and shows what the next start will do.
@@ -66,6 +67,7 @@ static class DoctorVerb
         var flags = isRunning && !node.IsWitness ? await WithClusterRangesAsync(node, paths, cancel) : node.AllFlags;
         var findings = await MachineCheck.RunAsync(flags, checksPorts: !isRunning, cancel);
         if (!node.IsWitness) findings = [.. findings, await ResticCheck.RunAsync()];
+        findings = [.. findings, DotnetCheck.Run()];
         var isHealthy = findings.All(finding => finding.Status != Severity.Error);
         if (asJson) Output.Json(new DoctorReport(isHealthy, findings), ReportJson.Default.DoctorReport);
         else

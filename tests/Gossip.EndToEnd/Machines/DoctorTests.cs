@@ -17,7 +17,10 @@ public sealed class DoctorTests
         var healthy = await machine.JsonAsync("gossip doctor --json");
         Assert.True((bool)healthy["healthy"]!, healthy.ToJsonString());
         Assert.Equal(
-            ["images", "runc", "cgroups", "kernel", "forwarding", "firewall", "ranges", "ports", "clock", "volumes", "queues", "backups"],
+            [
+                "images", "runc", "cgroups", "kernel", "forwarding", "firewall", "ranges", "ports", "clock", "volumes", "queues", "backups",
+                "dotnet",
+            ],
             healthy["checks"]!.AsArray().Select(check => (string)check!["check"]!).Distinct());
         Assert.Equal("", await machine.TracesAsync());
 
