@@ -1,4 +1,3 @@
-using System.Numerics;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
 using Gossip.Core.View;
@@ -62,7 +61,7 @@ sealed record PodTrouble(TroubleKind Kind, string Pod, string Container, int Sta
         var failures = pod.Standing!.Status.Notes.Where(note => note.Reason == "Unhealthy" && note.Container == container.Name)
             .Sum(note => note.Count);
         // A node reports the number of failed probes whenever it has doubled.
-        if (probe is null || failures < 1 << BitOperations.Log2((uint)probe.Failures)) return trouble;
+        if (probe is null || failures < PodNotes.ReportedCount(probe.Failures)) return trouble;
         var grace = startPeriod.TotalSeconds + probe.Period.TotalSeconds * probe.Failures;
         return trouble with { Kind = TroubleKind.Unhealthy, GraceSeconds = (long)grace };
     }

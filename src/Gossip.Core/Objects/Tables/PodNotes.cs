@@ -31,10 +31,11 @@ sealed class PodNotes
         }
         else if (entries.Count == AdmissionCodec.NotesMax) entries.RemoveAt(0);
         entries.Add(new Entry(reason, container, subject, detail.Length == 0 ? subject : $"{subject}: {detail}", count));
-        Told = [.. entries.Select(entry => new PodNote(entry.Reason, entry.Container, entry.Told, LastPowerOf2(entry.Count)))];
+        Told = [.. entries.Select(entry => new PodNote(entry.Reason, entry.Container, entry.Told, ReportedCount(entry.Count)))];
     }
 
-    static int LastPowerOf2(int count) => (int)BitOperations.RoundUpToPowerOf2((uint)count + 1) / 2;
+    /// <summary>What the status shows after so many repetitions.</summary>
+    public static int ReportedCount(int count) => 1 << BitOperations.Log2((uint)count);
 
     /// <summary>As an earlier life of the node told them.</summary>
     public void Recall(ImmutableArray<PodNote> told)
