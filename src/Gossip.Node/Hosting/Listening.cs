@@ -68,6 +68,10 @@ sealed record Listening(NetworkTransport Transport, string Name, NodeAddress? Ne
         {
             throw refused.SocketErrorCode switch
             {
+                _ when port == 0 && AnyPort.IsTaken(refused) => new GossipStartException(
+                    nameof(GossipOptions.Port), $"found no free port on {address}: {refused.Message}; set one that is free", refused),
+                SocketError.AccessDenied when port > 1023 => new GossipStartException(
+                    nameof(GossipOptions.Port), $"{port} is reserved by the system, as by Hyper-V on Windows; set another port", refused),
                 SocketError.AddressAlreadyInUse => new GossipStartException(
                     nameof(GossipOptions.Port),
                         $"{port} of {address} is in use by another process; set another port, or leave it unset to use a free one",

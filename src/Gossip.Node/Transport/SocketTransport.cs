@@ -36,28 +36,25 @@ sealed class SocketTransport : NetworkTransport
         return default;
     }
 
-    protected override DatagramSocket Bind(IPEndPoint bind)
+    protected override DatagramSocket Bind(IPEndPoint bind) =>
+        bind.Port != 0 ? BindBoth(bind) : AnyPort.Bind(port => BindBoth(new IPEndPoint(bind.Address, port)));
+
+    DatagramSocket BindBoth(IPEndPoint bind)
     {
-        for (var tries = 1; ; tries++)
+        var streaming = new Socket(bind.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        try
         {
-            var streaming = new Socket(bind.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-            try
-            {
-                if (bind.AddressFamily == AddressFamily.InterNetworkV6) streaming.DualMode = bind.Address.Equals(IPAddress.IPv6Any);
-                streaming.Bind(bind);
-                streaming.Listen(128);
-                var datagrams = base.Bind(new IPEndPoint(bind.Address, ((IPEndPoint)streaming.LocalEndPoint!).Port));
-                Interlocked.Exchange(ref listener, streaming)?.Dispose();
-                return datagrams;
-            }
-            catch (SocketException taken)
-            {
-                streaming.Dispose();
-                // A port that any was asked for and that UDP has not free: another one.
-                // Windows reports a port in a range that Hyper-V has reserved as access denied.
-                var isTaken = taken.SocketErrorCode is SocketError.AddressAlreadyInUse or SocketError.AccessDenied;
-                if (bind.Port != 0 || !isTaken || tries == 20) throw;
-            }
+            if (bind.AddressFamily == AddressFamily.InterNetworkV6) streaming.DualMode = bind.Address.Equals(IPAddress.IPv6Any);
+            streaming.Bind(bind);
+            streaming.Listen(128);
+            var datagrams = base.Bind(new IPEndPoint(bind.Address, ((IPEndPoint)streaming.LocalEndPoint!).Port));
+            Interlocked.Exchange(ref listener, streaming)?.Dispose();
+            return datagrams;
+        }
+        catch (SocketException)
+        {
+            streaming.Dispose();
+            throw;
         }
     }
 }
