@@ -2,11 +2,13 @@ using System.Net.Http.Json;
 using System.Text.Json;
 using Gossip.Node;
 using Gossip.Node.Sealing;
+using Gossip.Node.Tests.Hosting;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Mvc.Testing;
 using Microsoft.AspNetCore.TestHost;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 
 namespace Shop.Tests;
 
@@ -26,7 +28,9 @@ public sealed class FactoryTests : IDisposable
         await using var first = new ShopFactory(key, _ => { });
         var address = NodeOf(first).Address;
         var settings = new { Seeds = $"{address}", address.Port, DataFolder = Data };
-        await using var second = new ShopFactory(key, host => AddAppSettings(host, settings));
+        var log = new LogCapture();
+        await using var second = new ShopFactory(
+            key, host => AddAppSettings(host, settings).ConfigureTestServices(services => services.AddSingleton<ILoggerFactory>(log)));
         if (usesKestrel) second.UseKestrel(0);
 
         // A checkout takes a lock, although appsettings.json expects three hosts.
@@ -37,6 +41,8 @@ public sealed class FactoryTests : IDisposable
         Assert.Single((await NodeOf(first).LookAsync()).Nodes);
         Assert.Single((await NodeOf(second).LookAsync()).Nodes);
         Assert.False(Directory.Exists(Data));
+        var warning = Assert.Single(log.Lines, line => line.Text.Contains("IsolateInTests", StringComparison.Ordinal));
+        Assert.Contains($"ignores Seeds={address}, Port={address.Port}, ExpectedHosts=3, DataFolder={Data}.", warning.Text);
     }
 
     [Theory, InlineData("setting"), InlineData("code"), InlineData("opt out")]

@@ -42,7 +42,9 @@ sealed class BackupRun(
         index.Id = string.Create(CultureInfo.InvariantCulture, $"{now:yyyyMMdd-HHmmss}-{RandomNumberGenerator.GetHexString(4, true)}");
         index.Policy = settings.Policy().ToJson().ToDictionary(one => one.Key, one => one.Value.AsText());
         index.Exclusions = [.. request.Saved.Claims];
-        index.IsPartial = request.Added.Claims.Except(request.Saved.Claims).Any();
+        index.IgnoresExcludeLabel = request.Saved.IgnoresLabel == true;
+        index.IsPartial = request.Added.Claims.Except(request.Saved.Claims).Any()
+            || request is { Saved.IgnoresLabel: true, Added.IgnoresLabel: false };
         tags = StoredBackup.TagsOf(index.Id, cluster, now);
 
         var objects = await SaveObjectsAsync(cancel);
@@ -104,7 +106,7 @@ sealed class BackupRun(
             .Select(claim => (Name: $"{claim.Name.Namespace}/{claim.Name.Name}", Claim: claim)).Where(one => wanted.Contains(one.Name))
             .DistinctBy(one => one.Name).ToDictionary(one => one.Name, one => one.Claim);
         index.LeftOut.AddRange(BackupScope.Uncovered(view));
-        foreach (var (name, why) in BackupScope.Excluded(objects, new VolumeExclusions([.. request.Saved.Claims, .. request.Added.Claims])))
+        foreach (var (name, why) in BackupScope.Excluded(objects, request.Saved.With(request.Added)))
             if (claims.Remove(name, out var claim) && claim.LocalVolume is not null)
                 index.LeftOut.Add($"the volume of {name}, which a restore starts empty: {why}");
         await LeaveOutEmptyAsync(claims, view, cancel);

@@ -26,14 +26,15 @@ static class BackupScope
     /// <summary>The claims whose volumes the user leaves out, each with the reason.</summary>
     public static Dictionary<string, string> Excluded(IReadOnlyList<JsonObject> documents, VolumeExclusions exclusions)
     {
+        const string HasLabel = $"has the label {VolumeExclusions.Label}; --ignore-exclude-label includes it";
         var labelled = documents.Where(one => one.Label(VolumeExclusions.Label) == "true").Select(NameOf).ToHashSet();
         return (
             from claim in documents.Where(ClaimDocuments.IsClaim)
             let name = NameOf(claim)
             let why = exclusions.Contains(ClaimDocuments.NameOf(claim)) ? "--exclude-volume names it"
-                : labelled.Contains(name) ? $"its claim has the label {VolumeExclusions.Label}"
-                : labelled.Contains(new ObjectName(NamespaceKind.Kind, "", name.Namespace))
-                ? $"its namespace has the label {VolumeExclusions.Label}"
+                : exclusions.IgnoresLabel == true ? null
+                : labelled.Contains(name) ? $"its claim {HasLabel}"
+                : labelled.Contains(new ObjectName(NamespaceKind.Kind, "", name.Namespace)) ? $"its namespace {HasLabel}"
                 : null
             where why is not null
             select (Claim: ClaimDocuments.NameOf(claim), why)).DistinctBy(one => one.Claim).ToDictionary();
@@ -45,6 +46,12 @@ static class BackupScope
         where !view.ObjectIndex.OfKind(PersistentVolumeClaimKind.Kind)
             .Any(claim => new VolumeExclusions([pattern]).Contains($"{claim.Name.Namespace}/{claim.Name.Name}"))
         select $"--exclude-volume {pattern} matches no claim: 'gossip volume list' shows them";
+
+    /// <summary>A warning for each node that would still leave labelled volumes out, when it runs a backup.</summary>
+    public static IEnumerable<string> NodesThatObeyLabel(ClusterView view) =>
+        from node in view.Nodes
+        where node.Member.Release.StartsWith("0.4.", StringComparison.Ordinal)
+        select $"node {node.Member.Name} runs release {node.Member.Release}, whose backups leave labelled volumes out: upgrade it";
 
     /// <summary>Jobs and bare pods that have ended.</summary>
     public static HashSet<ObjectName> Finished(ClusterView view) =>

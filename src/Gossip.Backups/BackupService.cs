@@ -53,7 +53,7 @@ sealed class BackupService(VolumeContext context, BackupSources sources) : IVolu
 
     async Task<JsonNode?> RunNowAsync(BackupSettings settings, JsonObject request, BackupCall call, CancellationToken cancel)
     {
-        var added = ExclusionsOf(request) ?? new VolumeExclusions([]);
+        var added = ExclusionsOf(request, new VolumeExclusions([]));
         var result = await scheduler.RunNowAsync(settings, IsSet(request, "create"), added, call, cancel);
         return new JsonObject
         {
@@ -61,6 +61,7 @@ sealed class BackupService(VolumeContext context, BackupSources sources) : IVolu
             ["removed"] = result.Removed,
             ["pruneError"] = result.PruneError,
             ["exclude"] = Texts(added.Claims),
+            ["ignoreExcludeLabel"] = added.IgnoresLabel,
             ["warnings"] = Texts([.. result.Warnings, .. BackupScope.Unmatched(added, await context.Cluster.LookAsync(cancel))]),
         };
     }
@@ -179,7 +180,7 @@ sealed class BackupService(VolumeContext context, BackupSources sources) : IVolu
         // A trial restore must not write as the original, so the id waits for a schedule.
         var continued = settings.Schedule is null ? "" : settings[BackupSettings.ContinuesKey];
         if (adopted.Length > 0 || continued.Length > 0) settings = settings.With(BackupSettings.ContinuesKey, adopted);
-        var exclusions = ExclusionsOf(request) ?? await store.ExclusionsAsync(cancel);
+        var exclusions = ExclusionsOf(request, await store.ExclusionsAsync(cancel));
         List<string> warnings = [];
         if (settings.Schedule is not null || IsSet(request, "create") && adopted.Length == 0)
         {
@@ -189,6 +190,7 @@ sealed class BackupService(VolumeContext context, BackupSources sources) : IVolu
             warnings.AddRange(BackupScope.Uncovered(await context.Cluster.LookAsync(cancel)).Select(left => $"backups lack {left}"));
         }
         if (adopted.Length == 0) warnings.AddRange(BackupScope.Unmatched(exclusions, await context.Cluster.LookAsync(cancel)));
+        if (exclusions.IgnoresLabel == true) warnings.AddRange(BackupScope.NodesThatObeyLabel(await context.Cluster.LookAsync(cancel)));
         var hasSettings = saved is not null || settings.Repository.Length > 0;
         // A schedule whose Secret somebody has spoiled can still be turned off.
         if (hasSettings && saved?.Problem() is null) settings.Checked();
@@ -205,6 +207,7 @@ sealed class BackupService(VolumeContext context, BackupSources sources) : IVolu
             ["isSaved"] = hasSettings,
             ["next"] = settings.Schedule?.DueAt(status!),
             ["exclude"] = Texts(exclusions.Claims),
+            ["ignoreExcludeLabel"] = exclusions.IgnoresLabel,
             ["warnings"] = Texts(warnings),
         };
     }
@@ -218,8 +221,12 @@ sealed class BackupService(VolumeContext context, BackupSources sources) : IVolu
 
     Restic Open(BackupSettings settings, BackupCall call) => new(new ResticRunner(settings, context.Store, context.Cluster.Node, call));
 
-    static VolumeExclusions? ExclusionsOf(JsonObject request) =>
-        request["exclude"].Deserialize(RepositoryJson.Default.StringArray) is { } claims ? new VolumeExclusions(claims) : null;
+    /// <param name="defaults">For what the request leaves out.</param>
+    static VolumeExclusions ExclusionsOf(JsonObject request, VolumeExclusions defaults) =>
+        new(request["exclude"].Deserialize(RepositoryJson.Default.StringArray) ?? defaults.Claims)
+        {
+            IgnoresLabel = request["ignoreExcludeLabel"] is null ? defaults.IgnoresLabel : IsSet(request, "ignoreExcludeLabel"),
+        };
 
     static JsonArray Texts(IEnumerable<string> texts) => [.. texts.Select(text => (JsonNode)text)];
 

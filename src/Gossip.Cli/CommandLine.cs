@@ -14,7 +14,7 @@ static class CommandLine
     const string TraceVariable = "GOSSIP_TRACE";
 
     /// <summary>0 done; 1 tried and failed; 2 asked wrongly; 130 interrupted; 141 nobody reads. exec: the command's own.</summary>
-    public static async Task<int> RunAsync(string[] args)
+    public static async Task<int> RunAsync(string[] args, TimeProvider? time = null)
     {
         // A schedule such as @daily is not the name of a file with arguments.
         var hasSchedule = args is ["backup", ..] && args.Contains("--schedule");
@@ -22,8 +22,9 @@ static class CommandLine
         if (parsed.Errors.Count > 0) return Refuse(parsed);
         try
         {
-            return await parsed.InvokeAsync(new InvocationConfiguration
+            return await parsed.InvokeAsync(new Invocation
             {
+                Time = time ?? TimeProvider.System,
                 EnableDefaultExceptionHandler = false,
                 ProcessTerminationTimeout = parsed.CommandResult.Command.Name is "run" or "boot"
                     ? MachineShutdownWatch.MaxDuration + TimeSpan.FromSeconds(5)

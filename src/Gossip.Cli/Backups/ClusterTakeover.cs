@@ -83,6 +83,7 @@ sealed class ClusterTakeover(NodeClient node, BackupClient client, BackupIndex i
             ["settings"] = client.Given.Over(policy).With(BackupSchedule.Key, "off").ToJson(),
             ["adopt"] = cluster,
             ["exclude"] = new JsonArray([.. index.Exclusions.Select(claim => (JsonNode)claim)]),
+            ["ignoreExcludeLabel"] = index.IgnoresExcludeLabel,
             ["undecided"] = lacksSchedule && takesOver != false ? Schedule : "",
         };
         return (await client.CallAsync("schedule", request, cancel)).Flag("isSaved");

@@ -13,7 +13,7 @@ namespace Gossip.Cli.Client;
 /// <param name="collections">The paths of objects whose kinds only the cluster knows.</param>
 sealed class ApiObjectStore(NodeClient node, IReadOnlyDictionary<ObjectName, string>? collections = null) : IObjectStore
 {
-    public TimeProvider Time => TimeProvider.System;
+    public TimeProvider Time { get; init; } = TimeProvider.System;
 
     public bool Matches(JsonObject present, JsonObject document) => WriterObjectStore.MatchesShown(present, document);
 

@@ -1,4 +1,5 @@
 using Gossip.Cli.Client;
+using Gossip.Cli.Display;
 
 namespace Gossip.Cli.Storage;
 
@@ -18,6 +19,8 @@ sealed record DrainedReplica(string Namespace, string Name, string State, string
 /// <summary>Waits until the replicas on a cordoned node are replaced, and every replicated volume has two current copies.</summary>
 sealed class ReplicaDrain(NodeClient client, string node)
 {
+    public const string Override = "to accept that, run 'gossip drain' with --allow-degraded";
+
     static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Polls in which no node is getting a copy, before a replica counts as staying, and a volume as degraded.</summary>
@@ -38,6 +41,14 @@ sealed class ReplicaDrain(NodeClient client, string node)
             if (Replicas.All(replica => replica.State != "waiting")) return;
             await Task.Delay(Poll, cancel);
         }
+    }
+
+    /// <summary>Names the volumes that a wait would have been for.</summary>
+    public async Task WarnAsync(CancellationToken cancel)
+    {
+        Observe(await VolumeDrain.ListAsync(client, null, isRequired: false, cancel), isOnlyOwn: false);
+        foreach (var replica in Replicas)
+            Output.Note($"warning: without {node}, the volume {replica.Namespace}/{replica.Name} has fewer than two current copies");
     }
 
     /// <returns>Those whose state has changed.</returns>
@@ -71,7 +82,7 @@ sealed class ReplicaDrain(NodeClient client, string node)
         if (Replicas.Where(replica => replica.State == "degraded").ToArray() is [_, ..] degraded)
             throw new CliFailure(
                 $"{node} is cordoned and has no pods, but it is not safe to switch off while a volume has only one current copy:", 1,
-                degraded.Select(replica => replica.ToString()));
+                [.. degraded.Select(replica => replica.ToString()), Override]);
     }
 
     static string WhyOf(VolumeInfo volume, string state) => state is "waiting" or "moved" ? ""

@@ -67,6 +67,7 @@ sealed class VolumeDrain(NodeClient client, string node)
             catch (CliFailure failure)
             {
                 var hasFailed = movesLocal || FailsOnOnlyCopy && await HasOnlyCopyAsync(volume, cancel);
+                if (hasFailed && !movesLocal) Output.Note($"{volume} has only one current copy: {ReplicaDrain.Override}");
                 volumes[index] = volumes[index] with { State = hasFailed ? "failed" : "stays", Why = failure.Message };
             }
     }

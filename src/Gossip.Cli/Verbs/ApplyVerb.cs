@@ -38,7 +38,7 @@ static class ApplyVerb
             var input = new CheckedFiles(conversion, files.Namespace(parsed));
             if (parsed.GetValue(dry)) return await PrintAsync(input, node, files.IsServerNamed(parsed), json, cancel);
             input.ThrowIfInvalid().PrintWarnings();
-            var store = new ApiObjectStore(node);
+            var store = new ApiObjectStore(node) { Time = Invocation.Of(parsed).Time };
             var changes = await input.PlanChangesAsync(store, cancel);
             await DirectoryEdits.WriteAsync(node, conversion.Project, json, cancel);
             await ChangePrinter.PerformAsync(store, changes, json, cancel);

@@ -18,11 +18,9 @@ static class BackupScheduleVerb
         Array.Find([text.Trim(), $"@{text.Trim()}"], one => one == "off" || BackupSchedule.Parse(one) is not null)
         ?? throw new CliFailure($"--schedule '{text}': write it like daily, '0 3 * * *', '@every 6h' or off", 2);
 
-    /// <param name="excluded">Null keeps the saved exclusions.</param>
-    public static async Task<int> RunAsync(BackupClient client, JsonArray? excluded, bool json, CancellationToken cancel)
+    public static async Task<int> RunAsync(BackupClient client, ExclusionOptions excluded, bool json, CancellationToken cancel)
     {
-        var result = await client.CallAsync("schedule", new() { ["exclude"] = excluded }, cancel);
-        BackupVerb.Warn(result, excluded);
+        var result = await excluded.CallAsync(client, "schedule", cancel);
         if (result?["exclude"] is JsonArray { Count: > 0 }) Output.Note($"backups leave out {string.Join(", ", result.Texts("exclude"))}");
         if (client.Given.Repository.Length > 0) Output.Note(WhatToKeep);
         DateTimeOffset? next = result!["next"].AsInteger() is { } due ? DateTimeOffset.FromUnixTimeMilliseconds(due) : null;

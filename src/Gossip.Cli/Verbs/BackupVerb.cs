@@ -41,6 +41,10 @@ static class BackupVerb
         {
             Description = "Leave out the files of this claim, as NAMESPACE/NAME or NAMESPACE/*. --schedule saves the list; '' clears it",
         };
+        var ignoreLabel = new Option<bool>("--ignore-exclude-label")
+        {
+            Description = $"Also save volumes with the label {VolumeExclusions.Label}. --schedule saves this; =false clears it",
+        };
         var verify = new Option<bool>("--verify") { Description = "Check the repository and restore a backup on trial instead" };
         var id = new Option<string?>("--backup") { Description = "The id of the backup to verify; default: latest" };
         var removeDamaged = new Option<bool>("--remove-damaged") { Description = "Remove the backups that are damaged instead" };
@@ -51,7 +55,7 @@ static class BackupVerb
         };
         var plain = new Option<bool>("--plain") { Description = "Do not encrypt the file, so that kubectl can apply it too" };
         var (objectsOnly, server, json) = (ObjectsOnly(), ServerOption.Create(), ServerOption.Json());
-        var command = new Command("backup", Help) { list, schedule, exclude, verify, id, removeDamaged };
+        var command = new Command("backup", Help) { list, schedule, exclude, ignoreLabel, verify, id, removeDamaged };
         var repository = new RepositoryOptions(command, hasRetention: true);
         foreach (var option in (Option[])[to, keyFile, plain, objectsOnly, server, json]) command.Add(option);
         command.SetAction(async (parsed, cancel) =>
@@ -61,7 +65,7 @@ static class BackupVerb
             string[] given =
             [
                 .. isList ? (string[])[list.Name] : [],
-                .. ((Option[])[verify, removeDamaged, schedule, exclude]).Where(IsGiven).Select(option => option.Name),
+                .. ((Option[])[verify, removeDamaged, schedule, exclude, ignoreLabel]).Where(IsGiven).Select(option => option.Name),
             ];
             if (IsGiven(id) && !IsGiven(verify)) throw new CliFailure("--backup names the backup to verify: add --verify", 2);
             if (path is not null)
@@ -73,10 +77,12 @@ static class BackupVerb
             if (Array.Find<Option>([keyFile, plain, objectsOnly], IsGiven) is { } ofFile)
                 throw new CliFailure($"{ofFile.Name} is for a backup file: name that with --to", 2);
             var client = repository.Connect(parsed, node, parsed.GetValue(json), when is null ? "" : BackupScheduleVerb.Read(when));
-            if (given is [not ("--schedule" or "--exclude-volume") and var action, ..]
+            if (given is [not ("--schedule" or "--exclude-volume" or "--ignore-exclude-label") and var action, ..]
                 && (given.Length > 1 || client.Given.Retention is not null))
                 throw new CliFailure($"{action} makes no backup: leave out {given.ElementAtOrDefault(1) ?? "the retention"}", 2);
-            var excluded = IsGiven(exclude) ? ReadExclusions(parsed.GetValue(exclude)!) : null;
+            var excluded = new ExclusionOptions(
+                IsGiven(exclude) ? ReadExclusions(parsed.GetValue(exclude)!) : null,
+                IsGiven(ignoreLabel) ? parsed.GetValue(ignoreLabel) : null);
             var isJson = parsed.GetValue(json);
             return await (isList ? BackupListVerb.RunAsync(client, isJson, cancel)
                 : parsed.GetValue(verify) ? BackupVerifyVerb.RunAsync(client, parsed.GetValue(id) ?? BackupChoice.Latest, isJson, cancel)
@@ -87,14 +93,6 @@ static class BackupVerb
             bool IsGiven(Option option) => parsed.GetResult(option) is { Implicit: false };
         });
         return command;
-    }
-
-    /// <summary>Prints the warnings of a backup or of a new schedule.</summary>
-    public static void Warn(JsonNode? result, JsonArray? excluded)
-    {
-        foreach (var warning in result?["warnings"] is null ? [] : result.Texts("warnings")) Output.Note($"warning: {warning}");
-        if (excluded is not null && result?["exclude"] is null)
-            Output.Note("warning: --exclude-volume had no effect, because the node runs release 0.3.0: upgrade it");
     }
 
     static JsonArray ReadExclusions(string[] names) =>
@@ -150,10 +148,9 @@ static class BackupVerb
         return 0;
     }
 
-    static async Task<int> SaveAsync(BackupClient client, JsonArray? excluded, bool json, CancellationToken cancel)
+    static async Task<int> SaveAsync(BackupClient client, ExclusionOptions excluded, bool json, CancellationToken cancel)
     {
-        var result = await client.CallAsync("run", new() { ["exclude"] = excluded }, cancel);
-        Warn(result, excluded);
+        var result = await excluded.CallAsync(client, "run", cancel);
         var index = result.Part("index").As(RepositoryJson.Default.BackupIndex);
         foreach (var left in index.LeftOut) Output.Note($"warning: the backup lacks {left}");
         if (result.Text("pruneError") is { Length: > 0 } error) Output.Note($"warning: old backups were not removed: {error}");

@@ -10,6 +10,22 @@ namespace Gossip.Cli.Verbs;
 /// <summary>Empties a node, as its pods' disruption budgets allow.</summary>
 static class DrainVerb
 {
+    const string Help = """
+        Cordon a node and move its pods to other nodes.
+
+        Respects disruption budgets, and moves bare pods too. Returns when all pods on
+        the node have ended and its singletons, shards and queues have moved, so that it
+        can be stopped. Those that no other host can take stay, and are listed.
+        So do volumes that are not replicated, whose pods then wait for the node.
+        It also waits until replicated volumes have two current copies elsewhere,
+        and fails if one stays degraded, unless you pass --allow-degraded.
+        'gossip uncordon' makes the node schedulable again.
+
+        Examples:
+          gossip drain node-3
+          gossip drain node-3 --move-volumes --timeout 10m --json
+        """;
+
     /// <summary>The least time for the requests up to the cordon, which <c>--timeout</c> does not count.</summary>
     static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(10);
 
@@ -21,22 +37,12 @@ static class DrainVerb
             Description = "How long to wait, such as 90s or 10m; 0 for no limit", DefaultValueFactory = _ => "0",
         };
         var move = new Option<bool>("--move-volumes") { Description = "First move the node's volumes, with their pods, to other nodes" };
+        var allowDegraded = new Option<bool>("--allow-degraded")
+        {
+            Description = "Do not wait for new replicas, and only warn about volumes with one current copy",
+        };
         var (server, json) = (ServerOption.Create(), ServerOption.Json());
-        var command = new Command("drain", """
-            Cordon a node and move its pods to other nodes.
-
-            Respects disruption budgets, and moves bare pods too. Returns when all pods on
-            the node have ended and its singletons, shards and queues have moved, so that it
-            can be stopped. Those that no other host can take stay, and are listed.
-            So do volumes that are not replicated, whose pods then wait for the node.
-            It also waits until replicated volumes have two current copies elsewhere,
-            and fails if one stays degraded.
-            'gossip uncordon' makes the node schedulable again.
-
-            Examples:
-              gossip drain node-3
-              gossip drain node-3 --move-volumes --timeout 10m --json
-            """) { node, timeout, move, server, json };
+        var command = new Command("drain", Help) { node, timeout, move, allowDegraded, server, json };
         command.SetAction(async (parsed, cancel) =>
         {
             var name = parsed.GetValue(node)!;
@@ -46,7 +52,9 @@ static class DrainVerb
             using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancel);
             if (most > TimeSpan.Zero) patience.CancelAfter(most > StartTimeout ? most : StartTimeout);
             var drain = new NodeDrain(client, name) { Cordoned = most > TimeSpan.Zero ? () => patience.CancelAfter(most) : null };
-            var (groups, volumes) = (new GroupDrain(client, name), new VolumeDrain(client, name) { FailsOnOnlyCopy = true });
+            var needsTwoCopies = !parsed.GetValue(allowDegraded);
+            var groups = new GroupDrain(client, name);
+            var volumes = new VolumeDrain(client, name) { FailsOnOnlyCopy = needsTwoCopies };
             var replicas = new ReplicaDrain(client, name);
             var asJson = parsed.GetValue(json);
             try
@@ -61,7 +69,8 @@ static class DrainVerb
                 else await new LiveDisplay(Screen.Console, Table(drain.Pods).Draw())
                     .StartAsync(live => drain.RunAsync(_ => live.UpdateTarget(Table(drain.Pods).Draw()), patience.Token));
                 await groups.WaitAsync(asJson ? _ => { } : group => Output.Line(group.ToString()), patience.Token);
-                await replicas.WaitAsync(isOnlyOwn: false, asJson ? _ => { } : one => Output.Line(one.ToString()), patience.Token);
+                if (!needsTwoCopies) await replicas.WarnAsync(patience.Token);
+                else await replicas.WaitAsync(isOnlyOwn: false, asJson ? _ => { } : one => Output.Line(one.ToString()), patience.Token);
             }
             catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
             {

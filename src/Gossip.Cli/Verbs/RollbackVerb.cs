@@ -34,7 +34,7 @@ static class RollbackVerb
         {
             var (limit, asJson) = (DrainVerb.ReadTimeout(parsed.GetValue(timeout)!), parsed.GetValue(json));
             using var node = server.Connect(parsed);
-            var store = new ApiObjectStore(node);
+            var store = new ApiObjectStore(node) { Time = Invocation.Of(parsed).Time };
             var current = await FindAsync(store, parsed.GetValue(name)!, parsed.GetValue(ns), cancel);
             var previous = (await PreviousVersion.FindAsync(store, current, cancel))?.ToApplication() ?? throw new CliFailure(
                 $"{current.Name} has no previous version: one is saved when an apply changes it. Apply the earlier files instead");

@@ -146,7 +146,7 @@ sealed class RunOptions
 
     readonly Option<string[]> legacy = new("--legacy")
     {
-        Description = "A behaviour of release 0.2.0 to keep, by its name on the manual's upgrade page; repeatable",
+        Description = "A behaviour of an earlier release to keep, by its name on the manual's upgrade page; repeatable",
     };
 
     readonly RegistryOptions registries = new();

@@ -5,6 +5,7 @@ using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
 using Gossip.Core.View;
+using Gossip.Node.Configuration;
 using Gossip.Node.Sealing;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -137,6 +138,7 @@ public sealed partial class GossipNode : IHostedService, IAsyncDisposable
         }
         Started(Name, started.Address, started.Folder);
         if (started.IsClosed) Closed(started.Address);
+        foreach (var warning in IgnoredSettings.Of(Options, OperatingSystem.IsWindows())) SettingIgnored(warning);
         _ = WatchAsync(started);
     }
 
@@ -336,6 +338,9 @@ public sealed partial class GossipNode : IHostedService, IAsyncDisposable
 
     [LoggerMessage(34, LogLevel.Information, "a call to Gossip waits until the host is started")]
     partial void WaitsForHost();
+
+    [LoggerMessage(35, LogLevel.Warning, "{Warning}")]
+    partial void SettingIgnored(string warning);
 
     [LoggerMessage(31, LogLevel.Information, "node {Name} has stopped")]
     partial void Stopped(string name);

@@ -144,7 +144,7 @@ public sealed class GossipOptions
     /// </summary>
     public IList<string> HiddenFromPods { get; } = [];
 
-    /// <summary>Behaviours of release 0.2.0 to keep. Default: none.</summary>
+    /// <summary>Behaviours of earlier releases to keep. Default: none.</summary>
     public LegacyBehaviors Legacy { get; set; }
 
     /// <summary>
@@ -269,6 +269,9 @@ public sealed class GossipOptions
 
     /// <summary>What a configuration section said that cannot be.</summary>
     internal List<string> ConfigurationFaults { get; } = [];
+
+    /// <summary>The app's settings that <see cref="IsolateInTests"/> has dropped, each as <c>NAME=VALUE</c>.</summary>
+    internal IReadOnlyList<string> IgnoredInTest { get; set; } = [];
 
     /// <summary>
     /// Has the cluster keep <paramref name="copies"/> copies of a delegate running, on the hosts whose app registers the same name. The

@@ -135,6 +135,7 @@ sealed class RunningNode
     WorkRunner CreateRunner() => new(Name, app, meter)
     {
         Middleware = [.. options.Middleware],
+        Legacy = options.Legacy,
         Crashes = options.CountCrashes ? new CrashGate(options.Deployment, (request, cancel) => Loop.AskAsync(request, cancel)) : null,
     };
 

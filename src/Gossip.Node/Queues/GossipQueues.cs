@@ -148,10 +148,10 @@ sealed class GossipQueues(GossipNode node) : IGossipQueues
             throw new ArgumentException("After takes only the jobs that an enqueue or JobInfo.AsJob has returned", nameof(options));
     }
 
-    static async Task<GossipJob<TResult>> SendAsync<TResult>(
+    async Task<GossipJob<TResult>> SendAsync<TResult>(
         QueueFeature feature, string queue, ReadOnlyMemory<byte> json, EnqueueOptions options, string? trace, CancellationToken cancel)
     {
-        using var activity = QueueTracing.StartEnqueue(queue, trace);
+        using var activity = QueueTracing.StartEnqueue(queue, trace, node.Options.Legacy);
         try
         {
             QueueArguments.CheckSize(queue, json.Length);

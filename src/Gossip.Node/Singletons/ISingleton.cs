@@ -21,7 +21,7 @@ public sealed class SingletonOptions : PlacementOptions
     /// <summary>
     /// Another host takes over as soon as the holder's machine resets its connections and refuses new ones, as after a crash of the
     /// process. A proxy or firewall can fake that, and two runs may then overlap. Fencing tokens and durable state stay safe.
-    /// Needs the default transport. Default: false, to wait until the lease has expired.
+    /// Needs the default transport, and has no effect on Windows. Default: false, to wait until the lease has expired.
     /// </summary>
     public bool FastFailover { get; set; }
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Gossip.Core.Ports;
 using Gossip.Node.Metrics;
 using Gossip.Node.Queues;
 using Microsoft.Extensions.DependencyInjection;
@@ -12,6 +13,8 @@ namespace Gossip.Node.Work;
 sealed class WorkRunner(string node, HostApp app, NodeMeter? meter = null)
 {
     public Func<WorkContext, Func<Task>, CancellationToken, Task>[] Middleware { get; init; } = [];
+
+    public LegacyBehaviors Legacy { get; init; }
 
     public CrashGate? Crashes { get; init; }
 
@@ -110,11 +113,11 @@ sealed class WorkRunner(string node, HostApp app, NodeMeter? meter = null)
         Task From(int at) => at == Middleware.Length ? run.Code(services, stop) : Middleware[at](work, () => From(at + 1), stop);
     }
 
-    static Activity? StartSpan(WorkRun run)
+    Activity? StartSpan(WorkRun run)
     {
         if (!GossipActivity.Source.HasListeners()) return null;
         var span = run.Kind == WorkKind.Queue
-            ? QueueTracing.StartRun(run.Name, run.Id, run.Parent)
+            ? QueueTracing.StartRun(run.Name, run.Id, run.Parent, Legacy)
             : GossipActivity.Source.StartActivity($"gossip.{run.KindName}.run", ActivityKind.Internal, run.Parent);
         span?.SetTag("gossip.name", run.Name).SetTag("gossip.id", run.Id).SetTag("gossip.attempt", run.Attempt);
         if (run.Kind == WorkKind.Queue) return span;

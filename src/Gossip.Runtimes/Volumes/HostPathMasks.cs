@@ -20,6 +20,7 @@ sealed class HostPathMasks(PodTemplate template, PodPolicy policy)
     public List<(string Path, bool IsFolder)> Of(ContainerSpec container, Func<VolumeMount, string> sourceOf)
     {
         List<(string, bool)> masks = [];
+        if (!Checked(container).Any()) return masks; // always so on Windows, where a container's paths are not valid ones
         var targets = container.Mounts.Select(TargetOf).ToList();
         foreach (var (mount, _) in Checked(container))
         {

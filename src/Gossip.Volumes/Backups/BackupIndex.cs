@@ -46,6 +46,9 @@ sealed class BackupIndex
     /// <summary>The claims that the cluster's settings left out. See <see cref="VolumeExclusions"/>.</summary>
     public List<string> Exclusions { get; set; } = [];
 
+    /// <summary>The cluster's setting of <see cref="VolumeExclusions.IgnoresLabel"/>.</summary>
+    public bool IgnoresExcludeLabel { get; set; }
+
     /// <summary>Files that pods use and no backup covers.</summary>
     public List<string> LeftOut { get; set; } = [];
 

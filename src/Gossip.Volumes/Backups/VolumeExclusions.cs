@@ -17,15 +17,29 @@ sealed record VolumeExclusions(IReadOnlyList<string> Claims)
     /// <summary>Of the settings' Secret. It is no key there, because release 0.3.0 rejects keys that it does not know.</summary>
     const string Annotation = "gossip.dev/exclude-volumes";
 
+    const string IgnoreAnnotation = "gossip.dev/ignore-exclude-label";
+
+    /// <summary>Whether volumes with the <see cref="Label"/> are saved all the same. Null in a request that keeps the setting.</summary>
+    public bool? IgnoresLabel { get; init; }
+
     public static VolumeExclusions Of(ClusterView view)
     {
-        var annotations = JsonTexts.TryParse(view.ObjectIndex.Find(BackupSchedule.Settings)?[Fields.Annotations] ?? default);
-        var text = annotations is { } all ? JsonTexts.Text(all, Annotation) : null;
-        return new VolumeExclusions((text ?? "").Split(' ', StringSplitOptions.RemoveEmptyEntries));
+        var settings = view.ObjectIndex.Find(BackupSchedule.Settings);
+        if (JsonTexts.TryParse(settings?[Fields.Annotations] ?? default) is not { } annotations) return new VolumeExclusions([]);
+        var claims = (JsonTexts.Text(annotations, Annotation) ?? "").Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        return new VolumeExclusions(claims) { IgnoresLabel = JsonTexts.Text(annotations, IgnoreAnnotation) == "true" };
     }
 
     public bool Contains(string claim) => Claims.Contains(claim) || Claims.Contains($"{claim.Split('/')[0]}/*");
 
-    public ObjectField ToField() =>
-        new(Fields.Annotations, Encoding.UTF8.GetBytes(new JsonObject { [Annotation] = string.Join(' ', Claims) }.ToJsonString()));
+    /// <summary>These, with the options of one backup.</summary>
+    public VolumeExclusions With(VolumeExclusions added) =>
+        new([.. Claims, .. added.Claims]) { IgnoresLabel = added.IgnoresLabel ?? IgnoresLabel };
+
+    public ObjectField ToField()
+    {
+        var annotations = new JsonObject { [Annotation] = string.Join(' ', Claims) };
+        if (IgnoresLabel == true) annotations[IgnoreAnnotation] = "true";
+        return new ObjectField(Fields.Annotations, Encoding.UTF8.GetBytes(annotations.ToJsonString()));
+    }
 }

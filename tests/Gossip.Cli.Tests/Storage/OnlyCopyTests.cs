@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Gossip.Cli.Client;
 using Gossip.Cli.Setup;
 
@@ -20,7 +21,20 @@ public sealed class OnlyCopyTests
 
         Assert.Equal(1, run.ExitCode);
         Assert.Contains("no pod was evicted", run.Error, StringComparison.Ordinal);
+        Assert.Contains("--allow-degraded", run.Error, StringComparison.Ordinal);
         Assert.DoesNotContain(node.Asked, asked => asked.Path.Contains("/pods", StringComparison.Ordinal));
+    }
+
+    [Theory, InlineData("a"), InlineData("another")]
+    public async Task A_drain_that_allows_degraded_volumes_warns_and_succeeds(string drained)
+    {
+        await using var node = await FakeNode.StartAsync(Respond);
+
+        var run = await VerbRun.RunAsync(node.Url, "drain", drained, "--allow-degraded", "--json");
+
+        Assert.True(run.ExitCode == 0, run.Error);
+        Assert.True((bool)JsonNode.Parse(run.Output)!["drained"]!);
+        Assert.Contains("shop/data has fewer than two current copies", run.Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -37,5 +51,5 @@ public sealed class OnlyCopyTests
     static Answer Respond(Asked asked) =>
         asked.Path.Contains("/move?", StringComparison.Ordinal) ? new Answer("""{"error": "no other node can take it"}""")
         : asked.Path.StartsWith("/gossip/v1/volumes", StringComparison.Ordinal) ? new Answer(Volumes)
-        : new Answer("""{"groups": [], "addresses": []}""");
+        : new Answer("""{"groups": [], "addresses": [], "pods": [], "items": []}""");
 }

@@ -93,7 +93,7 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
         new("logs", "--tail", ["pod"], "5"), new("logs", "--since", ["pod"], "5m"),
         new("drain", "--timeout", ["node"], "soon"), // refused: how long it waits is NodeDrain's own test
         new("sim", "--nodes", Small, "4"), new("sim", "--pods", Small, "3"), new("sim", "--seeds", Small, "2"),
-        new("sim", "--seed", ["--nodes", "3", "--pods", "2"], "5"),
+        new("sim", "--seed", ["--nodes", "3", "--pods", "2", "--seed", "4"], "5"),
         new("sim", "--any-rules", Small), new("sim", "--registers", Small), new("sim", "--json", Small),
         new("sim", "--deployments", Small), new("sim", "--no-faults", Small), new("sim", "--library", Small, "locks"),
         new("sim", "--rotten-disks", Small), new("sim", "--sleep", Small), new("sim", "--from", Small, "7"),
@@ -148,6 +148,7 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
         .. from option in (string[])["--namespace", "--server", "--json", "--accept-loss"] select ("volume promote", option, "GuideTests"),
         ("volume cp", "--node", "VolumeTests"), ("drain", "--move-volumes", "VolumeTests"),
         ("init", "--floating-address", "FloatingAddressTests"), ("join", "--floating-address", "FloatingAddressTests"),
+        ("drain", "--allow-degraded", "OnlyCopyTests"), ("backup", "--ignore-exclude-label", "ExcludeLabelTests"),
         ("join", "--witness", "WitnessTests"),
         ("logs", "--no-prefix", "EverydayTests"),
         ("restore", "--dry-run", "RestoreVerbTests"), ("restore", "--existing-volumes", "BackupTests"),

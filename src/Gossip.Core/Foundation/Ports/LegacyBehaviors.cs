@@ -1,6 +1,6 @@
 namespace Gossip.Core.Ports;
 
-/// <summary>Behaviours of release 0.2.0 that a node can keep while its apps are adjusted. Most of them weaken security.</summary>
+/// <summary>Behaviours of earlier releases that a node can keep while its apps are adjusted. Most of them weaken security.</summary>
 [Flags]
 public enum LegacyBehaviors
 {
@@ -57,4 +57,7 @@ public enum LegacyBehaviors
 
     /// <summary><c>IGossipManifests</c> merges like a forced server-side apply, which keeps the fields that others set.</summary>
     ServerSideManifests = 1 << 16,
+
+    /// <summary>Queue spans are exported as <c>gossip.queue.enqueue</c> and <c>gossip.queue.run</c>, as in release 0.3.0.</summary>
+    QueueSpanNames = 1 << 17,
 }

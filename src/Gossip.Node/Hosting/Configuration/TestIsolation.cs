@@ -11,6 +11,24 @@ sealed class TestIsolation(IServiceCollection registered, IServiceProvider servi
     public void PostConfigure(string? name, GossipOptions options)
     {
         if (!options.IsolateInTests || FactoryTest.Find(registered, services) is not { } test) return;
+        var before = Describe(options);
+        Isolate(options, test);
+        options.IgnoredInTest = [.. before.Except(Describe(options)).Except(Describe(new GossipOptions()))];
+    }
+
+    static string[] Describe(GossipOptions options) =>
+    [
+        .. options.Seeds.Select(seed => $"Seeds={seed}"),
+        $"Discover={options.Discover}",
+        $"Port={options.Port}",
+        $"BindAddress={options.BindAddress}",
+        $"Advertise={options.Advertise}",
+        $"ExpectedHosts={options.ExpectedHosts}",
+        $"DataFolder={options.DataFolder}",
+    ];
+
+    void Isolate(GossipOptions options, FactoryTest test)
+    {
         var inCode = test.OptionsInCode();
         if (inCode.DataFolder is null && !test.Sets(options.DataFolder)) options.DataFolder = null;
         if (!inCode.Discover && !test.SetsKey(nameof(options.Discover))) options.Discover = false;
