@@ -19,6 +19,7 @@ public sealed class AdoptionTests
     [Fact]
     public async Task A_restarted_node_adopts_the_pod_that_went_on_without_it_and_ends_it_when_asked()
     {
+        TestSystem.RequireLinux(TestSystem.ProcessPods);
         await using var cluster = await LocalCluster.StartAsync(1);
         var manifest = Path.Combine(cluster.Folder, "pod.yaml");
         await File.WriteAllTextAsync(manifest, Pod);

@@ -13,6 +13,7 @@ public sealed class PausedNodeTests
     static async Task SignalAsync(params string[] arguments) => await Command.OkAsync("sh", ["-c", "kill \"$@\"", "sh", .. arguments]);
 
     [Fact]
+    [SystemTest]
     public async Task A_node_whose_suspicion_expires_while_it_is_stopped_declares_nobody_dead()
     {
         await using var cluster = await LocalCluster.StartAsync(2);

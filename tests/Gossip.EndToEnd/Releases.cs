@@ -2,11 +2,14 @@ using System.Diagnostics;
 
 namespace Gossip.EndToEnd;
 
-/// <summary>Earlier releases, built from the git history. <c>scripts/build-release-of --list</c> prints the constants.</summary>
+/// <summary>Earlier releases, built from the git history. <c>scripts/build-release-of --list</c> prints those of this run.</summary>
 static class Releases
 {
     /// <summary>The commit whose API, flags and routes every later build must keep.</summary>
-    public const string Latest = "b01c83d";
+    public const string Latest = "2447b79";
+
+    /// <summary>Release 0.3.0, the last with an auction for each pod and with the first layout of volumes.</summary>
+    public const string Third = "b01c83d";
 
     /// <summary>Release 0.1.0, whose promises still hold too.</summary>
     public const string First = "b0fb3bb";
@@ -19,6 +22,7 @@ static class Releases
     /// <summary>The directory that holds the release's <c>gossip</c> and its assemblies. The first call builds it.</summary>
     public static async Task<string> DirectoryAsync(string commit)
     {
+        if (commit != Latest) FullRun.Require(FullRun.OldRelease);
         var start = new ProcessStartInfo(Path.Combine(Repository, "scripts", "build-release-of"), [commit])
         {
             RedirectStandardOutput = true,

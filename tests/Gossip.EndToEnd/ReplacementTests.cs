@@ -26,8 +26,11 @@ public sealed class ReplacementTests
         """;
 
     [Fact]
-    public Task Exactly_as_many_pods_as_wanted_are_left_after_a_node_returns_with_replaced_ones_and_after_a_machine_is_lost() =>
-        FailOverAsync("sockets");
+    public Task Exactly_as_many_pods_as_wanted_are_left_after_a_node_returns_with_replaced_ones_and_after_a_machine_is_lost()
+    {
+        TestSystem.RequireLinux(TestSystem.ProcessPods);
+        return FailOverAsync("sockets");
+    }
 
     [Fact, SystemTest]
     public Task Pods_fail_over_with_the_Lidgren_transport() => FailOverAsync("lidgren");

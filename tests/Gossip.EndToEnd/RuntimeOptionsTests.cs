@@ -10,6 +10,7 @@ public sealed class RuntimeOptionsTests
     [Fact]
     public async Task Each_option_adds_its_runtime()
     {
+        TestSystem.RequireLinux(TestSystem.ProcessPods);
         var engine = new Uri($"unix://{Path.GetTempPath()}{Guid.NewGuid():N}.sock"); // A node also starts while its engine is down.
         var options = new GossipOptions { Keyring = Keyring.Generate(), Port = 0, RunProcesses = true, Docker = engine, Podman = engine };
         await using var node = new GossipNode(Options.Create(options));

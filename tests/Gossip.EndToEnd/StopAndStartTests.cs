@@ -8,6 +8,7 @@ namespace Gossip.EndToEnd;
 public sealed class StopAndStartTests
 {
     [Fact]
+    [SystemTest]
     public async Task A_node_that_serves_Ingresses_exits_with_0_and_keeps_its_resource_versions()
     {
         const string Maps = "api/v1/namespaces/default/configmaps";

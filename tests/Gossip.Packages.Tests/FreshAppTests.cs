@@ -59,12 +59,15 @@ public sealed class FreshAppTests(Workshop workshop)
     }
 
     [Fact]
-    public async Task An_app_keeps_its_own_SQLite()
+    public async Task An_app_keeps_its_own_SQLite_and_its_own_names()
     {
         var app = await workshop.NewAppAsync("console", "SqliteApp", """
             SQLitePCL.Batteries_V2.Init();
             Console.WriteLine(SQLitePCL.raw.sqlite3_libversion().utf8_to_string());
             """);
+        // An app without "using Gossip;" gets no global usings, so its own names stay unambiguous.
+        await File.WriteAllTextAsync(Path.Combine(app, "Own.cs"),
+            "using Own; class UsesOwn : IWorkload; namespace Own { interface IWorkload; }");
         await workshop.DotnetAsync(app, "add", "package", "SQLitePCLRaw.bundle_e_sqlite3", "--version", "3.0.3", "--no-restore");
         await workshop.DotnetAsync(app, "publish", "--nologo", "-v", "quiet", "-o", "out", Repository.NoAnalyzers);
 

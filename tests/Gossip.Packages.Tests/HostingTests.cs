@@ -19,13 +19,11 @@ public sealed class HostingTests(Workshop workshop)
     [Fact]
     public async Task Hosts_start_spread_stop_and_follow_their_code_with_the_packed_library()
     {
+        FullRun.Require(FullRun.Repeat);
         var app = await workshop.NewAppAsync("web", Name, "global using Xunit;");
         var sources = Suites.Concat(Helpers).Select(file => $"tests/{Name}/Hosting/{file}.cs")
-            .Concat(["src/Gossip.Cli/Demo/FreePorts.cs", "tests/Shared/SystemTestAttribute.cs"]);
+            .Concat(["src/Gossip.Cli/Demo/FreePorts.cs", .. Directory.GetFiles(Path.Combine(Repository.Root, "tests", "Shared"))]);
         foreach (var source in sources) File.Copy(Path.Combine(Repository.Root, source), Path.Combine(app, Path.GetFileName(source)));
-        // An app without "using Gossip;" gets no global usings, so its own names stay unambiguous.
-        await File.WriteAllTextAsync(Path.Combine(app, "Own.cs"),
-            "using Own; class UsesOwn : IWorkload; namespace Own { interface IWorkload; }");
         await workshop.DotnetAsync(app, "add", "package", "xunit.v3", "--version", VersionOf("xunit.v3"), "--no-restore");
         await workshop.DotnetAsync(app, "build", "--nologo", "-v", "quiet", "-o", "out", Repository.NoAnalyzers);
 

@@ -10,6 +10,7 @@ public sealed class NativeTests(Workshop workshop)
     [Fact]
     public async Task The_lines_of_the_readme_and_every_feature_compile_ahead_of_time_without_a_warning_and_run()
     {
+        FullRun.Require(FullRun.NativeHostApp);
         var app = await workshop.NewAppAsync("worker", "NativeApp", Readme.ConsoleProgram, "<PublishAot>true</PublishAot>");
         await Tour.AddToAsync(app);
         await JobsTour.AddToAsync(app);

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 
@@ -19,6 +20,7 @@ public sealed class ReleaseTests(Workshop workshop)
     [Fact]
     public async Task The_other_architecture_has_them_too_and_its_executable_simulates_alike()
     {
+        FullRun.Require(FullRun.NativeArm64);
         var other = await CheckAsync(!IsArm);
         var processor = IsArm ? "x86_64" : "aarch64";
         string[] sim = ["sim", "--nodes", "3", "--pods", "3", "--seeds", "1", "--json"];
@@ -57,15 +59,28 @@ public sealed class ReleaseTests(Workshop workshop)
     }
 
     [Fact]
-    public async Task The_executable_can_store_queue_items()
+    public async Task The_executable_can_store_queue_items() => AssertSqliteWorks(await DoctorAsync(workshop.Root, Executable(Runtime)));
+
+    [Fact]
+    public async Task The_executable_contains_the_pinned_runtime_or_that_of_a_newer_SDK()
+    {
+        var expected = new[] { Version.Parse(Repository.Property("EmbeddedRuntimeVersion")), Environment.Version }.Max();
+
+        Assert.Contains($".NET {expected} is inside this executable", await DoctorAsync(workshop.Root, Executable(Runtime)));
+
+        // Kestrel comes from a pack of its own. Each of the framework's assemblies names its version and its commit.
+        var bytes = await File.ReadAllTextAsync(Executable(Runtime), Encoding.Latin1);
+        Assert.Contains($"{expected}+", bytes, StringComparison.Ordinal);
+        Assert.True(expected == Environment.Version || !bytes.Contains($"{Environment.Version}+", StringComparison.Ordinal));
+    }
+
+    internal static Task<string> DoctorAsync(string directory, string gossip)
     {
         Assert.SkipUnless(Environment.IsPrivilegedProcess, "needs root, to hide the machine's network and engines from gossip doctor");
         // Exit code 1 is for the machine's other problems.
         const string Doctor = "mount -t tmpfs none /run && ip link set lo up && \"$0\" doctor --json || [ $? = 1 ]";
 
-        var report = await Command.RunAsync(workshop.Root, [], "unshare", "--net", "--mount", "sh", "-c", Doctor, Executable(Runtime));
-
-        AssertSqliteWorks(report);
+        return Command.RunAsync(directory, [], "unshare", "--net", "--mount", "sh", "-c", Doctor, gossip);
     }
 
     [Fact]

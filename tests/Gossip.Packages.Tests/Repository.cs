@@ -5,12 +5,15 @@ namespace Gossip.Packages.Tests;
 /// <summary>The folder that holds Gossip.sln.</summary>
 static class Repository
 {
-    /// <summary>Two thirds of the time of a build, and they looked at the same sources when this test was built.</summary>
+    /// <summary>They looked at the same sources when this test was built.</summary>
     public const string NoAnalyzers = "-p:RunAnalyzers=false";
 
     public static string Root { get; } = Find();
 
-    public static string Version => XDocument.Load(Path.Combine(Root, "Directory.Build.props")).Descendants("Version").Single().Value;
+    public static string Version => Property("Version");
+
+    public static string Property(string name) =>
+        XDocument.Load(Path.Combine(Root, "Directory.Build.props")).Descendants(name).Single().Value;
 
     static string Find()
     {

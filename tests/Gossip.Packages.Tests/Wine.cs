@@ -34,7 +34,8 @@ public sealed class Wine(Workshop workshop) : IAsyncLifetime
 
     /// <summary>Why Wine cannot run here, or null.</summary>
     public static string? Obstacle =>
-        !OperatingSystem.IsLinux() || !Environment.IsPrivilegedProcess ? "needs root on Linux for namespaces"
+        !FullRun.IsOn ? FullRun.Obstacle(FullRun.Wine)
+        : !OperatingSystem.IsLinux() || !Environment.IsPrivilegedProcess ? "needs root on Linux for namespaces"
         : RuntimeInformation.OSArchitecture != Architecture.X64 ? "Wine runs win-x64 programs only on x86-64"
         : Programs.FirstOrDefault(program => !Command.IsInstalled(program)) is { } missing ? $"{missing} is not installed"
         : null;

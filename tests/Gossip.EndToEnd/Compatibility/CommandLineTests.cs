@@ -43,7 +43,7 @@ public sealed class CommandLineTests
         Assert.Empty(ReleasedFacts.Lost(Facts(new("run") { Profile() }), Facts(new("run") { Profile(), new Option<string>("--name") })));
     }
 
-    static Command RootOf(string directory) =>
+    internal static Command RootOf(string directory) =>
         (Command)new BuildAssemblies(directory)["gossip"].GetType("Gossip.Cli.CommandLine")!.GetMethod("Root")!.Invoke(null, null)!;
 
     /// <param name="released">The same command in the release. What that required may have become optional.</param>

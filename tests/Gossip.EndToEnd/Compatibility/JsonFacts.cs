@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
@@ -8,20 +9,28 @@ namespace Gossip.EndToEnd.Compatibility;
 static partial class JsonFacts
 {
     /// <summary>Text that is not JSON is prose, and has no facts.</summary>
-    public static IEnumerable<string> Of(string subject, string text) =>
-        text.TrimStart() is ['{' or '[', ..] ? Of($"{subject} ", JsonNode.Parse(text)) : [];
-
-    static IEnumerable<string> Of(string path, JsonNode? node) => node switch
+    /// <param name="varies">The paths of which only the type is compared; null for those that vary between any two clusters.</param>
+    public static IEnumerable<string> Of(string subject, string text, Regex? varies = null)
     {
-        JsonObject fields => fields.SelectMany(field => Of($"{path}.{field.Key}", field.Value)),
-        JsonArray items => items.SelectMany(item => Of($"{path}[{NameOf(item)}]", item)),
+        if (text.TrimStart() is not ['{' or '[', ..]) return [];
+        List<string> facts = [];
+        var reader = new Utf8JsonReader(Encoding.UTF8.GetBytes(text), new JsonReaderOptions { AllowMultipleValues = true });
+        while (reader.Read()) facts.AddRange(Of($"{subject} ", JsonNode.Parse(ref reader), varies ?? Varies()));
+        return facts;
+    }
+
+    static IEnumerable<string> Of(string path, JsonNode? node, Regex varies) => node switch
+    {
+        JsonObject fields => fields.SelectMany(field => Of($"{path}.{field.Key}", field.Value, varies)),
+        JsonArray items => items.SelectMany(item => Of($"{path}[{NameOf(item)}]", item, varies)),
         null => [],
-        _ when Varies().IsMatch(path) || node.ToString() is "" => [$"{path} is a {node.GetValueKind()}"],
+        _ when varies.IsMatch(path) || node.ToString() is "" => [$"{path} is a {node.GetValueKind()}"],
         _ => [$"{path} is a {node.GetValueKind()}", $"{path} = {node.ToJsonString()}"],
     };
 
     static string NameOf(JsonNode? item) =>
-        item is JsonObject fields && (fields["metadata"]?["name"] ?? fields["name"] ?? fields["type"]) is { } name
+        item is JsonObject fields
+            && (fields["metadata"]?["name"] ?? fields["name"] ?? fields["type"] ?? fields["service"] ?? fields["check"]) is { } name
             && name.GetValueKind() == JsonValueKind.String ? name.ToString() : "";
 
     /// <summary>Fields that hold ids, times, addresses, versions, measurements or prose. Only their type is compared.</summary>

@@ -6,12 +6,10 @@ using Gossip.Volumes.Replication;
 
 namespace Gossip.EndToEnd.Compatibility;
 
-/// <summary>The volumes of a cluster of release 0.3.0, from its nodes' data directories and from its restic backup.</summary>
+/// <summary>The volumes of an earlier release's cluster, from its nodes' data directories and from its restic backup.</summary>
 [SystemTest]
 public sealed class StoredClusterTests : IAsyncDisposable
 {
-    const string Fixture = "release-0.3.0";
-
     static readonly string? Obstacle =
         ReplicaPrograms.Missing() is [_, ..] missing ? $"needs {string.Join(", ", missing)}" : BackupTools.Obstacle;
 
@@ -19,25 +17,27 @@ public sealed class StoredClusterTests : IAsyncDisposable
     readonly List<DataFixture> fixtures = [];
     readonly List<NodeProcess> nodes = [];
 
-    [Fact]
-    public async Task The_data_directories_have_the_volumes_and_the_replica_catches_up()
+    [Theory, InlineData("0.3.0"), InlineData("0.4.0")]
+    public async Task The_data_directories_have_the_volumes_and_the_replica_catches_up(string release)
     {
         Assert.SkipWhen(Obstacle is not null, Obstacle ?? "");
 
-        await StartAsync(("fixture", Open("cluster-fixture")), ("peer", Open("cluster-peer")));
+        await StartAsync(("fixture", Open(release, "cluster-fixture")), ("peer", Open(release, "cluster-peer")));
 
         await AssertContentsAsync();
+        if (release != "0.3.0") await AssertSleeperWakesAsync();
     }
 
-    [Fact]
-    public async Task The_restic_backup_restores_on_new_nodes()
+    [Theory, InlineData("0.3.0"), InlineData("0.4.0")]
+    public async Task The_restic_backup_restores_on_new_nodes(string release)
     {
         Assert.SkipWhen(Obstacle is not null, Obstacle ?? "");
         await StartAsync(("one", PathOf("one")), ("two", PathOf("two")));
 
-        await RunAsync("restore", "--repository", Open("restic"), "--password-file", PathOf("key"));
+        await RunAsync("restore", "--repository", Open(release, "restic"), "--password-file", PathOf("key"));
 
         await AssertContentsAsync();
+        if (release != "0.3.0") await AssertSleeperWakesAsync();
     }
 
     public async ValueTask DisposeAsync()
@@ -76,13 +76,24 @@ public sealed class StoredClusterTests : IAsyncDisposable
             expected => Assert.Contains(expected, hostApps));
     }
 
+    async Task AssertSleeperWakesAsync()
+    {
+        await LocalCluster.UntilAsync("the service sleeps", async () =>
+            (await nodes[0].GetAsync("apis/apps/v1/namespaces/default/deployments/sleeper"))["status"]!["conditions"]!.AsArray()
+            .Any(condition => $"{condition!["type"]} {condition["status"]}" == "Asleep True"));
+
+        // The node holds the request for longer than its client here would wait.
+        using var client = new HttpClient();
+        Assert.Contains("sleeper-", await client.GetStringAsync($"{Server}api/v1/namespaces/default/services/sleeper:80/proxy/"));
+    }
+
     string Server => $"{nodes[0].Api.BaseAddress}";
 
     string PathOf(string name) => Path.Combine(folder.FullName, name);
 
-    string Open(string archive)
+    string Open(string release, string archive)
     {
-        fixtures.Add(new DataFixture($"{Fixture}/{archive}.tar.gz"));
+        fixtures.Add(new DataFixture($"release-{release}/{archive}.tar.gz"));
         return fixtures[^1].Folder;
     }
 

@@ -7,7 +7,7 @@ namespace Gossip.EndToEnd.Compatibility;
 /// <remarks>It runs alone, because a starved node of release 0.3 is declared dead, and its pods rightly start again.</remarks>
 [SystemTest]
 [Collection(nameof(UpgradeDuringRolloutTests))]
-public sealed class UpgradeDuringRolloutTests : IAsyncLifetime
+public sealed class UpgradeDuringRolloutTests : IAsyncDisposable
 {
     const int Nodes = 3, MaxMixedRollouts = 12;
 
@@ -25,18 +25,19 @@ public sealed class UpgradeDuringRolloutTests : IAsyncLifetime
     LoggingWorkloads workloads = null!;
     int version;
 
-    public async ValueTask InitializeAsync()
+    async Task StartAsync(string commit)
     {
-        release = await Releases.DirectoryAsync(Releases.Latest);
+        release = await Releases.DirectoryAsync(commit);
         cluster = await LocalCluster.StartAsync(Nodes, _ => ["--oci", "off", "--process-isolation", "none"], release: release);
         workloads = new LoggingWorkloads(Path.Combine(cluster.Folder, "starts"));
     }
 
-    public ValueTask DisposeAsync() => cluster.DisposeAsync();
+    public ValueTask DisposeAsync() => cluster?.DisposeAsync() ?? default;
 
-    [Fact]
-    public async Task No_pod_runs_twice_or_restarts_on_the_way_up_or_back()
+    [Theory, InlineData(Releases.Third), InlineData(Releases.Latest)]
+    public async Task No_pod_runs_twice_or_restarts_on_the_way_up_or_back(string commit)
     {
+        await StartAsync(commit);
         await workloads.CreateAsync(cluster[0], [.. Unchanged, .. Rolling]);
         await workloads.UntilRunningAsync([.. Unchanged, .. Rolling], version);
         var unchanged = RunningUnchanged();

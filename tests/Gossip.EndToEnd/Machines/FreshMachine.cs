@@ -48,13 +48,13 @@ public sealed class FreshMachine : IAsyncDisposable
     readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("gossip-fresh-");
     readonly Process first;
 
-    FreshMachine(NetworkNamespace network)
+    FreshMachine(NetworkNamespace network, string build)
     {
         Network = network;
         string[] words =
         [
             "--mount", "--uts", "--pid", "--fork", "--kill-child", "--mount-proc",
-            "sh", "-ec", Boot, directory.FullName, GossipProgram.Directory,
+            "sh", "-ec", Boot, directory.FullName, build,
         ];
         first = Process.Start(network.Around(new ProcessStartInfo("unshare", words) { RedirectStandardOutput = true }))!;
     }
@@ -66,9 +66,10 @@ public sealed class FreshMachine : IAsyncDisposable
 
     string Init => File.ReadAllText($"/proc/{first.Id}/task/{first.Id}/children").Trim();
 
-    public static async Task<FreshMachine> StartAsync(NetworkNamespace network, bool hasSystemd = false)
+    /// <param name="release">The directory of an earlier release; null for this build.</param>
+    public static async Task<FreshMachine> StartAsync(NetworkNamespace network, bool hasSystemd = false, string? release = null)
     {
-        var machine = new FreshMachine(network);
+        var machine = new FreshMachine(network, release ?? GossipProgram.Directory);
         Assert.Equal("booted", await machine.first.StandardOutput.ReadLineAsync());
         if (hasSystemd)
             await machine.OkAsync($"mkdir -p /run/systemd/system /etc/systemd/system; cat >/run/bin/systemctl <<'END'\n{Systemctl}\nEND\n"

@@ -13,7 +13,7 @@ public sealed class ReplicatedRestoreTests
     public async Task A_volume_of_release_0_3_comes_back_with_all_its_files_and_the_size_that_it_had()
     {
         Assert.SkipWhen(Shop.Obstacle is not null, Shop.Obstacle ?? "");
-        await using var shop = await Shop.StartAsync(Path.Combine(await Releases.DirectoryAsync("b01c83d"), "gossip"));
+        await using var shop = await Shop.StartAsync(Path.Combine(await Releases.DirectoryAsync(Releases.Third), "gossip"));
         await ApplyAsync(shop, "16Mi");
         await Shop.UntilAsync("the pod has written its files", async () => await LogAsync(shop) == $"wrote {Files}");
         foreach (var machine in shop.Machines)

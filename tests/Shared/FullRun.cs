@@ -1,0 +1,25 @@
+namespace Gossip;
+
+/// <summary>
+/// Skips what only <c>.ci/run --full</c> runs, which sets GOSSIP_FULL. scripts/system-tests counts these skips by their reason.
+/// Every test of the product's own behaviour belongs in every run.
+/// </summary>
+static class FullRun
+{
+    public const string NativeArm64 = "the other architecture's native executable";
+    public const string NativeHostApp = "the Native AOT host app";
+    public const string Wine = "Wine";
+    public const string OldRelease = "a build of a release before the last";
+    public const string SecondVersion = "a second version of an engine or client";
+    public const string Repeat = "a repeat of the demo or of the hosting tests";
+
+    public static bool IsOn { get; } = Environment.GetEnvironmentVariable("GOSSIP_FULL") == "1";
+
+    /// <summary>The reason to skip; null in a full run.</summary>
+    public static string? Obstacle(string what) => IsOn ? null : $"only with GOSSIP_FULL=1: {what}";
+
+    public static void Require(string what)
+    {
+        if (Obstacle(what) is { } reason) Assert.Skip(reason);
+    }
+}
