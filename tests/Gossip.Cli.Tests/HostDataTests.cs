@@ -1,22 +1,24 @@
 using System.Collections.Concurrent;
 using Gossip.Fixtures;
 using Gossip.Node;
+using Gossip.Node.Instances;
 using Gossip.Node.Jobs;
 
 namespace Gossip.Cli.Tests;
 
-/// <summary>The queues, state and schedules of a host app of release 0.3.0, from its data directory and from its backup files.</summary>
+/// <summary>The queues, state, schedules and instances of an earlier host app, from its data directory and from its backup files.</summary>
 public sealed class HostDataTests
 {
     const int Backlog = 200;
 
     readonly ConcurrentQueue<string> ran = [];
     readonly ConcurrentDictionary<string, IDurableState> states = [];
+    readonly ConcurrentDictionary<string, string> seenByInstances = [];
 
-    [Fact]
-    public async Task The_data_directory_has_everything()
+    [Theory, InlineData("0.3.0", 2026), InlineData("0.4.0", 2027)]
+    public async Task The_data_directory_has_everything(string release, int year)
     {
-        using var data = new DataFixture("release-0.3.0/library.tar.gz");
+        using var data = new DataFixture($"release-{release}/library.tar.gz");
         Assert.True(File.Exists(data["queues.db"]));
         await using var node = await ServedNode.StartAsync(data, Declare);
         var jobs = new GossipJobs(node.Node);
@@ -24,21 +26,25 @@ public sealed class HostDataTests
         await AssertContentsAsync(jobs);
         Assert.Equal("42", (await jobs.FindAsync("divide", "done"))?.ResultJson);
         Assert.True((await jobs.GetQueueAsync("mail")).IsPaused);
-        Assert.Contains((await jobs.FindScheduleAsync("leap-day"))!.RecentRuns, run => run.ScheduledAt.Year == 2026);
+        Assert.Contains((await jobs.FindScheduleAsync("leap-day"))!.RecentRuns, run => run.ScheduledAt.Year == year);
+        if (release != "0.3.0") await AssertInstancesAsync(node, isAsleep: true);
     }
 
-    [Theory, InlineData("backup-2.json"), InlineData("backup.jsonl")]
-    public async Task A_backup_file_restores_everything(string file)
+    [Theory]
+    [InlineData("0.3.0", "backup-2.json"), InlineData("0.3.0", "backup.jsonl")]
+    [InlineData("0.4.0", "backup-2.json"), InlineData("0.4.0", "backup.jsonl")]
+    public async Task A_backup_file_restores_everything(string release, string file)
     {
         using var keys = new DataFixture("files");
         SecretFile.Replace(keys["key"], DataFixture.Key);
         await using var node = await ServedNode.StartAsync(configure: Declare);
         await ServedNode.UntilAsync(() => Task.FromResult(states.Count == 3));
 
-        var run = await node.RunAsync("restore", "--from", DataFixture.Original($"release-0.3.0/{file}"), "--key-file", keys["key"]);
+        var run = await node.RunAsync("restore", "--from", DataFixture.Original($"release-{release}/{file}"), "--key-file", keys["key"]);
 
         Assert.True(run.ExitCode == 0, run.Error);
         await AssertContentsAsync(new GossipJobs(node.Node));
+        if (release != "0.3.0") await AssertInstancesAsync(node, isAsleep: false);
         if (file == "backup.jsonl") return;
         var secret = await node.GetAsync("api/v1/namespaces/default/secrets/password");
         Assert.Equal("Y29ycmVjdCBob3JzZQ==", (string?)secret["data"]!["password"]);
@@ -49,12 +55,41 @@ public sealed class HostDataTests
         options.AddQueue<string>("backlog", (item, _, stop) => Task.Run(() => ran.Enqueue(item), stop), queue => queue.Concurrency = 1);
         options.AddSingleton("leader", (context, stop) => HoldAsync("leader", context.State, stop));
         options.AddShards("tenants", 2, (shard, stop) => HoldAsync($"{shard.Index}", shard.State, stop), set => set.Exclusive = true);
+        options.AddInstances<string>("camera", (url, context, stop) => ReportAsync(context.Key, url, stop));
+        options.AddInstances<int>(
+            "match",
+            async (_, context, stop) => await ReportAsync(context.Key, $"{await context.State.GetAsync<int>("goals", stop)}", stop),
+            match =>
+            {
+                match.Exclusive = true;
+                match.IdleTimeout = TimeSpan.FromSeconds(5);
+            });
+
+        Task ReportAsync(string key, string seen, CancellationToken stop)
+        {
+            seenByInstances[key] = seen;
+            return Task.Delay(Timeout.Infinite, stop);
+        }
 
         Task HoldAsync(string name, IDurableState state, CancellationToken stop)
         {
             states[name] = state;
             return Task.Delay(Timeout.Infinite, stop);
         }
+    }
+
+    async Task AssertInstancesAsync(ServedNode node, bool isAsleep)
+    {
+        var instances = new GossipInstances(node.Node);
+        var stored = Assert.Single(await instances.ListAsync("match").ToArrayAsync());
+        Assert.Equal("final", stored.Key);
+        if (isAsleep) Assert.Equal(InstanceState.Asleep, stored.State);
+
+        // A stopped instance has kept its state too.
+        await instances.StartAsync("match", "final", 0);
+        await instances.StartAsync("match", "stopped", 0);
+        await ServedNode.UntilAsync(() => Task.FromResult(seenByInstances.Count == 3));
+        Assert.Equal(("rtsp://door", "3", "1"), (seenByInstances["door/17"], seenByInstances["final"], seenByInstances["stopped"]));
     }
 
     async Task AssertContentsAsync(GossipJobs jobs)

@@ -22,6 +22,9 @@ sealed class ServedNode : IAsyncDisposable
 
     public GossipNode Node => node;
 
+    /// <summary>The clock of the commands that run against it.</summary>
+    public TimeProvider Time { get; set; } = TimeProvider.System;
+
     public Uri Url => server.Url;
 
     /// <param name="data">Null for an empty node.</param>
@@ -55,7 +58,7 @@ sealed class ServedNode : IAsyncDisposable
     {
         string[] options = [.. arguments.TakeWhile(argument => argument != "--")];
         string[] thisNode = options.Contains("--server") ? [] : ["--server", $"{server.Url}"];
-        return VerbRun.RunAsync(null, [.. options, .. thisNode, .. arguments[options.Length..]]);
+        return VerbRun.RunAsync(Time, null, [.. options, .. thisNode, .. arguments[options.Length..]]);
     }
 
     /// <summary>Each object that users stored, with its version.</summary>

@@ -20,7 +20,9 @@ sealed record VerbRun(int ExitCode, string Output, string Error)
     }
 
     /// <param name="server">What the environment names as the node to ask. Only for tests in <see cref="ChangesTheProcess"/>.</param>
-    public static async Task<VerbRun> RunAsync(string? server, params string[] args)
+    public static Task<VerbRun> RunAsync(string? server, params string[] args) => RunAsync(TimeProvider.System, server, args);
+
+    public static async Task<VerbRun> RunAsync(TimeProvider time, string? server, string[] args)
     {
         using StringWriter heard = new(), complained = new();
         StandardOutput.RouteTo(heard);
@@ -32,13 +34,16 @@ sealed record VerbRun(int ExitCode, string Output, string Error)
         }
         try
         {
-            return new VerbRun(await CommandLine.RunAsync(args), heard.ToString(), complained.ToString());
+            return new VerbRun(await CommandLine.RunAsync(args, time), TextOf(heard), TextOf(complained));
         }
         finally
         {
             if (server is not null) Environment.SetEnvironmentVariable(ServerOption.Variable, null);
         }
     }
+
+    /// <summary>With the same line ends on every system.</summary>
+    public static string TextOf(StringWriter written) => written.ToString().Replace(Environment.NewLine, "\n", StringComparison.Ordinal);
 
     /// <summary>A console that is no terminal, wide enough that nothing is cut.</summary>
     public static IAnsiConsole On(TextWriter writer)

@@ -51,7 +51,8 @@ public abstract class EngineFixture(string? obstacle, Func<string[], TestEngine>
 
 public sealed class DockerFixture() : EngineFixture(DockerEngine.Obstacle, machine => new DockerEngine(machine));
 
-public sealed class PodmanFixture() : EngineFixture(PodmanEngine.Obstacle, machine => new PodmanEngine(machine));
+public sealed class PodmanFixture()
+    : EngineFixture(FullRun.Obstacle(FullRun.SecondVersion) ?? PodmanEngine.Obstacle, machine => new PodmanEngine(machine));
 
 public sealed class CurrentPodmanFixture()
     : EngineFixture(PodmanEngine.CurrentObstacle, machine => new PodmanEngine(machine) { IsCurrent = true });

@@ -10,6 +10,7 @@ public sealed class AddProcessTests
     [Fact]
     public async Task A_declared_process_gets_its_arguments_and_variables_as_written()
     {
+        TestSystem.RequireLinux(TestSystem.ProcessPods);
         var directory = Directory.CreateTempSubdirectory("gossip-add-process-");
         var options = new GossipOptions { Name = "a", Keyring = Keyring.Generate(), Port = 0 };
         options.Runtimes.Add(ProcessRuntime.OnThisMachine(ProcessIsolation.None));
@@ -33,6 +34,7 @@ public sealed class AddProcessTests
     [Fact]
     public void An_empty_command_is_named_at_the_start()
     {
+        TestSystem.RequireLinux(TestSystem.ProcessPods);
         var options = new GossipOptions { Keyring = Keyring.Generate() }.AddProcess("writer", []);
 
         Assert.Equal(["Workloads: writer: the command is empty; name a program"],

@@ -16,6 +16,11 @@ namespace Gossip.Runtimes.Processes.Tests;
 [SystemTest]
 public class IsolatedRuntimeTests : ProcessRuntimeContract
 {
+    public IsolatedRuntimeTests()
+    {
+        if (this is not CurrentRuncTests) FullRun.Require(FullRun.SecondVersion);
+    }
+
     protected override ProcessIsolation Isolation => ProcessIsolation.Namespaces;
     protected override long? AnotherUser => 4711;
 

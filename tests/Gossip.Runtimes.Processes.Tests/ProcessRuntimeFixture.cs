@@ -14,6 +14,8 @@ public abstract class ProcessRuntimeFixture : PodPolicyContract
 {
     readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("gossip-pods-");
 
+    protected ProcessRuntimeFixture() => TestSystem.RequireLinux(TestSystem.ProcessPods);
+
     protected string Folder => folder.FullName;
     protected List<NodeNote> Notes { get; } = [];
     protected new ProcessRuntime Runtime => (ProcessRuntime)base.Runtime;

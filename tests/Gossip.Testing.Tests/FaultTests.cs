@@ -70,6 +70,7 @@ public class FaultTests
     }
 
     [Fact]
+    [SystemTest]
     public async Task Each_side_of_a_partition_keeps_the_count_until_it_heals()
     {
         await using var cluster = await StartAsync(copies: 3);

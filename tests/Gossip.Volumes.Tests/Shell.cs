@@ -11,6 +11,7 @@ sealed class Shell : IDisposable
 
     public string Run(string script)
     {
+        TestSystem.RequireLinux("GNU's tools");
         var start = new ProcessStartInfo("sh", ["-ec", script]) { WorkingDirectory = Root, RedirectStandardOutput = true };
         using var shell = Process.Start(start)!;
         var output = shell.StandardOutput.ReadToEnd();
@@ -27,5 +28,9 @@ sealed class Shell : IDisposable
         find . -type f -exec cksum {} + | LC_ALL=C sort
         """);
 
-    public void Dispose() => Run($"chmod -R u+rwX .; rm -rf '{Root}'");
+    public void Dispose()
+    {
+        if (OperatingSystem.IsLinux()) Run($"chmod -R u+rwX .; rm -rf '{Root}'");
+        else Directory.Delete(Root, recursive: true);
+    }
 }

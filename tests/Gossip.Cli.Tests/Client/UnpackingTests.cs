@@ -49,6 +49,7 @@ public sealed class UnpackingTests : IDisposable
     [Fact]
     public async Task A_link_that_is_there_already_is_not_followed()
     {
+        TestSystem.RequireUnix(TestSystem.Links);
         var outside = folder.CreateSubdirectory("outside").FullName;
         File.WriteAllText(Path.Combine(outside, "file"), "mine");
         Directory.CreateDirectory(Target);
@@ -112,7 +113,7 @@ public sealed class UnpackingTests : IDisposable
     }
 
     IEnumerable<string> Files() => Directory.EnumerateFiles(folder.FullName, "*", SearchOption.AllDirectories)
-        .Select(file => Path.GetRelativePath(Target, file)).Order(StringComparer.Ordinal);
+        .Select(file => Path.GetRelativePath(Target, file).Replace('\\', '/')).Order(StringComparer.Ordinal);
 
     static PaxTarEntry Text(string name, string text) =>
         new(TarEntryType.RegularFile, name) { DataStream = new MemoryStream(Encoding.UTF8.GetBytes(text)) };

@@ -84,7 +84,7 @@ public sealed class TablesTests
     {
         using var writer = new StringWriter();
         VerbRun.On(writer).Write(drawn);
-        var page = writer.ToString();
+        var page = VerbRun.TextOf(writer);
         Assert.Equal(times, page.Split(shown).Length - 1);
         Assert.DoesNotContain(page, letter => char.IsControl(letter) && letter != '\n');
     }

@@ -34,8 +34,11 @@ public sealed class SetupTests : IDisposable
     [InlineData("10.0.0.5:7373", "gossip", "gossip join 10.0.0.5")]
     [InlineData("10.0.0.5:7400", "blue", "gossip join 10.0.0.5:7400 --cluster=blue")]
     [InlineData("[fd00::5]:7373", "it's", "gossip join '[fd00::5]:7373' --cluster='it'\\''s'")]
-    public void The_join_line_can_be_pasted_into_a_shell(string address, string cluster, string line) =>
+    public void The_join_line_can_be_pasted_into_a_shell(string address, string cluster, string line)
+    {
+        TestSystem.RequireUnix("the quoting of sh");
         Assert.Equal(line, NodeSetup.JoinCommand(address, cluster));
+    }
 
     [Theory]
     [InlineData("--key", "SECRET")]
@@ -93,6 +96,7 @@ public sealed class SetupTests : IDisposable
     [Fact]
     public void Deleting_a_data_directory_follows_no_link()
     {
+        TestSystem.RequireUnix(TestSystem.Links);
         var outside = directory.CreateSubdirectory("outside");
         File.WriteAllText(Path.Combine(outside.FullName, "file"), "");
         Directory.CreateSymbolicLink(Path.Combine(Directory.CreateDirectory(Paths.DefaultData).FullName, "link"), outside.FullName);

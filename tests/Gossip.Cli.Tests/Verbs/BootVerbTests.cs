@@ -51,6 +51,7 @@ public sealed class BootVerbTests : IDisposable
     [InlineData("")]
     public async Task A_key_from_an_option_or_the_environment_goes_into_a_private_file(string line)
     {
+        TestSystem.RequireLinux("systemd units");
         var arguments = line.Replace("KEY", key, StringComparison.Ordinal).Split(' ', StringSplitOptions.RemoveEmptyEntries);
         if (line.Length == 0) Environment.SetEnvironmentVariable(ClusterKey.Variable, key);
 
@@ -93,6 +94,7 @@ public sealed class BootVerbTests : IDisposable
     [Fact]
     public void The_unit_has_the_variables_that_the_node_reads_but_not_the_key()
     {
+        TestSystem.RequireLinux("systemd units");
         var environment = new Dictionary<string, string>
         {
             ["PATH"] = ".:/opt/100% $x:/bin",

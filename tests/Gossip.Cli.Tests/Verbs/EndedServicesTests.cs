@@ -82,7 +82,9 @@ public sealed class EndedServicesTests : IAsyncLifetime
     [InlineData("fails", "ports: ['8000:80']", "ended with exit code 3")]
     public async Task A_failure_ends_the_wait_with_the_last_log_lines(string service, string keys, string cause)
     {
-        var run = await ApplyAsync($"services:\n  {service}: {{ image: app, {keys} }}", "--wait");
+        node.Time = new HurriedTime();
+
+        var run = await ApplyAsync($"services:\n  {service}: {{ image: app, {keys} }}", "--wait", "--timeout", "1h");
 
         Assert.Equal(1, run.ExitCode);
         Assert.Matches($"the application has failed.*\n.*/shop/{service}: {cause}.*\n  last log lines of {service} in ", run.Error);

@@ -59,7 +59,8 @@ public sealed class KubeconfigVerbTests : IDisposable
         var key = await KeyAsync();
         Assert.Equal("https://other:6443", Kubeconfig.CurrentServer);
 
-        Assert.Equal(0, (await VerbRun.RunAsync(null, "kubeconfig", "--key-file", key, "--merge")).ExitCode);
+        var merged = await VerbRun.RunAsync(null, "kubeconfig", "--key-file", key, "--merge");
+        Assert.True(merged.ExitCode == 0, merged.Error);
 
         var text = await File.ReadAllTextAsync(In("config"), TestContext.Current.CancellationToken);
         Assert.Contains("insecure-skip-tls-verify: true", text, StringComparison.Ordinal);
@@ -76,6 +77,7 @@ public sealed class KubeconfigVerbTests : IDisposable
     public async Task Certificate_files_are_found_beside_the_kubeconfig()
     {
         var made = await VerbRun.RunAsync(null, "kubeconfig", "--key-file", await KeyAsync(), "--user", "ann");
+        Assert.True(made.ExitCode == 0, made.Error);
         var config = KubernetesClientConfiguration.BuildConfigFromConfigFile(new MemoryStream(Encoding.UTF8.GetBytes(made.Output)));
         File.WriteAllText(In("ca.crt"), config.SslCaCerts.ExportCertificatePems());
         File.WriteAllBytes(In("ann.crt"), Convert.FromBase64String(config.ClientCertificateData));
@@ -90,6 +92,7 @@ public sealed class KubeconfigVerbTests : IDisposable
     [Fact]
     public void A_credential_plugin_gives_the_token()
     {
+        TestSystem.RequireUnix("sh");
         File.WriteAllText(In("plugin"), """
             case $KUBERNETES_EXEC_INFO in *'"kind":"ExecCredential"'*) echo "{\"status\": {\"token\": \"$1-$WHO\"}}" ;; esac
             """);
@@ -102,8 +105,11 @@ public sealed class KubeconfigVerbTests : IDisposable
     [InlineData("client-certificate-data: '!'", "Base-64")]
     [InlineData("exec: {command: sh, args: [-c, 'exit 3']}", "'sh' failed with exit code 3")]
     [InlineData("exec: {command: sh, args: [-c, 'echo {}']}", "no token and no certificate")]
-    public void Credentials_that_cannot_be_read_are_an_error(string user, string cause) =>
+    public void Credentials_that_cannot_be_read_are_an_error(string user, string cause)
+    {
+        if (user.StartsWith("exec", StringComparison.Ordinal)) TestSystem.RequireUnix("sh");
         Assert.Contains(cause, Assert.Throws<CliFailure>(() => Access("", user)).Message, StringComparison.Ordinal);
+    }
 
     KubeconfigAccess Access(string cluster, string user)
     {
@@ -121,7 +127,8 @@ public sealed class KubeconfigVerbTests : IDisposable
         await File.WriteAllTextAsync(In("config"), "", TestContext.Current.CancellationToken);
         var key = await KeyAsync();
         await VerbRun.RunAsync(null, "kubeconfig", "--key-file", key, "--merge", "--context", "other", "--server", "https://other:1");
-        await VerbRun.RunAsync(null, "kubeconfig", "--key-file", key, "--merge");
+        var merged = await VerbRun.RunAsync(null, "kubeconfig", "--key-file", key, "--merge");
+        Assert.True(merged.ExitCode == 0, merged.Error);
 
         await VerbRun.RunAsync(null, "kubeconfig", "--key-file", key, "--remove", "--server", "https://elsewhere:1");
         Assert.Equal("https://127.0.0.1:8080", Kubeconfig.CurrentServer);

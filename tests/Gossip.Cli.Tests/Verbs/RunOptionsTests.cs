@@ -203,6 +203,7 @@ public sealed class RunOptionsTests : IDisposable
     [Fact]
     public void A_node_runs_processes_and_asks_a_Docker_Engine_only_where_one_is()
     {
+        TestSystem.RequireLinux(TestSystem.ProcessPods);
         Assert.Equal("process none", Runtimes(Read("--docker", "none", "--process-isolation", "none", "--oci", "off")));
         Assert.Equal(File.Exists("/var/run/docker.sock"), Runtimes(Read()).StartsWith("docker ", StringComparison.Ordinal));
         var all = Runtimes(Read("--docker", "tcp://a:1", "--podman", "tcp://b:1"));

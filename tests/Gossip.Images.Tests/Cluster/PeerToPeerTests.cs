@@ -11,6 +11,8 @@ public sealed class PeerToPeerTests
 
     static Digest Layer => Image.Layers[0].Descriptor.Digest;
 
+    public PeerToPeerTests() => TestSystem.RequireLinux("unpacking images");
+
     [Fact]
     public async Task Ten_nodes_that_start_one_image_cost_the_registry_each_blob_once()
     {

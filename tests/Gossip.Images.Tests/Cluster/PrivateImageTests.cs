@@ -12,6 +12,8 @@ public sealed class PrivateImageTests
 
     static readonly BuiltImage Image = BuiltImage.Of(BuiltLayer.Random(1000));
 
+    public PrivateImageTests() => TestSystem.RequireLinux("unpacking images");
+
     [Fact]
     public async Task A_stored_image_is_given_only_to_pods_whose_credentials_could_pull_it()
     {

@@ -10,6 +10,8 @@ public sealed class PushedImageTests
 
     static readonly BuiltImage Image = BuiltImage.Of(BuiltLayer.Random(300_000, 1), BuiltLayer.Random(100, 2));
 
+    public PushedImageTests() => TestSystem.RequireLinux("unpacking images");
+
     [Fact]
     public async Task A_push_returns_when_two_nodes_hold_it_and_any_node_runs_it()
     {

@@ -10,6 +10,8 @@ public sealed class RolloutDigestTests
     static Task DeployAsync(ImageCluster cluster, string image, int replicas, int revision = 1) => cluster.WriteAsync(
         DeploymentKind.Kind, "web", $$"""{"spec.replicas": {{replicas}}, {{ImageCluster.Template(image, revision)}} }""");
 
+    public RolloutDigestTests() => TestSystem.RequireLinux("unpacking images");
+
     [Fact]
     public async Task Replicas_agree_although_the_tag_moves_with_every_request()
     {

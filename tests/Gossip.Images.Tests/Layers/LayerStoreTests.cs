@@ -7,6 +7,8 @@ public sealed class LayerStoreTests : IDisposable
 {
     readonly TestStore store = new();
 
+    public LayerStoreTests() => TestSystem.RequireLinux("unpacking images");
+
     public void Dispose() => store.Dispose();
 
     [Fact]

@@ -14,14 +14,31 @@ public class ConformanceTests
 {
     static readonly string[] Versions = ["1.20", "1.27", "1.32", "1.35"];
 
+    static string Page => Path.Combine(Root(), "docs", "reference", "conformance.md");
+
+    [Fact]
+    public async Task The_kubectl_of_the_served_version_fails_only_where_the_table_says()
+    {
+        const string Version = "1.32";
+        Assert.SkipUnless(Kubectl.Has($"kubectl-{Version}"), $"kubectl-{Version} is not on the PATH: .ci/clients fetches it");
+        var rows = File.ReadLines(Page).SkipWhile(line => !line.StartsWith("| kubectl |", StringComparison.Ordinal))
+            .Select(line => line[2..].Split(" | "));
+        var listed = rows.Where(cells => cells.ElementAtOrDefault(1 + Versions.IndexOf(Version)) == "N").Select(cells => cells[0]);
+
+        var outcome = await TryAsync(Version);
+
+        TestContext.Current.TestOutputHelper?.WriteLine(string.Join('\n', outcome.Where(wrong => wrong != "")));
+        Assert.Equal(listed, Objects.Behaviours.Concat(Pods.Behaviours).Where((_, at) => outcome[at] != "").Select(one => one.Does));
+    }
+
     [Fact]
     public async Task The_table_says_what_each_kubectl_does()
     {
+        FullRun.Require(FullRun.SecondVersion);
         foreach (var version in Versions)
             Assert.SkipUnless(Kubectl.Has($"kubectl-{version}"), $"kubectl-{version} is not on the PATH: .ci/clients fetches it");
         var outcomes = await Task.WhenAll(Versions.Select(TryAsync));
-        var path = Path.Combine(Root(), "docs", "reference", "conformance.md");
-        var page = await File.ReadAllTextAsync(path);
+        var page = await File.ReadAllTextAsync(Page);
         var table = new StringBuilder(page[..page.IndexOf("\n| kubectl |", StringComparison.Ordinal)]);
         table.Append($"\n| kubectl | {string.Join(" | ", Versions)} | Note |\n|---|{string.Concat(Versions.Select(_ => "---|"))}---|\n");
         Behaviour[] all = [.. Objects.Behaviours, .. Pods.Behaviours];
@@ -33,11 +50,11 @@ public class ConformanceTests
             else table.Append($"| {all[i].Does} | {string.Join(" | ", marks)} | {all[i].Note} |\n");
         }
         table.Append($"| {working} other uses, from apply to drain |{string.Concat(Versions.Select(_ => " Y |"))} |\n");
-        if (Environment.GetEnvironmentVariable("GOSSIP_WRITE_DOCS") == "1") await File.WriteAllTextAsync(path, table.ToString());
+        if (Environment.GetEnvironmentVariable("GOSSIP_WRITE_DOCS") == "1") await File.WriteAllTextAsync(Page, table.ToString());
         var failed = string.Join('\n', outcomes.SelectMany(outcome => outcome).Where(one => one is { Length: > 0 }));
         TestContext.Current.TestOutputHelper?.WriteLine(failed);
         Assert.True(
-            await File.ReadAllTextAsync(path) == table.ToString(), $"conformance.md says something else. What failed:\n{failed}");
+            await File.ReadAllTextAsync(Page) == table.ToString(), $"conformance.md says something else. What failed:\n{failed}");
     }
 
     /// <summary>For each behaviour nothing, or what went wrong; null when this version has no such verb.</summary>

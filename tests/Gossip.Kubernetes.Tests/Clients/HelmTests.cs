@@ -38,6 +38,7 @@ public class HelmTests
     [Theory, InlineData("helm-3"), InlineData("helm-4")]
     public async Task A_release_with_hooks_and_kinds_of_its_own_lives_its_life_at_any_node(string program)
     {
+        if (program != "helm-3") FullRun.Require(FullRun.SecondVersion);
         using var helm = new Helm(program);
         await using var cluster = await RealCluster.StartAsync(3, runtime => runtime.Exec = (_, _, _) => Task.FromResult(0));
         var turn = 0;

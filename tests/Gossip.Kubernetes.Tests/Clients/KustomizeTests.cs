@@ -54,6 +54,7 @@ public sealed class KustomizeTests
     [InlineData("kubectl-1.35")]
     public async Task An_overlay_is_applied_over_its_base_and_again_without_a_change(string program)
     {
+        if (program != "kubectl-1.32") FullRun.Require(FullRun.SecondVersion);
         Assert.SkipUnless(Kubectl.Has(program), $"{program} is not on the PATH: .ci/clients fetches it");
         await using var served = await ServedCluster.StartAsync(new FakeCluster().WithNode("n1", "containers"));
         using var kubectl = new Kubectl(served.Http.BaseAddress!, program);

@@ -55,6 +55,7 @@ sealed class IngressRig(ServedCluster served) : IAsyncDisposable
 
     async Task ListenAsync(string name, int replicas, Func<string, Stream, Task> serve)
     {
+        TestSystem.RequireLinux(TestSystem.LoopbackRange);
         var port = 0;
         for (var i = 1; i <= replicas; i++)
         {

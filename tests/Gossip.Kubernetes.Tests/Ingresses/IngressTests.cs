@@ -54,6 +54,7 @@ public sealed class IngressTests : IAsyncLifetime
     /// <summary>Answers each request with its own head.</summary>
     int Listen(string address, int port = 0)
     {
+        TestSystem.RequireLinux(TestSystem.LoopbackRange);
         var listener = new TcpListener(IPAddress.Parse(address), port);
         listener.Start();
         pods.Add(listener);

@@ -85,6 +85,7 @@ public sealed class PassThroughTests : IAsyncLifetime
     [Theory, InlineData("GRPC"), InlineData("GRPCS")]
     public async Task A_pod_that_speaks_HTTP_2_gets_a_large_body_and_its_trailers_arrive(string protocol)
     {
+        TestSystem.RequireLinux(TestSystem.LoopbackRange);
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         using var certificate = new CertificateRequest("CN=shop.test", key, HashAlgorithmName.SHA256)
             .CreateSelfSigned(DateTimeOffset.UtcNow.AddHours(-1), DateTimeOffset.UtcNow.AddHours(1));

@@ -39,7 +39,8 @@ public sealed class ComposeBuildTests
         Assert.Equal(
             [
                 "--build-context=lib=/lib", "--build-arg=A=$(reboot); \"x\", y", "--build-arg=FROM_ENV=hush", "--add-host=db:10.0.0.1",
-                "--label=team=--push", "--no-cache", "--ssh=default", "--target=final", "--file=/app/-src/docker/Web",
+                "--label=team=--push", "--no-cache", "--ssh=default", "--target=final",
+                $"--file=/app/-src{Path.DirectorySeparatorChar}docker/Web",
                 "--platform=linux/arm64", "--secret=id=key,src=/app/key.pem", "--secret=id=npm,env=GOSSIP_BUILD_SECRET_0",
             ],
             build.Options);

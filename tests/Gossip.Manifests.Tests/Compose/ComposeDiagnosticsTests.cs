@@ -142,6 +142,7 @@ public class ComposeDiagnosticsTests
     [Fact]
     public void A_link_in_a_mounted_directory_is_not_followed()
     {
+        TestSystem.RequireUnix(TestSystem.Links);
         var directory = Directory.CreateTempSubdirectory("gossip-compose-");
         try
         {

@@ -128,6 +128,7 @@ public sealed class UnitConverterTests
     [Fact]
     public void A_timer_and_its_service_are_one_application_in_either_order()
     {
+        TestSystem.RequireUnix("time zone names without ICU");
         var (service, timer) =
             (("db.service", Minimal), ("night.timer", "[Timer]\nOnCalendar=Sat,Sun 2:30 Europe/Berlin\nUnit=db.service"));
         var together = Convert(service, timer);

@@ -16,6 +16,7 @@ public sealed class NameServerTests : IDisposable
 
     public NameServerTests()
     {
+        TestSystem.RequireLinux(TestSystem.LoopbackRange);
         // An address of its own. A port of 127.0.0.1 that is free for UDP may be that of somebody's TCP connection.
         at = new IPEndPoint(new IPAddress([127, 53, (byte)Random.Shared.Next(256), (byte)Random.Shared.Next(1, 255)]), 1053);
         server = new NameServer(at, () => []);

@@ -19,6 +19,7 @@ public sealed class SpecificationTests : IDisposable
 
     public SpecificationTests()
     {
+        TestSystem.RequireLinux(TestSystem.LoopbackRange);
         var at = new IPEndPoint(new IPAddress([127, 54, (byte)Random.Shared.Next(256), (byte)Random.Shared.Next(1, 255)]), 1053);
         server = new NameServer(at, () => []);
         client = new DnsClient([at.Address], [new UdpClientTransport(at.Port), new TcpClientTransport(at.Port)], true, 20_000);

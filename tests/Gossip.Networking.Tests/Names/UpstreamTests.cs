@@ -14,6 +14,8 @@ public sealed class UpstreamTests
 {
     static readonly DnsQuestion Question = new(DomainName.Parse("web.default.svc.cluster.local"), RecordType.A, RecordClass.INet);
 
+    public UpstreamTests() => TestSystem.RequireLinux(TestSystem.LoopbackRange);
+
     [Fact]
     public async Task A_silent_server_is_skipped_and_then_no_longer_queried_first()
     {

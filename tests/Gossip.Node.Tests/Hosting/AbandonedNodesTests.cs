@@ -15,6 +15,8 @@ public sealed class AbandonedNodesTests : IDisposable
 
     string Parent => Path.Combine(above.FullName, "gossip-of-user");
 
+    public AbandonedNodesTests() => TestSystem.RequireUnix("taking over the directories of dead nodes");
+
     public void Dispose() => above.Delete(recursive: true);
 
     Task EndAsync(params IReadOnlyList<IPodRuntime> runtimes) => new AbandonedNodes(

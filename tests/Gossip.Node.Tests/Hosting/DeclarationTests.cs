@@ -110,7 +110,10 @@ public sealed class DeclarationTests
         await cluster.StopAsync("b");
         await cluster.StopAsync("c");
         await cluster.Log.AwaitAsync(line => line.Text == "workload postman: no host registers it any more, so it is removed");
-        Assert.Equal(["mailer", "stays"], (await cluster["a"].LookAsync()).Objects
+        // The line may be from the other host.
+        var view = await TestCluster.UntilAsync(
+            cluster["a"], seen => !seen.Objects.Any(held => held is { Name.Name: "postman", Deleting: false }));
+        Assert.Equal(["mailer", "stays"], view.Objects
             .Where(held => held.Name.Kind == "Deployment" && !held.Deleting).Select(held => held.Name.Name).Order(StringComparer.Ordinal));
     }
 

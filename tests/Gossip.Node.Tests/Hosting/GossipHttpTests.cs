@@ -18,6 +18,7 @@ public sealed class GossipHttpTests
     [Fact]
     public async Task A_host_app_calls_the_copies_of_a_workload_and_the_pods_of_a_service_by_name()
     {
+        TestSystem.RequireLinux(TestSystem.LoopbackRange);
         await using var cluster = new TestCluster();
         var port = FreePorts.Take();
         using var listening = new SemaphoreSlim(0);

@@ -28,6 +28,7 @@ public sealed class TemporaryFolderTests : IDisposable
     [Fact]
     public void Only_the_folder_of_a_node_that_is_gone_is_taken_and_only_once()
     {
+        TestSystem.RequireUnix("taking over the directories of dead nodes");
         using var living = TemporaryFolder.Create(Parent, "living");
         var dead = TemporaryFolder.Create(Parent, "dead");
         File.WriteAllText(Path.Combine(dead.Path, "data"), "x");
@@ -45,6 +46,7 @@ public sealed class TemporaryFolderTests : IDisposable
     [Fact]
     public void One_that_is_not_finished_with_is_found_by_the_next()
     {
+        TestSystem.RequireUnix("taking over the directories of dead nodes");
         TemporaryFolder.Create(Parent, "dead").Dispose();
         foreach (var taken in TemporaryFolder.TakeAbandoned(Parent)) taken.Dispose();
         Assert.Equal("dead", Assert.Single(TemporaryFolder.TakeAbandoned(Parent)).Node);
@@ -53,6 +55,7 @@ public sealed class TemporaryFolderTests : IDisposable
     [Fact]
     public void What_a_node_left_that_died_before_it_wrote_its_name_is_found()
     {
+        TestSystem.RequireUnix("taking over the directories of dead nodes");
         var path = Directory.CreateDirectory(Path.Combine(Parent, "0001")).FullName;
         var taken = Assert.Single(TemporaryFolder.TakeAbandoned(Parent));
         Assert.Equal((path, ""), (taken.Path, taken.Node));
@@ -63,6 +66,7 @@ public sealed class TemporaryFolderTests : IDisposable
     [Fact]
     public async Task What_the_node_starts_does_not_hold_its_lock()
     {
+        TestSystem.RequireUnix("taking over the directories of dead nodes");
         var folder = TemporaryFolder.Create(Parent, "dead");
         using var pod = Process.Start("sleep", "60");
         folder.Dispose();
@@ -78,6 +82,7 @@ public sealed class TemporaryFolderTests : IDisposable
     [Fact]
     public async Task Starts_and_cleaners_side_by_side_never_take_what_lives()
     {
+        TestSystem.RequireUnix("taking over the directories of dead nodes");
         var living = new ConcurrentDictionary<string, bool>(StringComparer.Ordinal);
         var stolen = new ConcurrentQueue<string>();
         using var done = new CancellationTokenSource();
@@ -135,6 +140,7 @@ public sealed class TemporaryFolderTests : IDisposable
     [Fact]
     public void What_another_user_may_have_put_there_is_refused()
     {
+        TestSystem.RequireUnix(TestSystem.Links);
         var elsewhere = above.CreateSubdirectory("elsewhere").FullName;
         Directory.CreateDirectory(Path.Combine(elsewhere, "0001"));
         Directory.CreateSymbolicLink(Parent, elsewhere);

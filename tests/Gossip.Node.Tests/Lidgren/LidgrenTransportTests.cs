@@ -35,6 +35,7 @@ public sealed class LidgrenTransportTests : TransportContract
     [Fact]
     public async Task A_seed_probe_tells_a_node_from_a_closed_port_and_from_the_other_transport()
     {
+        TestSystem.RequireLinux("reports of closed UDP ports");
         await using var sockets = new SocketTransport(new IPEndPoint(IPAddress.Loopback, 0), null, "home", Keyring);
         await using var seed = (NetworkTransport)Create(Keyring);
         seed.SessionHandler = async (_, _, stop) =>

@@ -180,6 +180,7 @@ public sealed class FileStoreTests : StoreContract, IDisposable
     [Fact]
     public void After_a_clean_end_a_damaged_last_record_is_no_torn_end()
     {
+        TestSystem.RequireLinux("telling a clean end from a copy of it");
         CloseCleanly("a", "b");
         Flip(Log, ^1); // in place: it stays the same file
         var contents = Reopen();

@@ -28,7 +28,7 @@ public sealed class SealedStoreTests : IDisposable
         var contents = again.Open();
         Assert.Equal("first secret", Encoding.UTF8.GetString(contents.Snapshot!.Value.Span));
         Assert.Equal("second secret", Encoding.UTF8.GetString(Assert.Single(contents.Records).Span));
-        Assert.True(contents.IsClean);
+        Assert.Equal(OperatingSystem.IsLinux(), contents.IsClean); // elsewhere a copy cannot be told from its original
         Assert.Empty(contents.Damage);
     }
 

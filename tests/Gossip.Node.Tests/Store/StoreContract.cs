@@ -47,6 +47,7 @@ public abstract class StoreContract
     [Fact]
     public void Only_a_clean_end_is_clean_and_only_once()
     {
+        TestSystem.RequireLinux("telling a clean end from a copy of it");
         using (var store = Create())
         {
             store.Open();
@@ -108,6 +109,7 @@ public abstract class StoreContract
     [Fact]
     public void A_clean_end_after_a_snapshot_is_clean()
     {
+        TestSystem.RequireLinux("telling a clean end from a copy of it");
         using (var store = Create())
         {
             store.Open();

@@ -12,7 +12,10 @@ static class Stored
     {
         var snapshot = File.Exists(Path.Combine(folder, "snapshot")) ? File.ReadAllBytes(Path.Combine(folder, "snapshot")) : null;
         var card = FolderCard.Read(folder)!.ToStoreCard();
-        var files = new StoreFiles(snapshot, File.ReadAllBytes(Path.Combine(folder, "log")), card, null);
+        using var log = new FileStream(Path.Combine(folder, "log"), FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+        using var bytes = new MemoryStream();
+        log.CopyTo(bytes);
+        var files = new StoreFiles(snapshot, bytes.ToArray(), card, null);
         using var seal = FolderSeal.Find(folder, keyring)!;
         return seal.Open(StoreReading.Of(files, card.Owner).Contents).Records;
     }

@@ -196,7 +196,8 @@ public class SessionTests : SessionFixture
     {
         await B.DisposeAsync();
         Assert.Equal(
-            $"node b at {B.Address}: Connection refused", (await Assert.ThrowsAsync<PodAccessException>(() => ExecAsync(Quiet()))).Message);
+            $"node b at {B.Address}: {new SocketException((int)SocketError.ConnectionRefused).Message}",
+            (await Assert.ThrowsAsync<PodAccessException>(() => ExecAsync(Quiet()))).Message);
     }
 
     [Fact]

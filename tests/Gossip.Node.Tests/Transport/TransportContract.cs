@@ -108,6 +108,7 @@ public abstract class TransportContract : IAsyncLifetime
     [Fact]
     public async Task A_frame_to_nobody_fails_as_refused()
     {
+        TestSystem.RequireLinux("prompt reports of closed ports");
         var nobody = await NobodyAsync();
         A.SendFrame(nobody, Bytes(10));
         Assert.Equal((nobody, StreamFailure.Refused), await AtA.FailureAsync());

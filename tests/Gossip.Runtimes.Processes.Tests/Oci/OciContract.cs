@@ -12,11 +12,13 @@ namespace Gossip.Runtimes.Processes.Tests.Oci;
 /// <summary>The runtime contract over images, with a data directory of the test's own.</summary>
 public abstract class OciContract : PodPolicyContract
 {
-    readonly DirectoryInfo data = Directory.CreateTempSubdirectory("gossip-oci-");
+    readonly DirectoryInfo data;
 
     protected OciContract()
     {
+        if (this is not OciCurrentRuncTests) FullRun.Require(FullRun.SecondVersion);
         Assert.SkipUnless(Environment.IsPrivilegedProcess && File.Exists(Runc), $"needs root and {Runc}: run scripts/install-test-tools");
+        data = Directory.CreateTempSubdirectory("gossip-oci-");
         Images = new DirectoryImages($"{Data}/layers");
     }
 

@@ -13,6 +13,8 @@ public sealed class PodVolumesTests : IDisposable
     PodPolicy policy = PodPolicy.Default;
     PodFolder Folder => new(Path.Combine(root, "pod"));
 
+    public PodVolumesTests() => TestSystem.RequireLinux("pods' volumes");
+
     public void Dispose()
     {
         if (Directory.Exists(Folder.Path)) Folder.Delete(note => Assert.Fail(note.Detail));

@@ -39,6 +39,7 @@ public class JobTests
     [Theory, InlineData("2026-03-29T00:25Z", 0), InlineData("2026-10-25T00:25Z", 2)]
     public void A_night_on_which_clocks_change_has_the_ticks_of_its_clock_though_nodes_are_a_minute_apart(string begin, int ticks)
     {
+        TestSystem.RequireUnix("time zone names without ICU");
         var cluster = Scheduled(begin, ("spec.timeZone", "\"Europe/Berlin\"")).StepWallClock(1, 60.Seconds());
         Assert.Equal(ticks, cluster.For(TimeSpan.FromMinutes(70)).ExpectJobsDone().Sometimes("a schedule makes a job"));
     }

@@ -24,6 +24,7 @@ public class SleepTests
     }
 
     [Fact]
+    [SystemTest]
     public void Under_all_faults_calls_are_served_and_idle_workloads_sleep()
     {
         var report = SimulationRun.Run(new SimOptions(4, 4, Seeds: 2) { Sleep = true }, cancel: TestContext.Current.CancellationToken);

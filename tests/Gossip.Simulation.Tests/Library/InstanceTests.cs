@@ -5,6 +5,7 @@ namespace Gossip.Simulation.Tests;
 public class InstanceTests
 {
     [Fact]
+    [SystemTest]
     public void Requests_are_served_and_only_idle_instances_sleep()
     {
         for (var seed = 1UL; seed <= ulong.Parse(Environment.GetEnvironmentVariable("GOSSIP_SEEDS") ?? "4"); seed++)

@@ -6,6 +6,7 @@ public sealed class QueueScenarioTests
 {
     /// <summary>One seed of each fault level.</summary>
     [Fact]
+    [SystemTest]
     public void Queues_keep_their_promises_under_deploys_crashes_and_partitions() => Run(1, 3);
 
     [Fact]

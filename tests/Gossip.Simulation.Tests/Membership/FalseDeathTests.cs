@@ -12,6 +12,7 @@ public class FalseDeathTests
     [InlineData(nameof(Anomaly.Deaf), 15, 10)]
     [InlineData(nameof(Anomaly.IngressLoss), 40, 0)]
     [InlineData(nameof(Anomaly.EgressLoss), 40, 0)]
+    [SystemTest]
     public void No_healthy_member_is_declared_dead(string kind, double seconds, double between)
     {
         Outcome Of(BaselineOptions? baseline) => new Anomalies(baseline, Nodes: 20, Faulty: 4, Enum.Parse<Anomaly>(kind), Seed: 1)

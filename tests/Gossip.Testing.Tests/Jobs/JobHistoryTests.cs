@@ -122,6 +122,7 @@ public sealed class JobHistoryTests : JobTest
     }
 
     [Fact]
+    [SystemTest]
     public async Task Retries_can_last_a_day()
     {
         await StartAsync((_, _, _) => throw new IOException("down"), queue => queue.RetryFor(TimeSpan.FromDays(1)));

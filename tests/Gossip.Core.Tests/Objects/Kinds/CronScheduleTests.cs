@@ -51,6 +51,9 @@ public class CronScheduleTests
     [InlineData("Europe/Berlin", "30 2 * * *", "2026-03-28T12:00", "03-30T00:30")]
     [InlineData("Europe/Berlin", "0 0 * * 1", "2026-03-28T22:30", "03-29T22:00")]
     [InlineData("Asia/Kathmandu", "0 0 2 * *", "2026-06-01T00:00", "06-01T18:15")]
-    public void Ticks_follow_the_local_clock(string zone, string schedule, string from, string ticks) =>
+    public void Ticks_follow_the_local_clock(string zone, string schedule, string from, string ticks)
+    {
+        TestSystem.RequireUnix("time zone names without ICU");
         Assert.Equal(ticks, Ticks(Read(schedule, zone)!, At(from), ticks.Split(' ').Length));
+    }
 }

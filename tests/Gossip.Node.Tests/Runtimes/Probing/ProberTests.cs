@@ -107,7 +107,7 @@ public sealed class ProberTests : IAsyncDisposable
         listener.Dispose();
         foreach (PodAction action in (PodAction[])[
             new TcpSocketAction("", port), new HttpGetAction(false, "", port, "/", []), new GrpcAction(port, "")])
-            Assert.Equal(new Outcome(false, "Connection refused"), await ActAsync(action));
+            Assert.Equal(new Outcome(false, new SocketException((int)SocketError.ConnectionRefused).Message), await ActAsync(action));
     }
 
     [Theory]

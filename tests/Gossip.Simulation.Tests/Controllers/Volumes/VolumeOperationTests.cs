@@ -201,6 +201,7 @@ public sealed class VolumeOperationTests
     }
 
     [Theory, InlineData(false), InlineData(true)]
+    [SystemTest]
     public void Errors_in_the_file_system_move_it_at_most_once(bool isBeyondRepair)
     {
         cluster.For(TimeSpan.FromMinutes(11));
