@@ -60,7 +60,9 @@ sealed class BackupScheduler(VolumeContext context, BackupSources sources)
         BackupSettings settings, bool mayCreate, VolumeExclusions added, BackupCall call, CancellationToken cancel) =>
         InTurnAsync(settings, call, async job =>
         {
-            var saved = job.Counts ? await store.ExclusionsAsync(cancel) : new VolumeExclusions([]);
+            var saved = await store.ExclusionsAsync(cancel);
+            // A backup to another repository has at least what the scheduled ones have.
+            if (!job.Counts) saved = saved with { Claims = [] };
             return await BackUpAsync(job, new BackupRequest(mayCreate, IsScheduled: false, saved, added), cancel);
         }, cancel);
 
@@ -148,7 +150,7 @@ sealed class BackupScheduler(VolumeContext context, BackupSources sources)
         var index = result.Index;
         NoteWarnings(result.Warnings);
         foreach (var left in index.LeftOut)
-            context.Facts.Note(new NodeNote(NoteLevel.Warning, "BackupLeftOut", index.Id, $"the backup lacks {left}"));
+            context.Facts.Note(new NodeNote(NoteLevel.Warning, "BackupLeftOut", index.Id, VolumeExclusions.WarningOf(left)));
         if (index.Missing.Count > 0) throw new VolumeException(Lacks(index));
         context.Facts.Note(new NodeNote(NoteLevel.Information, "BackupCompleted", index.Id, $"{BackupCall.Size(index.Bytes)} saved"));
     }

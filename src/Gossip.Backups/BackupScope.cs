@@ -26,7 +26,7 @@ static class BackupScope
     /// <summary>The claims whose volumes the user leaves out, each with the reason.</summary>
     public static Dictionary<string, string> Excluded(IReadOnlyList<JsonObject> documents, VolumeExclusions exclusions)
     {
-        const string HasLabel = $"has the label {VolumeExclusions.Label}; --ignore-exclude-label includes it";
+        const string HasLabel = $"has the label {VolumeExclusions.Label}";
         var labelled = documents.Where(one => one.Label(VolumeExclusions.Label) == "true").Select(NameOf).ToHashSet();
         return (
             from claim in documents.Where(ClaimDocuments.IsClaim)

@@ -19,7 +19,7 @@ sealed record DrainedReplica(string Namespace, string Name, string State, string
 /// <summary>Waits until the replicas on a cordoned node are replaced, and every replicated volume has two current copies.</summary>
 sealed class ReplicaDrain(NodeClient client, string node)
 {
-    public const string Override = "to accept that, run 'gossip drain' with --allow-degraded";
+    public const string Override = "to accept that, add --allow-degraded";
 
     static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(500);
 
@@ -43,12 +43,19 @@ sealed class ReplicaDrain(NodeClient client, string node)
         }
     }
 
-    /// <summary>Names the volumes that a wait would have been for.</summary>
+    /// <summary>Takes the volumes as they are, and warns of those that a wait would have been for.</summary>
     public async Task WarnAsync(CancellationToken cancel)
     {
-        Observe(await VolumeDrain.ListAsync(client, null, isRequired: false, cancel), isOnlyOwn: false);
-        foreach (var replica in Replicas)
-            Output.Note($"warning: without {node}, the volume {replica.Namespace}/{replica.Name} has fewer than two current copies");
+        var volumes = await VolumeDrain.ListAsync(client, null, isRequired: false, cancel);
+        Observe(volumes, isOnlyOwn: false);
+        foreach (var volume in volumes.Where(volume => known.ContainsKey(volume.ToString())))
+        {
+            var state = volume.IsDegraded ? "degraded" : "stays";
+            var why = volume.IsDegraded ? WhyOf(volume, state) : "the drain did not wait for a new replica";
+            known[volume.ToString()] = (new DrainedReplica(volume.Namespace, volume.Name, state, volume.Replica, why), 0);
+            var left = volume.IsDegraded && volume.Node == node ? "no current copy" : "fewer than two current copies";
+            Output.Note($"warning: without {node}, the volume {volume} has {left}");
+        }
     }
 
     /// <returns>Those whose state has changed.</returns>

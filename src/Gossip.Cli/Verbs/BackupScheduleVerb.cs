@@ -22,6 +22,8 @@ static class BackupScheduleVerb
     {
         var result = await excluded.CallAsync(client, "schedule", cancel);
         if (result?["exclude"] is JsonArray { Count: > 0 }) Output.Note($"backups leave out {string.Join(", ", result.Texts("exclude"))}");
+        if ((bool?)result?["ignoreExcludeLabel"] == true)
+            Output.Note($"backups include the volumes with the label {VolumeExclusions.Label}");
         if (client.Given.Repository.Length > 0) Output.Note(WhatToKeep);
         DateTimeOffset? next = result!["next"].AsInteger() is { } due ? DateTimeOffset.FromUnixTimeMilliseconds(due) : null;
         if (json)

@@ -152,7 +152,7 @@ static class BackupVerb
     {
         var result = await excluded.CallAsync(client, "run", cancel);
         var index = result.Part("index").As(RepositoryJson.Default.BackupIndex);
-        foreach (var left in index.LeftOut) Output.Note($"warning: the backup lacks {left}");
+        foreach (var left in index.LeftOut) Output.Note($"warning: {VolumeExclusions.WarningOf(left)}");
         if (result.Text("pruneError") is { Length: > 0 } error) Output.Note($"warning: old backups were not removed: {error}");
         if (client.Given.Repository.Length > 0) Output.Note(BackupScheduleVerb.WhatToKeep);
         if (json)

@@ -79,12 +79,12 @@ static class DrainVerb
                     throw new CliFailure($"the node at {client.Server} did not respond in time, so {name} may not be cordoned: try again");
                 throw Unfinished(name, most, drain, groups, volumes, replicas);
             }
-            var isWhole = replicas.Replicas.All(replica => replica.State != "degraded");
-            if (asJson) Write(name, drain.Unconfirmed == 0 && isWhole, drain, groups, volumes, replicas);
+            var isAccepted = !needsTwoCopies || replicas.Replicas.All(replica => replica.State != "degraded");
+            if (asJson) Write(name, drain.Unconfirmed == 0 && isAccepted, drain, groups, volumes, replicas);
             if (drain.Unconfirmed > 0)
                 throw new CliFailure($"{name} is cordoned but unreachable: its {drain.Unconfirmed} pods may still be running. "
                     + "Switch the machine off, or start its node and drain it again");
-            replicas.CheckWhole();
+            if (needsTwoCopies) replicas.CheckWhole();
             if (!asJson) Output.Line($"node/{name} drained");
             return 0;
         });

@@ -43,8 +43,13 @@ sealed class Authorities
         chain.ChainPolicy.VerificationTime = now.UtcDateTime;
         chain.ChainPolicy.ApplicationPolicy.Add(new Oid("1.3.6.1.5.5.7.3.2"));
         var isOurs = chain.Build(client);
-        why = isOurs ? "" : string.Join("; ", chain.ChainStatus.Select(status => status.StatusInformation.Trim()).Distinct());
+        why = isOurs ? "" : string.Join("; ", chain.ChainStatus.Select(Describe).Distinct());
         return isOurs;
+
+        // Each system has its own words for this, and Windows translates them.
+        string Describe(X509ChainStatus status) => status.Status == X509ChainStatusFlags.NotTimeValid && client.NotAfter < now
+            ? "certificate has expired"
+            : status.StatusInformation.Trim();
     }
 
     /// <summary>Trusts this cluster alone, and asks nobody on the network.</summary>

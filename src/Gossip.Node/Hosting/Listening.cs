@@ -70,11 +70,11 @@ sealed record Listening(NetworkTransport Transport, string Name, NodeAddress? Ne
             {
                 _ when port == 0 && AnyPort.IsTaken(refused) => new GossipStartException(
                     nameof(GossipOptions.Port), $"found no free port on {address}: {refused.Message}; set one that is free", refused),
-                SocketError.AccessDenied when port > 1023 => new GossipStartException(
-                    nameof(GossipOptions.Port), $"{port} is reserved by the system, as by Hyper-V on Windows; set another port", refused),
+                SocketError.AccessDenied when OperatingSystem.IsWindows() => new GossipStartException(
+                    nameof(GossipOptions.Port), $"{port} is reserved by Windows, for example for Hyper-V; set another port", refused),
                 SocketError.AddressAlreadyInUse => new GossipStartException(
                     nameof(GossipOptions.Port),
-                        $"{port} of {address} is in use by another process; set another port, or leave it unset to use a free one",
+                        $"{port} of {address} is in use by another process; set another port, or 0 to use a free one",
                             refused),
                 SocketError.AccessDenied =>
                     new GossipStartException(

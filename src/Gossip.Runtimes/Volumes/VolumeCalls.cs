@@ -11,7 +11,11 @@ static partial class VolumeCalls
     const nuint BindOnly = 0x1000, AllPrivate = 0x4000 | 0x40000; // MS_BIND; MS_REC | MS_PRIVATE
     const uint Unchanged = uint.MaxValue;
 
-    public static void Chmod(string path, int mode) => Throw(ChangeMode(path, (uint)mode), path, "chmod");
+    public static void Chmod(string path, int mode)
+    {
+        if (OperatingSystem.IsWindows()) return; // files inherit their directory's permissions there
+        Throw(ChangeMode(path, (uint)mode), path, "chmod");
+    }
 
     public static void ChangeOwner(string path, long user, long group) =>
         Throw(ChangeOwner(path, (uint)user, (uint)group), path, "chown");

@@ -30,6 +30,10 @@ sealed record VolumeExclusions(IReadOnlyList<string> Claims)
         return new VolumeExclusions(claims) { IgnoresLabel = JsonTexts.Text(annotations, IgnoreAnnotation) == "true" };
     }
 
+    /// <param name="leftOut">An item of <see cref="BackupIndex.LeftOut"/>.</param>
+    public static string WarningOf(string leftOut) =>
+        $"the backup lacks {leftOut}{(leftOut.EndsWith(Label, StringComparison.Ordinal) ? "; --ignore-exclude-label includes it" : "")}";
+
     public bool Contains(string claim) => Claims.Contains(claim) || Claims.Contains($"{claim.Split('/')[0]}/*");
 
     /// <summary>These, with the options of one backup.</summary>

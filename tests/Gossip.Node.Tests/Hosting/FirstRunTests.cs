@@ -92,7 +92,6 @@ public sealed class FirstRunTests
     [Fact]
     public async Task A_host_with_seeds_listens_on_every_address()
     {
-        TestSystem.RequireLinux(TestSystem.LoopbackRange);
         await using var cluster = new TestCluster();
         var first = await cluster.StartAsync("a", options => options.BindAddress = "0.0.0.0");
         var second = await cluster.StartAsync("b", options => options.BindAddress = null);
