@@ -15,6 +15,7 @@ public class DemoTests
     [Fact]
     public async Task The_demo_holds_every_step_and_leaves_nothing()
     {
+        FullRun.Require(FullRun.Repeat);
         using var leftovers = new Leftovers();
         var outcome = await GossipProgram.RunAsync(leftovers.Demo("--json"));
         TestContext.Current.TestOutputHelper?.WriteLine(outcome.Output + outcome.Error);
@@ -29,6 +30,7 @@ public class DemoTests
     [Fact]
     public async Task Without_the_process_runtime_the_library_goes_on_through_the_kill()
     {
+        FullRun.Require(FullRun.Repeat);
         using var leftovers = new Leftovers();
         var start = leftovers.Demo("--json");
         // Process pods need setsid.
@@ -47,6 +49,7 @@ public class DemoTests
     [Fact]
     public async Task A_demo_interrupted_halfway_leaves_nothing()
     {
+        FullRun.Require(FullRun.Repeat);
         using var leftovers = new Leftovers();
         var start = leftovers.Demo();
         // A job in the background of a script ignores Ctrl-C, and its children inherit that.
@@ -67,6 +70,7 @@ public class DemoTests
     [Fact]
     public async Task A_demo_that_is_killed_takes_all_with_it_and_the_next_removes_its_folder_though_its_port_is_taken()
     {
+        FullRun.Require(FullRun.Repeat);
         using var leftovers = new Leftovers();
         using var demo = Process.Start(leftovers.Demo())!;
         await HeldAsync(demo, "ten web servers run");
@@ -87,6 +91,7 @@ public class DemoTests
     [Fact]
     public async Task With_ui_the_visitor_kills_and_starts_nodes_and_nothing_is_left()
     {
+        FullRun.Require(FullRun.Repeat);
         using var leftovers = new Leftovers();
         await using (var ui = await UiProcess.StartAsync(leftovers.Demo("--ui", "--no-open", "--json")))
         {

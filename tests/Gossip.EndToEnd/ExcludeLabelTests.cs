@@ -37,9 +37,10 @@ public sealed class ExcludeLabelTests
 
         var without = await RunAsync("backup", "--json");
         Assert.Equal(0, VolumesIn(without));
+        Assert.Contains("--ignore-exclude-label includes it", without.Error);
         Assert.All([without.Output, without.Error], text =>
         {
-            Assert.Matches("default/data.*its claim has the label.*--ignore-exclude-label", text);
+            Assert.Matches("default/data.*its claim has the label", text);
             Assert.Matches("shop/data.*its namespace has the label", text);
         });
         Assert.Equal(1, VolumesIn(await RunAsync("backup", "--json", "--ignore-exclude-label", "--exclude-volume", "shop/*")));
@@ -48,6 +49,8 @@ public sealed class ExcludeLabelTests
         await RunAsync("backup", "--schedule", "@yearly", "--ignore-exclude-label");
         await RunAsync("backup", "--schedule", "off");
         Assert.Equal(2, VolumesIn(await RunAsync("backup", "--json")));
+        Assert.Equal(
+            2, VolumesIn(await RunAsync("backup", "--json", "--repository", PathOf("other"), "--password-file", PathOf("password"))));
 
         await RunAsync("backup", "--schedule", "off", "--ignore-exclude-label=false");
         Assert.Equal(0, VolumesIn(await RunAsync("backup", "--json")));

@@ -132,6 +132,7 @@ public sealed class ReleaseTests(Workshop workshop)
         using var report = JsonDocument.Parse(output);
         var steps = report.RootElement.GetProperty("steps").EnumerateArray().ToList();
         Assert.Contains(steps, step => step.GetProperty("what").GetString()!.StartsWith("ten web servers run", StringComparison.Ordinal));
+        Assert.Contains("one request wakes it", output, StringComparison.Ordinal);
         Assert.All(steps, step => Assert.True(step.GetProperty("held").GetBoolean(), step.ToString()));
     }
 

@@ -106,6 +106,7 @@ public sealed class RecipeTests
     [Fact]
     public void Under_SELinux_the_node_s_files_are_relabelled_and_host_paths_are_not()
     {
+        TestSystem.RequireLinux("SELinux");
         var spec = Spec() with { Mounts = [new VolumeMount("own", "/own", "", true), new VolumeMount("host", "/host", "", true)] };
         var template = Launch(spec).Template with
         {

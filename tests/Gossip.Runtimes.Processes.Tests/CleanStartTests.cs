@@ -11,6 +11,7 @@ public sealed class CleanStartTests
     [Fact]
     public void Only_names_that_a_shell_drops_are_in_the_command_line()
     {
+        TestSystem.RequireLinux(TestSystem.ProcessPods);
         var words = Of("/bin/prog", ("PLAIN_1", "a"), ("http.port", "80"), ("1st", "b"), ("a-b", "c d"));
         Assert.Equal(["http.port=80", "1st=b", "a-b=c d", "/bin/prog", "x=1"], words[^5..]);
         Assert.DoesNotContain(words, word => word.StartsWith("PLAIN_1", StringComparison.Ordinal));
@@ -20,6 +21,7 @@ public sealed class CleanStartTests
     [Fact]
     public void A_program_with_an_equals_sign_in_its_name_is_still_the_program()
     {
+        TestSystem.RequireLinux(TestSystem.ProcessPods);
         var words = Of("/bin/a=b");
         Assert.Equal(["/bin/sh", "-c", "exec \"$@\"", "gossip-start", "/bin/a=b", "x=1"], words[^6..]);
     }

@@ -18,6 +18,7 @@ public sealed class DescriptorTests
 
     static async Task CheckAsync(ProcessIsolation isolation)
     {
+        TestSystem.RequireLinux(TestSystem.ProcessPods);
         var data = Directory.CreateTempSubdirectory("gossip-descriptors-");
         var options = new ProcessRuntimeOptions(data.FullName, NodeId.Of("node-1")) { Isolation = isolation };
         await using var runtime = new ProcessRuntime(options);

@@ -10,7 +10,11 @@ public sealed class HiddenPathsTests : IDisposable
     readonly string data = Directory.CreateTempSubdirectory("gossip-hidden-").FullName; // below /tmp
     readonly string key;
 
-    public HiddenPathsTests() => File.WriteAllText(key = data + ".key", "");
+    public HiddenPathsTests()
+    {
+        TestSystem.RequireLinux(TestSystem.ProcessPods);
+        File.WriteAllText(key = data + ".key", "");
+    }
 
     public void Dispose()
     {

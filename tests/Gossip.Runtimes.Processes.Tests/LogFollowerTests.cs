@@ -17,7 +17,11 @@ public sealed class LogFollowerTests : IDisposable
     readonly StalledClient client = new();
     readonly ContainerLog log;
 
-    public LogFollowerTests() => log = new ContainerLog(LogPath, TimesPath, Limit);
+    public LogFollowerTests()
+    {
+        TestSystem.RequireLinux(TestSystem.ProcessPods);
+        log = new ContainerLog(LogPath, TimesPath, Limit);
+    }
 
     string LogPath => Path.Combine(directory.FullName, "log");
     string TimesPath => Path.Combine(directory.FullName, "times");

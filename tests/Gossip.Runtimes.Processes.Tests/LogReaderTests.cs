@@ -14,6 +14,7 @@ public sealed class LogReaderTests : IDisposable
     [Fact]
     public async Task A_follower_that_falls_behind_is_told_how_much_it_lost()
     {
+        TestSystem.RequireLinux(TestSystem.ProcessPods);
         const int Lines = 100_000;
         var (path, times) = (Path.Combine(folder.FullName, "log"), Path.Combine(folder.FullName, "times"));
         using var output = new MemoryStream();

@@ -30,6 +30,9 @@ public sealed class ProcessStatTests
     }
 
     [Fact]
-    public void This_process_is_found_alive() =>
+    public void This_process_is_found_alive()
+    {
+        TestSystem.RequireLinux("/proc");
         Assert.True(ProcessTable.Find(Environment.ProcessId) is { IsAlive: true } self && self.Pid == Environment.ProcessId);
+    }
 }

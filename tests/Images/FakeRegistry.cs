@@ -39,8 +39,10 @@ sealed class FakeRegistry : IAsyncDisposable
         builder.WebHost.UseKestrelCore().UseKestrelHttpsConfiguration().ConfigureKestrel(kestrel =>
             kestrel.Listen(address ?? IPAddress.Loopback, 0, listen =>
             {
-                if (certificate is not null)
-                    listen.UseHttps(https => (https.ServerCertificate, https.ServerCertificateChain) = (certificate[0], certificate));
+                if (certificate is null) return;
+                // Windows needs the key in its store, where an import puts it.
+                var stored = X509CertificateLoader.LoadPkcs12(certificate[0].Export(X509ContentType.Pkcs12), password: null);
+                listen.UseHttps(stored, https => https.ServerCertificateChain = certificate);
             }));
         var registry = new FakeRegistry { app = builder.Build() };
         registry.app.Run(registry.HandleAsync);

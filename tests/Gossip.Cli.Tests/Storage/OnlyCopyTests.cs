@@ -25,8 +25,8 @@ public sealed class OnlyCopyTests
         Assert.DoesNotContain(node.Asked, asked => asked.Path.Contains("/pods", StringComparison.Ordinal));
     }
 
-    [Theory, InlineData("a"), InlineData("another")]
-    public async Task A_drain_that_allows_degraded_volumes_warns_and_succeeds(string drained)
+    [Theory, InlineData("a", "no current copy"), InlineData("another", "fewer than two current copies")]
+    public async Task A_drain_that_allows_degraded_volumes_warns_and_succeeds(string drained, string left)
     {
         await using var node = await FakeNode.StartAsync(Respond);
 
@@ -34,7 +34,8 @@ public sealed class OnlyCopyTests
 
         Assert.True(run.ExitCode == 0, run.Error);
         Assert.True((bool)JsonNode.Parse(run.Output)!["drained"]!);
-        Assert.Contains("shop/data has fewer than two current copies", run.Error, StringComparison.Ordinal);
+        Assert.Equal("degraded", (string?)JsonNode.Parse(run.Output)!["replicas"]![0]!["state"]);
+        Assert.Contains($"shop/data has {left}", run.Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -51,5 +52,5 @@ public sealed class OnlyCopyTests
     static Answer Respond(Asked asked) =>
         asked.Path.Contains("/move?", StringComparison.Ordinal) ? new Answer("""{"error": "no other node can take it"}""")
         : asked.Path.StartsWith("/gossip/v1/volumes", StringComparison.Ordinal) ? new Answer(Volumes)
-        : new Answer("""{"groups": [], "addresses": [], "pods": [], "items": []}""");
+        : new Answer("""{"groups": [], "addresses": [], "pods": [], "state": "Alive"}""");
 }

@@ -55,6 +55,19 @@ public sealed class CommandValuesTests
         }
     }
 
+    [Theory]
+    [InlineData("""{"size":8,"leftOut":[],"node":null,"id":"b","added":1}""", true)]
+    [InlineData("""{"size":9,"leftOut":[],"node":null,"id":"a"}""", false)]
+    [InlineData("""{"size":8,"leftOut":["data"],"node":null,"id":"a"}""", false)]
+    [InlineData("""{"size":8,"leftOut":[],"id":"a"}""", false)]
+    [InlineData("""{"size":8,"leftOut":[],"node":null,"id":1}""", false)]
+    public void Only_new_fields_and_those_that_vary_may_differ(string output, bool isCompatible)
+    {
+        static IEnumerable<string> Facts(string json) => JsonFacts.Exactly("gossip", json, new Regex(@"\.id$"));
+
+        Assert.Equal(isCompatible, ReleasedFacts.Lost(Facts("""{"size":8,"leftOut":[],"node":null,"id":"a"}"""), Facts(output)) is []);
+    }
+
     static async Task<List<string>> RecordAsync(string session, string? release)
     {
         await using var link = await Link.CreateAsync(1);
@@ -78,7 +91,7 @@ public sealed class CommandValuesTests
             var subject = $"{command} (line {index + 1})";
             var varying = $"{Prose} {parts.ElementAtOrDefault(1)}".Trim().Replace(' ', '|');
             facts.Add($"{subject} exits with {code}");
-            facts.AddRange(JsonFacts.Of(subject, output, new Regex($@"\.({varying})(\[\])?$")));
+            facts.AddRange(JsonFacts.Exactly(subject, output, new Regex($@"\.({varying})$")));
         }
         return facts;
     }

@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
@@ -9,22 +8,29 @@ namespace Gossip.EndToEnd.Compatibility;
 static partial class JsonFacts
 {
     /// <summary>Text that is not JSON is prose, and has no facts.</summary>
-    /// <param name="varies">The paths of which only the type is compared; null for those that vary between any two clusters.</param>
-    public static IEnumerable<string> Of(string subject, string text, Regex? varies = null)
-    {
-        if (text.TrimStart() is not ['{' or '[', ..]) return [];
-        List<string> facts = [];
-        var reader = new Utf8JsonReader(Encoding.UTF8.GetBytes(text), new JsonReaderOptions { AllowMultipleValues = true });
-        while (reader.Read()) facts.AddRange(Of($"{subject} ", JsonNode.Parse(ref reader), varies ?? Varies()));
-        return facts;
-    }
+    public static IEnumerable<string> Of(string subject, string text) => Of($"{subject} ", Parse(text));
 
-    static IEnumerable<string> Of(string path, JsonNode? node, Regex varies) => node switch
+    /// <summary>For runs on the same data, where null, empty text and empty lists must stay too.</summary>
+    /// <param name="varies">The paths that only have to be there, with the same type.</param>
+    public static IEnumerable<string> Exactly(string subject, string text, Regex varies) =>
+        Parse(text) is { } document ? Exactly($"{subject} ", document, varies) : [];
+
+    static JsonNode? Parse(string text) => text.TrimStart() is ['{' or '[', ..] ? JsonNode.Parse(text) : null;
+
+    static IEnumerable<string> Exactly(string path, JsonNode? node, Regex varies) => node switch
     {
-        JsonObject fields => fields.SelectMany(field => Of($"{path}.{field.Key}", field.Value, varies)),
-        JsonArray items => items.SelectMany(item => Of($"{path}[{NameOf(item)}]", item, varies)),
+        _ when varies.IsMatch(path) => [$"{path} is a {node?.GetValueKind()}"],
+        JsonObject fields => fields.SelectMany(field => Exactly($"{path}.{field.Key}", field.Value, varies)),
+        JsonArray { Count: > 0 } items => items.SelectMany(item => Exactly($"{path}[{NameOf(item)}]", item, varies)),
+        _ => [$"{path} = {node?.ToJsonString() ?? "null"}"],
+    };
+
+    static IEnumerable<string> Of(string path, JsonNode? node) => node switch
+    {
+        JsonObject fields => fields.SelectMany(field => Of($"{path}.{field.Key}", field.Value)),
+        JsonArray items => items.SelectMany(item => Of($"{path}[{NameOf(item)}]", item)),
         null => [],
-        _ when varies.IsMatch(path) || node.ToString() is "" => [$"{path} is a {node.GetValueKind()}"],
+        _ when Varies().IsMatch(path) || node.ToString() is "" => [$"{path} is a {node.GetValueKind()}"],
         _ => [$"{path} is a {node.GetValueKind()}", $"{path} = {node.ToJsonString()}"],
     };
 
@@ -36,7 +42,7 @@ static partial class JsonFacts
     /// <summary>Fields that hold ids, times, addresses, versions, measurements or prose. Only their type is compared.</summary>
     [GeneratedRegex("""
         (uid|ID|[tT]ime|[tT]imestamp|At|IP)$
-        | \.(resourceVersion|generation|id|ip|address|apiUrl|incarnation|gitVersion|gitCommit|kubeletVersion|score)$
+        | \.(resourceVersion|generation|id|ip|address|apiUrl|incarnation|gitVersion|goVersion|gitCommit|kubeletVersion|score)$
         | \.(window|milliseconds|usage\.\w+)$ | ^gossip\ top\ .*\.(milliCpu|memory)$ | Pressure\]\.(status|reason)$
         | kubeletEndpoint\.Port$ | members\b.*\]\.version$
         | \.(message|problem|headline|why|remarks\[\]|lines\[\]|outlook\[\])$

@@ -80,12 +80,14 @@ public abstract class PullTest : IAsyncLifetime
     private protected static void Always(FakeRegistry server, Func<HttpContext, Task> response) =>
         Script(server, [.. Enumerable.Repeat(response, 99)]);
 
-    private protected static Func<HttpContext, Task> Respond(int status, string body = "", params (string, string)[] headers) => context =>
-    {
-        context.Response.StatusCode = status;
-        foreach (var (name, value) in headers) context.Response.Headers.Append(name, value);
-        return context.Response.WriteAsync(body);
-    };
+    private protected static Func<HttpContext, Task> Respond(int status, string body = "", params (string, string)[] headers) =>
+        async context =>
+        {
+            context.Response.StatusCode = status;
+            foreach (var (name, value) in headers) context.Response.Headers.Append(name, value);
+            // Under Wine, one write of several megabytes breaks the connection.
+            foreach (var part in body.Chunk(1 << 18)) await context.Response.WriteAsync(new string(part));
+        };
 
     private protected static Func<HttpContext, Task> RedirectTo(object origin) => context =>
         Respond(307, "", ("Location", $"{$"{origin}".TrimEnd('/')}{context.Request.Path}"))(context);

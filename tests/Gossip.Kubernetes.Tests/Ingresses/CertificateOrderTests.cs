@@ -37,6 +37,7 @@ public sealed class CertificateOrderTests : IAsyncLifetime
 
     public async ValueTask DisposeAsync()
     {
+        TestContext.Current.TestOutputHelper?.WriteLine(string.Join('\n', log));
         await staging.DisposeAsync();
         await cluster.DisposeAsync();
     }

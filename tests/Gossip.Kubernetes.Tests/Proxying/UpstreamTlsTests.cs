@@ -65,7 +65,7 @@ public sealed class UpstreamTlsTests
         await near.ConnectAsync((IPEndPoint)listener.LocalEndpoint);
         using var far = await listener.AcceptTcpClientAsync();
         await using SslStream client = new(near.GetStream()), server = new(far.GetStream());
-        _ = server.AuthenticateAsServerAsync(shown);
+        _ = server.AuthenticateAsServerAsync(TlsIdentity.WithStoredKey(shown));
         var bundle = Convert.ToBase64String(Encoding.ASCII.GetBytes(trusted?.ExportCertificatePem() ?? ""));
         await new UpstreamTls(Name, bundle).HandshakeAsync(client, default);
     }

@@ -62,8 +62,8 @@ public sealed class RegistryRig : IAsyncLifetime
         var (authorities, now) = (new Authorities(keyring), DateTimeOffset.UtcNow);
         var handler = new SocketsHttpHandler { SslOptions = { CertificateChainPolicy = authorities.Policy() } };
         if (user is not null)
-            handler.SslOptions.ClientCertificateContext = SslStreamCertificateContext.Create(
-                authorities.Primary.IssueClient(user, groups, now - Authorities.Skew, now.AddHours(1)), null, offline: true);
+            handler.SslOptions.ClientCertificateContext = TlsIdentity.Create(
+                authorities.Primary.IssueClient(user, groups, now - Authorities.Skew, now.AddHours(1)), null);
         clients.Add(new HttpClient(handler) { BaseAddress = server.Url });
         return clients[^1];
     }

@@ -49,7 +49,7 @@ sealed class SecuredApi : IAsyncDisposable
     {
         var handler = new SocketsHttpHandler();
         handler.SslOptions.CertificateChainPolicy = new Authorities(trusted).Policy();
-        if (shown is not null) handler.SslOptions.ClientCertificateContext = SslStreamCertificateContext.Create(shown, null, offline: true);
+        if (shown is not null) handler.SslOptions.ClientCertificateContext = TlsIdentity.Create(shown, null);
         return new HttpClient(handler) { BaseAddress = url };
     }
 
