@@ -1,4 +1,5 @@
 using System.Globalization;
+using Gossip.Core.Primitives;
 using Workload = Gossip.EndToEnd.Compatibility.LoggingWorkloads.Workload;
 
 namespace Gossip.EndToEnd.Compatibility;
@@ -15,7 +16,7 @@ public sealed class UpgradeDuringRolloutTests : IAsyncDisposable
 
     static readonly Workload[] Rolling =
     [
-        new("red", "web", 6), new("green", "web", 6), new("blue", "web", 6),
+        .. Enumerable.Range(1, Nodes).Select(node => new Workload(NamespaceAuctionedBy(node), "web", 6)),
         new("green", "apart", Nodes, IsOnePerNode: true), new("yellow", "apart", Nodes, IsOnePerNode: true),
         new("blue", "gang", Nodes, IsOnePerNode: true, IsGang: true),
     ];
@@ -83,6 +84,15 @@ public sealed class UpgradeDuringRolloutTests : IAsyncDisposable
             if (winners.Any(releases => releases.Distinct().Count() < 2)) continue;
             auctioneers.UnionWith(cluster.Nodes.Where((_, node) => after[node] > before[node]).Select(node => node.Setup.Release));
         }
+    }
+
+    /// <summary>Since release 0.4, a namespace has one auctioneer: the next node on the ring. So each node needs a namespace.</summary>
+    static string NamespaceAuctionedBy(int node)
+    {
+        return Enumerable.Range(0, 100_000).Select(number => $"shop-{number}").First(name => AuctioneerOf(name) == node);
+
+        static int AuctioneerOf(string name) =>
+            Enumerable.Range(1, Nodes).MinBy(number => unchecked(NodeId.Of($"node-{number}").Value - StableHash.Of(name)));
     }
 
     async Task RollOutAsync(NodeProcess through)
