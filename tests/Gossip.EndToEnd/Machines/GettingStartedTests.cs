@@ -35,6 +35,11 @@ public sealed class GettingStartedTests
         Assert.EndsWith("gossip.internal/web:1\n", await first.OkAsync(Sdk + Commands("Push an image")), StringComparison.Ordinal);
         await RunItAsync(first);
         Assert.Equal("3\n", await first.OkAsync("kubectl get pods -o custom-columns=:spec.nodeName --no-headers | sort -u | wc -l"));
+
+        // The first replicas replace none, so they are ready before they listen, as in Kubernetes. One response shows only one of them.
+        foreach (var pod in (await first.OkAsync("kubectl get pods -o jsonpath='{.items[*].status.podIP}'")).Split(' '))
+            await second.UntilAsync($"curl -m 5 http://{pod}:8080", "Hello World!");
+        await second.UntilAsync($"curl -m 5 http://{second.Network.Address}:8000", "Hello World!");
         await second.OkAsync($"setsid sh -c '{Client.Replace("ADDRESS", second.Network.Address)}' </dev/null >/dev/null 2>&1 &");
         var update = await first.RunAsync(Sdk + Commands("Update it"));
         Assert.Matches(@"sent [\d.]+ kB of [\d.]+ MB", update.Error);
