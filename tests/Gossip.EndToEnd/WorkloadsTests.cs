@@ -41,6 +41,11 @@ public sealed class WorkloadsTests : IAsyncDisposable
         await other.OkAsync("create job now --from=cronjob/tidy");
         foreach (var rollout in (string[])["ds/heartbeat", "deploy/greeter", "sts/notes", "deploy/album"])
             await other.OkAsync($"rollout status {rollout} --timeout=50s");
+
+        // A hundred pods need so much processor time that one deadline for all would measure the machine's load.
+        for (var parts = 10; parts <= 100; parts += 10)
+            await LocalCluster.UntilAsync($"{parts} parts are done", async () =>
+                (int?)(await cluster[1].GetAsync("apis/batch/v1/namespaces/default/jobs/parts"))["status"]?["succeeded"] >= parts);
         await other.OkAsync("wait job/now job/parts --for=condition=Complete --timeout=50s");
         Assert.Equal("Bound/photos", await other.OkAsync("get pvc photos -o jsonpath={.status.phase}/{.spec.volumeName}"));
         Assert.Equal("Bound", await other.OkAsync("get pv photos -o jsonpath={.status.phase}"));
