@@ -56,7 +56,9 @@ sealed class LibraryParts
         var followsCrash = contents.Processes?.Crashed.Length > 0 && !replicator.IsDamaged;
         var shards = new ShardController(config, swim, voters, bids, outbox) { FollowsCrash = followsCrash };
         var copies = new StateHost(config, swim, groups, records, new StateServer(swim, replicator.Own, outbox), replicator.Own, outbox);
-        State = new StateRouter(copies, Locks, shards, bids, slots.Objects, replicator.IsDamaged);
+        var missing = new MissingCopies(copies);
+        var repair = new StateRepair(copies, missing, slots, voters);
+        State = new StateRouter(copies, Locks, bids, slots.Objects, replicator.IsDamaged) { RegisterChanged = missing.OnRegister };
         var hostLocks = new HostLocks(Locks, peers) { OwnerChanged = State.OnLock };
         var placements = new GroupPlacements(swim, groups, shards, Queues, records);
         crashes = new CrashGuard(swim, new WorkLedger(swim, replicator.Own, outbox), Queues.Isolation);
@@ -66,7 +68,8 @@ sealed class LibraryParts
             new LockVoter(voting.Voter, voters, swim, epochs, recovery, watch, outbox, wasAlone),
             recovery, watch, claims, Locks, lookups, hostLocks,
             scheduler,
-            Queues, shards, State, crashes,
+            Queues, shards, repair, State, new StateHandover(copies, State, shards, bids, slots), crashes,
+            new ReadinessGate(config, swim, voters, voting.Registers, Queues, State, repair, outbox),
             new ReachabilityHealth(voters, swim), new WorkHealth(config, slots),
             new Broadcaster(swim, outbox),
             new HostSurvey(swim, peers, hostLocks, scheduler, shards, Queues, placements, outbox),
@@ -96,7 +99,7 @@ sealed class LibraryParts
         return
         [
             new InstanceRouter(slots, new InstanceReader(slots, swim), writer, idle), idle, writer,
-            new InstanceSweeper(slots, swim, replicator, replicator), new DormantStates(slots, swim, State, Locks),
+            new InstanceSweeper(slots, swim, replicator, replicator), new InstanceDeleter(slots, swim, writer, State, Locks),
         ];
     }
 

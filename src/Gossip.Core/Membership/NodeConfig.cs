@@ -16,6 +16,12 @@ sealed record NodeConfig(
     /// </summary>
     public bool AcceptsLoss { get; init; }
 
+    /// <summary>The codes of the lost copies of durable state that the operator has given up; empty for none.</summary>
+    public string AcceptedStateLoss { get; init; } = "";
+
+    /// <summary>The host app has a readiness check, for which the node asks its peers whether one of them could stop.</summary>
+    public bool HasReadinessCheck { get; init; }
+
     /// <summary>It founds the voters' list where it founds the cluster, and helps to keep it; else people name the voters.</summary>
     public bool KeepsVoters { get; init; }
 

@@ -12,8 +12,11 @@ enum ProtocolLevel : byte
     /// <summary>Release 0.3.</summary>
     V3,
 
-    /// <summary>Release 0.4 and later.</summary>
+    /// <summary>Release 0.4.</summary>
     V4,
+
+    /// <summary>Release 0.5 and later.</summary>
+    V5,
 }
 
 /// <summary>The level that each feature needs from a peer. Test it with <see cref="Member.Supports"/>.</summary>
@@ -48,11 +51,15 @@ static class Protocol
     public const ProtocolLevel ProvisionalObjects = ProtocolLevel.V3;
     public const ProtocolLevel QueueOffers = ProtocolLevel.V3;
     public const ProtocolLevel Queues = ProtocolLevel.V2;
+    public const ProtocolLevel ReadinessReports = ProtocolLevel.V5;
+    public const ProtocolLevel RegisterDigests = ProtocolLevel.V5;
     public const ProtocolLevel RowPush = ProtocolLevel.V2;
     public const ProtocolLevel ScalingMetrics = ProtocolLevel.V4;
     public const ProtocolLevel Shards = ProtocolLevel.V2;
     public const ProtocolLevel Sketches = ProtocolLevel.V2;
     public const ProtocolLevel Sleep = ProtocolLevel.V4;
+    public const ProtocolLevel StateDeletion = ProtocolLevel.V5;
+    public const ProtocolLevel StateHandover = ProtocolLevel.V5;
     public const ProtocolLevel StatusWrites = ProtocolLevel.V3;
     public const ProtocolLevel TokenVolumes = ProtocolLevel.V4;
     public const ProtocolLevel UsageHistory = ProtocolLevel.V3;
@@ -67,5 +74,6 @@ static class Protocol
         !Releases.IsReported(release) ? ProtocolLevel.V1
         : release.StartsWith("0.1.", StringComparison.Ordinal) || release.StartsWith("0.2.", StringComparison.Ordinal) ? ProtocolLevel.V2
         : release.StartsWith("0.3.", StringComparison.Ordinal) ? ProtocolLevel.V3
-        : ProtocolLevel.V4;
+        : release.StartsWith("0.4.", StringComparison.Ordinal) ? ProtocolLevel.V4
+        : ProtocolLevel.V5;
 }

@@ -15,7 +15,7 @@ namespace Gossip.Node;
 
 /// <summary>
 /// How a node goes: first its host app's code ends and its vote moves, while the node is still a member, so that nobody starts a copy
-/// before the one here has ended; then it leaves, or says that it is away. All of it takes <see cref="GossipOptions.LeaveWithin"/> at most.
+/// before the one here has ended; then it leaves, or says that it is away. Only the vote may exceed <see cref="GossipOptions.LeaveWithin"/>.
 /// </summary>
 /// <param name="inProcess">Null for a node without code of its host app.</param>
 sealed class Goodbye(NodeLoop loop, GossipOptions options, InProcessRuntime? inProcess, HostApp app)
@@ -30,15 +30,23 @@ sealed class Goodbye(NodeLoop loop, GossipOptions options, InProcessRuntime? inP
 
     TimeSpan Left => end - app.Now.Monotonic is var left && left > TimeSpan.Zero ? left : TimeSpan.Zero;
 
-    /// <summary>Hands over the node's vote, its floating addresses and its host app's workloads, at the same time.</summary>
-    public Task HandOverAsync(CancellationToken hurry) => Task.WhenAll(
-        HandOverAsync(new HandOverVote(options.LeavesOnStop), hurry), HandOverAsync(new HandOverAddresses(), hurry),
-        HandOverWorkloadsAsync(hurry));
+    /// <summary>A vote that is not handed over can stop all locks, so it may take the host's shutdown time if that is longer.</summary>
+    public TimeSpan VoteTimeout { get; init; }
 
-    /// <summary>A quarter of the time is kept for the node's other pods to stop in.</summary>
-    async Task HandOverAsync(Request request, CancellationToken hurry)
+    /// <summary>Hands over the node's vote, its floating addresses and its host app's workloads, at the same time.</summary>
+    public Task HandOverAsync(CancellationToken hurry)
     {
-        using var timeout = app.Timeout(Left * 0.75, hurry);
+        // A quarter of the time is kept for the node's other pods to stop in.
+        var usual = Left * 0.75;
+        return Task.WhenAll(
+            HandOverAsync(new HandOverVote(options.LeavesOnStop), VoteTimeout > usual ? VoteTimeout : usual, hurry),
+            HandOverAsync(new HandOverAddresses(), usual, hurry),
+            HandOverWorkloadsAsync(hurry));
+    }
+
+    async Task HandOverAsync(Request request, TimeSpan within, CancellationToken hurry)
+    {
+        using var timeout = app.Timeout(within, hurry);
         Task handover = loop.AskAsync(request, timeout.Token);
         await handover.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }

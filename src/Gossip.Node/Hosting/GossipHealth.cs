@@ -1,6 +1,8 @@
 using System.ComponentModel;
 using Gossip.Core.Ports;
 using Gossip.Core.Queues;
+using Gossip.Core.State;
+using Gossip.Core.Survey;
 using Gossip.Core.View;
 using Gossip.Node;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -37,9 +39,12 @@ namespace Gossip.Node
                 if (await node.AskAsync(new ReadHealth(), patience.Token).ConfigureAwait(false) is not HealthProblems { All: var problems })
                     return Bad(context, "the node is not running");
                 if (isReadiness)
-                    return WhyNotReady(view, members, problems) is { } why ? Bad(context, why) : HealthCheckResult.Healthy("ready", data);
+                {
+                    var why = WhyNotReady(view, members, problems) ?? await WhyNoHostMayStopAsync(patience.Token).ConfigureAwait(false);
+                    return why is null ? HealthCheckResult.Healthy("ready", data) : Bad(context, why);
+                }
                 var causes = problems.Concat(node.App.CheckHealth()).Select(problem => $"{problem.Type}: {problem.Message}").ToList();
-                causes.AddRange(QueueProblemsOfPeers(view));
+                causes.AddRange(ProblemsOfPeers(view));
                 if (members > 1 && view.Voters is null) causes.Insert(0, NoVoters);
                 if (causes.Count > 0) return HealthCheckResult.Degraded(string.Join("; ", causes), data: data);
                 if (members > 1) return HealthCheckResult.Healthy($"{members} members", data);
@@ -56,11 +61,11 @@ namespace Gossip.Node
             }
         }
 
-        static IEnumerable<string> QueueProblemsOfPeers(ClusterView view) =>
+        static IEnumerable<string> ProblemsOfPeers(ClusterView view) =>
             from peer in view.Nodes
             where peer.Member.IsLive && peer.Member.Id != view.Self
             from condition in ReportedConditions.Of(peer.Member.Name, view)
-            where QueueHealth.IsOfWholeQueue(condition.Type)
+            where QueueHealth.IsOfWholeQueue(condition.Type) || condition.Type is StateHealth.Lost or StateLosses.Accepted
             select $"{condition.Type}: {condition.Message}";
 
         string? WhyNotReady(ClusterView view, int members, IReadOnlyList<HealthProblem> problems)
@@ -70,6 +75,14 @@ namespace Gossip.Node
             if (!node.IsSynced) return "this host has not caught up with its peers yet";
             return problems.FirstOrDefault(problem => problem.FailsReadiness)?.Message;
         }
+
+        async Task<string?> WhyNoHostMayStopAsync(CancellationToken cancel) =>
+            await node.AskAsync(new CheckReadiness(), cancel).ConfigureAwait(false) switch
+            {
+                Readiness { WaitsFor: { } cause } => $"no host may stop yet: {cause}",
+                Readiness => null,
+                _ => "the node is not running",
+            };
 
         static HealthCheckResult Bad(HealthCheckContext context, string why) => new(context.Registration.FailureStatus, why);
     }
@@ -92,11 +105,14 @@ namespace Microsoft.Extensions.DependencyInjection
 
         /// <summary>
         /// Adds the check <c>gossip-ready</c>, for load balancers and deployments. It is unhealthy until the host has joined or founded
-        /// its cluster, and while its own network drops streams or large packets.
+        /// its cluster and another host could stop without a loss, and while its own network drops streams or large packets.
         /// </summary>
-        public static IHealthChecksBuilder AddGossipReadiness(this IHealthChecksBuilder checks, IEnumerable<string>? tags = null) =>
-            checks.Add(
+        public static IHealthChecksBuilder AddGossipReadiness(this IHealthChecksBuilder checks, IEnumerable<string>? tags = null)
+        {
+            checks.Services.Configure<GossipOptions>(options => options.HasReadinessCheck = true);
+            return checks.Add(
                 new HealthCheckRegistration("gossip-ready", provider =>
                     new GossipHealthCheck(provider.GetRequiredService<GossipNode>(), isReadiness: true), null, tags));
+        }
     }
 }

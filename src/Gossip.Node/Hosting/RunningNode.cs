@@ -304,8 +304,9 @@ sealed class RunningNode
         await Task.WhenAll(background).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         discovery?.Dispose();
         BeginStop();
-        var goodbye = new Goodbye(Loop, options, inProcess, app);
+        var goodbye = new Goodbye(Loop, options, inProcess, app) { VoteTimeout = Features.ShutdownTimeLeft };
         await Task.WhenAll(goodbye.HandOverAsync(hurry), Features.StopAsync(hurry)).ConfigureAwait(false);
+        await Features.HandOverDataAsync(hurry).ConfigureAwait(false);
         // Once this node has left, the keys of handlers that ignore their token start elsewhere. It stays until they or the process end.
         if (Loop.LiveMembers > 1 && queues.ExclusiveRuns() is { IsCompleted: false } runs)
             _ = runs.ContinueWith(_ => EndAsync(leaves, goodbye, CancellationToken.None), TaskScheduler.Default);
@@ -370,6 +371,8 @@ sealed class RunningNode
             (ulong)app.Time.GetUtcNow().ToUnixTimeSeconds())
         {
             AcceptsLoss = options.AcceptLoss,
+            AcceptedStateLoss = options.AcceptStateLoss ?? "",
+            HasReadinessCheck = options.HasReadinessCheck,
             KeepsVoters = true,
             ExpectedHosts = options.ExpectedHosts,
             RecoverVoters = options.RecoverVoters ?? "",

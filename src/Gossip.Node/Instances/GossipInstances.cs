@@ -18,6 +18,9 @@ sealed class GossipInstances(GossipNode node) : IGossipInstances
     /// <summary>A burst waits here, where it can be cancelled, and does not delay the wakes of other instances.</summary>
     readonly SemaphoreSlim writes = new(InstanceWriter.MaxConcurrent);
 
+    /// <summary>These wait for runs to end, and must not hold up the other writes.</summary>
+    readonly SemaphoreSlim deletions = new(InstanceWriter.MaxConcurrent);
+
     public async Task StartAsync<T>(string name, string key, T argument, CancellationToken cancel = default)
     {
         var id = IdOf(name, key);
@@ -27,11 +30,14 @@ sealed class GossipInstances(GossipNode node) : IGossipInstances
             throw new ArgumentException(
                 $"The argument takes {json.Length} bytes as JSON, and the limit is {Instance.MaxArgumentBytes}. Pass an id of the data.",
                 nameof(argument));
-        await WriteAsync(new StartInstance(id, key, json), cancel).ConfigureAwait(false);
+        await WriteAsync(new StartInstance(id, key, json), writes, cancel).ConfigureAwait(false);
     }
 
     public Task<bool> StopAsync(string name, string key, CancellationToken cancel = default) =>
-        WriteAsync(new StopInstance(IdOf(name, key)), cancel);
+        WriteAsync(new StopInstance(IdOf(name, key)), writes, cancel);
+
+    public Task<bool> DeleteAsync(string name, string key, CancellationToken cancel = default) =>
+        WriteAsync(new DeleteInstance(IdOf(name, key)), deletions, cancel);
 
     public async Task<InstanceInfo?> FindAsync(string name, string key, CancellationToken cancel = default) =>
         await FindAsync(IdOf(name, key), cancel).ConfigureAwait(false) is { Status: { } status } ? InfoOf(status) : null;
@@ -64,16 +70,16 @@ sealed class GossipInstances(GossipNode node) : IGossipInstances
         return reply as TReply ?? throw new GossipRefusedException(((Refused)reply).Message);
     }
 
-    async Task<bool> WriteAsync(Request request, CancellationToken cancel)
+    async Task<bool> WriteAsync(Request request, SemaphoreSlim limit, CancellationToken cancel)
     {
-        await writes.WaitAsync(cancel).ConfigureAwait(false);
+        await limit.WaitAsync(cancel).ConfigureAwait(false);
         try
         {
             return (await AskAsync<InstanceWritten>(request, cancel).ConfigureAwait(false)).HasChanged;
         }
         finally
         {
-            writes.Release();
+            limit.Release();
         }
     }
 

@@ -17,6 +17,17 @@ public interface IGossipInstances
     /// <returns>False if there was none.</returns>
     Task<bool> StopAsync(string name, string key, CancellationToken cancel = default);
 
+    /// <summary>
+    /// Stops an instance if it is started, and deletes its durable state. A later start of the key begins with none. This waits for a run
+    /// on another host to end. Cancelling the token ends only the wait.
+    /// </summary>
+    /// <returns>False if there was neither an instance nor state.</returns>
+    /// <exception cref="Node.GossipRefusedException">
+    /// The voters do not respond, a host runs a release before 0.5.0, or the key was started again meanwhile.
+    /// </exception>
+    Task<bool> DeleteAsync(string name, string key, CancellationToken cancel = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(DeleteAsync)}.");
+
     /// <summary>Where an instance runs, or why it does not. Null if there is none. This does not wake it.</summary>
     Task<InstanceInfo?> FindAsync(string name, string key, CancellationToken cancel = default);
 

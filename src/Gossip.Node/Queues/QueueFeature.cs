@@ -22,9 +22,10 @@ sealed class QueueFeature : IHostFeature
     /// <summary>Completes when the running items have had their time.</summary>
     Task timeIsUp = Task.CompletedTask;
 
-    public QueueFeature(FeatureContext context)
+    public QueueFeature(FeatureContext context, TimeSpan shutdownTime)
     {
         this.context = context;
+        this.shutdownTime = shutdownTime;
         time = new ClusterTime(() => context.Loop);
         json = new Lazy<QueueJson>(() => new QueueJson(context.Options.Queues.Json, context.Options.Legacy));
         Metrics = new QueueMetrics(context.Meter.Meter);
@@ -32,8 +33,6 @@ sealed class QueueFeature : IHostFeature
         Handover = new QueueHandover(context);
         runners = context.Options.Queues.Handlers.ToDictionary(
             queue => queue.Key, queue => new QueueRunner(queue.Key, queue.Value, context, Json, Metrics), StringComparer.Ordinal);
-        // Now, because the app's services may be disposed when the node stops.
-        if (HasHandlers) shutdownTime = ShutdownTime.ForJobs(context.Options, context.App.Services);
     }
 
     public QueueJson Json => json.Value;

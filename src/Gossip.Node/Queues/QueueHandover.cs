@@ -10,7 +10,7 @@ sealed partial class QueueHandover(FeatureContext context)
     static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250), WarnInterval = TimeSpan.FromSeconds(5);
 
     /// <summary>For a handover without progress, since a host's shutdown timeout can be infinite.</summary>
-    static readonly TimeSpan MaxStall = TimeSpan.FromMinutes(1);
+    public static readonly TimeSpan MaxStall = TimeSpan.FromMinutes(1);
 
     readonly ILogger logger = context.App.Logger;
 
@@ -26,12 +26,13 @@ sealed partial class QueueHandover(FeatureContext context)
     }
 
     /// <param name="hurry">The host's shutdown timeout.</param>
-    public async Task FinishAsync(CancellationToken hurry)
+    /// <returns>False if items are lost, or were left behind for lack of time.</returns>
+    public async Task<bool> FinishAsync(CancellationToken hurry)
     {
         var time = context.App.Time;
         var maxStall = hurry.CanBeCanceled ? MaxStall : context.Options.LeaveWithin;
         var progressAt = time.GetTimestamp();
-        if (await CountAsync().ConfigureAwait(false) is not { } left) return;
+        if (await CountAsync().ConfigureAwait(false) is not { } left) return true;
         while (left.Unsent > 0 && !hurry.IsCancellationRequested && time.GetElapsedTime(progressAt) < maxStall)
         {
             await Task.Delay(PollInterval, time, hurry).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -43,10 +44,11 @@ sealed partial class QueueHandover(FeatureContext context)
         {
             if (left.Unsent > 0) LogStranded(left.Unsent, directory);
             if (left.WithoutHost > 0) LogKept(left.WithoutHost, directory);
-            return;
+            return left.Unsent == 0;
         }
         if (left.Unsent > 0) LogLost(left.Unsent);
         if (left.WithoutHost > 0) LogDiscarded(left.WithoutHost);
+        return left.Unsent + left.WithoutHost == 0;
     }
 
     /// <summary>Null once the node has stopped.</summary>

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Options;
 
 namespace Gossip.Node.Queues;
 
-/// <summary>How long running jobs may go on once their host begins to stop.</summary>
+/// <summary>How long running jobs and the handover of a vote may go on once the host begins to stop.</summary>
 static class ShutdownTime
 {
     const string HostOptions = "Microsoft.Extensions.Hosting.HostOptions, Microsoft.Extensions.Hosting";

@@ -60,4 +60,7 @@ public enum LegacyBehaviors
 
     /// <summary>Queue spans are exported as <c>gossip.queue.enqueue</c> and <c>gossip.queue.run</c>, as in release 0.3.0.</summary>
     QueueSpanNames = 1 << 17,
+
+    /// <summary>A host that stops with the only copy of jobs, instances or state logs that, but still exits with code 0.</summary>
+    ExitZeroAfterLoss = 1 << 18,
 }

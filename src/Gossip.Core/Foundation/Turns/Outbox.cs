@@ -83,6 +83,18 @@ sealed class Outbox(NodeId self)
         CloseFrame(to, turn);
     }
 
+    /// <summary>Sends messages over the stream, at once and in order. Small ones share frames.</summary>
+    public void SendFrames<TMessage>(NodeAddress to, List<TMessage> all, Turn turn) where TMessage : IWireMessage<TMessage>
+    {
+        for (var next = 0; next < all.Count;)
+        {
+            frame.Clear();
+            Envelope.WriteHeader(frame, self, Boot);
+            while (next < all.Count && frame.Length < Limits.RumourFrame) Envelope.Append(frame, all[next++]);
+            CloseFrame(to, turn);
+        }
+    }
+
     /// <summary>Sends a message at once and directly, in a datagram without rumours, if it fits one.</summary>
     public void SendAlone<TMessage>(NodeAddress to, in TMessage message, Turn turn) where TMessage : IWireMessage<TMessage>
     {

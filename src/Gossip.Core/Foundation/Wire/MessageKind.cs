@@ -39,7 +39,7 @@ enum MessageKind : byte
     ShardReport = 130, ShardAck = 131,
 
     // Survey of host apps
-    HostQuery = 140, HostReport = 141,
+    HostQuery = 140, HostReport = 141, ReadinessQuery = 142, ReadinessReport = 143,
 
     // Identity of clusters and voters
     Greeting = 150, VoteCount = 151, VoteCountAck = 152, VoterLeaving = 153,
@@ -48,7 +48,7 @@ enum MessageKind : byte
     LinkProbe = 160, Relayed = 161, Fragment = 162, FragmentAck = 163,
 
     // Durable state
-    StateRequest = 170, StateResponse = 171,
+    StateRequest = 170, StateResponse = 171, StateBundle = 172,
 
     // Broadcasts of host apps
     Broadcast = 180, BroadcastAck = 181,

@@ -13,6 +13,9 @@ sealed record StartInstance(InstanceId Id, string Key, ReadOnlyMemory<byte> Argu
 
 sealed record StopInstance(InstanceId Id) : Request;
 
+/// <summary>Stops an instance, and deletes its durable state with its record.</summary>
+sealed record DeleteInstance(InstanceId Id) : Request;
+
 sealed record InstanceWritten(bool HasChanged) : Reply;
 
 /// <summary>The response is <see cref="InstanceFound"/>, as for the next two.</summary>

@@ -52,6 +52,8 @@ sealed class QueueReplica
 
     public bool IsHandedOver => Store.IsEmpty || Array.TrueForAll(links, link => link.IsDrained);
 
+    public bool IsCopying => Array.Exists(links, link => !link.HasCopied && link.Slots.Overlaps(Held | Leftover));
+
     public bool HasFullPeer => Array.Exists(links, link => link.IsPeerFull);
 
     public bool IsAlone => links.Length == 0;

@@ -70,6 +70,10 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
 
     public QueueStore? StoreOf(string queue) => queues.GetValueOrDefault(queue)?.Replica.Store;
 
+    /// <summary>A queue of which a home has yet to get this host's items; null if there is none.</summary>
+    public string? FindCopying() =>
+        queues.Values.FirstOrDefault(queue => queue.Replica.Store.HasItems && queue.Replica.IsCopying)?.Name;
+
     public QueuePlacement PlacementOf(string queue) => QueuePlacement.Of(queue, host);
 
     /// <summary>The queues that this host has a handler for or items of, by name.</summary>

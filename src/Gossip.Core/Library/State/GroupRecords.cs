@@ -8,6 +8,10 @@ using Gossip.Core.Turns;
 
 namespace Gossip.Core.State;
 
+/// <param name="Change">Returns null to write nothing, and <see cref="GroupRecord.None"/> to delete. It may run several times.</param>
+/// <param name="Done">Given the stored record, or why the voters did not decide.</param>
+sealed record RecordUpdate(string Group, Func<GroupRecord, GroupRecord?> Change, Action<GroupRecord, string?, Turn> Done);
+
 /// <summary>The registers of all <see cref="GroupRecord"/>s. Up to 64 shards share one, and their changes share its writes.</summary>
 sealed class GroupRecords(TextRegisters registers, Catalog objects)
 {
@@ -17,65 +21,72 @@ sealed class GroupRecords(TextRegisters registers, Catalog objects)
     /// <summary>A quarter of a cluster's registers. Each has room for 120 to 200 records, by the length of the hosts' names.</summary>
     const ulong InstanceRegisters = 1024;
 
-    /// <param name="Change">Returns null to write nothing. It may be called several times.</param>
-    /// <param name="Done">Given the stored record, or why the voters did not decide.</param>
-    sealed record Pending(string Group, Func<GroupRecord, GroupRecord?> Change, Action<GroupRecord, string?, Turn> Done);
-
     /// <summary>Of each register with an open update: the changes for the next.</summary>
-    readonly Dictionary<ObjectName, List<Pending>> waiting = [];
-    readonly Dictionary<ObjectName, (Uid Row, uint Version, SortedDictionary<string, GroupRecord> Records)> parsed = [];
+    readonly Dictionary<ObjectName, List<RecordUpdate>> waiting = [];
+    readonly Dictionary<ObjectName, (Uid Row, uint Version, RecordTable Table)> parsed = [];
 
-    /// <summary>The groups that have ever been opened.</summary>
-    public IEnumerable<KeyValuePair<string, GroupRecord>> Copies() =>
-        objects.Between(NameOf(""), NameOf("~")).Select(held => held.Name).Distinct().SelectMany(CopiesIn);
+    public IEnumerable<ObjectName> Registers => objects.Between(NameOf(""), NameOf("~")).Select(held => held.Name).Distinct();
+
+    /// <summary>The groups that have been opened, and not deleted.</summary>
+    public IEnumerable<KeyValuePair<string, GroupRecord>> Copies() => Registers.SelectMany(register => CopiesIn(register).Records);
 
     public static bool IsRegister(ObjectName name) =>
         name.Name.StartsWith(Prefix, StringComparison.Ordinal) && name == NameOf(name.Name[Prefix.Length..]);
 
     /// <summary>From this node's gossiped copy, which can lag.</summary>
-    public SortedDictionary<string, GroupRecord> CopiesIn(ObjectName register)
+    public RecordTable CopiesIn(ObjectName register)
     {
         var (row, version) = (objects.Find(register)?.Uid ?? Uid.None, registers.CopyVersion(register));
         if (!parsed.TryGetValue(register, out var known) || (known.Row, known.Version) != (row, version))
-            parsed[register] = known = (row, version, GroupRecord.ReadAll(registers.Copy(register).Text));
-        return known.Records;
+            parsed[register] = known = (row, version, RecordTable.Parse(registers.Copy(register).Text));
+        return known.Table;
     }
 
-    public GroupRecord? Copy(string group) => CopiesIn(RegisterOf(group)).GetValueOrDefault(group);
+    public GroupRecord? Copy(string group) => CopiesIn(RegisterOf(group)).Records.GetValueOrDefault(group);
 
-    public void Update(string group, Func<GroupRecord, GroupRecord?> change, Turn turn, Action<GroupRecord, string?, Turn> done)
+    public void Update(string group, Func<GroupRecord, GroupRecord?> change, Turn turn, Action<GroupRecord, string?, Turn> done) =>
+        Update(RegisterOf(group), [new RecordUpdate(group, change, done)], turn);
+
+    /// <summary>All in one write.</summary>
+    public void Update(ObjectName register, List<RecordUpdate> batch, Turn turn)
     {
-        var (register, pending) = (RegisterOf(group), new Pending(group, change, done));
-        if (waiting.TryGetValue(register, out var next)) next.Add(pending);
-        else Write(register, [pending], turn);
+        if (waiting.TryGetValue(register, out var next)) next.AddRange(batch);
+        else Write(register, batch, turn);
     }
 
-    void Write(ObjectName register, List<Pending> batch, Turn turn)
+    void Write(ObjectName register, List<RecordUpdate> batch, Turn turn)
     {
         waiting[register] = [];
         registers.Update(register, (text, _) =>
         {
-            var (records, hasChanged) = (GroupRecord.ReadAll(text), false);
+            var table = RecordTable.Parse(text);
+            var hasChanged = false;
             foreach (var (group, change, _) in batch)
-                if (change(records.GetValueOrDefault(group, GroupRecord.None)) is { } changed)
-                    (records[group], hasChanged) = (changed, true);
-            return hasChanged ? string.Join('\n', records.Select(record => record.Value.ToLine(record.Key))) : null;
+            {
+                if (change(table[group]) is not { } changed) continue;
+                table.Set(group, changed);
+                hasChanged = true;
+            }
+            return hasChanged ? table.ToString() : null;
         }, turn, (result, later) =>
         {
-            var records = GroupRecord.ReadAll(result.Text);
-            foreach (var (group, _, done) in batch) done(records.GetValueOrDefault(group, GroupRecord.None), result.Error, later);
+            var table = RecordTable.Parse(result.Text);
+            foreach (var (group, _, done) in batch) done(table[group], result.Error, later);
             waiting.Remove(register, out var next);
             if (next!.Count > 0) Write(register, next, later);
         });
     }
 
-    static ObjectName RegisterOf(string group) => NameOf(group.Split('/') switch
+    public static ObjectName RegisterOf(string group) => NameOf(group.Split('/') switch
     {
         [_, var set, var shard] when int.TryParse(shard, NumberStyles.None, CultureInfo.InvariantCulture, out var index) =>
             string.Create(CultureInfo.InvariantCulture, $"{set}.{index / ShardsPerRegister}"),
         ["instance", var hash] => string.Create(CultureInfo.InvariantCulture, $"instances.r{StableHash.Of(hash) % InstanceRegisters}"),
-        _ => group[LockNames.Singleton.Length..],
+        _ => group[(group.IndexOf('/', StringComparison.Ordinal) + 1)..],
     });
+
+    /// <summary>What ranks the hosts for a group's copies. The instances of one register go to the same ones, and move together.</summary>
+    public static string PlacementKey(string group) => LockNames.IsOfInstance(group) ? RegisterOf(group).Name : group;
 
     /// <summary>Outside the namespaces that users edit.</summary>
     static ObjectName NameOf(string name) => new(LeaseKind.Kind, "kube-system", Prefix + name);

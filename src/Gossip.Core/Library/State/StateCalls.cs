@@ -27,6 +27,14 @@ sealed record ImportState(string Group, StateEntry[] Entries) : Request;
 /// <summary>Answered when no state depends on this stopping host any more, or nobody could take it.</summary>
 sealed record HandOverState : DisklessRequest;
 
+/// <summary>To a stopping host. The response is <see cref="StateLeft"/>.</summary>
+sealed record CountStateLeft : DisklessRequest;
+
+/// <param name="Pending">The states that are still being handed over.</param>
+/// <param name="OnlyHere">The groups of which no staying host is known to have the latest writes.</param>
+/// <param name="Instances">The instances that no staying node is known to have.</param>
+sealed record StateLeft(int Pending, List<string> OnlyHere, int Instances) : Reply;
+
 sealed record StateGroups(string[] Names) : Reply;
 
 /// <param name="HasMore">Of a page: another follows.</param>

@@ -1,11 +1,17 @@
+using Gossip.Core.Locks;
 using Gossip.Core.Primitives;
 using Gossip.Core.Turns;
 
 namespace Gossip.Core.State;
 
+/// <summary>Makes an owner without a lock give way to any other, and share its writes with the rest of its register.</summary>
+/// <param name="Epoch">The record's, when the repair was planned.</param>
+/// <param name="Batch">Takes its updates of the record.</param>
+sealed record RepairTerms(long Epoch, List<RecordUpdate> Batch);
+
 /// <summary>An owner's hold on its group's record. It takes a new epoch, and writes the record only while that is the latest.</summary>
-/// <param name="token">Of the owner's lock; null for an import.</param>
-sealed class StateClaim(string group, long? token, StateHost host, Action<Turn> wake)
+/// <param name="token">Of the owner's lock; null for an import or a repair.</param>
+sealed class StateClaim(string group, long? token, RepairTerms? repair, StateHost host, Action<Turn> wake)
 {
     static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(250);
 
@@ -39,12 +45,15 @@ sealed class StateClaim(string group, long? token, StateHost host, Action<Turn> 
         var waitsForImport = token is not null && turn.Monotonic < since + StateHost.Timeout;
         var isAgain = leastEpoch > 0;
         isClaiming = true;
-        host.Records.Update(group, record =>
+        var now = turn.Wall;
+        Update(record =>
         {
             if (IsAnothers(record, isAgain) || (record.IsImporting && waitsForImport)) return null;
             // Tokens grow even when all records are lost, so an epoch is not used twice then either.
             var epoch = Math.Max(Math.Max(record.Epoch + 1, leastEpoch), token ?? 0);
-            return record with { Token = token ?? record.Token, Epoch = epoch, Claimant = claimant, IsImporting = token is null };
+            if (record.Epoch == 0 && LockNames.IsOfInstance(group)) epoch = Math.Max(epoch, FirstEpoch(record.Deleted, now));
+            var isImporting = token is null && repair is null;
+            return record with { Token = token ?? record.Token, Epoch = epoch, Claimant = claimant, IsImporting = isImporting };
         }, turn, (record, error, later) =>
         {
             (isClaiming, Error, retryAt) = (false, error, later.Monotonic + RetryAfter);
@@ -59,7 +68,7 @@ sealed class StateClaim(string group, long? token, StateHost host, Action<Turn> 
     {
         var mine = new GroupRecord(Found.Token, Epoch, claimant, floor, inSync);
         Check.That(floor.Epoch == Epoch);
-        host.Records.Update(group, record => record.Epoch <= mine.Epoch && !IsAnothers(record, isAgain: true) ? mine : null, turn,
+        Update(record => record.Epoch <= mine.Epoch && !IsAnothers(record, isAgain: true) ? mine : null, turn,
             (record, error, later) =>
             {
                 Error = error;
@@ -69,6 +78,22 @@ sealed class StateClaim(string group, long? token, StateHost host, Action<Turn> 
             });
     }
 
-    bool IsAnothers(GroupRecord record, bool isAgain) =>
-        record.Claimant != claimant && record.Epoch > 0 && (isAgain || record.Token >= token);
+    void Update(Func<GroupRecord, GroupRecord?> change, Turn turn, Action<GroupRecord, string?, Turn> done)
+    {
+        if (repair is null) host.Records.Update(group, change, turn, done);
+        else repair.Batch.Add(new RecordUpdate(group, change, done));
+    }
+
+    /// <summary>After those of deleted states. The clock also puts it after those of a register that was lost.</summary>
+    static long FirstEpoch(EpochRange deleted, WallTime now) =>
+        Math.Max(Math.Max(deleted.First, deleted.End), now.UnixMilliseconds * (FencingEpochs.TokensPerEpoch / 1000));
+
+    bool IsAnothers(GroupRecord record, bool isAgain)
+    {
+        if (record.Claimant == claimant) return false;
+        if (repair is not null) return record.Epoch != repair.Epoch;
+
+        // An owner writes a lost record again, but not a deleted one.
+        return record.Epoch == 0 ? record.Deleted.Contains(Epoch) : isAgain || record.Token >= token;
+    }
 }

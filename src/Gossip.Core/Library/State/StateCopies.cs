@@ -46,7 +46,7 @@ sealed class StateCopies(string group, GroupRules rules, StateClaim claim, State
     /// <summary>For people: what it waits for.</summary>
     public string Why => claim.Error ?? (wanted is null ? "this host's disk is slow" : $"{wanted.Peer.Name} has not stored its copy");
 
-    bool IsSettled => IsOpen && isRecordKnown && recorded == wanted;
+    public bool IsSettled => IsOpen && isRecordKnown && recorded == wanted;
 
     /// <summary>The latest call that every copy has confirmed. A single copy is enough only while no other host can keep one.</summary>
     public long Confirmed => !IsOpen || (recorded is null && wanted is not null) ? -1
@@ -61,7 +61,8 @@ sealed class StateCopies(string group, GroupRules rules, StateClaim claim, State
         if (isSilent) avoided[wanted!.Peer.Id] = turn.Monotonic + AvoidFor;
         if (chosenAt == host.Auction.Version && !isSilent && wanted?.IsBroken != true) return;
         chosenAt = host.Auction.Version;
-        var candidates = host.Auction.Candidates(group, rules, Protocol.Groups).Where(one => one.Member.Id != host.Members.Self)
+        var candidates = host.Auction.Candidates(GroupRecords.PlacementKey(group), rules, Protocol.Groups)
+            .Where(one => one.Member.Id != host.Members.Self)
             .Select(one => turn.Monotonic < avoided.GetValueOrDefault(one.Member.Id) ? Avoided(one)
                 : one with { Rank = IsCurrent(one.Member.Id) ? 0 : one.Rank | 1 });
 

@@ -7,7 +7,8 @@ using MessagePack;
 namespace Gossip.Core.State;
 
 /// <summary>This host's copy of one group's state. Its entries and its point are <see cref="OwnRecords"/>, written together.</summary>
-sealed class StateCopy(string group, OwnRecords records)
+/// <param name="onGrowth">Told of each change, with the bytes that it adds.</param>
+sealed class StateCopy(string group, OwnRecords records, Action<long> onGrowth)
 {
     public const string Prefix = "state/";
 
@@ -15,6 +16,19 @@ sealed class StateCopy(string group, OwnRecords records)
     readonly SortedSet<string> keys = new(StringComparer.Ordinal);
     readonly List<(string Key, ReadOnlyMemory<byte> Value)> unsaved = [];
     LogPoint saved;
+    long frozenEpoch = -1;
+    (long Epoch, ulong[] Starts) sources = (0, []);
+
+    public string Group => group;
+
+    /// <summary>It has been handed over, and takes no further change of its epoch.</summary>
+    public bool IsFrozen => frozenEpoch == Point.Epoch;
+
+    /// <summary>Its state was deleted, and the host has forgotten it.</summary>
+    public bool IsRemoved { get; set; }
+
+    /// <summary>The processes whose frozen copies of this epoch it includes. It can stand in for them in a recovery.</summary>
+    public ulong[] Sources => sources.Epoch == Point.Epoch ? sources.Starts : [];
 
     public LogPoint Point { get; private set; }
 
@@ -48,6 +62,11 @@ sealed class StateCopy(string group, OwnRecords records)
         return Sealed == epoch;
     }
 
+    public void Freeze() => frozenEpoch = Point.Epoch;
+
+    public void AddSources(ulong[] starts) =>
+        sources = (Point.Epoch, Sources is [] ? starts : [.. starts.Union(Sources).Take(StatePage.MaxSources)]);
+
     public StateEntry? Find(string key) => values.TryGetValue(key, out var value) ? new StateEntry(key, value) : null;
 
     /// <summary>In order, from this key on.</summary>
@@ -55,7 +74,13 @@ sealed class StateCopy(string group, OwnRecords records)
         ? keys.GetViewBetween(first, last).Select(key => new StateEntry(key, values[key]))
         : [];
 
-    public StateEntry[] Snapshot() => [.. From("")];
+    public StateEntry[] Snapshot()
+    {
+        var entries = new StateEntry[keys.Count];
+        var next = 0;
+        foreach (var key in keys) entries[next++] = new StateEntry(key, values[key]);
+        return entries;
+    }
 
     /// <summary>By how many bytes the changes would grow it.</summary>
     public long Growth(StateEntry[] changes) => changes.Reverse().DistinctBy(change => change.Key)
@@ -70,7 +95,9 @@ sealed class StateCopy(string group, OwnRecords records)
 
     public void Replace(IReadOnlyCollection<StateEntry> entries, LogPoint point)
     {
-        foreach (var key in keys.Except(entries.Select(entry => entry.Key)).ToArray()) Change(new StateEntry(key, default));
+        if (point < Point) sources = (0, []);
+        if (keys.Count > 0)
+            foreach (var key in keys.Except(entries.Select(entry => entry.Key)).ToArray()) Change(new StateEntry(key, default));
         foreach (var entry in entries)
             if (Find(entry.Key)?.Value.Span.SequenceEqual(entry.Value.Span) != true) Change(entry);
         Point = point;
@@ -78,14 +105,23 @@ sealed class StateCopy(string group, OwnRecords records)
 
     public void Save(Turn turn)
     {
+        List<(string Key, ReadOnlyMemory<byte> Value)> batch = [];
+        SaveTo(batch);
+        if (batch.Count > 0) records.KeepAll(batch, turn);
+    }
+
+    /// <summary>The caller writes the batch in this turn.</summary>
+    public void SaveTo(List<(string Key, ReadOnlyMemory<byte> Value)> batch)
+    {
         if (unsaved.Count == 0 && saved == Point) return;
         var buffer = Codec.Scratch();
         var writer = new MessagePackWriter(buffer);
         Point.Write(ref writer);
         writer.Flush();
-        unsaved.Add((Prefix + group, Point == default ? default : buffer.Written.ToArray()));
-        records.KeepAll(unsaved, turn);
+        batch.AddRange(unsaved);
+        batch.Add((Prefix + group, Point == default ? default : buffer.Written.ToArray()));
         unsaved.Clear();
+        unsaved.TrimExcess();
         saved = Point;
     }
 
@@ -98,7 +134,9 @@ sealed class StateCopy(string group, OwnRecords records)
     void Set(StateEntry change)
     {
         var before = Find(change.Key);
-        Bytes += (change.Value.IsEmpty ? 0 : change.Size) - (before?.Size ?? 0);
+        var growth = (change.Value.IsEmpty ? 0 : change.Size) - (before?.Size ?? 0);
+        Bytes += growth;
+        onGrowth(growth);
         if (change.Value.IsEmpty)
         {
             values.Remove(change.Key);

@@ -21,8 +21,9 @@ static class StateHealth
         void Report(string type, Predicate<StateOwner> isAffected, Func<StateOwner, string> what)
         {
             if (Array.FindAll(owners, owner => owner.Stage != OwnerStage.Closed && isAffected(owner)) is [var first, .. var others])
-                problems.Add(new HealthProblem(
-                    type, $"the state of {first.Group}{(others.Length > 0 ? $" and {others.Length} more" : "")} {what(first)}"));
+                problems.Add(new HealthProblem(type, $"{Describe(first.Group, others.Length + 1)} {what(first)}"));
         }
     }
+
+    public static string Describe(string first, int count) => $"the state of {first}{(count > 1 ? $" and {count - 1} more" : "")}";
 }

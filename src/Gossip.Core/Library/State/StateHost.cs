@@ -20,10 +20,14 @@ sealed class StateHost(
 
     sealed record Open(NodeId Peer, StateRequest Request, Action<StateResponse, Turn> Then)
     {
+        /// <summary>Sent in place of the request.</summary>
+        public StateBundle? Bundle { get; init; }
+
         public Instant ResendAt { get; set; }
     }
 
     readonly SortedDictionary<ulong, Open> open = [];
+    readonly MessageBatch<StateRequest> requests = new(members, outbox);
     readonly RandomStream random = new RandomStream(outbox.StartId).For("state");
     ulong numbers = outbox.StartId >> 1;
     bool isFlushPending, isTickPending;
@@ -37,8 +41,9 @@ sealed class StateHost(
 
     public CopyHolder Self => new(config.Card.Name, outbox.StartId);
 
-    /// <summary>Of all copies on this host, as of the last tick, plus what its owners have added since.</summary>
-    public long Bytes { get; set; }
+    public StateHolders Holders => field ??= new StateHolders(this);
+
+    public StateLosses Losses => field ??= new StateLosses(config, Holders, groups);
 
     public static StateFailed TimedOut(string why) =>
         new(StateFailure.Unavailable, $"no response within {Timeout.TotalSeconds:0} s: {why}");
@@ -50,6 +55,23 @@ sealed class StateHost(
     {
         Send(open[++numbers] = new Open(peer, request with { Number = numbers }, then), turn);
         return numbers;
+    }
+
+    /// <inheritdoc cref="Request"/>
+    public ulong SendBundle(NodeId peer, StatePage[] pages, Turn turn, Action<StateResponse, Turn> then)
+    {
+        var number = ++numbers;
+        open[number] = new Open(peer, pages[0].Install, then) { Bundle = new StateBundle(number, pages) };
+        Send(open[number], turn);
+        return number;
+    }
+
+    /// <summary>Sends this turn's requests and responses.</summary>
+    public void SendMessages(Turn turn)
+    {
+        requests.Flush(turn);
+        server.Flush(turn);
+        if (open.Count > 0) TickLater(turn);
     }
 
     public void Cancel(ulong number) => open.Remove(number);
@@ -78,7 +100,7 @@ sealed class StateHost(
     public bool OnTimer(NodeTimer timer, Turn turn)
     {
         if (timer.Subject == Soon) return isFlushPending = false;
-        (isTickPending, Bytes) = (false, server.CountBytes());
+        isTickPending = false;
         foreach (var request in open.Values)
             if (turn.Monotonic >= request.ResendAt) Send(request, turn);
         return true;
@@ -89,6 +111,7 @@ sealed class StateHost(
         // Streams lose messages only when they break. A page may need seconds on a slow link.
         var transfer = request.Request.Step is StateStep.Read or StateStep.Install ? 4 : 1;
         request.ResendAt = turn.Monotonic + Timeouts.For(3 * members.RoundTrip(request.Peer), TimeSpan.FromSeconds(transfer));
-        members.SendInOrder(outbox, request.Peer, request.Request, turn);
+        if (request.Bundle is { } bundle) members.SendInOrder(outbox, request.Peer, bundle, turn);
+        else requests.Add(request.Peer, request.Request, turn);
     }
 }

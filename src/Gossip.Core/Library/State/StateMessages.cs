@@ -99,17 +99,21 @@ readonly record struct StateResponse(ulong Number, ulong Start, StateVerdict Ver
 
     public StateEntry[] Entries { get; init; } = [];
 
+    /// <inheritdoc cref="StateCopy.Sources"/>
+    public ulong[] Sources { get; init; } = [];
+
     public static MessageKind Kind => MessageKind.StateResponse;
 
     public static void Write(ref MessagePackWriter writer, in StateResponse message)
     {
-        writer.WriteArrayHeader(Fields);
+        writer.WriteArrayHeader(message.Sources is [] ? Fields : Fields + 1);
         writer.Write(message.Number);
         writer.Write(message.Start);
         writer.Write((byte)message.Verdict);
         message.Point.Write(ref writer);
         writer.Write(message.Total);
         StateEntry.WriteList(ref writer, message.Entries);
+        if (message.Sources is not []) StatePage.WriteSources(ref writer, message.Sources);
     }
 
     public static StateResponse Read(ref MessagePackReader reader)
@@ -121,8 +125,9 @@ readonly record struct StateResponse(ulong Number, ulong Start, StateVerdict Ver
         {
             Total = StateRequest.ReadCount(ref reader),
             Entries = StateEntry.ReadList(ref reader),
+            Sources = fields > Fields ? StatePage.ReadSources(ref reader) : [],
         };
-        Codec.SkipRest(ref reader, fields - Fields);
+        if (fields > Fields) Codec.SkipRest(ref reader, fields - Fields - 1);
         return response;
     }
 }

@@ -30,6 +30,7 @@ sealed class StateOwner
     readonly StateHost host;
     readonly GroupRules rules;
     readonly StateClaim claim;
+    readonly bool isRepair;
     readonly Action<Turn> wake;
     readonly Queue<(Call Call, StateCall Request)> waiting = [];
     readonly Queue<Call> unconfirmed = [];
@@ -38,11 +39,13 @@ sealed class StateOwner
     LogPoint durable, saved;
     long calls, recordedEpoch;
 
-    /// <param name="token">Of the lock; null for an import.</param>
-    public StateOwner(string group, long? token, GroupRules rules, StateHost host, Action<StateOwner, Turn> wake)
+    /// <param name="token">Of the lock; null for an import or a repair.</param>
+    public StateOwner(
+        string group, long? token, GroupRules rules, StateHost host, Action<StateOwner, Turn> wake, RepairTerms? repair = null)
     {
         (Group, Token, this.rules, this.host, this.wake) = (group, token, rules, host, turn => wake(this, turn));
-        claim = new StateClaim(group, token, host, this.wake);
+        claim = new StateClaim(group, token, repair, host, this.wake);
+        isRepair = repair is not null;
     }
 
     public string Group { get; }
@@ -59,6 +62,12 @@ sealed class StateOwner
     public bool IsSingleCopy => copies is { IsSingle: true };
 
     public bool IsLost => recovery is { IsLost: true };
+
+    /// <inheritdoc cref="StateRecovery.IsMissing"/>
+    public bool IsMissing => recovery is { IsMissing: true, Entries: null };
+
+    /// <summary>It is on its way to a record that names the copies that it wants.</summary>
+    public bool IsCopying => Stage is not (OwnerStage.Unused or OwnerStage.Closed) && !IsMissing && copies is not { IsSettled: true };
 
     /// <summary>Since when it has been unable to answer.</summary>
     public Instant? WaitsSince { get; private set; }
@@ -98,7 +107,8 @@ sealed class StateOwner
         var rejectedAt = recovery?.SupersededBy ?? copies?.SupersededBy ?? 0;
         var latest = Math.Max(rejectedAt, Math.Max(Copy.Sealed, recordedEpoch));
         if (claim.Epoch > 0 && (rejectedAt > 0 || latest > claim.Epoch)) OnSuperseded(latest, turn);
-        if (claim.IsLost || Stage == OwnerStage.Closed)
+        var isHandedOver = Stage == OwnerStage.Serving && Copy.IsFrozen;
+        if (claim.IsLost || Stage == OwnerStage.Closed || isHandedOver || Copy.IsRemoved)
         {
             Close(turn);
             if (Token is { } token) turn.Signal(new StateTaken(Group, token));
@@ -143,7 +153,10 @@ sealed class StateOwner
         Stage = OwnerStage.Recovering;
         recovery = new StateRecovery(Group, claim.Epoch, claim.Found, host, wake)
         {
-            AcceptsLoss = host.Config.AcceptsLoss || Imported is not null,
+            // Nobody waits for a state without an owner, so a standing AcceptLoss is no reason to give it up.
+            AcceptsLoss = host.Config.AcceptsLoss && !isRepair,
+            IsLossConfirmed = Imported is not null || host.Losses.IsAccepted(claim.Found),
+            Since = isRepair ? host.Holders.ChangedAt : null,
         };
     }
 
@@ -199,10 +212,9 @@ sealed class StateOwner
         if (growth > 0 && Copy.Bytes + growth > StateLimits.GroupBytes)
             return new StateFailed(
                 StateFailure.TooLarge, $"it would exceed {StateLimits.GroupBytes >> 20} MiB. Delete keys, or use more shards");
-        if (growth > 0 && host.Bytes + growth > StateLimits.HostBytes)
+        if (growth > 0 && host.Server.Bytes + growth > StateLimits.HostBytes)
             return new StateFailed(
                 StateFailure.TooLarge, $"all state on this host would exceed {StateLimits.HostBytes >> 20} MiB. Delete keys, or add hosts");
-        host.Bytes += growth;
         Append(changes);
         return StateResult.Empty;
     }

@@ -24,7 +24,7 @@ sealed class StateRecovery(string group, long epoch, GroupRecord record, StateHo
     readonly Dictionary<NodeId, ulong> requests = [];
     readonly SortedDictionary<NodeId, StateResponse> responses = [];
     readonly List<StateEntry> fetched = [];
-    Instant? since, retryAt;
+    Instant? retryAt;
     (NodeId Node, LogPoint Point)? source;
     bool isSearching = record.InSync.Length == 0;
 
@@ -42,12 +42,21 @@ sealed class StateRecovery(string group, long epoch, GroupRecord record, StateHo
     /// <summary>For people: what it waits for.</summary>
     public string Why { get; private set; } = "its copies have not responded yet";
 
+    /// <summary>No live host has the latest writes. One that is down still may.</summary>
+    public bool IsMissing { get; private set; }
+
+    /// <summary>Since when the missing hosts have been waited for.</summary>
+    public Instant? Since { get; set; }
+
     /// <summary>Whether it may go on without acknowledged writes.</summary>
     public bool AcceptsLoss { get; init; }
 
+    /// <summary>The operator has accepted this very loss, by its code or by a restore.</summary>
+    public bool IsLossConfirmed { get; init; }
+
     public void Advance(Turn turn)
     {
-        since ??= turn.Monotonic;
+        Since ??= turn.Monotonic;
         if (Entries is not null || SupersededBy > 0) return;
         if (source is { } from ? !IsLive(from.Node) : turn.Monotonic >= retryAt) Restart();
         if (source is not null) return;
@@ -56,7 +65,9 @@ sealed class StateRecovery(string group, long epoch, GroupRecord record, StateHo
         foreach (var node in asked.Where(node => !requests.ContainsKey(node))) Seal(node, turn);
         if (!responses.ContainsKey(host.Members.Self) || !MayChoose(asked, turn)) return;
         var best = responses.Aggregate((a, b) => b.Value.Point > a.Value.Point ? b : a);
-        if (host.Server.CopyOf(group) is var own && own.Point >= best.Value.Point) (Entries, Point) = (own.Snapshot(), own.Point);
+        var own = host.Server.CopyOf(group);
+        if (record.Deleted.Contains(own.Point.Epoch)) host.Server.Collect(own, record, turn);
+        if (own.Point >= best.Value.Point) (Entries, Point) = (own.Snapshot(), own.Point);
         else
         {
             source = (best.Key, best.Value.Point);
@@ -73,16 +84,17 @@ sealed class StateRecovery(string group, long epoch, GroupRecord record, StateHo
 
     IEnumerable<NodeId> Hosts()
     {
-        var others = !isSearching ? [] : host.Auction.Candidates(group, GroupRules.None, Protocol.Groups)
-            .OrderBy(one => one.Rank).Take(MaxSearched).Select(one => one.Member.Id);
+        var others = !isSearching ? [] : Nearest(GroupRecords.PlacementKey(group));
         return record.InSync.Select(holder => holder.Id).Append(host.Members.Self).Union(others);
+
+        IEnumerable<NodeId> Nearest(string key) => host.Auction.Candidates(key, GroupRules.None, Protocol.Groups)
+            .OrderBy(one => one.Rank).Take(MaxSearched).Select(one => one.Member.Id);
     }
 
     bool MayChoose(NodeId[] asked, Turn turn)
     {
         var hasRecent = responses.Values.Any(response => response.Point >= record.Floor);
-        if (hasRecent && record.InSync.Any(holder => responses.TryGetValue(holder.Id, out var its) && its.Start == holder.Start))
-            return true;
+        if (hasRecent && Array.Exists(record.InSync, HasCopyOf)) return true;
         if (!Array.TrueForAll(asked, responses.ContainsKey)) return false;
         var missing = string.Join(", ", record.InSync.Where(holder => !responses.ContainsKey(holder.Id)).Select(holder => holder.Name));
         if (missing == "" && hasRecent) return true;
@@ -92,21 +104,31 @@ sealed class StateRecovery(string group, long epoch, GroupRecord record, StateHo
             wake(turn);
             return false;
         }
-        var hasWaited = turn.Monotonic >= since + Grace;
+        // An owner that never opened its epoch has recovered the state before.
+        if (responses.Values.Any(response => response.Point.Epoch > record.Floor.Epoch)) return true;
+
+        var hasWaited = turn.Monotonic >= Since + Grace;
         if (missing != "" && !hasWaited && record.InSync.Any(holder => !responses.ContainsKey(holder.Id) && MayReturn(holder.Id)))
             return Wait($"it waits for {missing}, which may have the latest writes");
-        if (!hasRecent && !AcceptsLoss)
+        IsMissing = !hasRecent && !AcceptsLoss && !IsLossConfirmed;
+        if (IsMissing)
         {
             IsLost = missing == "";
-            var cause = IsLost ? "no host has its latest writes any more. Restore" : $"only {missing} can have it. Start that, restore";
-            return Wait($"{cause} a backup, or set AcceptLoss to continue with what is left");
+            var cause = IsLost ? "no host has its latest writes any more:" : $"only {missing} can have it. Start that,";
+            return Wait($"{cause} {host.Losses.Remedy(record)}");
         }
-        turn.Note(hasRecent
-            ? new NodeNote(NoteLevel.Warning, "StateRecovered", group, $"continues without {missing}, from a host that has restarted. "
-                + "If that host's disk was restored from a copy, the writes of the last seconds may be lost")
-            : new NodeNote(NoteLevel.Warning, "StateLossAccepted", group, "continues without some or all acknowledged writes"));
+
+        if (hasRecent)
+            host.Losses.Warn("StateRecovered", group, $"continues without {missing}, from a host that has restarted. "
+                + "If that host's disk was restored from a copy, the writes of the last seconds may be lost", turn);
+        else host.Losses.OnAccepted(group, IsLossConfirmed, turn);
         return true;
     }
+
+    /// <summary>Whether that very process has responded, or a host to which it has handed over its copy.</summary>
+    bool HasCopyOf(CopyHolder holder) =>
+        (responses.TryGetValue(holder.Id, out var its) && its.Start == holder.Start)
+        || responses.Values.Any(response => response.Point.Epoch == record.Floor.Epoch && response.Sources.Contains(holder.Start));
 
     bool Wait(string why)
     {
@@ -117,6 +139,9 @@ sealed class StateRecovery(string group, long epoch, GroupRecord record, StateHo
     void Seal(NodeId node, Turn turn) =>
         requests[node] = host.Request(node, new StateRequest(StateStep.Seal, group, epoch), turn, (response, later) =>
         {
+            if (response.Verdict == StateVerdict.Done && record.Deleted.Contains(response.Point.Epoch))
+                response = response with { Point = default };
+
             // A copy that has this very epoch is from before the record was lost.
             if (response.Verdict == StateVerdict.Superseded || (epoch > 0 && response.Point.Epoch >= epoch))
                 SupersededBy = response.Point.Epoch;

@@ -14,19 +14,17 @@ namespace Gossip.Core.State;
 /// Gives each hold of a singleton's or shard's lock a <see cref="StateOwner"/>, and routes calls and messages. At rest it sends nothing
 /// and sets no timer.
 /// </summary>
-sealed class StateRouter(StateHost host, LockClient locks, ShardController shards, OwnBids bids, Catalog objects, bool isDamaged)
+sealed class StateRouter(StateHost host, LockClient locks, OwnBids bids, Catalog objects, bool isDamaged)
     : INodePart, IMemberObserver, IRowObserver
 {
     static readonly Type[] requests =
     [
         typeof(GetState), typeof(ListState), typeof(WriteState), typeof(ListStateGroups), typeof(ExportState), typeof(ImportState),
-        typeof(HandOverState),
     ];
 
     readonly SortedDictionary<string, (LockTicket Ticket, StateOwner Owner)> owners = new(StringComparer.Ordinal);
     readonly HashSet<StateOwner> dirty = [], restless = [];
     readonly StateBackups backups = new(host);
-    readonly List<RequestId> handovers = [];
     ulong placedAt;
 
     public ReadOnlySpan<MessageKind> Messages => [MessageKind.StateRequest, MessageKind.StateResponse];
@@ -39,17 +37,21 @@ sealed class StateRouter(StateHost host, LockClient locks, ShardController shard
 
     IEnumerable<StateOwner> InUse => owners.Values.Select(held => held.Owner).Where(owner => owner.Stage != OwnerStage.Unused);
 
-    public bool IsAtRest(string group) => !owners.TryGetValue(group, out var held) || held.Owner.IsAtRest;
+    /// <summary>Told of each register whose gossiped copy has changed; null if one was removed.</summary>
+    public Action<ObjectName?>? RegisterChanged { get; set; }
 
-    public void Start(Turn turn)
-    {
-        host.Server.Start(isDamaged, turn);
-        host.Bytes = host.Server.CountBytes();
-    }
+    /// <summary>The states that lack a copy, and whose owners on this host are making one.</summary>
+    public int CountCopying() => InUse.Count(owner => owner.IsCopying && host.Records.Copy(owner.Group) is { InSync: not [] } record
+        && host.Holders.Count(record, HolderStatus.Staying) < host.Holders.Needed);
+
+    /// <summary>Null unless a run on this host holds the group's lock.</summary>
+    public StateOwner? OwnerOf(string group) => owners.GetValueOrDefault(group).Owner;
+
+    public void Start(Turn turn) => host.Server.Start(isDamaged, turn);
 
     public void OnSynced(Turn turn)
     {
-        foreach (var (group, record) in host.Records.Copies()) OnRecord(group, record, turn);
+        foreach (var register in host.Records.Registers) OnRegister(register, turn);
     }
 
     public void OnLock(LockTicket ticket, Turn turn)
@@ -59,6 +61,8 @@ sealed class StateRouter(StateHost host, LockClient locks, ShardController shard
         {
             owners.Remove(group);
             held.Owner.Close(turn);
+            if (host.Server.Find(group) is { } copy)
+                host.Server.Collect(copy, host.Records.CopiesIn(GroupRecords.RegisterOf(group))[group], turn);
         }
         if (ticket.Status != LockStatus.Held) return;
         var owner = new StateOwner(group, ticket.Token, bids.RulesOf(OwnBids.GroupOf(group)), host, Wake);
@@ -71,10 +75,10 @@ sealed class StateRouter(StateHost host, LockClient locks, ShardController shard
         if (change.Kind != RowKind.Object || (change.After ?? change.Before)?[Fields.Strong] is null) return;
         if (change.After is not null)
         {
-            if (objects.Find(change.Uid) is not { } stored || !GroupRecords.IsRegister(stored.Name)) return;
-            foreach (var (group, record) in host.Records.CopiesIn(stored.Name)) OnRecord(group, record, turn);
+            if (objects.Find(change.Uid) is { } stored && GroupRecords.IsRegister(stored.Name)) OnRegister(stored.Name, turn);
             return;
         }
+        RegisterChanged?.Invoke(null);
         foreach (var owner in InUse.Where(owner => host.Records.Copy(owner.Group) is null))
         {
             owner.OnRecordMissing();
@@ -89,6 +93,8 @@ sealed class StateRouter(StateHost host, LockClient locks, ShardController shard
 
     public void OnSettled(Turn turn)
     {
+        host.Holders.Flush(turn);
+        host.SendMessages(turn);
         if (placedAt == host.Auction.Version) return;
         placedAt = host.Auction.Version;
         if (owners.Count == 0) return;
@@ -107,17 +113,13 @@ sealed class StateRouter(StateHost host, LockClient locks, ShardController shard
                 turn.Reply(id, StateOwner.NotOwner(call.Group));
                 break;
             case ListStateGroups:
-                turn.Reply(id, new StateGroups([.. host.Records.Copies().Select(record => record.Key)]));
+                turn.Reply(id, new StateGroups([.. host.Records.Copies().Select(record => record.Key).Order(StringComparer.Ordinal)]));
                 break;
             case ExportState export:
                 backups.Export(id, export.Group, turn);
                 break;
             case ImportState import:
                 backups.Import(id, import, bids.RulesOf(OwnBids.GroupOf(import.Group)), turn);
-                break;
-            case HandOverState:
-                handovers.Add(id);
-                FinishHandover(turn);
                 break;
         }
     }
@@ -145,45 +147,34 @@ sealed class StateRouter(StateHost host, LockClient locks, ShardController shard
             _ = owner.IsAtRest ? restless.Remove(owner) : restless.Add(owner);
         }
         backups.Flush(turn);
-        if (isTick && handovers.Count > 0) FinishHandover(turn);
         if (restless.Count > 0 || !backups.IsIdle) host.TickLater(turn);
     }
 
     public void CheckHealth(List<HealthProblem> problems, Now now)
     {
         if (owners.Count > 0) StateHealth.Check([.. InUse], host.Auction, now.Monotonic, problems);
+        host.Losses.CheckHealth(problems, now.Monotonic);
     }
 
-    void OnRecord(string group, GroupRecord record, Turn turn)
+    /// <summary>Drops the copies that the records of a register no longer need.</summary>
+    public void Collect(ObjectName register, Turn turn)
     {
-        if (!owners.TryGetValue(group, out var held)) host.Server.Collect(group, record, turn);
-        else held.Owner.OnRecord(record, turn);
+        if (!host.Server.ByRegister.TryGetValue(register, out var copies)) return;
+        var table = host.Records.CopiesIn(register);
+        foreach (var copy in copies.FindAll(copy => !owners.ContainsKey(copy.Group))) host.Server.Collect(copy, table[copy.Group], turn);
+    }
+
+    void OnRegister(ObjectName register, Turn turn)
+    {
+        if (owners.Count > 0)
+            foreach (var (group, record) in host.Records.CopiesIn(register).Records) OwnerOf(group)?.OnRecord(record, turn);
+        Collect(register, turn);
+        RegisterChanged?.Invoke(register);
     }
 
     void Wake(StateOwner owner, Turn turn)
     {
         dirty.Add(owner);
         host.FlushSoon(turn);
-    }
-
-    /// <summary>Only an owner moves copies, so a group that no remaining host declares is not waited for.</summary>
-    void FinishHandover(Turn turn)
-    {
-        var staying = host.Members.Live.ToArray()
-            .Where(member => member.Id != host.Members.Self && !member.Capacity.IsStopping && member.Supports(Protocol.Groups))
-            .Where(member => !member.IsWitness).Select(member => member.Id).ToHashSet();
-        var declared = shards.Reports().Where(one => staying.Contains(one.Host.Id) && !one.Report.IsLeaving)
-            .SelectMany(one => one.Report.Bids.Keys).ToHashSet(StringComparer.Ordinal);
-        // Any host moves the state of an instance.
-        var movesInstances = staying.Any(node => host.Members.Find(node)!.Supports(Protocol.Instances));
-        if (host.Server.Groups.Any(group => (LockNames.IsOfInstance(group) ? movesInstances : declared.Contains(OwnBids.GroupOf(group)))
-            && host.Records.Copy(group) is { } record
-            && record.Lists(host.Members.Self) && record.InSync.Count(holder => staying.Contains(holder.Id)) < Math.Min(2, staying.Count)))
-        {
-            host.TickLater(turn);
-            return;
-        }
-        foreach (var id in handovers) turn.Reply(id, StateResult.Empty);
-        handovers.Clear();
     }
 }

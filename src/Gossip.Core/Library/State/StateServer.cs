@@ -10,17 +10,30 @@ sealed class StateServer(IMemberList members, OwnRecords records, Outbox outbox)
 {
     sealed record Transfer(LogPoint Point, List<StateEntry> Entries);
 
-    readonly SortedDictionary<string, StateCopy> copies = new(StringComparer.Ordinal);
+    readonly Dictionary<string, StateCopy> copies = new(StringComparer.Ordinal);
+    readonly Dictionary<ObjectName, List<StateCopy>> byRegister = [];
     readonly Dictionary<(NodeId Peer, string Group, StateStep Step), Transfer> transfers = [];
+    readonly MessageBatch<StateResponse> responses = new(members, outbox);
 
-    /// <summary>The groups of which it has stored anything.</summary>
-    public IEnumerable<string> Groups => copies.Where(copy => copy.Value.Point != default).Select(copy => copy.Key);
+    /// <summary>The copies, by the register that has their records. Some are empty.</summary>
+    public IReadOnlyDictionary<ObjectName, List<StateCopy>> ByRegister => byRegister;
+
+    /// <summary>Of all copies.</summary>
+    public long Bytes { get; private set; }
+
+    Action<long> OnGrowth => field ??= growth => Bytes += growth;
 
     public StateCopy? Find(string group) => copies.GetValueOrDefault(group);
 
-    public StateCopy CopyOf(string group) => Find(group) ?? (copies[group] = new StateCopy(group, records));
-
-    public long CountBytes() => copies.Values.Sum(copy => copy.Bytes);
+    public StateCopy CopyOf(string group)
+    {
+        if (Find(group) is { } known) return known;
+        var copy = copies[group] = new StateCopy(group, records, OnGrowth);
+        var register = GroupRecords.RegisterOf(group);
+        if (!byRegister.TryGetValue(register, out var neighbours)) byRegister[register] = neighbours = [];
+        neighbours.Add(copy);
+        return copy;
+    }
 
     public void Start(bool isDamaged, Turn turn)
     {
@@ -37,7 +50,13 @@ sealed class StateServer(IMemberList members, OwnRecords records, Outbox outbox)
     public void OnRequest(NodeId sender, StateRequest request, Turn turn)
     {
         var copy = CopyOf(request.Group);
+
+        // The owner takes the silence for a failure, and replaces this copy.
+        if (copy.IsFrozen && request.Epoch == copy.Point.Epoch && request.Step is StateStep.Append or StateStep.Install) return;
+
         var response = new StateResponse(request.Number, outbox.StartId, StateVerdict.Done, copy.Point);
+        if (request.Step == StateStep.Seal && members.Find(sender) is { Level: >= Protocol.StateHandover })
+            response = response with { Sources = copy.Sources };
         var isQuery = request.Step == StateStep.Read || request is { Step: StateStep.Seal, Epoch: 0 };
         if (!isQuery && !copy.TrySeal(request.Epoch))
             response = response with { Verdict = StateVerdict.Superseded, Point = new LogPoint(copy.Sealed, 0) };
@@ -49,15 +68,42 @@ sealed class StateServer(IMemberList members, OwnRecords records, Outbox outbox)
             response = response with { Verdict = isDone ? StateVerdict.Done : StateVerdict.Mismatch, Point = copy.Point };
         }
         copy.Save(turn);
-        records.WhenDurable(turn, later => members.SendInOrder(outbox, sender, response, later));
+        records.WhenDurable(turn, later => responses.Add(sender, response, later));
     }
 
-    /// <summary>Drops a copy that the record has gone past without it.</summary>
-    public void Collect(string group, GroupRecord record, Turn turn)
+    /// <summary>A copy may always move on to a later point, so this needs no owner.</summary>
+    public void OnBundle(NodeId sender, in StateBundle bundle, Turn turn)
     {
-        if (Find(group) is not { } copy || copy.Point == default || copy.Point >= record.Floor || record.Lists(members.Self)) return;
-        copy.Replace([], default);
-        copy.Save(turn);
+        var verdict = StateVerdict.Done;
+        List<(string Key, ReadOnlyMemory<byte> Value)> batch = [];
+        foreach (var (page, sources) in bundle.Pages)
+        {
+            var copy = CopyOf(page.Group);
+            copy.TrySeal(page.To.Epoch);
+            if (copy.Point < page.To && !TryInstall(sender, page, copy)) verdict = StateVerdict.Mismatch;
+            if (copy.Point >= page.To && copy.Point.Epoch == page.To.Epoch) copy.AddSources(sources);
+            copy.SaveTo(batch);
+        }
+        if (batch.Count > 0) records.KeepAll(batch, turn);
+        var response = new StateResponse(bundle.Number, outbox.StartId, verdict, default);
+        records.WhenDurable(turn, later => responses.Add(sender, response, later));
+    }
+
+    public void Flush(Turn turn) => responses.Flush(turn);
+
+    /// <summary>Drops a copy whose state was deleted, or that the record has gone past without it.</summary>
+    public void Collect(StateCopy copy, GroupRecord record, Turn turn)
+    {
+        var isCurrent = copy.Point >= record.Floor || record.Lists(members.Self);
+        if (copy.Point != default && (!isCurrent || record.Deleted.Contains(copy.Point.Epoch)))
+        {
+            copy.Replace([], default);
+            copy.Save(turn);
+        }
+        if (copy.Point != default || record.Epoch > 0 || !record.Deleted.Contains(copy.Sealed)) return;
+        copy.IsRemoved = true;
+        copies.Remove(copy.Group);
+        byRegister[GroupRecords.RegisterOf(copy.Group)].Remove(copy);
     }
 
     public void OnGone(NodeId peer)
@@ -76,7 +122,7 @@ sealed class StateServer(IMemberList members, OwnRecords records, Outbox outbox)
         // A repeated page may arrive after later changes.
         if (copy.Point >= request.To) return copy.Point == request.To;
         var key = (sender, request.Group, StateStep.Install);
-        if (request.Offset == 0) transfers[key] = new Transfer(request.To, []);
+        if (request.Offset == 0) transfers[key] = new Transfer(request.To, new List<StateEntry>(request.Entries.Length));
         if (!transfers.TryGetValue(key, out var transfer) || transfer.Point != request.To) return false;
         if (request.Offset != transfer.Entries.Count) return request.Offset < transfer.Entries.Count;
         transfer.Entries.AddRange(request.Entries);

@@ -101,18 +101,45 @@ sealed class Takeover(
         if (voters.List is not { } list || list.Row != pull.Row || list.Version != pull.List || !list.Has(members.Self)) return;
         if (!book.HasForgotten && (book.Now.Row != list.Row || book.Now.Closed != list.Version)) return; // in a moment
         if (book.IsUnchecked) return;
-        var after = pull.After;
-        Register[] next = [.. book.All.Values.SkipWhile(held => held.Name.CompareTo(after) <= 0).Take(RegisterPage.Most + 1)];
-        var page = new RegisterPage(
-            list.Version, book.Now.Settled, !book.HasForgotten, book.Now.Floor, book.Now.LeastVersion, after,
-            next.Length > RegisterPage.Most, [.. next.Take(RegisterPage.Most)]);
+        var page = OwnPage(list, pull.After);
+        if (pull.Digest == RegisterPage.DigestOf(page.Registers)) page = page with { Registers = [], SameAs = pull.Digest };
         book.WhenDurable(turn, later => outbox.Send(asker, page, later));
     }
 
-    void Hear(in RegisterPage page, NodeId sender, Turn turn)
+    RegisterPage OwnPage(VoterList list, ObjectName after)
+    {
+        Register[] next = [.. book.All.Values.SkipWhile(held => held.Name.CompareTo(after) <= 0).Take(RegisterPage.Most + 1)];
+        return new RegisterPage(
+            list.Version, book.Now.Settled, !book.HasForgotten, book.Now.Floor, book.Now.LeastVersion, after,
+            next.Length > RegisterPage.Most, [.. next.Take(RegisterPage.Most)]);
+    }
+
+    /// <summary>Voters of the list before have nearly the same registers, which can be many megabytes.</summary>
+    void Pull(VoterList list, NodeId voter, Turn turn)
+    {
+        var pull = new RegisterPull(list.Row, list.Version, sources[voter].Last);
+        if (members.Find(voter) is { Level: >= Protocol.RegisterDigests })
+            pull = pull with { Digest = RegisterPage.DigestOf(OwnPage(list, pull.After).Registers) };
+        inquiry!.Ask([voter], pull, turn);
+    }
+
+    void Hear(RegisterPage page, NodeId sender, Turn turn)
     {
         if (taking is not { } list || page.List != list.Version || !sources.TryGetValue(sender, out var source) || source.IsWhole) return;
         if (page.After != source.Last) return; // said twice
+        if (page.SameAs != 0)
+        {
+            page = page with { Registers = OwnPage(list, page.After).Registers };
+            if (page.SameAs != RegisterPage.DigestOf(page.Registers)) return;
+        }
+        if (source.Registers.Count > 0 && (source.Settled != page.Settled || source.IsSound != page.IsSound))
+        {
+            // It has taken over or restarted since the first page, so that one is out of date.
+            sources[sender] = new Source();
+            Pull(list, sender, turn);
+            inquiry!.Wake(NodeTimerKind.TakeoverDue, number, turn);
+            return;
+        }
         (source.Settled, source.IsSound) = (page.Settled, page.IsSound);
         (source.Floor, source.LeastVersion) = (page.Floor, page.LeastVersion);
         source.Registers.AddRange(page.Registers);
@@ -120,9 +147,8 @@ sealed class Takeover(
         if (!source.IsWhole)
         {
             source.Last = page.Registers[^1].Name;
-            // Each page postpones the retry, which starts over. All of them take many round trips.
-            inquiry!.Ask([sender], new RegisterPull(list.Row, list.Version, source.Last), turn);
-            inquiry.Wake(NodeTimerKind.TakeoverDue, number, turn);
+            Pull(list, sender, turn);
+            inquiry!.Wake(NodeTimerKind.TakeoverDue, number, turn);
         }
         else if (Suffices(list, turn.Monotonic)) Take(list, turn);
     }
@@ -137,9 +163,13 @@ sealed class Takeover(
         }
         NodeId[] asked = [.. list.Ids.Where(voter => voter != members.Self && !(sources.TryGetValue(voter, out var source)
             && source.IsWhole && source.IsSound && source.Settled == list.Version))];
-        foreach (var voter in asked) sources[voter] = new Source(); // from the start: it may have taken over meanwhile
-        inquiry!.Ask(asked, new RegisterPull(list.Row, list.Version, new ObjectName("", "", "")), turn);
-        inquiry.Wake(NodeTimerKind.TakeoverDue, number, turn);
+        foreach (var voter in asked)
+        {
+            // A slow transfer goes on. A complete one starts over, because its voter may have taken over meanwhile.
+            if (sources.GetValueOrDefault(voter) is not { IsWhole: false }) sources[voter] = new Source();
+            Pull(list, voter, turn);
+        }
+        inquiry!.Wake(NodeTimerKind.TakeoverDue, number, turn);
     }
 
     /// <summary>What this node and those who have answered know is all that was ever decided under earlier lists.</summary>

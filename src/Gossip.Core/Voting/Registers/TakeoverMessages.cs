@@ -11,15 +11,19 @@ readonly record struct RegisterPull(Uid Row, uint List, ObjectName After) : IWir
 {
     const int Fields = 6;
 
+    /// <summary>Of the page that the sender has itself; 0 for none.</summary>
+    public ulong Digest { get; init; }
+
     public static MessageKind Kind => MessageKind.RegisterPull;
 
     public static void Write(ref MessagePackWriter writer, in RegisterPull message)
     {
-        writer.WriteArrayHeader(Fields);
+        writer.WriteArrayHeader(message.Digest == 0 ? Fields : Fields + 1);
         writer.Write(message.Row.Birth.Writer.Value);
         writer.Write(message.Row.Birth.Seq);
         writer.Write(message.List);
         RegisterWire.WriteName(ref writer, message.After);
+        if (message.Digest != 0) writer.Write(message.Digest);
     }
 
     public static RegisterPull Read(ref MessagePackReader reader)
@@ -27,7 +31,9 @@ readonly record struct RegisterPull(Uid Row, uint List, ObjectName After) : IWir
         var fields = Codec.ReadArray(ref reader, Fields, "pull");
         var row = new Uid(reader.ReadUInt64(), reader.ReadUInt64());
         var pull = new RegisterPull(row, reader.ReadUInt32(), RegisterWire.ReadName(ref reader));
-        Codec.SkipRest(ref reader, fields - Fields);
+        if (fields == Fields) return pull;
+        pull = pull with { Digest = reader.ReadUInt64() };
+        Codec.SkipRest(ref reader, fields - Fields - 1);
         return pull;
     }
 }
@@ -46,11 +52,14 @@ readonly record struct RegisterPage(
 
     const int Fields = 12;
 
+    /// <summary>If not 0, the page has the digest of the pull, and its registers are left out.</summary>
+    public ulong SameAs { get; init; }
+
     public static MessageKind Kind => MessageKind.RegisterPage;
 
     public static void Write(ref MessagePackWriter writer, in RegisterPage message)
     {
-        writer.WriteArrayHeader(Fields);
+        writer.WriteArrayHeader(message.SameAs == 0 ? Fields : Fields + 1);
         writer.Write(message.List);
         writer.Write(message.Settled);
         writer.Write(message.IsSound);
@@ -60,6 +69,7 @@ readonly record struct RegisterPage(
         writer.Write(message.HasMore);
         writer.WriteArrayHeader(message.Registers.Length);
         foreach (var register in message.Registers) register.Write(ref writer);
+        if (message.SameAs != 0) writer.Write(message.SameAs);
     }
 
     public static RegisterPage Read(ref MessagePackReader reader)
@@ -70,7 +80,18 @@ readonly record struct RegisterPage(
         var (after, hasMore) = (RegisterWire.ReadName(ref reader), reader.ReadBoolean());
         var registers = ImmutableArray.CreateBuilder<Register>();
         for (var left = Codec.ReadCount(ref reader, Most, "page.registers"); left > 0; left--) registers.Add(Register.Read(ref reader));
-        Codec.SkipRest(ref reader, fields - Fields);
-        return new RegisterPage(list, settled, isSound, floor, least, after, hasMore, registers.DrainToImmutable());
+        var sameAs = fields > Fields ? reader.ReadUInt64() : 0;
+        if (fields > Fields) Codec.SkipRest(ref reader, fields - Fields - 1);
+        return new RegisterPage(list, settled, isSound, floor, least, after, hasMore, registers.DrainToImmutable()) { SameAs = sameAs };
+    }
+
+    /// <summary>A ballot and a change name one value, so the values need not be read.</summary>
+    public static ulong DigestOf(ImmutableArray<Register> registers)
+    {
+        var buffer = Codec.Scratch();
+        var writer = new MessagePackWriter(buffer);
+        foreach (var register in registers) (register with { State = register.State with { Value = default } }).Write(ref writer);
+        writer.Flush();
+        return StableHash.Of(buffer.Written) | 1;
     }
 }

@@ -34,6 +34,7 @@ static class OptionsReader
         [nameof(GossipOptions.ExpectedHosts)] =
             Whole((options, number) => options.ExpectedHosts = (int)Math.Clamp(number, int.MinValue, int.MaxValue)),
         [nameof(GossipOptions.RecoverVoters)] = Text((options, text) => options.RecoverVoters = text),
+        [nameof(GossipOptions.AcceptStateLoss)] = Text((options, text) => options.AcceptStateLoss = text),
         [nameof(GossipOptions.PodRange)] = Text((options, text) => options.PodRange = text),
         [nameof(GossipOptions.ServiceRange)] = Text((options, text) => options.ServiceRange = text),
         [nameof(GossipOptions.DataFolder)] = Text((options, text) => options.DataFolder = text),

@@ -119,7 +119,15 @@ static class WireSamples
             To = new LogPoint(5, 3),
             Entries = [new StateEntry("offset", "1"u8.ToArray())],
         }),
-        Of(new StateResponse(9, 7, StateVerdict.Done, new LogPoint(5, 3)) { Total = 2, Entries = [new StateEntry("a", "1"u8.ToArray())] }),
+        Of(new StateResponse(9, 7, StateVerdict.Done, new LogPoint(5, 3))
+        {
+            Total = 2,
+            Entries = [new StateEntry("a", "1"u8.ToArray())],
+            Sources = [6],
+        }),
+        Of(new StateBundle(9, [new StatePage(new StateRequest(StateStep.Install, "singleton/a", 5) { To = new LogPoint(5, 3) }, [6, 7])])),
+        Of(new Survey.ReadinessQuery(9, 7, 4)),
+        Of(new Survey.ReadinessReport(9, true, "is copying 2 states")),
         Of(new Broadcast(7, 9, true, "prices", "1"u8.ToArray())),
         Of(new BroadcastAck(9)),
         Of(new Floating.AddressReport(7, 9, WantsReply: true,
@@ -130,9 +138,12 @@ static class WireSamples
         Of(new GrantPage(new GrantPull(new Uid(0x11, 1), 4), TimeSpan.FromSeconds(2), [new(Node, Run, 21, 9, TimeSpan.FromSeconds(7))])),
         Of(new RegisterAsk(9, RegisterStep.Accept, 4, new Ballot(2, Node, 5), Lease, State, 3)),
         Of(new RegisterReply(9, new Ballot(2, Node, 5), new Ballot(1, Node, 4), State, "is no voter")),
-        Of(new RegisterPull(new Uid(0x11, 1), 4, Lease)),
+        Of(new RegisterPull(new Uid(0x11, 1), 4, Lease) { Digest = 5 }),
         Of(new RegisterPage(4, 3, true, new Ballot(1, Node, 4), 7, Lease, true,
-            [new Register(Lease, new Ballot(2, Node, 5), new Ballot(1, Node, 4), State)])),
+            [new Register(Lease, new Ballot(2, Node, 5), new Ballot(1, Node, 4), State)])
+        {
+            SameAs = 5,
+        }),
         Of(new HomeRequest(9, HomeOperation.Unlock, Lease, new ObjectDelta([new RowState(Row.Uid, 5)], [Row], [new Uid(0x11, 7)]))),
         Of(new HomeResponse(9, HomeResult.Granted, Lease, ObjectDelta.Empty with { IsComplete = false })),
         Of(new ListFounded(new Uid(0x11, 1), 5)),

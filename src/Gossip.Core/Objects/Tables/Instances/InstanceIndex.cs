@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Gossip.Core.Kinds;
+using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
 
@@ -14,7 +15,7 @@ sealed class InstanceIndex(
 {
     readonly SortedDictionary<string, Dictionary<string, Instance>> sets = new(StringComparer.Ordinal);
     readonly Dictionary<InstanceId, List<Slot>> ending = [];
-    readonly Dictionary<string, (CatalogObject? Set, TimeSpan? IdleTimeout)> declared = new(StringComparer.Ordinal); // looked up only
+    readonly Dictionary<string, (CatalogObject? Set, TimeSpan? IdleTimeout)> declared = new(StringComparer.Ordinal);
 
     public int Count { get; private set; }
 
@@ -35,6 +36,19 @@ sealed class InstanceIndex(
 
     public Slot? SlotOf(Instance instance) =>
         FindSet(instance.Id.Set) is { } set && slots.Find(PodOf(set, instance)) is { IsDesired: true } slot ? slot : null;
+
+    /// <summary>The live nodes on which the instance with this hash may be running, or still ending.</summary>
+    public IEnumerable<NodeId> HostsOf(string hash, IMemberList members)
+    {
+        foreach (var set in declared.Keys)
+        {
+            var id = new InstanceId(set, hash);
+            var pods = Find(id) is { } instance && SlotOf(instance) is { } desired ? EndingOf(id).Append(desired) : EndingOf(id);
+            foreach (var pod in pods)
+                foreach (var placed in pod.Admissions)
+                    if (members.Find(placed.Node) is { IsLive: true }) yield return placed.Node;
+        }
+    }
 
     public TimeSpan? IdleTimeoutOf(string set) => declared.GetValueOrDefault(set).IdleTimeout;
 

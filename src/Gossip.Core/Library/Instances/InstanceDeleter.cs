@@ -1,0 +1,93 @@
+using Gossip.Core.Locks;
+using Gossip.Core.Membership;
+using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
+using Gossip.Core.State;
+using Gossip.Core.Tables;
+using Gossip.Core.Tables.Instances;
+using Gossip.Core.Turns;
+
+namespace Gossip.Core.Instances;
+
+/// <summary>Stops an instance, and deletes its record once no run can write any more. Each host then drops its own copy.</summary>
+sealed class InstanceDeleter(SlotTable slots, IMemberList members, InstanceWriter writer, StateRouter state, LockClient locks) : INodePart
+{
+    static readonly Type[] requests = [typeof(DeleteInstance)];
+    static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(50);
+
+    sealed record Deletion(RequestId Request, InstanceId Id, bool WasStarted)
+    {
+        public string Group => LockNames.Instance + Id.Hash;
+    }
+
+    List<Deletion> waiting = [];
+
+    public ReadOnlySpan<Type> Questions => requests;
+
+    public ReadOnlySpan<NodeTimerKind> Timers => [NodeTimerKind.StateDeletionDue];
+
+    public void OnQuestion(RequestId id, Request question, Turn turn)
+    {
+        // It would keep its copy, and drop the register's line about deleted states.
+        if (Array.Find(members.Live.ToArray(), one => !one.IsWitness && !one.Supports(Protocol.StateDeletion)) is { } older)
+        {
+            turn.Reply(id, new Refused(
+                RefusedBecause.Unavailable, $"{older.Name} runs a release that cannot delete state. Upgrade it, or call StopAsync"));
+            return;
+        }
+        var instance = ((DeleteInstance)question).Id;
+        writer.Write(instance, (_, _) => null, (hasChanged, later) => Advance(new Deletion(id, instance, hasChanged), later));
+    }
+
+    public void OnTimer(NodeTimer timer, Turn turn)
+    {
+        var due = waiting;
+        waiting = [];
+        foreach (var deletion in due) Advance(deletion, turn);
+    }
+
+    void Advance(Deletion deletion, Turn turn)
+    {
+        if (slots.Instances.Find(deletion.Id) is not null)
+            turn.Reply(deletion.Request, new Refused(RefusedBecause.Conflict, "the instance was started again, and keeps its state"));
+        else if (state.OwnerOf(deletion.Group) is { } owner)
+        {
+            // The caller may be the run itself, which would never end while it waits.
+            owner.Close(turn);
+            Delete(deletion, owner.Token!.Value, ticket: null, turn);
+        }
+        else if (slots.Instances.HostsOf(deletion.Id.Hash, members).Any(node => node != members.Self)) Retry(deletion, turn);
+        else locks.Acquire(new LockTicket(deletion.Group, waits: false, (ticket, later) => OnLock(deletion, ticket, later)), turn);
+    }
+
+    void OnLock(Deletion deletion, LockTicket ticket, Turn turn)
+    {
+        if (ticket.Status == LockStatus.Held) Delete(deletion, ticket.Token, ticket, turn);
+        else if (ticket.Status == LockStatus.Busy) Retry(deletion, turn);
+        else if (ticket.Status == LockStatus.Unavailable) turn.Reply(deletion.Request, Failed(ticket.Why));
+    }
+
+    void Delete(Deletion deletion, long token, LockTicket? ticket, Turn turn)
+    {
+        var hadState = false;
+        state.Host.Records.Update(deletion.Group, record =>
+        {
+            hadState |= record.Epoch > 0;
+            return record.Epoch > 0 && record.Token <= token ? GroupRecord.None : null;
+        }, turn, (record, error, later) =>
+        {
+            if (ticket is not null) locks.Release(ticket, later);
+            if (record.Epoch > 0) error = "a later run has opened it";
+            later.Reply(deletion.Request, error is null ? new InstanceWritten(deletion.WasStarted || hadState) : Failed(error));
+        });
+    }
+
+    void Retry(Deletion deletion, Turn turn)
+    {
+        if (waiting.Count == 0) turn.Wake(new NodeTimer(NodeTimerKind.StateDeletionDue), RetryAfter);
+        waiting.Add(deletion);
+    }
+
+    static Refused Failed(string why) =>
+        new(RefusedBecause.Unavailable, $"the instance was stopped, but its state may remain: {why}. Call DeleteAsync again");
+}

@@ -1,0 +1,180 @@
+using Gossip.Core.Locks;
+using Gossip.Core.Membership;
+using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
+using Gossip.Core.Shards;
+using Gossip.Core.Tables;
+using Gossip.Core.Turns;
+using Gossip.Core.Wire;
+
+namespace Gossip.Core.State;
+
+/// <summary>
+/// Gets a stopping host's copies to hosts that stay. It needs neither locks nor voters, which may be moving too. The records follow
+/// later, when a state is next opened or repaired.
+/// </summary>
+sealed class StateHandover(StateHost host, StateRouter state, ShardController shards, OwnBids bids, SlotTable slots) : INodePart
+{
+    static readonly Type[] requests = [typeof(HandOverState), typeof(CountStateLeft)];
+    static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>A frozen copy holds up writes, so the owner of a state in use gets this long to replace it instead.</summary>
+    static readonly TimeSpan OwnerTimeout = TimeSpan.FromSeconds(5);
+
+    readonly List<BundleSender> senders = [];
+    readonly List<RequestId> waiting = [];
+    readonly Dictionary<(string Group, long Epoch), Instant> inUseSince = []; // looked up only
+    HashSet<string> declared = [];
+    ulong plannedVersion, timers;
+    bool isStopping, haveRunsEnded;
+
+    public ReadOnlySpan<MessageKind> Messages => [MessageKind.StateBundle];
+
+    public ReadOnlySpan<NodeTimerKind> Timers => [NodeTimerKind.StateHandoverDue];
+
+    public ReadOnlySpan<Type> Questions => requests;
+
+    IEnumerable<Member> Staying => host.Members.Live.ToArray().Where(one => one.Id != host.Members.Self && !one.Capacity.IsStopping);
+
+    public void OnStop(Turn turn)
+    {
+        isStopping = true;
+        host.Holders.OnStop();
+
+        // Hosts that stop together must hear of each other first.
+        if (host.Server.ByRegister.Count > 0) Wake(turn);
+    }
+
+    public void OnMessage(in Message message, Turn turn)
+    {
+        // This host may exit before it has passed them on. The sender soon hears that it stops.
+        if (isStopping) return;
+        var bundle = Codec.Read<StateBundle>(message.Body);
+        host.Server.OnBundle(message.Sender, bundle, turn);
+        foreach (var register in bundle.Pages.Select(page => GroupRecords.RegisterOf(page.Install.Group)).Distinct())
+            state.Collect(register, turn);
+    }
+
+    public void OnQuestion(RequestId id, Request question, Turn turn)
+    {
+        if (question is CountStateLeft)
+        {
+            turn.Reply(id, Plan(turn));
+            return;
+        }
+        haveRunsEnded = true;
+        waiting.Add(id);
+        Advance(turn);
+    }
+
+    public void OnTimer(NodeTimer timer, Turn turn)
+    {
+        if (timer.Epoch == timers) Advance(turn);
+    }
+
+    void Wake(Turn turn) => turn.Wake(new NodeTimer(NodeTimerKind.StateHandoverDue, Epoch: ++timers), Interval);
+
+    void Advance(Turn turn)
+    {
+        var isSending = plannedVersion == host.Holders.Version && senders.Exists(sender => sender.IsBusy);
+        if (isSending || !IsDone(Plan(turn), turn.Monotonic))
+        {
+            Wake(turn);
+            return;
+        }
+        foreach (var id in waiting) turn.Reply(id, StateResult.Empty);
+        waiting.Clear();
+    }
+
+    bool IsDone(StateLeft left, Instant now)
+    {
+        if (left.Pending > 0) return false;
+        if (left.OnlyHere.Count + left.Instances == 0) return true;
+        return !host.Members.ExpectsNewcomer(now) && !Staying.Any(IsStarting);
+    }
+
+    /// <summary>Sends each copy that too few staying hosts have, and counts them.</summary>
+    StateLeft Plan(Turn turn)
+    {
+        BeginPlan(turn.Monotonic);
+        var pending = 0;
+        List<string> onlyHere = [];
+        foreach (var (register, copies) in host.Server.ByRegister)
+        {
+            var table = host.Records.CopiesIn(register);
+            foreach (var copy in copies)
+            {
+                if (copy.Point == default) continue;
+                var record = table[copy.Group];
+                var isRecorded = copy.Point.Epoch <= record.Floor.Epoch;
+                var kept = isRecorded ? host.Holders.Count(record, HolderStatus.Staying) : 0;
+                if (kept >= Math.Max(1, host.Holders.Needed)) continue;
+
+                var homes = host.Holders.HomesOf(
+                    LockNames.IsOfInstance(copy.Group) ? register.Name : copy.Group, bids.RulesOf(OwnBids.GroupOf(copy.Group)));
+                var delivered = Send(copy, homes, turn.Monotonic);
+                if (homes is [] ? IsMovedByOlderHost(copy.Group, record) : delivered < homes.Length) pending++;
+                if (isRecorded) kept += host.Holders.Count(record, HolderStatus.Unsuitable);
+                if (kept + delivered == 0 && copy.Bytes > 0) onlyHere.Add(copy.Group);
+            }
+        }
+        foreach (var sender in senders) sender.Flush(turn);
+        return new StateLeft(pending, onlyHere, Staying.All(IsStarting) ? slots.Instances.Count : 0);
+    }
+
+    void BeginPlan(Instant now)
+    {
+        host.Holders.Refresh(now);
+        plannedVersion = host.Holders.Version;
+        var reports = shards.Reports().Where(one => one.Host.Id != host.Members.Self && !one.Report.IsLeaving);
+        declared = [.. reports.SelectMany(one => one.Report.Bids.Keys)];
+        foreach (var sender in senders.ToArray())
+        {
+            sender.ClearQueue();
+            if (Staying.Any(one => one.Id == sender.Peer.Id && one.Incarnation.Boot == sender.Peer.Incarnation.Boot)) continue;
+            sender.Cancel();
+            senders.Remove(sender);
+        }
+    }
+
+    /// <returns>How many of the homes have the copy already.</returns>
+    int Send(StateCopy copy, Member[] homes, Instant now)
+    {
+        if (homes is [] || (!copy.IsFrozen && WaitsForOwner(copy, now))) return 0;
+        copy.Freeze();
+        var delivered = 0;
+        foreach (var home in homes)
+        {
+            var sender = senders.Find(one => one.Peer.Id == home.Id);
+            if (sender is null) senders.Add(sender = new BundleSender(home, host, Advance));
+            if (sender.Has(copy)) delivered++;
+            else sender.Add(copy);
+        }
+        return delivered;
+    }
+
+    bool WaitsForOwner(StateCopy copy, Instant now)
+    {
+        // A run that is stopping can still save.
+        if (state.OwnerOf(copy.Group) is not null && !haveRunsEnded) return true;
+
+        var isInUse = LockNames.IsOfInstance(copy.Group)
+            ? slots.Instances.HostsOf(copy.Group[LockNames.Instance.Length..], host.Members).Any()
+            : declared.Contains(OwnBids.GroupOf(copy.Group));
+        if (!isInUse) return false;
+        var key = (copy.Group, copy.Point.Epoch);
+        inUseSince.TryAdd(key, now);
+        return now < inUseSince[key] + OwnerTimeout;
+    }
+
+    /// <summary>An older release takes no bundle. It fetches the states of what it declares, and from 0.4.0 those of instances.</summary>
+    bool IsMovedByOlderHost(string group, GroupRecord record)
+    {
+        if (host.Holders.Needed == 0 || !record.Lists(host.Members.Self)) return false;
+        return LockNames.IsOfInstance(group)
+            ? Staying.Any(one => !one.IsWitness && one.Supports(Protocol.Instances))
+            : declared.Contains(OwnBids.GroupOf(group));
+    }
+
+    static bool IsStarting(Member member) => member.Capacity.Unready == Capacity.Starting;
+}

@@ -1,0 +1,122 @@
+using Gossip.Core.Leases;
+using Gossip.Core.Membership;
+using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
+using Gossip.Core.Queues;
+using Gossip.Core.Registers;
+using Gossip.Core.State;
+using Gossip.Core.Tables;
+using Gossip.Core.Turns;
+using Gossip.Core.Wire;
+
+namespace Gossip.Core.Survey;
+
+/// <summary>The last step of a host app's readiness check. Once it has passed, it always does.</summary>
+sealed record CheckReadiness : DisklessRequest;
+
+/// <param name="WaitsFor">Null if the host is ready.</param>
+sealed record Readiness(string? WaitsFor) : Reply;
+
+/// <summary>
+/// Keeps a new host unready until the cluster would survive the loss of another, which holds up a deployment. It waits only for work in
+/// progress, so data that is lost for good does not block the deployment that deals with it.
+/// </summary>
+sealed class ReadinessGate(
+    NodeConfig config, IMemberList members, VoterBook voters, RegisterBook registers, QueueRouter queues, StateRouter state,
+    StateRepair repair, Outbox outbox) : INodePart, IMemberObserver
+{
+    static readonly Type[] requests = [typeof(CheckReadiness)];
+    static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>While no host serves, as after a restart of all, a longer wait would be an outage.</summary>
+    static readonly TimeSpan MaxOutage = TimeSpan.FromSeconds(15);
+
+    readonly Dictionary<NodeId, ReadinessReport> reports = []; // looked up only
+    VoterList? askedWith;
+    Instant nextQuery;
+    Instant? waitsSince;
+    ulong round = outbox.StartId >> 1;
+    bool isSynced, isServing;
+
+    public ReadOnlySpan<MessageKind> Messages => [MessageKind.ReadinessQuery, MessageKind.ReadinessReport];
+
+    public ReadOnlySpan<Type> Questions => requests;
+
+    IEnumerable<Member> Staying => members.Live.ToArray().Where(member => !member.Capacity.IsStopping);
+
+    /// <summary>This host is among them until it has nothing pending either.</summary>
+    IEnumerable<Member> Awaited =>
+        members.Live.ToArray().Where(member => member.Supports(Protocol.ReadinessReports) && PendingOf(member) != "");
+
+    bool HasMajority => voters.List is { } list && list.Ids.Count(id => members.Find(id) is { IsLive: true }) >= list.Majority;
+
+    public void OnSynced(Turn turn) => isSynced = true;
+
+    public void OnMember(in MemberChange change, Turn turn)
+    {
+        if (change.ChangesLiveness || change.Before?.Incarnation.Boot != change.After?.Incarnation.Boot) round++;
+        if (change.After is not { IsLive: true }) reports.Remove(change.Node);
+    }
+
+    public void OnSettled(Turn turn)
+    {
+        if (!config.HasReadinessCheck || isServing || !isSynced || members.Live.Length < 2) return;
+        if (!ReferenceEquals(askedWith, voters.List)) round++;
+        askedWith = voters.List;
+        if (turn.Monotonic < nextQuery) return;
+        nextQuery = turn.Monotonic + Interval;
+        foreach (var member in Awaited) outbox.Send(member.Address, new ReadinessQuery(round, outbox.Boot, askedWith?.Version ?? 0), turn);
+    }
+
+    public void OnMessage(in Message message, Turn turn)
+    {
+        if (message.Kind == MessageKind.ReadinessReport)
+        {
+            reports[message.Sender] = Codec.Read<ReadinessReport>(message.Body);
+            return;
+        }
+        var query = Codec.Read<ReadinessQuery>(message.Body);
+        outbox.Send(message.From, new ReadinessReport(query.Round, isServing, OwnPending(message.Sender, query, turn.Monotonic)), turn);
+    }
+
+    public void OnQuestion(RequestId id, Request question, Turn turn)
+    {
+        waitsSince ??= turn.Monotonic;
+        var waitsFor = isServing || members.Live.Length < 2 ? null : WaitsFor();
+        if (waitsFor is not null && turn.Monotonic >= waitsSince + MaxOutage && !Staying.Any(MayBeServing)) waitsFor = null;
+        isServing = waitsFor is null;
+        turn.Reply(id, new Readiness(waitsFor));
+    }
+
+    string? WaitsFor()
+    {
+        if (voters.List is null && config.ExpectedHosts > 0 && members.Live.Length >= config.ExpectedHosts)
+            return "the first voters are being chosen";
+        if (HasMajority && voters.List is { } list)
+        {
+            var possible = Staying.Count(member => list.Has(member.Id) || VoterPlan.CanVote(member));
+            if (possible >= 3 && Staying.Count(member => list.Has(member.Id)) <= list.Majority)
+                return "the voters would lose their majority, and are being changed";
+        }
+        return Awaited.Select(member => $"{member.Name} {PendingOf(member)}").FirstOrDefault();
+    }
+
+    string PendingOf(Member member) =>
+        reports.TryGetValue(member.Id, out var report) && report.Round == round ? report.Pending : "has not reported on its copies";
+
+    bool MayBeServing(Member member) => !member.IsWitness && (!reports.TryGetValue(member.Id, out var report) || report.IsServing);
+
+    string OwnPending(NodeId sender, in ReadinessQuery query, Instant now)
+    {
+        // Until it knows the new host, it has not begun the copies for it.
+        if (members.Find(sender) is not { IsLive: true, Level: >= Protocol.ReadinessReports } known || known.Incarnation.Boot != query.Boot)
+            return "has not met this host";
+        if (!isSynced || (voters.List?.Version ?? 0) != query.VoterList) return "is catching up with the cluster";
+        if (queues.FindCopying() is { } queue) return $"is copying queue {queue}";
+
+        // Without a majority, the rest cannot make progress.
+        if (!HasMajority) return "";
+        if (voters.List!.Has(members.Self) && !registers.IsSettled(voters.List)) return "is a voter, and is copying the others' data";
+        return repair.CountPending(now) + state.CountCopying() is > 0 and var count ? $"is copying {count} states" : "";
+    }
+}
