@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using Gossip.Bench.Peers;
 using Gossip.Bench.Peers.Convergence;
+using Gossip.Bench.Peers.Deploys;
 using Gossip.Bench.Peers.Floating;
 using Gossip.Bench.Peers.Idle;
 using Gossip.Bench.Peers.Instances;
@@ -35,6 +36,7 @@ Dictionary<string, Func<string[], Task>> hosts = new()
     ["peer-election"] = ElectionHost.RunAsync,
     ["akka-data"] = AkkaDataHost.RunAsync,
     ["gossip-schedule"] = ScheduleBench.RunHostAsync,
+    [ProcessHosts.Kind] = ProcessHosts.RunHostAsync,
     ["idle-plain"] = IdleBench.RunPlainHostAsync,
     ["idle-gossip"] = IdleBench.RunGossipHostAsync,
     ["idle-orleans"] = IdleBench.RunOrleansHostAsync,
@@ -53,6 +55,8 @@ Dictionary<string, Func<BenchRun, Task<Row[]>>> benchmarks = new()
     ["schedule-burst"] = JobsBench.BurstAsync,
     ["state"] = StateBench.RunAsync,
     ["instances"] = InstanceBench.RunAsync,
+    ["handover"] = DeployBench.HandoverAsync,
+    ["matrix"] = DeployBench.MatrixAsync,
     ["lock"] = LockBench.RunAsync,
     ["singleton"] = SingletonBench.RunAsync,
     ["takeover"] = SingletonBench.RunTakeoversAsync,
@@ -65,7 +69,7 @@ string[] isolated = ["replicated-throughput", "replicated-latency", "idle-shards
 if (args is ["host", var kind, .. var rest])
 {
     await hosts[kind](rest);
-    return 0;
+    return Environment.ExitCode;
 }
 if (args is ["convergence", ..]) return await ConvergenceCommand.RunAsync(args);
 if (args is ["kubernetes", ..]) return await KubernetesCommand.RunAsync(args);

@@ -1,5 +1,6 @@
 using Gossip.Node;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace Gossip.Testing.Tests;
 
@@ -7,6 +8,13 @@ static class Clusters
 {
     public static Task<TestCluster> StartAsync(Action<GossipOptions> configure, int hosts = 3, TestClusterOptions? options = null) =>
         TestCluster.StartAsync(hosts, (_, services) => services.AddGossip(configure), options);
+
+    /// <summary>Like SIGTERM to all of them at once.</summary>
+    public static Task StopTogetherAsync(this TestCluster cluster, params TestHost[] hosts)
+    {
+        foreach (var host in hosts) host.Get<IHostApplicationLifetime>().StopApplication();
+        return cluster.AdvanceUntilAsync(() => hosts.All(host => host.State == TestHostState.Stopped));
+    }
 
     public static Task Idle(CancellationToken stop) => Task.Delay(Timeout.Infinite, stop);
 

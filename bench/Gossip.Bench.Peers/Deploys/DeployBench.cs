@@ -1,0 +1,78 @@
+using System.Diagnostics;
+using Gossip.Matrix;
+
+namespace Gossip.Bench.Peers.Deploys;
+
+/// <summary>The matrix of work and routine events with real processes, and the time that a handover takes.</summary>
+static class DeployBench
+{
+    const int BytesPerKey = 100, AwakeInstances = 6;
+
+    static readonly TimeSpan Timeout = TimeSpan.FromMinutes(10);
+
+    /// <summary>Three new hosts start, and the three old ones get SIGTERM together.</summary>
+    public static async Task<Row[]> HandoverAsync(BenchRun run)
+    {
+        var keys = run.Options.Sleepers;
+        var sizes = new MatrixSizes(keys, Jobs: 0, Shards: 0, ShardBytes: 0, SingletonBytes: keys * BytesPerKey, Interval: 5);
+        var singleton = await ReplaceAllAsync(run, sizes, "singleton");
+        var sleepers = await ReplaceAllAsync(run, sizes, "sleepers");
+        const string Peer = "The same bytes in one singleton";
+        return
+        [
+            new($"Handover of {keys:N0} sleeping keys: until the old hosts exit", "s", sleepers.Exit, new Result(Peer, singleton.Exit)),
+            new("And then until all hosts are healthy", "s", sleepers.Repair),
+        ];
+    }
+
+    /// <summary>One cluster goes through all columns, first with disks and then without, because filling it takes longest.</summary>
+    public static async Task<Row[]> MatrixAsync(BenchRun run)
+    {
+        var sizes = new MatrixSizes(
+            run.Options.Sleepers - AwakeInstances, Jobs: run.Count(100_000, 1_000), run.Options.Shards, ShardBytes: run.Count(50_000, 100),
+            SingletonBytes: run.Count(33_500_000, 1_000_000), Interval: run.Count(30, 2));
+        var (hosts, matrix) = Create(run, sizes, MatrixRows.Of(sizes));
+        hosts.HaveDisks = true;
+        await TimeAsync("filled", matrix.FillAsync);
+
+        List<Row> results = [];
+        await RunColumnsAsync("with disks");
+        hosts.HaveDisks = false;
+        await matrix.RunAsync(RoutineEvent.AllReplacedTogether);
+        await RunColumnsAsync("without disks");
+        return [.. results];
+
+        async Task RunColumnsAsync(string how)
+        {
+            foreach (var column in Enum.GetValues<RoutineEvent>())
+                results.Add(new($"{column}, {how}: passed after", "s", await TimeAsync($"{column}, {how}", () => matrix.RunAsync(column))));
+        }
+    }
+
+    static async Task<(double Exit, double Repair)> ReplaceAllAsync(BenchRun run, MatrixSizes sizes, string row)
+    {
+        var (_, matrix) = Create(run, sizes, Array.FindAll(MatrixRows.Of(sizes), one => one.Name == row));
+        await TimeAsync($"{row}: filled", matrix.FillAsync);
+        await TimeAsync("three more hosts are ready", () => matrix.AddAsync(3));
+        var exit = await TimeAsync("the old ones have exited", () => matrix.StopAsync(0, 1, 2));
+        var repair = await TimeAsync("healthy", matrix.UntilHealthyAsync);
+        await TimeAsync("verified", matrix.VerifyAsync);
+        run.Dispose();
+        return (exit, repair);
+    }
+
+    static (ProcessHosts, MatrixRun) Create(BenchRun run, MatrixSizes sizes, MatrixRow[] rows)
+    {
+        var ledger = new MatrixLedger();
+        var hosts = new ProcessHosts(run, sizes, [.. rows.Select(row => row.Name)], ledger);
+        return (hosts, new MatrixRun(hosts, rows, ledger, Timeout));
+    }
+
+    static async Task<double> TimeAsync(string what, Func<Task> step)
+    {
+        var clock = Stopwatch.StartNew();
+        await step();
+        Console.Error.WriteLine($"{what}: {clock.Elapsed.TotalSeconds:F1} s");
+        return clock.Elapsed.TotalSeconds;
+    }
+}

@@ -1,0 +1,88 @@
+using Gossip.Node;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+
+namespace Gossip.Matrix;
+
+/// <summary>One host of the matrix: a generic host that runs the rows, and takes commands.</summary>
+sealed class MatrixApp(string name, MatrixSizes sizes, MatrixRow[] rows, Action<string> report) : BackgroundService
+{
+    public string Name => name;
+
+    public MatrixSizes Sizes => sizes;
+
+    public IServiceProvider Services { get; private set; } = null!;
+
+    public TimeProvider Time { get; private set; } = null!;
+
+    public bool IsFaulty { get; private set; }
+
+    /// <summary>For a service that starts after the node, such as a migration.</summary>
+    public TimeSpan StartDelay { get; init; }
+
+    public void Report(string line) => report(line);
+
+    public void AddTo(IServiceCollection services, Action<GossipOptions> configure)
+    {
+        services.AddSingleton(TimeProvider.System).AddSingleton(this);
+        services.AddHealthChecks().AddGossip().AddGossipReadiness();
+        services.AddGossip(gossip =>
+        {
+            configure(gossip);
+            foreach (var row in rows) row.Declare?.Invoke(gossip, new RowContext(row.Name, this));
+        });
+        services.AddHostedService(provider =>
+        {
+            Services = provider;
+            Time = provider.GetRequiredService<TimeProvider>();
+            return this;
+        });
+    }
+
+    public override async Task StartAsync(CancellationToken cancellationToken)
+    {
+        await Task.Delay(StartDelay, Time, cancellationToken);
+        await base.StartAsync(cancellationToken);
+    }
+
+    /// <param name="command"><c>fill</c>, <c>verify</c>, <c>throw</c>, <c>recover</c>, or the name of a health check.</param>
+    /// <returns>What is wrong; empty if nothing is.</returns>
+    public async Task<string> RunAsync(string command)
+    {
+        if (command is "fill") return await ForEachRowAsync(row => row.Fill);
+        if (command is "verify") return await ForEachRowAsync(row => row.Verify);
+        if (command is "throw" or "recover")
+        {
+            IsFaulty = command is "throw";
+            return "";
+        }
+        var health = await Services.GetRequiredService<HealthCheckService>().CheckHealthAsync(check => check.Name == command);
+        return health.Status == HealthStatus.Healthy ? "" : health.Entries[command].Description!;
+    }
+
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+        Task.WhenAll(rows.Where(row => row.Repeat is not null).Select(async row =>
+        {
+            var context = new RowContext(row.Name, this);
+
+            // A call may fail during an event. It was not acknowledged then.
+            for (; ; await context.PauseAsync(stoppingToken))
+                await row.Repeat!(context, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }));
+
+    async Task<string> ForEachRowAsync(Func<MatrixRow, Func<RowContext, Task>?> step)
+    {
+        List<string> errors = [];
+        foreach (var row in rows)
+            try
+            {
+                if (step(row) is { } run) await run(new RowContext(row.Name, this));
+            }
+            catch (Exception error)
+            {
+                errors.Add($"{row.Name}: {error.Message}");
+            }
+        return string.Join("; ", errors);
+    }
+}

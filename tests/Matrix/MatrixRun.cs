@@ -1,0 +1,158 @@
+namespace Gossip.Matrix;
+
+/// <summary>The columns of the matrix.</summary>
+public enum RoutineEvent { RollingDeploy, AllReplacedTogether, ThreeToSixToTwo, OneKilled, OneStartsSlowly, OneThrows, AllRestarted }
+
+/// <summary>Takes three hosts through routine events. Each row must then have lost nothing and go on, and health must be true.</summary>
+/// <param name="timeout">For each thing that must come true. It then throws <see cref="TimeoutException"/>.</param>
+sealed class MatrixRun(IMatrixHosts hosts, MatrixRow[] rows, MatrixLedger ledger, TimeSpan timeout)
+{
+    /// <summary>These restart on the host where they throw, and do not move to one where they would work.</summary>
+    static readonly string[] StayOnFaultyHost =
+        ["exclusive-shards", "shards", "workload", "on-every-host", "schedule", "instances", "exclusive-instances", "sleepers"];
+
+    readonly List<int> live = [];
+    int next;
+
+    public async Task FillAsync()
+    {
+        await AddAsync(3 - live.Count);
+        Require(await hosts.CallAsync(live[0], "fill"));
+        await UntilAsync(() => WhatStandsStill(rows));
+
+        // For the sleepers to fall asleep.
+        await hosts.WaitAsync(TimeSpan.FromSeconds(3));
+    }
+
+    public async Task RunAsync(RoutineEvent column)
+    {
+        await AddAsync(3 - live.Count);
+        int[] old = [.. live];
+        switch (column)
+        {
+            case RoutineEvent.RollingDeploy:
+                foreach (var host in old) await ReplaceAsync(host, TimeSpan.Zero);
+                break;
+            case RoutineEvent.AllReplacedTogether:
+                await AddAsync(3);
+                await StopAsync(old);
+                break;
+            case RoutineEvent.ThreeToSixToTwo:
+                await AddAsync(3);
+                await StopAsync([.. old, live[^1]]);
+                break;
+            case RoutineEvent.OneKilled:
+                // Readiness promises that the next host may go, so it goes at that very moment.
+                await ReplaceAsync(old[2], TimeSpan.Zero, stopsFirst: true);
+                await hosts.KillAsync(old[0]);
+                live.Remove(old[0]);
+                await AddAsync(1);
+                break;
+            case RoutineEvent.OneStartsSlowly:
+                await ReplaceAsync(old[0], TimeSpan.FromSeconds(20));
+                break;
+            case RoutineEvent.OneThrows:
+                await ThrowOnAsync(old[0]);
+                break;
+            case RoutineEvent.AllRestarted:
+                await RestartAllAsync();
+                break;
+        }
+        await VerifyAsync();
+    }
+
+    public async Task AddAsync(int count, TimeSpan startDelay = default)
+    {
+        int[] added = [.. Enumerable.Range(next, count)];
+        next += count;
+        await StartAsync(added, startDelay);
+    }
+
+    public async Task StopAsync(params int[] stopping)
+    {
+        live.RemoveAll(stopping.Contains);
+        if (await hosts.StopAsync(stopping)) throw new IOException("a stopping host has reported a loss");
+        await RequireServingAsync();
+    }
+
+    public async Task UntilHealthyAsync()
+    {
+        foreach (var host in live) await UntilAsync(() => hosts.CallAsync(host, "gossip"));
+    }
+
+    public async Task VerifyAsync()
+    {
+        await UntilHealthyAsync();
+        ledger.Forget("ran");
+        var accepted = ledger.All("accepted", "jobs");
+        Require(await hosts.CallAsync(live[^1], "verify"));
+        await UntilAsync(() => WhatStandsStill(rows));
+        await UntilAsync(() => Task.FromResult(string.Join(", ", accepted.Except(ledger.All("finished", "jobs")))));
+        Require(string.Join("; ", rows.SelectMany(row => ledger.All("lost", row.Name).Take(5), (row, what) => $"{row.Name} lost {what}")));
+    }
+
+    async Task StartAsync(int[] starting, TimeSpan startDelay)
+    {
+        foreach (var host in starting) await hosts.StartAsync(host, startDelay);
+        await RequireServingAsync();
+        foreach (var host in starting) await UntilAsync(() => hosts.CallAsync(host, "gossip-ready"));
+        live.AddRange(starting);
+    }
+
+    /// <summary>A host with a disk is restarted on it. One without gets a successor.</summary>
+    async Task ReplaceAsync(int host, TimeSpan startDelay, bool stopsFirst = false)
+    {
+        if (hosts.HaveDisks || stopsFirst) await StopAsync(host);
+        await (hosts.HaveDisks ? StartAsync([host], startDelay) : AddAsync(1, startDelay));
+        if (!hosts.HaveDisks && !stopsFirst) await StopAsync(host);
+    }
+
+    async Task ThrowOnAsync(int host)
+    {
+        await hosts.CallAsync(host, "throw");
+        await UntilAsync(async () => (await hosts.CallAsync(host, "gossip")).Contains("WorkFailing") ? "" : "health hides the failures");
+        ledger.Forget("ran");
+        await UntilAsync(() => WhatStandsStill(rows.ExceptBy(StayOnFaultyHost, row => row.Name)));
+        await hosts.CallAsync(host, "recover");
+    }
+
+    /// <summary>Without disks this loses everything, as the manual says. The hosts must say so too.</summary>
+    async Task RestartAllAsync()
+    {
+        int[] all = [.. live];
+        live.Clear();
+        var isLossReported = await hosts.StopAsync(all);
+        if (isLossReported == hosts.HaveDisks) throw new IOException(isLossReported ? "a loss was reported" : "no loss was reported");
+        if (!hosts.HaveDisks) ledger.Forget("once", "accepted", "ran");
+        await StartAsync(all, TimeSpan.Zero);
+        if (!hosts.HaveDisks) await FillAsync();
+    }
+
+    async Task RequireServingAsync()
+    {
+        foreach (var host in live)
+            if (await hosts.CallAsync(host, "gossip-ready") is var why && why.Contains("no host may stop"))
+                throw new IOException($"a serving host was taken out of service: {why}");
+    }
+
+    Task<string> WhatStandsStill(IEnumerable<MatrixRow> some) => Task.FromResult(string.Join("; ",
+        from row in some
+        let count = ledger.All("ran", row.Name).Count
+        where count < row.Parts(live.Count)
+        select $"{count} of {row.Parts(live.Count)} parts of {row.Name} run"));
+
+    async Task UntilAsync(Func<Task<string>> findProblem)
+    {
+        var deadline = hosts.Now + timeout;
+        while (await findProblem() is { Length: > 0 } problem)
+        {
+            if (hosts.Now >= deadline) throw new TimeoutException(problem);
+            await hosts.WaitAsync(TimeSpan.FromMilliseconds(250));
+        }
+    }
+
+    static void Require(string problem)
+    {
+        if (problem.Length > 0) throw new IOException(problem);
+    }
+}
