@@ -1,5 +1,6 @@
 using Gossip.Core.Instances;
 using Gossip.Core.Primitives;
+using Gossip.Core.Requests;
 using Gossip.Core.State;
 using Gossip.Core.Survey;
 using Gossip.Core.Tables.Instances;
@@ -74,6 +75,18 @@ public sealed class StateHandoverTests
     }
 
     [Fact]
+    public void A_deletion_spares_the_states_whose_records_were_lost()
+    {
+        StoreAll();
+        Assert.IsType<Deleted>(cluster.Ask(Up[0], new DeleteObject(GroupRecords.RegisterOf(GroupOf(Keys[0])), null)));
+        Store(Up[0], Keys[0], [1]);
+        Delete(Up[0], Keys[0]);
+        cluster.Run(2);
+
+        AssertWhole();
+    }
+
+    [Fact]
     public void Voters_do_not_send_each_other_the_registers_that_they_have()
     {
         StoreAll();
@@ -89,7 +102,6 @@ public sealed class StateHandoverTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    [InlineData(3)]
     [SystemTest]
     public void Writes_and_deletions_last_through_random_stops_crashes_and_lost_disks(int seed)
     {

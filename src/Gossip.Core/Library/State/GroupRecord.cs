@@ -29,5 +29,8 @@ sealed record GroupRecord(long Token, long Epoch, ulong Claimant, LogPoint Floor
 /// <param name="End">The first epoch after it.</param>
 readonly record struct EpochRange(long First, long End)
 {
+    /// <summary>Microseconds, which is also the scale of fencing tokens.</summary>
+    public static long EpochAt(WallTime time) => time.UnixMilliseconds * 1000;
+
     public bool Contains(long epoch) => epoch >= First && epoch < End;
 }

@@ -57,14 +57,14 @@ sealed class GroupRecords(TextRegisters registers, Catalog objects)
     void Write(ObjectName register, List<RecordUpdate> batch, Turn turn)
     {
         waiting[register] = [];
-        registers.Update(register, (text, _) =>
+        registers.Update(register, (text, now) =>
         {
             var table = RecordTable.Parse(text);
             var hasChanged = false;
             foreach (var (group, change, _) in batch)
             {
                 if (change(table[group]) is not { } changed) continue;
-                table.Set(group, changed);
+                table.Set(group, changed, now.Wall);
                 hasChanged = true;
             }
             return hasChanged ? table.ToString() : null;

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Gossip.Core.Locks;
+using Gossip.Core.Primitives;
 
 namespace Gossip.Core.State;
 
@@ -30,11 +31,10 @@ sealed class RecordTable
     };
 
     /// <param name="record">With epoch 0, it deletes the group's.</param>
-    public void Set(string group, GroupRecord record)
+    public void Set(string group, GroupRecord record, WallTime now)
     {
+        if (deleted.First == 0 && LockNames.IsOfInstance(group)) deleted = new EpochRange(FirstEpoch(record, now), 0);
         if (record.Epoch > 0) records[group] = record;
-        if (deleted.First == 0 && LockNames.IsOfInstance(group) && records.Count > 0)
-            deleted = new EpochRange(records.Values.Min(one => one.Floor.Epoch > 0 ? one.Floor.Epoch : one.Epoch), 0);
         if (record.Epoch == 0 && records.Remove(group, out var last))
             deleted = deleted with { End = Math.Max(deleted.End, last.Epoch + 1) };
     }
@@ -80,6 +80,15 @@ sealed class RecordTable
             foreach (var holder in record.InSync) text.Append(culture, $" {holder.Name}@{holder.Start:x}");
         }
         return text.ToString();
+    }
+
+    long FirstEpoch(GroupRecord added, WallTime now)
+    {
+        // Release 0.4.0 has written these.
+        if (records.Count > 0) return records.Values.Min(one => one.Floor.Epoch > 0 ? one.Floor.Epoch : one.Epoch);
+
+        // A first record that is open already was claimed through a register that is lost.
+        return added.InSync is [] ? added.Epoch : EpochRange.EpochAt(now);
     }
 
     static CopyHolder[] ParseHolders(string text) => Array.ConvertAll(text.Split(' ', StringSplitOptions.RemoveEmptyEntries), holder =>

@@ -86,7 +86,7 @@ sealed class StateClaim(string group, long? token, RepairTerms? repair, StateHos
 
     /// <summary>After those of deleted states. The clock also puts it after those of a register that was lost.</summary>
     static long FirstEpoch(EpochRange deleted, WallTime now) =>
-        Math.Max(Math.Max(deleted.First, deleted.End), now.UnixMilliseconds * (FencingEpochs.TokensPerEpoch / 1000));
+        Math.Max(Math.Max(deleted.First, deleted.End), EpochRange.EpochAt(now));
 
     bool IsAnothers(GroupRecord record, bool isAgain)
     {

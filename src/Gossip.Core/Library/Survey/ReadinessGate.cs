@@ -76,7 +76,8 @@ sealed class ReadinessGate(
             return;
         }
         var query = Codec.Read<ReadinessQuery>(message.Body);
-        outbox.Send(message.From, new ReadinessReport(query.Round, isServing, OwnPending(message.Sender, query, turn.Monotonic)), turn);
+        var mayServe = isServing || (config.HasReadinessCheck && waitsSince is null);
+        outbox.Send(message.From, new ReadinessReport(query.Round, mayServe, OwnPending(message.Sender, query, turn.Monotonic)), turn);
     }
 
     public void OnQuestion(RequestId id, Request question, Turn turn)

@@ -28,7 +28,7 @@ readonly record struct ReadinessQuery(ulong Round, ulong Boot, uint VoterList) :
     }
 }
 
-/// <param name="IsServing">It has passed a readiness check of its own.</param>
+/// <param name="IsServing">It has a readiness check, and is not being held back by it.</param>
 /// <param name="Pending">What it is still doing, to follow its name; empty for nothing.</param>
 readonly record struct ReadinessReport(ulong Round, bool IsServing, string Pending) : IWireMessage<ReadinessReport>
 {
