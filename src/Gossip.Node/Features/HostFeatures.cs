@@ -75,7 +75,7 @@ sealed class HostFeatures
     }
 
     /// <summary>A host that runs alone on purpose, such as a tool or a developer's app, never had anywhere to put its data.</summary>
-    async Task<bool> IsClusteredAsync() => context.Options.Seeds.Count > 0 || context.Options.Discover
+    async Task<bool> IsClusteredAsync() => context.Options is { Seeds.Count: > 0 } or { Discover: true } or { ExpectedHosts: > 0 }
         || await context.Loop.AskAsync(Look.WithoutPods, CancellationToken.None) is Seen { View.Nodes.Length: > 1 };
 
     void OnEvent(HostEvent hostEvent)

@@ -42,6 +42,8 @@ sealed class AppProcess : IDisposable
     public Task<long> Port => listening.Task;
     public Task Joined => joined.Task;
     public bool HasExited => process.HasExited;
+    public int ExitCode => process.ExitCode;
+
     public string Log => $"== {Name}\n{string.Join('\n', log.TakeLast(30))}";
 
     public bool HasLogged(string text) => log.Any(line => line.Contains(text, StringComparison.Ordinal));
