@@ -1,4 +1,5 @@
 using Gossip.Cli.Setup;
+using Gossip.Node;
 
 namespace Gossip.Cli;
 
@@ -10,6 +11,11 @@ sealed record BootService(string Path, string Content, bool IsProgram, string[][
 {
     public const string SystemdPath = "/etc/systemd/system/gossip.service", OpenRcPath = "/etc/init.d/gossip";
 
+    /// <summary>Podman's containers are units of their own, which a shutdown would stop before the node has run their hooks.</summary>
+    public const string PodmanDropInPath = "/etc/systemd/system/libpod-.scope.d/gossip.conf";
+
+    public const string PodmanDropIn = "[Unit]\nBefore=gossip.service\n";
+
     /// <summary>What the node and its process pods read from the environment. None of it is secret.</summary>
     static readonly string[] Inherited =
     [
@@ -19,17 +25,21 @@ sealed record BootService(string Path, string Content, bool IsProgram, string[][
     /// <summary>The service file that is installed, or null.</summary>
     public static string? Installed => ((string[])[SystemdPath, OpenRcPath]).FirstOrDefault(File.Exists);
 
-    /// <summary>The service that runs this program with these arguments of <c>gossip run</c>, in today's environment.</summary>
-    public static BootService For(ServiceKind kind, string[] arguments)
+    public bool IsSystemd => Path == SystemdPath;
+
+    /// <summary>The service that runs this program with these options of <c>gossip run</c>, in today's environment.</summary>
+    public static BootService For(ServiceKind kind, RunFlags flags)
     {
-        var self = SelfProcess.With(["run", .. arguments]);
+        var self = SelfProcess.With(["run", .. flags.Words]);
         string[] command = [self.FileName, .. self.ArgumentList];
         var variables = Variables(Environment.GetEnvironmentVariable).ToArray();
-        return kind == ServiceKind.OpenRc ? OpenRc(command, variables) : Systemd(command, variables);
+        var needs = BootNeeds.Of(flags, LocalAddress.All());
+        return kind == ServiceKind.OpenRc ? OpenRc(command, needs, variables) : Systemd(command, needs, variables);
     }
 
     /// <param name="command">The program and its arguments.</param>
-    public static BootService Systemd(IReadOnlyList<string> command, params (string Name, string Value)[] variables) => new(
+    public static BootService Systemd(
+        IReadOnlyList<string> command, BootNeeds needs, params (string Name, string Value)[] variables) => new(
         SystemdPath, $"""
         [Unit]
         Description=Gossip node
@@ -37,6 +47,10 @@ sealed record BootService(string Path, string Content, bool IsProgram, string[][
         After=network-online.target
         # At a shutdown, the node stops its pods while their engine still runs.
         After=docker.service podman.socket podman.service
+        # It also hands over its volumes, so a VPN that it uses must stop later.
+        {string.Join('\n', Tunnels(needs).Select(device => $"After=wg-quick@{device}.service").Prepend("After=tailscaled.service"))}
+        # By default, a service waits neither for network mounts nor for those with nofail.
+        {string.Join('\n', needs.Paths.Select(path => $"RequiresMountsFor={QuoteForSystemd(path)}").Prepend("After=remote-fs.target"))}
         # Never give up: the node's address may appear long after boot.
         StartLimitIntervalSec=0
 
@@ -62,7 +76,8 @@ sealed record BootService(string Path, string Content, bool IsProgram, string[][
 
     /// <inheritdoc cref="Systemd"/>
     /// <remarks>OpenRC passes <c>command</c> and <c>command_args</c> through <c>eval</c>, so both are quoted twice.</remarks>
-    public static BootService OpenRc(IReadOnlyList<string> command, params (string Name, string Value)[] variables) => new(
+    public static BootService OpenRc(
+        IReadOnlyList<string> command, BootNeeds needs, params (string Name, string Value)[] variables) => new(
         OpenRcPath, $"""
         #!/sbin/openrc-run
         description="Gossip node"
@@ -77,7 +92,7 @@ sealed record BootService(string Path, string Content, bool IsProgram, string[][
 
         depend() {"{"}
             want net
-            after docker podman
+            after docker podman netmount tailscale{string.Concat(Tunnels(needs).Select(device => $" wg-quick.{device}"))}
         {"}"}
 
         """, true, [["rc-update", "add", "gossip", "default"], ["rc-service", "gossip", "start"]],
@@ -93,6 +108,11 @@ sealed record BootService(string Path, string Content, bool IsProgram, string[][
             isChanged = File.Exists(Path) && await File.ReadAllTextAsync(Path) != Content;
             await File.WriteAllTextAsync(Path, Content);
             if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(Path, (UnixFileMode)(IsProgram ? 0b111_101_101 : 0b110_100_100));
+            if (IsSystemd)
+            {
+                Directory.CreateDirectory(System.IO.Path.GetDirectoryName(PodmanDropInPath)!);
+                await File.WriteAllTextAsync(PodmanDropInPath, PodmanDropIn);
+            }
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
@@ -116,6 +136,9 @@ sealed record BootService(string Path, string Content, bool IsProgram, string[][
             });
         }
     }
+
+    /// <summary>Only the node's own: another tunnel could wait for a DNS server that runs in a pod, and so hold up the boot.</summary>
+    static IEnumerable<string> Tunnels(BootNeeds needs) => needs.Devices.Where(device => device.All(IsPlain));
 
     /// <summary>systemd expands % everywhere, and $ only in a command's arguments (systemd.service(5)).</summary>
     static string QuoteForSystemd(string word) => $"\"{word.Replace("\\", "\\\\").Replace("\"", "\\\"").Replace("%", "%%")}\"";

@@ -52,11 +52,11 @@ static class DataDirectory
 
     static IEnumerable<string> MountPoints() => DriveInfo.GetDrives().Select(drive => drive.Name);
 
-    static string RealPath(string path)
+    public static string RealPath(string path)
     {
         if (Path.GetDirectoryName(path) is not { } parent) return path;
         var here = Path.Combine(RealPath(parent), Path.GetFileName(path));
-        return Directory.ResolveLinkTarget(here, returnFinalTarget: true) is { } target
+        return Path.Exists(here) && Directory.ResolveLinkTarget(here, returnFinalTarget: true) is { } target
             ? RealPath(Path.TrimEndingDirectorySeparator(target.FullName))
             : here;
     }

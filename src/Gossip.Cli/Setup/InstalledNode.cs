@@ -91,8 +91,10 @@ sealed record InstalledNode(RunFlags Flags, ServiceKind Service, bool OwnsData)
         return main.Find(one => one.Device == Device) is { } next ? this with { Flags = Flags.Moved(own, next.Address) } : this;
     }
 
+    public RunFlags FlagsWithKey(NodePaths paths) => AllFlags.With("--key-file", paths.KeyFile);
+
     /// <summary>The arguments after <c>gossip run</c>.</summary>
-    public string[] Words(NodePaths paths) => AllFlags.With("--key-file", paths.KeyFile).Words;
+    public string[] Words(NodePaths paths) => FlagsWithKey(paths).Words;
 
     /// <summary>Null if nothing is installed.</summary>
     /// <exception cref="CliFailure">The file is damaged, or from a newer version.</exception>

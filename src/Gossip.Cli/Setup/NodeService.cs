@@ -35,7 +35,7 @@ sealed class NodeService(NodePaths paths, InstalledNode node)
     public async Task StartAsync()
     {
         logOffset = File.Exists(paths.Log) ? new FileInfo(paths.Log).Length : 0;
-        if (node.Service != ServiceKind.None) await BootService.For(node.Service, node.Words(paths)).InstallAsync();
+        if (node.Service != ServiceKind.None) await BootService.For(node.Service, node.FlagsWithKey(paths)).InstallAsync();
         else if (!IsRunning) StartInBackground();
     }
 
@@ -59,6 +59,7 @@ sealed class NodeService(NodePaths paths, InstalledNode node)
         {
             await TryAsync("systemctl", "disable", "gossip.service");
             File.Delete(BootService.SystemdPath);
+            if (File.Exists(BootService.PodmanDropInPath)) File.Delete(BootService.PodmanDropInPath);
             await TryAsync("systemctl", "daemon-reload");
         }
         if (node.Service == ServiceKind.OpenRc && File.Exists(BootService.OpenRcPath))

@@ -51,7 +51,7 @@ static class BootVerb
             : ServiceKind.Systemd;
         if (onlyPrints)
         {
-            Print(BootService.For(kind, flags.Words), key, paths);
+            Print(BootService.For(kind, flags), key, paths);
             return 0;
         }
         if (!Environment.IsPrivilegedProcess) throw new CliFailure("only root can install a service. To see the file, add --print");
@@ -62,7 +62,7 @@ static class BootVerb
         var bind = IPAddress.Parse(options.BindAddress!);
         if (key is null) flags = flags.With("--key-file", ClusterKey.Find(null, flags["--key-file"], bind, options.Cluster).File!);
         else await SetupLock.RunAsync(paths, () => Task.FromResult(Store(key, paths)));
-        var service = BootService.For(kind, flags.Words);
+        var service = BootService.For(kind, flags);
         await service.InstallAsync();
         Output.Line($"Installed {service.Path}. The node is running, and starts at each boot.");
         return 0;
@@ -79,6 +79,12 @@ static class BootVerb
     {
         Output.Line($"# {service.Path}");
         foreach (var line in service.Content.Split('\n')) Output.Line(line);
+        if (service.IsSystemd)
+        {
+            // As comments, so that the whole output stays a valid unit.
+            Output.Line($"# for Podman, write to {BootService.PodmanDropInPath}:");
+            foreach (var line in BootService.PodmanDropIn.TrimEnd().Split('\n')) Output.Line($"#   {line}");
+        }
         if (key is not null) Output.Line($"# store the key from {key.Source} in {paths.KeyFile} (mode 0600)");
         foreach (var step in service.Enable) Output.Line($"# {string.Join(' ', step)}");
     }

@@ -1,5 +1,7 @@
+using System.Net;
 using Gossip.Cli.Setup;
 using Gossip.Cli.Verbs;
+using Gossip.Node;
 using Gossip.Node.Sealing;
 
 namespace Gossip.Cli.Tests.Verbs;
@@ -82,10 +84,28 @@ public sealed class BootVerbTests : IDisposable
     public void What_a_service_cannot_run_with_is_rejected(string argument, string error) =>
         Assert.Contains(error, Assert.Throws<CliFailure>(() => BootVerb.Plan([argument], Paths)).Message, StringComparison.Ordinal);
 
+    [Theory, InlineData("--bind", "10.9.0.1"), InlineData("--advertise", "10.9.0.1:7373")]
+    public void The_unit_waits_for_its_own_tunnel_and_for_the_disk_behind_a_link(string option, string address)
+    {
+        TestSystem.RequireLinux("systemd units");
+        var disk = directory.CreateSubdirectory("5% disk").FullName;
+        var link = Directory.CreateSymbolicLink(Path.Combine(directory.FullName, "link"), disk).FullName;
+        LocalAddress[] addresses = [new("wg0", IPAddress.Parse("10.9.0.1"), false), new("wg1", IPAddress.Parse("10.8.0.1"), false)];
+
+        var needs = BootNeeds.Of(BootVerb.Plan([option, address, "--data", $"{link}/data"], Paths).Flags, addresses);
+
+        var lines = BootService.Systemd(["/opt/gossip", "run"], needs).Content.Split("[Service]")[0].Split('\n');
+        Assert.Equal("After=wg-quick@wg0.service", Assert.Single(lines, line => line.Contains('@')));
+        Assert.Contains("After=tailscaled.service", lines);
+        Assert.Contains("After=remote-fs.target", lines);
+        Assert.Contains($"RequiresMountsFor=\"{link}/data\"", lines);
+        Assert.Contains($"RequiresMountsFor=\"{directory.FullName}/5%% disk/data\"", lines);
+    }
+
     [Fact]
     public void The_unit_keeps_restarting_while_the_address_is_missing()
     {
-        var sections = BootService.Systemd(["/opt/gossip", "run"]).Content.Split("[Service]");
+        var sections = BootService.Systemd(["/opt/gossip", "run"], new([], [])).Content.Split("[Service]");
 
         Assert.Contains("\nStartLimitIntervalSec=0\n", sections[0], StringComparison.Ordinal);
         Assert.Contains("\nRestart=always\n", sections[1], StringComparison.Ordinal);
@@ -103,7 +123,8 @@ public sealed class BootVerbTests : IDisposable
             [ClusterKey.Variable] = key,
         };
 
-        var unit = BootService.Systemd(["/opt/$a 5%/gossip", "run"], [.. BootService.Variables(environment.GetValueOrDefault)]).Content;
+        var variables = BootService.Variables(environment.GetValueOrDefault);
+        var unit = BootService.Systemd(["/opt/$a 5%/gossip", "run"], new([], []), [.. variables]).Content;
 
         Assert.Contains("""
             ExecStart="/opt/$a 5%%/gossip" "run"
@@ -119,7 +140,7 @@ public sealed class BootVerbTests : IDisposable
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "needs a POSIX shell");
         string[] command = ["/opt/my tools/gossip", "run", "--label", "a='b' \"c\" $HOME `id` \\"];
-        var script = BootService.OpenRc(command, ("TZ", "it's $late"), ("PATH", "/opt/bin")).Content;
+        var script = BootService.OpenRc(command, new([], []), ("TZ", "it's $late"), ("PATH", "/opt/bin")).Content;
         const string Print = """eval "set -- $command $command_args"; printf '%s\n' "$@" "$TZ" "$PATH" """;
 
         var words = await SystemCommand.RunAsync("sh", "-c", $"PATH=/lib/rc/bin\n{script}{Print}");

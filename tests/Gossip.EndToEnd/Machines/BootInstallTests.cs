@@ -24,6 +24,7 @@ public sealed class BootInstallTests
 
         var unit = await machine.OkAsync("cat /etc/systemd/system/gossip.service");
         Assert.Contains($"\"--data\" \"{data}\"", unit, StringComparison.Ordinal);
+        Assert.Contains("Before=gossip.service", await machine.OkAsync("cat /etc/systemd/system/libpod-*/*"), StringComparison.Ordinal);
         Assert.DoesNotContain(key, unit, StringComparison.Ordinal);
         await machine.OkAsync($"GOSSIP_KEY={key} gossip kubeconfig --merge");
         await machine.UntilAsync("kubectl get nodes", " Ready");

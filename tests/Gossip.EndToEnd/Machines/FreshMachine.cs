@@ -16,7 +16,7 @@ public sealed class FreshMachine : IAsyncDisposable
           mkdir -p /run/$each/upper /run/$each/work
           mount -t overlay -o lowerdir=/$each,upperdir=/run/$each/upper,workdir=/run/$each/work none /$each
         done
-        rm -rf /etc/gossip /etc/systemd/system/gossip.service /root/.kube /root/.config/gossip
+        rm -rf /etc/gossip /etc/systemd/system/gossip.service /etc/systemd/system/*.d/gossip.conf /root/.kube /root/.config/gossip
         mkdir -p "$0/lib/program" "$0/lib/ann" "$0/log" /run/bin /run/empty
         mount -t overlay -o "ro,lowerdir=$1:/run/empty" none "$0/lib/program" # a file system that isolated pods do not see by default
         mount --rbind "$0/lib" /var/lib
@@ -108,6 +108,7 @@ public sealed class FreshMachine : IAsyncDisposable
     /// <summary>The files, rules, routes, devices, mounts and processes that a node has on this machine, one a line.</summary>
     public Task<string> TracesAsync() => OkAsync("""
         ls -d /etc/gossip /var/lib/gossip /var/lib/data /var/log/gossip.log /etc/systemd/system/gossip.service 2>/dev/null || true
+        ls /etc/systemd/system/*.d/gossip.conf 2>/dev/null || true
         { nft list tables; iptables -S; ip -o link; } | grep -E 'gossip( |0|-for|-unanswered|$)|gsp-' || true
         grep -E '/lib/(gossip|data)/| /run/gossip' /proc/mounts || true # other tests' pods were mounted before this machine began
         ip route show proto 73; ip route show proto 74
