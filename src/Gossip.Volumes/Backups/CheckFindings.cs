@@ -39,7 +39,7 @@ sealed partial class CheckFindings
     [GeneratedRegex(@"\A(Pack ID does not match, want (?<id>[0-9a-f]{64})|pack (?<id>[0-9a-f]{64}) contains [0-9]+ errors)")]
     private static partial Regex CorruptPack();
 
-    [GeneratedRegex(@"\Aerror: .*<snapshot/(?<id>[0-9a-f]{8,})>.*invalid data returned")]
+    [GeneratedRegex(@"\A(error|snapshot error [0-9a-f]+): .*<snapshot/(?<id>[0-9a-f]{8,})>.*invalid data returned")]
     private static partial Regex CorruptSnapshot();
 
     [GeneratedRegex(@"\A +(decrypting blob .* failed|blob \S+ returned invalid hash|read blob .* wrong data returned)")]

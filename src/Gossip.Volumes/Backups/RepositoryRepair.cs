@@ -47,8 +47,7 @@ sealed class RepositoryRepair(ResticRunner runner, BackupCall call)
         await runner.RunAsync(new("version") { OnOutput = line => version ??= Restic.VersionOf(line) }, cancel);
         List<string> files = [.. findings.CorruptSnapshots.Select(id => $"snapshots/{id}*")];
         if (version >= new Version(0, 17))
-            foreach (var packs in findings.CorruptPacks.Chunk(Restic.IdsPerCommand))
-                await runner.RunAsync(new(["repair", "packs", .. packs]), cancel);
+            foreach (var packs in findings.CorruptPacks.Chunk(Restic.IdsPerCommand)) await SalvageAsync(packs, cancel);
         else files.AddRange(findings.CorruptPacks.Select(id => $"data/{id[..2]}/{id}"));
         if (runner.Settings.IsDirectory)
         {
@@ -113,6 +112,25 @@ sealed class RepositoryRepair(ResticRunner runner, BackupCall call)
         return changes.Length == 0
             ? Task.CompletedTask
             : runner.RunAsync(new(["tag", .. changes, Restic.Hex(backup.Index!)]) { LockTimeout = lockTimeout }, cancel);
+    }
+
+    /// <summary>restic first copies each pack to its working directory, and fails if an earlier attempt has left a copy there.</summary>
+    async Task SalvageAsync(string[] packs, CancellationToken cancel)
+    {
+        using var scratch = runner.NewScratch();
+        try
+        {
+            await runner.RunAsync(new(["repair", "packs", .. packs]) { Directory = scratch.Path }, cancel);
+        }
+        finally
+        {
+            foreach (var copy in new DirectoryInfo(scratch.Path).GetFiles())
+            {
+                // Either attempt may have been cut short.
+                var kept = new FileInfo(Path.Combine(runner.Home, copy.Name));
+                if (!kept.Exists || kept.Length < copy.Length) copy.MoveTo(kept.FullName, overwrite: true);
+            }
+        }
     }
 
     /// <summary>A file's name is its SHA-256. One that matches it was only read wrongly, and stays.</summary>

@@ -57,12 +57,17 @@ sealed class ResticRunner(BackupSettings settings, VolumeStore store, string nod
 
     public string Node => node;
 
+    /// <summary>Has restic's cache, and the copies of corrupt pack files.</summary>
+    public string Home => Path.GetFullPath(Path.Combine(store.WorkDirectory, "restic"));
+
     public string? Program { get; init; } = Installed;
 
     /// <summary>As long as restic itself waits for a stuck request.</summary>
     public TimeSpan StallTimeout { get; init; } = TimeSpan.FromMinutes(5);
 
     string NoProgram => $"restic is not installed on node {node}: install it there, for example with 'apt install restic'";
+
+    public Scratch NewScratch() => new(VolumeSaver.ScratchIn(store));
 
     /// <summary>What is known without running restic; null if nothing is wrong.</summary>
     public async Task<string?> ProblemAsync(CancellationToken cancel) => Program is null ? NoProgram
@@ -190,19 +195,18 @@ sealed class ResticRunner(BackupSettings settings, VolumeStore store, string nod
 
     ProcessStartInfo StartInfo(ResticCommand command)
     {
-        var home = Path.GetFullPath(Path.Combine(store.WorkDirectory, "restic"));
-        OwnerOnly.CreateFolder(home);
+        OwnerOnly.CreateFolder(Home);
         var program = Path.GetFullPath(Program!);
         var start = OperatingSystem.IsLinux()
             ? new ProcessStartInfo("/bin/sh", ["-c", Launcher, program, .. command.Arguments])
             : new ProcessStartInfo(program, command.Arguments);
-        start.WorkingDirectory = command.Directory ?? home;
+        start.WorkingDirectory = command.Directory ?? Home;
         var variables = start.Environment;
         foreach (var name in variables.Keys.Except(Inherited, StringComparer.OrdinalIgnoreCase).ToArray()) variables.Remove(name);
         foreach (var name in BackupSettings.Variables.Where(name => Settings[name].Length > 0)) variables[name] = Settings[name];
         variables["RESTIC_REPOSITORY"] = Settings.IsDirectory ? $"local:{Settings.Repository}" : Settings.Repository;
         variables["RESTIC_PASSWORD"] = Settings[BackupSettings.PasswordKey];
-        variables["RESTIC_CACHE_DIR"] = variables["HOME"] = home;
+        variables["RESTIC_CACHE_DIR"] = variables["HOME"] = Home;
         variables["RESTIC_PROGRESS_FPS"] = "1"; // which also ends it, by a broken pipe, if the node is killed
         return start;
     }

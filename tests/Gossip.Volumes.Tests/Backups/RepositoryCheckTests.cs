@@ -16,6 +16,8 @@ public sealed class RepositoryCheckTests
         using var repository = await TestRepository.CreateAsync(version);
         repository.Shell.Run("mkdir files; head -c 300000 /dev/urandom >files/table");
         var old = await repository.BackUpAsync();
+        // As a failed repair leaves it.
+        repository.Damage($"touch {repository.Restic.Runner.Home}/pack-$(basename $pack)");
         repository.Damage(damage);
 
         var check = repository.NewCheck();

@@ -2,7 +2,7 @@ using Gossip.Volumes.Backups;
 
 namespace Gossip.Volumes.Tests.Backups;
 
-/// <summary>The lines are as restic 0.14 to 0.18 print them. ID stands for a file's name.</summary>
+/// <summary>The lines are as restic 0.14 and later print them. ID stands for a file's name.</summary>
 public sealed class ResticOutputTests
 {
     static readonly string Id = new('a', 64);
@@ -17,6 +17,7 @@ public sealed class ResticOutputTests
     [InlineData("  tree ID: file \"a\" blob ID not found in index", false, 0)]
     [InlineData("  tree ID: file \"pack ID contains 2 errors\" blob ID not found in index", false, 0)]
     [InlineData("error: failed to load snapshot 9abad56f: LoadRaw(<snapshot/9abad56fcc>): invalid data returned", false, 0)]
+    [InlineData("snapshot error 9abad56f: failed to load snapshot: LoadRaw(<snapshot/9abad56fcc>): invalid data returned", false, 0)]
     public void A_check_tells_damage_that_a_backup_would_build_on_from_other_damage(string line, bool misleads, int packs)
     {
         var findings = new CheckFindings();

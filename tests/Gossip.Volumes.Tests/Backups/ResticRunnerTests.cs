@@ -79,6 +79,28 @@ public sealed class ResticRunnerTests : IDisposable
         Assert.Equal($"restore --no-lock --json {options}--target /target 0123abcd", File.ReadAllLines(shell["calls"])[^1]);
     }
 
+    [Fact]
+    public async Task A_failed_repair_can_be_repeated_and_the_fullest_copy_of_the_pack_stays()
+    {
+        var runner = Runner("""
+            [ $1 = version ] && echo 'restic 0.18.1 compiled with go1.25.1 on linux/amd64'
+            [ "$2" = packs ] || exit 0
+            set -eC
+            case $(grep -c packs calls) in
+              2) echo whole >"$OLDPWD/pack-$3" ;;
+              *) echo cut >"$OLDPWD/pack-$3"; echo 'no space left on device' >&2; exit 1 ;;
+            esac
+            """);
+        var repair = new RepositoryRepair(runner, BackupCall.Unwatched);
+        var findings = new CheckFindings { CorruptPacks = { "0123abcd" } };
+
+        await Assert.ThrowsAsync<ResticException>(() => repair.RepairAsync(findings, default));
+        await repair.RepairAsync(findings, default);
+        await Assert.ThrowsAsync<ResticException>(() => repair.RepairAsync(findings, default));
+
+        Assert.Equal("whole\n", File.ReadAllText(Assert.Single(Directory.GetFiles(shell["node"], "pack-*", SearchOption.AllDirectories))));
+    }
+
     ResticRunner Runner(string script, TimeSpan? stallTimeout = null)
     {
         // Written by another process, because a file that a child of ours still has open cannot be run.
