@@ -59,7 +59,7 @@ static class ClaimImages
         var journal = FormattableString.Invariant($"size={Math.Clamp(bytes >> 26, 4, 128)}"); // in MiB: 1/64 of the image
         ProgramRunner.Run("mkfs.ext4", ["-q", .. Format, .. layout.Options, "-J", journal, fresh], Patience);
         File.Move(fresh, image);
-        ProgramRunner.Run("sync", [Path.GetDirectoryName(image)!], Patience);
+        VolumeCalls.SyncDirectory(Path.GetDirectoryName(image)!);
     }
 
     static bool NeedsWork(string image, long bytes) => ImageHeader.Read(image) is var header && (header.HasErrors || header.Size < bytes);

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
 
 namespace Gossip.Runtimes.Volumes;
 
@@ -26,6 +27,16 @@ static partial class VolumeCalls
 
     /// <summary>As rename(2): what is at <paramref name="to"/>, also a link to a folder, is replaced in one step.</summary>
     public static void Replace(string from, string to) => Throw(Rename(from, to), to, "rename");
+
+    /// <summary>Linux only. Some versions of sync(1) ignore their argument, and wait for every file system of the machine.</summary>
+    public static void SyncDirectory(string path)
+    {
+        const int ReadOnlyNotInherited = 0x80000; // O_RDONLY | O_CLOEXEC
+        var descriptor = SystemCalls.open(path, ReadOnlyNotInherited);
+        if (descriptor < 0) Throw(descriptor, path, "open");
+        using var directory = new SafeFileHandle(descriptor, ownsHandle: true);
+        Throw(SystemCalls.fsync(directory), path, "fsync");
+    }
 
     public static void MountMemory(string path, string options) =>
         Throw(Mount("gossip", path, "tmpfs", NoSetUidNoDevices, options), path, "mount tmpfs");
