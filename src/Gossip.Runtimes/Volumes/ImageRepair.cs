@@ -5,6 +5,9 @@ namespace Gossip.Runtimes.Volumes;
 /// <summary>Checks and grows an ext4 image that is not mounted. Either can be interrupted at any point, and is then done again.</summary>
 static class ImageRepair
 {
+    /// <summary>Bits of e2fsck's exit code.</summary>
+    const int Corrected = 1 | 2, Uncorrected = 4;
+
     /// <summary>Killing a tool halfway would only make more work, so this is far more than the largest image needs.</summary>
     static readonly TimeSpan Timeout = TimeSpan.FromHours(24);
 
@@ -19,25 +22,31 @@ static class ImageRepair
         if (IsInUse(image)) throw new IOException($"its file system is being checked or grown: waiting for the tool that has {image} open");
         var header = ImageHeader.Read(image);
         var grows = header.Size < bytes;
-        if (checks || grows || header.HasErrors) Check(image, header.IsHalfGrown);
+
+        // The check before it grew found nothing, so all that is wrong in a half-grown one is what resize2fs left half done.
+        if (checks || grows || header.HasErrors) Check(image, () => Run(image, header.IsHalfGrown ? "-y" : "-p"));
         if (!grows) return;
 
         // resize2fs would cut off a file that is longer.
         ProgramRunner.Run("resize2fs", [image, FormattableString.Invariant($"{Math.Max(bytes, header.Length) >> 20}M")], Timeout);
     }
 
-    static void Check(string image, bool isHalfGrown)
+    internal static void Check(string image, Func<ProgramResult> e2fsck)
     {
         if (Failed.TryGetValue(image, out var last) && last.Changed == File.GetLastWriteTimeUtc(image)) throw new IOException(last.Why);
 
-        // The check before it grew found nothing, so all that is wrong now is what resize2fs left half done.
-        var result = Run(image, isHalfGrown ? "-y" : "-p");
-
-        // 1 and 2: it has repaired something.
-        if (result.ExitCode <= 2) return;
+        var result = e2fsck();
+        var failure = result.ExitCode & ~Corrected;
+        if (failure == 0) return;
         var found = $"{result.Output}\n{result.Errors}".Replace($"{image}: ", "", StringComparison.Ordinal)
             .Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
             .LastOrDefault(line => !line.StartsWith("UNEXPECTED", StringComparison.Ordinal) && !line.StartsWith('('));
+
+        // A signal or a lack of memory says nothing about the image.
+        if (failure != Uncorrected)
+            throw new IOException(FormattableString.Invariant($"e2fsck did not finish checking its file system (code {result.ExitCode}")
+                + $"{(found is null ? "" : $": {found.TrimEnd('.')}")}). If that recurs, check its node's memory and disk, "
+                + $"and run this there while no pod uses the volume: e2fsck -f {image}");
         var why = $"its file system has errors that e2fsck does not repair unasked ({found?.TrimEnd('.')}). Delete the claim and "
             + $"restore a backup, or run this on its node, which may move or remove damaged files: e2fsck -fy {image}";
         Failed[image] = (File.GetLastWriteTimeUtc(image), why);

@@ -35,6 +35,9 @@ sealed class VolumeMachine(string name, DurabilityChecker checker, Func<VolumeMa
 
     public bool HasErrors { get; set; }
 
+    /// <summary>So many of the next attempts to grow this copy fail.</summary>
+    public int FailingGrowths { get; set; }
+
     /// <summary>e2fsck gives up on this copy.</summary>
     public bool IsBeyondRepair { get; set; }
 
@@ -85,6 +88,9 @@ sealed class VolumeMachine(string name, DurabilityChecker checker, Func<VolumeMa
                 break;
             case MountAlone when HasErrors && IsBeyondRepair:
                 return "its file system has errors that e2fsck does not repair unasked";
+            case MountAlone { Size: > 0 } when FailingGrowths > 0:
+                FailingGrowths--;
+                return "e2fsck did not finish";
             case MountAlone mount:
                 HasErrors = false;
                 Size = Math.Max(Size, mount.Size);

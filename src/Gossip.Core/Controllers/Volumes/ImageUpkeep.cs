@@ -6,6 +6,8 @@ namespace Gossip.Core.Volumes;
 /// <summary>Decides when an owner grows or checks its file system. Both happen just before a mount.</summary>
 sealed class ImageUpkeep
 {
+    const int MaxGrowthAttempts = 2;
+
     /// <summary>An error so soon after the volume arrived is in both copies, and would only send it back.</summary>
     static readonly TimeSpan SettleTime = TimeSpan.FromMinutes(10);
 
@@ -15,6 +17,7 @@ sealed class ImageUpkeep
     Instant ownedSince;
     Instant? checkedAt, recurredAt;
     bool needsCheck;
+    int growthFailures;
     (long Size, string Why)? failedGrowth;
 
     /// <summary>The file system is repaired here. Otherwise the replica gets a turn first, because only this disk may be bad.</summary>
@@ -49,9 +52,10 @@ sealed class ImageUpkeep
     /// <param name="error">Null if it was mounted.</param>
     public void OnMounted(MountAlone mount, string? error, Instant now)
     {
-        // The next attempt does without growing, so that the pods can run.
-        if (error is not null && mount.Size > 0) failedGrowth = (mount.Size, error);
+        // A tool may only have been interrupted. After that the volume does without growing, so that the pods can run.
+        if (error is not null && mount.Size > 0 && ++growthFailures >= MaxGrowthAttempts) failedGrowth = (mount.Size, error);
         if (error is not null) return;
+        growthFailures = 0;
         if (mount.Checks)
         {
             checkedAt = now;

@@ -184,6 +184,18 @@ public sealed class VolumeOperationTests
         Assert.Contains($"node {NameOf(replica)} takes no more writes", cluster.Status.Problem);
     }
 
+    [Theory, InlineData(1, 2), InlineData(1000, 1)]
+    public void Growing_is_tried_again_but_does_not_keep_the_pods_down(int failures, int factor)
+    {
+        cluster.Volume.On(owner).FailingGrowths = failures;
+
+        cluster.Grow(2 * Size);
+        cluster.For(60.Seconds());
+
+        cluster.UntilCommitting();
+        Assert.Equal(factor * Size, cluster.Volume.On(owner).Size);
+    }
+
     [Fact]
     public void It_grows_only_when_both_disks_have_room()
     {
