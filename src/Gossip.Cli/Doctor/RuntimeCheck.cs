@@ -27,10 +27,20 @@ static class RuntimeCheck
         ? [new("images", isRequired ? Severity.Error : Severity.Warning, $"the OCI runtime cannot run: {problem.Cause}", problem.Fix)]
         : [Finding.Ok("images", "run on runc and overlayfs, without an engine")];
 
-    public static Finding ReplicatedVolumes() => ReplicaPrograms.Missing() is [_, ..] missing
-        ? Finding.Warning("volumes", $"replicated volumes need {string.Join(", ", missing)}",
-            $"{ReplicaPrograms.Install}. Then restart the node.")
-        : Finding.Ok("volumes", "can be replicated");
+    public static Finding ReplicatedVolumes()
+    {
+        if (ReplicaPrograms.Missing() is [_, ..] missing)
+            return Finding.Warning(
+                "volumes", $"replicated volumes need {string.Join(", ", missing)}", $"{ReplicaPrograms.Install}. Then restart the node.");
+        try
+        {
+            return ErrorTrap.IsSupported() ? Finding.Ok("volumes", "can be replicated") : Finding.Warning("volumes", ErrorTrap.Missing);
+        }
+        catch (IOException failed)
+        {
+            return Finding.Warning("volumes", $"replicated volumes need QEMU, which does not run: {failed.Message}", "Install it again.");
+        }
+    }
 
     public static async Task<IReadOnlyList<Finding>> IsolationAsync()
     {

@@ -31,10 +31,12 @@ static partial class DaemonTuning
     /// <summary>
     /// Has the kernel kill the daemon when something is written to the pipe that is its input. See <see cref="QemuArguments.TrapErrors"/>.
     /// </summary>
-    public static void KillOnInput(Daemon daemon)
+    /// <returns>Whether it will.</returns>
+    public static bool KillOnInput(Daemon daemon)
     {
         using var input = Copy(daemon, 0);
-        if (Control(input, SetOwner, daemon.Id) == 0 && Control(input, SetSignal, KillSignal) == 0) _ = Control(input, SetFlags, Async);
+        return Control(input, SetOwner, daemon.Id) == 0 && Control(input, SetSignal, KillSignal) == 0
+            && Control(input, SetFlags, Async) == 0;
     }
 
     static void SetOnSockets(Daemon daemon, int level, int option, int value)

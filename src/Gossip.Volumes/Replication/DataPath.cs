@@ -129,7 +129,8 @@ sealed class DataPath : IDisposable
         await WatchAsync();
     }
 
-    public async Task ServeAsync(string image, long session, IPAddress address)
+    /// <returns>Whether the daemon has its <see cref="ErrorTrap"/>.</returns>
+    public async Task<bool> ServeAsync(string image, long session, IPAddress address)
     {
         LinkImage(image);
         replicaKey = RandomNumberGenerator.GetHexString(64);
@@ -141,8 +142,10 @@ sealed class DataPath : IDisposable
             var port = Enumerable.Range(FirstPort, LastPort - FirstPort + 1).Shuffle()
                 .FirstOrDefault(port => IsFree(new IPEndPoint(address, port)));
             if (port == 0) throw new VolumeException($"none of the ports {FirstPort} to {LastPort} is free at {address}");
-            replica = await StartReplicaAsync(QemuArguments.OfReplica(session, new IPEndPoint(address, port)));
+            var arguments = QemuArguments.OfReplica(session, new IPEndPoint(address, port));
+            (replica, var hasTrap) = await ErrorTrap.StartAsync(trap => StartAsync([.. trap, .. arguments]));
             DaemonTuning.ProbeClients(replica);
+            return hasTrap;
         }
         finally
         {
@@ -197,21 +200,6 @@ sealed class DataPath : IDisposable
         });
         DaemonTuning.SendAtOnce(daemon);
         return daemon;
-    }
-
-    async Task<Daemon> StartReplicaAsync(string[] arguments)
-    {
-        try
-        {
-            var daemon = await StartAsync([.. QemuArguments.TrapErrors, .. arguments]);
-            DaemonTuning.KillOnInput(daemon);
-            return daemon;
-        }
-        catch (VolumeException)
-        {
-            // Some distributions build QEMU without traces to a file.
-            return await StartAsync(arguments);
-        }
     }
 
     static void StoreKey(string directory, string key)

@@ -1,3 +1,4 @@
+using Gossip.Core.Primitives;
 using Gossip.Core.Tables.Claims;
 using Gossip.Core.Volumes;
 using Gossip.Node.Transport;
@@ -16,7 +17,7 @@ sealed class VolumeDriver : IAsyncDisposable
     readonly LocalCopy copy;
     readonly SessionTasks tasks;
     readonly VolumeFreeze freeze;
-    bool isClean;
+    bool isClean, hasWarnedOfTrap;
 
     public VolumeDriver(VolumeContext context, LocalVolume volume, string directory)
     {
@@ -141,12 +142,20 @@ sealed class VolumeDriver : IAsyncDisposable
                 await UnmountAsync();
                 await path.StopServingAsync();
                 if (start.Size is { } size) copy.PrepareOverwrite(size);
-                await path.ServeAsync(copy.Image, start.Session, start.Address.ToIPAddress());
+                await ServeAsync(start);
                 break;
             case StopReplica:
                 await path.StopServingAsync();
                 break;
         }
+    }
+
+    async Task ServeAsync(StartReplica start)
+    {
+        var hasTrap = await path.ServeAsync(copy.Image, start.Session, start.Address.ToIPAddress());
+        if (hasTrap || hasWarnedOfTrap) return;
+        hasWarnedOfTrap = true;
+        context.Facts.Note(new NodeNote(NoteLevel.Warning, "ReplicaErrorsReachPods", "replica", ErrorTrap.Missing));
     }
 
     async Task MountAsync(ReplicaEndpoint? replica)

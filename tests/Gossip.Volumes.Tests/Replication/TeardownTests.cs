@@ -26,7 +26,7 @@ public sealed class TeardownTests : IAsyncDisposable
     {
         using var owner = Create("owner");
         using var replica = Create("replica");
-        await replica.ServeAsync(shell["replica.img"], session: 1, IPAddress.Loopback);
+        Assert.Equal(ErrorTrap.IsSupported(), await replica.ServeAsync(shell["replica.img"], session: 1, IPAddress.Loopback));
         await owner.MountAsync(shell["owner.img"], replica.Endpoint);
         shell.Run($"echo saved >{owner.Mount.Files}/last");
         await replica.StopServingAsync();
