@@ -174,7 +174,10 @@ static class VolumeVerb
     static Cell StatusOf(JsonNode volume)
     {
         var further = SurvivalInfo.ProblemsOf(volume).Select(problem => problem.Reason).Except(["ReplicaDown", "NotInSync", "NodeDown"]);
-        var text = string.Join(",", further.Prepend(volume.Text("status")).Distinct());
+        var words = further.Prepend(volume.Text("status")).Distinct().ToList();
+        // The API keeps Bound, from which a restore and 'gossip leave' learn that the claim is on a running node.
+        if (words.Contains("Restoring")) words.Remove("Bound");
+        var text = string.Join(",", words);
         return new Cell(text, text == "Bound" ? Tone.Good : volume.Text("status") is "Lost" or "NodeDown" ? Tone.Bad : Tone.Waiting);
     }
 }

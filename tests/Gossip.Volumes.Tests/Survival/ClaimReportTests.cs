@@ -35,6 +35,15 @@ public sealed class ClaimReportTests
         Assert.Equal(down == "" ? "True" : "False", (string?)Condition(scene, "SurvivesNodeLoss")["status"]);
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public void An_unfinished_restore_is_shown(bool isReplicated)
+    {
+        var scene = new Scene().Claim("data", "n1", isReplicated ? OnSecond : null, annotations: $"'{ClaimRestore.Unfinished}':'1',");
+
+        Assert.Equal(VolumeTrouble.Restoring, Assert.Single(ReportOf(scene).Problems).Reason);
+        Assert.Equal(",Restoring", ClaimConditions.Troubles(scene.Shown("data")));
+    }
+
     [Fact]
     public void A_replicated_volume_that_waits_for_its_restore_claims_no_copy()
     {

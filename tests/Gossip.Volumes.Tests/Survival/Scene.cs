@@ -71,7 +71,8 @@ sealed class Scene
             ClaimName(name), Field("metadata.annotations", $"{{{annotations}'{ClaimBinding.NodeAnnotation}':'{node}'}}"),
             Field("spec.resources", "{'requests':{'storage':'64Mi'}}"));
         var volume = new LocalVolume(claim.Name, claim.Uid, node, name, Size, FilesState.Seen, 1, replica is not null);
-        objects[^1] = claim with { LocalVolume = volume with { Replica = replica }, Usage = usage };
+        var awaitsRestore = annotations.Contains(ClaimRestore.Unfinished, StringComparison.Ordinal);
+        objects[^1] = claim with { LocalVolume = volume with { Replica = replica, AwaitsRestore = awaitsRestore }, Usage = usage };
         return this;
     }
 

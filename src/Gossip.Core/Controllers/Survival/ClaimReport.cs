@@ -11,6 +11,9 @@ enum VolumeTrouble
     Lost,
     NodeDown,
 
+    /// <summary>A restore is running or was interrupted, and keeps pods from starting.</summary>
+    Restoring,
+
     /// <summary>The replica is gone, and there is no majority to drop it.</summary>
     WritesBlocked,
 
@@ -50,6 +53,8 @@ sealed record ClaimReport(string Status, long Size, long Requested, VolumeUsage?
         List<VolumeProblem> problems = [];
         if (claim.WhyLost is { } lost) problems.Add(new(VolumeTrouble.Lost, lost));
         if (node is not null && !nodes.HasPods(node)) problems.Add(new(VolumeTrouble.NodeDown, WithoutOwner(node, volume, nodes)));
+        if (volume is { AwaitsRestore: true, LacksFirstCopy: false })
+            problems.Add(new(VolumeTrouble.Restoring, "no pod starts until its restore finishes. If that has failed, run it again"));
         if (volume is { IsReplicated: true } && OfReplica(volume, nodes) is { } problem) problems.Add(problem);
         if (volume is { IsReplicated: false, Replica.Problem: [_, ..] obstacle } && terms.Class is not (null or StorageClassKind.Local))
             problems.Add(new(VolumeTrouble.NotReplicated, $"it is not replicated: {obstacle}"));

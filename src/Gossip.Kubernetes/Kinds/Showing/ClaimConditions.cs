@@ -9,6 +9,7 @@ namespace Gossip.Kubernetes.Kinds.Showing;
 static class ClaimConditions
 {
     const string NearlyFull = "NearlyFull", Survives = "SurvivesNodeLoss", Faulty = "Faulty", Resizing = "FileSystemResizePending";
+    const string Restoring = "Restoring";
 
     public static IEnumerable<JsonObject> Of(ObjectView claim, ClaimReport report, ClusterIndex cluster)
     {
@@ -16,6 +17,7 @@ static class ClaimConditions
         if (report.Find(VolumeTrouble.NearlyFull) is { } full) yield return Condition(NearlyFull, true, NearlyFull, full.Message);
         else if (report.Usage is { } usage) yield return Condition(NearlyFull, false, "HasSpace", ClaimReport.Fullness(usage));
         if (report.Find(VolumeTrouble.Faulty) is { } fault) yield return Condition(Faulty, true, "ReportedByOwner", fault.Message);
+        if (report.Find(VolumeTrouble.Restoring) is { } restore) yield return Condition(Restoring, true, "Unfinished", restore.Message);
         if (cluster.Survival.OfClaim(claim) is not { } risks) yield break;
         yield return risks is [var first, ..]
             ? Condition(Survives, false, first.Reason.ToString(), string.Join("; ", risks.Select(Sentence)))
@@ -30,7 +32,7 @@ static class ClaimConditions
              ("Usable", "False", "NodeLost") => "NodeDown",
              ("Replicated", "False", _) => "Degraded",
              (Resizing, "True", _) => "ResizePending",
-             (NearlyFull or Faulty, "True", _) => condition["type"].AsText(),
+             (NearlyFull or Faulty or Restoring, "True", _) => condition["type"].AsText(),
              _ => null,
          }
          where word is not null
