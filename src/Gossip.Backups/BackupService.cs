@@ -124,6 +124,7 @@ sealed class BackupService(VolumeContext context, BackupSources sources) : IVolu
                     request["repositories"].Deserialize(RepositoryJson.Default.StringArray)!)
                 {
                     Excluded = request["excluded"]?.Deserialize(RepositoryJson.Default.StringArray) ?? [],
+                    Users = request["users"]?.Deserialize(RepositoryJson.Default.StringArray),
                 };
                 await DamagedSnapshotException.GuardAsync(snapshot, "the images", restic.ReadAsync(
                     snapshot, BackupIndex.ImagesFile, tar => sources.Images(context).RestoreAsync(tar, selection, call, cancel), cancel));

@@ -79,7 +79,10 @@ sealed class ImageBackup(ImageService images, ClusterLink cluster)
                     done => call.Progress = $"restoring images: {BackupCall.Size(bytes + done)}", cancel);
                 await writer.CommitAsync(digest, cancel);
             }
-            JsonNode?[] chosen = [.. Items(list, "manifests").Where(one => selection?.Has(Text(one?["repository"])) ?? true)];
+            var objects = (await cluster.LookAsync(cancel)).ObjectIndex;
+            var owners = objects.OfKind(ImageKinds.Owner).Concat(objects.OfKind(NamespaceKind.Kind)).Select(one => one.Name.Name)
+                .Concat(Items(list, "owners").Select(Text)).ToHashSet();
+            JsonNode?[] chosen = [.. Items(list, "manifests").Where(one => selection?.Has(Text(one?["repository"]), owners) ?? true)];
             var prefixes = chosen.Select(one => Text(one?["repository"]).Split('/')[0]).ToHashSet();
             // First, so that no repository of a namespace is public for a moment.
             foreach (var owner in Items(list, "owners").Select(Text).Where(owner => selection is null || prefixes.Contains(owner)))

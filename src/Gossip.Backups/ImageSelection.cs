@@ -1,3 +1,5 @@
+using Gossip.Images.Pushed;
+
 namespace Gossip.Backups;
 
 /// <summary>The pushed images that a restore of some namespaces or of one application brings back.</summary>
@@ -8,12 +10,22 @@ sealed record ImageSelection(string[] Namespaces, string[] Repositories)
     /// <summary>If there are any, the restore is of all other namespaces.</summary>
     public string[] Excluded { get; init; } = [];
 
+    /// <summary>The namespaces whose objects name the repositories. Null from a client of release 0.4.0.</summary>
+    public string[]? Users { get; init; }
+
     public bool IsEmpty => Namespaces.Length + Repositories.Length + Excluded.Length == 0;
 
     /// <summary>Any pod can run the images of the namespace <c>default</c>.</summary>
-    public bool Owns(string repository) => repository.Split('/', 2) is [var owner and not "default", _]
+    public bool Owns(string repository) => ImageOwners.PrefixOf(repository) is { } owner
         && (Excluded.Length > 0 ? !Excluded.Contains(owner) : Namespaces.Contains(owner));
 
-    public bool Has(string repository) => Excluded.Length > 0
-        || Repositories.Contains(repository) || Namespaces.Contains(repository.Split('/', 2) is [var owner, _] ? owner : "default");
+    /// <param name="owners">The namespaces that have private images, including deleted ones.</param>
+    public bool Has(string repository, IReadOnlyCollection<string> owners)
+    {
+        var prefix = ImageOwners.PrefixOf(repository);
+        if (Excluded.Length > 0) return prefix is null || !Excluded.Contains(prefix);
+        if (Namespaces.Contains(prefix ?? "default")) return true;
+        var isForeign = prefix is not null && owners.Contains(prefix) && Users?.Contains(prefix) == false;
+        return Repositories.Contains(repository) && !isForeign;
+    }
 }

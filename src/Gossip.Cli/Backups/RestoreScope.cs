@@ -4,6 +4,7 @@ using Gossip.Core.Kinds;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
 using Gossip.Formats;
+using Gossip.Images.Pushed;
 using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Cli.Backups;
@@ -27,7 +28,7 @@ sealed record RestoreScope(string[] Namespaces, string? Application, string[] Vo
     /// <summary>The kinds that an object can need by name.</summary>
     static readonly string[] Shared =
     [
-        "StorageClass", "PersistentVolume", "PriorityClass", "RuntimeClass", "IngressClass",
+        "StorageClass", "PriorityClass", "RuntimeClass", "IngressClass",
         "Secret", "ConfigMap", "ServiceAccount", "PersistentVolumeClaim",
     ];
 
@@ -42,7 +43,11 @@ sealed record RestoreScope(string[] Namespaces, string? Application, string[] Vo
     /// <exception cref="CliFailure">Several applications have the name, or an excluded namespace is unknown.</exception>
     public RestoreSelection? Select(IReadOnlyList<JsonObject> documents)
     {
-        if (Volumes.Length > 0) return new RestoreSelection(documents, new HashSet<JsonObject>(), new ImageSelection([], []));
+        if (Volumes.Length > 0)
+        {
+            var spaces = documents.Where(one => one["kind"].AsText() == NamespaceKind.Kind).ToHashSet();
+            return new RestoreSelection([.. documents.Except(spaces)], spaces, new ImageSelection([], []));
+        }
         if (IsWhole) return WithoutExcluded(documents);
         Inventory[] inventories =
             [.. documents.Where(one => one["kind"].AsText() == ConfigMapKind.Kind).Select(Inventory.Read).OfType<Inventory>()];
@@ -59,7 +64,7 @@ sealed record RestoreScope(string[] Namespaces, string? Application, string[] Vo
         if (Excluded.Except(documents.Select(SpaceOf)).FirstOrDefault() is { } unknown)
             throw new CliFailure($"the backup has no namespace {unknown} to exclude: check the name, or leave it out", 2);
         var images = Excluded.Length == 0 ? null : new ImageSelection([], []) { Excluded = Excluded };
-        return new RestoreSelection([.. documents.Where(one => !Excluded.Contains(SpaceOf(one)))], new HashSet<JsonObject>(), images);
+        return new RestoreSelection([.. documents.Where(one => !Excluded.Contains(OwnerOf(one)))], new HashSet<JsonObject>(), images);
     }
 
     Inventory? Find(Inventory[] all) => Array.FindAll(all, one => one.Format is not (FileFormats.Component or FileFormats.Approval)
@@ -92,6 +97,8 @@ sealed record RestoreScope(string[] Namespaces, string? Application, string[] Vo
             .ToHashSet();
         // Its objects outside its namespace, if they agree that they are its.
         var outside = documents.Where(one => listed.Contains((one.Label(ObjectMeta.InventoryNamespace), BackupScope.NameOf(one))));
+        // An application can span namespaces, but a restore of namespaces stays within them.
+        if (namespaces.Length > 0) outside = outside.Where(one => OwnerOf(one).Length == 0 || namespaces.Contains(OwnerOf(one)));
         var chosen = own.Concat(outside).ToHashSet();
         // What is needed can need more, as a claim does its class.
         for (var count = 0; count < chosen.Count;)
@@ -99,8 +106,19 @@ sealed record RestoreScope(string[] Namespaces, string? Application, string[] Vo
             count = chosen.Count;
             chosen.UnionWith(NeededBy([.. chosen], documents));
         }
-        var repositories = chosen.SelectMany(TextsOf).SelectMany(RepositoriesIn).Distinct();
-        return new RestoreSelection(own, chosen.Except(own).ToHashSet(), new ImageSelection(namespaces, [.. repositories]));
+        return new RestoreSelection(own, chosen.Except(own).ToHashSet(), ImagesOf(chosen, documents, namespaces));
+    }
+
+    /// <summary>An editor can name any image. The node checks again, because only it knows the images of deleted namespaces.</summary>
+    static ImageSelection ImagesOf(HashSet<JsonObject> chosen, IReadOnlyList<JsonObject> documents, string[] namespaces)
+    {
+        var spaces = documents.Select(SpaceOf).ToHashSet();
+        var repositories =
+            from user in chosen
+            from repository in TextsOf(user).SelectMany(RepositoriesIn)
+            where ImageOwners.PrefixOf(repository) is not { } owner || owner == SpaceOf(user) || !spaces.Contains(owner)
+            select repository;
+        return new ImageSelection(namespaces, [.. repositories.Distinct()]) { Users = [.. chosen.Select(SpaceOf).Distinct()] };
     }
 
     static IEnumerable<JsonObject> NeededBy(JsonObject[] users, IReadOnlyList<JsonObject> documents)
@@ -112,8 +130,11 @@ sealed record RestoreScope(string[] Namespaces, string? Application, string[] Vo
             select (space, text)).ToHashSet();
         var spaces = users.Select(SpaceOf).ToHashSet();
         var kinds = users.Select(one => (one["apiVersion"].AsText().Split('/')[0], one["kind"].AsText())).ToHashSet();
+        var claims = users.Where(ClaimDocuments.IsClaim).Select(ClaimDocuments.NameOf).ToHashSet();
         return documents.Where(one => BackupScope.NameOf(one) switch
         {
+            // A claim can name any volume, so the volume has to name the claim.
+            { Kind: PersistentVolumeKind.Kind } => claims.Contains($"{OwnerOf(one)}/{one.Below("spec", "claimRef", "name").AsText()}"),
             { Kind: NamespaceKind.Kind } name => spaces.Contains(name.Name),
             { Kind: "CustomResourceDefinition" } =>
                 kinds.Contains((one.Below("spec", "group").AsText(), one.Below("spec", "names", "kind").AsText())),
@@ -124,6 +145,11 @@ sealed record RestoreScope(string[] Namespaces, string? Application, string[] Vo
     /// <summary>Of a namespace, its own name.</summary>
     static string SpaceOf(JsonObject document) =>
         BackupScope.NameOf(document) is var name && name.Kind == NamespaceKind.Kind ? name.Name : name.Namespace;
+
+    /// <summary>As <see cref="SpaceOf"/>, but a PersistentVolume belongs to the namespace of its claim.</summary>
+    static string OwnerOf(JsonObject document) => BackupScope.NameOf(document) is { Kind: PersistentVolumeKind.Kind, Namespace: "" }
+        ? document.Below("spec", "claimRef", "namespace").AsText()
+        : SpaceOf(document);
 
     /// <summary>Every text in the object that could name another.</summary>
     static IEnumerable<string> TextsOf(JsonObject document) => document.Where(field => field.Key is not ("metadata" or "data"))

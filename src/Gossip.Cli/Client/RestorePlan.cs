@@ -35,6 +35,9 @@ sealed class RestorePlan
         public JsonObject? Present { get; set; }
 
         public PlannedChange Change => PlannedChange.Verbatim(Name, Item.Document, Present);
+
+        /// <summary>With the labels and keys that others have added, which stay.</summary>
+        public JsonObject Merged => ObjectUpdate.Decide(Change, ObjectUpdate.MatchesStored).Document;
     }
 
     readonly NodeClient node;
@@ -50,6 +53,16 @@ sealed class RestorePlan
 
     /// <summary>Whether it writes over an object that an application may be using.</summary>
     public bool ReplacesObjects => steps.Exists(step => step.Present is not null && !ClusterBackup.NeededFirst.Contains(step.Item.Kind));
+
+    /// <summary>The cluster has none of the objects, except the accounts that it creates itself, as on new machines.</summary>
+    public bool OnlyCreates =>
+        steps.TrueForAll(step => step.Present is null || step.Item is { Kind: "ServiceAccount", Name: "default" });
+
+    /// <summary>A sentence for each right or looser security setting that would return.</summary>
+    public IEnumerable<string> AccessWarnings() =>
+        from step in steps
+        from change in ReturningAccess.Of(step.Merged, step.Present)
+        select $"restoring {step.Item} {change}";
 
     /// <summary>Changes nothing.</summary>
     /// <param name="ifMissing">Documents that are left out if the cluster has their object.</param>
@@ -162,7 +175,7 @@ sealed class RestorePlan
         if (definedHere.Exists(kind => kind.ApiVersion == item.ApiVersion && kind.Kind == item.Kind)) return;
         try
         {
-            var document = ObjectUpdate.Decide(step.Change, ObjectUpdate.MatchesStored).Document;
+            var document = step.Merged;
             if (step.Present is null) await node.PostAsync($"{step.Collection}?dryRun=All", document, cancel);
             else await node.PutAsync($"{step.Path}?dryRun=All", document, cancel);
         }

@@ -89,7 +89,9 @@ sealed class RestoreVerb
         var counts = hostApps is null ? default : await hostApps.CheckAsync(cancel);
         List<string> notes = [];
         VolumePlacement.Rename(backup.Objects.Documents, await SuccessorsAsync(parsed, node, cancel), notes);
+        notes.AddRange(await EmptyDirectories.PrepareFileAsync(backup.Objects.Documents, node, cancel));
         var plan = await RestorePlan.CheckAsync(backup.Objects, node, cancel);
+        var access = WarnOfAccess(plan, isWhole: true);
         var warnings = await FileRestoreWarnings.OfAsync(backup.Objects, node, cancel);
         if (hostApps is not null && !backup.IsEncrypted) Output.Note("the data of host apps is not encrypted, so edits cannot be detected");
         if (!parsed.GetValue(dryRun))
@@ -99,7 +101,9 @@ sealed class RestoreVerb
             if (hostApps is not null) counts = await hostApps.PerformAsync(cancel);
         }
         foreach (var note in notes.Concat(warnings.Select(warning => $"warning: {warning}"))) Output.Note(note);
-        Report(plan.Count, counts.Restored, counts.Kept, parsed, warnings.Count == 0 ? [] : new() { ["warnings"] = Texts(warnings) });
+        var fields = new JsonObject { ["returningAccess"] = Texts(access) };
+        if (warnings.Count > 0) fields["warnings"] = Texts(warnings);
+        Report(plan.Count, counts.Restored, counts.Kept, parsed, fields);
         return 0;
     }
 
@@ -118,6 +122,7 @@ sealed class RestoreVerb
         var hostApps = scope.IsWhole ? HostAppsOf(backup.File, patient, parsed) : null;
         var counts = hostApps is null ? default : await hostApps.CheckAsync(cancel);
         var plan = await RestorePlan.CheckAsync(new ClusterBackup(volumes.Documents), node, cancel, selection.Needed);
+        var access = WarnOfAccess(plan, scope.IsWhole);
         var lacks = Lacks(backup.Index, scope, selection);
         foreach (var missing in lacks) Output.Note($"warning: the backup lacks {missing}");
         foreach (var space in backup.Index.SkippedVolumes.Select(claim => claim.Split('/')[0]).Distinct().Where(_ => scope.IsWhole))
@@ -153,9 +158,18 @@ sealed class RestoreVerb
             ["volumes"] = volumes.Outcomes,
             ["failures"] = Texts(volumes.Failures),
             ["leftOut"] = Texts(lacks),
+            ["returningAccess"] = Texts(access),
         });
         return volumes.Failures.Count == 0 ? 0 : throw new CliFailure(
             "these volumes were not restored, and their pods wait. It is safe to run the restore again:", 1, volumes.Failures);
+    }
+
+    /// <summary>Nothing can have been revoked in a new cluster.</summary>
+    static string[] WarnOfAccess(RestorePlan plan, bool isWhole)
+    {
+        string[] warnings = isWhole && plan.OnlyCreates ? [] : [.. plan.AccessWarnings()];
+        foreach (var warning in warnings) Output.Note($"warning: {warning}");
+        return warnings;
     }
 
     RestoreScope ScopeOf(ParseResult parsed)

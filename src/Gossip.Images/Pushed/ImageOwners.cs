@@ -20,7 +20,7 @@ static class ImageOwners
     public static ObjectName? MissingRecord(string repository, ObjectIndex objects) =>
         PrefixOf(repository) is { } owner && IsNamespace(owner, objects) && objects.Find(RecordOf(owner)) is null ? RecordOf(owner) : null;
 
-    static string? PrefixOf(string repository) => repository.Split('/', 2) is [var owner and not "default", _] ? owner : null;
+    public static string? PrefixOf(string repository) => repository.Split('/', 2) is [var owner and not "default", _] ? owner : null;
 
     static bool IsNamespace(string name, ObjectIndex objects) => objects.Find(new ObjectName(NamespaceKind.Kind, "", name)) is not null;
 

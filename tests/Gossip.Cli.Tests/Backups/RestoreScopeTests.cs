@@ -34,9 +34,50 @@ public sealed class RestoreScopeTests
         Assert.Equal("data-db-0 db gossip.compose.store login shared shop tool", Names(selection.Own));
         Assert.Equal("fast own", Names(selection.Needed));
         string[] repositories = ["shop/web", "box", "blog/web", "other"];
-        Assert.Equal(["shop/web", "box"], repositories.Where(selection.Images!.Has));
-        Assert.Equal(["shop/web"], repositories.Where(selection.Images.Owns));
+        Assert.Equal(["shop/web", "box"], repositories.Where(one => selection.Images!.Has(one, [])));
+        Assert.Equal(["shop/web"], repositories.Where(selection.Images!.Owns));
     }
+
+    [Fact]
+    public void Naming_an_image_of_another_namespace_does_not_bring_it_back()
+    {
+        string[] repositories = ["shop/web", "public/web", "default/web", "blog/web", "deleted/web"];
+        var named = string.Join(' ', repositories.Select(one => $"gossip.internal/{one}:1"));
+        JsonObject[] documents = [.. Documents, Object("StatefulSet/shop/db", $$""" "spec": {"images": "{{named}}"} """)];
+
+        foreach (var scope in (RestoreScope[])[new(["shop"], null, [], []), new([], "store", [], [])])
+            Assert.Equal(repositories[..3], repositories.Where(one => scope.Select(documents)!.Images!.Has(one, ["shop", "deleted"])));
+    }
+
+    [Fact]
+    public void A_persistent_volume_goes_with_the_claim_that_it_names()
+    {
+        JsonObject[] documents =
+        [
+            Object("PersistentVolume//ours", """ "spec": {"claimRef": {"namespace": "shop", "name": "a"} } """),
+            Object("PersistentVolume//theirs", """ "spec": {"claimRef": {"namespace": "blog", "name": "b"} } """),
+            Object("PersistentVolume//free"),
+            Object("PersistentVolumeClaim/shop/a", """ "spec": {"volumeName": "ours"} """),
+            Object("PersistentVolumeClaim/shop/b", """ "spec": {"volumeName": "theirs"} """),
+            Object("PersistentVolumeClaim/shop/c", """ "spec": {"volumeName": "free"} """),
+        ];
+
+        Assert.Equal("ours", Names(new RestoreScope(["shop"], null, [], []).Select(documents)!.Needed));
+        Assert.Equal("free theirs", Names(new RestoreScope([], null, [], ["shop"]).Select(documents)!.Own));
+    }
+
+    [Fact]
+    public void Only_a_restore_of_the_application_follows_it_into_another_namespace()
+    {
+        JsonObject[] documents = [.. Documents, Object("Deployment/blog/web", labels: """ "gossip.dev/inventory-namespace": "shop" """)];
+
+        Assert.Equal("fast own", Names(new RestoreScope(["shop"], null, [], []).Select(documents)!.Needed));
+        Assert.Equal("blog fast login own shared shop web", Names(new RestoreScope([], "store", [], []).Select(documents)!.Needed));
+    }
+
+    [Fact]
+    public void A_restore_of_a_volume_replaces_no_namespace() =>
+        Assert.Equal("blog shop", Names(new RestoreScope([], null, ["shop/shared"], []).Select(Documents)!.Needed));
 
     [Fact]
     public void An_application_replaces_only_its_own_objects_in_its_namespace()
@@ -57,7 +98,8 @@ public sealed class RestoreScopeTests
     {
         var images = new RestoreScope([], null, [], ["shop"]).Select(Documents)!.Images!;
 
-        Assert.Equal((false, true, true), (images.Owns("shop/web"), images.Owns("blog/web"), images.Has("tool")));
+        Assert.Equal((false, true, true), (images.Owns("shop/web"), images.Owns("blog/web"), images.Has("tool", [])));
+        Assert.False(images.Has("shop/web", []));
         Assert.Throws<CliFailure>(() => new RestoreScope([], null, [], ["shpo"]).Select(Documents));
     }
 

@@ -123,6 +123,72 @@ public sealed class RestoreVerbTests : IDisposable
             await AssertRejectedAsync(node, text, "as a backup");
     }
 
+    [Fact]
+    public async Task Rights_and_levels_that_would_return_are_named_beforehand()
+    {
+        await using var node = await ServedNode.StartAsync();
+        var loose = Backup("privileged", """["get", "delete"]""", """, {"kind": "User", "name": "bob"}""");
+        var strict = Backup("baseline", """["get"]""", "");
+        Assert.Equal("", (await RestoreAsync(node, loose)).Error);
+        Assert.Equal("", (await RestoreAsync(node, strict)).Error);
+
+        var dry = await RestoreAsync(node, loose, "--dry-run", "--json");
+
+        string[] expected =
+        [
+            "restoring Namespace/shop changes pod-security.kubernetes.io/enforce from baseline to privileged",
+            "restoring Role/shop/staff allows delete on secrets, pods/log",
+            "restoring RoleBinding/shop/staff grants Role staff to User bob",
+        ];
+        Assert.Equal(expected, JsonNode.Parse(dry.Output)!["returningAccess"]!.AsArray().Select(one => $"{one}"));
+        Assert.All(expected, warning => Assert.Contains(warning, dry.Error, StringComparison.Ordinal));
+        Assert.Equal(dry.Error, (await RestoreAsync(node, loose)).Error);
+
+        static string Backup(string level, string verbs, string others) => $$"""
+            {"apiVersion": "v1", "kind": "List", "items": [
+              {"apiVersion": "v1", "kind": "Namespace",
+               "metadata": {"name": "shop", "labels": {"pod-security.kubernetes.io/enforce": "{{level}}"} } },
+              {"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "Role", "metadata": {"name": "staff", "namespace": "shop"},
+               "rules": [{"apiGroups": [""], "resources": ["secrets", "pods/log"], "verbs": {{verbs}} }]},
+              {"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "RoleBinding", "metadata": {"name": "staff", "namespace": "shop"},
+               "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": "Role", "name": "staff"},
+               "subjects": [{"kind": "User", "name": "ann"}{{others}}]}]}
+            """;
+    }
+
+    [Fact]
+    public async Task A_Compose_directory_on_a_new_node_does_not_wait_for_files_that_no_backup_file_has()
+    {
+        const string Claim = "api/v1/namespaces/default/persistentvolumeclaims/site";
+        const string Backup = """
+            {"apiVersion": "v1", "kind": "List", "items": [
+              {"apiVersion": "v1", "kind": "PersistentVolumeClaim",
+               "metadata": {"name": "site",
+                 "annotations": {"volume.kubernetes.io/selected-node": "old", "gossip.dev/copied": "f1 files:1 html"} },
+               "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "16Mi"} } } },
+              {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web"},
+               "spec": {"replicas": 0, "selector": {"matchLabels": {"app": "web"} }, "template": {
+                 "metadata": {"labels": {"app": "web"}, "annotations": {"gossip.dev/fill-from": "v0 files:1 html"} },
+                 "spec": {"containers": [{"name": "web", "image": "web"}],
+                   "volumes": [{"name": "v0", "persistentVolumeClaim": {"claimName": "site"} }]} } } }]}
+            """;
+        await using var node = await ServedNode.StartAsync();
+        var successor = $"old={(await node.GetAsync("api/v1/nodes"))["items"]![0]!["metadata"]!["name"]}";
+
+        await AssertRestoredAsync("empty - html");
+        await node.Client.PatchAsync(Claim, JsonNode.Parse("""{"metadata":{"annotations":{"gossip.dev/copied":"f2 - html"}}}""")!, default);
+        await AssertRestoredAsync("f2 - html");
+
+        async Task AssertRestoredAsync(string record)
+        {
+            var run = await RestoreAsync(node, Backup, "--node", successor);
+            Assert.True(run.ExitCode == 0, run.Error);
+            var deployment = await node.GetAsync("apis/apps/v1/namespaces/default/deployments/web");
+            Assert.DoesNotContain("files:1", $"{deployment}", StringComparison.Ordinal);
+            Assert.Equal(record, (string?)(await node.GetAsync(Claim))["metadata"]!["annotations"]!["gossip.dev/copied"]);
+        }
+    }
+
     async Task AssertRejectedAsync(ServedNode node, string text, string problem)
     {
         var before = await node.StoredAsync();
