@@ -36,8 +36,8 @@ sealed class RestorePlan
 
         public PlannedChange Change => PlannedChange.Verbatim(Name, Item.Document, Present);
 
-        /// <summary>With the labels and keys that others have added, which stay.</summary>
-        public JsonObject Merged => ObjectUpdate.Decide(Change, ObjectUpdate.MatchesStored).Document;
+        /// <summary>What would replace <see cref="Present"/>: with defaults, and with the labels that others have added.</summary>
+        public JsonObject? Replacement { get; set; }
     }
 
     readonly NodeClient node;
@@ -61,7 +61,7 @@ sealed class RestorePlan
     /// <summary>A sentence for each right or looser security setting that would return.</summary>
     public IEnumerable<string> AccessWarnings() =>
         from step in steps
-        from change in ReturningAccess.Of(step.Merged, step.Present)
+        from change in ReturningAccess.Of(step.Replacement ?? step.Item.Document, step.Present)
         select $"restoring {step.Item} {change}";
 
     /// <summary>Changes nothing.</summary>
@@ -175,9 +175,9 @@ sealed class RestorePlan
         if (definedHere.Exists(kind => kind.ApiVersion == item.ApiVersion && kind.Kind == item.Kind)) return;
         try
         {
-            var document = step.Merged;
+            var document = ObjectUpdate.Decide(step.Change, ObjectUpdate.MatchesStored).Document;
             if (step.Present is null) await node.PostAsync($"{step.Collection}?dryRun=All", document, cancel);
-            else await node.PutAsync($"{step.Path}?dryRun=All", document, cancel);
+            else step.Replacement = await node.PutAsync($"{step.Path}?dryRun=All", document, cancel) as JsonObject;
         }
         catch (CliFailure rejected)
         {
