@@ -8,22 +8,25 @@ namespace Gossip.Node.Work;
 static class PoolGuard
 {
     const int IdleChecksBeforeExit = 100;
+
+    /// <summary>Per check, so up to 640 threads a second.</summary>
+    const int MaxSpareThreads = 32;
+
     static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
     static readonly Lock Gate = new();
     static long period;
-    static int runs, youngRuns;
+    static int runs, youngRuns, lastingRuns;
     static bool isWatching;
 
     /// <summary>False if the app's runtime configuration fixes the pool's minimum.</summary>
     static readonly bool CanGrowPool = SetMinimum(Minimum());
 
-    /// <summary>As <see cref="HostApp.Run"/>, for the app's own code.</summary>
+    /// <summary>As <see cref="HostApp.Run"/>, for a job or a tick.</summary>
     public static Task Run(HostApp app, Func<Task> work)
     {
         if (app.Sandbox is not null) return app.Run(work);
         if (!CanGrowPool)
-            using (ExecutionContext.SuppressFlow())
-                return Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default).Unwrap();
+            using (ExecutionContext.SuppressFlow()) return OnOwnThread(work);
 
         // Counted before it is queued, because it may wait behind the runs that block.
         var began = Enter();
@@ -40,15 +43,48 @@ static class PoolGuard
         });
     }
 
+    /// <summary>
+    /// Calls the code of a singleton, shard, workload or instance. Thousands of those may await for months, and a burst of requests must
+    /// not start a thread for each. So they count only while they are seen to block.
+    /// </summary>
+    public static Task CallLasting(HostApp app, Func<Task> code) =>
+        app.Sandbox is not null ? code() : CanGrowPool ? TrackAsync(code) : OnOwnThread(code);
+
+    static async Task TrackAsync(Func<Task> code)
+    {
+        lock (Gate)
+        {
+            lastingRuns++;
+            StartWatching();
+        }
+        try
+        {
+            BlockedThreads.Track();
+            await code();
+        }
+        finally
+        {
+            lock (Gate) lastingRuns--;
+        }
+    }
+
+    static Task OnOwnThread(Func<Task> work) =>
+        Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default).Unwrap();
+
+    static void StartWatching()
+    {
+        // A timer would need the pool.
+        if (!isWatching) new Thread(Watch) { IsBackground = true, Name = "gossip pool" }.UnsafeStart();
+        isWatching = true;
+    }
+
     static long Enter()
     {
         lock (Gate)
         {
             runs++;
             youngRuns++;
-            // A timer would need the pool.
-            if (!isWatching) new Thread(Watch) { IsBackground = true, Name = "gossip pool" }.UnsafeStart();
-            isWatching = true;
+            StartWatching();
             return period;
         }
     }
@@ -68,13 +104,14 @@ static class PoolGuard
         for (var idleChecks = 0; ;)
         {
             Thread.Sleep(Interval);
-            int longRuns;
+            int longRuns, lasting;
             lock (Gate)
             {
                 longRuns = runs - youngRuns;
+                lasting = lastingRuns;
                 youngRuns = 0;
                 period++;
-                idleChecks = runs == 0 ? idleChecks + 1 : 0;
+                idleChecks = runs + lasting == 0 ? idleChecks + 1 : 0;
                 isWatching = idleChecks < IdleChecksBeforeExit;
                 if (!isWatching) return;
             }
@@ -84,9 +121,17 @@ static class PoolGuard
                 added = 0;
             }
             // Runs that only await hold no thread, and get none.
-            var wanted = (int)Math.Min(longRuns, BusyThreads() + ThreadPool.PendingWorkItemCount);
+            var wanted = (int)Math.Min(longRuns, BusyThreads() + ThreadPool.PendingWorkItemCount) + ThreadsFor(lasting);
             if (wanted != added && SetMinimum(ofApp + wanted)) added = wanted;
         }
+    }
+
+    static int ThreadsFor(int lasting)
+    {
+        // One run of Parallel.For would take every thread that it is given.
+        var blocked = Math.Min(lasting, BlockedThreads.Sample());
+        // The work that waits behind them may block too.
+        return blocked + (int)Math.Min(ThreadPool.PendingWorkItemCount, Math.Min(3 * blocked, MaxSpareThreads));
     }
 
     static int BusyThreads()

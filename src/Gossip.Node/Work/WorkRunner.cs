@@ -36,8 +36,8 @@ sealed class WorkRunner(string node, HostApp app, NodeMeter? meter = null)
         var result = new WorkResult(WorkOutcome.Returned);
         try
         {
-            if (run.Timeout > TimeSpan.Zero) await WorkTimeout.RunAsync(run, token => CallAsync(run, token), app, stop);
-            else await CallAsync(run, stop);
+            if (run.Timeout > TimeSpan.Zero) await WorkTimeout.RunAsync(run, token => GuardAsync(run, token), app, stop);
+            else await GuardAsync(run, stop);
         }
         catch (Exception error) // The app's code may throw anything.
         {
@@ -85,6 +85,10 @@ sealed class WorkRunner(string node, HostApp app, NodeMeter? meter = null)
         // Libraries such as database clients report a cancellation with exceptions of their own.
         _ => new(isStopping ? WorkOutcome.Interrupted : WorkOutcome.Failed, error),
     };
+
+    /// <summary>Jobs and ticks are guarded from the moment that they are queued.</summary>
+    Task GuardAsync(WorkRun run, CancellationToken stop) =>
+        run.Kind is WorkKind.Queue or WorkKind.Schedule ? CallAsync(run, stop) : PoolGuard.CallLasting(app, () => CallAsync(run, stop));
 
     async Task CallAsync(WorkRun run, CancellationToken stop)
     {

@@ -26,6 +26,43 @@ public sealed class JobHostTests
     }
 
     [Fact]
+    public async Task Singletons_shards_workloads_and_instances_that_block_get_threads_until_they_await()
+    {
+        const int Each = 16, All = 4 * Each;
+        var release = new ManualResetEventSlim();
+        var blocked = 0;
+        using var host = Build(_ => Task.CompletedTask, gossip =>
+        {
+            for (var i = 0; i < Each; i++) gossip.AddSingleton($"singleton-{i}", (_, stop) => BlockAsync(stop));
+            gossip.AddShards("shards", Each, (_, stop) => BlockAsync(stop));
+            gossip.AddWorkload("workload", Each, BlockAsync);
+            gossip.AddInstances<int>("room", (_, _, stop) => BlockAsync(stop));
+        });
+        await host.StartAsync();
+
+        for (var i = 0; i < Each; i++) await host.Services.GetRequiredService<IGossipInstances>().StartAsync("room", $"{i}", i);
+        var hasGrown = SpinWait.SpinUntil(() => Volatile.Read(ref blocked) >= All && AddedThreads() >= All, Timeout);
+        release.Set();
+
+        Assert.True(hasGrown, $"{blocked} runs block");
+        Assert.True(SpinWait.SpinUntil(() => AddedThreads() < All, Timeout));
+
+        async Task BlockAsync(CancellationToken stop)
+        {
+            await Task.Yield();
+            Interlocked.Increment(ref blocked);
+            release.Wait(stop);
+            await Task.Delay(-1, stop);
+        }
+
+        static int AddedThreads()
+        {
+            ThreadPool.GetMinThreads(out var workers, out _);
+            return workers - Environment.ProcessorCount;
+        }
+    }
+
+    [Fact]
     public async Task Handlers_that_block_after_an_await_get_threads_of_their_own()
     {
         var release = new ManualResetEventSlim();
@@ -63,7 +100,7 @@ public sealed class JobHostTests
         Assert.IsAssignableFrom<IOException>(error.InnerException);
     }
 
-    static IHost Build(Func<CancellationToken, Task> handle)
+    static IHost Build(Func<CancellationToken, Task> handle, Action<GossipOptions>? configure = null)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddGossip(gossip =>
@@ -73,6 +110,7 @@ public sealed class JobHostTests
             gossip.Port = 0;
             gossip.LeaveWithin = TimeSpan.FromSeconds(1);
             gossip.AddQueue<int>("work", (_, _, stop) => handle(stop), queue => queue.Concurrency = 100);
+            configure?.Invoke(gossip);
         });
         return builder.Build();
     }
