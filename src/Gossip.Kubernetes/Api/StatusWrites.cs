@@ -37,9 +37,13 @@ static class StatusWrites
     {
         if (!TakesMetadata(kind)) return document;
         var metadata = document["metadata"]!.AsObject();
+        var before = metadata["annotations"];
         foreach (var field in (ReadOnlySpan<string>)["labels", "annotations"])
             if (sent["metadata"]?[field] is { } value) metadata[field] = value.DeepClone();
             else metadata.Remove(field);
+        // These stand for the spec, which a write of the status must not change.
+        if (kind is HorizontalPodAutoscalerV1Kind)
+            foreach (var key in AutoscalerAnnotations.Keys) AutoscalerAnnotations.Set(document, key, (string?)before?[key]);
         return document;
     }
 

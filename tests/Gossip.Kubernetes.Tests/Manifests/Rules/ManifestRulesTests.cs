@@ -129,6 +129,9 @@ public class ManifestRulesTests
         ("LimitRange",
             "{apiVersion: v1, kind: LimitRange, metadata: {name: x}, spec: {limits: [{type: Pod, min: {cpu: 2}, max: {cpu: 1}}]}}",
             "spec.limits[0].max.cpu"),
+        ("AutoscalerAnnotations", "{apiVersion: autoscaling/v1, kind: HorizontalPodAutoscaler, metadata: {name: x, annotations: "
+            + "{autoscaling.alpha.kubernetes.io/metrics: '[{}]'}}, spec: {maxReplicas: 2, scaleTargetRef: {kind: Deployment, name: x}}}",
+            "metadata.annotations[autoscaling.alpha.kubernetes.io/metrics]"),
         ("Autoscaler", "{apiVersion: autoscaling/v2, kind: HorizontalPodAutoscaler, metadata: {name: x}, "
             + "spec: {minReplicas: 3, maxReplicas: 2, scaleTargetRef: {kind: Deployment, name: x}}}", "spec.maxReplicas"),
         ("CronJob", "{apiVersion: batch/v1, kind: CronJob, metadata: {name: x}, spec: {schedule: '@daily', concurrencyPolicy: forbid, "
