@@ -8,6 +8,7 @@ using Gossip.Kubernetes.CustomKinds;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Proxying;
+using Gossip.Kubernetes.Security.Access;
 using Gossip.Kubernetes.Watching;
 using Gossip.Kubernetes.Webhooks;
 using Gossip.Node;
@@ -39,6 +40,7 @@ sealed class ClusterAccess
     {
         (this.ask, Clock, this.pods, this.changes) = (ask, clock, pods, changes);
         (Histories, Admission, Conversions) = (new Histories(this), new AdmissionChain(this), new Conversions(this));
+        Authorizer = new Authorizer(this);
         diagnoses = new DiagnosisCache(clock);
         upstreams = new(() => new UpstreamClient(this));
     }
@@ -57,6 +59,8 @@ sealed class ClusterAccess
 
     public Conversions Conversions { get; }
 
+    public Authorizer Authorizer { get; }
+
     public UpstreamClient Upstreams => upstreams.Value;
 
     /// <exception cref="NodeAway">The node lets nobody look.</exception>
@@ -64,6 +68,7 @@ sealed class ClusterAccess
 
     public async Task<Reply> AskAsync(Request request, CancellationToken ct)
     {
+        await BacklogGuard.CheckAsync(request, this, ct);
         var reply = await ask(request, ct);
         strongWrites.Note(reply);
         return reply;
@@ -179,6 +184,13 @@ sealed class ClusterAccess
     /// <summary>The objects of a view, as they are shown now.</summary>
     public Reader Read(ClusterIndex cluster) => new(Histories, cluster, Clock.GetUtcNow());
 
+    /// <summary>Objects of a kind's history, as the sender of the current request gets them.</summary>
+    public ValueTask<IEnumerable<Shown>> ShowAsync(ServedKind kind, IEnumerable<Shown> stored, CancellationToken ct) =>
+        kind is HorizontalPodAutoscalerKind ? BacklogGuard.HideAsync(stored, this, ct) : Conversions.ShowAsync(kind, stored, ct);
+
+    public async ValueTask<Shown> ShowAsync(ServedKind kind, Shown stored, CancellationToken ct) =>
+        kind is HorizontalPodAutoscalerKind or CustomKind ? (await ShowAsync(kind, [stored], ct)).Single() : stored;
+
     /// <summary>Null when it is not there.</summary>
     /// <exception cref="NodeAway">The node does not answer, or of a strong object too few voters do.</exception>
     /// <param name="version">That the caller read, and makes a condition; empty for none.</param>
@@ -186,7 +198,7 @@ sealed class ClusterAccess
     public async Task<Found?> FindAsync(
         ServedKind kind, string @namespace, string name, CancellationToken ct, string version = "", bool mayBeStale = false) =>
         await FindStoredAsync(kind, @namespace, name, version, mayBeStale, ct) is { } found
-            ? found with { Shown = await Conversions.ShowAsync(kind, found.Shown, ct) }
+            ? found with { Shown = await ShowAsync(kind, found.Shown, ct) }
             : null;
 
     async Task<Found?> FindStoredAsync(

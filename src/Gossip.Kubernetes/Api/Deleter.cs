@@ -75,6 +75,8 @@ sealed class Deleter(ClusterAccess node)
         if (kind.IsStrong || found.Held is { Count: > 0 }) return Statuses.Success(kind, path.Name, uid);
         // What ends gracefully is still there: the client gets it with its deletion time, and waits until it is gone.
         var left = (await node.ReadAsync(ct)).Find(kind, path.Namespace, path.Name);
+        // The status that was found is without the backlogs that the caller may not read.
+        if (kind is HorizontalPodAutoscalerKind && left?["status"] is not null) left["status"] = shown["status"]?.DeepClone();
         var answer = left.Below("metadata", "deletionTimestamp") is not null && left.Below("metadata", "uid").AsText() == uid
             ? new ApiAnswer(200, left!)
             : Statuses.Success(kind, path.Name, uid);

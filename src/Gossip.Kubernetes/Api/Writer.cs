@@ -262,7 +262,7 @@ sealed class Writer(ClusterAccess node)
         var written = reply is ObjectStored { Object: var decided } && (kind.IsStrong || decided.Count > 0)
             ? Shown.Of(kind, kind.EntryOf(decided, cluster), null, ShownObject.Text(decided.Version))
             : node.Read(cluster).Look(kind, name.Namespace, name.Name);
-        var shown = written is null ? null : (await node.Conversions.ShowAsync(kind, written, ct)).Parse();
+        var shown = written is null ? null : (await node.ShowAsync(kind, written, ct)).Parse();
         // Somebody may have deleted it in between; it was stored all the same.
         shown ??= reply is ObjectStored stored ? ManifestMapper.ToJson(stored.Object) : submission.Root;
         return submission.Answer(code, code == 201 ? kind.AsCreated(shown) : shown);

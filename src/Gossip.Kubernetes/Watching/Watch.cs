@@ -79,7 +79,7 @@ sealed class Watch(ApiCall call, KindHistory history, Choice choice, ShownForm f
         begun = told = options.TellsState || version == 0 ? state.Number : version;
         history.Open(this);
         if (options.TellsState)
-            foreach (var shown in await call.Cluster.Conversions.ShowAsync(form.Kind, state.Choose(choice), ct))
+            foreach (var shown in await call.Cluster.ShowAsync(form.Kind, state.Choose(choice), ct))
                 await WriteAsync("ADDED", form.Alone(shown, call.Cluster.Clock.GetUtcNow()), ct);
         if (options.MarksState) await WriteAsync("BOOKMARK", form.Bookmark(state.Version, endsInitial: true), ct);
         await FlushAsync(ct);
@@ -101,7 +101,7 @@ sealed class Watch(ApiCall call, KindHistory history, Choice choice, ShownForm f
                 told++;
                 if (change.TypeFor(choice) is not { } type) continue;
                 var stored = change.After;
-                var shown = await call.Cluster.Conversions.ShowAsync(form.Kind, stored, ct);
+                var shown = await call.Cluster.ShowAsync(form.Kind, stored, ct);
                 var now = call.Cluster.Clock.GetUtcNow();
                 await WriteAsync(type, ReferenceEquals(shown, stored) ? change.In(form, stored, now) : form.Alone(shown, now), ct);
                 hasSent = true;

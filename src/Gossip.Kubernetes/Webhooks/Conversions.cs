@@ -25,9 +25,6 @@ sealed class Conversions(ClusterAccess node)
     /// <summary>Each state of an object is converted once for all of its readers. Each version has its own keys.</summary>
     readonly ConditionalWeakTable<Shown, Shown> converted = [];
 
-    public async ValueTask<Shown> ShowAsync(ServedKind kind, Shown stored, CancellationToken ct) =>
-        kind is CustomKind { HasConversionWebhook: true } ? (await ShowAsync(kind, [stored], ct)).Single() : stored;
-
     /// <summary>Objects of a kind's history, in that kind's version.</summary>
     public async ValueTask<IEnumerable<Shown>> ShowAsync(ServedKind kind, IEnumerable<Shown> stored, CancellationToken ct)
     {

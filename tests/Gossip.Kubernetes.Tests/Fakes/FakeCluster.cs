@@ -108,6 +108,9 @@ sealed class FakeCluster
                     RaiseEpoch(evicted);
                 version++;
                 return new Evicted(evict.Name, evicted.Standing?.Run);
+            case DeleteObject delete when objects.GetValueOrDefault(delete.Name) is { } kept && kept["metadata.finalizers"] is not null:
+                objects[delete.Name] = kept with { Deletion = new(Start, TimeSpan.Zero), Version = ++version, SharedVersion = VersionNow };
+                return Gone(delete.Name);
             case DeleteObject delete:
                 if (objects.Remove(delete.Name)) return Gone(delete.Name);
                 if (delete.Name.Kind == "Pod" && Find(delete.Name) is { } pod)

@@ -10,7 +10,9 @@ namespace Gossip.Core.Workloads.Scaling;
 /// <summary>Finds the source of a <c>Pods</c>, <c>Object</c> or <c>External</c> metric. All but three names are an adapter's.</summary>
 static class MetricQueries
 {
-    const string Connections = "gossip_open_connections", Requests = "gossip_requests_in_flight", Backlog = "gossip_queue_backlog";
+    public const string Backlog = "gossip_queue_backlog";
+
+    const string Connections = "gossip_open_connections", Requests = "gossip_requests_in_flight";
 
     /// <returns>Null with a problem.</returns>
     public static MetricQuery? Read(string type, JsonElement metric, JsonElement described, string @namespace, out string? problem)
