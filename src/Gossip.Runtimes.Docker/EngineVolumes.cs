@@ -21,7 +21,7 @@ static class EngineVolumes
         foreach (var (index, path) in paths.Distinct().Where(path => path != "/").Order(StringComparer.Ordinal).Index())
         {
             if (ImageVolumes.MountAround(container, path) is not { } mount)
-                yield return (path, ImageVolumes.DirectoryOf(pod.Folder, container.Name, path), true, false);
+                yield return (path, ImageVolumes.DirectoryOf(pod.Folder, pod.Launch.Template, container, path), true, false);
             else if (mount.Path != path && pod.Launch.Template.Volumes.Any(one => one.Name == mount.Volume && one is not FilesVolume))
             {
                 var part = mount with { SubPath = Path.Combine(mount.SubPath, Path.GetRelativePath(mount.Path, path)) };

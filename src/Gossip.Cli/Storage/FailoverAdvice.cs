@@ -45,7 +45,7 @@ static class FailoverAdvice
     internal static IEnumerable<string> OfImage(string workload, JsonNode container, IEnumerable<string> declared)
     {
         var mounts = container.Texts("mounts");
-        foreach (var path in declared.Select(path => "/" + path.Trim('/')).Where(path => !Mount.IsScratch(path)))
+        foreach (var path in declared.Select(path => "/" + path.Trim('/')).Where(path => !UnreadImage.IsScratch(path)))
         {
             var isInside = mounts.Any(mount => LocalPath.IsBelow(path, mount));
             if (mounts.Any(mount => mount.TrimEnd('/') == path) || isInside && container.Flag("coversInner")) continue;

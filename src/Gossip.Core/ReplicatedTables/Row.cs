@@ -136,6 +136,8 @@ static class Fields
     public const string LeastEpoch = "least";
     /// <summary>Of a slot: one cell an epoch, <c>failed.3</c>.</summary>
     public const string FailedPrefix = "failed.";
+    /// <summary>Of a slot: why a runtime last gave up one of its runs, as text.</summary>
+    public const string RuntimeFailure = "runtime-failure";
     public const string Succeeded = "succeeded";
     /// <summary>Of a slot: a container that was added to one of its runs, <c>debug.3.NAME</c>; see <c>EphemeralReader</c>.</summary>
     public const string DebugPrefix = "debug.";

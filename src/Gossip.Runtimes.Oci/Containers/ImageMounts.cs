@@ -89,7 +89,7 @@ sealed class ImageMounts(ProcessPod pod, ContainerSpec spec, OpenFile root, stri
                 if (existing is { Type: not FileType.Directory }) continue;
             var directory = NextPath(scratch);
             if (ContainerAnnotations.KeepsImageVolumes(Template.Annotations))
-                directory = ImageVolumes.DirectoryOf(pod.Folder, spec.Name, path);
+                directory = ImageVolumes.DirectoryOf(pod.Folder, Template, spec, path);
             else VolumeCalls.MakeFolder(directory, PodVolumes.ReadableFolder);
             Fill(directory, path);
             Bind(directory, path, isReadOnly: false);

@@ -9,10 +9,14 @@ namespace Gossip.Runtimes.Volumes;
 static class ImageVolumes
 {
     /// <summary>Creates the directory at the first start.</summary>
-    public static string DirectoryOf(PodFolder folder, string container, string path)
+    /// <exception cref="VolumeError">The data must outlast the pod.</exception>
+    public static string DirectoryOf(PodFolder folder, PodTemplate pod, ContainerSpec container, string path)
     {
+        if (UnreadImage.NeedsClaim(pod, container, path))
+            throw new VolumeError(
+                $"VOLUME {path} would lose its data, as apply could not read the image: apply again, or list the path in volumes or tmpfs");
         var name = string.Create(CultureInfo.InvariantCulture, $"volume-{StableHash.Of(path):x16}");
-        var directory = Path.Combine(folder.ContainerPath(container), name);
+        var directory = Path.Combine(folder.ContainerPath(container.Name), name);
         if (!Directory.Exists(directory)) VolumeCalls.MakeFolder(directory, PodVolumes.ReadableFolder);
         return directory;
     }

@@ -27,6 +27,23 @@ public sealed class TokenVolumeTests(TwoNodes nodes)
         AssertTokens(count, pod.Body);
     }
 
+    [Theory, InlineData("true", "false", 1), InlineData("false", "true", 0)]
+    public async Task A_changed_account_affects_only_new_pods(string before, string after, int count)
+    {
+        const string Spec = """{"serviceAccountName":"a","containers":[{"name":"main","image":"one"}]}""";
+        var client = await StartAsync(nodes);
+        var accounts = $"{client.Core}/serviceaccounts";
+        var pods = $"{client.Core}/pods";
+        await nodes.OkAsync("POST", accounts, $$"""{"metadata":{"name":"a"},"automountServiceAccountToken":{{before}} }""");
+        await nodes.OkAsync("POST", pods, $$"""{"metadata":{"name":"old"},"spec":{{Spec}} }""");
+        await nodes.UntilAsync($"{pods}/old", pod => pod["status", "phase"] == "Running");
+
+        await nodes.OkAsync("PATCH", $"{accounts}/a", $$"""{"automountServiceAccountToken":{{after}} }""");
+
+        AssertTokens(count, (await nodes.OkAsync("GET", $"{pods}/old")).Body);
+        AssertTokens(1 - count, (await nodes.OkAsync("POST", pods, $$"""{"metadata":{"name":"new"},"spec":{{Spec}} }""")).Body);
+    }
+
     [Theory, InlineData(true), InlineData(false)]
     public async Task A_pod_that_is_sent_back_or_copied_does_not_store_the_volume(bool isProtobuf)
     {

@@ -123,6 +123,19 @@ public class ComposeDataTests
         Assert.Contains("stays as it is, because it cannot be read: the registry is down", Assert.Single(second.Warnings));
     }
 
+    [Theory]
+    [InlineData("web: {image: db}", "'true'"), InlineData("web: {image: db, scale: 2}", "")]
+    [InlineData("web: {image: plain}, guest: {image: db, network_mode: 'service:web'}", "'true'")]
+    public async Task A_workload_that_may_lack_claims_is_marked_until_its_image_is_read(string services, string mark)
+    {
+        var unread = await cluster.ApplyAsync(services);
+        Assert.Equal(mark, unread["Deployment", "web"].At(Notes + "unread-image"));
+        Assert.Equal("", unread.Template().At(Notes + "unread-image"));
+
+        cluster.Images["db"] = FakeProjectCluster.Image('1') with { Volumes = ["/data"] };
+        Assert.Equal("", (await cluster.ApplyAsync(services))["Deployment", "web"].At(Notes + "unread-image"));
+    }
+
     [Fact]
     public async Task A_new_tag_that_cannot_be_read_keeps_the_volumes_of_the_old_one()
     {

@@ -134,6 +134,22 @@ public abstract class OciImageContract : OciContract
     }
 
     [Fact]
+    public async Task An_unread_image_does_not_start_while_a_volume_of_it_would_lose_data()
+    {
+        var marks = Labels.Of((ContainerAnnotations.ImageVolumesKey, "pod"), (UnreadImage.Key, "true"));
+        var container = In(With(DirectoryImages.NoSettings with { Volumes = ["/tmp", "/data"] }), "echo up");
+        PodLaunch Marked(PodLaunch launch) => launch with { Template = launch.Template with { Annotations = marks } };
+
+        var covered = With(Launch(container with { Mounts = [new("db", "/data", "", false)] }), new EmptyDirVolume("db", false, null));
+        Assert.Equal("up\n", await OutputOfAsync(Marked(covered)));
+
+        var uncovered = Marked(Launch(container));
+        await PrepareAsync(uncovered);
+        await StartAsync(uncovered);
+        Assert.Contains("VOLUME /data", (await Reports.Await<ContainerNotStarted>()).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_claim_is_filled_from_the_image_once_and_outlives_its_pod()
     {
         var image = With(DirectoryImages.NoSettings, Images.Layer(("/data/log", "image\n")));

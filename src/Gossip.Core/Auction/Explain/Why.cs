@@ -152,7 +152,9 @@ static class Why
     static IEnumerable<string> Remarks(PodView pod, ClusterView view, Func<NodeId, string> nameOf)
     {
         if (Eviction(pod, view) is { } eviction) yield return eviction;
-        if (pod.Standing?.Status is { Phase: PodPhase.Pending, Message.Length: > 0 } held) yield return $"{held.Reason}: {held.Message}";
+        if (pod.RuntimeFailure is { } failure) yield return failure;
+        if (pod.Standing?.Status is { Phase: PodPhase.Pending or PodPhase.Failed, Message.Length: > 0 } held)
+            yield return $"{held.Reason}: {held.Message}";
         foreach (var wait in Waits(pod)) yield return wait;
         if (pod is { Standing: null, Phase: PodPhase.Pending })
             foreach (var cause in MissingRuntimes(pod, view)) yield return cause;

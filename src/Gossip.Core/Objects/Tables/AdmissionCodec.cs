@@ -38,6 +38,9 @@ static class AdmissionCodec
     const int StatusFields = 13, StatusFieldsWithNotes = 11, StatusFieldsLeast = 9;
     const int ContainerFields = 8, ContainerFieldsLeast = 7, EndFields = 4, EndFieldsLeast = 3, OriginFields = 4;
 
+    /// <summary><see cref="AdmissionStatus.AccountOptedOut"/> is in each container's flags, whose other bits old nodes ignore.</summary>
+    const int OptedIn = 4, OptedOut = 8;
+
     /// <summary>How much is left of the texts, from generous to bare, until all containers fit.</summary>
     static readonly Cut[] Cuts =
         [new(ReasonMax, MessageMax, true, NotesMax, MessageMax), new(ReasonMax, MessageMax, true, NotesMax, 96),
@@ -139,7 +142,8 @@ static class AdmissionCodec
         Codec.WriteText(ref writer, status.Reason, ReasonMax);
         Codec.WriteText(ref writer, status.Message, MessageMax);
         writer.WriteArrayHeader(containers.Length);
-        foreach (var container in containers) Write(ref writer, container, cut);
+        var podFlags = status.AccountOptedOut switch { null => 0, true => OptedOut, false => OptedIn };
+        foreach (var container in containers) Write(ref writer, container, podFlags, cut);
         writer.Write(status.ReadySince.UnixMilliseconds);
         var notes = status.Notes.IsDefault ? [] : status.Notes.AsSpan();
         notes = notes[Math.Max(0, notes.Length - cut.Notes)..];
@@ -159,7 +163,7 @@ static class AdmissionCodec
         return buffer.Written.ToArray();
     }
 
-    static void Write(ref MessagePackWriter writer, in ContainerState container, Cut cut)
+    static void Write(ref MessagePackWriter writer, in ContainerState container, int podFlags, Cut cut)
     {
         var end = cut.Ends ? container.Last : null;
         writer.WriteArrayHeader(ContainerFields + (end is null ? 0 : EndFields));
@@ -170,7 +174,7 @@ static class AdmissionCodec
         writer.Write(container.ExitCode);
         Codec.WriteText(ref writer, container.Reason, cut.Reason);
         Codec.WriteText(ref writer, container.Message, cut.Message);
-        writer.Write((byte)((container.Ready ? 1 : 0) | (container.Started ? 2 : 0)));
+        writer.Write((byte)((container.Ready ? 1 : 0) | (container.Started ? 2 : 0) | podFlags));
         if (end is not { } last) return;
         writer.Write(last.ExitCode);
         Codec.WriteText(ref writer, last.Reason, cut.Reason);
@@ -193,7 +197,8 @@ static class AdmissionCodec
         var message = Codec.ReadCommonText(ref reader, MessageMax, "message");
         var count = Codec.ReadCount(ref reader, ContainersMax, "status.containers");
         var containers = ImmutableArray.CreateBuilder<ContainerState>(count);
-        for (var i = 0; i < count; i++) containers.Add(ReadContainer(ref reader));
+        byte flags = 0;
+        for (var i = 0; i < count; i++) containers.Add(ReadContainer(ref reader, out flags));
         var status = new AdmissionStatus(rank, draining, phase, ready, ip, startedAt, containers.MoveToImmutable(), reason, message);
         if (fields < StatusFieldsWithNotes) return status; // of an older build
         var readySince = new WallTime(reader.ReadInt64());
@@ -202,6 +207,7 @@ static class AdmissionCodec
         return status with
         {
             ReadySince = readySince,
+            AccountOptedOut = (flags & (OptedIn | OptedOut)) == 0 ? null : (flags & OptedOut) != 0,
             Notes = ImmutableCollectionsMarshal.AsImmutableArray(notes),
             ToldAs = fields < StatusFields ? default : new Incarnation(reader.ReadUInt64(), reader.ReadUInt32()),
             Containers = fields > StatusFields ? ReadOrigins(ref reader, status.Containers) : status.Containers,
@@ -248,8 +254,9 @@ static class AdmissionCodec
         return note;
     }
 
-    static ContainerState ReadContainer(ref MessagePackReader reader)
+    static ContainerState ReadContainer(ref MessagePackReader reader, out byte flags)
     {
+        flags = 0;
         var fields = Codec.ReadArray(ref reader, ContainerFieldsLeast, "container");
         var name = Codec.ReadCommonText(ref reader, NameMax, "container.name");
         var stage = (ContainerStage)Codec.ReadUpTo(ref reader, (ulong)ContainerStage.Terminated, "container.stage");
@@ -260,7 +267,7 @@ static class AdmissionCodec
         var message = Codec.ReadCommonText(ref reader, MessageMax, "message");
         var state = new ContainerState(name, stage, restarts, since, exitCode, reason, message);
         if (fields < ContainerFields) return state; // of an older build
-        var flags = reader.ReadByte();
+        flags = reader.ReadByte();
         state = state with { Ready = (flags & 1) != 0, Started = (flags & 2) != 0 };
         if (fields < ContainerFields + EndFieldsLeast) return Skipped(ref reader, fields - ContainerFields, state);
         var end = new ContainerEnd(

@@ -136,6 +136,9 @@ public sealed record AdmissionStatus(
     /// <summary>The last few, oldest first.</summary>
     public ImmutableArray<PodNote> Notes { get; init; } = [];
 
+    /// <summary>Whether its account opted out of tokens when it was prepared. Null before that, and on nodes up to 0.4.0.</summary>
+    internal bool? AccountOptedOut { get; init; }
+
     /// <summary>Says the same, whenever it was told; records compare arrays by reference.</summary>
     public bool SaysTheSame(AdmissionStatus other) =>
         this with { Containers = [], Notes = [], ToldAs = default } == other with { Containers = [], Notes = [], ToldAs = default }

@@ -269,6 +269,9 @@ public sealed record PodView(
     /// <summary>What a host app's replica that runs once threw; else null. It outlasts the placement.</summary>
     internal string? Error { get; init; }
 
+    /// <summary>Why a runtime last gave up one of its runs. Null unless the run before this one failed.</summary>
+    internal string? RuntimeFailure { get; init; }
+
     /// <summary>A quota or LimitRange does not allow it, so in Kubernetes it would not exist.</summary>
     internal bool IsForbidden => PendingBecause.StartsWith(PendingReason.Forbidden, StringComparison.Ordinal);
 

@@ -1,3 +1,4 @@
+using System.Text;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
@@ -157,6 +158,7 @@ sealed class PodViews(SlotTable slots, IMemberList members, Func<Slot, bool>? in
             Priority = standing?.Priority ?? slots.PriorityOf(slot),
             IsPinned = slot.IsPinned,
             Error = error,
+            RuntimeFailure = RuntimeFailureBefore(slot, epoch),
             NextEpoch = epoch,
             InitialLabels = slot.InitialLabels,
             Edits = slot.Edits,
@@ -166,6 +168,12 @@ sealed class PodViews(SlotTable slots, IMemberList members, Func<Slot, bool>? in
             Added = slot.Facts?.AddedTo(epoch) ?? [],
         };
     }
+
+    static string? RuntimeFailureBefore(Slot slot, Epoch run) =>
+        slot.FailedEpochs is [.., var last] && last.Value + 1 >= run.Value
+        && slot.Facts?.Greatest(Fields.RuntimeFailure) is { IsNull: false } cell
+            ? Encoding.UTF8.GetString(cell.Value.Span)
+            : null;
 
     GangState StateOf(Gang gang, Instant now) =>
         gangs.TryGetValue(gang, out var state) ? state : gangs[gang] = GangState.Of(gang, slots, members, now);

@@ -43,9 +43,7 @@ sealed class ClaimStorage
     public string? WhySubstitute => LocalClaims.WhySubstitute(Terms, provisioner);
 
     /// <summary>For whoever creates the claim; empty if it gets what it asks for.</summary>
-    public string Warning => WhySubstitute is { } why && !IsForVolumes ? why
-        : Terms.AccessModes.Contains("ReadWriteOncePod") ? "ReadWriteOncePod is not enforced: several pods on one node can use the claim"
-        : "";
+    public string Warning => WhySubstitute is { } why && !IsForVolumes ? why : "";
 
     IEnumerable<VolumeSpec> AllVolumes => view.ObjectIndex.OfKind(Volumes.Kind).Where(one => !one.NameConflict)
         .Select(one => VolumeSpec.Read(one.Uid, one.Name.Name, path => one[path] ?? default, new TemplateFaults()));

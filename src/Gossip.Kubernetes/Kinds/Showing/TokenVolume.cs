@@ -34,7 +34,8 @@ static class TokenVolume
     {
         if (!cluster.ShowsTokenVolumes) return false;
         var template = pod.Template;
-        if (!template.InsistsOnToken && OptsOut(pod.Namespace, template.ServiceAccount, cluster)) return false;
+        var optedOut = pod.Standing?.Status.AccountOptedOut ?? OptsOut(pod.Namespace, template.ServiceAccount, cluster);
+        if (optedOut && !template.InsistsOnToken) return false;
         if (!template.LeavesTokenToNode) return ApiAccess.IsInTemplate(template);
         return cluster.Credentials is not null && !cluster.Legacy.HasFlag(LegacyBehaviors.NoDefaultToken)
             && ContainerAnnotations.HasClusterVariables(template.Annotations)

@@ -88,8 +88,8 @@ sealed class ProjectLookup(IProjectCluster cluster, IFileSystem disk, Applicatio
         var isKept = found is null || keeps && (found.Origin == ImageOrigin.Registry || known!.Origin == ImageOrigin.Registry);
         var message = (found, known) switch
         {
-            (null, null) => $"cannot be read: {problem}. Its HEALTHCHECK is not used, and what it keeps in a new VOLUME ends with its pod, "
-                + "until you apply again when it can be read",
+            (null, null) => $"cannot be read: {problem}. Until you apply again when it can be read, its HEALTHCHECK is not used, "
+                + "and a service that needs a claim for a new VOLUME of it does not start",
             (null, _) when !keeps => $"stays as it is, because it cannot be read: {problem}",
             ({ } newest, { } running) when isNewsOnly && newest.Digest != running.Digest =>
                 "has a newer image under this tag, which is not deployed: apply with --pull, or set pull_policy: always",

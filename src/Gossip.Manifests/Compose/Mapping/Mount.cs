@@ -1,3 +1,4 @@
+using Gossip.Core.Templates;
 using Gossip.Formats.Compose.Model;
 
 namespace Gossip.Formats.Compose.Mapping;
@@ -6,9 +7,6 @@ namespace Gossip.Formats.Compose.Mapping;
 /// <param name="Owner">The service that declares it, which is another with <c>volumes_from</c>.</param>
 sealed record Mount(Service Owner, Entry Entry, bool IsReadOnly)
 {
-    /// <summary>An image that declares one of these keeps nothing there that is worth tying it to a node.</summary>
-    static readonly string[] ScratchPaths = ["/tmp", "/run", "/var/run", "/var/tmp", "/var/cache"];
-
     public string Type => Entry["type"].Text!;
 
     /// <summary>Empty for an anonymous volume.</summary>
@@ -60,7 +58,7 @@ sealed record Mount(Service Owner, Entry Entry, bool IsReadOnly)
             mounts.AddRange(
                 from path in images.VolumesOf(service)
                 where !covered.Any(other => LocalPath.IsBelow(path, other))
-                where lenders.Contains(service.Key) || !IsScratch(path)
+                where lenders.Contains(service.Key) || !UnreadImage.IsScratch(path)
                 select new Mount(service, service["image"].Or(service["build"]).AsMap(("type", "volume"), ("target", path)), false));
             return mounts;
         }
@@ -69,8 +67,6 @@ sealed record Mount(Service Owner, Entry Entry, bool IsReadOnly)
     /// <summary>In the container, of these mounts and of the service's <c>tmpfs</c>.</summary>
     public static string[] PathsOf(Service service, IEnumerable<Mount> mounts) =>
         [.. mounts.Select(mount => mount.Path), .. service["tmpfs"].Texts.Select(text => text.Split(':')[0])];
-
-    public static bool IsScratch(string path) => ScratchPaths.Any(scratch => LocalPath.IsBelow(path, scratch));
 
     bool IsAt(string path) => Path.TrimEnd('/') == path.TrimEnd('/');
 }

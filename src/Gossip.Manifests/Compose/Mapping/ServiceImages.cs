@@ -30,6 +30,9 @@ sealed class ServiceImages
     public ImageDescription? Describe(Service service) =>
         NameOf(service) is { } name ? target.Context.Facts?.Images.GetValueOrDefault(name) : null;
 
+    /// <summary>The cluster was asked for it, and has never been able to read it.</summary>
+    public bool IsUnread(Service service) => target.Context.Facts is not null && NameOf(service) is not null && Describe(service) is null;
+
     /// <summary>By its digest where nodes can pull that, so a new image under the same tag is a new version. Null if it has none.</summary>
     public string? ImageOf(Service service) => builds.ImageOf(service)
         ?? (IsPinned(service) && NameOf(service)?.Contains('@') == false

@@ -24,6 +24,10 @@ sealed class Workload(Service service, Target target, Mounts mounts, IReadOnlyLi
     /// <summary>A second pod could not have the same ports.</summary>
     bool HoldsNodePorts => service.UsesHostNetwork || ports.Any(port => port.HostPort is not null);
 
+    /// <summary>Replicas get no claims for a VOLUME anyway, and a one-off task is often a database's image run as a client.</summary>
+    bool MayLackClaims => service is { IsJob: false, IsGlobal: false, HasReplicas: false }
+        && target.Services.Any(member => images.IsUnread(member) && SharedPods.OwnerOf(member, target) == service);
+
     public JsonObject ToJson()
     {
         Check();
@@ -35,6 +39,7 @@ sealed class Workload(Service service, Target target, Mounts mounts, IReadOnlyLi
         if (update["failure_action"].Text == "rollback" && root["kind"].AsText() == "Deployment")
             root.WithAnnotation("gossip.dev/auto-rollback", "true");
         if (idle.Timeout is { } timeout) root.WithAnnotation(IdleLabel.Key, timeout);
+        if (MayLackClaims) root.WithAnnotation(UnreadImage.Key, "true");
         return root.Set("spec", (service.IsJob ? JobSpec() : LastingSpec()).Set("template", Template()));
     }
 

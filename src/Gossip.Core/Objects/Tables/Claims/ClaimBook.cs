@@ -68,10 +68,15 @@ sealed class ClaimBook(Catalog objects, IMemberList members) : ITableObserver
     public HashSet<Uid> Usable { get; } = [];
 
     /// <summary>Without those that have finished.</summary>
-    public IEnumerable<Slot> PodsOf(ObjectName claim) => claimants.Values
+    public IEnumerable<Slot> PodsOf(ObjectName claim) => AllPodsOf(claim)
         .Where(slot => slot is { IsDesired: true, Succeeded: false, IsLost: false } && objects.Find(slot.Id.Workload)?.End is null
-            && !slot.Admissions.Any(admission => slot.Counts(admission) && admission.Status.HasEnded)
-            && slot.Template.Volumes.Any(volume => volume is ClaimVolume mounted && NameOf(mounted, slot) == claim));
+            && !slot.Admissions.Any(admission => slot.Counts(admission) && admission.Status.HasEnded));
+
+    /// <summary>Also those that have finished, or are being deleted.</summary>
+    public IEnumerable<Slot> AllPodsOf(ObjectName claim) => claimants.Values.Where(slot => Mounts(slot, claim));
+
+    public static bool Mounts(Slot slot, ObjectName claim) =>
+        slot.Template.Volumes.Any(volume => volume is ClaimVolume mounted && NameOf(mounted, slot) == claim);
 
     public bool AsksForReplication(ClaimTerms terms) => StorageClassKind.Replicates(
         terms.Class,
@@ -246,8 +251,7 @@ sealed class ClaimBook(Catalog objects, IMemberList members) : ITableObserver
     {
         foreach (var slot in claimants.Values)
             foreach (var admission in slot.Admissions)
-                if (slot.Template.Volumes.Any(volume => volume is ClaimVolume mounted && NameOf(mounted, slot) == claim))
-                    return nodes.GetValueOrDefault(admission.Node);
+                if (Mounts(slot, claim)) return nodes.GetValueOrDefault(admission.Node);
         return null;
     }
 
