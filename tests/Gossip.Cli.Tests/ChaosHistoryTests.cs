@@ -26,7 +26,7 @@ public sealed class ChaosHistoryTests
 
     [Theory]
     [InlineData("Lock b contended 2 100, Lock a contended 1 0, Lock a contended 1 100", 0, 0)]
-    [InlineData("Lock a singleton 1 0, Lock b singleton 2 15000, Resumed a - 0 16000, Lock a singleton 1 16010", 0, 1)]
+    [InlineData("Lock a singleton 1 0, Lock b singleton 2 15000, Resumed a - 0 16000, Lock a singleton 1 16010", 1, 1)]
     [InlineData("Lock a singleton 1 0, Lock a singleton 1 5000", 0, 1)]
     [InlineData("Shard a 0 0 0, Shard b 0 400 400, Shard a 0 0 500", 1, 0)]
     [InlineData("Tick a 1 1000 1000, Tick b 2 1000 9000, Tick b 1 2000 9100", 1, 1)]
@@ -39,6 +39,40 @@ public sealed class ChaosHistoryTests
         Assert.Equal(doubled, report.Library.Sum(feature => feature.Doubled));
         Assert.Equal(late, report.Library.Sum(feature => feature.Late));
         Assert.True(report.Held);
+    }
+
+    [Theory]
+    [InlineData("Lock b singleton 2 8000, Resumed a - 100 16000, Lock a singleton 1 17500", true, "15.900 s, and used its token for 1.500")]
+    [InlineData("Lock b singleton 2 8000, Resumed a - 100 16000, Lock a singleton 1 24000", false, "used its token for 8.000 s")]
+    [InlineData("Lock b singleton 2 1000, Resumed a - 100 3000, Lock a singleton 1 3010", false, "only 0.900 s into a pause")]
+    [InlineData("Lock b singleton 1 8000, Resumed a - 100 16000, Lock a singleton 1 16010", false, "granted twice")]
+    [InlineData("Lock b singleton 2 8000, Resumed c - 100 16000, Lock a singleton 1 16010", false, "a was not paused")]
+    [InlineData("Lock b singleton 2 8000, Resumed a - 100 4000, Lock a singleton 1 8010", false, "a was not paused")]
+    [InlineData("Lock b singleton 2 8000, Resumed a - 9000 16000, Lock a singleton 1 16010", false, "a was not paused")]
+    [InlineData("Lock b singleton 3 8000, Resumed a - 100 16000, Lock a singleton 2 17500", false, "first used after the pause")]
+    public void A_paused_holder_is_told_from_a_broken_lock(string events, bool isPausedHolder, string cause)
+    {
+        var report = Report($"Lock a singleton 1 0, {events}");
+
+        var overlap = Assert.Single(report.Library.SelectMany(feature => feature.Overlaps));
+        Assert.Contains(cause, overlap.What, StringComparison.Ordinal);
+        Assert.Equal(isPausedHolder, overlap.IsPausedHolder);
+        Assert.Equal(isPausedHolder, report.Held);
+    }
+
+    [Fact]
+    public void An_overlap_has_the_events_around_it()
+    {
+        var history = History("Lock a singleton 1 0, Lock b singleton 2 2000, Lock a singleton 1 2500, Slow a - 100 2600");
+        history.Log(1000, host: null, "the network splits");
+        history.Log(50_000, "a", "much later");
+
+        Assert.Equal(
+            [
+                "-2.000 s a: first use of token 1", "-1.000 s fault: the network splits", "0.000 s b: first use of token 2",
+                "0.500 s a: last use of token 1", "0.600 s a: no response for 2500 ms",
+            ],
+            Assert.Single(history.Check(until: 60_000)[0].Overlaps).Events);
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Gossip.Cli.Display;
+using Gossip.Core.Ports;
 using Gossip.Node;
 using Gossip.Node.Locks;
 using Gossip.Node.Loop;
@@ -41,6 +42,19 @@ sealed class ChaosApp(NodeHost.Settings settings)
     {
         _ = ContendAsync(new GossipLocks(node));
         _ = ProduceAsync(new GossipQueues(node));
+        _ = ReportDelaysAsync(node);
+    }
+
+    /// <summary>A node that gets no CPU cannot cancel a lost lock's token.</summary>
+    async Task ReportDelaysAsync(GossipNode node)
+    {
+        while (true)
+        {
+            var began = ChaosEvent.Now;
+            await Task.Delay(Interval);
+            await node.AskAsync(new ReadHealth());
+            if (ChaosEvent.Now - began > ChaosHistory.Tolerance) await ReportAsync(ChaosEventKind.Slow, "-", began);
+        }
     }
 
     async Task ContendAsync(GossipLocks locks)

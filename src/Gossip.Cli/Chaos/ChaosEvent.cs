@@ -22,8 +22,11 @@ enum ChaosEventKind
     /// <summary>An item has run.</summary>
     Done,
 
-    /// <summary>The host's process continues after a pause.</summary>
+    /// <summary>The host's process continues after a pause. The value is when the pause began.</summary>
     Resumed,
+
+    /// <summary>The host's node has responded late to its own app. The value is when it last responded.</summary>
+    Slow,
 }
 
 /// <summary>A line that <see cref="ChaosApp"/> prints. Times are Unix milliseconds by the machine's clock, which no fault steps.</summary>

@@ -8,18 +8,12 @@ sealed class ChaosHistory
 {
     public const int LateAfter = 2000;
 
-    /// <summary>How far cluster time may be ahead, and how long a resumed process may take to learn that its lock is lost.</summary>
-    const int Tolerance = 1000;
-
-    /// <summary>A time in which one host kept reporting one token.</summary>
-    sealed record Hold(string Host, long Token, long From)
-    {
-        public long Until { get; set; } = From;
-    }
+    /// <summary>How far cluster time may be ahead, and how long a process may take to run again after a pause.</summary>
+    public const int Tolerance = 1000;
 
     readonly Lock gate = new();
-    readonly Dictionary<(ChaosEventKind Kind, string Key), List<Hold>> holds = [];
-    readonly Dictionary<string, long> resumedAt = [];
+    readonly Dictionary<(ChaosEventKind Kind, string Key), List<ChaosHold>> holds = [];
+    readonly ChaosTimeline timeline = new();
     readonly List<ChaosEvent> ticks = [], accepted = [], done = [];
 
     public ChaosHistory()
@@ -40,9 +34,16 @@ sealed class ChaosHistory
             if (one.Kind == ChaosEventKind.Tick) ticks.Add(one);
             else if (one.Kind == ChaosEventKind.Accepted) accepted.Add(one);
             else if (one.Kind == ChaosEventKind.Done) done.Add(one);
-            else if (one.Kind == ChaosEventKind.Resumed) resumedAt[one.Host] = one.At;
+            else if (one.Kind == ChaosEventKind.Resumed) timeline.AddPause(one.Host, one.Value, one.At);
+            else if (one.Kind == ChaosEventKind.Slow) timeline.Add(one.At, one.Host, $"no response for {one.At - one.Value} ms");
             else AddHold(one);
         }
+    }
+
+    /// <summary>Keeps a host's log entry, or without a host, the start or end of a fault.</summary>
+    public void Log(long at, string? host, string text)
+    {
+        lock (gate) timeline.Add(at, host, text);
     }
 
     /// <summary>What has made no progress since a time, or does not run on exactly one host now.</summary>
@@ -76,31 +77,31 @@ sealed class ChaosHistory
 
     void AddHold(ChaosEvent one)
     {
-        if (resumedAt.TryGetValue(one.Host, out var resumed) && one.At - resumed is >= 0 and < Tolerance) return;
         var all = holds[(one.Kind, one.Key)];
         var last = all.FindLast(hold => hold.Host == one.Host);
         if (last?.Token == one.Value && one.At - last.Until <= LateAfter) last.Until = one.At;
-        else all.Add(new Hold(one.Host, one.Value, one.At));
+        else all.Add(new ChaosHold(one.Host, one.Value, one.At));
     }
 
     /// <summary>Late is each gap without a holder.</summary>
     ChaosFeature CheckHolds(ChaosEventKind kind)
     {
-        List<string> doubled = [], broken = [];
+        List<ChaosOverlap> overlaps = [];
         List<long> gaps = [];
+        var doubled = 0;
         foreach (var ((_, key), all) in holds.Where(pair => pair.Key.Kind == kind))
         {
-            Hold? last = null;
+            ChaosHold? last = null;
             foreach (var hold in all.OrderBy(hold => hold.From).ThenBy(hold => hold.Token))
             {
                 gaps.Add(hold.From - (last?.Until ?? hold.From));
-                if (hold.From < last?.Until) doubled.Add($"{last.Host} and {hold.Host} had {NameOf(kind)} {key} at once");
-                else if (hold.Token < last?.Token || (hold.Token == last?.Token && hold.Host != last.Host))
-                    broken.Add($"{hold.Host} had {NameOf(kind)} {key} with token {hold.Token}, after {last.Host} with {last.Token}");
+                if (kind == ChaosEventKind.Shard && hold.From < last?.Until) doubled++;
                 if (last is null || hold.Until >= last.Until) last = hold;
             }
+            if (kind != ChaosEventKind.Shard) overlaps.AddRange(timeline.Overlaps($"{NameOf(kind)} {key}", all));
         }
-        return Summary($"{NameOf(kind)}s", gaps, 0, doubled.Count, kind == ChaosEventKind.Shard ? [] : [.. doubled, .. broken]);
+        List<string> broken = [.. overlaps.Where(overlap => !overlap.IsPausedHolder).Select(overlap => overlap.What)];
+        return Summary($"{NameOf(kind)}s", gaps, 0, doubled + overlaps.Count, broken) with { Overlaps = overlaps };
     }
 
     /// <summary>A tick may run again after a crash, but only as a new attempt.</summary>

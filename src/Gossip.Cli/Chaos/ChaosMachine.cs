@@ -24,6 +24,7 @@ sealed class ChaosMachine(int index, int nodes, ChaosSwitch network, ChaosHistor
     Process? machine, node;
     NodeClient? client;
     int first;
+    long pausedAt;
     volatile bool isStopping;
 
     public string Name => $"n{index + 1}";
@@ -133,11 +134,15 @@ sealed class ChaosMachine(int index, int nodes, ChaosSwitch network, ChaosHistor
     }
 
     /// <summary>The node's process gets no time, as in a stopped virtual machine.</summary>
-    public void Pause() => Kernel.Pause(ChildOf(node!.Id));
+    public void Pause()
+    {
+        Kernel.Pause(ChildOf(node!.Id));
+        pausedAt = ChaosEvent.Now;
+    }
 
     public void Resume()
     {
-        history.Add(new ChaosEvent(ChaosEventKind.Resumed, Name, "", 0, ChaosEvent.Now));
+        history.Add(new ChaosEvent(ChaosEventKind.Resumed, Name, "", pausedAt, ChaosEvent.Now));
         Kernel.Resume(ChildOf(node!.Id));
         Kernel.Resume(node.Id); // it stops itself with its child
     }
@@ -226,7 +231,9 @@ sealed class ChaosMachine(int index, int nodes, ChaosSwitch network, ChaosHistor
         };
         process.ErrorDataReceived += (_, line) =>
         {
-            if (line.Data is { } text) log.Enqueue(text);
+            if (line.Data is not { } text) return;
+            history.Log(ChaosEvent.Now, Name, text);
+            log.Enqueue(text);
             if (log.Count > LogLines) log.TryDequeue(out var _);
         };
         process.BeginOutputReadLine();

@@ -12,7 +12,15 @@ sealed record ChaosFault(string What, double Lasted, double? HealedAfter)
 /// <param name="Doubled">Includes what the feature allows under faults, such as a second run of a queue item.</param>
 /// <param name="Late">Runs that began over two seconds after they were due, or after the last holder's end.</param>
 /// <param name="Violations">Broken promises.</param>
-sealed record ChaosFeature(string Name, int Runs, int Lost, int Doubled, int Late, double MaxDelay, IReadOnlyList<string> Violations);
+sealed record ChaosFeature(string Name, int Runs, int Lost, int Doubled, int Late, double MaxDelay, IReadOnlyList<string> Violations)
+{
+    public IReadOnlyList<ChaosOverlap> Overlaps { get; set; } = [];
+}
+
+/// <summary>Two holders of one lock or exclusive shard.</summary>
+/// <param name="IsPausedHolder">The lease expired during a pause, and the late holder had the older token. Otherwise a violation.</param>
+/// <param name="Events">Faults, log entries and uses of the tokens, in seconds since the newer token's first use.</param>
+sealed record ChaosOverlap(string What, bool IsPausedHolder, IReadOnlyList<string> Events);
 
 /// <summary>What really ran, counted on the machine whatever the nodes believed.</summary>
 /// <param name="SecondsTooFew">Time with fewer copies than wanted.</param>

@@ -82,11 +82,13 @@ sealed class ChaosRun(int nodes, int seed, Action<string> tell)
     async Task HurtAsync(Injection fault, TimeSpan lasts, CancellationToken cancel)
     {
         tell($"{fault.What}, for {lasts.TotalSeconds:0.0} s");
+        history.Log(ChaosEvent.Now, host: null, fault.What);
         await fault.Begin();
         var clock = Stopwatch.StartNew();
         await Task.Delay(lasts, cancel);
         var during = fault.IsTolerated ? await StalledAsync(cancel) : [];
         var lasted = clock.Elapsed.TotalSeconds;
+        history.Log(ChaosEvent.Now, host: null, "ends");
         await fault.End();
         clock.Restart();
         double? healedAfter = await UntilAsync(IsWholeAsync, HealsWithin, cancel) ? clock.Elapsed.TotalSeconds : null;

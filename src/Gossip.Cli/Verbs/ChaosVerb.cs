@@ -26,7 +26,9 @@ static class ChaosVerb
             cuts power, rolls disks back, and steps the clocks of single nodes. It reports
             what was lost, doubled or over 2 s late. Exits with 0 if the cluster recovered
             from every fault, lost nothing, ran nothing early, and never gave a lock to two
-            hosts. Needs Linux and root, and leaves nothing behind.
+            hosts. A holder that was paused beyond its lease may briefly use its old token.
+            Each overlap is listed with its tokens and cause, and a broken lock also with
+            the nodes' logs. Needs Linux and root, and leaves nothing behind.
 
             Examples:
               gossip chaos --minutes 10 --nodes 5
@@ -82,6 +84,13 @@ static class ChaosVerb
                 $"{feature.Name}: {feature.Runs} runs, {feature.Lost} lost, {feature.Doubled} doubled, {feature.Late} late, "
                 + $"longest delay {feature.MaxDelay:0.0} s, {feature.Violations.Count} VIOLATIONS"));
             foreach (var violation in feature.Violations.Take(ShownViolations)) Output.Line($"  {violation}");
+            foreach (var overlap in feature.Overlaps.Where(overlap => overlap.IsPausedHolder))
+                Output.Line($"  paused holder: {overlap.What}");
+            foreach (var overlap in feature.Overlaps.Where(overlap => !overlap.IsPausedHolder).Take(ShownViolations))
+            {
+                Output.Line($"  BROKEN LOCK: {overlap.What}");
+                foreach (var line in overlap.Events) Output.Line($"    {line}");
+            }
         }
         Output.Line(string.Create(culture, $"{report.Seconds:0} s, seed {report.Seed}"));
     }
