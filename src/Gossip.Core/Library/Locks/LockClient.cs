@@ -265,6 +265,7 @@ sealed class LockClient(
             return;
         }
         if (!ReferenceEquals(attempt.List, voters.List) || line.Waiters.First?.Value is not { } first) return;
+        Check.That(line.Attempt == attempt && first.Attempt is null); // One holder for a lock, and one token for a holder.
         line.Waiters.RemoveFirst();
         (attempt.Holder, attempt.HeldFrom, first.Attempt, first.Token) = (first, from, attempt.Claim.Attempt, attempt.Token);
         (line.Due, line.Failures, line.Blocker) = (from + leases.Term.RenewAfter, 0, null);
@@ -277,6 +278,7 @@ sealed class LockClient(
     void Fail(LockLine line, LockAttempt attempt, Turn turn)
     {
         var now = turn.Monotonic;
+        Check.That(attempt.Holder is null); // Or the voters would free a lock that is in use.
         End(attempt, turn);
         (line.Attempt, line.Failures) = (null, line.Failures + 1);
         var isStale = attempt.Rejections.Exists(one => one.Response.Verdict == LockVerdict.TokenTooLow);

@@ -1,3 +1,4 @@
+using Gossip.Core.Primitives;
 using Gossip.Core.Turns;
 
 namespace Gossip.Core.Locks;
@@ -44,6 +45,8 @@ sealed class LockTicket(string name, bool waits, Action<LockTicket, Turn> change
 
     public void Become(LockStatus status, Turn turn)
     {
+        // A lost lock never comes back with its old token.
+        Check.That(Status != LockStatus.Lost && (status != LockStatus.Held || Attempt is not null));
         (Status, ChangedAt) = (status, turn.Wall.UnixMilliseconds);
         changed(this, turn);
     }

@@ -70,6 +70,8 @@ sealed class LockVoter(
             if (!isRepeated && request.Token <= Math.Max(token, ceiling)) return notReady with { Verdict = LockVerdict.TokenTooLow };
         }
         if (!isRecorded || !voter.TryGrantLock(sender, lease, request.Step == LockStep.Renew, request.FastFailover, now)) return notReady;
+        // A new token exceeds those of earlier starts and voter lists.
+        Check.That(request.Step != LockStep.Acquire || (ReferenceEquals(readUnder, list) && request.Token > ceiling));
         token = Math.Max(token, request.Token);
         highest = Math.Max(highest, token);
         return notReady with { Verdict = LockVerdict.Granted };

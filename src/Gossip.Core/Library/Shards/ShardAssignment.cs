@@ -32,6 +32,7 @@ static class ShardAssignment
     /// <param name="hosts">At least one, all of the same layout, in any order.</param>
     public static int[] Assign(ShardHost[] hosts)
     {
+        Check.That(Array.TrueForAll(hosts, host => host.Set.Layout == hosts[0].Set.Layout));
         var (count, seed) = (hosts[0].Set.Layout.Count, StableHash.Of(hosts[0].Set.Name));
         ulong[] ranks = [.. hosts.Select(host => StableHash.Mix(seed, host.Id.Value))];
         var room = Quotas(hosts, ranks, count);
@@ -39,6 +40,7 @@ static class ShardAssignment
         for (var shard = 0; shard < count; shard++) owners[shard] = Take(shard, mustRunIt: true);
         for (var shard = 0; shard < count; shard++)
             if (owners[shard] < 0) owners[shard] = Take(shard, mustRunIt: false);
+        Check.That(Array.TrueForAll(room, left => left == 0)); // The quotas add up, so every shard has an owner.
         return owners;
 
         int Take(int shard, bool mustRunIt)

@@ -226,6 +226,7 @@ sealed class ShardController(NodeConfig config, IMemberList members, VoterBook v
             }
             else if (isOwner && set.Shards[shard] == Stage.Idle && isClear && !RunsAnywhere(hosts, set.Layout, shard))
             {
+                Check.That(set.Layout == layout && !isLeaving); // Under another layout, its lock would cover other keys.
                 set.Shards[shard] = Stage.Running;
                 version++;
                 turn.Signal(new StartShard(name, shard));

@@ -57,7 +57,7 @@ sealed class Voter(NodeConfig config, VoterBook voters, IMemberList members, Out
     {
         if (IsRetired || grants.Count >= GrantsMost && !grants.ContainsKey(ask.Run.Pod) && !MakeRoom(now)) return false;
         var until = now + config.Timings.LeaseTerm;
-        Give(new Grant(sender, ask.Run, ask.Place, ask.Number, until) { IsShared = isRenewal, FastFailover = fastFailover });
+        Give(new Grant(sender, ask.Run, ask.Place, ask.Number, until) { IsShared = isRenewal, FastFailover = fastFailover }, now);
         return true;
     }
 
@@ -117,7 +117,7 @@ sealed class Voter(NodeConfig config, VoterBook voters, IMemberList members, Out
                 var (verdict, why) = Judge(ask, message.Sender, turn.Monotonic);
                 var until = turn.Monotonic + config.Timings.LeaseTerm;
                 if (verdict == LeaseVerdict.Granted)
-                    Give(new Grant(message.Sender, ask.Run, ask.Place, ask.Number, until) { IsShared = true });
+                    Give(new Grant(message.Sender, ask.Run, ask.Place, ask.Number, until) { IsShared = true }, turn.Monotonic);
                 outbox.Send(message.From, new LeaseReply(ask.Number, ask.Run, verdict, why), turn);
                 break;
             case MessageKind.LeaseEnd:
@@ -182,12 +182,16 @@ sealed class Voter(NodeConfig config, VoterBook voters, IMemberList members, Out
             $"has granted it to {members.Find(held.Holder)?.Name ?? held.Holder.ToString()}, run {held.Run.Epoch}, "
             + $"for {(held.Until - now).TotalSeconds:0.#} s"));
 
-    void Give(in Grant grant)
+    void Give(in Grant grant, Instant now)
     {
+        Check.That(!IsRetired); // Its saved grants would lack this one.
+        if (places.TryGetValue(grant.Place, out var holder))
+            Check.That(grants[holder].Until <= now || IsOf(grants[holder], grant.Run, grant.Holder));
         Forget(grant.Run.Pod);
         if (places.TryGetValue(grant.Place, out var before)) Forget(before);
         grants.Add(grant.Run.Pod, grant);
         places.Add(grant.Place, grant.Run.Pod);
+        Check.That(places.Count == grants.Count);
     }
 
     void Forget(PodId pod)

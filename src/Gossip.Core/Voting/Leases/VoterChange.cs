@@ -198,6 +198,8 @@ sealed class VoterChange(Voter voter, VoterBook voters, IMemberList members, IRo
     void Publish(Turn turn)
     {
         var decided = open!;
+        Check.That(!decided.IsDecided && !decided.Names.IsEmpty);
+        Check.That(2 * decided.Consents.Count(decided.Old.Has) > decided.Old.Names.Length);
         decided.IsDecided = true;
         if (voters.List is not { } list || list.Row != decided.Old.Row)
         {

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Gossip.Core.Membership;
+using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
 using Gossip.Core.Turns;
 using Gossip.Core.Wire;
@@ -33,6 +34,7 @@ sealed class Acceptor(RegisterBook book, VoterBook voters, IMemberList members, 
         if (why.Length == 0 && ask.Step != RegisterStep.Read && !(ask.Ballot < before.Promised))
         {
             var promised = before with { Promised = Ballot.Max(ask.Ballot, ask.Ballot with { Round = ask.Next }) };
+            Check.That(!(promised.Promised < before.Promised) && !book.IsRolledBack); // No promise is taken back.
             book.Save(ask.Step == RegisterStep.Promise ? promised : promised with { Accepted = ask.Ballot, State = ask.State }, turn);
             reply = reply with { Promised = ask.Ballot };
         }

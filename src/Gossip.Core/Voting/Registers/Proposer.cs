@@ -187,6 +187,7 @@ sealed class Proposer(VoterBook voters, IMemberList members, Catalog objects, IR
     /// <summary>Enough of them have agreed to a step.</summary>
     void GoOn(RegisterTry asked, Turn turn)
     {
+        Check.That(2 * asked.Answers.Keys.Count(asked.List!.Has) > asked.List.Names.Length); // Any two such sets share a voter.
         if (asked.Step == RegisterStep.Accept)
         {
             if (ready.Count == ReadyMost) ready.Clear();
@@ -211,6 +212,7 @@ sealed class Proposer(VoterBook voters, IMemberList members, Catalog objects, IR
     /// <summary>Most have promised the ballot, and this is the latest that they had.</summary>
     void Propose(RegisterTry asked, in RegisterState latest, Turn turn)
     {
+        Check.That(asked.Ballot.Node == members.Self); // Only a ballot's owner proposes under it.
         if (asked.Proposed == 0 || latest.Change != asked.Change)
         {
             // A register that was forgotten meanwhile has its last version, and nobody knows any more whose that was.
