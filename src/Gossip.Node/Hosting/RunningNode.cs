@@ -69,7 +69,7 @@ sealed class RunningNode
         try
         {
             if (app.Sandbox is null) undo.Push(folder = new DataFolder(options.DataFolder, Name));
-            var files = folder is null ? null : new FileStore(Folder, Name, options.Keyring);
+            var files = folder is null ? null : new FileStore(Folder, Name, options.Keyring) { IsTemporary = folder.IsTemporary };
             undo.Push(store = files is null ? app.Sandbox!.Store : new SealedStore(files, Folder, options.Keyring!));
             var contents = store.Open();
             undo.Push(meter = new NodeMeter(Name));

@@ -26,6 +26,7 @@ sealed class LogWriter
     public const int MostUnwritten = 256 << 20;
 
     static readonly TimeSpan TryFullDiskEvery = TimeSpan.FromSeconds(1);
+    static readonly TimeSpan VerifyIdleStoreEvery = TimeSpan.FromSeconds(2);
 
     readonly IStore store;
     readonly long compactAt;
@@ -134,7 +135,7 @@ sealed class LogWriter
         lock (gate)
         {
             while (filling.Length == 0 && snapshot is null && !forgetting && !ending)
-                if (!Monitor.Wait(gate, isFull ? TryFullDiskEvery : Timeout.InfiniteTimeSpan))
+                if (!Monitor.Wait(gate, isFull ? TryFullDiskEvery : VerifyIdleStoreEvery))
                     break;
             if (filling.Length == 0 && snapshot is null && !forgetting && ending) return false;
             work = new Work(snapshot, covered, last, forgetting);
@@ -146,6 +147,11 @@ sealed class LogWriter
 
     void Perform(in Work work)
     {
+        if (writing.Length == 0 && work is { Snapshot: null, Forgets: false } && !isFull)
+        {
+            store.Verify();
+            return;
+        }
         var skip = work.Snapshot is { } whole && TryCompact(whole) ? work.Covered : 0;
         AppendAll(skip);
         if (!TrySync()) return;

@@ -40,6 +40,12 @@ sealed class FileStore(string folder, string node, Keyring? keyring = null) : IS
     /// <summary>Where <see cref="Open"/> kept the files of an earlier format; null if it migrated nothing.</summary>
     public string? MigrationCopy { get; private set; }
 
+    /// <summary>No later start reads the directory, so a cleaner of temporary files may delete from it.</summary>
+    public bool IsTemporary { get; init; }
+
+    /// <summary>Null until it is open, and for a temporary directory.</summary>
+    public FolderWatch? Watch { get; private set; }
+
     /// <exception cref="StoreFault">
     /// Another node has the folder, or it is another node's, or it cannot be read or written, or another version wrote it.
     /// </exception>
@@ -59,6 +65,10 @@ sealed class FileStore(string folder, string node, Keyring? keyring = null) : IS
             MigrationCopy = migration?.Copy;
             var contents = ReadBack();
             reserve.TryTake();
+            if (!IsTemporary) Watch = new FolderWatch(folder);
+            Watch?.Add(held.FilePath, isOpen: true);
+            Watch?.Add(files.Card, isOpen: false);
+            WatchGeneration();
             return contents with { Processes = held.RecordProcess() };
         });
     }
@@ -78,15 +88,22 @@ sealed class FileStore(string folder, string node, Keyring? keyring = null) : IS
 
     public void Sync() => Guard(() =>
     {
+        // A write beyond the end would hide that the log was truncated.
+        if (RandomAccess.GetLength(log!.SafeFileHandle) < synced) Verify();
         WithReserve(Flush);
-        Posix.Sync(log!.SafeFileHandle);
+        Posix.Sync(log.SafeFileHandle);
         synced = written;
+        Watch?.SetMinLength(files.Log, synced);
+        Verify();
         return true;
     });
+
+    public void Verify() => Watch?.Verify();
 
     public void Compact(ReadOnlySpan<byte> snapshot)
     {
         Check.That(log is not null && !faulted);
+        Verify(); // Another directory at this path must not be overwritten.
         try
         {
             var (nextSalt, next) = (DrawSalt(), generation + 1);
@@ -95,12 +112,15 @@ sealed class FileStore(string folder, string node, Keyring? keyring = null) : IS
             StoreFormat.WriteLogHead(logHead, owner, next, nextSalt, sum);
             // Both are written before either is renamed: a disk that is full then has changed nothing.
             WriteAside(snapshotHead, snapshot, logHead);
+            Watch?.Remove(files.Snapshot);
+            Watch?.Remove(files.Log);
             log.Dispose(); // Windows does not replace a file that is open.
             Durable.TakePlace(files.Snapshot);
             Durable.TakePlace(files.Log);
             unwritten.Clear(); // the snapshot holds it
             (generation, salt, snapshotSum) = (next, nextSalt, sum);
             OpenNewLog();
+            WatchGeneration();
             isDamaged = false;
         }
         catch (Exception fault) when (fault is (IOException or UnauthorizedAccessException) and not DiskFull)
@@ -108,6 +128,14 @@ sealed class FileStore(string folder, string node, Keyring? keyring = null) : IS
             faulted = true;
             throw StoreFault.Writing(folder, fault);
         }
+    }
+
+    void WatchGeneration()
+    {
+        Watch?.Add(files.Log, isOpen: true);
+        Watch?.SetMinLength(files.Log, synced);
+        Watch?.Add(files.Snapshot, isOpen: false);
+        Watch?.SetMinLength(files.Snapshot);
     }
 
     void WriteAside(ReadOnlySpan<byte> snapshotHead, ReadOnlySpan<byte> snapshot, ReadOnlySpan<byte> logHead)
@@ -130,7 +158,9 @@ sealed class FileStore(string folder, string node, Keyring? keyring = null) : IS
         Sync();
         Guard(() =>
         {
+            Watch?.Remove(files.Card);
             WithReserve(() => new FolderCard(node, HasLog: true, []).Write(folder));
+            Watch?.Add(files.Card, isOpen: false);
             return true;
         });
     }

@@ -16,6 +16,8 @@ sealed class FolderLock : IDisposable
 
     FolderLock(FileStream held) => this.held = held;
 
+    public string FilePath => held.Name;
+
     /// <exception cref="StoreFault">Another node has the folder, or it cannot be written.</exception>
     public static FolderLock Take(string folder)
     {

@@ -7,6 +7,9 @@ sealed class ItemFiles(string folder)
 
     public string Database { get; } = Path.Combine(folder, "queues.db");
 
+    /// <summary>The files that hold items. SQLite rebuilds the index of its log.</summary>
+    public string[] Contents => [Database, Database + Log];
+
     /// <summary>Exists from when damage is found until it has been repaired.</summary>
     string Marker => Database + ".repair";
 

@@ -13,6 +13,7 @@ static class Posix
 
     // man 2 statx: AT_FDCWD, the bits of its mask, and where in its answer the fields lie.
     const int WorkingFolder = -100, StatInode = 0x100, StatChange = 0x80, StatBirth = 0x800, InodeAt = 32, BirthAt = 80, ChangeAt = 96;
+    const int StatSize = 0x200, SizeAt = 40, DeviceAt = 136;
 
     /// <summary>Returns when everything written to the file survives a power cut.</summary>
     /// <remarks>.NET's own flushes swallow the errors of fsync.</remarks>
@@ -40,10 +41,26 @@ static class Posix
     /// <summary>The device and inode of an open file, which no other open file of this machine has. Null if they are unknown.</summary>
     public static byte[]? InodeOf(SafeFileHandle file)
     {
-        const int EmptyPath = 0x1000, DeviceAt = 136;
+        const int EmptyPath = 0x1000;
         Span<byte> stat = stackalloc byte[256];
         if (!OperatingSystem.IsLinux() || statx((int)file.DangerousGetHandle(), [0], EmptyPath, StatInode, stat) != 0) return null;
         return (BitConverter.ToUInt32(stat) & StatInode) == 0 ? null : [.. stat.Slice(DeviceAt, 8), .. stat.Slice(InodeAt, 8)];
+    }
+
+    /// <summary>The device and inode, and the length, each null if unknown. Null if there is no such file.</summary>
+    public static (UInt128? Inode, long? Length)? Stat(string path)
+    {
+        const int Wanted = StatInode | StatSize;
+        Span<byte> stat = stackalloc byte[256];
+        if (OperatingSystem.IsLinux() && statx(WorkingFolder, CString(path), 0, Wanted, stat) == 0
+            && (BitConverter.ToUInt32(stat) & Wanted) == Wanted)
+            return (
+                new UInt128(BitConverter.ToUInt64(stat[DeviceAt..]), BitConverter.ToUInt64(stat[InodeAt..])),
+                BitConverter.ToInt64(stat[SizeAt..]));
+        var file = new FileInfo(path);
+        if (!file.Exists) return null;
+        // Windows may report an old length for an open file, but lets nobody replace it. A link has a length of its own.
+        return (null, OperatingSystem.IsWindows() || file.LinkTarget is not null ? null : file.Length);
     }
 
     /// <summary>

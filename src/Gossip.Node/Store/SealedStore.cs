@@ -12,6 +12,8 @@ sealed class SealedStore(IStore inner, string folder, Keyring keyring) : IStore
     public long LogBytes => inner.LogBytes;
     public bool HasReserve => inner.HasReserve;
 
+    FolderWatch? Watch => (inner as FileStore)?.Watch;
+
     /// <exception cref="StoreFault">Also when no key of the ring opens the folder.</exception>
     public StoreContents Open()
     {
@@ -19,7 +21,8 @@ sealed class SealedStore(IStore inner, string folder, Keyring keyring) : IStore
         try
         {
             seal = FolderSeal.Open(folder, keyring);
-            return seal.Open(contents) with { Items = items = new SqliteItemStore(folder, seal) };
+            Watch?.Add(FolderSeal.PathIn(folder), isOpen: false);
+            return seal.Open(contents) with { Items = items = new SqliteItemStore(folder, seal, Watch) };
         }
         catch (Exception unusable) when (unusable is (IOException or UnauthorizedAccessException) and not StoreFault)
         {
@@ -28,11 +31,23 @@ sealed class SealedStore(IStore inner, string folder, Keyring keyring) : IStore
     }
 
     /// <summary>The folder opens with this ring from now on; with the ring before it no more, once its primary key has left.</summary>
-    public void Use(Keyring next) => seal!.Use(next);
+    public void Use(Keyring next)
+    {
+        Watch?.Remove(FolderSeal.PathIn(folder));
+        try
+        {
+            seal!.Use(next);
+        }
+        finally
+        {
+            Watch?.Add(FolderSeal.PathIn(folder), isOpen: false);
+        }
+    }
 
     public void Append(ReadOnlySpan<byte> record) => inner.Append(seal!.Close(record));
     public void Compact(ReadOnlySpan<byte> snapshot) => inner.Compact(seal!.Close(snapshot));
     public void Sync() => inner.Sync();
+    public void Verify() => inner.Verify();
     public bool TryReserve() => inner.TryReserve();
     public void ForgetDamage() => inner.ForgetDamage();
     public void CloseCleanly() => inner.CloseCleanly();

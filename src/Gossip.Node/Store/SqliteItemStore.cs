@@ -13,14 +13,16 @@ sealed class SqliteItemStore : IItemStore, IDisposable
     readonly string folder;
     readonly ItemFiles files;
     readonly byte[] key;
+    readonly FolderWatch? watch;
     ItemTable? reader, writer;
     string? damage;
     long measureRoomAt;
     bool isDisposed;
 
     /// <exception cref="StoreFault">The file exists, and cannot be opened or repaired.</exception>
-    public SqliteItemStore(string folder, FolderSeal seal)
+    public SqliteItemStore(string folder, FolderSeal seal, FolderWatch? watch = null)
     {
+        this.watch = watch;
         (this.folder, files, key) = (folder, new ItemFiles(folder), seal.Derive("gossip queue items"u8));
         try
         {
@@ -112,12 +114,21 @@ sealed class SqliteItemStore : IItemStore, IDisposable
             var isDurable = false;
             try
             {
+                watch?.Verify();
                 if (write.Puts.Length > 0 && !HasRoomFor(write))
                     return $"the disk of the data directory {folder} is nearly full: queue items must leave {Headroom >> 20} MiB free "
                         + "for the node's log. Free some space";
-                Open().Write(write);
+                var table = Open();
+                foreach (var path in files.Contents)
+                {
+                    watch?.Add(path, isOpen: true);
+                    watch?.SetMinLength(path, 0); // SQLite may shrink it.
+                }
+                table.Write(write);
+                watch?.Verify();
                 isDurable = true;
                 if (write.Deletes.Length > 0) writer!.ShrinkIfEmpty();
+                WatchFiles();
                 return null;
             }
             catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
@@ -156,6 +167,16 @@ sealed class SqliteItemStore : IItemStore, IDisposable
     {
         var table = Open();
         (Generation, Queues) = (table.ReadGeneration(), table.ReadQueues());
+        WatchFiles();
+    }
+
+    void WatchFiles()
+    {
+        foreach (var path in files.Contents)
+        {
+            watch?.Add(path, isOpen: true);
+            watch?.SetMinLength(path);
+        }
     }
 
     ItemTable Open()

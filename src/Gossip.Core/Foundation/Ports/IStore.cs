@@ -21,6 +21,11 @@ interface IStore : IDisposable
     /// <exception cref="DiskFull">There is no room; nothing is lost, and it may be called again.</exception>
     void Sync();
 
+    /// <summary>Throws if the next start would not find what was stored. <see cref="Sync"/> checks that too.</summary>
+    void Verify()
+    {
+    }
+
     /// <summary>Atomically replaces all records so far with a snapshot; durable when it returns.</summary>
     /// <exception cref="DiskFull">There is no room; everything is as it was before.</exception>
     void Compact(ReadOnlySpan<byte> snapshot);
