@@ -38,6 +38,7 @@ sealed record ContainerLabels(string Node, string Folder)
     /// <summary>It is of a node of our name whose folder is gone: nobody will ever ask for it again.</summary>
     public bool IsAbandoned(ContainerListResponse container) => !IsOurs(container) && !Directory.Exists(Label(container, FolderLabel));
 
+    public static bool IsWatchdog(ContainerListResponse container) => Label(container, ContainerLabel) == LeaseWatchdog.ContainerName;
     public static bool IsRunning(ContainerListResponse container) => container.State is "running" or "paused";
     public static string Label(ContainerListResponse container, string label) => container.Labels?.TryGetValue(label, out var value) is true
         ? value

@@ -16,6 +16,12 @@ sealed class DockerPod(PodLaunch launch, string run, PodFolder folder, PodPolicy
     public PodFolder Folder => folder;
     public PodVolumes Volumes { get; } = new(folder, launch.Template, policy);
 
+    /// <summary>Null unless it is a singleton.</summary>
+    public LeaseFile? Lease { get; } = launch.Template.IsSingleton ? new(folder.Path) : null;
+
+    /// <summary>Its containers start in parallel, and share one watchdog.</summary>
+    public SemaphoreSlim StartingWatchdog { get; } = new(1);
+
     /// <summary>Empty until the pod is prepared.</summary>
     public string Ip { get; set; } = "";
 

@@ -33,8 +33,8 @@ public sealed class DockerRuntime : IPodRuntime, IPodStatistics, IEngineImages
     readonly ContainerStopper stopper;
     readonly ImageCollector collector;
     readonly ClusterImages images;
-    readonly SemaphoreSlim importing = new(1); // each concurrent import of the pause image would leave an unnamed one
-    bool hasPauseImage;
+    readonly BuiltInImage pauseImage;
+    readonly LeaseWatchdog watchdog;
 
     /// <summary>Asks the engine nothing yet: one that is away is reported when the node starts.</summary>
     public DockerRuntime(DockerRuntimeOptions options)
@@ -46,7 +46,9 @@ public sealed class DockerRuntime : IPodRuntime, IPodStatistics, IEngineImages
         reports = new RuntimeNews(options.Note);
         ends = new ContainerEnds(engine, reports, stop.Token);
         bridges = new PodBridges(options.Name, engine, pods, reports);
-        watch = new EngineWatch(options, root, engine, labels, pods, reports, ends, bridges, stop.Token);
+        pauseImage = new BuiltInImage(engine, "pause", BuiltInImage.Pause);
+        watchdog = new LeaseWatchdog(options, engine, labels, reports);
+        watch = new EngineWatch(options, root, engine, labels, pods, reports, ends, bridges, watchdog, stop.Token);
         stopper = new ContainerStopper(engine, watch, ends, options.KillTimeout);
         collector = new ImageCollector(options, root, engine, pods, reports, stop.Token);
         images = new ClusterImages(engine, collector, options.Images);
@@ -194,6 +196,7 @@ public sealed class DockerRuntime : IPodRuntime, IPodStatistics, IEngineImages
             try
             {
                 foreach (var old in pod.Put(container)) await engine.RemoveAsync(old.Id, cancel).ConfigureAwait(false);
+                await watchdog.WatchAsync(pod, container, cancel).ConfigureAwait(false);
                 await StartAsync(pod, container, cancel).ConfigureAwait(false);
             }
             finally
@@ -217,10 +220,17 @@ public sealed class DockerRuntime : IPodRuntime, IPodStatistics, IEngineImages
     }
 
     /// <inheritdoc/>
+    public void Lease(PodRun pod, Func<TimeSpan> left)
+    {
+        if (pods.TryGetValue(pod, out var found)) watchdog.Extend(found, left);
+    }
+
+    /// <inheritdoc/>
     public async Task RestAsync(PodRun run, CancellationToken cancel)
     {
         if (!pods.TryGetValue(run, out var pod)) return;
         pod.Folder.Rest();
+        await watch.PersistAsync(() => watchdog.RemoveAsync(pod, cancel), cancel).ConfigureAwait(false);
         await watch.PersistAsync(() => engine.SignalAsync(pod.Pause, "SIGKILL", cancel), cancel).ConfigureAwait(false);
         await bridges.ReleaseAsync(pod.Launch, cancel).ConfigureAwait(false);
     }
@@ -293,35 +303,11 @@ public sealed class DockerRuntime : IPodRuntime, IPodStatistics, IEngineImages
 
     internal Task CollectImagesAsync() => collector.CollectAsync();
 
-    async Task EnsurePauseImageAsync(CancellationToken cancel)
-    {
-        await importing.WaitAsync(cancel).ConfigureAwait(false);
-        try
-        {
-            await PauseImage.EnsureAsync(engine, cancel).ConfigureAwait(false);
-            hasPauseImage = true;
-        }
-        finally
-        {
-            importing.Release();
-        }
-    }
-
     async Task StartPauseAsync(DockerPod pod, CancellationToken cancel)
     {
-        if (!hasPauseImage) await EnsurePauseImageAsync(cancel).ConfigureAwait(false);
         var network = await bridges.EnsureAsync(pod.Launch, cancel).ConfigureAwait(false);
         var recipe = Recipe.Pause(pod.Launch, pod.Run, labels, options, network, await engine.VersionAsync(cancel).ConfigureAwait(false));
-        void OnWarning(string warning) => Warn(pod, "", 0, warning);
-        try
-        {
-            pod.Pause = await engine.CreateAsync(recipe, OnWarning, cancel).ConfigureAwait(false);
-        }
-        catch (EngineFault absent) when (absent.IsNotFound) // somebody tidied up the engine's images
-        {
-            await EnsurePauseImageAsync(cancel).ConfigureAwait(false);
-            pod.Pause = await engine.CreateAsync(recipe, OnWarning, cancel).ConfigureAwait(false);
-        }
+        pod.Pause = await pauseImage.CreateContainerAsync(recipe, warning => Warn(pod, "", 0, warning), cancel).ConfigureAwait(false);
         await engine.StartAsync(pod.Pause, cancel).ConfigureAwait(false);
         var pause = await engine.InspectAsync(pod.Pause, cancel).ConfigureAwait(false);
         pod.IsLabelled = pause.IsLabelled;

@@ -100,12 +100,12 @@ sealed class Engine : IDisposable
         }
     }
 
-    /// <summary>The pause container goes last: Podman keeps it while others are joined to it.</summary>
+    /// <summary>The pause container goes last: Podman keeps it while others are joined to it. So does a singleton's watchdog.</summary>
     public async Task RemoveAllAsync(IEnumerable<ContainerListResponse> containers, CancellationToken cancel)
     {
-        static bool IsPause(ContainerListResponse container) =>
-            ContainerLabels.Label(container, ContainerLabels.ContainerLabel).Length == 0;
-        foreach (var group in containers.GroupBy(IsPause).OrderBy(group => group.Key))
+        static bool GoesLast(ContainerListResponse container) =>
+            ContainerLabels.Label(container, ContainerLabels.ContainerLabel).Length == 0 || ContainerLabels.IsWatchdog(container);
+        foreach (var group in containers.GroupBy(GoesLast).OrderBy(group => group.Key))
             await Task.WhenAll(group.Select(container => RemoveAsync(container.ID, cancel))).ConfigureAwait(false);
     }
 

@@ -15,7 +15,7 @@ namespace Gossip.Runtimes.Docker;
 /// <param name="root">Where the folders of the pods are.</param>
 sealed class EngineWatch(
     DockerRuntimeOptions options, string root, Engine engine, ContainerLabels labels, ConcurrentDictionary<PodRun, DockerPod> pods,
-    RuntimeNews reports, ContainerEnds ends, PodBridges bridges, CancellationToken stop)
+    RuntimeNews reports, ContainerEnds ends, PodBridges bridges, LeaseWatchdog watchdog, CancellationToken stop)
 {
     static readonly TimeSpan Patience = TimeSpan.FromSeconds(10); // for a list of containers
     static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(500);
@@ -177,6 +177,8 @@ sealed class EngineWatch(
         foreach (var container in pod.Containers())
             if (container is { End: null, Announced.IsCompleted: true } && !running.Contains(container.Id))
                 await ends.LookAsync(pod, container).ConfigureAwait(false);
+        if (!listed.Any(one => ContainerLabels.IsWatchdog(one) && ContainerLabels.IsRunning(one)))
+            await watchdog.RestoreAsync(pod, stop).ConfigureAwait(false);
     }
 
     /// <returns>Null for a pod that has no network any more, or never had: what is left of it is removed.</returns>
@@ -192,7 +194,7 @@ sealed class EngineWatch(
             return null;
         }
         pod.Pause = pause.ID;
-        foreach (var one in listed.Where(one => one != pause).OrderBy(ContainerLabels.Attempt))
+        foreach (var one in listed.Where(one => one != pause && !ContainerLabels.IsWatchdog(one)).OrderBy(ContainerLabels.Attempt))
         {
             if (one.State is "created" or "configured" or "initialized")
             {

@@ -37,7 +37,7 @@ static class Recipe
         var pause = new CreateContainerParameters
         {
             Name = Name(launch, run, labels, "POD", 0),
-            Image = PauseImage.Name,
+            Image = BuiltInImage.Pause,
             Hostname = template.HostNetwork ? "" : PodHostname.Of(launch),
             Labels = labels.OfPause(run),
             ExposedPorts = ports.Select(Port).Distinct(StringComparer.Ordinal)
@@ -61,6 +61,28 @@ static class Recipe
         if (template.SharesProcesses) Confine(pause, pause.HostConfig);
         return pause;
     }
+
+    /// <summary>It shares no namespace or volume with the pod, and sees nothing of the machine's files but the lease.</summary>
+    public static CreateContainerParameters Watchdog(
+        PodLaunch launch, string run, ContainerLabels labels, DockerRuntimeOptions options, string leaseFolder) => new()
+        {
+            Name = Name(launch, run, labels, LeaseWatchdog.ContainerName, 0),
+            Image = BuiltInImage.Watchdog,
+            Labels = labels.OfContainer(run, LeaseWatchdog.ContainerName, 0),
+            HostConfig = new HostConfig
+            {
+                NetworkMode = "none",
+                PidMode = "host",
+                UsernsMode = "host",
+                CapDrop = ["ALL"],
+                CapAdd = ["KILL", "DAC_OVERRIDE"], // The lease file belongs to the node's user.
+                SecurityOpt = ["no-new-privileges", "apparmor=unconfined", "label=disable"], // Both restrict signals to other containers.
+                Mounts = [new Mount { Type = "bind", Source = leaseFolder, Target = "/lease", ReadOnly = true }],
+                LogConfig = Log(options),
+                ReadonlyRootfs = true,
+                OomScoreAdj = OomScores.OnEngine(launch.Template, container: null, options.Policy, options.IsRootless),
+            },
+        };
 
     static void Confine(CreateContainerParameters pause, HostConfig host)
     {

@@ -16,6 +16,27 @@ public sealed class DockerContractTests(DockerFixture fixture) : EngineHostContr
     protected override bool RunsPrivileged => DockerEngine.HasCdi;
 
     [Fact]
+    public async Task A_singleton_dies_with_its_lease_while_the_engine_is_down()
+    {
+        var launch = await RunSingletonAsync("main");
+        var process = $"/proc/{(await Engine.Client.Containers.InspectContainerAsync(await IdAsync(launch, "main"))).State!.Pid}";
+        await Docker.KillEngineAsync();
+        try
+        {
+            await Reports.Await<RuntimeLost>();
+            Assert.True(Directory.Exists(process));
+            Runtime.Lease(launch.Pod, () => TimeSpan.Zero);
+            using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+            while (Directory.Exists(process)) await Task.Delay(50, timeout.Token);
+        }
+        finally
+        {
+            await Docker.StartEngineAsync();
+        }
+        await Reports.Await<RuntimeReturned>();
+    }
+
+    [Fact]
     public async Task An_engine_that_is_killed_and_returns_finds_its_pods_adopted_and_not_restarted()
     {
         var launch = await RunUntilReadyAsync(Behaviour.RunsUntilAsked);

@@ -14,7 +14,7 @@ using Resources = Gossip.Core.Primitives.Resources;
 namespace Gossip.Runtimes.Docker.Tests;
 
 /// <summary>The rest of the engine contract: the machine's addresses, cores, registries and disk.</summary>
-public abstract class EngineHostContract(EngineFixture fixture) : EngineImagesContract(fixture)
+public abstract class EngineHostContract(EngineFixture fixture) : EngineLeaseContract(fixture)
 {
     protected ContainerSpec Server => Shell("main", "echo hello > /tmp/page; exec httpd -f -p 8080 -h /tmp");
 

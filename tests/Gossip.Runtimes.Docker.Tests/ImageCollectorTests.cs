@@ -12,7 +12,7 @@ public sealed class ImageCollectorTests : IAsyncLifetime
     const long Gi = 1L << 30;
 
     readonly FakeEngine fake = new();
-    readonly ConcurrentDictionary<string, string> tags = new() { [PauseImage.Name] = "sha256:pause" }; // to the image's id
+    readonly ConcurrentDictionary<string, string> tags = new() { [BuiltInImage.Pause] = "sha256:pause" }; // to the image's id
     string foreignContainers = "", imageEvents = "";
 
     string RecordPath => Path.Combine(fake.Folder, PulledImages.FileName);
@@ -111,8 +111,8 @@ public sealed class ImageCollectorTests : IAsyncLifetime
     {
         fake.Disk = new DiskRoom(new Bytes(freePercent * Gi), new Bytes(100 * Gi));
         await fake.Runtime.CollectImagesAsync();
-        Assert.Contains(PauseImage.Name, tags.Keys);
-        return string.Join(' ', tags.Keys.Where(tag => tag != PauseImage.Name).Order(StringComparer.Ordinal));
+        Assert.Contains(BuiltInImage.Pause, tags.Keys);
+        return string.Join(' ', tags.Keys.Where(tag => tag != BuiltInImage.Pause).Order(StringComparer.Ordinal));
     }
 
     Task<StubResponse>? Respond(string route, StubRequest request)

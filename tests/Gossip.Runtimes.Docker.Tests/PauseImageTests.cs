@@ -12,11 +12,11 @@ public sealed class PauseImageTests
     [InlineData("arm64", "6456ebc125211144d4ef90f9789184db849b70f3a71a45ecf53302467e28858e")]
     [InlineData("aarch64", "6456ebc125211144d4ef90f9789184db849b70f3a71a45ecf53302467e28858e")]
     public void An_engine_gets_the_program_of_its_architecture(string architecture, string hash) =>
-        Assert.Equal(hash, Convert.ToHexStringLower(SHA256.HashData(PauseImage.Program(architecture))));
+        Assert.Equal(hash, Convert.ToHexStringLower(SHA256.HashData(BuiltInImage.Program("pause", architecture))));
 
     [Fact]
     public void An_unknown_architecture_is_refused_by_its_name() =>
-        Assert.Contains("riscv64", Assert.Throws<EngineFault>(() => PauseImage.Program("riscv64")).Message);
+        Assert.Contains("riscv64", Assert.Throws<EngineFault>(() => BuiltInImage.Program("pause", "riscv64")).Message);
 
     [SystemTest]
     [Fact]
@@ -32,8 +32,9 @@ public sealed class PauseImageTests
             await build.WaitForExitAsync(TestContext.Current.CancellationToken);
             Assert.Equal(0, build.ExitCode);
             foreach (var architecture in (string[])["amd64", "arm64"])
-                Assert.Equal(PauseImage.Program(architecture), await File.ReadAllBytesAsync(
-                    Path.Combine(folder.FullName, $"pause-{architecture}"), TestContext.Current.CancellationToken));
+                foreach (var program in (string[])["pause", "watchdog"])
+                    Assert.Equal(BuiltInImage.Program(program, architecture), await File.ReadAllBytesAsync(
+                        Path.Combine(folder.FullName, $"{program}-{architecture}"), TestContext.Current.CancellationToken));
         }
         finally
         {
