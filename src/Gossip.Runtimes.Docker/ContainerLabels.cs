@@ -15,6 +15,9 @@ sealed record ContainerLabels(string Node, string Folder)
     public const string ContainerLabel = "gossip.container"; // the pause container has none
     public const string AttemptLabel = "gossip.attempt";
 
+    /// <summary>The name of a singleton's watchdog. No container of a pod has a dot in its name.</summary>
+    public const string Watchdog = "gossip.watchdog";
+
     public Dictionary<string, string> OfPause(string pod) => new(StringComparer.Ordinal)
     {
         [NodeLabel] = Node, [FolderLabel] = Folder, [PodLabel] = pod,
@@ -38,7 +41,7 @@ sealed record ContainerLabels(string Node, string Folder)
     /// <summary>It is of a node of our name whose folder is gone: nobody will ever ask for it again.</summary>
     public bool IsAbandoned(ContainerListResponse container) => !IsOurs(container) && !Directory.Exists(Label(container, FolderLabel));
 
-    public static bool IsWatchdog(ContainerListResponse container) => Label(container, ContainerLabel) == LeaseWatchdog.ContainerName;
+    public static bool IsWatchdog(ContainerListResponse container) => Label(container, ContainerLabel) == Watchdog;
     public static bool IsRunning(ContainerListResponse container) => container.State is "running" or "paused";
     public static string Label(ContainerListResponse container, string label) => container.Labels?.TryGetValue(label, out var value) is true
         ? value

@@ -66,9 +66,9 @@ static class Recipe
     public static CreateContainerParameters Watchdog(
         PodLaunch launch, string run, ContainerLabels labels, DockerRuntimeOptions options, string leaseFolder) => new()
         {
-            Name = Name(launch, run, labels, LeaseWatchdog.ContainerName, 0),
+            Name = Name(launch, run, labels, ContainerLabels.Watchdog, 0),
             Image = BuiltInImage.Watchdog,
-            Labels = labels.OfContainer(run, LeaseWatchdog.ContainerName, 0),
+            Labels = labels.OfContainer(run, ContainerLabels.Watchdog, 0),
             HostConfig = new HostConfig
             {
                 NetworkMode = "none",

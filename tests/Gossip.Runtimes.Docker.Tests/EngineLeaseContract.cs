@@ -29,7 +29,7 @@ public abstract class EngineLeaseContract(EngineFixture fixture) : EngineImagesC
     public async Task A_singleton_without_a_watchdog_gets_one_that_cuts_its_grace_period_short()
     {
         var launch = await RunSingletonAsync("main");
-        await Engine.Client.Containers.RemoveContainerAsync(await IdAsync(launch, LeaseWatchdog.ContainerName), new() { Force = true });
+        await Engine.Client.Containers.RemoveContainerAsync(await IdAsync(launch, ContainerLabels.Watchdog), new() { Force = true });
         using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(2));
         while ((await ListAsync(launch)).Count(ContainerLabels.IsRunning) < 3) await Task.Delay(200, timeout.Token);
 

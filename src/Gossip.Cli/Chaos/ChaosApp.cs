@@ -13,6 +13,7 @@ sealed class ChaosApp(NodeHost.Settings settings)
 {
     public const int Shards = 6, TickMilliseconds = 1000;
     public const string Lock = "contended", Singleton = "singleton";
+    const int SlowMilliseconds = 1000;
     const string Queue = "items";
 
     static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250), ItemDelay = TimeSpan.FromSeconds(5);
@@ -53,7 +54,7 @@ sealed class ChaosApp(NodeHost.Settings settings)
             var began = ChaosEvent.Now;
             await Task.Delay(Interval);
             await node.AskAsync(new ReadHealth());
-            if (ChaosEvent.Now - began > ChaosHistory.Tolerance) await ReportAsync(ChaosEventKind.Slow, "-", began);
+            if (ChaosEvent.Now - began > SlowMilliseconds) await ReportAsync(ChaosEventKind.Slow, "-", began);
         }
     }
 

@@ -8,8 +8,8 @@ sealed class ChaosHistory
 {
     public const int LateAfter = 2000;
 
-    /// <summary>How far cluster time may be ahead, and how long a process may take to run again after a pause.</summary>
-    public const int Tolerance = 1000;
+    /// <summary>How far cluster time may be ahead.</summary>
+    const int Tolerance = 1000;
 
     readonly Lock gate = new();
     readonly Dictionary<(ChaosEventKind Kind, string Key), List<ChaosHold>> holds = [];

@@ -15,6 +15,9 @@ sealed record ChaosHold(string Host, long Token, long From)
 /// </summary>
 sealed class ChaosTimeline
 {
+    /// <summary>How long a process may take to run again after a pause, and a log entry to arrive.</summary>
+    const int ResumeDelay = 1000, LogDelay = 2000;
+
     static readonly long Term = (long)NodeTimings.Local.LeaseTerm.TotalMilliseconds;
 
     /// <param name="Host">Null for a fault, which concerns every host.</param>
@@ -54,7 +57,7 @@ sealed class ChaosTimeline
             new(next.From, next.Host, $"first use of token {next.Token}"),
             new(old.Until, old.Host, $"last use of token {old.Token}"),
         ];
-        var events = entries.Where(entry => entry.At >= next.From - (3 * Term) && entry.At <= old.Until + ChaosHistory.LateAfter)
+        var events = entries.Where(entry => entry.At >= next.From - (3 * Term) && entry.At <= old.Until + LogDelay)
             .Where(entry => !isPausedHolder || entry.Host is null || entry.Host == old.Host)
             .Concat(uses).OrderBy(entry => entry.At)
             .Select(entry => $"{Seconds(entry.At - next.From)} {entry.Host ?? "fault"}: {entry.Text}");
@@ -65,12 +68,12 @@ sealed class ChaosTimeline
     {
         if (old.Token == next.Token) return (false, "one token was granted twice");
         var index = pauses.FindLastIndex(one => one.Host == old.Host && one.From <= next.From);
-        if (index < 0 || next.From > pauses[index].Until + ChaosHistory.Tolerance) return (false, $"{old.Host} was not paused");
+        if (index < 0 || next.From > pauses[index].Until + ResumeDelay) return (false, $"{old.Host} was not paused");
         var (_, paused, resumed) = pauses[index];
 
         // A holder gives up a third of a term before the voters may grant its lock to another.
         if (next.From - paused < Term / 3) return (false, $"the lock passed on only {Seconds(next.From - paused)} into a pause");
-        if (old.From >= resumed + ChaosHistory.Tolerance) return (false, "the older token was first used after the pause");
+        if (old.From >= resumed + ResumeDelay) return (false, "the older token was first used after the pause");
         return (
             old.Until - resumed < Term,
             $"{old.Host} was paused for {Seconds(resumed - paused)}, and used its token for {Seconds(old.Until - resumed)} after that");

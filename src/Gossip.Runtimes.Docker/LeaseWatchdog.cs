@@ -9,9 +9,6 @@ namespace Gossip.Runtimes.Docker;
 /// </summary>
 sealed class LeaseWatchdog(DockerRuntimeOptions options, Engine engine, ContainerLabels labels, RuntimeNews reports)
 {
-    /// <summary>No container of a pod has a dot in its name.</summary>
-    public const string ContainerName = "gossip.watchdog";
-
     readonly BuiltInImage image = new(engine, "watchdog", BuiltInImage.Watchdog);
 
     public void Extend(DockerPod pod, Func<TimeSpan> left)
@@ -109,7 +106,7 @@ sealed class LeaseWatchdog(DockerRuntimeOptions options, Engine engine, Containe
             || (await File.ReadAllTextAsync(path, cancel).ConfigureAwait(false)).Contains(container, StringComparison.Ordinal);
     }
 
-    string NameOf(DockerPod pod) => Recipe.Name(pod.Launch, pod.Run, labels, ContainerName, 0);
+    string NameOf(DockerPod pod) => Recipe.Name(pod.Launch, pod.Run, labels, ContainerLabels.Watchdog, 0);
 
     static void RequireHeld(LeaseFile lease)
     {
