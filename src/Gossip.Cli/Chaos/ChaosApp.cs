@@ -1,5 +1,6 @@
 using System.Globalization;
 using Gossip.Cli.Display;
+using Gossip.Core.Ports;
 using Gossip.Node;
 using Gossip.Node.Locks;
 using Gossip.Node.Loop;
@@ -12,6 +13,7 @@ sealed class ChaosApp(NodeHost.Settings settings)
 {
     public const int Shards = 6, TickMilliseconds = 1000;
     public const string Lock = "contended", Singleton = "singleton";
+    const int SlowMilliseconds = 1000;
     const string Queue = "items";
 
     static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250), ItemDelay = TimeSpan.FromSeconds(5);
@@ -41,6 +43,19 @@ sealed class ChaosApp(NodeHost.Settings settings)
     {
         _ = ContendAsync(new GossipLocks(node));
         _ = ProduceAsync(new GossipQueues(node));
+        _ = ReportDelaysAsync(node);
+    }
+
+    /// <summary>A node that gets no CPU cannot cancel a lost lock's token.</summary>
+    async Task ReportDelaysAsync(GossipNode node)
+    {
+        while (true)
+        {
+            var began = ChaosEvent.Now;
+            await Task.Delay(Interval);
+            await node.AskAsync(new ReadHealth());
+            if (ChaosEvent.Now - began > SlowMilliseconds) await ReportAsync(ChaosEventKind.Slow, "-", began);
+        }
     }
 
     async Task ContendAsync(GossipLocks locks)
