@@ -31,7 +31,9 @@ static class DeployBench
         var sizes = new MatrixSizes(
             run.Options.Sleepers - AwakeInstances, Jobs: run.Count(100_000, 1_000), run.Options.Shards, ShardBytes: run.Count(50_000, 100),
             SingletonBytes: run.Count(33_500_000, 1_000_000), Interval: run.Count(30, 2));
-        var (hosts, matrix) = Create(run, sizes, MatrixRows.Of(sizes));
+
+        // A backup reads one state after another, which at these sizes would take longer than all the rest.
+        var (hosts, matrix) = Create(run, sizes, Array.FindAll(MatrixRows.Of(sizes), row => row.Name != "backup"));
         hosts.HaveDisks = true;
         await TimeAsync("filled", matrix.FillAsync);
 

@@ -29,7 +29,9 @@ sealed class ProcessHosts(BenchRun run, MatrixSizes sizes, string[] rows, Matrix
     public static async Task RunHostAsync(string[] args)
     {
         var settings = JsonSerializer.Deserialize<Settings>(args[0])!;
-        var chosen = Array.FindAll(MatrixRows.Of(settings.Sizes), row => settings.Rows.Contains(row.Name));
+        var chosen = MatrixRows.Of(settings.Sizes).Where(row => settings.Rows.Contains(row.Name))
+            .Select(row => row.Name == "sleepers" ? row with { Fill = its => SleeperRestore.FillAsync(its, settings.Sizes.Sleepers) } : row)
+            .ToArray();
         var app = new MatrixApp(settings.Name, settings.Sizes, chosen, Console.WriteLine) { StartDelay = settings.Delay };
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Logging.AddConsole(log => log.LogToStandardErrorThreshold = LogLevel.Trace)

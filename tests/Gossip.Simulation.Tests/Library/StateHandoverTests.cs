@@ -17,11 +17,10 @@ public sealed class StateHandoverTests
     readonly Dictionary<InstanceId, byte[]> stored = [];
 
     /// <summary>All in one register, as a hundred are in a full cluster.</summary>
-    static readonly InstanceId[] Keys =
-    [
-        .. Enumerable.Range(0, int.MaxValue).Select(key => InstanceId.Of("room", $"{key}"))
-            .Where(id => StableHash.Of(id.Hash) % 1024 == 0).Take(20),
-    ];
+    static readonly InstanceId[] Keys = [.. SameRegister.Take(20)];
+
+    static IEnumerable<InstanceId> SameRegister =>
+        Enumerable.Range(0, int.MaxValue).Select(key => InstanceId.Of("room", $"{key}")).Where(id => StableHash.Of(id.Hash) % 1024 == 0);
 
     SimNode[] Up => Array.FindAll(cluster.Nodes, node => node.IsUp);
 
@@ -84,6 +83,29 @@ public sealed class StateHandoverTests
         cluster.Run(2);
 
         AssertWhole();
+    }
+
+    [Fact]
+    public void A_deletion_spares_a_neighbour_that_is_being_opened()
+    {
+        var table = RecordTable.Parse("deleted 5 0\ninstance/a 1 10 1 0 0 owned\ninstance/b 1 20 2 20 1 owned n@1");
+        table.Set("instance/b", GroupRecord.None, default);
+
+        Assert.True(table["instance/b"].Deleted.Contains(20));
+        Assert.True(table["instance/b"].Deleted.Contains(LogPoint.Unknown));
+        Assert.False(table["instance/a"].Deleted.Contains(10));
+    }
+
+    [Fact]
+    [SystemTest]
+    public void A_full_register_says_so_and_a_deletion_makes_room()
+    {
+        var (extra, failed) = SameRegister.Select(key => (key, Reply: cluster.Ask(Up[0], new ImportState(GroupOf(key), []), seconds: 100)))
+            .First(one => one.Reply is not StateResult);
+        Assert.Equal(GroupRecords.Full, Assert.IsType<StateFailed>(failed).Message);
+
+        foreach (var key in Keys[..2]) Delete(Up[0], key);
+        Store(Up[0], extra, [1]);
     }
 
     [Fact]

@@ -13,6 +13,7 @@ namespace Gossip.Core.Instances;
 sealed class InstanceDeleter(SlotTable slots, IMemberList members, InstanceWriter writer, StateRouter state, LockClient locks) : INodePart
 {
     static readonly Type[] requests = [typeof(DeleteInstance)];
+    static readonly Refused startedAgain = new(RefusedBecause.Conflict, "the instance was started again, and keeps its state");
     static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(50);
 
     sealed record Deletion(RequestId Request, InstanceId Id, bool WasStarted)
@@ -48,8 +49,7 @@ sealed class InstanceDeleter(SlotTable slots, IMemberList members, InstanceWrite
 
     void Advance(Deletion deletion, Turn turn)
     {
-        if (slots.Instances.Find(deletion.Id) is not null)
-            turn.Reply(deletion.Request, new Refused(RefusedBecause.Conflict, "the instance was started again, and keeps its state"));
+        if (slots.Instances.Find(deletion.Id) is not null) turn.Reply(deletion.Request, startedAgain);
         else if (state.OwnerOf(deletion.Group) is { } owner)
         {
             // The caller may be the run itself, which would never end while it waits.
@@ -73,12 +73,12 @@ sealed class InstanceDeleter(SlotTable slots, IMemberList members, InstanceWrite
         state.Host.Records.Update(deletion.Group, record =>
         {
             hadState |= record.Epoch > 0;
-            return record.Epoch > 0 && record.Token <= token ? GroupRecord.None : null;
+            return record.Epoch > 0 && record.Token <= token && slots.Instances.Find(deletion.Id) is null ? GroupRecord.None : null;
         }, turn, (record, error, later) =>
         {
             if (ticket is not null) locks.Release(ticket, later);
-            if (record.Epoch > 0) error = "a later run has opened it";
-            later.Reply(deletion.Request, error is null ? new InstanceWritten(deletion.WasStarted || hadState) : Failed(error));
+            if (error is not null) later.Reply(deletion.Request, Failed(error));
+            else later.Reply(deletion.Request, record.Epoch > 0 ? startedAgain : new InstanceWritten(deletion.WasStarted || hadState));
         });
     }
 

@@ -33,4 +33,7 @@ readonly record struct EpochRange(long First, long End)
     public static long EpochAt(WallTime time) => time.UnixMilliseconds * 1000;
 
     public bool Contains(long epoch) => epoch >= First && epoch < End;
+
+    /// <summary>A copy from a damaged log has lost its epoch.</summary>
+    public bool Contains(LogPoint point) => point == LogPoint.Unknown ? First < End : Contains(point.Epoch);
 }

@@ -15,6 +15,11 @@ sealed record RecordUpdate(string Group, Func<GroupRecord, GroupRecord?> Change,
 /// <summary>The registers of all <see cref="GroupRecord"/>s. Up to 64 shards share one, and their changes share its writes.</summary>
 sealed class GroupRecords(TextRegisters registers, Catalog objects)
 {
+    public const string Full = "too many keys have state. Call DeleteAsync for those that are not needed, or shorten the hosts' names";
+
+    /// <summary>The rest is for the Lease around it.</summary>
+    const int MaxTextBytes = RegisterState.ValueMost - 160;
+
     const string Prefix = "gossip-state.";
     const int ShardsPerRegister = 64;
 
@@ -57,25 +62,47 @@ sealed class GroupRecords(TextRegisters registers, Catalog objects)
     void Write(ObjectName register, List<RecordUpdate> batch, Turn turn)
     {
         waiting[register] = [];
+        HashSet<RecordUpdate> rejected = []; // looked up only
         registers.Update(register, (text, now) =>
         {
-            var table = RecordTable.Parse(text);
-            var hasChanged = false;
-            foreach (var (group, change, _) in batch)
+            rejected.Clear();
+            var changed = Apply(text, batch, now.Wall);
+            if (Fits(changed, text)) return changed;
+
+            changed = null;
+            foreach (var update in batch)
             {
-                if (change(table[group]) is not { } changed) continue;
-                table.Set(group, changed, now.Wall);
-                hasChanged = true;
+                var next = Apply(changed ?? text, [update], now.Wall);
+                if (Fits(next, text)) changed = next ?? changed;
+                else rejected.Add(update);
             }
-            return hasChanged ? table.ToString() : null;
+            return changed;
         }, turn, (result, later) =>
         {
             var table = RecordTable.Parse(result.Text);
-            foreach (var (group, _, done) in batch) done(table[group], result.Error, later);
+            foreach (var update in batch) update.Done(table[update.Group], rejected.Contains(update) ? Full : result.Error, later);
             waiting.Remove(register, out var next);
             if (next!.Count > 0) Write(register, next, later);
         });
     }
+
+    /// <returns>Null if nothing changes.</returns>
+    static string? Apply(string? text, List<RecordUpdate> batch, WallTime now)
+    {
+        var table = RecordTable.Parse(text);
+        var hasChanged = false;
+        foreach (var (group, change, _) in batch)
+        {
+            if (change(table[group]) is not { } changed) continue;
+            table.Set(group, changed, now);
+            hasChanged = true;
+        }
+        return hasChanged ? table.ToString() : null;
+    }
+
+    /// <summary>A line break takes two bytes in JSON.</summary>
+    static bool Fits(string? text, string? before) =>
+        text is null || text.Length <= before?.Length || text.Length + text.AsSpan().Count('\n') <= MaxTextBytes;
 
     public static ObjectName RegisterOf(string group) => NameOf(group.Split('/') switch
     {

@@ -26,7 +26,10 @@ sealed class RecordTable
     /// <summary>The record of a group that has none has epoch 0.</summary>
     public GroupRecord this[string group] => records.GetValueOrDefault(group, GroupRecord.None) switch
     {
-        { InSync: [] } unopened => unopened with { Deleted = deleted },
+        { Epoch: 0 } none => none with { Deleted = deleted },
+
+        // The deletion of a neighbour may have extended the range past this claim.
+        { InSync: [] } claimed => claimed with { Deleted = deleted with { End = Math.Min(deleted.End, claimed.Epoch) } },
         var record => record,
     };
 

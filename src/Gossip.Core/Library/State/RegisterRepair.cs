@@ -37,15 +37,15 @@ sealed class RegisterRepair
     /// <summary>The states that it is still working on.</summary>
     public int Count => owners.Count;
 
-    /// <param name="onMissing">Given each state that no live host has.</param>
-    public void Flush(bool isTick, Action<StateOwner> onMissing, Turn turn)
+    /// <param name="onStuck">Given each state that it gives up.</param>
+    public void Flush(bool isTick, Action<StateOwner> onStuck, Turn turn)
     {
         foreach (var owner in owners)
         {
             if (!dirty.Remove(owner) && !isTick) continue;
             if (!owner.IsOpen) owner.Flush(turn);
-            if (owner.IsMissing) onMissing(owner);
-            if (owner.IsOpen || owner.IsMissing) owner.Close(turn);
+            if (owner.IsStuck) onStuck(owner);
+            if (owner.IsOpen || owner.IsStuck) owner.Close(turn);
         }
         owners.RemoveAll(owner => owner.Stage == OwnerStage.Closed);
 

@@ -115,7 +115,7 @@ sealed class StateHolders(StateHost host)
     Dictionary<NodeId, Peer> ReadPeers()
     {
         var all = host.Auction.Candidates("", GroupRules.None, Protocol.Groups).FindAll(one => !one.Member.IsWitness);
-        var suitable = all.Count(one => !IsStopping(one.Member) && one.Bid.Tier is BidTier.Ready or BidTier.Leaving);
+        var suitable = all.Count(one => !IsStopping(one.Member) && one.Bid.Tier == BidTier.Ready);
         return all.ToDictionary(one => one.Member.Id, one => new Peer(one.Member.Incarnation.Boot, one.Member.Level, Judge(one), one.Zone));
 
         HolderStatus Judge(CopyCandidate one) => IsStopping(one.Member) ? HolderStatus.Stopping : one.Bid.Tier switch

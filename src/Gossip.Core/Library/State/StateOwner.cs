@@ -66,8 +66,11 @@ sealed class StateOwner
     /// <inheritdoc cref="StateRecovery.IsMissing"/>
     public bool IsMissing => recovery is { IsMissing: true, Entries: null };
 
+    /// <summary>It cannot go on until an operator acts, or a host returns.</summary>
+    public bool IsStuck => IsMissing || claim.Error == GroupRecords.Full;
+
     /// <summary>It is on its way to a record that names the copies that it wants.</summary>
-    public bool IsCopying => Stage is not (OwnerStage.Unused or OwnerStage.Closed) && !IsMissing && copies is not { IsSettled: true };
+    public bool IsCopying => Stage is not (OwnerStage.Unused or OwnerStage.Closed) && !IsStuck && copies is not { IsSettled: true };
 
     /// <summary>Since when it has been unable to answer.</summary>
     public Instant? WaitsSince { get; private set; }

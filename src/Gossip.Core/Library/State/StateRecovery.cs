@@ -66,7 +66,7 @@ sealed class StateRecovery(string group, long epoch, GroupRecord record, StateHo
         if (!responses.ContainsKey(host.Members.Self) || !MayChoose(asked, turn)) return;
         var best = responses.Aggregate((a, b) => b.Value.Point > a.Value.Point ? b : a);
         var own = host.Server.CopyOf(group);
-        if (record.Deleted.Contains(own.Point.Epoch)) host.Server.Collect(own, record, turn);
+        if (record.Deleted.Contains(own.Point)) host.Server.Collect(own, record, turn);
         if (own.Point >= best.Value.Point) (Entries, Point) = (own.Snapshot(), own.Point);
         else
         {
@@ -139,7 +139,7 @@ sealed class StateRecovery(string group, long epoch, GroupRecord record, StateHo
     void Seal(NodeId node, Turn turn) =>
         requests[node] = host.Request(node, new StateRequest(StateStep.Seal, group, epoch), turn, (response, later) =>
         {
-            if (response.Verdict == StateVerdict.Done && record.Deleted.Contains(response.Point.Epoch))
+            if (response.Verdict == StateVerdict.Done && record.Deleted.Contains(response.Point))
                 response = response with { Point = default };
 
             // A copy that has this very epoch is from before the record was lost.

@@ -25,8 +25,11 @@ sealed class StateRepair(StateHost host, MissingCopies copies, SlotTable slots, 
     readonly Queue<ObjectName> queue = [];
     readonly Dictionary<ObjectName, Instant> retryAt = []; // looked up only
 
-    /// <summary>The states that no live host had. They are searched again when the hosts have changed.</summary>
-    readonly Dictionary<string, ulong> missingAt = new(StringComparer.Ordinal);
+    /// <summary>The states that could not be repaired. They are tried again when the hosts have changed.</summary>
+    readonly Dictionary<string, (ulong Version, bool IsMissing)> stuck = new(StringComparer.Ordinal);
+
+    /// <summary>When this host first saw each claim that has not been opened.</summary>
+    readonly Dictionary<(string Group, long Epoch), Instant> claimedAt = []; // looked up only
     string whyMissing = "";
     Instant nextScan;
     bool isSynced, isStopping, isFlushPending, isTickPending;
@@ -61,9 +64,10 @@ sealed class StateRepair(StateHost host, MissingCopies copies, SlotTable slots, 
         if (!isSynced || isStopping || turn.Monotonic < nextScan) return;
         nextScan = turn.Monotonic + Interval;
         copies.Refresh(turn.Monotonic);
-        if (queue.Count > 0 || copies.Shortages.Count + missingAt.Count == 0) return;
+        if (copies.Shortages.Count == 0) claimedAt.Clear();
+        if (queue.Count > 0 || copies.Shortages.Count + stuck.Count == 0) return;
 
-        if (missingAt.Count > 0) ForgetFound();
+        if (stuck.Count > 0) ForgetRepaired();
         foreach (var register in OwnRegisters) queue.Enqueue(register);
         if (queue.Count > 0) FlushSoon(turn);
     }
@@ -76,7 +80,7 @@ sealed class StateRepair(StateHost host, MissingCopies copies, SlotTable slots, 
 
         foreach (var repair in repairs)
         {
-            repair.Flush(isTick, OnMissing, turn);
+            repair.Flush(isTick, OnStuck, turn);
             if (repair.Count == 0) retryAt[repair.Register] = turn.Monotonic + RetryAfter;
         }
         repairs.RemoveAll(repair => repair.Count == 0);
@@ -92,9 +96,13 @@ sealed class StateRepair(StateHost host, MissingCopies copies, SlotTable slots, 
     public void CheckHealth(List<HealthProblem> problems, Now now)
     {
         if (isStopping) return;
-        if (missingAt.Count > 0)
-            problems.Add(new HealthProblem(
-                StateHealth.Lost, $"{StateHealth.Describe(missingAt.Keys.First(), missingAt.Count)} is missing: {whyMissing}"));
+        foreach (var alike in stuck.GroupBy(one => one.Value.IsMissing, one => one.Key))
+        {
+            var what = StateHealth.Describe(alike.First(), alike.Count());
+            problems.Add(alike.Key
+                ? new HealthProblem(StateHealth.Lost, $"{what} is missing: {whyMissing}")
+                : new HealthProblem(StateHealth.SingleCopy, $"{what} cannot be repaired: {GroupRecords.Full}"));
+        }
         copies.CheckHealth(problems);
     }
 
@@ -105,7 +113,16 @@ sealed class StateRepair(StateHost host, MissingCopies copies, SlotTable slots, 
         if (!copies.Shortages.TryGetValue(register, out var shortage)) return;
         var table = host.Records.CopiesIn(register);
         var groups = shortage.Groups.FindAll(group => !Array.Exists(table[group].InSync, IsAwaited) && IsRepairable(group));
+        groups.RemoveAll(group => IsBeingOpened(group, table[group], turn.Monotonic));
         if (groups.Count > 0) repairs.Add(new RegisterRepair(register, groups, host, FlushSoon, turn));
+    }
+
+    /// <summary>By a restore, or by a run whose pod this host has not heard of yet.</summary>
+    bool IsBeingOpened(string group, GroupRecord record, Instant now)
+    {
+        if (record.Epoch == record.Floor.Epoch || stuck.ContainsKey(group)) return false;
+        claimedAt.TryAdd((group, record.Epoch), now);
+        return now < claimedAt[(group, record.Epoch)] + (record.IsImporting ? StateHost.Timeout : RetryAfter);
     }
 
     bool IsAwaited(CopyHolder holder) => host.Holders.StatusOf(holder) == HolderStatus.Unknown || HandsOver(holder.Id);
@@ -113,19 +130,19 @@ sealed class StateRepair(StateHost host, MissingCopies copies, SlotTable slots, 
     /// <summary>A stopping host of an older release sends nothing, and waits for the repair instead.</summary>
     bool HandsOver(NodeId node) => host.Members.Find(node) is { IsLive: true, Capacity.IsStopping: true, Level: >= Protocol.StateHandover };
 
-    bool IsRepairable(string group) => missingAt.GetValueOrDefault(group) != host.Holders.Version
+    bool IsRepairable(string group) => stuck.GetValueOrDefault(group).Version != host.Holders.Version
         && !slots.Instances.HostsOf(group[LockNames.Instance.Length..], host.Members).Any();
 
-    void OnMissing(StateOwner owner)
+    void OnStuck(StateOwner owner)
     {
-        missingAt[owner.Group] = host.Holders.Version;
-        whyMissing = owner.Why;
+        stuck[owner.Group] = (host.Holders.Version, owner.IsMissing);
+        if (owner.IsMissing) whyMissing = owner.Why;
     }
 
-    void ForgetFound()
+    void ForgetRepaired()
     {
         var unrepaired = OwnRegisters.SelectMany(register => copies.Shortages[register].Groups);
-        foreach (var group in missingAt.Keys.Except(unrepaired).ToArray()) missingAt.Remove(group);
+        foreach (var group in stuck.Keys.Except(unrepaired).ToArray()) stuck.Remove(group);
     }
 
     void FlushSoon(Turn turn)

@@ -40,9 +40,22 @@ sealed class StateRouter(StateHost host, LockClient locks, OwnBids bids, Catalog
     /// <summary>Told of each register whose gossiped copy has changed; null if one was removed.</summary>
     public Action<ObjectName?>? RegisterChanged { get; set; }
 
-    /// <summary>The states that lack a copy, and whose owners on this host are making one.</summary>
-    public int CountCopying() => InUse.Count(owner => owner.IsCopying && host.Records.Copy(owner.Group) is { InSync: not [] } record
-        && host.Holders.Count(record, HolderStatus.Staying) < host.Holders.Needed);
+    /// <summary>The states that lack a copy, and whose owners are making one or are about to.</summary>
+    public int CountCopying(Instant now)
+    {
+        var groups = InUse.Where(owner => owner.IsCopying).Select(owner => owner.Group);
+
+        // A dead owner's lock must expire first. Work that cannot start at all must not be waited for.
+        if (now < host.Holders.ChangedAt + (2 * host.Config.Timings.LeaseTerm) && !bids.All.IsEmpty)
+            groups = groups.Union(
+                from copies in host.Server.ByRegister.Values
+                where copies is [var first, ..] && bids.All.ContainsKey(OwnBids.GroupOf(first.Group))
+                from copy in copies
+                where copy.Point != default
+                select copy.Group);
+        return groups.Count(group => host.Records.Copy(group) is { InSync: not [] } record
+            && host.Holders.Count(record, HolderStatus.Staying) < host.Holders.Needed);
+    }
 
     /// <summary>Null unless a run on this host holds the group's lock.</summary>
     public StateOwner? OwnerOf(string group) => owners.GetValueOrDefault(group).Owner;

@@ -95,7 +95,7 @@ sealed class StateServer(IMemberList members, OwnRecords records, Outbox outbox)
     public void Collect(StateCopy copy, GroupRecord record, Turn turn)
     {
         var isCurrent = copy.Point >= record.Floor || record.Lists(members.Self);
-        if (copy.Point != default && (!isCurrent || record.Deleted.Contains(copy.Point.Epoch)))
+        if (copy.Point != default && (!isCurrent || record.Deleted.Contains(copy.Point)))
         {
             copy.Replace([], default);
             copy.Save(turn);

@@ -65,7 +65,8 @@ sealed class ReadinessGate(
         askedWith = voters.List;
         if (turn.Monotonic < nextQuery) return;
         nextQuery = turn.Monotonic + Interval;
-        foreach (var member in Awaited) outbox.Send(member.Address, new ReadinessQuery(round, outbox.Boot, askedWith?.Version ?? 0), turn);
+        var query = new ReadinessQuery(round, HashMembers(), askedWith?.Version ?? 0);
+        foreach (var member in Awaited) outbox.Send(member.Address, query, turn);
     }
 
     public void OnMessage(in Message message, Turn turn)
@@ -77,7 +78,7 @@ sealed class ReadinessGate(
         }
         var query = Codec.Read<ReadinessQuery>(message.Body);
         var mayServe = isServing || (config.HasReadinessCheck && waitsSince is null);
-        outbox.Send(message.From, new ReadinessReport(query.Round, mayServe, OwnPending(message.Sender, query, turn.Monotonic)), turn);
+        outbox.Send(message.From, new ReadinessReport(query.Round, mayServe, OwnPending(query, turn.Monotonic)), turn);
     }
 
     public void OnQuestion(RequestId id, Request question, Turn turn)
@@ -107,17 +108,24 @@ sealed class ReadinessGate(
 
     bool MayBeServing(Member member) => !member.IsWitness && (!reports.TryGetValue(member.Id, out var report) || report.IsServing);
 
-    string OwnPending(NodeId sender, in ReadinessQuery query, Instant now)
+    ulong HashMembers()
     {
-        // Until it knows the new host, it has not begun the copies for it.
-        if (members.Find(sender) is not { IsLive: true, Level: >= Protocol.ReadinessReports } known || known.Incarnation.Boot != query.Boot)
-            return "has not met this host";
-        if (!isSynced || (voters.List?.Version ?? 0) != query.VoterList) return "is catching up with the cluster";
+        var hash = 0UL;
+        foreach (var member in members.Live)
+            hash += StableHash.Mix(StableHash.Mix(member.Id.Value, member.Incarnation.Boot), StableHash.Of(member.Release));
+        return hash;
+    }
+
+    string OwnPending(in ReadinessQuery query, Instant now)
+    {
+        // Until it knows who has come and gone, it has not begun the copies.
+        if (!isSynced || query.Members != HashMembers() || query.VoterList != (voters.List?.Version ?? 0))
+            return "does not see the same hosts and voters";
         if (queues.FindCopying() is { } queue) return $"is copying queue {queue}";
 
         // Without a majority, the rest cannot make progress.
         if (!HasMajority) return "";
         if (voters.List!.Has(members.Self) && !registers.IsSettled(voters.List)) return "is a voter, and is copying the others' data";
-        return repair.CountPending(now) + state.CountCopying() is > 0 and var count ? $"is copying {count} states" : "";
+        return repair.CountPending(now) + state.CountCopying(now) is > 0 and var count ? $"is copying {count} states" : "";
     }
 }

@@ -4,8 +4,9 @@ using MessagePack;
 namespace Gossip.Core.Survey;
 
 /// <summary>From a new host: is anything of yours not ready for the loss of a host?</summary>
+/// <param name="Members">A hash of the live members that the sender knows.</param>
 /// <param name="VoterList">The version that the sender knows.</param>
-readonly record struct ReadinessQuery(ulong Round, ulong Boot, uint VoterList) : IWireMessage<ReadinessQuery>
+readonly record struct ReadinessQuery(ulong Round, ulong Members, uint VoterList) : IWireMessage<ReadinessQuery>
 {
     const int Fields = 3;
 
@@ -15,7 +16,7 @@ readonly record struct ReadinessQuery(ulong Round, ulong Boot, uint VoterList) :
     {
         writer.WriteArrayHeader(Fields);
         writer.Write(message.Round);
-        writer.Write(message.Boot);
+        writer.Write(message.Members);
         writer.Write(message.VoterList);
     }
 
