@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
+using System.Text;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Turns;
@@ -20,6 +21,9 @@ sealed class Journal
 
     /// <summary>Deferred rows are cut into records of about this size, so that a damaged record loses few.</summary>
     const int MaxRecordBytes = 64 * 1024;
+
+    /// <summary>With one more entry and all headers, a part of a batch stays well below the longest record of 4 MiB.</summary>
+    const int MaxPartBytes = 1 << 20;
 
     readonly WireBuffer record = new();
     readonly WireBuffer deferredRecord = new();
@@ -129,10 +133,27 @@ sealed class Journal
         return Append(turn);
     }
 
+    /// <summary>A batch that is too long for one record takes several, which count only together.</summary>
     public LogPosition OwnBatch(IReadOnlyCollection<(string Key, ReadOnlyMemory<byte> Value)> batch, Turn turn)
     {
-        JournalRecord.WriteOwnBatch(record, batch);
-        return Append(turn);
+        List<List<(string, ReadOnlyMemory<byte>)>> parts = [[]];
+        var bytes = 0;
+        foreach (var entry in batch)
+        {
+            if (bytes >= MaxPartBytes)
+            {
+                parts.Add([]);
+                bytes = 0;
+            }
+            parts[^1].Add(entry);
+            bytes += Encoding.UTF8.GetByteCount(entry.Key) + entry.Value.Length;
+        }
+        for (var index = 0; index < parts.Count; index++)
+        {
+            JournalRecord.WriteOwnBatch(record, parts[index], index, parts.Count);
+            Append(turn);
+        }
+        return At;
     }
 
     bool IsDeferred(RowKind? kind) => MayDefer && kind is RowKind.Admission or RowKind.Summary;

@@ -75,14 +75,20 @@ static class JournalRecord
         writer.Flush();
     }
 
-    public static void WriteOwnBatch(WireBuffer into, IReadOnlyCollection<(string Key, ReadOnlyMemory<byte> Value)> batch)
+    /// <summary>The number of a part comes last, where earlier releases ignore it.</summary>
+    public static void WriteOwnBatch(WireBuffer into, List<(string Key, ReadOnlyMemory<byte> Value)> batch, int part, int parts)
     {
-        var writer = Open(into, JournalKind.OwnBatch, 1);
+        var writer = Open(into, JournalKind.OwnBatch, parts > 1 ? 3 : 1);
         writer.WriteMapHeader(batch.Count);
         foreach (var (key, value) in batch)
         {
             writer.Write(key);
             writer.Write(value.Span);
+        }
+        if (parts > 1)
+        {
+            writer.Write(part);
+            writer.Write(parts);
         }
         writer.Flush();
     }

@@ -17,6 +17,7 @@ sealed class Recovery(RowTable table, HybridClock clock)
     const int SnapshotFormat = 1;
     const int SnapshotFields = 10, SnapshotFieldsWithPeers = 9, SnapshotFieldsLeast = 8; // older ones end earlier
 
+    readonly List<ReadOnlySequence<byte>> batchParts = [];
     bool believesContexts;
 
     public ulong Boot { get; private set; }
@@ -151,12 +152,31 @@ sealed class Recovery(RowTable table, HybridClock clock)
             case JournalKind.Own:
                 ReadOwn(ref reader);
                 break;
+            case JournalKind.OwnBatch when fields >= 4:
+                ReadBatchPart(ref reader);
+                break;
             case JournalKind.OwnBatch:
                 for (var left = reader.ReadMapHeader(); left > 0; left--) ReadOwn(ref reader);
                 break;
             default:
                 throw Codec.Bad("record", "unknown kind"); // of a newer version
         }
+    }
+
+    /// <summary>A crash can leave the first parts of a batch without its last, and those do not count.</summary>
+    void ReadBatchPart(ref MessagePackReader reader)
+    {
+        var entries = reader.ReadRaw();
+        if (reader.ReadInt32() == 0) batchParts.Clear();
+        batchParts.Add(entries);
+        if (batchParts.Count < reader.ReadInt32()) return;
+
+        foreach (var part in batchParts)
+        {
+            var map = new MessagePackReader(part);
+            for (var left = map.ReadMapHeader(); left > 0; left--) ReadOwn(ref map);
+        }
+        batchParts.Clear();
     }
 
     void ReadOwn(ref MessagePackReader reader)

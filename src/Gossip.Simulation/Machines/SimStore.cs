@@ -91,6 +91,7 @@ internal sealed class SimStore(NodeId owner, RandomStream random, Sometimes some
 
     public void Append(ReadOnlySpan<byte> record)
     {
+        Check.That(record.Length <= StoreFormat.LongestRecord);
         if (!keeps) return;
         StoreFormat.WriteRecordHead(log.GetSpan(StoreFormat.RecordHead), record, (uint)(log.Length - synced), Salt);
         log.Advance(StoreFormat.RecordHead);

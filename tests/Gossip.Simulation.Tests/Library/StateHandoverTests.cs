@@ -1,4 +1,6 @@
+using Gossip.Core;
 using Gossip.Core.Instances;
+using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
 using Gossip.Core.State;
@@ -106,6 +108,22 @@ public sealed class StateHandoverTests
 
         foreach (var key in Keys[..2]) Delete(Up[0], key);
         Store(Up[0], extra, [1]);
+    }
+
+    [Fact]
+    public void A_copy_that_is_longer_than_a_record_of_the_log_is_stored_whole_or_not_at_all()
+    {
+        StoreAll(bytes: 250_000, entries: 20, count: 1);
+        var holder = Holders[0];
+        holder.Kill();
+        var log = holder.Store.Open();
+        var lastPart = log.Records.ToList().FindLastIndex(record => record.Length > 250_000);
+
+        Assert.Equal(20, CountValues(log));
+        Assert.Equal(0, CountValues(log with { Records = [.. log.Records.Take(lastPart)] }));
+
+        int CountValues(StoreContents contents) =>
+            new NodeMachine(holder.Config, contents).Tables.Own.Held.Values.Count(value => value.Length == 250_000);
     }
 
     [Fact]

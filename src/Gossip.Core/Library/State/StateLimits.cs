@@ -8,7 +8,7 @@ static class StateLimits
     /// <summary>By <see cref="StateEntry.Size"/>, as are the following.</summary>
     public const int BatchBytes = 512 << 10;
 
-    /// <summary>Copies are kept in memory, and a new one is written to the log as one record.</summary>
+    /// <summary>Copies are kept in memory, and a new one is written to the log in one turn.</summary>
     public const long GroupBytes = 32 << 20;
 
     /// <summary>All copies on the owner's host.</summary>
