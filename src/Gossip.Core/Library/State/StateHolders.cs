@@ -44,6 +44,11 @@ sealed class StateHolders(StateHost host)
     /// <summary>How many staying hosts should have each state.</summary>
     public int Needed { get; private set; }
 
+    /// <summary>
+    /// Whether work may still be on its way to a new owner, who must outwait the last one's lock. Work that takes longer cannot start.
+    /// </summary>
+    public bool IsFailingOver(Instant now) => now < ChangedAt + (6 * host.Config.Timings.LeaseTerm);
+
     public HolderStatus StatusOf(CopyHolder holder)
     {
         if (!peers.TryGetValue(holder.Id, out var peer)) return HolderStatus.Gone;

@@ -22,6 +22,7 @@ sealed class StateLosses(NodeConfig config, StateHolders holders, GroupRecords r
     readonly HashSet<string> accepted = [.. config.AcceptedStateLoss.Split('-', StringSplitOptions.TrimEntries)];
     (ulong Version, HashSet<string> Codes)? lost;
     (string Group, int Count, Instant At)? unconfirmed;
+    (string Group, LogPoint Floor, string Why)? missing;
     Instant minuteEnds;
     int notes;
 
@@ -37,6 +38,12 @@ sealed class StateLosses(NodeConfig config, StateHolders holders, GroupRecords r
         }
         var code = string.Join('-', record.InSync.Select(CodeOf).Union(lost.Value.Codes).Order(StringComparer.Ordinal));
         return $"restore a backup, or start the hosts with Gossip:AcceptStateLoss={code} to continue with what is left";
+    }
+
+    /// <summary>Code usually throws when its state is lost, and then no owner is left to report that.</summary>
+    public void OnMissing(string group, string why)
+    {
+        if (records.Copy(group) is { } record) missing = (group, record.Floor, why);
     }
 
     public void OnAccepted(string group, bool isConfirmed, Turn turn)
@@ -58,6 +65,8 @@ sealed class StateLosses(NodeConfig config, StateHolders holders, GroupRecords r
 
     public void CheckHealth(List<HealthProblem> problems, Instant now)
     {
+        if (missing is { } last && records.Copy(last.Group)?.Floor == last.Floor)
+            problems.Add(new HealthProblem(StateHealth.Lost, $"the state of {last.Group} is missing: {last.Why}"));
         if (unconfirmed is var (group, count, at) && now < at + ReportFor)
             problems.Add(new HealthProblem(Accepted, $"{StateHealth.Describe(group, count)} has lost acknowledged writes, and continues "
                 + "because AcceptLoss is on. Turn it off, and restore a backup if you need them"));

@@ -42,11 +42,13 @@ sealed class StateRepair(StateHost host, MissingCopies copies, SlotTable slots, 
     /// <summary>A voter's handover has a deadline, and each write in between is one more for the next voters to copy.</summary>
     bool IsPaused => voters.List is not { } list || list.Ids.Any(HandsOver);
 
-    /// <summary>The states that this host has yet to repair.</summary>
+    /// <summary>The states that this host has yet to repair, or that new runs are about to.</summary>
     public int CountPending(Instant now)
     {
         copies.Refresh(now);
-        return OwnRegisters.Sum(register => copies.Shortages[register].Groups.Count(IsRepairable));
+        var waitsForOwners = host.Holders.IsFailingOver(now);
+        return OwnRegisters.SelectMany(register => copies.Shortages[register].Groups)
+            .Count(group => waitsForOwners ? !IsStuck(group) : IsRepairable(group));
     }
 
     public void OnSynced(Turn turn) => isSynced = true;
@@ -130,8 +132,9 @@ sealed class StateRepair(StateHost host, MissingCopies copies, SlotTable slots, 
     /// <summary>A stopping host of an older release sends nothing, and waits for the repair instead.</summary>
     bool HandsOver(NodeId node) => host.Members.Find(node) is { IsLive: true, Capacity.IsStopping: true, Level: >= Protocol.StateHandover };
 
-    bool IsRepairable(string group) => stuck.GetValueOrDefault(group).Version != host.Holders.Version
-        && !slots.Instances.HostsOf(group[LockNames.Instance.Length..], host.Members).Any();
+    bool IsStuck(string group) => stuck.GetValueOrDefault(group).Version == host.Holders.Version;
+
+    bool IsRepairable(string group) => !IsStuck(group) && !slots.Instances.HostsOf(group[LockNames.Instance.Length..], host.Members).Any();
 
     void OnStuck(StateOwner owner)
     {

@@ -44,9 +44,7 @@ sealed class StateRouter(StateHost host, LockClient locks, OwnBids bids, Catalog
     public int CountCopying(Instant now)
     {
         var groups = InUse.Where(owner => owner.IsCopying).Select(owner => owner.Group);
-
-        // A dead owner's lock must expire first. Work that cannot start at all must not be waited for.
-        if (now < host.Holders.ChangedAt + (2 * host.Config.Timings.LeaseTerm) && !bids.All.IsEmpty)
+        if (host.Holders.IsFailingOver(now) && !bids.All.IsEmpty)
             groups = groups.Union(
                 from copies in host.Server.ByRegister.Values
                 where copies is [var first, ..] && bids.All.ContainsKey(OwnBids.GroupOf(first.Group))
@@ -73,6 +71,7 @@ sealed class StateRouter(StateHost host, LockClient locks, OwnBids bids, Catalog
         if (owners.TryGetValue(group, out var held) && (held.Ticket == ticket || ticket.Status == LockStatus.Held))
         {
             owners.Remove(group);
+            if (held.Owner.IsMissing) host.Losses.OnMissing(group, held.Owner.Why);
             held.Owner.Close(turn);
             if (host.Server.Find(group) is { } copy)
                 host.Server.Collect(copy, host.Records.CopiesIn(GroupRecords.RegisterOf(group))[group], turn);

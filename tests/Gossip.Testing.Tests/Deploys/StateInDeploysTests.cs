@@ -3,12 +3,12 @@ using Gossip.Matrix;
 
 namespace Gossip.Testing.Tests.Deploys;
 
-public sealed class SleepingStateTests
+public sealed class StateInDeploysTests
 {
     const string Sleepers = "sleepers";
 
     [Fact]
-    public async Task It_outlives_all_its_hosts_and_the_last_ones_say_what_is_lost()
+    public async Task Sleeping_state_outlives_all_its_hosts_and_the_last_ones_say_what_is_lost()
     {
         await using var hosts = await FillAsync();
         await hosts.Run.RunAsync(RoutineEvent.AllReplacedTogether);
@@ -41,7 +41,39 @@ public sealed class SleepingStateTests
         Assert.NotNull(await hosts.Cluster.RunAsync(hosts.Cluster.Hosts[2].Get<IGossipLocks>().AcquireAsync("after")));
     }
 
+    [Theory]
+    [InlineData("exclusive-instances")]
+    [InlineData("exclusive-shards")]
+    public async Task Readiness_waits_for_the_state_of_a_crashed_owner(string row)
+    {
+        await using var hosts = new VirtualHosts(VirtualHosts.Small, row);
+        await hosts.Run.FillAsync();
+        for (var host = 0; host < 3; host++)
+        {
+            await hosts.KillAsync(host);
+            await hosts.StartAsync(host, TimeSpan.Zero);
+            while (await hosts.CallAsync(host, "gossip-ready") != "") await hosts.WaitAsync(TimeSpan.FromMilliseconds(250));
+        }
+
+        await hosts.Run.VerifyAsync();
+    }
+
     [Fact]
+    [SystemTest]
+    public async Task Health_names_the_loss_while_the_code_keeps_throwing_on_it()
+    {
+        await using var hosts = new VirtualHosts(VirtualHosts.Small, "exclusive-instances");
+        await hosts.Run.FillAsync();
+        await hosts.Run.AddAsync(2);
+        for (var host = 0; host < 3; host++) await hosts.KillAsync(host);
+        for (var host = 0; host < 3; host++) await hosts.StartAsync(host, TimeSpan.Zero);
+        await hosts.WaitAsync(TimeSpan.FromSeconds(60));
+
+        Assert.Matches("StateLost: .*AcceptStateLoss=", await hosts.CallAsync(4, "gossip"));
+    }
+
+    [Fact]
+    [SystemTest]
     public async Task A_code_accepts_one_loss_and_no_later_one()
     {
         await using var hosts = await FillAsync();
@@ -70,6 +102,7 @@ public sealed class SleepingStateTests
     }
 
     [Fact]
+    [SystemTest]
     public async Task A_loss_under_the_old_option_shows_in_health()
     {
         await using var hosts = new VirtualHosts(VirtualHosts.Small, Sleepers) { Configure = gossip => gossip.AcceptLoss = true };
