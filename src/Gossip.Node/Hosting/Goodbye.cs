@@ -15,7 +15,8 @@ namespace Gossip.Node;
 
 /// <summary>
 /// How a node goes: first its host app's code ends and its vote moves, while the node is still a member, so that nobody starts a copy
-/// before the one here has ended; then it leaves, or says that it is away. Only the vote may exceed <see cref="GossipOptions.LeaveWithin"/>.
+/// before the one here has ended; then it leaves, or says that it is away.
+/// Only the vote may exceed <see cref="GossipOptions.LeaveWithin"/>.
 /// </summary>
 /// <param name="inProcess">Null for a node without code of its host app.</param>
 sealed class Goodbye(NodeLoop loop, GossipOptions options, InProcessRuntime? inProcess, HostApp app)

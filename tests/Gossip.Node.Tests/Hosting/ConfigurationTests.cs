@@ -113,7 +113,7 @@ public sealed class ConfigurationTests
     }
 
     [Theory]
-    [InlineData("Gossip:Prot", "7373", "Gossip:Prot: unknown option; the options are Advertise, ")]
+    [InlineData("Gossip:Prot", "7373", "Gossip:Prot: unknown option; the options are AcceptStateLoss, Advertise, ")]
     [InlineData("Gossip:Port", "many", "Gossip:Port: 'many' is not a whole number")]
     [InlineData("Gossip:Port", "99999999999", "Port: 2147483647 is not a port")]
     [InlineData("Gossip:Keyring", "secret", "Gossip:Keyring: keyring: key 1 is not 32 bytes in base64")]

@@ -1,7 +1,6 @@
 using Gossip.Core.Locks;
 using Gossip.Core.Membership;
 using Gossip.Core.Ports;
-using Gossip.Core.Primitives;
 using Gossip.Core.State;
 using Gossip.Core.Tables;
 using Gossip.Core.Tables.Instances;
