@@ -8,7 +8,7 @@ static class DeployBench
 {
     const int BytesPerKey = 100, AwakeInstances = 6;
 
-    static readonly TimeSpan Timeout = TimeSpan.FromMinutes(10);
+    static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
 
     /// <summary>Three new hosts start, and the three old ones get SIGTERM together.</summary>
     public static async Task<Row[]> HandoverAsync(BenchRun run)
