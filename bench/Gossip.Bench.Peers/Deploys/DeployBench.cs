@@ -25,7 +25,7 @@ static class DeployBench
         ];
     }
 
-    /// <summary>One cluster goes through all columns, first with disks and then without, because filling it takes longest.</summary>
+    /// <summary>One cluster goes through all columns, first without disks and then with, because filling it takes longest.</summary>
     public static async Task<Row[]> MatrixAsync(BenchRun run)
     {
         var sizes = new MatrixSizes(
@@ -34,14 +34,13 @@ static class DeployBench
 
         // A backup reads one state after another, which at these sizes would take longer than all the rest.
         var (hosts, matrix) = Create(run, sizes, Array.FindAll(MatrixRows.Of(sizes), row => row.Name != "backup"));
-        hosts.HaveDisks = true;
         await TimeAsync("filled", matrix.FillAsync);
 
         List<Row> results = [];
-        await RunColumnsAsync("with disks");
-        hosts.HaveDisks = false;
-        await matrix.RunAsync(RoutineEvent.AllReplacedTogether);
         await RunColumnsAsync("without disks");
+        hosts.HaveDisks = true;
+        await matrix.RunAsync(RoutineEvent.AllReplacedTogether);
+        await RunColumnsAsync("with disks");
         return [.. results];
 
         async Task RunColumnsAsync(string how)
