@@ -42,7 +42,7 @@ public sealed class ChaosHistoryTests
     }
 
     [Theory]
-    [InlineData("Lock b singleton 2 8000, Resumed a - 100 16000, Lock a singleton 1 17500", true, "15.900 s, and used its token for 1.500")]
+    [InlineData("Lock b singleton 2 8000, Resumed a - 100 16000, Lock a singleton 1 16500", true, "15.900 s, and used its token for 0.500")]
     [InlineData("Lock b singleton 2 8000, Resumed a - 100 16000, Lock a singleton 1 24000", false, "used its token for 8.000 s")]
     [InlineData("Lock b singleton 2 1000, Resumed a - 100 3000, Lock a singleton 1 3010", false, "only 0.900 s into a pause")]
     [InlineData("Lock b singleton 1 8000, Resumed a - 100 16000, Lock a singleton 1 16010", false, "granted twice")]
@@ -58,6 +58,15 @@ public sealed class ChaosHistoryTests
         Assert.Contains(cause, overlap.What, StringComparison.Ordinal);
         Assert.Equal(isPausedHolder, overlap.IsPausedHolder);
         Assert.Equal(isPausedHolder, report.Held);
+    }
+
+    [Fact]
+    public void A_paused_holder_that_goes_on_for_over_a_second_fails_the_run()
+    {
+        var report = Report("Lock a singleton 1 0, Lock b singleton 2 8000, Resumed a - 100 16000, Lock a singleton 1 17500");
+
+        Assert.True(Assert.Single(report.Library.SelectMany(feature => feature.Overlaps)).IsPausedHolder);
+        Assert.False(report.Held);
     }
 
     [Fact]

@@ -100,7 +100,7 @@ sealed class ChaosHistory
             }
             if (kind != ChaosEventKind.Shard) overlaps.AddRange(timeline.Overlaps($"{NameOf(kind)} {key}", all));
         }
-        List<string> broken = [.. overlaps.Where(overlap => !overlap.IsPausedHolder).Select(overlap => overlap.What)];
+        List<string> broken = [.. overlaps.Where(overlap => overlap.IsViolation).Select(overlap => overlap.What)];
         return Summary($"{NameOf(kind)}s", gaps, 0, doubled + overlaps.Count, broken) with { Overlaps = overlaps };
     }
 

@@ -18,9 +18,10 @@ sealed record ChaosFeature(string Name, int Runs, int Lost, int Doubled, int Lat
 }
 
 /// <summary>Two holders of one lock or exclusive shard.</summary>
-/// <param name="IsPausedHolder">The lease expired during a pause, and the late holder had the older token. Otherwise a violation.</param>
+/// <param name="IsPausedHolder">The lease expired during a pause, and the late holder had the older token.</param>
+/// <param name="IsViolation">The lock was broken, or a paused holder went on for over a second after it had resumed.</param>
 /// <param name="Events">Faults, log entries and uses of the tokens, in seconds since the newer token's first use.</param>
-sealed record ChaosOverlap(string What, bool IsPausedHolder, IReadOnlyList<string> Events);
+sealed record ChaosOverlap(string What, bool IsPausedHolder, bool IsViolation, IReadOnlyList<string> Events);
 
 /// <summary>What really ran, counted on the machine whatever the nodes believed.</summary>
 /// <param name="SecondsTooFew">Time with fewer copies than wanted.</param>

@@ -61,7 +61,8 @@ sealed class ChaosTimeline
             .Where(entry => !isPausedHolder || entry.Host is null || entry.Host == old.Host)
             .Concat(uses).OrderBy(entry => entry.At)
             .Select(entry => $"{Seconds(entry.At - next.From)} {entry.Host ?? "fault"}: {entry.Text}");
-        return new ChaosOverlap($"{what}: {cause}", isPausedHolder, [.. events]);
+        var hasStoppedInTime = pauses.Exists(one => one.Host == old.Host && one.From <= next.From && old.Until < one.Until + ResumeDelay);
+        return new ChaosOverlap($"{what}: {cause}", isPausedHolder, IsViolation: !isPausedHolder || !hasStoppedInTime, [.. events]);
     }
 
     (bool IsPausedHolder, string Cause) Judge(ChaosHold old, ChaosHold next)

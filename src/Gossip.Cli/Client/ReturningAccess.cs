@@ -51,7 +51,11 @@ static class ReturningAccess
         var parts = target.Split('/', 2);
         return rule.Groups.All(group => rule.Names.DefaultIfEmpty("").All(name => present.Any(one => one.Allows(new AccessRequest
         {
-            Verb = verb, Group = group, Resource = parts[0], Subresource = parts.ElementAtOrDefault(1), Name = name,
+            Verb = verb,
+            Group = group,
+            Resource = parts[0],
+            Subresource = parts.ElementAtOrDefault(1),
+            Name = name,
         }))));
     }
 
