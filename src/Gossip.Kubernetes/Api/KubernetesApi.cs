@@ -70,7 +70,9 @@ sealed class KubernetesApi
             PodSecurity = podSecurity,
             Credentials = (security ?? keys) is { } known ? () => known.Now : null,
         };
-        (authorizer, admission, aggregator) = (cluster.Authorizer, cluster.Admission, new Aggregator(cluster));
+        authorizer = cluster.Authorizer;
+        admission = cluster.Admission;
+        aggregator = new Aggregator(cluster);
         var identities = security is null ? null : new Identities(security, cluster);
         door = new Door(new RequestGuard(told), identities, authorizer, Connections, audit)
         {
