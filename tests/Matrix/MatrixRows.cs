@@ -5,8 +5,10 @@ namespace Gossip.Matrix;
 /// <summary>Every kind of work and data of a host app.</summary>
 static class MatrixRows
 {
+    public const int SleeperBytes = 100;
+
     const string Cron = "*/5 * * * * *";
-    const int ValueBytes = 250_000, SleeperBytes = 100, MaxWakes = 500;
+    const int ValueBytes = 250_000, MaxWakes = 500;
 
     public static MatrixRow[] Of(MatrixSizes sizes) => [.. Running(sizes), .. Instances(sizes), .. Jobs(sizes), .. Calls()];
 

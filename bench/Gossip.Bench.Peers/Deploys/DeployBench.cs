@@ -6,7 +6,7 @@ namespace Gossip.Bench.Peers.Deploys;
 /// <summary>The matrix of work and routine events with real processes, and the time that a handover takes.</summary>
 static class DeployBench
 {
-    const int BytesPerKey = 100, AwakeInstances = 6;
+    const int AwakeInstances = 6;
 
     static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
 
@@ -14,7 +14,7 @@ static class DeployBench
     public static async Task<Row[]> HandoverAsync(BenchRun run)
     {
         var keys = run.Options.Sleepers;
-        var sizes = new MatrixSizes(keys, Jobs: 0, Shards: 0, ShardBytes: 0, SingletonBytes: keys * BytesPerKey, Interval: 5);
+        var sizes = new MatrixSizes(keys, Jobs: 0, Shards: 0, ShardBytes: 0, SingletonBytes: keys * MatrixRows.SleeperBytes, Interval: 5);
         var singleton = await ReplaceAllAsync(run, sizes, "singleton");
         var sleepers = await ReplaceAllAsync(run, sizes, "sleepers");
         const string Peer = "The same bytes in one singleton";

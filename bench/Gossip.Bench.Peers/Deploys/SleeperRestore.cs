@@ -8,7 +8,7 @@ namespace Gossip.Bench.Peers.Deploys;
 /// <summary>Fills a cluster with sleeping instances from backups, which is many times faster than running each once.</summary>
 static class SleeperRestore
 {
-    const int Registers = 1024, BytesPerKey = 100;
+    const int Registers = 1024;
 
     public static Task FillAsync(RowContext row, int count)
     {
@@ -23,7 +23,7 @@ static class SleeperRestore
         using var backup = new MemoryStream(Encoding.UTF8.GetBytes($$"""
             {"type":"gossip-backup","format":1}
             {"type":"state","group":"instance/{{HashOf(row, key)}}","entries":1}
-            {"type":"entry","key":"count","value":"{{Encode("1".PadRight(BytesPerKey))}}"}
+            {"type":"entry","key":"count","value":"{{Encode("1".PadRight(MatrixRows.SleeperBytes))}}"}
             {"type":"instance","name":"{{row.Name}}","key":"{{key}}","argument":"{{Encode(Guid.Empty)}}"}
             {"type":"end","lines":4}
             """));
