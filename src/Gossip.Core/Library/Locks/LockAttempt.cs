@@ -45,7 +45,7 @@ sealed class LockLine(ulong hash, Instant since)
     /// <summary>When the next request is sent.</summary>
     public Instant Due { get; set; }
 
-    /// <summary>When its earliest timer fires; null without one.</summary>
+    /// <summary>When <see cref="LockTimers"/> serves it next.</summary>
     public Instant? Armed { get; set; }
 
     public int Failures { get; set; }

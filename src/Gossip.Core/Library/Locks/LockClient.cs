@@ -31,6 +31,7 @@ sealed class LockClient(
     readonly Dictionary<ulong, LockLine> lines = []; // looked up, or sorted
     readonly Dictionary<ulong, LockAttempt> attempts = claims.Attempts;
     readonly List<LockLine> awaitingEpoch = [];
+    readonly LockTimers timers = new();
     long highestToken;
     Instant nextWarning;
 
@@ -81,12 +82,12 @@ sealed class LockClient(
         if (line is not null) Advance(line, turn);
     }
 
-    public void OnTimer(NodeTimer timer, Turn turn)
+    public void OnTimer(NodeTimer timer, Turn turn) => timers.OnTimer(timer, (hash, later) =>
     {
-        if (!lines.TryGetValue(timer.Subject, out var line) || line.Armed?.Ticks != (long)timer.Epoch) return;
-        line.Armed = null;
-        Advance(line, turn);
-    }
+        if (!lines.TryGetValue(hash, out var line)) return;
+        timers.Cancel(line);
+        Advance(line, later);
+    }, turn);
 
     public void OnMessage(in Message message, Turn turn)
     {
@@ -151,14 +152,13 @@ sealed class LockClient(
         if (line.Attempt is { Grants.Shared: not null } shared && StateOf(shared, now) == LeaseState.Held) return;
         if (now >= line.Due) Request(line, turn);
         var next = line.Attempt is { Holder: not null } held && held.HeldFrom + LostAfter < line.Due ? held.HeldFrom + LostAfter : line.Due;
-        if (line.Armed <= next) return;
-        line.Armed = next;
-        turn.Wake(new NodeTimer(NodeTimerKind.LockDue, line.Hash, (ulong)next.Ticks), next - now);
+        timers.Set(line, next, turn);
     }
 
     void Remove(LockLine line, Turn turn)
     {
         lines.Remove(line.Hash);
+        timers.Cancel(line);
         peers.WakeOthers(line, turn);
     }
 
