@@ -13,8 +13,10 @@ sealed class StateCopy(string group, OwnRecords records, Action<long> onGrowth)
     public const string Prefix = "state/";
 
     readonly Dictionary<string, ReadOnlyMemory<byte>> values = new(StringComparer.Ordinal);
-    readonly SortedSet<string> keys = new(StringComparer.Ordinal);
-    readonly List<(string Key, ReadOnlyMemory<byte> Value)> unsaved = [];
+
+    // Most copies are never listed and rarely change, and a host can have 100,000 of them.
+    SortedSet<string>? sortedKeys;
+    List<(string Key, ReadOnlyMemory<byte> Value)>? unsaved;
     LogPoint saved;
     long frozenEpoch = -1;
     (long Epoch, ulong[] Starts) sources = (0, []);
@@ -36,6 +38,8 @@ sealed class StateCopy(string group, OwnRecords records, Action<long> onGrowth)
     public long Sealed { get; private set; }
 
     public long Bytes { get; private set; }
+
+    SortedSet<string> SortedKeys => sortedKeys ??= new SortedSet<string>(values.Keys, StringComparer.Ordinal);
 
     /// <summary>The group that one of the node's records belongs to, or null.</summary>
     public static string? GroupOf(string recordKey) =>
@@ -70,14 +74,15 @@ sealed class StateCopy(string group, OwnRecords records, Action<long> onGrowth)
     public StateEntry? Find(string key) => values.TryGetValue(key, out var value) ? new StateEntry(key, value) : null;
 
     /// <summary>In order, from this key on.</summary>
-    public IEnumerable<StateEntry> From(string first) => keys.Max is { } last && string.CompareOrdinal(first, last) <= 0
-        ? keys.GetViewBetween(first, last).Select(key => new StateEntry(key, values[key]))
+    public IEnumerable<StateEntry> From(string first) => SortedKeys.Max is { } last && string.CompareOrdinal(first, last) <= 0
+        ? SortedKeys.GetViewBetween(first, last).Select(key => new StateEntry(key, values[key]))
         : [];
 
     public StateEntry[] Snapshot()
     {
-        var entries = new StateEntry[keys.Count];
+        var entries = new StateEntry[values.Count];
         var next = 0;
+        IEnumerable<string> keys = values.Count > 1 ? SortedKeys : values.Keys;
         foreach (var key in keys) entries[next++] = new StateEntry(key, values[key]);
         return entries;
     }
@@ -96,8 +101,8 @@ sealed class StateCopy(string group, OwnRecords records, Action<long> onGrowth)
     public void Replace(IReadOnlyCollection<StateEntry> entries, LogPoint point)
     {
         if (point < Point) sources = (0, []);
-        if (keys.Count > 0)
-            foreach (var key in keys.Except(entries.Select(entry => entry.Key)).ToArray()) Change(new StateEntry(key, default));
+        if (values.Count > 0)
+            foreach (var key in values.Keys.Except(entries.Select(entry => entry.Key)).ToArray()) Change(new StateEntry(key, default));
         foreach (var entry in entries)
             if (Find(entry.Key)?.Value.Span.SequenceEqual(entry.Value.Span) != true) Change(entry);
         Point = point;
@@ -113,21 +118,21 @@ sealed class StateCopy(string group, OwnRecords records, Action<long> onGrowth)
     /// <summary>The caller writes the batch in this turn.</summary>
     public void SaveTo(List<(string Key, ReadOnlyMemory<byte> Value)> batch)
     {
-        if (unsaved.Count == 0 && saved == Point) return;
+        if (unsaved is null && saved == Point) return;
         var buffer = Codec.Scratch();
         var writer = new MessagePackWriter(buffer);
         Point.Write(ref writer);
         writer.Flush();
-        batch.AddRange(unsaved);
+        batch.AddRange(unsaved ?? []);
         batch.Add((Prefix + group, Point == default ? default : buffer.Written.ToArray()));
-        unsaved.Clear();
-        unsaved.TrimExcess();
+        unsaved = null;
         saved = Point;
     }
 
     void Change(StateEntry change)
     {
         Set(change);
+        unsaved ??= [];
         unsaved.Add(($"{Prefix}{group}:{change.Key}", change.Value));
     }
 
@@ -140,10 +145,10 @@ sealed class StateCopy(string group, OwnRecords records, Action<long> onGrowth)
         if (change.Value.IsEmpty)
         {
             values.Remove(change.Key);
-            keys.Remove(change.Key);
+            sortedKeys?.Remove(change.Key);
             return;
         }
         values[change.Key] = change.Value;
-        if (before is null) keys.Add(change.Key);
+        if (before is null) sortedKeys?.Add(change.Key);
     }
 }

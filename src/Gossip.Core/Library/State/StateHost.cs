@@ -18,15 +18,8 @@ sealed class StateHost(
 
     const ulong Soon = 0, Tick = 1;
 
-    sealed record Open(NodeId Peer, StateRequest Request, Action<StateResponse, Turn> Then)
-    {
-        /// <summary>Sent in place of the request.</summary>
-        public StateBundle? Bundle { get; init; }
-
-        public Instant ResendAt { get; set; }
-    }
-
-    readonly SortedDictionary<ulong, Open> open = [];
+    readonly SortedDictionary<ulong, OpenRequest> open = [];
+    readonly SortedDictionary<NodeId, PeerRequests> peers = [];
     readonly MessageBatch<StateRequest> requests = new(members, outbox);
     readonly RandomStream random = new RandomStream(outbox.StartId).For("state");
     ulong numbers = outbox.StartId >> 1;
@@ -53,18 +46,21 @@ sealed class StateHost(
     /// <summary>Repeats the request until it has a response, or is cancelled.</summary>
     public ulong Request(NodeId peer, in StateRequest request, Turn turn, Action<StateResponse, Turn> then)
     {
-        Send(open[++numbers] = new Open(peer, request with { Number = numbers }, then), turn);
-        return numbers;
+        var number = ++numbers;
+        Add(number, new OpenRequest(peer, request with { Number = number }, then, turn.Monotonic), turn);
+        return number;
     }
 
     /// <inheritdoc cref="Request"/>
     public ulong SendBundle(NodeId peer, StatePage[] pages, Turn turn, Action<StateResponse, Turn> then)
     {
         var number = ++numbers;
-        open[number] = new Open(peer, pages[0].Install, then) { Bundle = new StateBundle(number, pages) };
-        Send(open[number], turn);
+        Add(number, new OpenRequest(peer, pages[0].Install, then, turn.Monotonic) { Bundle = new StateBundle(number, pages) }, turn);
         return number;
     }
+
+    /// <summary>Since when the peer has owed the response to an open request. Its time in line does not count.</summary>
+    public Instant WaitsSince(ulong number) => peers[open[number].Peer].WaitsSince(open[number].FirstSend);
 
     /// <summary>Sends this turn's requests and responses.</summary>
     public void SendMessages(Turn turn)
@@ -74,12 +70,17 @@ sealed class StateHost(
         if (open.Count > 0) TickLater(turn);
     }
 
-    public void Cancel(ulong number) => open.Remove(number);
+    public void Cancel(ulong number)
+    {
+        if (open.Remove(number, out var request)) peers[request.Peer].Close(request);
+    }
 
     public void OnResponse(NodeId sender, in StateResponse response, Turn turn)
     {
         if (open.GetValueOrDefault(response.Number) is not { } request || request.Peer != sender) return;
-        open.Remove(response.Number);
+        Cancel(response.Number);
+        peers[sender].OnResponse(request, response, turn.Monotonic);
+        peers[sender].Flush(turn);
         request.Then(response, turn);
     }
 
@@ -102,16 +103,32 @@ sealed class StateHost(
         if (timer.Subject == Soon) return isFlushPending = false;
         isTickPending = false;
         foreach (var request in open.Values)
-            if (turn.Monotonic >= request.ResendAt) Send(request, turn);
+            if (IsOverdue(request, turn.Monotonic)) peers[request.Peer].Send(request, turn);
+        foreach (var (id, peer) in peers.ToArray())
+            if (peer.Count == 0) peers.Remove(id);
+            else peer.Flush(turn);
         return true;
     }
 
-    void Send(Open request, Turn turn)
+    void Add(ulong number, OpenRequest request, Turn turn)
     {
+        open[number] = request;
+        if (!peers.TryGetValue(request.Peer, out var peer)) peers[request.Peer] = peer = new PeerRequests(Send);
+        peer.Add(request, turn);
+    }
+
+    bool IsOverdue(OpenRequest request, Instant now)
+    {
+        if (request.LastSend is not { } sent) return false;
+
         // Streams lose messages only when they break. A page may need seconds on a slow link.
-        var transfer = request.Request.Step is StateStep.Read or StateStep.Install ? 4 : 1;
-        request.ResendAt = turn.Monotonic + Timeouts.For(3 * members.RoundTrip(request.Peer), TimeSpan.FromSeconds(transfer));
+        var transfer = TimeSpan.FromSeconds(request.Message.Step is StateStep.Read or StateStep.Install ? 4 : 1);
+        return now >= peers[request.Peer].WaitsSince(sent) + Timeouts.For(3 * members.RoundTrip(request.Peer), transfer);
+    }
+
+    void Send(OpenRequest request, Turn turn)
+    {
         if (request.Bundle is { } bundle) members.SendInOrder(outbox, request.Peer, bundle, turn);
-        else requests.Add(request.Peer, request.Request, turn);
+        else requests.Add(request.Peer, request.Message, turn);
     }
 }

@@ -13,6 +13,7 @@ sealed class StateLink(string group, long epoch, Member peer, LogPoint from, Sta
     StateEntry[]? snapshot;
     int offset;
     ulong? request, start;
+    Instant? unansweredSince;
 
     public Member Peer => peer;
 
@@ -33,7 +34,7 @@ sealed class StateLink(string group, long epoch, Member peer, LogPoint from, Sta
 
     public bool IsInstalling => snapshot is not null;
 
-    public Instant? WaitsSince { get; private set; }
+    public Instant? WaitsSince => request is { } number ? host.WaitsSince(number) : unansweredSince;
 
     public void Append(StateEntry[] changes, LogPoint to, long call)
     {
@@ -63,6 +64,7 @@ sealed class StateLink(string group, long epoch, Member peer, LogPoint from, Sta
 
     public void Close()
     {
+        unansweredSince = WaitsSince;
         if (request is { } number) host.Cancel(number);
         (IsBroken, request, snapshot) = (true, null, null);
         unsent.Clear();
@@ -70,10 +72,9 @@ sealed class StateLink(string group, long epoch, Member peer, LogPoint from, Sta
 
     void Send(StateRequest message, long covers, Turn turn)
     {
-        WaitsSince = turn.Monotonic;
         request = host.Request(peer.Id, message, turn, (response, later) =>
         {
-            (request, WaitsSince) = (null, null);
+            request = null;
             OnResponse(message, covers, response);
             wake(later);
         });

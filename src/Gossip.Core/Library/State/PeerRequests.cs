@@ -1,0 +1,95 @@
+using Gossip.Core.Primitives;
+using Gossip.Core.Turns;
+
+namespace Gossip.Core.State;
+
+/// <summary>A request that has no response yet.</summary>
+sealed class OpenRequest(NodeId peer, StateRequest message, Action<StateResponse, Turn> then, Instant since)
+{
+    public NodeId Peer => peer;
+    public StateRequest Message => message;
+    public Action<StateResponse, Turn> Then => then;
+
+    /// <summary>Sent in place of the message.</summary>
+    public StateBundle? Bundle { get; init; }
+
+    /// <summary>Its place in the stream to the peer, and the time. It is last in line until it is sent.</summary>
+    public (long Place, Instant At) FirstSend { get; set; } = (long.MaxValue, since);
+
+    public (long Place, Instant At)? LastSend { get; set; }
+
+    /// <summary>What it takes of the window.</summary>
+    public int Bytes { get; set; }
+
+    public bool IsClosed { get; set; }
+}
+
+/// <summary>
+/// Flow control for the requests to one peer. When thousands of states move at once, a request can wait in line for seconds. That must
+/// neither overflow the stream nor look like a loss, because repeats and replaced copies would make the line longer.
+/// </summary>
+sealed class PeerRequests(Action<OpenRequest, Turn> send)
+{
+    const int WindowBytes = 4 << 20;
+
+    /// <summary>Requests up to this size pass the line, so that a small write does not wait for a whole move.</summary>
+    const int SmallBytes = 2 << 10;
+
+    readonly Queue<OpenRequest> unsent = [];
+    (long Place, Instant At) lastResponse;
+    long sends;
+    int bytesInFlight;
+
+    /// <summary>A page's size is not known before it is read, so recent ones stand in for it.</summary>
+    int pageBytes = 64 << 10;
+
+    public int Count { get; private set; }
+
+    public void Add(OpenRequest request, Turn turn)
+    {
+        Count++;
+        if (SizeOf(request) <= SmallBytes || request.Bundle is not null) Send(request, turn); // Bundles go one at a time.
+        else unsent.Enqueue(request);
+        Flush(turn);
+    }
+
+    public void Close(OpenRequest request)
+    {
+        Count--;
+        request.IsClosed = true;
+        bytesInFlight -= request.Bytes;
+    }
+
+    public void OnResponse(OpenRequest request, in StateResponse response, Instant now)
+    {
+        lastResponse = (Math.Max(lastResponse.Place, request.FirstSend.Place), now);
+        if (request.Message.Step == StateStep.Read)
+            pageBytes = Math.Max(pageBytes / 8 * 7, response.Entries.Sum(entry => entry.Size) + (2 * SmallBytes));
+    }
+
+    /// <summary>Responses come in order, so the wait for one begins with the response before it.</summary>
+    public Instant WaitsSince((long Place, Instant At) sent) =>
+        lastResponse.Place < sent.Place && lastResponse.At > sent.At ? lastResponse.At : sent.At;
+
+    public void Flush(Turn turn)
+    {
+        while (bytesInFlight < WindowBytes && unsent.TryDequeue(out var next))
+        {
+            if (next.IsClosed) continue;
+            next.Bytes = SizeOf(next);
+            bytesInFlight += next.Bytes;
+            Send(next, turn);
+        }
+    }
+
+    public void Send(OpenRequest request, Turn turn)
+    {
+        var sent = (++sends, turn.Monotonic);
+        if (request.LastSend is null) request.FirstSend = sent;
+        request.LastSend = sent;
+        send(request, turn);
+    }
+
+    int SizeOf(OpenRequest request) =>
+        request.Message.Step == StateStep.Read ? pageBytes : request.Message.Entries.Sum(entry => entry.Size);
+}
