@@ -8,28 +8,28 @@ namespace Gossip.Core.Replication;
 /// nothing on another node, and change too often to be gossiped.
 /// </summary>
 /// <param name="held">What the store gave back.</param>
-sealed class OwnRecords(Journal journal, SortedDictionary<string, ReadOnlyMemory<byte>> held)
+sealed class OwnRecords(Journal journal, Dictionary<string, ReadOnlyMemory<byte>> held)
 {
     readonly Queue<(LogPosition At, Action<Turn>? Then)> waiting = [];
 
     /// <summary>As last written, durable or not: a snapshot has it whole.</summary>
     public IReadOnlyDictionary<string, ReadOnlyMemory<byte>> Held => held;
 
+    /// <summary>About what they take in a snapshot.</summary>
+    public long Bytes { get; private set; } = held.Sum(record => SizeOf(record.Key, record.Value));
+
     /// <summary>Overwrites what is kept under the key; an empty value takes it out.</summary>
     /// <param name="then">Runs once that is durable, and everything that was kept before it.</param>
     public void Keep(string key, ReadOnlyMemory<byte> value, Turn turn, Action<Turn>? then = null)
     {
-        if (value.IsEmpty) held.Remove(key);
-        else held[key] = value;
+        Set(key, value);
         waiting.Enqueue((journal.Own(key, value, turn), then));
     }
 
     /// <summary>As <see cref="Keep"/> for each, in order. After a crash, all of them are there or none.</summary>
     public void KeepAll(IReadOnlyCollection<(string Key, ReadOnlyMemory<byte> Value)> batch, Turn turn)
     {
-        foreach (var (key, value) in batch)
-            if (value.IsEmpty) held.Remove(key);
-            else held[key] = value;
+        foreach (var (key, value) in batch) Set(key, value);
         waiting.Enqueue((journal.OwnBatch(batch, turn), null));
     }
 
@@ -59,4 +59,13 @@ sealed class OwnRecords(Journal journal, SortedDictionary<string, ReadOnlyMemory
             write.Then?.Invoke(turn);
         }
     }
+
+    void Set(string key, ReadOnlyMemory<byte> value)
+    {
+        Bytes += SizeOf(key, value) - SizeOf(key, held.GetValueOrDefault(key));
+        if (value.IsEmpty) held.Remove(key);
+        else held[key] = value;
+    }
+
+    static long SizeOf(string key, ReadOnlyMemory<byte> value) => value.IsEmpty ? 0 : key.Length + value.Length;
 }

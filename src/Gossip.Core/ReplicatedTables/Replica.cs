@@ -39,7 +39,7 @@ sealed class Replica
         Quarantined = recovery.Quarantined;
         MetOthers = recovery.MetOthers || recovery.Peers.Count > 0;
         Peers = recovery.Peers;
-        Own = new OwnRecords(Journal, recovery.Own);
+        Own = new OwnRecords(Journal, new(recovery.Own, StringComparer.Ordinal));
         damage = [.. contents.Damage];
         if (Quarantined > 0)
             damage.Add(Quarantined.ToString(CultureInfo.InvariantCulture)

@@ -9,6 +9,7 @@ namespace Gossip.Node.Loop;
 
 /// <summary>
 /// The inputs that wait for a node's loop. Probes have a queue of their own, so that an ack never waits behind thousands of rows.
+/// Other inputs pass a backlog of frames in turns, so that leases are renewed during a bulk transfer.
 /// Any thread may add; only the loop takes.
 /// </summary>
 sealed class ArrivalQueue(TimeProvider time)
@@ -22,17 +23,39 @@ sealed class ArrivalQueue(TimeProvider time)
     /// <summary>A node gets a few probes a second, so this lasts for the longest turn.</summary>
     const int MaxProbes = 1024;
 
+    /// <summary>After so many bytes of frames, the other inputs that wait go first.</summary>
+    const int FrameBytesPerRound = 128 << 10;
+
     readonly ConcurrentQueue<Arrival> probes = [];
     readonly Channel<Arrival> others = Channel.CreateBounded<Arrival>(
         new BoundedChannelOptions(MaxWaiting) { SingleReader = true, AllowSynchronousContinuations = false });
 
-    public int Count => probes.Count + others.Reader.Count;
+    /// <summary>The frames that other inputs have passed, in their order.</summary>
+    readonly ConcurrentQueue<Arrival> passed = [];
+
+    int frameBytes, passing;
+
+    public int Count => probes.Count + passed.Count + others.Reader.Count;
 
     public int ProbeCount => probes.Count;
 
     public bool TryTakeProbe(out Arrival probe) => probes.TryDequeue(out probe);
 
-    public bool TryTake(out Arrival arrival) => others.Reader.TryRead(out arrival);
+    public bool TryTake(out Arrival arrival)
+    {
+        while (passing > 0 && others.Reader.TryRead(out arrival))
+        {
+            passing--;
+            if (!IsFrame(arrival) && arrival.Kind != ArrivalKind.Stop) return true;
+            passed.Enqueue(arrival);
+        }
+        if (!passed.TryDequeue(out arrival) && !others.Reader.TryRead(out arrival)) return false;
+        if (IsFrame(arrival)) frameBytes += arrival.Input.Bytes.Length;
+        if (frameBytes < FrameBytesPerRound) return true;
+        frameBytes = 0;
+        passing = Math.Min(others.Reader.Count, MaxWaiting - passed.Count);
+        return true;
+    }
 
     /// <summary>Adds an input that must not be lost. It never blocks: the input waits for room in the channel.</summary>
     public void Add(in Arrival arrival)
@@ -64,6 +87,8 @@ sealed class ArrivalQueue(TimeProvider time)
     }
 
     public void Close() => others.Writer.TryComplete();
+
+    static bool IsFrame(in Arrival arrival) => arrival is { Kind: ArrivalKind.Input, Input.Kind: NodeInputKind.FrameArrived };
 
     Arrival Stamped(in Arrival arrival) => arrival with { At = Clocks.ReadMonotonic(time) };
 }

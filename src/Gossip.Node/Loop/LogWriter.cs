@@ -52,6 +52,9 @@ sealed class LogWriter
         thread.Start();
     }
 
+    /// <summary>The least that a snapshot would take. A log that is mostly new data, as after a handover, would not shrink.</summary>
+    public long LiveBytes { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     /// <exception cref="IOException">The disk takes nothing, and too much waits for it.</exception>
     public void Append(LogPosition position, ReadOnlySpan<byte> record)
     {
@@ -158,7 +161,7 @@ sealed class LogWriter
         if (work.Forgets) store.ForgetDamage();
         if (work.UpTo.Value > confirmed.Value) events.Persisted(confirmed = work.UpTo);
         LookAtRoom();
-        if (compacting || store.LogBytes < compactFrom) return;
+        if (compacting || store.LogBytes < Math.Max(compactFrom, 2 * LiveBytes)) return;
         compacting = true;
         events.CompactionDue();
     }

@@ -21,6 +21,7 @@ namespace Gossip.Node.Loop;
 sealed class NodeLoop : IArrivals, IPodReports
 {
     const int TurnsBetweenTimers = 64;
+    static readonly TimeSpan TimeBetweenTimers = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Between two countings of members and pods, for gauges: a quiet node wakes each second anyway, to probe.</summary>
     static readonly TimeSpan CountsEvery = TimeSpan.FromMilliseconds(250);
@@ -159,11 +160,13 @@ sealed class NodeLoop : IArrivals, IPodReports
             var due = Clocks.Read(Time);
             TakeProbes(); // before a timeout concludes that there was no ack
             while (MayGoOn && timers.TryTakeDue(due.Monotonic, out var timer, out var at)) Handle(NodeInput.TimerDue(timer), at);
+            var timersAt = Clocks.ReadMonotonic(Time);
             for (var turns = 0; turns < TurnsBetweenTimers && MayGoOn; turns++)
             {
                 if (!arrivals.TryTake(out var arrival)) break;
                 if (!Take(arrival)) return false;
                 TakeProbes();
+                if (effects.Now > timersAt + TimeBetweenTimers) break;
             }
             if (!isSynced && machine.HasSynced && machine.IsDamaged) log.ForgetDamage();
             isSynced = machine.HasSynced;
@@ -334,7 +337,7 @@ sealed class NodeLoop : IArrivals, IPodReports
                 watchers.Add(arrival.Watcher!);
                 break;
             case ArrivalKind.Compact:
-                var snapshot = new WireBuffer(64 * 1024);
+                var snapshot = new WireBuffer((int)Math.Clamp(log.LiveBytes * 3 / 2, 64 << 10, 1 << 30));
                 machine.WriteSnapshot(snapshot);
                 log.Compact(snapshot.WrittenMemory);
                 break;
@@ -364,6 +367,7 @@ sealed class NodeLoop : IArrivals, IPodReports
         effects.Now = now.Monotonic;
         effects.WaitingSince = waitsSince > startedAt ? waitsSince.Value : now.Monotonic; // nothing waits before the loop runs
         machine.Handle(input, now, effects);
+        log.LiveBytes = machine.Tables.Own.Bytes;
     }
 
     /// <summary>The log can keep nothing any more.</summary>

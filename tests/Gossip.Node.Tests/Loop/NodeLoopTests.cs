@@ -215,6 +215,21 @@ public sealed class NodeLoopTests : IAsyncDisposable
     }
 
     [Fact]
+    public void A_datagram_passes_a_backlog_of_frames_which_keep_their_order()
+    {
+        var arrivals = new ArrivalQueue(TimeProvider.System);
+        foreach (var length in (int[])[200_000, 200_001, 5, 200_002])
+            arrivals.Add(new Arrival(ArrivalKind.Input, NodeInput.FrameArrived(NodeAddress.None, new byte[length])));
+        arrivals.TryAddDatagram(NodeAddress.None, new byte[3]);
+        arrivals.Add(new Arrival(ArrivalKind.Stop, default));
+
+        List<int> lengths = [];
+        while (arrivals.Count > 0 && arrivals.TryTake(out var next)) lengths.Add(next.Input.Bytes.Length);
+
+        Assert.Equal([200_000, 3, 200_001, 5, 200_002, 0], lengths);
+    }
+
+    [Fact]
     public void Rejects_are_counted_by_reason_in_the_meter()
     {
         var counted = new Dictionary<string, long>(StringComparer.Ordinal);

@@ -24,14 +24,13 @@ sealed class CrashGuard(IMemberList members, WorkLedger ledger, Isolation isolat
 
     const ulong SoonTimer = 1;
 
-    /// <summary>A pass visits all work, so a host with very many instances makes fewer: with 50,000, two a second.</summary>
-    const int WorksPerDelay = 5000;
-
-    static readonly TimeSpan PassDelay = TimeSpan.FromMilliseconds(50);
+    /// <summary>A pass visits all work, so a host with much of it makes fewer: with 50,000, two a second, after a short burst.</summary>
+    static readonly TimeSpan DelayPerWork = TimeSpan.FromMicroseconds(10), MaxBurst = TimeSpan.FromMilliseconds(200);
 
     readonly Dictionary<string, GuardedWork> works = new(StringComparer.Ordinal);
     long startedAt;
     Instant? armed;
+    Instant nextPass;
     bool isStopping, isAdvanceDue;
 
     /// <summary>When some work next needs attention.</summary>
@@ -274,7 +273,11 @@ sealed class CrashGuard(IMemberList members, WorkLedger ledger, Isolation isolat
     /// <summary>By a timer, so that many shards which start at once share one pass and one message.</summary>
     void AdvanceSoon(Turn turn)
     {
-        if (!isAdvanceDue) turn.Wake(new NodeTimer(NodeTimerKind.WorkDue, SoonTimer), PassDelay * (works.Count / WorksPerDelay));
+        if (isAdvanceDue) return;
         isAdvanceDue = true;
+        var now = turn.Monotonic;
+        if (nextPass < now - MaxBurst) nextPass = now - MaxBurst;
+        nextPass += DelayPerWork * works.Count;
+        turn.Wake(new NodeTimer(NodeTimerKind.WorkDue, SoonTimer), nextPass > now ? nextPass - now : TimeSpan.Zero);
     }
 }

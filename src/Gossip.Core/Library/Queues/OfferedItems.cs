@@ -13,6 +13,8 @@ sealed class OfferedItems(QueueHost host, QueueStore store)
     /// <summary>The other home may still pass on what it got.</summary>
     static readonly TimeSpan Grace = TimeSpan.FromSeconds(3);
 
+    static readonly TimeSpan RereadPerKey = TimeSpan.FromMicroseconds(100);
+
     /// <summary>Nothing repairs a loss, so its report has to end by itself.</summary>
     public static readonly TimeSpan ReportFor = TimeSpan.FromHours(1);
 
@@ -21,7 +23,7 @@ sealed class OfferedItems(QueueHost host, QueueStore store)
     /// <summary>The keys that each sender has offered. One that is gone may have the same items as one that goes later.</summary>
     readonly Dictionary<QueuePeer, ExpiredKeys> senders = [], gone = [];
     readonly SortedSet<string> lostWith = new(StringComparer.Ordinal);
-    Instant progressAt, lostAt;
+    Instant progressAt, lostAt, rereadAt;
 
     public bool IsEmpty => awaited.Count + lost.Count == 0;
 
@@ -39,8 +41,12 @@ sealed class OfferedItems(QueueHost host, QueueStore store)
         if (host.Members.Find(sender) is not { } member) return;
         var peer = new QueuePeer(sender, member.Incarnation.Boot);
         if (!senders.TryGetValue(peer, out var offered)) senders[peer] = offered = new ExpiredKeys();
-        offered.Add(keys);
+        var isRepeated = !offered.Add(keys);
         progressAt = turn.Monotonic;
+
+        // Offers are repeated every second or so, and reading 100,000 keys each time would slow down their arrival.
+        if (isRepeated && awaited.Count > 0 && turn.Monotonic < rereadAt) return;
+        rereadAt = turn.Monotonic + (RereadPerKey * awaited.Count);
         var unread = MaxKeys;
         foreach (var range in keys)
             for (var key = range.First; key.Seq <= range.Last && unread-- > 0; key = key with { Seq = key.Seq + 1 })

@@ -17,7 +17,7 @@ public class AcceptorTests
 
     readonly TestCluster cluster = new();
     readonly Outbox outbox = new(NodeId.Of("n0"));
-    readonly SortedDictionary<string, ReadOnlyMemory<byte>> disk = new(StringComparer.Ordinal);
+    readonly Dictionary<string, ReadOnlyMemory<byte>> disk = new(StringComparer.Ordinal);
     Journal journal = new();
     OwnRecords own;
     RegisterBook book;
