@@ -57,6 +57,7 @@ sealed class LibraryParts
         var shards = new ShardController(config, swim, voters, bids, outbox) { FollowsCrash = followsCrash };
         var copies = new StateHost(config, swim, groups, records, new StateServer(swim, replicator.Own, outbox), replicator.Own, outbox);
         var missing = new MissingCopies(copies);
+        var instanceSync = new InstanceSync(slots, outbox);
         var repair = new StateRepair(copies, missing, slots, voters);
         State = new StateRouter(copies, Locks, bids, slots.Objects, replicator.IsDamaged) { RegisterChanged = missing.OnRegister };
         var hostLocks = new HostLocks(Locks, peers) { OwnerChanged = State.OnLock };
@@ -68,8 +69,8 @@ sealed class LibraryParts
             new LockVoter(voting.Voter, voters, swim, epochs, recovery, watch, outbox, wasAlone),
             recovery, watch, claims, Locks, lookups, hostLocks,
             scheduler,
-            Queues, shards, repair, State, new StateHandover(copies, State, shards, bids, slots), crashes,
-            new ReadinessGate(config, swim, voters, voting.Registers, Queues, State, repair, outbox),
+            Queues, shards, repair, State, new StateHandover(copies, State, shards, bids, slots, instanceSync), crashes,
+            new ReadinessGate(config, swim, voters, voting.Registers, Queues, State, repair, instanceSync, outbox),
             new ReachabilityHealth(voters, swim), new WorkHealth(config, slots),
             new Broadcaster(swim, outbox),
             new HostSurvey(swim, peers, hostLocks, scheduler, shards, Queues, placements, outbox),

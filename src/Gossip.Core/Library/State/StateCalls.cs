@@ -30,7 +30,7 @@ sealed record HandOverState : DisklessRequest;
 /// <summary>To a stopping host. The response is <see cref="StateLeft"/>.</summary>
 sealed record CountStateLeft : DisklessRequest;
 
-/// <param name="Pending">The states that are still being handed over.</param>
+/// <param name="Pending">The states and instances that are still being handed over.</param>
 /// <param name="OnlyHere">The groups of which no staying host is known to have the latest writes.</param>
 /// <param name="Instances">The instances that no staying node is known to have.</param>
 sealed record StateLeft(int Pending, List<string> OnlyHere, int Instances) : Reply;

@@ -3,6 +3,7 @@ using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Shards;
+using Gossip.Core.Survey;
 using Gossip.Core.Tables;
 using Gossip.Core.Turns;
 using Gossip.Core.Wire;
@@ -13,7 +14,8 @@ namespace Gossip.Core.State;
 /// Gets a stopping host's copies to hosts that stay. It needs neither locks nor voters, which may be moving too. The records follow
 /// later, when a state is next opened or repaired.
 /// </summary>
-sealed class StateHandover(StateHost host, StateRouter state, ShardController shards, OwnBids bids, SlotTable slots) : INodePart
+sealed class StateHandover(StateHost host, StateRouter state, ShardController shards, OwnBids bids, SlotTable slots, InstanceSync instances)
+    : INodePart
 {
     static readonly Type[] requests = [typeof(HandOverState), typeof(CountStateLeft)];
     static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
@@ -24,6 +26,7 @@ sealed class StateHandover(StateHost host, StateRouter state, ShardController sh
     readonly List<BundleSender> senders = [];
     readonly List<RequestId> waiting = [];
     readonly Dictionary<(string Group, long Epoch), Instant> inUseSince = []; // looked up only
+    readonly HashSet<CopyHolder> stoppingPartners = []; // looked up only
     HashSet<string> declared = [];
     ulong plannedVersion, timers;
     bool isStopping, haveRunsEnded;
@@ -42,7 +45,7 @@ sealed class StateHandover(StateHost host, StateRouter state, ShardController sh
         host.Holders.OnStop();
 
         // Hosts that stop together must hear of each other first.
-        if (host.Server.ByRegister.Count > 0) Wake(turn);
+        if (host.Server.ByRegister.Count + instances.Count > 0) Wake(turn);
     }
 
     public void OnMessage(in Message message, Turn turn)
@@ -112,6 +115,7 @@ sealed class StateHandover(StateHost host, StateRouter state, ShardController sh
 
                 var homes = host.Holders.HomesOf(
                     LockNames.IsOfInstance(copy.Group) ? register.Name : copy.Group, bids.RulesOf(OwnBids.GroupOf(copy.Group)));
+                if (isRecorded) homes = OwnShare(homes, record);
                 var delivered = Send(copy, homes, turn.Monotonic);
                 if (homes is [] ? IsMovedByOlderHost(copy.Group, record) : delivered < homes.Length) pending++;
                 if (isRecorded) kept += host.Holders.Count(record, HolderStatus.Unsuitable);
@@ -119,7 +123,8 @@ sealed class StateHandover(StateHost host, StateRouter state, ShardController sh
             }
         }
         foreach (var sender in senders) sender.Flush(turn);
-        return new StateLeft(pending, onlyHere, Staying.All(IsStarting) ? slots.Instances.Count : 0);
+        var unshared = instances.CountUnshared([.. Staying], turn);
+        return new StateLeft(Staying.Any() ? pending + unshared : pending, onlyHere, unshared);
     }
 
     void BeginPlan(Instant now)
@@ -135,6 +140,22 @@ sealed class StateHandover(StateHost host, StateRouter state, ShardController sh
             sender.Cancel();
             senders.Remove(sender);
         }
+    }
+
+    /// <summary>Two holders that stop together fill one home each. Either's copy is enough to lose nothing.</summary>
+    Member[] OwnShare(Member[] homes, GroupRecord record)
+    {
+        if (homes.Length < 2 || record.InSync is not [var first, var second]) return homes;
+        var place = Array.IndexOf(record.InSync, host.Self);
+        return place >= 0 && StopsToo(place == 0 ? second : first) ? [homes[place]] : homes;
+    }
+
+    /// <summary>Also after it has finished its part and exited, but not if it has died.</summary>
+    bool StopsToo(CopyHolder partner)
+    {
+        if (host.Members.Find(partner.Id) is not { Level: >= Protocol.StateHandover, State: not MemberState.Dead }) return false;
+        if (host.Holders.StatusOf(partner) == HolderStatus.Stopping) stoppingPartners.Add(partner);
+        return stoppingPartners.Contains(partner);
     }
 
     /// <returns>How many of the homes have the copy already.</returns>

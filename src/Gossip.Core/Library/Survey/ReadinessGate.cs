@@ -23,7 +23,7 @@ sealed record Readiness(string? WaitsFor) : Reply;
 /// </summary>
 sealed class ReadinessGate(
     NodeConfig config, IMemberList members, VoterBook voters, RegisterBook registers, QueueRouter queues, StateRouter state,
-    StateRepair repair, Outbox outbox) : INodePart, IMemberObserver
+    StateRepair repair, InstanceSync instances, Outbox outbox) : INodePart, IMemberObserver
 {
     static readonly Type[] requests = [typeof(CheckReadiness)];
     static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
@@ -54,8 +54,10 @@ sealed class ReadinessGate(
 
     public void OnMember(in MemberChange change, Turn turn)
     {
-        if (change.ChangesLiveness || change.Before?.Incarnation.Boot != change.After?.Incarnation.Boot) round++;
         if (change.After is not { IsLive: true }) reports.Remove(change.Node);
+        if (!change.ChangesLiveness && change.Before?.Incarnation.Boot == change.After?.Incarnation.Boot) return;
+        round++;
+        instances.Forget(change.Node);
     }
 
     public void OnSettled(Turn turn)
@@ -73,12 +75,14 @@ sealed class ReadinessGate(
     {
         if (message.Kind == MessageKind.ReadinessReport)
         {
-            reports[message.Sender] = Codec.Read<ReadinessReport>(message.Body);
+            var report = Codec.Read<ReadinessReport>(message.Body);
+            reports[message.Sender] = report;
+            instances.OnReport(message.Sender, report.Instances);
             return;
         }
         var query = Codec.Read<ReadinessQuery>(message.Body);
         var mayServe = isServing || (config.HasReadinessCheck && waitsSince is null);
-        outbox.Send(message.From, new ReadinessReport(query.Round, mayServe, OwnPending(query, turn.Monotonic)), turn);
+        outbox.Send(message.From, new ReadinessReport(query.Round, mayServe, OwnPending(query, turn.Monotonic), instances.Count), turn);
     }
 
     public void OnQuestion(RequestId id, Request question, Turn turn)
@@ -103,8 +107,11 @@ sealed class ReadinessGate(
         return Awaited.Select(member => $"{member.Name} {PendingOf(member)}").FirstOrDefault();
     }
 
-    string PendingOf(Member member) =>
-        reports.TryGetValue(member.Id, out var report) && report.Round == round ? report.Pending : "has not reported on its copies";
+    string PendingOf(Member member)
+    {
+        if (!reports.TryGetValue(member.Id, out var report) || report.Round != round) return "has not reported on its copies";
+        return instances.MissingFrom(member.Id) is > 0 and var count ? $"has {count} instances that are not here yet" : report.Pending;
+    }
 
     bool MayBeServing(Member member) => !member.IsWitness && (!reports.TryGetValue(member.Id, out var report) || report.IsServing);
 

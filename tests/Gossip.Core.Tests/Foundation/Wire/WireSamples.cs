@@ -127,7 +127,7 @@ static class WireSamples
         }),
         Of(new StateBundle(9, [new StatePage(new StateRequest(StateStep.Install, "singleton/a", 5) { To = new LogPoint(5, 3) }, [6, 7])])),
         Of(new Survey.ReadinessQuery(9, 7, 4)),
-        Of(new Survey.ReadinessReport(9, true, "is copying 2 states")),
+        Of(new Survey.ReadinessReport(9, true, "is copying 2 states", 7)),
         Of(new Broadcast(7, 9, true, "prices", "1"u8.ToArray())),
         Of(new BroadcastAck(9)),
         Of(new Floating.AddressReport(7, 9, WantsReply: true,

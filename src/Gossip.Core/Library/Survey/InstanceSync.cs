@@ -1,0 +1,48 @@
+using Gossip.Core.Membership;
+using Gossip.Core.Primitives;
+using Gossip.Core.Tables;
+using Gossip.Core.Turns;
+using Gossip.Core.Wire;
+
+namespace Gossip.Core.Survey;
+
+/// <summary>
+/// Compares this host's count of instances with its peers'. Having started does not show that a new host has all the keys: its seeds
+/// may have responded late, or it may have synced only with another new host.
+/// </summary>
+sealed class InstanceSync(SlotTable slots, Outbox outbox)
+{
+    /// <summary>The extremes of each peer's reports, so that a steady stream of new keys does not prolong the wait.</summary>
+    readonly Dictionary<NodeId, (int Least, int Most)> counts = []; // looked up only
+
+    int leastOwn = int.MaxValue;
+
+    public int Count => slots.Instances.Count;
+
+    public void OnReport(NodeId peer, int count)
+    {
+        var (least, most) = counts.GetValueOrDefault(peer, (count, count));
+        counts[peer] = (Math.Min(least, count), Math.Max(most, count));
+    }
+
+    public void Forget(NodeId peer) => counts.Remove(peer);
+
+    /// <summary>How many of the peer's instances this host has yet to get.</summary>
+    public int MissingFrom(NodeId peer) => Math.Max(0, counts.GetValueOrDefault(peer).Least - Count);
+
+    /// <summary>For a stopping host: how many of its instances even the best of those hosts lacks. If any, it asks them again.</summary>
+    public int CountUnshared(Member[] staying, Turn turn)
+    {
+        leastOwn = Math.Min(leastOwn, Count);
+        var unshared = leastOwn - staying.Select(CountOf).DefaultIfEmpty().Max();
+        if (unshared <= 0) return 0;
+        foreach (var peer in staying.Where(one => one.Supports(Protocol.ReadinessReports)))
+            outbox.Send(peer.Address, default(ReadinessQuery), turn);
+        return unshared;
+    }
+
+    /// <summary>An older release does not report, and is trusted once it has started.</summary>
+    int CountOf(Member peer) => peer.Supports(Protocol.ReadinessReports) || peer.Capacity.Unready == Capacity.Starting
+        ? counts.GetValueOrDefault(peer.Id).Most
+        : Count;
+}
