@@ -115,7 +115,7 @@ sealed class ShardController(NodeConfig config, IMemberList members, VoterBook v
         if (DeclaresAny && change.Before?.Supports(Protocol.Groups) == false && change.After?.Supports(Protocol.Groups) == true)
             (version, isDirty) = (version + 1, true);
         isDirty |= change.ChangesLiveness || change.Before?.Incarnation != change.After?.Incarnation
-            || change.Before?.Release != change.After?.Release;
+            || change.Before?.Release != change.After?.Release || change.Before?.Capacity.Unready != change.After?.Capacity.Unready;
     }
 
     public void OnSynced(Turn turn)
@@ -208,7 +208,7 @@ sealed class ShardController(NodeConfig config, IMemberList members, VoterBook v
         var layout = ShardAssignment.ChooseLayout(hosts);
         ShardHost[] takers = layout?.IsExclusive == true && !HasMajority()
             ? []
-            : ShardAssignment.Winners([.. hosts.Where(host => !host.IsLeaving && host.Set.Layout == layout)]);
+            : ShardAssignment.Winners([.. WithoutStarting(hosts.FindAll(host => !host.IsLeaving && host.Set.Layout == layout))]);
         NodeId[] owners = takers.Length == 0 ? [] : [.. ShardAssignment.Assign(takers).Select(at => takers[at].Id)];
         Publish(name, layout?.Count ?? 0, owners, takers, turn);
         if (!own.TryGetValue(name, out var set)) return;
@@ -236,6 +236,13 @@ sealed class ShardController(NodeConfig config, IMemberList members, VoterBook v
         bool Runs(int shard) => owners[shard] == members.Self ? set.Shards[shard] == Stage.Running : reported[owners[shard]].Runs(shard);
         if (owners.Length > 0 && Enumerable.Range(0, owners.Length).All(Runs)) unownedSince.Remove(name);
         else unownedSince.TryAdd(name, turn.Monotonic);
+    }
+
+    /// <summary>A large first sync takes many seconds. Running shards are not stopped for a host that cannot start them yet.</summary>
+    List<ShardHost> WithoutStarting(List<ShardHost> hosts)
+    {
+        var started = hosts.FindAll(host => host.Set.RunsAny || members.Find(host.Id)!.Capacity.Unready != Capacity.Starting);
+        return started.Exists(host => host.Set.RunsAny) ? started : hosts;
     }
 
     static bool RunsAnywhere(List<ShardHost> hosts, ShardLayout layout, int shard) =>
