@@ -46,12 +46,13 @@ sealed class MatrixApp(string name, MatrixSizes sizes, MatrixRow[] rows, Action<
         await base.StartAsync(cancellationToken);
     }
 
-    /// <param name="command"><c>fill</c>, <c>verify</c>, <c>throw</c>, <c>recover</c>, or the name of a health check.</param>
+    /// <param name="command"><c>fill</c>, <c>verify</c>, <c>backup</c>, <c>throw</c>, <c>recover</c>, or a health check.</param>
     /// <returns>What is wrong; empty if nothing is.</returns>
     public async Task<string> RunAsync(string command)
     {
-        if (command is "fill") return await ForEachRowAsync(row => row.Fill);
-        if (command is "verify") return await ForEachRowAsync(row => row.Verify);
+        if (command is "fill") return await ForEachAsync(rows, row => row.Fill);
+        if (command is "verify") return await ForEachAsync(rows, row => row.Verify);
+        if (command is "backup") return await ForEachAsync(MatrixRows.Of(sizes).Where(row => row.Name == command), row => row.Verify);
         if (command is "throw" or "recover")
         {
             IsFaulty = command is "throw";
@@ -71,10 +72,10 @@ sealed class MatrixApp(string name, MatrixSizes sizes, MatrixRow[] rows, Action<
                 await row.Repeat!(context, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }));
 
-    async Task<string> ForEachRowAsync(Func<MatrixRow, Func<RowContext, Task>?> step)
+    async Task<string> ForEachAsync(IEnumerable<MatrixRow> some, Func<MatrixRow, Func<RowContext, Task>?> step)
     {
         List<string> errors = [];
-        foreach (var row in rows)
+        foreach (var row in some)
             try
             {
                 if (step(row) is { } run) await run(new RowContext(row.Name, this));

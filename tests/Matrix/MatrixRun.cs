@@ -91,6 +91,8 @@ sealed class MatrixRun(IMatrixHosts hosts, MatrixRow[] rows, MatrixLedger ledger
         Require(string.Join("; ", rows.SelectMany(row => ledger.All("lost", row.Name).Take(5), (row, what) => $"{row.Name} lost {what}")));
     }
 
+    public async Task BackUpAsync() => Require(await hosts.CallAsync(live[0], "backup"));
+
     async Task StartAsync(int[] starting, TimeSpan startDelay)
     {
         foreach (var host in starting) await hosts.StartAsync(host, startDelay);

@@ -25,28 +25,42 @@ static class DeployBench
         ];
     }
 
-    /// <summary>One cluster goes through all columns, first without disks and then with, because filling it takes longest.</summary>
+    /// <summary>A cluster goes through one column after another until it fails, because filling it takes long.</summary>
     public static async Task<Row[]> MatrixAsync(BenchRun run)
     {
         var sizes = new MatrixSizes(
             run.Options.Sleepers - AwakeInstances, Jobs: run.Count(100_000, 1_000), run.Options.Shards, ShardBytes: run.Count(50_000, 100),
             SingletonBytes: run.Count(33_500_000, 1_000_000), Interval: run.Count(30, 2));
 
-        // A backup reads one state after another, which at these sizes would take longer than all the rest.
-        var (hosts, matrix) = Create(run, sizes, Array.FindAll(MatrixRows.Of(sizes), row => row.Name != "backup"));
-        await TimeAsync("filled", matrix.FillAsync);
-
+        // A backup reads one state after another, which takes minutes at these sizes. So it runs once, at the end.
+        var rows = Array.FindAll(MatrixRows.Of(sizes), row => row.Name != "backup");
         List<Row> results = [];
-        await RunColumnsAsync("without disks");
-        hosts.HaveDisks = true;
-        await matrix.RunAsync(RoutineEvent.AllReplacedTogether);
-        await RunColumnsAsync("with disks");
-        return [.. results];
-
-        async Task RunColumnsAsync(string how)
-        {
+        List<string> failed = [];
+        (ProcessHosts Hosts, MatrixRun Matrix)? cluster = null;
+        foreach (var haveDisks in (bool[])[false, true])
             foreach (var column in Enum.GetValues<RoutineEvent>())
-                results.Add(new($"{column}, {how}: passed after", "s", await TimeAsync($"{column}, {how}", () => matrix.RunAsync(column))));
+                await RunCellAsync($"{column}, {(haveDisks ? "with" : "without")} disks", haveDisks, matrix => matrix.RunAsync(column));
+        await RunCellAsync("Backup", haveDisks: true, matrix => matrix.BackUpAsync());
+        return failed.Count == 0 ? [.. results] : throw new IOException(string.Join("; ", failed));
+
+        async Task RunCellAsync(string name, bool haveDisks, Func<MatrixRun, Task> step)
+        {
+            try
+            {
+                if (cluster?.Hosts.HaveDisks != haveDisks)
+                {
+                    run.Dispose();
+                    cluster = Create(run, sizes, rows, haveDisks);
+                    await TimeAsync("filled", cluster.Value.Matrix.FillAsync);
+                }
+                results.Add(new($"{name}: passed after", "s", await TimeAsync(name, () => step(cluster.Value.Matrix))));
+            }
+            catch (Exception error) when (error is IOException or TimeoutException)
+            {
+                Console.Error.WriteLine($"{name} failed: {error.Message}");
+                failed.Add(name);
+                cluster = null;
+            }
         }
     }
 
@@ -62,10 +76,10 @@ static class DeployBench
         return (exit, repair);
     }
 
-    static (ProcessHosts, MatrixRun) Create(BenchRun run, MatrixSizes sizes, MatrixRow[] rows)
+    static (ProcessHosts, MatrixRun) Create(BenchRun run, MatrixSizes sizes, MatrixRow[] rows, bool haveDisks = false)
     {
         var ledger = new MatrixLedger();
-        var hosts = new ProcessHosts(run, sizes, [.. rows.Select(row => row.Name)], ledger);
+        var hosts = new ProcessHosts(run, sizes, [.. rows.Select(row => row.Name)], ledger) { HaveDisks = haveDisks };
         return (hosts, new MatrixRun(hosts, rows, ledger, Timeout));
     }
 
@@ -73,7 +87,7 @@ static class DeployBench
     {
         var clock = Stopwatch.StartNew();
         await step();
-        Console.Error.WriteLine($"{what}: {clock.Elapsed.TotalSeconds:F1} s");
+        Console.Error.WriteLine($"{DateTime.Now:HH:mm:ss} {what}: {clock.Elapsed.TotalSeconds:F1} s");
         return clock.Elapsed.TotalSeconds;
     }
 }

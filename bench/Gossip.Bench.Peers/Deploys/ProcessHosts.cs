@@ -22,7 +22,7 @@ sealed class ProcessHosts(BenchRun run, MatrixSizes sizes, string[] rows, Matrix
     readonly string key = Convert.ToBase64String(RandomNumberGenerator.GetBytes(32));
     readonly Dictionary<int, Running> all = [];
 
-    public bool HaveDisks { get; set; }
+    public bool HaveDisks { get; init; }
 
     public DateTimeOffset Now => DateTimeOffset.UtcNow;
 
@@ -35,6 +35,11 @@ sealed class ProcessHosts(BenchRun run, MatrixSizes sizes, string[] rows, Matrix
         var app = new MatrixApp(settings.Name, settings.Sizes, chosen, Console.WriteLine) { StartDelay = settings.Delay };
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Logging.AddConsole(log => log.LogToStandardErrorThreshold = LogLevel.Trace)
+            .AddSimpleConsole(format =>
+            {
+                format.SingleLine = true;
+                format.TimestampFormat = $"HH:mm:ss '{settings.Name}' ";
+            })
             .AddFilter((category, level) => category == "Gossip.Node" && level >= LogLevel.Warning);
         app.AddTo(builder.Services, gossip =>
         {
