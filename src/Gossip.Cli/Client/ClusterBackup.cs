@@ -65,6 +65,19 @@ sealed record ClusterBackup(IReadOnlyList<JsonObject> Documents)
                 + "Nothing was changed. Restore it with a newer version.", 2);
     }
 
+    /// <summary>A restored claim gets a new uid. With the old one, its volume would count as released, or be deleted.</summary>
+    public void ForgetClaimUids()
+    {
+        var bound = Documents.Where(one => one["kind"].AsText() == PersistentVolumeClaimKind.Kind)
+            .Select(claim => BindingOf(claim["metadata"], claim.Below("spec", "volumeName"))).ToHashSet();
+        foreach (var volume in Documents.Where(one => one["kind"].AsText() == PersistentVolumeKind.Kind))
+            if (volume.Below("spec", "claimRef") is JsonObject claim && bound.Contains(BindingOf(claim, volume.Below("metadata", "name"))))
+                claim.Remove("uid");
+
+        static (string, string, string) BindingOf(JsonNode? claim, JsonNode? volume) =>
+            (claim.Below("namespace").AsText(), claim.Below("name").AsText(), volume.AsText());
+    }
+
     static bool IsSecret(JsonObject document) => document.Text("kind") == "Secret";
 
     /// <param name="hasOwnedClaims">Also the claims that a StatefulSet or an operator owns, for a backup that has their files.</param>

@@ -65,6 +65,30 @@ public sealed class RestoreVerbTests : IDisposable
     }
 
     [Fact]
+    public async Task A_restored_volume_is_bound_to_its_claim_again_and_a_released_one_stays_released()
+    {
+        const string OldUid = "00000000-0000-0001-0000-000000000002";
+        await using var node = await ServedNode.StartAsync();
+
+        var run = await RestoreAsync(node, $$"""
+            { "apiVersion": "v1", "kind": "List", "items": [{{Volume("bound")}}, {{Volume("released")}},
+              { "apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": { "name": "data", "namespace": "default" },
+                "spec": { "volumeName": "bound", "accessModes": ["ReadWriteOnce"], "resources": { "requests": { "storage": "1Gi" } } } }] }
+            """);
+
+        Assert.True(run.ExitCode == 0, run.Error);
+        await ServedNode.UntilAsync(async () =>
+            (string?)(await node.GetAsync("api/v1/namespaces/default/persistentvolumeclaims/data"))["status"]!["phase"] == "Bound");
+        Assert.Equal(OldUid, (string?)(await node.GetAsync("api/v1/persistentvolumes/released"))["spec"]!["claimRef"]!["uid"]);
+
+        static string Volume(string name) => $$"""
+            { "apiVersion": "v1", "kind": "PersistentVolume", "metadata": { "name": "{{name}}" },
+              "spec": { "capacity": { "storage": "1Gi" }, "accessModes": ["ReadWriteOnce"], "hostPath": { "path": "/srv/{{name}}" },
+                "claimRef": { "namespace": "default", "name": "data", "uid": "{{OldUid}}" } } }
+            """;
+    }
+
+    [Fact]
     public async Task A_backup_restores_into_the_cluster_that_it_came_from()
     {
         using var data = new DataFixture("format-3/node");
