@@ -19,6 +19,9 @@ sealed record NodeConfig(
     /// <summary>The codes of the lost copies of durable state that the operator has given up; empty for none.</summary>
     public string AcceptedStateLoss { get; init; } = "";
 
+    /// <summary>The parts of that code. Each names a process that had state, or the damage of a directory.</summary>
+    public string[] AcceptedLosses => AcceptedStateLoss.Split('-', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+
     /// <summary>The host app has a readiness check, for which the node asks its peers whether one of them could stop.</summary>
     public bool HasReadinessCheck { get; init; }
 

@@ -109,14 +109,15 @@ public sealed class GossipOptions
     /// <summary>
     /// Gives up lost data instead of waiting for it. The node starts on a damaged <see cref="DataFolder"/> that no known node can repair,
     /// and durable state continues without its latest writes when no reachable host has them, even if this directory is intact.
-    /// Set it for one start only: left on, it turns a later outage into a loss of acknowledged writes. For state, prefer
+    /// Set it for one start only: left on, it turns a later outage into a loss of acknowledged writes. Prefer
     /// <see cref="AcceptStateLoss"/>.
     /// </summary>
     public bool AcceptLoss { get; set; }
 
     /// <summary>
     /// The code of one loss of durable state, from the health check or a <see cref="StateException"/>. Those states continue with what is
-    /// left. Set it on every host. It accepts no later loss, so it may stay in place.
+    /// left. Set it on every host. It also takes the code that a node prints when it refuses a damaged <see cref="DataFolder"/>.
+    /// It accepts no later loss, so it may stay in place.
     /// </summary>
     public string? AcceptStateLoss { get; set; }
 

@@ -98,7 +98,7 @@ sealed class RunningNode
                 HasUnresolvedSeeds = listening is not null && options.Discover || seeds.Any(seed => seed.Addresses.IsEmpty),
             };
             var machine = new NodeMachine(config, contents, options.Scheduling.ToRules());
-            CheckData(machine, config);
+            CheckData(machine, config, contents.LossCode);
             known = [.. machine.KnownAddresses.Reverse()];
             Loop = new NodeLoop(
                 machine, Transport, store, options.CompactAt, Perform, OnCall,
@@ -144,12 +144,12 @@ sealed class RunningNode
         (version, cancel) => Loop.ChangesSinceAsync(version, cancel, ViewScope.NoPods),
         () => Loop.IsSynced, (to, cancel) => new PodCalls(OpenSessionAsync).OpenAsync(to, service, cancel));
 
-    void CheckData(NodeMachine machine, NodeConfig config)
+    void CheckData(NodeMachine machine, NodeConfig config, string? lossCode)
     {
+        var setting = lossCode is null ? "AcceptLoss" : $"AcceptStateLoss={lossCode}";
         if (machine.Refusal is { } refusal && !config.HasUnresolvedSeeds) // a name may be known in a moment
             throw new GossipStartException(nameof(GossipOptions.AcceptLoss),
-                $"{Folder}: {refusal}. Add a node that has the data to Seeds, or set AcceptLoss "
-                + "to continue with what could be read");
+                $"{Folder}: {refusal}. Add a node that has the data to Seeds, or set {setting} to continue with what could be read");
         if (ranges.Conflict(machine.Ranges.Stored(machine.Tables.Own, machine.IsDamaged)) is { } conflict) throw conflict;
     }
 

@@ -80,6 +80,6 @@ sealed partial class StateFeature(FeatureContext context) : IHostFeature
     partial void LogSlow(string what);
 
     [LoggerMessage(362, LogLevel.Warning, "AcceptLoss is on, so any later outage can become a loss of acknowledged writes. "
-        + "Turn it off after this start. For durable state, AcceptStateLoss accepts one loss only")]
+        + "Turn it off after this start. AcceptStateLoss accepts one loss only")]
     partial void LogAcceptsAnyLoss();
 }

@@ -198,11 +198,15 @@ sealed class FileStore(string folder, string node, Keyring? keyring = null) : IS
         (generation, snapshotSum) = (read.Generation, read.Snapshot);
         // The card is written before the files are mended, so that what was wrong is known until it is made good.
         var hasLog = card is { HasLog: true } || found.Log is not null;
-        if (card is null || isDamaged) new FolderCard(node, hasLog, [.. damage.Distinct(StringComparer.Ordinal)]).Write(folder);
+        var next = new FolderCard(node, hasLog, [.. damage.Distinct(StringComparer.Ordinal)])
+        {
+            LossCode = isDamaged ? card?.LossCode ?? RandomNumberGenerator.GetHexString(8, lowercase: true) : null,
+        };
+        if (card is null || isDamaged) next.Write(folder);
         if (read.LogKeeps is not { } length) BeginLog();
         else GoOn(length, read.Salt);
-        if (!hasLog) new FolderCard(node, HasLog: true, [.. damage]).Write(folder);
-        return read.Contents with { Damage = damage };
+        if (!hasLog) (next with { HasLog = true }).Write(folder);
+        return read.Contents with { Damage = damage, LossCode = next.LossCode };
     }
 
     StoreFault Foreign(NodeId other, FolderCard? card)

@@ -18,8 +18,11 @@ sealed record FolderCard(string Node, bool HasLog, ImmutableArray<string> Damage
     const int DamageMost = 16;
 
     const string TitleStart = "gossip data folder ", Title = TitleStart + "3";
-    const string NodeIs = "node ", LogIs = "log", DamageIs = "damage ", SumIs = "sum ";
+    const string NodeIs = "node ", LogIs = "log", DamageIs = "damage ", LossIs = "loss ", SumIs = "sum ";
     const int LongestFile = 16 * 1024;
+
+    /// <inheritdoc cref="StoreContents.LossCode"/>
+    public string? LossCode { get; init; }
 
     public StoreCard ToStoreCard() => new(NodeId.Of(Node), HasLog, Damage);
 
@@ -33,7 +36,10 @@ sealed record FolderCard(string Node, bool HasLog, ImmutableArray<string> Damage
         if (lines[^1] != SumIs + SumOf(lines[..^1])) return null;
         return new FolderCard(
             lines[1][NodeIs.Length..], lines.Contains(LogIs),
-            [.. lines.Where(line => line.StartsWith(DamageIs, StringComparison.Ordinal)).Select(line => line[DamageIs.Length..])]);
+            [.. lines.Where(line => line.StartsWith(DamageIs, StringComparison.Ordinal)).Select(line => line[DamageIs.Length..])])
+        {
+            LossCode = Array.Find(lines, line => line.StartsWith(LossIs, StringComparison.Ordinal))?[LossIs.Length..],
+        };
     }
 
     /// <summary>The format that the file names, if it is newer than today's and not just a damaged 3.</summary>
@@ -56,6 +62,7 @@ sealed record FolderCard(string Node, bool HasLog, ImmutableArray<string> Damage
             Title, NodeIs + Node, .. HasLog ? (string[])[LogIs] : [],
             .. Damage.Take(DamageMost).Select(damage => DamageIs + damage.ReplaceLineEndings(" ")),
         ];
+        if (LossCode is not null) lines.Add(LossIs + LossCode);
         var text = string.Concat(lines.Append(SumIs + SumOf(lines)).Select(line => line + "\n"));
         Durable.Replace(Path.Combine(folder, FileName), Encoding.UTF8.GetBytes(text), []);
     }

@@ -15,6 +15,39 @@ public sealed class AloneTests
         await copies.UntilAsync(now => now.Count == 2);
     }
 
+    [Fact]
+    public async Task A_code_accepts_one_damaged_directory_and_no_later_damage()
+    {
+        await using var cluster = new TestCluster();
+        var data = Directory.CreateTempSubdirectory("gossip-damage-");
+        await RunAsync(code: null);
+        var first = await DamageAsync(code: null);
+
+        await RunAsync(first);
+
+        Assert.NotEqual(first, await DamageAsync(first));
+        data.Delete(recursive: true);
+
+        async Task<string> DamageAsync(string? code)
+        {
+            File.Delete(Path.Combine(data.FullName, "log"));
+            var refused = await Assert.ThrowsAsync<GossipStartException>(() => RunAsync(code));
+            return refused.Message.Split("AcceptStateLoss=")[1].Split(' ')[0];
+        }
+
+        async Task RunAsync(string? code)
+        {
+            var node = await cluster.StartAsync("a", options =>
+            {
+                options.Seeds.Clear();
+                options.DataFolder = data.FullName;
+                options.AcceptStateLoss = code;
+            });
+            await TestCluster.UntilAsync(node, view => view.Nodes[0].Member.Capacity.Unready == "");
+            await node.StopAsync(CancellationToken.None);
+        }
+    }
+
     [SystemTest] // sends a DNS query
     [Fact]
     public async Task With_seeds_that_do_not_answer_it_runs_too_and_warns_of_each_with_the_option()

@@ -70,6 +70,9 @@ sealed record StoreContents(ReadOnlyMemory<byte>? Snapshot, IReadOnlyList<ReadOn
     /// </summary>
     public IReadOnlyList<string> Damage { get; init; } = [];
 
+    /// <summary>Names this damage until it is forgotten, so that an operator can accept it and no later one. Null without damage.</summary>
+    public string? LossCode { get; init; }
+
     /// <summary>Null if the node has none. Its queues are then bounded by its memory.</summary>
     public IItemStore? Items { get; init; }
 

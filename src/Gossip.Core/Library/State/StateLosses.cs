@@ -19,7 +19,7 @@ sealed class StateLosses(NodeConfig config, StateHolders holders, GroupRecords r
 
     static readonly TimeSpan ReportFor = TimeSpan.FromHours(1);
 
-    readonly HashSet<string> accepted = [.. config.AcceptedStateLoss.Split('-', StringSplitOptions.TrimEntries)];
+    readonly HashSet<string> accepted = [.. config.AcceptedLosses];
     (ulong Version, HashSet<string> Codes)? lost;
     (string Group, int Count, Instant At)? unconfirmed;
     (string Group, LogPoint Floor, string Why)? missing;
