@@ -60,6 +60,9 @@ sealed class AntiEntropy(NodeConfig config, Replica replica, WriterRanges ranges
     /// <summary>True once the tables were found equal to a peer's, or made so.</summary>
     public bool HasSynced { get; private set; }
 
+    /// <summary>A peer may have rows that this node has never seen, even if it has begun its work while it was alone.</summary>
+    public bool IsCatchingUp => !HasSynced && StartedPeers() is not [];
+
     /// <summary>Changes of the table that repairs made, for metrics.</summary>
     public long Repaired { get; private set; }
 
@@ -88,6 +91,7 @@ sealed class AntiEntropy(NodeConfig config, Replica replica, WriterRanges ranges
         if (live.Length < 2 || IsReceivingBulk || IsPostponed(turn)) return;
         var peer = live[random.Below(live.Length)];
         if (peer.Id == members.Self) peer = live[(live.IndexOf(peer) + 1) % live.Length];
+        if (!HasSynced && !HasStarted(peer) && StartedPeers() is [_, ..] started) peer = started[random.Below(started.Length)];
         if (HasSynced && peer.Supports(Protocol.Sketches))
             outbox.Send(peer.Address, new TableHash(Table.RootHash, Table.Context.Hash()), turn);
         else SendDigest(peer.Address, wantsAnswer: !HasSynced, turn);
@@ -104,9 +108,19 @@ sealed class AntiEntropy(NodeConfig config, Replica replica, WriterRanges ranges
 
     void OnEqual(NodeId peer, Turn turn)
     {
-        HasSynced = true;
+        OnSynced(peer);
         ranges.OnEqual(peer, turn);
     }
+
+    /// <summary>Two new nodes have equal tables while both lack everything. That counts only if nobody knows more.</summary>
+    void OnSynced(NodeId peer)
+    {
+        if (!IsCatchingUp || (members.Find(peer) is { } member && HasStarted(member))) HasSynced = true;
+    }
+
+    Member[] StartedPeers() => Array.FindAll(members.Live.ToArray(), HasStarted);
+
+    bool HasStarted(Member peer) => peer.Id != members.Self && peer.Capacity is { Version: > 0, Unready: not Capacity.Starting };
 
     public void OnSketch(in TableSketch theirs, NodeId sender, NodeAddress from, Turn turn)
     {
@@ -120,11 +134,19 @@ sealed class AntiEntropy(NodeConfig config, Replica replica, WriterRanges ranges
     public void OnDiff(in TableDiff diff, NodeId sender, NodeAddress from, Turn turn) =>
         sketches.OnDiff(diff, AddressOf(sender, from), turn);
 
-    public void OnSessionEnds(NodeTimer timer)
+    public void OnSessionEnds(NodeTimer timer, Turn turn)
     {
-        var peer = new NodeId(timer.Subject);
-        if (opened.TryGetValue(peer, out var mine) && mine.Id == timer.Epoch) opened.Remove(peer);
-        if (answering.TryGetValue(peer, out var theirs) && theirs.Id == timer.Epoch) answering.Remove(peer);
+        EndIfSilent(opened, timer, turn);
+        EndIfSilent(answering, timer, turn);
+    }
+
+    /// <summary>A slow session goes on. Another in its place would fetch the same rows again, and be slower still.</summary>
+    void EndIfSilent(SortedDictionary<NodeId, Session> sessions, NodeTimer timer, Turn turn)
+    {
+        if (!sessions.TryGetValue(new NodeId(timer.Subject), out var session) || session.Id != timer.Epoch) return;
+        if (session.HasRecentRows) WakeForEnd(session, turn);
+        else sessions.Remove(session.Peer);
+        session.HasRecentRows = false;
     }
 
     public void OnDigest(in Digest digest, NodeId sender, NodeAddress from, Turn turn)
@@ -184,7 +206,7 @@ sealed class AntiEntropy(NodeConfig config, Replica replica, WriterRanges ranges
         else if (!plan.IsPartial)
         {
             replica.Join(WireContext.Read(list.Context), turn);
-            HasSynced = true;
+            OnSynced(sender);
         }
     }
 
@@ -212,6 +234,7 @@ sealed class AntiEntropy(NodeConfig config, Replica replica, WriterRanges ranges
             return;
         }
         session.NextFrame++;
+        session.HasRecentRows |= changed > 0;
         session.Changed += changed + repair.Removed.Length;
         session.IsDamaged |= repair.Poisoned > 0;
         if (repair.Index == 0)
@@ -239,7 +262,7 @@ sealed class AntiEntropy(NodeConfig config, Replica replica, WriterRanges ranges
         if (isComplete)
         {
             if (!session.IsDamaged && session.Theirs is { } theirs) replica.Join(theirs, turn);
-            HasSynced = true;
+            OnSynced(session.Peer);
         }
         var goesOn = !isComplete && session.Changed > 0;
         if (!isAnswer && (session.Wanted.Count > 0 || session.Dead.Count > 0)) Answer(session, turn);

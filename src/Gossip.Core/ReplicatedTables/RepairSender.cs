@@ -12,6 +12,9 @@ static class RepairSender
     /// <summary>Rows of one session and direction: what loopback carries in under 50 ms, and 1 Gbit/s in 35 ms.</summary>
     public const int SessionBytes = 4 << 20;
 
+    /// <summary>The receiver merges a frame in one turn, and its leases and timers wait meanwhile. A larger row goes alone.</summary>
+    const int FrameBytes = 128 << 10;
+
     /// <summary>Wants, and removals, of one session: 16 B each, together under half a frame.</summary>
     const int UidsMost = 16 * 1024;
 
@@ -51,7 +54,7 @@ static class RepairSender
             foreach (var part in RowCodec.Parts(row))
             {
                 var size = RowCodec.Measure(part);
-                if (frames.Count == 0 || frameBytes + size > RowCodec.PartMost)
+                if (frames.Count == 0 || frameBytes + size > FrameBytes)
                 {
                     frames.Add([]);
                     frameBytes = 0;

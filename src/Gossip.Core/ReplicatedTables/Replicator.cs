@@ -34,7 +34,7 @@ sealed class Replicator : INodePart, ITables, IRowWriter, IPiggyback, IMemberObs
     {
         this.outbox = outbox;
         this.members = members;
-        acceptsLoss = config.AcceptsLoss;
+        acceptsLoss = config.AcceptsLoss || config.AcceptedLosses.Contains(contents.LossCode ?? "");
         gossip = new RowGossip(config.Timings, outbox, members, random.For("rumours"));
         pusher = new RowPusher(config.Timings, outbox, members, random.For("pushes"));
         replica = new Replica(config, contents, NextBoot(config, contents), gossip, pusher, random.For("writer"), shared);
@@ -58,6 +58,9 @@ sealed class Replicator : INodePart, ITables, IRowWriter, IPiggyback, IMemberObs
 
     /// <summary>True once this node has finished a session with a peer since it started: its tables are as good as theirs.</summary>
     public bool HasSynced => repairs.HasSynced;
+
+    /// <inheritdoc cref="AntiEntropy.IsCatchingUp"/>
+    public bool IsCatchingUp => repairs.IsCatchingUp;
 
     public (string Field, ReadOnlyMemory<byte> Value)? CellToForget(Uid uid, Predicate<string> mayForget, IEnumerable<string> elements)
     {
@@ -209,7 +212,7 @@ sealed class Replicator : INodePart, ITables, IRowWriter, IPiggyback, IMemberObs
                 repairs.OnTick(turn);
                 break;
             case NodeTimerKind.SessionEnds:
-                repairs.OnSessionEnds(timer);
+                repairs.OnSessionEnds(timer, turn);
                 break;
         }
     }

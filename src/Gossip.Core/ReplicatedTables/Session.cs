@@ -20,6 +20,9 @@ sealed class Session(NodeId peer, NodeAddress to, ulong id, ReadOnlyMemory<byte>
 
     public int NextFrame { get; set; }
 
+    /// <summary>New rows have arrived since its timeout was last checked.</summary>
+    public bool HasRecentRows { get; set; }
+
     /// <summary>What the peer covered when it said what it holds; from its first frame.</summary>
     public CausalContext? Theirs { get; set; }
     public RepairFlags Flags { get; set; }

@@ -40,6 +40,9 @@ sealed class QueueHost(IMemberList members, OwnRecords records, Outbox outbox, R
 
     public required Func<string, bool> IsPaused { get; init; }
 
+    /// <summary>Whether a pause may be among the rows that have yet to arrive.</summary>
+    public Func<bool> IsCatchingUp { get; init; } = () => false;
+
     public ulong Boot => outbox.Boot;
 
     public Isolation Isolation => field ??= new Isolation(this);

@@ -44,6 +44,7 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
             Load = load,
             SpecOf = queue => queue == ScheduleQueue.Name ? ScheduleQueue.Spec : QueueSpec.Of(queue, objects),
             IsPaused = queue => QueuePause.Of(queue, objects),
+            IsCatchingUp = () => replicator.IsCatchingUp,
             Items = items,
             MemoryBytes = config.QueueMemory,
         };

@@ -8,7 +8,7 @@ namespace Gossip.Core.Survey;
 
 /// <summary>
 /// Compares this host's count of instances with its peers'. Having started does not show that a new host has all the keys: its seeds
-/// may have responded late, or it may have synced only with another new host.
+/// may have responded late, and other new hosts may then have synced with it.
 /// </summary>
 sealed class InstanceSync(SlotTable slots, Outbox outbox)
 {

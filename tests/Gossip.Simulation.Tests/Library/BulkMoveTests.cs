@@ -1,0 +1,173 @@
+using Gossip.Core;
+using Gossip.Core.Instances;
+using Gossip.Core.Locks;
+using Gossip.Core.Queues;
+using Gossip.Core.Shards;
+using Gossip.Core.State;
+using Gossip.Core.Survey;
+using Gossip.Core.Tables.Instances;
+using Gossip.Core.Wire;
+using Gossip.Simulation.Machines;
+using Gossip.Simulation.Time;
+
+namespace Gossip.Simulation.Tests.Library;
+
+/// <summary>So much moves at once that it takes longer than the timeouts for a single lock, state or sync.</summary>
+public sealed class BulkMoveTests
+{
+    const int Keys = 200;
+
+    readonly HostCluster cluster = HostCluster.Start(3, hasVoters: true);
+
+    SimNode Old => cluster.Nodes[0];
+
+    SimNode New => cluster.Nodes[2];
+
+    [Fact]
+    public void The_retries_of_many_locks_share_datagrams()
+    {
+        const int Locks = 1000;
+        var held = 0;
+        Old.Signalled += (_, change) => held += change is LockChanged { Status: LockStatus.Held } ? 1 : 0;
+        cluster.World.Cut(..1);
+        for (var id = 0; id < Locks; id++)
+        {
+            Old.Ask(new AcquireLock(id, $"lock/{id}", Waits: true), _ => { });
+            cluster.Run(0.001);
+        }
+        var before = cluster.World.Network.Sent[0].Datagrams;
+
+        cluster.Run(2);
+
+        Assert.InRange(cluster.World.Network.Sent[0].Datagrams - before, 1, Locks);
+        cluster.World.Network.Heal();
+        cluster.Run(10);
+        Assert.Equal(Locks, held);
+    }
+
+    [Fact]
+    public void States_that_wait_in_line_are_sent_once()
+    {
+        const int States = 200, Bytes = 50_000;
+        cluster.World.Network.StreamBytesPerSecond = 1_000_000;
+        var stored = 0;
+        for (var shard = 0; shard < States; shard++)
+            Old.Ask(
+                new ImportState($"shard/set/{shard}", [new StateEntry("key", new byte[Bytes])]),
+                reply => stored += reply is StateResult ? 1 : 0);
+
+        cluster.Run(20);
+
+        Assert.Equal(States, stored);
+        Assert.InRange(cluster.Sent[(0, MessageKind.StateRequest)], States * Bytes, States * Bytes * 1.02);
+    }
+
+    [Fact]
+    public void A_new_host_is_not_ready_before_it_has_the_keys_of_all_instances()
+    {
+        JoinSlowly(isSeedLate: true);
+
+        var waits = Enumerable.Range(0, 600).Select(_ =>
+        {
+            cluster.Run(0.1);
+            return Assert.IsType<Readiness>(cluster.Ask(New, new CheckReadiness())).WaitsFor;
+        }).TakeWhile(reason => reason is not null).ToArray();
+
+        Assert.Contains(waits, reason => reason!.Contains("instances that are not here yet"));
+        Assert.InRange(waits.Length, 1, 599);
+        Assert.Equal(Keys, New.Machine!.Slots.Instances.Count);
+    }
+
+    [Fact]
+    public void The_old_hosts_stay_until_a_new_one_has_the_keys()
+    {
+        JoinSlowly(isSeedLate: true);
+        foreach (var node in cluster.Nodes[..2]) cluster.World.Handle(node, NodeInput.StopRequested());
+        cluster.Run(1);
+        Assert.InRange(Assert.IsType<StateLeft>(cluster.Ask(Old, new CountStateLeft())).Instances, 1, Keys);
+
+        Assert.NotNull(cluster.Ask(Old, new HandOverState()));
+
+        Assert.Equal(Keys, New.Machine!.Slots.Instances.Count);
+    }
+
+    [Fact]
+    public void Shards_and_queues_stay_with_their_owners_until_a_new_host_has_synced()
+    {
+        var stopped = 0;
+        Old.Signalled += (_, change) => stopped += change is StopShard ? 1 : 0;
+        var shards = new DeclareShards([("set", new ShardLayout(8, IsExclusive: false))]);
+        cluster.Ask(Old, shards);
+        var queue = Enumerable.Range(0, 100).Select(number => $"q{number}").First(IsOwnedByNew);
+        JoinSlowly(isSeedLate: false);
+
+        cluster.Ask(New, shards);
+        cluster.Run(1);
+        Assert.Equal(0, stopped);
+        Assert.False(IsOwnedByNew(queue));
+
+        cluster.Run(20);
+        Assert.Equal(4, stopped);
+        Assert.True(IsOwnedByNew(queue));
+    }
+
+    [Fact]
+    public void New_hosts_do_not_take_each_other_for_up_to_date()
+    {
+        StoreKeys();
+        foreach (var node in cluster.Nodes[1..])
+        {
+            node.LosePower();
+            node.LoseDisk();
+            node.Start();
+        }
+
+        Assert.True(cluster.World.RunUntil(() => cluster.Nodes[1..].Any(node => node.Machine!.HasSynced), 60.Seconds(), 1.Milliseconds()));
+
+        Assert.Equal(Keys, cluster.Nodes[1..].First(node => node.Machine!.HasSynced).Machine!.Slots.Instances.Count);
+    }
+
+    [Fact]
+    public void A_host_that_began_alone_starts_no_job_before_it_knows_which_queues_are_paused()
+    {
+        var queue = Enumerable.Range(0, 100).Select(number => $"q{number}").First(IsOwnedByNew);
+        JoinSlowly(isSeedLate: true);
+        List<bool> wasSynced = [];
+        New.Signalled += (_, change) => wasSynced.AddRange(change is RunItem ? [New.Machine!.Tables.HasSynced] : []);
+
+        cluster.Ask(New, new ServeQueue(queue, 1, QueuePolicy.Default));
+        cluster.Ask(New, new CallQueue(queue, HostCluster.Item("job", delay: 0)));
+        cluster.Run(20);
+
+        Assert.Equal([true], wasSynced);
+    }
+
+    bool IsOwnedByNew(string queue) => Old.Machine!.Library.Queues.PlacementOf(queue).OwnerOf(0).Id == New.Id;
+
+    /// <summary>A first sync then takes about ten seconds.</summary>
+    void StoreKeys()
+    {
+        byte[] argument = [.. Enumerable.Repeat((byte)'1', 4000)];
+        for (var key = 0; key < Keys; key++)
+        {
+            var start = new StartInstance(InstanceId.Of("room", $"{key}"), $"{key}", argument) { IsRestore = true };
+            Assert.IsType<InstanceWritten>(cluster.Ask(Old, start));
+        }
+        cluster.Run(30);
+        cluster.World.Network.StreamBytesPerSecond = 100_000;
+    }
+
+    void JoinSlowly(bool isSeedLate)
+    {
+        New.LosePower();
+        New.LoseDisk();
+        StoreKeys();
+        New.Config = New.Config with { HasReadinessCheck = true };
+        if (isSeedLate) cluster.World.Cut(..2);
+        New.Start();
+        cluster.Run(3);
+        Assert.Equal(isSeedLate, New.Machine!.HasSynced);
+        cluster.World.Network.Heal();
+        Assert.True(cluster.World.RunUntil(() => New.Machine!.LiveMembers + Old.Machine!.LiveMembers == 6, 30.Seconds(), 1.Milliseconds()));
+    }
+}
