@@ -38,6 +38,7 @@ sealed class Acceptor(RegisterBook book, VoterBook voters, IMemberList members, 
             book.Save(ask.Step == RegisterStep.Promise ? promised : promised with { Accepted = ask.Ballot, State = ask.State }, turn);
             reply = reply with { Promised = ask.Ballot };
         }
+        if (ask.Step == RegisterStep.Accept) reply = reply with { State = default }; // No proposer reads it, and it can be 32 kB.
         book.WhenDurable(turn, later => outbox.Send(from, reply, later));
     }
 

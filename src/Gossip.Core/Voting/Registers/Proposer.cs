@@ -82,8 +82,12 @@ sealed class Proposer(VoterBook voters, IMemberList members, Catalog objects, IR
         if (!open.TryGetValue(timer.Subject, out var asked)) return;
         if (asked.IsResting) Begin(asked, turn);
         else if (!asked.Inquiry!.IsWokenBy(timer)) return;
-        else if (asked.Inquiry.IsGivenUp) Begin(asked, turn); // with a later ballot
-        else Say(asked, turn);
+        else if (!asked.Inquiry.IsGivenUp) Say(asked, turn);
+        else
+        {
+            asked.HasTimedOut = true;
+            Begin(asked, turn); // with a later ballot
+        }
     }
 
     public void OnMessage(in Message message, Turn turn)
@@ -156,9 +160,13 @@ sealed class Proposer(VoterBook voters, IMemberList members, Catalog objects, IR
         Number(asked);
         asked.Answers.Clear();
         asked.Objections.Clear();
-        asked.Inquiry = new Inquiry(members, outbox, SayAgain, SaysMost);
+        asked.Inquiry = new Inquiry(members, outbox, MayBeSlow(asked) ? 4 * SayAgain : SayAgain, SaysMost);
         Say(asked, turn);
     }
+
+    /// <summary>A large value goes by stream, where it may wait in line but is not lost. Early repeats would lengthen that line.</summary>
+    bool MayBeSlow(RegisterTry asked) =>
+        asked.HasTimedOut || objects.Find(asked.Name)?.Strong?.Fields.Sum(one => one.Json.Length) > Limits.DatagramMessage;
 
     /// <summary>What answers an earlier number comes too late, and so does a timer of it.</summary>
     void Number(RegisterTry asked)

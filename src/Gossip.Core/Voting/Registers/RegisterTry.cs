@@ -64,6 +64,7 @@ sealed class RegisterTry
     /// <summary>The lowest of them; 0 for none.</summary>
     public uint Proposed => Proposals.Keys.FirstOrDefault();
 
+    public bool HasTimedOut { get; set; }
     public int Failures { get; set; }
     public ulong GreatestRound { get; set; }
 }
