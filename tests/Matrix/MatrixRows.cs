@@ -100,8 +100,11 @@ static class MatrixRows
         new("paused-backlog", typeof(IGossipJobs))
         {
             Parts = _ => 0,
-            Declare = (gossip, row) => gossip.AddQueue<int>(
-                row.Name, (_, _, _) => Task.CompletedTask, queue => queue.MaxBacklog = 2 * sizes.Jobs), // A full queue is not healthy.
+            Declare = (gossip, row) => gossip.AddQueue<int>(row.Name, (_, _, _) =>
+            {
+                row.Lost("pause");
+                return Task.CompletedTask;
+            }, queue => queue.MaxBacklog = 2 * sizes.Jobs), // A full queue is not healthy.
             Fill = async row =>
             {
                 await row.Get<IGossipJobs>().PauseQueueAsync(row.Name);

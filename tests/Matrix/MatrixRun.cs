@@ -1,7 +1,7 @@
 namespace Gossip.Matrix;
 
 /// <summary>The columns of the matrix.</summary>
-public enum RoutineEvent { RollingDeploy, AllReplacedTogether, ThreeToSixToTwo, OneKilled, OneStartsSlowly, OneThrows, AllRestarted }
+public enum RoutineEvent { AllReplacedTogether, RollingDeploy, ThreeToSixToTwo, OneKilled, OneStartsSlowly, OneThrows, AllRestarted }
 
 /// <summary>Takes three hosts through routine events. Each row must then have lost nothing and go on, and health must be true.</summary>
 /// <param name="timeout">For each thing that must come true. It then throws <see cref="TimeoutException"/>.</param>
@@ -85,10 +85,11 @@ sealed class MatrixRun(IMatrixHosts hosts, MatrixRow[] rows, MatrixLedger ledger
         await UntilHealthyAsync();
         ledger.Forget("ran");
         var accepted = ledger.All("accepted", "jobs");
+        RequireNoLoss();
         Require(await hosts.CallAsync(live[^1], "verify"));
         await UntilAsync(() => WhatStandsStill(rows));
         await UntilAsync(() => Task.FromResult(string.Join(", ", accepted.Except(ledger.All("finished", "jobs")))));
-        Require(string.Join("; ", rows.SelectMany(row => ledger.All("lost", row.Name).Take(5), (row, what) => $"{row.Name} lost {what}")));
+        RequireNoLoss();
     }
 
     public async Task BackUpAsync() => Require(await hosts.CallAsync(live[0], "backup"));
@@ -152,6 +153,9 @@ sealed class MatrixRun(IMatrixHosts hosts, MatrixRow[] rows, MatrixLedger ledger
             await hosts.WaitAsync(TimeSpan.FromMilliseconds(250));
         }
     }
+
+    void RequireNoLoss() =>
+        Require(string.Join("; ", rows.SelectMany(row => ledger.All("lost", row.Name).Take(5), (row, what) => $"{row.Name} lost {what}")));
 
     static void Require(string problem)
     {

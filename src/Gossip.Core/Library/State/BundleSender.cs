@@ -9,28 +9,39 @@ sealed class BundleSender(Member peer, StateHost host, Action<Turn> onIdle)
 {
     sealed record Snapshot(StateCopy Copy, LogPoint Point, StateEntry[] Entries, ulong[] Sources);
 
-    readonly Queue<StateCopy> unsent = [];
+    const int MaxWindow = 16;
+
+    /// <summary>The window grows while responses are this quick. Votes and queue items share the stream.</summary>
+    static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(1);
+
+    readonly PriorityQueue<StateCopy, (int Rank, int Place)> unsent = new();
+    readonly HashSet<StateCopy> underWay = []; // looked up only
     readonly Dictionary<StateCopy, LogPoint> delivered = []; // looked up only
+    readonly List<ulong> requests = [];
     Snapshot? current;
-    int offset;
-    ulong? request;
+    int offset, window = 2;
 
     public Member Peer => peer;
 
-    public bool IsBusy => request is not null;
+    public bool IsBusy => requests.Count > 0;
 
     /// <summary>Whether the peer's disk has the copy as it is now.</summary>
     public bool Has(StateCopy copy) => delivered.GetValueOrDefault(copy) == copy.Point;
 
-    public void Add(StateCopy copy) => unsent.Enqueue(copy);
+    /// <param name="rank">Lower ones go first.</param>
+    public void Add(StateCopy copy, int rank) => unsent.Enqueue(copy, (rank, unsent.Count));
 
     public void ClearQueue() => unsent.Clear();
 
-    public void Cancel() => host.Cancel(request ?? 0);
+    public void Cancel() => requests.ForEach(host.Cancel);
 
     public void Flush(Turn turn)
     {
-        if (IsBusy) return;
+        while (requests.Count < window && (current ??= TakeNext()) is not null) SendBundle(turn);
+    }
+
+    void SendBundle(Turn turn)
+    {
         List<StatePage> pages = [];
         List<Snapshot> completed = [];
         for (var bytes = 0; bytes < StateBundle.TargetBytes && pages.Count < StateBundle.MaxPages;)
@@ -46,25 +57,29 @@ sealed class BundleSender(Member peer, StateHost host, Action<Turn> onIdle)
             completed.Add(current);
             current = null;
         }
-        if (pages.Count > 0)
-            request = host.SendBundle(peer.Id, [.. pages], turn, (response, later) => OnResponse(response.Verdict, completed, later));
+        var sentAt = turn.Monotonic;
+        requests.Add(host.SendBundle(peer.Id, [.. pages], turn, (response, later) => OnResponse(response, completed, sentAt, later)));
     }
 
     Snapshot? TakeNext()
     {
         offset = 0;
-        while (unsent.TryDequeue(out var copy))
-            if (copy.IsFrozen && !Has(copy))
+        while (unsent.TryDequeue(out var copy, out _))
+            if (copy.IsFrozen && !Has(copy) && underWay.Add(copy))
                 return new Snapshot(copy, copy.Point, copy.Snapshot(), [host.Self.Start, .. copy.Sources.Take(StatePage.MaxSources - 1)]);
         return null;
     }
 
-    void OnResponse(StateVerdict verdict, List<Snapshot> completed, Turn turn)
+    void OnResponse(in StateResponse response, List<Snapshot> completed, Instant sentAt, Turn turn)
     {
-        request = null;
-        if (verdict == StateVerdict.Done)
-            foreach (var snapshot in completed) delivered[snapshot.Copy] = snapshot.Point;
-        else current = null; // The peer lacks an earlier page. The next plan sends these again.
+        requests.Remove(response.Number);
+        window = Math.Clamp(turn.Monotonic - sentAt < MaxDelay ? window + 1 : window - 1, 2, MaxWindow);
+        foreach (var snapshot in completed)
+        {
+            underWay.Remove(snapshot.Copy);
+            // Otherwise the peer lacks an earlier page, and the next plan sends these again.
+            if (response.Verdict == StateVerdict.Done) delivered[snapshot.Copy] = snapshot.Point;
+        }
         Flush(turn);
         if (!IsBusy) onIdle(turn);
     }

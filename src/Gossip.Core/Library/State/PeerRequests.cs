@@ -48,7 +48,7 @@ sealed class PeerRequests(Action<OpenRequest, Turn> send)
     public void Add(OpenRequest request, Turn turn)
     {
         Count++;
-        if (SizeOf(request) <= SmallBytes || request.Bundle is not null) Send(request, turn); // Bundles go one at a time.
+        if (SizeOf(request) <= SmallBytes || request.Bundle is not null) Send(request, turn); // Bundles have their own window.
         else unsent.Enqueue(request);
         Flush(turn);
     }

@@ -28,6 +28,7 @@ sealed class StateHandover(StateHost host, StateRouter state, ShardController sh
     readonly Dictionary<(string Group, long Epoch), Instant> inUseSince = []; // looked up only
     readonly HashSet<CopyHolder> stoppingPartners = []; // looked up only
     HashSet<string> declared = [];
+    Instant? replanAt;
     ulong plannedVersion, timers;
     bool isStopping, haveRunsEnded;
 
@@ -79,7 +80,8 @@ sealed class StateHandover(StateHost host, StateRouter state, ShardController sh
 
     void Advance(Turn turn)
     {
-        var isSending = plannedVersion == host.Holders.Version && senders.Exists(sender => sender.IsBusy);
+        var isOutdated = plannedVersion != host.Holders.Version || turn.Monotonic >= replanAt;
+        var isSending = !isOutdated && senders.Exists(sender => sender.IsBusy);
         if (isSending || !IsDone(Plan(turn), turn.Monotonic))
         {
             Wake(turn);
@@ -116,7 +118,7 @@ sealed class StateHandover(StateHost host, StateRouter state, ShardController sh
                 var homes = host.Holders.HomesOf(
                     LockNames.IsOfInstance(copy.Group) ? register.Name : copy.Group, bids.RulesOf(OwnBids.GroupOf(copy.Group)));
                 if (isRecorded) homes = OwnShare(homes, record);
-                var delivered = Send(copy, homes, turn.Monotonic);
+                var delivered = Send(copy, homes, RankOf(record, kept), turn.Monotonic);
                 if (homes is [] ? IsMovedByOlderHost(copy.Group, record) : delivered < homes.Length) pending++;
                 if (isRecorded) kept += host.Holders.Count(record, HolderStatus.Unsuitable);
                 if (kept + delivered == 0 && copy.Bytes > 0) onlyHere.Add(copy.Group);
@@ -131,6 +133,7 @@ sealed class StateHandover(StateHost host, StateRouter state, ShardController sh
     {
         host.Holders.Refresh(now);
         plannedVersion = host.Holders.Version;
+        replanAt = null;
         var reports = shards.Reports().Where(one => one.Host.Id != host.Members.Self && !one.Report.IsLeaving);
         declared = [.. reports.SelectMany(one => one.Report.Bids.Keys)];
         foreach (var sender in senders.ToArray())
@@ -142,12 +145,22 @@ sealed class StateHandover(StateHost host, StateRouter state, ShardController sh
         }
     }
 
-    /// <summary>Two holders that stop together fill one home each. Either's copy is enough to lose nothing.</summary>
+    /// <summary>Time may run out, so every state gets one safe copy before any gets a second.</summary>
+    int RankOf(GroupRecord record, int kept)
+    {
+        if (kept > 0) return 2;
+        return record.InSync is [var first, _] && first != host.Self && StopsToo(first) ? 1 : 0;
+    }
+
+    /// <summary>One home is enough if the other holder stays, or stops too and fills the other home.</summary>
     Member[] OwnShare(Member[] homes, GroupRecord record)
     {
         if (homes.Length < 2 || record.InSync is not [var first, var second]) return homes;
         var place = Array.IndexOf(record.InSync, host.Self);
-        return place >= 0 && StopsToo(place == 0 ? second : first) ? [homes[place]] : homes;
+        if (place < 0) return homes;
+        var partner = place == 0 ? second : first;
+        if (host.Holders.StatusOf(partner) == HolderStatus.Staying) return [homes[0].Id == partner.Id ? homes[1] : homes[0]];
+        return StopsToo(partner) ? [homes[place]] : homes;
     }
 
     /// <summary>Also after it has finished its part and exited, but not if it has died.</summary>
@@ -159,9 +172,14 @@ sealed class StateHandover(StateHost host, StateRouter state, ShardController sh
     }
 
     /// <returns>How many of the homes have the copy already.</returns>
-    int Send(StateCopy copy, Member[] homes, Instant now)
+    int Send(StateCopy copy, Member[] homes, int rank, Instant now)
     {
-        if (homes is [] || (!copy.IsFrozen && WaitsForOwner(copy, now))) return 0;
+        if (homes is []) return 0;
+        if (!copy.IsFrozen && WaitsForOwner(copy, now))
+        {
+            replanAt = now + (OwnerTimeout / 2);
+            return 0;
+        }
         copy.Freeze();
         var delivered = 0;
         foreach (var home in homes)
@@ -169,7 +187,7 @@ sealed class StateHandover(StateHost host, StateRouter state, ShardController sh
             var sender = senders.Find(one => one.Peer.Id == home.Id);
             if (sender is null) senders.Add(sender = new BundleSender(home, host, Advance));
             if (sender.Has(copy)) delivered++;
-            else sender.Add(copy);
+            else sender.Add(copy, rank);
         }
         return delivered;
     }

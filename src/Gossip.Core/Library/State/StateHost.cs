@@ -32,7 +32,7 @@ sealed class StateHost(
     public StateServer Server => server;
     public OwnRecords Log => log;
 
-    public CopyHolder Self => new(config.Card.Name, outbox.StartId);
+    public CopyHolder Self { get; } = new(config.Card.Name, outbox.StartId);
 
     public StateHolders Holders => field ??= new StateHolders(this);
 
