@@ -129,6 +129,11 @@ public readonly record struct Capacity(ulong Boot, ulong Version, Resources Free
     /// <summary><see cref="Unready"/> of a node that has not synced yet.</summary>
     internal const string Starting = "starting";
 
+    internal const string Recovering = "its data is damaged: waiting to recover from another node";
+
+    /// <summary>Whether the node has ended its first sync. Version 1 is sent before it has said anything about itself.</summary>
+    internal bool HasStarted => Version > 1 && Unready is not (Starting or Recovering);
+
     /// <summary><see cref="Unready"/> while <see cref="LinkTable.IsImpaired"/>. Peers compare the text, so it must not change.</summary>
     internal const string NetworkImpaired = "the network drops this node's streams or large packets";
 

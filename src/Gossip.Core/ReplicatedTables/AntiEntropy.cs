@@ -120,7 +120,7 @@ sealed class AntiEntropy(NodeConfig config, Replica replica, WriterRanges ranges
 
     Member[] StartedPeers() => Array.FindAll(members.Live.ToArray(), HasStarted);
 
-    bool HasStarted(Member peer) => peer.Id != members.Self && peer.Capacity is { Version: > 0, Unready: not Capacity.Starting };
+    bool HasStarted(Member peer) => peer.Id != members.Self && peer.Capacity.HasStarted;
 
     public void OnSketch(in TableSketch theirs, NodeId sender, NodeAddress from, Turn turn)
     {

@@ -14,7 +14,7 @@ internal static class GroupMutants
             "responses.Add(sender, response, turn);", Scenario),
         new("state: a new owner keeps its own copy", "State/StateRecovery.Advance", "own.Point >= best.Value.Point", "true", Scenario),
         new("state: a snapshot leaves deleted keys", "State/StateCopy.Replace",
-            "keys.Except(entries.Select(entry => entry.Key)).ToArray()", "Array.Empty<string>()", Scenario),
+            "values.Keys.Except(entries.Select(entry => entry.Key)).ToArray()", "Array.Empty<string>()", Scenario),
         new("state: an append is applied to any copy", "State/StateServer.TryAppend",
             "copy.Point.Matches(request.After)", "request.To > copy.Point", Scenario),
         new("state: a dropped copy stays", "State/StateServer.Collect", "copy.Point >= record.Floor", "true", Scenario),

@@ -40,7 +40,7 @@ sealed class CapacityAnnouncer(string node, Swim members, Books books)
     public void BeginDamaged(string damage, bool waits)
     {
         StoreDamage = damage;
-        if (waits) unready = "its data is damaged: waiting to recover from another node";
+        if (waits) unready = Capacity.Recovering;
     }
 
     /// <param name="why">Why it keeps to the pods that it has; empty when it bids.</param>

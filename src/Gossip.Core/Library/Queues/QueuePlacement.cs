@@ -51,7 +51,7 @@ sealed record QueuePlacement(QueueSpec Spec, QueuePeer[][] Shards, NodeId[] Near
         }
         var eligible = bids.FindAll(bid => bid.Bid.Tier != BidTier.Rejected);
         var nearby = Nearest(bids, spec.Shards > 1 ? MaxNearbyOfShards : MaxNearby).Union(Nearest(eligible, MaxNearby));
-        var shards = Assign(spec, eligible, mayStandIn: bids.TrueForAll(bid => bid.Member.Supports(Protocol.ReadinessReports)));
+        var shards = Assign(spec, eligible, mayStandIn: bids.TrueForAll(bid => bid.Member.Supports(Protocol.StartingHosts)));
         return new QueuePlacement(spec, shards, [.. nearby], [.. bids], hasOldHosts) { IsPaused = host.IsPaused(queue) };
 
         IEnumerable<NodeId> Nearest(List<CopyCandidate> some, int count) =>
@@ -78,7 +78,7 @@ sealed record QueuePlacement(QueueSpec Spec, QueuePeer[][] Shards, NodeId[] Near
                 var load = index == 0 ? owned : copied;
                 load[home.Member.Id] = load.GetValueOrDefault(home.Member.Id) + 1;
             }
-            if (mayStandIn) LetStartedHomeOwn(homes);
+            if (mayStandIn) homes = WithStartedOwner(homes, CopyCandidate.InOrder(Ranked(owned, spec.Shards), []));
             shards[shard] = Array.ConvertAll(homes, home => new QueuePeer(home.Member.Id, home.Member.Incarnation.Boot));
 
             IEnumerable<CopyCandidate> Ranked(Dictionary<NodeId, int> load, int total) => bids.Select(bid => bid with
@@ -91,10 +91,10 @@ sealed record QueuePlacement(QueueSpec Spec, QueuePeer[][] Shards, NodeId[] Near
     }
 
     /// <summary>An owner serves no call before its first sync has ended, which takes many seconds in a large cluster.</summary>
-    static void LetStartedHomeOwn(CopyCandidate[] homes)
+    static CopyCandidate[] WithStartedOwner(CopyCandidate[] homes, IEnumerable<CopyCandidate> all)
     {
-        var at = Array.FindIndex(homes, home => home.Member.Capacity.Unready != Capacity.Starting);
-        if (at > 0 && homes[at].Bid.Tier == homes[0].Bid.Tier) (homes[0], homes[at]) = (homes[at], homes[0]);
+        var owner = homes.Concat(all).FirstOrDefault(one => one.Member.Capacity.HasStarted && one.Bid.Tier == homes[0].Bid.Tier, homes[0]);
+        return [owner, .. homes.Where(home => home.Member.Id != owner.Member.Id)];
     }
 
     QueueSlots Where(Func<QueuePeer[], bool> matches)

@@ -129,7 +129,7 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
     {
         if (queues.Count == 0) return;
         if (change is not { Before: { } before, After: { } after }) return;
-        var changesOwners = (before.Capacity.Unready == Capacity.Starting) != (after.Capacity.Unready == Capacity.Starting);
+        var changesOwners = before.Capacity.HasStarted != after.Capacity.HasStarted;
         hasMoved |= changesOwners;
         if (change.Node != host.Members.Self) return;
         // This node has refuted a suspicion or its death.

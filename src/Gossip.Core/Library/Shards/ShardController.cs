@@ -115,7 +115,7 @@ sealed class ShardController(NodeConfig config, IMemberList members, VoterBook v
         if (DeclaresAny && change.Before?.Supports(Protocol.Groups) == false && change.After?.Supports(Protocol.Groups) == true)
             (version, isDirty) = (version + 1, true);
         isDirty |= change.ChangesLiveness || change.Before?.Incarnation != change.After?.Incarnation
-            || change.Before?.Release != change.After?.Release || change.Before?.Capacity.Unready != change.After?.Capacity.Unready;
+            || change.Before?.Release != change.After?.Release || change.Before?.Capacity.HasStarted != change.After?.Capacity.HasStarted;
     }
 
     public void OnSynced(Turn turn)
@@ -241,7 +241,8 @@ sealed class ShardController(NodeConfig config, IMemberList members, VoterBook v
     /// <summary>A large first sync takes many seconds. Running shards are not stopped for a host that cannot start them yet.</summary>
     List<ShardHost> WithoutStarting(List<ShardHost> hosts)
     {
-        var started = hosts.FindAll(host => host.Set.RunsAny || members.Find(host.Id)!.Capacity.Unready != Capacity.Starting);
+        if (hosts.Exists(host => !members.Find(host.Id)!.Supports(Protocol.StartingHosts))) return hosts;
+        var started = hosts.FindAll(host => host.Set.RunsAny || members.Find(host.Id)!.Capacity.HasStarted);
         return started.Exists(host => host.Set.RunsAny) ? started : hosts;
     }
 

@@ -1,4 +1,5 @@
 using Gossip.Core.Membership;
+using Gossip.Core.Primitives;
 using Gossip.Core.Turns;
 
 namespace Gossip.Core.State;
@@ -79,6 +80,11 @@ sealed class BundleSender(Member peer, StateHost host, Action<Turn> onIdle)
             underWay.Remove(snapshot.Copy);
             // Otherwise the peer lacks an earlier page, and the next plan sends these again.
             if (response.Verdict == StateVerdict.Done) delivered[snapshot.Copy] = snapshot.Point;
+        }
+        if (response.Verdict != StateVerdict.Done && current is not null)
+        {
+            underWay.Remove(current.Copy);
+            current = null;
         }
         Flush(turn);
         if (!IsBusy) onIdle(turn);

@@ -35,6 +35,8 @@ sealed class PeerRequests(Action<OpenRequest, Turn> send)
     /// <summary>Requests up to this size pass the line, so that a small write does not wait for a whole move.</summary>
     const int SmallBytes = 2 << 10;
 
+    static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(8);
+
     readonly Queue<OpenRequest> unsent = [];
     (long Place, Instant At) lastResponse;
     long sends;
@@ -57,7 +59,7 @@ sealed class PeerRequests(Action<OpenRequest, Turn> send)
     {
         Count--;
         request.IsClosed = true;
-        bytesInFlight -= request.Bytes;
+        FreeWindow(request);
     }
 
     public void OnResponse(OpenRequest request, in StateResponse response, Instant now)
@@ -86,8 +88,19 @@ sealed class PeerRequests(Action<OpenRequest, Turn> send)
     {
         var sent = (++sends, turn.Monotonic);
         if (request.LastSend is null) request.FirstSend = sent;
+        else if (IsIgnored(request, turn.Monotonic)) FreeWindow(request);
         request.LastSend = sent;
         send(request, turn);
+    }
+
+    /// <summary>A frozen copy never responds to a change, and must not hold up the reads of other copies.</summary>
+    bool IsIgnored(OpenRequest request, Instant now) =>
+        lastResponse.Place > request.FirstSend.Place || now >= WaitsSince(request.FirstSend) + MaxSilence;
+
+    void FreeWindow(OpenRequest request)
+    {
+        bytesInFlight -= request.Bytes;
+        request.Bytes = 0;
     }
 
     int SizeOf(OpenRequest request) =>

@@ -27,6 +27,7 @@ sealed class StateHandover(StateHost host, StateRouter state, ShardController sh
     readonly List<RequestId> waiting = [];
     readonly Dictionary<(string Group, long Epoch), Instant> inUseSince = []; // looked up only
     readonly HashSet<CopyHolder> stoppingPartners = []; // looked up only
+    readonly HashSet<NodeId> stoppedEarlier = []; // looked up only
     HashSet<string> declared = [];
     Instant? replanAt;
     ulong plannedVersion, timers;
@@ -43,7 +44,11 @@ sealed class StateHandover(StateHost host, StateRouter state, ShardController sh
     public void OnStop(Turn turn)
     {
         isStopping = true;
+        // A host that began to stop well before this one has planned without it.
+        if (turn.Monotonic >= host.Holders.ChangedAt + (2 * Interval))
+            stoppedEarlier.UnionWith(host.Members.Live.ToArray().Where(one => one.Capacity.IsStopping).Select(one => one.Id));
         host.Holders.OnStop();
+        instances.CountUnshared([.. Staying], turn); // Their reports then arrive before the first plan.
 
         // Hosts that stop together must hear of each other first.
         if (host.Server.ByRegister.Count + instances.Count > 0) Wake(turn);
@@ -168,7 +173,7 @@ sealed class StateHandover(StateHost host, StateRouter state, ShardController sh
     {
         if (host.Members.Find(partner.Id) is not { Level: >= Protocol.StateHandover, State: not MemberState.Dead }) return false;
         if (host.Holders.StatusOf(partner) == HolderStatus.Stopping) stoppingPartners.Add(partner);
-        return stoppingPartners.Contains(partner);
+        return stoppingPartners.Contains(partner) && !stoppedEarlier.Contains(partner.Id);
     }
 
     /// <returns>How many of the homes have the copy already.</returns>

@@ -42,7 +42,7 @@ sealed class InstanceSync(SlotTable slots, Outbox outbox)
     }
 
     /// <summary>An older release does not report, and is trusted once it has started.</summary>
-    int CountOf(Member peer) => peer.Supports(Protocol.ReadinessReports) || peer.Capacity.Unready == Capacity.Starting
+    int CountOf(Member peer) => peer.Supports(Protocol.ReadinessReports) || !peer.Capacity.HasStarted
         ? counts.GetValueOrDefault(peer.Id).Most
         : Count;
 }

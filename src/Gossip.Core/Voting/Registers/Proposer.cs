@@ -80,7 +80,7 @@ sealed class Proposer(VoterBook voters, IMemberList members, Catalog objects, IR
     public void OnTimer(NodeTimer timer, Turn turn)
     {
         if (!open.TryGetValue(timer.Subject, out var asked)) return;
-        if (asked.IsResting) Begin(asked, turn);
+        if (asked.IsResting || HasExpired(asked, turn)) Begin(asked, turn);
         else if (!asked.Inquiry!.IsWokenBy(timer)) return;
         else if (!asked.Inquiry.IsGivenUp) Say(asked, turn);
         else
@@ -95,7 +95,7 @@ sealed class Proposer(VoterBook voters, IMemberList members, Catalog objects, IR
         var reader = new MessagePackReader(message.Body);
         var (reply, sender) = (RegisterReply.Read(ref reader), message.Sender);
         if (!open.TryGetValue(reply.Number, out var asked)) return;
-        if (!asked.List!.Has(sender) || asked.Answers.ContainsKey(sender)) return;
+        if (!asked.List!.Has(sender) || asked.Answers.ContainsKey(sender) || HasExpired(asked, turn)) return;
         var agrees = reply.Why.Length == 0 && (asked.Step == RegisterStep.Read || reply.Promised == asked.Ballot);
         if (agrees)
         {
@@ -130,12 +130,14 @@ sealed class Proposer(VoterBook voters, IMemberList members, Catalog objects, IR
             PutOff(asked, SayAgain, turn);
             return;
         }
+        asked.ExpiresAt = asked.Deadline;
         var isFirst = asked.Failures++ == 0;
         if (isFirst && asked.What is ReadObject) Step(asked, RegisterStep.Read, turn);
         else if (isFirst && asked.What is not CollectRegister && ready.Remove(asked.Name, out var promised)
             && ReferenceEquals(promised.List, asked.List) && turn.Monotonic < promised.Since + PromiseLasts)
         {
             asked.Ballot = promised.Next;
+            if (promised.Since + Patience < asked.ExpiresAt) asked.ExpiresAt = promised.Since + Patience;
             Propose(asked, promised.State, turn);
         }
         else
@@ -160,9 +162,12 @@ sealed class Proposer(VoterBook voters, IMemberList members, Catalog objects, IR
         Number(asked);
         asked.Answers.Clear();
         asked.Objections.Clear();
-        asked.Inquiry = new Inquiry(members, outbox, MayBeSlow(asked) ? 4 * SayAgain : SayAgain, SaysMost);
+        asked.IsSlow = MayBeSlow(asked);
+        asked.Inquiry = new Inquiry(members, outbox, asked.IsSlow ? 4 * SayAgain : SayAgain, SaysMost);
         Say(asked, turn);
     }
+
+    static bool HasExpired(RegisterTry asked, Turn turn) => asked.IsSlow && turn.Monotonic >= asked.ExpiresAt;
 
     /// <summary>A large value goes by stream, where it may wait in line but is not lost. Early repeats would lengthen that line.</summary>
     bool MayBeSlow(RegisterTry asked) =>

@@ -38,6 +38,11 @@ sealed class RegisterTry
 
     /// <summary>When they were first asked in this step.</summary>
     public Instant Since { get; set; }
+
+    /// <summary>When its promises become too old for a step with longer waits. A voter that has lost its disk outwaits that.</summary>
+    public Instant ExpiresAt { get; set; }
+
+    public bool IsSlow { get; set; }
     public Inquiry? Inquiry { get; set; }
 
     /// <summary>It waits for its next try.</summary>
