@@ -1,7 +1,7 @@
 namespace Gossip.Matrix;
 
 /// <summary>The columns of the matrix.</summary>
-public enum RoutineEvent { AllReplacedTogether, RollingDeploy, ThreeToSixToTwo, OneKilled, OneStartsSlowly, OneThrows, AllRestarted }
+public enum RoutineEvent { RollingDeploy, OneKilled, OneStartsSlowly, OneThrows, AllReplacedTogether, ThreeToSixToTwo, AllRestarted }
 
 /// <summary>Takes three hosts through routine events. Each row must then have lost nothing and go on, and health must be true.</summary>
 /// <param name="timeout">For each thing that must come true. It then throws <see cref="TimeoutException"/>.</param>

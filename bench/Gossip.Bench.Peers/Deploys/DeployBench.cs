@@ -37,10 +37,10 @@ static class DeployBench
         List<Row> results = [];
         List<string> failed = [];
         (ProcessHosts Hosts, MatrixRun Matrix)? cluster = null;
-        foreach (var haveDisks in (bool[])[false, true])
+        foreach (var haveDisks in (bool[])[true, false])
             foreach (var column in Enum.GetValues<RoutineEvent>())
                 await RunCellAsync($"{column}, {(haveDisks ? "with" : "without")} disks", haveDisks, matrix => matrix.RunAsync(column));
-        await RunCellAsync("Backup", haveDisks: true, matrix => matrix.BackUpAsync());
+        await RunCellAsync("Backup", haveDisks: false, matrix => matrix.BackUpAsync());
         return failed.Count == 0 ? [.. results] : throw new IOException(string.Join("; ", failed));
 
         async Task RunCellAsync(string name, bool haveDisks, Func<MatrixRun, Task> step)

@@ -77,8 +77,10 @@ sealed class ProcessHosts(BenchRun run, MatrixSizes sizes, string[] rows, Matrix
     public async Task<bool> StopAsync(params int[] hosts)
     {
         var processes = Array.ConvertAll(hosts, host => all[host].Process);
+        Console.Error.WriteLine($"{DateTime.Now:HH:mm:ss} stopping hosts {string.Join(", ", hosts)}");
         using var kill = Process.Start("kill", ["-TERM", .. processes.Select(process => $"{process.Id}")]);
         await Task.WhenAll(processes.Select(process => process.WaitForExitAsync()));
+        Console.Error.WriteLine($"{DateTime.Now:HH:mm:ss} they have exited");
         return processes.Any(process => process.ExitCode != 0);
     }
 

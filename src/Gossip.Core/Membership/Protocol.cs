@@ -52,15 +52,13 @@ static class Protocol
     public const ProtocolLevel QueueOffers = ProtocolLevel.V3;
     public const ProtocolLevel Queues = ProtocolLevel.V2;
     public const ProtocolLevel ReadinessReports = ProtocolLevel.V5;
-
-    /// <summary>Gives no shard and no queue to a host before that has synced.</summary>
-    public const ProtocolLevel StartingHosts = ProtocolLevel.V5;
     public const ProtocolLevel RegisterDigests = ProtocolLevel.V5;
     public const ProtocolLevel RowPush = ProtocolLevel.V2;
     public const ProtocolLevel ScalingMetrics = ProtocolLevel.V4;
     public const ProtocolLevel Shards = ProtocolLevel.V2;
     public const ProtocolLevel Sketches = ProtocolLevel.V2;
     public const ProtocolLevel Sleep = ProtocolLevel.V4;
+    public const ProtocolLevel StartingHosts = ProtocolLevel.V5;
     public const ProtocolLevel StateDeletion = ProtocolLevel.V5;
     public const ProtocolLevel StateHandover = ProtocolLevel.V5;
     public const ProtocolLevel StatusWrites = ProtocolLevel.V3;

@@ -46,6 +46,25 @@ public sealed class BulkMoveTests
     }
 
     [Fact]
+    [SystemTest]
+    public void The_voters_change_within_seconds_while_thousands_of_locks_are_held()
+    {
+        const int Locks = 4100;
+        var five = HostCluster.Start(5, hasVoters: true);
+        List<LockStatus> changes = [];
+        five.Nodes[0].Signalled += (_, change) => changes.Add(((LockChanged)change).Status);
+        for (var id = 0; id < Locks; id++) five.Nodes[0].Ask(new AcquireLock(id, $"lock/{id}", Waits: true), _ => { });
+        five.Run(10);
+
+        foreach (var node in five.Nodes[2..]) SimShutdown.Begin(node, leaves: true);
+        five.Run(6);
+
+        Assert.DoesNotContain(five.Nodes[2..], node => node.IsUp);
+        five.Run(15);
+        Assert.Equal(Enumerable.Repeat(LockStatus.Held, Locks), changes);
+    }
+
+    [Fact]
     public void States_that_wait_in_line_are_sent_once()
     {
         const int States = 200, Bytes = 50_000;

@@ -168,7 +168,7 @@ sealed class LockClient(
         var now = turn.Monotonic;
         if (line.Attempt is { Holder: null }) line.Failures++;
         var resend = line.Attempt?.Holder is null ? Doubled(FirstResend, line.Failures, term / 10) : leases.Term.RetryAfter;
-        line.Due = now + Timeouts.For(peers.RoundTrip, resend);
+        line.Due = now + Timeouts.For(peers.RoundTrip, resend) + timers.ExtraWait(line);
         line.IsQueued = false;
         if (voters.List is not { } list)
         {
@@ -293,7 +293,7 @@ sealed class LockClient(
             return;
         }
         peers.WakeOthers(line, turn);
-        line.Due = now + Backoff(line);
+        line.Due = now + Backoff(line) + timers.ExtraWait(line);
         foreach (var (_, silent) in attempt.Rejections.Where(one => one.Response.Verdict == LockVerdict.Silent))
             if (now + silent.Remaining > line.LastProgress) line.LastProgress = now + silent.Remaining;
         if (attempt.LikelyHolder is not { } held)

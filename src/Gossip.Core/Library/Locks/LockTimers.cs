@@ -17,6 +17,10 @@ sealed class LockTimers
     readonly SortedSet<(Instant At, ulong Lock)> due = [];
     Instant? wakeAt;
 
+    /// <summary>Added to the wait of a lock that keeps failing, so that all of them make about 500 attempts a second.</summary>
+    public TimeSpan ExtraWait(LockLine line) =>
+        line.Failures < 2 || due.Count < ManyLocks ? TimeSpan.Zero : TimeSpan.FromMilliseconds(Math.Min(2 * due.Count, 2000));
+
     /// <summary>An earlier time that is already set stays.</summary>
     public void Set(LockLine line, Instant at, Turn turn)
     {

@@ -26,6 +26,9 @@ sealed class GroupRecords(TextRegisters registers, Catalog objects)
     /// <summary>A quarter of a cluster's registers. Each has room for 120 to 200 records, by the length of the hosts' names.</summary>
     const ulong InstanceRegisters = 1024;
 
+    static readonly ObjectName[] InstanceNames =
+        [.. Enumerable.Range(0, (int)InstanceRegisters).Select(number => NameOf(FormattableString.Invariant($"instances.r{number}")))];
+
     /// <summary>Of each register with an open update: the changes for the next.</summary>
     readonly Dictionary<ObjectName, List<RecordUpdate>> waiting = [];
     readonly Dictionary<ObjectName, (Uid Row, uint Version, RecordTable Table)> parsed = [];
@@ -104,13 +107,17 @@ sealed class GroupRecords(TextRegisters registers, Catalog objects)
     static bool Fits(string? text, string? before) =>
         text is null || text.Length <= before?.Length || text.Length + text.AsSpan().Count('\n') <= MaxTextBytes;
 
-    public static ObjectName RegisterOf(string group) => NameOf(group.Split('/') switch
+    public static ObjectName RegisterOf(string group)
     {
-        [_, var set, var shard] when int.TryParse(shard, NumberStyles.None, CultureInfo.InvariantCulture, out var index) =>
-            string.Create(CultureInfo.InvariantCulture, $"{set}.{index / ShardsPerRegister}"),
-        ["instance", var hash] => string.Create(CultureInfo.InvariantCulture, $"instances.r{StableHash.Of(hash) % InstanceRegisters}"),
-        _ => group[(group.IndexOf('/', StringComparison.Ordinal) + 1)..],
-    });
+        if (LockNames.IsOfInstance(group) && group[LockNames.Instance.Length..] is var hash && !hash.Contains('/', StringComparison.Ordinal))
+            return InstanceNames[StableHash.Of(hash) % InstanceRegisters];
+        return NameOf(group.Split('/') switch
+        {
+            [_, var set, var shard] when int.TryParse(shard, NumberStyles.None, CultureInfo.InvariantCulture, out var index) =>
+                string.Create(CultureInfo.InvariantCulture, $"{set}.{index / ShardsPerRegister}"),
+            _ => group[(group.IndexOf('/', StringComparison.Ordinal) + 1)..],
+        });
+    }
 
     /// <summary>What ranks the hosts for a group's copies. The instances of one register go to the same ones, and move together.</summary>
     public static string PlacementKey(string group) => LockNames.IsOfInstance(group) ? RegisterOf(group).Name : group;

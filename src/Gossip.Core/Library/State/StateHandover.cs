@@ -23,6 +23,9 @@ sealed class StateHandover(StateHost host, StateRouter state, ShardController sh
     /// <summary>A frozen copy holds up writes, so the owner of a state in use gets this long to replace it instead.</summary>
     static readonly TimeSpan OwnerTimeout = TimeSpan.FromSeconds(5);
 
+    /// <summary>While some copies wait for their owners. A plan visits all copies, so a host with 100,000 makes one in 3 s.</summary>
+    static readonly TimeSpan PlanDelayPerCopy = TimeSpan.FromMicroseconds(30);
+
     readonly List<BundleSender> senders = [];
     readonly List<RequestId> waiting = [];
     readonly Dictionary<(string Group, long Epoch), Instant> inUseSince = []; // looked up only
@@ -85,9 +88,8 @@ sealed class StateHandover(StateHost host, StateRouter state, ShardController sh
 
     void Advance(Turn turn)
     {
-        var isOutdated = plannedVersion != host.Holders.Version || turn.Monotonic >= replanAt;
-        var isSending = !isOutdated && senders.Exists(sender => sender.IsBusy);
-        if (isSending || !IsDone(Plan(turn), turn.Monotonic))
+        var isUnderWay = replanAt is { } at ? turn.Monotonic < at : senders.Exists(sender => sender.IsBusy);
+        if ((isUnderWay && plannedVersion == host.Holders.Version) || !IsDone(Plan(turn), turn.Monotonic))
         {
             Wake(turn);
             return;
@@ -182,7 +184,7 @@ sealed class StateHandover(StateHost host, StateRouter state, ShardController sh
         if (homes is []) return 0;
         if (!copy.IsFrozen && WaitsForOwner(copy, now))
         {
-            replanAt = now + (OwnerTimeout / 2);
+            replanAt = now + (PlanDelayPerCopy * host.Server.Count);
             return 0;
         }
         copy.Freeze();

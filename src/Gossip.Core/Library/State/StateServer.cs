@@ -18,6 +18,8 @@ sealed class StateServer(IMemberList members, OwnRecords records, Outbox outbox)
     /// <summary>The copies, by the register that has their records. Some are empty.</summary>
     public IReadOnlyDictionary<ObjectName, List<StateCopy>> ByRegister => byRegister;
 
+    public int Count => copies.Count;
+
     /// <summary>Of all copies.</summary>
     public long Bytes { get; private set; }
 

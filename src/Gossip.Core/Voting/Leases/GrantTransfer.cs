@@ -13,10 +13,13 @@ namespace Gossip.Core.Leases;
 /// <remarks>Inputs and outputs: <see cref="GrantPull"/>, <see cref="GrantPage"/>. Timer: GrantsDue.</remarks>
 sealed class GrantTransfer(Voter voter, VoterBook voters, IMemberList members, Outbox outbox) : INodePart
 {
+    const int BytesPerGrant = 60;
+
     static readonly TimeSpan Retry = TimeSpan.FromMilliseconds(200);
 
     /// <summary>For each voter that has responded: until when it may have forgotten grants.</summary>
     readonly SortedDictionary<NodeId, Instant> sources = [];
+    readonly RepeatFilter<GrantPull> repeats = new();
     VoterList? current;
     bool isComplete;
     ulong round;
@@ -72,7 +75,9 @@ sealed class GrantTransfer(Voter voter, VoterBook voters, IMemberList members, O
         if (voters.List is not { } list || pull != new GrantPull(list.Row, list.Version)) return;
 
         // Without a page, the next change waits for a lease term instead.
-        if (voter.Describe(pull, turn.Monotonic) is { } page) outbox.Send(to, page, turn);
+        if (repeats.IsRepeat(to, pull, turn.Monotonic) || voter.Describe(pull, turn.Monotonic) is not { } page) return;
+        repeats.OnResponse(to, pull, page.Grants.Length * BytesPerGrant, turn.Monotonic);
+        outbox.Send(to, page, turn);
     }
 
     void Receive(in GrantPage page, NodeId sender, Instant now)

@@ -71,8 +71,10 @@ sealed class Voter(NodeConfig config, VoterBook voters, IMemberList members, Out
     /// <summary>The unexpired grants and the silence that remain; null if they are too many for a page.</summary>
     public GrantPage? Describe(GrantPull pull, Instant now)
     {
-        SentGrant[] unexpired = [.. Honoured.Where(grant => now < grant.Until)
-            .Select(grant => new SentGrant(grant.Holder, grant.Run, grant.Place, grant.Number, grant.Until - now))];
+        // After a change of the list, most grants are both its own and inherited. Counted twice, 4,096 shards would not fit.
+        SentGrant[] unexpired = [.. Honoured.Where(grant => now < grant.Until).GroupBy(
+            grant => (grant.Holder, grant.Run, grant.Place),
+            (key, same) => new SentGrant(key.Holder, key.Run, key.Place, same.Max(one => one.Number), same.Max(one => one.Until) - now))];
         return unexpired.Length > GrantPage.MaxGrants
             ? null
             : new GrantPage(pull, now < SilentUntil ? SilentUntil - now : TimeSpan.Zero, [.. unexpired]);

@@ -43,6 +43,7 @@ sealed class Takeover(
     }
 
     readonly SortedDictionary<NodeId, Source> sources = [];
+    readonly RepeatFilter<RegisterPull> repeats = new();
     VoterList? taking, before;
     Inquiry? inquiry;
     ulong number;
@@ -100,9 +101,10 @@ sealed class Takeover(
     {
         if (voters.List is not { } list || list.Row != pull.Row || list.Version != pull.List || !list.Has(members.Self)) return;
         if (!book.HasForgotten && (book.Now.Row != list.Row || book.Now.Closed != list.Version)) return; // in a moment
-        if (book.IsUnchecked) return;
+        if (book.IsUnchecked || repeats.IsRepeat(asker, pull, turn.Monotonic)) return;
         var page = OwnPage(list, pull.After);
         if (pull.Digest == RegisterPage.DigestOf(page.Registers)) page = page with { Registers = [], SameAs = pull.Digest };
+        repeats.OnResponse(asker, pull, page.Registers.Sum(one => one.State.Value.Length), turn.Monotonic);
         book.WhenDurable(turn, later => outbox.Send(asker, page, later));
     }
 
