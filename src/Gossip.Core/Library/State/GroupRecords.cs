@@ -109,8 +109,8 @@ sealed class GroupRecords(TextRegisters registers, Catalog objects)
 
     public static ObjectName RegisterOf(string group)
     {
-        if (LockNames.IsOfInstance(group) && group[LockNames.Instance.Length..] is var hash && !hash.Contains('/', StringComparison.Ordinal))
-            return InstanceNames[StableHash.Of(hash) % InstanceRegisters];
+        if (LockNames.IsOfInstance(group) && group.AsSpan().Count('/') == 1)
+            return InstanceNames[StableHash.Of(group[LockNames.Instance.Length..]) % InstanceRegisters];
         return NameOf(group.Split('/') switch
         {
             [_, var set, var shard] when int.TryParse(shard, NumberStyles.None, CultureInfo.InvariantCulture, out var index) =>

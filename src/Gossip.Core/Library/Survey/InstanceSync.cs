@@ -2,7 +2,6 @@ using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
 using Gossip.Core.Turns;
-using Gossip.Core.Wire;
 
 namespace Gossip.Core.Survey;
 

@@ -38,7 +38,9 @@ sealed class Acceptor(RegisterBook book, VoterBook voters, IMemberList members, 
             book.Save(ask.Step == RegisterStep.Promise ? promised : promised with { Accepted = ask.Ballot, State = ask.State }, turn);
             reply = reply with { Promised = ask.Ballot };
         }
-        if (ask.Step == RegisterStep.Accept) reply = reply with { State = default }; // No proposer reads it, and it can be 32 kB.
+
+        // No proposer reads the old value in this step, and it can be 32 kB.
+        if (ask.Step == RegisterStep.Accept) reply = reply with { State = reply.State with { Value = default } };
         book.WhenDurable(turn, later => outbox.Send(from, reply, later));
     }
 
