@@ -110,7 +110,7 @@ sealed class GroupRecords(TextRegisters registers, Catalog objects)
     public static ObjectName RegisterOf(string group)
     {
         if (LockNames.IsOfInstance(group) && group.AsSpan().Count('/') == 1)
-            return InstanceNames[StableHash.Of(group[LockNames.Instance.Length..]) % InstanceRegisters];
+            return InstanceNames[StableHash.Of(group.AsSpan(LockNames.Instance.Length)) % InstanceRegisters];
         return NameOf(group.Split('/') switch
         {
             [_, var set, var shard] when int.TryParse(shard, NumberStyles.None, CultureInfo.InvariantCulture, out var index) =>
