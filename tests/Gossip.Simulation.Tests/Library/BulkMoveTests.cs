@@ -111,23 +111,20 @@ public sealed class BulkMoveTests
     }
 
     [Fact]
-    public void Shards_and_queues_stay_with_their_owners_until_a_new_host_has_synced()
+    public void Shards_stay_with_their_owners_until_a_new_host_has_synced()
     {
         var stopped = 0;
         Old.Signalled += (_, change) => stopped += change is StopShard ? 1 : 0;
         var shards = new DeclareShards([("set", new ShardLayout(8, IsExclusive: false))]);
         cluster.Ask(Old, shards);
-        var queue = Enumerable.Range(0, 100).Select(number => $"q{number}").First(IsOwnedByNew);
         JoinSlowly(isSeedLate: false);
 
         cluster.Ask(New, shards);
         cluster.Run(1);
         Assert.Equal(0, stopped);
-        Assert.False(IsOwnedByNew(queue));
 
         cluster.Run(20);
         Assert.Equal(4, stopped);
-        Assert.True(IsOwnedByNew(queue));
     }
 
     [Fact]

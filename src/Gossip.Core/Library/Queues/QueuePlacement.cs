@@ -51,8 +51,7 @@ sealed record QueuePlacement(QueueSpec Spec, QueuePeer[][] Shards, NodeId[] Near
         }
         var eligible = bids.FindAll(bid => bid.Bid.Tier != BidTier.Rejected);
         var nearby = Nearest(bids, spec.Shards > 1 ? MaxNearbyOfShards : MaxNearby).Union(Nearest(eligible, MaxNearby));
-        var shards = Assign(spec, eligible, mayStandIn: bids.TrueForAll(bid => bid.Member.Supports(Protocol.StartingHosts)));
-        return new QueuePlacement(spec, shards, [.. nearby], [.. bids], hasOldHosts) { IsPaused = host.IsPaused(queue) };
+        return new QueuePlacement(spec, Assign(spec, eligible), [.. nearby], [.. bids], hasOldHosts) { IsPaused = host.IsPaused(queue) };
 
         IEnumerable<NodeId> Nearest(List<CopyCandidate> some, int count) =>
             some.OrderBy(bid => bid.Rank).Select(bid => bid.Member.Id).Where(node => node != host.Members.Self).Take(count);
@@ -61,7 +60,7 @@ sealed record QueuePlacement(QueueSpec Spec, QueuePeer[][] Shards, NodeId[] Near
     /// <summary>
     /// Rendezvous hashing with bounded loads: among equal bids, a host that has its share of shards or copies comes last.
     /// </summary>
-    static QueuePeer[][] Assign(QueueSpec spec, List<CopyCandidate> bids, bool mayStandIn)
+    static QueuePeer[][] Assign(QueueSpec spec, List<CopyCandidate> bids)
     {
         if (bids.Count == 0) return [[]];
         var best = bids.Min(bid => bid.Bid.Order);
@@ -78,7 +77,6 @@ sealed record QueuePlacement(QueueSpec Spec, QueuePeer[][] Shards, NodeId[] Near
                 var load = index == 0 ? owned : copied;
                 load[home.Member.Id] = load.GetValueOrDefault(home.Member.Id) + 1;
             }
-            if (mayStandIn) homes = WithStartedOwner(homes, CopyCandidate.InOrder(Ranked(owned, spec.Shards), []));
             shards[shard] = Array.ConvertAll(homes, home => new QueuePeer(home.Member.Id, home.Member.Incarnation.Boot));
 
             IEnumerable<CopyCandidate> Ranked(Dictionary<NodeId, int> load, int total) => bids.Select(bid => bid with
@@ -88,13 +86,6 @@ sealed record QueuePlacement(QueueSpec Spec, QueuePeer[][] Shards, NodeId[] Near
             });
         }
         return shards;
-    }
-
-    /// <summary>An owner serves no call before its first sync has ended, which takes many seconds in a large cluster.</summary>
-    static CopyCandidate[] WithStartedOwner(CopyCandidate[] homes, IEnumerable<CopyCandidate> all)
-    {
-        var owner = homes.Concat(all).FirstOrDefault(one => one.Member.Capacity.HasStarted && one.Bid.Tier == homes[0].Bid.Tier, homes[0]);
-        return [owner, .. homes.Where(home => home.Member.Id != owner.Member.Id)];
     }
 
     QueueSlots Where(Func<QueuePeer[], bool> matches)

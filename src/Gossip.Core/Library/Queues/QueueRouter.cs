@@ -128,13 +128,10 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
     public void OnMember(in MemberChange change, Turn turn)
     {
         if (queues.Count == 0) return;
-        if (change is not { Before: { } before, After: { } after }) return;
-        var changesOwners = before.Capacity.HasStarted != after.Capacity.HasStarted;
-        hasMoved |= changesOwners;
-        if (change.Node != host.Members.Self) return;
+        if (change is not { Before: { } before, After: { } after } || change.Node != host.Members.Self) return;
         // This node has refuted a suspicion or its death.
         if (before.Incarnation != after.Incarnation) RestartTakeovers(turn);
-        if (changesOwners || (after.Capacity.IsStopping && !before.Capacity.IsStopping)) host.Announce(after.Capacity, turn);
+        if (after.Capacity.IsStopping && !before.Capacity.IsStopping) host.Announce(after.Capacity, turn);
     }
 
     public void OnConfig(ObjectName config, Turn turn) =>
