@@ -3,7 +3,7 @@ using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
 using Gossip.Core.Turns;
 
-namespace Gossip.Core.Survey;
+namespace Gossip.Core.State;
 
 /// <summary>
 /// Compares this host's count of instances with its peers'. Having started does not show that a new host has all the keys: its seeds

@@ -1,7 +1,7 @@
 using Gossip.Core.Wire;
 using MessagePack;
 
-namespace Gossip.Core.Survey;
+namespace Gossip.Core.State;
 
 /// <summary>From a new or stopping host: is anything of yours not ready for the loss of a host?</summary>
 /// <param name="Members">A hash of the live members that the sender knows.</param>
