@@ -49,8 +49,10 @@ public sealed class WorkloadsTests : IAsyncDisposable
         await other.OkAsync("wait job/now job/parts --for=condition=Complete --timeout=50s");
         Assert.Equal("Bound/photos", await other.OkAsync("get pvc photos -o jsonpath={.status.phase}/{.spec.volumeName}"));
         Assert.Equal("Bound", await other.OkAsync("get pv photos -o jsonpath={.status.phase}"));
-        await LocalCluster.UntilAsync(
-            "it sees the given files", async () => await other.OkAsync("logs deploy/album") == "sea.jpg\n");
+
+        // The example lists its folder again every minute.
+        await LocalCluster.UntilAsync("it sees the given files", async () =>
+            (await other.OkAsync("logs deploy/album")).TrimEnd().Split('\n').All(line => line == "sea.jpg"));
     }
 
     async Task DaemonsAsync()
