@@ -2,6 +2,7 @@ using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Scheduling;
+using Gossip.Core.Tables;
 using Gossip.Core.Turns;
 using Gossip.Core.Wire;
 
@@ -29,8 +30,8 @@ sealed class BenchNode : NodeEffects, INodePart, ICommandStep
         var ring = new AuctionRing(Config.Timings, members, cluster.Tables);
         var open = new OpenPods(Config.Timings, cluster.Slots, cluster.Placed, members, ring);
         Auctioneer = new Auctioneer(
-            Config, cluster.Slots, cluster.Placed, cluster.Typical, ring, open, members, cluster.Tables, cluster.Tables,
-            new RandomStream((ulong)index + 7), outbox, SchedulingRules.Default);
+            Config, cluster.Slots, cluster.Placed, cluster.Typical, new BudgetBook(members, cluster.Slots.ById), ring, open, members,
+            cluster.Tables, cluster.Tables, new RandomStream((ulong)index + 7), outbox, SchedulingRules.Default);
         bidder = new Bidder(
             Config, cluster.Slots, cluster.Placed, cluster.Typical, Room, ring, open, members, cluster.Tables, outbox,
             SchedulingRules.Default);

@@ -24,12 +24,15 @@ sealed class AuctionParts
         Groups = new GroupAuction(swim, slots);
         Bidder = new Bidder(config, slots, objects.Placed, objects.Typical, Room, ring, open, swim, rows, outbox, rules);
         Auctioneer = new Auctioneer(
-            config, slots, objects.Placed, objects.Typical, ring, open, swim, rows, rows, random.For("auction"), outbox, rules);
+            config, slots, objects.Placed, objects.Typical, objects.Budgets, ring, open, swim, rows, rows, random.For("auction"), outbox,
+            rules);
+        Rules = rules;
 
         // The bidder and the auctioneer both read the open pods, and neither reads the other.
         Bidding = [open, Groups, Bidder];
     }
 
+    public SchedulingRules Rules { get; }
     public OwnRoom Room { get; }
     public GroupAuction Groups { get; }
     public Bidder Bidder { get; }

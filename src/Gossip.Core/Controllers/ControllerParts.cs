@@ -5,6 +5,7 @@ using Gossip.Core.Floating;
 using Gossip.Core.Images;
 using Gossip.Core.Leases;
 using Gossip.Core.Membership;
+using Gossip.Core.Moves;
 using Gossip.Core.Network;
 using Gossip.Core.Pods;
 using Gossip.Core.Pods.Departures;
@@ -58,12 +59,12 @@ sealed class ControllerParts
         // Whatever moves a pod goes through one evictor, so that disruption budgets hold.
         var budgets = new BudgetKeeper(config, slots, objects.Budgets, swim, rows, rows, outbox);
         var evictor = new Evictor(slots, swim, budgets, outbox);
-        Rebalancer = new Rebalancer(config, slots, objects.Placed, hearsay, swim, room.Books, moves, evictor);
-        Spreader = new Spreader(config, slots, objects.Placed, hearsay, swim, moves, evictor);
+        var moveAuction = new MoveAuction(config.Timings, slots, swim, rows, outbox, auction.Auctioneer, auction.Rules, evictor, moves);
+        Mover = new Mover(config.Timings, slots, objects.Placed, hearsay, swim, room, auction.Auctioneer.Open, auction.Rules, moveAuction);
         Cluster =
         [
             .. StorageParts(auction, voting),
-            budgets, evictor, Rebalancer, Spreader,
+            budgets, evictor, moveAuction, Mover,
             new MachineShutdown(swim, room.Capacity, Pods, outbox),
             new WorkloadKeeper(config, slots, swim, rows, rows),
             new Autoscaler(config, slots, swim, rows, rows),
@@ -79,8 +80,7 @@ sealed class ControllerParts
     public DiskWatch Disk { get; }
     public AloneWatch Alone { get; }
     public PodKeeper Pods { get; }
-    public Rebalancer Rebalancer { get; }
-    public Spreader Spreader { get; }
+    public Mover Mover { get; }
     public SleepController Sleep { get; }
 
     /// <summary>The parts that run this node's pods.</summary>

@@ -27,7 +27,7 @@ readonly record struct CapacityNews(NodeId Node, Capacity Capacity) : IWireMessa
     const ulong VersionMost = 1UL << 62;
 
     const int Fields = 2;
-    const int CapacityFields = 12, CapacityFieldsLeast = 4, TailMost = 6;
+    const int CapacityFields = 13, CapacityFieldsLeast = 4, TailMost = 7;
 
     /// <summary>In milliseconds; a hybrid stamp holds no more.</summary>
     const long ClockMost = 1L << 48;
@@ -65,7 +65,8 @@ readonly record struct CapacityNews(NodeId Node, Capacity Capacity) : IWireMessa
     public static void WriteFields(ref MessagePackWriter writer, in Capacity capacity)
     {
         // All is well nearly always.
-        var tail = capacity.Lag != TimeSpan.Zero ? 6 : capacity.NewerData != NewerData.None ? 5
+        var hasLoad = capacity.Load != default && capacity.StoreDamage.Length == 0; // a member record has no room for both
+        var tail = hasLoad ? 7 : capacity.Lag != TimeSpan.Zero ? 6 : capacity.NewerData != NewerData.None ? 5
             : capacity.ClockAhead != TimeSpan.Zero ? 4 : capacity.Pressures != Pressures.None ? 3
             : capacity.Disk != default ? 2 : capacity.StoreDamage.Length > 0 ? 1 : 0;
         writer.WriteArrayHeader(CapacityFields - TailMost + tail);
@@ -81,6 +82,7 @@ readonly record struct CapacityNews(NodeId Node, Capacity Capacity) : IWireMessa
         if (tail > 3) writer.Write((long)capacity.ClockAhead.TotalMilliseconds);
         if (tail > 4) writer.Write((byte)capacity.NewerData);
         if (tail > 5) writer.Write((byte)(capacity.Lag / LagMeter.Unit));
+        if (tail > 6) capacity.Load.Write(ref writer);
     }
 
     public static Capacity ReadFields(ref MessagePackReader reader)
@@ -108,6 +110,7 @@ readonly record struct CapacityNews(NodeId Node, Capacity Capacity) : IWireMessa
             capacity = capacity with { NewerData = (NewerData)Codec.ReadUpTo(ref reader, byte.MaxValue, "capacity.newerData") };
         if (fields > CapacityFieldsLeast + 7)
             capacity = capacity with { Lag = LagMeter.Unit * Codec.ReadUpTo(ref reader, byte.MaxValue, "capacity.lag") };
+        if (fields > CapacityFieldsLeast + 8) capacity = capacity with { Load = NodeLoad.Read(ref reader) };
         Codec.SkipRest(ref reader, fields - CapacityFields);
         return capacity;
     }

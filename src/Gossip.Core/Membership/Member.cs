@@ -148,6 +148,8 @@ public readonly record struct Capacity(ulong Boot, ulong Version, Resources Free
     /// <inheritdoc cref="LagMeter.Lag"/>
     internal TimeSpan Lag { get; init; }
 
+    internal NodeLoad Load { get; init; }
+
     /// <summary>Such as <c>3 days ahead of</c> or <c>1.5 s behind</c>.</summary>
     internal static string Tell(TimeSpan clockAhead)
     {

@@ -144,7 +144,7 @@ public sealed record NodeTimings
     /// </summary>
     public TimeSpan PartitionGrace { get; init; } = TimeSpan.FromMinutes(3);
 
-    /// <summary>Between two looks at whether a pod that allows it had better be elsewhere; at most one moves in each.</summary>
+    /// <summary>Between two checks whether a pod that may move would be better on another node.</summary>
     public TimeSpan RebalancePeriod { get; init; } = TimeSpan.FromSeconds(20);
 
     /// <summary>How long the first in order may be unready before a ready copy may outrank it.</summary>

@@ -40,6 +40,7 @@ static class Protocol
     public const ProtocolLevel Jobs = ProtocolLevel.V3;
     public const ProtocolLevel Lag = ProtocolLevel.V4;
     public const ProtocolLevel Links = ProtocolLevel.V3;
+    public const ProtocolLevel LoadBids = ProtocolLevel.V5;
     public const ProtocolLevel Locks = ProtocolLevel.V2;
     public const ProtocolLevel Lots = ProtocolLevel.V4;
     public const ProtocolLevel MachineShutdown = ProtocolLevel.V4;

@@ -1,8 +1,8 @@
 using System.Buffers;
 using Gossip.Core.Disk;
-using Gossip.Core.Disruption;
 using Gossip.Core.Leases;
 using Gossip.Core.Membership;
+using Gossip.Core.Moves;
 using Gossip.Core.Network;
 using Gossip.Core.Pods;
 using Gossip.Core.Ports;
@@ -159,8 +159,7 @@ sealed class NodeMachine
     internal RegisterBook Registers => voting.Registers;
     internal LibraryParts Library => library;
     internal PodKeeper Keeper => controllers.Pods;
-    internal Rebalancer Rebalancer => controllers.Rebalancer;
-    internal Spreader Spreader => controllers.Spreader;
+    internal Mover Mover => controllers.Mover;
 
     DiskWatch Disk => controllers.Disk;
 

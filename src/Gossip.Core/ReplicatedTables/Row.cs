@@ -138,6 +138,8 @@ static class Fields
     public const string FailedPrefix = "failed.";
     /// <summary>Of a slot: why a runtime last gave up one of its runs, as text.</summary>
     public const string RuntimeFailure = "runtime-failure";
+    /// <summary>Of a slot: its last move to another node.</summary>
+    public const string Moved = "moved";
     public const string Succeeded = "succeeded";
     /// <summary>Of a slot: a container that was added to one of its runs, <c>debug.3.NAME</c>; see <c>EphemeralReader</c>.</summary>
     public const string DebugPrefix = "debug.";

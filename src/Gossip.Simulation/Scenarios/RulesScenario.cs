@@ -172,7 +172,8 @@ internal sealed class RulesScenario : IScenario
         var (moves, since) = (-1, World.Elapsed);
         Await(() =>
         {
-            if (World.Nodes.Sum(node => node.Machine!.Rebalancer.Moves) is var now && now > moves) (moves, since) = (now, World.Elapsed);
+            var now = World.Nodes.Sum(node => node.Machine!.Mover.Made.Values.Sum());
+            if (now > moves) (moves, since) = (now, World.Elapsed);
             if (World.Elapsed - since < MovesAgainWithin)
                 return new Shortcoming("D2", null, string.Create(CultureInfo.InvariantCulture, $"pods go on moving, {moves} times by now"));
             return RulesState.WhyNot(World);

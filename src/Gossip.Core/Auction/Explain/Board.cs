@@ -56,6 +56,7 @@ sealed class Board
         foreach (var slot in slots)
         {
             if (slot.IsDesired) typical.Count(slot.Template, 1);
+            typical.Use.Learn(slot);
             placed.OnSlot(null, slot);
             foreach (var admission in slot.Admissions)
                 if (HolderOf(admission) is { } node) node.Hold(slot, admission);
@@ -78,7 +79,7 @@ sealed class Board
 
     public NodeFacts Facts(BoardNode node, Slot slot) => node.Facts(slot.Id.Workload) with
     {
-        Around = placed.Around(slot), Typical = typical,
+        Around = placed.Around(slot), Typical = typical, PodUse = typical.Use.Of(slot),
     };
 
     /// <summary>A pod that is to be; nobody has it yet.</summary>
@@ -105,6 +106,7 @@ sealed class Board
     public DeviceGrant? Put(Slot slot, BoardNode node)
     {
         placed.Expect(slot.Id, node.Member.Id);
+        node.Load = node.Load.With(typical.Use.Of(slot), slot.Template.Requests);
         return node.Take(slot);
     }
 
@@ -112,6 +114,7 @@ sealed class Board
     public void Undo(Slot slot, BoardNode node, DeviceGrant? devices)
     {
         placed.ExpectNoMore(slot.Id);
+        node.Load = node.Load.Without(typical.Use.Of(slot), slot.Template.Requests);
         node.GiveBack(slot, devices);
     }
 
@@ -200,6 +203,7 @@ sealed class BoardNode(Member member, NodeSettings settings)
     Resources free = Hearsay.Free(member) with { Devices = member.Card.Allocatable.Devices };
 
     public Member Member => member;
+    public NodeLoad Load { get; set; } = member.Capacity.Load;
     public Labels Labels => settings.Labels;
     public string Zone { get; } = Siblings.ZoneOf(settings.Labels);
 
@@ -207,7 +211,7 @@ sealed class BoardNode(Member member, NodeSettings settings)
     public long Version { get; private set; } = 1;
 
     public NodeFacts Facts(Uid workload) =>
-        Hearsay.Facts(member, settings, free) with { Taken = ports, OfWorkload = workloads.GetValueOrDefault(workload) };
+        Hearsay.Facts(member, settings, free) with { Load = Load, Taken = ports, OfWorkload = workloads.GetValueOrDefault(workload) };
 
     /// <summary>
     /// Those that are here already, as preemption sees them. What was put here since has the priority at least of whoever asks.
@@ -233,7 +237,9 @@ sealed class BoardNode(Member member, NodeSettings settings)
 
     public void Release(Slot slot, Admission admission)
     {
-        if (residents.Remove((slot, admission))) GiveBack(slot, admission.Devices);
+        if (!residents.Remove((slot, admission))) return;
+        Load = Load.Without(admission.Status.Use ?? default, slot.Template.Requests);
+        GiveBack(slot, admission.Devices);
     }
 
     /// <returns>The devices that it gets.</returns>

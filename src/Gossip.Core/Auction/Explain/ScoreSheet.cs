@@ -18,6 +18,7 @@ sealed class ScoreSheet(Board board, Siblings siblings)
     const int Unfit = -1;
 
     readonly int[] scores = new int[board.Nodes.Length];
+    readonly int[] fullness = new int[board.Nodes.Length];
     readonly long[] versions = new long[board.Nodes.Length];
     (long Version, PreemptionPlan? Plan)[] evictions = [];
 
@@ -27,7 +28,7 @@ sealed class ScoreSheet(Board board, Siblings siblings)
         var (hard, soft) = (slot.Rules is { IsHard: true }, slot.Rules is { IsSoft: true });
         var seed = BidOrder.Seed(new PodRun(slot.Id, slot.NextEpoch));
         BoardNode? best = null;
-        ulong tie = 0;
+        (int, ulong, ulong) tie = default;
         score = Unfit;
         for (var i = 0; i < scores.Length; i++)
         {
@@ -37,11 +38,12 @@ sealed class ScoreSheet(Board board, Siblings siblings)
             {
                 var facts = board.Facts(node, slot);
                 scores[i] = Filtering.PassesAlone(slot.Template, facts) ? Scoring.Score(slot.Template, facts) : Unfit;
+                fullness[i] = SchedulingRules.Default.EvensLoad(facts.Typical) ? facts.WeightWith(slot.Template).Mean : 0;
                 versions[i] = node.Version;
             }
             if (scores[i] < score || scores[i] == Unfit) continue;
-            var itsTie = BidOrder.TieBreak(seed, node.Member.Id);
-            if (scores[i] == score && (itsTie < tie || itsTie == tie && node.Member.Id.CompareTo(best!.Member.Id) < 0)) continue;
+            var itsTie = TieOf(i, seed);
+            if (scores[i] == score && itsTie.CompareTo(tie) < 0) continue;
             if (hard && !Filtering.PassesNeighbours(slot.Template, board.Facts(node, slot))) continue;
             (best, score, tie) = (node, scores[i], itsTie);
         }
@@ -51,10 +53,15 @@ sealed class ScoreSheet(Board board, Siblings siblings)
         return board.Nodes[chosen];
     }
 
+    /// <summary>Of two equal scores, the greater of these wins.</summary>
+    (int, ulong, ulong) TieOf(int node, ulong seed) =>
+        (-fullness[node], BidOrder.TieBreak(seed, board.Nodes[node].Member.Id), board.Nodes[node].Member.Id.Value);
+
     /// <summary>As <see cref="OfferRanking"/> chooses. Takes and returns an index of the board's nodes.</summary>
     int LeastCrowded(Slot slot, int best)
     {
-        var (rules, run) = (SchedulingRules.Default, new PodRun(slot.Id, slot.NextEpoch));
+        var rules = SchedulingRules.Default;
+        var seed = BidOrder.Seed(new PodRun(slot.Id, slot.NextEpoch));
         var isConstrained = rules.CountsConstraints(slot);
         Crowding CrowdingOf(BoardNode node) => siblings.CrowdingOf(
             slot.Id, node.Member.Id, node.Zone, isConstrained ? SpreadCount.Of(slot.Rules, board.Facts(node, slot)) : 0);
@@ -66,7 +73,7 @@ sealed class ScoreSheet(Board board, Siblings siblings)
             if (scores[i] == Unfit || !isConstrained && siblings.On(node.Member.Id) > least.OnNode) continue;
             var crowding = CrowdingOf(node);
             if (crowding > least || crowding == least
-                && (chosen == best || BidOrder.Compare(run, node.Member.Id, scores[i], board.Nodes[chosen].Member.Id, scores[chosen]) <= 0))
+                && (chosen == best || (scores[i], TieOf(i, seed)).CompareTo((scores[chosen], TieOf(chosen, seed))) <= 0))
                 continue;
             var facts = board.Facts(node, slot);
             if (rules.Preference(slot.Template, facts) >= preference && Filtering.PassesNeighbours(slot.Template, facts))

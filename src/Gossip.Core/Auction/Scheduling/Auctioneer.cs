@@ -1,6 +1,7 @@
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
+using Gossip.Core.Scheduling.Preemption;
 using Gossip.Core.Tables;
 using Gossip.Core.Tables.Topology;
 using Gossip.Core.Turns;
@@ -37,10 +38,11 @@ sealed class Auctioneer : INodePart, IMemberObserver
     readonly Dictionary<ulong, Round> rounds = [];
     readonly HashSet<Round> changed = [];
     ulong lastNumber;
+    MoveRound? move;
 
     public Auctioneer(
-        NodeConfig config, SlotTable slots, PlacedPods placed, TypicalPods typical, AuctionRing ring, OpenPods open, IMemberList members,
-        ITables tables, IRowWriter writer, RandomStream random, Outbox outbox, SchedulingRules rules)
+        NodeConfig config, SlotTable slots, PlacedPods placed, TypicalPods typical, BudgetBook budgets, AuctionRing ring, OpenPods open,
+        IMemberList members, ITables tables, IRowWriter writer, RandomStream random, Outbox outbox, SchedulingRules rules)
     {
         this.members = members;
         this.outbox = outbox;
@@ -52,11 +54,11 @@ sealed class Auctioneer : INodePart, IMemberObserver
         legacy = new LegacyBidders(members, hearsay, outbox);
         queue = new AuctionQueue(timings, slots, placed, members, open, ring, hearsay, random);
         pacer = new RoundPacer(members);
-        planner = new RoundPlanner(rules, slots, placed, members, open, ring, new Candidates(members, hearsay, rules), distrust);
+        planner = new RoundPlanner(rules, slots, placed, members, open, ring, new Candidates(members, hearsay, rules), distrust, typical.Use);
         bids = new BidCollector(slots, members, tables, outbox, legacy, ring, distrust, pacer);
         closer = new RoundCloser(
             timings, rules, slots, placed, members, open, queue, hearsay, new Contests(timings, members, ring),
-            new RoundSummaries(slots, members, writer, ring), random);
+            new RoundSummaries(slots, members, writer, ring), new SpentBudgets(budgets, open), random);
         awards = new AwardTracker(timings, members, outbox, legacy, open, distrust, pacer, random);
     }
 
@@ -81,6 +83,9 @@ sealed class Auctioneer : INodePart, IMemberObserver
     /// <summary>No life of the node uses a number twice: a boot is seconds, and no node starts 8 million rounds a second.</summary>
     public void Start(Turn turn) => lastNumber = outbox.Boot << 24;
 
+    /// <summary>Collects the responses for a move, in place of the last one. The mover sends the requests and decides.</summary>
+    public MoveRound OpenMove() => move = new MoveRound(lastNumber += LegacyBidders.NumbersPerRound);
+
     public void OnMessage(in Message message, Turn turn)
     {
         var (bid, award) = message.Kind switch
@@ -89,7 +94,9 @@ sealed class Auctioneer : INodePart, IMemberObserver
             MessageKind.AwardResponse => (null, Codec.Read<AwardResponse>(message.Body)),
             _ => legacy.OnMessage(message, turn),
         };
-        if ((bid?.Round ?? award?.Round) is not { } number || !rounds.TryGetValue(number, out var round)) return;
+        if ((bid?.Round ?? award?.Round) is not { } number) return;
+        if (number == move?.Number) move.Take(message.Sender, bid, award);
+        if (!rounds.TryGetValue(number, out var round)) return;
         if (bid is not null) bids.OnResponse(round, message.Sender, bid.Value, turn);
         else awards.OnResponse(round, message.Sender, award!.Value, turn);
         changed.Add(round);

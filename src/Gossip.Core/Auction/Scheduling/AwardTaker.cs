@@ -15,6 +15,7 @@ sealed class AwardTaker(
     Preemptions preemptions, BidderReplies replies)
 {
     static readonly Objection Expired = new(Rejection.Expired, "the bid has expired");
+    static readonly Objection Outdated = new(Rejection.Outdated, "has taken other pods since its bid");
 
     readonly Books books = room.Books;
 
@@ -31,13 +32,16 @@ sealed class AwardTaker(
         var accepted = new List<(Claim Claim, Victory Won)>();
         var rivals = new Dictionary<(Uid, ulong), Func<PodRun, NodeId?>>();
         string? why = null;
-        foreach (var (run, won) in award.Pods)
+        var filled = node.Fullness - bid.Basis.Fullness;
+        foreach (var pod in award.Pods)
         {
+            var (run, won) = pod;
             var slot = slots.Find(run.Pod);
             Func<PodRun, NodeId?>? rivalOf = null;
             if (slot is not null && !rivals.TryGetValue((run.Pod.Workload, run.Pod.Template), out rivalOf))
                 rivals[(run.Pod.Workload, run.Pod.Template)] = rivalOf = objections.RivalsOf(from.Id, slot, turn.Monotonic);
-            var objection = objections.To(run, slot, rivalOf?.Invoke(run), turn.Monotonic);
+            var objection = objections.To(run, slot, rivalOf?.Invoke(run), bid.IsMove ? from.Id : null, turn.Monotonic);
+            if (objection.IsNone && (filled > pod.Lead || bid.IsMove && books.Admitted != bid.Basis.Admitted)) objection = Outdated;
 
             PreemptionPlan? plan = null;
             if (objection.IsNone) objection = Recheck(slot!, bid.OfferFor(run), mayEvict: award.Pods.Length == 1, out plan);
@@ -48,7 +52,7 @@ sealed class AwardTaker(
             }
 
             results.Add(objection.Kind);
-            if (objection.IsNone) accepted.Add((books.Admit(run, slot!.Template, checkRoom: true), won));
+            if (objection.IsNone) accepted.Add((Admit(run, slot!, bid), won));
             else why ??= objection.Why;
         }
         Write(accepted, losers: "", award, new AwardResponse(award.Round, results.MoveToImmutable(), why ?? ""), from, turn);
@@ -60,6 +64,14 @@ sealed class AwardTaker(
         var award = command.Award;
         var claim = preemptions.AdmitBehind(command);
         Write([(claim, award.Pods[0].Won)], command.Losers, award, new AwardResponse(award.Round, [Rejection.None]), command.From, turn);
+    }
+
+    Claim Admit(PodRun run, Slot slot, OpenBid bid)
+    {
+        var claim = books.Admit(run, slot.Template, checkRoom: true);
+        if (bid.UseOf(run) is { } use) books.SetUse(claim, use);
+        if (bid.IsMove) claim.ReplacesSince = slot.Admissions[0].AdmittedAt;
+        return claim;
     }
 
     /// <summary>The award is late, or a copy because the response was lost. It places nothing new.</summary>
@@ -99,8 +111,11 @@ sealed class AwardTaker(
         if (accepted.Count == 0) replies.Send(to, award, response, turn);
         foreach (var (claim, won) in accepted)
         {
-            var birth = new AdmissionBirth(config.Card.Id, claim.Run, writer.Tick(turn.Now), losers)
+            // Whatever the clocks say, the running copy comes first until its replacement is ready.
+            var at = new Stamp(Math.Max(writer.Tick(turn.Now).Value, claim.ReplacesSince?.Value + 1 ?? 0));
+            var birth = new AdmissionBirth(config.Card.Id, claim.Run, at, losers)
             {
+                IsMove = claim.ReplacesSince is not null,
                 Won = won,
                 Devices = claim.Devices,
                 Priority = slots.Find(claim.Run.Pod) is { } slot ? slots.PriorityOf(slot) : 0,

@@ -77,8 +77,12 @@ sealed class BidMaker(
         var lots = ImmutableArray.CreateBuilder<LotBid>(bid.Request.Lots.Length);
         for (var lot = 0; lot < bid.Request.Lots.Length; lot++) lots.Add(BidFor(bid, lot, turn));
         if (bid.Questions > 0) return; // all lots are judged again with the host app's answers
-        var response = new BidResponse(bid.Request.Round, FreeFor(bid.Request), lots.MoveToImmutable(), rules.AskHost);
+        var response = new BidResponse(bid.Request.Round, FreeFor(bid.Request), lots.MoveToImmutable(), rules.AskHost)
+        {
+            Load = bid.Request.Lots is [{ Use: not null }, ..] ? room.Load.Now : default,
+        };
         bid.Response = response;
+        bid.Basis = (node.Fullness, room.Books.Admitted);
         replies.Send(bid.Caller, bid.Request, response, turn);
     }
 
@@ -98,7 +102,7 @@ sealed class BidMaker(
         {
             var slot = slots.Find(run.Pod);
             if (slot is not null) rivalOf ??= objections.RivalsOf(bid.Caller.Id, slot, turn.Monotonic);
-            var objection = objections.To(run, slot, rivalOf?.Invoke(run), turn.Monotonic);
+            var objection = objections.To(run, slot, rivalOf?.Invoke(run), bid.IsMove ? bid.Caller.Id : null, turn.Monotonic);
             if (objection.IsNone)
             {
                 acceptable ??= slot;
@@ -117,6 +121,9 @@ sealed class BidMaker(
         var template = slot.Template;
         var mayEvict = bid.Request.Lots[lot].MayEvict;
         var facts = node.FactsForAuction(slot, mayEvict);
+        var use = bid.Request.Lots[lot].Use;
+        if (use is not null) facts = facts with { Load = room.Load.Now, PodUse = use.Value };
+        if (node.LacksMemoryFor(template)) return new LotBid(Rejection.DoesNotFit, "is low on memory, and the pod requests nothing");
         PreemptionPlan? plan = null;
         if (!Filtering.Passes(template, facts))
         {
@@ -139,8 +146,11 @@ sealed class BidMaker(
         if (host?.Refusal is { } refusal) return new LotBid(Rejection.DoesNotFit, refusal);
 
         var score = rules.Score(template, facts, host?.Score ?? 0, out var parts);
-        return new LotBid(Rejection.None, host?.Why ?? "")
+        var drawback = use is null ? null : node.WhyLastResort(slot, turn.Monotonic);
+        return new LotBid(Rejection.None, drawback is null ? host?.Why ?? "" : $"last resort: {drawback}")
         {
+            IsLastResort = drawback is not null,
+            Spends = use is null || plan is null ? [] : plan.Spends,
             Score = score,
             Parts = parts,
             HostScore = host?.Score ?? 0,

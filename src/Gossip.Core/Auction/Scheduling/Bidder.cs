@@ -63,6 +63,12 @@ sealed class Bidder : INodePart, IReportObserver, ICommandStep
     {
         if (report is ImagesHeld held) node.Images = held.Images;
         else if (report is MachineUsed used) room.Capacity.Take(used, turn);
+        else if (report is HostServing host) node.IsHostServing = host.IsServing;
+        else if (report is LoadMeasured measured)
+        {
+            room.Load.Take(measured, turn.Monotonic);
+            room.Capacity.FollowLoad(turn);
+        }
     }
 
     /// <summary>It bids no more.</summary>

@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
+using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Scheduling.Filters;
+using Gossip.Core.Tables;
 using Gossip.Core.Tables.Topology;
 using Gossip.Core.Templates;
 
@@ -37,6 +39,18 @@ sealed class Books(Resources allocatable, PlacedPods? placed = null, NodeId node
 
     public int Count => claims.Count;
 
+    /// <summary>Of the pods alone.</summary>
+    public NodeLoad Load { get; private set; } = new(default, default(Load));
+
+    /// <summary>How many claims were ever made.</summary>
+    public long Admitted { get; private set; }
+
+    public void SetUse(Claim claim, Load use)
+    {
+        Load = Load.Without(claim.Use, claim.Template.Requests).With(use, claim.Template.Requests);
+        claim.Use = use;
+    }
+
     /// <summary>How many claims wait for others to be gone.</summary>
     internal int Waiting => waiting.Count;
 
@@ -56,6 +70,8 @@ sealed class Books(Resources allocatable, PlacedPods? placed = null, NodeId node
         claims.Add(run, claim);
         placed?.Claim(run.Pod, node);
         inUse += template.Requests;
+        SetUse(claim, UseEstimates.Guess(template));
+        Admitted++;
         if (template.Device is { } request && (claim.Devices ??= this.devices.Choose(request)) is { } grant)
             this.devices = this.devices.Take(grant, request.Milli);
         foreach (var port in PortsOf(template)) ports.Add(port);
@@ -86,6 +102,7 @@ sealed class Books(Resources allocatable, PlacedPods? placed = null, NodeId node
             if (waiting[i] == claim || waiting[i].WaitsFor is { } others && others.Remove(run) && others.Count == 0) waiting.RemoveAt(i);
         placed?.Unclaim(run.Pod);
         inUse -= claim.Template.Requests;
+        SetUse(claim, default);
         if (claim.Devices is { } grant) devices = devices.Give(grant, claim.Template.Device!.Milli);
         foreach (var port in PortsOf(claim.Template)) ports.Remove(port);
         if (--workloads[run.Pod.Workload] is 0) workloads.Remove(run.Pod.Workload);

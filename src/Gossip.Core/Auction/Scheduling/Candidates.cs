@@ -5,54 +5,17 @@ using System.Runtime.InteropServices;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Scheduling.Filters;
+using Gossip.Core.Scheduling.Scores;
 using Gossip.Core.Tables;
 using Gossip.Core.Tables.Topology;
 using Gossip.Core.Templates;
 
 namespace Gossip.Core.Scheduling;
 
-/// <summary>What nodes are looked for to take.</summary>
-/// <param name="Width">How many are to be invited, as far as so many look feasible.</param>
-readonly record struct Search(PodTemplate Template, PodRun Run, int Width)
-{
-    /// <summary>How many such pods there are.</summary>
-    public int Pods { get; init; } = 1;
-
-    /// <summary>Other pods may be awarded before this one.</summary>
-    public bool SharesRound { get; init; }
-
-    /// <summary>The only one that may take it; null for any.</summary>
-    public NodeId? Home { get; init; }
-
-    /// <summary>What rules between pods see.</summary>
-    public Surroundings Around { get; init; }
-
-    /// <summary>Where its siblings are, if it is spread by default.</summary>
-    public Siblings? Siblings { get; init; }
-
-    /// <inheritdoc cref="LotBids.CountsConstraints"/>
-    public bool CountsConstraints { get; init; }
-
-    /// <summary>
-    /// The pod has had a round before: where nothing looks feasible, a few are asked anyway. In its first round what they tell by gossip
-    /// will do.
-    /// </summary>
-    public bool IsRepeated { get; init; }
-
-    /// <summary>Why a node must not be invited, whatever it says of itself; null where it may be.</summary>
-    public Func<NodeId, string?>? WhyNot { get; init; }
-}
-
-/// <summary>The nodes that may bid for a lot.</summary>
-/// <param name="PassedOver">Some of the others, with what gossip has against them.</param>
-/// <param name="LooksFeasible">False if they are invited although gossip says that the pods fit nowhere.</param>
-/// <param name="IsComplete">No other node looks feasible.</param>
-sealed record Invitation(ImmutableArray<NodeId> Nodes, ImmutableArray<NodeRefusal> PassedOver, bool LooksFeasible, bool IsComplete);
-
 /// <summary>
-/// Whom to invite: the first so many nodes that look feasible, at the ring's successors of hash(pod, epoch, i). A few random choices
-/// place nearly as well as all (Mitzenmacher, "The power of two choices", 2001), and stale views hurt less. Where the choice matters
-/// more, for spread and for devices, more nodes are looked at and the best are invited.
+/// Whom to invite: the best of the nodes that look feasible. In a large cluster only a sample is looked at, at the ring's successors of
+/// hash(pod, epoch, i), since a few random choices place nearly as well as all (Mitzenmacher, "The power of two choices", 2001).
+/// A preference may be met by one node alone, so it takes a look at all.
 /// </summary>
 /// <param name="rules">By which this node guesses what the others would bid.</param>
 sealed class Candidates(IMemberList members, Hearsay hearsay, SchedulingRules rules)
@@ -65,8 +28,11 @@ sealed class Candidates(IMemberList members, Hearsay hearsay, SchedulingRules ru
     /// </summary>
     const int AskedAnyway = 4;
 
-    /// <summary>How many widths are looked at: for scores, for spread, and for preemption, which few nodes may allow.</summary>
-    const int WidthsForScores = 2, WidthsForSpread = 4, WidthsToEvict = 8;
+    /// <summary>How many widths are looked at: for scores, and for spread.</summary>
+    const int WidthsForScores = 2, WidthsForSpread = 4;
+
+    /// <summary>So many nodes are compared by load, or asked where gossip cannot tell the best: for victims, and for neighbours.</summary>
+    const int Sample = 32;
 
     /// <param name="Order">Lower is better among equals.</param>
     readonly record struct Option(NodeId Node, long Preference, Crowding Crowding, string Zone, ulong Order) : IComparable<Option>
@@ -96,36 +62,35 @@ sealed class Candidates(IMemberList members, Hearsay hearsay, SchedulingRules ru
         return later with { Nodes = [.. now.Nodes.Union(later.Nodes)] };
     }
 
-    /// <summary>Where nothing looks feasible: the first nodes of the walk that might fit the pod without those of lower priority.</summary>
-    /// <param name="otherwise">The result if there is none.</param>
-    public Invitation ChooseToEvict(Slot slot, Search search, Invitation otherwise)
+    /// <summary>Adds the nodes that might fit the pod without those of lower priority.</summary>
+    public Invitation ChooseToEvict(Slot slot, Search search, Invitation feasible)
     {
         ImmutableArray<NodeId> nodes =
         [
-            .. Walk(search).Take(WidthsToEvict * search.Width)
-                .Where(member => !slot.HasHomeOtherThan(member.Id) && search.WhyNot?.Invoke(member.Id) is null)
+            .. Walk(search).Where(member => !slot.HasHomeOtherThan(member.Id) && search.WhyNot?.Invoke(member.Id) is null)
                 .Where(member => hearsay.MightFitByEvicting(slot, member, hearsay.Of(member, default)))
-                .Take(search.Width).Select(member => member.Id),
+                .Take(Math.Max(search.Width, Sample)).Select(member => member.Id),
         ];
-        if (nodes.IsEmpty) return otherwise;
-        return new Invitation(nodes, otherwise.PassedOver.RemoveAll(other => nodes.Contains(other.Node)), true, IsComplete: false);
+        if (nodes.IsEmpty) return feasible;
+        if (feasible.LooksFeasible) nodes = [.. feasible.Nodes.Union(nodes)];
+        return new Invitation(nodes, feasible.PassedOver.RemoveAll(other => nodes.Contains(other.Node)), true, IsComplete: false);
     }
 
     Invitation ChooseFeasible(in Search search)
     {
         var live = members.Live.Length;
-        var strategy = hearsay.Placement;
-        var wanted = Math.Min(search.Width, Math.Max(strategy.Asked(search.Width, live), 2 * search.Pods));
-        var looks = search.Siblings is not null && live <= MaxExactNodes ? live
-            : search.Siblings is not null || search.Template.SpreadsFirst ? WidthsForSpread * search.Width
-            : IsRankedByScore(search) ? WidthsForScores * search.Width
-            : 0;
+        var wanted = Math.Min(search.Width, Math.Max(hearsay.Placement.Asked(search.Width, live), 2 * search.Pods));
+
+        // The pods that it likes or shuns may get their nodes in this very round.
+        if (search.SharesRound && HasPodPreference(search)) wanted = Math.Max(wanted, Sample);
+        var looks = NodesToLookAt(search, live);
         List<Option> options = [];
         List<NodeRefusal> barred = [], infeasible = [];
         var seen = 0;
+        var hasUntainted = false;
         foreach (var member in Walk(search))
         {
-            if (options.Count >= wanted && seen >= looks) break;
+            if (options.Count >= wanted && seen >= looks && hasUntainted) break;
             seen++;
             if (search.WhyNot?.Invoke(member.Id) is { } why)
             {
@@ -136,51 +101,84 @@ sealed class Candidates(IMemberList members, Hearsay hearsay, SchedulingRules ru
             // Reasons cost more than the look, and a summary has room for few.
             var needsReason = infeasible.Count + options.Count < RoundSummary.AnswersMax;
             if (!needsReason && !Hearsay.MayHaveRoom(member, search.Template)) continue;
-            var facts = hearsay.Of(member, search.Around);
-            if (Filtering.Passes(search.Template, facts)) options.Add(ToOption(search, member, facts, seen));
+            var facts = FactsOf(member, search);
+            if (Filtering.Passes(search.Template, facts))
+            {
+                options.Add(ToOption(search, member, facts, seen));
+                hasUntainted = hasUntainted || PreferredTaintScore.Untolerated(search.Template, facts) == 0;
+            }
             else if (needsReason) infeasible.Add(new NodeRefusal(member.Id, Filtering.Check(search.Template, facts).Reason!));
         }
 
         if (options.Count > 0)
-            return new Invitation(Best(options, wanted, search), [.. barred, .. infeasible], true, seen == live && options.Count <= wanted);
+        {
+            Rank(options, wanted, search);
+            var invited = options.Take(wanted).Select(option => option.Node);
+            return new Invitation([.. invited], [.. barred, .. infeasible], true, seen == live && options.Count <= wanted)
+            {
+                Preferred = options[0].Preference == options[^1].Preference || hearsay.Placement.RanksCandidates
+                    ? []
+                    : [.. options.Take(wanted).TakeWhile(one => one.Preference == options[0].Preference).Select(one => one.Node)],
+            };
+        }
         var anyway = search.IsRepeated ? AskedAnyway : 0;
         return new Invitation([.. infeasible.Take(anyway).Select(one => one.Node)], [.. barred, .. infeasible.Skip(anyway)], false, true);
     }
 
-    Option ToOption(in Search search, Member member, in NodeFacts facts, int position)
+    static bool HasPodPreference(in Search search) => search.Around.Rules is { } of && of.Preferred.Length + of.DrawnBy.Count > 0;
+
+    int NodesToLookAt(in Search search, int live) =>
+        search.Siblings is not null && live <= MaxExactNodes || !search.Template.NodeAffinity.Preferred.IsEmpty || HasPodPreference(search)
+        ? live
+        : search.Siblings is not null || search.Template.SpreadsFirst ? WidthsForSpread * search.Width
+        : hearsay.Placement.RanksCandidates ? WidthsForScores * search.Width
+        : Math.Max(WidthsForScores * search.Width, Sample);
+
+    NodeFacts FactsOf(Member member, in Search search)
     {
-        var constrained = search.CountsConstraints || search.Template.SpreadsFirst ? SpreadCount.Of(search.Around.Rules, facts) : 0;
-        if (search.Siblings is { } siblings)
+        var facts = hearsay.Of(member, search.Around);
+        return facts with
         {
-            // Among equals the walk decides, so that lots and auctioneers do not all invite the same nodes.
-            var zone = Siblings.ZoneOf(facts.Labels);
-            var crowding = siblings.CrowdingOf(search.Run.Pod, member.Id, zone, constrained);
-            return new Option(member.Id, rules.Preference(search.Template, facts), crowding, zone, (ulong)position);
-        }
-        if (!IsRankedByScore(search)) return new Option(member.Id, 0, default, "", (ulong)position);
-        var score = rules.Score(search.Template, facts);
-        var tieBreak = BidOrder.TieBreak(BidOrder.Seed(search.Run), member.Id);
-        return new Option(member.Id, 0, new Crowding(search.Template.SpreadsFirst ? constrained : 0, 0, 0, -score), "", ~tieBreak);
+            PodUse = search.Use,
+            Load = facts.Load with { Unrequested = facts.Load.Unrequested + (search.Planned?.GetValueOrDefault(member.Id) ?? default) },
+            Taken = search.Template.HostPorts.IsDefaultOrEmpty ? null : hearsay.PortsOf(member.Id),
+        };
     }
 
-    /// <summary>For many pods half of the invited nodes win, so more of the choice is made before.</summary>
-    bool IsRankedByScore(in Search search) => hearsay.Placement.RanksCandidates || search.Template.SpreadsFirst || search.Pods > 1;
-
-    static ImmutableArray<NodeId> Best(List<Option> options, int wanted, in Search search)
+    Option ToOption(in Search search, Member member, in NodeFacts facts, int position)
     {
-        if (options.Count > wanted) options.Sort();
-        if (options.Count > wanted && search.Siblings is not null)
+        var pod = search.Template;
+        var constrained = search.CountsConstraints || pod.SpreadsFirst ? SpreadCount.Of(search.Around.Rules, facts) : 0;
+
+        // Among equals the walk decides, so that auctioneers do not all invite the same nodes. Weightless pods would never fill the best.
+        var isByLoad = rules.EvensLoad(facts.Typical) && search.Weight != default;
+        var order = (ulong)(isByLoad ? facts.WeightWith(pod).Max : 0) << 32 | (uint)position;
+        if (search.Siblings is { } siblings)
         {
-            // Several pods need nodes of several zones, so each invitation counts as a pod in its zone.
-            var invitedIn = new Dictionary<string, int>(StringComparer.Ordinal);
-            foreach (ref var option in CollectionsMarshal.AsSpan(options))
-            {
-                var earlier = CollectionsMarshal.GetValueRefOrAddDefault(invitedIn, option.Zone, out _)++;
-                option = option with { Crowding = option.Crowding with { InZone = option.Crowding.InZone + earlier } };
-            }
-            options.Sort();
+            var zone = Siblings.ZoneOf(facts.Labels);
+            var crowding = siblings.CrowdingOf(search.Run.Pod, member.Id, zone, constrained);
+            return new Option(member.Id, rules.Preference(pod, facts), crowding, zone, order);
         }
-        return [.. options.Take(wanted).Select(option => option.Node)];
+        var isPacked = hearsay.Placement.RanksCandidates;
+        var score = isPacked || search.Weight != default ? rules.Score(pod, facts) : 0;
+        if (isPacked) order = ~BidOrder.TieBreak(BidOrder.Seed(search.Run), member.Id);
+        var preference = isPacked || pod.SpreadsFirst ? 0 : rules.Affinity(pod, facts);
+        return new Option(member.Id, preference, new Crowding(pod.SpreadsFirst ? constrained : 0, 0, 0, -score), "", order);
+    }
+
+    static void Rank(List<Option> options, int wanted, in Search search)
+    {
+        options.Sort();
+        if (options.Count <= wanted || search.Siblings is null) return;
+
+        // Several pods need nodes of several zones, so each invitation counts as a pod in its zone.
+        var invitedIn = new Dictionary<string, int>(StringComparer.Ordinal);
+        foreach (ref var option in CollectionsMarshal.AsSpan(options))
+        {
+            var earlier = CollectionsMarshal.GetValueRefOrAddDefault(invitedIn, option.Zone, out _)++;
+            option = option with { Crowding = option.Crowding with { InZone = option.Crowding.InZone + earlier } };
+        }
+        options.Sort();
     }
 
     const string VolumesAreThere = "is down and holds the pod's volumes: bring that node back, or recreate the claims";

@@ -9,13 +9,16 @@ namespace Gossip.Core.Scheduling;
 /// <summary>
 /// Tells the cluster what this node has left and what keeps it from bidding. Changes that come close together are told together.
 /// </summary>
-sealed class CapacityAnnouncer(string node, Swim members, Books books)
+sealed class CapacityAnnouncer(string node, Swim members, Books books, OwnLoad load)
 {
     /// <summary>Between two announcements: a burst of awards needs one.</summary>
     static readonly TimeSpan Gap = TimeSpan.FromMilliseconds(100);
 
     /// <summary>A fault that is over is shown for so long. Else it would come and go with each kind of pod.</summary>
     static readonly TimeSpan HostFaultShown = TimeSpan.FromSeconds(10);
+
+    /// <summary>A measurement is news if it moves the load by so many thousandths.</summary>
+    const int LoadStep = 50;
 
     Instant announcedAt;
     bool isDue, isImpaired, isShuttingDown;
@@ -80,6 +83,25 @@ sealed class CapacityAnnouncer(string node, Swim members, Books books)
             ? new NodeNote(NoteLevel.Information, "PressureOver", node, "the machine is no longer under resource pressure")
             : new NodeNote(NoteLevel.Warning, "UnderPressure", node, pressure.Why));
         Announce(turn.Now);
+    }
+
+    public void FollowLoad(Turn turn)
+    {
+        var now = LoadToAnnounce();
+        var before = Announced.Load;
+        if (now.Used is null != before.Used is null || IsStep(now.Unrequested, before.Unrequested)
+            || IsStep(now.Used ?? default, before.Used ?? default)) Changed(turn);
+
+        bool IsStep(Load one, Load other) => (one.Above(other) + other.Above(one)).SharesOf(Load.Of(books.Allocatable)).Max >= LoadStep;
+    }
+
+    /// <summary>An older node would report the field as unreadable, and a node that is alone may be about to meet one.</summary>
+    NodeLoad LoadToAnnounce()
+    {
+        if (load.Now == default || members.Live.Length <= 1) return default;
+        foreach (var member in members.All)
+            if (member.State != MemberState.Left && !member.Supports(Protocol.LoadBids)) return default;
+        return load.Now;
     }
 
     /// <summary>What the node has met from another version and cannot act on. It does not keep the node from bidding.</summary>
@@ -155,6 +177,7 @@ sealed class CapacityAnnouncer(string node, Swim members, Books books)
             Alone = trouble,
             IsOwnShutdown = isShuttingDown,
             Disk = disk,
+            Load = LoadToAnnounce(),
             NewerData = NewerData,
             Pressures = Unready == pressure.Why ? pressure.Now : Pressures.None, // what Unready tells of
         });

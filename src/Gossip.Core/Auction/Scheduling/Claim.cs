@@ -13,6 +13,18 @@ sealed class Claim
     /// <summary>Which devices it has; null when it asked for none, or runs although there was no room.</summary>
     public DeviceGrant? Devices { get; internal set; }
 
+    /// <summary>What it uses, or is expected to. <see cref="Books.SetUse"/> keeps the sums.</summary>
+    public Load Use { get; internal set; }
+
+    /// <summary>Null until it is measured.</summary>
+    public PeakUse? Measured { get; set; }
+
+    /// <summary>How often the machine was measured since its admission.</summary>
+    public int Samples { get; set; }
+
+    /// <summary>In a move: when the copy that it replaces was admitted.</summary>
+    public Stamp? ReplacesSince { get; set; }
+
     /// <summary>The admission is in the tables.</summary>
     public bool IsDurable { get; internal set; }
 

@@ -14,7 +14,7 @@ namespace Gossip.Core.Scheduling;
 /// </summary>
 sealed class Hearsay(SlotTable slots, TypicalPods typical, IMemberList members)
 {
-    readonly record struct Debt(ulong Boot, ulong Version, Resources Taken, Devices Left);
+    readonly record struct Debt(ulong Boot, ulong Version, Resources Taken, Devices Left, NodeLoad Load);
 
     readonly Dictionary<NodeId, Debt> debts = [];
     readonly EvictableRoom evictable = new(slots);
@@ -24,9 +24,13 @@ sealed class Hearsay(SlotTable slots, TypicalPods typical, IMemberList members)
         var settings = slots.SettingsOf(member.Id);
         var capacity = member.Capacity;
         var free = Free(member);
+        var load = capacity.Load;
         if (debts.TryGetValue(member.Id, out var debt) && debt.Boot == capacity.Boot && debt.Version == capacity.Version)
+        {
             free = (free - debt.Taken) with { Devices = debt.Left };
-        return Facts(member, settings, free) with { Around = around, Typical = typical };
+            load = debt.Load;
+        }
+        return Facts(member, settings, free) with { Around = around, Typical = typical, Load = load };
     }
 
     /// <summary>What a member says of itself and the operator of it, and what is free on it.</summary>
@@ -35,6 +39,7 @@ sealed class Hearsay(SlotTable slots, TypicalPods typical, IMemberList members)
             member.Card.Allocatable, free, member.Capacity.Unready ?? "", null, 0)
         {
             LostRuntimes = member.Capacity.LostRuntimes,
+            Load = member.Capacity.Load,
         };
 
     /// <summary>
@@ -46,16 +51,31 @@ sealed class Hearsay(SlotTable slots, TypicalPods typical, IMemberList members)
     public static Resources Free(Member member) =>
         member.Capacity.Boot == 0 && member.Capacity.Version == 0 ? member.Card.Allocatable : member.Capacity.Free;
 
+    /// <summary>The host ports of the pods that stay on a node. Gossiped capacity does not carry them, but the tables do.</summary>
+    public HashSet<HostPort> PortsOf(NodeId node)
+    {
+        HashSet<HostPort> ports = [];
+        foreach (var placement in slots.AdmissionsOf(node))
+            if (slots.Find(placement.Run.Pod) is { IsDesired: true, Template.HostPorts.IsDefaultOrEmpty: false } slot
+                && slot.Counts(placement) && !placement.Status.HasEnded) ports.UnionWith(slot.Template.HostPorts);
+        return ports;
+    }
+
     /// <summary>By what this node has heard of the cluster's pods.</summary>
     public PlacementStrategy Placement => PlacementStrategy.Of(typical);
 
     /// <summary>Counts an award until the node's next capacity tells of it.</summary>
-    public void Deduct(NodeId node, PodTemplate template)
+    public void Deduct(NodeId node, PodTemplate template, Load use = default)
     {
         if (members.Find(node) is not { Capacity: var capacity }) return;
         if (!debts.TryGetValue(node, out var debt) || debt.Boot != capacity.Boot || debt.Version != capacity.Version)
-            debt = new Debt(capacity.Boot, capacity.Version, Resources.Zero, capacity.Free.Devices);
-        debts[node] = debt with { Taken = debt.Taken + template.Requests, Left = PlacementStrategy.LeftBy(template, debt.Left) };
+            debt = new Debt(capacity.Boot, capacity.Version, Resources.Zero, capacity.Free.Devices, capacity.Load);
+        debts[node] = debt with
+        {
+            Taken = debt.Taken + template.Requests,
+            Left = PlacementStrategy.LeftBy(template, debt.Left),
+            Load = debt.Load.With(use, template.Requests),
+        };
     }
 
     /// <summary>Whether a node may take what it could not before.</summary>

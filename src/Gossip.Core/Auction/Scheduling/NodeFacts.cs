@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.ComponentModel;
+using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
 using Gossip.Core.Tables.Topology;
@@ -32,9 +33,14 @@ public readonly record struct NodeFacts(
     /// <summary>What its engines have; null by hearsay, which does not tell.</summary>
     public NodeImages? Images { get; init; }
 
-    /// <summary>As in <see cref="Membership.Capacity.LostRuntimes"/>.</summary>
+    /// <summary>As in <see cref="Capacity.LostRuntimes"/>.</summary>
     public string? LostRuntimes { get; init; }
 
     /// <summary>What the pod that is to be placed has to do with others.</summary>
     public Surroundings Around { get; init; }
+
+    internal NodeLoad Load { get; init; }
+
+    /// <summary>What the pod that is to be placed is expected to use. It weighs that or its requests, whichever is more.</summary>
+    internal Load PodUse { get; init; }
 }

@@ -1,7 +1,9 @@
 using System.Globalization;
+using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
+using Gossip.Core.Templates;
 
 namespace Gossip.Core.Scheduling;
 
@@ -39,7 +41,8 @@ sealed class Objections(SlotTable slots, IMemberList members, OwnRoom room, Auct
 
     /// <param name="slot">Null if this node's tables lack the pod.</param>
     /// <param name="rival">See <see cref="RivalsOf"/>.</param>
-    public Objection To(PodRun run, Slot? slot, NodeId? rival, Instant now)
+    /// <param name="mover">The node that wants to move its pod here; null in an ordinary auction.</param>
+    public Objection To(PodRun run, Slot? slot, NodeId? rival, NodeId? mover, Instant now)
     {
         // These three come first, also on a node that bids for nothing: they keep the pod from being placed twice.
         if (slot is not null && run.Epoch < slot.NextEpoch)
@@ -56,8 +59,15 @@ sealed class Objections(SlotTable slots, IMemberList members, OwnRoom room, Auct
         if (slots.LacksClass(slot)) return new(Rejection.Behind, PendingReason.LacksClass(slot.Template));
         if (slot.LacksVoters) return new(Rejection.Behind, PendingReason.LacksVoters);
         if (slot.Template.StopsAlone && members.Authority is { HasMajority: false } alone) return new(Rejection.NotReady, alone.ToString());
-        if (slots.Holders.Holding(slot, now) is { } standing && members.Find(standing.Node) is { HasPods: true } owner)
+        if (mover is not null && !(slot.Admissions is [var only] && only.Node == mover && slot.Counts(only)))
+            return new(Rejection.Behind, "does not see it on the node that offers it");
+        if (IsDrained(slot)) return new(Rejection.DoesNotFit, "it was evicted from here, and the node is cordoned");
+        if (mover is null && slots.Holders.Holding(slot, now) is { } standing && members.Find(standing.Node) is { HasPods: true } owner)
             return new(Rejection.PlacedElsewhere, owner.Name + HasIt);
         return room.HeldBackFor(run.Pod, now) is null ? default : new(Rejection.HeldBack, "it was evicted from here a moment ago");
     }
+
+    /// <summary>Kubernetes deletes such a pod. Here it waits, and must not come back to the node that it names during a drain.</summary>
+    bool IsDrained(Slot slot) => slot is { Template.NamesNode: true, LeastBecause: RunEnd.Evicted } && PodKind.IsOf(slot.Workload)
+        && slots.SettingsOf(members.Self).Unschedulable && !slot.Template.Tolerates(Taint.Cordon);
 }

@@ -17,6 +17,11 @@ sealed class OpenBid(BidCaller caller, BidRequest request, Instant expires)
     /// <summary>The last response; null while there is none yet.</summary>
     public BidResponse? Response { get; set; }
 
+    /// <summary><see cref="OwnNode.Fullness"/> and <see cref="Books.Admitted"/> at the last response.</summary>
+    public (int Fullness, long Admitted) Basis { get; set; }
+
+    public bool IsMove => request.Lots is [{ IsMove: true }];
+
     /// <summary>Its award came. A copy of that award must not place pods that the first one declined.</summary>
     public bool IsAwarded { get; set; }
 
@@ -29,6 +34,9 @@ sealed class OpenBid(BidCaller caller, BidRequest request, Instant expires)
     /// <summary>Positions in the request.</summary>
     public IEnumerable<int> LotsOf(Uid workload) =>
         (lotsByWorkload ??= Enumerable.Range(0, request.Lots.Length).ToLookup(lot => request.Lots[lot].Workload))[workload];
+
+    /// <inheritdoc cref="RequestedLot.Use"/>
+    public Load? UseOf(PodRun run) => LotsOf(run.Pod.Workload).Select(lot => request.Lots[lot].Use).FirstOrDefault();
 
     /// <summary>The bid that covers a pod; null if the node rejected its lot. Older auctioneers award other pods than they name.</summary>
     public LotBid? OfferFor(PodRun run)
@@ -72,7 +80,7 @@ sealed class OpenBids
     {
         foreach (var bid in bids.Values)
         {
-            if (bid.Caller.Id == except || bid.IsAwarded || now >= bid.Expires) continue;
+            if (bid.Caller.Id == except || bid.IsAwarded || bid.IsMove || now >= bid.Expires) continue;
             foreach (var lot in bid.LotsOf(workload)) yield return (bid.Caller.Id, bid.Request.Lots[lot]);
         }
     }

@@ -1,4 +1,5 @@
 using Gossip.Core.Membership;
+using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
 using Gossip.Core.Tables.Topology;
@@ -9,10 +10,30 @@ namespace Gossip.Core.Scheduling;
 /// <summary>This node as filters and scores see it, from its own exact books.</summary>
 sealed class OwnNode(NodeConfig config, SlotTable slots, PlacedPods placed, TypicalPods typical, OwnRoom room)
 {
+    static readonly Taint MemoryPressure = new("node.kubernetes.io/memory-pressure", "", TaintEffect.NoSchedule);
+
     public NodeId Id => config.Card.Id;
 
     /// <summary>What this node's engines have.</summary>
     public NodeImages Images { get; set; } = NodeImages.None;
+
+    /// <inheritdoc cref="HostServing"/>
+    public bool IsHostServing { get; set; } = true;
+
+    /// <summary>The mean of its shares of CPU and memory, by weight.</summary>
+    public int Fullness => (Load.Of(room.Books.Allocatable) - Load.Of(room.Books.Free) + room.Load.Now.Unrequested)
+        .SharesOf(Load.Of(room.Books.Allocatable)).Mean;
+
+    /// <summary>As in Kubernetes, memory pressure keeps away pods that request nothing. A host app's code has nowhere else to go.</summary>
+    public bool LacksMemoryFor(PodTemplate pod) => MindsPressure(pod) && pod.IsBestEffort && pod.RuntimeClass != RuntimeNames.InProcess;
+
+    /// <summary>Why any other node with room is better for the pod; null if there is no such reason.</summary>
+    public string? WhyLastResort(Slot slot, Instant now) =>
+        MindsPressure(slot.Template) ? "it is low on memory"
+        : !IsHostServing && slot.Template.RuntimeClass == RuntimeNames.InProcess ? "its host app is still starting"
+        : room.Failures.Against(slot.Id, now);
+
+    bool MindsPressure(PodTemplate pod) => room.Load.IsMemoryLow && !pod.Tolerates(MemoryPressure);
 
     /// <summary>As things are.</summary>
     public NodeFacts Facts(Slot slot) => Facts(slot, placed.Around(slot));

@@ -26,10 +26,16 @@ sealed class OwnRoom
     {
         declared = config.Card.Allocatable.Extended;
         Books = new Books(config.Card.Allocatable, placed, config.Card.Id);
-        Capacity = new CapacityAnnouncer(config.Card.Name, members, Books);
+        Load = new OwnLoad(Books);
+        Failures = new StartFailures(Books);
+        Capacity = new CapacityAnnouncer(config.Card.Name, members, Books, Load);
     }
 
     public Books Books { get; }
+
+    public OwnLoad Load { get; }
+
+    public StartFailures Failures { get; }
 
     public JobLoad Jobs => field ??= new JobLoad(Books);
 
@@ -94,6 +100,7 @@ sealed class OwnRoom
     {
         if (!Books.Remove(run)) return;
         Jobs.Forget(run);
+        Failures.Forget(run);
         Frees++;
         Capacity.Changed(turn);
     }

@@ -34,7 +34,7 @@ sealed class SchedulingRules
     readonly (IScore Score, int Weight, int Number)[] counted; // those that weigh anything
     readonly int weights;
     readonly (IScore Score, int Weight)[] preferences;
-    readonly bool spreadsByDefault, weighsConstraints;
+    readonly bool spreadsByDefault, weighsConstraints, evensLoad;
 
     SchedulingRules(
         ImmutableArray<(IScore Score, int Weight)> scores, ImmutableArray<string> hostFilters,
@@ -49,6 +49,7 @@ sealed class SchedulingRules
         var rival = Math.Max(
             WeightOf<LeastAllocatedScore>(), Math.Max(WeightOf<BalancedAllocationScore>(), WeightOf<ImageLocalityScore>()));
         spreadsByDefault = WeightOf<MostAllocatedScore>() == 0 && WeightOf<SpreadScore>() >= Math.Max(1, rival);
+        evensLoad = WeightOf<LeastAllocatedScore>() > WeightOf<MostAllocatedScore>();
         weighsConstraints = WeightOf<TopologySpreadScore>() > 0;
     }
 
@@ -126,11 +127,28 @@ sealed class SchedulingRules
     /// <summary>
     /// The part of a score that the default spread must not lower: preferred affinities and taints, and the fragmentation of devices.
     /// </summary>
-    public long Preference(PodTemplate pod, in NodeFacts node)
+    public long Preference(PodTemplate pod, in NodeFacts node) =>
+        (long)PlacementStrategy.Of(node.Typical).Score(pod, node, mean: 0) << 32 | (uint)Affinity(pod, node);
+
+    /// <summary>The weighted scores of preferred affinities and taints.</summary>
+    public int Affinity(PodTemplate pod, in NodeFacts node)
     {
         var sum = 0;
         foreach (var (score, weight) in preferences) sum += weight * score.Score(pod, node);
-        return (long)PlacementStrategy.Of(node.Typical).Score(pod, node, mean: 0) << 32 | (uint)sum;
+        return sum;
+    }
+
+    /// <summary>Whether the emptier node is the better one. Not where weights or devices ask for packing.</summary>
+    public bool EvensLoad(TypicalPods? typical) => evensLoad && typical is not { HaveDevices: true };
+
+    /// <summary>What a bid's score lacks because its node had not heard where the latest pods went.</summary>
+    public int PodAffinityCorrection(PodTemplate pod, in NodeFacts node, in ScoreParts bid)
+    {
+        if (Array.Find(counted, one => one.Score is PodAffinityScore) is not ({ } score, var weight, var number)) return 0;
+        var offered = Scoring.Greatest;
+        for (var i = 0; i < bid.Count; i++)
+            if (bid[i].Number == number) offered = bid[i].Value;
+        return Mean(weight * (score.Score(pod, node) - offered));
     }
 
     int WeightOf<TScore>() => scores.Single(one => one.Score is TScore).Weight;

@@ -11,17 +11,15 @@ sealed class PodMover(MoveReasons reasons, Evictor evictor)
     public bool IsMoving { get; private set; }
 
     /// <param name="why">What the pod says of its end.</param>
-    /// <param name="moved">Remembers it when its budget allowed it.</param>
-    public void Move(PodRun run, string why, Turn turn, MovedPods? moved = null)
+    public void Move(PodRun run, string why, Turn turn)
     {
         if (!evictor.MayMovePods) return;
         IsMoving = true;
         reasons.Add(run, why);
-        evictor.Evict(run, dryRun: false, (verdict, _, later) =>
+        evictor.Evict(run, dryRun: false, (verdict, _, _) =>
         {
             IsMoving = false;
-            if (verdict == EvictionVerdict.Granted) moved?.Add(run.Pod, later.Monotonic);
-            else reasons.Forget(run);
+            if (verdict != EvictionVerdict.Granted) reasons.Forget(run);
         }, turn);
     }
 }

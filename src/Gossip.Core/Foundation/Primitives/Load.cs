@@ -7,10 +7,7 @@ namespace Gossip.Core.Primitives;
 /// <param name="Memory">Bytes.</param>
 readonly record struct Load(long Cpu, long Memory)
 {
-    /// <summary>Shares are in thousandths.</summary>
-    public const int Full = 1000;
-
-    const int MaxShare = 1000 * Full;
+    const int MaxShare = 1000 * Shares.Full;
 
     public static Load Of(in Resources resources) => new(resources.Cpu.Value, resources.Memory.Value);
 
@@ -23,11 +20,25 @@ readonly record struct Load(long Cpu, long Memory)
     /// <summary>By how much it exceeds another, and zero where it does not.</summary>
     public Load Above(Load other) => Max(this - other, default);
 
-    /// <summary>Its share of the scarcer resource. That may be above <see cref="Full"/>.</summary>
-    public int ShareOf(Load size) => Math.Max(Share(Cpu, size.Cpu), Share(Memory, size.Memory));
+    public Shares SharesOf(Load size) => new(Share(Cpu, size.Cpu), Share(Memory, size.Memory));
 
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"cpu {Cpu}m, memory {Memory >> 20}Mi");
 
     static int Share(long part, long whole) =>
-        whole <= 0 ? 0 : (int)Math.Min(Math.Clamp(part, 0, Resources.Greatest) * Full / whole, MaxShare);
+        whole <= 0 ? 0 : (int)Math.Min(Math.Clamp(part, 0, Resources.Greatest) * Shares.Full / whole, MaxShare);
+}
+
+/// <summary>Thousandths of a node's CPU and memory. They may be above <see cref="Full"/>.</summary>
+readonly record struct Shares(int Cpu, int Memory)
+{
+    public const int Full = 1000, Overloaded = 900;
+
+    /// <summary>That of the scarcer resource.</summary>
+    public int Max => Math.Max(Cpu, Memory);
+
+    public int Mean => (Cpu + Memory) / 2;
+
+    /// <summary>A resource is overloaded here, and the other node uses at least <paramref name="margin"/> less of it.</summary>
+    public bool IsOverloadedBeside(Shares other, int margin, int limit = Overloaded) =>
+        Cpu > limit && Cpu - other.Cpu >= margin || Memory > limit && Memory - other.Memory >= margin;
 }

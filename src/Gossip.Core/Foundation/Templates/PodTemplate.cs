@@ -241,6 +241,12 @@ public sealed record PodTemplate(
     /// <summary>What it was before it got LimitRange defaults, and those defaults; null if it got none.</summary>
     internal (PodTemplate Template, string Defaults)? Declared { get; init; }
 
+    internal bool IsBestEffort => InitContainers.Concat(Containers).All(container =>
+        container is { Requests: { Cpu.Value: 0, Memory.Value: 0 }, Limits: { Cpu.Value: 0, Memory.Value: 0 } });
+
+    /// <summary>As in Kubernetes, such a pod ignores cordons, NoSchedule taints and rules between pods.</summary>
+    internal bool NamesNode => NodeName.Length > 0;
+
     /// <summary>Many for a service, few for a machine of thousands of pods, and a fork bomb ends at it.</summary>
     public const int DefaultPidsLimit = 1024;
 

@@ -17,8 +17,8 @@ enum NodeTimerKind : byte
     HomeRetry, HomeLockExpires,
     // Singletons
     VoteDue, GrantsDue, HandoverDue, VoteCountDue,
-    /// <summary>To see whether pods that spread first are even.</summary>
-    SpreadDue,
+    /// <summary>To repeat or end the auction of a move.</summary>
+    MoveDue,
     /// <summary>The grace of a partition is over.</summary>
     AloneDue,
     /// <summary>To see to workloads: rollouts, ends of Jobs, ticks of CronJobs.</summary>

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
+using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Wire;
 using MessagePack;
@@ -55,19 +56,21 @@ static class AdmissionCodec
     {
         var buffer = Codec.Scratch();
         var writer = new MessagePackWriter(buffer);
-        writer.WriteArrayHeader(BirthFields + (birth.KeepsNewest ? 4 : birth.Priority != 0 ? 3 : birth.Devices is not null ? 2 : 0));
+        var tail = birth.IsMove ? 5 : birth.KeepsNewest ? 4 : birth.Priority != 0 ? 3 : birth.Devices is not null ? 2 : 0;
+        writer.WriteArrayHeader(BirthFields + tail);
         writer.Write(birth.Node.Value);
         PodCodec.Write(ref writer, birth.Run);
         writer.Write(birth.AdmittedAt.Value);
         (birth.Won ?? new Victory(NotWon, 0)).Write(ref writer);
         Codec.WriteText(ref writer, birth.Says, SaysMax);
-        if (birth.Devices is not null || birth.Priority != 0 || birth.KeepsNewest)
+        if (tail > 0)
         {
             writer.Write(birth.Devices?.Group ?? 0);
             writer.Write(birth.Devices?.Mask ?? 0UL);
         }
-        if (birth.Priority != 0 || birth.KeepsNewest) writer.Write(birth.Priority);
-        if (birth.KeepsNewest) writer.Write(true);
+        if (tail > 2) writer.Write(birth.Priority);
+        if (tail > 3) writer.Write(birth.KeepsNewest);
+        if (tail > 4) writer.Write(birth.IsMove);
         writer.Flush();
         return buffer.Written.ToArray();
     }
@@ -100,6 +103,7 @@ static class AdmissionCodec
             Devices = devices.Mask == 0 ? null : devices,
             Priority = fields < BirthFields + 3 ? 0 : reader.ReadInt32(),
             KeepsNewest = fields >= BirthFields + 4 && reader.ReadBoolean(),
+            IsMove = fields >= BirthFields + 5 && reader.ReadBoolean(),
         };
     }
 
@@ -130,9 +134,10 @@ static class AdmissionCodec
     {
         var buffer = Codec.Scratch();
         var writer = new MessagePackWriter(buffer);
-        var hasOrigins = false;
+        var use = cut.Notes == NotesMax ? status.Use : null;
+        var hasOrigins = use is not null;
         foreach (var container in containers) hasOrigins |= cut.Notes == NotesMax && HasOrigin(container);
-        writer.WriteArrayHeader(StatusFields + (hasOrigins ? 1 : 0));
+        writer.WriteArrayHeader(StatusFields + (hasOrigins ? 1 : 0) + (use is null ? 0 : 2));
         writer.Write(status.Rank);
         writer.Write(status.Draining);
         writer.Write((byte)status.Phase);
@@ -159,6 +164,7 @@ static class AdmissionCodec
         writer.Write(status.ToldAs.Boot);
         writer.Write(status.ToldAs.Refutation);
         if (hasOrigins) WriteOrigins(ref writer, containers);
+        if (use is not null) NodeLoad.WriteLoad(ref writer, use.Value);
         writer.Flush();
         return buffer.Written.ToArray();
     }
@@ -211,6 +217,7 @@ static class AdmissionCodec
             Notes = ImmutableCollectionsMarshal.AsImmutableArray(notes),
             ToldAs = fields < StatusFields ? default : new Incarnation(reader.ReadUInt64(), reader.ReadUInt32()),
             Containers = fields > StatusFields ? ReadOrigins(ref reader, status.Containers) : status.Containers,
+            Use = fields >= StatusFields + 3 ? NodeLoad.ReadLoad(ref reader) : null,
         };
     }
 

@@ -107,6 +107,9 @@ public sealed record AdmissionBirth(NodeId Node, PodRun Run, Stamp AdmittedAt, s
 
     /// <summary>Its pod's policy: of two copies the later admitted comes first. Alike in all admissions of a pod.</summary>
     public bool KeepsNewest { get; init; }
+
+    /// <summary>It starts beside a running copy, which it is to replace once it is ready.</summary>
+    internal bool IsMove { get; init; }
 }
 
 /// <summary>The status cell of an admission: its own node overwrites it.</summary>
@@ -139,6 +142,9 @@ public sealed record AdmissionStatus(
     /// <summary>Whether its account opted out of tokens when it was prepared. Null before that, and on nodes up to 0.4.0.</summary>
     internal bool? AccountOptedOut { get; init; }
 
+    /// <summary>Its recent peak use, to within a quarter. Null while that is unknown, and for a pod that has always used little.</summary>
+    internal Load? Use { get; init; }
+
     /// <summary>Says the same, whenever it was told; records compare arrays by reference.</summary>
     public bool SaysTheSame(AdmissionStatus other) =>
         this with { Containers = [], Notes = [], ToldAs = default } == other with { Containers = [], Notes = [], ToldAs = default }
@@ -158,6 +164,7 @@ public sealed record Admission
     {
         Row = row;
         hasDevices = birth.Devices is not null;
+        IsMove = birth.IsMove;
         (Node, Run, AdmittedAt, Priority, KeepsNewest, Status) =
             (birth.Node, birth.Run, birth.AdmittedAt, birth.Priority, birth.KeepsNewest, status);
     }
@@ -186,6 +193,12 @@ public sealed record Admission
 
     /// <summary>Whether the newest of two admissions stays, in place of the oldest.</summary>
     public bool KeepsNewest { get; }
+
+    /// <inheritdoc cref="AdmissionBirth.IsMove"/>
+    internal bool IsMove { get; }
+
+    /// <summary>It is to replace that copy, and has not taken the lead yet.</summary>
+    internal bool IsReplacing(Admission other) => IsMove && Status.Rank == 0 && other.Run.Epoch < Run.Epoch;
 
     /// <summary>What its node last told.</summary>
     public AdmissionStatus Status { get; init; }

@@ -28,6 +28,8 @@ sealed class BudgetBook : ITableObserver
     /// <summary>In order of uid.</summary>
     public IEnumerable<Budget> All => budgets.Values;
 
+    public Budget? Find(Uid budget) => budgets.GetValueOrDefault(budget);
+
     /// <summary>Those that select a pod, in order of uid.</summary>
     public static ImmutableArray<Budget> Of(Slot slot) => slot.Budgets.By;
 

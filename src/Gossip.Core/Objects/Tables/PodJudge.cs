@@ -29,7 +29,7 @@ static class PodJudge
         foreach (var other in slot.Admissions)
         {
             if (other.Uid == ours.Uid || !other.Status.Ready && !idle || !Stands(slot, other, members)) continue;
-            if (!other.Precedes(ours)) continue;
+            if (!other.Precedes(ours) || ours.IsReplacing(other)) continue;
             var member = members.Find(other.Node)!;
             if (member.State == MemberState.Suspect) continue; // ours may be all that is left
             var isTold = other.Node == ours.Node || other.Status.ToldAs >= member.Incarnation;

@@ -6,7 +6,7 @@ static class PodReasons
     // Why a pod leaves its node
     public const string Evicted = "EvictionByEvictionAPI", TaintedOut = "TaintManagerEviction", Preempted = "Preempted",
         Rebalanced = "Rebalanced", TopologyConflict = "TopologyConflict", LeaseLost = "LeaseLost", Alone = "Alone",
-        GangIncomplete = "GangIncomplete", OutgrewNode = "Evicted";
+        GangIncomplete = "GangIncomplete", OutgrewNode = "Evicted", MoveFailed = "MoveFailed";
 
     /// <summary>Somebody or something else wanted it gone: Kubernetes' condition DisruptionTarget.</summary>
     public static bool IsDisruption(string reason) => reason is Evicted or TaintedOut or Preempted or OutgrewNode;

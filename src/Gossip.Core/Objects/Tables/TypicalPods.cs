@@ -25,6 +25,8 @@ public sealed class TypicalPods : ITableObserver
     /// <summary>Some pod asks for devices. If none does, there is nothing to fragment.</summary>
     public bool HaveDevices => withDevices > 0;
 
+    internal UseEstimates Use { get; } = new();
+
     /// <summary>How many pods the weights stand for.</summary>
     public long Weight { get; private set; }
 
@@ -60,6 +62,8 @@ public sealed class TypicalPods : ITableObserver
     }
 
     void ITableObserver.OnWanted(Slot slot) => Count(slot.Template, slot.IsDesired ? 1 : -1);
+
+    void ITableObserver.OnFacts(Slot slot) => Use.Learn(slot);
 
     void Settle()
     {

@@ -272,6 +272,9 @@ public sealed record PodView(
     /// <summary>Why a runtime last gave up one of its runs. Null unless the run before this one failed.</summary>
     internal string? RuntimeFailure { get; init; }
 
+    /// <summary>It brought the pod here if its <see cref="LastMove.To"/> is this run, and its node is another.</summary>
+    internal LastMove? LastMove { get; init; }
+
     /// <summary>A quota or LimitRange does not allow it, so in Kubernetes it would not exist.</summary>
     internal bool IsForbidden => PendingBecause.StartsWith(PendingReason.Forbidden, StringComparison.Ordinal);
 

@@ -159,6 +159,7 @@ sealed class PodViews(SlotTable slots, IMemberList members, Func<Slot, bool>? in
             IsPinned = slot.IsPinned,
             Error = error,
             RuntimeFailure = RuntimeFailureBefore(slot, epoch),
+            LastMove = LastMove.Of(slot),
             NextEpoch = epoch,
             InitialLabels = slot.InitialLabels,
             Edits = slot.Edits,

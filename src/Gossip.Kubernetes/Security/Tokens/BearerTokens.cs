@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Gossip.Core.View;
 using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Kinds.Showing;
@@ -65,7 +66,11 @@ sealed class BearerTokens(ApiSecurity security, ClusterAccess cluster)
             return $"its Secret {token.Secret} was deleted";
         if (token.Pod.Length == 0) return null;
         foreach (var pod in cluster.View.PodIndex.Named(token.Namespace, token.Pod))
-            if (pod.Uid == token.PodUid) return null;
+            if (pod.Uid == token.PodUid || IsOtherCopyInMove(pod, token.PodUid)) return null;
         return $"its pod {token.Pod} is gone";
     }
+
+    /// <summary>The new copy may need the API to get ready, and the old one to stop in good order.</summary>
+    static bool IsOtherCopyInMove(PodView pod, string uid) => pod.Standing is { } shown && pod.Admissions.Any(copy =>
+        copy.Run.Uid == uid && (copy.IsReplacing(shown) || shown.IsMove && copy.Run.Epoch == pod.LastMove?.From));
 }

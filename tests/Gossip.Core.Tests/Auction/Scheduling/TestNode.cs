@@ -75,7 +75,7 @@ sealed class TestNode : NodeEffects, IMemberList
         Room = new OwnRoom(config, Placed, swim);
         var open = new OpenPods(config.Timings, Slots, Placed, this, ring);
         Auctioneer = new Auctioneer(
-            config, Slots, Placed, typical, ring, open, this, Tables, Tables, new RandomStream(2), outbox,
+            config, Slots, Placed, typical, Budgets, ring, open, this, Tables, Tables, new RandomStream(2), outbox,
             rules ?? SchedulingRules.Default);
         Bidder = new Bidder(
             config, Slots, Placed, typical, Room, ring, open, this, Tables, outbox, rules ?? SchedulingRules.Default);

@@ -51,6 +51,7 @@ static class Assignment
         var ranking = new OfferRanking(lot, ledger, rules);
         var awards = ImmutableArray.CreateBuilder<PodAward>(lot.Pods.Length);
         var leftover = Leftover.None;
+        bool awaitsBudget = false, needsMoreBidders = false;
         ImmutableArray<RoundAnswer> opening = [], closing = [];
         foreach (var pod in lot.Pods)
         {
@@ -64,17 +65,29 @@ static class Assignment
 
             // A gang cannot wait for a later round, so it takes the node's word for all its pods.
             var needsNewBid = best.Node.Bidder.TakesOnePod && best.Node.Pods > 0 && lot.Gang is null;
-            if (needsNewBid || ranking.MayFindCheaperVictims(best))
+            awaitsBudget = ledger.Overdraws(lot, best.Bid);
+            needsMoreBidders = best.Bid.IsLastResort && lot is { MayWiden: true, InvitedAll: false, Gang: null };
+            if (needsNewBid || awaitsBudget || needsMoreBidders || ranking.MayFindCheaperVictims(best))
             {
                 leftover = Leftover.Deferred;
                 break;
             }
             if (awards.Count == 0) opening = ranking.Explain(pod, best);
             var evicts = best.Bid.Evicts is not null;
-            awards.Add(new PodAward(pod.Run, best.Node.Bidder.Id, new Victory(best.Score, ranking.Eligible - 1, evicts)));
-            ledger.Add(lot, pod, best.Node, evicts);
+            awards.Add(new PodAward(pod.Run, best.Node.Bidder.Id, new Victory(best.Score, ranking.Eligible - 1, evicts))
+            {
+                Lead = ranking.LeadOf(best, pod),
+                Spends = best.Bid.Spends,
+            });
+            ledger.Add(lot, pod, best.Node, best.Bid);
         }
-        return new LotResult(awards.DrainToImmutable(), leftover) { Opening = opening, Closing = closing };
+        return new LotResult(awards.DrainToImmutable(), leftover)
+        {
+            Opening = opening,
+            Closing = closing,
+            AwaitsBudget = awaitsBudget,
+            NeedsMoreBidders = needsMoreBidders,
+        };
     }
 
     /// <summary>

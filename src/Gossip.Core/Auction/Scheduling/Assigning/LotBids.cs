@@ -32,6 +32,15 @@ sealed record LotBids(PodTemplate Template, int Priority, ImmutableArray<LotPod>
     /// <summary>Every node that looked feasible was invited, so another round would find no more.</summary>
     public bool InvitedAll { get; init; } = true;
 
+    /// <summary>What each pod is expected to use.</summary>
+    public Load Use { get; init; }
+
+    /// <summary>The disruptions that each budget still allows, as the auctioneer knows. Null to take the bidders' word.</summary>
+    public Func<Uid, int>? Allowance { get; init; }
+
+    /// <summary>More nodes may be invited before a last resort wins.</summary>
+    public bool MayWiden { get; init; }
+
     /// <summary>Null unless its gang is still to be placed together.</summary>
     public GangNeed? Gang { get; init; }
 }
@@ -51,7 +60,14 @@ enum Leftover : byte
     GangIncomplete,
 }
 
-readonly record struct PodAward(PodRun Run, NodeId Node, Victory Won);
+readonly record struct PodAward(PodRun Run, NodeId Node, Victory Won)
+{
+    /// <summary>By how many thousandths its node is emptier than the next that suits the pod as well. Null if there is none.</summary>
+    public int? Lead { get; init; }
+
+    /// <inheritdoc cref="LotBid.Spends"/>
+    public ImmutableArray<Uid> Spends { get; init; } = [];
+}
 
 /// <summary>The output of <see cref="Assignment"/> for one lot.</summary>
 /// <param name="Awards">For the first pods of the lot, in order.</param>
@@ -62,6 +78,12 @@ sealed record LotResult(ImmutableArray<PodAward> Awards, Leftover Leftover)
 
     /// <summary>For people: why each offer had no room for the first pod that was left.</summary>
     public ImmutableArray<RoundAnswer> Closing { get; init; } = [];
+
+    /// <summary>It is deferred because the best bid counts on a disruption that is spent.</summary>
+    public bool AwaitsBudget { get; init; }
+
+    /// <summary>It is deferred because the best bid is a last resort.</summary>
+    public bool NeedsMoreBidders { get; init; }
 
     /// <summary>Of a gang that does not fit: how many of its pods did.</summary>
     public int? GangFit { get; init; }

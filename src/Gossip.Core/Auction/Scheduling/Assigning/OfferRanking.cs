@@ -24,6 +24,12 @@ sealed class RankedOffer(LedgerNode node, LotBid bid)
 
     public long Preference { get; set; }
 
+    /// <summary>The mean of the node's shares with the pod, by weight. It is finer than the score, and goes on beyond full.</summary>
+    public int Fullness { get; set; }
+
+    /// <summary>With the pod; null if the node does not measure.</summary>
+    public Shares? Use { get; set; }
+
     /// <summary>Pods that the lot's soft spread constraints count in the node's domains.</summary>
     public int Constrained { get; set; }
 
@@ -40,10 +46,21 @@ sealed class OfferRanking(LotBids lot, RoundLedger ledger, SchedulingRules rules
     /// <summary>Added to a winning bid's explanation.</summary>
     public const string SpreadReason = "chosen to spread the replicas";
 
+    /// <summary>The default spread passes over an overloaded node only for one that uses so many thousandths less.</summary>
+    public const int OverloadMargin = 250;
+
+    /// <summary>A larger lot is spread over many nodes anyway.</summary>
+    const int MaxPodsWithLead = 8;
+
     readonly RankedOffer[] offers = [.. lot.Offers.Select(offer => new RankedOffer(ledger.NodeOf(offer.Node), offer.Bid))];
     readonly Siblings? siblings = ledger.SiblingsOf(lot);
     readonly bool isHard = lot.Pods[0].Around.Rules is { IsHard: true };
     readonly bool isSoft = lot.Pods[0].Around.Rules is { IsSoft: true };
+    readonly bool evensLoad = lot.Offers is [var any, ..] && rules.EvensLoad(any.Node.Facts.Typical);
+
+    /// <summary>Instances without requests have no weight, so the least loaded host would get them all.</summary>
+    readonly bool isByCount =
+        lot.Template is { Hash: Kinds.InstanceSetKind.TemplateHash, Requests: { Pods: 0, Cpu.Value: 0, Memory.Value: 0 } };
 
     /// <summary>How many offers could take the last pod.</summary>
     public int Eligible { get; private set; }
@@ -61,7 +78,18 @@ sealed class OfferRanking(LotBids lot, RoundLedger ledger, SchedulingRules rules
             Eligible++;
             if (best is null || Compare(seed, offer, best) > 0) best = offer;
         }
-        return best is { Bid.Evicts: null } && siblings is not null ? LeastCrowded(pod, seed, best) : best;
+        return best is { Bid.Evicts: null } && (siblings is not null || isByCount && evensLoad) ? LeastCrowded(pod, seed, best) : best;
+    }
+
+    /// <inheritdoc cref="PodAward.Lead"/>
+    public int? LeadOf(RankedOffer winner, in LotPod pod)
+    {
+        if (!evensLoad || lot.Pods.Length > MaxPodsWithLead || lot.Gang is not null || siblings is { AreOrdered: true }) return null;
+        int? next = null;
+        foreach (var offer in offers)
+            if (offer != winner && SuitsAsWell(offer, winner) && !(next <= offer.Fullness)
+                && CrowdingOf(offer, pod) <= CrowdingOf(winner, pod)) next = offer.Fullness;
+        return next is null ? null : Math.Max(0, next.Value - winner.Fullness);
     }
 
     /// <summary>A node that is done for this round evicts less important pods than the offer, and may have more of them.</summary>
@@ -77,7 +105,7 @@ sealed class OfferRanking(LotBids lot, RoundLedger ledger, SchedulingRules rules
         Array.Sort(eligible, (one, other) => Compare(seed, other, one));
         var bids = eligible.Select(offer =>
         {
-            var wonBySpread = offer == winner && Array.Exists(eligible, other => Outscores(seed, other, offer));
+            var wonBySpread = offer == winner && Array.Exists(eligible, other => CompareBids(seed, other, offer) > 0);
             var says = !wonBySpread ? offer.Bid.Says : offer.Bid.Says.Length == 0 ? SpreadReason : $"{offer.Bid.Says}, {SpreadReason}";
             return new RoundAnswer(offer.Node.Bidder.Id, offer.Score, says) { Parts = offer.Bid.Parts, Evicts = offer.Bid.Evicts };
         });
@@ -104,22 +132,33 @@ sealed class OfferRanking(LotBids lot, RoundLedger ledger, SchedulingRules rules
         offer.Version = version;
         offer.HasRoom = Filtering.PassesCapacity(template, facts);
         if (!offer.HasRoom) return;
-        if (siblings is not null) offer.Preference = rules.Preference(template, facts);
+        if (siblings is not null || evensLoad) offer.Preference = rules.Preference(template, facts);
+        if (evensLoad)
+        {
+            offer.Fullness = facts.WeightWith(template).Mean;
+            offer.Use = facts.UseWithPod();
+        }
         if (lot.CountsConstraints || template.SpreadsFirst) offer.Constrained = SpreadCount.Of(pod.Around.Rules, facts);
-        if (version == 0) return;
-        offer.Baseline ??= rules.Score(template, offer.Node.Bidder.Facts with { Around = pod.Around, OfWorkload = offer.Bid.OfWorkload });
+        if (version == 0 && !isSoft) return;
+        if (offer.Baseline is null)
+        {
+            var atBid = offer.Node.Bidder.Facts with { Around = pod.Around, OfWorkload = offer.Bid.OfWorkload, PodUse = lot.Use };
+            offer.Baseline = rules.Score(template, atBid) - (isSoft ? rules.PodAffinityCorrection(template, atBid, offer.Bid.Parts) : 0);
+        }
         offer.Score = Math.Clamp(offer.Bid.Score + rules.Score(template, facts) - offer.Baseline.Value, 0, Scoring.BidGreatest);
     }
 
     /// <summary>The default spread: the offer with the fewest siblings among those that suit the pod as well as the best one.</summary>
     RankedOffer LeastCrowded(in LotPod pod, ulong seed, RankedOffer best)
     {
-        var chosen = best;
-        var least = CrowdingOf(best, pod);
+        var calmest = best;
+        foreach (var offer in offers)
+            if (offer.Use is { } use && !(calmest.Use?.Mean <= use.Mean) && SuitsAsWell(offer, best)) calmest = offer;
+        var chosen = calmest;
+        var least = CrowdingOf(chosen, pod);
         foreach (var offer in offers)
         {
-            if (!offer.IsEligible || offer.Bid.Evicts is not null) continue;
-            if (offer.Preference < best.Preference || offer.Bid.HostScore < best.Bid.HostScore) continue;
+            if (!SuitsAsWell(offer, best) || offer.Use?.IsOverloadedBeside(calmest.Use!.Value, OverloadMargin) == true) continue;
             var crowding = CrowdingOf(offer, pod);
             if (crowding > least || crowding == least && Compare(seed, offer, chosen) <= 0) continue;
             chosen = offer;
@@ -128,29 +167,45 @@ sealed class OfferRanking(LotBids lot, RoundLedger ledger, SchedulingRules rules
         return chosen;
     }
 
+    static bool SuitsAsWell(RankedOffer offer, RankedOffer other) =>
+        offer.IsEligible && offer.Bid.Evicts is null && (other.Bid.IsLastResort || !offer.Bid.IsLastResort)
+        && offer.Preference >= other.Preference && offer.Bid.HostScore >= other.Bid.HostScore;
+
     Crowding CrowdingOf(RankedOffer offer, in LotPod pod) =>
-        siblings!.CrowdingOf(pod.Run.Pod, offer.Node.Bidder.Id, offer.Node.Zone, offer.Constrained);
+        siblings?.CrowdingOf(pod.Run.Pod, offer.Node.Bidder.Id, offer.Node.Zone, offer.Constrained)
+        ?? new Crowding(offer.Constrained, OfWorkload(offer), 0, 0);
 
     int Compare(ulong seed, RankedOffer one, RankedOffer other)
     {
+        if ((one.Bid.Evicts ?? other.Bid.Evicts) is not null || one.Bid.IsLastResort != other.Bid.IsLastResort)
+            return CompareBids(seed, one, other);
+        if (lot.Template.SpreadsFirst && one.Constrained != other.Constrained) return other.Constrained.CompareTo(one.Constrained);
+
         // Among thousands of instances, the spread score no longer tells nodes apart.
-        if (siblings is null && lot.Template.Hash == Kinds.InstanceSetKind.TemplateHash && one.Score == other.Score
-            && (one.Bid.Evicts ?? other.Bid.Evicts) is null && OfWorkload(other) - OfWorkload(one) is not 0 and var fewer)
-            return fewer;
-        var isBySpread = lot.Template.SpreadsFirst && one.Constrained != other.Constrained && (one.Bid.Evicts ?? other.Bid.Evicts) is null;
-        return isBySpread
-            ? other.Constrained.CompareTo(one.Constrained)
-            : BidOrder.Compare(seed, one.Node.Bidder.Id, one.Score, one.Bid.Evicts, other.Node.Bidder.Id, other.Score, other.Bid.Evicts);
+        return siblings is null && lot.Template.Hash == Kinds.InstanceSetKind.TemplateHash && one.Score == other.Score
+            && OfWorkload(other) - OfWorkload(one) is not 0 and var fewer
+            ? fewer
+            : CompareBids(seed, one, other);
+    }
+
+    /// <summary>Without regard to spread.</summary>
+    static int CompareBids(ulong seed, RankedOffer one, RankedOffer other)
+    {
+        if (one.Bid.Evicts is null == other.Bid.Evicts is null)
+        {
+            if (one.Bid.IsLastResort != other.Bid.IsLastResort) return one.Bid.IsLastResort ? -1 : 1;
+            if (one.Score == other.Score && one.Fullness != other.Fullness) return other.Fullness.CompareTo(one.Fullness);
+        }
+        return BidOrder.Compare(seed, one.Node.Bidder.Id, one.Score, one.Bid.Evicts, other.Node.Bidder.Id, other.Score, other.Bid.Evicts);
     }
 
     int OfWorkload(RankedOffer offer) => offer.Bid.OfWorkload + offer.Node.OfWorkload.GetValueOrDefault(lot.Pods[0].Run.Pod.Workload);
 
-    static bool Outscores(ulong seed, RankedOffer one, RankedOffer other) =>
-        BidOrder.Compare(seed, one.Node.Bidder.Id, one.Score, one.Bid.Evicts, other.Node.Bidder.Id, other.Score, other.Bid.Evicts) > 0;
-
     NodeFacts FactsOf(RankedOffer offer, in LotPod pod) => offer.Node.Bidder.Facts with
     {
         Free = offer.Node.Free,
+        Load = offer.Node.Load,
+        PodUse = lot.Use,
         Taken = offer.Node.Ports,
         OfWorkload = OfWorkload(offer),
         Around = pod.Around with { With = ledger.Arrivals },

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables.Topology;
 using Gossip.Core.Templates;
@@ -11,6 +12,7 @@ sealed class LedgerNode(BiddingNode bidder)
     public BiddingNode Bidder => bidder;
     public string Zone { get; } = Siblings.ZoneOf(bidder.Facts.Labels);
     public Resources Free { get; set; } = bidder.Facts.Free;
+    public NodeLoad Load { get; set; } = bidder.Facts.Load;
     public HashSet<HostPort> Ports { get; } = [];
     public Dictionary<Uid, int> OfWorkload { get; } = [];
     public int Pods { get; set; }
@@ -30,6 +32,7 @@ sealed class RoundLedger
     readonly Dictionary<NodeId, LedgerNode> nodes = [];
     readonly Dictionary<Siblings, Siblings> siblings = [];
     readonly List<Entry> entries = [];
+    readonly List<Uid> spent = [];
 
     public Arrivals Arrivals { get; } = new();
 
@@ -45,12 +48,22 @@ sealed class RoundLedger
     public Siblings? SiblingsOf(LotBids lot) =>
         lot.Siblings is { } known ? CollectionsMarshal.GetValueRefOrAddDefault(siblings, known, out _) ??= known.Copy() : null;
 
-    public void Add(LotBids lot, in LotPod pod, LedgerNode node, bool evicts)
+    /// <summary>Whether a bid counts on disruptions that are used up. Each node chose its victims without knowing of the others.</summary>
+    public bool Overdraws(LotBids lot, LotBid bid)
+    {
+        foreach (var budget in bid.Spends)
+            if (spent.Concat(bid.Spends).Count(budget.Equals) > lot.Allowance?.Invoke(budget)) return true;
+        return false;
+    }
+
+    public void Add(LotBids lot, in LotPod pod, LedgerNode node, LotBid bid)
     {
         var template = lot.Template;
         entries.Add(new Entry(lot, pod, node, node.Free));
         node.Free = (node.Free - template.Requests) with { Devices = PlacementStrategy.LeftBy(template, node.Free.Devices) };
-        node.Evicts = evicts;
+        node.Load = node.Load.With(lot.Use, template.Requests);
+        node.Evicts = bid.Evicts is not null;
+        spent.AddRange(bid.Spends.AsSpan());
         if (!template.HostPorts.IsDefaultOrEmpty) node.Ports.UnionWith(template.HostPorts);
         CountPod(node, pod, 1);
         Arrivals.Add(pod.Around, node.Bidder.Id);
@@ -65,6 +78,7 @@ sealed class RoundLedger
             var (lot, pod, node, free) = entries[^1];
             entries.RemoveAt(entries.Count - 1);
             node.Free = free;
+            node.Load = node.Load.Without(lot.Use, lot.Template.Requests);
             if (!lot.Template.HostPorts.IsDefaultOrEmpty) node.Ports.ExceptWith(lot.Template.HostPorts);
             CountPod(node, pod, -1);
             Arrivals.Remove(pod.Around, node.Bidder.Id);

@@ -14,12 +14,12 @@ sealed class PodAntiAffinityFilter : IFilter
     public string Name => "PodAntiAffinity";
 
     public bool Passes(PodTemplate pod, in NodeFacts node) =>
-        node.Around.Rules is not { } rules
+        pod.NamesNode || node.Around.Rules is not { } rules
             || Met(rules.AntiAffinity, node, out _) is null && Met(CollectionsMarshal.AsSpan(rules.RefusedBy), node, out _) is null;
 
     public FilterVerdict Check(PodTemplate pod, in NodeFacts node)
     {
-        if (node.Around.Rules is not { } rules) return FilterVerdict.Yes;
+        if (pod.NamesNode || node.Around.Rules is not { } rules) return FilterVerdict.Yes;
         if (Met(rules.AntiAffinity, node, out var there) is { } shunned)
             return FilterVerdict.No(
                 string.Create(

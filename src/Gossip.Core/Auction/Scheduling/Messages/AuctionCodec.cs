@@ -33,6 +33,21 @@ static class AuctionCodec
 
     public static int ReadScore(ref MessagePackReader reader, string field) => (int)Codec.ReadUpTo(ref reader, Scoring.BidGreatest, field);
 
+    public static void WriteUid(ref MessagePackWriter writer, in Uid uid)
+    {
+        writer.WriteArrayHeader(2);
+        writer.Write(uid.Birth.Writer.Value);
+        writer.Write(uid.Birth.Seq);
+    }
+
+    public static Uid ReadUid(ref MessagePackReader reader)
+    {
+        var fields = Codec.ReadArray(ref reader, 2, "uid");
+        var uid = new Uid(reader.ReadUInt64(), reader.ReadUInt64());
+        Codec.SkipRest(ref reader, fields - 2);
+        return uid;
+    }
+
     /// <summary>Five fields of the array around it.</summary>
     public static void WriteCost(ref MessagePackWriter writer, PreemptionCost cost)
     {

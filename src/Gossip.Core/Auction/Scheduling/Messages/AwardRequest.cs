@@ -33,18 +33,25 @@ readonly record struct AwardedPod(PodRun Run, Victory Won)
 {
     const int Fields = 1 + Victory.Fields;
 
+    /// <summary>The node declines the pod if other rounds have filled more thousandths of it since its bid. Null for no limit.</summary>
+    public int? Lead { get; init; }
+
     public static void Write(ref MessagePackWriter writer, in AwardedPod pod)
     {
-        writer.WriteArrayHeader(Fields);
+        writer.WriteArrayHeader(pod.Lead is null ? Fields : Fields + 1);
         PodCodec.Write(ref writer, pod.Run);
         pod.Won.Write(ref writer);
+        if (pod.Lead is { } lead) writer.Write(lead);
     }
 
     public static AwardedPod Read(ref MessagePackReader reader)
     {
         var fields = Codec.ReadArray(ref reader, Fields, "awardedPod");
-        var pod = new AwardedPod(PodCodec.ReadRun(ref reader), Victory.Read(ref reader));
-        Codec.SkipRest(ref reader, fields - Fields);
+        var pod = new AwardedPod(PodCodec.ReadRun(ref reader), Victory.Read(ref reader))
+        {
+            Lead = fields > Fields ? reader.ReadInt32() : null,
+        };
+        Codec.SkipRest(ref reader, fields - Fields - 1);
         return pod;
     }
 }

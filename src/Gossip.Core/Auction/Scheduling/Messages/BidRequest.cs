@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
 using Gossip.Core.Wire;
@@ -60,7 +61,13 @@ readonly record struct RunRange(SlotRange Keys, Epoch Epoch)
 /// <param name="MayEvict">They fit nowhere, so the node also bids if pods of lower priority would have to go.</param>
 sealed record RequestedLot(Uid Workload, ulong Template, ImmutableArray<RunRange> Ranges, bool MayEvict = false)
 {
-    const int Fields = 5;
+    const int Fields = 5, FieldsWithUse = 8;
+
+    /// <summary>What each pod is expected to use. Null from an auctioneer that knows older nodes: it gets bids as they make them.</summary>
+    public Load? Use { get; init; }
+
+    /// <summary>The pod runs on the node that asks, which looks for a better place for it.</summary>
+    public bool IsMove { get; init; }
 
     public int Count => Ranges.Sum(range => range.Keys.Count);
 
@@ -98,12 +105,15 @@ sealed record RequestedLot(Uid Workload, ulong Template, ImmutableArray<RunRange
 
     public static void Write(ref MessagePackWriter writer, in RequestedLot lot)
     {
-        writer.WriteArrayHeader(Fields);
+        writer.WriteArrayHeader(lot.Use is null ? Fields : FieldsWithUse);
         writer.Write(lot.Workload.Birth.Writer.Value);
         writer.Write(lot.Workload.Birth.Seq);
         writer.Write(lot.Template);
         AuctionCodec.WriteList(ref writer, lot.Ranges, RunRange.Write);
         writer.Write(lot.MayEvict);
+        if (lot.Use is not { } use) return;
+        NodeLoad.WriteLoad(ref writer, use);
+        writer.Write(lot.IsMove);
     }
 
     public static RequestedLot Read(ref MessagePackReader reader)
@@ -112,7 +122,8 @@ sealed record RequestedLot(Uid Workload, ulong Template, ImmutableArray<RunRange
         var lot = new RequestedLot(
             new Uid(reader.ReadUInt64(), reader.ReadUInt64()), reader.ReadUInt64(),
             AuctionCodec.ReadList(ref reader, "lot.runs", RunRange.Read), reader.ReadBoolean());
-        Codec.SkipRest(ref reader, fields - Fields);
+        if (fields >= FieldsWithUse) lot = lot with { Use = NodeLoad.ReadLoad(ref reader), IsMove = reader.ReadBoolean() };
+        Codec.SkipRest(ref reader, fields - (lot.Use is null ? Fields : FieldsWithUse));
         return lot.Ranges.IsEmpty ? throw Codec.Bad("lot.runs", "is empty") : lot;
     }
 

@@ -19,13 +19,16 @@ readonly record struct BidResponse(ulong Round, Resources Free, ImmutableArray<L
 
     public static MessageKind Kind => MessageKind.BidResponse;
 
+    public NodeLoad Load { get; init; }
+
     public static void Write(ref MessagePackWriter writer, in BidResponse message)
     {
-        writer.WriteArrayHeader(Fields);
+        writer.WriteArrayHeader(message.Load == default ? Fields : Fields + 1);
         writer.Write(message.Round);
         CardCodec.WriteResources(ref writer, message.Free);
         AuctionCodec.WriteList(ref writer, message.Lots, LotBid.Write);
         writer.Write(message.TakesOnePod);
+        if (message.Load != default) message.Load.Write(ref writer);
     }
 
     public static BidResponse Read(ref MessagePackReader reader)
@@ -34,7 +37,8 @@ readonly record struct BidResponse(ulong Round, Resources Free, ImmutableArray<L
         var response = new BidResponse(
             reader.ReadUInt64(), CardCodec.ReadResources(ref reader), AuctionCodec.ReadList(ref reader, "bidResponse.lots", LotBid.Read),
             reader.ReadBoolean());
-        Codec.SkipRest(ref reader, fields - Fields);
+        if (fields > Fields) response = response with { Load = NodeLoad.Read(ref reader) };
+        Codec.SkipRest(ref reader, fields - Fields - 1);
         return response;
     }
 }
@@ -61,6 +65,12 @@ sealed record LotBid(Rejection Rejection, string Says)
     /// <summary>What one pod would cost others; null when there is room.</summary>
     public PreemptionCost? Evicts { get; init; }
 
+    /// <summary>It wins only if no other node has room. <see cref="Says"/> has the reason.</summary>
+    public bool IsLastResort { get; init; }
+
+    /// <summary>The budgets whose allowance its victims would use, each once for each such victim.</summary>
+    public ImmutableArray<Uid> Spends { get; init; } = [];
+
     /// <summary>The pods that it rejects for reasons of their own.</summary>
     public ImmutableArray<PodRejection> Except { get; init; } = [];
 
@@ -68,7 +78,8 @@ sealed record LotBid(Rejection Rejection, string Says)
 
     public static void Write(ref MessagePackWriter writer, in LotBid bid)
     {
-        writer.WriteArrayHeader(Fields);
+        var hasTail = bid.IsLastResort || !bid.Spends.IsEmpty;
+        writer.WriteArrayHeader(hasTail ? Fields + 2 : Fields);
         writer.Write((byte)bid.Rejection);
         Codec.WriteText(ref writer, bid.Says, Limits.Why);
         writer.Write(bid.Score);
@@ -78,6 +89,9 @@ sealed record LotBid(Rejection Rejection, string Says)
         writer.WriteArrayHeader(bid.Evicts is null ? 0 : CostFields);
         if (bid.Evicts is { } cost) AuctionCodec.WriteCost(ref writer, cost);
         AuctionCodec.WriteList(ref writer, bid.Except, PodRejection.Write);
+        if (!hasTail) return;
+        writer.Write(bid.IsLastResort);
+        AuctionCodec.WriteList(ref writer, bid.Spends, AuctionCodec.WriteUid);
     }
 
     public static LotBid Read(ref MessagePackReader reader)
@@ -91,8 +105,10 @@ sealed record LotBid(Rejection Rejection, string Says)
             OfWorkload = (int)Codec.ReadUpTo(ref reader, int.MaxValue / 2, "lotBid.ofWorkload"),
             Evicts = Codec.ReadCount(ref reader, CostFields, "lotBid.evicts") == 0 ? null : AuctionCodec.ReadCost(ref reader),
             Except = AuctionCodec.ReadList(ref reader, "lotBid.except", PodRejection.Read),
+            IsLastResort = fields > Fields && reader.ReadBoolean(),
+            Spends = fields > Fields + 1 ? AuctionCodec.ReadList(ref reader, "lotBid.spends", AuctionCodec.ReadUid) : [],
         };
-        Codec.SkipRest(ref reader, fields - Fields);
+        Codec.SkipRest(ref reader, fields - Fields - 2);
         return bid;
     }
 }

@@ -41,6 +41,9 @@ enum Rejection : byte
 
     /// <summary>The award came after the bid had expired.</summary>
     Expired,
+
+    /// <summary>Other awards have filled the node since its bid, so it may not be the best any more.</summary>
+    Outdated,
 }
 
 /// <summary>A node rejects one pod of a lot, whatever it bids for the others.</summary>

@@ -9,7 +9,15 @@ namespace Gossip.Core.Scheduling.Preemption;
 
 /// <param name="Victims">Who must go, the most important first.</param>
 /// <param name="After">The node as it will be without them and those that leave already, before the pod comes.</param>
-sealed record PreemptionPlan(ImmutableArray<Tenant> Victims, PreemptionCost Cost, NodeFacts After);
+sealed record PreemptionPlan(ImmutableArray<Tenant> Victims, PreemptionCost Cost, NodeFacts After)
+{
+    /// <inheritdoc cref="LotBid.Spends"/>
+    public ImmutableArray<Uid> Spends =>
+    [
+        .. Victims.SelectMany(victim => victim.Budgets).GroupBy(budget => budget)
+            .SelectMany(uses => uses.Take(uses.Key.Status.DisruptionsAllowed), (_, budget) => budget.Uid),
+    ];
+}
 
 /// <summary>
 /// Who must leave a node so that a pod of greater priority fits. All of lower priority are thought away; if it fits then, as

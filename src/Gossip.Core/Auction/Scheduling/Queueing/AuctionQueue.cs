@@ -150,5 +150,6 @@ sealed class AuctionQueue(
     bool MayFitNow(Lot lot, Slot slot) =>
         slot.Rules is { IsHard: true } rules && rules.Version != lot.SeenNeighbours
         || grown.Any(node => members.Find(node) is { IsLive: true } member && !slot.HasHomeOtherThan(node)
-            && Filtering.Passes(slot.Template, hearsay.Of(member, placed.Around(slot))));
+            && hearsay.Of(member, placed.Around(slot)) is var facts
+            && (Filtering.Passes(slot.Template, facts) || slots.MayPreempt(slot) && hearsay.MightFitByEvicting(slot, member, facts)));
 }

@@ -18,12 +18,16 @@ sealed class AuctionRing(NodeTimings timings, IMemberList members, ITables table
     const int MaxConsulted = 3;
 
     readonly HashSet<NodeId> older = [.. members.All.ToArray().Where(IsOlder).Select(member => member.Id)];
+    readonly HashSet<NodeId> withoutLoad = [.. members.All.ToArray().Where(LacksLoad).Select(member => member.Id)];
     readonly Dictionary<NodeId, Instant> lastActive = [];
     bool isAlone = members.Live.Length <= 1;
     Instant? becameOwner, previousOwnerStopped;
 
     /// <summary>Some member runs release 0.3 or earlier. All nodes then use its owners, which differ for each chunk and gang.</summary>
     public bool IsMixed => older.Count > 0;
+
+    /// <summary>False while some member runs release 0.4 or earlier. All then bid by requests, or it would look the emptiest.</summary>
+    public bool BidsByLoad => withoutLoad.Count == 0;
 
     /// <summary>Enough for news of this node to reach the previous auctioneer, and for its last placements to come back.</summary>
     public TimeSpan GossipDelay => 5 * timings.GossipInterval;
@@ -41,6 +45,8 @@ sealed class AuctionRing(NodeTimings timings, IMemberList members, ITables table
         var wasMixed = IsMixed;
         if (change.After is { } member && IsOlder(member)) older.Add(change.Node);
         else older.Remove(change.Node);
+        if (change.After is not null && LacksLoad(change.After)) withoutLoad.Add(change.Node);
+        else withoutLoad.Remove(change.Node);
         if (change.After is null) lastActive.Remove(change.Node);
 
         if (isAlone && members.Live.Length > 1 || wasMixed != IsMixed) becameOwner = now;
@@ -111,6 +117,8 @@ sealed class AuctionRing(NodeTimings timings, IMemberList members, ITables table
 
     /// <summary>A node that is away for its upgrade counts too, or the owners would change with each restart.</summary>
     static bool IsOlder(Member member) => member.HasPods && !member.Supports(Protocol.Lots);
+
+    static bool LacksLoad(Member member) => member.HasPods && !member.Supports(Protocol.LoadBids);
 
     /// <summary>An older node derives no pods from instances, so it would never auction them.</summary>
     ulong PointOfInstances(Slot slot) =>

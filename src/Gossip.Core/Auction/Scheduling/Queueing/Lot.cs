@@ -15,7 +15,7 @@ readonly record struct LotKey(Uid Workload, ulong Template, ulong Part, bool IsS
 }
 
 /// <summary>Interchangeable pods that nobody holds. They get the same bids, so they share their rounds and their back-off.</summary>
-sealed class Lot(LotKey key, string @namespace, Instant opened)
+sealed class Lot(LotKey key, string @namespace, int priority, Instant opened)
 {
     /// <summary>Of the rounds that fail only for passing reasons, each fourth counts as a failure.</summary>
     const int TransientPerFailure = 4;
@@ -26,6 +26,9 @@ sealed class Lot(LotKey key, string @namespace, Instant opened)
     public LotKey Key => key;
     public string Namespace => @namespace;
     public Instant Opened => opened;
+
+    /// <summary>As of its opening.</summary>
+    public int Priority => priority;
     public HashSet<OpenPod> Pods { get; } = [];
 
     public Instant NextRound { get; private set; }
@@ -38,6 +41,15 @@ sealed class Lot(LotKey key, string @namespace, Instant opened)
 
     /// <summary>Failures since its pods were last all awarded. Preemption starts by this count.</summary>
     public int FruitlessRounds { get; private set; }
+
+    /// <summary>Rounds whose best bid was a last resort. Each doubles the number of invited nodes.</summary>
+    public int Widenings { get; set; }
+
+    /// <summary>Rounds that were repeated because a bidder had not heard that a budget is spent.</summary>
+    public int BudgetWaits { get; set; }
+
+    /// <summary>Since when it has let other lots go first.</summary>
+    public Instant? YieldsSince { get; set; }
 
     public bool IsRetry => FruitlessRounds + transientRounds > 0;
 
@@ -58,7 +70,7 @@ sealed class Lot(LotKey key, string @namespace, Instant opened)
 
     public void Succeed()
     {
-        EmptyRounds = FruitlessRounds = transientRounds = 0;
+        EmptyRounds = FruitlessRounds = transientRounds = Widenings = BudgetWaits = 0;
         LastFailure = null;
     }
 

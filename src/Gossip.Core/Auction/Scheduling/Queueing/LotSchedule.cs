@@ -15,6 +15,7 @@ sealed class LotSchedule(NodeTimings timings, SlotTable slots, IMemberList membe
     /// <summary>Nothing signals the end of a grace, so it is polled.</summary>
     static readonly TimeSpan GracePoll = TimeSpan.FromMilliseconds(100), GangPoll = TimeSpan.FromSeconds(1);
 
+    readonly LotOrder order = new(slots, open, now);
     readonly Dictionary<Gang, GangDemand> gangs = [];
     readonly Dictionary<Gang, bool> gangsOfOthers = [];
 
@@ -53,6 +54,7 @@ sealed class LotSchedule(NodeTimings timings, SlotTable slots, IMemberList membe
             if (at <= now) due.Add(pod);
             else if (next is null || at < next) next = at;
         }
+        if (due.Count > 0 && order.MustYield(lot, sample)) return (null, now + GracePoll / 2);
         if (due.Count > 0 && ObjectKinds.WorkloadOf(sample.Workload) is { HasPlaces: true }) KeepOrdinalsInOrder(lot, due);
         return (ToDueLot(lot, sample, due), next);
     }

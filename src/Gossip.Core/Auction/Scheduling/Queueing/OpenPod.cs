@@ -33,6 +33,9 @@ sealed class OpenPod(PodRun run, Lot lot, Instant opened)
     /// <summary>The node of its last award, whatever came of that; none before.</summary>
     public NodeId Node { get; private set; }
 
+    /// <summary>How many of its awards were declined as <see cref="Rejection.Outdated"/>.</summary>
+    public int Declines { get; set; }
+
     /// <summary>The previous run may still be placed somewhere, although the tables here do not show it.</summary>
     public bool MayBePlaced { get; set; }
 

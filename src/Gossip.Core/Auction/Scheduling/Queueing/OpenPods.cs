@@ -25,6 +25,9 @@ sealed class OpenPods(NodeTimings timings, SlotTable slots, PlacedPods placed, I
     /// <summary>In no order.</summary>
     public IEnumerable<Lot> Lots => lots.Values;
 
+    /// <summary>The same lots, for those who need only some.</summary>
+    public Dictionary<(string Namespace, int Priority), HashSet<Lot>> Groups { get; } = [];
+
     /// <summary>Lots that may be due earlier than was thought. <see cref="AuctionQueue"/> empties it.</summary>
     public HashSet<Lot> Changed { get; } = [];
 
@@ -123,7 +126,11 @@ sealed class OpenPods(NodeTimings timings, SlotTable slots, PlacedPods placed, I
     OpenPod Open(Slot slot, bool isNextRun, Instant now)
     {
         var key = LotKey.Of(slot);
-        var lot = CollectionsMarshal.GetValueRefOrAddDefault(lots, key, out _) ??= new Lot(key, slot.Workload.Namespace, now);
+        if (!lots.TryGetValue(key, out var lot))
+        {
+            lots[key] = lot = new Lot(key, slot.Workload.Namespace, slots.PriorityOf(slot), now);
+            (CollectionsMarshal.GetValueRefOrAddDefault(Groups, (lot.Namespace, lot.Priority), out _) ??= []).Add(lot);
+        }
         var pod = new OpenPod(new PodRun(slot.Id, slot.NextEpoch), lot, now) { MayBePlaced = isNextRun && EndedForNoKnownReason(slot) };
 
         // A pod that could not be prepared on one node gets to the next ever later, or it would run round the cluster.
@@ -168,9 +175,17 @@ sealed class OpenPods(NodeTimings timings, SlotTable slots, PlacedPods placed, I
     {
         if (pod.Stage != AuctionStage.Waiting) placed.ExpectNoMore(pod.Run.Pod);
         pod.Lot.Pods.Remove(pod);
-        if (pod.Lot.Pods.Count == 0) lots.Remove(pod.Lot.Key);
+        if (pod.Lot.Pods.Count == 0) Remove(pod.Lot);
         pods.Remove(pod.Run.Pod);
         if (pods.Count == 0 && pods.Capacity > Chunk.Size) pods.TrimExcess();
+    }
+
+    void Remove(Lot lot)
+    {
+        lots.Remove(lot.Key);
+        var group = Groups[(lot.Namespace, lot.Priority)];
+        group.Remove(lot);
+        if (group.Count == 0) Groups.Remove((lot.Namespace, lot.Priority));
     }
 
     void Touch(Lot lot, Slot? slot)

@@ -27,14 +27,20 @@ sealed class AwardTracker(
 
         // Two auctioneers that raced for the same capacity come back at different times, and then see exact bids.
         Instant? retryAt = null;
+        var wasAllowed = false;
         for (var i = 0; i < award.Pods.Length; i++)
         {
             if (Outstanding(award.Pods[i].Run, node) is not { } pod) continue;
+            if (response.Pods[i] == Rejection.Outdated && award.Pods[i].Lead is not null)
+            {
+                pod.Declines++;
+                wasAllowed = true;
+            }
             if (response.Pods[i] == Rejection.None) open.Accept(pod, turn.Monotonic + MaxAwarding(round, node), turn);
             else open.Reopen(pod, retryAt ??= turn.Monotonic + random.Between(TimeSpan.Zero, timings.RoundBackoffLeast / 4));
         }
         if (response.Pods.Contains(Rejection.Expired)) pacer.SlowDown();
-        if (retryAt is not null && !response.Pods.Contains(Rejection.None)) distrust.Failed(node, turn.Now);
+        if (retryAt is not null && !wasAllowed && !response.Pods.Contains(Rejection.None)) distrust.Failed(node, turn.Now);
     }
 
     /// <summary>Stops waiting for awards that can no longer be accepted, and for those whose placements have arrived.</summary>

@@ -90,10 +90,14 @@ sealed class BidCollector(
             var lot = round.Plan.Lots[index];
             if (!lot.HasHome && isSilent && ring.MustRespond(node, lot.Point, now)) return true;
 
+            // It may have cheaper victims, or need none.
+            if (isSilent && lot.Request.MayEvict && round.BidsFor(index).Any(one => one.Bid.Evicts is not null)) return true;
+
             // A pod that keeps failing must not hold up each round of its namespace.
             if (lot.IsRetry || !lot.Invitation.LooksFeasible || lot.Consulted.Contains(node)) continue;
             var offers = round.BidsFor(index).Where(one => one.Bid.IsOffer).Select(one => one.Node).ToArray();
-            if (offers.Length == 0 && isSilent) return true;
+            if (isSilent && round.BidsFor(index).All(one => !one.Bid.IsOffer || one.Bid.IsLastResort)) return true;
+            if (lot.Invitation.Preferred.Contains(node) && !offers.Any(lot.Invitation.Preferred.Contains)) return true;
 
             // The default spread would give it a pod, unless the others have enough places with fewer siblings.
             if (lot.Siblings is not { } siblings) continue;

@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Scheduling.Filters;
+using Gossip.Core.Scheduling.Preemption;
 using Gossip.Core.Tables;
 using Gossip.Core.Tables.Topology;
 using Gossip.Core.Turns;
@@ -12,8 +13,14 @@ namespace Gossip.Core.Scheduling;
 /// <summary>Ends the bidding: hands the pods that are still this node's to <see cref="Assignment"/>, and acts on its results.</summary>
 sealed class RoundCloser(
     NodeTimings timings, SchedulingRules rules, SlotTable slots, PlacedPods placed, IMemberList members, OpenPods open, AuctionQueue queue,
-    Hearsay hearsay, Contests contests, RoundSummaries summaries, RandomStream random)
+    Hearsay hearsay, Contests contests, RoundSummaries summaries, SpentBudgets budgets, RandomStream random)
 {
+    /// <summary>A node keeps an award unless other rounds have made it so many thousandths fuller than the runner-up.</summary>
+    const int LeadTolerance = 30;
+
+    /// <summary>How often a pod is auctioned again for a better choice. Then the bids decide as they are.</summary>
+    const int MaxDeclines = 4, MaxWidenings = 4, MaxBudgetWaits = 20;
+
     /// <param name="Index">Its position in the plan.</param>
     sealed record ClosingLot(int Index, Slot Sample, List<OpenPod> Pods, GangDemand? Gang)
     {
@@ -26,7 +33,9 @@ sealed class RoundCloser(
     {
         var lots = StillOpen(round, turn.Monotonic);
         var nodes = round.Bids.Where(bid => members.Find(bid.Key) is { IsLive: true }).ToDictionary(bid => bid.Key, bid =>
-            new BiddingNode(bid.Key, hearsay.Of(members.Find(bid.Key)!, default) with { Free = bid.Value.Free }, bid.Value.TakesOnePod));
+            new BiddingNode(
+                bid.Key, hearsay.Of(members.Find(bid.Key)!, default) with { Free = bid.Value.Free, Load = bid.Value.Load },
+                bid.Value.TakesOnePod));
         var needs = new Dictionary<GangDemand, GangNeed>(ReferenceEqualityComparer.Instance);
         var results = Assignment.Of([.. lots.Select(lot => ToBids(round, lot, nodes, needs))], rules);
 
@@ -36,20 +45,33 @@ sealed class RoundCloser(
         foreach (var (lot, result) in lots.Zip(results))
         {
             if (result.Leftover != Leftover.Deferred || !result.Awards.IsEmpty) lot.Lot.Rounds++;
+            var use = round.Plan.Lots[lot.Index].Request.Use;
             foreach (var (pod, award) in lot.Pods.Zip(result.Awards))
             {
                 open.Award(pod, award.Node);
-                hearsay.Deduct(award.Node, lot.Sample.Template);
-                (CollectionsMarshal.GetValueRefOrAddDefault(awards, award.Node, out _) ??= []).Add(new AwardedPod(award.Run, award.Won));
+                hearsay.Deduct(award.Node, lot.Sample.Template, use ?? default);
+                budgets.Add(pod, award.Spends);
+                var lead = use is not null && pod.Declines < MaxDeclines ? award.Lead + LeadTolerance : null;
+                (CollectionsMarshal.GetValueRefOrAddDefault(awards, award.Node, out _) ??= [])
+                    .Add(new AwardedPod(award.Run, award.Won) { Lead = lead });
             }
             if (!result.Awards.IsEmpty) summaries.AddWon(round, lot.Index, lot.Lot, result, turn);
             if (result.Leftover == Leftover.None) lot.Lot.Succeed();
-            else if (result.Leftover != Leftover.Deferred) Fail(round, lot, result, jitter, explainedGangs, turn);
+            else if (result.Leftover == Leftover.Deferred) Defer(lot.Lot, result, turn.Monotonic);
+            else Fail(round, lot, result, jitter, explainedGangs, turn);
         }
         summaries.Write(turn);
 
         foreach (var (node, pods) in awards) round.Awards.Add(node, new AwardRequest(round.Plan.Number, [.. pods]));
         return results.Any(result => result.Leftover == Leftover.Deferred);
+    }
+
+    void Defer(Lot lot, LotResult result, Instant now)
+    {
+        if (result.NeedsMoreBidders) lot.Widenings++;
+        if (!result.AwaitsBudget) return;
+        lot.BudgetWaits = result.Awards.IsEmpty ? lot.BudgetWaits + 1 : 0;
+        lot.Postpone(now + timings.GossipInterval / 2);
     }
 
     /// <summary>The tables and the ring may have changed since the plan was made.</summary>
@@ -93,6 +115,9 @@ sealed class RoundCloser(
         return new LotBids(lot.Sample.Template, slots.PriorityOf(lot.Sample), [.. pods], [.. offers])
         {
             Siblings = planned.Siblings,
+            Use = planned.Request.Use ?? default,
+            Allowance = planned.Request.MayEvict && lot.Lot.BudgetWaits < MaxBudgetWaits ? budgets.AllowanceOf : null,
+            MayWiden = lot.Lot.Widenings < MaxWidenings,
             CountsConstraints = rules.CountsConstraints(lot.Sample),
             InvitedAll = planned.Invitation.IsComplete,
             Gang = lot.Gang is { } gang ? CollectionsMarshal.GetValueRefOrAddDefault(needs, gang, out _) ??= new(gang.Lacks) : null,

@@ -10,10 +10,14 @@ namespace Gossip.Core.Scheduling;
 /// <summary>Makes the plan of a round: for each lot whom to invite, and whether it may evict.</summary>
 sealed class RoundPlanner(
     SchedulingRules rules, SlotTable slots, PlacedPods placed, IMemberList members, OpenPods open, AuctionRing ring, Candidates candidates,
-    Distrust distrust)
+    Distrust distrust, UseEstimates estimates)
 {
+    /// <inheritdoc cref="Search.Planned"/>
+    readonly Dictionary<NodeId, Load> planned = [];
+
     public RoundPlan Plan(ulong number, List<DueLot> due, RoundTimeouts timeouts, LotSchedule schedule, Now now)
     {
+        planned.Clear();
         var siblings = new Dictionary<Uid, List<Siblings>>();
         var podsByWorkload = due.AggregateBy(lot => lot.Lot.Key.Workload, 0, (sum, lot) => sum + lot.Pods.Count).ToDictionary();
         var lots = due.Select(lot => Plan(
@@ -40,9 +44,12 @@ sealed class RoundPlanner(
         // Pods with claims are lots of one, but like a gang's they compete for the same few nodes.
         var competing = Math.Max(ofWorkload, schedule.DemandOf(slot)?.Lacks ?? 0);
         var count = Math.Max(pods.Count, Math.Min(competing, Candidates.MaxExactNodes / 2));
-        var search = new Search(slot.Template, pods[0].Run, Candidates.Width(members.Live.Length, lot.EmptyRounds, count))
+        Load? use = ring.BidsByLoad ? estimates.Of(slot) : null;
+        var search = new Search(slot.Template, pods[0].Run, Candidates.Width(members.Live.Length, lot.EmptyRounds + lot.Widenings, count))
         {
             Pods = count,
+            Use = use ?? default,
+            Planned = planned,
             SharesRound = sharesRound || count > 1,
             Home = slot.Home,
             Around = placed.Around(slot),
@@ -52,14 +59,17 @@ sealed class RoundPlanner(
             WhyNot = Both(distrust.At(now), slot.Claims?.ObjectionsTo(slot)),
         };
         var invitation = candidates.Choose(search);
-        var mayEvict = !isGang && MayEvict(lot, slot, invitation.LooksFeasible, askedAll: search.Width >= members.Live.Length);
-        if (mayEvict && !invitation.LooksFeasible) invitation = candidates.ChooseToEvict(slot, search, invitation);
+        var mayEvict = !isGang && MayEvict(lot, slot, invitation);
+        if (mayEvict) invitation = candidates.ChooseToEvict(slot, search, invitation);
+        foreach (var node in invitation.LooksFeasible ? invitation.Nodes.Take(pods.Count) : [])
+            planned[node] = planned.GetValueOrDefault(node) + search.Weight;
 
         // A node that did not answer an award may have accepted it all the same.
         var point = ring.PointOf(slot);
         var earlierWinners = pods.Select(pod => pod.Node).Where(node => node != NodeId.None && members.Find(node) is { IsLive: true });
         var consulted = slot.Home is null ? ring.ToConsult(point, now.Monotonic).Select(member => member.Id).Concat(earlierWinners) : [];
-        return new PlannedLot(RequestedLot.Of(pods.ConvertAll(pod => pod.Run), mayEvict), invitation, point, members.RankOfSelf(point))
+        var request = RequestedLot.Of(pods.ConvertAll(pod => pod.Run), mayEvict) with { Use = use };
+        return new PlannedLot(request, invitation, point, members.RankOfSelf(point))
         {
             Consulted = consulted.Any() ? [.. consulted.Except(invitation.Nodes)] : [],
             Siblings = siblings,
@@ -70,11 +80,11 @@ sealed class RoundPlanner(
 
     /// <summary>
     /// Others are evicted only where the pod fits nowhere: after a failed round, if no node looks feasible. Nodes that do may still reject
-    /// it for what gossip does not show, such as host ports; then all of them must have been asked, or four rounds' width.
+    /// it for what gossip does not show, such as host rules; then all of them must have been asked, or four rounds' width.
     /// </summary>
-    bool MayEvict(Lot lot, Slot slot, bool looksFeasible, bool askedAll) =>
+    bool MayEvict(Lot lot, Slot slot, Invitation invitation) =>
         slots.LeastPriority < slots.PriorityOf(slot) && slots.MayPreempt(slot)
-        && lot.FruitlessRounds > (!looksFeasible ? 0 : askedAll ? 1 : 3);
+        && lot.FruitlessRounds > (invitation.IsComplete ? 0 : 3);
 
     /// <summary>Where a pod's siblings are, including this node's awards that are not in the tables yet.</summary>
     /// <param name="known">Those of the round's earlier lots, by workload.</param>

@@ -12,8 +12,7 @@ sealed class BalancedAllocationScore : IScore
 
     public int Score(PodTemplate pod, in NodeFacts node)
     {
-        var cpu = LeastAllocatedScore.Share(node.Free.Cpu.Value - pod.Requests.Cpu.Value, node.Allocatable.Cpu.Value);
-        var memory = LeastAllocatedScore.Share(node.Free.Memory.Value - pod.Requests.Memory.Value, node.Allocatable.Memory.Value);
+        var (cpu, memory) = LeastAllocatedScore.SharesLeft(node.LeftWith(pod), node);
         return Scoring.Greatest - Math.Abs(cpu - memory) / 2;
     }
 }

@@ -1,3 +1,4 @@
+using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
 
 namespace Gossip.Core.Scheduling.Scores;
@@ -10,5 +11,7 @@ sealed class MostAllocatedScore : IScore
 {
     public string Name => "most-allocated";
 
-    public int Score(PodTemplate pod, in NodeFacts node) => Scoring.Greatest - LeastAllocatedScore.ShareLeft(pod, node);
+    /// <summary>By requests, since only they tell when a node is full.</summary>
+    public int Score(PodTemplate pod, in NodeFacts node) =>
+        Scoring.Greatest - LeastAllocatedScore.SharesLeft(Load.Of(node.Free) - Load.Of(pod.Requests), node).Mean;
 }

@@ -7,12 +7,14 @@ sealed class PreferredTaintScore : IScore
 {
     public string Name => "preferred-taints";
 
-    public int Score(PodTemplate pod, in NodeFacts node)
+    public int Score(PodTemplate pod, in NodeFacts node) => Scoring.Greatest / (1 + Untolerated(pod, node));
+
+    public static int Untolerated(PodTemplate pod, in NodeFacts node)
     {
         var unwelcome = 0;
         if (!node.Taints.IsDefaultOrEmpty)
             foreach (var taint in node.Taints)
                 if (taint.Effect == TaintEffect.PreferNoSchedule && !pod.Tolerates(taint)) unwelcome++;
-        return Scoring.Greatest / (1 + unwelcome);
+        return unwelcome;
     }
 }

@@ -14,8 +14,8 @@ readonly record struct QuotaScope(string Name, string Operator, ImmutableArray<s
     {
         "Terminating" => pod.ActiveDeadline is not null,
         "NotTerminating" => pod.ActiveDeadline is null,
-        "BestEffort" => IsBestEffort(pod),
-        "NotBestEffort" => !IsBestEffort(pod),
+        "BestEffort" => pod.IsBestEffort,
+        "NotBestEffort" => !pod.IsBestEffort,
         "CrossNamespacePodAffinity" => TermsOf(pod.PodAffinity).Any(term =>
             term.Pods is { AllNamespaces: true } or { Namespaces.IsEmpty: false } or { NamespaceSelector: not null }),
         PriorityClassKind.Kind => Operator switch
@@ -27,9 +27,6 @@ readonly record struct QuotaScope(string Name, string Operator, ImmutableArray<s
         },
         _ => true,
     };
-
-    static bool IsBestEffort(PodTemplate pod) => pod.InitContainers.Concat(pod.Containers).All(container =>
-        container is { Requests: { Cpu.Value: 0, Memory.Value: 0 }, Limits: { Cpu.Value: 0, Memory.Value: 0 } });
 
     static IEnumerable<PodTerm> TermsOf(PodAffinity affinity) =>
         [.. affinity.Required, .. affinity.RequiredAnti, .. affinity.Preferred.Concat(affinity.PreferredAnti).Select(one => one.Term)];

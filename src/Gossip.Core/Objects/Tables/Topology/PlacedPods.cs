@@ -24,6 +24,7 @@ sealed class PlacedPods : ITableObserver
     readonly NamespaceBook namespaces = new();
     readonly RuleBook book;
     readonly List<Place> scratch = [];
+    bool isRelabelling; // where pods are is no news then, and labels that change evict nobody
 
     internal PlacedPods(NodeId self, SlotSet<PodId> slots)
     {
@@ -131,10 +132,10 @@ sealed class PlacedPods : ITableObserver
         namespaces.Set(@namespace, labels);
         var after = namespaces.Of(@namespace);
         if (!book.Tallies.Any(tally => tally.IsMovedBy(before, after))) return;
-        var news = News;
+        isRelabelling = true;
         foreach (var slot in slots) Detach(slot);
         foreach (var slot in slots) Attach(slot);
-        News = news; // where pods are is no news, and labels that change evict nobody
+        isRelabelling = false;
     }
 
     /// <summary>A node's books hold room for it from now on.</summary>
@@ -212,7 +213,11 @@ sealed class PlacedPods : ITableObserver
                 if (tally.Counts(place)) tally.Add(nodes[place.Node]);
         }
         foreach (var place in places)
-            if (place.Node != self && !before.Contains(place)) News++;
+        {
+            if (place.Node == self || before.Contains(place) || isRelabelling) continue;
+            News++;
+            foreach (var tally in slot.Rules.CountedIn) tally.News = News;
+        }
     }
 
     /// <summary>A template gets rules if it has some of its own, or if another's speak of it.</summary>

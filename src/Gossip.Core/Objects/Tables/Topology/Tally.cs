@@ -50,6 +50,9 @@ sealed class Tally(
     /// <summary>Moves with each change.</summary>
     public ulong Version { get; private set; }
 
+    /// <summary>The value of <see cref="PlacedPods.News"/> when one of its pods was last the news.</summary>
+    public ulong News { get; set; }
+
     public int Total { get; private set; }
     public int Greatest { get; private set; }
 

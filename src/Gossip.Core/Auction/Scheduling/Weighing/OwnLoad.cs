@@ -1,0 +1,72 @@
+using Gossip.Core.Membership;
+using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
+using Gossip.Core.Templates;
+
+namespace Gossip.Core.Scheduling;
+
+/// <summary>Turns measurements into the weights of this node's pods, and adds what other programs take of the node.</summary>
+sealed class OwnLoad(Books books)
+{
+    /// <summary>No pod weighs less, so that idle ones are shared out too.</summary>
+    static readonly Load MinUse = new(10, 16 << 20);
+
+    /// <summary>The first sample covers the node's own start, and a load must show in two.</summary>
+    const int MinSamples = 3;
+
+    int samples;
+    Load lastOthers, others, extra, inProcessRequests;
+
+    public NodeLoad Now => new(
+        books.Load.Unrequested + extra.Above(inProcessRequests), samples < MinSamples ? null : books.Load.Used + extra);
+
+    /// <summary>What was really used in the last minute, without peaks and estimates.</summary>
+    public Shares Recent { get; private set; }
+
+    public bool IsMemoryLow { get; private set; }
+
+    public void Take(LoadMeasured measured, Instant now)
+    {
+        IsMemoryLow = measured.IsMemoryLow;
+        Load ofPods = default;
+        foreach (var (run, used) in measured.Pods)
+        {
+            ofPods += used;
+            if (books.Find(run) is not { } claim) continue;
+            claim.Measured ??= new PeakUse(claim.Use, now);
+            claim.Measured.Add(used, now);
+            books.SetUse(claim, Load.Max(claim.Measured.Peak, MinUse));
+        }
+        TakeOthers(measured.Used.Above(ofPods));
+
+        Load recent = default;
+        inProcessRequests = default;
+        foreach (var claim in books.Claims)
+        {
+            recent += claim.Measured?.Recent ?? default;
+            if (claim.Template.RuntimeClass != RuntimeNames.InProcess) continue;
+
+            // Its use is part of the host app's, so it must not count twice.
+            inProcessRequests += Load.Of(claim.Template.Requests);
+            if (++claim.Samples == MinSamples && claim.Use != default) books.SetUse(claim, MinUse);
+        }
+
+        // Other programs first fill the part of the machine that the node does not offer.
+        var offer = Load.Of(books.Allocatable);
+        var taken = recent + others.Above(measured.Size.Above(offer));
+        var scaled = new Load(Scale(taken.Cpu, offer.Cpu, measured.Size.Cpu), Scale(taken.Memory, offer.Memory, measured.Size.Memory));
+        extra = scaled - recent;
+        Recent = scaled.SharesOf(offer);
+    }
+
+    void TakeOthers(Load sample)
+    {
+        var lasting = new Load(Math.Min(sample.Cpu, lastOthers.Cpu), Math.Min(sample.Memory, lastOthers.Memory));
+        others = samples < MinSamples ? lasting : PeakUse.Smooth(others, lasting);
+        lastOthers = samples == 0 ? sample with { Cpu = 0 } : sample;
+        samples = Math.Min(samples + 1, MinSamples);
+    }
+
+    /// <summary>A node that offers more than its machine has is full when the machine is.</summary>
+    static long Scale(long used, long offer, long size) => offer > size && size > 0 ? (long)((Int128)used * offer / size) : used;
+}

@@ -1,0 +1,90 @@
+using Gossip.Core.Membership;
+using Gossip.Core.Primitives;
+using Gossip.Core.Scheduling;
+using Gossip.Core.Tables;
+using Gossip.Core.Tables.Topology;
+
+namespace Gossip.Core.Moves;
+
+/// <summary>The scratch state of one plan: the cluster as it will be after the moves under way and those planned so far.</summary>
+sealed class MoveBoard(SlotTable slots, PlacedPods placed, Hearsay hearsay, IMemberList members, OwnRoom room, MoveCriteria criteria)
+{
+    const int MaxBidders = 8;
+
+    readonly Dictionary<NodeId, NodeFacts> nodes = [];
+    readonly Dictionary<Uid, Replicas> workloads = [];
+    readonly HashSet<PodRun> planned = [];
+
+    public List<Move> Moves { get; } = [];
+
+    public bool IsPlanned(HeldPod pod) => planned.Contains(pod.Run);
+
+    /// <summary>Null unless this is the only copy of a pod that can move at all.</summary>
+    public HeldPod? Hold(Slot slot, Admission placement)
+    {
+        var mobility = new Mobility(slot);
+        if (mobility.IsFixed || slot.Admissions.Length != 1 || !slot.Counts(placement) || placement.Status.HasEnded) return null;
+        if (slots.Objects.Find(slot.Id.Workload) is not { } workload) return null;
+        if (!workloads.TryGetValue(workload.Uid, out var replicas)) workloads[workload.Uid] = replicas = new(workload, slots, members);
+        return new HeldPod(slot, placement, mobility, replicas, UseOf(placement));
+    }
+
+    public NodeFacts FactsOf(NodeId node, Slot slot) => FactsOf(node) with { Around = placed.Around(slot) };
+
+    /// <summary>Gives back the room of a pod that leaves its node.</summary>
+    public void Release(Slot slot, Admission placement) => nodes[placement.Node] = Without(FactsOf(placement.Node), slot, placement);
+
+    /// <summary>Null if no node is better than its holder.</summary>
+    public Move? Find(MoveCause cause, HeldPod pod)
+    {
+        var from = pod.Placement.Node;
+        var own = Without(FactsOf(from, pod.Slot), pod.Slot, pod.Placement);
+        var holder = new Site(from, own with { OfWorkload = pod.Replicas.On(from) - 1, PodUse = pod.Use }, 0);
+        if (!criteria.Applies(cause, pod, holder)) return null;
+
+        var zones = pod.Replicas.ByZone();
+        var zone = Siblings.ZoneOf(own.Labels);
+        zones[zone] = zones.GetValueOrDefault(zone) - 1;
+        holder = holder with { InZone = zones[zone] };
+        List<Site> better = [];
+        foreach (var member in members.Live)
+        {
+            if (member.Id == from || !pod.Slot.MayGoTo(member.Id)) continue;
+            var facts = FactsOf(member.Id, pod.Slot) with { OfWorkload = pod.Replicas.On(member.Id), PodUse = pod.Use };
+            var site = new Site(member.Id, facts, zones.GetValueOrDefault(Siblings.ZoneOf(facts.Labels)));
+            if (criteria.IsBetter(cause, pod, holder, site)) better.Add(site);
+        }
+        return better.Count == 0
+            ? null
+            : new Move(pod, cause, holder, [.. criteria.InOrder(pod, better).Take(MaxBidders)], MoveCriteria.Explain(cause, pod, holder));
+    }
+
+    public void Add(Move move)
+    {
+        var (slot, placement, _, replicas, use) = move.Pod;
+        var to = move.Targets[0].Node;
+        var target = FactsOf(to);
+        nodes[to] = target with { Free = target.Free - slot.Template.Requests, Load = target.Load.With(use, slot.Template.Requests) };
+        Release(slot, placement);
+        replicas.Move(placement.Node, to);
+        planned.Add(placement.Run);
+        Moves.Add(move);
+    }
+
+    NodeFacts FactsOf(NodeId node)
+    {
+        if (nodes.TryGetValue(node, out var known)) return known;
+
+        // Without the typical pods, scores leave devices out: which of them a moving pod frees is not counted here.
+        var facts = hearsay.Of(members.Find(node)!, default) with { Typical = null };
+        return nodes[node] = node == members.Self ? facts with { Free = room.Books.Free, Load = room.Load.Now } : facts;
+    }
+
+    NodeFacts Without(in NodeFacts node, Slot slot, Admission placement) => node with
+    {
+        Free = node.Free.GivenBack(slot.Template.Requests),
+        Load = node.Load.Without(UseOf(placement), slot.Template.Requests),
+    };
+
+    Load UseOf(Admission placement) => room.Books.Find(placement.Run)?.Use ?? placement.Status.Use ?? default;
+}

@@ -1,0 +1,95 @@
+using Gossip.Core.Membership;
+using Gossip.Core.Primitives;
+using Gossip.Core.Scheduling;
+using Gossip.Core.Tables;
+using Gossip.Core.Turns;
+
+namespace Gossip.Core.Moves;
+
+/// <summary>Damps this node's moves: a cause must last, and pods and nodes rest after a move.</summary>
+sealed class MovePacer(NodeTimings timings, IMemberList members, OwnLoad load)
+{
+    /// <summary>Other nodes on which a failing pod is tried before the fault is taken to be its own.</summary>
+    const int MaxAttempts = 3;
+
+    /// <summary>Peaks alone move nothing: the node must use so many thousandths now.</summary>
+    const int MinRecentUse = 850;
+
+    readonly TimeSpan period = timings.RebalancePeriod;
+    readonly Backoffs<PodId> refused = new(timings.RebalancePeriod / 4, 15 * timings.RebalancePeriod);
+    readonly Backoffs<PodId> moved = new(3 * timings.RebalancePeriod, TimeSpan.FromDays(1));
+    Dictionary<(MoveCause, Uid), Instant> causesSince = [];
+    Instant? lastForOverload;
+
+    public static int AttemptsOf(HeldPod pod) =>
+        LastMove.Of(pod.Slot) is { } last && (last.From == pod.Run.Epoch || last.To == pod.Run.Epoch) ? last.Attempts : 0;
+
+    public bool IsRefused(HeldPod pod, Instant now) => refused.IsWaiting(pod.Slot.Id, now);
+
+    public bool Allows(MoveCause cause, HeldPod pod, Turn turn)
+    {
+        var now = turn.Monotonic;
+        if (cause == MoveCause.Failing && AttemptsOf(pod) < MaxAttempts) return true;
+        if (moved.IsWaiting(pod.Slot.Id, now)) return false;
+        return cause switch
+        {
+            // A sibling shows that the pod can run somewhere, and another trial costs the pod nothing.
+            MoveCause.Failing => pod.Replicas.Ready > 0 && !pod.Mobility.StopsFirst(pod.Replicas),
+            MoveCause.Overload => load.Recent.Max > MinRecentUse && !(now < lastForOverload + 15 * period) && HasRested(pod, turn),
+            MoveCause.Uneven => HasRested(pod, turn),
+            _ => true,
+        };
+    }
+
+    /// <summary>Pods that stop first reserve nothing, and tallies miss planned moves. So their workloads move one pod at a time.</summary>
+    public bool IsTurnOf(MoveCause cause, HeldPod pod)
+    {
+        var replicas = pod.Replicas;
+        var stopsFirst = pod.Mobility.StopsFirst(replicas);
+        if (cause == MoveCause.Failing || !stopsFirst && !DependsOnTallies(pod)) return true;
+        if (replicas.IsChanging) return false;
+        if (cause != MoveCause.Spread || !stopsFirst) return replicas.Planned == 0;
+
+        // Instances do not stand in for each other, so a host's whole surplus may go at once.
+        var hasSurplus = pod.Slot.Instance is not null && (replicas.On(pod.Placement.Node) - 1L) * members.Live.Length >= replicas.Count;
+        return (replicas.Fullest == pod.Placement.Node || IsSpreadByDomain(pod)) && (replicas.Planned == 0 || hasSurplus);
+    }
+
+    public static bool DependsOnTallies(HeldPod pod) => pod.Slot.Rules is { IsHard: true } or { Spread.Length: > 0 };
+
+    /// <summary>Those of a plan whose cause was in every plan for long enough.</summary>
+    public List<Move> Due(List<Move> plan, Instant now)
+    {
+        causesSince = plan.Select(KeyOf).Distinct().ToDictionary(key => key, key => causesSince.GetValueOrDefault(key, now));
+        return plan.FindAll(move => now - causesSince[KeyOf(move)] >= WaitOf(move));
+    }
+
+    public void OnRefused(Move move, Instant now) => refused.Begin(move.Pod.Slot.Id, now);
+
+    public void OnMoved(Move move, Instant now)
+    {
+        moved.Begin(move.Pod.Slot.Id, now);
+        if (move.Cause == MoveCause.Overload) lastForOverload = now;
+        if (IsOfNode(move)) causesSince.Remove(KeyOf(move));
+    }
+
+    /// <summary>The fullest zone need not have the fullest node.</summary>
+    static bool IsSpreadByDomain(HeldPod pod) =>
+        pod.Slot.Template.SpreadsFirst && pod.Slot.Template.TopologySpread.Any(rule => rule.TopologyKey != NodeBook.HostnameLabel);
+
+    static bool IsOfNode(Move move) => move.Cause is MoveCause.Overload or MoveCause.Uneven;
+
+    static (MoveCause, Uid) KeyOf(Move move) => (move.Cause, IsOfNode(move) ? default : move.Pod.Slot.Id.Workload);
+
+    /// <summary>Counts are exact, so two checks in a row suffice where users asked for even ones. Loads need three periods.</summary>
+    TimeSpan WaitOf(Move move) => move.Cause switch
+    {
+        MoveCause.Failing or MoveCause.Skew => period / 10,
+        MoveCause.Spread when move.Pod.Slot.Template.SpreadsFirst || move.Pod.Slot.Instance is not null => period / 10,
+        MoveCause.Overload or MoveCause.Uneven => 2 * period,
+        _ => period,
+    };
+
+    bool HasRested(HeldPod pod, Turn turn) => LastMove.Of(pod.Slot)?.To != pod.Run.Epoch
+        || turn.Wall.UnixMilliseconds - pod.Placement.AdmittedAt.UnixMilliseconds >= (180 * period).TotalMilliseconds;
+}

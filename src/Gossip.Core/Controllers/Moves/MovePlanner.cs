@@ -1,0 +1,130 @@
+using Gossip.Core.Membership;
+using Gossip.Core.Primitives;
+using Gossip.Core.Scheduling;
+using Gossip.Core.Scheduling.Filters;
+using Gossip.Core.Tables;
+
+namespace Gossip.Core.Moves;
+
+/// <summary>Finds the pods that would be better on another node, as far as gossip shows. One instance makes one plan.</summary>
+/// <param name="isCandidate">A quick test, so that pods which never move cost little.</param>
+/// <param name="mayMove">Whether that cause may move that pod now.</param>
+sealed class MovePlanner(
+    SlotTable slots, IMemberList members, OpenPods open, Func<MoveBoard> newBoard, Func<Slot, Admission, bool> isCandidate,
+    Func<MoveCause, HeldPod, bool> mayMove)
+{
+    public const int MaxMoves = 256;
+
+    /// <summary>Pods that leave one node for its load, or for one pending pod.</summary>
+    const int MaxOfNode = 4;
+
+    /// <summary>Bounds on the search: pods of one node, and pending lots.</summary>
+    const int MaxPodsTried = 32, MaxPendingTried = 8;
+
+    public List<Move> Plan(NodeId[] holders)
+    {
+        var board = newBoard();
+        var held = holders.Select(node => PodsOf(node, board)).Where(pods => pods.Count > 0).ToArray();
+        if (held.Length == 0) return [];
+        foreach (var cause in (MoveCause[])[MoveCause.Failing, MoveCause.Skew, MoveCause.Preference, MoveCause.Spread])
+            PlanByWorkload(cause, held.SelectMany(pods => pods), board);
+        foreach (var pods in held)
+        {
+            PlanForLoad(MoveCause.Overload, pods, MaxOfNode, board);
+            PlanForLoad(MoveCause.Uneven, pods, 1, board);
+        }
+
+        // The other moves may make the room, or take it.
+        return board.Moves.Count > 0 ? board.Moves : PlanRoom(holders);
+    }
+
+    List<HeldPod> PodsOf(NodeId node, MoveBoard board)
+    {
+        List<HeldPod> pods = [];
+        foreach (var placement in slots.AdmissionsOf(node))
+        {
+            if (placement.Status.HasEnded || slots.Find(placement.Run.Pod) is not { } slot) continue;
+            if (!slot.IsDesired || !slot.Counts(placement) || Replicas.ReplacementOf(slot, placement) is not null)
+                board.Release(slot, placement);
+            else if (isCandidate(slot, placement) && board.Hold(slot, placement) is { } pod) pods.Add(pod);
+        }
+        return pods;
+    }
+
+    /// <summary>The holders take turns, so that none gives up more than its share.</summary>
+    void PlanByWorkload(MoveCause cause, IEnumerable<HeldPod> pods, MoveBoard board)
+    {
+        var turns = new Queue<Queue<HeldPod>>(
+            from pod in pods
+            where mayMove(cause, pod) && !board.IsPlanned(pod)
+            orderby pod.Replicas.On(pod.Placement.Node) descending, pod.Slot.Id.Key.Value descending
+            group pod by (pod.Placement.Node, pod.Slot.Id.Workload, pod.Slot.Id.Template) into alike
+            select new Queue<HeldPod>(alike));
+        while (board.Moves.Count < MaxMoves && turns.TryDequeue(out var alike))
+        {
+            if (!alike.TryDequeue(out var pod) || !mayMove(cause, pod) || board.Find(cause, pod) is not { } move) continue;
+            board.Add(move);
+            turns.Enqueue(alike);
+        }
+    }
+
+    /// <summary>Each move is the one that leaves the fuller of its two nodes the least full.</summary>
+    void PlanForLoad(MoveCause cause, List<HeldPod> pods, int max, MoveBoard board)
+    {
+        for (var count = 0; count < max && board.Moves.Count < MaxMoves; count++)
+        {
+            var size = Load.Of(members.Find(pods[0].Placement.Node)!.Card.Allocatable);
+            var best = pods.Where(pod => mayMove(cause, pod) && !board.IsPlanned(pod))
+                .OrderByDescending(pod => pod.Use.SharesOf(size).Max).Take(MaxPodsTried)
+                .Select(pod => board.Find(cause, pod)).OfType<Move>().MinBy(PeakAfter);
+            if (best is null) return;
+            board.Add(best);
+        }
+    }
+
+    static (int Max, int Mean) PeakAfter(Move move)
+    {
+        var left = move.Holder.Facts.Weight();
+        return (Math.Max(left.Max, move.Targets[0].Facts.WeightWith(move.Pod.Slot.Template).Max), left.Mean);
+    }
+
+    /// <summary>Every node looks in the same order, so only one makes room for a pod.</summary>
+    List<Move> PlanRoom(NodeId[] holders)
+    {
+        var live = members.Live.ToArray();
+        var pending = open.Lots.Select(open.SampleOf).OfType<Slot>().Where(slot => slot.Gang is null && JobLoad.GivesWayTo(slot))
+            .Where(slot => live.Any(member => ResourceFilter.Fits(slot.Template.Requests, member.Card.Allocatable)))
+            .OrderByDescending(slots.PriorityOf).ThenBy(slot => slot.Id).Take(MaxPendingTried);
+        foreach (var slot in pending)
+        {
+            if (holders.All(node => MakeRoom(slot, node, MaxOfNode) is null)) continue;
+            if (live.Any(member => MakeRoom(slot, member.Id, max: 0) is not null)) continue;
+            var first = live.Select(member => MakeRoom(slot, member.Id, MaxOfNode)).First(moves => moves is not null)!;
+            if (holders.Contains(first[0].Holder.Node)) return first;
+        }
+        return [];
+    }
+
+    /// <summary>The moves after which a pending pod fits on a node; null if so few do not suffice.</summary>
+    List<Move>? MakeRoom(Slot pending, NodeId node, int max)
+    {
+        var board = newBoard();
+        if (!pending.MayGoTo(node) || !Filtering.PassesFixed(pending.Template, board.FactsOf(node, pending))) return null;
+        var pods = PodsOf(node, board);
+        var why = $"to make room on {members.NameOf(node)} for {pending.Workload.Namespace}/{pending.Name}";
+        while (board.FactsOf(node, pending) is var facts && !Filtering.Passes(pending.Template, facts))
+        {
+            if (board.Moves.Count == max) return null;
+            var lack = Load.Of(pending.Template.Requests).Above(Load.Of(facts.Free));
+            var moves =
+                from pod in pods
+                let share = Load.Of(pod.Slot.Template.Requests).SharesOf(lack).Max
+                where share > 0 && mayMove(MoveCause.Room, pod) && !board.IsPlanned(pod)
+                orderby Math.Min(share, Shares.Full) descending, share
+                select board.Find(MoveCause.Room, pod);
+            if (moves.Take(MaxPodsTried).OfType<Move>().FirstOrDefault() is not { } move) return null;
+            board.Add(move with { Why = why });
+        }
+        return board.Moves;
+    }
+}

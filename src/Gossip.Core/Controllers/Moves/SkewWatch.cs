@@ -1,0 +1,52 @@
+using Gossip.Core.Membership;
+using Gossip.Core.Primitives;
+using Gossip.Core.Tables;
+using Gossip.Core.Tables.Topology;
+using Gossip.Core.Turns;
+
+namespace Gossip.Core.Moves;
+
+/// <summary>
+/// A hard spread constraint binds placement only, so a node that joins breaks none. But auctioneers that do not hear of each other can
+/// break one. This notes where that may have happened, and such a skew is repaired whatever the cluster's setting says.
+/// </summary>
+sealed class SkewWatch(NodeTimings timings, SlotTable slots, PlacedPods placed, IMemberList members)
+{
+    /// <summary>Enough for the duplicates of a partition to drain.</summary>
+    static readonly TimeSpan Window = TimeSpan.FromMinutes(1);
+
+    readonly Dictionary<Tally, Instant> suspectUntil = [];
+
+    /// <returns>Whether the new placement is suspect: it was heard of late, or its domain is too full.</returns>
+    public bool OnPlaced(Admission placement, Turn turn)
+    {
+        if (slots.Find(placement.Run.Pod) is not { Rules.HasHardSpread: true } slot) return false;
+        var isLate = turn.Wall.UnixMilliseconds - placement.AdmittedAt.UnixMilliseconds > timings.Comeback.TotalMilliseconds;
+        var isRepair = IsSuspect(slot, turn.Monotonic) && placement.Run.Epoch.Value > 1;
+        if (!isLate && !isRepair && !Broken(slot, placement).Any()) return false;
+        foreach (var (tally, until) in suspectUntil)
+            if (until <= turn.Monotonic) suspectUntil.Remove(tally);
+        foreach (var rule in slot.Rules.Spread) suspectUntil[rule.Tally] = turn.Monotonic + Window;
+        return true;
+    }
+
+    public bool IsSuspect(Slot slot, Instant now)
+    {
+        foreach (var rule in slot.Rules?.Spread ?? [])
+            if (rule.Says.IsHard && suspectUntil.TryGetValue(rule.Tally, out var until) && now < until) return true;
+        return false;
+    }
+
+    /// <summary>Only the newest pod of a domain goes, and only while each pod has one place. So two nodes never repair the same.</summary>
+    public bool IsTurnOf(HeldPod pod) => Broken(pod.Slot, pod.Placement).Any(tally => placed.SlotsIn(tally).All(other =>
+        other == pod.Slot || !other.IsDesired || other.Succeeded
+        || other.Places.Count(place => !place.Leaves) == 1 && PodJudge.First(other, members) is { } held
+        && (placed.DomainOf(tally, held.Node) != placed.DomainOf(tally, pod.Placement.Node) || new Mobility(other).IsFixed
+            || (held.AdmittedAt, held.Node).CompareTo((pod.Placement.AdmittedAt, pod.Placement.Node)) < 0)));
+
+    IEnumerable<Tally> Broken(Slot slot, Admission placement) =>
+        from rule in slot.Rules?.Spread ?? []
+        where rule.Says.IsHard && placed.DomainOf(rule.Tally, placement.Node) is { } domain
+            && rule.Forbids(domain, placed.Around(slot), out _, out _)
+        select rule.Tally;
+}

@@ -1,0 +1,49 @@
+using Gossip.Core.Primitives;
+using Gossip.Core.Replication;
+using Gossip.Core.Wire;
+using MessagePack;
+
+namespace Gossip.Core.Tables;
+
+/// <summary>The last attempt to move a pod, kept with its slot so that every node can explain it.</summary>
+/// <param name="From">The run that was to end.</param>
+/// <param name="To">The run that was to replace it.</param>
+/// <param name="Attempts">How many other nodes were tried in a row because the pod does not start.</param>
+/// <param name="Node">The name of the node that it was to leave.</param>
+/// <param name="Why">For people.</param>
+sealed record LastMove(Epoch From, Epoch To, int Attempts, string Node, string Why)
+{
+    const int FieldCount = 5, MaxName = 63;
+
+    /// <summary>Null if there was none, or if it cannot be read.</summary>
+    public static LastMove? Of(Slot slot)
+    {
+        if (slot.Facts?.Greatest(Fields.Moved) is not { IsNull: false } cell) return null;
+        try
+        {
+            var reader = new MessagePackReader(cell.Value);
+            Codec.ReadArray(ref reader, FieldCount, "move");
+            return new LastMove(
+                new Epoch(reader.ReadUInt32()), new Epoch(reader.ReadUInt32()), reader.ReadUInt16(),
+                Codec.ReadText(ref reader, MaxName, "move.node"), Codec.ReadText(ref reader, AdmissionCodec.MessageMax, "move.why"));
+        }
+        catch (Exception poison) when (Codec.IsMalformed(poison))
+        {
+            return null;
+        }
+    }
+
+    public byte[] ToBytes()
+    {
+        var buffer = Codec.Scratch();
+        var writer = new MessagePackWriter(buffer);
+        writer.WriteArrayHeader(FieldCount);
+        writer.Write(From.Value);
+        writer.Write(To.Value);
+        writer.Write(Math.Min(Attempts, ushort.MaxValue));
+        Codec.WriteText(ref writer, Node, MaxName);
+        Codec.WriteText(ref writer, Why, AdmissionCodec.MessageMax);
+        writer.Flush();
+        return buffer.Written.ToArray();
+    }
+}
