@@ -36,14 +36,29 @@ sealed class PodAdopter(ProcessContext context, PodRemover remover, ContainerLiv
             if (!Directory.Exists(path)) await remover.ClearAsync(new PodFolder(path)).ConfigureAwait(false);
         }
         if (context.Pods.IsEmpty) context.Groups?.RemoveEmpty();
+        context.Groups?.UpdateWeight();
         context.ReportPlainPods();
         driver.Images?.ReleaseAllBut(context.Pods.Where(pod => !pod.Value.Folder.Rests).Select(pod => pod.Key));
         return survivors.DrainToImmutable();
     }
 
+    /// <summary>Releases up to 0.4.0 left the default weight, with which an old pod would outweigh the new ones.</summary>
+    void SetWeight(ProcessPod pod)
+    {
+        try
+        {
+            context.Groups!.Group(Path.GetFileName(pod.Folder.Path)).SetWeight(pod.Launch.Template.Requests.Cpu);
+        }
+        catch (Exception gone) when (gone is IOException or UnauthorizedAccessException)
+        {
+            // Its group is gone, or has no cpu controller. The pod must be adopted anyway.
+        }
+    }
+
     async Task<SurvivingPod> AdoptAsync(PodFolder folder, PodFile file)
     {
         var pod = new ProcessPod(file.Launch, file.Ip, folder, remover.FindSandbox(folder), context.Policy);
+        if (pod.Sandbox is not null) SetWeight(pod);
         var survivors = ImmutableArray.CreateBuilder<SurvivingContainer>();
         foreach (var spec in file.Launch.Template.AllContainers)
         {

@@ -98,6 +98,8 @@ sealed class PodPreparer(ProcessContext context, PodRemover remover, IContainerD
         var group = context.Groups!.Group(Path.GetFileName(folder.Path));
         group.Create();
         group.LimitProcesses(launch.Template.PidsLimit);
+        group.SetWeight(launch.Template.Requests.Cpu);
+        context.Groups.UpdateWeight();
         new PodMemory(folder).Mount();
         var sysctls = launch.Template.HostNetwork ? launch.Template.Sysctls : driver.NetworkSysctls.AddRange(launch.Template.Sysctls);
         return await PodSandbox.StartAsync(folder, PodHostname.Of(launch), launch.Template.HostNetwork ? null : ip, sysctls)

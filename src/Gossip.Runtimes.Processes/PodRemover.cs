@@ -59,5 +59,6 @@ sealed class PodRemover(ProcessContext context)
             context.Reports.Note(NoteLevel.Warning, "ContainerNotKillable", pod, "it is stuck in the kernel");
         else if (!group.Remove())
             context.Reports.Note(NoteLevel.Warning, "ControlGroupRemains", pod, "it could not be removed");
+        context.Groups.UpdateWeight();
     }
 }

@@ -10,6 +10,7 @@ namespace Gossip.Runtimes.Processes.Isolation;
 sealed class Cgroup(CgroupTree tree, string name)
 {
     const long PeriodMicroseconds = 100_000;
+    const long MinShares = 2, MaxShares = 262_144, MaxWeight = 10_000; // the kernel's limits: shares in v1, weights in v2
     const int KilledWithin = 10_000; // ms; what sleeps in the kernel itself (state D) cannot be killed
 
     /// <summary>Below the root of each hierarchy.</summary>
@@ -66,10 +67,27 @@ sealed class Cgroup(CgroupTree tree, string name)
                 File.WriteAllText(At("cpu", "cpu.max"), string.Create(CultureInfo.InvariantCulture, $"{quota} {PeriodMicroseconds}"));
             else Write("cpu", "cpu.cfs_quota_us", quota); // the period is 100 ms by itself
         }
-        var shares = Math.Clamp(requests.Cpu.Value * 1024 / 1000, 2, 262_144);
-        if (tree.IsUnified) Write("cpu", "cpu.weight", 1 + (shares - 2) * 9999 / 262_142); // Kubernetes' own conversion
-        else Write("cpu", "cpu.shares", shares);
+        SetWeight(requests.Cpu);
     }
+
+    /// <summary>A weight counts only among siblings, so a pod's group needs one as well as its containers' groups.</summary>
+    public void SetWeight(MilliCpu request)
+    {
+        if (!tree.Has("cpu")) return;
+        var shares = Math.Clamp(request.Value * 1024 / 1000, MinShares, MaxShares);
+        var weight = 1 + (shares - MinShares) * (MaxWeight - 1) / (MaxShares - MinShares); // Kubernetes' own conversion
+        Write("cpu", WeightFile, tree.IsUnified ? weight : shares);
+    }
+
+    /// <summary>Gives the group the sum of its children's weights, if it has any.</summary>
+    public void SumWeights()
+    {
+        if (!tree.Has("cpu")) return;
+        var sum = Children(tree.Folder("cpu", name)).Sum(child => Number("cpu", $"{System.IO.Path.GetFileName(child)}/{WeightFile}"));
+        if (sum > 0) Write("cpu", WeightFile, Math.Min(sum, tree.IsUnified ? MaxWeight : MaxShares));
+    }
+
+    string WeightFile => tree.IsUnified ? "cpu.weight" : "cpu.shares";
 
     /// <summary>How often the kernel killed for want of memory.</summary>
     public long OutOfMemoryKills =>

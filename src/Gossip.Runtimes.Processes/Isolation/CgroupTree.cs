@@ -21,6 +21,8 @@ sealed class CgroupTree(bool isUnified, string node, ImmutableSortedDictionary<s
     /// <summary>Version 1 hierarchies that runc puts a container in, in the order in which we look there for its processes.</summary>
     static readonly string[] Known = ["pids", "devices", "freezer", "cpu", "cpuacct", "memory"];
 
+    readonly Lock weightGate = new();
+
     public bool IsUnified => isUnified;
 
     /// <summary>The key of the hierarchy in which a group's processes are listed.</summary>
@@ -70,6 +72,19 @@ sealed class CgroupTree(bool isUnified, string node, ImmutableSortedDictionary<s
     public IEnumerable<string> Pods() => folders.Values.Distinct(StringComparer.Ordinal).Where(Directory.Exists)
         .SelectMany(Directory.EnumerateDirectories).Select(path => Path.GetFileName(path)).Distinct(StringComparer.Ordinal)
         .Order(StringComparer.Ordinal);
+
+    /// <summary>The process and OCI runtimes each have a tree. This makes requests count between the pods of the two.</summary>
+    public void UpdateWeight()
+    {
+        try
+        {
+            lock (weightGate) Group(".").SumWeights();
+        }
+        catch (Exception gone) when (gone is IOException or UnauthorizedAccessException)
+        {
+            // The last pod has just ended, and the tree was removed.
+        }
+    }
 
     /// <summary>The node's folders, and those that it shares with other nodes, where nothing is in them.</summary>
     public void RemoveEmpty()
