@@ -22,6 +22,12 @@ public sealed class InstanceOptions
     /// </summary>
     public bool WaitForReady { get; set; }
 
+    /// <summary>
+    /// Running instances may move to even out the hosts, as after one was added. Each stops before it starts elsewhere, and loses what
+    /// it has in memory. Default: false.
+    /// </summary>
+    public bool Rebalance { get; set; }
+
     /// <summary>How long a run may take to end once its token is cancelled, at most a day. Then it is abandoned. Default: 30 s.</summary>
     public TimeSpan StopWithin { get => Workload.StopWithin; set => Workload.StopWithin = value; }
 

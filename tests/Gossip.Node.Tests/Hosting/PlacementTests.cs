@@ -13,6 +13,20 @@ public sealed class PlacementTests
 {
     static Task Idle(WorkloadContext context, CancellationToken stop) => Task.Delay(Timeout.Infinite, stop);
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Instances_are_annotated_only_if_they_may_move(bool rebalance)
+    {
+        var options = new GossipOptions().AddInstances<int>("room", (_, _, _) => Task.CompletedTask, room => room.Rebalance = rebalance);
+        var declaration = new Declaration(options.Workloads.Values.Single());
+        var template = declaration.ToFields(default).Single(field => field.Path == Fields.Template);
+
+        Assert.Equal(rebalance, template.Json.Span.IndexOf("\"gossip.dev/rebalance\":\"true\""u8) >= 0);
+        Assert.Equal(rebalance, declaration.Text.Contains("rebalance", StringComparison.Ordinal));
+        Assert.Empty(declaration.TemplateErrors());
+    }
+
     [Fact]
     public void A_declaration_without_new_options_is_what_release_0_1_0_wrote()
     {

@@ -37,6 +37,7 @@ sealed class Declaration
         if (options.Placement.Requests.ToJson() is { } requests) text["requests"] = requests;
         if (options.Placement.ToAffinity() is { } affinity) text["affinity"] = affinity;
         if (IdleSeconds > 0) text["idleTimeout"] = IdleSeconds;
+        if (Rebalances) text["rebalance"] = true;
         // A hash, because the text is logged and the environment may hold secrets.
         if (workload.Program is { } program)
             text[program.RuntimeClass] = StableHash.Of(Container().ToJsonString()).ToString("x16", CultureInfo.InvariantCulture);
@@ -53,6 +54,7 @@ sealed class Declaration
     public string ApiVersion => workload.Instances is null ? "apps/v1" : InstanceSetKind.ApiVersion;
 
     long IdleSeconds => Seconds(workload.Instances?.Options.IdleTimeout ?? TimeSpan.Zero);
+    bool Rebalances => workload.Instances is { Options.Rebalance: true };
     public string Name => workload.Id;
 
     /// <summary>All of it in one line: two declarations that say the same have the same text.</summary>
@@ -137,6 +139,7 @@ sealed class Declaration
     {
         var options = workload.Options;
         var annotations = new JsonObject { ["gossip.dev/handover"] = "stop-first" };
+        if (Rebalances) annotations["gossip.dev/rebalance"] = "true";
         // A DaemonSet's pods never finish: see WorkloadRun.
         var restart = workload.IsOnEveryHost ? RestartPolicy.Always : options.RestartPolicy;
         var spec = new JsonObject
