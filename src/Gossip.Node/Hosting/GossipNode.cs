@@ -51,7 +51,7 @@ public sealed partial class GossipNode : IHostedService, IAsyncDisposable
     {
         this.options = options.Value;
         this.host = host;
-        App = new HostApp(loggers, services) { Sandbox = this.options.Sandbox, Ready = ready.Task };
+        App = new HostApp(loggers, services) { Sandbox = this.options.Sandbox, Ready = ready.Task, Started = host?.ApplicationStarted };
         logger = App.Logger;
     }
 

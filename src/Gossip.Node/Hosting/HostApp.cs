@@ -22,6 +22,9 @@ sealed record HostApp(ILoggerFactory? Loggers = null, IServiceProvider? Services
     /// <summary>Completes when the hosted services that were registered before the node have started.</summary>
     public Task Ready { get; init; } = Task.CompletedTask;
 
+    /// <summary>Cancelled when all hosted services have started, the web server among them. Null without a host.</summary>
+    public CancellationToken? Started { get; init; }
+
     /// <summary>The source of every time and delay outside of Core.</summary>
     public TimeProvider Time => Sandbox?.Time ?? TimeProvider.System;
 
@@ -31,6 +34,14 @@ sealed record HostApp(ILoggerFactory? Loggers = null, IServiceProvider? Services
     /// <summary>The problems that Core cannot see.</summary>
     public IEnumerable<HealthProblem> CheckHealth() =>
         healthSources is [] ? [] : healthSources.Select(source => source.Check(Time)).OfType<HealthProblem>();
+
+    /// <summary>If the app is still starting, reports that now, and later that it has started.</summary>
+    public void ReportServing(IPodReports reports)
+    {
+        if (Started is not { IsCancellationRequested: false, CanBeCanceled: true } started) return;
+        reports.Report(new HostServing(false));
+        started.Register(() => reports.Report(new HostServing(true)));
+    }
 
     public LinkedTimeout Timeout(TimeSpan delay, CancellationToken cancel) => new(delay, Time, cancel);
 

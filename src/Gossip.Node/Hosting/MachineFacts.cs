@@ -3,6 +3,7 @@ using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using Gossip.Core.Primitives;
 using Gossip.Core.Wire;
+using Gossip.Node.Metrics;
 
 namespace Gossip.Node;
 
@@ -11,6 +12,8 @@ static class MachineFacts
 {
     /// <summary>Kubernetes' default for a node.</summary>
     const int Pods = 110;
+
+    static readonly Lazy<Load> Size = new(ReadSize);
 
     /// <summary>The machine's name made a DNS label.</summary>
     public static string Name() => ToLabel(Environment.MachineName);
@@ -23,11 +26,17 @@ static class MachineFacts
         return label.Length == 0 ? "node" : label;
     }
 
-    /// <summary>Every core, and the memory that the machine or its container allows.</summary>
-    public static Resources Resources() => new(
-        new MilliCpu(Environment.ProcessorCount * 1000L),
-        new Bytes(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes),
-        default, Pods, []);
+    /// <summary>The cores and the memory that the machine or its container allows.</summary>
+    public static Resources Resources() => new(new MilliCpu(Size.Value.Cpu), new Bytes(Size.Value.Memory), default, Pods, []);
+
+    /// <summary>.NET's own figures are the fallback: it rounds a CPU quota up, and reports 75 % of a memory limit.</summary>
+    static Load ReadSize()
+    {
+        var runtime = new Load(Environment.ProcessorCount * 1000L, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
+        if (!OperatingSystem.IsLinux() || MachineMeter.Read(includesOwnGroup: true) is not { Size: var size }) return runtime;
+        var isCountSet = Environment.GetEnvironmentVariable("DOTNET_PROCESSOR_COUNT") is { Length: > 0 };
+        return size with { Cpu = isCountSet ? runtime.Cpu : Math.Min(size.Cpu, runtime.Cpu) };
+    }
 
     /// <summary>Where no disk is named, nine tenths of the file system that the pods' folders are on, as the kubelet has it.</summary>
     public static Resources WithDisk(in Resources named, string folder) =>

@@ -113,7 +113,7 @@ sealed class RunningNode
             driver = network is null ? null : new NetworkDriver(Loop, network, Traffic, options);
             var kills = new OomKills(Loop);
             runtimes = new RuntimeHost(own, kills, app.Logger, driver is null ? null : driver.IsolateAsync) { Time = app.Time };
-            usage = new UsageHistory(own, cancel => LookAsync(Look.AtNetworkPods, cancel));
+            usage = new UsageHistory(own, runtimes.ExternalPods);
             Readings = new MetricReader(Loop, Traffic, new PodCalls(OpenSessionAsync), options.MetricsApi, note);
             var handler = CreateHandler(new NodeMetrics(Name, meter, own, kills, LookAsync));
             Sockets?.SessionHandler = handler.ServeAsync;
@@ -204,6 +204,7 @@ sealed class RunningNode
         node.discovery = discovery;
         if (node.driver is not null) node.Loop.Signalled += node.driver.OnEvent;
         node.Completion = node.Loop.RunAsync();
+        app.ReportServing(node.Loop); // The node bids only after the adoption.
         await node.runtimes.AdoptAsync(cancel).ConfigureAwait(false);
         if (node.ranges.AreGiven)
         {
@@ -232,7 +233,7 @@ sealed class RunningNode
     void WatchMachine(NetworkTransport sockets, ImmutableArray<Seed> seeds)
     {
         Begin(claims.RunAsync);
-        Begin(usage.RunAsync);
+        Begin(stop => usage.RunAsync(Loop, conditions.Set, stop));
         var watch = new SeedWatch(seeds, Name, sockets, Loop, options.Timings, app.Logger, options.Discover);
         var followed = options.BindAddress is null && sockets.IsDualStack ? watch : null;
         Begin(new AddressWatch(sockets, options.Advertise is not null, Loop, note) { FollowsSeeds = followed }.RunAsync);

@@ -7,19 +7,47 @@ namespace Gossip.Node.Metrics;
 /// container is the machine. The container's cgroup is the root of the hierarchy that the node sees.
 /// </summary>
 /// <param name="file">The text of a file; null if there is none.</param>
-sealed class LinuxMachine(Func<string, string?> file)
+/// <param name="includesOwnGroup">Limits further down count too, on the way to this process's cgroup: a systemd unit or slice.</param>
+sealed class LinuxMachine(Func<string, string?> file, bool includesOwnGroup = false)
 {
-    const string Group = "/sys/fs/cgroup";
+    /// <param name="Available">Free, or file cache that the kernel can drop.</param>
+    sealed record Memory(long WorkingSet, long Total, long? Available)
+    {
+        /// <summary>The kubelet's default threshold, but at most 5 %, or a small container would always be low.</summary>
+        public bool IsLow => Available < Math.Min(100 << 20, Total / 20);
+    }
+
+    sealed record Cpu(TimeSpan Busy, double Cores);
+
+    const string Root = "/sys/fs/cgroup";
     const double TicksPerSecond = 100; // USER_HZ
 
+    readonly string[] ownGroups = includesOwnGroup ? file("/proc/self/cgroup")?.Split('\n') ?? [] : [];
+
     /// <summary>Null if /proc is missing or hidden.</summary>
-    public MachineSample? Read() => (LimitedCpu() ?? WholeCpu(), WholeMemory()) is ({ } cpu, { } whole)
-        && (LimitedMemory(whole.Total) ?? whole) is var memory
-        ? new MachineSample(cpu.Busy, memory.WorkingSet, cpu.Cores, memory.Total)
-        : null;
+    public MachineSample? Read()
+    {
+        var cpu = Groups("cpu").Select(LimitedCpu).Append(WholeCpu()).OfType<Cpu>().MinBy(one => one.Cores);
+        if (cpu is null || WholeMemory() is not { } whole) return null;
+        Memory[] levels = [whole, .. Groups("memory").Select(group => LimitedMemory(group, whole.Total)).OfType<Memory>()];
+        var memory = levels.MinBy(level => level.Total)!;
+        return new MachineSample(cpu.Busy, memory.WorkingSet, cpu.Cores, memory.Total) { IsMemoryLow = levels.Any(level => level.IsLow) };
+    }
+
+    /// <summary>The paths of the cgroups whose limits count, from the root down. Version 2 names no controller (cgroups(7)).</summary>
+    IEnumerable<string> Groups(string controller)
+    {
+        var path = "";
+        yield return path;
+        foreach (var part in (PathIn(controller) ?? PathIn("") ?? "").Split('/', StringSplitOptions.RemoveEmptyEntries))
+            yield return path += $"/{part}";
+
+        string? PathIn(string hierarchy) => ownGroups.Select(line => line.Split(':', 3))
+            .FirstOrDefault(fields => fields.Length == 3 && fields[1].Split(',').Contains(hierarchy, StringComparer.Ordinal))?[2];
+    }
 
     /// <summary>Of the cores that the node may run on. Idle, waiting for I/O and stolen time are not use (proc_stat(5)).</summary>
-    (TimeSpan Busy, double Cores)? WholeCpu()
+    Cpu? WholeCpu()
     {
         var allowed = Words(file("/proc/self/status"), "Cpus_allowed_list:") is [_, var list] ? list : null;
         var (ticks, cores) = (0L, 0);
@@ -30,39 +58,43 @@ sealed class LinuxMachine(Func<string, string?> file)
             ticks += Number(user) + Number(nice) + Number(system) + Number(irq) + Number(softIrq) ?? 0;
             cores++;
         }
-        return cores == 0 ? null : (TimeSpan.FromSeconds(ticks / TicksPerSecond), cores);
+        return cores == 0 ? null : new Cpu(TimeSpan.FromSeconds(ticks / TicksPerSecond), cores);
     }
 
-    (TimeSpan Busy, double Cores)? LimitedCpu()
+    Cpu? LimitedCpu(string group)
     {
-        if (file($"{Group}/cpu.max")?.Split(' ') is [var max, var period] && (double?)Number(max) / Number(period) is { } cores)
-            return Field(file($"{Group}/cpu.stat"), "usage_usec") is { } used ? (TimeSpan.FromMicroseconds(used), cores) : null;
-        return (double?)Number(file($"{Group}/cpu/cpu.cfs_quota_us")) / Number(file($"{Group}/cpu/cpu.cfs_period_us")) is { } share
-            && Number(file($"{Group}/cpuacct/cpuacct.usage")) is { } nanoseconds
-            ? (TimeSpan.FromMicroseconds(nanoseconds / 1000), share)
-            : null;
+        if (file($"{Root}{group}/cpu.max")?.Split(' ') is [var max, var period] && (double?)Number(max) / Number(period) is { } cores)
+            return Field(file($"{Root}{group}/cpu.stat"), "usage_usec") is { } used ? new(TimeSpan.FromMicroseconds(used), cores) : null;
+        if (Number(file($"{Root}/cpu{group}/cpu.cfs_quota_us")) is not { } quota
+            || (double)quota / Number(file($"{Root}/cpu{group}/cpu.cfs_period_us")) is not { } share) return null;
+        // Where cpuacct is mounted apart from cpu, it may lack the group. This process is then all that is known to be in it.
+        var nanoseconds = Number(file($"{Root}/cpuacct{group}/cpuacct.usage"));
+        return new Cpu(nanoseconds is null ? Environment.CpuUsage.TotalTime : TimeSpan.FromMicroseconds(nanoseconds.Value / 1000), share);
     }
 
     /// <summary>As the kubelet has it: anonymous memory and files, but for the inactive files.</summary>
-    (long WorkingSet, long Total)? WholeMemory()
+    Memory? WholeMemory()
     {
         var info = file("/proc/meminfo");
         return Field(info, "Active:") + Field(info, "Inactive(anon):") + (Field(info, "Unevictable:") ?? 0) is { } used
             && Field(info, "MemTotal:") is { } total
-            ? (used << 10, total << 10)
+            ? new Memory(used << 10, total << 10, Field(info, "MemAvailable:") << 10)
             : null;
     }
 
-    (long WorkingSet, long Total)? LimitedMemory(long machine)
+    Memory? LimitedMemory(string group, long machine)
     {
-        return Read(Group, "memory.max", "memory.current", "inactive_file")
-            ?? Read($"{Group}/memory", "memory.limit_in_bytes", "memory.usage_in_bytes", "total_inactive_file");
+        return Read($"{Root}{group}", "memory.max", "memory.current", "")
+            ?? Read($"{Root}/memory{group}", "memory.limit_in_bytes", "memory.usage_in_bytes", "total_");
 
-        (long, long)? Read(string group, string max, string usage, string inactive) =>
-            Number(file($"{group}/{max}")) is { } limit && limit < machine
-            && Number(file($"{group}/{usage}")) - Field(file($"{group}/memory.stat"), inactive) is { } used
-                ? (Math.Max(0, used), limit)
+        Memory? Read(string directory, string max, string usage, string prefix)
+        {
+            if (Number(file($"{directory}/{max}")) is not { } limit || limit >= machine) return null;
+            var stat = file($"{directory}/memory.stat");
+            return Number(file($"{directory}/{usage}")) - Field(stat, $"{prefix}inactive_file") is { } used
+                ? new Memory(Math.Max(0, used), limit, limit - used + (Field(stat, $"{prefix}active_file") ?? 0))
                 : null;
+        }
     }
 
     /// <param name="list">Such as <c>0-3,8</c>.</param>

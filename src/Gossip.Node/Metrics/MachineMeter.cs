@@ -8,8 +8,9 @@ static partial class MachineMeter
     const string LibSystem = "/usr/lib/libSystem.dylib";
 
     /// <summary>Null if the system does not tell.</summary>
-    public static MachineSample? Read() =>
-        OperatingSystem.IsLinux() ? new LinuxMachine(ReadFile).Read()
+    /// <param name="includesOwnGroup">See <see cref="LinuxMachine"/>.</param>
+    public static MachineSample? Read(bool includesOwnGroup = false) =>
+        OperatingSystem.IsLinux() ? new LinuxMachine(ReadFile, includesOwnGroup).Read()
         : OperatingSystem.IsWindows() ? ReadWindows()
         : OperatingSystem.IsMacOS() ? ReadMacOS()
         : null;

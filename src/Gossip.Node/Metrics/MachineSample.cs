@@ -11,4 +11,9 @@ namespace Gossip.Node.Metrics;
 sealed record MachineSample(TimeSpan Cpu, long WorkingSet, double Cores, long Memory)
 {
     public MachineUsage Usage { get; } = new(Cpu, new Bytes(WorkingSet), Stopwatch.GetElapsedTime(0));
+
+    public Load Size => new((long)Math.Round(Cores * 1000), Memory);
+
+    /// <summary>The machine, or a cgroup that limits the node, is nearly out of memory. Only Linux reports it.</summary>
+    public bool IsMemoryLow { get; init; }
 }

@@ -42,7 +42,6 @@ sealed class ConditionPublisher
 
     public async Task RunAsync(string node, NodeLoop loop, CancellationToken stop)
     {
-        using var memory = Machine is null ? null : MachineReport.WatchMemory(Set, loop.Time);
         try
         {
             while (true)

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using Gossip.Core.Pods.Access;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
@@ -163,6 +164,13 @@ sealed partial class RuntimeHost : IAsyncDisposable
         Task[] ends;
         lock (gate) ends = [.. lanes.Values.Select(lane => lane.Last)];
         await Task.WhenAll(ends).ConfigureAwait(false);
+    }
+
+    /// <summary>Every run on this node that has processes of its own, or may get some.</summary>
+    public PodPlace[] ExternalPods()
+    {
+        lock (gate)
+            return [.. from pod in lanes where pod.Value.Runtime != RuntimeNames.InProcess select new PodPlace(pod.Key, pod.Value.Runtime)];
     }
 
     /// <summary>The runtime that serves a class, or null when this node has none.</summary>

@@ -1,3 +1,4 @@
+using Gossip.Core.Primitives;
 using Gossip.Node.Metrics;
 
 namespace Gossip.Node.Tests.Metrics;
@@ -63,11 +64,59 @@ public sealed class LinuxMachineTests
     }
 
     [Fact]
+    public void The_tightest_limit_of_a_unit_and_its_slice_counts()
+    {
+        files["/proc/self/cgroup"] = "0::/apps.slice/shop.service\n";
+        files[$"{Group}/apps.slice/cpu.max"] = "25000 100000\n";
+        files[$"{Group}/apps.slice/cpu.stat"] = "usage_usec 1\n";
+        LimitMemory("/apps.slice", 9000, used: 0);
+        LimitMemory("/apps.slice/shop.service", 4000, used: 0);
+
+        Assert.Equal(new Load(250, 4000), Sample(includesOwnGroup: true).Size);
+        Assert.Equal(new Load(2000, 8000 << 10), Sample().Size);
+    }
+
+    [Theory]
+    [InlineData("150000", 1500)]
+    [InlineData("800000", 2000)]
+    public void A_nested_v1_quota_counts_up_to_the_cores(string quota, long cpu)
+    {
+        files["/proc/self/cgroup"] = "3:cpuset:/\n2:cpu,cpuacct:/shop\n0::/other\n";
+        files[$"{Group}/cpu/shop/cpu.cfs_quota_us"] = quota;
+        files[$"{Group}/cpu/shop/cpu.cfs_period_us"] = "100000";
+
+        Assert.Equal(cpu, Sample(includesOwnGroup: true).Size.Cpu);
+    }
+
+    [Theory]
+    [InlineData("MemAvailable: 102399 kB", 0, 0, true)]
+    [InlineData("MemAvailable: 102400 kB", 0, 0, false)]
+    [InlineData("", 950, 0, false)]
+    [InlineData("", 951, 0, true)]
+    [InlineData("", 1000, 500, false)]
+    public void Memory_is_low_below_100_MiB_or_5_percent(string machine, int used, int cache, bool isLow)
+    {
+        files["/proc/meminfo"] = $"MemTotal: 8000000 kB\nActive: 1 kB\nInactive(anon): 1 kB\n{machine}";
+        LimitMemory("", 1000, used, cache);
+
+        Assert.Equal(isLow, Sample().IsMemoryLow);
+    }
+
+    [Fact]
     public void Without_proc_nothing_is_made_up() => Assert.Null(new LinuxMachine(_ => null).Read());
+
+    void LimitMemory(string path, int limit, int used, int cache = 0)
+    {
+        files[$"{Group}{path}/memory.max"] = $"{limit}";
+        files[$"{Group}{path}/memory.current"] = $"{used}";
+        files[$"{Group}{path}/memory.stat"] = $"inactive_file 0\nactive_file {cache}\n";
+    }
+
+    MachineSample Sample(bool includesOwnGroup = false) => new LinuxMachine(files.GetValueOrDefault, includesOwnGroup).Read()!;
 
     (double, double, long, long) Read()
     {
-        var sample = new LinuxMachine(files.GetValueOrDefault).Read()!;
+        var sample = Sample();
         return (sample.Cpu.TotalSeconds, sample.Cores, sample.WorkingSet, sample.Memory);
     }
 }

@@ -13,6 +13,9 @@ sealed class PodStub : IPodRuntime
     public Func<ImmutableArray<string>, PodConsole, CancellationToken, Task<int>> Exec { get; set; } = (_, _, _) =>
         throw new PodAccessException("no commands");
 
+    public Func<PodRun, ImmutableArray<ContainerUsage>> Usage { get; set; } =
+        pod => [new("main", TimeSpan.FromSeconds(pod.Pod.Ordinal), new Bytes(7), 1)];
+
     public ImmutableArray<string> Classes => [Class];
     public Labels NodeLabels => Labels.Empty;
 
@@ -22,8 +25,7 @@ sealed class PodStub : IPodRuntime
         PodRun pod, string container, ImmutableArray<string> command, PodConsole console, CancellationToken cancel) =>
             Exec(command, console, cancel);
     public Task AttachAsync(PodRun pod, string container, PodConsole console, CancellationToken cancel) => Exec([], console, cancel);
-    public Task<ImmutableArray<ContainerUsage>> UsageAsync(PodRun pod, CancellationToken cancel) =>
-        Task.FromResult<ImmutableArray<ContainerUsage>>([new("main", TimeSpan.FromSeconds(pod.Pod.Ordinal), new Bytes(7), 1)]);
+    public Task<ImmutableArray<ContainerUsage>> UsageAsync(PodRun pod, CancellationToken cancel) => Task.FromResult(Usage(pod));
     public Task CopyOutAsync(PodRun pod, string container, string path, Stream tar, CancellationToken cancel) =>
         Logs(new LogQuery(), tar, cancel);
 
