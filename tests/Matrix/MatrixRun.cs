@@ -9,7 +9,7 @@ sealed class MatrixRun(IMatrixHosts hosts, MatrixRow[] rows, MatrixLedger ledger
 {
     /// <summary>These restart on the host where they throw, and do not move to one where they would work.</summary>
     static readonly string[] StayOnFaultyHost =
-        ["exclusive-shards", "shards", "workload", "on-every-host", "schedule", "instances", "exclusive-instances", "sleepers"];
+        ["workload", "on-every-host", "instances", "exclusive-instances", "sleepers"];
 
     readonly List<int> live = [];
     int next;

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
+using Gossip.Core.Shards;
 using Gossip.Node.Features;
 using Gossip.Node.Locks;
 using Gossip.Node.State;
@@ -12,11 +13,16 @@ namespace Gossip.Node.Shards;
 [SuppressMessage("Design", "CA1001", Justification = "The token source has no timer, and Stop may come at any time.")]
 sealed partial class ShardRun(FeatureContext context, LockFeature locks, StateFeature state, ShardSet set, int index)
 {
+    const int FailuresBeforeMove = 3;
+
+    /// <summary>Longer than the usual timeouts for a dependency that this host cannot reach.</summary>
+    static readonly TimeSpan ShortRun = TimeSpan.FromMinutes(5);
+
     readonly CancellationTokenSource moved = new();
     readonly ILogger logger = context.App.LoggerOf($"Gossip.Shard.{set.Name}");
     readonly string id = string.Create(CultureInfo.InvariantCulture, $"{set.Name}/{index}");
     readonly FailureReporter failures = new(FormattableString.Invariant($"shard {set.Name}/{index}"), context.App.Time, context.Loop);
-    int attempts;
+    int attempts, shortFailures;
 
     /// <summary>Runs none of the app's code on the caller's thread.</summary>
     public void Stop() => context.App.Cancel(moved);
@@ -58,6 +64,9 @@ sealed partial class ShardRun(FeatureContext context, LockFeature locks, StateFe
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (!handler.IsCompleted) LogAbandoned();
             else if (handler.IsCompletedSuccessfully) failures.OnEnded(result);
+            var hasFailedSoon = result.Outcome == WorkOutcome.Failed && time.GetElapsedTime(started) < ShortRun;
+            shortFailures = hasFailedSoon ? shortFailures + 1 : 0;
+            if (shortFailures >= FailuresBeforeMove) _ = context.Loop.AskAsync(new ShardFailed(set.Name, index), CancellationToken.None);
             await restart.WaitAsync(started, stop);
         }
         failures.Clear();

@@ -10,7 +10,7 @@ internal static class ShardMutants
         new("a shard starts before its last owner has ended it", "Shards/ShardController.RunsAnywhere", "host.Set.Runs(shard)", "false",
             Scenarios),
         new("a dead host keeps its shards", "Shards/ShardController.Reports", "members.Live", "members.All", Scenarios),
-        new("shards do not stay where they run", "Shards/ShardAssignment.Assign", "Take(shard, mustRunIt: true)", "-1", Scenarios),
+        new("shards do not stay where they run", "Shards/ShardAssignment.Assign", "Take(shard, Runs)", "-1", Scenarios),
         new("a host's shards have no quota", "Shards/ShardAssignment.Assign", "room[best]--;", ";", Scenarios),
         new("a restarted host is not sent the shard reports", "Shards/ShardReports.AckOf", "ack.OwnBoot >= member.Incarnation.Boot", "true",
             Scenarios),

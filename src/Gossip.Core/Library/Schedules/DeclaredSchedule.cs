@@ -16,8 +16,15 @@ sealed class DeclaredSchedule(ScheduleSpec spec, long declaredAt, ScheduleContex
     /// <summary>Between the hosts of a side without a majority, in the order of the ring.</summary>
     const long UnlockedStagger = 200;
 
+    /// <summary>The latest standby tries after 900 ms, and its claim needs <see cref="StandbyDelay"/> to arrive.</summary>
+    const long YieldDelay = 1600;
+
+    const int FailuresBeforeYield = 3;
+
     readonly List<TickRunner> runners = [];
     readonly long standbyDelay = StandbyDelay + (long)(StableHash.Mix(StableHash.Of(spec.Name), context.Members.Self.Value) % 200);
+    TickRun? lastSeen;
+    int ownFailures; // since the last success on any host
     long ownTrigger;
     long? futureSince;
     bool isRegistered, isRegistering, isStoringNext;
@@ -34,6 +41,7 @@ sealed class DeclaredSchedule(ScheduleSpec spec, long declaredAt, ScheduleContex
     public long? Advance(long now, Turn turn)
     {
         Record.Refresh(now);
+        CountFailures();
         runners.RemoveAll(runner => runner.Step == TickStep.Done);
         if (!isRegistered && !isRegistering && !context.IsStopping) Register(turn);
         if (isRegistered && !isStoringNext && context.HasMajority && LacksNext(Record.Known, now)) StoreNext(turn);
@@ -80,8 +88,23 @@ sealed class DeclaredSchedule(ScheduleSpec spec, long declaredAt, ScheduleContex
         if (Record.Known.Running.Any(run => run.Tick == tick)) return Record.ChangedAt + standbyDelay;
         var isFirst = Record.Known.Host is not { } host || host == context.Host || !context.Peers.CanRespond(NodeId.Of(host))
             || context.Members.Find(NodeId.Of(host))!.Capacity.IsStopping || tick == new TickId(ownTrigger, IsTriggered: true);
-        return (tick.IsTriggered ? Record.ChangedAt : tick.At) + (isFirst ? 0 : standbyDelay);
+        return (tick.IsTriggered ? Record.ChangedAt : tick.At) + (isFirst ? 0 : standbyDelay) + (Yields(isFirst) ? YieldDelay : 0);
     }
+
+    void CountFailures()
+    {
+        if (Record.Known.LastRun is not { } last || last == lastSeen) return;
+        lastSeen = last;
+        if (last.Error is null) ownFailures = 0;
+        else if (last.Host == context.Host) ownFailures++;
+    }
+
+    /// <summary>
+    /// After every third failure, a host lets the standbys go first. Those that have failed too stay behind it, so a schedule that fails
+    /// everywhere does not circle.
+    /// </summary>
+    bool Yields(bool isFirst) =>
+        ownFailures >= FailuresBeforeYield && (!isFirst || ownFailures % FailuresBeforeYield == 0) && context.Members.Live.Length > 1;
 
     /// <summary>A changed expression applies from now on. Its past ticks were never due.</summary>
     void Register(Turn turn)

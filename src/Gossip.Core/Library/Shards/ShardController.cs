@@ -16,17 +16,19 @@ namespace Gossip.Core.Shards;
 /// shard that moves ends before it starts again. At rest it sends nothing and sets no timer.
 /// </summary>
 sealed class ShardController(NodeConfig config, IMemberList members, VoterBook voters, OwnBids bids, Outbox outbox)
-    : INodePart, IMemberObserver
+    : INodePart, IMemberObserver, IReportObserver
 {
     enum Stage : byte { Idle, Running, Stopping }
 
-    sealed record OwnSet(ShardLayout Layout, Stage[] Shards);
+    sealed record OwnSet(ShardLayout Layout, Stage[] Shards, ShardFailures Failures);
 
     /// <summary>Handlers end in bursts; one plan and one report cover them.</summary>
     static readonly TimeSpan BatchDelay = TimeSpan.FromMilliseconds(5);
 
     /// <summary>Longer than a handover takes.</summary>
     static readonly TimeSpan ReportAfter = TimeSpan.FromSeconds(15);
+
+    const long ExpiryInterval = 10_000; // ms
 
     readonly SortedDictionary<string, Instant> unownedSince = new(StringComparer.Ordinal);
     readonly ShardReports reports = new(members, outbox);
@@ -36,12 +38,14 @@ sealed class ShardController(NodeConfig config, IMemberList members, VoterBook v
     readonly SingletonPlacement singletons = new();
     VoterList? plannedVoters;
     Instant? waitsSince;
+    long? expiryCheckedAt; // null without failures
     ulong version, declaredIn, timer;
     bool isSynced, mayStart, knowsBids, isLeaving, isDirty, isPlanDue;
 
     public ReadOnlySpan<MessageKind> Messages => [MessageKind.ShardReport, MessageKind.ShardAck];
     public ReadOnlySpan<NodeTimerKind> Timers => [NodeTimerKind.ShardsDue];
-    public ReadOnlySpan<Type> Questions => new[] { typeof(DeclareShards), typeof(DeclareSingletons), typeof(ShardEnded) };
+    public ReadOnlySpan<Type> Questions =>
+        new[] { typeof(DeclareShards), typeof(DeclareSingletons), typeof(ShardEnded), typeof(ShardFailed) };
 
     bool DeclaresAny => !bids.All.IsEmpty;
 
@@ -71,20 +75,53 @@ sealed class ShardController(NodeConfig config, IMemberList members, VoterBook v
 
     public void OnQuestion(RequestId id, Request question, Turn turn)
     {
-        version++;
-        if (question is ShardEnded ended) own[ended.Name].Shards[ended.Index] = Stage.Idle;
-        else Declare(question);
-        isDirty = true;
         turn.Reply(id, new ShardsNoted());
+        if (question is ShardFailed failed)
+        {
+            OnFailed(failed, turn.Now.Wall.UnixMilliseconds);
+            return;
+        }
+        MarkChanged();
+        if (question is ShardEnded ended) own[ended.Name].Shards[ended.Index] = Stage.Idle;
+        else Declare(question, turn.Monotonic);
     }
 
-    void Declare(Request declaration)
+    public void OnReport(PodReport report, Turn turn)
+    {
+        if (report is HostServing host) bids.SetServing(host.IsServing, turn.Monotonic);
+    }
+
+    void MarkChanged()
+    {
+        version++;
+        isDirty = true;
+    }
+
+    void OnFailed(ShardFailed failed, long now)
+    {
+        expiryCheckedAt ??= now;
+        if (own[failed.Name].Failures.Add(failed.Index, now)) MarkChanged();
+    }
+
+    void ExpireFailures(long now)
+    {
+        if (expiryCheckedAt is not { } last || Math.Abs(now - last) < ExpiryInterval) return;
+        var hosts = HostsByName();
+        foreach (var (name, set) in own)
+        {
+            var others = hosts[name].Where(host => host.Id != members.Self && host.Set.Layout == set.Layout).Select(host => host.Set);
+            if (set.Failures.Expire([.. others], now)) MarkChanged();
+        }
+        expiryCheckedAt = own.Values.All(set => set.Failures.IsEmpty) ? null : now;
+    }
+
+    void Declare(Request declaration, Instant now)
     {
         if (declaration is DeclareShards shards)
         {
             foreach (var (name, layout) in shards.Sets)
             {
-                own.TryAdd(name, new OwnSet(layout, new Stage[layout.Count]));
+                own.TryAdd(name, new OwnSet(layout, new Stage[layout.Count], new ShardFailures()));
                 bids.Declare(LockNames.Shard + name, shards.Rules.GetValueOrDefault(name, GroupRules.None));
             }
             (mayStart, waitsSince, declaredIn) = (false, null, version);
@@ -94,7 +131,7 @@ sealed class ShardController(NodeConfig config, IMemberList members, VoterBook v
             singletons.Declare(name);
             bids.Declare(LockNames.Singleton + name, rules);
         }
-        bids.Update();
+        bids.Update(now);
     }
 
     public void OnMessage(in Message message, Turn turn)
@@ -113,7 +150,7 @@ sealed class ShardController(NodeConfig config, IMemberList members, VoterBook v
         reports.OnMember(change);
         // An upgraded host may already have acknowledged the report without bids that was meant for its former release.
         if (DeclaresAny && change.Before?.Supports(Protocol.Groups) == false && change.After?.Supports(Protocol.Groups) == true)
-            (version, isDirty) = (version + 1, true);
+            MarkChanged();
         isDirty |= change.ChangesLiveness || change.Before?.Incarnation != change.After?.Incarnation
             || change.Before?.Release != change.After?.Release || change.Before?.Capacity.HasStarted != change.After?.Capacity.HasStarted;
     }
@@ -135,7 +172,8 @@ sealed class ShardController(NodeConfig config, IMemberList members, VoterBook v
     public void OnSettled(Turn turn)
     {
         if (!DeclaresAny && reports.IsEmpty && published.Count == 0) return;
-        if (bids.Update()) (version, isDirty) = (version + 1, true);
+        ExpireFailures(turn.Now.Wall.UnixMilliseconds);
+        if (bids.Update(turn.Monotonic)) MarkChanged();
         if (isPlanDue || !isDirty && ReferenceEquals(plannedVoters, voters.List)) return;
         isDirty = isPlanDue = true;
         turn.Wake(new NodeTimer(NodeTimerKind.ShardsDue, Epoch: ++timer), BatchDelay);
@@ -191,6 +229,9 @@ sealed class ShardController(NodeConfig config, IMemberList members, VoterBook v
     {
         var hostsByName = new SortedDictionary<string, List<ShardHost>>(StringComparer.Ordinal);
         foreach (var name in published.Keys.Concat(own.Keys)) hostsByName[name] = [];
+        // Every node computes the owners, so failures count only when all of them can read those.
+        var countsFailures = true;
+        foreach (var member in members.Live) countsFailures &= member.Supports(Protocol.StartingHosts);
         foreach (var (member, report) in Reports())
             foreach (var set in report.Sets)
             {
@@ -198,7 +239,7 @@ sealed class ShardController(NodeConfig config, IMemberList members, VoterBook v
                 GroupBid? bid = member.Supports(Protocol.Groups) && report.Bids.TryGetValue(LockNames.Shard + set.Name, out var sent)
                     ? sent
                     : null;
-                hostsByName[set.Name].Add(new ShardHost(member.Id, set, report.IsLeaving, bid));
+                hostsByName[set.Name].Add(new ShardHost(member.Id, countsFailures ? set : set with { Failed = [] }, report.IsLeaving, bid));
             }
         return hostsByName;
     }
@@ -277,16 +318,19 @@ sealed class ShardController(NodeConfig config, IMemberList members, VoterBook v
     }
 
     ShardReport OwnReport() =>
-        new(outbox.Boot, version, isLeaving, [.. own.Select(set => new HostedShards(set.Key, set.Value.Layout, BitsOf(set.Value.Shards)))])
+        new(outbox.Boot, version, isLeaving, [.. own.Select(set => ReportOf(set.Key, set.Value))]) { Bids = bids.All };
+
+    static HostedShards ReportOf(string name, OwnSet set) =>
+        new(name, set.Layout, BitsOf(set.Layout.Count, shard => set.Shards[shard] != Stage.Idle))
         {
-            Bids = bids.All,
+            Failed = set.Failures.IsEmpty ? [] : BitsOf(set.Layout.Count, set.Failures.Contains),
         };
 
-    static ImmutableArray<byte> BitsOf(Stage[] shards)
+    static ImmutableArray<byte> BitsOf(int count, Func<int, bool> isSet)
     {
-        var bits = new byte[HostedShards.BytesFor(shards.Length)];
-        for (var shard = 0; shard < shards.Length; shard++)
-            if (shards[shard] != Stage.Idle) bits[shard >> 3] |= (byte)(1 << (shard & 7));
+        var bits = new byte[HostedShards.BytesFor(count)];
+        for (var shard = 0; shard < count; shard++)
+            if (isSet(shard)) bits[shard >> 3] |= (byte)(1 << (shard & 7));
         return [.. bits];
     }
 }

@@ -8,10 +8,10 @@ namespace Gossip.Core.Shards;
 /// <summary>What the hosts of a shard set must agree on before they can share it.</summary>
 readonly record struct ShardLayout(int Count, bool IsExclusive)
 {
-    /// <summary>One bit each, so a set takes at most 512 bytes of a report.</summary>
+    /// <summary>Two bits each, so a set takes at most 1,024 bytes of a report.</summary>
     public const int MaxCount = 4096;
 
-    /// <summary>For each host: 32 x 580 bytes make a report of at most 19 kB.</summary>
+    /// <summary>For each host: 32 x 1,100 bytes make a report of at most 36 kB.</summary>
     public const int MaxSets = 32;
 }
 
@@ -19,6 +19,11 @@ readonly record struct ShardLayout(int Count, bool IsExclusive)
 /// <param name="Running">A bit for each shard whose handler has not ended there, from the lowest bit of the first byte.</param>
 readonly record struct HostedShards(string Name, ShardLayout Layout, ImmutableArray<byte> Running)
 {
+    /// <summary>A bit for each shard that kept failing there. Empty if none did, and from releases up to 0.4.0.</summary>
+    public ImmutableArray<byte> Failed { get; init; } = [];
+
+    public bool HasFailed(int shard) => !Failed.IsEmpty && (Failed[shard >> 3] >> (shard & 7) & 1) == 1;
+
     public bool Runs(int shard) => (Running[shard >> 3] >> (shard & 7) & 1) == 1;
 
     public bool RunsAny => Running.AsSpan().ContainsAnyExcept((byte)0);
@@ -54,11 +59,12 @@ sealed record ShardReport(ulong Boot, ulong Version, bool IsLeaving, ImmutableAr
         writer.WriteArrayHeader(message.Sets.Length);
         foreach (var set in message.Sets)
         {
-            writer.WriteArrayHeader(SetFields);
+            writer.WriteArrayHeader(set.Failed.IsEmpty ? SetFields : SetFields + 1);
             writer.Write(set.Name);
             writer.Write(set.Layout.Count);
             writer.Write(set.Layout.IsExclusive);
             writer.Write(set.Running.AsSpan());
+            if (!set.Failed.IsEmpty) writer.Write(set.Failed.AsSpan());
         }
         if (message.Bids.IsEmpty) return;
         writer.WriteArrayHeader(message.Bids.Count);
@@ -103,11 +109,16 @@ sealed record ShardReport(ulong Boot, ulong Version, bool IsLeaving, ImmutableAr
         var fields = Codec.ReadArray(ref reader, SetFields, "shardReport.set");
         var name = Codec.ReadText(ref reader, Limits.Label, "shardReport.name");
         var layout = new ShardLayout((int)Codec.ReadUpTo(ref reader, ShardLayout.MaxCount, "shardReport.count"), reader.ReadBoolean());
-        if (layout.Count == 0 || reader.ReadBytes() is not { } running || running.Length != HostedShards.BytesFor(layout.Count))
-            throw Codec.Bad("shardReport.running", "does not match the count");
-        Codec.SkipRest(ref reader, fields - SetFields);
-        return new HostedShards(name, layout, [.. System.Buffers.BuffersExtensions.ToArray(running)]);
+        var running = ReadBits(ref reader, layout.Count, "shardReport.running");
+        var failed = fields > SetFields ? ReadBits(ref reader, layout.Count, "shardReport.failed") : [];
+        Codec.SkipRest(ref reader, fields - SetFields - 1);
+        return new HostedShards(name, layout, running) { Failed = failed };
     }
+
+    static ImmutableArray<byte> ReadBits(ref MessagePackReader reader, int count, string field) =>
+        count > 0 && reader.ReadBytes() is { } bits && bits.Length == HostedShards.BytesFor(count)
+            ? [.. System.Buffers.BuffersExtensions.ToArray(bits)]
+            : throw Codec.Bad(field, "does not match the count");
 }
 
 /// <summary>Acknowledges the <see cref="ShardReport"/> with this boot and version.</summary>

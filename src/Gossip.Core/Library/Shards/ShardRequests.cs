@@ -21,6 +21,9 @@ sealed record SingletonPlaced(string Name, bool MayRun) : HostEvent;
 /// <summary>The handler that a <see cref="StopShard"/> was for has ended.</summary>
 sealed record ShardEnded(string Name, int Index) : DisklessRequest;
 
+/// <summary>The shard's handler keeps throwing on this host. Sent again for each further failure.</summary>
+sealed record ShardFailed(string Name, int Index) : DisklessRequest;
+
 /// <summary>The reply to these requests.</summary>
 sealed record ShardsNoted : Reply;
 

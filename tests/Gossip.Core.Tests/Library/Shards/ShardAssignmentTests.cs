@@ -40,6 +40,30 @@ public sealed class ShardAssignmentTests
         }
     }
 
+    [Fact]
+    public void Failures_move_no_healthy_shard_and_the_result_is_stable()
+    {
+        var random = new RandomStream(1);
+        for (var round = 0; round < 300; round++)
+        {
+            var hosts = 2 + random.Below(4);
+            var before = ShardAssignment.Assign(Hosts(hosts, new int[1 + random.Below(8)]));
+            byte[] failed = [.. Enumerable.Range(0, hosts).Select(_ => (byte)(random.Below(256) & random.Below(256)))];
+            int[] Assign(int[] owners) => ShardAssignment.Assign(
+                [.. Hosts(hosts, owners).Select((host, at) => host with { Set = host.Set with { Failed = [failed[at]] } })]);
+
+            var after = Assign(before);
+
+            Assert.Equal(after, Assign(after));
+            for (var shard = 0; shard < after.Length; shard++)
+            {
+                bool Fails(byte bits) => (bits >> shard & 1) == 1;
+                if (Fails(failed[before[shard]])) Assert.Equal(failed.All(Fails), Fails(failed[after[shard]]));
+                else Assert.Equal(before[shard], after[shard]);
+            }
+        }
+    }
+
     /// <param name="owners">By shard: the host that runs it, or -1.</param>
     static ShardHost[] Hosts(int count, int[] owners) =>
     [
