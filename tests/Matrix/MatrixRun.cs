@@ -7,9 +7,8 @@ public enum RoutineEvent { RollingDeploy, OneKilled, OneStartsSlowly, OneThrows,
 /// <param name="timeout">For each thing that must come true. It then throws <see cref="TimeoutException"/>.</param>
 sealed class MatrixRun(IMatrixHosts hosts, MatrixRow[] rows, MatrixLedger ledger, TimeSpan timeout)
 {
-    /// <summary>These restart on the host where they throw, and do not move to one where they would work.</summary>
-    static readonly string[] StayOnFaultyHost =
-        ["workload", "on-every-host", "instances", "exclusive-instances", "sleepers"];
+    /// <summary>Its copy belongs to the host where it throws.</summary>
+    static readonly string[] StayOnFaultyHost = ["on-every-host"];
 
     readonly List<int> live = [];
     int next;

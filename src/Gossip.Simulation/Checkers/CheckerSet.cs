@@ -17,6 +17,7 @@ internal static class CheckerSet
         new SingletonChecker(world),
         new VoterListChecker(world),
         new MakingWayChecker(world),
+        new MoveChecker(world),
         new BudgetChecker(world),
         new RolloutChecker(world),
         new PlaceChecker(world),

@@ -11,8 +11,9 @@ namespace Gossip.Simulation.Checkers;
 
 /// <summary>
 /// A2: the awards follow from the bids, and not from their order. Each pod goes to a node that offered to take it, within the capacity of
-/// that bid. The round's first pod goes to the best bid: the least cost to others, then the greatest score, then the hash of pod, epoch and
-/// node; or to a node with fewer siblings. Without preferences, the siblings end up even.
+/// that bid. The round's first pod goes to the best bid: the least cost to others, then the greatest score, then the emptier node, then
+/// the hash of pod, epoch and node; or to a node with fewer siblings. Without preferences, the siblings end up even. Overloaded nodes and
+/// last resorts may be passed over.
 /// </summary>
 internal sealed class WinnerChecker(World world) : Checker(world, "A2")
 {
@@ -36,7 +37,7 @@ internal sealed class WinnerChecker(World world) : Checker(world, "A2")
         if (from.Machine!.Slots.Find(lot.Request.First.Pod) is not { } slot) return;
         var offers = round.BidsFor(0).Where(one => IsEligible(from, round, one.Node, one.Bid, slot)).ToArray();
         World.Sometimes.Count(offers.Length > 1 ? "several nodes bid" : "one node bids");
-        if (slot.Rules is null || winners.Count == 1 && !slot.Rules.IsHard && !slot.Rules.IsSoft) CheckFirst(from, lot, offers, winner);
+        if (slot.Rules is null || winners.Count == 1 && !slot.Rules.IsHard && !slot.Rules.IsSoft) CheckFirst(from, round, offers, winner);
         if (slot.Rules is null && round.Plan.Lots.Length == 1 && !HasPreferences(from, slot, offers)) CheckEven(from, round, offers, slot);
     }
 
@@ -57,13 +58,23 @@ internal sealed class WinnerChecker(World world) : Checker(world, "A2")
         }
     }
 
-    void CheckFirst(SimNode auctioneer, PlannedLot lot, (NodeId Node, LotBid Bid)[] offers, NodeId winner)
+    void CheckFirst(SimNode auctioneer, Round round, (NodeId Node, LotBid Bid)[] offers, NodeId winner)
     {
+        var lot = round.Plan.Lots[0];
         var run = lot.Request.First;
         if (Array.Find(offers, one => one.Node == winner) is not { Bid: not null } won) return;
         foreach (var other in offers)
-            if (Beats(run, other, won) && (won.Bid.Evicts is not null || CrowdingOf(other.Node) <= CrowdingOf(winner)))
+            if (Beats(run, other, won, Fullness) && !MayBePassedOver(round, other.Node, other.Bid, won: 0)
+                && (won.Bid.Evicts is not null || CrowdingOf(other.Node) <= CrowdingOf(winner)))
                 Violated(auctioneer, $"awards {run} to {NameOf(winner)}, and {NameOf(other.Node)} bid more");
+
+        int Fullness(NodeId node)
+        {
+            var size = Load.Of(World.NodeOf(node)!.Config.Card.Allocatable);
+            var weight = Load.Max(lot.Request.Use ?? default, Load.Of(auctioneer.Machine!.Slots.Find(run.Pod)!.Template.Requests));
+            var taken = size - Load.Of(round.Bids[node].Free) + round.Bids[node].Load.Unrequested + weight;
+            return auctioneer.Machine.Typical.HaveDevices ? 0 : taken.SharesOf(size).Mean;
+        }
 
         Crowding CrowdingOf(NodeId node) =>
             lot.Siblings?.CrowdingOf(run.Pod, node, Siblings.ZoneOf(auctioneer.Machine!.Slots.SettingsOf(node).Labels), 0) ?? default;
@@ -78,10 +89,14 @@ internal sealed class WinnerChecker(World world) : Checker(world, "A2")
         {
             var left = Enumerable.Range(0, Won(node)).Aggregate(round.Bids[node].Free, (free, _) => free - slot.Template.Requests);
             if (bid is { Evicts: null, Except.IsEmpty: true } && siblings.On(node) + Won(node) + 1 < most
-                && ResourceFilter.Fits(slot.Template, left))
+                && ResourceFilter.Fits(slot.Template, left) && !MayBePassedOver(round, node, bid, Won(node)))
                 Violated(auctioneer, $"gives a node {most} replicas of {slot.Workload.Name}, and {NameOf(node)} has room and two fewer");
         }
     }
+
+    bool MayBePassedOver(Round round, NodeId node, LotBid bid, int won) => bid.IsLastResort
+        || Enumerable.Repeat(round.Plan.Lots[0].Request.Use, won + 1).Aggregate(round.Bids[node].Load.Used, (sum, use) => sum + use)
+            ?.SharesOf(Load.Of(World.NodeOf(node)!.Config.Card.Allocatable)).Max > Shares.Overloaded;
 
     static bool IsEligible(SimNode auctioneer, Round round, NodeId node, LotBid bid, Slot slot) =>
         bid.IsOffer && !round.Plan.Lots[0].Consulted.Contains(node) && !bid.Except.Any(pod => pod.Pod == slot.Id.Key)
@@ -94,11 +109,13 @@ internal sealed class WinnerChecker(World world) : Checker(world, "A2")
         || offers.SelectMany(one => auctioneer.Machine.Slots.SettingsOf(one.Node).Taints)
             .Any(taint => taint.Effect == TaintEffect.PreferNoSchedule);
 
-    static bool Beats(PodRun run, (NodeId Node, LotBid Bid) one, (NodeId Node, LotBid Bid) other)
+    static bool Beats(PodRun run, (NodeId Node, LotBid Bid) one, (NodeId Node, LotBid Bid) other, Func<NodeId, int> fullness)
     {
         if (one.Bid.Evicts is null != other.Bid.Evicts is null) return one.Bid.Evicts is null;
+        if (one.Bid.IsLastResort != other.Bid.IsLastResort) return other.Bid.IsLastResort;
         if (one.Bid.Evicts?.CompareTo(other.Bid.Evicts) is { } byCost and not 0) return byCost < 0;
         if (one.Bid.Score != other.Bid.Score) return one.Bid.Score > other.Bid.Score;
+        if (one.Bid.Evicts is null && fullness(one.Node) != fullness(other.Node)) return fullness(one.Node) < fullness(other.Node);
         return (Tie(run, one.Node), one.Node.Value).CompareTo((Tie(run, other.Node), other.Node.Value)) > 0;
     }
 

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
+using Gossip.Core.Moves;
 using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
 using Gossip.Core.Templates;
@@ -40,6 +41,9 @@ internal static class Manifests
     public static readonly (string Name, int Value)[] Priorities = [("minor", -10), ("major", 1000), ("vital", 1_000_000)];
 
     public static int PriorityOf(PodTemplate pod) => Priorities.FirstOrDefault(one => one.Name == pod.PriorityClassName).Value;
+
+    /// <param name="pods">Which pods may move: none, replicas or all.</param>
+    public static CreateObject Rebalancing(string pods) => new(MoveSettings.Policy, "v1", [Field(MoveSettings.Field, $"\"{pods}\"")]);
 
     public static CreateObject Priority(string name, int value) => new(
         new ObjectName(PriorityClassKind.Kind, "", name), "scheduling.k8s.io/v1",

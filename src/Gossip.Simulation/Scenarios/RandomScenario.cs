@@ -39,6 +39,7 @@ internal sealed class RandomScenario : IScenario
     readonly FaultPlan plan;
     readonly Operators operators;
     readonly SleepUsers? sleepers;
+    readonly MovingPods? moving;
     readonly int pods;
     readonly RandomStream random;
 
@@ -60,6 +61,7 @@ internal sealed class RandomScenario : IScenario
         plan = new FaultPlan(World, users, ledger, World.RandomStream.For("faults"), options.Only, rot);
         operators = new Operators(World, World.RandomStream.For("operators"));
         if (options.Sleep) sleepers = new SleepUsers(World);
+        if (seed % 4 == 3) moving = new MovingPods(World);
     }
 
     public World World { get; }
@@ -95,6 +97,7 @@ internal sealed class RandomScenario : IScenario
         ledger.Begin(TimeSpan.FromSeconds(2), length);
         labellers.Begin(TimeSpan.FromSeconds(2), length);
         sleepers?.Begin(length);
+        moving?.Begin();
         World.RunFor(length);
         ledger.WhenAcknowledged = null;
         plan.Heal();
@@ -111,6 +114,7 @@ internal sealed class RandomScenario : IScenario
             return;
         }
         ConvergedAfter = World.Elapsed - healed;
+        moving?.ExpectEnd(WhyNot);
         new Counters(World, World.RandomStream.For("counters")).Begin(clients: 3, TimeSpan.FromMilliseconds(300));
         World.RunFor(TimeSpan.FromSeconds(3)); // until their last writes have spread
         World.RunFor(Quiet);

@@ -119,7 +119,6 @@ public sealed record Look : Request
     /// <summary>The one instance.</summary>
     public static readonly Look Around = new();
 
-    internal static readonly Look AtNetworkPods = new() { Scope = ViewScope.NetworkPods };
 
     internal static readonly Look WithoutPods = new() { Scope = ViewScope.NoPods };
 

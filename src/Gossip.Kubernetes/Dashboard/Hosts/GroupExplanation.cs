@@ -67,7 +67,7 @@ static class GroupExplanation
     {
         var (bid, best) = (host.Bid, group.Hosts.Min(one => one.Bid.Order));
         if (bid.Tier == BidTier.Rejected) return $"rejected: {bid.Why}";
-        var drawback = bid.Tier != BidTier.Ready ? $"only a last resort: {bid.Why}"
+        var drawback = bid.Tier != BidTier.Ready || bid.Why.Length > 0 ? $"only a last resort: {bid.Why}"
             : bid.Order != best ? "lacks a preferred label"
             : null;
         if (host.Owned > 0) return bid.Order != best ? $"is handing over; {drawback}" : drawback ?? "no host has a better bid";

@@ -93,7 +93,8 @@ static class WireSamples
         Of(new Verdict(9, Run, true, "admitted")),
         Of(new Release(9, Run)),
         Of(new Unheard(9, Run)),
-        Of(new BidRequest(9, TimeSpan.FromMilliseconds(2500), [RequestedLot.Of([Run], mayEvict: true)])),
+        Of(new BidRequest(9, TimeSpan.FromMilliseconds(2500),
+            [RequestedLot.Of([Run], mayEvict: true), RequestedLot.Of([Run]) with { Use = new Load(100, 2048), IsMove = true }])),
         Of(new BidResponse(9, Resources.Zero, TakesOnePod: true, Lots:
         [
             new LotBid(Rejection.None, "warmth 500")
@@ -103,8 +104,9 @@ static class WireSamples
                 Except = [new PodRejection(3, Rejection.StaleEpoch, new Epoch(4))],
             },
             new LotBid(Rejection.DoesNotFit, "needs 2 cpu, 1.5 free"),
-        ])),
-        Of(new AwardRequest(9, [new AwardedPod(Run, new Victory(710, 3, true))])),
+            LotBid.Of(1) with { IsLastResort = true, Spends = [new Uid(17, 1)] },
+        ]) { Load = new NodeLoad(new Load(1, 2048), new Load(3, 4096)) }),
+        Of(new AwardRequest(9, [new AwardedPod(Run, new Victory(710, 3, true)) { Lead = 30 }])),
         Of(new AwardResponse(9, [Rejection.None, Rejection.Expired], "the bid has expired")),
         Of(new EvictionAsk(9, Run, true, true)),
         Of(new EvictionReply(9, Run, EvictionVerdict.Forbidden, "needs 2 healthy pods")),

@@ -153,7 +153,7 @@ sealed class OfferRanking(LotBids lot, RoundLedger ledger, SchedulingRules rules
     {
         var calmest = best;
         foreach (var offer in offers)
-            if (offer.Use is { } use && !(calmest.Use?.Mean <= use.Mean) && SuitsAsWell(offer, best)) calmest = offer;
+            if (offer.Use is { } use && IsCalmer(use, calmest.Use) && SuitsAsWell(offer, best)) calmest = offer;
         var chosen = calmest;
         var least = CrowdingOf(chosen, pod);
         foreach (var offer in offers)
@@ -166,6 +166,10 @@ sealed class OfferRanking(LotBids lot, RoundLedger ledger, SchedulingRules rules
         }
         return chosen;
     }
+
+    /// <summary>A total order, or the result would depend on the order of the bids.</summary>
+    static bool IsCalmer(Shares use, Shares? than) =>
+        than is not { } other || (use.Cpu + use.Memory, use.Cpu).CompareTo((other.Cpu + other.Memory, other.Cpu)) < 0;
 
     static bool SuitsAsWell(RankedOffer offer, RankedOffer other) =>
         offer.IsEligible && offer.Bid.Evicts is null && (other.Bid.IsLastResort || !offer.Bid.IsLastResort)

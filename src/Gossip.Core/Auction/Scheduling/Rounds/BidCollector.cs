@@ -99,6 +99,10 @@ sealed class BidCollector(
             if (isSilent && round.BidsFor(index).All(one => !one.Bid.IsOffer || one.Bid.IsLastResort)) return true;
             if (lot.Invitation.Preferred.Contains(node) && !offers.Any(lot.Invitation.Preferred.Contains)) return true;
 
+            // Otherwise the node that first hears of a loss would get all its single pods.
+            if (lot.Siblings is null && round.BidsFor(index).Any(one => one.Node == node && one.Bid.Rejection == Rejection.PlacedElsewhere))
+                return true;
+
             // The default spread would give it a pod, unless the others have enough places with fewer siblings.
             if (lot.Siblings is not { } siblings) continue;
             if (offers.Sum(other => Math.Max(0, siblings.On(node) - siblings.On(other))) < lot.Request.Count) return true;
