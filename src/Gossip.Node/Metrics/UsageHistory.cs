@@ -98,7 +98,7 @@ sealed class UsageHistory(IReadOnlyList<IPodRuntime> runtimes, Func<PodPlace[]> 
         if (lastRound is not { } last || sample is { IsMemoryLow: true }) return true;
         // With old figures, a change in the pods' use would be put down to other programs. That is worth 1 % instead of 0.2 %.
         var change = Load.Max(used - last.Used, last.Used - used);
-        var hasChanged = sample is not null && change.ShareOf(sample.Size) >= Load.Full / 10;
+        var hasChanged = sample is not null && change.SharesOf(sample.Size).Max >= Shares.Full / 10;
         return Now - last.At >= (hasChanged ? last.Pause / 5 : last.Pause);
     }
 

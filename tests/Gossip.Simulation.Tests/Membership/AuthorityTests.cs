@@ -38,6 +38,7 @@ public class AuthorityTests
     {
         var cluster = Start(3).Apply("Job/j", Workloads.Job("server", $"\"backoffLimit\":{backoffLimit}")).For(5.Seconds());
         var cutOff = Runners(cluster).Single();
+        var failed = cutOff.Runtime.Pods.Keys.Single();
         cluster.FailStarts(..).Partition(cutOff.Index..(cutOff.Index + 1)).For(30.Seconds());
         cutOff.Runtime.CrashAll();
 
@@ -45,7 +46,10 @@ public class AuthorityTests
 
         var job = cluster.Object("Job/j").Job!;
         Assert.Equal(("", 0), (job.Failure, job.Failures + job.FinalFailures));
-        Assert.NotSame(cutOff, Assert.Single(Runners(cluster)));
+
+        // A pod that does not start is tried on other nodes, so it may end on any.
+        Assert.Single(Runners(cluster));
+        Assert.DoesNotContain(failed, cutOff.Runtime.Pods.Keys);
     }
 
     [Fact]

@@ -37,7 +37,7 @@ sealed class AwardTracker(
                 wasAllowed = true;
             }
             if (response.Pods[i] == Rejection.None) open.Accept(pod, turn.Monotonic + MaxAwarding(round, node), turn);
-            else open.Reopen(pod, retryAt ??= turn.Monotonic + random.Between(TimeSpan.Zero, timings.RoundBackoffLeast / 4));
+            else open.Reopen(pod, retryAt ??= turn.Monotonic + random.Between(TimeSpan.Zero, RetrySpan(pod)));
         }
         if (response.Pods.Contains(Rejection.Expired)) pacer.SlowDown();
         if (retryAt is not null && !wasAllowed && !response.Pods.Contains(Rejection.None)) distrust.Failed(node, turn.Now);
@@ -58,6 +58,9 @@ sealed class AwardTracker(
             foreach (var pod in pods) open.Reopen(pod, turn.Monotonic);
         }
     }
+
+    /// <summary>It grows while rounds keep overlapping.</summary>
+    TimeSpan RetrySpan(OpenPod pod) => timings.RoundBackoffLeast / 4 * (1 + pod.Declines);
 
     TimeSpan MaxAwarding(Round round, NodeId node) => round.Plan.Timeouts.MaxAwarding + Timeouts.OverloadGrace(members.LagWith(node));
 

@@ -19,7 +19,7 @@ sealed class RoundCloser(
     const int LeadTolerance = 30;
 
     /// <summary>How often a pod is auctioned again for a better choice. Then the bids decide as they are.</summary>
-    const int MaxDeclines = 4, MaxWidenings = 4, MaxBudgetWaits = 20;
+    const int MaxDeclines = 6, MaxWidenings = 4, MaxBudgetWaits = 20;
 
     /// <param name="Index">Its position in the plan.</param>
     sealed record ClosingLot(int Index, Slot Sample, List<OpenPod> Pods, GangDemand? Gang)

@@ -58,6 +58,9 @@ sealed class RoundPlanner(
             IsRepeated = isGang || lot.FruitlessRounds > 0,
             WhyNot = Both(distrust.At(now), slot.Claims?.ObjectionsTo(slot)),
         };
+
+        // The wait for a silent node would make the bids outdated again.
+        if (pods[0].Declines > 0 && !lot.IsRetry) search = search with { WhyNot = Both(search.WhyNot, WhySuspect) };
         var invitation = candidates.Choose(search);
         var mayEvict = !isGang && MayEvict(lot, slot, invitation);
         if (mayEvict) invitation = candidates.ChooseToEvict(slot, search, invitation);
@@ -113,6 +116,8 @@ sealed class RoundPlanner(
                 return placement.Node;
         return null;
     }
+
+    string? WhySuspect(NodeId node) => members.Find(node) is { State: MemberState.Suspect } ? "does not respond" : null;
 
     static Func<NodeId, string?>? Both(Func<NodeId, string?>? one, Func<NodeId, string?>? other) =>
         one is null ? other : other is null ? one : node => one(node) ?? other(node);
