@@ -69,7 +69,7 @@ static class CommandLine
             AttachVerb.Create(), CpVerb.Create(), TopVerb.Create(), UnitsVerb.Create(),
             AddressVerb.Create(),
             MembersVerb.Create(), VotersVerb.Create(), NetVerb.Create(), DnsVerb.Create(), DrainVerb.Create(), UncordonVerb.Create(),
-            BackupVerb.Create(), RestoreVerb.Create(), DoctorVerb.Create(),
+            RebalanceVerb.Create(), BackupVerb.Create(), RestoreVerb.Create(), DoctorVerb.Create(),
             KubeconfigVerb.Create(), KeygenVerb.Create(), KeyVerb.Create(),
             BootVerb.Create(), SimVerb.Create(), ChaosVerb.Create(), HelloVerb.Create(),
         };

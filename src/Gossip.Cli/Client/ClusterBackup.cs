@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Gossip.Core.Backups;
 using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
+using Gossip.Core.Moves;
 using Gossip.Core.Primitives;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
@@ -120,6 +121,7 @@ sealed record ClusterBackup(IReadOnlyList<JsonObject> Documents)
         // A copy of the cluster must not write to the original's repository, and age its backups out.
         var name = new ObjectName(kind, metadata.TextOrNone("namespace"), metadata.TextOrNone("name"));
         if (name == BackupSchedule.Settings || name == BackupStatus.Name) return null;
+        if (name == MoveSettings.Request) return null; // a running command owns it
         if (metadata["creationTimestamp"] is null) return null; // every cluster has it, as the namespace default
         if (kind == "PriorityClass" && metadata.Text("name").StartsWith("system-", StringComparison.Ordinal)) return null; // likewise
         var service = kind == "Service" ? metadata.Text("name") : metadata.Below("labels", "kubernetes.io/service-name").AsText();

@@ -20,7 +20,19 @@ sealed record MemberInfo(
 /// <summary>The explanation that <c>/gossip/v1/why/NAMESPACE/POD</c> gives; <paramref name="Lines"/> tell all of it to people.</summary>
 sealed record WhyInfo(
     string Pod, string Owner, string Phase, bool Placed, string Node, string Headline, IReadOnlyList<WhyAnswerInfo> Answers,
-    IReadOnlyList<string> Remarks, IReadOnlyList<string> Lines);
+    IReadOnlyList<string> Remarks, IReadOnlyList<string> Lines)
+{
+    /// <summary>Null if the node runs 0.4.0 or earlier.</summary>
+    public LoadInfo? Requested { get; init; }
+
+    /// <summary>Null if it cannot be measured now.</summary>
+    public LoadInfo? Used { get; init; }
+
+    /// <summary>The recent peak use, by which auctions count it. Null for a small or new pod.</summary>
+    public LoadInfo? Peak { get; init; }
+
+    public MoveInfo? Move { get; init; }
+}
 
 /// <param name="Score">Of a bid; -1 for a refusal.</param>
 sealed record WhyAnswerInfo(string Node, int Score, bool Won, string Why);

@@ -14,4 +14,7 @@ namespace Gossip.Cli.Client;
 [JsonSerializable(typeof(NetworkInfo))]
 [JsonSerializable(typeof(NameInfo))]
 [JsonSerializable(typeof(CheckInfo))]
+[JsonSerializable(typeof(MovePlan))]
+[JsonSerializable(typeof(MoveStatus))]
+[JsonSerializable(typeof(Placements))]
 sealed partial class ResponseJson : JsonSerializerContext;

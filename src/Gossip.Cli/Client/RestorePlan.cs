@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.Json.Nodes;
+using Gossip.Core.Moves;
 using Gossip.Core.Primitives;
 using Gossip.Formats.Applying;
 using Gossip.Kubernetes.CustomKinds;
@@ -34,6 +35,8 @@ sealed class RestorePlan
         /// <summary>As the dry run found it.</summary>
         public JsonObject? Present { get; set; }
 
+        public bool IsMoveSetting => new ObjectName(Item.Kind, Namespace, Item.Name) == MoveSettings.Policy;
+
         public PlannedChange Change => PlannedChange.Verbatim(Name, Item.Document, Present);
 
         /// <summary>What would replace <see cref="Present"/>: with defaults, and with the labels that others have added.</summary>
@@ -52,11 +55,15 @@ sealed class RestorePlan
     public int Count => steps.Count;
 
     /// <summary>Whether it writes over an object that an application may be using.</summary>
-    public bool ReplacesObjects => steps.Exists(step => step.Present is not null && !ClusterBackup.NeededFirst.Contains(step.Item.Kind));
+    public bool ReplacesObjects =>
+        steps.Exists(step => step.Present is not null && !step.IsMoveSetting && !ClusterBackup.NeededFirst.Contains(step.Item.Kind));
 
-    /// <summary>The cluster has none of the objects, except the accounts that it creates itself, as on new machines.</summary>
+    /// <summary>The cluster has none of the objects, except those that it creates itself, as on new machines.</summary>
     public bool OnlyCreates =>
-        steps.TrueForAll(step => step.Present is null || step.Item is { Kind: "ServiceAccount", Name: "default" });
+        steps.TrueForAll(step => step.Present is null || step.IsMoveSetting || step.Item is { Kind: "ServiceAccount", Name: "default" });
+
+    /// <summary>It rebuilds a cluster that had no setting for moves.</summary>
+    public bool LacksMoveSetting => OnlyCreates && !steps.Exists(step => step.IsMoveSetting);
 
     /// <summary>A sentence for each right or looser security setting that would return.</summary>
     public IEnumerable<string> AccessWarnings() =>

@@ -16,6 +16,7 @@ sealed class DemoCluster : IAsyncDisposable
     readonly List<NodeClient> clients = [];
     readonly Keyring key = Keyring.Generate();
     readonly ApiCredentials credentials;
+    string[] isolation = [];
 
     DemoCluster(TemporaryFolder folder) => (this.folder, credentials) = (folder, ApiCredentials.Of(key));
 
@@ -23,6 +24,8 @@ sealed class DemoCluster : IAsyncDisposable
 
     /// <summary>Apart from the nodes' own, since only a demo knows how its folder is laid out.</summary>
     static string Parent => $"{TemporaryFolder.DefaultParent}-demo";
+
+    string KeyFile => Path.Combine(folder.Path, "key");
 
     public IEnumerable<DemoNode> Survivors => Nodes.Where(node => !node.IsLost);
 
@@ -34,23 +37,19 @@ sealed class DemoCluster : IAsyncDisposable
         {
             foreach (var killed in TemporaryFolder.TakeAbandoned(Parent)) await EndAsync(killed);
             cluster = new DemoCluster(TemporaryFolder.Create(Parent, "demo"));
-            var path = cluster.folder.Path;
-            var keyFile = Path.Combine(path, "key");
-            OwnerOnly.Write(keyFile, cluster.key.Reveal());
+            OwnerOnly.Write(cluster.KeyFile, cluster.key.Reveal());
             var ports = firstPort == 0 ? FreePorts.Take(size) : [.. Enumerable.Range(firstPort, size)];
-            string[] isolation = [];
             if (ProcessRuntime.Obstacle(ProcessIsolation.None) is null && ProcessRuntime.Obstacle() is { } problem)
             {
                 // The demo runs only its own programs, so it can do without.
                 Output.Note($"warning: the demo's pods run without isolation: {problem}");
-                isolation = ["--process-isolation", "none"];
+                cluster.isolation = ["--process-isolation", "none"];
             }
             for (var i = 0; i < size; i++)
             {
                 string[] label = i == ssdNode ? ["--label", "disk=ssd"] : [];
                 // The demo kills the singleton's host, and a pod needs the node with the label to survive.
-                cluster.Nodes.Add(
-                    DemoNode.Start($"node-{i + 1}", path, keyFile, ports[i], ports[0], hostsApp: i != ssdNode, [.. label, .. isolation]));
+                cluster.Add(ports[i], ports[0], hostsApp: i != ssdNode, label);
             }
             return cluster;
         }
@@ -60,6 +59,12 @@ sealed class DemoCluster : IAsyncDisposable
             throw new CliFailure(
                 $"the demo cannot start in {Path.GetTempPath()}: {fault.Message}. Free some space, or set TMPDIR to another directory");
         }
+    }
+
+    public DemoNode Add(int port, int seedPort, bool hostsApp, params string[] more)
+    {
+        Nodes.Add(DemoNode.Start($"node-{Nodes.Count + 1}", folder.Path, KeyFile, port, seedPort, hostsApp, [.. more, .. isolation]));
+        return Nodes[^1];
     }
 
     public async Task<NodeClient> ClientOfAsync(DemoNode node)

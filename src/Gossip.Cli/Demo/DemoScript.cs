@@ -44,6 +44,7 @@ sealed class DemoScript(DemoCluster cluster, DemoScreen screen, CancellationToke
             {
                 await AnswerAsync("requests after the loss");
                 await WhyAsync();
+                await AddNodeAsync();
             }
         }
         catch (CliFailure failed)
@@ -62,6 +63,7 @@ sealed class DemoScript(DemoCluster cluster, DemoScreen screen, CancellationToke
         {
             await PlaceAsync();
             await ApplyAsync("dashboard.yaml");
+            await AllowMovesAsync();
         }
         return steps.All(step => step.Held);
     }
@@ -239,6 +241,31 @@ sealed class DemoScript(DemoCluster cluster, DemoScreen screen, CancellationToke
         Tell("a surviving node explains why too-big is pending", !why.Placed && isTold, why.Headline);
     }
 
+    async Task AddNodeAsync()
+    {
+        var added = cluster.Add(FreePorts.Take(), talkingTo.GossipPort, hostsApp: false);
+        screen.Doing($"adding {added.Name}, and waiting for replicas to move to it");
+        await AllowMovesAsync();
+        MoveInfo[] moves = [];
+        var hasWork = await UntilAsync(async () =>
+        {
+            await PodsAsync();
+            var pods = (await Placements.FindAsync(node, "default", cancel))!.SelectMany(named => named);
+            moves = [.. pods.Where(pod => pod.Ready && pod.Node == added.Name).Select(pod => pod.Move).OfType<MoveInfo>()];
+            return moves.Length > 0 || added.Ready.IsFaulted;
+        }, 3 * Patience);
+        if (hasWork) await added.Ready;
+        Tell("replicas move to a new node", hasWork,
+            hasWork ? $"{moves.Length} on {added.Name} so far, for example because {moves[0].Why}" : $"none on {added.Name}");
+    }
+
+    /// <summary>As in a cluster that <c>gossip init</c> has created.</summary>
+    Task AllowMovesAsync() => UntilAsync(async () =>
+    {
+        await new MoveClient(node).SetDefaultAsync(cancel);
+        return true;
+    });
+
     async Task<IReadOnlyList<DemoPod>> PodsAsync()
     {
         var pods = DemoPod.From(await node.GetAsync(Pods, cancel));
@@ -255,8 +282,9 @@ sealed class DemoScript(DemoCluster cluster, DemoScreen screen, CancellationToke
     });
 
     /// <summary>Looks until it holds. A node that does not answer just now is asked again.</summary>
-    async Task<bool> UntilAsync(Func<Task<bool>> holds)
+    async Task<bool> UntilAsync(Func<Task<bool>> holds, TimeSpan? timeout = null)
     {
+        timeout ??= Patience;
         var clock = Stopwatch.StartNew();
         while (true)
         {
@@ -264,11 +292,11 @@ sealed class DemoScript(DemoCluster cluster, DemoScreen screen, CancellationToke
             {
                 if (await holds()) return true;
             }
-            catch (CliFailure) when (clock.Elapsed < Patience)
+            catch (CliFailure) when (clock.Elapsed < timeout)
             {
                 // Busy, or not there yet.
             }
-            if (clock.Elapsed > Patience) return false;
+            if (clock.Elapsed > timeout) return false;
             await Task.Delay(Look, cancel);
         }
     }

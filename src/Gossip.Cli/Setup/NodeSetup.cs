@@ -31,6 +31,8 @@ sealed class NodeSetup(NodePaths paths, SetupPlan plan, string[] floating)
     readonly bool hadKey = File.Exists(paths.KeyFile), hadLog = File.Exists(paths.Log);
     readonly bool hadData = DataDirectory.Entries(plan.Node.Data).Any();
 
+    bool CreatesCluster => plan.IsNew && !hadData && !node.Flags.Has("--join");
+
     bool IsUpdate => !plan.IsNew && !plan.Before!.Words(paths).SequenceEqual(node.Words(paths));
 
     public async Task<SetupReport> RunAsync(CancellationToken cancel)
@@ -43,6 +45,8 @@ sealed class NodeSetup(NodePaths paths, SetupPlan plan, string[] floating)
         {
             await StartAsync(client, cancel);
             members = await client.MembersAsync(cancel);
+            // With discovery, even init may have found an existing cluster.
+            if (CreatesCluster && members.Count == 1) await new MoveClient(client).SetDefaultAsync(cancel);
             first = await FloatAsync(client, cancel);
             if (node.IsWitness) await UntilVoterAsync(client, members, cancel);
         }

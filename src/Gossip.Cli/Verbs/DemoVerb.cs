@@ -24,9 +24,10 @@ static class DemoVerb
 
             A singleton, a schedule and a queue go on too. Where nodes cannot run process
             pods, as on Windows and macOS, it shows only those three.
-            Elsewhere an idle service also falls asleep, and a request wakes it.
+            Elsewhere an idle service also falls asleep, and a request wakes it. At the end
+            a new node joins, and replicas move to it.
 
-            Takes about half a minute. Stops all its processes and deletes its files, also
+            Takes under a minute. Stops all its processes and deletes its files, also
             on Ctrl-C. Exits with 0 if every step passed. With --ui it runs until Ctrl-C.
 
             Examples:

@@ -32,7 +32,8 @@ static class DoctorVerb
             the firewall, address ranges, ports, the clock and restic, and prints a fix
             for each problem. It uses the options of the installed node, or else the
             defaults of 'gossip init'. Exit code: 1 if there is an error, else 0.
-            It also shows the version of .NET that this executable runs on.
+            It also shows the version of .NET that this executable runs on, which pods
+            the cluster moves by itself, and replicas that needlessly share one node.
 
             With --data it verifies the directory's format, its checksums and that its
             files belong together, and shows what the next start will do.
@@ -68,6 +69,7 @@ static class DoctorVerb
         var findings = await MachineCheck.RunAsync(flags, checksPorts: !isRunning, cancel);
         if (!node.IsWitness) findings = [.. findings, await ResticCheck.RunAsync()];
         findings = [.. findings, DotnetCheck.Run()];
+        if (isRunning && !node.IsWitness) findings = [.. findings, .. await CheckMovesAsync(node, paths, cancel)];
         var isHealthy = findings.All(finding => finding.Status != Severity.Error);
         if (asJson) Output.Json(new DoctorReport(isHealthy, findings), ReportJson.Default.DoctorReport);
         else
@@ -79,13 +81,29 @@ static class DoctorVerb
         return isHealthy ? 0 : 1;
     }
 
+    static NodeClient Connect(InstalledNode node, NodePaths paths) =>
+        new(node.ApiUrl.ToString(), credentials: ApiCredentials.Of(ClusterKey.ReadOrFindKnown(paths.KeyFile)!.Keyring));
+
+    static async Task<IEnumerable<Finding>> CheckMovesAsync(InstalledNode node, NodePaths paths, CancellationToken cancel)
+    {
+        try
+        {
+            using var client = Connect(node, paths);
+            return RebalanceCheck.Of(await new MoveClient(client).StatusAsync(cancel));
+        }
+        catch (CliFailure failure)
+        {
+            Output.Note($"warning: cannot check which pods move: {failure.Message}");
+            return [];
+        }
+    }
+
     /// <summary>The ranges are the cluster's, and may be in no option of this node.</summary>
     static async Task<RunFlags> WithClusterRangesAsync(InstalledNode node, NodePaths paths, CancellationToken cancel)
     {
         try
         {
-            var key = ClusterKey.ReadOrFindKnown(paths.KeyFile)!.Keyring;
-            using var client = new NodeClient(node.ApiUrl.ToString(), credentials: ApiCredentials.Of(key));
+            using var client = Connect(node, paths);
             var network = (await client.GetAsync("gossip/v1/network", cancel)).As(ResponseJson.Default.NetworkInfo);
             var legacy = ClusterRanges.Legacy;
             return node.AllFlags.With("--pod-range", network.PodRange ?? legacy.Pods.ToString())

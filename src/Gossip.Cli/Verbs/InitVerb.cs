@@ -14,6 +14,7 @@ static class InitVerb
             kubeconfig and prints the command that adds other machines. As root it
             installs a systemd or OpenRC service. Otherwise the node runs in the
             background until the next reboot.
+            A new cluster moves replicas to better nodes: see 'gossip rebalance'.
 
             Also takes the options of 'gossip run', such as --label and --ingress.
             Run it again to start a stopped node or to change an option.

@@ -21,7 +21,15 @@ sealed record SimSummary(
     int Seeds, int Violations, double EventsPerSecond, double EventsPerCoreSecond, long Events, double NodeSecondsPerCoreSecond,
     IEnumerable<string> NeverRan, string Hash, IEnumerable<string> Replays);
 
-sealed record PodUse(string Namespace, string Name, long MilliCpu, long Memory);
+sealed record PodUse(string Namespace, string Name, long MilliCpu, long Memory)
+{
+    /// <summary>Null if the node does not report it.</summary>
+    public LoadInfo? Requested { get; init; }
+
+    public MoveInfo? Move { get; init; }
+}
+
+sealed record RebalanceReport(string Setting, string Pods, bool DryRun, bool TimedOut, string? Obstacle, IReadOnlyList<PodMove> Moves);
 
 /// <summary>What commands print with <c>--json</c>.</summary>
 [JsonSourceGenerationOptions(
@@ -34,6 +42,7 @@ sealed record PodUse(string Namespace, string Name, long MilliCpu, long Memory);
 [JsonSerializable(typeof(DrainReport))]
 [JsonSerializable(typeof(LeaveReport))]
 [JsonSerializable(typeof(PodUse[]))]
+[JsonSerializable(typeof(RebalanceReport))]
 [JsonSerializable(typeof(ServiceStatus[]))]
 [JsonSerializable(typeof(SetupReport))]
 [JsonSerializable(typeof(SimSummary))]

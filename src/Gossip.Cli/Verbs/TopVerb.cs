@@ -21,7 +21,8 @@ static class TopVerb
         var command = new Command("top", """
             Show the CPU and memory use of running pods.
 
-            The runtimes measure it over one second.
+            The runtimes measure it over one second. It also shows what each pod requests,
+            and why it moved.
 
             Examples:
               gossip top
@@ -36,6 +37,10 @@ static class TopVerb
             var path = everywhere ? "pods" : $"namespaces/{Uri.EscapeDataString(parsed.GetValue(ns)!)}/pods";
             var list = await node.GetAsync($"apis/metrics.k8s.io/v1beta1/{path}", cancel);
             var used = list.Items("items").Select(Read).ToArray();
+            var placements = await Placements.FindAsync(node, everywhere ? "" : parsed.GetValue(ns)!, cancel);
+            for (var i = 0; i < used.Length; i++)
+                if (placements?[(used[i].Namespace, used[i].Name)].FirstOrDefault() is { } placed)
+                    used[i] = used[i] with { Requested = placed.Requested, Move = placed.Move };
             if (parsed.GetValue(json)) Output.Json(used, ReportJson.Default.PodUseArray);
             else
             {
@@ -56,7 +61,7 @@ static class TopVerb
             Output.Note($"{asleep} {(asleep == 1 ? "service is" : "services are")} asleep until the next connection: see 'gossip ps'");
     }
 
-    static PodUse Read(JsonNode? pod)
+    internal static PodUse Read(JsonNode? pod)
     {
         long nano = 0, memory = 0;
         foreach (var container in pod.Items("containers"))
@@ -74,9 +79,15 @@ static class TopVerb
 
     internal static TextTable Table(IEnumerable<PodUse> used, bool everywhere)
     {
-        var table = new TextTable([.. everywhere ? ["NAMESPACE"] : Array.Empty<string>(), "NAME", "CPU", "MEMORY"]);
+        var table = new TextTable(
+            [.. everywhere ? ["NAMESPACE"] : Array.Empty<string>(), "NAME", "CPU", "MEMORY", "CPU-REQ", "MEMORY-REQ", "MOVE"]);
         foreach (var pod in used)
-            table.Add([.. everywhere ? [pod.Namespace] : Array.Empty<Cell>(), pod.Name, $"{pod.MilliCpu}m", $"{pod.Memory >> 20}Mi"]);
+            table.Add(
+            [
+                .. everywhere ? [pod.Namespace] : Array.Empty<Cell>(), pod.Name, $"{pod.MilliCpu}m", $"{pod.Memory >> 20}Mi",
+                pod.Requested is null ? "?" : $"{pod.Requested.MilliCpu}m", pod.Requested is null ? "?" : $"{pod.Requested.Memory >> 20}Mi",
+                pod.Move?.Message ?? "",
+            ]);
         return table;
     }
 }

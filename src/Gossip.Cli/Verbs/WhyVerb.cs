@@ -12,6 +12,9 @@ static class WhyVerb
 {
     static readonly string[] Resources = ["singletons", "shards", "queues", "instances"];
 
+    /// <summary>Measuring takes a second. A node that is slow to respond must not hold up the explanation.</summary>
+    static readonly TimeSpan MeasureTimeout = TimeSpan.FromSeconds(3);
+
     public static Command Create()
     {
         var subject = new Argument<string>("NAME")
@@ -27,6 +30,7 @@ static class WhyVerb
             Shows each node's bid, or its reason for rejecting it. A name that matches no
             pod is looked up among the singletons, shard sets and queues of host apps, and
             then among the services, of which it shows a replica that is not ready.
+            For a pod it also shows what it requests and uses, and why it moved.
 
             Examples:
               gossip why hello-1234abcd-0
@@ -40,7 +44,7 @@ static class WhyVerb
             if (resource is not (null or "pods")) return Print(await GetAsync(node, resource, name, cancel), parsed.GetValue(json));
             try
             {
-                return Print(await node.WhyAsync(parsed.GetValue(ns)!, name, cancel), parsed.GetValue(json));
+                return Print(await ExplainPodAsync(node, parsed.GetValue(ns)!, name, cancel), parsed.GetValue(json));
             }
             catch (CliFailure noPod) when (resource is null && noPod.Status is HttpStatusCode.NotFound or HttpStatusCode.Forbidden)
             {
@@ -57,8 +61,35 @@ static class WhyVerb
         string[] sleep = target.Service?.Sleep is { } status ? [$"{target.Service}: {status.Message}"] : [];
         if (target.Service is { IsAsleep: true } service)
             return new WhyInfo(Pod: "", $"{service}", "Asleep", Placed: false, Node: "", sleep[0], Answers: [], Remarks: [], sleep);
-        var why = await node.WhyAsync(target.Namespace, await target.WorstPodAsync(node, cancel), cancel);
+        var why = await ExplainPodAsync(node, target.Namespace, await target.WorstPodAsync(node, cancel), cancel);
         return why with { Remarks = [.. why.Remarks, .. sleep], Lines = [.. why.Lines, .. sleep] };
+    }
+
+    static async Task<WhyInfo> ExplainPodAsync(NodeClient node, string ns, string pod, CancellationToken cancel)
+    {
+        var why = await node.WhyAsync(ns, pod, cancel);
+        if (why.Requested is null) return why;
+        var used = why.Phase == "Running" ? await MeasureAsync(node, ns, pod, cancel) : null;
+        var line = $"  requested: {why.Requested}";
+        if (used is not null) line += $"; used: {used}";
+        if (why.Peak is not null) line += $"; recent peak: {why.Peak}";
+        return why with { Used = used, Lines = [.. why.Lines, line] };
+    }
+
+    static async Task<LoadInfo?> MeasureAsync(NodeClient node, string ns, string pod, CancellationToken cancel)
+    {
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        deadline.CancelAfter(MeasureTimeout);
+        try
+        {
+            var path = $"apis/metrics.k8s.io/v1beta1/namespaces/{Uri.EscapeDataString(ns)}/pods/{Uri.EscapeDataString(pod)}";
+            var use = TopVerb.Read(await node.GetAsync(path, deadline.Token));
+            return new LoadInfo(use.MilliCpu, use.Memory);
+        }
+        catch (Exception error) when (error is CliFailure or OperationCanceledException && !cancel.IsCancellationRequested)
+        {
+            return null;
+        }
     }
 
     static int Print(WhyInfo why, bool asJson)

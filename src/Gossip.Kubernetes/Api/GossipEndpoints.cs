@@ -27,6 +27,11 @@ sealed class GossipEndpoints(ClusterAccess node)
         Find("why/{namespace}/{name}", PodKind.Instance, GossipDocuments.Explain);
         Show("ready/{namespace}/{kind}/{name}", (context, cluster) => new ApiAnswer(200, Ready(context, cluster)));
         Find("nodes/{name}/pods", NodeKind.Instance, (cluster, _, name) => GossipDocuments.PodsOn(cluster.View, name));
+        Show("placements/{namespace?}", (context, cluster) =>
+            new ApiAnswer(200, MoveDocuments.Placements(cluster.View, context.Routed("namespace"))));
+        Show("moves", (_, cluster) => new ApiAnswer(200, MoveDocuments.Status(cluster)));
+        routes.Get(Root + "moves/plan", async context =>
+            await MoveDocuments.PlanAsync(context.Request.Query["pods"].ToString(), node, context.RequestAborted));
         routes.Get(Root + "network/check", async context =>
             new ApiAnswer(200, NetworkDocuments.Check(await node.Pods.CheckNetworkAsync(context.RequestAborted))));
         routes.Get(Root + "pods/{namespace}/{name}/copy", context =>

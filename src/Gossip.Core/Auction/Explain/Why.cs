@@ -14,6 +14,21 @@ namespace Gossip.Core.Explain;
 /// <param name="Score">Of a bid; -1 for a refusal.</param>
 sealed record WhyAnswer(string Node, int Score, bool Won, string Why);
 
+enum MoveState : byte { Moving, Moved, Stayed }
+
+/// <summary>The move that a pod's current run is part of.</summary>
+/// <param name="To">Empty if it has no other node.</param>
+/// <param name="Why">Empty until the holder's record has arrived.</param>
+sealed record WhyMove(MoveState State, string From, string To, string Why)
+{
+    public override string ToString() => State switch
+    {
+        MoveState.Moving => $"moving from {From} to {(To.Length > 0 ? To : "another node")}",
+        MoveState.Moved => $"moved from {From}",
+        _ => $"a move from {From} was given up",
+    } + (Why.Length > 0 ? $" (reason to move: {Why})" : "");
+}
+
 /// <summary>Why a pod is where it is, or nowhere: for people as text, for machines as a record.</summary>
 /// <param name="Headline">One sentence: the answer.</param>
 /// <param name="Answers">Bids, best first, then refusals, by node name.</param>
@@ -46,22 +61,42 @@ static class Why
     /// <param name="diagnoses">Of the same view, to spare making them again.</param>
     public static WhyReport Explain(PodView pod, ClusterView view, Diagnoses? diagnoses = null)
     {
-        string NameOf(NodeId node)
-        {
-            foreach (var known in view.Nodes)
-                if (known.Member.Id == node) return known.Member.Name;
-            return view.Objects.FirstOrDefault(held => DeletedNodeKind.IsOf(held.Name, node))
-                ?.Name.Name ?? node.ToString();
-        }
+        string NameOf(NodeId node) => NameIn(view, node);
         var owner = pod.Standing?.Node ?? NodeId.None;
         var answers = AnswersOf(pod)
-            .Select(answer => new WhyAnswer(NameOf(answer.Node), answer.Score, IsOfThisRun(pod) && answer.Node == owner, answer.Why))
-            .OrderByDescending(answer => answer.Score).ThenBy(answer => answer.Node, StringComparer.Ordinal);
+            .OrderByDescending(RankOf).ThenBy(answer => NameOf(answer.Node), StringComparer.Ordinal)
+            .Select(answer => new WhyAnswer(NameOf(answer.Node), answer.Score, IsOfThisRun(pod) && answer.Node == owner, answer.Why));
         var diagnosis = (diagnoses ?? new Diagnoses(view)).Of(pod);
         return new WhyReport(
             $"{pod.Namespace}/{pod.Name}", pod.Owner.ToString(), pod.Phase, pod.NodeName, Headline(pod, diagnosis, NameOf), [.. answers],
             [.. Remarks(pod, view, NameOf)], diagnosis);
     }
+
+    /// <summary>Null if no move has concerned its current run.</summary>
+    public static WhyMove? MoveOf(PodView pod, ClusterView view)
+    {
+        if (pod.Deleting) return null;
+        var last = pod.LastMove;
+        foreach (var copy in pod.Admissions)
+            if (IsReplacement(copy, pod) && view.Nodes.Any(node => node.Member.Id == copy.Node && node.Member.IsLive))
+                return new(MoveState.Moving, pod.NodeName, NameIn(view, copy.Node), last?.To == copy.Run.Epoch ? last.Why : "");
+        if (last is null || last.From != pod.Run.Epoch && last.To != pod.Run.Epoch) return null;
+        if (pod.NodeName == last.Node) return new(MoveState.Stayed, last.Node, "", last.Why);
+        return new(pod.Standing is null ? MoveState.Moving : MoveState.Moved, last.Node, pod.NodeName, last.Why);
+    }
+
+    static bool IsReplacement(Admission copy, PodView pod) => pod.Standing is { } shown && copy.IsReplacing(shown) && !copy.Status.Draining;
+
+    static string NameIn(ClusterView view, NodeId node)
+    {
+        foreach (var known in view.Nodes)
+            if (known.Member.Id == node) return known.Member.Name;
+        return view.Objects.FirstOrDefault(held => DeletedNodeKind.IsOf(held.Name, node))?.Name.Name ?? node.ToString();
+    }
+
+    static bool IsLastResort(RoundAnswer bid) => bid.Says.StartsWith("last resort: ", StringComparison.Ordinal);
+
+    static (bool, int) RankOf(RoundAnswer answer) => (answer.IsBid && !IsLastResort(answer), answer.Score);
 
     /// <summary>A summary of many pods has no room for all their winners, so the pod's own comes from its placement.</summary>
     static IEnumerable<RoundAnswer> AnswersOf(PodView pod)
@@ -95,15 +130,17 @@ static class Why
         foreach (var answer in answers)
             if (!answer.IsBid) continue;
             else if (answer.Node == standing.Node) mine = answer;
-            else if (next is null || answer.Score > next.Value.Score) next = answer;
+            else if (next is null || RankOf(answer).CompareTo(RankOf(next.Value)) > 0) next = answer;
         if (mine is { Evicts: { } cost }) return AtOthersCost(headline, cost, standing.Node, answers, nameOf);
         if (pod.Summary.Pods > 1) return $"{headline}; one round placed several replicas, and the bids shown are those for its first";
         if (mine is not { } bid) return headline;
         if (next is not { } second) return $"{headline}; no other node bid";
+        if (IsLastResort(second) && !IsLastResort(bid))
+            return $"{headline}; {nameOf(second.Node)} bid {second.Score}, but only as a {second.Says}";
         if (bid.Says.EndsWith(OfferRanking.SpreadReason, StringComparison.Ordinal))
             return $"{headline}; {nameOf(second.Node)} bid {second.Score}, but this node spreads the workload's replicas better";
         return bid.Score > second.Score ? $"{headline}; next best was {nameOf(second.Node)} with {second.Score}"
-            : bid.Score == second.Score ? $"{headline}; {nameOf(second.Node)} bid the same, and a hash broke the tie"
+            : bid.Score == second.Score ? $"{headline}; {nameOf(second.Node)} bid the same, and a tie goes to the emptier node, then by a hash"
             : $"{headline}; {nameOf(second.Node)} bid {second.Score}, but another round placed the pod";
     }
 
@@ -151,6 +188,8 @@ static class Why
 
     static IEnumerable<string> Remarks(PodView pod, ClusterView view, Func<NodeId, string> nameOf)
     {
+        var move = MoveOf(pod, view);
+        if (move is not null) yield return move.ToString();
         if (Eviction(pod, view) is { } eviction) yield return eviction;
         if (pod.RuntimeFailure is { } failure) yield return failure;
         if (pod.Standing?.Status is { Phase: PodPhase.Pending or PodPhase.Failed, Message.Length: > 0 } held)
@@ -167,11 +206,13 @@ static class Why
                 $"round {head.Round} of run {head.Run.Epoch}, run by {nameOf(head.Auctioneer)}: asked {head.Asked}, {head.Bids} bid, "
                 + $"{round.Answers.Length} responses shown");
             if (pod.Standing is { } standing && head.Run.Epoch != standing.Run.Epoch)
-                yield return "that round was for another run; the round of this one is not known here";
+                yield return standing.IsMove
+                    ? "that round was before the move, whose bids are not kept"
+                    : "that round was for another run; the round of this one is not known here";
         }
         if (pod.Deleting) yield return "it is being deleted";
         foreach (var admission in pod.Admissions)
-            if (admission.Uid != pod.Standing?.Uid)
+            if (admission.Uid != pod.Standing?.Uid && !(move is { State: MoveState.Moving } && IsReplacement(admission, pod)))
                 yield return $"also placed on {nameOf(admission.Node)}, "
                     + $"run {admission.Run.Epoch}{(admission.Status.Draining ? ", draining" : "")}";
     }

@@ -7,8 +7,8 @@ const MAX_ENTRIES = 30;
 const nodeNews = { alive: 'is back', suspect: 'stopped responding', dead: 'was declared dead', away: 'is restarting', left: 'left' };
 
 /**
- * Newest first. An entry has either `node` and `text`, or `pod`, `workload`, `from` and `to`.
- * @type {{id: number, at: number, node?: string, text?: string, pod?: string, workload?: string, from?: string, to?: string}[]}
+ * Newest first. An entry has either `node`, or `pod` and `workload`.
+ * @type {{id: number, at: number, node?: string, text: string, pod?: string, workload?: string}[]}
  */
 export const activity = [];
 
@@ -40,7 +40,9 @@ updated.listen(({ nodes, pods, first }) => {
     const from = before.node || displaced.get(before.key);
     displaced.delete(before.key);
     if (!from || !after) continue;
-    if (!after.node) displaced.set(after.key, from);
-    else if (after.node !== from) add({ pod: after.key, workload: after.workload, from, to: after.node });
+    const { key, workload, node, move } = after;
+    if (!node) displaced.set(key, from);
+    else if (node !== from) add({ pod: key, workload, text: `moved from ${from} to ${node}${move?.why ? `: ${move.why}` : ''}` });
+    else if (before.move?.state === 'moving' && move?.state === 'stayed') add({ pod: key, workload, text: move.message });
   }
 });

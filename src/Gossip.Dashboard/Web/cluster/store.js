@@ -58,7 +58,7 @@ export function apply(frame) {
   updated.emit({ nodes, pods, first, changed: Boolean(frame.changed || frame.reset) });
 }
 
-const toPod = ([key, workload, node, state, reason, restarts]) => ({ key, workload, node, state, reason, restarts });
+const toPod = ([key, workload, node, state, reason, restarts, move]) => ({ key, workload, node, state, reason, restarts, move });
 
 const keyOf = row => row.key ?? row.name;
 

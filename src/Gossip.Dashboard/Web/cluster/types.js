@@ -21,6 +21,7 @@
  * @property {'pending'|'starting'|'ready'|'unready'|'failing'|'terminating'|'succeeded'|'failed'} state
  * @property {string} reason
  * @property {number} restarts
+ * @property {{state: 'moving'|'moved'|'stayed', from: string, to: string, why: string, message: string}} [move]
  */
 
 /**

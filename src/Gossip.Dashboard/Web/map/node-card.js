@@ -10,7 +10,7 @@ import { Badge, isDown, nodeState } from '../ui/status.js';
 const MAX_PODS = 250;
 
 const PodTile = memo(({ pod, named, dimmed }) => {
-  const label = `${pod.key}: ${pod.state}${pod.reason && `, ${pod.reason}`}`;
+  const label = `${pod.key}: ${pod.state}${pod.reason && `, ${pod.reason}`}${pod.move ? `, ${pod.move.message}` : ''}`;
   return html`
     <a class="pod ${pod.state} ${colorOf(pod.workload)} ${dimmed ? 'dimmed' : ''}" data-pod=${pod.key} href=${podHref(pod.key)}
       aria-label=${label} title=${label}>${named && html`<span>${nameOf(pod.workload)}</span>`}</a>`;

@@ -10,6 +10,7 @@ const FOLDED = 3;
 const titles = {
   majority: 'No majority', voter: 'Voter lost', node: 'Node down', condition: 'Node condition', rollout: 'Rollout stuck',
   crashloop: 'Crash loop', image: 'Image error', config: 'Config error', pending: 'Pending', unready: 'Not ready', failed: 'Failed',
+  colocated: 'Not spread',
 };
 
 const links = { pod: podHref, workload: workloadHref, node: nodeHref, cluster: () => href('nodes') };

@@ -55,7 +55,7 @@ const Entry = ({ entry }) => html`
   <li data-row>
     ${entry.pod
       ? html`<p title=${nameOf(entry.pod)}>${swatch(entry.workload)}${podLink(entry.pod)}</p>${time(entry.at)}
-          <p class="message">moved from ${entry.from} to ${entry.to}</p>`
+          <p class="message">${entry.text}</p>`
       : html`<p>${nodeLink(entry.node)} ${entry.text}</p>${time(entry.at)}`}
   </li>`;
 

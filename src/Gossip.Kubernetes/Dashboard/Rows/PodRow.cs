@@ -3,6 +3,7 @@ using Gossip.Core.Ports;
 using Gossip.Core.Tables;
 using Gossip.Core.Templates;
 using Gossip.Core.View;
+using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Kinds.Showing;
 
 namespace Gossip.Kubernetes.Dashboard.Rows;
@@ -29,7 +30,9 @@ readonly record struct PodRow(PodState State, string Reason = "", string Message
     public static JsonNode ToJson(PodView pod, ClusterIndex cluster)
     {
         var row = Of(pod, cluster);
-        return new JsonArray(KeyOf(pod), pod.Owner.ToString(), pod.NodeName, row.StateName, row.Reason, RestartsOf(pod));
+        var json = new JsonArray(KeyOf(pod), pod.Owner.ToString(), pod.NodeName, row.StateName, row.Reason, RestartsOf(pod));
+        if (MoveDocuments.Move(pod, cluster.View) is JsonNode move) json.Add(move);
+        return json;
     }
 
     public static PodRow Of(PodView pod, ClusterIndex cluster)

@@ -8,11 +8,12 @@ using Gossip.Core.View;
 using Gossip.Core.Wire;
 using Gossip.Kubernetes.Dashboard.Rows;
 using Gossip.Kubernetes.Kinds.Showing;
+using Gossip.Kubernetes.Plans;
 
 namespace Gossip.Kubernetes.Dashboard.Streaming;
 
 /// <summary>Worst first.</summary>
-enum ProblemKind : byte { Majority, Voter, Node, Backup, Rollout, CrashLoop, Image, Config, Pending, Failed, Unready, Condition }
+enum ProblemKind : byte { Majority, Voter, Node, Backup, Rollout, CrashLoop, Image, Config, Pending, Failed, Unready, Condition, Colocated }
 
 /// <summary>What is wrong in the part of the cluster that a visitor sees. It keeps only what is not healthy.</summary>
 sealed class Problems(Visitor visitor)
@@ -28,6 +29,9 @@ sealed class Problems(Visitor visitor)
     /// <summary>Milliseconds. A diagnosis looks at every node and placed pod, which is too much for each frame.</summary>
     const int DiagnosisKept = 2_000;
 
+    /// <summary>Milliseconds. The search for colocated replicas costs as much, and is less urgent.</summary>
+    const int ColocatedKept = 10_000;
+
     sealed record Problem(ProblemKind Kind, bool IsCritical, string Type, string Key, string Message, int Count = 1)
     {
         public PodView? Pod { get; init; }
@@ -40,7 +44,8 @@ sealed class Problems(Visitor visitor)
     readonly Dictionary<string, Problem[]> nodes = new(StringComparer.Ordinal);
     readonly Dictionary<ObjectName, Problem> workloads = [];
     readonly Dictionary<PodId, string> diagnoses = [];
-    long diagnosedAt;
+    Problem[] colocated = [];
+    long diagnosedAt, colocatedAt;
 
     /// <param name="pod">Null if it is gone.</param>
     /// <param name="isFirstSight">The stream has just begun, so the pod may have been as it is for long.</param>
@@ -100,10 +105,23 @@ sealed class Problems(Visitor visitor)
                      where kind is not null
                      group suspect by (Kind: kind.Value, suspect.Pod.OwnerUid) into alike
                      select OfPods(alike.Key.Kind, alike.MinBy(one => one.Pod.Name, StringComparer.Ordinal)!, alike.Count(), now);
-        Problem[] all = [.. OfVoters(cluster), .. ofNodes, .. workloads.Values, .. ofPods];
+        Problem[] all = [.. OfVoters(cluster), .. ofNodes, .. workloads.Values, .. ofPods, .. Colocated(cluster.View, now)];
         var worst = all.OrderBy(one => (!one.IsCritical, one.Kind, -one.Count)).ThenBy(one => one.Key, StringComparer.Ordinal)
             .ThenBy(one => one.Message, StringComparer.Ordinal).Take(MaxListed);
         return new JsonObject { ["total"] = all.Length, ["items"] = Json.Array(worst.Select(problem => ToJson(problem, cluster))) };
+    }
+
+    Problem[] Colocated(ClusterView view, long now)
+    {
+        if (Math.Abs(now - colocatedAt) < ColocatedKept) return colocated;
+        colocatedAt = now;
+        return colocated =
+        [
+            .. from one in ColocatedReplicas.In(view)
+               where visitor.MayList(Kinds.PodKind.Instance, one.Workload.Namespace)
+               let message = $"{one.Message}. {ColocatedReplicas.Remedy}"
+               select new Problem(ProblemKind.Colocated, false, "workload", one.Workload.ToString(), message),
+        ];
     }
 
     static ProblemKind? KindOf(Suspect suspect, long now) => suspect.Row switch

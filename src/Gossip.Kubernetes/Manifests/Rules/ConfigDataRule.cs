@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Gossip.Core.Moves;
 using Gossip.Kubernetes.Kinds;
 
 namespace Gossip.Kubernetes.Manifests.Rules;
@@ -8,6 +9,9 @@ sealed class ConfigDataRule : ManifestRule
 {
     public override void Check(Manifest manifest, ServedKind kind, Findings findings)
     {
+        if (manifest.Name == MoveSettings.Policy.Name && manifest.Namespace == MoveSettings.Policy.Namespace
+            && manifest.Root.Below("data", MoveSettings.Key) is { } word && MoveSettings.Parse(word.AsText().Trim()) is null)
+            findings.Fault($"data[{MoveSettings.Key}]", word, FaultReason.Unsupported, "must be one of none, replicas, all");
         var keys = new HashSet<string>(StringComparer.Ordinal);
         foreach (var part in (ReadOnlySpan<string>)["data", "binaryData"])
         {

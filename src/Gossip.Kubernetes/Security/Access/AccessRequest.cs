@@ -82,12 +82,13 @@ readonly ref struct AccessRequest
         {
             "members" => new AccessRequest { Verb = "list", Resource = "nodes" },
             "nodes" => new AccessRequest { Verb = "list", Resource = "pods" },
-            "ready" => new AccessRequest { Verb = "list", Resource = "pods", Namespace = first },
+            "ready" or "placements" => new AccessRequest { Verb = "list", Resource = "pods", Namespace = first },
             "why" => new AccessRequest { Verb = "get", Resource = "pods", Namespace = first, Name = second },
             "pods" when third is "copy" =>
                 new AccessRequest { Verb = "create", Resource = "pods", Subresource = "exec", Namespace = first, Name = second },
             "backup" => new AccessRequest { Verb = method is "GET" ? "get" : "update", Group = "gossip.dev", Resource = "backups" },
             "addresses" => new AccessRequest { Verb = method is "GET" ? "get" : "update", Group = "gossip.dev", Resource = what },
+            "moves" => new AccessRequest { Verb = "get", Group = "gossip.dev", Resource = what },
             "voters" or "plan" => new AccessRequest { Verb = method is "GET" ? "get" : "create", Group = "gossip.dev", Resource = what },
             _ => OfPath(method, whole),
         };

@@ -1,0 +1,94 @@
+using Gossip.Cli.Display;
+
+namespace Gossip.Cli.Client;
+
+/// <summary>Requests planned moves and follows them. A plan is limited in size, so it plans again while pods move.</summary>
+/// <param name="report">Gets each change of a move.</param>
+sealed class Rebalancing(NodeClient node, TimeProvider time, Action<PodMove> report)
+{
+    static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>A rejected move leaves no record. Nodes check a request every 2.5 s, and wait 4 s after a node has come or gone.</summary>
+    static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(20);
+
+    readonly MoveClient client = new(node);
+    readonly List<PodMove> moves = [];
+
+    public IReadOnlyList<PodMove> Moves => moves;
+
+    /// <summary>Why no pod could move at the last plan; null if pods could.</summary>
+    public string? Obstacle { get; private set; }
+
+    public async Task RunAsync(string pods, bool isDryRun, CancellationToken cancel)
+    {
+        while (true)
+        {
+            // Each pod gets one attempt, so this ends.
+            var first = moves.Count;
+            var tried = moves.Select(move => (move.Namespace, move.Name)).ToHashSet();
+            moves.AddRange((await PlanAsync(pods, isDryRun, cancel)).Where(move => !tried.Contains((move.Namespace, move.Name))));
+            foreach (var move in moves.Skip(first)) report(move);
+            if (isDryRun || Obstacle is not null || moves.Count == first) return;
+            try
+            {
+                await client.RequestAsync(moves.Skip(first).Select(move => move.Uid), cancel);
+                await FollowAsync(first, cancel);
+            }
+            finally
+            {
+                await RemoveRequestAsync();
+            }
+            if (moves.Skip(first).All(move => move.State != PodMove.Moved)) return;
+        }
+    }
+
+    async Task<IReadOnlyList<PodMove>> PlanAsync(string pods, bool isDryRun, CancellationToken cancel)
+    {
+        for (var began = time.GetTimestamp(); ; await Task.Delay(2 * PollInterval, time, cancel))
+        {
+            var plan = await client.PlanAsync(pods, cancel);
+            if (!isDryRun && Obstacle is null && plan.Obstacle is not null) Output.Note($"waiting, because {plan.Obstacle}");
+            Obstacle = plan.Obstacle;
+            if (isDryRun || Obstacle is null || time.GetElapsedTime(began) > StartTimeout) return plan.Moves;
+        }
+    }
+
+    async Task FollowAsync(int first, CancellationToken cancel)
+    {
+        var ns = moves.TrueForAll(move => move.Namespace == moves[0].Namespace) ? moves[0].Namespace : "";
+        var lastActive = time.GetTimestamp();
+        while (moves.Exists(move => move.State is PodMove.Planned or PodMove.Moving))
+        {
+            await Task.Delay(PollInterval, time, cancel);
+            var placements = await Placements.FindAsync(node, ns, cancel)
+                ?? throw new CliFailure("cannot follow the moves: you need the right to list pods");
+            for (var i = 0; i < moves.Count; i++)
+                if (Update(i, moves[i].After(placements[(moves[i].Namespace, moves[i].Name)].FirstOrDefault()))
+                    || moves[i].State == PodMove.Moving)
+                    lastActive = time.GetTimestamp();
+            if (time.GetElapsedTime(lastActive) < StartTimeout) continue;
+            for (var i = first; i < moves.Count; i++)
+                if (moves[i].State == PodMove.Planned) Update(i, moves[i] with { State = PodMove.Stayed });
+        }
+    }
+
+    bool Update(int index, PodMove move)
+    {
+        if (moves[index] == move) return false;
+        moves[index] = move;
+        report(move);
+        return true;
+    }
+
+    async Task RemoveRequestAsync()
+    {
+        try
+        {
+            await client.RemoveRequestAsync(CancellationToken.None);
+        }
+        catch (CliFailure failed)
+        {
+            Output.Note($"warning: cannot withdraw the request, which expires within 15 minutes: {failed.Message}");
+        }
+    }
+}

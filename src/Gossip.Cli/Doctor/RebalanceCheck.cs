@@ -1,0 +1,25 @@
+using Gossip.Cli.Client;
+using Gossip.Core.Moves;
+using Gossip.Kubernetes.Plans;
+
+namespace Gossip.Cli.Doctor;
+
+/// <summary>Which pods the cluster moves, and replicas that share one node.</summary>
+static class RebalanceCheck
+{
+    const string Check = "rebalance";
+    const int MaxListed = 5;
+
+    public static IEnumerable<Finding> Of(MoveStatus status)
+    {
+        var other = status.Setting == "replicas" ? "none" : "replicas";
+        yield return MoveSettings.Parse(status.Setting) is null
+            ? Finding.Warning(
+                Check, $"the setting \"{status.Setting}\" is unknown, and counts as none", "Run 'gossip rebalance --set replicas'.")
+            : Finding.Ok(Check, $"pods that move by themselves: {status.Setting}. To change that: gossip rebalance --set {other}");
+        foreach (var workload in status.Colocated.Take(MaxListed))
+            yield return Finding.Warning("replicas", workload, ColocatedReplicas.Remedy);
+        if (status.Colocated.Count - MaxListed is > 0 and var more)
+            yield return Finding.Warning("replicas", $"more workloads with all replicas on one node: {more}", ColocatedReplicas.Remedy);
+    }
+}

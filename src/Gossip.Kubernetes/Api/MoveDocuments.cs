@@ -1,0 +1,73 @@
+using System.Text.Json.Nodes;
+using Gossip.Core.Explain;
+using Gossip.Core.Moves;
+using Gossip.Core.Primitives;
+using Gossip.Core.Requests;
+using Gossip.Core.View;
+using Gossip.Kubernetes.Api.Http;
+using Gossip.Kubernetes.Kinds.Showing;
+using Gossip.Kubernetes.Plans;
+
+namespace Gossip.Kubernetes.Api;
+
+/// <summary>What the CLI reads about moves of pods.</summary>
+static class MoveDocuments
+{
+    /// <summary><c>GET /gossip/v1/moves</c></summary>
+    public static JsonObject Status(ClusterIndex cluster) => new()
+    {
+        ["setting"] = MoveSettings.TextOf(cluster.Find(MoveSettings.Policy)?[MoveSettings.Field] ?? default) is { Length: > 0 } word
+            ? word
+            : "none",
+        ["colocated"] = new JsonArray([.. ColocatedReplicas.In(cluster.View).Select(one => (JsonNode)$"{one.Workload}: {one.Message}")]),
+    };
+
+    /// <summary><c>GET /gossip/v1/moves/plan?pods=WORD</c></summary>
+    public static async Task<ApiAnswer> PlanAsync(string word, ClusterAccess node, CancellationToken ct)
+    {
+        if (MoveSettings.Parse(word) is not { } policy) return Statuses.BadRequest("pods must be none, replicas or all");
+        var reply = await node.AskAsync(new PlanMoves(policy), ct);
+        if (reply is not MovesPlanned plan) throw new NodeAway((reply as Refused)?.Message ?? "unexpected response from the node");
+        return new ApiAnswer(200, new JsonObject
+        {
+            ["obstacle"] = plan.Obstacle,
+            ["moves"] = new JsonArray([.. plan.Moves.Select(move => (JsonNode)new JsonObject
+            {
+                ["namespace"] = move.Namespace,
+                ["name"] = move.Pod,
+                ["uid"] = move.Uid,
+                ["from"] = move.From,
+                ["to"] = move.To,
+                ["why"] = move.Why,
+                ["stopsFirst"] = move.StopsFirst,
+            })]),
+        });
+    }
+
+    /// <summary><c>GET /gossip/v1/placements/NAMESPACE</c>, or without a namespace for all.</summary>
+    public static JsonObject Placements(ClusterView view, string ns) => new()
+    {
+        ["pods"] = new JsonArray([.. (ns.Length == 0 ? view.PodIndex.All : view.PodIndex.InNamespace(ns)).Where(pod => !pod.Deleting)
+            .Select(pod => (JsonNode)new JsonObject
+            {
+                ["namespace"] = pod.Namespace,
+                ["name"] = pod.Name,
+                ["node"] = pod.NodeName,
+                ["ready"] = pod.Ready,
+                ["requested"] = Amount(Load.Of(pod.Template.Requests)),
+                ["move"] = Move(pod, view),
+            })]),
+    };
+
+    public static JsonObject? Amount(Load? load) =>
+        load is { } known ? new JsonObject { ["milliCpu"] = known.Cpu, ["memory"] = known.Memory } : null;
+
+    public static JsonObject? Move(PodView pod, ClusterView view) => Why.MoveOf(pod, view) is not { } move ? null : new JsonObject
+    {
+        ["state"] = move.State.ToString().ToLowerInvariant(),
+        ["from"] = move.From,
+        ["to"] = move.To,
+        ["why"] = move.Why,
+        ["message"] = move.ToString(),
+    };
+}
