@@ -23,6 +23,7 @@ public class DemoTests
         Assert.All(report.RootElement.GetProperty("steps").EnumerateArray(), step =>
             Assert.True(step.GetProperty("held").GetBoolean(), step.ToString()));
         Assert.Contains("one request wakes it", outcome.Output);
+        Assert.Contains("replicas move to a new node", outcome.Output);
         Assert.Equal(0, outcome.ExitCode);
         leftovers.AssertNone();
     }

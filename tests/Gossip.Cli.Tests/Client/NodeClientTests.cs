@@ -96,6 +96,7 @@ public sealed class NodeClientTests
     [InlineData("members")]
     [InlineData("voters")]
     [InlineData("top")]
+    [InlineData("rebalance")]
     [InlineData("why pod")]
     [InlineData("drain node")]
     public async Task A_stranger_makes_no_verb_fail_as_a_bug_would(string verb)

@@ -68,6 +68,7 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
         ("ps", [], ["--server", "--json"]),
         ("top", [], ["--server", "--json", "--all-namespaces"]),
         ("drain", ["node"], ["--server", "--json"]),
+        ("rebalance", [], ["--server", "--json"]),
         ("uncordon", ["node"], ["--server"]),
     ];
 
@@ -92,6 +93,7 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
         new("cp", "--container", ["pod:/file", "{folder}"], "main"),
         new("logs", "--tail", ["pod"], "5"), new("logs", "--since", ["pod"], "5m"),
         new("drain", "--timeout", ["node"], "soon"), // refused: how long it waits is NodeDrain's own test
+        new("rebalance", "--timeout", [], "soon"), new("rebalance", "--pods", [], "all"), new("rebalance", "--set", [], "all"),
         new("sim", "--nodes", Small, "4"), new("sim", "--pods", Small, "3"), new("sim", "--seeds", Small, "2"),
         new("sim", "--seed", ["--nodes", "3", "--pods", "2", "--seed", "4"], "5"),
         new("sim", "--any-rules", Small), new("sim", "--registers", Small), new("sim", "--json", Small),
@@ -149,7 +151,7 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
         ("volume cp", "--node", "VolumeTests"), ("drain", "--move-volumes", "VolumeTests"),
         ("init", "--floating-address", "FloatingAddressTests"), ("join", "--floating-address", "FloatingAddressTests"),
         ("drain", "--allow-degraded", "OnlyCopyTests"), ("backup", "--ignore-exclude-label", "ExcludeLabelTests"),
-        ("join", "--witness", "WitnessTests"),
+        ("join", "--witness", "WitnessTests"), ("rebalance", "--dry-run", "RebalanceTests"),
         ("logs", "--no-prefix", "EverydayTests"),
         ("restore", "--dry-run", "RestoreVerbTests"), ("restore", "--existing-volumes", "BackupTests"),
         .. ((string[])["--state", "--objects-only", "--json"]).Select(option => ("restore", option, "HostAppBackupTests")),
@@ -316,6 +318,9 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
             {"faults": [], "warnings": [], "steps": [], "placement": {"workloads": [], "evictions": 0, "fits": true}}
             """),
         "/gossip/v1/nodes/node/pods" => new("""{"state": "Alive", "pods": []}"""),
+        "/gossip/v1/moves" => new("""{"setting": "none", "colocated": []}"""),
+        "/gossip/v1/moves/plan" => new("""{"moves": [], "obstacle": null}"""),
+        var path when path.StartsWith("/gossip/v1/placements", StringComparison.Ordinal) => new("""{"pods": []}"""),
         "/gossip/v1/volumes" => new("""{"volumes": []}"""),
         "/gossip/v1/survival" => new("""{"workloads": [], "warnings": []}"""),
         "/gossip/v1/dashboard/nodes/node/groups" => new("""{"groups": []}"""),

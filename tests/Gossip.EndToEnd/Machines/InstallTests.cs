@@ -90,6 +90,8 @@ public sealed class InstallTests
         Assert.Contains("enable --now gossip.service", await a.OkAsync("cat /var/log/systemctl"), StringComparison.Ordinal);
         Assert.Equal("node/host\n", await a.OkAsync("kubectl get nodes -o name", asAnn: true));
         await a.OkAsync(Client);
+        await a.OkAsync("gossip doctor | grep 'by themselves: replicas'");
+        await a.OkAsync("kubectl -n kube-system delete configmap gossip-rebalance && SUDO_USER=ann gossip init");
 
         await FailsAsync(b, "rejected the key", $"echo {Keyring.Generate().Reveal()} | gossip join 192.0.2.1");
         await FailsAsync(b, "connection refused", $"echo {key} | gossip join {Link.Outside}");
@@ -101,6 +103,7 @@ public sealed class InstallTests
         Assert.Equal(("host-192-0-2-2", 2, "none"), ((string?)joined["node"], (int)joined["members"]!, (string?)joined["service"]));
         Assert.Equal("node/host\nnode/host-192-0-2-2\n", await b.OkAsync("kubectl get nodes -o name"));
         await b.UntilAsync("kubectl logs client", "pod/client");
+        await b.OkAsync("gossip doctor | grep 'by themselves: none'");
         await Task.WhenAll(KeyIsPrivateAsync(a), KeyIsPrivateAsync(b));
 
         // The first node is the only voter and runs the pod: both must move.

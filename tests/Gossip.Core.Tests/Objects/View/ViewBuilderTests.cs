@@ -226,6 +226,32 @@ public class ViewBuilderTests
         Assert.Equal(("11", "10", 2), (log.ToArray()[0].Message, log.ToArray()[^1].Message, log.ToArray()[^1].Count));
     }
 
+    [Theory]
+    [InlineData(900, "last resort: it failed here", "n0 bid 900, but only as a last resort: it failed here")]
+    [InlineData(712, "", "n0 bid the same, and a tie goes to the emptier node, then by a hash")]
+    public void Why_explains_a_winner_without_the_highest_score(int score, string says, string expected)
+    {
+        cluster.Create("hello", 1);
+        Publish(
+            cluster.Wanted[0], NodeId.Of("n1"), new RoundAnswer(NodeId.Of("n1"), 712, ""), new RoundAnswer(NodeId.Of("n0"), score, says));
+        cluster.Admit(cluster.Wanted[0], "n1");
+        var view = cluster.View;
+
+        Assert.EndsWith(expected, Why.Explain(view.Pods[0], view).Headline);
+    }
+
+    [Theory]
+    [InlineData(1u, "n1", "a move from n1 was given up (reason to move: full)")]
+    [InlineData(0u, "n0", "moved from n0 (reason to move: full)"), InlineData(5u, "n0", null)]
+    public void Why_shows_only_a_move_of_the_current_run(uint from, string node, string? expected)
+    {
+        cluster.Create("hello", 1);
+        cluster.Admit(cluster.Wanted[0], "n1");
+        var pod = cluster.View.Pods[0] with { LastMove = new(new(from), new(from + 1), 0, node, "full") };
+
+        Assert.Equal(expected, Why.MoveOf(pod, cluster.View)?.ToString());
+    }
+
     [Fact]
     public void Why_tells_of_a_placed_pod_who_bid_and_of_a_pending_one_what_stands_in_its_way()
     {

@@ -32,6 +32,8 @@ public sealed class AccessRequestTests
     [InlineData("GET", "/apis/metrics.k8s.io/v1beta1/nodes", "list metrics.k8s.io nodes   ")]
     [InlineData("GET", "/gossip/v1/members", "list  nodes   ")]
     [InlineData("GET", "/gossip/v1/nodes/n/pods", "list  pods   ")]
+    [InlineData("GET", "/gossip/v1/placements/a", "list  pods  a ")]
+    [InlineData("GET", "/gossip/v1/moves/plan", "get gossip.dev moves   ")]
     [InlineData("GET", "/gossip/v1/why/a/p", "get  pods  a p")]
     [InlineData("GET", "/gossip/v1/pods/a/p/copy", "create  pods exec a p")]
     [InlineData("POST", "/gossip/v1/voters", "create gossip.dev voters   ")]

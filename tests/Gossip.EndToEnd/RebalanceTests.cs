@@ -1,0 +1,91 @@
+using System.Text.Json.Nodes;
+
+namespace Gossip.EndToEnd;
+
+[SystemTest]
+public sealed class RebalanceTests
+{
+    const string Deployments = "apis/apps/v1/namespaces/default/deployments", Pods = "api/v1/namespaces/default/pods";
+    const string Reason = "node-1 has 2 of its 2 replicas";
+
+    const string Web = """
+        apiVersion: apps/v1
+        kind: Deployment
+        metadata: {name: web}
+        spec:
+          replicas: 2
+          minReadySeconds: 1
+          selector: {matchLabels: {app: web}}
+          template:
+            metadata: {labels: {app: web}}
+            spec:
+              runtimeClassName: process
+              terminationGracePeriodSeconds: 1
+              containers: [{name: sleep, command: ["sleep", "3600"], resources: {requests: {cpu: 10m, memory: 8Mi}}}]
+        """;
+
+    [Fact]
+    public async Task A_replica_moves_to_a_new_node_and_the_API_shows_no_gap()
+    {
+        await using var cluster = await LocalCluster.StartAsync(1);
+        var node = cluster[0];
+        (await node.Api.PostAsync(Deployments, new StringContent(Web, null, "application/yaml"))).EnsureSuccessStatusCode();
+        await LocalCluster.UntilAsync("both are available", async () => IsWhole(await node.GetAsync($"{Deployments}/web")));
+        Assert.Empty(await ColocatedAsync(node));
+        await cluster.JoinAsync("node-2");
+        await LocalCluster.UntilAsync("a move is possible", async () =>
+            await node.GetAsync("gossip/v1/moves/plan?pods=replicas") is var plan
+            && plan["obstacle"] is null && plan["moves"] is JsonArray { Count: 1 });
+        using (var stream = new StreamReader(await node.Api.GetStreamAsync("gossip/v1/dashboard/stream")))
+            Assert.Contains("all 2 replicas run on node-1", await stream.ReadLineAsync());
+
+        Assert.Contains($"can move from node-1 to node-2: {Reason}", await OkAsync(node, "rebalance", "--dry-run"));
+        Assert.Single(await ColocatedAsync(node));
+
+        using var deployments = new StreamReader(await node.Api.GetStreamAsync($"{Deployments}?watch=true"));
+        using var pods = new StreamReader(await node.Api.GetStreamAsync($"{Pods}?watch=true"));
+        var move = Assert.Single(JsonNode.Parse(await OkAsync(node, "rebalance", "--json"))!["moves"]!.AsArray())!;
+        Assert.Equal("moved node-2", $"{move["state"]} {move["to"]}");
+        Assert.Empty(await ColocatedAsync(node));
+        Assert.DoesNotContain("gossip-rebalance", $"{await node.GetAsync("api/v1/configmaps")}");
+
+        var name = $"{move["name"]}";
+        var why = await OkAsync(node, "why", name);
+        Assert.Contains($"moved from node-1 (reason to move: {Reason})", why);
+        Assert.Contains("requested: cpu 10m, memory 8Mi", why);
+        Assert.Matches($"{name} .* 10m +8Mi +moved from node-1", await OkAsync(node, "top"));
+
+        await LocalCluster.UntilAsync("the old pod has ended", async () => (await node.GetAsync(Pods))["items"]!.AsArray().Count == 2);
+        Assert.All(await EventsAsync(node, deployments, $"{Deployments}/web"), one => Assert.True(IsWhole(one["object"]!), $"{one}"));
+        var changes = from one in await EventsAsync(node, pods, $"{Pods}/{name}")
+                      let pod = one["object"]!
+                      where $"{pod["metadata"]!["name"]}" == name && $"{one["type"]}" != "MODIFIED"
+                      select $"{one["type"]} {pod["spec"]!["nodeName"]}";
+        Assert.Equal(["ADDED node-1", "DELETED node-1", "ADDED node-2"], changes);
+    }
+
+    static bool IsWhole(JsonNode deployment) =>
+        deployment["status"] is { } status && (int?)status["readyReplicas"] == 2 && (int?)status["availableReplicas"] == 2;
+
+    static async Task<JsonArray> ColocatedAsync(NodeProcess node) => (await node.GetAsync("gossip/v1/moves"))["colocated"]!.AsArray();
+
+    /// <summary>A watch's events so far. A label on one object marks their end.</summary>
+    static async Task<List<JsonNode>> EventsAsync(NodeProcess node, StreamReader watch, string path)
+    {
+        using var mark = new StringContent("""{"metadata": {"labels": {"end": "1"}}}""", null, "application/merge-patch+json");
+        (await node.Api.PatchAsync(path, mark)).EnsureSuccessStatusCode();
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        List<JsonNode> events = [];
+        do events.Add(JsonNode.Parse((await watch.ReadLineAsync(timeout.Token))!)!);
+        while (events[^1]["object"]!["metadata"]!["labels"]?["end"] is null);
+        return events;
+    }
+
+    static async Task<string> OkAsync(NodeProcess node, params string[] arguments)
+    {
+        var outcome = await GossipProgram.RunAsync([.. arguments, "--server", $"{node.Api.BaseAddress}"]);
+        TestContext.Current.TestOutputHelper?.WriteLine(outcome.Output);
+        Assert.True(outcome.ExitCode == 0, outcome.Error);
+        return outcome.Output;
+    }
+}
