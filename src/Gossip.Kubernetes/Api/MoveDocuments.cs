@@ -1,8 +1,8 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Explain;
 using Gossip.Core.Moves;
+using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
-using Gossip.Core.Requests;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Kinds.Showing;

@@ -140,7 +140,8 @@ static class Why
         if (bid.Says.EndsWith(OfferRanking.SpreadReason, StringComparison.Ordinal))
             return $"{headline}; {nameOf(second.Node)} bid {second.Score}, but this node spreads the workload's replicas better";
         return bid.Score > second.Score ? $"{headline}; next best was {nameOf(second.Node)} with {second.Score}"
-            : bid.Score == second.Score ? $"{headline}; {nameOf(second.Node)} bid the same, and a tie goes to the emptier node, then by a hash"
+            : bid.Score == second.Score
+                ? $"{headline}; {nameOf(second.Node)} bid the same, and a tie goes to the emptier node, then by a hash"
             : $"{headline}; {nameOf(second.Node)} bid {second.Score}, but another round placed the pod";
     }
 
