@@ -12,11 +12,11 @@ static class RebalanceCheck
 
     public static IEnumerable<Finding> Of(MoveStatus status)
     {
-        var other = status.Setting == "replicas" ? "none" : "replicas";
+        var change = status.Setting == "replicas" ? "gossip rebalance --set none" : "gossip rebalance --set replicas";
         yield return MoveSettings.Parse(status.Setting) is null
             ? Finding.Warning(
                 Check, $"the setting \"{status.Setting}\" is unknown, and counts as none", "Run 'gossip rebalance --set replicas'.")
-            : Finding.Ok(Check, $"pods that move by themselves: {status.Setting}. To change that: gossip rebalance --set {other}");
+            : Finding.Ok(Check, $"pods that move by themselves: {status.Setting}. To change that: {change}");
         foreach (var workload in status.Colocated.Take(MaxListed))
             yield return Finding.Warning("replicas", workload, ColocatedReplicas.Remedy);
         if (status.Colocated.Count - MaxListed is > 0 and var more)

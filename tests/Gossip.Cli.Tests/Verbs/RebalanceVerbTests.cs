@@ -62,7 +62,7 @@ public sealed class RebalanceVerbTests
                 """,
         }));
 
-        var run = await VerbRun.RunAsync(new HurriedTime(), node.Url, ["rebalance"]);
+        var run = await VerbRun.RunAsync(new HurriedTime(), null, ["rebalance", "--server", node.Url]);
 
         Assert.Equal((1, 2, "DELETE"), (run.ExitCode, requests, node.Asked[^1].Method));
         Assert.Contains("shop/a moved from n1 to n2", run.Output);
@@ -90,7 +90,7 @@ public sealed class RebalanceVerbTests
     {
         await using var node = await FakeNode.StartAsync(_ => new Answer("{}", 404));
 
-        Assert.Contains("0.4.0 or earlier", (await VerbRun.RunAsync(node.Url, "rebalance", "--set", "all")).Error);
+        Assert.Contains("0.4.0 or earlier", (await VerbRun.RunAsync(null, "rebalance", "--set", "all", "--server", node.Url)).Error);
         Assert.All(node.Asked, asked => Assert.Equal("GET", asked.Method));
     }
 
