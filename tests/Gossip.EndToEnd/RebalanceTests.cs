@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Gossip.Kubernetes.Tests.Api;
 
 namespace Gossip.EndToEnd;
 
@@ -62,6 +63,39 @@ public sealed class RebalanceTests
                       where $"{pod["metadata"]!["name"]}" == name && $"{one["type"]}" != "MODIFIED"
                       select $"{one["type"]} {pod["spec"]!["nodeName"]}";
         Assert.Equal(["ADDED node-1", "DELETED node-1", "ADDED node-2"], changes);
+    }
+
+    /// <summary>With two replicas on one node and one on the other, only their memory gives a reason to move.</summary>
+    [Fact]
+    public async Task A_node_whose_memory_fills_up_gives_a_replica_away_and_no_request_fails()
+    {
+        Assert.SkipUnless(Kubectl.IsThere, Kubectl.Absent);
+        await using var cluster = await LocalCluster.StartAsync(2, node => ["--memory", node == 0 ? "200Mi" : "1Gi"]);
+        using var kubectl = new Kubectl(cluster[0].Api.BaseAddress!);
+        await kubectl.OkAsync("cordon node-2");
+        await cluster.UntilAtEveryNodeAsync(
+            "the cordon is known", async node => (await node.GetAsync("api/v1/nodes/node-2"))["spec"]?["unschedulable"] is not null);
+        await kubectl.OkAsync("apply -f -", RolloutTests.Manifest("one").Replace("replicas: 3", "replicas: 2")
+            .Replace("import http.server, os", "import http.server, os; held = os.urandom(1024) * 102400"));
+        await kubectl.OkAsync("rollout status deploy/web --timeout=60s");
+        await kubectl.OkAsync("uncordon node-2");
+        await kubectl.OkAsync("cordon node-1");
+        await kubectl.OkAsync("scale deploy/web --replicas=3");
+        await kubectl.OkAsync("rollout status deploy/web --timeout=60s");
+        await kubectl.OkAsync("uncordon node-1");
+        await LocalCluster.UntilAsync("the overload is measured", async () =>
+            $"{await cluster[0].GetAsync("gossip/v1/moves/plan?pods=replicas")}".Contains("node-1 is overloaded"));
+
+        using var stop = new CancellationTokenSource();
+        var client = RolloutTests.AskAllTheTimeAsync(cluster[1].Api, stop.Token);
+        await OkAsync(cluster[0], "rebalance");
+        await LocalCluster.UntilAsync("the old pod has ended", async () =>
+            (await kubectl.OkAsync("get pods -o jsonpath={.items[*].spec.nodeName}")).Split(' ').Order().ToArray()
+            is ["node-1", "node-2", "node-2"]);
+        await stop.CancelAsync();
+        var (asked, failed) = await client;
+        Assert.True(asked > 20, $"only {asked} requests");
+        Assert.Empty(failed);
     }
 
     static bool IsWhole(JsonNode deployment) =>

@@ -81,7 +81,7 @@ public sealed class ChoiceTests
         var cluster = new LoadedCluster([16, 4]).Uses("hog", 2).Deploy("hog").Deploy("idle").Run(2);
         Assert.Equal([2, 0], cluster.Counts());
         cluster.Use.LowOnMemory.Add(0);
-        cluster.Run(20).Deploy("plain", 2).Deploy("sized", 2, 3000).Run(3);
+        cluster.Run(35).Deploy("plain", 2).Deploy("sized", 2, 3000).Run(3);
         Assert.Equal([[0, 1], [1, 0], [0, 2], [1, 1]], ((string[])["hog", "idle", "plain", "sized"]).Select(cluster.Counts));
     }
 

@@ -77,6 +77,16 @@ public sealed class MoverTests
     }
 
     [Fact]
+    public void Holders_with_the_same_cause_do_not_stop_their_replicas_together()
+    {
+        var cluster = new LoadedCluster([4, 4, 4, 16]);
+        cluster.Operators.Cordon(3);
+        cluster.Run(2).Deploy("db", 3, spec: LoadedCluster.Prefers(3), annotations: OptIn, kind: "StatefulSet").Run(5);
+        cluster.Operators.TakeBack(3);
+        Assert.Equal([0, 0, 0, 3], cluster.Run(180, () => cluster.AreReady(2)).Counts());
+    }
+
+    [Fact]
     public void A_move_to_a_node_where_the_pod_does_not_start_stops_nothing()
     {
         var cluster = new LoadedCluster([4, 4], "replicas");

@@ -26,7 +26,7 @@ readonly struct Mobility(Slot slot)
     /// <summary>It must never run twice, or a second copy could not get ready.</summary>
     public bool StopsFirst(Replicas replicas) =>
         Pod.StopsFirst || Pod.IsSingleton || Pod.KeepsNewest || Pod.RuntimeClass == RuntimeNames.InProcess || slot.Claims is not null
-        || !Pod.ReadinessGates.IsDefaultOrEmpty || replicas.IsRecreated
+        || !Pod.ReadinessGates.IsDefaultOrEmpty || replicas.ForbidsSurge
         || Kind is not (DeploymentKind or ReplicaSetKind or ReplicationControllerKind);
 
     /// <summary>Whether it may move while it runs well.</summary>

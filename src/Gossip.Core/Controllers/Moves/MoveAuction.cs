@@ -51,7 +51,8 @@ sealed class MoveAuction(
     /// <summary>Whether the pod is still as it was when the move was planned.</summary>
     public bool IsUnchanged(Move move) =>
         slots.Find(move.Pod.Run.Pod) is { IsDesired: true, Admissions: [var only] } slot && slot == move.Pod.Slot
-        && only.Uid == move.Pod.Placement.Uid && slot.Counts(only);
+        && only.Uid == move.Pod.Placement.Uid && slot.Counts(only) && only.Status.Ready == move.Pod.Placement.Status.Ready
+        && (move.Cause != MoveCause.Failing || move.Pod.Mobility.MayRetry(only));
 
     public void OnTimer(NodeTimer timer, Turn turn)
     {

@@ -7,7 +7,8 @@ using Gossip.Core.Tables.Topology;
 namespace Gossip.Core.Moves;
 
 /// <summary>The scratch state of one plan: the cluster as it will be after the moves under way and those planned so far.</summary>
-sealed class MoveBoard(SlotTable slots, PlacedPods placed, Hearsay hearsay, IMemberList members, OwnRoom room, MoveCriteria criteria)
+sealed class MoveBoard(
+    SlotTable slots, PlacedPods placed, Hearsay hearsay, IMemberList members, OwnRoom room, MoveCriteria criteria, WallTime now)
 {
     const int MaxBidders = 8;
 
@@ -25,7 +26,7 @@ sealed class MoveBoard(SlotTable slots, PlacedPods placed, Hearsay hearsay, IMem
         var mobility = new Mobility(slot);
         if (mobility.IsFixed || slot.Admissions.Length != 1 || !slot.Counts(placement) || placement.Status.HasEnded) return null;
         if (slots.Objects.Find(slot.Id.Workload) is not { } workload) return null;
-        if (!workloads.TryGetValue(workload.Uid, out var replicas)) workloads[workload.Uid] = replicas = new(workload, slots, members);
+        if (!workloads.TryGetValue(workload.Uid, out var replicas)) workloads[workload.Uid] = replicas = new(workload, slots, members, now);
         return new HeldPod(slot, placement, mobility, replicas, UseOf(placement));
     }
 
@@ -66,9 +67,18 @@ sealed class MoveBoard(SlotTable slots, PlacedPods placed, Hearsay hearsay, IMem
         var target = FactsOf(to);
         nodes[to] = target with { Free = target.Free - slot.Template.Requests, Load = target.Load.With(use, slot.Template.Requests) };
         Release(slot, placement);
-        replicas.Move(placement.Node, to);
+        replicas.Move(placement.Node, to, 1);
         planned.Add(placement.Run);
         Moves.Add(move);
+    }
+
+    /// <summary>Takes back all moves and releases. The counts of replicas are kept, since they take a look at every pod.</summary>
+    public void Reset()
+    {
+        foreach (var move in Moves) move.Pod.Replicas.Move(move.Holder.Node, move.Targets[0].Node, -1);
+        Moves.Clear();
+        planned.Clear();
+        nodes.Clear();
     }
 
     NodeFacts FactsOf(NodeId node)

@@ -55,6 +55,22 @@ sealed class MovePacer(NodeTimings timings, IMemberList members, OwnLoad load)
         return (replicas.Fullest == pod.Placement.Node || IsSpreadByDomain(pod)) && (replicas.Planned == 0 || hasSurplus);
     }
 
+    /// <summary>
+    /// One event can give all holders of a workload the same cause. If its pods stop first, they take turns by the cluster's clock, with a
+    /// gap in which each hears of the last move. Spread and skew have one holder act anyway.
+    /// </summary>
+    public bool IsTimeFor(Move move, WallTime now)
+    {
+        var pod = move.Pod;
+        if (!pod.Mobility.StopsFirst(pod.Replicas) || pod.Slot.Instance is not null || pod.Replicas.Count == 1) return true;
+        if (move.Cause is MoveCause.Failing or MoveCause.Skew || move.Cause == MoveCause.Spread && !IsSpreadByDomain(pod)) return true;
+        var half = TurnAt(now, periods: 0.25);
+        return half % 2 == 0 && pod.Replicas.GiverAt(half / 2) == members.Self;
+    }
+
+    /// <summary>A number that grows by one in so many periods, on all nodes alike.</summary>
+    public long TurnAt(WallTime now, double periods) => now.UnixMilliseconds / Math.Max(1, (long)(period * periods).TotalMilliseconds);
+
     public static bool DependsOnTallies(HeldPod pod) => pod.Slot.Rules is { IsHard: true } or { Spread.Length: > 0 };
 
     /// <summary>Those of a plan whose cause was in every plan for long enough.</summary>

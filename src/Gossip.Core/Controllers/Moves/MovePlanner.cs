@@ -10,7 +10,7 @@ namespace Gossip.Core.Moves;
 /// <param name="isCandidate">A quick test, so that pods which never move cost little.</param>
 /// <param name="mayMove">Whether that cause may move that pod now.</param>
 sealed class MovePlanner(
-    SlotTable slots, IMemberList members, OpenPods open, Func<MoveBoard> newBoard, Func<Slot, Admission, bool> isCandidate,
+    SlotTable slots, IMemberList members, OpenPods open, MoveBoard board, Func<Slot, Admission, bool> isCandidate,
     Func<MoveCause, HeldPod, bool> mayMove)
 {
     public const int MaxMoves = 256;
@@ -21,24 +21,24 @@ sealed class MovePlanner(
     /// <summary>Bounds on the search: pods of one node, and pending lots.</summary>
     const int MaxPodsTried = 32, MaxPendingTried = 8;
 
-    public List<Move> Plan(NodeId[] holders)
+    /// <param name="rotation">A number that all nodes count alike. It passes the making of room on from a node that fails at it.</param>
+    public List<Move> Plan(NodeId[] holders, long rotation)
     {
-        var board = newBoard();
-        var held = holders.Select(node => PodsOf(node, board)).Where(pods => pods.Count > 0).ToArray();
+        var held = holders.Select(node => PodsOf(node)).Where(pods => pods.Count > 0).ToArray();
         if (held.Length == 0) return [];
         foreach (var cause in (MoveCause[])[MoveCause.Failing, MoveCause.Skew, MoveCause.Preference, MoveCause.Spread])
-            PlanByWorkload(cause, held.SelectMany(pods => pods), board);
+            PlanByWorkload(cause, held.SelectMany(pods => pods));
         foreach (var pods in held)
         {
-            PlanForLoad(MoveCause.Overload, pods, MaxOfNode, board);
-            PlanForLoad(MoveCause.Uneven, pods, 1, board);
+            PlanForLoad(MoveCause.Overload, pods, MaxOfNode);
+            PlanForLoad(MoveCause.Uneven, pods, 1);
         }
 
         // The other moves may make the room, or take it.
-        return board.Moves.Count > 0 ? board.Moves : PlanRoom(holders);
+        return board.Moves.Count > 0 ? board.Moves : PlanRoom(holders, rotation);
     }
 
-    List<HeldPod> PodsOf(NodeId node, MoveBoard board)
+    List<HeldPod> PodsOf(NodeId node)
     {
         List<HeldPod> pods = [];
         foreach (var placement in slots.AdmissionsOf(node))
@@ -52,7 +52,7 @@ sealed class MovePlanner(
     }
 
     /// <summary>The holders take turns, so that none gives up more than its share.</summary>
-    void PlanByWorkload(MoveCause cause, IEnumerable<HeldPod> pods, MoveBoard board)
+    void PlanByWorkload(MoveCause cause, IEnumerable<HeldPod> pods)
     {
         var turns = new Queue<Queue<HeldPod>>(
             from pod in pods
@@ -69,7 +69,7 @@ sealed class MovePlanner(
     }
 
     /// <summary>Each move is the one that leaves the fuller of its two nodes the least full.</summary>
-    void PlanForLoad(MoveCause cause, List<HeldPod> pods, int max, MoveBoard board)
+    void PlanForLoad(MoveCause cause, List<HeldPod> pods, int max)
     {
         for (var count = 0; count < max && board.Moves.Count < MaxMoves; count++)
         {
@@ -89,9 +89,10 @@ sealed class MovePlanner(
     }
 
     /// <summary>Every node looks in the same order, so only one makes room for a pod.</summary>
-    List<Move> PlanRoom(NodeId[] holders)
+    List<Move> PlanRoom(NodeId[] holders, long rotation)
     {
-        var live = members.Live.ToArray();
+        var start = (int)(rotation % members.Live.Length);
+        Member[] live = [.. members.Live[start..], .. members.Live[..start]];
         var pending = open.Lots.Select(open.SampleOf).OfType<Slot>().Where(slot => slot.Gang is null && JobLoad.GivesWayTo(slot))
             .Where(slot => live.Any(member => ResourceFilter.Fits(slot.Template.Requests, member.Card.Allocatable)))
             .OrderByDescending(slots.PriorityOf).ThenBy(slot => slot.Id).Take(MaxPendingTried);
@@ -108,9 +109,9 @@ sealed class MovePlanner(
     /// <summary>The moves after which a pending pod fits on a node; null if so few do not suffice.</summary>
     List<Move>? MakeRoom(Slot pending, NodeId node, int max)
     {
-        var board = newBoard();
+        board.Reset();
         if (!pending.MayGoTo(node) || !Filtering.PassesFixed(pending.Template, board.FactsOf(node, pending))) return null;
-        var pods = PodsOf(node, board);
+        var pods = PodsOf(node);
         var why = $"to make room on {members.NameOf(node)} for {pending.Workload.Namespace}/{pending.Name}";
         while (board.FactsOf(node, pending) is var facts && !Filtering.Passes(pending.Template, facts))
         {
@@ -120,11 +121,12 @@ sealed class MovePlanner(
                 from pod in pods
                 let share = Load.Of(pod.Slot.Template.Requests).SharesOf(lack).Max
                 where share > 0 && mayMove(MoveCause.Room, pod) && !board.IsPlanned(pod)
+                where BudgetBook.Of(pod.Slot).All(budget => budget.Status.DisruptionsAllowed > 0)
                 orderby Math.Min(share, Shares.Full) descending, share
                 select board.Find(MoveCause.Room, pod);
             if (moves.Take(MaxPodsTried).OfType<Move>().FirstOrDefault() is not { } move) return null;
             board.Add(move with { Why = why });
         }
-        return board.Moves;
+        return [.. board.Moves];
     }
 }

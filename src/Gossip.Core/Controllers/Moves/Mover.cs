@@ -70,7 +70,8 @@ sealed class Mover(
         {
             var move = due[0];
             due.RemoveAt(0);
-            if (auction.IsUnchanged(move) && starting.Count < MaxStarting) Begin(move, turn);
+            if (starting.Count >= MaxStarting || !pacer.IsTimeFor(move, turn.Wall)) continue;
+            if (auction.IsUnchanged(move) && Obstacle(turn.Monotonic) is null) Begin(move, turn);
         }
     }
 
@@ -79,6 +80,7 @@ sealed class Mover(
         var now = turn.Monotonic;
         if (nextCheck?.Ticks != (long)timer.Epoch) return; // an earlier timer has replaced this one
         nextCheck = null;
+        skew.Expire(now);
         if (room.Books.Count > 0 && members.Live.Length > 1 && !auction.IsBusy && Obstacle(now) is null) Check(turn);
         CheckIn(now < hurriesUntil ? ShortPeriod : timings.RebalancePeriod, turn);
     }
@@ -87,7 +89,7 @@ sealed class Mover(
     {
         var policy = ((PlanMoves)question).Policy;
         var moves = Plan(
-            [.. members.Live.ToArray().Select(member => member.Id)], policy, turn.Monotonic,
+            [.. members.Live.ToArray().Select(member => member.Id)], policy, turn,
             (cause, pod) => cause != MoveCause.Failing && (pod.Replicas.Planned == 0 || !MovePacer.DependsOnTallies(pod)));
         var planned = moves.Select(move => new PlannedMove(
             move.Pod.Slot.Workload.Namespace, move.Pod.Slot.Name, move.Pod.Run.Uid, move.Holder.Facts.Name, move.Targets[0].Facts.Name,
@@ -103,7 +105,7 @@ sealed class Mover(
 
         // A requested pod gets one attempt.
         if (Requested(turn) is var (uids, at))
-            due.AddRange(Plan([members.Self], MovePolicy.All, now, (cause, pod) => uids.Contains(pod.Run.Uid) && IsFree(cause, pod)
+            due.AddRange(Plan([members.Self], MovePolicy.All, turn, (cause, pod) => uids.Contains(pod.Run.Uid) && IsFree(cause, pod)
                 && !(pod.Slot.Facts?.Greatest(Fields.Moved)?.Stamp.Value > at.Value)));
         if (due.Count > 0)
         {
@@ -112,24 +114,24 @@ sealed class Mover(
         }
         var policy = MoveSettings.Parse(MoveSettings.TextOf(slots.Objects.Find(MoveSettings.Policy)?.Json(MoveSettings.Field) ?? default));
         var plan = Plan(
-            [members.Self], policy ?? MovePolicy.None, now, (cause, pod) => IsFree(cause, pod) && pacer.Allows(cause, pod, turn));
+            [members.Self], policy ?? MovePolicy.None, turn, (cause, pod) => IsFree(cause, pod) && pacer.Allows(cause, pod, turn));
         due.AddRange(pacer.Due(plan, now));
         if (plan.Count > 0) Hurry(turn);
     }
 
-    List<Move> Plan(NodeId[] holders, MovePolicy policy, Instant now, Func<MoveCause, HeldPod, bool> isAllowed)
+    List<Move> Plan(NodeId[] holders, MovePolicy policy, Turn turn, Func<MoveCause, HeldPod, bool> isAllowed)
     {
         var planner = new MovePlanner(
-            slots, members, open, () => new MoveBoard(slots, placed, hearsay, members, room, criteria), IsCandidate,
-            (cause, pod) => IsPermitted(cause, pod, policy, now) && isAllowed(cause, pod));
-        return planner.Plan(holders);
+            slots, members, open, new MoveBoard(slots, placed, hearsay, members, room, criteria, turn.Wall), IsCandidate,
+            (cause, pod) => IsPermitted(cause, pod, policy) && isAllowed(cause, pod));
+        return planner.Plan(holders, pacer.TurnAt(turn.Wall, periods: 15));
 
         bool IsCandidate(Slot slot, Admission placement) =>
             policy != MovePolicy.None && !slot.Template.StopsFirst || slot.Template.MayMove || slot.Template.SpreadsFirst
-            || skew.IsSuspect(slot, now) || stuck > 0 && room.Failures.Stuck.Contains(placement.Run);
+            || skew.IsSuspect(slot) || stuck > 0 && room.Failures.Stuck.Contains(placement.Run);
     }
 
-    bool IsPermitted(MoveCause cause, HeldPod pod, MovePolicy policy, Instant now)
+    bool IsPermitted(MoveCause cause, HeldPod pod, MovePolicy policy)
     {
         if (cause == MoveCause.Failing)
             return room.Failures.Stuck.Contains(pod.Run) && !pod.Placement.Status.Ready && pod.Mobility.MayRetry(pod.Placement);
@@ -137,7 +139,7 @@ sealed class Mover(
         if (cause == MoveCause.Spread && pod.Slot.Template is { SpreadsFirst: true, IsSingleton: false }) return true;
         var isMovable = pod.Mobility.IsMovable(policy, pod.Replicas);
         return cause == MoveCause.Skew
-            ? (isMovable || skew.IsSuspect(pod.Slot, now) && pod.Mobility.MayRepairSkew) && skew.IsTurnOf(pod)
+            ? (isMovable || skew.IsSuspect(pod.Slot) && pod.Mobility.MayRepairSkew) && skew.IsTurnOf(pod)
             : isMovable;
     }
 

@@ -9,13 +9,18 @@ namespace Gossip.Core.Moves;
 /// <summary>Where the pods of one workload are, or will be once the moves under way and those planned so far have ended.</summary>
 sealed class Replicas
 {
+    /// <summary>A moved pod that is still not ready holds up its siblings no longer.</summary>
+    const long MaxStartMilliseconds = 600_000;
+
     readonly SlotTable slots;
     readonly Dictionary<NodeId, int> byNode = [];
+    readonly HashSet<NodeId> givers = []; // those with a ready pod that is not fixed
 
-    public Replicas(CatalogObject workload, SlotTable slots, IMemberList members)
+    public Replicas(CatalogObject workload, SlotTable slots, IMemberList members, WallTime now)
     {
         this.slots = slots;
-        IsRecreated = RolloutRules.Of(workload).IsRecreate;
+        var rollout = RolloutRules.Of(workload);
+        ForbidsSurge = rollout.IsRecreate || rollout.Surge is (0, _);
         foreach (var slot in workload.Slots)
         {
             if (!slot.IsDesired || slot.Succeeded) continue;
@@ -24,11 +29,13 @@ sealed class Replicas
             if (first is { Status.HasEnded: true }) continue;
             if (first is { Status.Ready: true }) Ready++;
             else if (first is null) IsChanging |= slot.Instance is null && !slot.IsGated && slot.LastRound?.Winner != NodeId.None;
-            IsChanging |= first is not { Status.Ready: true } && LastMove.Of(slot) is { Attempts: 0 } move && move.To == slot.LatestEpoch;
+            IsChanging |= first is not { Status.Ready: true } && LastMove.Of(slot) is { Attempts: 0 } move && move.To == slot.LatestEpoch
+                && !(now.UnixMilliseconds - first?.AdmittedAt.UnixMilliseconds > MaxStartMilliseconds);
             if (first is null) continue;
             var node = ReplacementOf(slot, first)?.Node ?? first.Node;
             IsChanging |= node != first.Node;
             byNode[node] = On(node) + 1;
+            if (first.Status.Ready && !new Mobility(slot).IsFixed) givers.Add(node);
             Count++;
         }
     }
@@ -38,7 +45,8 @@ sealed class Replicas
 
     public int Ready { get; }
 
-    public bool IsRecreated { get; }
+    /// <summary>Its rollouts start no pod beside an old one.</summary>
+    public bool ForbidsSurge { get; }
 
     public bool IsRollingOut { get; }
 
@@ -48,8 +56,11 @@ sealed class Replicas
     /// <summary>How many the plan moves.</summary>
     public int Planned { get; private set; }
 
-    /// <summary>The node with the most before any was planned to move.</summary>
-    public NodeId? Fullest => field ??= byNode.MaxBy(held => (held.Value, held.Key.Value)).Key;
+    /// <summary>Of the nodes that could give one up, that with the most before any was planned to move.</summary>
+    public NodeId? Fullest => field ??= givers.Cast<NodeId?>().MaxBy(node => (On(node!.Value), node.Value.Value));
+
+    /// <summary>Those nodes take turns by a number that all count alike.</summary>
+    public NodeId GiverAt(long turn) => givers.Order().ElementAtOrDefault((int)(turn % Math.Max(1, givers.Count)));
 
     public static Admission? ReplacementOf(Slot slot, Admission placement) =>
         slot.Admissions.Length == 1 ? null : slot.Admissions.FirstOrDefault(other => other.IsReplacing(placement) && slot.Counts(other));
@@ -59,10 +70,11 @@ sealed class Replicas
     public Dictionary<string, int> ByZone() =>
         byNode.AggregateBy(held => Siblings.ZoneOf(slots.SettingsOf(held.Key).Labels), 0, (sum, held) => sum + held.Value).ToDictionary();
 
-    public void Move(NodeId from, NodeId to)
+    /// <param name="pods">1, or -1 to take the move back.</param>
+    public void Move(NodeId from, NodeId to, int pods)
     {
-        byNode[from] = On(from) - 1;
-        byNode[to] = On(to) + 1;
-        Planned++;
+        byNode[from] = On(from) - pods;
+        byNode[to] = On(to) + pods;
+        Planned += pods;
     }
 }

@@ -15,27 +15,27 @@ sealed class SkewWatch(NodeTimings timings, SlotTable slots, PlacedPods placed, 
     /// <summary>Enough for the duplicates of a partition to drain.</summary>
     static readonly TimeSpan Window = TimeSpan.FromMinutes(1);
 
-    readonly Dictionary<Tally, Instant> suspectUntil = [];
+    readonly Dictionary<Tally, (Instant Until, int MaxSkew)> suspects = [];
 
     /// <returns>Whether the new placement is suspect: it was heard of late, or its domain is too full.</returns>
     public bool OnPlaced(Admission placement, Turn turn)
     {
         if (slots.Find(placement.Run.Pod) is not { Rules.HasHardSpread: true } slot) return false;
         var isLate = turn.Wall.UnixMilliseconds - placement.AdmittedAt.UnixMilliseconds > timings.Comeback.TotalMilliseconds;
-        var isRepair = IsSuspect(slot, turn.Monotonic) && placement.Run.Epoch.Value > 1;
-        if (!isLate && !isRepair && !Broken(slot, placement).Any()) return false;
-        foreach (var (tally, until) in suspectUntil)
-            if (until <= turn.Monotonic) suspectUntil.Remove(tally);
-        foreach (var rule in slot.Rules.Spread) suspectUntil[rule.Tally] = turn.Monotonic + Window;
+        if (!isLate && !Broken(slot, placement).Any()) return false;
+        foreach (var rule in slot.Rules.Spread)
+            if (rule.Says.IsHard) suspects[rule.Tally] = (turn.Monotonic + Window, rule.Says.MaxSkew);
         return true;
     }
 
-    public bool IsSuspect(Slot slot, Instant now)
+    /// <summary>A suspicion lasts until the skew is gone, however long a budget or a slow start delays the repair.</summary>
+    public void Expire(Instant now)
     {
-        foreach (var rule in slot.Rules?.Spread ?? [])
-            if (rule.Says.IsHard && suspectUntil.TryGetValue(rule.Tally, out var until) && now < until) return true;
-        return false;
+        foreach (var (tally, (until, maxSkew)) in suspects)
+            if (until <= now && (tally.Users == 0 || tally.Greatest - tally.Least <= maxSkew)) suspects.Remove(tally);
     }
+
+    public bool IsSuspect(Slot slot) => suspects.Count > 0 && slot.Rules?.Spread.Any(rule => suspects.ContainsKey(rule.Tally)) == true;
 
     /// <summary>Only the newest pod of a domain goes, and only while each pod has one place. So two nodes never repair the same.</summary>
     public bool IsTurnOf(HeldPod pod) => Broken(pod.Slot, pod.Placement).Any(tally => placed.SlotsIn(tally).All(other =>

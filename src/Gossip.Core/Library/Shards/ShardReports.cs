@@ -51,7 +51,7 @@ sealed class ShardReports(IMemberList members, Outbox outbox)
         foreach (var member in members.Live)
         {
             if (!IsPeer(member) || AckOf(member)?.Version >= own.Version) continue;
-            outbox.Send(member.Address, member.Supports(Protocol.Groups) ? own : own with { Bids = ShardReport.NoBids }, turn);
+            outbox.Send(member.Address, ReadableBy(member, own), turn);
             hasSent = true;
         }
         return hasSent;
@@ -68,6 +68,13 @@ sealed class ShardReports(IMemberList members, Outbox outbox)
     }
 
     ShardAck? AckOf(Member member) => acks.TryGetValue(member.Id, out var ack) && ack.OwnBoot >= member.Incarnation.Boot ? ack : null;
+
+    /// <summary>An older node would report newer fields as data that it cannot read.</summary>
+    static ShardReport ReadableBy(Member member, ShardReport report) => member.Supports(Protocol.StartingHosts) ? report : report with
+    {
+        Sets = [.. report.Sets.Select(set => set with { Failed = [] })],
+        Bids = member.Supports(Protocol.Groups) ? report.Bids : ShardReport.NoBids,
+    };
 
     bool IsPeer(Member member) => member.Id != members.Self && member.Supports(Protocol.Shards);
 }
