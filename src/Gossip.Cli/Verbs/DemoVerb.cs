@@ -27,7 +27,7 @@ static class DemoVerb
             Elsewhere an idle service also falls asleep, and a request wakes it. At the end
             a new node joins, and replicas move to it.
 
-            Takes under a minute. Stops all its processes and deletes its files, also
+            Takes about a minute. Stops all its processes and deletes its files, also
             on Ctrl-C. Exits with 0 if every step passed. With --ui it runs until Ctrl-C.
 
             Examples:
