@@ -63,6 +63,9 @@ public sealed class RebalanceTests
                       where $"{pod["metadata"]!["name"]}" == name && $"{one["type"]}" != "MODIFIED"
                       select $"{one["type"]} {pod["spec"]!["nodeName"]}";
         Assert.Equal(["ADDED node-1", "DELETED node-1", "ADDED node-2"], changes);
+        var events = (await node.GetAsync($"api/v1/events?fieldSelector=involvedObject.name={name}"))["items"]!.AsArray();
+        Assert.Contains(events, one => $"{one!["message"]}" == $"Draining on node-1: {Reason}");
+        Assert.DoesNotContain(events, one => $"{one!["type"]}" == "Warning" && $"{one["reason"]}" != "FailedScheduling");
     }
 
     /// <summary>With two replicas on one node and one on the other, only their memory gives a reason to move.</summary>

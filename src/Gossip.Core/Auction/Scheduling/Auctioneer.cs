@@ -54,7 +54,8 @@ sealed class Auctioneer : INodePart, IMemberObserver
         legacy = new LegacyBidders(members, hearsay, outbox);
         queue = new AuctionQueue(timings, slots, placed, members, open, ring, hearsay, random);
         pacer = new RoundPacer(members);
-        planner = new RoundPlanner(rules, slots, placed, members, open, ring, new Candidates(members, hearsay, rules), distrust, typical.Use);
+        planner = new RoundPlanner(
+            rules, slots, placed, members, open, ring, new Candidates(members, hearsay, rules), distrust, typical.Use);
         bids = new BidCollector(slots, members, tables, outbox, legacy, ring, distrust, pacer);
         closer = new RoundCloser(
             timings, rules, slots, placed, members, open, queue, hearsay, new Contests(timings, members, ring),

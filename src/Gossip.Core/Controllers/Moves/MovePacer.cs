@@ -80,6 +80,8 @@ sealed class MovePacer(NodeTimings timings, IMemberList members, OwnLoad load)
         return plan.FindAll(move => now - causesSince[KeyOf(move)] >= WaitOf(move));
     }
 
+    public void ForgetRefusals() => refused.Clear();
+
     public void OnRefused(Move move, Instant now) => refused.Begin(move.Pod.Slot.Id, now);
 
     public void OnMoved(Move move, Instant now)

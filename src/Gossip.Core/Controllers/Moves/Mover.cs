@@ -59,7 +59,9 @@ sealed class Mover(
 
     public void OnConfig(ObjectName changed, Turn turn)
     {
-        if (changed == MoveSettings.Policy || changed == MoveSettings.Request) Hurry(turn);
+        if (changed != MoveSettings.Policy && changed != MoveSettings.Request) return;
+        pacer.ForgetRefusals();
+        Hurry(turn);
     }
 
     public void OnSettled(Turn turn)

@@ -1,6 +1,6 @@
 namespace Gossip.Core.Primitives;
 
-/// <summary>A wait for each key, which doubles when it is needed again. A key that has been quiet for the longest wait starts anew.</summary>
+/// <summary>A wait for each key, which doubles when it is needed again. It starts anew after the longest wait without need.</summary>
 sealed class Backoffs<TKey>(TimeSpan first, TimeSpan max)
     where TKey : notnull
 {
@@ -23,6 +23,8 @@ sealed class Backoffs<TKey>(TimeSpan first, TimeSpan max)
         waits[key] = (now + length, length);
         if (now + length > lastEnd) lastEnd = now + length;
     }
+
+    public void Clear() => waits.Clear();
 
     public void Clear(TKey key) => waits.Remove(key);
 }

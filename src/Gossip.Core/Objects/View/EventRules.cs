@@ -123,7 +123,7 @@ static class EventRules
         {
             var tells = after.Status.Reason
                 is PodReasons.TopologyConflict or PodReasons.TaintedOut or PodReasons.Preempted or PodReasons.OutgrewNode
-                or PodReasons.DependencyLost;
+                or PodReasons.DependencyLost or PodReasons.Rebalanced or PodReasons.MoveFailed;
             events.Note(
                 about, uid, false, "Killing", $"Draining on {node}: {(tells ? after.Status.Message : "an older replica is running")}", at,
                 node: node);

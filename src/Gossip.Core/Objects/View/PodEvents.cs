@@ -14,7 +14,8 @@ sealed class PodEvents(Action<bool, string, string, int, string> note)
         foreach (var told in after.Notes) Compare(Find(before, told), told);
         foreach (var container in after.Containers) Compare(Find(before, container.Name), container);
         if (IsFirstToWait(before, after) is { } waiting) note(true, waiting.Reason, waiting.Message, 1, "");
-        if (after.Reason.Length > 0 && after.Reason != before?.Reason) note(true, after.Reason, Words(after.Reason, after.Message), 1, "");
+        if (after.Reason.Length > 0 && after.Reason != before?.Reason)
+            note(after.Reason != PodReasons.Rebalanced, after.Reason, Words(after.Reason, after.Message), 1, "");
     }
 
     void Compare(PodNote? before, PodNote after)

@@ -11,7 +11,8 @@ sealed class TaintFilter : IFilter
     {
         if (node.Taints.IsDefaultOrEmpty) return FilterVerdict.Yes;
         foreach (var taint in node.Taints)
-            if ((taint.Effect == TaintEffect.NoExecute || taint.Effect == TaintEffect.NoSchedule && !pod.NamesNode) && !pod.Tolerates(taint))
+            if ((taint.Effect == TaintEffect.NoExecute || taint.Effect == TaintEffect.NoSchedule && !pod.NamesNode)
+                && !pod.Tolerates(taint))
                 return FilterVerdict.No($"taint {taint} is not tolerated", $"have untolerated taint {taint}");
         return FilterVerdict.Yes;
     }

@@ -2,7 +2,7 @@ using Gossip.Core.Primitives;
 
 namespace Gossip.Core.Scheduling;
 
-/// <summary>A pod's use over time. The peak rises at once and falls slowly, since to underrate a pod costs more than to overrate it.</summary>
+/// <summary>A pod's peak use. It rises at once and falls slowly, since to underrate a pod costs more than to overrate it.</summary>
 sealed class PeakUse(Load estimate, Instant firstSample)
 {
     /// <summary>Many programs need far more CPU to start than to run, and have not taken their memory yet.</summary>
