@@ -94,7 +94,7 @@ static class Why
         return view.Objects.FirstOrDefault(held => DeletedNodeKind.IsOf(held.Name, node))?.Name.Name ?? node.ToString();
     }
 
-    static bool IsLastResort(RoundAnswer bid) => bid.Says.StartsWith("last resort: ", StringComparison.Ordinal);
+    static bool IsLastResort(RoundAnswer bid) => bid.Says.StartsWith(LotBid.LastResortPrefix, StringComparison.Ordinal);
 
     static (bool, int) RankOf(RoundAnswer answer) => (answer.IsBid && !IsLastResort(answer), answer.Score);
 

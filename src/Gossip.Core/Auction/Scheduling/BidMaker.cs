@@ -147,7 +147,7 @@ sealed class BidMaker(
 
         var score = rules.Score(template, facts, host?.Score ?? 0, out var parts);
         var drawback = use is null ? null : node.WhyLastResort(slot, turn.Monotonic);
-        return new LotBid(Rejection.None, drawback is null ? host?.Why ?? "" : $"last resort: {drawback}")
+        return new LotBid(Rejection.None, drawback is null ? host?.Why ?? "" : LotBid.LastResortPrefix + drawback)
         {
             IsLastResort = drawback is not null,
             Spends = use is null || plan is null ? [] : plan.Spends,

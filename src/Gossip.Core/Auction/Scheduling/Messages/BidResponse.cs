@@ -47,6 +47,9 @@ readonly record struct BidResponse(ulong Round, Resources Free, ImmutableArray<L
 /// <param name="Says">For people: the reason of a rejection, or the host app's scores by name.</param>
 sealed record LotBid(Rejection Rejection, string Says)
 {
+    /// <summary>Begins <see cref="Says"/> of such a bid, which is all that a summary keeps of it.</summary>
+    public const string LastResortPrefix = "last resort: ";
+
     const int Fields = 8, CostFields = 5;
 
     public bool IsOffer => Rejection == Rejection.None;
