@@ -8,7 +8,6 @@ using Gossip.Core.Scheduling.Filters;
 using Gossip.Core.Scheduling.Scores;
 using Gossip.Core.Tables;
 using Gossip.Core.Tables.Topology;
-using Gossip.Core.Templates;
 
 namespace Gossip.Core.Scheduling;
 

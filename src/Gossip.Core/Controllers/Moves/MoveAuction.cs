@@ -6,7 +6,6 @@ using Gossip.Core.Replication;
 using Gossip.Core.Scheduling;
 using Gossip.Core.Tables;
 using Gossip.Core.Turns;
-using Gossip.Core.Wire;
 
 namespace Gossip.Core.Moves;
 

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Gossip.Core.Kinds;
 using Gossip.Core.Primitives;
-using Gossip.Core.Templates;
 
 namespace Gossip.Core.Moves;
 

@@ -60,7 +60,7 @@ sealed class Replicas
     public NodeId? Fullest => field ??= givers.Cast<NodeId?>().MaxBy(node => (On(node!.Value), node.Value.Value));
 
     /// <summary>Those nodes take turns by a number that all count alike.</summary>
-    public NodeId GiverAt(long turn) => givers.Order().ElementAtOrDefault((int)(turn % Math.Max(1, givers.Count)));
+    public NodeId GiverAt(long turn) => givers.OrderBy(node => node.Value).ElementAtOrDefault((int)(turn % Math.Max(1, givers.Count)));
 
     public static Admission? ReplacementOf(Slot slot, Admission placement) =>
         slot.Admissions.Length == 1 ? null : slot.Admissions.FirstOrDefault(other => other.IsReplacing(placement) && slot.Counts(other));

@@ -1,5 +1,3 @@
-using Gossip.Core.Primitives;
-
 namespace Gossip.Core.Shards;
 
 /// <summary>The shards of one set that kept failing on this host. Other hosts run them until that expires.</summary>

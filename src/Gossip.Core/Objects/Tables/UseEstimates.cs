@@ -42,6 +42,7 @@ sealed class UseEstimates
     {
         return Load.Max(MinGuess, new Load(Middle(use => use.Cpu), Middle(use => use.Memory)));
 
-        long Middle(Func<Load, long> part) => byWorkload.Values.Select(part).Order().ElementAtOrDefault(byWorkload.Count / 2);
+        long Middle(Func<Load, long> part) =>
+            byWorkload.Values.Select(part).Order(Comparer<long>.Default).ElementAtOrDefault(byWorkload.Count / 2);
     }
 }
