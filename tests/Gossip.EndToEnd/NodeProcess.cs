@@ -35,7 +35,8 @@ public sealed record NodeSetup(string Name, string Data, string KeyFile, int Por
         "--key-file", KeyFile, "--cluster", "end-to-end", .. More.Contains("--profile") ? [] : (string[])["--profile", Profile],
         "--port", Port.ToString(CultureInfo.InvariantCulture), "--api", "127.0.0.1:0", .. HasUsers ? [] : (string[])["--insecure-api"],
         "--join", string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{Join}"),
-        "--cpu", "4", "--memory", "8Gi", .. More.Contains("--docker") ? [] : (string[])["--docker", "none"],
+        "--cpu", "4", .. More.Contains("--memory") ? [] : (string[])["--memory", "8Gi"],
+        .. More.Contains("--docker") ? [] : (string[])["--docker", "none"],
         .. More.Contains("--oci") || Release is not null ? [] : (string[])["--oci", "off"], // or a public image would be pulled
         .. More.Contains("--network") ? [] : (string[])["--network", "none"], .. More,
     ];

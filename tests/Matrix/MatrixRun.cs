@@ -7,8 +7,8 @@ public enum RoutineEvent { RollingDeploy, OneKilled, OneStartsSlowly, OneThrows,
 /// <param name="timeout">For each thing that must come true. It then throws <see cref="TimeoutException"/>.</param>
 sealed class MatrixRun(IMatrixHosts hosts, MatrixRow[] rows, MatrixLedger ledger, TimeSpan timeout)
 {
-    /// <summary>Its copy belongs to the host where it throws.</summary>
-    static readonly string[] StayOnFaultyHost = ["on-every-host"];
+    /// <summary>One belongs to the host where it throws, and the other is asleep.</summary>
+    static readonly string[] StandStillWhileOneThrows = ["on-every-host", "sleepers"];
 
     readonly List<int> live = [];
     int next;
@@ -114,7 +114,7 @@ sealed class MatrixRun(IMatrixHosts hosts, MatrixRow[] rows, MatrixLedger ledger
         await hosts.CallAsync(host, "throw");
         await UntilAsync(async () => (await hosts.CallAsync(host, "gossip")).Contains("WorkFailing") ? "" : "health hides the failures");
         ledger.Forget("ran");
-        await UntilAsync(() => WhatStandsStill(rows.ExceptBy(StayOnFaultyHost, row => row.Name)));
+        await UntilAsync(() => WhatStandsStill(rows.ExceptBy(StandStillWhileOneThrows, row => row.Name)));
         await hosts.CallAsync(host, "recover");
     }
 
