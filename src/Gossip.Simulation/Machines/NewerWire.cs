@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Gossip.Core.Scheduling;
 using Gossip.Core.Wire;
 
 namespace Gossip.Simulation.Machines;
@@ -11,6 +12,7 @@ internal sealed class NewerWire
 {
     const byte UnknownKind = 251, LeastArray = 0x90, MostArray = 0x9E; // of MessagePack, whose first byte holds the count
     static readonly byte[] Field = [0x92, 0x01, 0xA1, 0x78]; // [1, "x"]
+    static readonly byte[] LoadAndField = [0x92, 0x00, 0x00, .. Field]; // for a bid that left out its empty load
 
     readonly WireBuffer built = new(Limits.DatagramPayload), said = new(Limits.DatagramPayload);
 
@@ -29,14 +31,16 @@ internal sealed class NewerWire
             // These leave their last field out where it says nothing, and a new one comes after all that were known before.
             var endsEarly = kind is MessageKind.Ask or MessageKind.Award or MessageKind.Refusal or MessageKind.MemberSync
                 or MessageKind.LockRequest;
-            var grows = !endsEarly && room >= Field.Length && !body.IsEmpty && body.Span[0] is >= LeastArray and < MostArray;
-            WriteHeader((byte)kind, body.Length + (grows ? Field.Length : 0));
+            var lacksLoad = kind == MessageKind.BidResponse && Codec.Read<BidResponse>(body).Load == default;
+            var added = lacksLoad ? LoadAndField : Field;
+            var grows = !endsEarly && room >= added.Length && !body.IsEmpty && body.Span[0] is >= LeastArray and < MostArray;
+            WriteHeader((byte)kind, body.Length + (grows ? added.Length : 0));
             var start = said.Length;
             said.Write(body.Span);
             if (!grows) continue;
-            said.At(start, 1)[0]++;
-            said.Write(Field);
-            room -= Field.Length;
+            said.At(start, 1)[0] += (byte)(lacksLoad ? 2 : 1);
+            said.Write(added);
+            room -= added.Length;
         }
         if (room >= Limits.MessageHeader + Field.Length)
         {
