@@ -20,7 +20,9 @@ sealed class SimulatedDay
     /// <summary>Probes and gossip are five times as slow as by default, which makes a day affordable.</summary>
     static readonly NodeTimings Timings = NodeTimings.Lan with
     {
-        ProbeInterval = TimeSpan.FromSeconds(5), GossipInterval = TimeSpan.FromSeconds(1), DigestInterval = TimeSpan.FromSeconds(5),
+        ProbeInterval = TimeSpan.FromSeconds(5),
+        GossipInterval = TimeSpan.FromSeconds(1),
+        DigestInterval = TimeSpan.FromSeconds(5),
     };
 
     readonly TraceDay day;

@@ -32,7 +32,8 @@ static class RebalanceVerb
         var set = Policy("--set", "Only change the cluster's setting");
         var timeout = new Option<string>("--timeout")
         {
-            Description = "How long to wait, such as 90s or 10m; 0 for no limit", DefaultValueFactory = _ => "15m",
+            Description = "How long to wait, such as 90s or 10m; 0 for no limit",
+            DefaultValueFactory = _ => "15m",
         };
         var server = ServerOption.Create();
         var json = ServerOption.Json();

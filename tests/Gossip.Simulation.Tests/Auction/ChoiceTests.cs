@@ -68,6 +68,22 @@ public sealed class ChoiceTests
     }
 
     [Fact]
+    public void Of_equal_victims_the_one_that_can_run_elsewhere_goes()
+    {
+        var cluster = new LoadedCluster([4, 3]).Deploy("web", 1, 1500).Run(2).Deploy("logs", 1, 1500, kind: "DaemonSet").Run(2);
+        cluster.Deploy("urgent", 1, 2000, High + LoadedCluster.On(0)).Run(5);
+        Assert.Equal([[0, 1], [1, 1], [1, 0]], ((string[])["web", "logs", "urgent"]).Select(cluster.Counts));
+    }
+
+    [Fact]
+    public void The_retry_of_a_Job_avoids_the_node_where_it_failed_late()
+    {
+        var cluster = new LoadedCluster([4, 32]).Deploy("work", spec: """ "restartPolicy":"Never", """, kind: "Job").Run(30);
+        Assert.Equal(1, cluster.World.Nodes[1].Runtime.CrashAll());
+        Assert.Equal([1, 0], cluster.Run(20).Counts());
+    }
+
+    [Fact]
     public void A_pod_that_names_its_node_ignores_a_cordon()
     {
         var cluster = new LoadedCluster([4, 4]);

@@ -106,6 +106,14 @@ public sealed class MoverTests
     }
 
     [Fact]
+    public void A_pod_that_its_liveness_probe_keeps_ending_runs_on_another_node()
+    {
+        var cluster = new LoadedCluster([4, 4]);
+        cluster.World.Nodes[1].Runtime.Faults = RuntimeFaults.None with { ActionFails = 1 };
+        Assert.Equal([2, 0], cluster.Deploy("web", 2, container: """ "livenessProbe":{"exec":{"command":["x"]}}, """).Run(150).Counts());
+    }
+
+    [Fact]
     public void A_node_on_which_everything_fails_wins_no_new_app()
     {
         var cluster = new LoadedCluster([4, 32]);

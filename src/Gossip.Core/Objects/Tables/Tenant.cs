@@ -14,6 +14,9 @@ readonly record struct Tenant(PodRun Run, PodTemplate Template, int Priority, St
     /// <summary>It is on its way out already, whoever asked for that: its room will be free without a victim.</summary>
     public bool IsLeaving { get; init; }
 
+    /// <summary>No other node can take it.</summary>
+    public bool HasHome { get; init; }
+
     /// <summary>Those that select it.</summary>
     public ImmutableArray<Budget> Budgets { get; init; } = [];
 
@@ -38,14 +41,16 @@ readonly record struct Tenant(PodRun Run, PodTemplate Template, int Priority, St
     {
         Devices = admission.Devices,
         IsLeaving = isLeaving,
+        HasHome = slot.Home is not null,
         Budgets = BudgetBook.Of(slot),
         Slot = slot.Rules is null ? null : slot,
     };
 
-    /// <summary>The more important first: greater priority, then admitted earlier, then by id.</summary>
+    /// <summary>The more important first: greater priority, then tied to the node, then admitted earlier, then by id.</summary>
     public static int ByImportance(in Tenant a, in Tenant b)
     {
         if (a.Priority != b.Priority) return b.Priority.CompareTo(a.Priority);
+        if (a.HasHome != b.HasHome) return a.HasHome ? -1 : 1;
         var bySince = a.Since.CompareTo(b.Since);
         if (bySince != 0) return bySince;
         var byPod = a.Run.Pod.CompareTo(b.Run.Pod);

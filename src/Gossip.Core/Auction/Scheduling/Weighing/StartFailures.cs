@@ -26,8 +26,11 @@ sealed class StartFailures(Books books)
         if (!failing.TryGetValue(run.Pod.Workload, out var runs)) failing[run.Pod.Workload] = runs = [];
         runs.Add(run);
         pods.Begin(run.Pod, now);
-        if (!failsElsewhere && IsMostlyFailing(run.Pod.Workload)) templates.Begin((run.Pod.Workload, run.Pod.Template), now);
+        if (!failsElsewhere && IsMostlyFailing(run.Pod.Workload)) Avoid(run.Pod, now);
     }
+
+    /// <summary>Makes this node the last resort for all pods like this one.</summary>
+    public void Avoid(PodId pod, Instant now) => templates.Begin((pod.Workload, pod.Template), now);
 
     public void Recovered(PodRun run)
     {
