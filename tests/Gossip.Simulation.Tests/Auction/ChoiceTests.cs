@@ -67,6 +67,18 @@ public sealed class ChoiceTests
         Assert.Equal(2, cluster.Counts("db").Sum());
     }
 
+    [Theory, InlineData(1UL), InlineData(2UL), InlineData(3UL)]
+    public void A_chain_of_preferences_across_priorities_is_met_without_a_stall(ulong seed)
+    {
+        static string Likes(string app) => $$"""
+            "affinity":{"podAffinity":{"preferredDuringSchedulingIgnoredDuringExecution":[{"weight":100,"podAffinityTerm":
+            {"topologyKey":"kubernetes.io/hostname","namespaceSelector":{},"labelSelector":{"matchLabels":{"app":"{{app}}"} } } }]} },
+            """;
+        var cluster = new LoadedCluster([4, 4, 4, 4], seed: seed).Deploy("db", @namespace: "a");
+        cluster.Deploy("api", spec: High + Likes("db"), @namespace: "b").Deploy("web", spec: High + Likes("api"), @namespace: "c");
+        Assert.Equal(3, cluster.Run(2).Counts().Max());
+    }
+
     [Fact]
     public void Of_equal_victims_the_one_that_can_run_elsewhere_goes()
     {

@@ -91,6 +91,16 @@ sealed class Hearsay(SlotTable slots, TypicalPods typical, IMemberList members)
     public bool MightFitByEvicting(Slot slot, Member member, in NodeFacts facts) =>
         evictable.MightFit(slot.Template, slots.PriorityOf(slot), member, facts);
 
+    /// <summary>The pods of a node that leave, or that this pod could evict. Null if it has no hard rule between pods.</summary>
+    public Departures? Evictable(Slot slot, NodeId node)
+    {
+        if (slot.Rules is not { IsHard: true } rules) return null;
+        var departures = new Departures(node, rules, slots.SettingsOf(node).Labels);
+        foreach (var tenant in Tenant.Of(slots, node))
+            if (tenant.IsLeaving || tenant.Priority < slots.PriorityOf(slot)) departures.Count(tenant, 1);
+        return departures;
+    }
+
     public void Forget(NodeId node)
     {
         debts.Remove(node);

@@ -5,42 +5,83 @@ using Gossip.Core.Scheduling;
 using Gossip.Core.Tables;
 using Gossip.Core.Tables.Topology;
 using Gossip.Core.Templates;
+using Gossip.Core.Tests.Tables.Topology;
 
 namespace Gossip.Core.Tests.Scheduling;
 
-/// <summary>
-/// A2: every award is the one that a naive scheduler makes, which scores each node anew for each pod. It covers requests, load, host ports,
-/// taints, zones, last resorts and the default spread, but not preemption, gangs or rules between pods.
-/// </summary>
+/// <summary>A2: every award is the one that a naive scheduler makes, which filters and scores each node anew for each pod.</summary>
 public class AssignmentReferenceTests
 {
-    sealed record Placed(LotBids Lot, PodRun Run, BiddingNode Node);
+    sealed record Placed(LotBids Lot, PodRun Run, BiddingNode Node, bool Evicts = false);
 
     sealed record Choice(BiddingNode Node, NodeFacts Facts, bool IsLastResort, int Cpu, int Memory);
 
+    /// <summary>Covers requests, load, host ports, taints, zones, last resorts, the default spread, gangs and preemption.</summary>
     [Property(MaxTest = 500)]
     public void Every_award_is_that_of_the_reference(ulong seed, int more)
     {
         var random = new RandomStream(StableHash.Mix(seed, (ulong)more));
         var nodes = Enumerable.Range(1, 1 + random.Below(8)).Select(id => AnyNode(id, random)).ToArray();
-        var lots = Enumerable.Range(1, 1 + random.Below(6)).Select(workload => AnyLot(workload, nodes, random)).ToArray();
-        List<Placed> expected = [];
-        foreach (var lot in lots)
-            foreach (var pod in lot.Pods)
-                if (Choose(lot, pod.Run, expected) is { } node) expected.Add(new Placed(lot, pod.Run, node));
+        var groups = Enumerable.Range(1, 1 + random.Below(6)).Select(number => AnyGroup(2 * number, nodes, random)).ToArray();
 
-        var awards = Assignment.Of([.. lots], SchedulingRules.Default).SelectMany(result => result.Awards);
+        List<Placed> expected = [];
+        foreach (var group in groups)
+        {
+            List<Placed> trial = [.. expected];
+            foreach (var lot in group)
+                foreach (var pod in lot.Pods)
+                    if (Choose(lot, pod.Run, trial) is { } node) trial.Add(new Placed(lot, pod.Run, node));
+                    else if (ChooseToEvict(lot, trial) is { } full) trial.Add(new Placed(lot, pod.Run, full, Evicts: true));
+            if (trial.Count - expected.Count >= (group[0].Gang?.Pods ?? 0)) expected = trial;
+        }
+
+        var awards = Assignment.Of([.. groups.SelectMany(lots => lots)], SchedulingRules.Default).SelectMany(result => result.Awards);
         Assert.Equal(expected.Select(one => (one.Run, one.Node.Id)), awards.Select(award => (award.Run, award.Node)));
     }
 
-    static BiddingNode? Choose(LotBids lot, PodRun run, List<Placed> placed)
+    /// <summary>The reference writes each award to the tables before it looks at the next pod.</summary>
+    [Property(MaxTest = 100)]
+    public void Every_award_under_rules_between_pods_is_that_of_the_reference(ulong seed, int more)
+    {
+        var random = new RandomStream(StableHash.Mix(seed, (ulong)more));
+        var near = new Neighbourhood();
+        var workloads = Enumerable.Range(0, 1 + random.Below(4)).Select(app => near.Cluster.Create($"app{app}", 1 + random.Below(4), $$"""
+            {"metadata":{"labels":{"app":"app{{app}}"} },"spec":{ {{AnyRule(random)}},"runtimeClassName":"process",
+            "containers":[{"name":"a","resources":{"requests":{"cpu":"300m"} } }]} }
+            """).Uid).ToArray();
+        var nodes = near.Cluster.Members.Live.ToArray().Select(member => new BiddingNode(
+            member.Id, AnyNode(1, random).Facts with { Name = member.Name, Labels = near.Slots.SettingsOf(member.Id).Labels })).ToArray();
+        var lots = (
+            from workload in workloads
+            let slots = Array.FindAll(near.Cluster.Wanted, slot => slot.Id.Workload == workload)
+            let pods = Array.ConvertAll(slots, slot => new LotPod(new PodRun(slot.Id, Epoch.First), near.Cluster.Placed.Around(slot)))
+            let offers = nodes.Select(node => OfferOf(node, slots[0].Template, pods[0]))
+            select new LotBids(slots[0].Template, 0, [.. pods], [.. offers])).ToArray();
+        var awards = Assignment.Of([.. lots], SchedulingRules.Default).SelectMany(result => result.Awards);
+
+        List<Placed> expected = [];
+        foreach (var lot in lots)
+            foreach (var pod in lot.Pods)
+            {
+                if (Choose(lot, pod.Run, expected, pod.Around) is not { } node) break;
+                expected.Add(new Placed(lot, pod.Run, node));
+                near.Cluster.Admit(near.Slots.Find(pod.Run.Pod)!, node.Facts.Name);
+            }
+
+        Assert.Equal(expected.Select(one => (one.Run, one.Node.Id)), awards.Select(award => (award.Run, award.Node)));
+    }
+
+    static BiddingNode? Choose(LotBids lot, PodRun run, List<Placed> placed, Surroundings around = default)
     {
         var pod = lot.Template;
         var ranked = (
             from offer in lot.Offers
+            where offer.Bid.Evicts is null && !placed.Exists(one => one.Node == offer.Node && one.Evicts)
             let here = placed.Where(one => one.Node == offer.Node).Select(one => one.Lot).ToArray()
-            let facts = here.Aggregate(offer.Node.Facts, With) with { PodUse = lot.Use, OfWorkload = here.Count(one => one == lot) }
+            let filled = here.Aggregate(offer.Node.Facts, With)
+            let facts = filled with { PodUse = lot.Use, OfWorkload = here.Count(one => one == lot), Around = around }
             where (facts.Free - pod.Requests).IsWhole && (pod.HostPorts.IsEmpty || here.All(one => one.Template.HostPorts.IsEmpty))
+            where Neighbourhood.WhyNot(pod, facts) is null
             let use = facts.UseWithPod()!.Value
             orderby offer.Bid.IsLastResort, Scoring.Score(pod, facts) descending, facts.WeightWith(pod).Mean,
                 BidOrder.TieBreak(BidOrder.Seed(run), offer.Node.Id) descending
@@ -52,6 +93,56 @@ public class AssignmentReferenceTests
         return suitable.Where(one => !IsPassedOver(one.Cpu, calmest.Cpu) && !IsPassedOver(one.Memory, calmest.Memory))
             .OrderBy(one => one.Facts.OfWorkload)
             .ThenBy(one => placed.Count(other => other.Lot == lot && ZoneOf(other.Node) == ZoneOf(one.Node))).First().Node;
+    }
+
+    /// <summary>A node evicts for one pod of a round. Dearer victims wait until the nodes that have won pods can bid again.</summary>
+    static BiddingNode? ChooseToEvict(LotBids lot, List<Placed> placed)
+    {
+        if (lot.Gang is not null || placed.Exists(one => one.Lot == lot && !one.Evicts)) return null;
+        var cheapest = lot.Offers.Where(offer => offer.Bid.Evicts is not null)
+            .GroupBy(offer => (offer.Bid.Evicts!.Violations, offer.Bid.Evicts.Greatest)).MinBy(alike => alike.Key);
+        return cheapest?.OrderBy(offer => offer.Bid.Evicts!.Sum).ThenByDescending(offer => offer.Bid.Evicts!.Since.Value)
+            .Select(offer => offer.Node).FirstOrDefault(node => !placed.Exists(one => one.Node == node));
+    }
+
+    static LotOffer OfferOf(BiddingNode node, PodTemplate template, LotPod pod)
+    {
+        var score = SchedulingRules.Default.Score(template, node.Facts with { Around = pod.Around }, 0, out var parts);
+        return new LotOffer(node, LotBid.Of(score) with { Parts = parts });
+    }
+
+    static string AnyRule(RandomStream random)
+    {
+        var app = $"app{random.Below(3)}";
+        var key = random.Chance(0.5) ? Neighbourhood.Zone : "kubernetes.io/hostname";
+        return random.Below(6) switch
+        {
+            0 => Neighbourhood.Near(app, key),
+            1 => Neighbourhood.Apart(app, key),
+            2 => Neighbourhood.Spread(app, key: key),
+            3 => Neighbourhood.Spread(app, key: key, otherwise: "ScheduleAnyway"),
+            var kind => $$"""
+                "affinity":{"pod{{(kind == 4 ? "" : "Anti")}}Affinity":{"preferredDuringSchedulingIgnoredDuringExecution":[{"weight":50,
+                "podAffinityTerm":{"topologyKey":"{{key}}","labelSelector":{"matchLabels":{"app":"{{app}}"} } } }]} }
+                """,
+        };
+    }
+
+    /// <summary>One lot, or the two of a gang.</summary>
+    static LotBids[] AnyGroup(int workload, BiddingNode[] nodes, RandomStream random)
+    {
+        var lot = AnyLot(workload, nodes, random);
+        if (random.Chance(0.2))
+        {
+            var gang = new GangNeed(1 + random.Below(12));
+            return [lot with { Gang = gang }, AnyLot(workload + 1, nodes, random) with { Gang = gang }];
+        }
+        return [random.Chance(0.3) ? lot with { Offers = [.. lot.Offers.Select(MayEvict)] } : lot];
+
+        LotOffer MayEvict(LotOffer offer) => random.Chance(0.15) ? offer : new(offer.Node, LotBid.Of(offer.Bid.Score) with
+        {
+            Evicts = new PreemptionCost(random.Below(2), random.Below(2), random.Below(3), 1, new Stamp(offer.Node.Id.Value)),
+        });
     }
 
     static bool IsPassedOver(int share, int calmest) => share > 900 && share - calmest >= 250;

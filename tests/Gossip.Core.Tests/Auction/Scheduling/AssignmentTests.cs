@@ -3,6 +3,7 @@ using Gossip.Core.Primitives;
 using Gossip.Core.Scheduling;
 using Gossip.Core.Tables;
 using Gossip.Core.Templates;
+using Gossip.Core.Tests.Tables.Topology;
 
 namespace Gossip.Core.Tests.Scheduling;
 
@@ -74,6 +75,31 @@ public class AssignmentTests
         var results = Assign(Lot(1, 1, offers) with { Template = template }, Lot(2, 2, offers) with { Template = template });
         Assert.Equal([1, 2], results.SelectMany(Winners).Order().ToArray());
         Assert.All(results[1].Closing, answer => Assert.Equal("host port 80/tcp is in use", answer.Why));
+    }
+
+    [Theory, InlineData(false, 6), InlineData(true, 3)]
+    public void A_cautious_round_makes_no_award_whose_spread_depends_on_another(bool isCautious, int awards)
+    {
+        var near = new Neighbourhood();
+        var slots = Enumerable.Range(0, 6).Select(pod => near.Pod($"p{pod}", "web", Neighbourhood.Spread("web"))).ToArray();
+        var pods = slots.Select(slot => new LotPod(new PodRun(slot.Id, Epoch.First), near.Cluster.Placed.Around(slot)));
+        string[] names = ["a1", "b1", "c1"];
+        var offers = names.Select(name => new LotOffer(new(NodeId.Of(name), near.Facts("p0", name)), LotBid.Of(1)));
+
+        var result = Assert.Single(Assign(new LotBids(slots[0].Template, 0, [.. pods], [.. offers]) { IsCautious = isCautious }));
+
+        Assert.Equal((awards, isCautious), (result.Awards.Length, result.Leftover == Leftover.Deferred));
+    }
+
+    [Fact]
+    public void A_bid_that_evicts_cannot_break_a_spread_that_its_node_has_not_heard_of()
+    {
+        var near = new Neighbourhood().With("first", "web", "a2");
+        var slot = near.Pod("next", "web", Neighbourhood.Spread("web"));
+        var pod = new LotPod(new PodRun(slot.Id, Epoch.First), near.Cluster.Placed.Around(slot));
+        var offer = new LotOffer(new(NodeId.Of("a1"), near.Facts("next", "a1")), LotBid.Of(1) with { Evicts = PreemptionCost.None });
+
+        Assert.Empty(Assert.Single(Assign(new LotBids(slot.Template, 9, [pod], [offer]))).Awards);
     }
 
     [Fact]

@@ -10,7 +10,8 @@ namespace Gossip.Core.Scheduling;
 /// <param name="TakesOnePod">See <see cref="BidResponse.TakesOnePod"/>.</param>
 sealed record BiddingNode(NodeId Id, NodeFacts Facts, bool TakesOnePod = false);
 
-readonly record struct LotOffer(BiddingNode Node, LotBid Bid);
+/// <param name="Evictable">For a bid that evicts under rules between pods: all that its node could evict.</param>
+readonly record struct LotOffer(BiddingNode Node, LotBid Bid, Departures? Evictable = null);
 
 readonly record struct LotPod(PodRun Run, Surroundings Around = default);
 
@@ -40,6 +41,9 @@ sealed record LotBids(PodTemplate Template, int Priority, ImmutableArray<LotPod>
 
     /// <summary>More nodes may be invited before a last resort wins.</summary>
     public bool MayWiden { get; init; }
+
+    /// <summary>Each award must keep a hard spread even if the round's other awards are declined.</summary>
+    public bool IsCautious { get; init; }
 
     /// <summary>Null unless its gang is still to be placed together.</summary>
     public GangNeed? Gang { get; init; }

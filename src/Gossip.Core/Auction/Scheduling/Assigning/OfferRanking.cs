@@ -7,10 +7,12 @@ using Gossip.Core.Tables.Topology;
 namespace Gossip.Core.Scheduling;
 
 /// <summary>An offer as it stands after the round's awards so far.</summary>
-sealed class RankedOffer(LedgerNode node, LotBid bid)
+sealed class RankedOffer(LedgerNode node, LotBid bid, Departures? evictable)
 {
     public LedgerNode Node => node;
     public LotBid Bid => bid;
+
+    public Departures? Evictable => evictable;
     public HashSet<SlotKey>? Except { get; } = bid.Except.IsEmpty ? null : [.. bid.Except.Select(rejection => rejection.Pod)];
 
     /// <summary>The version of the ledger for which the values below hold; -1 before the first pod.</summary>
@@ -52,7 +54,7 @@ sealed class OfferRanking(LotBids lot, RoundLedger ledger, SchedulingRules rules
     /// <summary>A larger lot is spread over many nodes anyway.</summary>
     const int MaxPodsWithLead = 8;
 
-    readonly RankedOffer[] offers = [.. lot.Offers.Select(offer => new RankedOffer(ledger.NodeOf(offer.Node), offer.Bid))];
+    readonly RankedOffer[] offers = [.. lot.Offers.Select(offer => new RankedOffer(ledger.NodeOf(offer.Node), offer.Bid, offer.Evictable))];
     readonly Siblings? siblings = ledger.SiblingsOf(lot);
     readonly bool isHard = lot.Pods[0].Around.Rules is { IsHard: true };
     readonly bool isSoft = lot.Pods[0].Around.Rules is { IsSoft: true };
@@ -97,6 +99,11 @@ sealed class OfferRanking(LotBids lot, RoundLedger ledger, SchedulingRules rules
         offer is { Node.Pods: > 0, Bid.Evicts: { } other }
         && (other.Violations, other.Greatest).CompareTo((cost.Violations, cost.Greatest)) < 0);
 
+    /// <summary>The offer keeps a hard spread only if other nodes accept their awards.</summary>
+    public bool DependsOnOtherAwards(RankedOffer offer, in LotPod pod) =>
+        pod.Around.Rules is { HasHardSpread: true }
+        && !KeepsRules(offer, pod with { Around = pod.Around with { DoubtsArrivals = true } });
+
     /// <summary>After <see cref="Choose"/>: the eligible offers, best first, and then the others with their reasons.</summary>
     public ImmutableArray<RoundAnswer> Explain(LotPod pod, RankedOffer? winner)
     {
@@ -117,13 +124,16 @@ sealed class OfferRanking(LotBids lot, RoundLedger ledger, SchedulingRules rules
     bool CanTake(RankedOffer offer, in LotPod pod, bool mayEvict)
     {
         if (offer.Node.Evicts || offer.Except?.Contains(pod.Run.Pod.Key) == true) return false;
-        if (offer.Bid.Evicts is not null) return mayEvict && offer.Node.Pods == 0;
+        // A node that evicts has checked the rules between pods, but may not have heard of the latest placements.
+        if (offer.Bid.Evicts is not null) return mayEvict && offer.Node.Pods == 0 && KeepsRules(offer, pod);
 
         // Under a soft rule between pods, an award anywhere can change the score.
         var version = isSoft ? ledger.Version : offer.Node.Version;
         if (offer.Version != version) Refresh(offer, pod, version);
-        return offer.HasRoom && (!isHard || Filtering.PassesNeighbours(lot.Template, FactsOf(offer, pod)));
+        return offer.HasRoom && KeepsRules(offer, pod);
     }
+
+    bool KeepsRules(RankedOffer offer, in LotPod pod) => !isHard || Filtering.PassesNeighbours(lot.Template, FactsOf(offer, pod));
 
     void Refresh(RankedOffer offer, in LotPod pod, int version)
     {
@@ -212,7 +222,7 @@ sealed class OfferRanking(LotBids lot, RoundLedger ledger, SchedulingRules rules
         PodUse = lot.Use,
         Taken = offer.Node.Ports,
         OfWorkload = OfWorkload(offer),
-        Around = pod.Around with { With = ledger.Arrivals },
+        Around = pod.Around with { With = ledger.Arrivals, Without = offer.Evictable },
     };
 
     string WhyNot(RankedOffer offer, in LotPod pod) =>

@@ -4,47 +4,85 @@ using Gossip.Core.Tables;
 namespace Gossip.Core.Scheduling;
 
 /// <summary>
-/// Namespaces have their own auctioneers, which would race. So a lot waits a moment for the lots that a single queue would take before
-/// it: those of higher priority, older ones that its rules speak of, and older ones that may spend the same budgets.
+/// Namespaces have their own auctioneers, which would race. So a lot waits for those that a single queue would take before it, if they
+/// matter to it. All nodes see the same total order, so no two lots wait for each other. One instance serves one moment.
 /// </summary>
 sealed class LotOrder(SlotTable slots, OpenPods open, Instant now)
 {
-    /// <summary>The other lot's auctioneer may be stuck, or see another order.</summary>
-    static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(2);
+    /// <summary>The auctioneers of the lots ahead may be stuck, or new lots may keep coming.</summary>
+    static readonly TimeSpan MaxStall = TimeSpan.FromSeconds(2), MaxWait = TimeSpan.FromSeconds(6);
 
     /// <summary>After a failed round, a lot needs about so long to evict.</summary>
-    static readonly TimeSpan PreemptionTime = TimeSpan.FromSeconds(1.5);
+    static readonly TimeSpan PreemptionTime = TimeSpan.FromSeconds(1);
 
-    /// <summary>Bounds the work for one lot in a long backlog.</summary>
-    const int MaxLooks = 256;
+    /// <summary>Ordering compares each pair, so a longer backlog goes by priority alone.</summary>
+    const int MaxLots = 96;
+
+    /// <param name="Created">When its workload was created.</param>
+    sealed record Entry(Lot Lot, Slot Sample, ulong Created)
+    {
+        /// <summary>Its own, or that of a later lot which must know where it is.</summary>
+        public int Priority { get; set; } = Lot.Priority;
+
+        public bool? Yields { get; set; }
+
+        public bool IsAheadOf(Entry other) => Priority > other.Priority || Priority == other.Priority && Created < other.Created;
+    }
+
+    Entry[] Queue => field ??= BuildQueue();
 
     public bool MustYield(Lot lot, Slot slot)
     {
-        if (open.Groups.Count == 1 || now - lot.YieldsSince >= MaxWait) return false;
-        var evicts = lot.IsRetry && CanEvict(lot, slot);
-        var others = open.Groups
-            .Where(group => group.Key.Priority > lot.Priority || group.Key.Namespace != lot.Namespace && (evicts || slot.Rules is not null))
-            .SelectMany(group => group.Value).Take(MaxLooks);
-        if (!others.Any(other => open.SampleOf(other) is { } rival && Precedes(other, rival, lot, slot, evicts))) return false;
-        lot.YieldsSince ??= now;
-        return true;
+        if (open.Groups.Count == 1 && slot.Rules is null) return false;
+        if (open.LotCount <= MaxLots) return Yields(Array.Find(Queue, entry => entry.Lot == lot) ?? ToEntry(lot, slot));
+        var higher = open.Groups.Where(group => group.Key.Priority > lot.Priority && group.Key.Namespace != lot.Namespace)
+            .SelectMany(group => group.Value).Take(MaxLots).Where(IsBeingPlaced);
+        return KeepsWaiting(lot, higher.Any(), higher);
     }
 
-    bool Precedes(Lot other, Slot rival, Lot lot, Slot slot, bool evicts)
+    bool Yields(Entry own)
     {
-        if (!slots.IsOpen(rival, now)) return false;
-        var hasFailed = JobLoad.GivesWayTo(rival);
-        var isEvicting = hasFailed && CanEvict(other, rival) && now < (rival.OpenSince ?? now) + PreemptionTime;
-
-        // Within a namespace one round takes both, in order.
-        if (!isEvicting && (hasFailed || other.Namespace == lot.Namespace)) return false;
-        if (slot.Rules is { } rules && rival.Rules is { } its && rules.Reads(its)
-            && (other.Priority == lot.Priority || rules.AntiAffinity.Length + its.AntiAffinity.Length == 0)) return IsOlder(rival, slot);
-        return other.Priority > lot.Priority || other.Priority == lot.Priority && evicts && IsOlder(rival, slot);
+        var ahead = Queue.Where(other => other.IsAheadOf(own));
+        return own.Yields ??= KeepsWaiting(own.Lot, ahead.Any(other => Blocks(other, own)), ahead.Select(other => other.Lot));
     }
+
+    bool KeepsWaiting(Lot lot, bool isBlocked, IEnumerable<Lot> ahead)
+    {
+        lot.YieldsSince = isBlocked ? lot.YieldsSince ?? now : null;
+        var waited = now - lot.YieldsSince;
+        return waited < MaxStall || waited < MaxWait && ahead.Any(other => now - other.ProgressAt < MaxStall);
+    }
+
+    bool Blocks(Entry other, Entry own)
+    {
+        if (Follows(own, other)) return true;
+        var maySpendSameBudgets = own.Lot.IsRetry && CanEvict(own.Lot, own.Sample);
+        if (other.Priority <= own.Lot.Priority && !Excludes(own, other) && !maySpendSameBudgets) return false;
+        // One round takes the lots of a namespace in order, if they are due together.
+        return other.Lot.Namespace != own.Lot.Namespace || other.Lot.NextRound > now
+            || other.Lot.Pods.Any(pod => pod is { Declines: > 0, Stage: AuctionStage.Waiting }) || Yields(other);
+    }
+
+    Entry[] BuildQueue()
+    {
+        var queue = open.Lots.Where(IsBeingPlaced).Select(lot => ToEntry(lot, open.SampleOf(lot)!))
+            .OrderByDescending(entry => entry.Created).ToArray();
+        foreach (var later in queue)
+            foreach (var earlier in queue)
+                if (earlier.Priority < later.Priority && earlier.Created < later.Created && Follows(later, earlier))
+                    earlier.Priority = later.Priority;
+        return queue;
+    }
+
+    Entry ToEntry(Lot lot, Slot sample) => new(lot, sample, slots.Objects.Find(sample.Id.Workload)?.CreatedAt.Value ?? 0);
+
+    bool IsBeingPlaced(Lot lot) => open.SampleOf(lot) is { } slot && slots.IsOpen(slot, now)
+        && (!JobLoad.GivesWayTo(slot)
+            || CanEvict(lot, slot) && now - lot.ProgressAt < PreemptionTime && now - (slot.OpenSince ?? now) < MaxWait);
 
     bool CanEvict(Lot lot, Slot slot) => slots.LeastPriority < lot.Priority && slot.Gang is null && slots.MayPreempt(slot);
 
-    bool IsOlder(Slot one, Slot than) =>
-        slots.Objects.Find(one.Id.Workload)?.CreatedAt.Value < slots.Objects.Find(than.Id.Workload)?.CreatedAt.Value;
+    static bool Follows(Entry one, Entry other) => other.Sample.Rules is { } its && one.Sample.Rules?.Follows(its) == true;
+
+    static bool Excludes(Entry one, Entry other) => other.Sample.Rules is { } its && one.Sample.Rules?.Excludes(its) == true;
 }

@@ -22,6 +22,8 @@ sealed class OpenPods(NodeTimings timings, SlotTable slots, PlacedPods placed, I
 
     public int Count => pods.Count;
 
+    public int LotCount => lots.Count;
+
     /// <summary>In no order.</summary>
     public IEnumerable<Lot> Lots => lots.Values;
 
@@ -69,6 +71,7 @@ sealed class OpenPods(NodeTimings timings, SlotTable slots, PlacedPods placed, I
             // What it waits for has changed: a node's settings, a claim, a copy that drains.
             known.Lot.Hasten(turn.Monotonic + timings.RoundBackoffLeast / 2, turn.Monotonic);
         }
+        else known.Lot.ProgressAt = turn.Monotonic;
         known.SeenSummaries = summaries;
         Touch(known.Lot, slot);
     }
@@ -138,6 +141,7 @@ sealed class OpenPods(NodeTimings timings, SlotTable slots, PlacedPods placed, I
         if (pod.MayBePlaced && pod.NotBefore < now + ring.GossipDelay) pod.NotBefore = now + ring.GossipDelay;
 
         lot.Hasten(now + timings.RoundBackoffLeast / 2, now); // the new pod needs a reason too, and may have freed capacity
+        lot.ProgressAt = now;
         lot.Pods.Add(pod);
         pods.Add(slot.Id, pod);
         return pod;
@@ -159,6 +163,7 @@ sealed class OpenPods(NodeTimings timings, SlotTable slots, PlacedPods placed, I
     {
         if (slot is not null && slots.Holders.Holding(slot, turn.Monotonic) is { } placement)
         {
+            pod.Lot.ProgressAt = turn.Monotonic;
             if (placement.Node == pod.Node) Distrust.Kept(pod.Node);
             if (pod.Stage == AuctionStage.Awarded) Measure(pod, turn); // the placement outran the response
             if (pod.Node == NodeId.None && pod.Lot.LastSign != turn.Monotonic)

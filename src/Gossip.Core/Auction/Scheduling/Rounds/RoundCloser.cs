@@ -21,6 +21,9 @@ sealed class RoundCloser(
     /// <summary>How often a pod is auctioned again for a better choice. Then the bids decide as they are.</summary>
     const int MaxDeclines = 6, MaxWidenings = 4, MaxBudgetWaits = 20;
 
+    /// <summary>Caution takes a round for each pod of a domain. A larger round leaves a broken spread to the mover.</summary>
+    const int MaxCautiousPods = 24;
+
     /// <param name="Index">Its position in the plan.</param>
     sealed record ClosingLot(int Index, Slot Sample, List<OpenPod> Pods, GangDemand? Gang)
     {
@@ -37,7 +40,8 @@ sealed class RoundCloser(
                 bid.Key, hearsay.Of(members.Find(bid.Key)!, default) with { Free = bid.Value.Free, Load = bid.Value.Load },
                 bid.Value.TakesOnePod));
         var needs = new Dictionary<GangDemand, GangNeed>(ReferenceEqualityComparer.Instance);
-        var results = Assignment.Of([.. lots.Select(lot => ToBids(round, lot, nodes, needs))], rules);
+        var isSmall = lots.Where(lot => lot.Sample.Rules is { HasHardSpread: true }).Sum(lot => lot.Pods.Count) <= MaxCautiousPods;
+        var results = Assignment.Of([.. lots.Select(lot => ToBids(round, lot, nodes, needs) with { IsCautious = isSmall })], rules);
 
         var awards = new Dictionary<NodeId, List<AwardedPod>>();
         var jitter = random.Unit();
@@ -110,7 +114,7 @@ sealed class RoundCloser(
         var planned = round.Plan.Lots[lot.Index];
         var offers = round.BidsFor(lot.Index)
             .Where(one => IsValid(one.Bid) && nodes.ContainsKey(one.Node) && !planned.Consulted.Contains(one.Node))
-            .Select(one => new LotOffer(nodes[one.Node], one.Bid));
+            .Select(one => new LotOffer(nodes[one.Node], one.Bid, one.Bid.Evicts is null ? null : hearsay.Evictable(lot.Sample, one.Node)));
         var pods = lot.Pods.Select(pod => new LotPod(pod.Run, placed.Around(slots.Find(pod.Run.Pod)!)));
         return new LotBids(lot.Sample.Template, slots.PriorityOf(lot.Sample), [.. pods], [.. offers])
         {

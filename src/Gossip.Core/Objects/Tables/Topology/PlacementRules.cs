@@ -79,10 +79,12 @@ sealed class PlacementRules(PodTemplate template, string @namespace)
     public IEnumerable<Tally> Used => Affinity.Concat(AntiAffinity).Concat(Spread.Select(rule => rule.Tally))
         .Concat(Preferred.Select(draw => draw.Tally)).Concat(Carried);
 
-    /// <summary>Whether its affinity or anti-affinity, or the other's, makes it matter where the other is.</summary>
-    public bool Reads(PlacementRules other) =>
-        Affinity.Concat(AntiAffinity).Concat(RefusedBy).Concat(DrawnBy).Concat(Preferred.Select(draw => draw.Tally))
-            .Any(other.CountedIn.Contains);
+    /// <summary>Whether an affinity or a preference, its own or the other's, makes it matter where the other is.</summary>
+    public bool Follows(PlacementRules other) =>
+        Affinity.Concat(DrawnBy).Concat(Preferred.Select(draw => draw.Tally)).Any(other.CountedIn.Contains);
+
+    /// <summary>Whether a required anti-affinity keeps the two apart.</summary>
+    public bool Excludes(PlacementRules other) => AntiAffinity.Concat(RefusedBy).Any(other.CountedIn.Contains);
 
     /// <summary>Takes note of a tally that may count the pod or speak of it.</summary>
     public void Meet(Tally tally)

@@ -23,6 +23,9 @@ public readonly record struct Surroundings
     /// <summary>Pods that are thought to be there already; null for none.</summary>
     internal Arrivals? With { get; init; }
 
+    /// <summary>Those pods may never arrive, so they do not raise the emptiest domain.</summary>
+    internal bool DoubtsArrivals { get; init; }
+
     /// <summary>Somebody else limits the skew of hard spread constraints.</summary>
     internal bool IgnoresSkew { get; init; }
 
@@ -42,7 +45,7 @@ public readonly record struct Surroundings
     /// <summary>How many others the domain with the fewest has.</summary>
     internal int Least(Tally tally)
     {
-        var least = Current(tally).Least;
+        var least = DoubtsArrivals ? tally.Least : Current(tally).Least;
         if (Without?.DomainOf(tally) is { } left) least = Math.Min(least, Count(tally, left));
         if (!IsCounted(tally)) return least;
         foreach (var place in slot!.Places)
