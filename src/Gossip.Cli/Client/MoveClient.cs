@@ -8,10 +8,14 @@ using Gossip.Kubernetes.Manifests;
 namespace Gossip.Cli.Client;
 
 /// <param name="Colocated">A sentence for each workload whose replicas needlessly share one node.</param>
-sealed record MoveStatus(string Setting, IReadOnlyList<string> Colocated);
+sealed record MoveStatus(string Setting, IReadOnlyList<string> Colocated, string? OlderNode = null)
+{
+    public string? Warning() => OlderNode is null ? null : $"no pod moves while node {OlderNode} runs a release before 0.5.0";
+}
 
 /// <param name="Obstacle">Why no pod moves at the moment; null if pods may.</param>
-sealed record MovePlan(IReadOnlyList<PodMove> Moves, string? Obstacle);
+/// <param name="MaxWaitSeconds">How long a pod may have to wait for its turn.</param>
+sealed record MovePlan(IReadOnlyList<PodMove> Moves, string? Obstacle, int MaxWaitSeconds = 0);
 
 /// <summary>Reads plans of moves, and writes the ConfigMaps of <see cref="MoveSettings"/>.</summary>
 sealed class MoveClient(NodeClient node)
@@ -21,6 +25,8 @@ sealed class MoveClient(NodeClient node)
     /// <summary>A key that marks the setting as the default of a new cluster, which nobody has chosen.</summary>
     const string IsDefault = "isDefault";
 
+    string? requestUid;
+
     public async Task<MoveStatus> StatusAsync(CancellationToken cancel) =>
         (await GetAsync("gossip/v1/moves", cancel)).As(ResponseJson.Default.MoveStatus);
 
@@ -29,7 +35,7 @@ sealed class MoveClient(NodeClient node)
 
     public async Task SetAsync(string pods, CancellationToken cancel)
     {
-        if (await CreateAsync(MoveSettings.Policy, new() { [MoveSettings.Key] = pods }, cancel)) return;
+        if (await CreateAsync(MoveSettings.Policy, new() { [MoveSettings.Key] = pods }, cancel) is not null) return;
         var data = new JsonObject { [MoveSettings.Key] = pods, [IsDefault] = null };
         await node.PatchAsync(PathOf(MoveSettings.Policy), new JsonObject { ["data"] = data }, cancel);
     }
@@ -38,30 +44,45 @@ sealed class MoveClient(NodeClient node)
         CreateAsync(MoveSettings.Policy, new() { [MoveSettings.Key] = "replicas", [IsDefault] = "true" }, cancel);
 
     /// <summary>For a cluster without the setting that is restored on new machines, and must behave as it did.</summary>
-    public async Task RemoveDefaultAsync(CancellationToken cancel)
+    public async Task RemoveDefaultAsync(bool isDryRun, CancellationToken cancel)
     {
         var (_, setting) = await node.TryAsync(
             HttpMethod.Get, PathOf(MoveSettings.Policy), null, [HttpStatusCode.NotFound, HttpStatusCode.Forbidden], cancel);
         if (setting.Below("data", IsDefault) is null || setting.Below("data", MoveSettings.Key).AsText() != "replicas") return;
-        await node.DeleteAsync(PathOf(MoveSettings.Policy), cancel);
-        Output.Note("replicas do not move by themselves, as in the backup's cluster. To let them: 'gossip rebalance --set replicas'");
+        // A cluster that is in use keeps its behaviour.
+        var (_, pods) = await node.TryAsync(HttpMethod.Get, "api/v1/pods?limit=1", null, [HttpStatusCode.Forbidden], cancel);
+        if (pods is null || pods.Items("items").Any()) return;
+        var path = PathOf(MoveSettings.Policy) + (isDryRun ? "?dryRun=All" : "");
+        var (_, removed) = await node.TryAsync(HttpMethod.Delete, path, null, [HttpStatusCode.NotFound, HttpStatusCode.Forbidden], cancel);
+        if (removed is null) return;
+        Output.Note("replicas will not move by themselves, as in the backup's cluster. To let them: 'gossip rebalance --set replicas'");
     }
 
     public async Task RequestAsync(IEnumerable<string> uids, CancellationToken cancel)
     {
-        // A request that a killed command left may have the same uids, and an update would not renew its time.
-        await RemoveRequestAsync(cancel);
-        if (!await CreateAsync(MoveSettings.Request, new() { [MoveSettings.Key] = string.Join(',', uids) }, cancel))
-            throw new CliFailure("somebody else is rebalancing the cluster: try again later");
+        // The later command takes over, since the earlier one may have been killed.
+        await node.TryAsync(HttpMethod.Delete, PathOf(MoveSettings.Request), null, [HttpStatusCode.NotFound], cancel);
+        // Not cancelled, or a request might be left whose uid is not known.
+        var created = await CreateAsync(MoveSettings.Request, new() { [MoveSettings.Key] = string.Join(',', uids) }, CancellationToken.None)
+            ?? throw new CliFailure("somebody else is rebalancing the cluster: try again later");
+        requestUid = created.Part("metadata").Text("uid");
     }
 
-    public Task RemoveRequestAsync(CancellationToken cancel) =>
-        node.TryAsync(HttpMethod.Delete, PathOf(MoveSettings.Request), null, [HttpStatusCode.NotFound], cancel);
+    /// <summary>Removes this client's own request. False if it has none, or another has replaced it.</summary>
+    public async Task<bool> RemoveRequestAsync(CancellationToken cancel)
+    {
+        if (requestUid is null) return false;
+        var options = new JsonObject { ["preconditions"] = new JsonObject { ["uid"] = requestUid } };
+        var (_, removed) = await node.TryAsync(
+            HttpMethod.Delete, PathOf(MoveSettings.Request), options, [HttpStatusCode.NotFound, HttpStatusCode.Conflict], cancel);
+        requestUid = null;
+        return removed is not null;
+    }
 
     static string PathOf(ObjectName name) => $"{ConfigMaps}/{name.Name}";
 
-    /// <summary>False if it exists.</summary>
-    async Task<bool> CreateAsync(ObjectName name, JsonObject data, CancellationToken cancel)
+    /// <summary>Null if it exists.</summary>
+    async Task<JsonNode?> CreateAsync(ObjectName name, JsonObject data, CancellationToken cancel)
     {
         var map = new JsonObject
         {
@@ -70,7 +91,7 @@ sealed class MoveClient(NodeClient node)
             ["metadata"] = new JsonObject { ["name"] = name.Name },
             ["data"] = data,
         };
-        return (await node.TryAsync(HttpMethod.Post, ConfigMaps, map, [HttpStatusCode.Conflict], cancel)).Body is not null;
+        return (await node.TryAsync(HttpMethod.Post, ConfigMaps, map, [HttpStatusCode.Conflict], cancel)).Body;
     }
 
     async Task<JsonNode> GetAsync(string path, CancellationToken cancel) => await node.FindAsync(path, cancel)

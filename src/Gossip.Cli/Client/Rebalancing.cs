@@ -1,4 +1,5 @@
 using Gossip.Cli.Display;
+using Gossip.Core.Moves;
 
 namespace Gossip.Cli.Client;
 
@@ -13,6 +14,7 @@ sealed class Rebalancing(NodeClient node, TimeProvider time, Action<PodMove> rep
 
     readonly MoveClient client = new(node);
     readonly List<PodMove> moves = [];
+    TimeSpan maxWaitForTurn;
 
     public IReadOnlyList<PodMove> Moves => moves;
 
@@ -49,6 +51,7 @@ sealed class Rebalancing(NodeClient node, TimeProvider time, Action<PodMove> rep
             var plan = await client.PlanAsync(pods, cancel);
             if (!isDryRun && Obstacle is null && plan.Obstacle is not null) Output.Note($"waiting, because {plan.Obstacle}");
             Obstacle = plan.Obstacle;
+            maxWaitForTurn = TimeSpan.FromSeconds(plan.MaxWaitSeconds);
             if (isDryRun || Obstacle is null || time.GetElapsedTime(began) > StartTimeout) return plan.Moves;
         }
     }
@@ -57,6 +60,7 @@ sealed class Rebalancing(NodeClient node, TimeProvider time, Action<PodMove> rep
     {
         var ns = moves.TrueForAll(move => move.Namespace == moves[0].Namespace) ? moves[0].Namespace : "";
         var lastActive = time.GetTimestamp();
+        var requestedAt = lastActive;
         while (moves.Exists(move => move.State is PodMove.Planned or PodMove.Moving))
         {
             await Task.Delay(PollInterval, time, cancel);
@@ -66,7 +70,12 @@ sealed class Rebalancing(NodeClient node, TimeProvider time, Action<PodMove> rep
                 if (Update(i, moves[i].After(placements[(moves[i].Namespace, moves[i].Name)].FirstOrDefault()))
                     || moves[i].State == PodMove.Moving)
                     lastActive = time.GetTimestamp();
-            if (time.GetElapsedTime(lastActive) < StartTimeout) continue;
+            if (time.GetElapsedTime(requestedAt) > MoveSettings.RequestLife / 3 && await client.RemoveRequestAsync(cancel))
+            {
+                await client.RequestAsync(moves.Where(move => move.State == PodMove.Planned).Select(move => move.Uid), cancel);
+                requestedAt = time.GetTimestamp();
+            }
+            if (time.GetElapsedTime(lastActive) < StartTimeout + maxWaitForTurn) continue;
             for (var i = first; i < moves.Count; i++)
                 if (moves[i].State == PodMove.Planned) Update(i, moves[i] with { State = PodMove.Stayed });
         }

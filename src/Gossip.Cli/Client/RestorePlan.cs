@@ -62,8 +62,8 @@ sealed class RestorePlan
     public bool OnlyCreates =>
         steps.TrueForAll(step => step.Present is null || step.IsMoveSetting || step.Item is { Kind: "ServiceAccount", Name: "default" });
 
-    /// <summary>It rebuilds a cluster that had no setting for moves.</summary>
-    public bool LacksMoveSetting => OnlyCreates && !steps.Exists(step => step.IsMoveSetting);
+    /// <summary>The backup has no setting for moves.</summary>
+    public bool LacksMoveSetting => !steps.Exists(step => step.IsMoveSetting);
 
     /// <summary>A sentence for each right or looser security setting that would return.</summary>
     public IEnumerable<string> AccessWarnings() =>

@@ -17,6 +17,7 @@ sealed class DemoCluster : IAsyncDisposable
     readonly Keyring key = Keyring.Generate();
     readonly ApiCredentials credentials;
     string[] isolation = [];
+    int firstPort;
 
     DemoCluster(TemporaryFolder folder) => (this.folder, credentials) = (folder, ApiCredentials.Of(key));
 
@@ -24,6 +25,8 @@ sealed class DemoCluster : IAsyncDisposable
 
     /// <summary>Apart from the nodes' own, since only a demo knows how its folder is laid out.</summary>
     static string Parent => $"{TemporaryFolder.DefaultParent}-demo";
+
+    public int NextPort => firstPort == 0 || firstPort + Nodes.Count > ushort.MaxValue ? FreePorts.Take() : firstPort + Nodes.Count;
 
     string KeyFile => Path.Combine(folder.Path, "key");
 
@@ -36,7 +39,7 @@ sealed class DemoCluster : IAsyncDisposable
         try
         {
             foreach (var killed in TemporaryFolder.TakeAbandoned(Parent)) await EndAsync(killed);
-            cluster = new DemoCluster(TemporaryFolder.Create(Parent, "demo"));
+            cluster = new DemoCluster(TemporaryFolder.Create(Parent, "demo")) { firstPort = firstPort };
             OwnerOnly.Write(cluster.KeyFile, cluster.key.Reveal());
             var ports = firstPort == 0 ? FreePorts.Take(size) : [.. Enumerable.Range(firstPort, size)];
             if (ProcessRuntime.Obstacle(ProcessIsolation.None) is null && ProcessRuntime.Obstacle() is { } problem)

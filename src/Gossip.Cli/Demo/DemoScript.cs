@@ -243,7 +243,7 @@ sealed class DemoScript(DemoCluster cluster, DemoScreen screen, CancellationToke
 
     async Task AddNodeAsync()
     {
-        var added = cluster.Add(FreePorts.Take(), talkingTo.GossipPort, hostsApp: false);
+        var added = cluster.Add(cluster.NextPort, talkingTo.GossipPort, hostsApp: false);
         screen.Doing($"adding {added.Name}, and waiting for replicas to move to it");
         await AllowMovesAsync();
         MoveInfo[] moves = [];

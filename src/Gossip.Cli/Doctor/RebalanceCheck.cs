@@ -17,6 +17,7 @@ static class RebalanceCheck
             ? Finding.Warning(
                 Check, $"the setting \"{status.Setting}\" is unknown, and counts as none", "Run 'gossip rebalance --set replicas'.")
             : Finding.Ok(Check, $"pods that move by themselves: {status.Setting}. To change that: {change}");
+        if (status.Warning() is { } warning) yield return Finding.Warning(Check, warning, "Finish the upgrade.");
         foreach (var workload in status.Colocated.Take(MaxListed))
             yield return Finding.Warning("replicas", workload, ColocatedReplicas.Remedy);
         if (status.Colocated.Count - MaxListed is > 0 and var more)

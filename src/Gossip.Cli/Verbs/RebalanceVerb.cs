@@ -47,7 +47,9 @@ static class RebalanceVerb
                 throw new CliFailure("--set only changes the setting: leave out --dry-run and --pods", 2);
             using var node = server.Connect(parsed, TimeSpan.FromSeconds(30));
             var client = new MoveClient(node);
-            var setting = (await client.StatusAsync(cancel)).Setting;
+            var status = await client.StatusAsync(cancel);
+            var setting = status.Setting;
+            if (status.Warning() is { } warning) Output.Note($"warning: {warning}");
             if (parsed.GetValue(set) is { } word) return await SetAsync(client, word, asJson, cancel);
 
             var policy = parsed.GetValue(pods) ?? (setting == "all" ? setting : "replicas");
@@ -63,6 +65,8 @@ static class RebalanceVerb
             {
                 hasTimedOut = true;
             }
+            if (run.Moves.Count == 0 && policy != "all" && (await client.PlanAsync("all", cancel)).Moves is [var other, ..])
+                Output.Note($"with '--pods all', {other}");
             return Report(new RebalanceReport(setting, policy, isDryRun, hasTimedOut, run.Obstacle, run.Moves), asJson);
         });
         return command;
@@ -92,7 +96,7 @@ static class RebalanceVerb
         if (report.Moves.Any(move => move.State is PodMove.Stayed or PodMove.Failed)) throw new CliFailure(summary);
         if (asJson) return 0;
         if (report.Moves.Count == 0) Output.Line($"no pod that may move has a better node (--pods {report.Pods})");
-        else Output.Line(report.DryRun ? "nothing was moved (dry run)" : summary);
+        else Output.Line(report.DryRun ? "nothing was moved (dry run). A real run plans again after these, and may move more" : summary);
         return 0;
     }
 }

@@ -94,9 +94,9 @@ sealed class RestoreVerb
         var access = WarnOfAccess(plan, isWhole: true);
         var warnings = await FileRestoreWarnings.OfAsync(backup.Objects, node, cancel);
         if (hostApps is not null && !backup.IsEncrypted) Output.Note("the data of host apps is not encrypted, so edits cannot be detected");
+        if (plan.LacksMoveSetting) await new MoveClient(node).RemoveDefaultAsync(parsed.GetValue(dryRun), cancel);
         if (!parsed.GetValue(dryRun))
         {
-            if (plan.LacksMoveSetting) await new MoveClient(node).RemoveDefaultAsync(cancel);
             // Objects go first: they include the options of queues.
             await plan.PerformAsync(Reporter(parsed), cancel);
             if (hostApps is not null) counts = await hostApps.PerformAsync(cancel);
@@ -135,6 +135,7 @@ sealed class RestoreVerb
         var images = selection.Images is { IsEmpty: true } ? [] : backup.ImagesPart();
         await ProveWholeAsync(staging, [.. volumes.Fills], images, plan, isDry, cancel);
         await volumes.CheckStrandedAsync(cancel);
+        if (scope.IsWhole && plan.LacksMoveSetting) await new MoveClient(node).RemoveDefaultAsync(isDry, cancel);
         if (isDry)
         {
             volumes.Describe(report);
@@ -144,7 +145,6 @@ sealed class RestoreVerb
         {
             // A node of 0.3.0 cannot restore only some images, and must say so before anything is changed.
             if (selection.Images is not null) await backup.RestoreImagesAsync(selection.Images, report, cancel);
-            if (scope.IsWhole && plan.LacksMoveSetting) await new MoveClient(node).RemoveDefaultAsync(cancel);
             await plan.PerformAsync(report, cancel, RepositoryRestore.ComesFirst);
             if (selection.Images is null) await backup.RestoreImagesAsync(null, report, cancel);
             await volumes.PerformAsync(report, cancel);

@@ -45,6 +45,9 @@ static class TopVerb
             else
             {
                 Screen.Draw(Table(used, everywhere).Draw());
+                // In a cell, the reasons would wrap the rows.
+                foreach (var pod in used)
+                    if (pod.Move is { } move) Output.Note($"{pod.Name}: {move.Message}");
                 await NoteSleepersAsync(new WorkloadReader(node), everywhere ? "" : parsed.GetValue(ns)!, cancel);
             }
             return 0;
@@ -86,7 +89,7 @@ static class TopVerb
             [
                 .. everywhere ? [pod.Namespace] : Array.Empty<Cell>(), pod.Name, $"{pod.MilliCpu}m", $"{pod.Memory >> 20}Mi",
                 pod.Requested is null ? "?" : $"{pod.Requested.MilliCpu}m", pod.Requested is null ? "?" : $"{pod.Requested.Memory >> 20}Mi",
-                pod.Move?.Message ?? "",
+                pod.Move is { } move ? $"{move.State} {(move.State == PodMove.Stayed ? "on" : "from")} {move.From}" : "",
             ]);
         return table;
     }

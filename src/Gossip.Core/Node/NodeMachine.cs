@@ -70,6 +70,7 @@ sealed class NodeMachine
         membership = new MembershipParts(config, boot, random);
         tables = new TableParts(config, contents, random, shared, membership);
         objects = new ObjectParts(config, shared, membership, tables, addresses.All, addresses.Services.Complete);
+        objects.Views.PacksPods = rules.PacksPods;
         auction = new AuctionParts(config, rules, random, membership, tables, objects);
         voting = new VoterParts(config, contents, membership, tables, objects);
         library = new LibraryParts(config, contents, membership, tables, objects, auction, voting);

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Explain;
+using Gossip.Core.Membership;
 using Gossip.Core.Moves;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
@@ -19,6 +20,8 @@ static class MoveDocuments
         ["setting"] = MoveSettings.TextOf(cluster.Find(MoveSettings.Policy)?[MoveSettings.Field] ?? default) is { Length: > 0 } word
             ? word
             : "none",
+        ["olderNode"] = cluster.View.Nodes.Select(node => node.Member)
+            .FirstOrDefault(member => member.HasPods && !member.Supports(Protocol.LoadBids))?.Name,
         ["colocated"] = new JsonArray([.. ColocatedReplicas.In(cluster.View).Select(one => (JsonNode)$"{one.Workload}: {one.Message}")]),
     };
 
@@ -31,6 +34,7 @@ static class MoveDocuments
         return new ApiAnswer(200, new JsonObject
         {
             ["obstacle"] = plan.Obstacle,
+            ["maxWaitSeconds"] = (int)Math.Ceiling(plan.MaxWait.TotalSeconds),
             ["moves"] = new JsonArray([.. plan.Moves.Select(move => (JsonNode)new JsonObject
             {
                 ["namespace"] = move.Namespace,

@@ -20,11 +20,12 @@ sealed record ColocatedReplicas(ObjectName Workload, string Node, int Count)
 
     public static IEnumerable<ColocatedReplicas> In(ClusterView view)
     {
-        if (view.Nodes.Length < 2) yield break;
+        if (view.Nodes.Length < 2 || view.PacksPods) yield break;
         Board? board = null;
         foreach (var workload in WorkloadKinds.SelectMany(kind => view.ObjectIndex.OfKind(kind)))
         {
             if (PodsOnOneNode(workload, view) is not [var first, _, ..] pods) continue;
+            if (first.IsPinned || first.Template.Volumes.Any(volume => volume is HostPathVolume)) continue;
             board ??= new Board(view, view.PodIndex.Placed);
             if (FitsElsewhere(first, board)) yield return new(workload.Name, first.NodeName, pods.Count);
         }
@@ -42,10 +43,9 @@ sealed record ColocatedReplicas(ObjectName Workload, string Node, int Count)
         return pods;
     }
 
-    /// <summary>Not if its files or its preferences keep it where it is.</summary>
+    /// <summary>Not if its preferences keep it where it is.</summary>
     static bool FitsElsewhere(PodView pod, Board board)
     {
-        if (pod.IsPinned || pod.Template.Volumes.Any(volume => volume is HostPathVolume)) return false;
         var holder = Array.Find(board.Nodes, node => node.Member.Id == pod.Standing!.Node);
         if (holder is null || board.Find(pod.Id) is not { Home: null } slot) return false;
         var rules = SchedulingRules.Default;

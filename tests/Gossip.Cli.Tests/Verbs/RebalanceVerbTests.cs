@@ -48,12 +48,40 @@ public sealed class RebalanceVerbTests
     }
 
     [Fact]
+    public async Task A_command_withdraws_only_its_own_request()
+    {
+        await using var node = await ServedNode.StartAsync();
+        var first = new MoveClient(node.Client);
+        var second = new MoveClient(node.Client);
+        await first.RequestAsync(["a"], default);
+        await second.RequestAsync(["b"], default);
+
+        Assert.False(await first.RemoveRequestAsync(default));
+        Assert.True(await second.RemoveRequestAsync(default));
+    }
+
+    [Fact]
+    public async Task The_default_outlasts_a_dry_run_and_a_restore_into_a_cluster_with_pods()
+    {
+        await using var node = await ServedNode.StartAsync();
+        var client = new MoveClient(node.Client);
+        await client.SetDefaultAsync(default);
+        await client.RemoveDefaultAsync(isDryRun: true, default);
+        await node.Client.PostAsync("api/v1/namespaces/default/pods", JsonNode.Parse("""
+            {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "a"}, "spec": {"containers": [{"name": "a", "image": "a"}]}}
+            """)!, default);
+        await client.RemoveDefaultAsync(isDryRun: false, default);
+
+        Assert.Equal("replicas", (await client.StatusAsync(default)).Setting);
+    }
+
+    [Fact]
     public async Task It_plans_again_while_pods_move_and_reports_those_that_stay()
     {
         var requests = 0;
         await using var node = await FakeNode.StartAsync(asked => new Answer(asked switch
         {
-            { Method: "POST" } => $"{++requests}",
+            { Method: "POST" } => $$"""{"metadata": {"uid": "{{++requests}}"} }""",
             { Path: "/gossip/v1/moves" } => """{"setting": "none", "colocated": []}""",
             { Path: "/gossip/v1/placements/shop" } => $$"""{"pods": [{{Pod("a", "n2")}}, {{Pod("b", "n1")}}]}""",
             _ => $$"""
@@ -98,6 +126,7 @@ public sealed class RebalanceVerbTests
     public void Doctor_names_the_setting_and_only_warns()
     {
         Assert.EndsWith("none. To change that: gossip rebalance --set replicas", Assert.Single(RebalanceCheck.Of(new("none", []))).Detail);
+        Assert.Contains("while node old runs", RebalanceCheck.Of(new("all", [], "old")).Last().Detail);
         Assert.Equal([Severity.Warning, Severity.Warning], RebalanceCheck.Of(new("some", ["web"])).Select(finding => finding.Status));
     }
 }

@@ -113,6 +113,17 @@ public sealed class MoverTests
         Assert.Equal([2, 0], cluster.Deploy("web", 2, container: """ "livenessProbe":{"exec":{"command":["x"]}}, """).Run(150).Counts());
     }
 
+    [Theory, InlineData("replicas", 2), InlineData("none", 1)]
+    public void A_replica_that_never_gets_ready_on_its_node_is_tried_on_another(string policy, int ready)
+    {
+        var cluster = new LoadedCluster([4, 4], policy);
+        cluster.World.Nodes[1].Runtime.Faults = RuntimeFaults.None with { ActionFails = 1 };
+        cluster.Deploy("web", 2, container: """ "readinessProbe":{"exec":{"command":["x"]}}, """);
+        Assert.Equal(0, cluster.Run(500).Moves);
+        Assert.Equal(ready, cluster.Run(200).Counts()[0]);
+        Assert.True(cluster.AreReady(ready));
+    }
+
     [Fact]
     public void A_node_on_which_everything_fails_wins_no_new_app()
     {

@@ -62,6 +62,9 @@ sealed class SchedulingRules
     /// <summary>Names and weights of the host app's own scores, which run at the edge.</summary>
     public ImmutableArray<(string Name, int Weight)> HostScores { get; }
 
+    /// <summary>The weights turn the default spread off.</summary>
+    public bool PacksPods => !spreadsByDefault;
+
     /// <summary>A bid needs the host app's word.</summary>
     public bool AskHost => HostFilters.Length + HostScores.Length > 0;
 

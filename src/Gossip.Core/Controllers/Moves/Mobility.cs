@@ -30,10 +30,10 @@ readonly struct Mobility(Slot slot)
         || Kind is not (DeploymentKind or ReplicaSetKind or ReplicationControllerKind);
 
     /// <summary>Whether it may move while it runs well.</summary>
-    public bool IsMovable(MovePolicy policy, Replicas replicas)
+    public bool IsMovable(MovePolicy policy, Replicas replicas, int readySiblings)
     {
         if (Pod.MayMove) return true;
-        if (policy == MovePolicy.None || policy == MovePolicy.Replicas && replicas.Ready < 2) return false;
+        if (policy == MovePolicy.None || policy == MovePolicy.Replicas && readySiblings < 1) return false;
         return !OptsOut && !StopsFirst(replicas) && !HasFilesOnNode && !IsExpectedHere && Pod.Device is null;
     }
 

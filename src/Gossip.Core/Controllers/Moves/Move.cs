@@ -38,6 +38,10 @@ sealed record Site(NodeId Node, NodeFacts Facts, int InZone);
 sealed record HeldPod(Slot Slot, Admission Placement, Mobility Mobility, Replicas Replicas, Load Use)
 {
     public PodRun Run => Placement.Run;
+
+    public bool HasBudgetLeft => BudgetBook.Of(Slot).All(budget => budget.Status.DisruptionsAllowed > 0);
+
+    public bool IsMovable(MovePolicy policy) => Mobility.IsMovable(policy, Replicas, Replicas.Ready - (Placement.Status.Ready ? 1 : 0));
 }
 
 /// <param name="Targets">The nodes that gossip shows as better than the holder, best first. Their bids decide.</param>
@@ -48,7 +52,8 @@ sealed record Move(HeldPod Pod, MoveCause Cause, Site Holder, ImmutableArray<Sit
 sealed record PlanMoves(MovePolicy Policy) : DisklessRequest;
 
 /// <param name="Obstacle">Why no pod moves at the moment; null if pods may.</param>
-sealed record MovesPlanned(ImmutableArray<PlannedMove> Moves, string? Obstacle) : Reply;
+/// <param name="MaxWait">How long a requested pod may have to wait for its holder's turn.</param>
+sealed record MovesPlanned(ImmutableArray<PlannedMove> Moves, string? Obstacle, TimeSpan MaxWait) : Reply;
 
 /// <param name="To">The likely winner.</param>
 /// <param name="StopsFirst">The pod ends before it starts there.</param>

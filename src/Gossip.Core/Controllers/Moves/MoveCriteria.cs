@@ -77,6 +77,8 @@ sealed class MoveCriteria(SchedulingRules rules)
         var use = UseOf(pod, holder);
         return cause switch
         {
+            MoveCause.Failing when pod.Placement.Status.Containers.All(one => one is { Started: true, Restarts: 0 }) =>
+                $"it does not get ready on {node}",
             MoveCause.Failing => $"it keeps failing to start on {node}",
             MoveCause.Skew => $"its place on {node} breaks the maxSkew of a spread constraint",
             MoveCause.Spread => string.Create(

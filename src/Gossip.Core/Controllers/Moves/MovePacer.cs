@@ -12,9 +12,6 @@ sealed class MovePacer(NodeTimings timings, IMemberList members, OwnLoad load)
     /// <summary>Other nodes on which a failing pod is tried before the fault is taken to be its own.</summary>
     const int MaxAttempts = 3;
 
-    /// <summary>Peaks alone move nothing: the node must use so many thousandths now.</summary>
-    const int MinRecentUse = 850;
-
     readonly TimeSpan period = timings.RebalancePeriod;
     readonly Backoffs<PodId> refused = new(timings.RebalancePeriod / 4, 15 * timings.RebalancePeriod);
     readonly Backoffs<PodId> moved = new(3 * timings.RebalancePeriod, TimeSpan.FromDays(1));
@@ -23,6 +20,13 @@ sealed class MovePacer(NodeTimings timings, IMemberList members, OwnLoad load)
 
     public static int AttemptsOf(HeldPod pod) =>
         LastMove.Of(pod.Slot) is { } last && (last.From == pod.Run.Epoch || last.To == pod.Run.Epoch) ? last.Attempts : 0;
+
+    /// <summary>It has started long ago, and only its siblings got ready. It may be a standby, so it gets one trial elsewhere.</summary>
+    public bool IsNeverReady(HeldPod pod, WallTime now) =>
+        pod.Placement.Status is { Ready: false, ReadySince.UnixMilliseconds: 0, Phase: PodPhase.Running } status
+        && status.Containers.All(one => one.Started || one.Stage == ContainerStage.Terminated)
+        && now.UnixMilliseconds - status.StartedAt.UnixMilliseconds >= (30 * period).TotalMilliseconds
+        && pod.Replicas is { Ready: > 0, IsRollingOut: false } && AttemptsOf(pod) == 0;
 
     public bool IsRefused(HeldPod pod, Instant now) => refused.IsWaiting(pod.Slot.Id, now);
 
@@ -35,7 +39,7 @@ sealed class MovePacer(NodeTimings timings, IMemberList members, OwnLoad load)
         {
             // A sibling shows that the pod can run somewhere, and another trial costs the pod nothing.
             MoveCause.Failing => pod.Replicas.Ready > 0 && !pod.Mobility.StopsFirst(pod.Replicas),
-            MoveCause.Overload => load.Recent.Max > MinRecentUse && !(now < lastForOverload + 15 * period) && HasRested(pod, turn),
+            MoveCause.Overload => IsOverloadedWithout(default) && !(now < lastForOverload + 15 * period) && HasRested(pod, turn),
             MoveCause.Uneven => HasRested(pod, turn),
             _ => true,
         };
@@ -61,12 +65,11 @@ sealed class MovePacer(NodeTimings timings, IMemberList members, OwnLoad load)
     /// </summary>
     public bool IsTimeFor(Move move, WallTime now)
     {
-        var pod = move.Pod;
-        if (!pod.Mobility.StopsFirst(pod.Replicas) || pod.Slot.Instance is not null || pod.Replicas.Count == 1) return true;
-        if (move.Cause is MoveCause.Failing or MoveCause.Skew || move.Cause == MoveCause.Spread && !IsSpreadByDomain(pod)) return true;
         var half = TurnAt(now, periods: 0.25);
-        return half % 2 == 0 && pod.Replicas.GiverAt(half / 2) == members.Self;
+        return !TakesTurns(move) || half % 2 == 0 && move.Pod.Replicas.GiverAt(half / 2) == members.Self;
     }
+
+    public TimeSpan MaxWaitForTurn(Move move) => TakesTurns(move) ? period / 2 * move.Pod.Replicas.GiverCount : TimeSpan.Zero;
 
     /// <summary>A number that grows by one in so many periods, on all nodes alike.</summary>
     public long TurnAt(WallTime now, double periods) => now.UnixMilliseconds / Math.Max(1, (long)(period * periods).TotalMilliseconds);
@@ -77,7 +80,14 @@ sealed class MovePacer(NodeTimings timings, IMemberList members, OwnLoad load)
     public List<Move> Due(List<Move> plan, Instant now)
     {
         causesSince = plan.Select(KeyOf).Distinct().ToDictionary(key => key, key => causesSince.GetValueOrDefault(key, now));
-        return plan.FindAll(move => now - causesSince[KeyOf(move)] >= WaitOf(move));
+        var due = plan.FindAll(move => now - causesSince[KeyOf(move)] >= WaitOf(move));
+        var relief = default(Load);
+        foreach (var move in due.FindAll(move => move.Cause == MoveCause.Overload))
+        {
+            if (!IsOverloadedWithout(relief)) due.Remove(move);
+            relief += move.Pod.Use;
+        }
+        return due;
     }
 
     public void ForgetRefusals() => refused.Clear();
@@ -95,6 +105,10 @@ sealed class MovePacer(NodeTimings timings, IMemberList members, OwnLoad load)
     static bool IsSpreadByDomain(HeldPod pod) =>
         pod.Slot.Template.SpreadsFirst && pod.Slot.Template.TopologySpread.Any(rule => rule.TopologyKey != NodeBook.HostnameLabel);
 
+    static bool TakesTurns(Move move) =>
+        move.Pod is { Slot.Instance: null, Replicas.Count: > 1 } pod && pod.Mobility.StopsFirst(pod.Replicas)
+        && move.Cause is not (MoveCause.Failing or MoveCause.Skew) && (move.Cause != MoveCause.Spread || IsSpreadByDomain(pod));
+
     static bool IsOfNode(Move move) => move.Cause is MoveCause.Overload or MoveCause.Uneven;
 
     static (MoveCause, Uid) KeyOf(Move move) => (move.Cause, IsOfNode(move) ? default : move.Pod.Slot.Id.Workload);
@@ -107,6 +121,9 @@ sealed class MovePacer(NodeTimings timings, IMemberList members, OwnLoad load)
         MoveCause.Overload or MoveCause.Uneven => 2 * period,
         _ => period,
     };
+
+    /// <summary>Pods seldom peak together, so what they use now decides whether any leaves, and how many.</summary>
+    bool IsOverloadedWithout(Load relief) => load.RecentWithout(relief).Max > Shares.Overloaded;
 
     bool HasRested(HeldPod pod, Turn turn) => LastMove.Of(pod.Slot)?.To != pod.Run.Epoch
         || turn.Wall.UnixMilliseconds - pod.Placement.AdmittedAt.UnixMilliseconds >= (180 * period).TotalMilliseconds;

@@ -120,8 +120,7 @@ sealed class MovePlanner(
             var moves =
                 from pod in pods
                 let share = Load.Of(pod.Slot.Template.Requests).SharesOf(lack).Max
-                where share > 0 && mayMove(MoveCause.Room, pod) && !board.IsPlanned(pod)
-                where BudgetBook.Of(pod.Slot).All(budget => budget.Status.DisruptionsAllowed > 0)
+                where share > 0 && mayMove(MoveCause.Room, pod) && !board.IsPlanned(pod) && pod.HasBudgetLeft
                 orderby Math.Min(share, Shares.Full) descending, share
                 select board.Find(MoveCause.Room, pod);
             if (moves.Take(MaxPodsTried).OfType<Move>().FirstOrDefault() is not { } move) return null;

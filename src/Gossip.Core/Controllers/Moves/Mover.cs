@@ -94,8 +94,10 @@ sealed class Mover(
             (cause, pod) => cause != MoveCause.Failing && (pod.Replicas.Planned == 0 || !MovePacer.DependsOnTallies(pod)));
         var planned = moves.Select(move => new PlannedMove(
             move.Pod.Slot.Workload.Namespace, move.Pod.Slot.Name, move.Pod.Run.Uid, move.Holder.Facts.Name, move.Targets[0].Facts.Name,
-            move.Cause, move.Why, move.Pod.Mobility.StopsFirst(move.Pod.Replicas)));
-        turn.Reply(id, new MovesPlanned([.. planned], Obstacle(turn.Monotonic)));
+            move.Cause, move.Pod.HasBudgetLeft ? move.Why : $"{move.Why}, but its disruption budget allows no move now",
+            move.Pod.Mobility.StopsFirst(move.Pod.Replicas)));
+        var maxWait = moves.Select(pacer.MaxWaitForTurn).DefaultIfEmpty().Max();
+        turn.Reply(id, new MovesPlanned([.. planned], Obstacle(turn.Monotonic), maxWait));
     }
 
     void Check(Turn turn)
@@ -124,7 +126,7 @@ sealed class Mover(
     {
         var planner = new MovePlanner(
             slots, members, open, new MoveBoard(slots, placed, hearsay, members, room, criteria, turn.Wall), IsCandidate,
-            (cause, pod) => IsPermitted(cause, pod, policy) && isAllowed(cause, pod));
+            (cause, pod) => IsPermitted(cause, pod, policy, turn.Wall) && isAllowed(cause, pod));
         return planner.Plan(holders, pacer.TurnAt(turn.Wall, periods: 15));
 
         bool IsCandidate(Slot slot, Admission placement) =>
@@ -132,13 +134,15 @@ sealed class Mover(
             || skew.IsSuspect(slot) || stuck > 0 && room.Failures.Stuck.Contains(placement.Run);
     }
 
-    bool IsPermitted(MoveCause cause, HeldPod pod, MovePolicy policy)
+    bool IsPermitted(MoveCause cause, HeldPod pod, MovePolicy policy, WallTime now)
     {
         if (cause == MoveCause.Failing)
-            return room.Failures.Stuck.Contains(pod.Run) && !pod.Placement.Status.Ready && pod.Mobility.MayRetry(pod.Placement);
+            return room.Failures.Stuck.Contains(pod.Run)
+                ? !pod.Placement.Status.Ready && pod.Mobility.MayRetry(pod.Placement)
+                : pacer.IsNeverReady(pod, now) && !pod.Mobility.StopsFirst(pod.Replicas) && pod.IsMovable(policy);
         if (!pod.Placement.Status.Ready || pod.Replicas.IsRollingOut) return false;
         if (cause == MoveCause.Spread && pod.Slot.Template is { SpreadsFirst: true, IsSingleton: false }) return true;
-        var isMovable = pod.Mobility.IsMovable(policy, pod.Replicas);
+        var isMovable = pod.IsMovable(policy);
         return cause == MoveCause.Skew
             ? (isMovable || skew.IsSuspect(pod.Slot) && pod.Mobility.MayRepairSkew) && skew.IsTurnOf(pod)
             : isMovable;

@@ -59,6 +59,8 @@ sealed class Replicas
     /// <summary>Of the nodes that could give one up, that with the most before any was planned to move.</summary>
     public NodeId? Fullest => field ??= givers.Cast<NodeId?>().MaxBy(node => (On(node!.Value), node.Value.Value));
 
+    public int GiverCount => givers.Count;
+
     /// <summary>Those nodes take turns by a number that all count alike.</summary>
     public NodeId GiverAt(long turn) => givers.OrderBy(node => node.Value).ElementAtOrDefault((int)(turn % Math.Max(1, givers.Count)));
 

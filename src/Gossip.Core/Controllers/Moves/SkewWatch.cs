@@ -24,7 +24,11 @@ sealed class SkewWatch(NodeTimings timings, SlotTable slots, PlacedPods placed, 
         var isLate = turn.Wall.UnixMilliseconds - placement.AdmittedAt.UnixMilliseconds > timings.Comeback.TotalMilliseconds;
         if (!isLate && !Broken(slot, placement).Any()) return false;
         foreach (var rule in slot.Rules.Spread)
-            if (rule.Says.IsHard) suspects[rule.Tally] = (turn.Monotonic + Window, rule.Says.MaxSkew);
+        {
+            // The placements of one round arrive in any order, so that suspicion ends as soon as the spread holds.
+            if (rule.Says.IsHard && isLate) suspects[rule.Tally] = (turn.Monotonic + Window, rule.Says.MaxSkew);
+            else if (rule.Says.IsHard) suspects.TryAdd(rule.Tally, (turn.Monotonic, rule.Says.MaxSkew));
+        }
         return true;
     }
 

@@ -61,6 +61,9 @@ public sealed record ClusterView(
 
     /// <summary>Null while the cluster has none.</summary>
     internal VoterList? Voters { get; init; }
+
+    /// <summary>This node's score weights turn the default spread off.</summary>
+    internal bool PacksPods { get; init; }
 }
 
 /// <summary>A PodDisruptionBudget as this node's tables fulfil it.</summary>

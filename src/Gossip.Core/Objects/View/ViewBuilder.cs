@@ -29,6 +29,9 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
     WorkloadEvents WorkloadEvents => field ??= new(slots, events);
 
     public VoterBook? Voters { get; init; }
+
+    /// <inheritdoc cref="ClusterView.PacksPods"/>
+    public bool PacksPods { get; set; }
     public SleeperViews Sleepers { get; } = new(slots.Objects);
 
     /// <summary>Notes events (Scheduled, Started, NodeNotReady …). Called after the slot table took the change.</summary>
@@ -121,6 +124,7 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
             UnwantedPodChanges = unwantedPodChanges,
             Budgets = [.. budgets.All.Select(budget => new BudgetView(budget.Uid, budget.Status, budget.Says.Problem))],
             Voters = Voters?.List,
+            PacksPods = PacksPods,
             Sleepers = Sleepers.Index,
         };
 

@@ -15,13 +15,13 @@ sealed class OwnLoad(Books books)
     const int MinSamples = 3;
 
     int samples;
-    Load lastOthers, others, extra, inProcessRequests;
+    Load lastOthers, others, extra, inProcessRequests, recentTotal;
 
     public NodeLoad Now => new(
         books.Load.Unrequested + extra.Above(inProcessRequests), samples < MinSamples ? null : books.Load.Used + extra);
 
     /// <summary>What was really used in the last minute, without peaks and estimates.</summary>
-    public Shares Recent { get; private set; }
+    public Shares RecentWithout(Load part) => recentTotal.Above(part).SharesOf(Load.Of(books.Allocatable));
 
     public bool IsMemoryLow { get; private set; }
 
@@ -54,9 +54,8 @@ sealed class OwnLoad(Books books)
         // Other programs first fill the part of the machine that the node does not offer.
         var offer = Load.Of(books.Allocatable);
         var taken = recent + others.Above(measured.Size.Above(offer));
-        var scaled = new Load(Scale(taken.Cpu, offer.Cpu, measured.Size.Cpu), Scale(taken.Memory, offer.Memory, measured.Size.Memory));
-        extra = scaled - recent;
-        Recent = scaled.SharesOf(offer);
+        recentTotal = new Load(Scale(taken.Cpu, offer.Cpu, measured.Size.Cpu), Scale(taken.Memory, offer.Memory, measured.Size.Memory));
+        extra = recentTotal - recent;
     }
 
     void TakeOthers(Load sample)
