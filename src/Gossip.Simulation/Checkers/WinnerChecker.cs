@@ -13,7 +13,7 @@ namespace Gossip.Simulation.Checkers;
 /// A2: the awards follow from the bids, and not from their order. Each pod goes to a node that offered to take it, within the capacity of
 /// that bid. The round's first pod goes to the best bid: the least cost to others, then the greatest score, then the emptier node, then
 /// the hash of pod, epoch and node; or to a node with fewer siblings. Without preferences, the siblings end up even. Overloaded nodes and
-/// last resorts may be passed over.
+/// last resorts may be passed over, and so may a node with fewer siblings for a preferred one.
 /// </summary>
 internal sealed class WinnerChecker(World world) : Checker(world, "A2")
 {
@@ -65,8 +65,12 @@ internal sealed class WinnerChecker(World world) : Checker(world, "A2")
         if (Array.Find(offers, one => one.Node == winner) is not { Bid: not null } won) return;
         foreach (var other in offers)
             if (Beats(run, other, won, Fullness) && !MayBePassedOver(round, other.Node, other.Bid, won: 0)
-                && (won.Bid.Evicts is not null || CrowdingOf(other.Node) <= CrowdingOf(winner)))
+                && (won.Bid.Evicts is not null || CrowdingOf(other.Node) <= CrowdingOf(winner) && !YieldsToPreference(other)))
                 Violated(auctioneer, $"awards {run} to {NameOf(winner)}, and {NameOf(other.Node)} bid more");
+
+        bool YieldsToPreference((NodeId Node, LotBid Bid) other) =>
+            lot.Siblings is not null && HasPreferences(auctioneer, auctioneer.Machine!.Slots.Find(run.Pod)!, offers)
+            && other.Bid.OfWorkload < won.Bid.OfWorkload;
 
         int Fullness(NodeId node)
         {

@@ -80,6 +80,23 @@ public sealed class ChoiceTests
     }
 
     [Fact]
+    public void Every_replica_meets_its_preference_while_there_is_room() =>
+        Assert.Equal([0, 0, 6], new LoadedCluster([8, 8, 4]).Deploy("web", 6, 600, LoadedCluster.Prefers(2)).Run(3).Counts());
+
+    [Theory, InlineData("default"), InlineData("other")]
+    public void A_pod_that_few_nodes_can_take_goes_before_one_that_fits_anywhere(string @namespace)
+    {
+        var cluster = new LoadedCluster([4, 3, 8]);
+        var avoidsSmallNode = """
+            "affinity":{"nodeAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[{"matchExpressions":
+            [{"key":"kubernetes.io/hostname","operator":"NotIn","values":["n01"]}]}]}}},
+            """;
+        cluster.OnlyOn(2, () => cluster.Deploy("web", 1, 2500).Deploy("db", 1, 2500, avoidsSmallNode, @namespace: @namespace));
+        cluster.World.Nodes[2].LosePower();
+        Assert.Equal([1, 1, 0], cluster.Run(20).Counts());
+    }
+
+    [Fact]
     public void Of_equal_victims_the_one_that_can_run_elsewhere_goes()
     {
         var cluster = new LoadedCluster([4, 3]).Deploy("web", 1, 1500).Run(2).Deploy("logs", 1, 1500, kind: "DaemonSet").Run(2);

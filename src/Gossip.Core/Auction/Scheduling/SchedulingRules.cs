@@ -32,7 +32,7 @@ sealed class SchedulingRules
 
     readonly ImmutableArray<(IScore Score, int Weight)> scores;
     readonly (IScore Score, int Weight, int Number)[] counted; // those that weigh anything
-    readonly int weights;
+    readonly int weights, yieldingSpreadWeight;
     readonly (IScore Score, int Weight)[] preferences;
     readonly bool spreadsByDefault, weighsConstraints, evensLoad;
 
@@ -50,6 +50,8 @@ sealed class SchedulingRules
             WeightOf<LeastAllocatedScore>(), Math.Max(WeightOf<BalancedAllocationScore>(), WeightOf<ImageLocalityScore>()));
         spreadsByDefault = WeightOf<MostAllocatedScore>() == 0 && WeightOf<SpreadScore>() >= Math.Max(1, rival);
         evensLoad = WeightOf<LeastAllocatedScore>() > WeightOf<MostAllocatedScore>();
+        var spread = WeightOf<SpreadScore>();
+        yieldingSpreadWeight = preferences.All(one => one.Weight >= spread) && hostScores.All(one => one.Weight >= spread) ? spread : 0;
         weighsConstraints = WeightOf<TopologySpreadScore>() > 0;
     }
 
@@ -140,6 +142,9 @@ sealed class SchedulingRules
         foreach (var (score, weight) in preferences) sum += weight * score.Score(pod, node);
         return sum;
     }
+
+    /// <summary>What its siblings cost a node's score. It is 0 where the weights let spread outrank a preference.</summary>
+    public int SpreadPenalty(int siblings) => Mean(yieldingSpreadWeight * (Scoring.Greatest - SpreadScore.Of(siblings)));
 
     /// <summary>Whether the emptier node is the better one. Not where weights or devices ask for packing.</summary>
     public bool EvensLoad(TypicalPods? typical) => evensLoad && typical is not { HaveDevices: true };

@@ -88,6 +88,8 @@ public class AssignmentReferenceTests
             select new Choice(offer.Node, facts, offer.Bid.IsLastResort, use.Cpu, use.Memory)).ToList();
         if (lot.Siblings is null || ranked is not [var best, ..]) return ranked.FirstOrDefault()?.Node;
 
+        best = ranked.Find(one => one.IsLastResort == best.IsLastResort && one.Facts.Taints.Length < best.Facts.Taints.Length
+            && WithoutSpread(pod, one.Facts) > WithoutSpread(pod, best.Facts)) ?? best;
         var suitable = ranked.FindAll(one => one.IsLastResort == best.IsLastResort && one.Facts.Taints.Length <= best.Facts.Taints.Length);
         var calmest = suitable.MinBy(one => (one.Cpu + one.Memory, one.Cpu))!;
         return suitable.Where(one => !IsPassedOver(one.Cpu, calmest.Cpu) && !IsPassedOver(one.Memory, calmest.Memory))
@@ -144,6 +146,9 @@ public class AssignmentReferenceTests
             Evicts = new PreemptionCost(random.Below(2), random.Below(2), random.Below(3), 1, new Stamp(offer.Node.Id.Value)),
         });
     }
+
+    static int WithoutSpread(PodTemplate pod, NodeFacts node) =>
+        Scoring.Score(pod, node) + SchedulingRules.Default.SpreadPenalty(node.OfWorkload);
 
     static bool IsPassedOver(int share, int calmest) => share > 900 && share - calmest >= 250;
 

@@ -80,7 +80,9 @@ sealed class OfferRanking(LotBids lot, RoundLedger ledger, SchedulingRules rules
             Eligible++;
             if (best is null || Compare(seed, offer, best) > 0) best = offer;
         }
-        return best is { Bid.Evicts: null } && (siblings is not null || isByCount && evensLoad) ? LeastCrowded(pod, seed, best) : best;
+        if (best is not { Bid.Evicts: null }) return best;
+        if (siblings is not null) return LeastCrowded(pod, seed, lot.Template.SpreadsFirst ? best : Preferred(seed, best));
+        return isByCount && evensLoad ? LeastCrowded(pod, seed, best) : best;
     }
 
     /// <inheritdoc cref="PodAward.Lead"/>
@@ -156,6 +158,20 @@ sealed class OfferRanking(LotBids lot, RoundLedger ledger, SchedulingRules rules
             offer.Baseline = rules.Score(template, atBid) - (isSoft ? rules.PodAffinityCorrection(template, atBid, offer.Bid.Parts) : 0);
         }
         offer.Score = Math.Clamp(offer.Bid.Score + rules.Score(template, facts) - offer.Baseline.Value, 0, Scoring.BidGreatest);
+    }
+
+    /// <summary>The best offer, unless one that suits the pod better lost only because it has more siblings.</summary>
+    RankedOffer Preferred(ulong seed, RankedOffer best)
+    {
+        var chosen = best;
+        foreach (var offer in offers)
+        {
+            if (offer.Preference <= best.Preference || !SuitsAsWell(offer, best)) continue;
+            if (offer.Score + rules.SpreadPenalty(OfWorkload(offer)) <= best.Score + rules.SpreadPenalty(OfWorkload(best))) continue;
+            if (offer.Preference > chosen.Preference || offer.Preference == chosen.Preference && Compare(seed, offer, chosen) > 0)
+                chosen = offer;
+        }
+        return chosen;
     }
 
     /// <summary>The default spread: the offer with the fewest siblings among those that suit the pod as well as the best one.</summary>

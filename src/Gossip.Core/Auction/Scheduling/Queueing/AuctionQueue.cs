@@ -107,6 +107,7 @@ sealed class AuctionQueue(
         var taken = new List<DueLot>();
         var size = 0;
         var inOrder = groups.OrderByDescending(group => group.Max(one => slots.PriorityOf(one.Sample)))
+            .ThenByDescending(group => group[0].Lot.IsRetry || LotOrder.IsConstrained(group[0].Lot, group[0].Sample))
             .ThenBy(group => group[0].Lot.Opened).ThenBy(group => group[0].Pods[0].Run.Pod);
         foreach (var group in inOrder.TakeWhile(_ => size < limit))
             foreach (var one in group.TakeWhile(_ => size < 2 * limit)) // a gang's minimum fits in the second half

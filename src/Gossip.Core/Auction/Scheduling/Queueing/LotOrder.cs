@@ -18,18 +18,27 @@ sealed class LotOrder(SlotTable slots, OpenPods open, Instant now)
     /// <summary>Ordering compares each pair, so a longer backlog goes by priority alone.</summary>
     const int MaxLots = 96;
 
+    /// <summary>Others should not wait long for a lot of their own priority.</summary>
+    const int MaxConstrainedPods = 32;
+
     /// <param name="Created">When its workload was created.</param>
-    sealed record Entry(Lot Lot, Slot Sample, ulong Created)
+    /// <param name="OwnRank">Higher goes first: by priority, and then the constrained.</param>
+    sealed record Entry(Lot Lot, Slot Sample, ulong Created, long OwnRank)
     {
         /// <summary>Its own, or that of a later lot which must know where it is.</summary>
-        public int Priority { get; set; } = Lot.Priority;
+        public long Rank { get; set; } = OwnRank;
 
         public bool? Yields { get; set; }
 
-        public bool IsAheadOf(Entry other) => Priority > other.Priority || Priority == other.Priority && Created < other.Created;
+        public bool IsAheadOf(Entry other) => Rank > other.Rank || Rank == other.Rank && Created < other.Created;
     }
 
     Entry[] Queue => field ??= BuildQueue();
+
+    /// <summary>Only some nodes can take it, so it goes before pods that could use the others.</summary>
+    public static bool IsConstrained(Lot lot, Slot sample) => lot.Pods.Count <= MaxConstrainedPods
+        && (sample.Rules is { IsHard: true } || !sample.Template.HostPorts.IsDefaultOrEmpty || sample.Template.NodeSelector.Count > 0
+            || !sample.Template.NodeAffinity.Required.IsDefaultOrEmpty);
 
     public bool MustYield(Lot lot, Slot slot)
     {
@@ -57,7 +66,7 @@ sealed class LotOrder(SlotTable slots, OpenPods open, Instant now)
     {
         if (Follows(own, other)) return true;
         var maySpendSameBudgets = own.Lot.IsRetry && CanEvict(own.Lot, own.Sample);
-        if (other.Priority <= own.Lot.Priority && !Excludes(own, other) && !maySpendSameBudgets) return false;
+        if (other.Rank <= own.OwnRank && !Excludes(own, other) && !maySpendSameBudgets) return false;
         // One round takes the lots of a namespace in order, if they are due together.
         return other.Lot.Namespace != own.Lot.Namespace || other.Lot.NextRound > now
             || other.Lot.Pods.Any(pod => pod is { Declines: > 0, Stage: AuctionStage.Waiting }) || Yields(other);
@@ -69,12 +78,14 @@ sealed class LotOrder(SlotTable slots, OpenPods open, Instant now)
             .OrderByDescending(entry => entry.Created).ToArray();
         foreach (var later in queue)
             foreach (var earlier in queue)
-                if (earlier.Priority < later.Priority && earlier.Created < later.Created && Follows(later, earlier))
-                    earlier.Priority = later.Priority;
+                if (earlier.Rank < later.Rank && earlier.Created < later.Created && Follows(later, earlier))
+                    earlier.Rank = later.Rank;
         return queue;
     }
 
-    Entry ToEntry(Lot lot, Slot sample) => new(lot, sample, slots.Objects.Find(sample.Id.Workload)?.CreatedAt.Value ?? 0);
+    Entry ToEntry(Lot lot, Slot sample) => new(
+        lot, sample, slots.Objects.Find(sample.Id.Workload)?.CreatedAt.Value ?? 0,
+        2L * lot.Priority + (IsConstrained(lot, sample) ? 1 : 0));
 
     bool IsBeingPlaced(Lot lot) => open.SampleOf(lot) is { } slot && slots.IsOpen(slot, now)
         && (!JobLoad.GivesWayTo(slot)

@@ -7,5 +7,7 @@ sealed class SpreadScore : IScore
 {
     public string Name => "spread";
 
-    public int Score(PodTemplate pod, in NodeFacts node) => Scoring.Greatest / (1 + node.OfWorkload);
+    public int Score(PodTemplate pod, in NodeFacts node) => Of(node.OfWorkload);
+
+    public static int Of(int siblings) => Scoring.Greatest / (1 + siblings);
 }
