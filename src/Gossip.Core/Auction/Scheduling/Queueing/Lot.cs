@@ -83,6 +83,7 @@ sealed class Lot(LotKey key, string @namespace, int priority, Instant opened)
     /// <returns>Whether the failure is worth a summary.</returns>
     public bool Fail(bool isTransient, Instant roundStarted, Instant now, double jitter, NodeTimings timings)
     {
+        YieldsSince = null;
         if (!isTransient || ++transientRounds % TransientPerFailure == 0)
         {
             EmptyRounds++;

@@ -57,7 +57,9 @@ sealed class LotOrder(SlotTable slots, OpenPods open, Instant now)
 
     bool KeepsWaiting(Lot lot, bool isBlocked, IEnumerable<Lot> ahead)
     {
-        lot.YieldsSince = isBlocked ? lot.YieldsSince ?? now : null;
+        if (!isBlocked) return false;
+        // Only a round of its own resets this, or a lot that blocks it now and then could starve it.
+        lot.YieldsSince ??= now;
         var waited = now - lot.YieldsSince;
         return waited < MaxStall || waited < MaxWait && ahead.Any(other => now - other.ProgressAt < MaxStall);
     }
@@ -88,7 +90,7 @@ sealed class LotOrder(SlotTable slots, OpenPods open, Instant now)
         2L * lot.Priority + (IsConstrained(lot, sample) ? 1 : 0));
 
     bool IsBeingPlaced(Lot lot) => open.SampleOf(lot) is { } slot && slots.IsOpen(slot, now)
-        && (!JobLoad.GivesWayTo(slot)
+        && (lot.FruitlessRounds == 0 && !JobLoad.GivesWayTo(slot)
             || CanEvict(lot, slot) && now - lot.ProgressAt < PreemptionTime && now - (slot.OpenSince ?? now) < MaxWait);
 
     bool CanEvict(Lot lot, Slot slot) => slots.LeastPriority < lot.Priority && slot.Gang is null && slots.MayPreempt(slot);
