@@ -90,12 +90,23 @@ sealed class MoveCluster : IAsyncDisposable
         }
     }
 
+    static bool HasEntries(string directory)
+    {
+        try
+        {
+            return Directory.EnumerateFileSystemEntries(directory).Any();
+        }
+        catch (DirectoryNotFoundException)
+        {
+            return false; // A node that starts removes it, at any moment.
+        }
+    }
+
     /// <summary>Waits until nothing is left of any move, and checks that one node has the volumes with every write.</summary>
     public async Task<string> OwnerWhenSettledAsync()
     {
         await UntilAsync("the moves are settled", async () =>
-            !nodes.Keys.Any(node => new MoveRecords(this[node].Store).Claims.Any() || Directory.Exists(this[node].Store.IncomingDirectory)
-                && Directory.EnumerateFileSystemEntries(this[node].Store.IncomingDirectory).Any())
+            !nodes.Keys.Any(node => new MoveRecords(this[node].Store).Claims.Any() || HasEntries(this[node].Store.IncomingDirectory))
             && (await Task.WhenAll(from node in nodes.Keys from claim in Claims select VolumeAsync(node, claim)))
                 .DistinctBy(volume => volume?.Node).Count() == 1);
         var owner = (await VolumeAsync("a", Claims[0])).Node;
