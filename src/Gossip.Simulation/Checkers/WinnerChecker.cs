@@ -17,6 +17,8 @@ namespace Gossip.Simulation.Checkers;
 /// </summary>
 internal sealed class WinnerChecker(World world) : Checker(world, "A2")
 {
+    static readonly string[] Preferences = ["node-affinity", "preferred-taints", "fragmentation"];
+
     readonly ClosedRounds closed = new();
 
     public override void MessageSent(SimNode from, NodeAddress to, MessageKind kind, ReadOnlyMemory<byte> body)
@@ -69,8 +71,7 @@ internal sealed class WinnerChecker(World world) : Checker(world, "A2")
                 Violated(auctioneer, $"awards {run} to {NameOf(winner)}, and {NameOf(other.Node)} bid more");
 
         bool YieldsToPreference((NodeId Node, LotBid Bid) other) =>
-            lot.Siblings is not null && HasPreferences(auctioneer, auctioneer.Machine!.Slots.Find(run.Pod)!, offers)
-            && other.Bid.OfWorkload < won.Bid.OfWorkload;
+            lot.Siblings is not null && other.Bid.OfWorkload < won.Bid.OfWorkload && IsPreferred(won.Bid.Parts, other.Bid.Parts);
 
         int Fullness(NodeId node)
         {
@@ -112,6 +113,13 @@ internal sealed class WinnerChecker(World world) : Checker(world, "A2")
         auctioneer.Machine!.Typical.HaveDevices || !slot.Template.NodeAffinity.Preferred.IsEmpty
         || offers.SelectMany(one => auctioneer.Machine.Slots.SettingsOf(one.Node).Taints)
             .Any(taint => taint.Effect == TaintEffect.PreferNoSchedule);
+
+    static bool IsPreferred(ScoreParts one, ScoreParts other) =>
+        Array.Exists(Preferences, score => ValueOf(score, one) > ValueOf(score, other));
+
+    /// <summary>A bid leaves out the scores that are full.</summary>
+    static int ValueOf(string score, ScoreParts parts) => Enumerable.Range(0, parts.Count)
+        .Where(at => ScoreNames.Of(parts[at].Number) == score).Select(at => parts[at].Value).FirstOrDefault(Scoring.Greatest);
 
     static bool Beats(PodRun run, (NodeId Node, LotBid Bid) one, (NodeId Node, LotBid Bid) other, Func<NodeId, int> fullness)
     {

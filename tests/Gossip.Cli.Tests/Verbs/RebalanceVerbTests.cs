@@ -103,6 +103,17 @@ public sealed class RebalanceVerbTests
             """;
     }
 
+    [Fact]
+    public async Task With_nothing_to_move_it_says_what_a_wider_choice_would_move()
+    {
+        const string Move = """{"namespace": "shop", "name": "a", "uid": "u", "from": "n1", "to": "n3", "why": "", "stopsFirst": false}""";
+        var plans = 0;
+        await using var node = await FakeNode.StartAsync(asked => new Answer(asked.Path == "/gossip/v1/moves"
+            ? """{"setting": "none", "colocated": []}"""
+            : $$"""{"obstacle": null, "moves": [{{(plans++ == 0 ? "" : Move)}}]}"""));
+        Assert.Contains("with '--pods all', shop/a", (await VerbRun.RunAsync(null, "rebalance", "--dry-run", "--server", node.Url)).Error);
+    }
+
     [Theory]
     [InlineData("planned", "n1", true, "stayed", "planned"), InlineData("moving", "n1", true, "stayed", "failed")]
     [InlineData("stayed", "n1", true, "moving", "moving"), InlineData("moving", "n2", false, "moved", "moving")]

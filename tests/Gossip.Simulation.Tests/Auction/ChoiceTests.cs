@@ -80,6 +80,19 @@ public sealed class ChoiceTests
     }
 
     [Fact]
+    public void Pods_that_fit_nowhere_and_keep_retrying_hold_up_no_other_namespace()
+    {
+        var cluster = new LoadedCluster([4, 4, 4]).Deploy("old").Run(2);
+        for (var second = 0; second < 8; second++)
+        {
+            cluster.Deploy($"huge{second}", 1, 9000, High, @namespace: $"a{second}");
+            if (second == 0) cluster.Deploy("small", @namespace: "b");
+            cluster.Run(1);
+        }
+        Assert.Equal(1, cluster.Counts("small").Sum());
+    }
+
+    [Fact]
     public void Every_replica_meets_its_preference_while_there_is_room() =>
         Assert.Equal([0, 0, 6], new LoadedCluster([8, 8, 4]).Deploy("web", 6, 600, LoadedCluster.Prefers(2)).Run(3).Counts());
 
