@@ -10,6 +10,7 @@ using Gossip.Ingress.Acme;
 using Gossip.Ingress.Proxying;
 using Gossip.Ingress.Routing;
 using Gossip.Kubernetes.Api;
+using Gossip.Node.Calls;
 using Gossip.Node.Traffic;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Hosting.Server;
@@ -76,7 +77,7 @@ sealed class IngressServer : IAsyncDisposable
         var sockets = new SocketTransportOptions
         {
             CreateBoundListenSocket = at =>
-                BackendClient.WithKeepAlive(isFree ? ApiServer.FreeBind(at) : SocketTransportOptions.CreateDefaultBoundListenSocket(at)),
+                Dialer.WithKeepAlive(isFree ? ApiServer.FreeBind(at) : SocketTransportOptions.CreateDefaultBoundListenSocket(at)),
         };
         var transport = new SocketTransportFactory(Options.Create(sockets), NullLoggerFactory.Instance);
         kestrel = new KestrelServer(Options.Create(options), transport, NullLoggerFactory.Instance);
@@ -120,6 +121,7 @@ sealed class IngressServer : IAsyncDisposable
     {
         var (policies, planner) = (new PolicyPlanner(), new NetworkPlanner { Legacy = legacy });
         var backends = new ConditionalWeakTable<ClusterView, Backends>();
+        var pickers = new DestinationPickers();
         Backends BackendsOf(ClusterView view) => backends.GetValue(view, missing =>
         {
             lock (policies) return new Backends(missing, new TargetGuard(missing, policies.IndexOf(missing), planner));
@@ -130,7 +132,7 @@ sealed class IngressServer : IAsyncDisposable
             {
                 var view = await changes(known?.View.Version ?? 0, stop.Token);
                 var sites = known is { } before && !SiteTable.Differs(before.View, view) ? before.Sites : SiteTable.Of(view, legacy);
-                known = new Snapshot(sites, BackendsOf(view), view) { Traffic = traffic, BackendsOf = BackendsOf };
+                known = new Snapshot(sites, BackendsOf(view), view) { Traffic = traffic, BackendsOf = BackendsOf, Pickers = pickers };
                 await Task.Delay(Pace, stop.Token);
             }
         }

@@ -6,6 +6,8 @@ using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Networking.Names;
 using Gossip.Networking.Proxies;
+using Gossip.Node;
+using Gossip.Node.Traffic;
 
 namespace Gossip.Networking;
 
@@ -15,7 +17,7 @@ namespace Gossip.Networking;
 /// of other machines are reached through their nodes. Names are answered at 127.96.0.10:1053, since port 53 is root's.
 /// </summary>
 /// <remarks>Several nodes of one machine listen at the same places, and the kernel shares the callers out among them.</remarks>
-public sealed class LoopbackNetwork : IPodNetwork
+public sealed class LoopbackNetwork : IPodNetwork, IProxyingNetwork
 {
     const int NamesPort = 1053;
 
@@ -27,7 +29,7 @@ public sealed class LoopbackNetwork : IPodNetwork
 
     LoopbackNetwork(RuntimeFacts facts)
     {
-        proxies = new ServiceProxies(facts.Note, facts.Relay) { Traffic = facts.Traffic };
+        proxies = new ServiceProxies(facts.Note);
         self = IPAddress.Parse(facts.Address.Host);
     }
 
@@ -39,6 +41,8 @@ public sealed class LoopbackNetwork : IPodNetwork
         facts => OperatingSystem.IsLinux() ? new LoopbackNetwork(facts) : null;
 
     NetworkTerms IPodNetwork.Terms { get; } = new(Services, Resolver: null);
+
+    void IProxyingNetwork.Attach(ServiceTraffic traffic, PodAccess pods) => proxies.Forwarder.Attach(traffic, pods);
 
     Task IPodNetwork.Apply(NetworkPlan plan)
     {

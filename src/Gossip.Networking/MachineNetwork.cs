@@ -12,6 +12,8 @@ using Gossip.Networking.Names;
 using Gossip.Networking.Proxies;
 using Gossip.Networking.Rules;
 using Gossip.Networking.Tracking;
+using Gossip.Node;
+using Gossip.Node.Traffic;
 
 namespace Gossip.Networking;
 
@@ -23,7 +25,7 @@ namespace Gossip.Networking;
 /// Of several nodes on one machine one does it for all: who holds the address at which names are answered. Rules stay when the node's
 /// process ends, so that a restart is no gap.
 /// </remarks>
-public sealed class MachineNetwork : IPodNetwork
+public sealed class MachineNetwork : IPodNetwork, IProxyingNetwork
 {
     /// <summary>Between two looks at whether somebody changed the rules by hand.</summary>
     static readonly TimeSpan CheckEvery = TimeSpan.FromSeconds(30);
@@ -85,8 +87,8 @@ public sealed class MachineNetwork : IPodNetwork
         firewall = new FirewallWatch(ip, links);
         hairpins = new Hairpins(ip);
         floating = new AddressHolder(facts.TakeoverCommand, note);
-        loopback = new ServiceProxies(note, facts.Relay) { LeavesTakenPorts = true, Traffic = facts.Traffic };
-        wakes = new WakeListener(facts.Traffic);
+        loopback = new ServiceProxies(note) { LeavesTakenPorts = true };
+        wakes = new WakeListener(loopback.Forwarder);
         terms = new NetworkTerms(AddressPlan.Services, AddressPlan.Resolver) { IsolatesPods = true, TunnelKey = encrypted?.Key ?? "" };
         if (conntrack is null)
             note(new NodeNote(NoteLevel.Warning, "ConnectionsNotCut", "conntrack",
@@ -123,6 +125,8 @@ public sealed class MachineNetwork : IPodNetwork
     string IPodNetwork.Trouble => told.Length > 0 ? told : firewall.Problem;
 
     IReadOnlyList<Ipv4Range> IPodNetwork.Routes() => MachineRoutes.Destinations();
+
+    void IProxyingNetwork.Attach(ServiceTraffic traffic, PodAccess pods) => loopback.Forwarder.Attach(traffic, pods);
 
     Task IPodNetwork.Apply(NetworkPlan plan)
     {

@@ -7,25 +7,22 @@ namespace Gossip.ServiceDiscovery;
 
 /// <summary>Chooses the scheme and port of a query, and finds the replicas behind them.</summary>
 sealed class EndpointLookup(
-    ReplicaPicker picker, ServiceEndpointQuery query, GossipServiceEndpointOptions options, ServiceDiscoveryOptions discovery,
+    ClusterNames names, ServiceEndpointQuery query, GossipServiceEndpointOptions options, ServiceDiscoveryOptions discovery,
     WakeRelays relays)
 {
     /// <summary>Empty if no replica is ready; null if the name is not one of the cluster's.</summary>
     public async Task<string[]?> FindAsync(CancellationToken cancel)
     {
-        if (await picker.FindAsync(query.ServiceName, port: 0, cancel).ConfigureAwait(false) is null) return null;
+        if (await names.FindAsync(query.ServiceName, port: 0, cancel).ConfigureAwait(false) is null) return null;
         foreach (var (scheme, port) in await CandidatesAsync(cancel).ConfigureAwait(false))
         {
-            if (await WakingCalls.ForAsync(picker, query.ServiceName, port, cancel).ConfigureAwait(false) is not null)
+            if (await names.FindSleeperAsync(query.ServiceName, port, cancel).ConfigureAwait(false) is not null)
             {
                 var relay = relays.AddressOf(new DnsEndPoint(query.ServiceName, port));
                 return [query.IncludedSchemes.Count > 0 ? $"{scheme}://{relay}" : $"{relay}"];
             }
-            if (await picker.FindAsync(query.ServiceName, port, cancel).ConfigureAwait(false) is not { IsEmpty: false } replicas) continue;
-            List<Replica> usable = [];
-            foreach (var replica in replicas)
-                if (await picker.StateOfAsync(replica, cancel).ConfigureAwait(false) == MemberState.Alive) usable.Add(replica);
-            if (usable.Count == 0) usable.AddRange(replicas);
+            if (await names.FindAsync(query.ServiceName, port, cancel).ConfigureAwait(false) is not { IsEmpty: false } replicas) continue;
+            var usable = replicas.RemoveAll(replica => replica.IsSuspect) is [_, ..] alive ? alive : replicas;
             return [.. usable.Select(replica => query.IncludedSchemes.Count > 0 ? $"{scheme}://{replica.At}" : $"{replica.At}")];
         }
         return [];
@@ -40,7 +37,7 @@ sealed class EndpointLookup(
             return [.. schemes.Take(1).Select(scheme => (scheme, url.Port))];
 
         foreach (var scheme in schemes)
-            if (await picker.PortOfAsync(query.ServiceName, query.EndpointName ?? scheme, cancel).ConfigureAwait(false) is { } named)
+            if (await names.PortOfAsync(query.ServiceName, query.EndpointName ?? scheme, cancel).ConfigureAwait(false) is { } named)
                 return [(scheme, named)];
 
         List<(string Scheme, int Port)> candidates = [];

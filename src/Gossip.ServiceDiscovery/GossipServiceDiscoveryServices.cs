@@ -19,7 +19,7 @@ public static class GossipServiceDiscoveryServices
         services.AddServiceDiscoveryCore().AddOptions<GossipServiceEndpointOptions>()
             .Configure(options => configure?.Invoke(options))
             .Validate(options => options.Ports.Values.All(port => port is > 0 and <= ushort.MaxValue), "Ports must be from 1 to 65535.");
-        services.TryAddSingleton<ReplicaPicker>();
+        services.TryAddSingleton<ClusterNames>();
         services.TryAddSingleton<WakeRelays>();
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IServiceEndpointProviderFactory, EndpointProviderFactory>());
 

@@ -1,6 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
+using Gossip.Node.Calls;
 using Gossip.Node.Cluster;
+using Gossip.Node.Traffic;
 
 namespace Gossip.ServiceDiscovery;
 
@@ -8,7 +10,7 @@ namespace Gossip.ServiceDiscovery;
 /// A port on loopback for each name that may sleep. The framework caches endpoints and does not report requests, so only a connection
 /// through this process can wake the name and keep it awake. Thread-safe.
 /// </summary>
-sealed class WakeRelays(ReplicaPicker picker) : IDisposable
+sealed class WakeRelays(ClusterNames names) : IDisposable
 {
     readonly Lock gate = new();
     readonly Dictionary<DnsEndPoint, TcpListener> listeners = [];
@@ -23,7 +25,7 @@ sealed class WakeRelays(ReplicaPicker picker) : IDisposable
             var listener = new TcpListener(IPAddress.Loopback, 0);
             listener.Start();
             listeners[name] = listener;
-            _ = AcceptAsync(listener, name);
+            _ = Pump.AcceptAsync(Dialer.WithKeepAlive(listener.Server).AcceptAsync, caller => RelayAsync(caller, name));
             return listener.LocalEndpoint;
         }
     }
@@ -35,44 +37,11 @@ sealed class WakeRelays(ReplicaPicker picker) : IDisposable
             foreach (var listener in listeners.Values) listener.Dispose();
     }
 
-    async Task AcceptAsync(TcpListener listener, DnsEndPoint name)
+    async Task RelayAsync(Socket caller, DnsEndPoint name)
     {
-        while (!stop.IsCancellationRequested)
-            try
-            {
-                _ = RelayAsync(await listener.AcceptSocketAsync(stop.Token).ConfigureAwait(false), name);
-            }
-            catch (Exception error) when (error is SocketException || stop.IsCancellationRequested)
-            {
-                // The caller left before it was accepted, or the app is stopping.
-            }
-    }
-
-    async Task RelayAsync(Socket socket, DnsEndPoint name)
-    {
-        using var caller = new NetworkStream(socket, ownsSocket: true);
-        try
-        {
-            socket.NoDelay = true;
-            using var replica = await new ClusterDialer(picker).ConnectAsync(name, stop.Token).ConfigureAwait(false);
-            await Task.WhenAll(CopyAsync(caller, (NetworkStream)replica), CopyAsync((NetworkStream)replica, caller)).ConfigureAwait(false);
-        }
-        catch (Exception error) when (error is HttpRequestException or SocketException or OperationCanceledException)
-        {
-            socket.Close(timeout: 0); // The node logs why it did not wake.
-        }
-    }
-
-    async Task CopyAsync(NetworkStream from, NetworkStream to)
-    {
-        try
-        {
-            await from.CopyToAsync(to, stop.Token).ConfigureAwait(false);
-            to.Socket.Shutdown(SocketShutdown.Send);
-        }
-        catch (Exception error) when (error is IOException or SocketException or ObjectDisposedException)
-        {
-            to.Socket.Close(timeout: 0); // passes the reset on, and ends the other direction
-        }
+        using var call = await names.CallAsync(name.Host, name.Port, ServiceLoad.OneConnection, stop.Token, caller).ConfigureAwait(false)
+            ?? throw new IOException($"{name.Host} was deleted");
+        using var replica = await ClusterDialer.OpenAsync(call, stop.Token).ConfigureAwait(false);
+        await Pump.JoinAsync(caller, replica, call, stop.Token).ConfigureAwait(false);
     }
 }

@@ -88,7 +88,8 @@ static class ProxiesPart
             if (version == view.Version) await Task.Delay(Timeout.Infinite, cancel);
             return view;
         });
-        using var proxy = new ConnectionProxy(new IPEndPoint(IPAddress.Loopback, 8004));
+        using var forwarder = new ConnectionForwarder();
+        using var proxy = new ConnectionProxy(new IPEndPoint(IPAddress.Loopback, 8004), forwarder);
         proxy.Use(new Balancer("page", PortProtocol.Tcp, [], [new Backend(page, Page)], KeepsClients: false, ShowsCaller: true));
         foreach (var port in (int[])[Page, Nginx, Haproxy, Caddy, ingress.Urls[0].Port, 8004]) await UntilItAnswersAsync(port);
         await NetworkBench.CompareAsync(

@@ -78,8 +78,8 @@ sealed class ExternalAuth(HttpMessageInvoker client)
         try
         {
             var (scheme, backend) = await FindAsync(call, rule, url, cancel);
-            using var counted = new BackendCall(call.Cluster, backend, ServiceLoad.OneRequest);
-            await foreach (var server in counted.ServersAsync(current => current.Servers.Shuffle(), cancel))
+            using var attempts = call.Cluster.BeginCall(rule.Url.Text, backend, ServiceLoad.OneRequest);
+            while (await attempts.NextAsync(cancel) is { } server)
             {
                 using var request = RequestFor(call, rule, new($"{scheme}://{server.At}{target}", BackendClient.Verbatim), url.Authority);
                 try
@@ -88,7 +88,7 @@ sealed class ExternalAuth(HttpMessageInvoker client)
                 }
                 catch (HttpRequestException failed) when (BackendClient.IsUnsent(failed))
                 {
-                    // The next server gets it.
+                    attempts.OnFailed(failed);
                 }
             }
         }

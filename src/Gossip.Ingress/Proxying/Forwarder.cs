@@ -1,5 +1,6 @@
 using System.Net;
 using Gossip.Ingress.Routing;
+using Gossip.Node.Calls;
 using Gossip.Node.Traffic;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -32,21 +33,29 @@ sealed class Forwarder(IHttpForwarder yarp, HttpMessageInvoker client)
             ActivityTimeout = (hasBody && rules.SendTimeout > rules.ReadTimeout ? rules.SendTimeout : rules.ReadTimeout)
                 ?? Timeout.InfiniteTimeSpan,
         };
-        using var counted = new BackendCall(call.Cluster, backend, ServiceLoad.OneRequest);
-        await foreach (var server in counted.ServersAsync(current => Balancing.Order(call, rules, current), context.RequestAborted))
+        using var attempts = call.Cluster.BeginCall(site.Service, backend, ServiceLoad.OneRequest, Balancing.AffinityOf(call, rules));
+        while (await attempts.NextAsync(context.RequestAborted) is { } server)
         {
             context.Response.StatusCode = StatusCodes.Status200OK; // YARP has set 502 for the server before, and would not go on
             var origin = $"{SchemeOf(site, backend)}://{server.At}";
-            var error = await yarp.SendAsync(context, origin, client, config, new Transformer(call, site, server, target));
+            var transformer = new Transformer(call, site, server, target);
+            var error = await yarp.SendAsync(context, origin, client, config, transformer, attempts.HostDied);
             if (error == ForwarderError.None || context.Response.HasStarted) return null;
             var failure = context.GetForwarderErrorFeature()?.Exception;
-            if (BackendClient.IsUnsent(failure)) continue;
+            if (BackendClient.IsUnsent(failure))
+            {
+                attempts.OnFailed(failure);
+                continue;
+            }
+            if (attempts.HostDied.IsCancellationRequested)
+                return new LocalReply(StatusCodes.Status502BadGateway, $"the request to the service {site.Service} failed: its node died");
             if (IsTooLarge(failure)) return TooLarge;
             var why = error == ForwarderError.RequestTimedOut ? "it was idle for longer than proxy-read-timeout" : error.ToString();
             return new LocalReply(context.Response.StatusCode, $"the request to the service {site.Service} failed: {why}");
         }
         return new LocalReply(
-            StatusCodes.Status503ServiceUnavailable, counted.Failure ?? $"no pod behind the service {site.Service} accepts connections");
+            StatusCodes.Status503ServiceUnavailable,
+            backend.FindAgain is not null ? attempts.Failure : $"no pod behind the service {site.Service} accepts connections");
     }
 
     public static string SchemeOf(Site site, Backend backend) =>
@@ -61,7 +70,7 @@ sealed class Forwarder(IHttpForwarder yarp, HttpMessageInvoker client)
         _ => failure is not null && IsTooLarge(failure.InnerException),
     };
 
-    sealed class Transformer(Call call, Site site, Server server, string target) : HttpTransformer
+    sealed class Transformer(Call call, Site site, Destination server, string target) : HttpTransformer
     {
         /// <summary>YARP drops these, although they are meant for the other end.</summary>
         static readonly string[] ToPod = ["Upgrade-Insecure-Requests"], ToClient = ["Strict-Transport-Security", "Alt-Svc"];
@@ -72,7 +81,7 @@ sealed class Forwarder(IHttpForwarder yarp, HttpMessageInvoker client)
             await base.TransformRequestAsync(context, request, origin, cancel);
             var (rules, sent) = (site.Options.Proxy, context.Request.Headers);
             request.RequestUri = new Uri(origin + target, BackendClient.Verbatim);
-            if (rules.ConnectTimeout is { } timeout) request.Options.Set(BackendClient.ConnectTimeout, timeout);
+            if (rules.ConnectTimeout is { } timeout) request.Options.Set(Dialer.ConnectTimeout, timeout);
             foreach (var (name, _) in sent)
                 if (CallerHeaders.IsReserved(name)) request.Headers.Remove(name);
             foreach (var name in ToPod)

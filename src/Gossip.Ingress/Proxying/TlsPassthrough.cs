@@ -5,6 +5,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Gossip.Ingress.Routing;
+using Gossip.Node.Calls;
 using Gossip.Node.Traffic;
 using Microsoft.AspNetCore.Connections;
 
@@ -31,7 +32,7 @@ static class TlsPassthrough
                 && cluster.Backends.Guard.MayBeCalled(caller, (connection.LocalEndPoint as IPEndPoint)?.Port ?? 0))
                 await RelayAsync(connection, site, cluster);
         }
-        catch (Exception gone) when (gone is IOException or SocketException or OperationCanceledException)
+        catch (Exception gone) when (gone is IOException or SocketException or OperationCanceledException or ObjectDisposedException)
         {
             // Either end has left, or the client never spoke.
         }
@@ -41,39 +42,11 @@ static class TlsPassthrough
     static async Task RelayAsync(ConnectionContext connection, Site site, Snapshot cluster)
     {
         var backend = await cluster.Backends.OfAsync(site.Service, connection.ConnectionClosed);
-        using var counted = new BackendCall(cluster, backend, ServiceLoad.OneConnection);
-        await foreach (var server in counted.ServersAsync(current => current.Servers.Shuffle(), connection.ConnectionClosed))
-        {
-            NetworkStream pod;
-            try
-            {
-                pod = await BackendClient.ConnectAsync(server.At, site.Options.Proxy.ConnectTimeout, connection.ConnectionClosed);
-            }
-            catch (SocketException)
-            {
-                continue;
-            }
-            await using (pod)
-            {
-                var sending = SendAsync(connection.Transport.Input, pod);
-                await pod.CopyToAsync(connection.Transport.Output).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                connection.Transport.Input.CancelPendingRead();
-                await sending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
-            return;
-        }
-    }
-
-    static async Task SendAsync(PipeReader client, NetworkStream pod)
-    {
-        try
-        {
-            await client.CopyToAsync(pod);
-        }
-        finally
-        {
-            pod.Socket.Shutdown(SocketShutdown.Send);
-        }
+        var timeout = site.Options.Proxy.ConnectTimeout ?? BackendClient.DefaultConnectTimeout;
+        using var call = cluster.BeginCall(site.Service, backend, ServiceLoad.OneConnection);
+        await using var pod = await call.ConnectAsync(
+            server => Dialer.OpenAsync(server.At, timeout, connection.ConnectionClosed), connection.ConnectionClosed);
+        await Pump.JoinAsync(connection.Transport.Input.AsStream(), connection.Transport.Output.AsStream(), pod, call.HostDied);
     }
 
     static async Task<string?> PeekServerNameAsync(PipeReader input)

@@ -10,15 +10,12 @@ using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Manifests;
+using Gossip.Node.Calls;
 
 namespace Gossip.Ingress.Routing;
 
-/// <summary>A place to send a request to.</summary>
-/// <param name="Key">Identifies it in cookies and hashes, alike on every node. A pod's does not give away its address.</param>
-sealed record Server(IPEndPoint At, ulong Key);
-
 /// <summary>The servers behind a port of a Service.</summary>
-sealed record Backend(ImmutableArray<Server> Servers, string AppProtocol = "")
+sealed record Backend(ImmutableArray<Destination> Servers, string AppProtocol = "")
 {
     /// <summary>Why it has none.</summary>
     public string Problem { get; init; } = "";
@@ -61,9 +58,9 @@ sealed class Backends(ClusterView view, TargetGuard guard)
     Backend Checked(Backend backend)
     {
         if (backend.Servers.IsEmpty) return backend;
-        return backend.Servers.RemoveAll(server => guard.Objection(server.At) is not null) is [_, ..] allowed
+        return backend.Servers.RemoveAll(server => guard.Objection((IPEndPoint)server.At) is not null) is [_, ..] allowed
             ? backend with { Servers = allowed }
-            : Backend.None(guard.Objection(backend.Servers[0].At)!);
+            : Backend.None(guard.Objection((IPEndPoint)backend.Servers[0].At)!);
     }
 
     /// <summary>
@@ -76,10 +73,10 @@ sealed class Backends(ClusterView view, TargetGuard guard)
         try
         {
             var addresses = IPAddress.TryParse(name.Host, out var literal) ? [literal] : await Dns.GetHostAddressesAsync(name.Host, cancel);
-            ImmutableArray<Server> servers =
+            ImmutableArray<Destination> servers =
             [
                 .. addresses.Select(address => address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).Where(IsElsewhere)
-                    .Select(address => new Server(new IPEndPoint(address, name.Port), StableHash.Of(address.ToString()))),
+                    .Select(address => new Destination(new IPEndPoint(address, name.Port)) { Key = StableHash.Of(address.ToString()) }),
             ];
             return servers.IsEmpty
                 ? Backend.None($"{name.Host} has only loopback or link-local addresses")
@@ -142,11 +139,8 @@ sealed class Backends(ClusterView view, TargetGuard guard)
     {
         var usable = ServiceEndpoint.Usable(endpoints.Where(one => one.On(port) != 0));
         if (usable.Length == 0) return Backend.None($"no pod behind the service {wanted} is ready") with { AppProtocol = protocol };
-        var suspects = view.Nodes.Where(node => !node.Member.IsReachable).Select(node => node.Member.Name).ToHashSet();
-        if (Array.FindAll(usable, one => !suspects.Contains(one.NodeName)) is [_, ..] sure) usable = sure;
-        return new Backend(
-            [.. usable.Select(one => new Server(new(IPAddress.Parse(one.Ip), one.On(port)), StableHash.Of(one.PodUid + one.Ip)))],
-            protocol);
+        var servers = Destination.Of(usable, port, view);
+        return new Backend(servers.RemoveAll(server => server.IsSuspect) is [_, ..] sure ? sure : servers, protocol);
     }
 
     static string AppProtocolOf(ObjectView service, ServicePort port) =>

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Gossip.Core.Primitives;
 using Gossip.Kubernetes.Ingresses;
+using Gossip.Node.Calls;
 
 namespace Gossip.Ingress.Routing;
 
@@ -25,23 +26,16 @@ static class Balancing
         return (site, await backends.OfAsync(new ServiceRef(site.Service.Namespace, spare), cancel));
     }
 
-    /// <summary>
-    /// The order in which to try them. With <c>upstream-hash-by</c> it is a rendezvous hash, which moves few keys on scaling.
-    /// </summary>
-    public static IEnumerable<Server> Order(Call call, ProxyRules rules, Backend backend)
+    /// <summary><c>upstream-hash-by</c> uses a rendezvous hash, which moves few keys on scaling.</summary>
+    public static Affinity AffinityOf(Call call, ProxyRules rules)
     {
-        var servers = backend.Servers;
         if (rules is { HashBy: { } text, Cookie: null } && StableHash.Of(call.Expand(text)) is var key)
-            return servers.OrderBy(server => StableHash.Mix(key, server.Key));
-        var kept = KeptServer(call, rules.Cookie);
-        var first = servers.FirstOrDefault(server => server.Key == kept) is { } known
-            ? servers.IndexOf(known)
-            : Random.Shared.Next(servers.Length);
-        return servers.Skip(first).Concat(servers.Take(first));
+            return new(Choose: servers => servers.MinBy(server => StableHash.Mix(key, server.Key)));
+        return KeptServer(call, rules.Cookie) is { } kept ? new(Choose: all => all.FirstOrDefault(one => one.Key == kept)) : default;
     }
 
     /// <summary>The <c>Set-Cookie</c> value that keeps a client at a server; null if it needs none.</summary>
-    public static string? CookieFor(Call call, Site site, Server server)
+    public static string? CookieFor(Call call, Site site, Destination server)
     {
         if (site.Options.Proxy.Cookie is not { } cookie || KeptServer(call, cookie) == server.Key) return null;
         var path = cookie.Path ?? (site.Pattern is null ? RequestPath.Escape(site.Path).Split(';')[0] : "/");

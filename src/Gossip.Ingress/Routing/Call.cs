@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Ingresses;
+using Gossip.Node.Calls;
 using Gossip.Node.Traffic;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -16,6 +17,21 @@ sealed record Snapshot(SiteTable Sites, Backends Backends, ClusterView View)
 
     /// <summary>The backends of another view.</summary>
     public required Func<ClusterView, Backends> BackendsOf { get; init; }
+
+    public required DestinationPickers Pickers { get; init; }
+
+    /// <param name="route">Its calls take the servers in turn.</param>
+    public ServiceCall BeginCall(object route, Backend backend, ServiceLoad load, Affinity affinity = default)
+    {
+        // This view may be from before a drain, so a Service that may sleep is looked up again.
+        var target = Traffic is null || backend.Service is not { } service
+            ? new CallTarget(backend.Servers)
+            : new ServiceTarget(Traffic, service, load, routes => (backend.FindAgain?.Invoke(BackendsOf(routes.View)) ?? backend).Servers)
+            {
+                MaySleep = backend.FindAgain is not null,
+            };
+        return new ServiceCall(target, Pickers.Of(route), Traffic, affinity);
+    }
 }
 
 /// <summary>One request, with its path and query as the client sent them.</summary>

@@ -1,4 +1,6 @@
+using System.Net;
 using Gossip.Core.Primitives;
+using Gossip.Node.Calls;
 using Gossip.Node.Traffic;
 
 namespace Gossip.Kubernetes.Proxying;
@@ -9,13 +11,17 @@ sealed record Backend(string Host, int Port, ObjectName? Pod = null)
 {
     /// <summary>Set for a Service that may sleep. Its pod is chosen when a connection is opened.</summary>
     public WakeTarget? Wakes { get; init; }
+
+    public Destination ToDestination() => IPAddress.TryParse(Host, out var address)
+        ? new(new IPEndPoint(address, Port)) { Pod = Pod is { } pod ? new(pod.Namespace, pod.Name) : null }
+        : new(new DnsEndPoint(Host, Port));
 }
 
 /// <summary>A server that the API calls: a webhook, an extension API server, or a pod behind a proxy subresource.</summary>
 /// <param name="Backends">Any one will do.</param>
 /// <param name="Authority">For the Host header.</param>
 /// <param name="Tls">Null for plain HTTP.</param>
-sealed record Upstream(IReadOnlyList<Backend> Backends, string Authority, UpstreamTls? Tls);
+sealed record Upstream(IReadOnlyList<Backend> Backends, string Authority, UpstreamTls? Tls, bool PrefersFirst = false);
 
 /// <summary>Why a Service has no backend.</summary>
 /// <param name="Reason">As in an APIService's Available condition.</param>

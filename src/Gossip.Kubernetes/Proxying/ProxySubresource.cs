@@ -35,12 +35,13 @@ static class ProxySubresource
         if (name.Length == 0) return Statuses.BadRequest($"'{path.Name}' must be NAME, NAME:PORT or https:NAME:PORT");
         var (cluster, target) = (await call.Cluster.LookAsync(call.Gone), path.Kind.Name(path.Namespace, name));
         if (path.Kind.Find(target, cluster)?.Render() is not { } shown) return Statuses.NotFound(path.Kind, name);
-        var (backend, refused) = path.Kind is PodKind ? OfPod(target, shown, port) : OfService(cluster, target, port);
-        if (backend is null) return refused;
+        var (backends, refused) = path.Kind is PodKind ? OfPod(target, shown, port) : OfService(cluster, target, port);
+        if (backends is not [var backend, ..]) return refused;
         var prefix = $"/{path.Kind.CollectionPath(path.Namespace)}/{path.Name}/{Name}";
         var authority = new HostString(backend.Host, backend.Port).ToUriComponent();
         // As in Kubernetes, a pod's certificate is not verified.
-        var upstream = new Upstream([backend], authority, scheme == "https" ? new UpstreamTls(name, SkipsVerification: true) : null);
+        var tls = scheme == "https" ? new UpstreamTls(name, SkipsVerification: true) : null;
+        var upstream = new Upstream(backends, authority, tls, PrefersFirst: true);
         return await new Forwarder(upstream, TargetBelow(prefix, request))
         {
             OnRequest = headers => headers.TryAddWithoutValidation("X-Forwarded-Uri", request.Path.ToUriComponent()),
@@ -70,7 +71,7 @@ static class ProxySubresource
         return rest.StartsWith('/') ? rest : $"/{rest}";
     }
 
-    static (Backend?, ApiAnswer?) OfPod(ObjectName name, JsonObject pod, string port)
+    static (Backend[]?, ApiAnswer?) OfPod(ObjectName name, JsonObject pod, string port)
     {
         if (port.Length == 0)
             port = (pod.Below("spec", "containers") as JsonArray ?? []).SelectMany(container => container.Below("ports") as JsonArray ?? [])
@@ -78,16 +79,16 @@ static class ProxySubresource
         if (!ushort.TryParse(port, NumberStyles.None, CultureInfo.InvariantCulture, out var number) || number == 0)
             return (null, Statuses.BadRequest($"port '{port}' must be a number from 1 to {ushort.MaxValue}"));
         return pod.Below("status", "podIP").AsText() is { Length: > 0 } ip
-            ? (new Backend(ip, number, name), null)
+            ? ([new Backend(ip, number, name)], null)
             : (null, Statuses.BadRequest($"pod {name.Name} has no address: it is not running"));
     }
 
     /// <summary>Only pods are proxied to, as in Kubernetes. Otherwise whoever writes endpoints could reach all that a node can.</summary>
-    static (Backend?, ApiAnswer?) OfService(ClusterIndex cluster, ObjectName service, string port)
+    static (Backend[]?, ApiAnswer?) OfService(ClusterIndex cluster, ObjectName service, string port)
     {
         var (backends, problem) = ServiceBackends.Of(cluster, service, port);
         return backends.Where(backend => backend.Pod is not null || backend.Wakes is not null).ToArray() is { Length: > 0 } pods
-            ? (pods[Random.Shared.Next(pods.Length)], null)
+            ? ([.. pods.Prepend(pods[Random.Shared.Next(pods.Length)]).Distinct()], null)
             : (null, Statuses.Unavailable(problem?.Message ?? $"no endpoints available for service \"{service.Name}\": none is a pod"));
     }
 }

@@ -8,7 +8,8 @@ using System.Text.Json.Nodes;
 using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Manifests;
-using Gossip.Node.Cluster;
+using Gossip.Node.Calls;
+using Gossip.Node.Streams;
 using Gossip.Node.Traffic;
 
 namespace Gossip.Kubernetes.Proxying;
@@ -24,9 +25,10 @@ sealed class UpstreamClient
 
     static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(30);
 
-    static readonly HttpRequestOptionsKey<Upstream> Destination = new(nameof(Upstream));
+    static readonly HttpRequestOptionsKey<Upstream> UpstreamOption = new(nameof(Upstream));
 
     readonly ClusterAccess node;
+    readonly DestinationPickers pickers = new();
 
     public UpstreamClient(ClusterAccess node) => (this.node, Invoker) = (node, new HttpMessageInvoker(new SocketsHttpHandler
     {
@@ -52,7 +54,7 @@ sealed class UpstreamClient
             $"http://u{Convert.ToHexStringLower(key, 0, 16)}{pathAndQuery}",
             new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true });
         request.Headers.Host = upstream.Authority;
-        request.Options.Set(Destination, upstream);
+        request.Options.Set(UpstreamOption, upstream);
     }
 
     /// <summary>Posts a JSON object, or gets one if there is no body.</summary>
@@ -71,9 +73,10 @@ sealed class UpstreamClient
         try
         {
             using var response = await Invoker.SendAsync(request, limit.Token);
-            if (!response.IsSuccessStatusCode) throw new UpstreamFailure($"{upstream.Authority} responded with {(int)response.StatusCode}");
             await response.Content.LoadIntoBufferAsync(MaxResponseBytes, limit.Token);
             var json = await response.Content.ReadAsByteArrayAsync(limit.Token);
+            if (!response.IsSuccessStatusCode)
+                throw new UpstreamFailure($"{upstream.Authority} responded with {(int)response.StatusCode}{ExplanationIn(json)}");
             return JsonNode.Parse(json, documentOptions: new() { AllowDuplicateProperties = false, MaxDepth = 256 }) as JsonObject
                 ?? throw new UpstreamFailure($"the response of {upstream.Authority} is not a JSON object");
         }
@@ -88,48 +91,43 @@ sealed class UpstreamClient
         }
     }
 
-    async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken ct)
+    /// <summary>Only a Status is quoted. Whoever chooses a webhook's URL must not get to read other servers' pages.</summary>
+    static string ExplanationIn(byte[] body)
     {
-        context.InitialRequestMessage.Options.TryGetValue(Destination, out var upstream);
-        var timeout = upstream!.Backends[0].Wakes is null ? ConnectTimeout : ServiceCall.HoldTimeout + ConnectTimeout;
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        limit.CancelAfter(timeout);
+        const int MaxLength = 500;
         try
         {
-            return await OpenAnyAsync(upstream, limit.Token);
+            var status = JsonNode.Parse(body, documentOptions: new() { AllowDuplicateProperties = false });
+            return status.Below("kind").AsText() == "Status" && status.Below("message").AsText() is [_, ..] message
+                ? $": {Core.Wire.Codec.Cut(message, MaxLength)}"
+                : "";
         }
-        catch (OperationCanceledException) when (!ct.IsCancellationRequested)
+        catch (JsonException)
         {
-            throw new IOException($"no connection within {timeout.TotalSeconds:0} s");
+            return "";
         }
     }
 
-    async Task<Stream> OpenAnyAsync(Upstream upstream, CancellationToken ct)
+    async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken ct)
     {
-        var backends = upstream.Backends.ToArray();
-        Random.Shared.Shuffle(backends);
-        foreach (var backend in backends[1..])
-        {
-            using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
-            limit.CancelAfter(NextBackendAfter);
-            try
-            {
-                return await OpenAsync(backend, upstream.Tls, limit.Token);
-            }
-            catch (Exception error) when (error is not OutOfMemoryException && !ct.IsCancellationRequested)
-            {
-                // The last backend's error is the one that is reported.
-            }
-        }
-        return await OpenAsync(backends[0], upstream.Tls, ct);
+        context.InitialRequestMessage.Options.TryGetValue(UpstreamOption, out var upstream);
+        var sleeper = upstream!.Backends[0].Wakes;
+        var traffic = sleeper is null ? null : node.Pods.Traffic;
+        var target = sleeper?.Begin(traffic!, ServiceLoad.OneConnection)
+            ?? new CallTarget([.. upstream.Backends.Select(backend => backend.ToDestination())]);
+        var affinity = upstream.PrefersFirst && sleeper is null ? new Affinity(Choose: backends => backends[0]) : default;
+        var call = new ServiceCall(target, pickers.Of(upstream.Authority), traffic, affinity);
+        var stream = await call.ConnectAsync(backend => Dialer.WithinAsync(
+            call.HasAlternative ? NextBackendAfter : ConnectTimeout, limit => OpenAsync(backend, upstream, limit), ct), ct);
+        return new CallStream(stream, call, owner: stream);
     }
 
-    async Task<Stream> OpenAsync(Backend backend, UpstreamTls? tls, CancellationToken ct)
+    async Task<Stream> OpenAsync(Destination backend, Upstream upstream, CancellationToken ct)
     {
-        var stream = backend.Wakes is { } sleeper ? await PodPortStream.WakeAsync(node.Pods, sleeper, ct)
-            : backend.Pod is { } pod ? new PodPortStream(node.Pods, pod, backend.Port)
-            : await ClusterDialer.OpenAsync(new DnsEndPoint(backend.Host, backend.Port), Timeout.InfiniteTimeSpan, ct);
-        if (tls is null) return stream;
+        var stream = backend is { Pod: { } pod, At: IPEndPoint at }
+            ? await PodPortStream.OpenAsync(node.Pods, pod, at.Port, isCounted: upstream.Backends[0].Wakes is not null, ct)
+            : await Dialer.OpenAsync(backend.At, Timeout.InfiniteTimeSpan, ct);
+        if (upstream.Tls is not { } tls) return stream;
         var secured = new SslStream(stream);
         try
         {

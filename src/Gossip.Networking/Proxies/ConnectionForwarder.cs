@@ -1,141 +1,90 @@
-using System.Buffers;
+using System.Collections.Immutable;
 using System.Net;
 using System.Net.Sockets;
 using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
+using Gossip.Node;
+using Gossip.Node.Calls;
+using Gossip.Node.Streams;
+using Gossip.Node.Traffic;
 
 namespace Gossip.Networking.Proxies;
 
-/// <summary>
-/// Joins accepted connections to pods. If a pod of this machine refuses one, the next is tried. If the Service may sleep, the connection
-/// is held until a pod accepts it.
-/// </summary>
-/// <param name="cut">Ends the open connections.</param>
-sealed class ConnectionForwarder(Relay? relay, CancellationToken cut)
+/// <summary>Turns the connections that a network accepts for its balancers into calls. Thread-safe.</summary>
+sealed class ConnectionForwarder : IDisposable
 {
-    const int BufferSize = 32 * 1024;
-    static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(3);
+    static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(3), LastRelayTimeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>As long as the kernel tracks such a connection.</summary>
-    static readonly TimeSpan HalfClosedTimeout = TimeSpan.FromMinutes(1);
+    readonly DestinationPickers pickers = new();
+    readonly CancellationTokenSource end = new();
 
-    readonly BackendPicker picker = new();
+    /// <summary>At a wake all held connections come at once, and each relayed one costs the pod's node a handshake.</summary>
+    readonly SemaphoreSlim handshakes = new(24);
 
-    /// <summary>Calls back for each connection until the listener is closed, and closes the connection afterwards.</summary>
-    public static async Task AcceptAsync(Socket listener, Func<Socket, Task> serve)
+    ServiceTraffic? traffic;
+    PodAccess? pods;
+
+    /// <inheritdoc cref="IProxyingNetwork.Attach"/>
+    public void Attach(ServiceTraffic traffic, PodAccess pods)
     {
-        while (true)
-            try
-            {
-                _ = ServeAsync(await listener.AcceptAsync().ConfigureAwait(false), serve);
-            }
-            catch (ObjectDisposedException)
-            {
-                return;
-            }
-            catch (SocketException)
-            {
-                // A caller that left before it was accepted.
-            }
+        this.traffic = traffic;
+        this.pods = pods;
     }
 
-    /// <summary>A caller could take an orderly close for an empty response.</summary>
-    public static void Reset(Socket socket) => socket.Close(timeout: 0);
+    public static bool IsAllowed(Balancer balancer, IPAddress caller) => balancer.Sources is not { } ranges
+        || Ipv4.TryParse(caller.ToString()) is { } address && ranges.Any(range => range.Contains(address));
 
-    /// <param name="counted">Null if the balancer is not a Service's.</param>
-    /// <param name="prepare">Called before a socket connects to a backend. If it returns false, that attempt has failed.</param>
+    public static Affinity AffinityOf(Balancer balancer, IPAddress caller) =>
+        balancer.KeepsClients ? new Affinity(caller, TimeSpan.FromSeconds(balancer.AffinitySeconds)) : default;
+
+    /// <param name="port">The port that was called.</param>
+    /// <param name="source">Null if no NetworkPolicy applies to the caller.</param>
+    /// <param name="prepare">Called before a socket connects to a backend. With it, no connection is relayed.</param>
+    /// <exception cref="IOException">The call has failed, or is forbidden.</exception>
     public async Task ForwardAsync(
-        Socket caller, Balancer balancer, IServiceConnection? counted, Func<Socket, Backend, bool>? prepare = null)
+        Socket caller, Balancer balancer, ushort port, Ipv4? source = null, Action<Socket, Backend>? prepare = null)
     {
-        caller.NoDelay = true;
         var address = ((IPEndPoint)caller.RemoteEndPoint!).Address;
-        do
+        if (!IsAllowed(balancer, address)) return;
+        if (balancer.MaySleep && source is not null && traffic?.Routes.Callers?.MayWake(balancer, source.Value, port) == false)
+            throw new IOException("a NetworkPolicy forbids the call");
+
+        var backends = balancer.To;
+        var target = traffic is null || balancer.Service is not { } service
+            ? new CallTarget(ToDestinations(backends, routes: null))
+            : new ServiceTarget(traffic, service, ServiceLoad.OneConnection, Find) { MaySleep = balancer.MaySleep, Caller = caller };
+        using var call = new ServiceCall(target, pickers.Of(balancer.Name), traffic, AffinityOf(balancer, address));
+        using var server = await call.ConnectAsync(OpenAsync, end.Token).ConfigureAwait(false);
+        await Pump.JoinAsync(caller, server, call, end.Token).ConfigureAwait(false);
+
+        ImmutableArray<Destination>? Find(ServiceRoutes routes)
         {
-            balancer = counted?.Route() ?? balancer;
-            foreach (var backend in picker.For(balancer, address))
-                if (await TryJoinAsync(caller, backend, counted, prepare).ConfigureAwait(false)) return;
+            if (routes.Find(balancer.Name) is not { } current || current.TargetsOf(port) is not [_, ..] all) return [];
+            backends = all.RemoveAll(backend => source is { } pod && routes.Callers?.MayCall(current, pod, backend) == false);
+            return backends.IsEmpty || !IsAllowed(current, address) ? null : ToDestinations(backends, routes);
         }
-        while (counted is not null && await counted.WaitAsync(wasRefused: !balancer.To.IsEmpty, cut).ConfigureAwait(false));
-        if (balancer.MaySleep) Reset(caller);
+
+        Task<Stream> OpenAsync(Destination pod) => pod.Pod is not null && pods is not null && prepare is null
+            ? RelayAsync(pod, call.HasAlternative ? ConnectTimeout : LastRelayTimeout, takesTurns: balancer.MaySleep)
+            : Dialer.OpenAsync(pod.At, ConnectTimeout, end.Token, socket => prepare?.Invoke(socket, BackendOf(pod)));
+
+        Backend BackendOf(Destination pod) => backends.First(backend => SharedSocket.PlaceOf(backend).Equals(pod.At));
     }
 
-    static async Task ServeAsync(Socket caller, Func<Socket, Task> serve)
+    public static ImmutableArray<Destination> ToDestinations(ImmutableArray<Backend> backends, ServiceRoutes? routes) =>
+        [.. backends.Select(one => new Destination(SharedSocket.PlaceOf(one), routes?.NodeAt(one.Address)) { Pod = one.Far })];
+
+    /// <summary>Ends the open connections.</summary>
+    public void Dispose() => end.Cancel();
+
+    async Task<Stream> RelayAsync(Destination pod, TimeSpan timeout, bool takesTurns)
     {
-        using var _ = caller;
-        try
-        {
-            await serve(caller).ConfigureAwait(false);
-        }
-        catch (Exception gone)
-            when (gone is SocketException or IOException or PodAccessException or OperationCanceledException or ObjectDisposedException)
-        {
-            // Either end has left; both connections are closed.
-        }
-    }
-
-    /// <returns>False when the pod refused, and nothing of the caller's has been read.</returns>
-    async Task<bool> TryJoinAsync(Socket caller, Backend backend, IServiceConnection? counted, Func<Socket, Backend, bool>? prepare)
-    {
-        if (backend.Far is { } far && relay is not null)
-        {
-            using var stream = new NetworkStream(caller);
-            await relay(far, backend.Port, stream, cut).ConfigureAwait(false);
-
-            // Without this, closing a socket that is still being read resets it, and the response may be lost.
-            caller.Shutdown(SocketShutdown.Send);
-            return true;
-        }
-        using var pod = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        try
-        {
-            if (prepare?.Invoke(pod, backend) == false) return false;
-            using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cut);
-            timeout.CancelAfter(ConnectTimeout);
-            await pod.ConnectAsync(SharedSocket.PlaceOf(backend), timeout.Token).ConfigureAwait(false);
-        }
-        catch (Exception refused) when (refused is SocketException or OperationCanceledException)
-        {
-            return false;
-        }
-        var sending = PumpAsync(caller, pod);
-        await PumpAsync(pod, caller).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-
-        // A client's pool may never notice that the pod has closed its side.
-        await sending.WaitAsync(HalfClosedTimeout, cut).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        counted?.Dispose();
-        await sending.ConfigureAwait(false);
-        return true;
-    }
-
-    async Task PumpAsync(Socket from, Socket to)
-    {
-        // A peer that has vanished must not keep its Service awake.
-        from.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-        from.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, 60);
-        var buffer = ArrayPool<byte>.Shared.Rent(BufferSize); // most connections are short
-        try
-        {
-            while (await ReceiveAsync(from, to, buffer).ConfigureAwait(false) is > 0 and var read)
-                for (var sent = 0; sent < read;)
-                    sent += await to.SendAsync(buffer.AsMemory(sent, read - sent), cut).ConfigureAwait(false);
-            to.Shutdown(SocketShutdown.Send); // the other way may go on
-        }
-        finally
-        {
-            ArrayPool<byte>.Shared.Return(buffer);
-        }
-    }
-
-    /// <summary>Passes a reset on, or the other side would wait for ever.</summary>
-    async ValueTask<int> ReceiveAsync(Socket from, Socket to, byte[] buffer)
-    {
-        try
-        {
-            return await from.ReceiveAsync(buffer, cut).ConfigureAwait(false);
-        }
-        catch (SocketException)
-        {
-            Reset(to);
-            throw;
-        }
+        var port = ((IPEndPoint)pod.At).Port;
+        if (takesTurns) await handshakes.WaitAsync(end.Token).ConfigureAwait(false);
+        var opening = Dialer.WithinAsync(
+            timeout, limit => PodPortStream.OpenAsync(pods!, pod.Pod!, port, isCounted: true, limit), end.Token);
+        await ((Task)opening).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (takesTurns) handshakes.Release();
+        return await opening.ConfigureAwait(false);
     }
 }

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Gossip.Core.Ports;
+using Gossip.Node.Calls;
 
 namespace Gossip.Networking.Proxies;
 
@@ -14,30 +15,22 @@ sealed class ConnectionProxy : IServiceProxy
     Task? accepting;
     volatile Balancer? balancer;
 
-    /// <param name="cut">Ends the open connections. They outlast the proxy, which closes when its last pod starts to terminate.</param>
+    /// <param name="forwarder">Its connections outlast the proxy, which closes when its last pod starts to terminate.</param>
     /// <exception cref="SocketException">Somebody else has the port.</exception>
-    public ConnectionProxy(IPEndPoint at, Relay? relay = null, CancellationToken cut = default)
+    public ConnectionProxy(IPEndPoint at, ConnectionForwarder forwarder)
     {
-        forwarder = new ConnectionForwarder(relay, cut);
+        this.forwarder = forwarder;
         listener = SharedSocket.Bind(at, SocketType.Stream);
         listener.Listen(Backlog);
     }
 
-    public IServiceTraffic? Traffic { get; init; }
-
     public void Use(Balancer balancer)
     {
         this.balancer = balancer;
-        accepting ??= Task.Run(() => ConnectionForwarder.AcceptAsync(listener, ServeAsync));
+        accepting ??= Task.Run(() => Pump.AcceptAsync(listener.AcceptAsync, ServeAsync));
     }
 
     public void Dispose() => listener.Dispose();
 
-    async Task ServeAsync(Socket caller)
-    {
-        var current = balancer!;
-        if (!BackendPicker.IsAllowed(current, ((IPEndPoint)caller.RemoteEndPoint!).Address)) return;
-        using var counted = current.Service is null ? null : Traffic?.Accept(current, caller: null, current.ServicePort);
-        await forwarder.ForwardAsync(caller, current, counted).ConfigureAwait(false);
-    }
+    Task ServeAsync(Socket caller) => forwarder.ForwardAsync(caller, balancer!, balancer!.ServicePort);
 }

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using Gossip.Core.Ports;
+using Gossip.Node.Calls;
 
 namespace Gossip.Networking.Proxies;
 
@@ -17,8 +18,8 @@ sealed class DatagramProxy : IServiceProxy
 
     readonly Socket socket;
     readonly CancellationTokenSource closed = new();
-    readonly ConcurrentDictionary<IPEndPoint, (Socket Pod, IPEndPoint At)> callers = new();
-    readonly BackendPicker picker = new();
+    readonly ConcurrentDictionary<IPEndPoint, (Socket Pod, EndPoint At)> callers = new();
+    readonly DestinationPicker picker = new(Random.Shared.Next());
     volatile Balancer? balancer;
 
     /// <exception cref="SocketException">Somebody else has the port.</exception>
@@ -33,7 +34,7 @@ sealed class DatagramProxy : IServiceProxy
         this.balancer = balancer with { To = balancer.To.RemoveAll(pod => pod.Far is not null) }; // the link carries streams only
         var pods = balancer.To.Select(pod => $"{pod.Address}:{pod.Port}").ToHashSet(StringComparer.Ordinal);
         foreach (var (caller, known) in callers)
-            if (!pods.Contains(known.At.ToString())) Forget(caller, known.Pod);
+            if (!pods.Contains($"{known.At}")) Forget(caller, known.Pod);
     }
 
     async Task PassOnAsync()
@@ -60,7 +61,9 @@ sealed class DatagramProxy : IServiceProxy
     {
         if (callers.TryGetValue(caller, out var known)) return known.Pod;
         if (balancer is not { To.IsEmpty: false } now || callers.Count >= MostCallers) return null;
-        if (picker.For(now, caller.Address).Select(SharedSocket.PlaceOf).FirstOrDefault() is not { } at) return null;
+        if (!ConnectionForwarder.IsAllowed(now, caller.Address)) return null;
+        var affinity = ConnectionForwarder.AffinityOf(now, caller.Address);
+        var at = picker.Pick(ConnectionForwarder.ToDestinations(now.To, routes: null), affinity, TimeProvider.System.GetElapsedTime(0)).At;
         var pod = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
         pod.Connect(at);
         callers[caller] = (pod, at);

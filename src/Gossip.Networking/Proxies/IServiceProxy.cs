@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Gossip.Core.Ports;
+using Gossip.Node.Calls;
 
 namespace Gossip.Networking.Proxies;
 
@@ -25,7 +26,7 @@ static class SharedSocket
             Span<byte> on = [1, 0, 0, 0];
             socket.SetRawSocketOption(SocketLevel, ReusePort, on);
             socket.Bind(at);
-            return socket;
+            return type == SocketType.Stream ? Dialer.WithKeepAlive(socket) : socket;
         }
         catch
         {
@@ -34,5 +35,5 @@ static class SharedSocket
         }
     }
 
-    public static IPEndPoint PlaceOf(Backend pod) => new(IPAddress.Parse(pod.Address.ToString()), pod.Port);
+    public static IPEndPoint PlaceOf(Backend pod) => new((uint)IPAddress.HostToNetworkOrder((int)pod.Address.Value), pod.Port);
 }

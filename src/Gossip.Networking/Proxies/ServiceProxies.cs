@@ -7,15 +7,13 @@ using Gossip.Core.Templates;
 namespace Gossip.Networking.Proxies;
 
 /// <summary>The ports at which the node itself listens for Services. One owner calls it.</summary>
-/// <param name="relay">Leads to pods that are on another machine's loopback.</param>
-sealed class ServiceProxies(Action<NodeNote> note, Relay? relay) : IDisposable
+sealed class ServiceProxies(Action<NodeNote> note) : IDisposable
 {
     readonly Dictionary<(PortProtocol Protocol, IPEndPoint At), IServiceProxy> proxies = [];
-    readonly CancellationTokenSource end = new();
     HashSet<(PortProtocol, IPEndPoint)> failed = [];
 
     public int Count => proxies.Count;
-    public IServiceTraffic? Traffic { get; init; }
+    public ConnectionForwarder Forwarder { get; } = new();
 
     /// <summary>Services that may sleep, and whose own process has their port. Their connections pass no proxy.</summary>
     public HashSet<ObjectName> Bypassed { get; } = [];
@@ -59,12 +57,12 @@ sealed class ServiceProxies(Action<NodeNote> note, Relay? relay) : IDisposable
     }
 
     IServiceProxy Open(PortProtocol protocol, IPEndPoint at) =>
-        protocol == PortProtocol.Udp ? new DatagramProxy(at) : new ConnectionProxy(at, relay, end.Token) { Traffic = Traffic };
+        protocol == PortProtocol.Udp ? new DatagramProxy(at) : new ConnectionProxy(at, Forwarder);
 
     /// <summary>Also ends the open connections.</summary>
     public void Dispose()
     {
-        end.Cancel();
+        Forwarder.Dispose();
         Serve([]);
     }
 }

@@ -5,6 +5,7 @@ using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
 using Gossip.Networking.Tracking;
+using Gossip.Node.Calls;
 
 namespace Gossip.Networking.Proxies;
 
@@ -12,14 +13,13 @@ namespace Gossip.Networking.Proxies;
 /// Takes the connections of Services that may sleep and have no endpoint. The kernel redirects them all to one port at the DNS server's
 /// address, and tells where each was going.
 /// </summary>
-sealed class WakeListener(IServiceTraffic? traffic) : IDisposable
+sealed class WakeListener(ConnectionForwarder forwarder) : IDisposable
 {
     /// <summary>Unassigned, and reserved for root. It is fixed, because the rules outlive the node's process.</summary>
     public const ushort Port = 4;
 
     const int Backlog = 4096;
 
-    readonly CancellationTokenSource end = new();
     Socket? listener;
     volatile Target? target;
 
@@ -40,7 +40,7 @@ sealed class WakeListener(IServiceTraffic? traffic) : IDisposable
         {
             var socket = listener = SharedSocket.Bind(EndPointOf(plan.Ranges.Resolver, Port), SocketType.Stream);
             socket.Listen(Backlog);
-            _ = Task.Run(() => ConnectionForwarder.AcceptAsync(socket, ServeAsync));
+            _ = Task.Run(() => Pump.AcceptAsync(socket.AcceptAsync, ServeAsync));
             return "";
         }
         catch (SocketException taken)
@@ -49,11 +49,7 @@ sealed class WakeListener(IServiceTraffic? traffic) : IDisposable
         }
     }
 
-    public void Dispose()
-    {
-        listener?.Dispose();
-        end.Cancel();
-    }
+    public void Dispose() => listener?.Dispose();
 
     async Task ServeAsync(Socket socket)
     {
@@ -64,19 +60,17 @@ sealed class WakeListener(IServiceTraffic? traffic) : IDisposable
 
         // Whoever calls this port directly has passed no Service's rules.
         var balancer = address == ranges.Resolver && port == Port ? null : frontends.Value.Find(PortProtocol.Tcp, address, port);
-        using var counted = balancer?.Service is null ? null : traffic?.Accept(balancer, caller, port);
-        var forwarder = new ConnectionForwarder(relay: null, end.Token);
-        if (counted is null) ConnectionForwarder.Reset(socket);
-        else await forwarder.ForwardAsync(socket, balancer!, counted, KeepSource).ConfigureAwait(false);
+        if (balancer?.Service is null) throw new IOException("no Service was called");
+        await forwarder.ForwardAsync(socket, balancer, port, caller, KeepSource).ConfigureAwait(false);
 
         // The pod, and the policies of its machine, must see the same caller as on the kernel's path.
-        bool KeepSource(Socket outgoing, Backend pod)
+        void KeepSource(Socket outgoing, Backend pod)
         {
-            var seesCaller = (balancer!.ShowsCaller || pod.SeesCaller) && ranges.Pods.Contains(pod.Address);
-            if (!seesCaller || caller is not { } shown || shown == pod.Address) return true;
+            var seesCaller = (balancer.ShowsCaller || pod.SeesCaller) && ranges.Pods.Contains(pod.Address);
+            if (!seesCaller || caller is not { } shown || shown == pod.Address) return;
             outgoing.Bind(EndPointOf(ranges.Resolver, 0));
             var flow = new Flow(ranges.Resolver, (ushort)((IPEndPoint)outgoing.LocalEndPoint!).Port, pod.Address, pod.Port);
-            return Conntrack.TrySetSource(flow, shown);
+            if (!Conntrack.TrySetSource(flow, shown)) throw new IOException("the kernel does not keep the caller's address");
         }
     }
 

@@ -86,11 +86,7 @@ sealed class RunningNode
             Volumes = options.Volumes?.Invoke(facts with { SetCondition = conditions.Set }, Link(new VolumesQuestion()));
             var own = Runtimes(options, facts with { SetCondition = conditions.Set, Images = Images }, inProcess);
             Traffic = new ServiceTraffic(() => Loop!, app.Time, note);
-            network = options.Network?.Invoke(facts with
-            {
-                Relay = new PodRelay(() => Pods!, Traffic).JoinAsync,
-                SetCondition = conditions.Set, TakeoverCommand = options.TakeoverCommand, Traffic = Traffic,
-            });
+            network = options.Network?.Invoke(facts with { SetCondition = conditions.Set, TakeoverCommand = options.TakeoverCommand });
             abandoned = new AbandonedNodes(
                 (path, dead) => Runtimes(options, facts with { Folder = path, Node = dead, Hidden = [path] }, inProcess: null), facts.Note);
             var config = Config([.. seeds.SelectMany(seed => seed.Addresses)], own) with
@@ -119,6 +115,7 @@ sealed class RunningNode
             Sockets?.SessionHandler = handler.ServeAsync;
             Sockets?.Owner = new TransportOwner(NodeId.Of(Name), PeersAsync, to => Loop.Leave(NodeInput.AddressChanged(to)), note);
             Pods = new PodAccess(NodeId.Of(Name), LookAsync, handler, new PodCalls(OpenSessionAsync)) { Traffic = Traffic };
+            (network as IProxyingNetwork)?.Attach(Traffic, Pods);
         }
         catch
         {

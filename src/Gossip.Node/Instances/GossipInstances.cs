@@ -60,6 +60,9 @@ sealed class GossipInstances(GossipNode node) : IGossipInstances
         return await AskAsync<InstanceFound>(new FindInstance(id), cancel).ConfigureAwait(false);
     }
 
+    public async Task<bool> IsSetAsync(string name, CancellationToken cancel) => InstanceHandler.Find(node.Options, name) is not null
+        || await AskAsync<Reply>(new FindInstance(new(name, "")), cancel).ConfigureAwait(false) is InstanceFound { IsKnownSet: true };
+
     /// <summary>Waits until the node has heard from its peers. Before that, it would take the cluster for empty.</summary>
     public async Task<TReply> AskAsync<TReply>(Request request, CancellationToken cancel) where TReply : Reply
     {

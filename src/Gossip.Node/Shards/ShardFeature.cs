@@ -17,6 +17,10 @@ sealed class ShardFeature(FeatureContext context, LockFeature locks, StateFeatur
     readonly ConcurrentDictionary<string, ShardOwners> owners = new(StringComparer.Ordinal);
     readonly ConcurrentDictionary<(string Name, int Index), (ShardRun Run, Task Ended)> runs = [];
     readonly CancellationTokenSource stopping = new();
+    TaskCompletionSource ownersChanged = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Completes at the next change of any set's owners.</summary>
+    public Task OwnersChanged => Volatile.Read(ref ownersChanged).Task;
 
     public ShardOwners? OwnersOf(string name) => owners.GetValueOrDefault(name);
 
@@ -44,6 +48,7 @@ sealed class ShardFeature(FeatureContext context, LockFeature locks, StateFeatur
                 break;
             case ShardOwners table:
                 owners[table.Name] = table;
+                Interlocked.Exchange(ref ownersChanged, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
                 break;
             case StartShard start:
                 var run = new ShardRun(context, locks, state, context.Options.ShardSets[start.Name], start.Index);

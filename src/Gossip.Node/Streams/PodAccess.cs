@@ -217,10 +217,8 @@ public sealed class PodAccess
         CancellationToken cancel) =>
         AskAsync(ns, pod, found => question(PlaceOf(found), Container(found, container)), console, cancel);
 
-    /// <summary>Like <see cref="ForwardAsync"/>, for a connection that is counted already.</summary>
-    internal Task RelayAsync(string ns, string pod, int port, Stream input, Stream output, CancellationToken cancel) => AskAsync(
-        ns, pod, found => new ForwardQuestion(PlaceOf(found), (ushort)port), new PodConsole(input, output, Stream.Null, null), cancel,
-        isCounted: true);
+    internal Task RelayAsync(FarPod pod, int port, PodConsole console, bool isCounted, CancellationToken cancel) =>
+        AskAsync(pod.Namespace, pod.Name, found => new ForwardQuestion(PlaceOf(found), (ushort)port), console, cancel, isCounted);
 
     async Task<int> AskAsync(
         string ns, string pod, Func<PodView, PodQuestion> question, PodConsole console, CancellationToken cancel, bool isCounted = false)
@@ -233,12 +231,16 @@ public sealed class PodAccess
         using var session = !isCounted && asked is not LogsQuestion ? KeepAwake(found, view) : null;
         if (session?.Routes.View.Sleepers.Find(found.Owner) is { State.Phase: SleepPhase.Draining })
         {
-            if (!await session.WaitAsync(wasRefused: false, cancel).ConfigureAwait(false)) throw new PodAccessException(session.Failure);
+            if (await session.WaitAsync(session.Limits.Total, cancel).ConfigureAwait(false) is { } failure)
+                throw new PodAccessException(session.Explain(failure));
             return await AskAsync(ns, pod, question, console, cancel, isCounted: true).ConfigureAwait(false);
         }
 
         if (found.Standing!.Node == self) return await handler.PerformAsync(asked, console, cancel).ConfigureAwait(false);
-        return await calls.AskAsync(found.NodeName, Address(view, found.Standing.Node), asked, console, cancel).ConfigureAwait(false);
+        var address = Address(view, found.Standing.Node);
+        var host = view.Nodes.First(node => node.Member.Id == found.Standing.Node).Member;
+        if (console.OnConnected is { } assume && !host.Supports(Protocol.ConnectedSignal)) await assume().ConfigureAwait(false);
+        return await calls.AskAsync(found.NodeName, address, asked, console, cancel).ConfigureAwait(false);
     }
 
     async Task<IEnumerable<(PodView Pod, ImmutableArray<ContainerUsage> Containers)>> UsageOfAsync(
@@ -297,8 +299,10 @@ public sealed class PodAccess
     }
 
     /// <summary>Until the result is disposed. Null for a pod that never sleeps.</summary>
-    internal ServiceCall? KeepAwake(PodView pod, ClusterView view) =>
-        WakeTarget.ServiceOf(pod.Owner, view) is { } service ? Traffic?.Begin(service, ServiceLoad.OneConnection) : null;
+    internal ServiceTarget? KeepAwake(PodView pod, ClusterView view) =>
+        WakeTarget.ServiceOf(pod.Owner, view) is { } service && Traffic is not null
+            ? new ServiceTarget(Traffic, service, ServiceLoad.OneConnection, _ => [])
+            : null;
 
     static PodPlace PlaceOf(PodView pod) => new(pod.Standing!.Run, pod.Template.RuntimeClass);
 

@@ -20,6 +20,7 @@ sealed class PodCalls(Func<NodeAddress, CancellationToken, Task<SealedConnection
         try
         {
             await using var session = new PodSession(await connect(address, cancel).ConfigureAwait(false), asks: true);
+            session.OnConnected = console.OnConnected;
             _ = session.Begin();
             await using var leave = cancel.UnsafeRegister(static session => ((PodSession)session!).Close(), session);
             await TryAskAsync(session, bytes).ConfigureAwait(false);

@@ -1,56 +1,32 @@
+using System.Net;
 using System.Net.Sockets;
 using Gossip.Core.Ports;
+using Gossip.Node.Calls;
 
 namespace Gossip.Node.Streams;
 
-/// <summary>A TCP connection to a pod, joined to somebody's two streams.</summary>
+/// <summary>A TCP connection to a pod of this node, joined to a caller's two streams.</summary>
 static class PodConnection
 {
-    public const string CannotConnect = "cannot connect to the pod";
-
-    /// <summary>Until the pod has said everything: who asks may have ended long before.</summary>
+    /// <summary>Until the pod has closed its side.</summary>
     /// <exception cref="PodAccessException">Nobody listens there, or the connection broke.</exception>
     public static async Task JoinAsync(string ip, int port, PodConsole console, CancellationToken cancel)
     {
-        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
-            await socket.ConnectAsync(ip, port, cancel).ConfigureAwait(false);
+            var address = new IPEndPoint(IPAddress.Parse(ip), port);
+            using var pod = await Dialer.OpenAsync(address, Timeout.InfiniteTimeSpan, cancel).ConfigureAwait(false);
+            if (console.OnConnected is { } report) await report().ConfigureAwait(false);
+            await Pump.JoinAsync(console.Input!, console.Output, pod, cancel).ConfigureAwait(false);
         }
         catch (SocketException refused)
         {
-            throw new PodAccessException($"{CannotConnect} at {ip}:{port}: {refused.Message}");
+            // A 0.4.0 node retries by the beginning of this text.
+            throw new PodAccessException($"cannot connect to the pod at {ip}:{port}: {refused.Message}");
         }
-        using var over = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        var sending = SendAsync(console.Input!, socket, over.Token);
-        try
+        catch (Exception broken) when (broken is IOException { InnerException: SocketException } or ObjectDisposedException)
         {
-            await ReceiveAsync(socket, console.Output, cancel).ConfigureAwait(false);
+            throw new PodAccessException($"the connection to the pod at {ip}:{port} broke: {broken.GetBaseException().Message}");
         }
-        catch (SocketException broken)
-        {
-            throw new PodAccessException($"the connection to the pod at {ip}:{port} broke: {broken.Message}");
-        }
-        finally
-        {
-            await over.CancelAsync().ConfigureAwait(false);
-            await sending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // who types may be gone, too
-        }
-    }
-
-    static async Task SendAsync(Stream from, Socket socket, CancellationToken cancel)
-    {
-        var buffer = new byte[SealedConnection.Data];
-        while (await from.ReadAsync(buffer, cancel).ConfigureAwait(false) is > 0 and var read)
-            for (var sent = 0; sent < read;)
-                sent += await socket.SendAsync(buffer.AsMemory(sent, read - sent), cancel).ConfigureAwait(false);
-        socket.Shutdown(SocketShutdown.Send);
-    }
-
-    static async Task ReceiveAsync(Socket socket, Stream to, CancellationToken cancel)
-    {
-        var buffer = new byte[SealedConnection.Data];
-        while (await socket.ReceiveAsync(buffer, cancel).ConfigureAwait(false) is > 0 and var read)
-            await to.WriteAsync(buffer.AsMemory(0, read), cancel).ConfigureAwait(false);
     }
 }

@@ -26,9 +26,6 @@ sealed class PodRequestHandler(
     /// <summary>Of those, connections to ports of pods: the callers of a service leave room for who reads a log.</summary>
     const int ConnectionsMax = 48;
 
-    /// <summary>Ends the rejection of a request that was not begun.</summary>
-    public const string TryAgainLater = "try again later";
-
     static readonly TimeSpan AskWithin = TimeSpan.FromSeconds(2);
 
     int sessions, connections;
@@ -95,7 +92,7 @@ sealed class PodRequestHandler(
             if (Interlocked.Increment(ref sessions) <= SessionsMax) await AnswerAsync(question, session, cancel).ConfigureAwait(false);
             else
                 await session.RefuseAsync(
-                    $"the pod's node has reached its limit of {SessionsMax} log and exec sessions: {TryAgainLater}").ConfigureAwait(false);
+                    $"the pod's node has reached its limit of {SessionsMax} log and exec sessions: try again later").ConfigureAwait(false);
         }
         finally
         {
@@ -180,12 +177,15 @@ sealed class PodRequestHandler(
             ForwardQuestion => (true, false),
             _ => (false, false),
         };
-        var console = new PodConsole(hasInput ? session.Input : null, session.Output, session.Errors, terminal ? session.Sizes : null);
+        var console = new PodConsole(hasInput ? session.Input : null, session.Output, session.Errors, terminal ? session.Sizes : null)
+        {
+            OnConnected = session.ConnectedAsync,
+        };
         string refusal;
         try
         {
             if (question is ForwardQuestion && Interlocked.Increment(ref connections) > ConnectionsMax)
-                throw new PodAccessException($"the pod's node already relays {ConnectionsMax} connections: {TryAgainLater}");
+                throw new PodAccessException($"the pod's node already relays {ConnectionsMax} connections: try again later");
             await session.DoneAsync(await PerformAsync(question, console, cancel).ConfigureAwait(false)).ConfigureAwait(false);
             return;
         }

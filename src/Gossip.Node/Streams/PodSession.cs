@@ -19,6 +19,10 @@ sealed class PodSession : IAsyncDisposable
     enum Frame : byte { Question = 1, Data, End, Granted, Size, Done, Refused, Alive }
 
     const byte InputId = 0, OutputId = 1, ErrorsId = 2;
+
+    /// <summary>As the channel of a heartbeat, which older nodes ignore: the pod has accepted the forwarded connection.</summary>
+    const byte ConnectedId = 1;
+
     const int MessageMax = 4096;
 
     /// <summary>Both sides speak at least so often, and who is silent three times as long is gone.</summary>
@@ -50,6 +54,9 @@ sealed class PodSession : IAsyncDisposable
 
     /// <summary>Cancelled when the other end is gone, or this one closed.</summary>
     public CancellationToken Gone { get; }
+
+    /// <summary>The asker's.</summary>
+    public Func<ValueTask>? OnConnected { get; set; }
 
     /// <summary>Input of the command: the asker writes, the answerer reads.</summary>
     public Stream Input => asks ? outputs[InputId] : inputs[InputId];
@@ -83,6 +90,8 @@ sealed class PodSession : IAsyncDisposable
         BinaryPrimitives.WriteUInt16LittleEndian(body.AsSpan(2), size.Rows);
         return connection.SendAsync((byte)Frame.Size, InputId, body);
     }
+
+    public ValueTask ConnectedAsync() => connection.SendAsync((byte)Frame.Alive, ConnectedId, default);
 
     public ValueTask DoneAsync(int code) => SendNumberAsync(Frame.Done, 0, code);
 
@@ -164,6 +173,9 @@ sealed class PodSession : IAsyncDisposable
             case Frame.Refused when asks && body.Length <= MessageMax:
                 EndOutput();
                 return result.TrySetException(new PodAccessException(Encoding.UTF8.GetString(body)));
+            case Frame.Alive when channel == ConnectedId:
+                _ = OnConnected?.Invoke().AsTask();
+                return true;
             default:
                 return frame == Frame.Alive; // a later build may know more, but then it says so in its hello
         }

@@ -1,65 +1,81 @@
+using System.Net.Sockets;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Sleep;
 
 namespace Gossip.Node.Traffic;
 
-/// <summary>Limits the calls that wait for Services to wake, and lets those of one Service share their requests. Thread-safe.</summary>
+/// <summary>The calls that wait for Services to wake. It limits them, and keeps each wake going while any is left. Thread-safe.</summary>
 sealed class HeldCalls(Func<Request, Task<Reply>> ask, TimeProvider time)
 {
     /// <summary>Each is a socket with its receive buffer. One Service must not use up the node's share.</summary>
-    public const int MaxPerService = 1024, MaxPerNode = 4096;
+    const int MaxPerService = 1024, MaxPerNode = 4096;
+
+    const string TooMany = "too many connections are waiting for it";
 
     /// <summary>A quarter of the minimum idle timeout, so that a workload with a held call always counts as in use.</summary>
-    public static readonly TimeSpan AskInterval = TimeSpan.FromMilliseconds(250);
+    static readonly TimeSpan RenewInterval = TimeSpan.FromMilliseconds(250);
 
     readonly Lock gate = new();
-    readonly Dictionary<ObjectName, Waiting> services = [];
+    readonly Dictionary<ObjectName, HashSet<HeldCall>> services = [];
     int total;
 
-    sealed class Waiting
+    /// <summary>Holds a call until it is disposed or has failed.</summary>
+    public HeldCall Add(ObjectName service, Socket? caller = null)
     {
-        public int Calls { get; set; }
-        public Task<Reply>? Status { get; set; }
-        public long AskedAt { get; set; }
-    }
-
-    public bool TryAdd(ObjectName service)
-    {
+        var call = new HeldCall(caller, ended => Remove(service, ended));
+        bool isFirst;
         lock (gate)
         {
-            var waiting = services.GetValueOrDefault(service) ?? new Waiting();
-            if (waiting.Calls >= MaxPerService || total >= MaxPerNode) return false;
-            services[service] = waiting;
-            waiting.Calls++;
+            isFirst = services.TryAdd(service, []);
+            services[service].Add(call);
             total++;
-            return true;
+            if (services[service].Count > MaxPerService) (FindClosed(services[service]) ?? call).End(TooMany);
+            else if (total > MaxPerNode) ChooseVictim(service, call).End(TooMany);
         }
-    }
-
-    public void Remove(ObjectName service)
-    {
-        lock (gate)
-        {
-            total--;
-            if (--services[service].Calls == 0) services.Remove(service);
-        }
+        if (isFirst) _ = RenewAsync(service);
+        return call;
     }
 
     public int CountOf(ObjectName service)
     {
-        lock (gate) return services.GetValueOrDefault(service)?.Calls ?? 0;
+        lock (gate) return services.GetValueOrDefault(service)?.Count ?? 0;
     }
 
-    /// <summary>For a call that was added.</summary>
-    public Task<Reply> WakeAsync(ObjectName service)
+    static HeldCall? FindClosed(IEnumerable<HeldCall> calls) => calls.FirstOrDefault(call => call.HasClosedItsSide);
+
+    /// <summary>A call of the namespace that holds the most, and there of the Service that does.</summary>
+    HeldCall ChooseVictim(ObjectName service, HeldCall newcomer)
+    {
+        var largest = services.GroupBy(one => one.Key.Namespace).MaxBy(group => group.Sum(one => one.Value.Count))!;
+        var (name, calls) = largest.MaxBy(one => one.Value.Count);
+        return FindClosed(largest.SelectMany(one => one.Value)) ?? (name == service ? newcomer : calls.First());
+    }
+
+    void Remove(ObjectName service, HeldCall call)
     {
         lock (gate)
         {
-            var waiting = services[service];
-            if (waiting.Status is { } last && (!last.IsCompleted || time.GetElapsedTime(waiting.AskedAt) < AskInterval)) return last;
-            waiting.AskedAt = time.GetTimestamp();
-            return waiting.Status = ask(new WakeService(service));
+            services[service].Remove(call);
+            total--;
+        }
+    }
+
+    async Task RenewAsync(ObjectName service)
+    {
+        while (true)
+        {
+            var reply = await ask(new WakeService(service)).ConfigureAwait(false);
+            HeldCall[] calls;
+            lock (gate) calls = [.. services[service]];
+            foreach (var call in calls)
+                if (reply is not WakeStatus status) call.End("the node is stopping");
+                else if (status.Failure is { } failure) call.End($"it cannot start ({failure.Reason})");
+                else call.CheckCaller();
+
+            await Task.Delay(RenewInterval, time).ConfigureAwait(false);
+            lock (gate)
+                if (services[service].Count == 0 && services.Remove(service)) return;
         }
     }
 }

@@ -1,5 +1,6 @@
 using Gossip.Core.Network;
 using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
 using Gossip.Core.View;
 
 namespace Gossip.Node.Traffic;
@@ -20,6 +21,13 @@ sealed class ServiceRoutes(ClusterView view, NetworkPlan? plan)
         field ??= plan is { HasPolicies: true } && new PolicyPlanner().IndexOf(view) is { } policies ? new(view, policies) : null;
 
     ILookup<string, Balancer> Balancers => field ??= (plan?.Balancers ?? []).ToLookup(one => one.Name, StringComparer.Ordinal);
+
+    Dictionary<Ipv4, NodeId?> Nodes => field ??= view.PodIndex.Placed
+        .GroupBy(pod => Ipv4.TryParse(pod.Ip) ?? default, pod => (NodeId?)pod.Standing!.Node)
+        .ToDictionary(nodes => nodes.Key, nodes => nodes.Distinct().ToArray() is [var only] ? only : null);
+
+    /// <summary>Null if pods of several nodes have the address, as on a shared machine.</summary>
+    public NodeId? NodeAt(Ipv4 address) => Nodes.GetValueOrDefault(address);
 
     public Balancer? Find(string balancer) => Balancers[balancer].FirstOrDefault();
 

@@ -4,6 +4,7 @@ using Gossip.Core.Primitives;
 using Gossip.Core.Sleep;
 using Gossip.Core.Tables;
 using Gossip.Core.View;
+using Gossip.Node.Calls;
 using Gossip.Node.Loop;
 
 namespace Gossip.Node.Traffic;
@@ -12,7 +13,7 @@ namespace Gossip.Node.Traffic;
 /// The traffic that enters the cluster through this node. Its proxies and its Ingress begin their calls here, and Core's
 /// <see cref="SleepController"/> gets samples of which Services are in use. Thread-safe.
 /// </summary>
-sealed class ServiceTraffic : IServiceTraffic
+sealed class ServiceTraffic
 {
     /// <summary>Autoscalers that ask together share one listing of the kernel's connections.</summary>
     static readonly TimeSpan MaxLoadAge = TimeSpan.FromMilliseconds(500);
@@ -41,19 +42,12 @@ sealed class ServiceTraffic : IServiceTraffic
     public TimeProvider Time { get; }
     public ServiceCounters Counters { get; }
     public HeldCalls Held { get; }
+    public HostDeaths Deaths { get; } = new();
     public ServiceRoutes Routes => routes;
-
-    public ServiceCall Begin(ObjectName service, ServiceLoad load) => new(this, service, load);
 
     /// <exception cref="IOException">The kernel does not list its connections.</exception>
     public Task<ServiceLoad> MeasureAsync(ObjectName service, CancellationToken cancel) =>
         Task.Run(() => Counters.LoadOf(service, MaxLoadAge), cancel);
-
-    public IServiceConnection? Accept(Balancer balancer, Ipv4? caller, ushort port)
-    {
-        if (balancer.MaySleep && caller is { } source && routes.Callers?.MayWake(balancer, source, port) == false) return null;
-        return new ProxiedConnection(Begin(balancer.Service!.Value, ServiceLoad.OneConnection), balancer, caller, port);
-    }
 
     /// <summary>Calls follow this view from now on. Only one thread publishes.</summary>
     public void Publish(ClusterView view, NetworkPlan? plan)
@@ -61,6 +55,7 @@ sealed class ServiceTraffic : IServiceTraffic
         var old = routes;
         routes = new ServiceRoutes(view, plan);
         old.MarkReplaced();
+        Deaths.Follow(view.Nodes.Select(node => node.Member));
     }
 
     /// <summary>The kernel follows this published view too.</summary>

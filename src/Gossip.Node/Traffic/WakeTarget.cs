@@ -1,8 +1,9 @@
-using System.Runtime.CompilerServices;
+using System.Net.Sockets;
 using Gossip.Core.Network;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
 using Gossip.Core.View;
+using Gossip.Node.Calls;
 
 namespace Gossip.Node.Traffic;
 
@@ -32,20 +33,9 @@ sealed record WakeTarget(ObjectName Service, ServicePort Port)
             ? sleeper.Services.MinBy(service => view.Sleepers.Behind(service).Length)
             : null;
 
-    /// <summary>
-    /// The pods that serve, after a wake if one is needed. Asking again means that none has accepted a connection. At the end,
-    /// <see cref="ServiceCall.Failure"/> says why.
-    /// </summary>
-    public async IAsyncEnumerable<ServiceEndpoint[]> PodsAsync(ServiceCall call, [EnumeratorCancellation] CancellationToken cancel)
-    {
-        ServiceEndpoint[] pods;
-        do
-        {
-            pods = PodsIn(call.Routes.View);
-            if (pods.Length > 0) yield return pods;
-        }
-        while (await call.WaitAsync(wasRefused: pods.Length > 0, cancel).ConfigureAwait(false));
-    }
+    /// <summary>Counts a call until the result is disposed.</summary>
+    public ServiceTarget Begin(ServiceTraffic traffic, ServiceLoad load, Socket? caller = null) =>
+        new(traffic, Service, load, routes => Destination.Of(PodsIn(routes.View), Port, routes.View)) { Caller = caller };
 
     static ServicePort Unchanged(int port) => new("", PortProtocol.Tcp, (ushort)port, Target: "", NodePort: 0);
 

@@ -69,14 +69,14 @@ public sealed class GossipHttpTests
     {
         await using var cluster = new TestCluster();
         var node = await cluster.StartAsync("a");
-        var picker = new Gossip.Node.Cluster.ReplicaPicker(node);
+        var names = new Gossip.Node.Cluster.ClusterNames(node);
         ObjectField[] fields = [new("spec.selector", """{"app":"none"}"""u8.ToArray()), new("spec.ports", """[{"port":80}]"""u8.ToArray())];
         foreach (var name in (string[])["one", "two", "three"])
         {
-            Assert.Null(await picker.FindAsync(name, 80, default));
+            Assert.Null(await names.FindAsync(name, 80, default));
             await node.AskAsync(new CreateObject(new ObjectName("Service", "default", name), "v1", [.. fields]));
             await node.LookAsync();
-            Assert.NotNull(await picker.FindAsync(name, 80, default));
+            Assert.NotNull(await names.FindAsync(name, 80, default));
         }
     }
 

@@ -35,15 +35,13 @@ sealed class HostNames(ClusterView view, NetworkPlan plan, string @namespace)
         return null;
     }
 
-    /// <summary>The Service with this name or alias, if it may sleep.</summary>
-    public ObjectName? SleepingServiceOf(string host) => view.Sleepers.IsEmpty
-        ? null
-        : NameTable.Completed(host.TrimEnd('.'), @namespace).SelectMany(full => SleepingServices[full]).FirstOrDefault();
+    /// <summary>The Services with this name or alias.</summary>
+    public IEnumerable<ObjectName?> ServicesOf(string host) =>
+        NameTable.Completed(host.TrimEnd('.'), @namespace).SelectMany(full => Services[full]);
 
-    ILookup<string, ObjectName?> SleepingServices => field ??= (
+    ILookup<string, ObjectName?> Services => field ??= (
         from name in plan.Names
         let service = new ObjectName(Kinds.ServiceKind.Kind, name.Namespace, name.Name)
-        where view.Sleepers.MaySleep(service)
         from label in name.DnsAliases.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).Prepend(name.Name)
         select (Host: NameTable.Completed(label, name.Namespace).First(), Service: (ObjectName?)service))
         .ToLookup(one => one.Host, one => one.Service, StringComparer.OrdinalIgnoreCase);

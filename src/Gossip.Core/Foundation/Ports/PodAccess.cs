@@ -23,6 +23,9 @@ public sealed record PodConsole(Stream? Input, Stream Output, Stream Error, Chan
 {
     /// <summary>Whether the program gets a terminal.</summary>
     public bool IsTerminal => Sizes is not null;
+
+    /// <summary>Called when a forwarded connection has been accepted by its pod.</summary>
+    internal Func<ValueTask>? OnConnected { get; init; }
 }
 
 /// <summary>A terminal's size in characters.</summary>
@@ -37,7 +40,3 @@ public sealed record ContainerUsage(string Container, TimeSpan Cpu, Bytes Memory
 /// <summary>What was asked of a pod cannot be had. The message is for the person who asked and says what to do.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PodAccessException(string message) : Exception(message);
-
-/// <summary>Joins a caller to a TCP port of a pod over the sealed link between nodes, until both have said all.</summary>
-/// <exception cref="PodAccessException">The pod or its node refuses, or is gone.</exception>
-delegate Task Relay(FarPod pod, ushort port, Stream caller, CancellationToken cancel);

@@ -14,12 +14,6 @@ namespace Gossip.Core.Ports;
 public sealed record RuntimeFacts(
     string Folder, NodeId Node, NodeAddress Address, ImmutableArray<string> Hidden, Action<NodeNote> Note)
 {
-    /// <summary>For a network that cannot route; null where there is no link to other nodes.</summary>
-    internal Relay? Relay { get; init; }
-
-    /// <summary>For a network's proxies.</summary>
-    internal IServiceTraffic? Traffic { get; init; }
-
     /// <summary>Null on a node without an image store, and for the runtimes that clean up after a dead node.</summary>
     internal IImageSource? Images { get; init; }
 

@@ -4,7 +4,7 @@ using System.Net;
 namespace Gossip.Node.Cluster;
 
 /// <summary>The app's default proxy, except for the cluster's names and replicas, which a proxy cannot resolve or reach.</summary>
-sealed class ClusterProxy(ReplicaPicker picker) : IWebProxy
+sealed class ClusterProxy(ClusterNames names) : IWebProxy
 {
     readonly IWebProxy proxy = HttpClient.DefaultProxy;
     readonly ConcurrentDictionary<IPEndPoint, bool> replicas = []; // The factory replaces the handler, and so this, regularly.
@@ -20,6 +20,6 @@ sealed class ClusterProxy(ReplicaPicker picker) : IWebProxy
     // The interface is synchronous, so a name is looked up only for a request that would otherwise go to a proxy.
     public Uri? GetProxy(Uri destination) => proxy.GetProxy(destination) is { } via && !IsClusterName(destination) ? via : null;
 
-    bool IsClusterName(Uri url) => picker.Node.Options.Workloads.ContainsKey(url.Host)
-        || picker.FindAsync(url.Host, url.Port, CancellationToken.None).AsTask().GetAwaiter().GetResult() is not null;
+    bool IsClusterName(Uri url) => names.Node.Options.Workloads.ContainsKey(url.Host)
+        || names.FindAsync(url.Host, url.Port, CancellationToken.None).AsTask().GetAwaiter().GetResult() is not null;
 }

@@ -21,7 +21,7 @@ public static class GossipDiscovery
     {
         var options = new GossipDiscoveryOptions();
         configure?.Invoke(options);
-        builder.Services.TryAddSingleton(services => new ReplicaPicker(services.GetService<GossipNode>()
+        builder.Services.TryAddSingleton(services => new ClusterNames(services.GetService<GossipNode>()
             ?? throw new InvalidOperationException("AddGossipDiscovery needs a node: call AddGossip on the same services.")));
         // After every other action, so that this handler is the innermost and finds the final primary handler.
         builder.Services.AddSingleton<IPostConfigureOptions<HttpClientFactoryOptions>>(
@@ -34,12 +34,15 @@ public static class GossipDiscovery
     {
         if (handlers.AdditionalHandlers.OfType<DiscoveryHandler>().FirstOrDefault() is { } earlier)
             handlers.AdditionalHandlers.Remove(earlier);
-        var picker = handlers.Services.GetRequiredService<ReplicaPicker>();
+        var names = handlers.Services.GetRequiredService<ClusterNames>();
         // The addresses of a test cluster are not real.
-        var sockets = picker.Node.App.Sandbox is null ? handlers.PrimaryHandler as SocketsHttpHandler : null;
-        if (sockets is { ConnectCallback: null, Proxy: null }) sockets.Proxy = new ClusterProxy(picker);
-        handlers.AdditionalHandlers.Add(
-            new DiscoveryHandler(picker, options, canProbe: sockets is not null) { Proxy = sockets?.Proxy as ClusterProxy });
-        if (sockets is { ConnectCallback: null }) sockets.ConnectCallback = new ClusterDialer(picker).ConnectAsync;
+        var sockets = names.Node.App.Sandbox is null ? handlers.PrimaryHandler as SocketsHttpHandler : null;
+        if (sockets is { ConnectCallback: null, Proxy: null }) sockets.Proxy = new ClusterProxy(names);
+        handlers.AdditionalHandlers.Add(new DiscoveryHandler(names, options, canProbe: sockets is not null)
+        {
+            Proxy = sockets?.Proxy as ClusterProxy,
+            MaxRedirects = Redirects.TakeOver(handlers.PrimaryHandler),
+        });
+        if (sockets is { ConnectCallback: null }) sockets.ConnectCallback = new ClusterDialer(names).ConnectAsync;
     }
 }

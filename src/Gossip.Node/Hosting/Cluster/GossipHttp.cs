@@ -20,12 +20,12 @@ public static class GossipHttp
     /// <param name="services">Those of an app that has called <c>AddGossip</c>.</param>
     public static SocketsHttpHandler CreateHandler(IServiceProvider services)
     {
-        var picker = new ReplicaPicker(services.GetRequiredService<GossipNode>());
+        var names = new ClusterNames(services.GetRequiredService<GossipNode>());
         return new SocketsHttpHandler
         {
-            ConnectCallback = new ClusterDialer(picker).ConnectAsync,
+            ConnectCallback = new ClusterDialer(names).ConnectAsync,
             PooledConnectionLifetime = ConnectionLifetime,
-            Proxy = new ClusterProxy(picker),
+            Proxy = new ClusterProxy(names),
         };
     }
 }

@@ -1,14 +1,15 @@
 using System.Net;
 
-namespace Gossip.Node.Cluster;
+namespace Gossip.Node.Calls;
 
-/// <summary>A response's body that reports when it has been read to its end or disposed. It can be written to after an upgrade.</summary>
-sealed class ResponseBody(HttpContent source, Stream inner, Action onEnd) : Stream
+/// <summary>
+/// A connection or a response's body. It ends its call when it is read to its end or disposed, and fails when the called host dies.
+/// </summary>
+/// <param name="owner">Is disposed with it.</param>
+sealed class CallStream(Stream inner, ServiceCall call, IDisposable owner) : Stream
 {
-    Action? pending = onEnd;
-
     /// <summary>A response that the app has dropped unread ends too.</summary>
-    ~ResponseBody() => Dispose(false);
+    ~CallStream() => Dispose(false);
 
     public override bool CanRead => inner.CanRead;
     public override bool CanWrite => inner.CanWrite;
@@ -16,34 +17,56 @@ sealed class ResponseBody(HttpContent source, Stream inner, Action onEnd) : Stre
     public override long Length => throw new NotSupportedException();
     public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
 
-    public static async Task WatchAsync(HttpResponseMessage response, Action onEnd, CancellationToken cancel)
+    public static async Task WatchAsync(HttpResponseMessage response, ServiceCall call, CancellationToken cancel)
     {
         // HttpClient never reads the body of such a response.
         if (response.RequestMessage?.Method == HttpMethod.Head)
         {
-            onEnd();
+            call.Dispose();
             return;
         }
         var source = response.Content;
-        response.Content = new Content(new ResponseBody(source, await source.ReadAsStreamAsync(cancel).ConfigureAwait(false), onEnd));
+        response.Content = new Content(new CallStream(await source.ReadAsStreamAsync(cancel).ConfigureAwait(false), call, source));
         foreach (var (name, values) in source.Headers.NonValidated) response.Content.Headers.TryAddWithoutValidation(name, values);
     }
 
-    public override int Read(byte[] buffer, int offset, int count) => Counted(inner.Read(buffer, offset, count), count);
+    public override int Read(byte[] buffer, int offset, int count) => ReadAsync(buffer, offset, count, default).GetAwaiter().GetResult();
 
     public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
         ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
 
-    public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
-        Counted(await inner.ReadAsync(buffer, cancellationToken).ConfigureAwait(false), buffer.Length);
+    public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, call.HostDied);
+        try
+        {
+            var read = await inner.ReadAsync(buffer, linked.Token).ConfigureAwait(false);
+            if (read == 0 && !buffer.IsEmpty) call.Dispose();
+            return read;
+        }
+        catch (OperationCanceledException) when (linked.IsCancellationRequested)
+        {
+            throw Interrupted(cancellationToken);
+        }
+    }
 
     public override void Write(byte[] buffer, int offset, int count) => inner.Write(buffer, offset, count);
 
     public override Task WriteAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
-        inner.WriteAsync(buffer, offset, count, cancellationToken);
+        WriteAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
 
-    public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
-        inner.WriteAsync(buffer, cancellationToken);
+    public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, call.HostDied);
+        try
+        {
+            await inner.WriteAsync(buffer, linked.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (linked.IsCancellationRequested)
+        {
+            throw Interrupted(cancellationToken);
+        }
+    }
 
     public override void Flush() => inner.Flush();
 
@@ -55,18 +78,14 @@ sealed class ResponseBody(HttpContent source, Stream inner, Action onEnd) : Stre
 
     protected override void Dispose(bool disposing)
     {
-        if (disposing) source.Dispose();
-        End();
+        if (disposing) owner.Dispose();
+        call.Dispose();
         base.Dispose(disposing);
     }
 
-    int Counted(int read, int requested)
-    {
-        if (read == 0 && requested > 0) End();
-        return read;
-    }
-
-    void End() => Interlocked.Exchange(ref pending, null)?.Invoke();
+    static Exception Interrupted(CancellationToken byCaller) => byCaller.IsCancellationRequested
+        ? new TaskCanceledException(null, null, byCaller)
+        : new HttpIOException(HttpRequestError.ResponseEnded, "the called host has died");
 
     /// <summary>Plain <see cref="StreamContent"/> would hand out a read-only stream, which a WebSocket cannot use.</summary>
     sealed class Content(Stream body) : StreamContent(body)

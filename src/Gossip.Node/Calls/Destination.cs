@@ -1,0 +1,38 @@
+using System.Collections.Immutable;
+using System.Net;
+using Gossip.Core.Network;
+using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
+using Gossip.Core.View;
+
+namespace Gossip.Node.Calls;
+
+/// <summary>An address that a call can go to.</summary>
+/// <param name="Node">The node that it is on, if that is known.</param>
+sealed record Destination(EndPoint At, NodeId? Node = null)
+{
+    /// <summary>For callers that connect through the pod's node.</summary>
+    public FarPod? Pod { get; init; }
+
+    /// <summary>Its node may be down.</summary>
+    public bool IsSuspect { get; init; }
+
+    /// <summary>Identifies it in cookies and hashes, alike on every node. A pod's does not give away its address.</summary>
+    public ulong Key { get; init; }
+
+    public static ImmutableArray<Destination> Of(IEnumerable<ServiceEndpoint> endpoints, ServicePort port, ClusterView view)
+    {
+        var suspects = view.Nodes.Where(node => !node.Member.IsReachable).Select(node => node.Member.Name).ToHashSet();
+        return
+        [
+            .. from one in endpoints
+               let address = new IPEndPoint(IPAddress.Parse(one.Ip), one.On(port))
+               select new Destination(address, one.Pod is null ? null : NodeId.Of(one.NodeName))
+               {
+                   Pod = one.Pod is null ? null : new FarPod(one.Pod.Namespace, one.PodName),
+                   IsSuspect = suspects.Contains(one.NodeName),
+                   Key = StableHash.Of(one.PodUid + one.Ip),
+               },
+        ];
+    }
+}

@@ -1,0 +1,86 @@
+using System.Collections.Immutable;
+using System.Net.Sockets;
+using Gossip.Core.Primitives;
+using Gossip.Node.Calls;
+
+namespace Gossip.Node.Traffic;
+
+/// <summary>
+/// A Service, as the target of one call. The call is counted before it reads its routes. So either a drain sees it and is called off, or
+/// it sees the drain and waits.
+/// </summary>
+sealed class ServiceTarget : CallTarget
+{
+    /// <summary>Enough to pull an image and to start a large application.</summary>
+    public static readonly WaitLimits WakeLimits = new(TimeSpan.FromMinutes(2), WhileRefused: TimeSpan.FromSeconds(15));
+
+    /// <summary>From the first replica that is ready, for the others.</summary>
+    static readonly TimeSpan ReplicasTimeout = TimeSpan.FromSeconds(1);
+
+    readonly ServiceTraffic traffic;
+    readonly ObjectName service;
+    readonly ServiceLoad load;
+    readonly Func<ServiceRoutes, ImmutableArray<Destination>?> find;
+    ImmutableArray<Destination>? listed = [];
+
+    /// <param name="find">Returns null if a NetworkPolicy forbids the call.</param>
+    public ServiceTarget(
+        ServiceTraffic traffic, ObjectName service, ServiceLoad load, Func<ServiceRoutes, ImmutableArray<Destination>?> find)
+    {
+        this.traffic = traffic;
+        this.service = service;
+        this.load = load;
+        this.find = find;
+        traffic.Counters.Add(service, load);
+        Routes = traffic.Routes;
+    }
+
+    /// <summary>Those of the last list. Their view is empty until the node has synced.</summary>
+    public ServiceRoutes Routes { get; private set; }
+
+    public bool MaySleep { get; init; } = true;
+
+    /// <summary>The caller's connection, if no token says when it has gone.</summary>
+    public Socket? Caller { get; init; }
+
+    public override WaitLimits Limits => MaySleep && listed is not null ? WakeLimits : default;
+
+    public override ValueTask<ImmutableArray<Destination>> ListAsync(CancellationToken cancel)
+    {
+        Routes = traffic.Routes;
+        listed = find(Routes);
+        return new(listed ?? []);
+    }
+
+    public override async Task<string?> WaitAsync(TimeSpan timeout, CancellationToken cancel)
+    {
+        using var held = traffic.Held.Add(service, Caller);
+        var startedAt = traffic.Time.GetTimestamp();
+        for (var waited = TimeSpan.Zero; waited < timeout;)
+        {
+            Task changed = Task.WhenAny(Routes.Replaced, held.Failure);
+            await changed.WaitAsync(timeout - waited, traffic.Time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (held.Failure.IsCompleted) return await held.Failure.ConfigureAwait(false);
+            if (!changed.IsCompleted || listed is not []) break;
+
+            Routes = traffic.Routes;
+            waited = traffic.Time.GetElapsedTime(startedAt);
+            if (Routes.View.EndpointIndex.Find(service) is not { } pods || pods.Ready.IsEmpty && pods.NotReady.IsEmpty) continue;
+            // Otherwise the first replica would get a whole burst, and keep the connections of every pool.
+            var useful = Math.Min(traffic.Held.CountOf(service), Routes.View.Sleepers.Behind(service).Sum(sleeper => sleeper.Replicas));
+            if (pods.Ready.IsEmpty || pods.Ready.Length >= useful) break;
+            if (waited + ReplicasTimeout < timeout) timeout = waited + ReplicasTimeout;
+        }
+        return null;
+    }
+
+    public override string Explain(string failure)
+    {
+        if (Limits == default) return failure;
+        var message = $"the service {service.Namespace}/{service.Name} did not wake: {failure}";
+        traffic.Warn("HeldConnectionFailed", message);
+        return message;
+    }
+
+    public override void Dispose() => traffic.Counters.Remove(service, load);
+}

@@ -1,0 +1,77 @@
+using Gossip.Core.Membership;
+
+namespace Gossip.Cli.Tests.Calls;
+
+/// <summary>What holds for a call, wherever it enters.</summary>
+[SystemTest]
+public sealed class CallContractTests
+{
+    public static TheoryData<string> ToServices => ["discovery", "handler", "adapter", "proxy", "ingress", "api"];
+    public static TheoryData<string> ByKey => ["shard", "instance"];
+
+    [Theory, MemberData(nameof(ToServices))]
+    public async Task A_call_wakes_its_service_and_counts_until_its_caller_leaves(string entrance)
+    {
+        await using var rig = await CallRig.StartAsync("1s");
+        await CallRig.UntilAsync(() => rig.Traffic.Routes.View.Objects.Count(one => one.IsAsleep) == 2);
+        using (var response = await rig.SendAsync(entrance, "feed")) Assert.True(response.IsSuccessStatusCode && rig.IsInUse);
+        await CallRig.UntilAsync(() => !rig.IsInUse);
+    }
+
+    [Theory, InlineData("discovery"), InlineData("handler"), InlineData("proxy"), InlineData("ingress")]
+    public async Task Autoscalers_see_a_call_to_a_service_that_never_sleeps(string entrance)
+    {
+        await using var rig = await CallRig.StartAsync();
+        using var response = await rig.SendAsync(entrance, "feed");
+        Assert.True(rig.IsInUse);
+    }
+
+    [Theory, MemberData(nameof(ToServices))]
+    public async Task A_pod_that_refuses_is_passed_over(string entrance)
+    {
+        await using var rig = await CallRig.StartAsync("1h");
+        rig.Servers[0].Dispose();
+        for (var i = 0; i < 8; i++)
+            using (var response = await rig.SendAsync(entrance, "", HttpMethod.Post)) Assert.True(response.IsSuccessStatusCode);
+    }
+
+    [Theory, MemberData(nameof(ToServices)), MemberData(nameof(ByKey))]
+    public async Task A_get_that_breaks_its_server_is_resent_once_at_most(string entrance)
+    {
+        await using var rig = await CallRig.StartAsync("1h");
+        await Assert.ThrowsAsync<HttpRequestException>(async () => (await rig.SendAsync(entrance, "crash")).EnsureSuccessStatusCode());
+        Assert.InRange(rig.Servers.Sum(server => server.Crashes), 1, 2);
+    }
+
+    [Theory, InlineData("discovery"), InlineData("handler"), MemberData(nameof(ByKey))]
+    public async Task A_redirect_out_of_the_cluster_gets_its_own_host_header(string entrance)
+    {
+        await using var rig = await CallRig.StartAsync();
+        using var response = await rig.SendAsync(entrance, "away");
+        Assert.StartsWith("Host: 127.0.0.1:", await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+    }
+
+    /// <summary>The other two see only a connection, as in <c>HeldCallsTests</c>.</summary>
+    [Theory, InlineData("discovery"), InlineData("handler"), InlineData("ingress"), InlineData("api")]
+    public async Task A_caller_that_gives_up_is_no_longer_held(string entrance)
+    {
+        await using var rig = await CallRig.StartAsync("1h", container: "sick");
+        using var patience = new CancellationTokenSource();
+        var call = rig.SendAsync(entrance, "", cancel: patience.Token);
+        await CallRig.UntilAsync(() => rig.Traffic.Held.CountOf(CallRig.Web) == 1);
+        await patience.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call);
+        await CallRig.UntilAsync(() => !rig.IsInUse && rig.Traffic.Held.CountOf(CallRig.Web) == 0);
+    }
+
+    [Theory, MemberData(nameof(ToServices)), MemberData(nameof(ByKey))]
+    public async Task A_stream_from_a_host_that_has_died_ends_with_an_error(string entrance)
+    {
+        await using var rig = await CallRig.StartAsync("1h");
+        using var response = await rig.SendAsync(entrance, "feed");
+        var body = response.Content.ReadAsStringAsync();
+        var host = Assert.Single(rig.Traffic.Routes.View.Nodes);
+        rig.Traffic.Deaths.Follow([host.Member with { State = MemberState.Dead }]);
+        await Assert.ThrowsAsync<HttpRequestException>(() => body.WaitAsync(TimeSpan.FromMinutes(1)));
+    }
+}
