@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using Gossip.Node.Calls;
 using Gossip.Node.Cluster;
 using Gossip.Node.Traffic;
 
@@ -42,6 +41,6 @@ sealed class WakeRelays(ClusterNames names) : IDisposable
         using var call = await names.CallAsync(name.Host, name.Port, ServiceLoad.OneConnection, stop.Token, caller).ConfigureAwait(false)
             ?? throw new IOException($"{name.Host} was deleted");
         using var replica = await ClusterDialer.OpenAsync(call, stop.Token).ConfigureAwait(false);
-        await Pump.JoinAsync(caller, replica, call, stop.Token).ConfigureAwait(false);
+        await Pump.JoinAsync(caller, replica, call, stop.Token, call.HostDied).ConfigureAwait(false);
     }
 }

@@ -3,7 +3,7 @@ using Gossip.Node.Streams;
 namespace Gossip.Cli.Client;
 
 /// <summary>Reads blocks as one stream. A block need only be valid until the next is asked for.</summary>
-sealed class BlockStream(IEnumerable<ReadOnlyMemory<byte>> blocks, Action advanced) : OneWayStream
+sealed class BlockStream(IEnumerable<ReadOnlyMemory<byte>> blocks, Action advanced) : SequentialStream
 {
     readonly IEnumerator<ReadOnlyMemory<byte>> next = blocks.GetEnumerator();
     ReadOnlyMemory<byte> rest;

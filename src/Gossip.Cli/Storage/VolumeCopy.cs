@@ -127,7 +127,7 @@ sealed class VolumeCopy(NodeClient client, string claim, string path, string loc
         }
     }
 
-    sealed class Counted(Stream inner, Action<long> progress) : OneWayStream
+    sealed class Counted(Stream inner, Action<long> progress) : SequentialStream
     {
         public long Bytes { get; private set; }
 

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Text;
 using Gossip.Kubernetes.Ingresses;
-using Gossip.Node.Calls;
 
 namespace Gossip.Ingress.Proxying;
 

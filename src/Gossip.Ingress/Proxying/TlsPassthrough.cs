@@ -5,7 +5,6 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Gossip.Ingress.Routing;
-using Gossip.Node.Calls;
 using Gossip.Node.Traffic;
 using Microsoft.AspNetCore.Connections;
 

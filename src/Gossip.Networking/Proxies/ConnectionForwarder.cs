@@ -55,7 +55,7 @@ sealed class ConnectionForwarder : IDisposable
             : new ServiceTarget(traffic, service, ServiceLoad.OneConnection, Find) { MaySleep = balancer.MaySleep, Caller = caller };
         using var call = new ServiceCall(target, pickers.Of(balancer.Name), traffic, AffinityOf(balancer, address));
         using var server = await call.ConnectAsync(OpenAsync, end.Token).ConfigureAwait(false);
-        await Pump.JoinAsync(caller, server, call, end.Token).ConfigureAwait(false);
+        await Pump.JoinAsync(caller, server, call, end.Token, call.HostDied).ConfigureAwait(false);
 
         ImmutableArray<Destination>? Find(ServiceRoutes routes)
         {

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using Gossip.Core.Ports;
-using Gossip.Node.Calls;
 
 namespace Gossip.Networking.Proxies;
 

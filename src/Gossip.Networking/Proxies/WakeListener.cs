@@ -5,7 +5,6 @@ using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
 using Gossip.Networking.Tracking;
-using Gossip.Node.Calls;
 
 namespace Gossip.Networking.Proxies;
 

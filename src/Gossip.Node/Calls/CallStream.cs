@@ -1,4 +1,5 @@
 using System.Net;
+using Gossip.Node.Streams;
 
 namespace Gossip.Node.Calls;
 
@@ -6,16 +7,13 @@ namespace Gossip.Node.Calls;
 /// A connection or a response's body. It ends its call when it is read to its end or disposed, and fails when the called host dies.
 /// </summary>
 /// <param name="owner">Is disposed with it.</param>
-sealed class CallStream(Stream inner, ServiceCall call, IDisposable owner) : Stream
+sealed class CallStream(Stream inner, ServiceCall call, IDisposable owner) : SequentialStream
 {
     /// <summary>A response that the app has dropped unread ends too.</summary>
     ~CallStream() => Dispose(false);
 
     public override bool CanRead => inner.CanRead;
     public override bool CanWrite => inner.CanWrite;
-    public override bool CanSeek => false;
-    public override long Length => throw new NotSupportedException();
-    public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
 
     public static async Task WatchAsync(HttpResponseMessage response, ServiceCall call, CancellationToken cancel)
     {
@@ -29,11 +27,6 @@ sealed class CallStream(Stream inner, ServiceCall call, IDisposable owner) : Str
         response.Content = new Content(new CallStream(await source.ReadAsStreamAsync(cancel).ConfigureAwait(false), call, source));
         foreach (var (name, values) in source.Headers.NonValidated) response.Content.Headers.TryAddWithoutValidation(name, values);
     }
-
-    public override int Read(byte[] buffer, int offset, int count) => ReadAsync(buffer, offset, count, default).GetAwaiter().GetResult();
-
-    public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
-        ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
@@ -49,11 +42,6 @@ sealed class CallStream(Stream inner, ServiceCall call, IDisposable owner) : Str
             throw Interrupted(cancellationToken);
         }
     }
-
-    public override void Write(byte[] buffer, int offset, int count) => inner.Write(buffer, offset, count);
-
-    public override Task WriteAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
-        WriteAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
 
     public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
@@ -71,10 +59,6 @@ sealed class CallStream(Stream inner, ServiceCall call, IDisposable owner) : Str
     public override void Flush() => inner.Flush();
 
     public override Task FlushAsync(CancellationToken cancellationToken) => inner.FlushAsync(cancellationToken);
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     protected override void Dispose(bool disposing)
     {

@@ -4,7 +4,7 @@ using Gossip.Core.Ports;
 namespace Gossip.Node.Streams;
 
 /// <summary>A TCP connection to a pod, made by the pod's own node as for a port-forward. It needs no route and no root.</summary>
-sealed class PodPortStream : Stream
+sealed class PodPortStream : SequentialStream, IHalfClosable
 {
     readonly CancellationTokenSource closed = new();
     readonly TaskCompletionSource connected = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -32,25 +32,15 @@ sealed class PodPortStream : Stream
         return stream.connected.Task.IsCompleted || stream.broken is not { } error ? stream : throw error;
     }
 
-    /// <summary>The pod reads the end, and can still respond.</summary>
     public void EndOutput() => toPod.Writer.Complete();
 
     public override bool CanRead => true;
     public override bool CanWrite => true;
-    public override bool CanSeek => false;
-    public override long Length => throw new NotSupportedException();
-    public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken ct = default) =>
         Checked(await input.ReadAsync(buffer, ct).ConfigureAwait(false), buffer.Length);
 
     public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken ct = default) => output.WriteAsync(buffer, ct);
-    public override int Read(byte[] buffer, int offset, int count) => Checked(input.Read(buffer, offset, count), count);
-    public override void Write(byte[] buffer, int offset, int count) => output.Write(buffer, offset, count);
-    public override Task FlushAsync(CancellationToken ct) => Task.CompletedTask; // Each write is flushed.
-    public override void Flush() { }
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     async Task RelayAsync(PodAccess pods, FarPod pod, int port, bool isCounted)
     {

@@ -59,7 +59,7 @@ sealed class HostPorts : IDisposable
         var listener = new TcpListener(here);
         listeners.Add(listener);
         listener.Start();
-        _ = AcceptAsync(listener, there);
+        _ = Pump.AcceptAsync(Dialer.WithKeepAlive(listener.Server).AcceptAsync, caller => PassOnAsync(caller, there));
     }
 
     void OpenUdp(IPEndPoint here, IPEndPoint there)
@@ -70,38 +70,10 @@ sealed class HostPorts : IDisposable
         _ = new UdpRelay(listener, there, closed.Token).RunAsync();
     }
 
-    async Task AcceptAsync(TcpListener listener, IPEndPoint there)
+    async Task PassOnAsync(Socket caller, IPEndPoint there)
     {
-        while (!closed.IsCancellationRequested)
-            try
-            {
-                _ = PassOnAsync(await listener.AcceptTcpClientAsync(closed.Token).ConfigureAwait(false), there);
-            }
-            catch (Exception fault) when (fault is SocketException or OperationCanceledException or ObjectDisposedException)
-            {
-                // One that left before it was accepted; or the pod is gone, and the loop ends.
-            }
-    }
-
-    async Task PassOnAsync(TcpClient caller, IPEndPoint there)
-    {
-        using var _ = caller;
-        using var pod = new TcpClient();
-        try
-        {
-            await pod.ConnectAsync(there, closed.Token).ConfigureAwait(false);
-            await Task.WhenAll(PumpAsync(caller, pod), PumpAsync(pod, caller)).ConfigureAwait(false);
-        }
-        catch (Exception gone) when (gone is IOException or SocketException or OperationCanceledException or ObjectDisposedException)
-        {
-            // Either end has left; both connections are closed.
-        }
-    }
-
-    async Task PumpAsync(TcpClient from, TcpClient to)
-    {
-        await from.GetStream().CopyToAsync(to.GetStream(), closed.Token).ConfigureAwait(false);
-        to.Client.Shutdown(SocketShutdown.Send);
+        using var pod = await Dialer.OpenAsync(there, Timeout.InfiniteTimeSpan, closed.Token).ConfigureAwait(false);
+        await Pump.JoinAsync(caller, pod, use: null, closed.Token, hostDied: default).ConfigureAwait(false);
     }
 
     public void Dispose()

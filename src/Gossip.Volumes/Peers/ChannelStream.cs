@@ -4,7 +4,7 @@ using Gossip.Node.Streams;
 namespace Gossip.Volumes.Peers;
 
 /// <summary>A stream of bytes inside a conversation. An empty frame ends it, so a lost connection cannot pass for its end.</summary>
-sealed class ChannelStream : OneWayStream
+sealed class ChannelStream : SequentialStream
 {
     const int BufferBytes = 256 << 10;
 

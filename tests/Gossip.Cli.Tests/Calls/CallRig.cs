@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.NetworkInformation;
 using System.Text.Json.Nodes;
 using Gossip.Cli.Demo;
 using Gossip.Core.Primitives;
@@ -35,8 +36,12 @@ sealed class CallRig : IAsyncDisposable
         await rig.DeployAsync(idleTimeout, container);
         await UntilAsync(() => rig.Traffic.Routes.View is var view && view.EndpointIndex.Find(Web) is { } pods
             && (container == "sick" ? pods.NotReady : pods.Ready).Length + view.Objects.Count(one => one.IsAsleep) >= 2);
+        await UntilAsync(rig.IsProxyListening);
+        // With its first view at hand, the Ingress serves at once.
         rig.ingress = await IngressServer.StartAsync(
-            new IPEndPoint(IPAddress.Loopback, 0), null, rig.node.Node.EndpointChangesSinceAsync, traffic: rig.Traffic);
+            new IPEndPoint(IPAddress.Loopback, 0), null,
+            async (version, cancel) => version == 0 ? rig.Traffic.Routes.View : await rig.node.Node.ChangesSinceAsync(version, cancel),
+            traffic: rig.Traffic);
         return rig;
     }
 
@@ -63,6 +68,8 @@ sealed class CallRig : IAsyncDisposable
         await node.DisposeAsync();
         Array.ForEach(Servers, server => server.Dispose());
     }
+
+    bool IsProxyListening() => IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Any(at => at.Port == port);
 
     async Task StartNodeAsync()
     {

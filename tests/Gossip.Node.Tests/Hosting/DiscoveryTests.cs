@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using System.Net;
 using Gossip.Cli.Demo;
 using Gossip.Node.Shards;
@@ -125,6 +126,28 @@ public sealed class DiscoveryTests(DiscoveryTests.Hosts hosts) : IClassFixture<D
         Assert.StartsWith("tenants is a shard set", error.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Calls_by_name_do_not_each_enter_the_event_loop()
+    {
+        const int Calls = 10_000;
+        var node = hosts.Cluster["a"];
+        List<long> turns = [];
+        using var listener = new MeterListener();
+        listener.InstrumentPublished = (instrument, _) =>
+        {
+            if (instrument.Name == "gossip.turns" && instrument.Meter == node.Pods.Meter!.Meter)
+                listener.EnableMeasurementEvents(instrument);
+        };
+        listener.SetMeasurementEventCallback<long>((_, count, _, _) => turns.Add(count));
+        listener.Start();
+        using var client = Client(builder => builder.AddGossipDiscovery().ConfigurePrimaryHttpMessageHandler(() => new Responder()));
+
+        listener.RecordObservableInstruments();
+        await CallAsync(client, HttpMethod.Get, Calls);
+        listener.RecordObservableInstruments();
+        Assert.InRange(turns[1] - turns[0], 0, Calls / 2);
+    }
+
     HttpClient Client(Action<IHttpClientBuilder> configure)
     {
         var services = new ServiceCollection().AddSingleton(hosts.Cluster["a"]);
@@ -153,6 +176,12 @@ public sealed class DiscoveryTests(DiscoveryTests.Hosts hosts) : IClassFixture<D
         public Uri? GetProxy(Uri destination) => address;
 
         public bool IsBypassed(Uri host) => host.Port != port;
+    }
+
+    sealed class Responder : HttpMessageHandler
+    {
+        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
+            Task.FromResult(new HttpResponseMessage());
     }
 
     sealed class Spy(List<string> seen) : DelegatingHandler

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 
-namespace Gossip.Node.Calls;
+namespace Gossip;
 
 /// <summary>Opens the connections of calls.</summary>
 static class Dialer

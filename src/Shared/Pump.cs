@@ -1,8 +1,14 @@
 using System.Buffers;
 using System.Net.Sockets;
-using Gossip.Node.Streams;
 
-namespace Gossip.Node.Calls;
+namespace Gossip;
+
+/// <summary>A connection that is no socket.</summary>
+interface IHalfClosable
+{
+    /// <summary>The peer reads the end, and can still respond.</summary>
+    void EndOutput();
+}
 
 /// <summary>Accepts callers, and copies bytes between a caller and a server.</summary>
 static class Pump
@@ -34,9 +40,10 @@ static class Pump
     }
 
     /// <summary>Until both sides have closed. Either may do so first.</summary>
-    public static async Task JoinAsync(Socket caller, Stream server, ServiceCall call, CancellationToken cancel)
+    /// <param name="use">Is disposed early if only the caller keeps the connection open.</param>
+    public static async Task JoinAsync(Socket caller, Stream server, IDisposable? use, CancellationToken cancel, CancellationToken hostDied)
     {
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancel, call.HostDied);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancel, hostDied);
         using var stream = new NetworkStream(caller);
         var sending = SendAsync(stream, server, end.Token);
         await server.CopyToAsync(stream, BufferSize, end.Token).ConfigureAwait(false);
@@ -45,7 +52,7 @@ static class Pump
 
         // A client's pool may never notice that the server has closed its side.
         await sending.WaitAsync(HalfClosedTimeout, end.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        call.Dispose();
+        use?.Dispose();
         await sending.ConfigureAwait(false);
     }
 
@@ -93,7 +100,7 @@ static class Pump
             }
             isReading = false;
             if (server is NetworkStream direct) direct.Socket.Shutdown(SocketShutdown.Send);
-            else ((PodPortStream)server).EndOutput();
+            else ((IHalfClosable)server).EndOutput();
         }
         catch (Exception error) when (IsBreak(error))
         {

@@ -1,7 +1,7 @@
 namespace Gossip.Node.Streams;
 
-/// <summary>What a stream that goes one way, and cannot seek, has to say to the rest of <see cref="Stream"/>.</summary>
-abstract class OneWayStream : Stream
+/// <summary>A stream that cannot seek. A subclass overrides the asynchronous read, the asynchronous write, or both.</summary>
+abstract class SequentialStream : Stream
 {
     public override bool CanRead => false;
     public override bool CanWrite => false;
@@ -31,7 +31,7 @@ abstract class OneWayStream : Stream
 }
 
 /// <summary>A stream that is only written to.</summary>
-abstract class OutputStream : OneWayStream
+abstract class OutputStream : SequentialStream
 {
     public sealed override bool CanWrite => true;
     public abstract override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default);
