@@ -5,6 +5,7 @@ using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
 using Gossip.Networking.Proxies;
+using Gossip.Node.Calls;
 
 namespace Gossip.Networking.Tests;
 
@@ -122,16 +123,21 @@ public sealed class LoopbackNetworkTests : IAsyncDisposable
     {
         static Backend Pod(int number) => new(new Ipv4(0x7F00_0000 + (uint)number), 80);
         var two = new Balancer("web", PortProtocol.Tcp, [], [Pod(2), Pod(3)], KeepsClients: true, ShowsCaller: true);
-        var picker = new BackendPicker();
-        Backend[] Picks(Balancer balancer) =>
-            [.. Enumerable.Range(0, 64).Select(client => picker.For(balancer, new IPAddress([192, 0, 2, (byte)client])).First())];
+        var picker = new DestinationPicker(0);
+        EndPoint[] Picks(Balancer balancer) =>
+        [
+            .. from client in Enumerable.Range(0, 64)
+               let affinity = ConnectionForwarder.AffinityOf(balancer, new IPAddress([192, 0, 2, (byte)client]))
+               select picker.Pick(ConnectionForwarder.ToDestinations(balancer.To, routes: null), affinity, default).At,
+        ];
 
         var first = Picks(two);
         Assert.Equal(2, first.Distinct().Count());
         Assert.Equal(first, Picks(two with { To = [Pod(1), Pod(2), Pod(3)] }));
         var fewer = Picks(two with { To = [Pod(1), Pod(3)] });
-        Assert.All(first.Zip(fewer).Where(pair => pair.First == Pod(3)), pair => Assert.Equal(Pod(3), pair.Second));
-        Assert.Empty(picker.For(two with { Sources = [Ipv4Range.TryParse("10.0.0.0/8")!.Value] }, IPAddress.Loopback));
+        var kept = SharedSocket.PlaceOf(Pod(3));
+        Assert.All(first.Zip(fewer).Where(pair => kept.Equals(pair.First)), pair => Assert.Equal(kept, pair.Second));
+        Assert.False(ConnectionForwarder.IsAllowed(two with { Sources = [Ipv4Range.TryParse("10.0.0.0/8")!.Value] }, IPAddress.Loopback));
     }
 
     [Fact]

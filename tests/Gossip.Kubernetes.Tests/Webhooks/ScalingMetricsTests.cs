@@ -100,6 +100,7 @@ public sealed class ScalingMetricsTests : IAsyncLifetime
         Assert.Equal(1_999_000, (await ReadAsync(MetricSource.ExternalApi, "lag", Web)).Total);
         Assert.Contains("no values", (await ReadAsync(MetricSource.ExternalApi, "none", Web)).Problem);
         Assert.Contains("invalid value", (await ReadAsync(MetricSource.ExternalApi, "broken", Web)).Problem);
+        Assert.Contains("500: no such scaler", (await ReadAsync(MetricSource.ExternalApi, "failed", Web)).Problem);
     }
 
     [Fact]
@@ -127,6 +128,11 @@ public sealed class ScalingMetricsTests : IAsyncLifetime
         server.Otherwise = context =>
         {
             requests.Enqueue(Uri.UnescapeDataString($"{context.Request.Path}{context.Request.QueryString}"));
+            if (Path.GetFileName(context.Request.Path.Value) == "failed")
+            {
+                context.Response.StatusCode = 500;
+                return context.Response.WriteAsync("""{"kind":"Status","message":"no such scaler"}""");
+            }
             var items = Path.GetFileName(context.Request.Path.Value) switch
             {
                 "lag" => """{"value":"2k"},{"value":"-1"}""",
