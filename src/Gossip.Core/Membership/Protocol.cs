@@ -37,6 +37,7 @@ static class Protocol
     public const ProtocolLevel HashedWorkloads = ProtocolLevel.V2;
     public const ProtocolLevel Instances = ProtocolLevel.V4;
     public const ProtocolLevel JobExtensions = ProtocolLevel.V4;
+    public const ProtocolLevel JobHeaders = ProtocolLevel.V5;
     public const ProtocolLevel Jobs = ProtocolLevel.V3;
     public const ProtocolLevel Lag = ProtocolLevel.V4;
     public const ProtocolLevel Links = ProtocolLevel.V3;
@@ -64,6 +65,7 @@ static class Protocol
     public const ProtocolLevel StateHandover = ProtocolLevel.V5;
     public const ProtocolLevel StatusWrites = ProtocolLevel.V3;
     public const ProtocolLevel TokenVolumes = ProtocolLevel.V4;
+    public const ProtocolLevel UniqueJobs = ProtocolLevel.V5;
     public const ProtocolLevel UsageHistory = ProtocolLevel.V3;
     public const ProtocolLevel VolumeHandover = ProtocolLevel.V4;
     public const ProtocolLevel Volumes = ProtocolLevel.V3;

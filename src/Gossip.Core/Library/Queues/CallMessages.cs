@@ -59,6 +59,12 @@ readonly record struct QueueCall(
 
     public int Limit { get; init; }
 
+    /// <summary>Replaces the ticket for an enqueue that other hosts may repeat, after its id is free again. 0 for none.</summary>
+    public ulong IdempotencyKey { get; init; }
+
+    /// <inheritdoc cref="QueueItem.EnqueuedBy"/>
+    public ulong EnqueuedBy => IdempotencyKey == 0 ? Ticket : IdempotencyKey;
+
     public bool AddsItem => Operation is QueueOperation.Enqueue or QueueOperation.Restore;
 
     public bool IsWatch => Operation is QueueOperation.Watch or QueueOperation.WatchFinal;
@@ -77,14 +83,15 @@ readonly record struct QueueCall(
     /// <summary>The call goes to its owner.</summary>
     public int Slot => IsListing || Slots != QueueSlots.All ? Slots.First % QueueSlots.Total : Details.SlotOf(Id);
 
-    public int Size => 88 + (3 * (Id.Length + Trace.Length + Error.Length)) + Body.Length + Details.Size;
+    public int Size => (IdempotencyKey == 0 ? 88 : 97)
+        + (3 * (Id.Length + Trace.Length + Error.Length)) + Body.Length + Details.Size;
 
     public static QueueCall Of(QueueOperation operation, string id, Dot key = default) => new(0, operation, id, key, 0, "", default);
 
     public void Write(ref MessagePackWriter writer)
     {
-        var hasAll = NeedsNewHosts || Slots != QueueSlots.All;
-        writer.WriteArrayHeader(hasAll ? AllFields : Fields);
+        var hasAll = NeedsNewHosts || Slots != QueueSlots.All || IdempotencyKey != 0;
+        writer.WriteArrayHeader(IdempotencyKey != 0 ? AllFields + 1 : hasAll ? AllFields : Fields);
         writer.Write(Ticket);
         writer.Write((byte)Operation);
         writer.Write(Id);
@@ -102,6 +109,7 @@ readonly record struct QueueCall(
         if (Stage is { } stage) writer.Write((byte)stage);
         else writer.WriteNil();
         writer.Write(Limit);
+        if (IdempotencyKey != 0) writer.Write(IdempotencyKey);
     }
 
     public static QueueCall Read(ref MessagePackReader reader)
@@ -126,8 +134,9 @@ readonly record struct QueueCall(
                 Details = reader.TryReadNil() ? JobDetails.None : JobDetails.Read(ref reader),
                 Stage = reader.TryReadNil() ? null : QueueCodec.ReadStage(ref reader),
                 Limit = QueueCodec.ReadCount(ref reader),
+                IdempotencyKey = fields > AllFields ? reader.ReadUInt64() : 0,
             };
-        Codec.SkipRest(ref reader, fields - (fields >= AllFields ? AllFields : fields >= RestoreFields ? RestoreFields : Fields));
+        Codec.SkipRest(ref reader, fields - (fields >= AllFields ? AllFields + 1 : fields >= RestoreFields ? RestoreFields : Fields));
         return element;
     }
 }

@@ -79,6 +79,9 @@ sealed record JobDetails
     /// <summary>A host that had not rejoined has accepted it, so its id is checked again before it starts.</summary>
     public bool IsProvisional { get; init; }
 
+    /// <summary>Only a waiting or running item with its id makes it a duplicate.</summary>
+    public bool IsUniqueWhileActive { get; init; }
+
     public bool IsNone => ReferenceEquals(this, None);
 
     /// <summary>An upper bound of the encoded size.</summary>
@@ -101,7 +104,7 @@ sealed record JobDetails
 
     public void Write(ref MessagePackWriter writer)
     {
-        writer.WriteArrayHeader(IsProvisional ? Fields + 1 : Fields);
+        writer.WriteArrayHeader(IsUniqueWhileActive ? Fields + 2 : IsProvisional ? Fields + 1 : Fields);
         writer.Write(OrderKey);
         writer.Write(Sequence);
         writer.Write(IsHeld);
@@ -118,7 +121,8 @@ sealed record JobDetails
         writer.Write(Suspicion);
         if (Recurrence is null) writer.WriteNil();
         else Recurrence.Write(ref writer);
-        if (IsProvisional) writer.Write(true);
+        if (IsProvisional || IsUniqueWhileActive) writer.Write(IsProvisional);
+        if (IsUniqueWhileActive) writer.Write(true);
     }
 
     public static JobDetails Read(ref MessagePackReader reader)
@@ -142,8 +146,9 @@ sealed record JobDetails
             Suspicion = QueueCodec.ReadCount(ref reader),
             Recurrence = reader.TryReadNil() ? null : Recurrence.Read(ref reader),
             IsProvisional = fields > Fields && reader.ReadBoolean(),
+            IsUniqueWhileActive = fields > Fields + 1 && reader.ReadBoolean(),
         };
-        Codec.SkipRest(ref reader, fields - Fields - 1);
+        Codec.SkipRest(ref reader, fields - Fields - 2);
         return details;
     }
 }

@@ -22,11 +22,15 @@ sealed class ProvisionalItems(QueueStore store)
                 store.Merge(CheckId(item, store, retention, now), now);
     }
 
-    /// <summary>The next version of a provisional item. A duplicate does not run, but ends as the item that had its id first.</summary>
+    /// <summary>
+    /// The next version of a provisional item. A duplicate does not run, but ends as the item that had its id first. One that is unique
+    /// only while active runs after that item.
+    /// </summary>
     public static QueueItem CheckId(QueueItem item, QueueStore store, long retention, WallTime now)
     {
         var original = store.FindOwned(item.Id, now).Select(twin => twin.Item)
-            .FirstOrDefault(twin => twin is { Details.IsProvisional: false, State: not (ItemState.Cancelled or ItemState.Deleted) });
+            .FirstOrDefault(twin => !twin.Details.IsProvisional && UniqueIds.Suppresses(twin, item.Details));
+        if (original is null && item.Details.IsUniqueWhileActive) UniqueIds.ReplaceDeadLetters(item.Id, store, retention, now);
         return original switch
         {
             null => item with { Version = item.Version + 1, Details = item.Details with { IsProvisional = false } },

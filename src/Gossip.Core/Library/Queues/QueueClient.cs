@@ -1,4 +1,5 @@
 using System.Globalization;
+using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Turns;
@@ -152,6 +153,7 @@ sealed class QueueClient(string queue, QueueHost host)
         {
             var batch = Array.FindAll(QueueLimits.TakeBatch(due, pending => pending.Call.Size), IsOpen);
             foreach (var pending in batch) pending.ResendAt = turn.Monotonic + (pending.IsWatch ? RenewWatch : host.Resend);
+            batch = RejectUnsupported(batch, turn);
             if (!placement!.HasExtensions) batch = RejectExtensions(batch, turn);
             if (placement!.HasOldHosts) batch = Array.FindAll(batch, pending => !pending.Call.NeedsNewHosts);
             foreach (var calls in batch.GroupBy(pending => placement!.OwnerOf(pending.Slot).Id))
@@ -171,6 +173,25 @@ sealed class QueueClient(string queue, QueueHost host)
             if (pending.Call.NeedsExtensions && IsOpen(pending))
                 End(pending, new Refused(RefusedBecause.Unavailable, NeedsExtensions), turn);
         return Array.FindAll(batch, IsOpen);
+    }
+
+    /// <returns>The calls that release 0.4.0 would not misread, or all if no host runs it.</returns>
+    Pending[] RejectUnsupported(Pending[] batch, Turn turn)
+    {
+        foreach (var pending in batch)
+        {
+            if (pending.Call.Details.IsUniqueWhileActive) Require(pending, Protocol.UniqueJobs, "UniqueWhileActive");
+            if (JobEnvelope.HasHeaders(pending.Call.Body)) Require(pending, Protocol.JobHeaders, "a job with headers");
+        }
+        return Array.FindAll(batch, IsOpen);
+
+        void Require(Pending pending, ProtocolLevel level, string feature)
+        {
+            foreach (var bid in placement!.Bids)
+                if (!bid.Member.Supports(level) && IsOpen(pending))
+                    End(pending, new Refused(RefusedBecause.Unavailable,
+                        $"{feature} needs release 0.5 on all hosts, and {bid.Member.Name} runs an older one. Upgrade it first"), turn);
+        }
     }
 
     void AdmitWatches(Turn turn)

@@ -1,3 +1,4 @@
+using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Turns;
 
@@ -130,7 +131,7 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
                 host.FlushAt(new WallTime(until), turn);
                 return QueueObstacle.RateLimit;
             }
-            if (NextWithRoom() is not { } session) return WhyNoRoom(turn.Monotonic);
+            if (NextWithRoom(item) is not { } session) return WhyNoRoom(item, turn.Monotonic);
 
             if (hasOldHosts) Grant(item, item.Details, session, isLimited, now);
             else if (item.Interruptions > 0) GrantAfterLoss(item, session, isLimited, turn);
@@ -139,9 +140,10 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
         return QueueObstacle.None;
     }
 
-    QueueObstacle WhyNoRoom(Instant now)
+    QueueObstacle WhyNoRoom(QueueItem item, Instant now)
     {
         if (sessions.Count == 0) return now - resumedAt < FirstPullTimeout ? QueueObstacle.None : QueueObstacle.NoHandler;
+        if (!sessions.Exists(session => CanRead(session, item))) return QueueObstacle.OldHandlers;
         return sessions.TrueForAll(session => session.Policy.IsHostTooSmall) ? QueueObstacle.TooLarge : QueueObstacle.Busy;
     }
 
@@ -185,7 +187,7 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
         if (!ItemCrashRules.MayJoin(suspect, trial)) return null;
         if (trial is not [var first, ..]) return offered;
         // To wait for that host in a busy queue would cost the item its place, which is too much after only two losses.
-        return sessions.Find(session => session.Worker == first.Runner && session.HasRoom)
+        return sessions.Find(session => session.Worker == first.Runner && session.HasRoom && CanRead(session, suspect))
             ?? (ItemCrashRules.TakesTurns(suspect) ? null : offered);
     }
 
@@ -206,7 +208,10 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
         pacer.OnStarted(1, now.UnixMilliseconds);
     }
 
-    WorkerSession? NextWithRoom()
+    bool CanRead(WorkerSession session, QueueItem item) =>
+        !JobEnvelope.HasHeaders(item.Body) || host.Members.Find(session.Worker)?.Supports(Protocol.JobHeaders) == true;
+
+    WorkerSession? NextWithRoom(QueueItem item)
     {
         // A start on the owner must wait for the disks, so an idle peer comes first.
         var hasIdlePeer = store.Index.Running.Count < sessions.Count - 1;
@@ -214,7 +219,7 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
         for (var left = sessions.Count; left > 0; left--)
         {
             var session = sessions[next = (next + 1) % sessions.Count];
-            if (!session.HasRoom || !IsLive(session.Worker)) continue;
+            if (!session.HasRoom || !IsLive(session.Worker) || !CanRead(session, item)) continue;
             if (!hasIdlePeer || session.Worker != host.Members.Self) return session;
             own = session;
         }

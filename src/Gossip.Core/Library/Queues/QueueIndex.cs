@@ -11,6 +11,9 @@ sealed class QueueIndex
     readonly Dictionary<Dot, QueueEntry> byKey = [];
     readonly Dictionary<string, QueueEntry> byId = new(StringComparer.Ordinal);
 
+    /// <summary>By their enqueue's ticket. An id can have 100,000 finished jobs, and a call by id must not visit them all.</summary>
+    readonly Dictionary<ulong, QueueEntry> earlierJobs = [];
+
     /// <summary>The slots of which this host gives out items.</summary>
     public QueueSlots Owned { get; private set; }
 
@@ -44,6 +47,9 @@ sealed class QueueIndex
     /// <summary>The first entry with the id. Others follow through <see cref="QueueEntry.Twin"/>.</summary>
     public QueueEntry? Find(string id) => byId.GetValueOrDefault(id);
 
+    /// <summary>An entry that is no longer found by its id, because a later job with that id has ended in the same way.</summary>
+    public QueueEntry? FindEarlierJob(ulong enqueuedBy) => earlierJobs.GetValueOrDefault(enqueuedBy);
+
     public void Own(QueueSlots slots)
     {
         QueueEntry[] entries = [.. Unfinished];
@@ -71,6 +77,31 @@ sealed class QueueIndex
     {
         Leave(entry);
         byKey.Remove(entry.Item.Key);
+        if (IsEarlierJob(entry)) earlierJobs.Remove(entry.Item.EnqueuedBy);
+        else Unlink(entry);
+    }
+
+    bool IsEarlierJob(QueueEntry entry) => FindEarlierJob(entry.Item.EnqueuedBy) == entry;
+
+    void UnlinkEarlierJob(QueueEntry entry)
+    {
+        if (!MayUnlink(entry.Item) || IsEarlierJob(entry)) return;
+        for (var twin = Find(entry.Item.Id); twin is not null; twin = twin.Twin)
+        {
+            if (twin == entry || twin.Slot != entry.Slot || twin.Item.State != entry.Item.State || !MayUnlink(twin.Item)) continue;
+            var earlier = OrderOf(twin.Item).CompareTo(OrderOf(entry.Item)) < 0 ? twin : entry;
+            if (earlierJobs.TryAdd(earlier.Item.EnqueuedBy, earlier)) Unlink(earlier);
+            return;
+        }
+
+        // A repeated cancellation or retry finds the item that it has changed by its id.
+        static bool MayUnlink(QueueItem item) => item is { IsFinal: true, ChangedBy: 0, Details.IsUniqueWhileActive: true };
+
+        static (long, Dot) OrderOf(QueueItem item) => (item.Since.UnixMilliseconds, item.Key);
+    }
+
+    void Unlink(QueueEntry entry)
+    {
         var before = byId[entry.Item.Id];
         if (before != entry)
         {
@@ -79,6 +110,7 @@ sealed class QueueIndex
         }
         else if (entry.Twin is { } twin) byId[entry.Item.Id] = twin;
         else byId.Remove(entry.Item.Id);
+        entry.Twin = null;
     }
 
     void Enter(QueueEntry entry, WallTime now)
@@ -90,6 +122,7 @@ sealed class QueueIndex
         if (item.Stage == ItemStage.Ready) entry.Due -= (long)item.Details.Priority << 44;
         SetOf(entry).Add(entry);
         Count(item, 1);
+        UnlinkEarlierJob(entry);
     }
 
     void Leave(QueueEntry entry)

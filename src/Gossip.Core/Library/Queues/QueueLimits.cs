@@ -6,6 +6,9 @@ static class QueueLimits
     /// <summary>A serialized item, or result.</summary>
     public const int BodyBytes = 256 << 10;
 
+    /// <summary>The names and values of a job's headers. They also count towards <see cref="BodyBytes"/>.</summary>
+    public const int HeaderBytes = 8 << 10;
+
     public const int IdBytes = 200, ErrorBytes = 2000;
 
     /// <summary>A W3C traceparent of 55, a space, and a tracestate of 512.</summary>

@@ -181,12 +181,18 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
     {
         var result = QueueResult.Of(call.Ticket, QueueStatus.Done);
         if (placement.IsShort) return TooFewCopies(result);
+        if (store.Index.FindEarlierJob(call.EnqueuedBy) is { } earlier)
+        {
+            replica.Expedite(earlier);
+            return Locate(result, earlier.Item);
+        }
         foreach (var twin in store.FindOwned(call.Id, now))
         {
             replica.Expedite(twin);
-            if (twin.Item.EnqueuedBy == call.Ticket) return Locate(result, twin.Item);
-            if (twin.Item.State is ItemState.Cancelled or ItemState.Deleted) continue;
+            if (twin.Item.EnqueuedBy == call.EnqueuedBy) return Locate(result, twin.Item);
+            if (!UniqueIds.Suppresses(twin.Item, call.Details)) continue;
             if (twin.Item.IsFinal && twin.Due <= now.UnixMilliseconds) continue;
+            if (twin.Item.IsFinal && result.Key != Dot.None) continue; // The caller gets the unfinished job, if there is one.
             result = Locate(result with { Status = QueueStatus.Duplicate }, twin.Item);
         }
         if (result.Status == QueueStatus.Duplicate) return result;
@@ -194,7 +200,7 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
         var item = new QueueItem(NewKey(call.Slot, now), call.Id)
         {
             State = call.IsDead ? ItemState.Dead : ItemState.Waiting,
-            EnqueuedBy = call.Ticket,
+            EnqueuedBy = call.EnqueuedBy,
             Failures = call.Failures,
             Since = now,
             Wait = QueueCodec.WaitFor(call.Delay),
@@ -204,6 +210,7 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
             Details = placement.HasOldHosts && call.Details.IsNone ? JobDetails.None : Admit(call.Details, now.UnixMilliseconds),
         };
         store.Merge(item, now);
+        if (call.Details.IsUniqueWhileActive) UniqueIds.ReplaceDeadLetters(call.Id, store, dispatcher.Policy.Retention, now);
         return Locate(result, item);
 
         static QueueResult Locate(in QueueResult result, QueueItem item) =>

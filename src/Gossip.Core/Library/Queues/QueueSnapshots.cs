@@ -81,7 +81,9 @@ sealed class QueueSnapshots(QueueHost host, QueueStore store)
     {
         var keys = new KeySet();
         keys.UnionWith(store.Backlog);
-        foreach (var key in snapshot.Originals.Keys) keys.Add(key);
+        // A restore adds each id once, so a deleted dead letter would keep out the job that has replaced it.
+        foreach (var key in snapshot.Originals.Keys)
+            if (store.Index.Find(key) is not { Item.State: ItemState.Deleted }) keys.Add(key);
         return keys;
     }
 

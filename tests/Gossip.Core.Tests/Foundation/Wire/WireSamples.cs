@@ -180,9 +180,10 @@ static class WireSamples
         Of(new QueueCalls("mail", [new QueueCall(9, QueueOperation.Enqueue, "order-7", Item.Key, 500, "00-ab", "1"u8.ToArray())
         {
             Slots = new(5),
-            Details = Details,
+            Details = Details with { IsUniqueWhileActive = true },
             Stage = ItemStage.Blocked,
             Limit = 50,
+            IdempotencyKey = 77,
         }])),
         Of(new QueueResults("mail", [new QueueResult(9, QueueStatus.Duplicate, Item.Key, 100, [Item with { Details = Details }])
         {
