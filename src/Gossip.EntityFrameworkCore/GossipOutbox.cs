@@ -1,4 +1,5 @@
 using System.Text;
+using Gossip.Core.Queues;
 using Gossip.Node;
 using Gossip.Node.Queues;
 using Microsoft.EntityFrameworkCore;
@@ -8,15 +9,21 @@ namespace Gossip.EntityFrameworkCore;
 /// <summary>Checks a job as its queue would, and writes it to the outbox.</summary>
 sealed class GossipOutbox(GossipNode node, IEnumerable<OutboxSource> sources) : IGossipOutbox
 {
-    readonly ItemWriter items = new(node);
+    ItemWriter Items { get; init; } = new(node);
+
+    EnqueueHooks Hooks { get; init; } = new(node);
 
     DateTimeOffset Now => (node.Current is null ? node.App.Time : node.ClusterTime).GetUtcNow();
+
+    /// <summary>An instance whose enqueue hooks get these services.</summary>
+    public GossipOutbox ForScope(IServiceProvider services) =>
+        Hooks.ForScope(services) is { } scoped ? new GossipOutbox(node, sources) { Items = Items, Hooks = scoped } : this;
 
     public async Task<string> EnqueueAsync<TItem>(
         DbContext context, string queue, TItem item, EnqueueOptions? options = null, CancellationToken cancel = default)
     {
         cancel.ThrowIfCancellationRequested();
-        var job = CreateJob(queue, await items.WriteAsync(queue, item, cancel).ConfigureAwait(false), options ?? new());
+        var job = CreateJob(queue, await Items.WriteAsync(queue, item, cancel).ConfigureAwait(false), options ?? new());
         var commits = SourceOf(context).Commits;
         commits.Watch(context);
         if (TryTrack(context, job)) return job.JobId;
@@ -29,7 +36,7 @@ sealed class GossipOutbox(GossipNode node, IEnumerable<OutboxSource> sources) : 
     public string Enqueue<TItem>(DbContext context, string queue, TItem item, EnqueueOptions? options = null)
     {
         // This waits only for a type that cannot always be read, and then only for this host's own node.
-        var body = items.WriteAsync(queue, item, CancellationToken.None).AsTask().GetAwaiter().GetResult();
+        var body = Items.WriteAsync(queue, item, CancellationToken.None).AsTask().GetAwaiter().GetResult();
         var job = CreateJob(queue, body, options ?? new());
         var commits = SourceOf(context).Commits;
         commits.Watch(context);
@@ -78,19 +85,22 @@ sealed class GossipOutbox(GossipNode node, IEnumerable<OutboxSource> sources) : 
             throw new ArgumentException(
                 "The outbox does not support After or AfterEnded. Give the jobs one Key to run them in order.", nameof(options));
         GossipQueues.Check(queue, options);
-        QueueArguments.CheckSize(queue, body.Length);
+        var headers = Hooks.Run(queue, options.Headers);
+        QueueArguments.CheckSize(queue, JobEnvelope.Wrap(headers, body));
         var now = Now;
         var delay = options.DelayFrom(now);
-        return new OutboxJob
+        var job = new OutboxJob
         {
             Queue = queue,
             JobId = options.Id ?? Guid.NewGuid().ToString("N"),
             Json = Encoding.UTF8.GetString(body),
             Key = options.Key,
-            Priority = options.Priority,
             DueAt = delay > TimeSpan.Zero ? now + delay : null,
-            Trace = QueueTracing.Capture(),
         };
+        // Such an id is free again when its job ends, so it cannot tell the queue that a row is relayed twice.
+        var idempotencyKey = options.UniqueWhileActive ? (ulong)Random.Shared.NextInt64(1, long.MaxValue) : 0;
+        new RowOptions(options.Priority, QueueTracing.Capture(), headers, idempotencyKey).WriteTo(job);
+        return job;
     }
 
     /// <summary>Rejects a context whose jobs no relay would read.</summary>

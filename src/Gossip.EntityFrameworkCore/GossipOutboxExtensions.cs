@@ -28,7 +28,8 @@ public static class GossipOutboxExtensions
 
         var source = new OutboxSource(typeof(TContext), interval,
             scope => scope.GetService<IDbContextFactory<TContext>>()?.CreateDbContext());
-        services.TryAddSingleton<IGossipOutbox, GossipOutbox>();
+        services.TryAddSingleton<GossipOutbox>();
+        services.TryAddTransient<IGossipOutbox>(scope => scope.GetRequiredService<GossipOutbox>().ForScope(scope));
         return services.AddSingleton(source).AddSingleton<IHealthSource>(source.Health)
             .ConfigureDbContext<TContext>(options => options.AddInterceptors(source.Commits))
             .AddSingleton<IHostedService>(provider => ActivatorUtilities.CreateInstance<OutboxRelay>(provider, source));

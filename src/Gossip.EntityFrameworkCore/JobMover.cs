@@ -49,12 +49,9 @@ sealed partial class JobMover(OutboxTable table, OutboxHealth health, GossipNode
         List<Outcome> outcomes = [];
         foreach (var job in jobs)
         {
-            var delay = job.DueAt - node.ClusterTime.GetUtcNow() is { Ticks: > 0 } left ? left : TimeSpan.Zero;
-            var options = new EnqueueOptions { Id = job.JobId, Key = job.Key, Priority = job.Priority, Delay = delay };
-            var trace = job.Trace is { } stored && Encoding.UTF8.GetByteCount(stored) <= QueueLimits.TraceBytes ? stored : "";
             try
             {
-                await queues.EnqueueJsonAsync(job.Queue, Encoding.UTF8.GetBytes(job.Json), options, trace, stop);
+                await EnqueueAsync(job, stop);
                 outcomes.Add(new Outcome(job, null));
             }
             catch (Exception error) when (!stop.IsCancellationRequested)
@@ -64,6 +61,22 @@ sealed partial class JobMover(OutboxTable table, OutboxHealth health, GossipNode
             }
         }
         return outcomes;
+    }
+
+    Task<IGossipJob> EnqueueAsync(OutboxJob job, CancellationToken stop)
+    {
+        var stored = RowOptions.Of(job);
+        var options = new EnqueueOptions
+        {
+            Id = job.JobId,
+            UniqueWhileActive = stored.IdempotencyKey != 0,
+            Key = job.Key,
+            Priority = stored.Priority,
+            Delay = job.DueAt - node.ClusterTime.GetUtcNow() is { Ticks: > 0 } left ? left : TimeSpan.Zero,
+        };
+        var trace = Encoding.UTF8.GetByteCount(stored.Trace) <= QueueLimits.TraceBytes ? stored.Trace : "";
+        var body = JobEnvelope.Wrap(stored.Headers, Encoding.UTF8.GetBytes(job.Json));
+        return queues.EnqueueJsonAsync(job.Queue, body, options, new EnqueueOrigin(trace, stored.IdempotencyKey), stop);
     }
 
     /// <summary>Counts every failure, but logs and stores only those that are new.</summary>

@@ -42,6 +42,18 @@ sealed class GossipJobs : IGossipJobs
         this.time = time;
     }
 
+    GossipJobs(GossipJobs shared, GossipQueues scoped)
+    {
+        queues = scoped;
+        caller = shared.caller;
+        schedules = shared.schedules;
+        time = shared.time;
+    }
+
+    /// <inheritdoc cref="GossipQueues.ForScope"/>
+    public GossipJobs ForScope(IServiceProvider services) =>
+        queues?.ForScope(services) is { } scoped && scoped != queues ? new GossipJobs(this, scoped) : this;
+
     public async Task<JobInfo?> FindAsync(string queue, string id, CancellationToken cancel = default) =>
         await CallJobAsync(QueueOperation.Find, queue, id, cancel).ConfigureAwait(false) is { Items: [var item] } found
             ? JobViews.Job(queue, item, caller, found.Obstacle)
@@ -73,8 +85,10 @@ sealed class GossipJobs : IGossipJobs
         string name, string cron, string queue, TItem item, JobScheduleOptions options, CancellationToken cancel = default)
     {
         if (queues is null) throw new InvalidOperationException("only a host app can add a schedule");
+        ArgumentNullException.ThrowIfNull(options);
+        var headers = queues.Hooks.Run(queue, options.Headers);
         var json = await queues.Items.WriteAsync(queue, item, cancel).ConfigureAwait(false);
-        return await schedules.SetAsync(name, cron, queue, json, options, cancel).ConfigureAwait(false);
+        return await schedules.SetAsync(name, cron, queue, JobEnvelope.Wrap(headers, json), options, cancel).ConfigureAwait(false);
     }
 
     public Task<JobSchedule?> FindScheduleAsync(string name, CancellationToken cancel = default) => schedules.FindAsync(name, cancel);

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Gossip.Node.Queues;
 
 namespace Gossip;
 
@@ -116,6 +117,9 @@ public sealed record JobInfo
 
     /// <summary>The serialized item. Null in a list, and once the job has succeeded or is cancelled.</summary>
     public string? ItemJson { get; init; }
+
+    /// <summary>Its headers. Empty whenever <see cref="ItemJson"/> is null.</summary>
+    public IReadOnlyDictionary<string, string> Headers { get; init; } = JobHeaders.None;
 
     /// <summary>The serialized result, if it has one. Null in a list.</summary>
     public string? ResultJson { get; init; }

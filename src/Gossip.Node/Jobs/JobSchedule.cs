@@ -1,3 +1,5 @@
+using Gossip.Node.Queues;
+
 namespace Gossip;
 
 /// <summary>How a schedule that is added at run time enqueues its jobs.</summary>
@@ -20,6 +22,9 @@ public sealed record JobScheduleOptions
 
     /// <summary>The <see cref="EnqueueOptions.Priority"/> of each job.</summary>
     public int Priority { get; init; }
+
+    /// <summary>The <see cref="EnqueueOptions.Headers"/> of each job. Enqueue hooks run once, when the schedule is set.</summary>
+    public IReadOnlyDictionary<string, string> Headers { get; init; } = JobHeaders.None;
 }
 
 /// <summary>A schedule that was added at run time.</summary>
@@ -48,6 +53,9 @@ public sealed record JobSchedule
 
     /// <summary>The serialized item. Null in a list.</summary>
     public string? ItemJson { get; init; }
+
+    /// <summary>The headers of its jobs. Empty in a list.</summary>
+    public IReadOnlyDictionary<string, string> Headers { get; init; } = JobHeaders.None;
 
     /// <summary>Its last 10 ticks, the latest first.</summary>
     public IReadOnlyList<JobScheduleRun> RecentRuns { get; init; } = [];

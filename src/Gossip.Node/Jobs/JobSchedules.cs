@@ -17,7 +17,7 @@ sealed class JobSchedules(QueueCaller caller, ILogger logger, TimeProvider time)
     {
         var recurrence = Check(cron, queue, options);
         var spec = Parse(recurrence.Timing) with { Name = name };
-        QueueArguments.CheckSize(queue, item.Length);
+        QueueArguments.CheckSize(queue, item);
         var call = CallOf(QueueOperation.SetSchedule, name) with { Body = item, Details = new JobDetails { Recurrence = recurrence } };
         QueueItem? stored;
         if (Startup is { IsStarting: true })

@@ -11,6 +11,7 @@ static class JobViews
     public static JobInfo Job(string queue, QueueItem item, QueueCaller caller, QueueObstacle obstacle = QueueObstacle.None)
     {
         var details = item.Details;
+        var (headers, json) = JobHeaders.Read(item.Body);
         return new JobInfo
         {
             Queue = queue,
@@ -28,8 +29,9 @@ static class JobViews
             WaitsFor = item.IsFinal ? [] : Array.ConvertAll(details.After, parent => parent.ToString()),
             Progress = details.Percent < 0 ? null : new JobProgress(details.Percent, Text(details.Message)),
             Error = Text(item.Error),
-            ItemJson = item.IsFinal ? null : Json(item),
-            ResultJson = item.IsFinal ? Json(item) : null,
+            ItemJson = item.IsFinal ? null : Json(json),
+            Headers = headers,
+            ResultJson = item.IsFinal ? Json(json) : null,
             Job = new GossipJob(caller, new JobRef(queue, item.Id, item.Key, item.Slot), isDuplicate: false)
             {
                 IsKnownToHaveSucceeded = item.State == ItemState.Succeeded,
@@ -40,6 +42,7 @@ static class JobViews
     public static JobSchedule Schedule(QueueItem item)
     {
         var recurrence = item.Details.Recurrence!;
+        var (headers, json) = JobHeaders.Read(item.Body);
         return new JobSchedule
         {
             Name = item.Id,
@@ -49,7 +52,8 @@ static class JobViews
             IsPaused = recurrence.IsPaused,
             NextRun = recurrence.IsPaused ? null : TimeOrNull(recurrence.Next),
             Error = Text(item.Error),
-            ItemJson = Json(item),
+            ItemJson = Json(json),
+            Headers = headers,
             RecentRuns = Array.ConvertAll(recurrence.Ticks, tick =>
                 new JobScheduleRun(Time(tick.At), tick.Job.Queue, tick.Job.Id, (JobState?)tick.Outcome, Text(tick.Error))),
         };
@@ -96,7 +100,7 @@ static class JobViews
             Time(sample.At), sample.Started, sample.Succeeded, sample.Failed,
             TimeSpan.FromMilliseconds(sample.Waited / (double)Math.Max(1, sample.Started)))));
 
-    static string? Json(QueueItem item) => Text(Encoding.UTF8.GetString(item.Body.Span));
+    static string? Json(ReadOnlyMemory<byte> json) => Text(Encoding.UTF8.GetString(json.Span));
 
     static string? Text(string text) => text.Length == 0 ? null : text;
 

@@ -73,6 +73,17 @@ public static class GossipQueueExtensions
         return gossip;
     }
 
+    /// <summary>
+    /// Adds a hook that sets headers on each job that this host's app enqueues, adds to an outbox, or schedules. Hooks run within that
+    /// call, in the order in which they were added. If one throws, so does the call, and nothing is stored.
+    /// </summary>
+    public static GossipOptions OnEnqueue(this GossipOptions gossip, Action<EnqueueContext> hook)
+    {
+        ArgumentNullException.ThrowIfNull(hook);
+        gossip.Queues.Hooks.Add(hook);
+        return gossip;
+    }
+
     /// <summary>The handler has done its work, and another attempt would only repeat that.</summary>
     static byte[] WriteResult<TResult>(QueueJson json, TResult result)
     {

@@ -5,6 +5,10 @@ using Gossip.Core.Queues;
 
 namespace Gossip.Node.Queues;
 
+/// <summary>What an outbox has stored of the call that added a job.</summary>
+/// <param name="IdempotencyKey">See <see cref="QueueCall.IdempotencyKey"/>.</param>
+sealed record EnqueueOrigin(string Trace, ulong IdempotencyKey);
+
 /// <summary>Checks the app's calls, and passes them to the running node.</summary>
 sealed class GossipQueues(GossipNode node) : IGossipQueues
 {
@@ -16,7 +20,16 @@ sealed class GossipQueues(GossipNode node) : IGossipQueues
     /// <summary>Kept, so that handlers which finish during a shutdown can still enqueue.</summary>
     volatile QueueFeature? running;
 
-    public ItemWriter Items { get; } = new(node);
+    public ItemWriter Items { get; private init; } = new(node);
+
+    public EnqueueHooks Hooks { get; private init; } = new(node);
+
+    /// <summary>The host's instance, if this one is for a scope.</summary>
+    GossipQueues? Shared { get; init; }
+
+    /// <summary>An instance whose enqueue hooks get these services.</summary>
+    public GossipQueues ForScope(IServiceProvider services) =>
+        Hooks.ForScope(services) is { } scoped ? new GossipQueues(node) { Items = Items, Hooks = scoped, Shared = this } : this;
 
     public Task<IGossipJob<TResult>> EnqueueAsync<TItem, TResult>(string queue, TItem item, CancellationToken cancel = default) =>
         EnqueueAsync<TItem, TResult>(queue, item, Defaults, cancel);
@@ -32,18 +45,19 @@ sealed class GossipQueues(GossipNode node) : IGossipQueues
         string queue, TItem item, EnqueueOptions options, CancellationToken cancel = default)
     {
         Check(queue, options);
+        var headers = Hooks.Run(queue, options.Headers);
         var feature = await FeatureAsync(cancel).ConfigureAwait(false);
         var json = await Items.WriteAsync(queue, item, cancel).ConfigureAwait(false);
-        return await SendAsync<TResult>(feature, queue, json, options, null, cancel).ConfigureAwait(false);
+        return await SendAsync<TResult>(feature, queue, JobEnvelope.Wrap(headers, json), options, null, cancel).ConfigureAwait(false);
     }
 
-    /// <summary>For an item that was serialized earlier, within that trace.</summary>
+    /// <summary>For an item that was serialized earlier, with its headers. No hook runs.</summary>
     public async Task<IGossipJob> EnqueueJsonAsync(
-        string queue, ReadOnlyMemory<byte> json, EnqueueOptions options, string trace, CancellationToken cancel)
+        string queue, ReadOnlyMemory<byte> json, EnqueueOptions options, EnqueueOrigin origin, CancellationToken cancel)
     {
         Check(queue, options);
         var feature = await FeatureAsync(cancel).ConfigureAwait(false);
-        return await SendAsync<object>(feature, queue, json, options, trace, cancel).ConfigureAwait(false);
+        return await SendAsync<object>(feature, queue, json, options, origin, cancel).ConfigureAwait(false);
     }
 
     public async Task<IReadOnlyList<IGossipJob>> EnqueueManyAsync<TItem>(
@@ -53,13 +67,16 @@ sealed class GossipQueues(GossipNode node) : IGossipQueues
         QueueArguments.CheckQueue(queue);
         var feature = await FeatureAsync(cancel).ConfigureAwait(false);
         var write = await Items.ForQueueAsync<TItem>(queue, cancel).ConfigureAwait(false);
-        var all = items.Select(item => (Json: write(item), Options: options?.Invoke(item) ?? Defaults)).ToArray();
-        foreach (var one in all)
+        var all = items.Select(item =>
         {
-            Check(queue, one.Options);
-            _ = one.Options.DelayFrom(feature.Now); // It rejects a time that is too far ahead.
-            QueueArguments.CheckSize(queue, one.Json.Length);
-        }
+            var json = write(item);
+            var its = options?.Invoke(item) ?? Defaults;
+            Check(queue, its);
+            _ = its.DelayFrom(feature.Now); // It rejects a time that is too far ahead.
+            json = JobEnvelope.Wrap(Hooks.Run(queue, its.Headers), json);
+            QueueArguments.CheckSize(queue, json);
+            return (Json: json, Options: its);
+        }).ToArray();
         List<IGossipJob> jobs = new(all.Length);
         foreach (var chunk in all.Chunk(MaxOpenEnqueues))
         {
@@ -102,8 +119,11 @@ sealed class GossipQueues(GossipNode node) : IGossipQueues
         {
             var page = (await feature.CallAsync(queue, cursor.Call(QueueOperation.ListDead), cancel).ConfigureAwait(false)).Result;
             foreach (var item in page.Items)
-                yield return new DeadLetter(
-                    item.Id, Encoding.UTF8.GetString(item.Body.Span), item.Failures, item.Error, item.Since.ToDateTimeOffset());
+            {
+                var (headers, json) = JobHeaders.Read(item.Body);
+                var text = Encoding.UTF8.GetString(json.Span);
+                yield return new DeadLetter(item.Id, text, item.Failures, item.Error, item.Since.ToDateTimeOffset()) { Headers = headers };
+            }
             next = cursor.Next(page);
         }
     }
@@ -123,8 +143,9 @@ sealed class GossipQueues(GossipNode node) : IGossipQueues
         return await DeadLetters.ChangeAllAsync(feature.Caller, queue, operation, search, cancel).ConfigureAwait(false);
     }
 
-    public async ValueTask<QueueFeature> FeatureAsync(CancellationToken cancel) => running is { HasEnded: false } feature
-        ? feature
+    public async ValueTask<QueueFeature> FeatureAsync(CancellationToken cancel) =>
+        Shared is not null ? await Shared.FeatureAsync(cancel).ConfigureAwait(false)
+        : running is { HasEnded: false } feature ? feature
         : running = (await node.StartNowAsync(cancel).ConfigureAwait(false)).Features.Get<QueueFeature>();
 
     /// <exception cref="ArgumentException">An enqueue with these would be rejected.</exception>
@@ -136,6 +157,8 @@ sealed class GossipQueues(GossipNode node) : IGossipQueues
         QueueArguments.CheckQueue(queue);
         QueueArguments.CheckOrder(options.Key, options.Priority);
         if (options.Id is { } id) QueueArguments.CheckText(id, nameof(id));
+        if (options is { UniqueWhileActive: true, Id: null })
+            throw new ArgumentException("UniqueWhileActive needs an Id, which says what counts as the same job", nameof(options));
         if (options.Delay.TotalMilliseconds > QueueCodec.MaxDuration)
             throw new ArgumentOutOfRangeException(nameof(options), options.Delay, "Delay must be at most 3,650 days");
         if (options.RunAt is not null && options.Delay != TimeSpan.Zero)
@@ -149,18 +172,21 @@ sealed class GossipQueues(GossipNode node) : IGossipQueues
     }
 
     async Task<GossipJob<TResult>> SendAsync<TResult>(
-        QueueFeature feature, string queue, ReadOnlyMemory<byte> json, EnqueueOptions options, string? trace, CancellationToken cancel)
+        QueueFeature feature, string queue, ReadOnlyMemory<byte> json, EnqueueOptions options, EnqueueOrigin? origin,
+        CancellationToken cancel)
     {
+        var trace = origin?.Trace;
         using var activity = QueueTracing.StartEnqueue(queue, trace, node.Options.Legacy);
         try
         {
-            QueueArguments.CheckSize(queue, json.Length);
+            QueueArguments.CheckSize(queue, json);
             var call = QueueCall.Of(QueueOperation.Enqueue, options.Id ?? "") with
             {
                 Delay = QueueCodec.Milliseconds(options.DelayFrom(feature.Now)),
                 Trace = activity is null && trace is not null ? trace : QueueTracing.Capture(),
                 Body = json,
                 Details = DetailsOf(options),
+                IdempotencyKey = origin?.IdempotencyKey ?? 0,
             };
             var reply = await feature.CallAsync(queue, call, cancel).ConfigureAwait(false);
             var status = reply.Result.Status;
@@ -178,11 +204,12 @@ sealed class GossipQueues(GossipNode node) : IGossipQueues
 
     static JobDetails DetailsOf(EnqueueOptions options)
     {
-        if (options is { Key: null, Priority: 0, After.Count: 0, AfterEnded.Count: 0 }) return JobDetails.None;
+        if (options is { Key: null, Priority: 0, After.Count: 0, AfterEnded.Count: 0, UniqueWhileActive: false }) return JobDetails.None;
         return new JobDetails
         {
             OrderKey = options.Key ?? "",
             Priority = options.Priority,
+            IsUniqueWhileActive = options.UniqueWhileActive,
             After = [.. Unfinished(options.After), .. Unfinished(options.AfterEnded).Select(job => job with { AcceptsAnyEnd = true })],
         };
 

@@ -73,9 +73,18 @@ public sealed class EnqueueOptions
 {
     /// <summary>
     /// An id against duplicates, of at most 200 bytes. While the queue remembers an item with this id, the enqueue returns that item's
-    /// job: until <see cref="QueueOptions.Retention"/> after it has succeeded.
+    /// job: until <see cref="QueueOptions.Retention"/> after it has succeeded, unless <see cref="UniqueWhileActive"/> is set.
     /// </summary>
     public string? Id { get; init; }
+
+    /// <summary>
+    /// Enqueues the item unless a job with its <see cref="Id"/> is waiting or running, which includes delays and retries. An earlier
+    /// success does not count, and a dead letter with the id is deleted in favour of the new job.
+    /// </summary>
+    public bool UniqueWhileActive { get; init; }
+
+    /// <summary>For middleware and the handler, such as a tenant. Names are case-sensitive. Up to 8 KiB of UTF-8 in all.</summary>
+    public IReadOnlyDictionary<string, string> Headers { get; init; } = JobHeaders.None;
 
     /// <summary>The item does not start earlier. At most 3,650 days.</summary>
     public TimeSpan Delay { get; init; }
@@ -120,4 +129,8 @@ public sealed class EnqueueOptions
 /// <param name="Attempts">How often its handler failed.</param>
 /// <param name="Error">The type and message of the last exception.</param>
 /// <param name="FailedAt">When the last attempt ended.</param>
-public sealed record DeadLetter(string Id, string Json, int Attempts, string Error, DateTimeOffset FailedAt);
+public sealed record DeadLetter(string Id, string Json, int Attempts, string Error, DateTimeOffset FailedAt)
+{
+    /// <summary>The job's headers. A retry keeps them.</summary>
+    public IReadOnlyDictionary<string, string> Headers { get; init; } = JobHeaders.None;
+}

@@ -41,6 +41,9 @@ public sealed record QueueContext
     /// <summary>Of the category <c>Gossip.Queue.NAME</c>.</summary>
     public required ILogger Logger { get; init; }
 
+    /// <summary>From <see cref="EnqueueOptions.Headers"/> and the enqueue hooks. They are the same in every run.</summary>
+    public IReadOnlyDictionary<string, string> Headers { get; init; } = JobHeaders.None;
+
     internal ProgressReporter? Reporter { get; init; }
 
     /// <summary>Sets <see cref="JobInfo.Progress"/>. It returns at once, and other hosts see the latest report within a second.</summary>

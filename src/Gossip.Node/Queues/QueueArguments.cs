@@ -31,10 +31,26 @@ static class QueueArguments
             throw new ArgumentOutOfRangeException(nameof(priority), priority, "Priority must be from -100,000 to 100,000");
     }
 
-    public static void CheckSize(string queue, int bytes)
+    public static void CheckHeaders(string queue, KeyValuePair<string, string>[] headers)
     {
+        var bytes = 0L;
+        foreach (var (name, value) in headers)
+        {
+            if (string.IsNullOrEmpty(name)) throw new ArgumentException("A header needs a name", nameof(headers));
+            if (value is null) throw new ArgumentException($"The header '{name}' is null. Leave it out instead", nameof(headers));
+            bytes += (long)StrictUtf8.GetByteCount(name) + StrictUtf8.GetByteCount(value);
+        }
+        if (bytes > QueueLimits.HeaderBytes)
+            throw new QueueException(QueueError.TooLarge, $"queue {queue}: the headers take {bytes} bytes of UTF-8, and the limit is "
+                + $"{QueueLimits.HeaderBytes} (8 KiB). The longest is '{headers.MaxBy(one => one.Value.Length).Key}'. Put it in the item");
+    }
+
+    public static void CheckSize(string queue, ReadOnlyMemory<byte> body)
+    {
+        var bytes = body.Length;
+        var what = JobEnvelope.HasHeaders(body) ? "the item with its headers" : "the item";
         if (bytes > QueueLimits.BodyBytes)
-            throw new QueueException(QueueError.TooLarge, $"queue {queue}: the item takes {bytes} bytes as JSON, and the "
+            throw new QueueException(QueueError.TooLarge, $"queue {queue}: {what} takes {bytes} bytes as JSON, and the "
                 + $"limit is {QueueLimits.BodyBytes} (256 KiB). Store it elsewhere and enqueue a key");
     }
 }

@@ -3,7 +3,7 @@ namespace Gossip;
 /// <summary>Why a call on a queue or a job failed.</summary>
 public enum QueueError
 {
-    /// <summary>The item is larger than 256 KiB. Nothing was stored.</summary>
+    /// <summary>The item is larger than 256 KiB, or its headers than 8 KiB. Nothing was stored.</summary>
     TooLarge,
 
     /// <summary>The backlog is at one of its limits. Nothing was stored.</summary>

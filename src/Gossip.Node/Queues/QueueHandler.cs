@@ -16,6 +16,8 @@ sealed class QueueHandlers
 {
     public SortedDictionary<string, QueueHandler> Handlers { get; } = new(StringComparer.Ordinal);
 
+    public List<Action<EnqueueContext>> Hooks { get; } = [];
+
     public JsonSerializerOptions? Json { get; set; }
 
     public IEnumerable<string> Errors(LegacyBehaviors legacy, int? maxConcurrentJobs)

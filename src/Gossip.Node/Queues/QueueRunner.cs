@@ -95,9 +95,21 @@ sealed partial class QueueRunner(string queue, QueueHandler handler, FeatureCont
         byte[] result = [];
         var traceId = JobViews.TraceIdOf(item.Trace);
         var progress = new ProgressReporter(queue, item.Key, context);
+        var (headers, body) = JobHeaders.Read(item.Body);
         var ended = await context.Runner.RunAsync(new WorkRun(WorkKind.Queue, queue, item.Id, attempt, logger)
         {
-            Code = async (services, token) => result = await HandleAsync(item, attempt, progress, services, token),
+            Code = async (services, token) => result = await HandleAsync(body, new QueueContext
+            {
+                Queue = queue,
+                Id = item.Id,
+                Attempt = attempt,
+                Headers = headers,
+                Node = context.Node,
+                Services = services,
+                Logger = logger,
+                Reporter = progress,
+            }, token),
+            Headers = headers,
             LogEnd = end =>
             {
                 if (Activity.Current is { IdFormat: ActivityIdFormat.W3C } span) traceId = span.TraceId.ToHexString();
@@ -135,20 +147,9 @@ sealed partial class QueueRunner(string queue, QueueHandler handler, FeatureCont
         else LogFailed(logger, queue, item.Id, attempt, handler.Options.MaxAttempts, error);
     }
 
-    async Task<byte[]> HandleAsync(
-        QueueItem item, int attempt, ProgressReporter progress, IServiceProvider services, CancellationToken stop)
+    async Task<byte[]> HandleAsync(ReadOnlyMemory<byte> body, QueueContext given, CancellationToken stop)
     {
-        var given = new QueueContext
-        {
-            Queue = queue,
-            Id = item.Id,
-            Attempt = attempt,
-            Node = context.Node,
-            Services = services,
-            Logger = logger,
-            Reporter = progress,
-        };
-        var result = await handler.Handle(json, item.Body, given, stop);
+        var result = await handler.Handle(json, body, given, stop);
         return result.Length <= QueueLimits.BodyBytes ? result : throw new QueueException(QueueError.TooLarge,
             $"the result takes {result.Length} bytes as JSON, and the limit is {QueueLimits.BodyBytes}. "
             + "Store it elsewhere and return a key");

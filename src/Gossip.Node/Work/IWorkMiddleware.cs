@@ -1,3 +1,4 @@
+using Gossip.Node.Queues;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip;
@@ -47,6 +48,9 @@ public sealed record WorkContext
 
     /// <summary>From 1. For a singleton, shard or replica, it counts the starts since the work came to this host.</summary>
     public int Attempt { get; init; } = 1;
+
+    /// <summary>The headers of a job. Empty for other kinds of work.</summary>
+    public IReadOnlyDictionary<string, string> Headers { get; init; } = JobHeaders.None;
 
     /// <summary>The host's name in the cluster.</summary>
     public required string Node { get; init; }

@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Diagnostics;
+using Gossip.Node.Queues;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip.Node.Work;
@@ -36,6 +37,9 @@ sealed record WorkRun(WorkKind Kind, string Name, string Id, int Attempt, ILogge
 
     /// <summary>When a recorded tick was due, if its schedule allows overlap.</summary>
     public long OverlappingTick { get; init; }
+
+    /// <summary>Of a job.</summary>
+    public IReadOnlyDictionary<string, string> Headers { get; init; } = JobHeaders.None;
 
     public ActivityContext Parent { get; init; }
 

@@ -108,6 +108,7 @@ sealed class WorkRunner(string node, HostApp app, NodeMeter? meter = null)
             Name = run.Name,
             Id = run.Id,
             Attempt = run.Attempt,
+            Headers = run.Headers,
             Node = node,
             Services = services,
             Logger = run.Logger,

@@ -42,10 +42,13 @@ static class HostActions
                 ["error"] = item.Error,
                 ["failures"] = item.Failures,
                 ["at"] = item.Since.UnixMilliseconds,
-                ["payloadBytes"] = item.Body.Length,
-            }.With("payload", seesPayloads ? Codec.Cut(Encoding.UTF8.GetString(item.Body.Span), MaxPayloadBytes) : null))),
+                ["payloadBytes"] = JobEnvelope.Unwrap(item.Body).Json.Length,
+            }.With("payload", seesPayloads ? Preview(item) : null))),
         };
         return new ApiAnswer(200, page.With("next", JobPages.Format(next)));
+
+        static string Preview(QueueItem item) =>
+            Codec.Cut(Encoding.UTF8.GetString(JobEnvelope.Unwrap(item.Body).Json.Span), MaxPayloadBytes);
     }
 
     public static async Task<ApiAnswer> ChangeJobAsync(

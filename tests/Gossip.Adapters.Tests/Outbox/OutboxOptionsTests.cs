@@ -1,0 +1,81 @@
+using System.Collections.Concurrent;
+using Gossip.Adapters.Tests.Support;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Gossip.Adapters.Tests.Outbox;
+
+/// <summary>Headers and unique jobs, for which the table has no columns.</summary>
+[SystemTest]
+public sealed class OutboxOptionsTests(Servers servers) : Apps(Nodes.InTestCluster)
+{
+    sealed class Tenant
+    {
+        public string Name { get; set; } = "nobody";
+    }
+
+    readonly ConcurrentQueue<string> runs = [];
+
+    [Fact]
+    public async Task The_hook_runs_in_the_scope_that_adds_the_row_and_not_in_the_relay()
+    {
+        await using var db = await OpenAsync();
+        using var scope = Get<IServiceScopeFactory>(0).CreateScope();
+        scope.ServiceProvider.GetRequiredService<Tenant>().Name = "a\ncme";
+        var outbox = scope.ServiceProvider.GetRequiredService<IGossipOutbox>();
+        await using (var transaction = await db.Database.BeginTransactionAsync())
+        {
+            await outbox.EnqueueAsync(db, "mail", "new", new() { Id = "7", Key = "k", Priority = -100_000 });
+            var row = Assert.Single(db.Jobs);
+            Assert.Equal("\"new\"", row.Json);
+            Assert.True(row.Priority > 100_000, "a relay of release 0.4.0 must reject the row");
+            await transaction.CommitAsync();
+        }
+        db.Add(new OutboxJob { Queue = "mail", JobId = "8", Json = "\"old\"", Key = "k" });
+
+        await RelayAsync(db);
+
+        Assert.Equal(["new a\ncme", "old "], runs);
+        Assert.Equal(-100_000, (await RunAsync(Get<IGossipJobs>(1).FindAsync("mail", "7")))!.Priority);
+    }
+
+    [Fact]
+    public async Task A_new_row_runs_a_finished_unique_job_again_and_a_redelivered_row_does_not()
+    {
+        await using var db = await OpenAsync();
+        var unique = new EnqueueOptions { Id = "sync", UniqueWhileActive = true };
+        Get<IGossipOutbox>(0).Enqueue(db, "mail", "first", unique);
+        var row = db.Jobs.Local.Single();
+        await RelayAsync(db);
+        Get<IGossipOutbox>(0).Enqueue(db, "mail", "second", unique);
+        await RelayAsync(db);
+
+        db.Add(row); // As if its relay had crashed before the deletion.
+        await RelayAsync(db);
+
+        Assert.Equal(["first nobody", "second nobody"], runs);
+    }
+
+    async Task RelayAsync(ShopDb db)
+    {
+        await db.SaveChangesAsync();
+        db.ChangeTracker.Clear();
+        await UntilAsync(() => !db.Jobs.Any());
+        await Cluster.AdvanceAsync(TimeSpan.FromSeconds(2));
+    }
+
+    async Task<ShopDb> OpenAsync()
+    {
+        var database = servers.NewSqlite();
+        var db = ShopDb.Open(database);
+        await StartAsync(3, (_, services) => services.AddScoped<Tenant>().AddGossipOutbox<ShopDb>(TimeSpan.FromSeconds(1))
+            .AddDbContext<ShopDb>(options => ShopDb.Configure(options, database))
+            .AddGossip(gossip => gossip
+                .OnEnqueue(job => job.Headers["tenant"] = job.Services.GetRequiredService<Tenant>().Name)
+                .AddQueue<string>("mail", (item, context, _) =>
+                {
+                    runs.Enqueue($"{item} {context.Headers.GetValueOrDefault("tenant")}");
+                    return Task.CompletedTask;
+                })));
+        return db;
+    }
+}
