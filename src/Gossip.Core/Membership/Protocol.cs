@@ -38,6 +38,7 @@ static class Protocol
     public const ProtocolLevel HashedWorkloads = ProtocolLevel.V2;
     public const ProtocolLevel Instances = ProtocolLevel.V4;
     public const ProtocolLevel JobExtensions = ProtocolLevel.V4;
+    public const ProtocolLevel JobHeaders = ProtocolLevel.V5;
     public const ProtocolLevel Jobs = ProtocolLevel.V3;
     public const ProtocolLevel Lag = ProtocolLevel.V4;
     public const ProtocolLevel Links = ProtocolLevel.V3;
@@ -65,6 +66,7 @@ static class Protocol
     public const ProtocolLevel StateHandover = ProtocolLevel.V5;
     public const ProtocolLevel StatusWrites = ProtocolLevel.V3;
     public const ProtocolLevel TokenVolumes = ProtocolLevel.V4;
+    public const ProtocolLevel UniqueJobs = ProtocolLevel.V5;
     public const ProtocolLevel UsageHistory = ProtocolLevel.V3;
     public const ProtocolLevel VolumeHandover = ProtocolLevel.V4;
     public const ProtocolLevel Volumes = ProtocolLevel.V3;
