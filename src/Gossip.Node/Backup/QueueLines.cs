@@ -28,12 +28,14 @@ sealed record ParentJob(
 }
 
 /// <param name="DueAt">In Unix milliseconds; 0 for an item without a delay.</param>
+/// <param name="UniqueJob">Tells apart the jobs that have reused an id; 0 without <c>UniqueWhileActive</c>.</param>
 sealed record ItemLine(
     string Queue, string Id, byte[] Payload, long DueAt, bool IsDead, int Failures, string Error, string Trace,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] string? Key = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] long Sequence = 0,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] int Priority = 0,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] ParentJob[]? After = null) : QueueLine
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] ParentJob[]? After = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] ulong UniqueJob = 0) : QueueLine
 {
     public static ItemLine Of(string queue, QueueItem item)
     {
@@ -41,7 +43,8 @@ sealed record ItemLine(
         return new ItemLine(
             queue, item.Id, item.Body.ToArray(), item.Wait == 0 ? 0 : item.Since.UnixMilliseconds + item.Wait, item.State == ItemState.Dead,
             item.Failures, item.Error, item.Trace, details.KeyHash == 0 ? null : details.OrderKey, details.Sequence, details.Priority,
-            details.After.Length == 0 ? null : Array.ConvertAll(details.After, ParentJob.Of));
+            details.After.Length == 0 ? null : Array.ConvertAll(details.After, ParentJob.Of),
+            details.IsUniqueWhileActive ? item.EnqueuedBy : 0);
     }
 
     public override bool IsValid() => IsJob(Queue, Id)
@@ -58,11 +61,13 @@ sealed record ItemLine(
         Failures = Failures,
         Error = Error,
         IsDead = IsDead,
+        IdempotencyKey = UniqueJob,
         Details = new JobDetails
         {
             OrderKey = Key ?? "",
             Sequence = Sequence,
             Priority = Priority,
+            IsUniqueWhileActive = UniqueJob != 0,
             After = Array.ConvertAll(After ?? [], job => new JobRef(job.Queue, job.Id, Dot.None, job.Slot) { AcceptsAnyEnd = job.AnyEnd }),
         },
     });

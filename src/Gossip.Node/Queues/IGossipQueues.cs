@@ -79,7 +79,7 @@ public sealed class EnqueueOptions
 
     /// <summary>
     /// Enqueues the item unless a job with its <see cref="Id"/> is waiting or running, which includes delays and retries. An earlier
-    /// success does not count, and a dead letter with the id is deleted in favour of the new job.
+    /// success or failure does not count. Dead letters with the id stay.
     /// </summary>
     public bool UniqueWhileActive { get; init; }
 

@@ -86,6 +86,24 @@ public sealed class JobsOnDiskTests
         Assert.DoesNotContain(cluster.Sent.Keys, sent => sent.Kind == MessageKind.QueuePush);
     }
 
+    [Fact]
+    public void A_unique_job_is_found_on_disk_among_the_dead_letters_of_its_id()
+    {
+        var node = cluster.Nodes[0];
+        var unique = HostCluster.Item("sync", 0) with { Details = new() { IsUniqueWhileActive = true } };
+        var dead = unique with { Operation = QueueOperation.Restore, IsDead = true };
+        for (var job = 1UL; job <= 50; job++) cluster.Call(node, dead with { IdempotencyKey = job });
+        var waiting = cluster.Call(node, unique with { Details = unique.Details with { Priority = -1 } });
+        Fill(_ => JobDetails.None);
+        Assert.Null(HostCluster.StoreOf(node)!.Index.Find(waiting.Key));
+
+        var repeated = cluster.Call(node, unique);
+
+        Assert.Equal((QueueStatus.Duplicate, waiting.Key), (repeated.Status, repeated.Key));
+        Assert.Equal(QueueStatus.Duplicate, cluster.Call(node, dead with { IdempotencyKey = 1 }).Status);
+        Assert.Equal(50, HostCluster.StoreOf(node)!.Dead.Count);
+    }
+
     /// <summary>Ends with a power cut, so the hosts know only what their disks tell.</summary>
     void Fill(Func<int, JobDetails> details, string queue = HostCluster.Queue, QueueOperation operation = QueueOperation.Enqueue)
     {

@@ -57,15 +57,15 @@ public sealed class UniqueIdTests
     }
 
     [Fact]
-    public void A_snapshot_has_the_job_that_replaces_a_dead_letter_meanwhile()
+    public void A_snapshot_has_a_dead_letter_and_the_job_that_reuses_its_id_meanwhile()
     {
         var node = cluster.Nodes[0];
-        cluster.Hosts.Call(node, QueueCall.Of(QueueOperation.Restore, "sync") with { IsDead = true });
+        var dead = cluster.Hosts.Call(node, QueueCall.Of(QueueOperation.Restore, "sync") with { IsDead = true });
         cluster.Call(node, QueueOperation.BeginSnapshot, "backup");
 
         var successor = Enqueue(node);
 
-        Assert.Equal(successor.Key, Assert.Single(cluster.Call(node, QueueOperation.ListSnapshot, "backup").Items).Key);
+        Assert.Equal([dead.Key, successor.Key], cluster.Call(node, QueueOperation.ListSnapshot, "backup").Items.Select(item => item.Key));
     }
 
     QueueResult Enqueue(SimNode node, ulong idempotencyKey = 0)

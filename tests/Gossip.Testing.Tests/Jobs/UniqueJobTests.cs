@@ -51,26 +51,49 @@ public sealed class UniqueJobTests : JobTest
     }
 
     [Fact]
-    public async Task A_dead_letter_is_replaced_and_a_backup_has_its_successor()
+    public async Task A_dead_letter_and_its_continuation_outlast_the_next_job_with_its_id()
     {
-        await StartAsync((_, _, _) => throw new PermanentFailureException("no"));
-        await EnqueueAsync("bad", Unique);
+        var isFixed = false;
+        await StartAsync((item, _, _) => item == "bad" && !isFixed ? throw new PermanentFailureException("no") : Task.CompletedTask);
+        await EnqueueAsync("next", new() { Id = "next", After = [await EnqueueAsync("bad", Unique)] });
         await AdvanceAsync(1);
-        Assert.Equal(JobState.Failed, (await FindAsync("sync")).State);
-        await Cluster.RunAsync(Jobs.PauseQueueAsync("work", Cancel));
 
         Assert.False((await EnqueueAsync("good", Unique)).IsDuplicate);
-        Assert.False(await Cluster.RunAsync(Queues.RetryDeadLetterAsync("work", "sync", Cancel)));
-        var replaced = await Cluster.RunAsync(Jobs.ListAsync("work", JobState.Cancelled, null, Cancel));
-        Assert.Contains("replaced", Assert.Single(replaced.Items).Error, StringComparison.Ordinal);
+        await AdvanceAsync(1);
+        Assert.Equal(JobState.Succeeded, (await FindAsync("sync")).State);
+        Assert.Equal(JobState.Blocked, (await FindAsync("next")).State);
+        isFixed = true;
+        Assert.True(await Cluster.RunAsync(Queues.RetryDeadLetterAsync("work", "sync", Cancel)));
+        await AdvanceAsync(2);
+
+        Assert.Equal(["bad", "good", "bad", "next"], Started);
+    }
+
+    [Fact]
+    public async Task Two_restores_add_each_dead_letter_of_an_id_and_its_waiting_job_once()
+    {
+        await StartAsync((_, _, _) => throw new PermanentFailureException("no"));
+        foreach (var item in (string[])["a", "b", "c"])
+        {
+            await EnqueueAsync(item, new() { Id = "sync", UniqueWhileActive = item != "a" });
+            await AdvanceAsync(1);
+        }
+        await Cluster.RunAsync(Jobs.PauseQueueAsync("work", Cancel));
+        await EnqueueAsync("good", Unique);
         using var file = new MemoryStream();
         await Cluster.RunAsync(Cluster.Hosts[0].Get<IGossipBackup>().WriteAsync(file, Cancel));
         await Cluster.DisposeAsync();
 
         await StartAsync();
-        await Cluster.RunAsync(Cluster.Hosts[0].Get<IGossipBackup>().RestoreAsync(new MemoryStream(file.ToArray()), Cancel));
+        for (var i = 0; i < 2; i++)
+            await Cluster.RunAsync(Cluster.Hosts[0].Get<IGossipBackup>().RestoreAsync(new MemoryStream(file.ToArray()), Cancel));
+
+        var letters = await Cluster.RunAsync(Queues.GetDeadLettersAsync("work", Cancel).ToListAsync(Cancel).AsTask());
+        Assert.Equal(["a", "b", "c"], letters.Select(letter => letter.Json.Trim('"')).Order(StringComparer.Ordinal));
         await AssertSuppressedAsync(JobState.Ready);
-        Assert.Equal("\"good\"", (await FindAsync("sync")).ItemJson);
+        await Cluster.RunAsync(Jobs.ResumeQueueAsync("work", Cancel));
+        await AdvanceAsync(1);
+        Assert.Single(Started, item => item == "good");
     }
 
     [Fact]

@@ -67,6 +67,8 @@ readonly record struct QueueCall(
 
     public bool AddsItem => Operation is QueueOperation.Enqueue or QueueOperation.Restore;
 
+    public bool RestoresUniqueJob => Operation == QueueOperation.Restore && IdempotencyKey != 0;
+
     public bool IsWatch => Operation is QueueOperation.Watch or QueueOperation.WatchFinal;
 
     public bool IsSnapshot => Operation >= QueueOperation.BeginSnapshot;

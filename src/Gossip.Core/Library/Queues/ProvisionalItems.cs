@@ -30,7 +30,6 @@ sealed class ProvisionalItems(QueueStore store)
     {
         var original = store.FindOwned(item.Id, now).Select(twin => twin.Item)
             .FirstOrDefault(twin => !twin.Details.IsProvisional && UniqueIds.Suppresses(twin, item.Details));
-        if (original is null && item.Details.IsUniqueWhileActive) UniqueIds.ReplaceDeadLetters(item.Id, store, retention, now);
         return original switch
         {
             null => item with { Version = item.Version + 1, Details = item.Details with { IsProvisional = false } },

@@ -23,7 +23,7 @@ sealed record QueueItem(Dot Key, string Id) : IQueueElement<QueueItem>
     /// <summary>The ticket of the enqueue, so that a repeated call gets the same response.</summary>
     public ulong EnqueuedBy { get; init; }
 
-    /// <summary>The ticket of the last call that cancelled, retried or deleted the item.</summary>
+    /// <summary>The ticket of the last call that cancelled, retried or deleted the item, or restored it as a unique job.</summary>
     public ulong ChangedBy { get; init; }
 
     public int Failures { get; init; }
@@ -50,6 +50,8 @@ sealed record QueueItem(Dot Key, string Id) : IQueueElement<QueueItem>
     public JobDetails Details { get; init; } = JobDetails.None;
 
     public bool IsFinal => State >= ItemState.Deleted;
+
+    public bool IsActive => State is ItemState.Waiting or ItemState.Running;
 
     public bool IsAwaiting => State == ItemState.Waiting && Details.After.Length > 0;
 

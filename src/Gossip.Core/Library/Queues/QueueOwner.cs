@@ -181,18 +181,15 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
     {
         var result = QueueResult.Of(call.Ticket, QueueStatus.Done);
         if (placement.IsShort) return TooFewCopies(result);
-        if (store.Index.FindEarlierJob(call.EnqueuedBy) is { } earlier)
-        {
-            replica.Expedite(earlier);
-            return Locate(result, earlier.Item);
-        }
-        foreach (var twin in store.FindOwned(call.Id, now))
+        var twins = store.FindOwned(call, now);
+        if (store.Index.FindEarlierJob(call.EnqueuedBy) is { } earlier) twins = twins.Prepend(earlier);
+        foreach (var twin in twins)
         {
             replica.Expedite(twin);
-            if (twin.Item.EnqueuedBy == call.EnqueuedBy) return Locate(result, twin.Item);
-            if (!UniqueIds.Suppresses(twin.Item, call.Details)) continue;
+            if (UniqueIds.IsRepeat(twin.Item, call)) return Locate(result with { Status = QueueStatus.Done }, twin.Item);
+            if (!UniqueIds.Suppresses(twin.Item, call)) continue;
             if (twin.Item.IsFinal && twin.Due <= now.UnixMilliseconds) continue;
-            if (twin.Item.IsFinal && result.Key != Dot.None) continue; // The caller gets the unfinished job, if there is one.
+            if (!twin.Item.IsActive && result.Key != Dot.None) continue; // The caller gets the active job, if there is one.
             result = Locate(result with { Status = QueueStatus.Duplicate }, twin.Item);
         }
         if (result.Status == QueueStatus.Duplicate) return result;
@@ -201,6 +198,7 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
         {
             State = call.IsDead ? ItemState.Dead : ItemState.Waiting,
             EnqueuedBy = call.EnqueuedBy,
+            ChangedBy = call.RestoresUniqueJob ? call.Ticket : 0,
             Failures = call.Failures,
             Since = now,
             Wait = QueueCodec.WaitFor(call.Delay),
@@ -210,7 +208,6 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
             Details = placement.HasOldHosts && call.Details.IsNone ? JobDetails.None : Admit(call.Details, now.UnixMilliseconds),
         };
         store.Merge(item, now);
-        if (call.Details.IsUniqueWhileActive) UniqueIds.ReplaceDeadLetters(call.Id, store, dispatcher.Policy.Retention, now);
         return Locate(result, item);
 
         static QueueResult Locate(in QueueResult result, QueueItem item) =>
@@ -291,7 +288,7 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
     /// <summary>Cancels, retries or deletes the items with an id, or only the one with the call's key if it has one.</summary>
     QueueResult Change(in QueueCall call, WallTime now)
     {
-        var twins = store.FindOwned(call.Id, now).ToArray();
+        var twins = store.FindOwned(call, now).ToArray();
         // A repeated call must not hit an item that was enqueued with the same id since.
         foreach (var twin in twins)
         {
@@ -302,7 +299,6 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
         foreach (var twin in twins)
         {
             var item = twin.Item;
-            if (call.Key != Dot.None && call.Key != item.Key) continue;
             var next = (call.Operation, item.State) switch
             {
                 (QueueOperation.Cancel, < ItemState.Dead) when item.Details.Recurrence is not null => ScheduleEdits.Remove(item, now),

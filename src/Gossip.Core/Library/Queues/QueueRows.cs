@@ -79,6 +79,19 @@ sealed class QueueRows(string queue, QueueHost host, QueueStore store)
         foreach (var key in host.Items!.FindKeys(queue, id)) Load(key, now);
     }
 
+    /// <summary>Loads the items with the id, but only the latest of its dead letters on disk.</summary>
+    public void LoadCurrent(string id, WallTime now)
+    {
+        if (IsEmpty) return;
+        var latest = Dot.None;
+        foreach (var key in host.Items!.FindKeys(queue, id))
+        {
+            if (!store.Dead.Contains(key)) Load(key, now);
+            else if (key.CompareTo(latest) > 0) latest = key;
+        }
+        if (latest != Dot.None) Load(latest, now);
+    }
+
     /// <summary>Loads a page of ready or of delayed items, if a row may come before the first such entry in memory.</summary>
     public void LoadBefore(QueueEntry? first, BacklogKind kind, WallTime now)
     {

@@ -81,9 +81,7 @@ sealed class QueueSnapshots(QueueHost host, QueueStore store)
     {
         var keys = new KeySet();
         keys.UnionWith(store.Backlog);
-        // A restore adds each id once, so a deleted dead letter would keep out the job that has replaced it.
-        foreach (var key in snapshot.Originals.Keys)
-            if (store.Index.Find(key) is not { Item.State: ItemState.Deleted }) keys.Add(key);
+        foreach (var key in snapshot.Originals.Keys) keys.Add(key);
         return keys;
     }
 

@@ -126,16 +126,28 @@ sealed class QueueStore
     }
 
     /// <summary>The owned entries with the id. Other owners can have some too, with another user's key.</summary>
-    public IEnumerable<QueueEntry> FindOwned(string id, WallTime now)
+    public IEnumerable<QueueEntry> FindOwned(string id, WallTime now) => OwnedTwins(Find(id, now));
+
+    /// <summary>Those that matter to the call. An id that is reused can have more dead letters than fit in memory.</summary>
+    public IEnumerable<QueueEntry> FindOwned(in QueueCall call, WallTime now)
     {
-        for (var twin = Find(id, now); twin is not null; twin = twin.Twin)
-            if (Index.Owned.Has(twin.Slot)) yield return twin;
+        if (call.Key != Dot.None)
+            return Find(call.Key, now) is { } entry && entry.Item.Id == call.Id && Index.Owned.Has(entry.Slot) ? [entry] : [];
+        if (call is not { Operation: QueueOperation.Enqueue, Details.IsUniqueWhileActive: true }) return FindOwned(call.Id, now);
+        Rows.LoadCurrent(call.Id, now);
+        return OwnedTwins(Index.Find(call.Id));
     }
 
     /// <summary>The owned entry that a user means by the id: an unfinished one, or else the one that finished last.</summary>
-    public QueueEntry? FindLatest(string id, WallTime now) =>
-        FindOwned(id, now).MaxBy(entry =>
+    public QueueEntry? FindLatest(string id, WallTime now)
+    {
+        var twins = FindOwned(id, now).ToArray();
+        // A dead letter must not hide the jobs that have reused its id.
+        if (Array.Exists(twins, entry => entry.Item.Details.IsUniqueWhileActive))
+            return twins.MaxBy(entry => (entry.Item.IsActive, !entry.Item.Details.IsProvisional, entry.Item.Key));
+        return twins.MaxBy(entry =>
             (!entry.Item.IsFinal, !entry.Item.Details.IsProvisional, entry.Item.Since.UnixMilliseconds, entry.Item.Key));
+    }
 
     public long LastChangeIn(QueueSlots slots) => lastChanges.Where((_, slot) => slots.Has(slot)).DefaultIfEmpty().Max();
 
@@ -279,6 +291,12 @@ sealed class QueueStore
 
     static QueueItem? CombineSchedules(QueueItem one, QueueItem other, WallTime now) =>
         one.Supersedes(other) ? ScheduleMerge.Combine(one, other, now) : ScheduleMerge.Combine(other, one, now);
+
+    IEnumerable<QueueEntry> OwnedTwins(QueueEntry? first)
+    {
+        for (var twin = first; twin is not null; twin = twin.Twin)
+            if (Index.Owned.Has(twin.Slot)) yield return twin;
+    }
 
     void Count(QueueItem item, int slot, int sign) => Count(ItemFacts.Of(item, slot), sign);
 

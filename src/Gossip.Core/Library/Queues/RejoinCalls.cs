@@ -14,9 +14,9 @@ static class RejoinCalls
                 return true; // ScheduleMerge makes it safe, and the app's start may depend on it.
             case QueueOperation.Enqueue:
                 // An old item with the id may have been cancelled since. To report a duplicate would then drop the new one.
-                var ignoresFinal = call.Details.IsUniqueWhileActive;
-                return store.FindOwned(call.Id, turn.Wall)
-                    .All(twin => twin.Item.Details.IsProvisional || (ignoresFinal && twin.Item.IsFinal));
+                var ignoresEnded = call.Details.IsUniqueWhileActive;
+                return store.FindOwned(call, turn.Wall)
+                    .All(twin => twin.Item.Details.IsProvisional || (ignoresEnded && !twin.Item.IsActive));
             case QueueOperation.ListBacklog or QueueOperation.BeginSnapshot or QueueOperation.Restore:
                 return false;
             default:
