@@ -9,21 +9,16 @@ namespace Gossip.EntityFrameworkCore;
 /// <summary>Checks a job as its queue would, and writes it to the outbox.</summary>
 sealed class GossipOutbox(GossipNode node, IEnumerable<OutboxSource> sources) : IGossipOutbox
 {
-    ItemWriter Items { get; init; } = new(node);
-
-    EnqueueHooks Hooks { get; init; } = new(node);
+    readonly ItemWriter items = new(node);
+    readonly EnqueueHooks hooks = new(node);
 
     DateTimeOffset Now => (node.Current is null ? node.App.Time : node.ClusterTime).GetUtcNow();
-
-    /// <summary>An instance whose enqueue hooks get these services.</summary>
-    public GossipOutbox ForScope(IServiceProvider services) =>
-        Hooks.ForScope(services) is { } scoped ? new GossipOutbox(node, sources) { Items = Items, Hooks = scoped } : this;
 
     public async Task<string> EnqueueAsync<TItem>(
         DbContext context, string queue, TItem item, EnqueueOptions? options = null, CancellationToken cancel = default)
     {
         cancel.ThrowIfCancellationRequested();
-        var job = CreateJob(queue, await Items.WriteAsync(queue, item, cancel).ConfigureAwait(false), options ?? new());
+        var job = CreateJob(queue, await items.WriteAsync(queue, item, cancel).ConfigureAwait(false), options ?? new());
         var commits = SourceOf(context).Commits;
         commits.Watch(context);
         if (TryTrack(context, job)) return job.JobId;
@@ -36,7 +31,7 @@ sealed class GossipOutbox(GossipNode node, IEnumerable<OutboxSource> sources) : 
     public string Enqueue<TItem>(DbContext context, string queue, TItem item, EnqueueOptions? options = null)
     {
         // This waits only for a type that cannot always be read, and then only for this host's own node.
-        var body = Items.WriteAsync(queue, item, CancellationToken.None).AsTask().GetAwaiter().GetResult();
+        var body = items.WriteAsync(queue, item, CancellationToken.None).AsTask().GetAwaiter().GetResult();
         var job = CreateJob(queue, body, options ?? new());
         var commits = SourceOf(context).Commits;
         commits.Watch(context);
@@ -85,7 +80,7 @@ sealed class GossipOutbox(GossipNode node, IEnumerable<OutboxSource> sources) : 
             throw new ArgumentException(
                 "The outbox does not support After or AfterEnded. Give the jobs one Key to run them in order.", nameof(options));
         GossipQueues.Check(queue, options);
-        var headers = Hooks.Run(queue, options.Headers);
+        var headers = hooks.Run(queue, options.Headers);
         QueueArguments.CheckSize(queue, JobEnvelope.Wrap(headers, body));
         var now = Now;
         var delay = options.DelayFrom(now);

@@ -28,8 +28,7 @@ public static class GossipOutboxExtensions
 
         var source = new OutboxSource(typeof(TContext), interval,
             scope => scope.GetService<IDbContextFactory<TContext>>()?.CreateDbContext());
-        services.TryAddSingleton<GossipOutbox>();
-        services.TryAddTransient<IGossipOutbox>(scope => scope.GetRequiredService<GossipOutbox>().ForScope(scope));
+        services.TryAddSingleton<IGossipOutbox, GossipOutbox>();
         return services.AddSingleton(source).AddSingleton<IHealthSource>(source.Health)
             .ConfigureDbContext<TContext>(options => options.AddInterceptors(source.Commits))
             .AddSingleton<IHostedService>(provider => ActivatorUtilities.CreateInstance<OutboxRelay>(provider, source));

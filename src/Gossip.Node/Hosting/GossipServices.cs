@@ -36,11 +36,8 @@ public static class GossipServices
         services.TryAddSingleton<IGossipInstances, Gossip.Node.Instances.GossipInstances>();
         services.TryAddSingleton<IGossipLocks, GossipLocks>();
         services.TryAddSingleton<IGossipSchedules, GossipSchedules>();
-        services.TryAddSingleton<Gossip.Node.Jobs.GossipJobs>();
-        services.TryAddSingleton<GossipQueues>();
-        // Transient, so that enqueue hooks see the caller's scope and singletons can still depend on them.
-        services.TryAddTransient<IGossipJobs>(scope => scope.GetRequiredService<Gossip.Node.Jobs.GossipJobs>().ForScope(scope));
-        services.TryAddTransient<IGossipQueues>(scope => scope.GetRequiredService<GossipQueues>().ForScope(scope));
+        services.TryAddSingleton<IGossipJobs, Gossip.Node.Jobs.GossipJobs>();
+        services.TryAddSingleton<IGossipQueues, GossipQueues>();
         services.TryAddSingleton<IGossipBackup, Gossip.Node.Backup.GossipBackup>();
         services.TryAddEnumerable(
             ServiceDescriptor.Singleton<IHostedService, GossipNode>(

@@ -42,18 +42,6 @@ sealed class GossipJobs : IGossipJobs
         this.time = time;
     }
 
-    GossipJobs(GossipJobs shared, GossipQueues scoped)
-    {
-        queues = scoped;
-        caller = shared.caller;
-        schedules = shared.schedules;
-        time = shared.time;
-    }
-
-    /// <inheritdoc cref="GossipQueues.ForScope"/>
-    public GossipJobs ForScope(IServiceProvider services) =>
-        queues?.ForScope(services) is { } scoped && scoped != queues ? new GossipJobs(this, scoped) : this;
-
     public async Task<JobInfo?> FindAsync(string queue, string id, CancellationToken cancel = default) =>
         await CallJobAsync(QueueOperation.Find, queue, id, cancel).ConfigureAwait(false) is { Items: [var item] } found
             ? JobViews.Job(queue, item, caller, found.Obstacle)

@@ -10,8 +10,8 @@ public sealed class EnqueueContext
     public IDictionary<string, string> Headers { get; } = new Dictionary<string, string>(StringComparer.Ordinal);
 
     /// <summary>
-    /// The scope from which the caller got its <see cref="IGossipQueues"/>, <see cref="IGossipJobs"/> or outbox, such as that of a request
-    /// or a run. For a caller without one, such as a singleton, it is a new scope.
+    /// The app's root services, not the caller's scope. The hook runs in the caller's asynchronous flow, so it can reach the caller's
+    /// state through <c>IHttpContextAccessor</c> or an <see cref="AsyncLocal{T}"/>.
     /// </summary>
     public required IServiceProvider Services { get; init; }
 }

@@ -20,16 +20,9 @@ sealed class GossipQueues(GossipNode node) : IGossipQueues
     /// <summary>Kept, so that handlers which finish during a shutdown can still enqueue.</summary>
     volatile QueueFeature? running;
 
-    public ItemWriter Items { get; private init; } = new(node);
+    public ItemWriter Items { get; } = new(node);
 
-    public EnqueueHooks Hooks { get; private init; } = new(node);
-
-    /// <summary>The host's instance, if this one is for a scope.</summary>
-    GossipQueues? Shared { get; init; }
-
-    /// <summary>An instance whose enqueue hooks get these services.</summary>
-    public GossipQueues ForScope(IServiceProvider services) =>
-        Hooks.ForScope(services) is { } scoped ? new GossipQueues(node) { Items = Items, Hooks = scoped, Shared = this } : this;
+    public EnqueueHooks Hooks { get; } = new(node);
 
     public Task<IGossipJob<TResult>> EnqueueAsync<TItem, TResult>(string queue, TItem item, CancellationToken cancel = default) =>
         EnqueueAsync<TItem, TResult>(queue, item, Defaults, cancel);
@@ -143,9 +136,8 @@ sealed class GossipQueues(GossipNode node) : IGossipQueues
         return await DeadLetters.ChangeAllAsync(feature.Caller, queue, operation, search, cancel).ConfigureAwait(false);
     }
 
-    public async ValueTask<QueueFeature> FeatureAsync(CancellationToken cancel) =>
-        Shared is not null ? await Shared.FeatureAsync(cancel).ConfigureAwait(false)
-        : running is { HasEnded: false } feature ? feature
+    public async ValueTask<QueueFeature> FeatureAsync(CancellationToken cancel) => running is { HasEnded: false } feature
+        ? feature
         : running = (await node.StartNowAsync(cancel).ConfigureAwait(false)).Features.Get<QueueFeature>();
 
     /// <exception cref="ArgumentException">An enqueue with these would be rejected.</exception>

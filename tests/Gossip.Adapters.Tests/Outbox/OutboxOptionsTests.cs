@@ -8,20 +8,25 @@ namespace Gossip.Adapters.Tests.Outbox;
 [SystemTest]
 public sealed class OutboxOptionsTests(Servers servers) : Apps(Nodes.InTestCluster)
 {
-    sealed class Tenant
-    {
-        public string Name { get; set; } = "nobody";
-    }
-
+    readonly AsyncLocal<string> tenant = new();
     readonly ConcurrentQueue<string> runs = [];
 
     [Fact]
-    public async Task The_hook_runs_in_the_scope_that_adds_the_row_and_not_in_the_relay()
+    public void The_services_that_enqueue_are_singletons_so_that_their_decorators_are()
+    {
+        var services = new ServiceCollection().AddGossip(_ => { }).AddGossipOutbox<ShopDb>();
+
+        Type[] types = [typeof(IGossipQueues), typeof(IGossipJobs), typeof(IGossipOutbox)];
+        Assert.All(types, type => Assert.Contains(services, service =>
+            service.ServiceType == type && service is { Lifetime: ServiceLifetime.Singleton, ImplementationType: not null }));
+    }
+
+    [Fact]
+    public async Task The_hook_runs_in_the_call_that_adds_the_row_and_not_in_the_relay()
     {
         await using var db = await OpenAsync();
-        using var scope = Get<IServiceScopeFactory>(0).CreateScope();
-        scope.ServiceProvider.GetRequiredService<Tenant>().Name = "a\ncme";
-        var outbox = scope.ServiceProvider.GetRequiredService<IGossipOutbox>();
+        tenant.Value = "a\ncme";
+        var outbox = Get<IGossipOutbox>(0);
         await using (var transaction = await db.Database.BeginTransactionAsync())
         {
             await outbox.EnqueueAsync(db, "mail", "new", new() { Id = "7", Key = "k", Priority = -100_000 });
@@ -67,10 +72,10 @@ public sealed class OutboxOptionsTests(Servers servers) : Apps(Nodes.InTestClust
     {
         var database = servers.NewSqlite();
         var db = ShopDb.Open(database);
-        await StartAsync(3, (_, services) => services.AddScoped<Tenant>().AddGossipOutbox<ShopDb>(TimeSpan.FromSeconds(1))
+        await StartAsync(3, (_, services) => services.AddGossipOutbox<ShopDb>(TimeSpan.FromSeconds(1))
             .AddDbContext<ShopDb>(options => ShopDb.Configure(options, database))
             .AddGossip(gossip => gossip
-                .OnEnqueue(job => job.Headers["tenant"] = job.Services.GetRequiredService<Tenant>().Name)
+                .OnEnqueue(job => job.Headers["tenant"] = tenant.Value ?? "nobody")
                 .AddQueue<string>("mail", (item, context, _) =>
                 {
                     runs.Enqueue($"{item} {context.Headers.GetValueOrDefault("tenant")}");

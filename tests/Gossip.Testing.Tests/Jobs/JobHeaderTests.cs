@@ -5,11 +5,11 @@ namespace Gossip.Testing.Tests.Jobs;
 
 public sealed class JobHeaderTests
 {
-    sealed class Tenant : IAsyncDisposable
+    sealed class Tenant
     {
-        public string? Name { get; set; }
+        readonly AsyncLocal<string?> name = new();
 
-        public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+        public string? Name { get => name.Value; set => name.Value = value; }
     }
 
     readonly ConcurrentQueue<string> runs = [];
@@ -17,18 +17,17 @@ public sealed class JobHeaderTests
     static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task The_tenant_of_a_scope_travels_through_every_way_to_enqueue()
+    public async Task The_tenant_of_a_caller_travels_through_every_way_to_enqueue()
     {
         await using var cluster = await StartAsync();
-        await using var scope = cluster.Hosts[0].Services.CreateAsyncScope();
-        scope.ServiceProvider.GetRequiredService<Tenant>().Name = "acme";
-        var queues = scope.ServiceProvider.GetRequiredService<IGossipQueues>();
-        var jobs = scope.ServiceProvider.GetRequiredService<IGossipJobs>();
+        var queues = cluster.Hosts[0].Get<IGossipQueues>();
+        var jobs = cluster.Hosts[0].Get<IGossipJobs>();
+        await cluster.RunAsync(queues.EnqueueAsync("work", "untagged", Cancel));
+        cluster.Hosts[0].Services.GetRequiredService<Tenant>().Name = "acme";
 
         var batch = await cluster.RunAsync(queues.EnqueueManyAsync("work", ["batch", "parent"], null, Cancel));
         await cluster.RunAsync(queues.EnqueueAsync("work", "after", new() { After = batch }, Cancel));
         await cluster.RunAsync(queues.EnqueueAsync("work", "explicit", new() { Headers = Of("other") }, Cancel));
-        await cluster.RunAsync(cluster.Hosts[0].Get<IGossipQueues>().EnqueueAsync("work", "unscoped", Cancel));
         var schedule = await cluster.RunAsync(jobs.ScheduleAsync("report", "* * * * *", "work", "tick", Cancel));
         await cluster.RunAsync(cluster.Hosts[1].Get<IGossipJobs>().TriggerScheduleAsync("report", Cancel));
         await cluster.AdvanceToAsync(schedule.NextRun!.Value.AddSeconds(2));
@@ -36,7 +35,7 @@ public sealed class JobHeaderTests
         Assert.Equal(Of("acme"), schedule.Headers);
         Assert.Equal("\"tick\"", schedule.ItemJson);
         Assert.Equal(
-            ["after acme", "batch acme", "child acme", "explicit other", "parent acme", "tick acme", "tick acme", "unscoped "],
+            ["after acme", "batch acme", "child acme", "explicit other", "parent acme", "tick acme", "tick acme", "untagged "],
             runs.Order(StringComparer.Ordinal));
     }
 
@@ -96,7 +95,7 @@ public sealed class JobHeaderTests
 
     static Dictionary<string, string> Of(string tenant) => new() { ["tenant"] = tenant };
 
-    Task<TestCluster> StartAsync() => TestCluster.StartAsync(3, (_, services) => services.AddScoped<Tenant>().AddGossip(gossip => gossip
+    Task<TestCluster> StartAsync() => TestCluster.StartAsync(3, (_, services) => services.AddSingleton<Tenant>().AddGossip(gossip => gossip
         .OnEnqueue(job =>
         {
             if (job.Services.GetRequiredService<Tenant>().Name is { } name) job.Headers.TryAdd("tenant", name);
