@@ -48,6 +48,20 @@ static class Dialer
         }
     }
 
+    /// <summary>Whether a machine is there. A refusal counts, since a server that shuts down still finishes its requests.</summary>
+    public static async Task<bool> RespondsAsync(EndPoint at, TimeSpan timeout)
+    {
+        try
+        {
+            using var connection = await OpenAsync(at, timeout, CancellationToken.None).ConfigureAwait(false);
+            return true;
+        }
+        catch (SocketException error)
+        {
+            return error.SocketErrorCode == SocketError.ConnectionRefused;
+        }
+    }
+
     /// <summary>Has the kernel notice within 90 s that a silent peer is gone. A listener passes this on to its connections.</summary>
     public static Socket WithKeepAlive(Socket socket)
     {

@@ -21,6 +21,9 @@ sealed class ConnectionForwarder : IDisposable
     /// <summary>At a wake all held connections come at once, and each relayed one costs the pod's node a handshake.</summary>
     readonly SemaphoreSlim handshakes = new(24);
 
+    /// <summary>A silent node must not hold up the connections to others.</summary>
+    static readonly TimeSpan MaxTurn = TimeSpan.FromSeconds(1);
+
     ServiceTraffic? traffic;
     PodAccess? pods;
 
@@ -72,7 +75,8 @@ sealed class ConnectionForwarder : IDisposable
     }
 
     public static ImmutableArray<Destination> ToDestinations(ImmutableArray<Backend> backends, ServiceRoutes? routes) =>
-        [.. backends.Select(one => new Destination(SharedSocket.PlaceOf(one), routes?.NodeAt(one.Address)) { Pod = one.Far })];
+        [.. backends.Select(one =>
+            new Destination(SharedSocket.PlaceOf(one), routes?.NodeAt(one.Address)) { Pod = one.Far, OutlivesNode = true })];
 
     /// <summary>Ends the open connections.</summary>
     public void Dispose() => end.Cancel();
@@ -83,7 +87,7 @@ sealed class ConnectionForwarder : IDisposable
         if (takesTurns) await handshakes.WaitAsync(end.Token).ConfigureAwait(false);
         var opening = Dialer.WithinAsync(
             timeout, limit => PodPortStream.OpenAsync(pods!, pod.Pod!, port, isCounted: true, limit), end.Token);
-        await ((Task)opening).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ((Task)opening).WaitAsync(MaxTurn).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (takesTurns) handshakes.Release();
         return await opening.ConfigureAwait(false);
     }

@@ -19,6 +19,9 @@ sealed class CallPolicy
     /// <summary>Nothing signals that a server has begun to listen.</summary>
     static readonly TimeSpan MinRetryDelay = TimeSpan.FromMilliseconds(25), MaxRetryDelay = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>A server that has broken a connection may be stopping, so its last chance waits for a successor.</summary>
+    static readonly TimeSpan ResendDelay = TimeSpan.FromSeconds(1);
+
     HashSet<EndPoint>? tried;
     TimeSpan? waitingSince, refusedSince;
     int sends;
@@ -44,6 +47,7 @@ sealed class CallPolicy
         refusedSince ??= now;
         var refusedFor = now - refusedSince.Value;
         if (left <= TimeSpan.Zero || !hasSeenStart && refusedFor >= limits.WhileRefused) return new([], "it accepts no connection");
+        if (sends > 0) return new([], Wait: ResendDelay);
         return new([], Wait: TimeSpan.FromTicks(Math.Clamp(refusedFor.Ticks / 16, MinRetryDelay.Ticks, MaxRetryDelay.Ticks)));
     }
 

@@ -30,14 +30,14 @@ sealed class CallStream(Stream inner, ServiceCall call, IDisposable owner) : Seq
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, call.HostDied);
+        using var linked = Link(cancellationToken);
         try
         {
-            var read = await inner.ReadAsync(buffer, linked.Token).ConfigureAwait(false);
+            var read = await inner.ReadAsync(buffer, linked?.Token ?? call.HostDied).ConfigureAwait(false);
             if (read == 0 && !buffer.IsEmpty) call.Dispose();
             return read;
         }
-        catch (OperationCanceledException) when (linked.IsCancellationRequested)
+        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested || call.HostDied.IsCancellationRequested)
         {
             throw Interrupted(cancellationToken);
         }
@@ -45,12 +45,12 @@ sealed class CallStream(Stream inner, ServiceCall call, IDisposable owner) : Seq
 
     public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, call.HostDied);
+        using var linked = Link(cancellationToken);
         try
         {
-            await inner.WriteAsync(buffer, linked.Token).ConfigureAwait(false);
+            await inner.WriteAsync(buffer, linked?.Token ?? call.HostDied).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (linked.IsCancellationRequested)
+        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested || call.HostDied.IsCancellationRequested)
         {
             throw Interrupted(cancellationToken);
         }
@@ -66,6 +66,9 @@ sealed class CallStream(Stream inner, ServiceCall call, IDisposable owner) : Seq
         call.Dispose();
         base.Dispose(disposing);
     }
+
+    CancellationTokenSource? Link(CancellationToken byCaller) =>
+        byCaller.CanBeCanceled ? CancellationTokenSource.CreateLinkedTokenSource(byCaller, call.HostDied) : null;
 
     static Exception Interrupted(CancellationToken byCaller) => byCaller.IsCancellationRequested
         ? new TaskCanceledException(null, null, byCaller)

@@ -3,6 +3,7 @@ using System.Net;
 using Gossip.Core.Network;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Core.Templates;
 using Gossip.Core.View;
 
 namespace Gossip.Node.Calls;
@@ -13,6 +14,9 @@ sealed record Destination(EndPoint At, NodeId? Node = null)
 {
     /// <summary>For callers that connect through the pod's node.</summary>
     public FarPod? Pod { get; init; }
+
+    /// <summary>It is a process of its own, and goes on serving if only its node's process dies.</summary>
+    public bool OutlivesNode { get; init; }
 
     /// <summary>Its node may be down.</summary>
     public bool IsSuspect { get; init; }
@@ -30,6 +34,7 @@ sealed record Destination(EndPoint At, NodeId? Node = null)
                select new Destination(address, one.Pod is null ? null : NodeId.Of(one.NodeName))
                {
                    Pod = one.Pod is null ? null : new FarPod(one.Pod.Namespace, one.PodName),
+                   OutlivesNode = one.Pod?.Template.RuntimeClass != RuntimeNames.InProcess,
                    IsSuspect = suspects.Contains(one.NodeName),
                    Key = StableHash.Of(one.PodUid + one.Ip),
                },

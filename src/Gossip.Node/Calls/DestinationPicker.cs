@@ -39,14 +39,16 @@ sealed class DestinationPicker(int firstTurn)
 
     public void Avoid(Destination failed, TimeSpan now)
     {
-        lock (gate) avoidedUntil[failed.At] = now + AvoidFor;
+        lock (gate)
+        {
+            foreach (var expired in avoidedUntil.Where(one => one.Value <= now)) avoidedUntil.Remove(expired.Key);
+            avoidedUntil[failed.At] = now + AvoidFor;
+        }
     }
 
     Destination NextInTurn(ImmutableArray<Destination> candidates, TimeSpan now)
     {
-        foreach (var (at, until) in avoidedUntil)
-            if (until <= now) avoidedUntil.Remove(at);
-        var healthy = candidates.RemoveAll(one => one.IsSuspect || avoidedUntil.ContainsKey(one.At));
+        var healthy = candidates.RemoveAll(one => one.IsSuspect || avoidedUntil.TryGetValue(one.At, out var until) && now < until);
         var choice = healthy.IsEmpty ? candidates : healthy;
         return choice[(int)(turn++ % choice.Length)];
     }

@@ -1,21 +1,33 @@
 using System.Collections.Concurrent;
+using System.Net;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
+using Gossip.Node.Transport;
 
 namespace Gossip.Node.Calls;
 
 /// <summary>A machine that loses power closes no connection, so calls learn of it from the member list. Thread-safe.</summary>
 sealed class HostDeaths
 {
-    readonly ConcurrentDictionary<NodeId, CancellationTokenSource> called = [];
+    static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(3);
 
-    public CancellationToken Of(NodeId host) => called.GetOrAdd(host, _ => new CancellationTokenSource()).Token;
+    readonly ConcurrentDictionary<(NodeId Node, bool OutlivesNode), CancellationTokenSource> called = [];
 
-    public void Follow(IEnumerable<Member> members)
+    public CancellationToken Of(Destination server) =>
+        server.Node is { } node ? called.GetOrAdd((node, server.OutlivesNode), _ => new CancellationTokenSource()).Token : default;
+
+    public Task FollowAsync(IEnumerable<Member> members) => called.IsEmpty
+        ? Task.CompletedTask
+        : Task.WhenAll(members.Where(member => member.State is MemberState.Dead or MemberState.Left).Select(EndCallsAsync));
+
+    async Task EndCallsAsync(Member host)
     {
-        if (called.IsEmpty) return;
-        foreach (var member in members)
-            if (member.State is MemberState.Dead or MemberState.Left && called.TryRemove(member.Id, out var death)
-                && member.State == MemberState.Dead) _ = death.CancelAsync();
+        called.TryRemove((host.Id, false), out var toProcess);
+        called.TryRemove((host.Id, true), out var toContainers);
+        if (host.State == MemberState.Left) return; // It finishes its requests.
+        _ = toProcess?.CancelAsync();
+        var address = new IPEndPoint(host.Address.ToIPAddress(), host.Address.Port);
+        if (toContainers is not null && !await Dialer.RespondsAsync(address, ProbeTimeout).ConfigureAwait(false))
+            await toContainers.CancelAsync().ConfigureAwait(false);
     }
 }

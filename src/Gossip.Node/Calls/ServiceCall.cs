@@ -15,7 +15,7 @@ sealed class ServiceCall(CallTarget target, DestinationPicker picker, ServiceTra
     /// <summary>If this attempt fails, the next needs no wait.</summary>
     public bool HasAlternative { get; private set; }
 
-    /// <summary>Cancelled when the cluster declares the node of this attempt dead.</summary>
+    /// <summary>Cancelled when the host of this attempt is found dead.</summary>
     public CancellationToken HostDied { get; private set; }
 
     /// <summary>Why it gave up, in words that the caller may see.</summary>
@@ -37,7 +37,7 @@ sealed class ServiceCall(CallTarget target, DestinationPicker picker, ServiceTra
             {
                 current = picker.Pick(step.Candidates, affinity, Now);
                 HasAlternative = step.Candidates.Length > 1;
-                HostDied = current.Node is { } node && traffic is not null ? traffic.Deaths.Of(node) : default;
+                HostDied = traffic?.Deaths.Of(current) ?? default;
                 return current;
             }
             if ((step.Failure ?? await target.WaitAsync(step.Wait, cancel).ConfigureAwait(false)) is not { } failure) continue;
@@ -68,7 +68,7 @@ sealed class ServiceCall(CallTarget target, DestinationPicker picker, ServiceTra
                 {
                     return await open(destination).ConfigureAwait(false);
                 }
-                catch (Exception error) when (error is SocketException or IOException or AuthenticationException)
+                catch (Exception error) when (error is SocketException or IOException || error is AuthenticationException && HasAlternative)
                 {
                     OnFailed(error);
                 }

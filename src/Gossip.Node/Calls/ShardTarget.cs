@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Net;
+using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Node.Cluster;
 using Gossip.Node.Shards;
@@ -24,6 +25,7 @@ sealed class ShardTarget(ClusterNames names, ShardFeature shards, Uri url, strin
         if (new GossipShards(names.Node).FindOwner(url.Host, key) is not { } owner) return [];
         hadOwner = true;
         var host = NodeId.Of(owner.Name);
+        if (await names.StateOfAsync(host).ConfigureAwait(false) == MemberState.Dead) return [];
         var port = await names.PortOnAsync(host, url.Port, cancel).ConfigureAwait(false);
         return [new Destination(new IPEndPoint(owner.Address.ToIPAddress(), port), host)];
     }

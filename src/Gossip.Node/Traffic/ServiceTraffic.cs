@@ -55,7 +55,7 @@ sealed class ServiceTraffic
         var old = routes;
         routes = new ServiceRoutes(view, plan);
         old.MarkReplaced();
-        Deaths.Follow(view.Nodes.Select(node => node.Member));
+        _ = Deaths.FollowAsync(view.Nodes.Select(node => node.Member));
     }
 
     /// <summary>The kernel follows this published view too.</summary>

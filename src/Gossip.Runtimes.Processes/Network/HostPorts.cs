@@ -72,7 +72,10 @@ sealed class HostPorts : IDisposable
 
     async Task PassOnAsync(Socket caller, IPEndPoint there)
     {
-        using var pod = await Dialer.OpenAsync(there, Timeout.InfiniteTimeSpan, closed.Token).ConfigureAwait(false);
+        var opening = Dialer.OpenAsync(there, Timeout.InfiniteTimeSpan, closed.Token);
+        await ((Task)opening).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!opening.IsCompletedSuccessfully) return; // As with Docker's proxy, the caller sees an orderly close.
+        using var pod = await opening.ConfigureAwait(false);
         await Pump.JoinAsync(caller, pod, use: null, closed.Token, hostDied: default).ConfigureAwait(false);
     }
 

@@ -1,4 +1,8 @@
+using System.Net;
+using System.Net.Sockets;
 using Gossip.Core.Membership;
+using Gossip.Node.Calls;
+using Gossip.Node.Transport;
 
 namespace Gossip.Cli.Tests.Calls;
 
@@ -70,8 +74,24 @@ public sealed class CallContractTests
         await using var rig = await CallRig.StartAsync("1h");
         using var response = await rig.SendAsync(entrance, "feed");
         var body = response.Content.ReadAsStringAsync();
-        var host = Assert.Single(rig.Traffic.Routes.View.Nodes);
-        rig.Traffic.Deaths.Follow([host.Member with { State = MemberState.Dead }]);
+        // A listener with a full backlog is as silent as a machine without power.
+        using var silent = new TcpListener(IPAddress.Loopback, 0);
+        silent.Start(backlog: 0);
+        using var waiting = await Dialer.OpenAsync(silent.LocalEndpoint, Timeout.InfiniteTimeSpan, default);
+        var card = DeadHost(rig).Card with { Address = ((IPEndPoint)silent.LocalEndpoint).ToNodeAddress() };
+        await rig.Traffic.Deaths.FollowAsync([DeadHost(rig) with { Card = card }]);
         await Assert.ThrowsAsync<HttpRequestException>(() => body.WaitAsync(TimeSpan.FromMinutes(1)));
     }
+
+    [Fact]
+    public async Task Calls_to_containers_go_on_if_only_the_process_of_their_node_has_died()
+    {
+        await using var rig = await CallRig.StartAsync();
+        var server = new Destination(new IPEndPoint(IPAddress.Loopback, 1), DeadHost(rig).Id);
+        CancellationToken[] calls = [rig.Traffic.Deaths.Of(server), rig.Traffic.Deaths.Of(server with { OutlivesNode = true })];
+        await rig.Traffic.Deaths.FollowAsync([DeadHost(rig)]);
+        Assert.Equal([true, false], calls.Select(call => call.IsCancellationRequested));
+    }
+
+    static Member DeadHost(CallRig rig) => Assert.Single(rig.Traffic.Routes.View.Nodes).Member with { State = MemberState.Dead };
 }

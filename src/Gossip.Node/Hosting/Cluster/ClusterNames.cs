@@ -136,12 +136,12 @@ sealed class ClusterNames(GossipNode node)
     {
         if (now.Names.Find(host, (ushort)port) is not { } backends)
             return now.Names.ReadyPodsOf(host) is { } pods ? OfWorkload(now, pods, port) : null;
-        var nodesByIp = now.View.PodIndex.Placed.Where(pod => pod.Ready).ToLookup(pod => pod.Ip, pod => pod.Standing!.Node);
+        var podsByIp = now.View.PodIndex.Placed.Where(pod => pod.Ready).ToLookup(pod => pod.Ip);
         return
         [
             .. from backend in backends
                let ip = backend.Address.ToString()
-               select ToDestination(now, new IPEndPoint(IPAddress.Parse(ip), backend.Port), nodesByIp[ip]),
+               select ToDestination(now, new IPEndPoint(IPAddress.Parse(ip), backend.Port), podsByIp[ip]),
         ];
     }
 
@@ -152,14 +152,17 @@ sealed class ClusterNames(GossipNode node)
            let host = pod.Standing!.Node
            let target = pod.Template.RuntimeClass == RuntimeNames.InProcess ? HttpPorts.Of(now.View, host, port) : port
            orderby pod.Ip, target
-           group host by new IPEndPoint(IPAddress.Parse(pod.Ip), target) into hosts
-           select ToDestination(now, hosts.Key, hosts),
+           group pod by new IPEndPoint(IPAddress.Parse(pod.Ip), target) into replicas
+           select ToDestination(now, replicas.Key, replicas),
     ];
 
     /// <summary>Hosts that share a machine share an address, and any of them may be the one that listens.</summary>
-    static Destination ToDestination(Snapshot now, IPEndPoint at, IEnumerable<NodeId> hosts) => hosts.Distinct().ToArray() is [var only]
-        ? new Destination(at, only) { IsSuspect = StateOf(now, only) != MemberState.Alive }
-        : new Destination(at);
+    static Destination ToDestination(Snapshot now, IPEndPoint at, IEnumerable<PodView> pods)
+    {
+        NodeId? host = pods.Select(pod => pod.Standing!.Node).Distinct().ToArray() is [var only] ? only : null;
+        var outlivesNode = pods.Any(pod => pod.Template.RuntimeClass != RuntimeNames.InProcess);
+        return new Destination(at, host) { IsSuspect = StateOf(now, host) != MemberState.Alive, OutlivesNode = outlivesNode };
+    }
 
     /// <summary>A name that never sleeps.</summary>
     sealed class Replicas(ClusterNames names, string host, int port, IDisposable? use) : CallTarget
