@@ -24,6 +24,7 @@ sealed class ImageService : IImageService
 
     readonly ClusterLink cluster;
     readonly ImageCache cache;
+    readonly CatalogStore records;
     readonly ImageCollector collector;
     readonly RegistryClient client;
     readonly ImagePins pins;
@@ -37,8 +38,12 @@ sealed class ImageService : IImageService
         (this.cluster, Directory) = (cluster, Path.Combine(facts.Folder, DirectoryName));
         note = facts.Note;
         (Blobs, cache) = (new BlobStore(Directory), new ImageCache(Directory, cluster.Time));
-        var (layers, records) = (new LayerStore(Directory, Blobs, options), new CatalogStore(cluster));
-        collector = new ImageCollector(Blobs, layers, cache, options, () => records.Latest?.Kept, facts.Note, cluster.Time);
+        var layers = new LayerStore(Directory, Blobs, options);
+        records = new CatalogStore(cluster);
+        collector = new ImageCollector(Blobs, layers, cache, options, () => records.Latest?.Kept, facts.Note, cluster.Time)
+        {
+            OfSleepers = () => OfSleepers(),
+        };
 
         var origins = new BlobOrigins(Blobs, cache);
         var copier = new BlobCopier(cluster, Blobs, origins.Has, facts.Note);
@@ -91,6 +96,8 @@ sealed class ImageService : IImageService
            from version in image.Tags.Select(tag => $":{tag}").Append($"@{image.Digest}")
            select new HeldImage($"{image.Registry}/{image.Repository}{version}", image.Bytes),
     ];
+
+    public ImmutableArray<SleepingImage> OfSleepers() => records.Latest is { } known ? ImagePin.OfSleepers(known.View, cluster.Node) : [];
 
     public async Task<ImageExport?> FindPushedAsync(ImageRequest request, CancellationToken cancel) =>
         IsPushedName(request.Container.Image, await cluster.LookAsync(cancel).ConfigureAwait(false))

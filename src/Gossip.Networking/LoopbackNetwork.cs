@@ -89,7 +89,7 @@ public sealed class LoopbackNetwork : IPodNetwork, IProxyingNetwork
     }
 
     /// <summary>The proxies count for themselves. What they cannot see is taken to be in use.</summary>
-    Dictionary<ObjectName, int> IPodNetwork.CountConnections(Predicate<ObjectName> maySleep)
+    Dictionary<ObjectName, int> IPodNetwork.CountConnections(Predicate<ObjectName> maySleep, Action<ObjectName, Ipv4>? onCaller)
     {
         lock (proxies) return proxies.Bypassed.ToDictionary(service => service, _ => 0);
     }

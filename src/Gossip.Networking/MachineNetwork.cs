@@ -49,7 +49,7 @@ public sealed class MachineNetwork : IPodNetwork, IProxyingNetwork
     readonly Hairpins hairpins;
     readonly ServiceProxies loopback;
     readonly WakeListener wakes;
-    readonly ConnectionCounter counter = new(Conntrack.List);
+    readonly ConnectionCounter counter = new(Conntrack.List, new VanishedCallers(KeepAliveProbe.FindSilentAsync, TimeProvider.System));
     readonly AddressHolder floating;
     readonly Ipv4 firstAddress;
     readonly NetworkTerms terms;
@@ -140,8 +140,8 @@ public sealed class MachineNetwork : IPodNetwork, IProxyingNetwork
     void IPodNetwork.Hold(HoldAddresses order, Action<PodReport> report) => floating.Hold(order, report);
 
     /// <summary>Of several nodes on one machine, the one that writes the rules counts.</summary>
-    Dictionary<ObjectName, int> IPodNetwork.CountConnections(Predicate<ObjectName> maySleep) =>
-        applied.Balancers.IsEmpty ? [] : counter.Count(applied, maySleep);
+    Dictionary<ObjectName, int> IPodNetwork.CountConnections(Predicate<ObjectName> maySleep, Action<ObjectName, Ipv4>? onCaller) =>
+        applied.Balancers.IsEmpty ? [] : counter.Count(applied, maySleep, onCaller);
 
     async Task<ImmutableArray<NetworkFinding>> IPodNetwork.CheckAsync(CancellationToken cancel)
     {

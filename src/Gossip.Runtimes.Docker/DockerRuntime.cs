@@ -171,7 +171,7 @@ public sealed class DockerRuntime : IPodRuntime, IPodStatistics, IEngineImages
         try
         {
             void Tell(string reason, string message) => reports.Report(new ContainerProgress(run, name, attempt, reason, message));
-            var request = new ImageRequest(pod.Launch, spec, asked.Credentials, Tell);
+            var request = new ImageRequest(pod.Launch, spec, asked.Credentials, Tell) { IsWake = asked.IsWake };
             var (image, imageName) = await images.EnsureAsync(request, cancel).ConfigureAwait(false);
             OwnerOnly.CreateFolder(pod.Folder.ContainerPath(name));
             await VolumeFiller.SeedAsync(

@@ -143,6 +143,7 @@ sealed class ImageCollector(
         }
         var wanted = pods.Values.SelectMany(pod => pod.Launch.Template.AllContainers).Select(spec => NodeImages.IdOf(spec.Image));
         if (wanted.Intersect(names.Select(NodeImages.IdOf)).Any() || pulled.Find(image.Id) is null) return false;
+        if (names.Exists(IsOfSleeper)) return false;
         try
         {
             // Without force, an image with several names can only be removed name by name.
@@ -159,6 +160,10 @@ sealed class ImageCollector(
         reports.Note(NoteLevel.Information, "ImageRemoved", names.FirstOrDefault(image.Id), "it was unused, and the disk is nearly full");
         return true;
     }
+
+    bool IsOfSleeper(string name) => (options.Images?.OfSleepers() ?? []).Any(needed => needed.Digest is { } digest
+        ? name.EndsWith($"@{digest}", StringComparison.Ordinal)
+        : NodeImages.IdOf(needed.Name) == NodeImages.IdOf(name));
 
     /// <summary>An image that someone else loads, pulls or tags after our pull becomes theirs.</summary>
     void FollowEvents()

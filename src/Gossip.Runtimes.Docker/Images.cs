@@ -28,10 +28,12 @@ static class Images
         if (!ImageName.TryRead(image, out var name) || !IsHost(name.Registry))
             throw new NotStarted(NotStarted.NoName, $"'{image}' is not a valid image name");
         RegistryCredential[] credentials = [.. RegistryKeyring.For(name, all)];
-        if (container.PullPolicy != PullPolicy.Always)
+        if (container.PullPolicy != PullPolicy.Always || request.IsWake)
         {
+            // A tag may have come to mean someone else's private image.
+            var hasRunIt = request.IsWake && name.Digest.Length > 0;
             if (await engine.FindImageAsync(image, cancel).ConfigureAwait(false) is { } present
-                && collector.IsOpenTo(present, launch.Pod, launch.Namespace, credentials))
+                && (hasRunIt || collector.IsOpenTo(present, launch.Pod, launch.Namespace, credentials)))
             {
                 progress("Pulled", $"Container image \"{image}\" already present on machine");
                 return present;

@@ -33,7 +33,7 @@ sealed class ImageDriver(ProcessContext context, IImageSource? images) : IContai
         {
             var request = new ImageRequest(pod.Launch, spec, start.Credentials, (reason, message) =>
                 context.Reports.Report(new ContainerProgress(pod.Launch.Pod, spec.Name, start.Attempt, reason, message)));
-            var image = await images.UnpackAsync(request, cancel).ConfigureAwait(false);
+            var image = await images.UnpackAsync(request with { IsWake = start.IsWake }, cancel).ConfigureAwait(false);
             await VolumeSeeder.SeedAsync(request, pod.Volumes, images, CopyAsync, cancel).ConfigureAwait(false);
             // Only runc holds a terminal. It also relays an input that ends: a named pipe, reopened as /dev/stdin, would then block.
             var shimPath = spec.Terminal || spec.StdinOnce ? null : await shim.FindAsync().ConfigureAwait(false);

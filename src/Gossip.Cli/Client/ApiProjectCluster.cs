@@ -43,7 +43,8 @@ sealed class ApiProjectCluster(NodeClient node, bool pushes, bool json) : IProje
         var selector = Uri.EscapeDataString($"app.kubernetes.io/part-of={application.Name},app.kubernetes.io/name={service}");
         var (_, pods) = await node.TryAsync(
             HttpMethod.Get, $"api/v1/namespaces/{application.Namespace}/pods?labelSelector={selector}", null, [], cancel);
-        return pods.Items("items").Select(pod => pod.Part("spec").TextOrNone("nodeName")).FirstOrDefault(name => name.Length > 0);
+        return pods.Items("items").Select(pod => pod.Part("spec").TextOrNone("nodeName")).FirstOrDefault(name => name.Length > 0)
+            ?? (await new SleeperClient(node, application.Namespace, "Deployment", service).NodesAsync(cancel)).FirstOrDefault();
     }
 
     public async Task<string?> SendAsync(LocalFiles files, string repository, CancellationToken cancel)

@@ -4,6 +4,7 @@ using System.Security.Authentication;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Gossip.Kubernetes.Api;
 using Gossip.Node;
 
 namespace Gossip.Cli.Client;
@@ -143,9 +144,10 @@ sealed class NodeClient : IDisposable
         HttpMethod method, string path, JsonNode? body, HttpStatusCode[] expected, CancellationToken cancel)
     {
         using var response = await SendAsync(method, path, body, cancel);
-        // Only the cluster knows whether a node acts on these kinds. Other warnings were found in the files already.
-        if (body?["kind"]?.ToString() is "Ingress" or "NetworkPolicy" || body?["spec"]?["loadBalancerIP"] is not null)
-            foreach (var warning in response.Headers.Warning) Display.Output.Note($"warning: {warning.Text.Trim('"')}");
+        // Only the cluster knows whether a node acts on these kinds, and what selects a sleeper. The files gave the other warnings.
+        var showsAll = body?["kind"]?.ToString() is "Ingress" or "NetworkPolicy" || body?["spec"]?["loadBalancerIP"] is not null;
+        foreach (var text in response.Headers.Warning.Select(warning => warning.Text.Trim('"')))
+            if (showsAll || text.StartsWith(SleepWarnings.Prefix, StringComparison.Ordinal)) Display.Output.Note($"warning: {text}");
         return (response.StatusCode, expected.Contains(response.StatusCode) ? null : await ReadAsync(response, cancel));
     }
 

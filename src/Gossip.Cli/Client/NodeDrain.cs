@@ -64,6 +64,8 @@ sealed class NodeDrain(NodeClient client, string node)
         for (var silent = 0; ; await Task.Delay(Look, cancel))
         {
             var there = await client.GetAsync($"gossip/v1/nodes/{Uri.EscapeDataString(node)}/pods", cancel);
+            if (there["hasSleepers"] is not null && there.Flag("hasSleepers"))
+                await client.PostAsync($"gossip/v1/nodes/{Uri.EscapeDataString(node)}/evict-sleepers", new JsonObject(), cancel);
             if (there.Text("state") is "Dead" or "Left")
             {
                 Unconfirmed = there.Items("pods").Count(pod => !pod.Flag("stays"));

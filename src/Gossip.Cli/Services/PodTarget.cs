@@ -2,6 +2,7 @@ using System.Net;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
 using Gossip.Core.Templates;
+using Gossip.Core.View;
 using Gossip.Formats;
 using Gossip.Formats.Compose.Mapping;
 using Gossip.Formats.Units;
@@ -35,13 +36,17 @@ sealed record PodTarget(string Namespace, string Name, Workload? Service)
         return new(found[0].Namespace, found[0].Name, found[0].Kind == "Pod" ? null : found[0]);
     }
 
-    /// <summary>The pod itself, or the first replica that runs: a ready one if there is any.</summary>
+    /// <summary>The pod itself, or the first replica that runs: a ready one if there is any. It wakes a service that sleeps.</summary>
     public async Task<string> OnePodAsync(NodeClient node, CancellationToken cancel)
     {
         if (Service is null) return Name;
+        var maySleep = Service.Sleep is { Reason: not SleepStatus.CannotSleep } || Service.Kind == "Service";
+        var failure = maySleep ? await new SleeperClient(node, Namespace, Service.Kind, Name).WakeAsync(cancel) : null;
         var pods = (await new WorkloadReader(node).PodsOfAsync(Service, cancel)).Select(pod => new Replica(pod));
         return pods.Where(pod => pod.IsRunning).OrderBy(pod => pod.IsEnding).ThenByDescending(pod => pod.IsReady).FirstOrDefault()?.Name
-            ?? throw Service.NoPod($"{Service} has no running pod");
+            ?? throw (failure is null
+                ? Service.NoPod($"{Service} has no running pod")
+                : new CliFailure($"{Service} did not wake: {failure}. 'gossip ps -n {Namespace}' shows its state"));
     }
 
     /// <summary>The container that the user named, or else that of a Compose service which shares its pod. Null for the default.</summary>

@@ -62,6 +62,11 @@ static class WhyVerb
         if (target.Service is { IsAsleep: true } service)
             return new WhyInfo(Pod: "", $"{service}", "Asleep", Placed: false, Node: "", sleep[0], Answers: [], Remarks: [], sleep);
         var why = await ExplainPodAsync(node, target.Namespace, await target.WorstPodAsync(node, cancel), cancel);
+        if (target.Service is { Sleep: not null } awake)
+        {
+            var callers = await new SleeperClient(node, awake.Namespace, awake.Kind, awake.Name).CallersAsync(cancel);
+            sleep = [.. sleep, .. callers.Select(caller => $"  kept awake by {caller}")];
+        }
         return why with { Remarks = [.. why.Remarks, .. sleep], Lines = [.. why.Lines, .. sleep] };
     }
 

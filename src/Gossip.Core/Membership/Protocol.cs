@@ -60,6 +60,7 @@ static class Protocol
     public const ProtocolLevel Shards = ProtocolLevel.V2;
     public const ProtocolLevel Sketches = ProtocolLevel.V2;
     public const ProtocolLevel Sleep = ProtocolLevel.V4;
+    public const ProtocolLevel SleepCallers = ProtocolLevel.V5;
     public const ProtocolLevel StartingHosts = ProtocolLevel.V5;
     public const ProtocolLevel StateDeletion = ProtocolLevel.V5;
     public const ProtocolLevel StateHandover = ProtocolLevel.V5;

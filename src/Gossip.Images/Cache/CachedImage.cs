@@ -2,6 +2,8 @@ using System.Collections.Immutable;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Gossip.Core.Ports;
+using Gossip.Core.Templates;
 using Gossip.Images.Formats;
 using static Gossip.Images.Formats.JsonFields;
 
@@ -18,6 +20,11 @@ sealed record CachedImage(
 {
     /// <summary>Identifies it, and is safe as a file name.</summary>
     public string Key => Digest.Of(Encoding.UTF8.GetBytes(ToString())).Hex;
+
+    public bool Is(SleepingImage image) => image.Digest is { } pinned
+        ? pinned == Digest.ToString() || pinned == Manifest.ToString()
+        : Tags.Select(tag => $"{Registry}/{Repository}:{tag}").Append(ToString()).Select(NodeImages.IdOf)
+            .Contains(NodeImages.IdOf(image.Name));
 
     /// <summary>Null if it is damaged.</summary>
     public static CachedImage? Parse(byte[] bytes)

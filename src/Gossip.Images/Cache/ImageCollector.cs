@@ -1,3 +1,4 @@
+using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Images.Formats;
 using Gossip.Images.Layers;
@@ -7,7 +8,7 @@ namespace Gossip.Images.Cache;
 
 /// <summary>
 /// Frees the disk. When it fills, unused images go, least recently used first. What nothing refers to goes after an hour in any case.
-/// An image in use, a held blob and a pushed blob always stay.
+/// An image of a running or sleeping pod, a held blob and a pushed blob always stay.
 /// </summary>
 /// <param name="pushed">The blobs that are kept as data. Null while they are not known: then no blob is deleted.</param>
 sealed class ImageCollector(
@@ -22,6 +23,8 @@ sealed class ImageCollector(
     bool reportedFull;
 
     public Func<DiskSpace> MeasureDisk { get; init; } = () => DiskSpace.Of(blobs.Root);
+
+    public Func<IEnumerable<SleepingImage>> OfSleepers { get; init; } = () => [];
 
     /// <summary>Has no timer while the store is empty. Ends without an error when it is stopped.</summary>
     public async Task RunAsync(CancellationToken stop)
@@ -78,7 +81,8 @@ sealed class ImageCollector(
         }
         var excess = disk.Used + needed - Share(disk, options.LowDiskPercent);
         var freed = Sweep(now, DateTimeOffset.MaxValue);
-        foreach (var image in cache.Unused())
+        var sleeping = OfSleepers();
+        foreach (var image in cache.Unused().Where(image => !sleeping.Any(image.Is)))
         {
             // Some file systems show freed space only later, so the sum counts too.
             if (Math.Max(freed, disk.Used - MeasureDisk().Used) >= excess) return;

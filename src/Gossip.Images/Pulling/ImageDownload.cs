@@ -192,7 +192,9 @@ sealed class ImageDownload(DownloadContext node, ImageRequest? request, Resolved
         if (request is null) return [];
         var self = request.Launch.Pod.Pod;
         var names = view.PodIndex.OfOwner(self.Workload).Where(pod => pod.Phase == PodPhase.Running)
-            .OrderBy(pod => !pod.Id.IsLike(self)).Select(pod => pod.NodeName).Where(name => name != node.Cluster.Node).Distinct();
+            .OrderBy(pod => !pod.Id.IsLike(self)).Select(pod => pod.NodeName)
+            .Concat(view.Sleepers.All.Where(sleeper => sleeper.Uid == self.Workload).SelectMany(sleeper => sleeper.Nodes))
+            .Where(name => name != node.Cluster.Node).Distinct();
         return names.SelectMany(name => view.Nodes.Where(other => other.Member.Name == name))
             .Where(other => other.Member is { IsLive: true, IsReachable: true } && ImageNodes.HasStore(other)).Take(MaxSiblings);
     }

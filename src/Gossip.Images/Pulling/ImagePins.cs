@@ -14,7 +14,7 @@ sealed class ImagePins(ClusterLink cluster)
 {
     /// <summary>Null if the pod is free to choose.</summary>
     public static ImagePin? Find(ClusterView view, ImageRequest request) =>
-        Applies(view, request) && !ImagePin.IsAlone(view, request.Launch.Pod.Pod)
+        Applies(view, request) && (request.IsWake || !ImagePin.IsAlone(view, request.Launch.Pod.Pod))
             ? ForThisMachine(ImagePin.Read(view.ObjectIndex.Find(ImagePin.NameOf(request.Launch.Pod.Pod, request.Container.Image))))
             : null;
 

@@ -44,6 +44,7 @@ sealed class ImageResolver(
         }
         var digest = Digest.Parse(pin.Digest);
         if (image.IsPushed) return new ResolvedImage(image, digest, "", logins);
+        if (request.IsWake) return new ResolvedImage(image, digest, pin.Access, logins);
         var granted = (cache.Find(image.Registry, image.Repository, pin.Digest)?.Access ?? []).Append(pin.Access);
         if (policy != PullPolicy.Always && logins.FindAccess(granted) is { } access) return new(image, digest, access, logins);
         onPull();

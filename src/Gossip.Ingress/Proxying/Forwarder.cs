@@ -33,7 +33,8 @@ sealed class Forwarder(IHttpForwarder yarp, HttpMessageInvoker client)
             ActivityTimeout = (hasBody && rules.SendTimeout > rules.ReadTimeout ? rules.SendTimeout : rules.ReadTimeout)
                 ?? Timeout.InfiniteTimeSpan,
         };
-        using var attempts = call.Cluster.BeginCall(site.Service, backend, ServiceLoad.OneRequest, Balancing.AffinityOf(call, rules));
+        using var attempts = call.Cluster.BeginCall(
+            site.Service, backend, ServiceLoad.OneRequest, Balancing.AffinityOf(call, rules), call.Caller);
         while (await attempts.NextAsync(context.RequestAborted) is { } server)
         {
             context.Response.StatusCode = StatusCodes.Status200OK; // YARP has set 502 for the server before, and would not go on

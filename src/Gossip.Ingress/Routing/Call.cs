@@ -21,12 +21,14 @@ sealed record Snapshot(SiteTable Sites, Backends Backends, ClusterView View)
     public required DestinationPickers Pickers { get; init; }
 
     /// <param name="route">Its calls take the servers in turn.</param>
-    public ServiceCall BeginCall(object route, Backend backend, ServiceLoad load, Affinity affinity = default)
+    public ServiceCall BeginCall(object route, Backend backend, ServiceLoad load, Affinity affinity = default, IPAddress? client = null)
     {
         // This view may be from before a drain, so a Service that may sleep is looked up again.
         var target = Traffic is null || backend.Service is not { } service
             ? new CallTarget(backend.Servers)
-            : new ServiceTarget(Traffic, service, load, routes => (backend.FindAgain?.Invoke(BackendsOf(routes.View)) ?? backend).Servers)
+            : new ServiceTarget(
+                Traffic, service, load, routes => (backend.FindAgain?.Invoke(BackendsOf(routes.View)) ?? backend).Servers,
+                origin: (object?)client ?? "the Ingress")
             {
                 MaySleep = backend.FindAgain is not null,
             };

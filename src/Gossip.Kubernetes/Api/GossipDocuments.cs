@@ -49,6 +49,7 @@ static class GossipDocuments
             ["node"] = name,
             ["state"] = node.Member.State.ToString(),
             ["unschedulable"] = node.Unschedulable,
+            ["hasSleepers"] = view.Sleepers.All.Any(sleeper => sleeper.HasPlacementOn(name)),
             ["pods"] = new JsonArray([.. from pod in view.Pods
                                          from held in pod.Admissions
                                          where held.Node == node.Member.Id

@@ -86,6 +86,7 @@ sealed class KubernetesApi
             new ServerEndpoints(cluster, aggregator).Map(routes);
             new ObjectEndpoints(cluster).Map(routes);
             new GossipEndpoints(cluster).Map(routes);
+            new SleepEndpoints(cluster, authorizer).Map(routes);
             new BackupEndpoints(cluster, authorizer).Map(routes);
             dashboard.Map(routes);
             PodMetrics.Map(routes, cluster);

@@ -52,7 +52,7 @@ sealed class Writer(ClusterAccess node)
         var isCompleted = kind.CompleteNew(submission.Root, cluster);
         if (kind.CaveatOf(submission.Root, cluster.View) is { Length: > 0 } caveat)
             submission = submission with { Warnings = [.. submission.Warnings, caveat] };
-        submission = WithFailoverWarnings(submission, cluster);
+        submission = WithClusterWarnings(submission, cluster);
         isCompleted |= CertificateRequests.NameRequester(kind, submission.Root, null, node.Admission.Requester?.Caller);
         isCompleted |= NamespaceBounds.Complete(submission.Root, null, kind, name.Namespace, cluster);
         submission = await TemplateAdmission.AdmitAsync(submission, null, node, cluster, ct);
@@ -82,10 +82,12 @@ sealed class Writer(ClusterAccess node)
         return await ShowAsync(reply, 201, submission, ct);
     }
 
-    static Submission WithFailoverWarnings(Submission submission, ClusterIndex cluster) =>
-        !submission.OfStatus && FailoverWarnings.OfWrites([new(submission.Name, submission.Manifest.Fields)], cluster.View) is [_, ..] found
-            ? submission with { Warnings = [.. submission.Warnings, .. found] }
-            : submission;
+    static Submission WithClusterWarnings(Submission submission, ClusterIndex cluster)
+    {
+        if (submission.OfStatus) return submission;
+        var failover = FailoverWarnings.OfWrites([new(submission.Name, submission.Manifest.Fields)], cluster.View);
+        return submission with { Warnings = [.. submission.Warnings, .. failover, .. SleepWarnings.Of(submission, cluster.View)] };
+    }
 
     /// <summary>Before a create is rejected, checks that another node has not just created its namespace, or deleted the name.</summary>
     async Task<ClusterIndex> LookBeforeCreateAsync(Submission submission, CancellationToken ct)
@@ -138,7 +140,7 @@ sealed class Writer(ClusterAccess node)
         if (refused is not null) return refused;
         var warnings = kind.ChangeWarnings(present, wanted, cluster.View)
             .Concat(KubernetesLimitsRule.ChangeWarnings(kind, present, wanted));
-        submission = WithFailoverWarnings(submission with { Warnings = [.. submission.Warnings, .. warnings] }, cluster);
+        submission = WithClusterWarnings(submission with { Warnings = [.. submission.Warnings, .. warnings] }, cluster);
         var managers = ManagersAfter(submission, present, wanted);
         JsonObject Result() => WouldBecome((JsonObject)wanted.DeepClone(), present, managers, submission);
         await WriteAdmission.ValidateAsync(submission, Result, present, node, cluster, ct);

@@ -14,6 +14,12 @@ sealed class NamespaceUsage(ClusterView view, string @namespace)
     [
         .. view.PodIndex.InNamespace(@namespace).GroupBy(pod => pod.Template, ReferenceEqualityComparer.Instance)
             .Select(alike => (alike.First().Template, alike.Sum(pod => RunsOf(pod, view)))),
+        .. from sleeper in view.Sleepers.All
+           where sleeper.Name.Namespace == @namespace
+           from pod in SleepingPods.Of(sleeper.Uid, view)
+           let kept = sleeper.State.PlacementOf(pod.Id)
+           where kept is not null && view.PodIndex.Find(pod.Id) is null
+           select (ContainerDefaults.Apply(pod.Template, kept.Defaults), 1),
     ];
 
     /// <summary>The namespace shows the ConfigMap <c>kube-root-ca.crt</c>, which counts although it need not be stored.</summary>

@@ -13,9 +13,12 @@ sealed class NodeProjectCluster(GossipNode node, IObjectStore store) : IProjectC
     public Task<ImageDescription> DescribeAsync(ImageQuery query, CancellationToken cancel) =>
         node.Current?.DescribeImageAsync(query, cancel) ?? throw new ImageUnavailable(ImageUnavailable.PullFailed, "the node has stopped");
 
-    public async Task<string?> NodeOfAsync(Application application, string service, CancellationToken cancel) =>
-        (await node.LookAsync(cancel)).PodIndex.Placed
-            .FirstOrDefault(pod => pod.Namespace == application.Namespace && pod.Owner.Name == service)?.NodeName;
+    public async Task<string?> NodeOfAsync(Application application, string service, CancellationToken cancel)
+    {
+        var view = await node.LookAsync(cancel);
+        return view.PodIndex.Placed.FirstOrDefault(pod => pod.Namespace == application.Namespace && pod.Owner.Name == service)?.NodeName
+            ?? view.Sleepers.Find(new("Deployment", application.Namespace, service))?.Nodes.FirstOrDefault();
+    }
 
     /// <summary>Only the executable has a registry.</summary>
     public Task<string?> SendAsync(LocalFiles files, string repository, CancellationToken cancel) => Task.FromResult<string?>(null);

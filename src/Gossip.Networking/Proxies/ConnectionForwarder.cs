@@ -52,7 +52,12 @@ sealed class ConnectionForwarder : IDisposable
         var backends = balancer.To;
         var target = traffic is null || balancer.Service is not { } service
             ? new CallTarget(ToDestinations(backends, routes: null))
-            : new ServiceTarget(traffic, service, ServiceLoad.OneConnection, Find) { MaySleep = balancer.MaySleep, Caller = caller };
+            : new ServiceTarget(traffic, service, ServiceLoad.OneConnection, Find, address)
+            {
+                MaySleep = balancer.MaySleep,
+                Caller = caller,
+                Port = balancer.KeepsPort ? port : balancer.ServicePort,
+            };
         using var call = new ServiceCall(target, pickers.Of(balancer.Name), traffic, AffinityOf(balancer, address));
         using var server = await call.ConnectAsync(OpenAsync, end.Token).ConfigureAwait(false);
         await Pump.JoinAsync(caller, server, call, end.Token).ConfigureAwait(false);

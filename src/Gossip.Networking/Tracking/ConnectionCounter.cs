@@ -11,13 +11,13 @@ namespace Gossip.Networking.Tracking;
 /// straight to a pod, and count for none.
 /// </summary>
 /// <param name="list">See <see cref="Conntrack.List"/>.</param>
-sealed class ConnectionCounter(Action<Action<TrackedConnection>> list)
+sealed class ConnectionCounter(Action<Action<TrackedConnection>> list, VanishedCallers vanished)
 {
     /// <summary>The seconds left of each closed connection at the last count, by its id.</summary>
     Dictionary<uint, uint> closed = [];
 
     /// <inheritdoc cref="IPodNetwork.CountConnections"/>
-    public Dictionary<ObjectName, int> Count(NetworkPlan plan, Predicate<ObjectName> maySleep)
+    public Dictionary<ObjectName, int> Count(NetworkPlan plan, Predicate<ObjectName> maySleep, Action<ObjectName, Ipv4>? onCaller = null)
     {
         var frontends = new FrontendIndex(plan);
         var headless = HeadlessServicesByPod(plan, maySleep);
@@ -25,6 +25,8 @@ sealed class ConnectionCounter(Action<Action<TrackedConnection>> list)
         var claimed = plan.Claimed.ToHashSet();
         Dictionary<ObjectName, int> counts = [];
         Dictionary<uint, uint> closedNow = [];
+        List<TrackedConnection> watched = [];
+        HashSet<(ObjectName Service, Ipv4 Address)> callers = [];
         list(connection =>
         {
             var (caller, _, address, port) = connection.Original;
@@ -33,13 +35,23 @@ sealed class ConnectionCounter(Action<Action<TrackedConnection>> list)
             if (connection.Reply.Source == plan.Ranges.Resolver || IsDeletedPod(caller)) return;
             if (connection.IsRedirected && frontends.Find(connection.Protocol, address, port)?.Service is { } service)
             {
+                if (maySleep(service))
+                {
+                    if (!IsRecent(connection)) return;
+                    callers.Add((service, caller));
+                }
                 if (connection.IsOpen) counts[service] = counts.GetValueOrDefault(service) + 1;
-                else if (maySleep(service) && IsRecent(connection)) counts.TryAdd(service, 0);
             }
             else if (pods.Contains(caller) && headless.Contains(address) && IsRecent(connection))
-                foreach (var called in headless[address].Except(headless[caller])) counts.TryAdd(called, 0);
+                foreach (var called in headless[address].Except(headless[caller])) callers.Add((called, caller));
         });
         closed = closedNow;
+        vanished.Watch(watched);
+        foreach (var (service, address) in callers)
+        {
+            counts.TryAdd(service, 0);
+            onCaller?.Invoke(service, address);
+        }
         return counts;
 
         // The kernel keeps a connection for five days if its pod vanished without closing it.
@@ -48,7 +60,12 @@ sealed class ConnectionCounter(Action<Action<TrackedConnection>> list)
 
         bool IsRecent(TrackedConnection connection)
         {
-            if (connection.IsOpen || connection.Protocol == PortProtocol.Udp) return true;
+            if (connection.Protocol == PortProtocol.Udp) return true;
+            if (connection.IsOpen)
+            {
+                watched.Add(connection);
+                return !vanished.Contains(connection);
+            }
             closedNow[connection.Id] = connection.SecondsLeft;
 
             // A new connection between the same ports can get the same id.

@@ -39,9 +39,11 @@ sealed class LoadCollector(TimeProvider time)
 
     bool IsStale(Entry entry) => entry.Sum is null || time.GetElapsedTime(entry.RequestedAt) >= MaxAge;
 
-    static async Task<MetricReading> AddAsync(Task<MetricReading[][]> responses, int index)
+    static async Task<MetricReading> AddAsync(Task<MetricReading[][]> responses, int index) =>
+        Add(Array.ConvertAll(await responses.ConfigureAwait(false), readings => readings[index]));
+
+    public static MetricReading Add(MetricReading[] parts)
     {
-        var parts = Array.ConvertAll(await responses.ConfigureAwait(false), readings => readings[index]);
         var problem = parts.FirstOrDefault(part => part.Problem.Length > 0)?.Problem;
         return new MetricReading([.. parts.SelectMany(part => part.Values)], problem ?? "");
     }

@@ -1,8 +1,10 @@
 using Gossip.Core.Membership;
+using Gossip.Core.Network;
 using Gossip.Core.Pods.Access;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Queues;
+using Gossip.Core.Replication;
 using Gossip.Core.Requests;
 using Gossip.Core.View;
 using Gossip.Core.Wire;
@@ -51,6 +53,7 @@ sealed class MetricReader(NodeLoop loop, ServiceTraffic traffic, PodCalls calls,
         Task.WhenAll(request.Queries.Select(query => query.Source switch
         {
             MetricSource.Connections or MetricSource.Requests => CountAsync(query, cancel),
+            MetricSource.Callers => Task.FromResult(traffic.Counters.Callers.Of(query.Subject)),
             MetricSource.CustomApi or MetricSource.ExternalApi when api is not null => api(query, cancel),
             _ => Task.FromResult(MetricReading.Failed("a node has an ApiUrl but no API server: call AddGossipApi there")),
         }));
@@ -66,14 +69,25 @@ sealed class MetricReader(NodeLoop loop, ServiceTraffic traffic, PodCalls calls,
 
         if (view.ObjectIndex.Find(query.Subject) is not { } service)
             return MetricReading.Failed($"the Service {query.Subject.Name} does not exist");
-        if (query.Source == MetricSource.Connections && service["spec.clusterIP"] is { } ip && ip.Span.SequenceEqual("\"None\""u8))
+        var spec = ServiceSpec.Of(service);
+        if (query.Source == MetricSource.Connections && spec is { IsHeadless: true, HasStableAddress: false })
             return MetricReading.Failed($"the Service {query.Subject.Name} is headless, so connections do not pass through it");
         // The kernel of a node that restarts keeps its connections, so that node is missed too.
         var nodes = view.Nodes.Select(node => node.Member).Where(member => member is { HasPods: true, IsWitness: false });
-        return await loads.SumAsync(query, request => Task.WhenAll(nodes.Select(node =>
-            node.Id == view.Self ? ReadLocalAsync(request, stop) : RequestAsync(node, request, BuiltInTimeout, stop))))
-            .ConfigureAwait(false);
+        ObjectName[] subjects = spec.HasStableAddress ? [service.Name, .. PublishersOf(service, view)] : [service.Name];
+        var sums = subjects.Select(subject => loads.SumAsync(query with { Subject = subject }, RequestAllAsync));
+        return LoadCollector.Add(await Task.WhenAll(sums).ConfigureAwait(false));
+
+        Task<MetricReading[][]> RequestAllAsync(ReadingsQuestion request) => Task.WhenAll(nodes.Select(node =>
+            node.Id == view.Self ? ReadLocalAsync(request, stop) : RequestAsync(node, request, BuiltInTimeout, stop)));
     }
+
+    /// <summary>A Compose service's published ports have Services of their own, whose names the user has not chosen.</summary>
+    static IEnumerable<ObjectName> PublishersOf(ObjectView service, ClusterView view) =>
+        from other in view.ObjectIndex.OfKind(service.Name.Kind, service.Name.Namespace)
+        where other.Name != service.Name && ServiceSpec.Of(other) is { IsPublished: true } or { IsOnLoopbackOnly: true }
+        where (other[Fields.Selector] ?? default).Span.SequenceEqual((service[Fields.Selector] ?? default).Span)
+        select other.Name;
 
     async Task<MetricReading> CountAsync(MetricQuery query, CancellationToken cancel)
     {

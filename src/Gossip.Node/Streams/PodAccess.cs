@@ -159,6 +159,23 @@ public sealed class PodAccess
         return UsagePoint.Read(await MetricsOfAsync(node, new HistoryQuestion(pod), UsagePoint.MaxBytes, cancel).ConfigureAwait(false));
     }
 
+    /// <summary>See <see cref="MetricSource.Callers"/>. Null from a node that is silent, or of an older release.</summary>
+    internal async Task<MetricValue[]?> CallersAsync(Member node, IEnumerable<ObjectName> services, CancellationToken cancel)
+    {
+        if (!node.IsLive || !node.Supports(Protocol.SleepCallers)) return null;
+        var request = new ReadingsQuestion(
+            [.. services.Take(ReadingsQuestion.MaxQueries).Select(service => new MetricQuery(MetricSource.Callers, "", service))]);
+        try
+        {
+            var response = await MetricsOfAsync(node, request, ReadingsCodec.MaxBytes, cancel).ConfigureAwait(false);
+            return [.. ReadingsCodec.Read(response, request.Queries.Length).SelectMany(reading => reading.Values)];
+        }
+        catch (Exception failed) when (failed is PodAccessException or MessagePackSerializationException)
+        {
+            return null;
+        }
+    }
+
     async Task<byte[]> MetricsOfAsync(Member node, PodQuestion question, int maxBytes, CancellationToken cancel)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancel);
@@ -301,7 +318,7 @@ public sealed class PodAccess
     /// <summary>Until the result is disposed. Null for a pod that never sleeps.</summary>
     internal ServiceTarget? KeepAwake(PodView pod, ClusterView view) =>
         WakeTarget.ServiceOf(pod.Owner, view) is { } service && Traffic is not null
-            ? new ServiceTarget(Traffic, service, ServiceLoad.OneConnection, _ => [])
+            ? new ServiceTarget(Traffic, service, ServiceLoad.OneConnection, _ => [], SessionWake.Caller)
             : null;
 
     static PodPlace PlaceOf(PodView pod) => new(pod.Standing!.Run, pod.Template.RuntimeClass);

@@ -9,6 +9,9 @@ sealed class HeldCall(Socket? caller, Action<HeldCall> onEnded) : IDisposable
 
     readonly TaskCompletionSource<string> failure = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    /// <inheritdoc cref="ServiceTarget.Port"/>
+    public ushort Port { get; init; }
+
     /// <summary>Completes with the reason if the call must stop waiting.</summary>
     public Task<string> Failure => failure.Task;
 

@@ -21,9 +21,9 @@ sealed class HeldCalls(Func<Request, Task<Reply>> ask, TimeProvider time)
     int total;
 
     /// <summary>Holds a call until it is disposed or has failed.</summary>
-    public HeldCall Add(ObjectName service, Socket? caller = null)
+    public HeldCall Add(ObjectName service, Socket? caller = null, ushort port = 0)
     {
-        var call = new HeldCall(caller, ended => Remove(service, ended));
+        var call = new HeldCall(caller, ended => Remove(service, ended)) { Port = port };
         bool isFirst;
         lock (gate)
         {
@@ -65,7 +65,9 @@ sealed class HeldCalls(Func<Request, Task<Reply>> ask, TimeProvider time)
     {
         while (true)
         {
-            var reply = await ask(new WakeService(service)).ConfigureAwait(false);
+            WakeService request;
+            lock (gate) request = new WakeService(service) { Ports = [.. services[service].Select(call => call.Port).Distinct()] };
+            var reply = await ask(request).ConfigureAwait(false);
             HeldCall[] calls;
             lock (gate) calls = [.. services[service]];
             foreach (var call in calls)

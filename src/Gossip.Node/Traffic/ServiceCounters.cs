@@ -21,6 +21,7 @@ sealed class ServiceCounters(Predicate<ObjectName> maySleep, TimeProvider time)
     long? forwardedAt;
 
     public IPodNetwork? Network { get; set; }
+    public RecentCallers Callers { get; } = new(time);
 
     public void Add(ObjectName service, ServiceLoad load) => Change(service, load.Connections, load.Requests);
 
@@ -42,6 +43,7 @@ sealed class ServiceCounters(Predicate<ObjectName> maySleep, TimeProvider time)
     public ObjectName[] TakeUsed()
     {
         ReadKernel(TimeSpan.Zero);
+        Callers.KeepOnly(maySleep);
         lock (gate)
         {
             ObjectName[] all = [.. used.Union(proxied.Keys.Where(service => maySleep(service)))];
@@ -68,7 +70,7 @@ sealed class ServiceCounters(Predicate<ObjectName> maySleep, TimeProvider time)
         lock (kernelGate)
         {
             if (Network is null || forwardedAt is { } at && time.GetElapsedTime(at) < maxAge) return forwarded;
-            forwarded = Network.CountConnections(maySleep);
+            forwarded = Network.CountConnections(maySleep, (service, caller) => Callers.Note(service, caller.ToString()));
             forwardedAt = time.GetTimestamp();
             lock (gate) used.UnionWith(forwarded.Keys.Where(service => maySleep(service)));
             return forwarded;

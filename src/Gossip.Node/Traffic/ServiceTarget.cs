@@ -21,11 +21,14 @@ sealed class ServiceTarget : CallTarget
     readonly ObjectName service;
     readonly ServiceLoad load;
     readonly Func<ServiceRoutes, ImmutableArray<Destination>?> find;
+    readonly string? notedCaller;
     ImmutableArray<Destination>? listed = [];
 
     /// <param name="find">Returns null if a NetworkPolicy forbids the call.</param>
+    /// <param name="origin">The caller's address or name, for <see cref="RecentCallers"/>.</param>
     public ServiceTarget(
-        ServiceTraffic traffic, ObjectName service, ServiceLoad load, Func<ServiceRoutes, ImmutableArray<Destination>?> find)
+        ServiceTraffic traffic, ObjectName service, ServiceLoad load, Func<ServiceRoutes, ImmutableArray<Destination>?> find,
+        object? origin = null)
     {
         this.traffic = traffic;
         this.service = service;
@@ -33,6 +36,9 @@ sealed class ServiceTarget : CallTarget
         this.find = find;
         traffic.Counters.Add(service, load);
         Routes = traffic.Routes;
+        if (!Routes.View.Sleepers.MaySleep(service)) return;
+        notedCaller = origin?.ToString() ?? "the API server or host app";
+        traffic.Counters.Callers.Note(service, notedCaller, opened: 1);
     }
 
     /// <summary>Those of the last list. Their view is empty until the node has synced.</summary>
@@ -42,6 +48,9 @@ sealed class ServiceTarget : CallTarget
 
     /// <summary>The caller's connection, if no token says when it has gone.</summary>
     public Socket? Caller { get; init; }
+
+    /// <summary>The Service's port that was called. A waking pod without a probe is not ready before it listens there.</summary>
+    public ushort Port { get; init; }
 
     public override WaitLimits Limits => MaySleep && listed is not null ? WakeLimits : default;
 
@@ -54,7 +63,7 @@ sealed class ServiceTarget : CallTarget
 
     public override async Task<string?> WaitAsync(TimeSpan timeout, CancellationToken cancel)
     {
-        using var held = traffic.Held.Add(service, Caller);
+        using var held = traffic.Held.Add(service, Caller, Port);
         var startedAt = traffic.Time.GetTimestamp();
         for (var waited = TimeSpan.Zero; waited < timeout;)
         {
@@ -82,5 +91,9 @@ sealed class ServiceTarget : CallTarget
         return message;
     }
 
-    public override void Dispose() => traffic.Counters.Remove(service, load);
+    public override void Dispose()
+    {
+        traffic.Counters.Remove(service, load);
+        if (notedCaller is not null) traffic.Counters.Callers.Note(service, notedCaller, opened: -1);
+    }
 }

@@ -35,7 +35,11 @@ sealed record WakeTarget(ObjectName Service, ServicePort Port)
 
     /// <summary>Counts a call until the result is disposed.</summary>
     public ServiceTarget Begin(ServiceTraffic traffic, ServiceLoad load, Socket? caller = null) =>
-        new(traffic, Service, load, routes => Destination.Of(PodsIn(routes.View), Port, routes.View)) { Caller = caller };
+        new(traffic, Service, load, routes => Destination.Of(PodsIn(routes.View), Port, routes.View))
+        {
+            Caller = caller,
+            Port = Workload is null ? Port.Number : default,
+        };
 
     static ServicePort Unchanged(int port) => new("", PortProtocol.Tcp, (ushort)port, Target: "", NodePort: 0);
 

@@ -49,6 +49,7 @@ internal sealed class PreemptionChecker(World world) : Checker(world, "A7")
         var slots = node.Machine!.Slots;
         if (slots.Find(by.Pod) is not { } newcomer || slots.Find(victim.Pod) is not { } old) return;
         int mine = Manifests.PriorityOf(newcomer.Template), its = Manifests.PriorityOf(old.Template);
+        if (its == mine && newcomer.WakesAs(by.Epoch)) return; // it takes its capacity back, once for each sleep
         if (its >= mine) Violated(node, $"evicts {old.Name} of priority {its} for {newcomer.Name} of {mine}");
         if (!byRun.TryAdd((by, victim.Pod), (World.Elapsed, node)) && byRun[(by, victim.Pod)] is var first
             && admitted[(node.Index, victim)] > first.At && HasHeardOf(node, first.On))

@@ -34,7 +34,6 @@ public sealed class SleepingServiceTests : IDisposable
         Assert.Contains("\"asleep\": true", await OkAsync(node, "net", "--json"));
         Assert.Contains(Asleep, await OkAsync(node, "top"));
         Assert.Contains("is asleep", (await node.RunAsync("logs", "web")).Error);
-        Assert.Contains("is asleep", (await node.RunAsync("exec", "web", "--", "true")).Error);
         Assert.Contains("0 pods would be placed", await OkAsync(node, "plan", "-f", file));
         Assert.Contains(Asleep, await OkAsync(node, "apply", "-f", file, "--wait"));
         var status = (await node.GetAsync($"apis/apps/v1/namespaces/default/{kind.ToLowerInvariant()}s/web"))["status"]!;
@@ -65,12 +64,43 @@ public sealed class SleepingServiceTests : IDisposable
 
         var forward = node.Node.Pods.ForwardAsync("default", pod.Name, server.Port, input.Reader.AsStream(), Stream.Null);
         await ServedNode.UntilAsync(() => Task.FromResult(Connections() == 1));
+        Assert.Contains("kept awake by an exec, cp or port-forward session", await OkAsync(node, "why", "web"));
         await input.Writer.CompleteAsync();
         await forward;
 
         Assert.Equal(0, Connections());
 
         int Connections() => node.Node.Current!.Traffic.Counters.LoadOf(new("Service", "default", "web"), default).Connections;
+    }
+
+    [Fact]
+    public async Task Setting_the_timeout_names_what_does_not_wake_it()
+    {
+        await using var node = await StartAsync();
+        var file = Write();
+        await File.WriteAllTextAsync(file, """
+            apiVersion: v1
+            kind: Service
+            metadata: {name: peers}
+            spec: {clusterIP: None, selector: {app: web}, ports: [{port: 53, protocol: UDP}]}
+            ---
+
+            """ + await File.ReadAllTextAsync(file));
+        var output = await OkAsync(node, "apply", "-f", file);
+        Assert.All(["headless Service peers", "to port 53", "kubectl exec"], way => Assert.Contains(way, output));
+        Assert.DoesNotContain("wake", await OkAsync(node, "apply", "-f", Write(container: "next")));
+    }
+
+    [Fact]
+    public async Task After_a_drain_it_does_not_wake_on_that_node()
+    {
+        await using var node = await StartAsync();
+        await OkAsync(node, "apply", "-f", Write(), "--wait");
+        await UntilAsleepAsync(node);
+        await OkAsync(node, "drain", Assert.Single(await NodesAsync()));
+        Assert.Empty(await NodesAsync());
+
+        async Task<IEnumerable<string>> NodesAsync() => Assert.Single((await node.Node.LookAsync()).Sleepers.All).Nodes;
     }
 
     [Fact]

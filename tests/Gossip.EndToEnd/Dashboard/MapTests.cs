@@ -31,6 +31,14 @@ public sealed class MapTests(DashboardCluster cluster) : BrowserTest(cluster)
     }
 
     [Fact]
+    public async Task A_sleeping_workload_stays_on_the_map()
+    {
+        await OpenAsync("#/");
+        await Tab.ClickAsync(".sleepers a", "dozer");
+        await Tab.SeeAsync("main", "until the next connection");
+    }
+
+    [Fact]
     public async Task A_problem_leads_to_the_rejections_and_a_placed_pod_to_its_bids()
     {
         await OpenAsync("#/?problems=all");

@@ -135,3 +135,21 @@ metadata: {name: guarded}
 spec:
   minAvailable: 1
   selector: {matchLabels: {app: guarded}}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: dozer}
+spec: {selector: {app: dozer}, ports: [{port: 8099}]}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: dozer, annotations: {gossip.dev/idle-timeout: 1s}}
+spec:
+  selector: {matchLabels: {app: dozer}}
+  template:
+    metadata: {labels: {app: dozer}}
+    spec:
+      runtimeClassName: process
+      terminationGracePeriodSeconds: 0
+      nodeSelector: {kubernetes.io/hostname: node-2}
+      containers: [{name: main, command: [sleep, "3600"], readinessProbe: {exec: {command: ["true"]}}}]

@@ -106,11 +106,37 @@ public sealed class SleepingServicesTests
 
         await UntilAsleepAsync(cluster, "web");
         Assert.Empty(await cluster.NetworkProblemsAsync());
-        await cluster.KubectlAsync(1, "delete", "configmap", "web");
+        await cluster.KubectlAsync(1, "patch", "configmap", "web", "-p", """{"data":{"SCRIPT":"\u0000"}}""");
         var failure = await Assert.ThrowsAsync<IOException>(() => GetAsync(near, "192.0.2.1", 80, "web"));
         Assert.Contains("cannot start (CreateContainerConfigError)", failure.Message, StringComparison.Ordinal);
         await Assert.ThrowsAsync<IOException>(() => GetAsync(near, "10.96.1.1", 9001));
         Assert.Contains("FailedWake", await cluster.KubectlAsync(0, "get", "events"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Held_connections_keep_their_affinity_and_the_cli_wakes_it_and_names_its_callers()
+    {
+        await using var link = await Link.CreateAsync(2);
+        await using var cluster = await StartAsync(link);
+        var near = link.Machines[0];
+        await cluster.CreateAsync(Sleeper("web", 1)
+            .Replace("  type: LoadBalancer", "  type: LoadBalancer\n  sessionAffinity: ClientIP", StringComparison.Ordinal)
+            .Replace("  template:", "  replicas: 3\n  template:", StringComparison.Ordinal));
+        await UntilAsleepAsync(cluster, "web");
+
+        // One program opens them all at once, so that none comes after the wake and takes the kernel's path.
+        var pages = await near.RunAsync(
+            ["curl", "-fsZm60", "--parallel-immediate", "--noproxy", "*", .. Enumerable.Repeat("10.96.1.1:9001", 12)]);
+        Assert.Equal(12, Assert.Single(pages.Split('\n', StringSplitOptions.RemoveEmptyEntries).CountBy(page => page)).Value);
+
+        await UntilAsleepAsync(cluster, "web");
+        Assert.Contains("awake", await GossipAsync("exec", "web", "--", "echo", "awake"), StringComparison.Ordinal);
+        using var open = await near.ConnectAsync("192.0.2.2", 30001);
+        await LocalCluster.UntilAsync("why names the caller", async () =>
+            (await GossipAsync("why", "web")).Contains("kept awake by 192.0.2.1 through node node-2", StringComparison.Ordinal));
+
+        Task<string> GossipAsync(string verb, params string[] words) =>
+            near.RunAsync([GossipProgram.Executable, verb, "--server", "http://127.0.0.1:8080", .. words]);
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Images.Cache;
 using Gossip.Images.Formats;
@@ -15,6 +16,7 @@ public sealed class ImageCollectorTests : IDisposable
     TestStore store = new();
     ImageCache cache;
     HashSet<Digest>? pushed = [];
+    SleepingImage[] sleeping = [];
 
     public ImageCollectorTests() => cache = new ImageCache(store.Root, time);
 
@@ -52,6 +54,15 @@ public sealed class ImageCollectorTests : IDisposable
         Assert.Equal("a d", Cached());
         Assert.Equal((2, 6), (store.LayerDirectories.Length, store.Blobs.List().Count()));
         Assert.Equal(["ImageRemoved", "ImageRemoved"], log.Select(note => note.Event));
+    }
+
+    [Fact]
+    public async Task The_images_of_sleeping_pods_stay()
+    {
+        CachedImage[] images = [await PullAsync("a", 1), await PullAsync("b", 2), await PullAsync("c", 3)];
+        sleeping = [new("registry.test/a:moved", $"{images[0].Digest}"), new("registry.test/b", Digest: null)];
+        await Collector(percent: 99).CollectAsync(0, default);
+        Assert.Equal("a b", Cached());
     }
 
     [Fact]
@@ -167,6 +178,7 @@ public sealed class ImageCollectorTests : IDisposable
     ImageCollector Collector(int percent) => new(store.Blobs, store.Layers, cache, store.Options, () => pushed, log.Add, time)
     {
         MeasureDisk = () => new DiskSpace(50 * LayerBytes, (100 - percent) * LayerBytes / 2),
+        OfSleepers = () => sleeping,
     };
 
     async Task<CachedImage> PullAsync(string repository, params int[] layers)

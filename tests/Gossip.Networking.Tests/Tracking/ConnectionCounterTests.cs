@@ -20,9 +20,37 @@ public sealed class ConnectionCounterTests
     };
 
     readonly ConnectionCounter counter;
+    readonly Clock clock = new();
     TrackedConnection[] table = [];
+    bool isCallerThere = true;
 
-    public ConnectionCounterTests() => counter = new ConnectionCounter(each => Array.ForEach(table, each));
+    public ConnectionCounterTests() => counter = new ConnectionCounter(
+        each => Array.ForEach(table, each), new VanishedCallers(due => Task.FromResult(isCallerThere ? [] : due), clock));
+
+    [Fact]
+    public void A_silent_connection_counts_for_as_long_as_its_caller_responds_to_probes()
+    {
+        Assert.DoesNotContain(false, CountedFor(seconds: 3600));
+        isCallerThere = false;
+        Assert.InRange(Array.IndexOf(CountedFor(seconds: 180), false), 60, 125);
+        isCallerThere = true;
+        Assert.True(CountedFor(seconds: 65)[^1]);
+
+        bool[] CountedFor(int seconds) => [.. Enumerable.Range(0, seconds).Select(_ =>
+        {
+            clock.Seconds++;
+            return Count(Open(Machine, ClusterIp, 80)).ContainsKey(Web);
+        })];
+    }
+
+    [Fact]
+    public void Each_caller_is_named_once()
+    {
+        table = [Open(Client, ClusterIp, 80), Open(Client, ClusterIp, 80) with { Id = 2 }];
+        List<Ipv4> callers = [];
+        counter.Count(Plan, _ => true, (_, caller) => callers.Add(caller));
+        Assert.Equal([Client], callers);
+    }
 
     [Fact]
     public void Open_connections_count_at_each_address_of_a_service() =>
@@ -51,5 +79,12 @@ public sealed class ConnectionCounterTests
     {
         table = connections;
         return counter.Count(Plan, _ => true);
+    }
+
+    sealed class Clock : TimeProvider
+    {
+        public long Seconds { get; set; }
+
+        public override long GetTimestamp() => Seconds * TimestampFrequency;
     }
 }

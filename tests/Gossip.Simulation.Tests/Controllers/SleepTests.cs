@@ -213,7 +213,7 @@ public class SleepTests
     {
         Deploy();
         UntilAsleep();
-        cluster.Annotated("client", """ "gossip.dev/depends-on":"svc/web","gossip.dev/on-dependency-loss":"restart" """).For(5.Seconds());
+        cluster.Annotated("client", """ "gossip.dev/depends-on":"svc/web","gossip.dev/on-dependency-loss":"restart" """).For(15.Seconds());
         cluster.Watch(30.Seconds(), pods => Assert.Equal("client", Assert.Single(pods).Name));
     }
 

@@ -55,7 +55,8 @@ sealed class Auctioneer : INodePart, IMemberObserver
         queue = new AuctionQueue(timings, slots, placed, members, open, ring, hearsay, random);
         pacer = new RoundPacer(members);
         planner = new RoundPlanner(
-            rules, slots, placed, members, open, ring, new Candidates(members, hearsay, rules), distrust, typical.Use);
+            rules, slots, placed, members, open, ring, new Candidates(members, hearsay, rules), distrust, typical.Use,
+            new WakePlacement(members, placed, hearsay));
         bids = new BidCollector(slots, members, tables, outbox, legacy, ring, distrust, pacer);
         closer = new RoundCloser(
             timings, rules, slots, placed, members, open, queue, hearsay, new Contests(timings, members, ring),

@@ -10,7 +10,7 @@ namespace Gossip.Core.Scheduling;
 /// <summary>Responds to a request with a bid or a reason for each lot, from this node's exact accounting.</summary>
 sealed class BidMaker(
     SchedulingRules rules, SlotTable slots, OwnRoom room, OwnNode node, OpenBids open, Objections objections, Precedence precedence,
-    Preemptions preemptions, BidderReplies replies)
+    Preemptions preemptions, SleepingNeighbours sleeping, BidderReplies replies)
 {
     const string NobodyToEvict = "; evicting pods of lower priority would not help";
 
@@ -123,7 +123,9 @@ sealed class BidMaker(
         var facts = node.FactsForAuction(slot, mayEvict);
         var use = bid.Request.Lots[lot].Use;
         if (use is not null) facts = facts with { Load = room.Load.Now, PodUse = use.Value };
-        if (node.LacksMemoryFor(template)) return new LotBid(Rejection.DoesNotFit, "is low on memory, and the pod requests nothing");
+        if (sleeping.WhyExcluded(slot, facts) is { } excluded) return new LotBid(Rejection.DoesNotFit, excluded);
+        if (!facts.IsWakingHere && node.LacksMemoryFor(template))
+            return new LotBid(Rejection.DoesNotFit, "is low on memory, and the pod requests nothing");
         PreemptionPlan? plan = null;
         if (!Filtering.Passes(template, facts))
         {
@@ -143,10 +145,10 @@ sealed class BidMaker(
             hostRules.TryAsk(bid, lot, template, facts, turn);
             return new LotBid(Rejection.NotReady, "its host app's scheduling rules are too slow"); // sent only if it could not ask
         }
-        if (host?.Refusal is { } refusal) return new LotBid(Rejection.DoesNotFit, refusal);
+        if (host?.Refusal is { } refusal && !facts.IsWakingHere) return new LotBid(Rejection.DoesNotFit, refusal);
 
         var score = rules.Score(template, facts, host?.Score ?? 0, out var parts);
-        var drawback = use is null ? null : node.WhyLastResort(slot, turn.Monotonic);
+        var drawback = use is null ? null : node.WhyLastResort(slot, turn.Monotonic) ?? sleeping.WhyLastResort(slot, facts);
         return new LotBid(Rejection.None, drawback is null ? host?.Why ?? "" : LotBid.LastResortPrefix + drawback)
         {
             IsLastResort = drawback is not null,

@@ -38,8 +38,10 @@ sealed class Bidder : INodePart, IReportObserver, ICommandStep
         legacy = new LegacyAuctioneers(config.Timings, members, room.Capacity, outbox);
         var replies = new BidderReplies(outbox, legacy);
         var objections = new Objections(slots, members, room, ring, open);
-        var preemptions = new Preemptions(config, slots, room);
-        bids = new BidMaker(rules, slots, room, node, open, objections, new Precedence(slots, pods, room, node), preemptions, replies);
+        var sleeping = new SleepingNeighbours(slots, placed, members);
+        var preemptions = new Preemptions(config, slots, room, sleeping);
+        var precedence = new Precedence(slots, pods, room, node);
+        bids = new BidMaker(rules, slots, room, node, open, objections, precedence, preemptions, sleeping, replies);
         awards = new AwardTaker(config, slots, writer, room, node, open, objections, preemptions, replies);
     }
 

@@ -29,6 +29,9 @@ sealed class CapacityAnnouncer(string node, Swim members, Books books, OwnLoad l
     public string Unready => unready.Length > 0 ? unready : alone.Length > 0 ? alone : diskTrouble.Length > 0 ? diskTrouble
         : isImpaired ? Capacity.NetworkImpaired : pressure.Why;
 
+    /// <inheritdoc cref="NodeFacts.IsUnderPressure"/>
+    public bool IsUnderPressure => pressure.Now != Pressures.None && Unready == pressure.Why;
+
     string unready = Capacity.Starting, alone = "", trouble = "", diskTrouble = "";
     DiskState disk;
     readonly PressureGauge pressure = new();
@@ -179,7 +182,7 @@ sealed class CapacityAnnouncer(string node, Swim members, Books books, OwnLoad l
             Disk = disk,
             Load = LoadToAnnounce(),
             NewerData = NewerData,
-            Pressures = Unready == pressure.Why ? pressure.Now : Pressures.None, // what Unready tells of
+            Pressures = IsUnderPressure ? pressure.Now : Pressures.None, // what Unready tells of
         });
     }
 }

@@ -1,4 +1,5 @@
 using Gossip.Core.Membership;
+using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Scheduling.Filters;
 using Gossip.Core.Scheduling.Preemption;
@@ -40,6 +41,7 @@ sealed class Hearsay(SlotTable slots, TypicalPods typical, IMemberList members)
         {
             LostRuntimes = member.Capacity.LostRuntimes,
             Load = member.Capacity.Load,
+            IsUnderPressure = member.Capacity.Pressures != Pressures.None,
         };
 
     /// <summary>

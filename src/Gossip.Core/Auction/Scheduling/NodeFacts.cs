@@ -39,6 +39,12 @@ public readonly record struct NodeFacts(
     /// <summary>What the pod that is to be placed has to do with others.</summary>
     public Surroundings Around { get; init; }
 
+    /// <summary>The pod still has its placement here, so only what would stop a running pod keeps it away.</summary>
+    internal bool IsWakingHere => Around.WakesOn(Name);
+
+    /// <summary>It is <see cref="Unready"/> only because it is low on disk or process ids.</summary>
+    internal bool IsUnderPressure { get; init; }
+
     internal NodeLoad Load { get; init; }
 
     /// <summary>What the pod that is to be placed is expected to use. It weighs that or its requests, whichever is more.</summary>

@@ -51,7 +51,9 @@ sealed class Objections(SlotTable slots, IMemberList members, OwnRoom room, Auct
         if (room.Has(run)) return new(Rejection.AlreadyRuns, AlreadyRuns);
         if (rival is { } other) return new(Rejection.OtherAuctioneer, HoldsBidFor + members.NameOf(other));
 
-        if (room.Capacity.Unready.Length > 0) return new(Rejection.NotReady, $"node is not ready: {room.Capacity.Unready}");
+        var ignoresPressure = room.Capacity.IsUnderPressure && slot?.Wake?.Node == members.NameOf(members.Self);
+        if (room.Capacity.Unready.Length > 0 && !ignoresPressure)
+            return new(Rejection.NotReady, $"node is not ready: {room.Capacity.Unready}");
         if (slot is null) return new(Rejection.Behind, "has not heard of it yet");
         if (!slot.IsDesired || slot.Succeeded || slot.IsLost) return new(Rejection.NotWanted, NotWanted);
         if (slot.Forbidden is { } why) return new(Rejection.Behind, PendingReason.Forbidden + why);

@@ -55,6 +55,7 @@ sealed class OwnNode(NodeConfig config, SlotTable slots, PlacedPods placed, Typi
             room.Books.Allocatable, room.Books.Free, room.Capacity.Unready, room.Books.Ports, room.Books.OfWorkload(slot.Id.Workload))
         {
             LostRuntimes = room.Capacity.LostRuntimes,
+            IsUnderPressure = room.Capacity.IsUnderPressure,
             Images = Images,
             Around = around,
             Typical = typical,

@@ -12,7 +12,7 @@ namespace Gossip.Core.Scheduling;
 /// ended gracefully, and admits the pod at once behind them: both count in the books, so nobody gets in between, and the pod
 /// starts when the runtime says that nothing of the victims is left.
 /// </summary>
-sealed class Preemptions(NodeConfig config, SlotTable slots, OwnRoom room)
+sealed class Preemptions(NodeConfig config, SlotTable slots, OwnRoom room, SleepingNeighbours sleeping)
 {
     /// <summary>
     /// The priority of what stays whoever comes: its admission is still being written, nobody can end it, or the newcomer depends on it.
@@ -73,6 +73,10 @@ sealed class Preemptions(NodeConfig config, SlotTable slots, OwnRoom room)
                     Devices = claim.Devices,
                     Priority = admission.Priority,
                 });
+
+            // A pod that has only borrowed the newcomer's capacity ranks just below it.
+            if (tenants[^1].Priority == newcomer.Wake?.Priority && sleeping.GivesWay(slot!, newcomer))
+                tenants[^1] = tenants[^1] with { Priority = Math.Max(tenants[^1].Priority, int.MinValue + 1) - 1 };
         }
         return tenants;
     }

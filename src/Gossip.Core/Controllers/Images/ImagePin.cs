@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Gossip.Core.Kinds;
+using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Tables;
@@ -57,6 +58,16 @@ sealed record ImagePin(string Digest, string Access)
         && ulong.TryParse(Text(stored, GenerationField), CultureInfo.InvariantCulture, out var generation)
         && workload.SleepingSpec?.Template?.Hash != template
         && workload.Generation > generation && !view.PodIndex.OfOwner(uid).Any(pod => pod.Id.Template == template);
+
+    /// <summary>Of the sleepers that have a placement on the node, or on none. The view need not have pods.</summary>
+    public static ImmutableArray<SleepingImage> OfSleepers(ClusterView view, string node) =>
+    [
+        .. from sleeper in view.Sleepers.All
+           where sleeper.HasPlacementOn(node) || !sleeper.Nodes.Any()
+           from container in sleeper.Template.AllContainers
+           let pin = Read(view.ObjectIndex.Find(NameOf(new PodId(sleeper.Uid, 0, sleeper.Template.Hash), container.Image)))
+           select new SleepingImage(container.Image, pin?.Digest),
+    ];
 
     public ImmutableArray<ObjectField> ToFields(ObjectView workload) =>
     [

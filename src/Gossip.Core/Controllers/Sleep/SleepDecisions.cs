@@ -23,7 +23,7 @@ sealed class SleepDecisions(IMemberList members, UseReports reports, SleepObstac
     public SleepState? Next(CatalogObject workload, Sleeper sleeper, Instant now)
     {
         var state = workload.Sleep;
-        var obstacle = workload.MaySleep ? obstacles.Of(sleeper) : "";
+        var obstacle = workload.MaySleep ? obstacles.Of(sleeper, now) : "";
         if (obstacle != state.Obstacle || !workload.MaySleep) return state.Next(SleepPhase.Awake) with { Obstacle = obstacle };
         if (obstacle.Length > 0) return null;
         return state.Phase switch

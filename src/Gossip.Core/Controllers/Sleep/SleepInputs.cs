@@ -7,7 +7,16 @@ using Gossip.Core.View;
 namespace Gossip.Core.Sleep;
 
 /// <summary>This node holds a connection to the Service. Repeated while it does. The reply is a <see cref="WakeStatus"/>.</summary>
-sealed record WakeService(ObjectName Service) : DisklessRequest;
+sealed record WakeService(ObjectName Service) : DisklessRequest
+{
+    /// <summary>The Service's ports that were called, or <see cref="CalledPorts.Any"/>.</summary>
+    public ImmutableArray<ushort> Ports { get; init; } = [];
+}
+
+/// <summary>Part of a drain: the pods that sleep on the node will wake as if they had been evicted.</summary>
+sealed record EvictSleepers(string Node) : Request;
+
+sealed record SleepersEvicted : Reply;
 
 /// <param name="Failure">Null while waiting may help.</param>
 sealed record WakeStatus(WakeFailure? Failure) : Reply;

@@ -1,5 +1,6 @@
 using Gossip.Core.Membership;
 using Gossip.Core.Network;
+using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
 using Gossip.Core.Templates;
@@ -7,8 +8,8 @@ using Gossip.Core.View;
 
 namespace Gossip.Core.Sleep;
 
-/// <summary>Finds out why a workload must stay awake although it is idle: some of its callers could not wake it.</summary>
-sealed class SleepObstacles(Catalog catalog, ServiceBook services, IMemberList members)
+/// <summary>Finds out why a workload must stay awake although it is idle: it could not wake, or not for every caller.</summary>
+sealed class SleepObstacles(Catalog catalog, ServiceBook services, IMemberList members, MissingConfig config)
 {
     /// <summary>Until a node reports its release, it looks like one of 0.1.0. That must not wake everything.</summary>
     static readonly TimeSpan ReleaseTimeout = TimeSpan.FromSeconds(15);
@@ -42,7 +43,7 @@ sealed class SleepObstacles(Catalog catalog, ServiceBook services, IMemberList m
     }
 
     /// <summary>The cause and the remedy; empty if it may sleep.</summary>
-    public string Of(Sleeper sleeper)
+    public string Of(Sleeper sleeper, Instant now)
     {
         if (OlderNode is not null) return $"node {OlderNode} is older than 0.4.0 and could not wake it; upgrade that node";
         if (sleeper.Template.HostNetwork || !sleeper.Template.HostPorts.IsDefaultOrEmpty)
@@ -59,9 +60,23 @@ sealed class SleepObstacles(Catalog catalog, ServiceBook services, IMemberList m
         // A Service is often deleted just before its workload, which should not start for that.
         var isAbandoned = sleeper is { Services.IsEmpty: true, State.Phase: SleepPhase.Asleep };
         if (!hasAddress && !isAbandoned) return "nothing could wake it; add a Service with a cluster IP and a TCP port";
+        if (isAbandoned && config.IsAnyMissing(sleeper, now)) return "";
+        if ((config.ObstacleOf(sleeper, now) ?? WhyNodeCannotStart(sleeper)) is { } why) return why;
         return withAffinity.Select(uid => catalog.Find(uid)).FirstOrDefault(other => Needs(other, sleeper)) is { } neighbour
             ? $"the pods of {neighbour.Name.Name} must run next to it"
             : "";
+    }
+
+    string? WhyNodeCannotStart(Sleeper sleeper)
+    {
+        foreach (var slot in catalog.Find(sleeper.Uid)!.Slots)
+        {
+            if (PodJudge.First(slot, members) is not { } run || members.Find(run.Node) is not { Capacity: var capacity } node) continue;
+            var isUnready = capacity is { Unready.Length: > 0, Pressures: Pressures.None, HasStarted: true, IsStopping: false };
+            if (isUnready || capacity.LostRuntimes is { Length: > 0 } lost && Capacity.IsAmong(lost, slot.Template.RuntimeClass))
+                return $"node {node.Name} could not start it again; see kubectl describe node";
+        }
+        return null;
     }
 
     /// <summary>Pods that match their own term can start without another.</summary>

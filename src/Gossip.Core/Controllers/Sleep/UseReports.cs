@@ -58,10 +58,12 @@ sealed class UseReports(SlotTable slots, IMemberList members, ITables tables, IR
     }
 
     /// <summary>Does nothing while a write is pending. That one changes the tables, and the caller then looks again.</summary>
-    public void Write(Uid workload, NodeId node, UseReport? report, Turn turn)
+    /// <param name="ports">See <see cref="CalledPorts"/>.</param>
+    public void Write(Uid workload, NodeId node, UseReport? report, Turn turn, ReadOnlyMemory<byte> ports = default)
     {
         var key = PodId.NodeReportOf(workload, node);
-        if (Of(workload, node) == report || writing.Contains(key)) return;
+        var hasPorts = ports.Span.SequenceEqual((slots.FactsOf(key)?.Greatest(CalledPorts.Field)?.Value ?? default).Span);
+        if (Of(workload, node) == report && hasPorts || writing.Contains(key)) return;
         var rows = (slots.FactsOf(key)?.Rows ?? []).Where(row => tables.Find(row) is not null).ToArray();
         if (report is null && rows.Length == 0) return;
         writing.Add(key);
@@ -75,7 +77,8 @@ sealed class UseReports(SlotTable slots, IMemberList members, ITables tables, IR
         }
         var value = new byte[sizeof(uint)];
         BinaryPrimitives.WriteUInt32BigEndian(value, report.Value.Value);
-        if (rows is [var existing]) writer.Edit(existing, [(Field, value)], turn, done);
-        else writer.Create(RowKind.Slot, [(Fields.Birth, PodCodec.SlotBirth(key)), (Field, value)], turn, done);
+        (string, ReadOnlyMemory<byte>)[] cells = hasPorts ? [(Field, value)] : [(Field, value), (CalledPorts.Field, ports)];
+        if (rows is [var existing]) writer.Edit(existing, cells, turn, done);
+        else writer.Create(RowKind.Slot, [(Fields.Birth, PodCodec.SlotBirth(key)), .. cells], turn, done);
     }
 }

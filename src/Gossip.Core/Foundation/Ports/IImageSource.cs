@@ -23,6 +23,9 @@ interface IImageSource
     /// <summary>The images that are unpacked here, for scheduling.</summary>
     ImmutableArray<HeldImage> List();
 
+    /// <summary>The images that pods on this node need to wake. They must not be collected.</summary>
+    ImmutableArray<SleepingImage> OfSleepers() => [];
+
     // For container engines, which have stores of their own and pull by themselves.
 
     /// <summary>Null unless the name is that of an image which is pushed to the cluster.</summary>
@@ -47,7 +50,14 @@ sealed record ImageExport(string Name, Func<Func<Stream, Task>, CancellationToke
 /// <summary>The image of one container.</summary>
 /// <param name="Progress">Takes the reason (<c>Pulling</c>, <c>Pulled</c>) and the message of an event.</param>
 sealed record ImageRequest(
-    PodLaunch Launch, ContainerSpec Container, ImmutableArray<RegistryCredential> Credentials, Action<string, string> Progress);
+    PodLaunch Launch, ContainerSpec Container, ImmutableArray<RegistryCredential> Credentials, Action<string, string> Progress)
+{
+    /// <summary>The pod ran this image before it slept. It needs neither the registry nor a credential to run the same digest.</summary>
+    public bool IsWake { get; init; }
+}
+
+/// <param name="Digest">Null if it is not pinned.</param>
+readonly record struct SleepingImage(string Name, string? Digest);
 
 /// <summary>An image that is ready to be stacked by overlayfs.</summary>
 /// <param name="Id">The repository with the digest, as in a container's <c>imageID</c>.</param>

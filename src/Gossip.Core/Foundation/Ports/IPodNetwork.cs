@@ -37,8 +37,9 @@ public interface IPodNetwork : IAsyncDisposable
 
     /// <summary>Counts the open TCP connections that the kernel forwards to each Service. One call at a time.</summary>
     /// <param name="maySleep">Such a Service is also listed, with 0, if it had other traffic since the last call.</param>
+    /// <param name="onCaller">Gets the address of each caller of such a Service.</param>
     /// <exception cref="IOException">The kernel does not tell.</exception>
-    internal Dictionary<ObjectName, int> CountConnections(Predicate<ObjectName> maySleep) => [];
+    internal Dictionary<ObjectName, int> CountConnections(Predicate<ObjectName> maySleep, Action<ObjectName, Ipv4>? onCaller = null) => [];
 
     /// <summary>Tries out from this machine what the last plan promises.</summary>
     internal Task<ImmutableArray<NetworkFinding>> CheckAsync(CancellationToken cancel);

@@ -4,7 +4,17 @@ using Gossip.Core.Primitives;
 namespace Gossip.Core.Ports;
 
 /// <summary>Where an autoscaler's metric comes from. The numbers are on the wire.</summary>
-enum MetricSource : byte { CustomApi, ExternalApi, Connections, Requests, Backlog }
+enum MetricSource : byte
+{
+    CustomApi,
+    ExternalApi,
+    Connections,
+    Requests,
+    Backlog,
+
+    /// <summary>A value for each recent caller of a Service that may sleep: the seconds since its last connection was open.</summary>
+    Callers,
+}
 
 /// <summary>A metric other than CPU and memory.</summary>
 /// <param name="Subject">What it describes, in the autoscaler's namespace: an object, <see cref="AllPods"/>, a queue, or nothing.</param>

@@ -97,6 +97,9 @@ public sealed record ContainerStart(
 
     internal InstanceStart? Instance { get; init; }
 
+    /// <inheritdoc cref="ImageRequest.IsWake"/>
+    internal bool IsWake { get; init; }
+
     /// <summary>The devices that the container may use; null on a node that declares none. Nothing in a manifest can add one.</summary>
     internal ImmutableArray<NodeDevice>? Devices { get; init; }
 

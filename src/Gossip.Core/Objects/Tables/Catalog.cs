@@ -20,6 +20,9 @@ sealed class Catalog
     readonly Dictionary<KindRole, SortedSet<Uid>> byRole = []; // looked up only
     readonly SortedSet<Uid> overruled = [], copies = [];
 
+    /// <summary>Written by <see cref="SlotTable"/>.</summary>
+    public SleepingSlots Sleeping { get; } = new();
+
     /// <summary>The copies of the voters' registers, in order of uid.</summary>
     public IEnumerable<CatalogObject> Copies => copies.Select(uid => byUid[uid]);
 

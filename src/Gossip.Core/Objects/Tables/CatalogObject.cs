@@ -56,7 +56,10 @@ sealed class CatalogObject
     public bool MaySleep => IdleTimeout is not null && DesiredPods > 0;
     public bool IsAsleep => Sleep.Phase == SleepPhase.Asleep;
 
-    /// <summary>Its version is proven, and connections wait for its pods. So those who depend on it need not.</summary>
+    /// <summary>The last usable versions of objects that its pods need to wake. Only in this node's memory. Looked up only.</summary>
+    public Dictionary<ObjectName, CatalogObject>? RemovedConfig { get; set; }
+
+    /// <summary>Its version is proven, and connections wait for its pods. So its sleep is no loss to those who depend on it.</summary>
     public bool ServesOnDemand => MaySleep && IsRolledOut && Sleep.Obstacle.Length == 0;
 
     /// <summary>Of a workload: its pods that have other owners, or none. Written by <see cref="OwnershipBook"/>.</summary>
@@ -78,7 +81,9 @@ sealed class CatalogObject
     internal void Take(PodFacts? own)
     {
         Rollout = Rollouts.Rollout.Read(own?.Greatest(Fields.Rollout));
+        var placements = Sleep.Placements.Reread(own?.Greatest(KeptPlacements.Field));
         Sleep = SleepState.Read(own?.Greatest(SleepState.Field));
+        if (placements != Sleep.Placements) Sleep = Sleep with { Placements = placements };
         End = JobEnd.Read(own?.Greatest(Fields.Ended));
         LastTick = CronTicks.Last(own?.Greatest(Fields.Ticked), own?.Greatest(Fields.Rewound));
         LastSuccess = own?.Greatest(Fields.LastSuccess) is { } success ? new WallTime(1000L * success.Generation) : null;

@@ -22,6 +22,10 @@ sealed class PriorityBook(Catalog catalog)
         ? fallback ??= FindDefault()
         : Find(pod.PriorityClassName);
 
+    /// <summary>A pod that wakes keeps its priority, whatever has become of its class.</summary>
+    public PriorityClass? Of(Slot slot) =>
+        slot.Wake is { } kept ? (Of(slot.Template) ?? PriorityClass.None) with { Value = kept.Priority } : Of(slot.Template);
+
     /// <summary>The class that is the default by its own word, other than <paramref name="besides"/>; null when there is none.</summary>
     public PriorityClass? DefaultBesides(string besides)
     {

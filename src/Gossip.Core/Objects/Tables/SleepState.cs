@@ -33,6 +33,12 @@ sealed record SleepState(uint Generation, Epoch MinEpoch, string Obstacle = "")
 
     public SleepPhase Phase => (SleepPhase)(Generation % Phases);
 
+    /// <summary>From a cell of their own.</summary>
+    public KeptPlacements Placements { get; init; } = KeptPlacements.None;
+
+    /// <summary>Null if the pod had no node at the last sleep, or if a node of release 0.4.0 decided on that sleep.</summary>
+    public KeptPlacement? PlacementOf(PodId pod) => Placements.Find(pod) is { } kept && kept.Epoch == MinEpoch ? kept : null;
+
     /// <summary>The first later state with that phase.</summary>
     public SleepState Next(SleepPhase phase)
     {

@@ -73,11 +73,20 @@ sealed class Slot
     /// <summary>Why the runs before the least epoch ended.</summary>
     public RunEnd LeastBecause { get; internal set; }
 
-    /// <summary>Adds the <see cref="SleepState.MinEpoch"/> of its workload to what its own facts say.</summary>
-    internal void EndRunsBefore(Epoch min)
+    /// <summary>Its placement when it last fell asleep; null if it never did.</summary>
+    internal KeptPlacement? Kept { get; private set; }
+
+    /// <summary>The same, while the run that wakes has no node yet.</summary>
+    internal KeptPlacement? Wake => Kept is { } kept && kept.Epoch == NextEpoch ? kept : null;
+
+    internal bool WakesAs(Epoch run) => Kept?.Epoch == run;
+
+    /// <summary>Adds its workload's last sleep to what its own facts say.</summary>
+    internal void Follow(SleepState sleep)
     {
-        if (Facts is not null && min <= LeastEpoch) return;
-        LeastEpoch = min;
+        Kept = sleep.PlacementOf(Id);
+        if (Facts is not null && sleep.MinEpoch <= LeastEpoch) return;
+        LeastEpoch = sleep.MinEpoch;
         LeastBecause = RunEnd.Deleted;
     }
 

@@ -157,12 +157,12 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
                 if (facts.Take(change) is not { } pod) break;
                 Touch(pod, now);
                 if (catalog.Find(pod.Workload) is not { } moved || pod.IsNodeReport) break;
-                var minEpoch = moved.Sleep.MinEpoch;
+                var sleep = moved.Sleep;
                 if (pod.Key == SlotKey.Whole) moved.Take(FactsOf(moved.Uid));
                 else if (loading || ObjectKinds.WorkloadOf(moved.Name) is not { RunsToEnd: true } && moved.Ownerships.IsEmpty) break;
                 moved.Version = Version;
                 Derive(moved, gone: false, now);
-                if (moved.Sleep.MinEpoch != minEpoch)
+                if (moved.Sleep.MinEpoch != sleep.MinEpoch || moved.Sleep.Placements != sleep.Placements)
                     foreach (var slot in moved.Slots.ToArray()) Touch(slot.Id, now);
                 break;
         }
@@ -200,7 +200,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
 
     /// <summary>Desired, unfinished, not gated, with its class and voters, and unplaced.</summary>
     public bool IsOpen(Slot slot, Instant now) => slot.IsDesired && !slot.Succeeded && !slot.IsGated && !slot.LacksVoters
-        && priorities.Of(slot.Template) is not null && Holders.Holding(slot, now) is null;
+        && priorities.Of(slot) is not null && Holders.Holding(slot, now) is null;
 
     /// <summary>Records that a slot has opened or closed. The end of a grace opens one without any change of the rows.</summary>
     public void UpdateOpenSince(Slot slot, Instant now)
@@ -287,6 +287,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     internal void Derive(CatalogObject workload, bool gone, Now now)
     {
         if (Instances.TryDerive(workload, now)) return;
+        catalog.Sleeping.Update(workload, gone);
         if (ObjectKinds.WorkloadOf(workload.Name) is { IsOnEveryNode: true } && workload.Spec is { Template: { } daemon } spec)
             workload.Spec = spec with { Keys = nodes.AdmittedBy(workload.Uid, daemon, facts) };
         var cohorts = Ownership.Complete(workload, gone || workload.IsDeleting || workload.NameConflict ? [] : Cohorts.Of(workload, facts));
@@ -373,7 +374,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
         if (slot is null && known is { IsEmpty: true }) facts.Drop(pod);
         if (slot is null) return;
         known?.CopyTo(slot);
-        slot.EndRunsBefore(catalog.Find(pod.Workload)?.Sleep.MinEpoch ?? Epoch.None);
+        slot.Follow(catalog.Find(pod.Workload)?.Sleep ?? SleepState.Initial);
         if (known is not null && known.Renamed != slot.Renamed) byName.Rekey(slot, known.Renamed, static (one, to) => one.Renamed = to);
         foreach (var observer in observers) observer.OnFacts(slot);
         slot.Version = Version;

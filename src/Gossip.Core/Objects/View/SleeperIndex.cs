@@ -8,7 +8,13 @@ namespace Gossip.Core.View;
 /// <summary>A workload that has an idle timeout and replicas, or that has not yet woken since it lost either.</summary>
 /// <param name="Services">Those that select its pods, in order.</param>
 sealed record Sleeper(
-    Uid Uid, ObjectName Name, PodTemplate Template, int Replicas, TimeSpan Timeout, SleepState State, ImmutableArray<ObjectName> Services);
+    Uid Uid, ObjectName Name, PodTemplate Template, int Replicas, TimeSpan Timeout, SleepState State, ImmutableArray<ObjectName> Services)
+{
+    /// <summary>Where its pods were when it last fell asleep.</summary>
+    public IEnumerable<string> Nodes => State.Placements.All.Select(kept => kept.Node).Where(node => node.Length > 0).Distinct();
+
+    public bool HasPlacementOn(string node) => Nodes.Contains(node);
+}
 
 /// <summary>The sleepers of a view, by their names and by those of their Services. Immutable.</summary>
 sealed class SleeperIndex(

@@ -34,7 +34,7 @@ sealed class SleeperViews
             if (ObjectKinds.RoleOf(name) == KindRole.Service) ReadService(name);
             else ReadWorkload(name);
         }
-        else if (change.Kind == RowKind.Slot && row[SleepState.Field] is not null
+        else if (change.Kind == RowKind.Slot && (row[SleepState.Field] ?? row[KeptPlacements.Field]) is not null
             && PodFacts.ReadPod(row) is { } whole && catalog.Find(whole.Workload) is { } workload) ReadWorkload(workload.Name);
         return Index != before;
     }

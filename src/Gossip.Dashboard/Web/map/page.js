@@ -6,6 +6,7 @@ import { Heading } from '../ui/parts.js';
 import { NodeGrid } from './grid.js';
 import { Problems } from './problems.js';
 import { Activity, Legend } from './sidebar.js';
+import { Sleepers } from './sleepers.js';
 import { Totals } from './totals.js';
 
 export function MapPage() {
@@ -17,6 +18,7 @@ export function MapPage() {
         <${Problems} problems=${cluster.problems} sees=${cluster.sees} filter=${filter} />
         <${Totals} />
         <${NodeGrid} filter=${filter} />
+        <${Sleepers} workloads=${cluster.workloads} filter=${filter} />
         ${connection.demo && html`<p class="muted">This is a demo. Kill any node, and watch the others take over its pods.</p>`}
       </div>
       <aside class="stack">

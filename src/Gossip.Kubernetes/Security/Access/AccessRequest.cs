@@ -81,8 +81,11 @@ readonly ref struct AccessRequest
         return what switch
         {
             "members" => new AccessRequest { Verb = "list", Resource = "nodes" },
+            "nodes" when method is "POST" => new AccessRequest { Verb = "create", Resource = "pods", Subresource = "eviction" },
+            "sleepers" when method is "POST" =>
+                new AccessRequest { Verb = "create", Resource = "pods", Subresource = "exec", Namespace = first },
             "nodes" => new AccessRequest { Verb = "list", Resource = "pods" },
-            "ready" or "placements" => new AccessRequest { Verb = "list", Resource = "pods", Namespace = first },
+            "ready" or "placements" or "sleepers" => new AccessRequest { Verb = "list", Resource = "pods", Namespace = first },
             "why" => new AccessRequest { Verb = "get", Resource = "pods", Namespace = first, Name = second },
             "pods" when third is "copy" =>
                 new AccessRequest { Verb = "create", Resource = "pods", Subresource = "exec", Namespace = first, Name = second },

@@ -8,7 +8,7 @@ sealed class CordonFilter : IFilter
     public string Name => "Cordon";
 
     public FilterVerdict Check(PodTemplate pod, in NodeFacts node) =>
-        !node.Unschedulable || pod.NamesNode || pod.Tolerates(Taint.Cordon)
+        !node.Unschedulable || pod.NamesNode || node.IsWakingHere || pod.Tolerates(Taint.Cordon)
             ? FilterVerdict.Yes
             : FilterVerdict.No("node is cordoned", "are cordoned");
 }

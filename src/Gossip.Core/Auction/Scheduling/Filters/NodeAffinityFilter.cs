@@ -11,7 +11,7 @@ sealed class NodeAffinityFilter : IFilter
     public string Name => "NodeAffinity";
 
     public FilterVerdict Check(PodTemplate pod, in NodeFacts node) =>
-        pod.NodeAffinity.Admits(node.Labels, node.Name)
+        node.IsWakingHere || pod.NodeAffinity.Admits(node.Labels, node.Name)
             ? FilterVerdict.Yes
             : No(pod.NodeAffinity.Required);
 

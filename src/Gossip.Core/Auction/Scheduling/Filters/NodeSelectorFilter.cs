@@ -9,6 +9,7 @@ sealed class NodeSelectorFilter : IFilter
 
     public FilterVerdict Check(PodTemplate pod, in NodeFacts node)
     {
+        if (node.IsWakingHere) return FilterVerdict.Yes;
         foreach (var wanted in pod.NodeSelector)
         {
             var has = node.Labels[wanted.Key];

@@ -12,7 +12,7 @@ sealed class PodAffinityFilter : IFilter
 
     public bool Passes(PodTemplate pod, in NodeFacts node)
     {
-        if (pod.NamesNode || node.Around.Rules is not { Affinity.Length: > 0 } rules) return true;
+        if (pod.NamesNode || node.IsWakingHere || node.Around.Rules is not { Affinity.Length: > 0 } rules) return true;
         var (matching, alone) = (0, 0);
         foreach (var tally in rules.Affinity)
         {
@@ -25,7 +25,7 @@ sealed class PodAffinityFilter : IFilter
 
     public FilterVerdict Check(PodTemplate pod, in NodeFacts node)
     {
-        if (pod.NamesNode || node.Around.Rules is not { Affinity.Length: > 0 } rules) return FilterVerdict.Yes;
+        if (pod.NamesNode || node.IsWakingHere || node.Around.Rules is not { Affinity.Length: > 0 } rules) return FilterVerdict.Yes;
         var (matching, alone) = (0, 0);
         string? lacks = null;
         foreach (var tally in rules.Affinity)

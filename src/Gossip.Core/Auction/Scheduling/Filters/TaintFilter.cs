@@ -11,7 +11,7 @@ sealed class TaintFilter : IFilter
     {
         if (node.Taints.IsDefaultOrEmpty) return FilterVerdict.Yes;
         foreach (var taint in node.Taints)
-            if ((taint.Effect == TaintEffect.NoExecute || taint.Effect == TaintEffect.NoSchedule && !pod.NamesNode)
+            if ((taint.Effect == TaintEffect.NoExecute || taint.Effect == TaintEffect.NoSchedule && !pod.NamesNode && !node.IsWakingHere)
                 && !pod.Tolerates(taint))
                 return FilterVerdict.No($"taint {taint} is not tolerated", $"have untolerated taint {taint}");
         return FilterVerdict.Yes;

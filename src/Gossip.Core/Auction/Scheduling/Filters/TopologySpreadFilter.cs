@@ -13,7 +13,7 @@ sealed class TopologySpreadFilter : IFilter
 
     public bool Passes(PodTemplate pod, in NodeFacts node)
     {
-        if (pod.NamesNode || node.Around.Rules is not { HasHardSpread: true } rules) return true;
+        if (pod.NamesNode || node.IsWakingHere || node.Around.Rules is not { HasHardSpread: true } rules) return true;
         foreach (var rule in rules.Spread)
             if (rule.Says.IsHard
                 && (node.Labels[rule.Tally.TopologyKey] is not { } domain || rule.Forbids(domain, node.Around, out _, out _)))
@@ -23,7 +23,7 @@ sealed class TopologySpreadFilter : IFilter
 
     public FilterVerdict Check(PodTemplate pod, in NodeFacts node)
     {
-        if (pod.NamesNode || node.Around.Rules is not { Spread.Length: > 0 } rules) return FilterVerdict.Yes;
+        if (pod.NamesNode || node.IsWakingHere || node.Around.Rules is not { Spread.Length: > 0 } rules) return FilterVerdict.Yes;
         foreach (var rule in rules.Spread)
         {
             var tally = rule.Tally;

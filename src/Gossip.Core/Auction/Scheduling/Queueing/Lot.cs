@@ -8,8 +8,8 @@ namespace Gossip.Core.Scheduling;
 /// <param name="Part">The number of their chunk, or the key of a pod that is a lot by itself.</param>
 readonly record struct LotKey(Uid Workload, ulong Template, ulong Part, bool IsSingle)
 {
-    /// <summary>A node may reject a pod for its own home or claims, which says nothing of the others.</summary>
-    public static LotKey Of(Slot slot) => slot is { Home: null, Claims: null }
+    /// <summary>A node may reject a pod for its own home, claims or last sleep, which says nothing of the others.</summary>
+    public static LotKey Of(Slot slot) => slot is { Home: null, Claims: null, Wake: null }
         ? new LotKey(slot.Id.Workload, slot.Id.Template, slot.Id.Key.Value / Chunk.Size, IsSingle: false)
         : new LotKey(slot.Id.Workload, slot.Id.Template, slot.Id.Key.Value, IsSingle: true);
 }

@@ -10,7 +10,7 @@ namespace Gossip.Core.Scheduling;
 /// <summary>Makes the plan of a round: for each lot whom to invite, and whether it may evict.</summary>
 sealed class RoundPlanner(
     SchedulingRules rules, SlotTable slots, PlacedPods placed, IMemberList members, OpenPods open, AuctionRing ring, Candidates candidates,
-    Distrust distrust, UseEstimates estimates)
+    Distrust distrust, UseEstimates estimates, WakePlacement wakes)
 {
     /// <inheritdoc cref="Search.Planned"/>
     readonly Dictionary<NodeId, Load> planned = [];
@@ -45,13 +45,14 @@ sealed class RoundPlanner(
         var competing = Math.Max(ofWorkload, schedule.DemandOf(slot)?.Lacks ?? 0);
         var count = Math.Max(pods.Count, Math.Min(competing, Candidates.MaxExactNodes / 2));
         Load? use = ring.BidsByLoad ? estimates.Of(slot) : null;
+        var returnsTo = wakes.ReturnsTo(slot, lot.IsRetry);
         var search = new Search(slot.Template, pods[0].Run, Candidates.Width(members.Live.Length, lot.EmptyRounds + lot.Widenings, count))
         {
             Pods = count,
             Use = use ?? default,
             Planned = planned,
             SharesRound = sharesRound || count > 1,
-            Home = slot.Home,
+            Home = slot.Home ?? returnsTo,
             Around = placed.Around(slot),
             Siblings = siblings,
             CountsConstraints = rules.CountsConstraints(slot),
@@ -63,7 +64,15 @@ sealed class RoundPlanner(
         if (pods[0].Declines > 0 && !lot.IsRetry) search = search with { WhyNot = Both(search.WhyNot, WhySuspect) };
         var invitation = candidates.Choose(search);
         var mayEvict = !isGang && MayEvict(lot, slot, invitation);
-        if (mayEvict) invitation = candidates.ChooseToEvict(slot, search, invitation);
+        if (mayEvict && returnsTo is null) invitation = candidates.ChooseToEvict(slot, search, invitation);
+        if (!isGang && (returnsTo is not null || !invitation.LooksFeasible) && wakes.LastNodeOf(slot) is { IsLive: true } last
+            && slot.MayGoTo(last.Id))
+        {
+            // Callers are waiting, so it takes its capacity back without a failed round.
+            mayEvict = true;
+            invitation = new Invitation(
+                [.. invitation.Nodes.Union([last.Id])], invitation.PassedOver.RemoveAll(other => other.Node == last.Id), true, true);
+        }
         foreach (var node in invitation.LooksFeasible ? invitation.Nodes.Take(pods.Count) : [])
             planned[node] = planned.GetValueOrDefault(node) + search.Weight;
 

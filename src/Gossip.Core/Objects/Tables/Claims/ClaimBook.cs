@@ -104,6 +104,15 @@ sealed class ClaimBook(Catalog objects, IMemberList members) : ITableObserver
 
     public VolumeSpec? Find(string volume) => volumes.GetValueOrDefault(volume);
 
+    /// <summary>A running pod keeps a claim that is being deleted, so one that has slept gets it again.</summary>
+    public CatalogObject? ClaimOf(Slot slot, ObjectName claim)
+    {
+        var found = objects.FindEvenTerminating(claim);
+        if (found is not { IsDeleting: true }) return found;
+        var isBound = NodeOf(found) is not null || VolumeOf(found).Length > 0;
+        return isBound && objects.Find(slot.Id.Workload) is { MaySleep: true, Sleep.MinEpoch.Value: > 0 } ? found : null;
+    }
+
     /// <summary>With the default class filled in.</summary>
     public ClaimTerms TermsOf(Func<string, ReadOnlyMemory<byte>> json) => ClaimTerms.Read(json).OrDefault(defaultClass);
 
@@ -150,7 +159,7 @@ sealed class ClaimBook(Catalog objects, IMemberList members) : ITableObserver
         var replicates = UnboundTerms(slot).Any(AsksForReplication);
         foreach (var volume in slot.Template.Volumes)
         {
-            if (volume is not ClaimVolume mounted || objects.Find(NameOf(mounted, slot)) is not { } claim) continue;
+            if (volume is not ClaimVolume mounted || ClaimOf(slot, NameOf(mounted, slot)) is not { } claim) continue;
             var state = StateOf(claim);
             if (state.Volume is { } bound) needs.Add(([bound], $"cannot reach PersistentVolume {bound.Name}"));
             else if (state.Problem is not null && TermsOf(claim.Json) is var terms && Says(terms, StorageClassKind.WaitsForPod))
@@ -177,7 +186,7 @@ sealed class ClaimBook(Catalog objects, IMemberList members) : ITableObserver
     {
         foreach (var mounted in slot.Template.Volumes.OfType<ClaimVolume>())
         {
-            var held = objects.Find(NameOf(mounted, slot));
+            var held = ClaimOf(slot, NameOf(mounted, slot));
             var terms = TermsOf(held is null ? path => ObjectRules.Json(TemplateOf(mounted, slot), path) : held.Json);
             if ((held is null || NodeOf(held) is null) && !IsForVolumes(NameOf(mounted, slot), terms)) yield return terms;
         }
@@ -244,7 +253,7 @@ sealed class ClaimBook(Catalog objects, IMemberList members) : ITableObserver
         else nodes[node] = now;
     }
 
-    void Bind(Slot slot) => slot.Home = HomeOf(slot, claim => objects.Find(claim) is { } held ? NodeOf(held) : null);
+    void Bind(Slot slot) => slot.Home = HomeOf(slot, claim => ClaimOf(slot, claim) is { } held ? NodeOf(held) : null);
 
     /// <summary>Of the first pod with the claim that any has admitted.</summary>
     PlacedNode? NodeOfPod(ObjectName claim)

@@ -35,12 +35,13 @@ sealed class QuotaBook(SlotTable slots, IMemberList members) : INodePart, IRowOb
         if (name is not { Namespace: var @namespace }) return;
         if (!IsLimit(name.Value))
         {
-            // A changed workload moves to the end of the queue.
-            if (ledgers.TryGetValue(@namespace, out var ledger) && slots.Objects.Find(change.Uid)?.Slots.Min is { } first
-                && !undecided.Contains(ledger))
+            // A changed workload moves to the end of the queue. One that sleeps has a share, but no slots.
+            if (!ledgers.TryGetValue(@namespace, out var ledger) || undecided.Contains(ledger)) return;
+            var first = slots.Objects.Find(change.Uid)?.Slots.Min;
+            if (first is not null || IdleTimeout.AppliesTo(name.Value.Kind))
             {
                 undecided.Add(ledger);
-                slots.Dirty.Add(first.Id);
+                slots.Dirty.Add(first?.Id ?? PodId.WholeOf(change.Uid));
             }
             return;
         }
@@ -70,7 +71,7 @@ sealed class QuotaBook(SlotTable slots, IMemberList members) : INodePart, IRowOb
     void Read(string @namespace)
     {
         if (NamespaceLimits.Of(slots.Objects, @namespace) is { IsEmpty: false } limits)
-            ledgers[@namespace] = new QuotaLedger(limits, slots.Objects);
+            ledgers[@namespace] = new QuotaLedger(@namespace, limits, slots.Objects);
         else ledgers.Remove(@namespace);
     }
 
@@ -90,14 +91,17 @@ sealed class QuotaBook(SlotTable slots, IMemberList members) : INodePart, IRowOb
         var isBare = PodKind.IsOf(slot.Workload);
         var needsRun = slot is { IsDesired: true, Succeeded: false, IsLost: false } && placed is null;
         if (!isBare && (needsRun || placed is not null && slot.IsDesired))
-            slot = WithDefaults(slot, placed?.Defaults ?? ledger?.Limits.Defaults ?? "", now);
-        if (!needsRun && slot.Forbidden is not null)
+            slot = WithDefaults(slot, placed?.Defaults ?? slot.Wake?.Defaults ?? ledger?.Limits.Defaults ?? "", now);
+
+        // A pod that wakes has kept its share.
+        var needsVerdict = needsRun && !isBare && slot.Wake is null;
+        if (!needsVerdict && slot.Forbidden is not null)
         {
             slot.Forbidden = null;
             slots.Touch(pod, now);
         }
         if (ledger is null) return;
-        ledger.Put(slot, RunsOf(slot, placed) + (needsRun && isBare ? 1 : 0), needsRun && !isBare);
+        ledger.Put(slot, RunsOf(slot, placed) + (needsRun && !needsVerdict ? 1 : 0), needsVerdict);
         charged[pod] = ledger;
         if (!undecided.Contains(ledger)) undecided.Add(ledger);
     }

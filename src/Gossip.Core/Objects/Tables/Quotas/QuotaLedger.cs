@@ -7,7 +7,7 @@ namespace Gossip.Core.Tables.Quotas;
 /// The pods of one namespace that has limits: those that are placed, and those that wait. Pods of one template are counted together,
 /// so a decision costs the number of templates and of pods whose verdict changes.
 /// </summary>
-sealed class QuotaLedger(NamespaceLimits limits, Catalog objects)
+sealed class QuotaLedger(string @namespace, NamespaceLimits limits, Catalog objects)
 {
     readonly SortedDictionary<(Uid Workload, ulong Template, ulong Defaults), Group> groups = [];
     readonly Dictionary<PodId, (Group Group, int Runs)> charges = []; // looked up only
@@ -48,6 +48,8 @@ sealed class QuotaLedger(NamespaceLimits limits, Catalog objects)
         if (queue.Length == 0) return changes;
         var used = limits.Quotas.Select(_ => new ResourceList()).ToArray();
         foreach (var group in groups.Values) Charge(group, group.Runs);
+        foreach (var asleep in objects.Sleeping.In(@namespace).Where(pod => !charges.ContainsKey(pod.Id)))
+            Charge(new Group(asleep.Template, limits), 1);
         foreach (var (_, group) in queue)
         {
             var count = group.Invalid is not null ? 0

@@ -37,7 +37,9 @@ sealed class PlacedPods : ITableObserver
     internal ulong News { get; private set; }
 
     /// <summary>For the filters: what a slot's pod has to do with the pods around a node.</summary>
-    public Surroundings Around(Slot slot) => slot.Rules is null ? default : new Surroundings(this, slot);
+    public Surroundings Around(Slot slot) => slot is { Rules: null, Kept: null } ? default : new Surroundings(this, slot);
+
+    internal Labels LabelsOfNamespace(string @namespace) => namespaces.Of(@namespace);
 
     /// <summary>The slots that a tally counts, placed or not.</summary>
     internal IEnumerable<Slot> SlotsIn(Tally tally) => (tally.Of == TallyOf.Members ? CandidatesFor(tally) : templates.Values)

@@ -17,6 +17,9 @@ public readonly record struct Surroundings
 
     internal PlacementRules? Rules => slot?.Rules;
 
+    /// <summary>The pod fell asleep on that node, and is about to wake.</summary>
+    internal bool WakesOn(string node) => slot?.Wake is { } kept && kept.Node == node;
+
     /// <summary>Pods that are thought away; null for none.</summary>
     internal Departures? Without { get; init; }
 
@@ -30,7 +33,7 @@ public readonly record struct Surroundings
     internal bool IgnoresSkew { get; init; }
 
     /// <summary>Null for a node that is not live, and for a pod without rules.</summary>
-    internal PlacedNode? Find(NodeId node) => placed?.Find(node);
+    internal PlacedNode? Find(NodeId node) => Rules is null ? null : placed!.Find(node);
 
     /// <summary>How many the domain with the most has.</summary>
     internal int Greatest(Tally tally) => Current(tally).Greatest;
