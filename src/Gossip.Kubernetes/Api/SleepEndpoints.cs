@@ -56,9 +56,11 @@ sealed class SleepEndpoints(ClusterAccess node, Authorizer authorizer)
             from report in members.Zip(reports)
             from caller in report.Second ?? []
             where caller.Milli <= sleeper.Timeout.TotalMilliseconds
-            group caller.Milli / 1000 by $"{NameOf(caller.Pod, view, visitor)} through node {report.First.Name}" into seconds
-            orderby seconds.Min()
-            select seconds.Min() == 0 ? $"{seconds.Key}, now" : FormattableString.Invariant($"{seconds.Key}, {seconds.Min()} s ago");
+            orderby caller.Milli
+            group (Node: report.First.Name, Seconds: caller.Milli / 1000) by caller.Pod into calls
+            let last = calls.First()
+            let age = last.Seconds == 0 ? "now" : FormattableString.Invariant($"{last.Seconds} s ago")
+            select $"{NameOf(calls.Key, view, visitor)} through node {last.Node}, {age}";
         var unknown = members.Where((_, index) => reports[index] is null)
             .Select(member => $"perhaps callers through node {member.Name}, which does not report them");
         return new ApiAnswer(200, new JsonObject

@@ -41,6 +41,26 @@ public sealed class PrivateImageTests
     }
 
     [Fact]
+    public async Task A_wake_runs_the_same_digest_without_asking_the_registry()
+    {
+        const string Template = """
+            "spec.template": {"metadata": {"labels": {"app": "web"}, "annotations": {"start-check.gossip.dev/main": ""}},
+              "spec": {"containers": [{"name": "main", "image": "IMAGE", "imagePullPolicy": "Always"}]}}
+            """;
+        await using var registry = await FakeRegistry.StartAsync();
+        await using var cluster = await ImageCluster.StartAsync(2);
+        var template = Template.Replace("IMAGE", registry.Add("team/web", "1", Image), StringComparison.Ordinal);
+        await cluster.WriteAsync(ServiceKind.Kind, "web", """{"spec.selector": {"app": "web"}, "spec.ports": [{"port": 80}]}""");
+        await cluster.WriteAsync(
+            DeploymentKind.Kind, "web", $$"""{"metadata.annotations": {"gossip.dev/idle-timeout": "1s"}, {{template}} }""");
+        await cluster.UntilAsync(view => view.Pods.IsEmpty && view.Objects.Any(one => one.IsAsleep));
+
+        registry.Login = Login;
+        await cluster.WriteAsync(DeploymentKind.Kind, "web", $$"""{ {{template}} }""");
+        Assert.All(await cluster.PullsAsync("web", 2), pull => Assert.EndsWith($"@{Image.Digest}", pull.Result));
+    }
+
+    [Fact]
     public async Task An_image_that_is_pushed_to_a_namespace_runs_only_there()
     {
         await using var cluster = await ImageCluster.StartAsync(1);

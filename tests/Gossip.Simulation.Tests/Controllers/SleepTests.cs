@@ -2,6 +2,7 @@ using System.Text;
 using Gossip.Core.Kinds;
 using Gossip.Core.Replication;
 using Gossip.Core.Requests;
+using Gossip.Core.Sleep;
 using Gossip.Core.Tables;
 using Gossip.Simulation.Runs;
 using Gossip.Simulation.Sleep;
@@ -129,6 +130,20 @@ public class SleepTests
         {
             foreach (var node in cluster.World.Nodes) node.Runtime.Faults = node.Runtime.Faults with { ActionFails = share };
         }
+    }
+
+    [Fact]
+    public void A_slow_starter_is_not_ready_before_the_called_port_is_open_although_it_declares_none()
+    {
+        Deploy(podAnnotations: """ "start-check.gossip.dev/main":"" """);
+        UntilAsleep();
+        foreach (var node in cluster.World.Nodes) node.Runtime.Faults = node.Runtime.Faults with { ActionFails = 1 };
+        for (var second = 0; second < 90; second++)
+            cluster.For(1.Seconds()).Send<WakeStatus>(1, new WakeService(Workloads.NameOf("Service/web")) { Ports = [80] });
+        Assert.False(Assert.Single(cluster.View().Pods).Ready);
+
+        foreach (var node in cluster.World.Nodes) node.Runtime.Faults = node.Runtime.Faults with { ActionFails = 0 };
+        Assert.NotNull(Call(1).Pod);
     }
 
     [Theory]

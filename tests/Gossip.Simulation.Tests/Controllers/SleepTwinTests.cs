@@ -56,6 +56,15 @@ public class SleepTwinTests
     }
 
     [Fact]
+    public void Its_deleted_claim_outlasts_a_crash_of_its_node()
+    {
+        var shop = new SleepingShop().UntilAsleep();
+        SleepingShop.Changes["delete claim"](shop);
+        shop.Cluster.For(2.Seconds()).Kill(0).For(20.Seconds()).Restart(0).For(5.Seconds());
+        Assert.True(shop.Serves("db"));
+    }
+
+    [Fact]
     public void It_stays_awake_until_its_secret_is_back()
     {
         var shop = new SleepingShop().UntilAsleep();

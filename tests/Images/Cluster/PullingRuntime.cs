@@ -31,7 +31,10 @@ sealed class PullingRuntime(IImageSource images, Action<Pull> record) : IPodRunt
     public async Task StartContainerAsync(PodRun pod, ContainerStart start, CancellationToken cancel)
     {
         var (launch, events) = (pods[pod], new List<string>());
-        var request = new ImageRequest(launch, launch.Template.Find(start.Container)!, start.Credentials, (_, text) => events.Add(text));
+        var request = new ImageRequest(launch, launch.Template.Find(start.Container)!, start.Credentials, (_, text) => events.Add(text))
+        {
+            IsWake = start.IsWake,
+        };
         try
         {
             record(new Pull(launch.Name, launch.NodeName, (await images.UnpackAsync(request, cancel)).Id, [.. events]));

@@ -60,16 +60,16 @@ sealed class SleepObstacles(Catalog catalog, ServiceBook services, IMemberList m
         // A Service is often deleted just before its workload, which should not start for that.
         var isAbandoned = sleeper is { Services.IsEmpty: true, State.Phase: SleepPhase.Asleep };
         if (!hasAddress && !isAbandoned) return "nothing could wake it; add a Service with a cluster IP and a TCP port";
-        if (isAbandoned && config.IsAnyMissing(sleeper, now)) return "";
-        if ((config.ObstacleOf(sleeper, now) ?? WhyNodeCannotStart(sleeper)) is { } why) return why;
+        if (!isAbandoned && catalog.Find(sleeper.Uid) is { IsRolledOut: true } workload
+            && (config.ObstacleOf(sleeper, now) ?? WhyNodeCannotStart(workload)) is { } why) return why;
         return withAffinity.Select(uid => catalog.Find(uid)).FirstOrDefault(other => Needs(other, sleeper)) is { } neighbour
             ? $"the pods of {neighbour.Name.Name} must run next to it"
             : "";
     }
 
-    string? WhyNodeCannotStart(Sleeper sleeper)
+    string? WhyNodeCannotStart(CatalogObject workload)
     {
-        foreach (var slot in catalog.Find(sleeper.Uid)!.Slots)
+        foreach (var slot in workload.Slots)
         {
             if (PodJudge.First(slot, members) is not { } run || members.Find(run.Node) is not { Capacity: var capacity } node) continue;
             var isUnready = capacity is { Unready.Length: > 0, Pressures: Pressures.None, HasStarted: true, IsStopping: false };

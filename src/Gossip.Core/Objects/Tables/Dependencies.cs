@@ -48,15 +48,19 @@ sealed class Dependencies(SlotTable slots, IMemberList members)
         return null;
     }
 
-    /// <summary>Its version ran before its workload slept. It would have kept running, whatever has become of its dependencies.</summary>
+    /// <summary>Its version ran before its workload slept. It would have kept running, whatever has become of its Jobs since.</summary>
     public bool IsWaking(Slot slot) =>
         slots.Objects.Find(slot.Id.Workload) is { MaySleep: true, Sleep.MinEpoch.Value: > 0, Rollout: { } rollout }
         && slot.Id.Template == (rollout.IsWhole ? rollout.Target : rollout.Proven);
 
     /// <summary>A workload that comes before the pod in the <see cref="StartOrder"/>, and is on its way; null for none.</summary>
-    public CatalogObject? Starting(Slot slot) => !StartOrder.AppliesTo(slot.Template) ? null : StartOrder.Before(slot, slots.Objects)
-        .FirstOrDefault(one => (one.Workload.MaySleep || IsWaking(slot)) && StartOrder.IsStarting(one.Workload, one.MustBeReady, members))
-        .Workload;
+    public CatalogObject? Starting(Slot slot, WallTime now)
+    {
+        if (!StartOrder.AppliesTo(slot.Template)) return null;
+        foreach (var (workload, mustBeReady) in StartOrder.Before(slot, slots.Objects))
+            if ((workload.MaySleep || IsWaking(slot)) && StartOrder.IsStarting(workload, mustBeReady, members, now)) return workload;
+        return null;
+    }
 
     /// <summary>A Job's pod may end before this node has seen it run.</summary>
     bool HasStarted(ObjectName service, Instant now) =>

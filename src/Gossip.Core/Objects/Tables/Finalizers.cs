@@ -16,6 +16,9 @@ sealed class Finalizers(SlotTable slots)
     static readonly string[] Idle =
         ["orphan", "batch.kubernetes.io/job-tracking", "kubernetes.io/pv-controller", "service.kubernetes.io/load-balancer-cleanup"];
 
+    /// <summary>A running pod keeps its files open while its node restarts. A sleeping one needs the claim afterwards.</summary>
+    static readonly TimeSpan RestartTimeout = TimeSpan.FromMinutes(1);
+
     /// <summary>Those that an object has once its deletion starts.</summary>
     public ImmutableArray<string> AtDeletion(CatalogObject held, bool inForeground, Instant now)
     {
@@ -57,7 +60,7 @@ sealed class Finalizers(SlotTable slots)
     bool IsOfSleeper(CatalogObject claim, Instant now)
     {
         var hasFiles = ClaimBook.NodeOf(claim) is { } node
-            ? slots.Nodes.Answers(NodeId.Of(node), TimeSpan.Zero, now)
+            ? slots.Nodes.Answers(NodeId.Of(node), RestartTimeout, now)
             : ClaimBook.VolumeOf(claim).Length > 0;
         return hasFiles && MountedVolumes.PodsByClaim(claim.Name.Namespace, slots.Objects, one => one.MaySleep).Contains(claim.Name);
     }

@@ -12,6 +12,9 @@ static class StartOrder
     /// <summary>A dependency that has crashed so often is not about to serve.</summary>
     const int MaxRestarts = 2;
 
+    /// <summary>Leaves a waking pod time to start within the two minutes for which its callers are held.</summary>
+    public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(100);
+
     public static bool AppliesTo(PodTemplate pod) => !pod.DependsOn.IsEmpty || !pod.AfterStarted.IsEmpty || !pod.Relations.After.IsEmpty;
 
     /// <summary>The Deployments and StatefulSets that start before the pod, and whether each must be ready or only running.</summary>
@@ -35,7 +38,7 @@ static class StartOrder
     }
 
     /// <summary>Whether it does not serve yet, but is about to. One that is stopped or broken is not worth waiting for.</summary>
-    public static bool IsStarting(CatalogObject workload, bool mustBeReady, IMemberList members)
+    public static bool IsStarting(CatalogObject workload, bool mustBeReady, IMemberList members, WallTime now)
     {
         if (workload.Sleep.Phase != SleepPhase.Awake) return true;
         var isAnyStarting = false;
@@ -43,10 +46,15 @@ static class StartOrder
         {
             if (PodJudge.First(slot, members)?.Status is not { } status) isAnyStarting |= MayBePlaced(slot, members);
             else if (mustBeReady ? status.Ready : status.Phase == PodPhase.Running) return false;
-            else isAnyStarting |= status.ReadySince == default && status.Containers.All(one => one.Restarts < MaxRestarts);
+            else if (status.ReadySince == default) isAnyStarting |= !IsBroken(status);
+            else isAnyStarting |= now.UnixMilliseconds - status.ReadySince.UnixMilliseconds < MaxWait.TotalMilliseconds; // a restart
         }
         return isAnyStarting;
     }
+
+    static bool IsBroken(AdmissionStatus status) => status.Reason is PodReasons.FailedMount or PodReasons.VolumeLost
+        || status.Containers.Any(one =>
+            one.Restarts >= MaxRestarts || one.Reason is PodReasons.ImagePullBackOff or PodReasons.ContainerConfigError);
 
     /// <summary>A wake can fail a round while its last run still has the capacity.</summary>
     static bool MayBePlaced(Slot slot, IMemberList members) =>
