@@ -22,8 +22,8 @@ sealed class ServiceRoutes(ClusterView view, NetworkPlan? plan)
 
     ILookup<string, Balancer> Balancers => field ??= (plan?.Balancers ?? []).ToLookup(one => one.Name, StringComparer.Ordinal);
 
-    Dictionary<Ipv4, NodeId?> Nodes => field ??= view.PodIndex.Placed
-        .GroupBy(pod => Ipv4.TryParse(pod.Ip) ?? default, pod => (NodeId?)pod.Standing!.Node)
+    Dictionary<Ipv4, NodeId?> Nodes => field ??= view.PodIndex.Placed.SelectMany(pod => pod.Admissions)
+        .GroupBy(run => Ipv4.TryParse(run.Status.Ip) ?? default, run => (NodeId?)run.Node)
         .ToDictionary(nodes => nodes.Key, nodes => nodes.Distinct().ToArray() is [var only] ? only : null);
 
     /// <summary>Null if pods of several nodes have the address, as on a shared machine.</summary>
