@@ -76,6 +76,19 @@ public sealed class ScalingMetricsTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_Compose_service_has_the_connections_to_its_name_and_to_its_published_ports()
+    {
+        await CreateAsync("/api/v1/namespaces/default/services",
+            "{metadata: {name: app, annotations: {gossip.dev/stable-ip: 'true'}}, spec: {clusterIP: None, selector: {app: web}}}");
+        await CreateAsync("/api/v1/namespaces/default/services",
+            "{metadata: {name: ports, annotations: {gossip.dev/published: 'true'}}, spec: {selector: {app: web}, ports: [{port: 80}]}}");
+        foreach (var name in (string[])["app", "ports", "web"])
+            cluster[0].Current!.Traffic.Counters.Add(Web with { Name = name }, ServiceLoad.OneConnection);
+        var query = new MetricQuery(MetricSource.Connections, "", Web with { Name = "app" });
+        Assert.Equal(2000, (await cluster[0].Current!.Readings.ReadAsync(query, default)).Total);
+    }
+
+    [Fact]
     public async Task Adapters_get_the_requests_of_Kubernetes_also_for_a_node_without_an_API_server()
     {
         Assert.Contains("no APIService serves custom.metrics.k8s.io", (await ReadAsync(MetricSource.CustomApi, "m", Web)).Problem);
