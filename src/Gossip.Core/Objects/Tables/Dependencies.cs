@@ -53,6 +53,15 @@ sealed class Dependencies(SlotTable slots, IMemberList members)
         slots.Objects.Find(slot.Id.Workload) is { MaySleep: true, Sleep.MinEpoch.Value: > 0, Rollout: { } rollout }
         && slot.Id.Template == (rollout.IsWhole ? rollout.Target : rollout.Proven);
 
+    /// <summary>A workload that comes before the pod in the <see cref="StartOrder"/>, and is on its way; null for none.</summary>
+    public CatalogObject? Starting(Slot slot, WallTime now)
+    {
+        if (!StartOrder.AppliesTo(slot.Template)) return null;
+        foreach (var (workload, mustBeReady) in StartOrder.Before(slot, slots.Objects))
+            if ((workload.MaySleep || IsWaking(slot)) && StartOrder.IsStarting(workload, mustBeReady, members, now)) return workload;
+        return null;
+    }
+
     /// <summary>A Job's pod may end before this node has seen it run.</summary>
     bool HasStarted(ObjectName service, Instant now) =>
         slots.Objects.Find(service) is { } held && SelectorOf(held) is { IsEmpty: false } selector
