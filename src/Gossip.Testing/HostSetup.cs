@@ -39,6 +39,7 @@ sealed class HostSetup(TestHost host, Sandbox sandbox, Keyring keyring, string[]
     {
         (options.Sandbox, options.Name, options.Keyring) = (sandbox, host.Name, keyring);
         (sandbox.Timings, sandbox.Store) = (options.Timings, options.DataFolder is null ? temporaryDisk : disk);
+        sandbox.Http = new MemoryHttp(host, sandbox.Time);
         options.Seeds.Clear();
         foreach (var seed in seeds) options.Seeds.Add(seed);
 

@@ -97,9 +97,13 @@ sealed class LibraryParts
     {
         var writer = new InstanceWriter(slots, replicator, order, new RandomStream(outbox.StartId).For("instances"));
         var idle = new IdleInstances(slots, swim, writer);
+        var reader = new InstanceReader(slots, swim);
+        var uses = new InstanceUses(slots, reader, idle, outbox);
+        idle.Written = uses.Signal;
         return
         [
-            new InstanceRouter(slots, new InstanceReader(slots, swim), writer, idle), idle, writer,
+            new InstanceRouter(reader, writer), idle, writer, new InstanceHealth(slots, swim, reader),
+            uses, new InstanceDrainer(slots, swim, uses, outbox), // Callers hear of a change before the drain that follows from it.
             new InstanceSweeper(slots, swim, replicator, replicator), new InstanceDeleter(slots, swim, writer, State, Locks),
         ];
     }

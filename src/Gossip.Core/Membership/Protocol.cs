@@ -36,6 +36,7 @@ static class Protocol
     public const ProtocolLevel GrantTransfer = ProtocolLevel.V2;
     public const ProtocolLevel Groups = ProtocolLevel.V3;
     public const ProtocolLevel HashedWorkloads = ProtocolLevel.V2;
+    public const ProtocolLevel InstanceCalls = ProtocolLevel.V5;
     public const ProtocolLevel Instances = ProtocolLevel.V4;
     public const ProtocolLevel JobExtensions = ProtocolLevel.V4;
     public const ProtocolLevel Jobs = ProtocolLevel.V3;

@@ -26,6 +26,7 @@ sealed class HostFeatures
         // Now, because the app's services may be disposed when the node stops.
         shutdownTime = ShutdownTime.ForJobs(context.Options, context.App.Services);
         var (locks, state) = (new LockFeature(context), new StateFeature(context));
+        var instances = new LocalInstances(context, shutdownTime);
         all =
         [
             locks,
@@ -34,7 +35,8 @@ sealed class HostFeatures
             new ScheduleFeature(context),
             new QueueFeature(context, shutdownTime),
             new ShardFeature(context, locks, state),
-            new BroadcastFeature(context), new InstanceFeature(context, locks, state),
+            new BroadcastFeature(context),
+            instances, new InstanceFeature(context, locks, state, instances), new InstanceRoutes(context),
         ];
         context.Loop.Signalled = OnEvent;
     }

@@ -6,6 +6,7 @@ using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
 using Gossip.Core.View;
 using Gossip.Node.Configuration;
+using Gossip.Node.Instances;
 using Gossip.Node.Sealing;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -19,7 +20,7 @@ namespace Gossip.Node;
 /// <see cref="InvalidOperationException"/>. Host apps mostly want <see cref="IGossip"/>.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class GossipNode : IHostedService, IAsyncDisposable
+public sealed partial class GossipNode : IHostedLifecycleService, IAsyncDisposable
 {
     readonly GossipOptions options;
     readonly ILogger logger;
@@ -154,6 +155,20 @@ public sealed partial class GossipNode : IHostedService, IAsyncDisposable
         // A Main that returns 0 after Run would override the exit code.
         if (Interlocked.Exchange(ref fatalError, null) is { } error) throw new InvalidOperationException("the node has failed", error);
     }
+
+    /// <summary>A web server that stops closes its idle connections, which would lose the requests that are on their way.</summary>
+    Task IHostedLifecycleService.StoppingAsync(CancellationToken cancellationToken)
+    {
+        if (running is not { } node || node.Features.Get<LocalInstances>() is not { IsEmpty: false } instances) return Task.CompletedTask;
+        node.BeginStop();
+        return instances.StopAsync(cancellationToken);
+    }
+
+    Task IHostedLifecycleService.StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    Task IHostedLifecycleService.StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    Task IHostedLifecycleService.StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     async Task StopOnceAsync(CancellationToken hurry)
     {

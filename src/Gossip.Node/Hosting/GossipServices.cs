@@ -42,6 +42,9 @@ public static class GossipServices
         services.TryAddEnumerable(
             ServiceDescriptor.Singleton<IHostedService, GossipNode>(
                 provider => provider.GetRequiredService<GossipNode>().OnHostStarting()));
+
+        // By name, so that a worker needs no ASP.NET. The trimmer follows constant names.
+        Type.GetType("Gossip.AspNetCore.RoutingServices, Gossip.AspNetCore")?.GetMethod("AddTo")!.Invoke(null, [services]);
         return services;
     }
 

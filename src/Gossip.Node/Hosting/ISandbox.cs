@@ -11,6 +11,9 @@ interface ISandbox
     IStore Store { get; }
     ulong RandomSeed { get; }
 
+    /// <summary>Reaches the other hosts' web servers.</summary>
+    HttpMessageHandler Http { get; }
+
     /// <summary>Takes over the calls of <see cref="NodeLoop.Step"/>. Returns what the loop calls when it has new work.</summary>
     Action Drive(NodeLoop loop);
 

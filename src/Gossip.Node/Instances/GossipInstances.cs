@@ -1,11 +1,13 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Text;
+using System.Text.Json;
 using Gossip.Core.Instances;
 using Gossip.Core.Ports;
 using Gossip.Core.Requests;
 using Gossip.Core.Tables.Instances;
 using Gossip.Core.Templates;
+using Gossip.Node.Queues;
 
 namespace Gossip.Node.Instances;
 
@@ -21,23 +23,32 @@ sealed class GossipInstances(GossipNode node) : IGossipInstances
     /// <summary>These wait for runs to end, and must not hold up the other writes.</summary>
     readonly SemaphoreSlim deletions = new(InstanceWriter.MaxConcurrent);
 
-    public async Task StartAsync<T>(string name, string key, T argument, CancellationToken cancel = default)
+    public Task StartAsync<T>(string name, string key, T argument, CancellationToken cancel = default) =>
+        StartAsync(name, key, argument, keepsExisting: false, cancel);
+
+    public async Task StartAsync<T>(string name, string key, T argument, bool keepsExisting, CancellationToken cancel)
     {
         var id = IdOf(name, key);
         var running = await node.StartNowAsync(cancel).ConfigureAwait(false);
-        var json = running.Features.Get<InstanceFeature>().Json.Write(argument, InstanceHandler.Find(node.Options, name)?.Argument);
+        var serializer = running.Features.Get<InstanceFeature>().Json;
+        var json = serializer.Write(argument, InstanceHandler.Find(node.Options, name)?.Argument);
         if (json.Length > Instance.MaxArgumentBytes)
             throw new ArgumentException(
                 $"The argument takes {json.Length} bytes as JSON, and the limit is {Instance.MaxArgumentBytes}. Pass an id of the data.",
                 nameof(argument));
-        await WriteAsync(new StartInstance(id, key, json), writes, cancel).ConfigureAwait(false);
+
+        // Comparing values runs the app's constructors and converters, which the loop must not do.
+        var start = new StartInstance(id, key, json);
+        var first = await WriteAsync(start with { KeepsExisting = true }, writes, cancel).ConfigureAwait(false);
+        if (keepsExisting || first.Existing is not { } stored || HasSameValues<T>(stored.Argument, json, serializer)) return;
+        await WriteAsync(start, writes, cancel).ConfigureAwait(false);
     }
 
     public Task<bool> StopAsync(string name, string key, CancellationToken cancel = default) =>
-        WriteAsync(new StopInstance(IdOf(name, key)), writes, cancel);
+        RemoveAsync(new StopInstance(IdOf(name, key)), writes, cancel);
 
     public Task<bool> DeleteAsync(string name, string key, CancellationToken cancel = default) =>
-        WriteAsync(new DeleteInstance(IdOf(name, key)), deletions, cancel);
+        RemoveAsync(new DeleteInstance(IdOf(name, key)), deletions, cancel);
 
     public async Task<InstanceInfo?> FindAsync(string name, string key, CancellationToken cancel = default) =>
         await FindAsync(IdOf(name, key), cancel).ConfigureAwait(false) is { Status: { } status } ? InfoOf(status) : null;
@@ -73,12 +84,29 @@ sealed class GossipInstances(GossipNode node) : IGossipInstances
         return reply as TReply ?? throw new GossipRefusedException(((Refused)reply).Message);
     }
 
-    async Task<bool> WriteAsync(Request request, SemaphoreSlim limit, CancellationToken cancel)
+    /// <summary>Another release may order, spell or omit members differently, so the stored value is written anew by this one.</summary>
+    static bool HasSameValues<T>(ReadOnlyMemory<byte> stored, byte[] json, QueueJson serializer)
+    {
+        if (stored.Span.SequenceEqual(json)) return true;
+        try
+        {
+            return JsonElement.DeepEquals(JsonElement.Parse(serializer.Write(serializer.Read<T>(stored))), JsonElement.Parse(json));
+        }
+        catch (Exception error) when (error is not OutOfMemoryException) // It does not fit the type, whose code can throw anything.
+        {
+            return false;
+        }
+    }
+
+    async Task<bool> RemoveAsync(Request request, SemaphoreSlim limit, CancellationToken cancel) =>
+        (await WriteAsync(request, limit, cancel).ConfigureAwait(false)).HasChanged;
+
+    async Task<InstanceWritten> WriteAsync(Request request, SemaphoreSlim limit, CancellationToken cancel)
     {
         await limit.WaitAsync(cancel).ConfigureAwait(false);
         try
         {
-            return (await AskAsync<InstanceWritten>(request, cancel).ConfigureAwait(false)).HasChanged;
+            return await AskAsync<InstanceWritten>(request, cancel).ConfigureAwait(false);
         }
         finally
         {
@@ -94,7 +122,7 @@ sealed class GossipInstances(GossipNode node) : IGossipInstances
             : throw new ArgumentException($"A key may take {Instance.MaxKeyBytes} bytes of UTF-8. Hash a longer one.", nameof(key));
     }
 
-    static string Checked(string name) => name is not null && NameGrammar.IsDnsLabel(name) ? name
+    public static string Checked(string name) => name is not null && NameGrammar.IsDnsLabel(name) ? name
         : throw new ArgumentException($"'{name}' is not a DNS label (a-z, 0-9 and '-', at most 63).", nameof(name));
 
     static InstanceInfo InfoOf(InstanceStatus status) => new()

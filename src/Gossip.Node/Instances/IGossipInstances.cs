@@ -4,7 +4,7 @@ namespace Gossip;
 public interface IGossipInstances
 {
     /// <summary>
-    /// Stores an instance, and returns without waiting for it to run. The same argument again changes nothing, and another restarts it.
+    /// Stores an instance, and returns without waiting for it to run. The same values again change nothing, and others restart it.
     /// </summary>
     /// <param name="name">As in <c>AddInstances</c>. This host need not declare it.</param>
     /// <param name="key">Any text of 1 to 1,024 bytes in UTF-8. Case matters.</param>

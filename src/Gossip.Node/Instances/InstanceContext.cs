@@ -30,8 +30,16 @@ public sealed class InstanceContext
     /// </summary>
     public IDurableState State { get => field ??= DurableState.InMemory(); init; }
 
-    internal Action? OnReady { get; init; }
+    internal Action<InstanceContext>? OnReady { get; init; }
+
+    internal object? Attached { get; private set; }
+
+    /// <summary>
+    /// Gives this run's endpoints an object, which they get with <c>GetInstance&lt;T&gt;</c> of Gossip.AspNetCore. Call it before the run
+    /// is ready. Requests use the object concurrently, and nothing disposes it.
+    /// </summary>
+    public void Attach(object value) => Attached = value ?? throw new ArgumentNullException(nameof(value));
 
     /// <summary>Lets requests for the key come. See <see cref="InstanceOptions.WaitForReady"/>.</summary>
-    public void SetReady() => OnReady?.Invoke();
+    public void SetReady() => OnReady?.Invoke(this);
 }

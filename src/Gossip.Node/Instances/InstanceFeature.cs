@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using Gossip.Core.Instances;
 using Gossip.Core.Ports;
-using Gossip.Core.Tables.Instances;
 using Gossip.Node.Features;
 using Gossip.Node.Locks;
 using Gossip.Node.Queues;
@@ -14,7 +13,7 @@ using Microsoft.Extensions.Logging;
 namespace Gossip.Node.Instances;
 
 /// <summary>Runs the app's code for the pods of instances, under their locks if they are exclusive.</summary>
-sealed partial class InstanceFeature(FeatureContext context, LockFeature locks, StateFeature state) : IHostFeature
+sealed partial class InstanceFeature(FeatureContext context, LockFeature locks, StateFeature state, LocalInstances local) : IHostFeature
 {
     static readonly TimeSpan CountTimeout = TimeSpan.FromMilliseconds(200);
 
@@ -32,20 +31,21 @@ sealed partial class InstanceFeature(FeatureContext context, LockFeature locks, 
         meter.CreateObservableGauge("gossip.instances.local", CountRuns, "{instance}", "instances that run on this host");
     }
 
-    /// <param name="onReady">May be called more than once.</param>
-    public async Task<WorkResult> RunAsync(Workload workload, ContainerStart start, Action onReady, CancellationToken stop)
+    public async Task<WorkResult> RunAsync(
+        Workload workload, ContainerStart start, InstanceRun? run, StartReporter reporter, CancellationToken stop)
     {
         // The instance was stopped a moment ago, and its pod is about to be.
-        if (start.Instance is not { } instance) return new WorkResult(WorkOutcome.Interrupted);
-        var id = InstanceId.Of(workload.Name, instance.Key);
+        if (run is null || start.Instance is not { } instance) return new WorkResult(WorkOutcome.Interrupted);
+        reporter.WaitsFor("its lock, which needs a majority of the voters and the end of its previous run");
         try
         {
             await using var held = workload.Instances!.Options.Exclusive
-                ? await locks.AcquireForWorkAsync(LockScope.Instance, id.Hash, fastFailover: false, stop)
+                ? await locks.AcquireForWorkAsync(LockScope.Instance, run.Id.Hash, fastFailover: false, stop)
                 : null;
             using var owned = held is null ? null : CancellationTokenSource.CreateLinkedTokenSource(stop, held.Lost);
             var token = owned?.Token ?? stop;
-            var running = context.Runner.RunAsync(RunOf(workload.Instances, id, start, held, onReady), token);
+            reporter.WaitsFor("the app's start, its middleware, or its turn after a crash of its host");
+            var running = context.Runner.RunAsync(RunOf(workload.Instances, run, start, held, reporter), token);
             if (held is null) return await running;
 
             // Code that ignores its token must not keep the lock from its successor.
@@ -59,14 +59,14 @@ sealed partial class InstanceFeature(FeatureContext context, LockFeature locks, 
         }
     }
 
-    WorkRun RunOf(InstanceHandler handler, InstanceId id, ContainerStart start, IGossipLock? held, Action onReady)
+    WorkRun RunOf(InstanceHandler handler, InstanceRun run, ContainerStart start, IGossipLock? held, StartReporter reporter)
     {
         var (key, argument, isRerun) = start.Instance!;
-        var name = id.Set;
+        var name = run.Id.Set;
         var logger = context.App.LoggerOf($"Gossip.Instance.{name}");
         return new WorkRun(WorkKind.Instance, name, key, start.Attempt + 1, logger)
         {
-            Part = id.PodNameFor(key),
+            Part = run.Id.PodNameFor(key),
             CountsCrashes = isRerun,
             Timeout = handler.Options.Timeout,
             Code = CallAsync,
@@ -88,18 +88,26 @@ sealed partial class InstanceFeature(FeatureContext context, LockFeature locks, 
                 Services = services,
                 Logger = logger,
                 State = held is null ? DurableState.NotExclusive(name, "instances") : state.Of(LockScope.Instance, held),
-                OnReady = onReady,
+                OnReady = ready =>
+                {
+                    local.Open(run, ready, stop);
+                    reporter.OnReady();
+                },
             };
+            reporter.WaitsFor(handler.Options.WaitForReady ? "its code to call SetReady" : "its code's first await");
             runs.AddOrUpdate(name, 1, (_, count) => count + 1);
             try
             {
                 var code = handler.Run(Json, argument, instance, stop);
-                if (!handler.Options.WaitForReady && !code.IsCompleted) onReady();
+                if (!handler.Options.WaitForReady && !code.IsCompleted) instance.SetReady();
                 await code;
-                if (!stop.IsCancellationRequested) LogReturned(logger, name, key);
+                if (stop.IsCancellationRequested) return;
+                LogReturned(logger, name, key);
+                await run.FinishAsync();
             }
             finally
             {
+                local.End(run);
                 runs.AddOrUpdate(name, 0, (_, count) => count - 1);
             }
         }

@@ -28,7 +28,10 @@ public sealed class InstanceOptions
     /// </summary>
     public bool Rebalance { get; set; }
 
-    /// <summary>How long a run may take to end once its token is cancelled, at most a day. Then it is abandoned. Default: 30 s.</summary>
+    /// <summary>
+    /// How long a run may take to end once its token is cancelled, at most a day. Then it is abandoned. Before the token is cancelled,
+    /// its requests get half this time to finish. Default: 30 s.
+    /// </summary>
     public TimeSpan StopWithin { get => Workload.StopWithin; set => Workload.StopWithin = value; }
 
     /// <inheritdoc cref="ShardOptions.Timeout"/>

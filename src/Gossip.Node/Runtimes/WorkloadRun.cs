@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Gossip.Core.Ports;
+using Gossip.Core.Tables.Instances;
 using Gossip.Node.Features;
 using Gossip.Node.Instances;
 using Gossip.Node.Loop;
@@ -31,6 +32,7 @@ sealed partial class WorkloadRun(WorkloadHost host, Workload workload, PodLaunch
     readonly CancellationTokenSource stop = new();
     readonly ILogger logger = host.App.LoggerOf($"Gossip.Workload.{workload.Name}");
     Task running = Task.CompletedTask;
+    InstanceRun? instance;
     Activity? stopActivity;
     int isTold, isCancelled;
 
@@ -39,14 +41,16 @@ sealed partial class WorkloadRun(WorkloadHost host, Workload workload, PodLaunch
     /// <summary>True before the end is reported: the node may ask for the next attempt while this one's task is still completing.</summary>
     public bool HasEnded => Volatile.Read(ref isTold) == 1;
 
+    LocalInstances Instances => host.Features()!.Get<LocalInstances>();
+
     /// <param name="since">When the pod was asked for, as a timestamp of <see cref="HostApp.Time"/>.</param>
     public void Start(long since, ContainerStart start)
     {
         if (workload.Instances is not null)
         {
-            var instances = host.Features()!.Get<InstanceFeature>();
-            // Its start is reported only when its code is ready, because requests follow that report.
-            running = host.App.Run(() => WatchAsync(() => instances.RunAsync(workload, start, () => reports.Report(report), stop.Token)));
+            if (start.Instance is { Key: var key })
+                instance = Instances.Create(InstanceId.Of(workload.Name, key), workload.Instances.Options);
+            running = host.App.Run(() => WatchAsync(() => RunInstanceAsync(start)));
             return;
         }
         reports.Report(report);
@@ -74,6 +78,7 @@ sealed partial class WorkloadRun(WorkloadHost host, Workload workload, PodLaunch
         Cancel();
         try
         {
+            if (instance is not null) await instance.DrainAsync().WaitAsync(hurry).ConfigureAwait(false);
             await running.WaitAsync(grace, host.App.Time, hurry).ConfigureAwait(false);
         }
         catch (Exception over) when (over is TimeoutException or OperationCanceledException)
@@ -90,7 +95,21 @@ sealed partial class WorkloadRun(WorkloadHost host, Workload workload, PodLaunch
         var caller = Activity.Current;
         stopActivity = GossipActivity.Stop(workload.Name, launch.Name);
         Activity.Current = caller; // The span ends with the run, on another thread.
+        _ = DrainAndCancelAsync();
+    }
+
+    async Task DrainAndCancelAsync()
+    {
+        if (instance is not null) await instance.DrainAsync().ConfigureAwait(false);
         host.App.Cancel(stop);
+    }
+
+    async Task<WorkResult> RunInstanceAsync(ContainerStart start)
+    {
+        // Its start is reported only when its code is ready, because requests follow that report.
+        using var reporter = new StartReporter(report, reports, host.App.Time);
+        var feature = host.Features()!.Get<InstanceFeature>();
+        return await feature.RunAsync(workload, start, instance, reporter, stop.Token).ConfigureAwait(false);
     }
 
     Task RunAsync(WorkloadContext context, long since)
@@ -118,7 +137,8 @@ sealed partial class WorkloadRun(WorkloadHost host, Workload workload, PodLaunch
 
     async Task WatchAsync(Func<Task<WorkResult>> run)
     {
-        var failures = new FailureReporter($"replica {launch.Name}", host.App.Time, host.Loop(), launch.Pod)
+        var kind = workload.Instances is null ? "replica" : "instance";
+        var failures = new FailureReporter($"{kind} {launch.Name}", host.App.Time, host.Loop(), launch.Pod)
         {
             MayHaveFailed = report.Attempt > 0,
         };
@@ -141,6 +161,7 @@ sealed partial class WorkloadRun(WorkloadHost host, Workload workload, PodLaunch
     {
         if (Interlocked.Exchange(ref isTold, 1) == 1) return;
         stopActivity?.Dispose();
+        if (instance is not null) Instances.End(instance);
         reports.Report(new ContainerExited(report.Pod, report.Container, report.Attempt, code, reason, message, host.App.Now.Wall));
     }
 

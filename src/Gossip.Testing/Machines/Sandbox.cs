@@ -28,6 +28,7 @@ sealed class Sandbox : ISandbox
         port = network.Open(address, Time);
     }
 
+    public HttpMessageHandler Http { get; set; } = null!;
     public FakeTimers ProtocolTimers { get; }
     public FakeTimers WallTimers { get; }
     public TimeProvider AppTime { get; }

@@ -53,6 +53,9 @@ enum NodeTimerKind : byte
     /// <summary>The idle timeout of an instance may be over.</summary>
     InstanceIdle,
 
+    /// <summary>To send or repeat the messages about instances that drain.</summary>
+    InstanceDrainDue,
+
     /// <summary>To ping a peer again whose pods do not answer.</summary>
     QuickPing,
 

@@ -53,6 +53,9 @@ enum MessageKind : byte
     // Broadcasts of host apps
     Broadcast = 180, BroadcastAck = 181,
 
+    // Instances
+    DrainRequest = 190, DrainResponse = 191, InstanceAwaited = 192,
+
     // Floating addresses
     AddressReport = 200,
 }

@@ -43,14 +43,17 @@ sealed class IdleInstances(SlotTable slots, IMemberList members, InstanceWriter 
 
     public ReadOnlySpan<NodeTimerKind> Timers => [NodeTimerKind.InstanceIdle];
 
+    /// <summary>Called when <see cref="StaysAwake"/> may have changed after the row did.</summary>
+    public Action<InstanceId, Turn>? Written { get; set; }
+
     InstanceCaller Self => new(members.Self, members.Find(members.Self)!.Incarnation.Boot);
 
     /// <param name="change">1 when a request begins, and -1 when it ends.</param>
-    public void CountRequest(InstanceId id, int change, Turn turn)
+    public void CountRequest(InstanceId id, int change, Instant at, Turn turn)
     {
         var watch = WatchOf(id);
         watch.Requests += change;
-        watch.LastRequest = turn.Monotonic;
+        if (!(watch.LastRequest > at)) watch.LastRequest = at;
         Advance(watch, turn);
     }
 
@@ -117,6 +120,7 @@ sealed class IdleInstances(SlotTable slots, IMemberList members, InstanceWriter 
         {
             watch.IsWriting = false;
             Advance(watch, later);
+            Written?.Invoke(watch.Id, later);
         });
 
         // The lock has brought the other nodes' writes.

@@ -21,8 +21,8 @@ sealed class InstanceReader(SlotTable slots, IMemberList members)
         if (slots.Standing(slot, now) is not { } placement) return Waiting(PendingReason.Of(slot, members.NameOf));
         if (members.Find(placement.Node) is not { IsLive: true } host) return Waiting($"its host {members.NameOf(placement.Node)} is down");
 
-        var messages = placement.Status.Containers.Select(MessageOf).Append(placement.Status.Message);
-        return Waiting(messages.FirstOrDefault(message => message.Length > 0) ?? "it is starting") with { Host = host };
+        var isBackingOff = placement.Status.Containers.Any(container => container.Reason == PodReasons.CrashLoopBackOff);
+        return Waiting(WhyNotReady(placement.Status)) with { Host = host, IsBackingOff = isBackingOff };
 
         InstanceStatus Waiting(string reason) => new(instance, InstancePhase.Waiting, Reason: reason);
     }
@@ -57,12 +57,19 @@ sealed class InstanceReader(SlotTable slots, IMemberList members)
         return new InstanceSetCount(name, running, waiting, all.Count() - running - waiting, first);
     }
 
+    static string WhyNotReady(AdmissionStatus status)
+    {
+        if (!status.Ready && status.Containers.Any(container => container.Ready)) return "it is stopping here, and then starts again";
+        return status.Containers.Select(MessageOf).Append(status.Message).FirstOrDefault(message => message.Length > 0)
+            ?? status.Notes.Where(note => note.Reason == PodReasons.SlowStart).Select(note => note.Message).LastOrDefault("it is starting");
+    }
+
     static string MessageOf(ContainerState container) =>
         container is { Reason: PodReasons.CrashLoopBackOff, Last: { } last }
             ? $"its code {(last.Message.Length > 0 ? $"failed with {last.Message}" : "has ended")}, and starts again after a delay"
             : container.Message;
 
-    Member? RunningOn(Slot slot)
+    public Member? RunningOn(Slot slot)
     {
         // A status from before the host's restart is of a run that ended with that process.
         foreach (var placement in slot.Admissions)

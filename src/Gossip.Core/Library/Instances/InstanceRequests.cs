@@ -1,5 +1,6 @@
 using Gossip.Core.Membership;
 using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
 using Gossip.Core.Tables.Instances;
 
 namespace Gossip.Core.Instances;
@@ -9,6 +10,8 @@ sealed record StartInstance(InstanceId Id, string Key, ReadOnlyMemory<byte> Argu
 {
     /// <summary>From a backup: an existing instance stays as it is, and one that may sleep begins asleep.</summary>
     public bool IsRestore { get; init; }
+
+    public bool KeepsExisting { get; init; }
 }
 
 sealed record StopInstance(InstanceId Id) : Request;
@@ -16,15 +19,33 @@ sealed record StopInstance(InstanceId Id) : Request;
 /// <summary>Stops an instance, and deletes its durable state with its record.</summary>
 sealed record DeleteInstance(InstanceId Id) : Request;
 
-sealed record InstanceWritten(bool HasChanged) : Reply;
+/// <param name="Existing">What a start found.</param>
+sealed record InstanceWritten(bool HasChanged, Instance? Existing = null) : Reply;
 
-/// <summary>The response is <see cref="InstanceFound"/>, as for the next two.</summary>
+/// <summary>The response is <see cref="InstanceFound"/>, as for the next three.</summary>
 sealed record FindInstance(InstanceId Id) : DisklessRequest;
 
 /// <summary>Wakes the instance, and keeps it awake until its idle timeout has passed after the <see cref="EndInstanceUse"/>.</summary>
 sealed record BeginInstanceUse(InstanceId Id) : DisklessRequest;
 
-sealed record EndInstanceUse(InstanceId Id) : DisklessRequest;
+/// <param name="IdleFor">How long ago its last request ended.</param>
+sealed record EndInstanceUse(InstanceId Id, TimeSpan IdleFor = default) : DisklessRequest;
+
+/// <summary>Has its host shorten its back-off.</summary>
+sealed record HurryInstance(InstanceId Id) : DisklessRequest;
+
+/// <summary>Signalled when a use begins, and at each change until it ends.</summary>
+sealed record InstanceChanged(InstanceId Id, InstanceFound Found) : HostEvent;
+
+/// <summary>Completes when no host has a request at this host's run, whose pod is stopping, or after the timeout.</summary>
+sealed record DrainInstance(InstanceId Id, TimeSpan Timeout) : DisklessRequest;
+
+/// <summary>Only for an instance in use. The app sends <see cref="ConfirmDrain"/> once its requests to that host have ended.</summary>
+sealed record InstanceDraining(InstanceId Id, NodeId Host, ulong Number) : HostEvent;
+
+sealed record ConfirmDrain(NodeId Host, ulong Number) : DisklessRequest;
+
+sealed record InstanceDrained : Reply;
 
 /// <param name="Status">Null if there is no such instance.</param>
 /// <param name="IsCallable">It is running, and will not fall asleep while this node uses it.</param>
@@ -48,4 +69,7 @@ enum InstancePhase : byte { Waiting, Running, Asleep }
 
 /// <param name="Host">Null unless it is placed on a live node.</param>
 /// <param name="Reason">Why it waits.</param>
-sealed record InstanceStatus(Instance Instance, InstancePhase Phase, Member? Host = null, string? Reason = null);
+sealed record InstanceStatus(Instance Instance, InstancePhase Phase, Member? Host = null, string? Reason = null)
+{
+    public bool IsBackingOff { get; init; }
+}

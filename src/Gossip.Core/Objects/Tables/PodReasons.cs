@@ -20,6 +20,7 @@ static class PodReasons
     public const string RuntimeLost = "RuntimeLost", DeadlineExceeded = "DeadlineExceeded", BackoffLimitExceeded = "BackoffLimitExceeded",
         DependencyLost = "DependencyLost",
         ContainerCreating = "ContainerCreating", PodInitializing = "PodInitializing", ContainerConfigError = "CreateContainerConfigError",
+        SlowStart = "SlowStart",
         CrashLoopBackOff = "CrashLoopBackOff", ErrImagePull = "ErrImagePull", ImagePullBackOff = "ImagePullBackOff",
         Completed = "Completed", Error = "Error", StatusUnknown = "ContainerStatusUnknown";
 

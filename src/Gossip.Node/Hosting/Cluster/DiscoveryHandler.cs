@@ -3,7 +3,7 @@ using System.Net;
 using System.Net.Http.Json;
 using System.Net.Sockets;
 using Gossip.Core.Membership;
-using Gossip.Core.Primitives;
+using Gossip.Core.Tables.Instances;
 using Gossip.Node.Calls;
 using Gossip.Node.Instances;
 using Gossip.Node.Shards;
@@ -45,7 +45,7 @@ sealed class DiscoveryHandler(ClusterNames names, GossipDiscoveryOptions options
                 : await names.CallAsync(url.Host, url.Port, ServiceLoad.OneRequest, cancellationToken).ConfigureAwait(false);
             var response = call is null
                 ? await SendOutsideAsync(request, url, cancellationToken).ConfigureAwait(false)
-                : await SendAsync(call, request, keyed is InstanceTarget, cancellationToken).ConfigureAwait(false);
+                : await CallAsync(call, request, keyed as InstanceTarget, cancellationToken).ConfigureAwait(false);
             if (redirects == MaxRedirects || !Redirects.TryFollow(request, response)) return response;
             response.Dispose();
         }
@@ -59,7 +59,7 @@ sealed class DiscoveryHandler(ClusterNames names, GossipDiscoveryOptions options
         if (key is null) return null;
         var node = await names.Node.StartedAsync(cancel).ConfigureAwait(false);
         return isForInstance || shards.ShardOf(url.Host, key) is null && await instances.IsSetAsync(url.Host, cancel).ConfigureAwait(false)
-            ? new InstanceTarget(instances, node.Loop, url, key)
+            ? new InstanceTarget(instances, node, InstanceId.Of(url.Host, key), key, url.Port)
             : new ShardTarget(names, node.Features.Get<ShardFeature>(), url, key);
     }
 
@@ -75,32 +75,49 @@ sealed class DiscoveryHandler(ClusterNames names, GossipDiscoveryOptions options
     }
 
     /// <summary>The call ends with the response's body.</summary>
-    async Task<HttpResponseMessage> SendAsync(ServiceCall call, HttpRequestMessage request, bool isForInstance, CancellationToken cancel)
+    async Task<HttpResponseMessage> CallAsync(
+        ServiceCall call, HttpRequestMessage request, InstanceTarget? instance, CancellationToken cancel)
     {
-        var url = request.RequestUri!;
         try
         {
-            while (await call.NextAsync(cancel).ConfigureAwait(false) is { } replica)
-            {
-                if (await TrySendAsync(call, replica, request, url, cancel).ConfigureAwait(false) is not { } response) continue;
-                // With 421 the app says that the instance has just left, and that it did not handle the request.
-                var isMisdirected = isForInstance && response.StatusCode == HttpStatusCode.MisdirectedRequest && request.RequestUri == url;
-                if (isMisdirected && CanSendTwice(request.Content))
-                {
-                    response.Dispose();
-                    call.OnFailed(null);
-                    continue;
-                }
-                await CallStream.WatchAsync(response, call, cancel).ConfigureAwait(false);
-                return response;
-            }
-            throw new HttpRequestException(HttpRequestError.ConnectionError, call.Failure, call.Error);
+            if (instance is not null) request.Headers.TryAddWithoutValidation(InstanceTarget.Header, instance.Id.Hash);
+            var response = await SendAsync(call, request, instance, cancel).ConfigureAwait(false);
+            await CallStream.WatchAsync(response, call, cancel).ConfigureAwait(false);
+            return response;
         }
         catch
         {
             call.Dispose();
             throw;
         }
+        finally
+        {
+            if (instance is not null) request.Headers.Remove(InstanceTarget.Header);
+        }
+    }
+
+    /// <summary>Makes the attempts of a call, which its owner ends.</summary>
+    public async Task<HttpResponseMessage> SendAsync(
+        ServiceCall call, HttpRequestMessage request, InstanceTarget? instance, CancellationToken cancel)
+    {
+        var url = request.RequestUri!;
+        while (await call.NextAsync(cancel).ConfigureAwait(false) is { } replica)
+        {
+            if (await TrySendAsync(call, replica, request, url, cancel).ConfigureAwait(false) is not { } response) continue;
+            if (instance is null) return response;
+            // With 421 the app says that the instance has just left, and that it did not handle the request.
+            if (response.StatusCode == HttpStatusCode.MisdirectedRequest && request.RequestUri == url && CanSendTwice(request.Content))
+            {
+                response.Dispose();
+                call.OnFailed(null);
+                continue;
+            }
+            var isWebSocket = response.StatusCode == HttpStatusCode.SwitchingProtocols || request.Method == HttpMethod.Connect;
+            response.Content.Headers.NonValidated.TryGetValues("Content-Type", out var type);
+            instance.OnResponse(isWebSocket, type.ToString());
+            return response;
+        }
+        throw new HttpRequestException(HttpRequestError.ConnectionError, call.Failure, call.Error);
     }
 
     /// <returns>Null if the attempt has failed, and the request may be sent again.</returns>
@@ -205,5 +222,6 @@ sealed class DiscoveryHandler(ClusterNames names, GossipDiscoveryOptions options
     static bool IsSafeToRepeat(HttpRequestMessage request) =>
         request.Method.Method is "GET" or "HEAD" or "OPTIONS" or "TRACE" or "QUERY" && CanSendTwice(request.Content);
 
-    static bool CanSendTwice(HttpContent? content) => content is null or ByteArrayContent or ReadOnlyMemoryContent or JsonContent;
+    static bool CanSendTwice(HttpContent? content) =>
+        content is null or ByteArrayContent or ReadOnlyMemoryContent or JsonContent or IRepeatableContent;
 }

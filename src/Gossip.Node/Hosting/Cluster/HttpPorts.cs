@@ -20,7 +20,7 @@ static class HttpPorts
     public static int Of(ClusterView view, NodeId host, int port) =>
         ByLabels(view.Nodes.FirstOrDefault(node => node.Member.Id == host)?.Labels ?? Labels.Empty, port);
 
-    public static int ByLabels(Labels ofHost, int port) =>
-        port == Default && ofHost[Label] is { } text
-        && ushort.TryParse(text, CultureInfo.InvariantCulture, out var announced) ? announced : port;
+    public static int ByLabels(Labels ofHost, int port) => port == Default ? Announced(ofHost) ?? port : port;
+
+    public static int? Announced(Labels ofHost) => ushort.TryParse(ofHost[Label], CultureInfo.InvariantCulture, out var port) ? port : null;
 }

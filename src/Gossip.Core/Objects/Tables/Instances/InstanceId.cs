@@ -2,6 +2,8 @@ using System.Security.Cryptography;
 using System.Text;
 using Gossip.Core.Kinds;
 using Gossip.Core.Primitives;
+using Gossip.Core.Wire;
+using MessagePack;
 
 namespace Gossip.Core.Tables.Instances;
 
@@ -24,11 +26,14 @@ readonly record struct InstanceId(string Set, string Hash)
             ? new InstanceId(set, hash)
             : null;
 
+    public static InstanceId Read(ref MessagePackReader reader) =>
+        new(Codec.ReadText(ref reader, Limits.Label, "instance.set"), Codec.ReadText(ref reader, HashLength, "instance.hash"));
+
     /// <summary>A DNS label that shows as much of the key as it can, such as <c>camera-door-17-3fa94c0be21d</c>.</summary>
     public string PodNameFor(string key)
     {
-        const int ShownHash = 12, MaxReadable = Wire.Limits.Label - ShownHash - 1;
-        var name = new StringBuilder(Wire.Limits.Label);
+        const int ShownHash = 12, MaxReadable = Limits.Label - ShownHash - 1;
+        var name = new StringBuilder(Limits.Label);
         foreach (var letter in $"{Set}-{key}")
         {
             if (name.Length == MaxReadable) break;

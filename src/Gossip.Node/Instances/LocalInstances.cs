@@ -1,0 +1,47 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
+using Gossip.Core.Tables.Instances;
+using Gossip.Node.Features;
+
+namespace Gossip.Node.Instances;
+
+/// <summary>The runs on this host that are ready for requests. Thread-safe.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "Runs and requests may use the token after the node's end.")]
+sealed class LocalInstances(FeatureContext context, TimeSpan shutdownTime) : IHostFeature
+{
+    readonly ConcurrentDictionary<InstanceId, InstanceRun> ready = [];
+    readonly CancellationTokenSource hurry = new(Timeout.InfiniteTimeSpan, context.App.Time);
+
+    public bool IsEmpty => ready.IsEmpty;
+
+    /// <summary>Cancelled when the host's shutdown has no more time for requests.</summary>
+    public CancellationToken OutOfTime => hurry.Token;
+
+    public InstanceRun Create(InstanceId id, InstanceOptions options) => new(id, options.StopWithin / 2, context, hurry.Token);
+
+    public void Open(InstanceRun run, InstanceContext instance, CancellationToken stop)
+    {
+        lock (run)
+            if (run.TryOpen(instance, stop)) ready[run.Id] = run;
+    }
+
+    public void End(InstanceRun run)
+    {
+        lock (run) run.End();
+        ready.TryRemove(KeyValuePair.Create(run.Id, run));
+    }
+
+    /// <inheritdoc cref="InstanceRun.TryAccept"/>
+    public InstanceRun? TryAccept(InstanceId id) => ready.TryGetValue(id, out var run) && run.TryAccept() ? run : null;
+
+    /// <summary>The other half is for the runs to end, and for their state to be handed over.</summary>
+    public void BeginStop() => hurry.CancelAfter(shutdownTime / 2);
+
+    public async Task StopAsync(CancellationToken timeout)
+    {
+        using var link = timeout.Register(hurry.Cancel);
+        await Task.WhenAll(ready.Values.Select(run => run.DrainAsync())).ConfigureAwait(false);
+    }
+
+    public void OnLoopEnded() => context.App.Cancel(hurry);
+}
