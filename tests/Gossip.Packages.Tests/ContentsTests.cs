@@ -19,6 +19,7 @@ public sealed class ContentsTests(Workshop workshop)
         var packed = Packages().Select(each => each.Id).ToHashSet(StringComparer.Ordinal);
 
         Assert.Superset(new HashSet<string>(["Gossip", "Gossip.Core", "Gossip.Kubernetes", "Gossip.Cli"], StringComparer.Ordinal), packed);
+        Assert.Contains("Gossip.AspNetCore", packed);
         Assert.Contains("Gossip.Ingress", packed);
         Assert.Contains("Gossip.Manifests", packed);
         Assert.Contains("Gossip.Registry", packed);

@@ -1,11 +1,13 @@
 using Gossip.Node;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 
 namespace Gossip.Matrix;
 
-/// <summary>One host of the matrix: a generic host that runs the rows, and takes commands.</summary>
+/// <summary>One host of the matrix: a web app that runs the rows, and takes commands.</summary>
 sealed class MatrixApp(string name, MatrixSizes sizes, MatrixRow[] rows, Action<string> report) : BackgroundService
 {
     public string Name => name;
@@ -23,8 +25,11 @@ sealed class MatrixApp(string name, MatrixSizes sizes, MatrixRow[] rows, Action<
 
     public void Report(string line) => report(line);
 
-    public void AddTo(IServiceCollection services, Action<GossipOptions> configure)
+    public WebApplication Build(WebApplicationBuilder builder, Action<GossipOptions> configure)
     {
+        builder.WebHost.UseKestrelCore();
+        var services = builder.Services.AddRouting();
+        services.AddHttpClient(HttpRows.Client).AddGossipDiscovery();
         services.AddSingleton(TimeProvider.System).AddSingleton(this);
         services.AddHealthChecks().AddGossip().AddGossipReadiness();
         services.AddGossip(gossip =>
@@ -38,6 +43,9 @@ sealed class MatrixApp(string name, MatrixSizes sizes, MatrixRow[] rows, Action<
             Time = provider.GetRequiredService<TimeProvider>();
             return this;
         });
+        var web = builder.Build();
+        foreach (var row in rows) row.Map?.Invoke(web, new RowContext(row.Name, this));
+        return web;
     }
 
     public override async Task StartAsync(CancellationToken cancellationToken)

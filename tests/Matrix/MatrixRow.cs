@@ -1,4 +1,5 @@
 using Gossip.Node;
+using Microsoft.AspNetCore.Routing;
 
 namespace Gossip.Matrix;
 
@@ -14,6 +15,8 @@ sealed record MatrixRow(string Name, params object[] Covers)
     public Func<int, int> Parts { get; init; } = _ => 1;
 
     public Action<GossipOptions, RowContext>? Declare { get; init; }
+
+    public Action<IEndpointRouteBuilder, RowContext>? Map { get; init; }
 
     /// <summary>On one host of an empty cluster.</summary>
     public Func<RowContext, Task>? Fill { get; init; }

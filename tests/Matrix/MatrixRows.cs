@@ -10,7 +10,7 @@ static class MatrixRows
     const string Cron = "*/5 * * * * *";
     const int ValueBytes = 250_000, MaxWakes = 500;
 
-    public static MatrixRow[] Of(MatrixSizes sizes) => [.. Running(sizes), .. Instances(sizes), .. Jobs(sizes), .. Calls()];
+    public static MatrixRow[] Of(MatrixSizes sizes) => [.. Running(sizes), .. Instances(sizes), .. Jobs(sizes), .. Calls(), .. HttpRows.All];
 
     static MatrixRow[] Running(MatrixSizes sizes) =>
     [
@@ -222,7 +222,7 @@ static class MatrixRows
     }
 
     /// <summary>A few hundred at a time, so that sleepers are not all awake together.</summary>
-    static Task StartAsync(RowContext row, int count) => Parallel.ForAsync(
+    public static Task StartAsync(RowContext row, int count) => Parallel.ForAsync(
         0, count, new ParallelOptions { MaxDegreeOfParallelism = 256 }, async (key, cancel) =>
         {
             var instances = row.Get<IGossipInstances>();

@@ -27,6 +27,7 @@ sealed class MatrixRun(IMatrixHosts hosts, MatrixRow[] rows, MatrixLedger ledger
     {
         await AddAsync(3 - live.Count);
         int[] old = [.. live];
+        ledger.Forget("failed");
         switch (column)
         {
             case RoutineEvent.RollingDeploy:
@@ -58,6 +59,9 @@ sealed class MatrixRun(IMatrixHosts hosts, MatrixRow[] rows, MatrixLedger ledger
                 break;
         }
         await VerifyAsync();
+
+        // A killed host takes its requests with it, and without any host none can be served.
+        if (column is not (RoutineEvent.OneKilled or RoutineEvent.AllRestarted)) RequireNone("failed");
     }
 
     public async Task AddAsync(int count, TimeSpan startDelay = default)
@@ -84,11 +88,11 @@ sealed class MatrixRun(IMatrixHosts hosts, MatrixRow[] rows, MatrixLedger ledger
         await UntilHealthyAsync();
         ledger.Forget("ran");
         var accepted = ledger.All("accepted", "jobs");
-        RequireNoLoss();
+        RequireNone("lost");
         Require(await hosts.CallAsync(live[^1], "verify"));
         await UntilAsync(() => WhatStandsStill(rows));
         await UntilAsync(() => Task.FromResult(string.Join(", ", accepted.Except(ledger.All("finished", "jobs")))));
-        RequireNoLoss();
+        RequireNone("lost");
     }
 
     public async Task BackUpAsync() => Require(await hosts.CallAsync(live[0], "backup"));
@@ -153,8 +157,8 @@ sealed class MatrixRun(IMatrixHosts hosts, MatrixRow[] rows, MatrixLedger ledger
         }
     }
 
-    void RequireNoLoss() =>
-        Require(string.Join("; ", rows.SelectMany(row => ledger.All("lost", row.Name).Take(5), (row, what) => $"{row.Name} lost {what}")));
+    void RequireNone(string kind) =>
+        Require(string.Join("; ", rows.SelectMany(row => ledger.All(kind, row.Name).Take(5), (row, what) => $"{row.Name} {kind} {what}")));
 
     static void Require(string problem)
     {

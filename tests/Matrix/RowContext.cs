@@ -27,5 +27,7 @@ sealed class RowContext(string row, MatrixApp app)
 
     public void Finished(string job) => app.Report($"finished {row} {job}");
 
+    public void CallFailed(string why) => app.Report($"failed {row} {why.ReplaceLineEndings(" ").Replace(' ', '_')}");
+
     public void Lost(string what) => app.Report($"lost {row} {what}");
 }

@@ -1,6 +1,6 @@
 using Gossip.Matrix;
 using Gossip.Node;
-using Microsoft.Extensions.DependencyInjection;
+using Microsoft.AspNetCore.Builder;
 
 namespace Gossip.Testing.Tests.Deploys;
 
@@ -39,7 +39,7 @@ sealed class VirtualHosts : IMatrixHosts, IAsyncDisposable
     public async Task StartAsync(int host, TimeSpan startDelay)
     {
         delay = startDelay;
-        if (Cluster is null) Cluster = await TestCluster.StartAsync(1, AddApp, Log.Options);
+        if (Cluster is null) Cluster = await TestCluster.StartAsync(1, BuildApp, Log.Options);
         else if (host == Cluster.Hosts.Count) await Cluster.AddHostAsync();
         else await Cluster.Hosts[host].RestartAsync();
     }
@@ -64,8 +64,8 @@ sealed class VirtualHosts : IMatrixHosts, IAsyncDisposable
         return Cluster.DisposeAsync();
     }
 
-    void AddApp(TestHost host, IServiceCollection services) =>
-        new MatrixApp(host.Name, sizes, rows, Ledger.Add) { StartDelay = delay }.AddTo(services, gossip =>
+    WebApplication BuildApp(TestHost host) =>
+        new MatrixApp(host.Name, sizes, rows, Ledger.Add) { StartDelay = delay }.Build(WebApplication.CreateEmptyBuilder(new()), gossip =>
         {
             gossip.DataFolder = HaveDisks ? "data" : null;
             Configure(gossip);

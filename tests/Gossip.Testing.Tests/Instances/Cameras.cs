@@ -42,10 +42,10 @@ sealed class Cameras : IAsyncDisposable
 
     public Task UntilRunningAsync(int count) => Cluster.AdvanceUntilAsync(() => Runners.Count == count, TimeSpan.FromMinutes(2));
 
-    /// <param name="seconds">Between the response's headers and its body.</param>
-    public static async Task<string> CallAsync(TestHost from, string key, int seconds = 0)
+    /// <param name="seconds">Between the response's headers and its body. For a POST, before its headers.</param>
+    public static async Task<string> CallAsync(TestHost from, string key, int seconds = 0, string method = "GET")
     {
-        var request = new HttpRequestMessage(HttpMethod.Get, $"http://camera/{key}/{seconds}").WithInstanceKey(key);
+        var request = new HttpRequestMessage(new HttpMethod(method), $"http://camera/{key}/{seconds}").WithInstanceKey(key);
         return await (await from.Get<IHttpClientFactory>().CreateClient("cluster").SendAsync(request)).Content.ReadAsStringAsync();
     }
 
@@ -57,6 +57,7 @@ sealed class Cameras : IAsyncDisposable
         var builder = WebApplication.CreateSlimBuilder(["--hostBuilder:reloadConfigOnChange=false"]);
         builder.Logging.ClearProviders();
         builder.Services.AddHttpClient("cluster").AddGossipDiscovery();
+        builder.Services.AddHealthChecks().AddGossip();
         builder.Services.AddGossip(gossip =>
         {
             gossip.DataFolder = "data";
@@ -70,6 +71,12 @@ sealed class Cameras : IAsyncDisposable
             await response.Body.FlushAsync();
             await Task.Delay(TimeSpan.FromSeconds(seconds), time);
             await response.WriteAsync(isHere && !stop.IsCancellationRequested ? "served" : "lost");
+        });
+        app.MapPost("/{key}/{seconds}", async (string key, int seconds, TimeProvider time) =>
+        {
+            var stop = here[key];
+            await Task.Delay(TimeSpan.FromSeconds(seconds), time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return stop.IsCancellationRequested ? "lost" : "served";
         });
         return app;
 

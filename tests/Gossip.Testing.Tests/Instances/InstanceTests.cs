@@ -103,6 +103,49 @@ public sealed class InstanceTests
     }
 
     [Fact]
+    public async Task The_same_values_from_another_release_restart_nothing()
+    {
+        var runs = 0;
+        await using var cluster = await Clusters.StartAsync(hosts: 1, configure: gossip => gossip.AddInstances<object>("a", (_, _, stop) =>
+        {
+            runs++;
+            return Clusters.Idle(stop);
+        }));
+
+        Assert.Equal(1, await RunsAfterAsync(new Camera("a")));
+        Assert.Equal(1, await RunsAfterAsync(new { Zoom = 0, url = "a" }));
+        Assert.Equal(2, await RunsAfterAsync(new { Zoom = 1, url = "a" }));
+        Assert.Equal(3, await RunsAfterAsync(new { Zoom = 0, url = "a" }));
+        Assert.Equal(3, await RunsAfterAsync(new Camera("a")));
+        Assert.Equal(4, await RunsAfterAsync(new Dictionary<string, int> { ["a"] = 0, ["b"] = 0 }));
+        Assert.Equal(4, await RunsAfterAsync(new Dictionary<string, int> { ["b"] = 0, ["a"] = 0 }));
+        Assert.Equal(5, await RunsAfterAsync(new Dictionary<string, int> { ["a"] = 0 }));
+
+        async Task<int> RunsAfterAsync<T>(T argument)
+        {
+            await cluster.RunAsync(cluster.Hosts[0].Get<IGossipInstances>().StartAsync("a", "k", argument));
+            await cluster.AdvanceAsync(TimeSpan.FromSeconds(2));
+            return runs;
+        }
+    }
+
+    [Fact]
+    public async Task A_waiting_request_shortens_a_long_backoff_to_three_seconds()
+    {
+        await using var app = new Cameras { SetUp = _ => throw new IOException("no signal"), Declares = host => host.Index == 1 };
+        var cluster = await app.LaunchAsync(hosts: 2);
+        await app.StartAsync("k");
+        await app.AdvanceAsync(90);
+        app.Log.Clear();
+        var call = Cameras.CallAsync(app.AnyHost, "k");
+        await app.AdvanceAsync(10);
+        Assert.Equal(4, app.Log.Count);
+
+        app.SetUp = _ => Task.CompletedTask;
+        Assert.Equal("served", await cluster.RunAsync(call, TimeSpan.FromSeconds(4)));
+    }
+
+    [Fact]
     public async Task Code_that_throws_says_why_and_is_started_again()
     {
         await using var app = new Cameras { SetUp = _ => throw new IOException("no signal") };

@@ -1,0 +1,43 @@
+using System.Buffers;
+using System.Net;
+using Gossip.Node.Calls;
+using Microsoft.AspNetCore.Http;
+
+namespace Gossip.AspNetCore;
+
+/// <summary>Streams a request's body, and keeps what it has sent for another attempt. YARP's content can be sent only once.</summary>
+sealed class RepeatableBody : HttpContent, IRepeatableContent
+{
+    const int ChunkBytes = 16 << 10;
+
+    readonly Stream body;
+
+    public RepeatableBody(HttpRequest request, OriginalRequest original, HttpContent replaced)
+    {
+        // Middleware that has buffered the body has read the original.
+        if (!request.Body.CanSeek) request.Body = original.Body;
+        request.EnableBuffering();
+        body = request.Body;
+        foreach (var (name, values) in replaced.Headers.NonValidated) Headers.TryAddWithoutValidation(name, values);
+    }
+
+    protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) =>
+        SerializeToStreamAsync(stream, context, CancellationToken.None);
+
+    protected override async Task SerializeToStreamAsync(Stream stream, TransportContext? context, CancellationToken cancellationToken)
+    {
+        body.Position = 0;
+        using var buffer = MemoryPool<byte>.Shared.Rent(ChunkBytes);
+        while (await body.ReadAsync(buffer.Memory, cancellationToken) is > 0 and var read)
+        {
+            await stream.WriteAsync(buffer.Memory[..read], cancellationToken);
+            await stream.FlushAsync(cancellationToken);
+        }
+    }
+
+    protected override bool TryComputeLength(out long length)
+    {
+        length = 0;
+        return false;
+    }
+}

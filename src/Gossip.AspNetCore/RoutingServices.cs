@@ -1,0 +1,22 @@
+using Gossip.Node;
+using Gossip.Node.Cluster;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+
+namespace Gossip.AspNetCore;
+
+/// <summary><c>AddGossip</c> finds this by name.</summary>
+static class RoutingServices
+{
+    public static void AddTo(IServiceCollection services)
+    {
+        if (services.Any(service => service.ServiceType == typeof(InstanceDispatcher))) return;
+        services.TryAddSingleton(provider => new ClusterNames(provider.GetRequiredService<GossipNode>()));
+        services.AddSingleton<InstanceDispatcher>().AddSingleton<InstanceForwarder>().AddSingleton<ForwardedClient>();
+        services.AddSingleton<MatcherPolicy, InstanceMatcherPolicy>();
+        // The first filter's middleware runs before all other.
+        services.Insert(0, ServiceDescriptor.Singleton<IStartupFilter, ArrivalFilter>());
+    }
+}

@@ -1,0 +1,48 @@
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace Gossip.Testing.Tests.Instances;
+
+public sealed class InstanceHealthTests
+{
+    [Theory]
+    [InlineData("undeclared", "no host has declared", "AddInstances")]
+    [InlineData("too large", "no host takes an instance of camera", "cpu")]
+    [InlineData("hangs", "does not become ready", "SetReady")]
+    [InlineData("throws", "WorkFailing: instance camera-k", "secret")]
+    public async Task One_that_cannot_run_is_reported_until_it_is_stopped(string cause, string problem, string reason)
+    {
+        await using var app = new Cameras
+        {
+            Declares = _ => cause != "undeclared",
+            Options = options => options.Requests(cpu: cause == "too large" ? "2" : "1").WaitForReady = true,
+            SetUp = _ => cause == "throws" ? throw new IOException("secret") : new TaskCompletionSource().Task,
+        };
+        await app.LaunchAsync(hosts: 1);
+        await app.StartAsync("k");
+        for (var i = 0; i < 16; i++) await app.AdvanceAsync(5); // A long step would skip the protocol's time.
+        var health = await CheckAsync(app);
+        Assert.Contains("InstancesWaiting", health.Description);
+        Assert.Contains(problem, health.Description);
+        Assert.DoesNotContain("secret", health.Description);
+        Assert.Contains(reason, (await app.FindAsync("k"))!.Reason);
+
+        await app.StopAsync("k");
+        await app.AdvanceAsync(6);
+        Assert.Equal(HealthStatus.Healthy, (await CheckAsync(app)).Status);
+    }
+
+    [Fact]
+    public async Task One_without_its_lock_says_so()
+    {
+        await using var app = new Cameras { Options = options => options.Exclusive = true, Declares = host => host.Index == 0 };
+        var cluster = await app.LaunchAsync();
+        await app.StartAsync("k");
+        await app.UntilRunningAsync(1);
+        await cluster.PartitionAsync(app.AnyHost);
+        await app.AdvanceAsync(40);
+        Assert.Contains("waits for its lock", (await app.FindAsync("k"))!.Reason);
+    }
+
+    static async Task<HealthReportEntry> CheckAsync(Cameras app) =>
+        (await app.Cluster.RunAsync(app.AnyHost.Get<HealthCheckService>().CheckHealthAsync())).Entries["gossip"];
+}

@@ -1,0 +1,110 @@
+using System.Net;
+using System.Net.WebSockets;
+using Gossip.Cli.Demo;
+using Gossip.Node;
+using Gossip.Node.Sealing;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Gossip.Testing.Tests.Instances;
+
+/// <summary>The first host has no rooms, so it forwards every request.</summary>
+public sealed class RouteTests
+{
+    [Fact]
+    public async Task Any_host_starts_or_wakes_the_instance_and_the_endpoint_sees_the_clients_request()
+    {
+        await using var cluster = await StartAsync(2);
+        await cluster.RunAsync(cluster.Hosts[0].Get<IGossipInstances>().StartAsync("room", "tenant/7", "old"));
+        foreach (var client in cluster.Hosts.Select(host => host.CreateClient()))
+        {
+            await cluster.AdvanceAsync(TimeSpan.FromSeconds(25));
+            Assert.Empty(cluster.HostsRunning("room"));
+            Assert.Equal("tenant/7 tenant/7 old", await cluster.RunAsync(client.GetStringAsync("/rooms/tenant%2F7")));
+            Assert.Equal("tenant/7 tenant/7 old", await cluster.RunAsync(client.GetStringAsync("/known?id=tenant/7")));
+            Assert.Equal("門%41 門%41 new", await cluster.RunAsync(client.GetStringAsync("/rooms/門%2541")));
+
+            using var response = await cluster.RunAsync(client.GetAsync("https://shop.test/rooms/a/client"));
+            Assert.Equal("https://shop.test", await response.Content.ReadAsStringAsync());
+            Assert.Equal(["once"], response.Headers.GetValues("Seen"));
+        }
+    }
+
+    [Fact]
+    public async Task A_rejected_request_starts_nothing()
+    {
+        await using var cluster = await StartAsync(2);
+        using var client = cluster.Hosts[0].CreateClient();
+        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync("/rooms/a/private"));
+        Assert.Equal(HttpStatusCode.NotFound, await StatusAsync("/known?id=a"));
+        Assert.Equal(HttpStatusCode.BadRequest, await StatusAsync("/known?id=a&id=b"));
+        Assert.Equal(HttpStatusCode.BadRequest, await StatusAsync($"/rooms/{new string('k', 1025)}"));
+        client.DefaultRequestHeaders.Add("Gossip-Forwarded", $"https 192.0.2.9 1 {Convert.ToBase64String(new byte[32])}");
+        Assert.Equal(HttpStatusCode.Forbidden, await StatusAsync("/rooms/a"));
+        Assert.Null(await cluster.RunAsync(cluster.Hosts[0].Get<IGossipInstances>().FindAsync("room", "a")));
+
+        async Task<HttpStatusCode> StatusAsync(string path) => (await cluster.RunAsync(client.GetAsync(path))).StatusCode;
+    }
+
+    [Fact]
+    public async Task Requests_outlast_a_move_and_get_503_without_any_host()
+    {
+        await using var cluster = await StartAsync(3);
+        using var client = cluster.Hosts[0].CreateClient();
+        for (var hostsLeft = 2; hostsLeft > 0; hostsLeft--)
+        {
+            var call = client.PostAsync("/rooms/a/slow", new StringContent("body"));
+            await cluster.AdvanceAsync(TimeSpan.FromSeconds(1));
+            var host = cluster.HostsRunning("room").Single();
+            await host.StopAsync();
+            Assert.Equal(host.Name, await (await cluster.RunAsync(call)).Content.ReadAsStringAsync());
+        }
+        using var last = await cluster.RunAsync(client.GetAsync("/rooms/a"), TimeSpan.FromSeconds(70));
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, last.StatusCode);
+    }
+
+    [Fact, SystemTest]
+    public async Task Real_servers_forward_any_key_a_body_twice_and_a_WebSocket()
+    {
+        var keyring = Keyring.Generate();
+        await using var back = await ListenAsync(keyring, seed: null);
+        await using var front = await ListenAsync(keyring, back.Services.GetRequiredService<GossipNode>());
+        using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new Uri(front.Urls.Single()) };
+        foreach (var key in (string[])["tenant/7", "tenant%2F7", "%2f/%252F/", "a/../b", "門 ?#+\\%"])
+            Assert.Equal($"{key} {key} new", await client.GetStringAsync($"/rooms/{Uri.EscapeDataString(key)}?x=%252F"));
+
+        var body = string.Join(' ', Enumerable.Range(0, 100_000));
+        using var response = await client.PostAsync("/rooms/a/upload", new StringContent(body));
+        Assert.Equal(body, await response.Content.ReadAsStringAsync());
+
+        using var socket = new ClientWebSocket();
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        await socket.ConnectAsync(new Uri($"ws://{client.BaseAddress.Authority}/rooms/a/socket"), client, timeout.Token);
+        await socket.SendAsync(new byte[] { 7 }, WebSocketMessageType.Binary, true, timeout.Token);
+        var echo = new byte[1];
+        await socket.ReceiveAsync(echo, timeout.Token);
+        Assert.Equal(7, echo[0]);
+
+        await front.Services.GetRequiredService<IGossipInstances>().StopAsync("room", "a");
+        await Assert.ThrowsAsync<WebSocketException>(() => socket.ReceiveAsync(echo, timeout.Token));
+    }
+
+    static Task<TestCluster> StartAsync(int hosts) => TestCluster.StartAsync(hosts, host => Rooms.Build(hasRooms: host.Index > 0));
+
+    static async Task<WebApplication> ListenAsync(Keyring keyring, GossipNode? seed)
+    {
+        var port = FreePorts.Take();
+        var app = Rooms.Build(hasRooms: seed is null, gossip =>
+        {
+            gossip.Name = $"host-{port}";
+            gossip.Keyring = keyring;
+            gossip.BindAddress = "127.0.0.1";
+            gossip.Port = 0;
+            gossip.HttpPort = port;
+            if (seed is not null) gossip.Seeds.Add(seed.Address.ToString());
+        });
+        app.Urls.Add($"http://127.0.0.1:{port}");
+        await app.StartAsync();
+        return app;
+    }
+}
