@@ -5,6 +5,7 @@ using System.Threading.Channels;
 using Gossip.Cli.Demo;
 using Gossip.Matrix;
 using Gossip.Node.Sealing;
+using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -33,7 +34,8 @@ sealed class ProcessHosts(BenchRun run, MatrixSizes sizes, string[] rows, Matrix
             .Select(row => row.Name == "sleepers" ? row with { Fill = its => SleeperRestore.FillAsync(its, settings.Sizes.Sleepers) } : row)
             .ToArray();
         var app = new MatrixApp(settings.Name, settings.Sizes, chosen, Console.WriteLine) { StartDelay = settings.Delay };
-        var builder = Host.CreateEmptyApplicationBuilder(null);
+        var builder = WebApplication.CreateEmptyBuilder(new());
+        var httpPort = FreePorts.Take();
         builder.Logging.AddConsole(log => log.LogToStandardErrorThreshold = LogLevel.Trace)
             .AddSimpleConsole(format =>
             {
@@ -41,17 +43,18 @@ sealed class ProcessHosts(BenchRun run, MatrixSizes sizes, string[] rows, Matrix
                 format.TimestampFormat = $"HH:mm:ss '{settings.Name}' ";
             })
             .AddFilter((category, level) => category == "Gossip.Node" && level >= LogLevel.Warning);
-        app.AddTo(builder.Services, gossip =>
+        await using var host = app.Build(builder, gossip =>
         {
             gossip.Name = settings.Name;
             gossip.BindAddress = "127.0.0.1";
             gossip.Port = settings.Port;
+            gossip.HttpPort = httpPort;
             gossip.Keyring = Keyring.Parse(settings.Key);
             gossip.DataFolder = settings.Data;
             gossip.ExpectedHosts = 2;
             foreach (var seed in settings.Seeds) gossip.Seeds.Add($"127.0.0.1:{seed}");
         });
-        using var host = builder.Build();
+        host.Urls.Add($"http://127.0.0.1:{httpPort}");
         await host.StartAsync();
         await await Task.WhenAny(host.WaitForShutdownAsync(), HostProcess.ServeAsync(command => app.RunAsync(command[0])));
     }
