@@ -21,7 +21,8 @@ sealed class MemoryHttp(TestHost from, TimeProvider time) : DelegatingHandler
         }
         if (to.Server is not { } server) throw Failure(to, SocketError.ConnectionRefused);
         using var invoker = new HttpMessageInvoker(server.CreateHandler());
-        return await invoker.SendAsync(request, cancellationToken);
+        // The server waits for its endpoint to end, which on a killed host it never does.
+        return await invoker.SendAsync(request, cancellationToken).WaitAsync(cancellationToken);
     }
 
     static HttpRequestException Failure(TestHost to, SocketError error) =>

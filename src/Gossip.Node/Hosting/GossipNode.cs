@@ -322,6 +322,15 @@ public sealed partial class GossipNode : IHostedLifecycleService, IAsyncDisposab
         return StartedAsync(cancel);
     }
 
+    /// <summary>Also waits until the node has heard from its peers. Before that, it would take the cluster for empty.</summary>
+    internal async ValueTask<RunningNode> SyncedAsync(CancellationToken cancel)
+    {
+        var node = await StartNowAsync(cancel).ConfigureAwait(false);
+        while (!node.Loop.IsSynced && !node.Completion.IsCompleted)
+            await Task.Delay(TimeSpan.FromMilliseconds(20), App.Time, cancel).ConfigureAwait(false);
+        return node;
+    }
+
     RunningNode Running => running ?? throw NotRunning();
 
     static InvalidOperationException NotRunning() => new("the node is not running");

@@ -74,12 +74,9 @@ sealed class GossipInstances(GossipNode node) : IGossipInstances
     public async Task<bool> IsSetAsync(string name, CancellationToken cancel) => InstanceHandler.Find(node.Options, name) is not null
         || await AskAsync<Reply>(new FindInstance(new(name, "")), cancel).ConfigureAwait(false) is InstanceFound { IsKnownSet: true };
 
-    /// <summary>Waits until the node has heard from its peers. Before that, it would take the cluster for empty.</summary>
     public async Task<TReply> AskAsync<TReply>(Request request, CancellationToken cancel) where TReply : Reply
     {
-        var running = await node.StartNowAsync(cancel).ConfigureAwait(false);
-        while (!running.Loop.IsSynced && !running.Completion.IsCompleted)
-            await Task.Delay(TimeSpan.FromMilliseconds(20), node.App.Time, cancel).ConfigureAwait(false);
+        var running = await node.SyncedAsync(cancel).ConfigureAwait(false);
         var reply = await running.Loop.AskAsync(request, cancel).ConfigureAwait(false);
         return reply as TReply ?? throw new GossipRefusedException(((Refused)reply).Message);
     }
