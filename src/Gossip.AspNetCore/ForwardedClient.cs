@@ -17,6 +17,9 @@ sealed class ForwardedClient(GossipNode node)
 
     sealed record DerivedKeys(Keyring Keyring, ImmutableArray<byte[]> All);
 
+    /// <summary>Setting up an HMAC costs several times as much as using it.</summary>
+    [ThreadStatic] static (byte[] Key, IncrementalHash Hash)? lastUsed;
+
     volatile DerivedKeys? derived;
 
     /// <summary>They follow a rotation of the keyring.</summary>
@@ -53,6 +56,11 @@ sealed class ForwardedClient(GossipNode node)
 
     static ReadOnlySpan<byte> BytesOf(string text) => MemoryMarshal.AsBytes(text.AsSpan());
 
-    static string Sign(byte[] key, ReadOnlySpan<char> client, string method, string path) =>
-        Convert.ToBase64String(HMACSHA256.HashData(key, Encoding.UTF8.GetBytes($"{client} {method} {path}")));
+    static string Sign(byte[] key, ReadOnlySpan<char> client, string method, string path)
+    {
+        if (lastUsed?.Key != key) lastUsed = (key, IncrementalHash.CreateHMAC(HashAlgorithmName.SHA256, key));
+        var hash = lastUsed!.Value.Hash;
+        hash.AppendData(Encoding.UTF8.GetBytes($"{client} {method} {path}"));
+        return Convert.ToBase64String(hash.GetHashAndReset());
+    }
 }

@@ -24,7 +24,7 @@ sealed partial class InstanceDispatcher(ClusterNames names, InstanceForwarder fo
             await http.Response.WriteAsync($"The request needs one '{route.RouteKey}' of 1 to {Instance.MaxKeyBytes} bytes.");
             return;
         }
-        var id = InstanceId.Of(route.Name, key);
+        var id = InstanceIds.Of(route.Name, key);
         var node = await names.Node.StartedAsync(http.RequestAborted);
         var local = node.Features.Get<LocalInstances>();
         var original = http.Features.Get<OriginalRequest>();

@@ -10,15 +10,16 @@ sealed class RepeatableBody : HttpContent, IRepeatableContent
 {
     const int ChunkBytes = 16 << 10;
 
-    readonly Stream body;
+    readonly Stream body = Stream.Null;
 
     public RepeatableBody(HttpRequest request, OriginalRequest original, HttpContent replaced)
     {
+        foreach (var (name, values) in replaced.Headers.NonValidated) Headers.TryAddWithoutValidation(name, values);
+        if (request.ContentLength == 0) return;
         // Middleware that has buffered the body has read the original.
         if (!request.Body.CanSeek) request.Body = original.Body;
         request.EnableBuffering();
         body = request.Body;
-        foreach (var (name, values) in replaced.Headers.NonValidated) Headers.TryAddWithoutValidation(name, values);
     }
 
     protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) =>

@@ -3,7 +3,6 @@ using System.Net;
 using System.Net.Http.Json;
 using System.Net.Sockets;
 using Gossip.Core.Membership;
-using Gossip.Core.Tables.Instances;
 using Gossip.Node.Calls;
 using Gossip.Node.Instances;
 using Gossip.Node.Shards;
@@ -61,7 +60,7 @@ sealed class DiscoveryHandler(ClusterNames names, GossipDiscoveryOptions options
         if (key is null) return null;
         var node = await names.Node.StartedAsync(cancel).ConfigureAwait(false);
         return isForInstance || shards.ShardOf(url.Host, key) is null && await instances.IsSetAsync(url.Host, cancel).ConfigureAwait(false)
-            ? new InstanceTarget(instances, node, InstanceId.Of(url.Host, key), key, url.Port)
+            ? new InstanceTarget(instances, node, InstanceIds.Of(url.Host, key), key, url.Port)
             : new ShardTarget(names, node.Features.Get<ShardFeature>(), url, key);
     }
 
