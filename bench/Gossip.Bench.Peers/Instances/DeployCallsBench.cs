@@ -10,7 +10,7 @@ namespace Gossip.Bench.Peers.Instances;
 /// </summary>
 sealed class DeployCallsBench(BenchRun run)
 {
-    const int Keys = 60, Steps = 6;
+    const int Keys = 60, Steps = 6, SlowSeconds = 10;
 
     readonly int goal = run.Count(100_000, 3_000);
     readonly int[] ports = FreePorts.Take(2 * BenchRun.Hosts);
@@ -90,7 +90,9 @@ sealed class DeployCallsBench(BenchRun run)
                 Interlocked.Increment(ref failures);
                 total = null;
             }
-            slowest = Math.Max(slowest, (clock.Elapsed - began).TotalSeconds);
+            var seconds = (clock.Elapsed - began).TotalSeconds;
+            if (seconds > SlowSeconds) Console.Error.WriteLine($"{began.TotalSeconds:F0} s: a call for key {key} takes {seconds:F1} s");
+            slowest = Math.Max(slowest, seconds);
         }
         return slowest;
     }

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
 using Gossip;
 using Gossip.Node;
 using Gossip.Node.Broadcasts;
@@ -18,6 +19,10 @@ namespace Microsoft.Extensions.DependencyInjection;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class GossipServices
 {
+    // By name, so that a worker needs no ASP.NET. The trimmer follows constant type names.
+    [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicMethods)]
+    static Type? RoutingServices => Type.GetType("Gossip.AspNetCore.RoutingServices, Gossip.AspNetCore");
+
     /// <summary>
     /// Adds a node that starts and stops with the host; take <see cref="IGossip"/> as a service to see and steer the cluster. Said again,
     /// it configures the same node further. Options that cannot be stop the host at its start, with a message for each.
@@ -42,9 +47,7 @@ public static class GossipServices
         services.TryAddEnumerable(
             ServiceDescriptor.Singleton<IHostedService, GossipNode>(
                 provider => provider.GetRequiredService<GossipNode>().OnHostStarting()));
-
-        // By name, so that a worker needs no ASP.NET. The trimmer follows constant names.
-        Type.GetType("Gossip.AspNetCore.RoutingServices, Gossip.AspNetCore")?.GetMethod("AddTo")!.Invoke(null, [services]);
+        RoutingServices?.GetMethod("AddTo")!.Invoke(null, [services]);
         return services;
     }
 

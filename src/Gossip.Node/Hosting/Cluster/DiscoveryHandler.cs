@@ -7,7 +7,6 @@ using Gossip.Node.Calls;
 using Gossip.Node.Instances;
 using Gossip.Node.Shards;
 using Gossip.Node.Traffic;
-using Gossip.Node.Transport;
 
 namespace Gossip.Node.Cluster;
 
