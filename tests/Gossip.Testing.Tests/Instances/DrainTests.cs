@@ -34,6 +34,23 @@ public sealed class DrainTests
         Assert.Contains("end k a", app.Log);
     }
 
+    [Fact]
+    public async Task A_rebalance_loses_no_request_and_delays_none_for_long()
+    {
+        await using var app = new Cameras { Options = options => options.Exclusive = options.Rebalance = true };
+        var cluster = await app.LaunchAsync(hosts: 1);
+        string[] keys = ["a", "b", "c", "d", "e", "f"];
+        foreach (var key in keys) await app.StartAsync(key);
+        await app.UntilRunningAsync(keys.Length);
+        var added = await cluster.AddHostAsync();
+        for (var round = 0; round < 100 && added.Running.Count < 2; round++)
+        {
+            var calls = Task.WhenAll(keys.Select(key => Cameras.CallAsync(added, key, seconds: 3, "POST")));
+            Assert.All(await cluster.RunAsync(calls, TimeSpan.FromSeconds(6)), response => Assert.Equal("served", response));
+        }
+        Assert.True(added.Running.Count >= 2);
+    }
+
     [Theory, InlineData("GET", 5), InlineData("POST", 15)]
     public async Task An_endless_request_holds_it_only_so_long_and_new_ones_go_to_the_next_run(string method, int seconds)
     {
