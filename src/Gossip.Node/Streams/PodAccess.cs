@@ -34,6 +34,8 @@ public sealed class PodAccess
     /// <summary>Below Prometheus' default of 10 s, so that it shows the cause and not its own timeout.</summary>
     static readonly TimeSpan ScrapeTimeout = TimeSpan.FromSeconds(8);
 
+    static readonly TimeSpan RefusalTime = TimeSpan.FromMilliseconds(200);
+
     /// <summary>A container takes 5 kB of metrics.</summary>
     const int MetricsBytesMax = 32 << 20;
 
@@ -256,8 +258,15 @@ public sealed class PodAccess
         if (found.Standing!.Node == self) return await handler.PerformAsync(asked, console, cancel).ConfigureAwait(false);
         var address = Address(view, found.Standing.Node);
         var host = view.Nodes.First(node => node.Member.Id == found.Standing.Node).Member;
-        if (console.OnConnected is { } assume && !host.Supports(Protocol.ConnectedSignal)) await assume().ConfigureAwait(false);
-        return await calls.AskAsync(found.NodeName, address, asked, console, cancel).ConfigureAwait(false);
+        var asking = calls.AskAsync(found.NodeName, address, asked, console, cancel);
+        if (console.OnConnected is { } assume && !host.Supports(Protocol.ConnectedSignal))
+        {
+            // An older node reports only a refusal, which is likely enough at a wake to wait for it.
+            if (view.Sleepers.Find(found.Owner) is not null)
+                await ((Task)asking).WaitAsync(RefusalTime, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!asking.IsCompleted) await assume().ConfigureAwait(false);
+        }
+        return await asking.ConfigureAwait(false);
     }
 
     async Task<IEnumerable<(PodView Pod, ImmutableArray<ContainerUsage> Containers)>> UsageOfAsync(

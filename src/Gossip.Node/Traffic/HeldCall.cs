@@ -21,11 +21,12 @@ sealed class HeldCall(Socket? caller, Action<HeldCall> onEnded) : IDisposable
     /// <summary>Asks for the TCP state, because a read would see the end only behind the bytes that wait for the pod.</summary>
     public void CheckCaller()
     {
-        if (caller is null || !OperatingSystem.IsLinux()) return;
+        if (caller is null) return;
         Span<byte> state = [0];
         try
         {
-            caller.GetRawSocketOption(TcpLevel, TcpInfo, state);
+            if (OperatingSystem.IsLinux()) caller.GetRawSocketOption(TcpLevel, TcpInfo, state);
+            else if (caller.Poll(0, SelectMode.SelectError)) state[0] = Closed;
         }
         catch (Exception error) when (error is ObjectDisposedException or SocketException)
         {

@@ -33,6 +33,7 @@ sealed class HeldCalls(Func<Request, Task<Reply>> ask, TimeProvider time)
             if (services[service].Count > MaxPerService) (FindClosed(services[service]) ?? call).End(TooMany);
             else if (total > MaxPerNode) ChooseVictim(service, call).End(TooMany);
         }
+        call.CheckCaller();
         if (isFirst) _ = RenewAsync(service);
         return call;
     }

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Http.Json;
-using System.Net.Sockets;
 using Gossip.Core.Membership;
 using Gossip.Node.Calls;
 using Gossip.Node.Instances;
@@ -35,14 +34,18 @@ sealed class DiscoveryHandler(ClusterNames names, GossipDiscoveryOptions options
             return await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
         if (!names.Node.IsSynced && names.Node.Options.Workloads.ContainsKey(firstHost))
             await names.Node.SyncedAsync(cancellationToken).ConfigureAwait(false);
+        var isOutside = false;
         for (var redirects = 0; ; redirects++)
         {
             var url = request.RequestUri;
             // A key means nothing under another name.
-            var keyed = url.Host == firstHost ? await FindByKeyAsync(request, url, cancellationToken).ConfigureAwait(false) : null;
-            var call = keyed is not null
-                ? names.Call(keyed, url.Host, url.Port)
+            var mayHaveKey = url.Host == firstHost && !isOutside;
+            var keyed = mayHaveKey ? await FindByKeyAsync(request, url, cancellationToken).ConfigureAwait(false) : null;
+            var call = isOutside ? null
+                : keyed is not null ? names.Call(keyed, url.Host, url.Port)
                 : await names.CallAsync(url.Host, url.Port, ServiceLoad.OneRequest, cancellationToken).ConfigureAwait(false);
+            // The app's own proxy or connect callback must see the names that an outside server redirects to.
+            isOutside = call is null;
             var response = call is null
                 ? await SendOutsideAsync(request, url, cancellationToken).ConfigureAwait(false)
                 : await CallAsync(call, request, keyed as InstanceTarget, cancellationToken).ConfigureAwait(false);
@@ -197,21 +200,7 @@ sealed class DiscoveryHandler(ClusterNames names, GossipDiscoveryOptions options
     {
         if (probes.TryGetValue(at, out var last) && names.Time.GetElapsedTime(last.At) < options.ConnectTimeout + 2 * CheckInterval)
             return last.Accepts;
-        return (probes[at] = (names.Time.GetTimestamp(), AcceptsAsync())).Item2;
-
-        async Task<bool> AcceptsAsync()
-        {
-            try
-            {
-                await using var connection = await Dialer.OpenAsync(at, options.ConnectTimeout, default).ConfigureAwait(false);
-                return true;
-            }
-            catch (SocketException error)
-            {
-                // A server that shuts down refuses new connections while it finishes its requests.
-                return error.SocketErrorCode == SocketError.ConnectionRefused;
-            }
-        }
+        return (probes[at] = (names.Time.GetTimestamp(), Dialer.RespondsAsync(at, options.ConnectTimeout))).Item2;
     }
 
     static bool IsReplicaError(HttpRequestException error) =>
