@@ -1,5 +1,4 @@
 using System.Net;
-using Gossip.Core.Membership;
 using Gossip.Node.Cluster;
 using Microsoft.Extensions.ServiceDiscovery;
 

@@ -57,7 +57,7 @@ sealed class ClusterNames(GossipNode node)
     {
         if (IPAddress.IsValid(host)) return null;
         var isDeclared = node.Options.Workloads.ContainsKey(host);
-        if (isDeclared) await node.StartedAsync(cancel).ConfigureAwait(false);
+        if (isDeclared) await SyncedAsync(cancel).ConfigureAwait(false);
         var now = await LookAsync(cancel).ConfigureAwait(false);
         return now?.Found.GetOrAdd((host, port), static (name, now) => Find(now, name.Host, name.Port), now)
             ?? (isDeclared || FindSleeper(now, host, port) is not null ? [] : null);
@@ -69,7 +69,7 @@ sealed class ClusterNames(GossipNode node)
         if (IPAddress.IsValid(host)) return null;
         var isDeclared = node.Options.Workloads.TryGetValue(host, out var workload)
             && workload is { Copies: > 0, Options: ContainerOptions { IdleTimeout: not null } };
-        if (isDeclared) await node.StartedAsync(cancel).ConfigureAwait(false);
+        if (workload is not null) await SyncedAsync(cancel).ConfigureAwait(false);
         for (var started = Time.GetTimestamp(); await LookAsync(cancel).ConfigureAwait(false) is { } now;)
         {
             if (FindSleeper(now, host, port) is { } found) return found;
@@ -117,6 +117,13 @@ sealed class ClusterNames(GossipNode node)
     static bool IsBeingDeclared(ClusterView view, string workload) =>
         view.ObjectIndex.Find(Declaration.NameOf(workload)) is null or { IdleTimeout: not null }
         && view.ObjectIndex.Find(DeclaredServices.NameOf(workload)) is null;
+
+    /// <summary>A new host knows no replica before it has heard from its peers.</summary>
+    async ValueTask SyncedAsync(CancellationToken cancel)
+    {
+        await node.StartedAsync(cancel).ConfigureAwait(false);
+        if (!node.IsSynced) await node.SyncedAsync(cancel).ConfigureAwait(false);
+    }
 
     /// <summary>Null while the node does not run.</summary>
     async ValueTask<Snapshot?> LookAsync(CancellationToken cancel)

@@ -32,8 +32,6 @@ sealed class DiscoveryHandler(ClusterNames names, GossipDiscoveryOptions options
     {
         if (request.RequestUri is not { IsAbsoluteUri: true, Host: var firstHost })
             return await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
-        if (!names.Node.IsSynced && names.Node.Options.Workloads.ContainsKey(firstHost))
-            await names.Node.SyncedAsync(cancellationToken).ConfigureAwait(false);
         var isOutside = false;
         for (var redirects = 0; ; redirects++)
         {
