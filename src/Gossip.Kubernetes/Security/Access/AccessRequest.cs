@@ -81,8 +81,8 @@ readonly ref struct AccessRequest
         return what switch
         {
             "members" => new AccessRequest { Verb = "list", Resource = "nodes" },
-            "nodes" when method is "POST" => new AccessRequest { Verb = "create", Resource = "pods", Subresource = "eviction" },
-            "sleepers" when method is "POST" =>
+            "nodes" when HttpMethods.IsPost(method) => new AccessRequest { Verb = "create", Resource = "pods", Subresource = "eviction" },
+            "sleepers" when HttpMethods.IsPost(method) =>
                 new AccessRequest { Verb = "create", Resource = "pods", Subresource = "exec", Namespace = first },
             "nodes" => new AccessRequest { Verb = "list", Resource = "pods" },
             "ready" or "placements" or "sleepers" => new AccessRequest { Verb = "list", Resource = "pods", Namespace = first },

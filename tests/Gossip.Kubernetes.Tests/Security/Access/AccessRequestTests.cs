@@ -32,6 +32,10 @@ public sealed class AccessRequestTests
     [InlineData("GET", "/apis/metrics.k8s.io/v1beta1/nodes", "list metrics.k8s.io nodes   ")]
     [InlineData("GET", "/gossip/v1/members", "list  nodes   ")]
     [InlineData("GET", "/gossip/v1/nodes/n/pods", "list  pods   ")]
+    [InlineData("POST", "/gossip/v1/nodes/n/evict-sleepers", "create  pods eviction  ")]
+    [InlineData("post", "/gossip/v1/nodes/n/evict-sleepers", "create  pods eviction  ")] // routing ignores the method's case
+    [InlineData("GET", "/gossip/v1/sleepers/a/Deployment/d", "list  pods  a ")]
+    [InlineData("post", "/gossip/v1/sleepers/a/Deployment/d/wake", "create  pods exec a ")]
     [InlineData("GET", "/gossip/v1/placements/a", "list  pods  a ")]
     [InlineData("GET", "/gossip/v1/moves/plan", "get gossip.dev moves   ")]
     [InlineData("GET", "/gossip/v1/why/a/p", "get  pods  a p")]
