@@ -42,7 +42,7 @@ sealed class ImageService : IImageService
         records = new CatalogStore(cluster);
         collector = new ImageCollector(Blobs, layers, cache, options, () => records.Latest?.Kept, facts.Note, cluster.Time)
         {
-            OfSleepers = () => OfSleepers(),
+            OfSleepers = () => OfSleepers() ?? [], // its first round comes a minute after the start
         };
 
         var origins = new BlobOrigins(Blobs, cache);
@@ -97,7 +97,7 @@ sealed class ImageService : IImageService
            select new HeldImage($"{image.Registry}/{image.Repository}{version}", image.Bytes),
     ];
 
-    public ImmutableArray<SleepingImage> OfSleepers() => records.Latest is { } known ? ImagePin.OfSleepers(known.View, cluster.Node) : [];
+    public ImmutableArray<SleepingImage>? OfSleepers() => records.LatestView is { } view ? ImagePin.OfSleepers(view, cluster.Node) : null;
 
     public async Task<ImageExport?> FindPushedAsync(ImageRequest request, CancellationToken cancel) =>
         IsPushedName(request.Container.Image, await cluster.LookAsync(cancel).ConfigureAwait(false))

@@ -26,6 +26,7 @@ sealed class ImageUpkeep(ClusterLink cluster, CatalogStore records, CopyRepair r
 
     async Task FollowAsync(CancellationToken stop)
     {
+        await records.LookAsync(stop).ConfigureAwait(false); // the collectors need the sleepers at once
         while (!cluster.IsSynced()) await Task.Delay(Pause, cluster.Time, stop).ConfigureAwait(false);
         ClusterView? before = null;
         for (var catalog = await records.LookAsync(stop).ConfigureAwait(false); ;

@@ -119,12 +119,13 @@ sealed class ImageCollector(
             : root;
         var (disk, removed) = (options.MeasureDisk(imageDirectory), 0);
         if (UsedPercent(disk) < HighPercent) return 0;
+        if ((options.Images is { } store ? store.OfSleepers() : []) is not { } sleeping) return 0;
         HashSet<string>? used = null;
         foreach (var image in images)
         {
             if (!disk.IsLow && DateTimeOffset.UtcNow - image.UsedAt < MinUnused) continue;
             used ??= [.. (await engine.ListAsync([], cancel).ConfigureAwait(false)).Select(container => container.ImageID)];
-            if (used.Contains(image.Id) || !await TryRemoveAsync(image, cancel).ConfigureAwait(false)) continue;
+            if (used.Contains(image.Id) || !await TryRemoveAsync(image, sleeping, cancel).ConfigureAwait(false)) continue;
             removed++;
             disk = options.MeasureDisk(imageDirectory);
             if (UsedPercent(disk) <= LowPercent) break;
@@ -132,7 +133,7 @@ sealed class ImageCollector(
         return removed;
     }
 
-    async Task<bool> TryRemoveAsync(PulledImage image, CancellationToken cancel)
+    async Task<bool> TryRemoveAsync(PulledImage image, IEnumerable<SleepingImage> sleeping, CancellationToken cancel)
     {
         var found = await engine.FindImageAsync(image.Id, cancel).ConfigureAwait(false);
         var names = NamesOf(found?.RepoTags, found?.RepoDigests);
@@ -143,7 +144,7 @@ sealed class ImageCollector(
         }
         var wanted = pods.Values.SelectMany(pod => pod.Launch.Template.AllContainers).Select(spec => NodeImages.IdOf(spec.Image));
         if (wanted.Intersect(names.Select(NodeImages.IdOf)).Any() || pulled.Find(image.Id) is null) return false;
-        if (names.Exists(IsOfSleeper)) return false;
+        if (sleeping.Any(needed => names.Exists(name => IsNameOf(needed, name)))) return false;
         try
         {
             // Without force, an image with several names can only be removed name by name.
@@ -161,9 +162,9 @@ sealed class ImageCollector(
         return true;
     }
 
-    bool IsOfSleeper(string name) => (options.Images?.OfSleepers() ?? []).Any(needed => needed.Digest is { } digest
+    static bool IsNameOf(SleepingImage needed, string name) => needed.Digest is { } digest
         ? name.EndsWith($"@{digest}", StringComparison.Ordinal)
-        : NodeImages.IdOf(needed.Name) == NodeImages.IdOf(name));
+        : NodeImages.IdOf(needed.Name) == NodeImages.IdOf(name);
 
     /// <summary>An image that someone else loads, pulls or tags after our pull becomes theirs.</summary>
     void FollowEvents()

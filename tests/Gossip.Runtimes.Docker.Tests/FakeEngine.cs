@@ -21,6 +21,7 @@ sealed class FakeEngine : IAsyncDisposable
     public Uri Endpoint => new($"http://{server.Host}");
     public (string Min, string Max) Api { get; set; } = ("1.24", "1.41");
     public DiskRoom Disk { get; set; } = new(new Bytes(50L << 30), new Bytes(100L << 30));
+    public IImageSource? Images { get; set; }
     public string Folder { get; } = Directory.CreateTempSubdirectory("gossip-fake-").FullName;
 
     /// <summary>Gets the method and path without the version, such as <c>GET /info</c>. Null leaves the response to the fake.</summary>
@@ -43,6 +44,7 @@ sealed class FakeEngine : IAsyncDisposable
             KillTimeout = TimeSpan.FromMilliseconds(200),
             ResyncInterval = TimeSpan.FromMilliseconds(50),
             MeasureDisk = _ => Disk,
+            Images = Images,
         });
         return await Runtime.AdoptAsync(Reports = new Reports(), default);
     }

@@ -1,9 +1,11 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Web;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Core.Templates;
 
 namespace Gossip.Runtimes.Docker.Tests;
 
@@ -87,6 +89,35 @@ public sealed class ImageCollectorTests : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData(true, "a:1")]
+    [InlineData(false, "a:1 b:1")]
+    public async Task The_images_of_sleepers_stay_also_before_the_node_knows_them(bool areKnown, string left)
+    {
+        await PullAsync("a:1");
+        await PullAsync("b:1");
+        fake.Images = new Sleepers(areKnown ? [new SleepingImage("docker.io/library/a:1", Digest: null)] : null);
+        await fake.StartAsync();
+
+        Assert.Equal(left, await CollectAsync());
+    }
+
+    [Theory]
+    [InlineData(true, 1)]
+    [InlineData(false, 2)]
+    public async Task Only_a_wake_runs_a_private_digest_without_its_credential(bool isWake, int pulls)
+    {
+        var image = $"registry.test/a@sha256:{new string('1', 64)}";
+        var first = await fake.RunAsync(image, "", new RegistryCredential("registry.test", "ann", "secret"));
+        await fake.Reports.Await<ContainerStarted>(started => started.Pod == first);
+        await fake.Runtime.StopAsync(first, TimeSpan.Zero, default);
+
+        var next = await fake.PrepareAsync(image);
+        await fake.Runtime.StartContainerAsync(next, ContainerStart.Bare("main", 0) with { IsWake = isWake }, default);
+        await fake.Reports.Await<ContainerStarted>(started => started.Pod == next);
+        Assert.Equal(pulls, fake.Requests.Count(request => request.Path.EndsWith("/images/create", StringComparison.Ordinal)));
+    }
+
+    [Theory]
     [InlineData("[{\"Id\":")]
     [InlineData("[{\"Id\":\"sha256:a\"}]")]
     public async Task With_a_damaged_record_nothing_is_removed(string damaged)
@@ -130,7 +161,8 @@ public sealed class ImageCollectorTests : IAsyncLifetime
                 var id = tags.GetValueOrDefault(name[..^"/json".Length], name[..^"/json".Length]);
                 return tags.Values.Contains(id) ? FakeEngine.Json(200, Describe(id)) : FakeEngine.Json(404, "");
             case ["POST ", "images", "create"]:
-                tags[$"{query["fromImage"]}:{query["tag"]}"] = $"sha256:{query["fromImage"]}";
+                var separator = query["tag"]!.StartsWith("sha256:", StringComparison.Ordinal) ? '@' : ':';
+                tags[$"{query["fromImage"]}{separator}{query["tag"]}"] = $"sha256:{query["fromImage"]!.Split('/')[^1]}";
                 return FakeEngine.Json(200, "{}");
             case ["DELETE ", "images", var name]:
                 foreach (var tag in tags.Where(tag => tag.Key == name || tag.Value == name)) tags.TryRemove(tag);
@@ -143,4 +175,18 @@ public sealed class ImageCollectorTests : IAsyncLifetime
 
     string Describe(string id) =>
         JsonSerializer.Serialize(new { Id = id, RepoTags = tags.Where(tag => tag.Value == id).Select(tag => tag.Key) });
+
+    sealed class Sleepers(ImmutableArray<SleepingImage>? images) : IImageSource
+    {
+        public ImmutableArray<SleepingImage>? OfSleepers() => images;
+        public ImmutableArray<HeldImage> List() => [];
+        public void Release(PodRun pod) { }
+        public void ReleaseAllBut(IEnumerable<PodRun> pods) { }
+        public Task<UnpackedImage> UnpackAsync(ImageRequest request, CancellationToken cancel) => throw new NotSupportedException();
+        public Task<ImageExport?> FindPushedAsync(ImageRequest request, CancellationToken cancel) => throw new NotSupportedException();
+        public Task<string?> FindPinAsync(ImageRequest request, CancellationToken cancel) => throw new NotSupportedException();
+
+        public Task<string> PinAsync(ImageRequest request, IReadOnlyList<string> digests, CancellationToken cancel) =>
+            throw new NotSupportedException();
+    }
 }

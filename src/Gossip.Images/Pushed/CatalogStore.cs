@@ -19,6 +19,9 @@ sealed class CatalogStore(ClusterLink cluster)
     /// <summary>The newest that anybody has been given, which has all of this node's writes. Null before the node has synced.</summary>
     public ImageCatalog? Latest { get; private set; }
 
+    /// <summary>Also before the node has synced, when it has only what was on its disk.</summary>
+    public ClusterView? LatestView { get; private set; }
+
     public async Task<ImageCatalog> LookAsync(CancellationToken cancel)
     {
         var isSynced = cluster.IsSynced();
@@ -99,7 +102,10 @@ sealed class CatalogStore(ClusterLink cluster)
     {
         var catalog = new ImageCatalog(view);
         lock (gate)
+        {
+            if (!(LatestView?.Version >= view.Version)) LatestView = view;
             if (isSynced && !(Latest?.View.Version >= view.Version)) Latest = catalog;
+        }
         return catalog;
     }
 }

@@ -24,7 +24,8 @@ interface IImageSource
     ImmutableArray<HeldImage> List();
 
     /// <summary>The images that pods on this node need to wake. They must not be collected.</summary>
-    ImmutableArray<SleepingImage> OfSleepers() => [];
+    /// <returns>Null for a moment after the node's start, when it could be any.</returns>
+    ImmutableArray<SleepingImage>? OfSleepers() => [];
 
     // For container engines, which have stores of their own and pull by themselves.
 
