@@ -11,7 +11,7 @@ internal static class SchedulingMutants
         new("a freed room is not told", "Scheduling/OwnRoom.Free", "Capacity.Changed(turn);", ";"),
         new("an adopted pod's room is not told", "Scheduling/OwnRoom.Adopt", "Capacity.Changed(turn);", ""),
         new("nobody looks at a victim's own priority", "Scheduling/Preemptions.Tenants",
-            "Priority = admission.Priority", "Priority = int.MinValue"),
+            "admission.Priority", "int.MinValue"),
         new("a request looks at no host ports", "Scheduling/OwnNode.Facts", "room.Books.Ports", "null"),
         new("cpu is not counted", "Scheduling/Filters/ResourceFilter.Fits", "Lacks(asked.Cpu.Value, free.Cpu.Value)", "false"),
         new("devices of adopted pods do not count", "Scheduling/OwnRoom.Adopt", "template.Device is null ? null : devices", "null"),

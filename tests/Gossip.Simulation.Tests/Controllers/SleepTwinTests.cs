@@ -1,4 +1,5 @@
 using System.Globalization;
+using Gossip.Core.Primitives;
 using Gossip.Simulation.Time;
 
 namespace Gossip.Simulation.Tests;
@@ -106,6 +107,61 @@ public class SleepTwinTests
         Assert.Single(shop.Cluster.ApplyOn(0, "Deployment/app", """{"replicas":0}""").For(10.Seconds()).Launches());
         shop.Cluster.ApplyOn(0, "Deployment/app", """{"replicas":1}""").For(2.Seconds());
         Assert.False(shop.Serves("app"));
+    }
+
+    [Fact]
+    public void An_edit_in_its_sleep_does_not_give_its_quota_away()
+    {
+        var shop = new SleepingShop().UntilAsleep();
+        shop.Cluster.ApplyOn(0, "ResourceQuota/all", """{"hard":{"pods":"2"}}""").For(2.Seconds());
+        shop.AddNeighbour("worker", "10m");
+        shop.Cluster.For(2.Seconds()).SlowDisk(1, 500.Milliseconds()).SlowDisk(2, 500.Milliseconds());
+        shop.Deploy("app", "", """ "args":["2"], """);
+        shop.Cluster.Watch(10.Seconds(), _ => Assert.Null(shop.NodeOf("worker")));
+    }
+
+    [Fact]
+    public void Pods_that_fit_elsewhere_only_one_at_a_time_do_not_give_way()
+    {
+        var shop = new SleepingShop().UntilAsleep();
+        shop.Cordon(1, true);
+        shop.Cordon(2, true);
+        shop.AddNeighbour("first", "150m");
+        shop.AddNeighbour("second", "150m");
+        shop.Cluster.For(5.Seconds());
+        shop.Cordon(1, false);
+        shop.AddNeighbour("third", "200m");
+        shop.Cluster.For(5.Seconds());
+
+        Assert.False(shop.Serves("db"));
+        Assert.All(["first", "second"], name => Assert.NotNull(shop.NodeOf(name)));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_pod_of_another_namespace_gives_way_only_if_it_came_during_the_sleep(bool cameLater)
+    {
+        var shop = new SleepingShop().UntilAsleep();
+        shop.Cordon(1, true);
+        shop.Cordon(2, true);
+        var spec = Workloads.Spec("\"replicas\":1", """ "resources":{"requests":{"cpu":"80m"}} """, "");
+        shop.Cluster.ApplyOn(0, new ObjectName("Deployment", "other", "guest"), spec).Until(() => shop.NodeOf("guest") == "n00");
+        if (!cameLater) Assert.True(shop.Serves("db"));
+        shop.Cluster.For(15.Seconds());
+        shop.AddNeighbour("filler", "80m", """ "nodeSelector":{"disk":"ssd"}, """);
+        shop.Cordon(1, false);
+
+        Assert.Equal(cameLater, shop.Serves("db"));
+    }
+
+    [Fact]
+    public void It_does_not_keep_out_a_pod_that_could_have_preempted_it()
+    {
+        var shop = new SleepingShop().UntilAsleep();
+        shop.AddNeighbour("urgent", "10m", SleepingShop.AgainstDatabase + """ "priorityClassName":"system-cluster-critical", """);
+        shop.Cluster.For(5.Seconds());
+        Assert.Equal("n00", shop.NodeOf("urgent"));
     }
 
     [Fact]

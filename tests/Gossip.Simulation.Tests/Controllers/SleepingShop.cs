@@ -15,6 +15,11 @@ sealed class SleepingShop
 {
     const string Volume = """ "volumes":[{"name":"data","persistentVolumeClaim":{"claimName":"data"}}], """;
 
+    public const string AgainstDatabase = """
+        "nodeSelector":{"disk":"ssd"}, "affinity":{"podAntiAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":[
+          {"topologyKey":"kubernetes.io/hostname","labelSelector":{"matchLabels":{"app":"db"}}}]}},
+        """;
+
     /// <summary>None of these stops a running pod.</summary>
     public static readonly SortedDictionary<string, Action<SleepingShop>> Changes = new(StringComparer.Ordinal)
     {
@@ -33,10 +38,7 @@ sealed class SleepingShop
             "affinity":{"nodeAffinity":{"preferredDuringSchedulingIgnoredDuringExecution":[
               {"weight":100,"preference":{"matchExpressions":[{"key":"disk","operator":"In","values":["ssd"]}]}}]}},
             """),
-        ["hostile neighbour"] = shop => shop.AddNeighbour("hostile", "10m", """
-            "nodeSelector":{"disk":"ssd"}, "affinity":{"podAntiAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":[
-              {"topologyKey":"kubernetes.io/hostname","labelSelector":{"matchLabels":{"app":"db"}}}]}},
-            """),
+        ["hostile neighbour"] = shop => shop.AddNeighbour("hostile", "10m", AgainstDatabase),
     };
 
     readonly SimTraffic traffic;

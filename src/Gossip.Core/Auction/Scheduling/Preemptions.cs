@@ -26,7 +26,17 @@ sealed class Preemptions(NodeConfig config, SlotTable slots, OwnRoom room, Sleep
     public PreemptionPlan? Plan(PodId pod, in NodeFacts facts)
     {
         if (slots.Find(pod) is not { } slot || !slots.MayPreempt(slot)) return null;
-        return VictimSelection.Select(slot.Template, slots.PriorityOf(slot), config.Card.Id, facts, Tenants(slot));
+        var givingWay = slot.Wake is null ? null : GivingWayTo(slot);
+        while (true)
+        {
+            var plan = VictimSelection.Select(slot.Template, slots.PriorityOf(slot), config.Card.Id, facts, Tenants(slot, givingWay));
+            if (plan is null || givingWay is null) return plan;
+
+            // They must fit elsewhere together. Those that do not will stay, and others are tried.
+            var moving = plan.Victims.Select(victim => slots.Find(victim.Run.Pod)!).Where(givingWay.Contains);
+            if (sleeping.UnableToMove(moving).ToArray() is not [_, ..] staying) return plan;
+            givingWay.ExceptWith(staying);
+        }
     }
 
     public PreemptionCommand CommandFor(PodRun run, PodTemplate template, PreemptionPlan plan, AwardRequest award, BidCaller from)
@@ -53,7 +63,16 @@ sealed class Preemptions(NodeConfig config, SlotTable slots, OwnRoom room, Sleep
         return books.AdmitAfter(command.By, command.Template, command.Devices, leaving);
     }
 
-    List<Tenant> Tenants(Slot newcomer)
+    HashSet<Slot> GivingWayTo(Slot waking) =>
+    [
+        .. from run in slots.AdmissionsOf(config.Card.Id)
+           let slot = slots.Find(run.Run.Pod)
+           where slot is not null && sleeping.GivesWay(slot, run, waking)
+           select slot,
+    ];
+
+    /// <param name="givingWay">They rank just below their priority. Looked up only.</param>
+    List<Tenant> Tenants(Slot newcomer, HashSet<Slot>? givingWay)
     {
         tenants.Clear();
         foreach (var claim in books.Claims)
@@ -71,15 +90,13 @@ sealed class Preemptions(NodeConfig config, SlotTable slots, OwnRoom room, Sleep
                 {
                     Template = claim.Template,
                     Devices = claim.Devices,
-                    Priority = admission.Priority,
+                    Priority = RankOf(admission.Priority, givesWay: givingWay?.Contains(slot!) == true),
                 });
-
-            // A pod that has only borrowed the newcomer's capacity ranks just below it.
-            if (tenants[^1].Priority == newcomer.Wake?.Priority && sleeping.GivesWay(slot!, newcomer))
-                tenants[^1] = tenants[^1] with { Priority = Math.Max(tenants[^1].Priority, int.MinValue + 1) - 1 };
         }
         return tenants;
     }
+
+    static int RankOf(int priority, bool givesWay) => givesWay && priority > int.MinValue ? priority - 1 : priority;
 
     /// <summary>While an engine is gone nobody can end what it runs.</summary>
     bool CanEnd(Claim claim) =>

@@ -16,13 +16,13 @@ sealed class PlacementRecorder(SlotTable slots, IMemberList members, WorkloadFac
     readonly HashSet<Uid> writing = []; // looked up only
 
     /// <summary>The workload is about to fall asleep.</summary>
-    public void Record(CatalogObject workload, Epoch wakesAs, Turn turn)
+    public void Record(CatalogObject workload, Epoch wakesAs, Stamp now, Turn turn)
     {
         var placements =
             from slot in workload.Slots
             let run = PodJudge.First(slot, members)
-            where run is not null
-            select new KeptPlacement(slot.Id.Key, slot.Id.Template, wakesAs, members.NameOf(run.Node), run.Priority, run.Defaults);
+            where slot.IsDesired && run is not null
+            select new KeptPlacement(slot.Id.Key, slot.Id.Template, wakesAs, members.NameOf(run.Node), run.Priority, run.Defaults, now);
         Write(workload, placements, turn);
     }
 

@@ -5,6 +5,7 @@ using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Tables;
+using Gossip.Core.Tables.Claims;
 using Gossip.Core.Templates;
 using Gossip.Core.Turns;
 using Gossip.Core.View;
@@ -113,9 +114,14 @@ sealed class SleepController : INodePart, IMemberObserver, IRowObserver, ISlotOb
     {
         var role = ObjectKinds.RoleOf(changed.Name);
         if (role == KindRole.NodeSettings) ReviewAll(turn);
-        if (role != KindRole.Claim && !MissingConfig.IsConfig(changed.Name)) return;
+        if (role == KindRole.Claim)
+            dueNow.UnionWith(
+                from pod in slots.Objects.Sleeping.In(changed.Name.Namespace)
+                where pod.Template.Volumes.Any(volume => volume is ClaimVolume claim && ClaimBook.NameOf(claim, pod) == changed.Name)
+                select pod.Workload);
+        if (!MissingConfig.IsConfig(changed.Name)) return;
         foreach (var sleeper in sleepers.Index.All.Where(one => one.Name.Namespace == changed.Name.Namespace))
-            if (role == KindRole.Claim || missingConfig.OnChanged(sleeper, changed, before, turn.Monotonic)) dueNow.Add(sleeper.Name);
+            if (missingConfig.OnChanged(sleeper, changed, before, turn.Monotonic)) dueNow.Add(sleeper.Name);
     }
 
     /// <summary>A pod has changed, or a report, a state or a step of a rollout has arrived.</summary>
@@ -286,7 +292,7 @@ sealed class SleepController : INodePart, IMemberObserver, IRowObserver, ISlotOb
         var state = StateOf(workload.Uid);
         if (state.IsWriting) return;
         state.IsWriting = true;
-        if (next.Phase == SleepPhase.Asleep) placements.Record(workload, next.MinEpoch, turn);
+        if (next.Phase == SleepPhase.Asleep) placements.Record(workload, next.MinEpoch, tables.Tick(turn.Now), turn);
         facts.Raise(workload.Uid, SleepState.Field, next.Generation, next.ToBytes(), turn, (_, _) =>
         {
             state.IsWriting = false;

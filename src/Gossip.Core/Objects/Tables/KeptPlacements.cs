@@ -11,17 +11,17 @@ namespace Gossip.Core.Tables;
 /// <param name="Epoch">Of the run that wakes. Later runs are new pods.</param>
 /// <param name="Node">Its name. Empty once a drain has evicted the pod.</param>
 /// <param name="Defaults">From the LimitRanges.</param>
-sealed record KeptPlacement(SlotKey Key, ulong Template, Epoch Epoch, string Node, int Priority, string Defaults);
+sealed record KeptPlacement(SlotKey Key, ulong Template, Epoch Epoch, string Node, int Priority, string Defaults, Stamp AsleepSince);
 
 /// <summary>The placements of a workload's last sleep: one cell of its facts, which release 0.4.0 stores and ignores. Immutable.</summary>
 sealed class KeptPlacements(Dot? dot, ImmutableSortedDictionary<SlotKey, KeptPlacement> byKey)
 {
     public const string Field = "placements";
 
-    /// <summary>About 2,000 replicas at 30 bytes. Further ones wake as new pods.</summary>
+    /// <summary>About 1,600 replicas at 40 bytes. Further ones wake as new pods.</summary>
     const int MaxBytes = 64 * 1024;
 
-    const int FieldCount = 6;
+    const int FieldCount = 7;
 
     public static readonly KeptPlacements None = new(null, ImmutableSortedDictionary<SlotKey, KeptPlacement>.Empty);
 
@@ -43,6 +43,7 @@ sealed class KeptPlacements(Dot? dot, ImmutableSortedDictionary<SlotKey, KeptPla
             writer.Write(kept.Node);
             writer.Write(kept.Priority);
             writer.Write(kept.Defaults);
+            writer.Write(kept.AsleepSince.Value);
             writer.Flush();
         }
         return buffer.WrittenSpan.ToArray();
@@ -60,7 +61,7 @@ sealed class KeptPlacements(Dot? dot, ImmutableSortedDictionary<SlotKey, KeptPla
                 var fields = Codec.ReadArray(ref reader, FieldCount, "placement");
                 var kept = new KeptPlacement(
                     new SlotKey(reader.ReadUInt64()), reader.ReadUInt64(), new Epoch(reader.ReadUInt32()), reader.ReadString() ?? "",
-                    reader.ReadInt32(), reader.ReadString() ?? "");
+                    reader.ReadInt32(), reader.ReadString() ?? "", new Stamp(reader.ReadUInt64()));
                 Codec.SkipRest(ref reader, fields - FieldCount);
                 all[kept.Key] = kept;
             }

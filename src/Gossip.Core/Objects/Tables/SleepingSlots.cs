@@ -1,5 +1,6 @@
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables.Quotas;
+using Gossip.Core.Tables.Rollouts;
 
 namespace Gossip.Core.Tables;
 
@@ -33,10 +34,14 @@ sealed class SleepingSlots
 
     static IEnumerable<Slot> Derive(CatalogObject workload)
     {
-        var template = workload.Spec!.Template!;
-        foreach (var pod in workload.Spec.Keys.Select(key => new PodId(workload.Uid, key, template.Hash)))
+        var desired = workload.Spec!.Template!;
+        var keys = workload.Spec.Keys.ToHashSet(); // looked up only
+        foreach (var kept in workload.Sleep.Placements.All.Where(one => one.Epoch == workload.Sleep.MinEpoch && keys.Contains(one.Key)))
         {
-            if (workload.Sleep.PlacementOf(pod) is not { } kept) continue;
+            // After an edit the old version may wake too, so it must not give up its share of a quota meanwhile.
+            var template = kept.Template == desired.Hash ? desired : Revisions.Find(workload.Revisions, kept.Template)?.Template;
+            if (template is null) continue;
+            var pod = new PodId(workload.Uid, kept.Key, kept.Template);
             var slot = new Slot { Id = pod, Workload = workload.Name, Template = ContainerDefaults.Apply(template, kept.Defaults) };
             slot.Follow(workload.Sleep);
             yield return slot;
