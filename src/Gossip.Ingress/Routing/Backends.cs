@@ -29,6 +29,9 @@ sealed record Backend(ImmutableArray<Destination> Servers, string AppProtocol = 
     /// <summary>Set if the Service may sleep: finds its servers in another view.</summary>
     public Func<Backends, Backend>? FindAgain { get; init; }
 
+    /// <summary>The called port of a Service that may sleep.</summary>
+    public ushort Port { get; init; }
+
     /// <summary>It has servers, or gets some when it is called.</summary>
     public bool CanServe => !Servers.IsEmpty || FindAgain is not null;
 
@@ -131,6 +134,7 @@ sealed class Backends(ClusterView view, TargetGuard guard)
         return backend with
         {
             Service = name,
+            Port = port.Number,
             FindAgain = later => hostname is null ? later.Cached(wanted) : later.Checked(later.Find(wanted, aliases, hostname)),
         };
     }

@@ -31,6 +31,7 @@ sealed record Snapshot(SiteTable Sites, Backends Backends, ClusterView View)
                 origin: (object?)client ?? "the Ingress")
             {
                 MaySleep = backend.FindAgain is not null,
+                Port = backend.Port,
             };
         return new ServiceCall(target, Pickers.Of(route), Traffic, affinity);
     }
