@@ -5,6 +5,7 @@ using Gossip.Node;
 using Gossip.Node.Calls;
 using Gossip.Node.Cluster;
 using Gossip.Node.Instances;
+using Microsoft.AspNetCore.Antiforgery;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 
@@ -24,13 +25,21 @@ sealed partial class InstanceDispatcher(ClusterNames names, InstanceForwarder fo
             await http.Response.WriteAsync($"The request needs one '{route.RouteKey}' of 1 to {Instance.MaxKeyBytes} bytes.");
             return;
         }
+        // That middleware only records its verdict, and leaves the rejection to the endpoint.
+        if (http.Features.Get<IAntiforgeryValidationFeature>() is { IsValid: false })
+        {
+            http.Response.StatusCode = StatusCodes.Status400BadRequest;
+            await http.Response.WriteAsync("The request needs a valid antiforgery token.");
+            return;
+        }
         var id = InstanceIds.Of(route.Name, key);
         var node = await names.Node.StartedAsync(http.RequestAborted);
         var local = node.Features.Get<LocalInstances>();
         var original = http.Features.Get<OriginalRequest>();
 
         // A run that drains waits for such a request, which therefore must not wait for the next run.
-        var isCounted = original is null || http.Request.Headers[InstanceTarget.Header] == id.Hash;
+        var isCounted = original is null || http.Request.Headers[InstanceTarget.Header] is [var signature]
+            && HeaderSignature.IsValid(names.Node.Keyring, InstanceTarget.Header, id.Hash, signature);
         if (isCounted && local.TryAccept(id) is { } run) await new LocalRequest(http, run, target: null).ServeAsync(endpoint);
         else if (original is null)
         {
@@ -38,6 +47,7 @@ sealed partial class InstanceDispatcher(ClusterNames names, InstanceForwarder fo
             await http.Request.Body.CopyToAsync(Stream.Null, http.RequestAborted);
             http.Response.StatusCode = StatusCodes.Status421MisdirectedRequest;
         }
+        else if (original.IsGrpc) RejectGrpc(http.Response, hasJustLeft: isCounted);
         else
         {
             var target = new InstanceTarget(instances, node, id, key, HttpPorts.Default)
@@ -48,6 +58,17 @@ sealed partial class InstanceDispatcher(ClusterNames names, InstanceForwarder fo
             using var call = names.Call(target, route.Name, HttpPorts.Default);
             if (await TryCallAsync(http, call, target, local) is { } here) await new LocalRequest(http, here, target).ServeAsync(endpoint);
         }
+    }
+
+    /// <summary>On any host, so that the result does not depend on where the instance runs.</summary>
+    static void RejectGrpc(HttpResponse response, bool hasJustLeft)
+    {
+        const string Unimplemented = "12", Unavailable = "14";
+        response.ContentType = "application/grpc";
+        response.Headers.GrpcStatus = hasJustLeft ? Unavailable : Unimplemented;
+        response.Headers.GrpcMessage = hasJustLeft
+            ? "The instance has just left this host. Try again."
+            : "RouteToInstance forwards over HTTP/1.1, which cannot carry gRPC. Use gRPC-Web, or call with WithInstanceKey.";
     }
 
     /// <returns>The run on this host that has accepted the request; null if the request has been dealt with.</returns>
@@ -64,12 +85,19 @@ sealed partial class InstanceDispatcher(ClusterNames names, InstanceForwarder fo
                 call.OnFailed(null);
             }
             if (destination is null) Fail(http, target, new HttpRequestException(HttpRequestError.ConnectionError, call.Failure));
+            else if (destination.At is IPEndPoint { Port: 0 })
+                throw new InvalidOperationException("Cannot forward the request to its instance: this host listens only for HTTPS. "
+                    + "Have every host listen for plain HTTP at its node's address too, and set HttpPort to that port.");
             else if (await forwarder.ForwardAsync(http, call, target, cancel.Token) is { } error) Fail(http, target, error);
         }
         catch (Exception error) when (error is OperationCanceledException or GossipRefusedException
             or HttpRequestException { StatusCode: HttpStatusCode.NotFound })
         {
             Fail(http, target, error);
+        }
+        catch (InvalidOperationException error) when (target.IsWaiting && local.OutOfTime.IsCancellationRequested)
+        {
+            Fail(http, target, new OperationCanceledException("this host's node has stopped", error));
         }
         return null;
     }
@@ -85,6 +113,7 @@ sealed partial class InstanceDispatcher(ClusterNames names, InstanceForwarder fo
             HttpRequestException { StatusCode: HttpStatusCode.NotFound } => StatusCodes.Status404NotFound,
             HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError } or GossipRefusedException =>
                 StatusCodes.Status503ServiceUnavailable,
+            OperationCanceledException when target.IsWaiting => StatusCodes.Status503ServiceUnavailable,
             _ => StatusCodes.Status502BadGateway,
         };
         if (status >= StatusCodes.Status500InternalServerError) LogFailed(target.Id.Set, status, error);

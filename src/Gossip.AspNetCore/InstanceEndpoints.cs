@@ -31,9 +31,12 @@ public static class InstanceEndpoints
             // An endpoint's own route replaces that of its group.
             if (endpoint.Metadata.OfType<InstanceRouteOptions>().Last() != route || endpoint.RequestDelegate is not { } handler) return;
             var isInPath = (endpoint as RouteEndpointBuilder)?.RoutePattern.GetParameter(routeKey) is not null;
+            var error = MvcAuthorization.ErrorOf(endpoint.Metadata);
             InstanceDispatcher? dispatcher = null;
             endpoint.RequestDelegate = http =>
             {
+                // Not while endpoints are built, which would fail all others too.
+                if (error is not null) throw new InvalidOperationException(error);
                 dispatcher ??= http.RequestServices.GetService<InstanceDispatcher>()
                     ?? throw new InvalidOperationException("RouteToInstance needs a node: call AddGossip on the app's services.");
                 var key = isInPath ? http.GetRouteValue(routeKey)?.ToString() : http.Request.Query[routeKey] is [var only] ? only : null;

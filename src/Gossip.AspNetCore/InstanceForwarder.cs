@@ -40,21 +40,30 @@ sealed class InstanceForwarder(ClusterNames names, ForwardedClient clients, ISer
         },
     };
 
-    /// <summary>This host's plain HTTP port. The hosts of one app usually have the same.</summary>
-    public int OwnPort => field != 0 ? field : field = services.GetService<IServer>()?.Features.Get<IServerAddressesFeature>()?.Addresses
-        .Select(BindingAddress.Parse).FirstOrDefault(address => address is { Scheme: "http", Port: > 0 })?.Port ?? HttpPorts.Default;
+    int ownPort = -1;
+
+    /// <summary>This host's plain HTTP port, or 0 if it has only HTTPS. The hosts of one app usually have the same.</summary>
+    public int OwnPort => ownPort >= 0 ? ownPort : ownPort = FindOwnPort();
 
     /// <returns>Why it failed, or null.</returns>
     public async ValueTask<Exception?> ForwardAsync(HttpContext http, ServiceCall call, InstanceTarget target, CancellationToken cancel)
     {
         var original = http.Features.GetRequiredFeature<OriginalRequest>();
         original.Restore();
-        using var sender = new Sender(http, original, handler, call, target, stopping);
+        using var sender = new Sender(http, original.Body?.Whole() ?? Stream.Null, handler, call, target, stopping);
         await Forwarder.SendAsync(http, $"http://{target.Id.Set}", sender, Config, new Transformer(original, clients), cancel);
         return http.GetForwarderErrorFeature()?.Exception;
     }
 
     public void Dispose() => handler.Dispose();
+
+    int FindOwnPort()
+    {
+        var urls = services.GetService<IServer>()?.Features.Get<IServerAddressesFeature>()?.Addresses ?? [];
+        var addresses = urls.Select(BindingAddress.Parse).ToList();
+        if (addresses.Find(address => address is { Scheme: "http", Port: > 0 }) is { } plain) return plain.Port;
+        return names.Node.App.Sandbox is null && addresses.Exists(address => address.Scheme == "https") ? 0 : HttpPorts.Default;
+    }
 
     sealed class Transformer(OriginalRequest original, ForwardedClient clients) : HttpTransformer
     {
@@ -79,7 +88,7 @@ sealed class InstanceForwarder(ClusterNames names, ForwardedClient clients, ISer
     }
 
     sealed class Sender(
-        HttpContext http, OriginalRequest original, DiscoveryHandler handler, ServiceCall call, InstanceTarget target,
+        HttpContext http, Stream body, DiscoveryHandler handler, ServiceCall call, InstanceTarget target,
         CancellationToken stopping) : HttpMessageInvoker(handler, disposeHandler: false)
     {
         readonly DiscoveryHandler handler = handler;
@@ -87,7 +96,7 @@ sealed class InstanceForwarder(ClusterNames names, ForwardedClient clients, ISer
 
         public override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
         {
-            if (request.Content is { } once) request.Content = new RepeatableBody(http.Request, original, once);
+            if (request.Content is { } once) request.Content = new RepeatableBody(body, once);
             var response = await handler.SendAsync(call, request, target, cancellationToken);
             onDeath = call.HostDied.Register(http.Abort);
             if (target.IsEndless) onStopping = stopping.Register(http.Abort);

@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Microsoft.AspNetCore.Antiforgery;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Routing;
@@ -17,13 +16,15 @@ sealed partial class InstanceMatcherPolicy : MatcherPolicy, IEndpointSelectorPol
 
     public Task ApplyAsync(HttpContext httpContext, CandidateSet candidates)
     {
+        var validCount = 0;
         for (var i = 0; i < candidates.Count; i++)
         {
-            if (!candidates.IsValidCandidate(i) || candidates[i].Endpoint is not RouteEndpoint endpoint
+            if (!candidates.IsValidCandidate(i)) continue;
+            validCount++;
+            if (candidates[i].Endpoint is not RouteEndpoint endpoint
                 || endpoint.Metadata.GetMetadata<InstanceRouteOptions>() is not { RouteKey: var name }) continue;
-            // That middleware reads the form, which may yet have to be forwarded.
-            if (endpoint.Metadata.GetMetadata<IAntiforgeryMetadata>() is { RequiresValidation: true })
-                httpContext.Request.EnableBuffering();
+            // The first valid candidate is the one that routing selects.
+            if (validCount == 1) httpContext.Features.Get<OriginalRequest>()?.Body?.OnRouted();
             if (candidates[i].Values is not { } values || values[name] is not string key || !Slash().IsMatch(key)) continue;
 
             var slashesFromKeyOn = endpoint.RoutePattern.Parameters

@@ -15,6 +15,7 @@ sealed class LocalRequest(HttpContext http, InstanceRun run, InstanceTarget? tar
         try
         {
             using var abort = run.Aborted.UnsafeRegister(static http => ((HttpContext)http!).Abort(), http);
+            http.Features.Get<OriginalRequest>()?.Body?.StopKeeping();
             http.Features.Set(run.Context);
             http.Response.OnStarting(OnRespondedAsync);
             await endpoint(http);

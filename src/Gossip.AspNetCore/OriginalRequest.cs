@@ -18,9 +18,16 @@ sealed partial class OriginalRequest(HttpContext http)
     public string Method { get; } = http.Request.Method;
     public string Scheme { get; } = http.Request.Scheme;
     public string Path { get; } = PathOf(http.Request);
-    public Stream Body { get; } = http.Request.Body;
     public IPAddress? Address { get; } = http.Connection.RemoteIpAddress;
     public int Port { get; } = http.Connection.RemotePort;
+
+    public OriginalBody? Body { get; } =
+        http.Features.Get<IHttpRequestBodyDetectionFeature>() is { CanHaveBody: false } ? null : new OriginalBody(http);
+
+    /// <summary>Not gRPC-Web, which needs no HTTP/2.</summary>
+    public bool IsGrpc { get; } = http.Request.ContentType is { } type
+        && type.StartsWith("application/grpc", StringComparison.OrdinalIgnoreCase)
+        && !type.StartsWith("application/grpc-web", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>The path and query, escaped so that the next server decodes them as this one did.</summary>
     public string Target => http.Features.Get<IHttpRequestFeature>()?.RawTarget is ['/', ..] raw

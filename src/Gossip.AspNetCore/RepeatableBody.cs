@@ -1,25 +1,20 @@
 using System.Buffers;
 using System.Net;
 using Gossip.Node.Calls;
-using Microsoft.AspNetCore.Http;
 
 namespace Gossip.AspNetCore;
 
-/// <summary>Streams a request's body, and keeps what it has sent for another attempt. YARP's content can be sent only once.</summary>
+/// <summary>Streams a request's body from its start in each attempt. YARP's content can be sent only once.</summary>
 sealed class RepeatableBody : HttpContent, IRepeatableContent
 {
     const int ChunkBytes = 16 << 10;
 
-    readonly Stream body = Stream.Null;
+    readonly Stream body;
 
-    public RepeatableBody(HttpRequest request, OriginalRequest original, HttpContent replaced)
+    public RepeatableBody(Stream body, HttpContent replaced)
     {
         foreach (var (name, values) in replaced.Headers.NonValidated) Headers.TryAddWithoutValidation(name, values);
-        if (request.ContentLength == 0) return;
-        // Middleware that has buffered the body has read the original.
-        if (!request.Body.CanSeek) request.Body = original.Body;
-        request.EnableBuffering();
-        body = request.Body;
+        this.body = body;
     }
 
     protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) =>

@@ -10,7 +10,8 @@ static class MatrixRows
     const string Cron = "*/5 * * * * *";
     const int ValueBytes = 250_000, MaxWakes = 500;
 
-    public static MatrixRow[] Of(MatrixSizes sizes) => [.. Running(sizes), .. Instances(sizes), .. Jobs(sizes), .. Calls(), .. HttpRows.All];
+    public static MatrixRow[] Of(MatrixSizes sizes) =>
+        [.. Running(sizes), .. Instances(sizes), .. Jobs(sizes), .. Calls(), .. HttpRows.All];
 
     static MatrixRow[] Running(MatrixSizes sizes) =>
     [

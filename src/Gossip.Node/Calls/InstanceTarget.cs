@@ -11,7 +11,7 @@ namespace Gossip.Node.Calls;
 /// <summary>The host of an instance. Until the call ends, the instance stays awake, and its run waits before it stops.</summary>
 sealed class InstanceTarget(GossipInstances instances, RunningNode node, InstanceId id, string key, int port) : CallTarget
 {
-    /// <summary>Has the instance's hash, and tells a routed endpoint that the sender has chosen this host and counts the request.</summary>
+    /// <summary>Signs the instance's id, and tells a routed endpoint that the sender has chosen this host and counts the request.</summary>
     public const string Header = "Gossip-Instance";
 
     /// <summary>Long enough for a dead host's instances to move, and shorter than the default timeout of an HttpClient.</summary>
@@ -27,6 +27,9 @@ sealed class InstanceTarget(GossipInstances instances, RunningNode node, Instanc
     /// <summary>The response is a WebSocket or an event stream.</summary>
     public bool IsEndless { get; private set; }
 
+    /// <summary>The call is before or between its attempts.</summary>
+    public bool IsWaiting { get; private set; } = true;
+
     /// <summary>Starts the instance if there is none.</summary>
     public Func<Task>? Start { get; init; }
 
@@ -38,12 +41,14 @@ sealed class InstanceTarget(GossipInstances instances, RunningNode node, Instanc
     public override async ValueTask<ImmutableArray<Destination>> ListAsync(CancellationToken cancel)
     {
         EndAttempt();
+        IsWaiting = true;
         await route.BeginAsync().WaitAsync(cancel).ConfigureAwait(false);
         (var found, changed, var counted) = route.Read();
         status = found.Status;
         if (status is null) await RequireAsync(cancel).ConfigureAwait(false);
         if (counted is null) return [];
 
+        IsWaiting = false;
         (unanswered, unfinished) = counted;
         var host = status!.Host!;
         var hostPort = port == HttpPorts.Default ? HttpPorts.Announced(host.Card.Labels) ?? DefaultPort : port;
@@ -53,6 +58,7 @@ sealed class InstanceTarget(GossipInstances instances, RunningNode node, Instanc
     public override async Task<string?> WaitAsync(TimeSpan timeout, CancellationToken cancel)
     {
         EndAttempt();
+        IsWaiting = true;
         if (status is { IsBackingOff: true })
         {
             route.Hurry();

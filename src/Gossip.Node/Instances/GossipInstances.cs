@@ -31,7 +31,8 @@ sealed class GossipInstances(GossipNode node) : IGossipInstances
         var id = IdOf(name, key);
         var running = await node.StartNowAsync(cancel).ConfigureAwait(false);
         var serializer = running.Features.Get<InstanceFeature>().Json;
-        var json = serializer.Write(argument, InstanceHandler.Find(node.Options, name)?.Argument);
+        var handler = InstanceHandler.Find(node.Options, name);
+        var json = serializer.Write(argument, handler?.Argument);
         if (json.Length > Instance.MaxArgumentBytes)
             throw new ArgumentException(
                 $"The argument takes {json.Length} bytes as JSON, and the limit is {Instance.MaxArgumentBytes}. Pass an id of the data.",
@@ -40,7 +41,7 @@ sealed class GossipInstances(GossipNode node) : IGossipInstances
         // Comparing values runs the app's constructors and converters, which the loop must not do.
         var start = new StartInstance(id, key, json);
         var first = await WriteAsync(start with { KeepsExisting = true }, writes, cancel).ConfigureAwait(false);
-        if (keepsExisting || first.Existing is not { } stored || HasSameValues<T>(stored.Argument, json, serializer)) return;
+        if (keepsExisting || first.Existing is not { } stored || HasSameValues<T>(stored.Argument, json, serializer, handler)) return;
         await WriteAsync(start, writes, cancel).ConfigureAwait(false);
     }
 
@@ -81,19 +82,26 @@ sealed class GossipInstances(GossipNode node) : IGossipInstances
         return reply as TReply ?? throw new GossipRefusedException(((Refused)reply).Message);
     }
 
-    /// <summary>Another release may order, spell or omit members differently, so the stored value is written anew by this one.</summary>
-    static bool HasSameValues<T>(ReadOnlyMemory<byte> stored, byte[] json, QueueJson serializer)
+    /// <summary>Another release may order, spell or omit members differently, so both are compared as a run would read them.</summary>
+    static bool HasSameValues<T>(ReadOnlyMemory<byte> stored, byte[] json, QueueJson serializer, InstanceHandler? handler)
     {
         if (stored.Span.SequenceEqual(json)) return true;
         try
         {
-            return JsonElement.DeepEquals(JsonElement.Parse(serializer.Write(serializer.Read<T>(stored))), JsonElement.Parse(json));
+            if (AreEqual(stored.Span, json)) return true;
+            // An anonymous type says nothing about the defaults of the handler's type.
+            if (handler is null && typeof(T).Name.Contains("AnonymousType", StringComparison.Ordinal)) return false;
+            var normalize = handler?.Normalize ?? InstanceHandler.NormalizeAs<T>;
+            return AreEqual(normalize(serializer, stored), normalize(serializer, json));
         }
         catch (Exception error) when (error is not OutOfMemoryException) // It does not fit the type, whose code can throw anything.
         {
             return false;
         }
     }
+
+    static bool AreEqual(ReadOnlySpan<byte> one, ReadOnlySpan<byte> other) =>
+        JsonElement.DeepEquals(JsonElement.Parse(one), JsonElement.Parse(other));
 
     async Task<bool> RemoveAsync(Request request, SemaphoreSlim limit, CancellationToken cancel) =>
         (await WriteAsync(request, limit, cancel).ConfigureAwait(false)).HasChanged;

@@ -26,7 +26,10 @@ public static class InstanceExtensions
         ArgumentNullException.ThrowIfNull(run);
         var options = new InstanceOptions();
         configure?.Invoke(options);
-        var handler = new InstanceHandler(options, typeof(T), (json, body, context, stop) => run(json.Read<T>(body), context, stop));
+        var handler = new InstanceHandler(options, typeof(T), (json, body, context, stop) => run(json.Read<T>(body), context, stop))
+        {
+            Normalize = InstanceHandler.NormalizeAs<T>,
+        };
         gossip.Workloads[InstanceHandler.IdOf(name)] = new Workload(name, 0, options.Workload, Run: null) { Instances = handler };
         return gossip;
     }

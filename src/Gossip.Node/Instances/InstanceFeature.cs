@@ -22,6 +22,8 @@ sealed partial class InstanceFeature(FeatureContext context, LockFeature locks, 
 
     public QueueJson Json => field ??= new QueueJson(context.Options.Queues.Json);
 
+    public StartReporter.Budget SlowStarts { get; } = new(context.App.Time);
+
     public void Start()
     {
         foreach (var workload in context.Options.Workloads.Values.Where(one => one.Instances is not null)) runs.TryAdd(workload.Name, 0);

@@ -6,6 +6,11 @@ namespace Gossip.Node.Instances;
 sealed record InstanceHandler(
     InstanceOptions Options, Type Argument, Func<QueueJson, ReadOnlyMemory<byte>, InstanceContext, CancellationToken, Task> Run)
 {
+    /// <summary>Writes an argument anew, as a run would read it.</summary>
+    public required Func<QueueJson, ReadOnlyMemory<byte>, byte[]> Normalize { get; init; }
+
+    public static byte[] NormalizeAs<T>(QueueJson serializer, ReadOnlyMemory<byte> json) => serializer.Write(serializer.Read<T>(json));
+
     /// <summary>No workload can have this id, so a deployment may turn one into instances of the same name.</summary>
     public static string IdOf(string name) => $"{name}.instances";
 

@@ -30,7 +30,7 @@ public sealed class InstanceOptions
 
     /// <summary>
     /// How long a run may take to end once its token is cancelled, at most a day. Then it is abandoned. Before the token is cancelled,
-    /// its requests get half this time to finish. Default: 30 s.
+    /// its requests get half this time to finish, but at most 30 s. Default: 30 s.
     /// </summary>
     public TimeSpan StopWithin { get => Workload.StopWithin; set => Workload.StopWithin = value; }
 

@@ -13,6 +13,7 @@ sealed class InstanceRoutes(FeatureContext context) : IHostFeature
     static readonly TimeSpan Linger = TimeSpan.FromMilliseconds(500);
 
     readonly ConcurrentDictionary<InstanceId, InstanceRoute> routes = [];
+    readonly ConcurrentDictionary<InstanceDraining, bool> pendingDrains = [];
     bool isSweeping;
 
     /// <summary>End it with <see cref="InstanceRoute.RemoveCall"/>.</summary>
@@ -30,7 +31,7 @@ sealed class InstanceRoutes(FeatureContext context) : IHostFeature
     public void OnEvent(HostEvent hostEvent)
     {
         if (hostEvent is InstanceChanged change && routes.TryGetValue(change.Id, out var route)) route.Update(change.Found);
-        else if (hostEvent is InstanceDraining drain) _ = ConfirmAsync(drain);
+        else if (hostEvent is InstanceDraining drain && pendingDrains.TryAdd(drain, true)) _ = ConfirmAsync(drain);
     }
 
     /// <summary>Waiting calls then look their instance up, which fails with the cause.</summary>
@@ -43,6 +44,7 @@ sealed class InstanceRoutes(FeatureContext context) : IHostFeature
     {
         if (routes.TryGetValue(drain.Id, out var route)) await route.DrainAsync(drain.Host).ConfigureAwait(false);
         await context.Loop.AskAsync(new ConfirmDrain(drain.Host, drain.Number), CancellationToken.None).ConfigureAwait(false);
+        pendingDrains.TryRemove(drain, out _);
     }
 
     void SweepLater()

@@ -9,6 +9,9 @@ namespace Gossip.Node.Instances;
 [SuppressMessage("Design", "CA1001", Justification = "Runs and requests may use the token after the node's end.")]
 sealed class LocalInstances(FeatureContext context, TimeSpan shutdownTime) : IHostFeature
 {
+    /// <summary>New requests wait during a drain, and fail after 60 s.</summary>
+    static readonly TimeSpan MaxDrain = TimeSpan.FromSeconds(30);
+
     readonly ConcurrentDictionary<InstanceId, InstanceRun> ready = [];
     readonly CancellationTokenSource hurry = new(Timeout.InfiniteTimeSpan, context.App.Time);
 
@@ -17,7 +20,8 @@ sealed class LocalInstances(FeatureContext context, TimeSpan shutdownTime) : IHo
     /// <summary>Cancelled when the host's shutdown has no more time for requests.</summary>
     public CancellationToken OutOfTime => hurry.Token;
 
-    public InstanceRun Create(InstanceId id, InstanceOptions options) => new(id, options.StopWithin / 2, context, hurry.Token);
+    public InstanceRun Create(InstanceId id, InstanceOptions options) =>
+        new(id, options.StopWithin / 2 < MaxDrain ? options.StopWithin / 2 : MaxDrain, context, hurry.Token);
 
     public void Open(InstanceRun run, InstanceContext instance, CancellationToken stop)
     {

@@ -11,13 +11,15 @@ sealed class StartReporter : IDisposable
 
     readonly ContainerStarted started;
     readonly IPodReports reports;
+    readonly Budget budget;
     readonly ITimer timer;
     string? unreported;
 
-    public StartReporter(ContainerStarted started, IPodReports reports, TimeProvider time)
+    public StartReporter(ContainerStarted started, IPodReports reports, Budget budget, TimeProvider time)
     {
         this.started = started;
         this.reports = reports;
+        this.budget = budget;
         timer = time.CreateTimer(_ => ReportWait(), null, Interval, Interval);
     }
 
@@ -33,8 +35,29 @@ sealed class StartReporter : IDisposable
 
     void ReportWait()
     {
+        if (Volatile.Read(ref unreported) is null || !budget.TryTake()) return;
         if (Interlocked.Exchange(ref unreported, null) is not { } what) return;
         var message = $"attempt {started.Attempt + 1} waits for {what}";
         reports.Report(new ContainerProgress(started.Pod, started.Container, started.Attempt, PodReasons.SlowStart, message));
+    }
+
+    /// <summary>Limits a host's reports: without a majority, all its exclusive instances wait at once. The rest report later.</summary>
+    public sealed class Budget(TimeProvider time)
+    {
+        const int MaxPerInterval = 100;
+
+        readonly Lock gate = new();
+        long since;
+        int taken;
+
+        public bool TryTake()
+        {
+            lock (gate)
+            {
+                if (taken > 0 && time.GetElapsedTime(since) >= Interval) taken = 0;
+                if (taken == 0) since = time.GetTimestamp();
+                return ++taken <= MaxPerInterval;
+            }
+        }
     }
 }

@@ -78,7 +78,7 @@ sealed partial class WorkloadRun(WorkloadHost host, Workload workload, PodLaunch
         Cancel();
         try
         {
-            if (instance is not null) await instance.DrainAsync().WaitAsync(hurry).ConfigureAwait(false);
+            if (instance is not null) grace = await DrainAsync(instance, grace, hurry).ConfigureAwait(false);
             await running.WaitAsync(grace, host.App.Time, hurry).ConfigureAwait(false);
         }
         catch (Exception over) when (over is TimeoutException or OperationCanceledException)
@@ -98,6 +98,19 @@ sealed partial class WorkloadRun(WorkloadHost host, Workload workload, PodLaunch
         _ = DrainAndCancelAsync();
     }
 
+    /// <returns>How long the code then has to end.</returns>
+    async Task<TimeSpan> DrainAsync(InstanceRun run, TimeSpan grace, CancellationToken hurry)
+    {
+        var began = host.App.Time.GetTimestamp();
+        await run.DrainAsync().WaitAsync(grace / 2, host.App.Time, hurry).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        host.App.Cancel(stop);
+
+        // StopWithin counts from the token's cancellation, but a shorter grace is a deadline.
+        if (Math.Ceiling(grace.TotalSeconds) >= workload.Options.StopWithin.TotalSeconds) return grace;
+        var spent = host.App.Time.GetElapsedTime(began);
+        return spent < grace / 2 ? grace - spent : grace / 2;
+    }
+
     async Task DrainAndCancelAsync()
     {
         if (instance is not null) await instance.DrainAsync().ConfigureAwait(false);
@@ -106,9 +119,9 @@ sealed partial class WorkloadRun(WorkloadHost host, Workload workload, PodLaunch
 
     async Task<WorkResult> RunInstanceAsync(ContainerStart start)
     {
-        // Its start is reported only when its code is ready, because requests follow that report.
-        using var reporter = new StartReporter(report, reports, host.App.Time);
         var feature = host.Features()!.Get<InstanceFeature>();
+        // Its start is reported only when its code is ready, because requests follow that report.
+        using var reporter = new StartReporter(report, reports, feature.SlowStarts, host.App.Time);
         return await feature.RunAsync(workload, start, instance, reporter, stop.Token).ConfigureAwait(false);
     }
 

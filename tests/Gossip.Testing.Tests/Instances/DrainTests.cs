@@ -35,6 +35,24 @@ public sealed class DrainTests
     }
 
     [Fact]
+    public async Task A_shorter_grace_cuts_a_drain_that_has_begun()
+    {
+        await using var app = new Cameras();
+        var cluster = await app.LaunchAsync(hosts: 1);
+        await app.StartAsync("k");
+        _ = Cameras.CallAsync(app.AnyHost, "k", seconds: 1000, "POST");
+        await app.AdvanceAsync(2);
+        var pod = new ObjectName("Pod", "default", (await app.FindAsync("k"))!.PodName);
+        foreach (var grace in (int[])[30, 2])
+        {
+            Assert.Equal(["start k a"], app.Log);
+            await cluster.RunAsync(app.AnyHost.Get<GossipNode>().AskAsync(new DeleteObject(pod, TimeSpan.FromSeconds(grace))));
+            await app.AdvanceAsync(2);
+        }
+        Assert.Contains("end k a", app.Log);
+    }
+
+    [Fact]
     public async Task A_rebalance_loses_no_request_and_delays_none_for_long()
     {
         await using var app = new Cameras { Options = options => options.Exclusive = options.Rebalance = true };
@@ -51,10 +69,10 @@ public sealed class DrainTests
         Assert.True(added.Running.Count >= 2);
     }
 
-    [Theory, InlineData("GET", 5), InlineData("POST", 15)]
-    public async Task An_endless_request_holds_it_only_so_long_and_new_ones_go_to_the_next_run(string method, int seconds)
+    [Theory, InlineData("GET", 30, 5), InlineData("POST", 30, 15), InlineData("POST", 600, 30)]
+    public async Task An_endless_request_holds_it_only_so_long_and_new_ones_go_to_the_next_run(string method, int stopWithin, int seconds)
     {
-        await using var app = new Cameras();
+        await using var app = new Cameras { Options = options => options.StopWithin = TimeSpan.FromSeconds(stopWithin) };
         var cluster = await app.LaunchAsync(hosts: 2);
         await app.StartAsync("k");
         _ = Cameras.CallAsync(app.AnyHost, "k", seconds: 1000, method);

@@ -43,6 +43,20 @@ public sealed class InstanceHealthTests
         Assert.Contains("waits for its lock", (await app.FindAsync("k"))!.Reason);
     }
 
+    [Fact]
+    public async Task A_host_reports_100_slow_starts_at_a_time()
+    {
+        await using var app = new Cameras { Options = one => one.WaitForReady = true, SetUp = _ => new TaskCompletionSource().Task };
+        var cluster = await app.LaunchAsync(hosts: 1);
+        var instances = app.AnyHost.Get<IGossipInstances>();
+        await cluster.RunAsync(Task.WhenAll(Enumerable.Range(0, 110).Select(i => instances.StartAsync("camera", $"{i}", new Camera("a")))));
+        foreach (var reported in (int[])[100, 110])
+        {
+            await app.AdvanceAsync(8);
+            Assert.Equal(reported, (await app.ListAsync()).Count(one => $"{one.Reason}".Contains("SetReady", StringComparison.Ordinal)));
+        }
+    }
+
     static async Task<HealthReportEntry> CheckAsync(Cameras app) =>
         (await app.Cluster.RunAsync(app.AnyHost.Get<HealthCheckService>().CheckHealthAsync())).Entries["gossip"];
 }

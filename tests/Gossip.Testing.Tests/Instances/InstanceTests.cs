@@ -102,24 +102,52 @@ public sealed class InstanceTests
         Assert.Equal(4, (await app.ListAsync()).Count(one => one.State == InstanceState.Waiting));
     }
 
+    sealed record Cam(string Url, bool Enabled = true, int Zoom = 0, Dictionary<string, int>? Tags = null);
+
+    [Theory, InlineData(0), InlineData(1)]
+    public async Task A_value_that_differs_from_the_handlers_default_restarts_it(int caller)
+    {
+        List<bool> seen = [];
+        await using var cluster = await TestCluster.StartAsync(2, host => Rooms.Build(hasRooms: false, gossip =>
+        {
+            if (host.Index > 0) return;
+            gossip.AddInstances<Cam>("a", (cam, _, stop) =>
+            {
+                seen.Add(cam.Enabled);
+                return Clusters.Idle(stop);
+            });
+        }));
+        await StartAsync(new { Url = "a" });
+        await StartAsync(new { Url = "a", Enabled = false });
+        await StartAsync(new { Url = "a" });
+        await StartAsync(new Cam("a"));
+        Assert.Equal([true, false, true], seen);
+
+        async Task StartAsync<T>(T argument)
+        {
+            await cluster.RunAsync(cluster.Hosts[caller].Get<IGossipInstances>().StartAsync("a", "k", argument));
+            await cluster.AdvanceAsync(TimeSpan.FromSeconds(2));
+        }
+    }
+
     [Fact]
     public async Task The_same_values_from_another_release_restart_nothing()
     {
         var runs = 0;
-        await using var cluster = await Clusters.StartAsync(hosts: 1, configure: gossip => gossip.AddInstances<object>("a", (_, _, stop) =>
+        await using var cluster = await Clusters.StartAsync(hosts: 1, configure: gossip => gossip.AddInstances<Cam>("a", (_, _, stop) =>
         {
             runs++;
             return Clusters.Idle(stop);
         }));
 
         Assert.Equal(1, await RunsAfterAsync(new Camera("a")));
-        Assert.Equal(1, await RunsAfterAsync(new { Zoom = 0, url = "a" }));
+        Assert.Equal(1, await RunsAfterAsync(new { Zoom = 0, Added = 0, url = "a" }));
         Assert.Equal(2, await RunsAfterAsync(new { Zoom = 1, url = "a" }));
         Assert.Equal(3, await RunsAfterAsync(new { Zoom = 0, url = "a" }));
         Assert.Equal(3, await RunsAfterAsync(new Camera("a")));
-        Assert.Equal(4, await RunsAfterAsync(new Dictionary<string, int> { ["a"] = 0, ["b"] = 0 }));
-        Assert.Equal(4, await RunsAfterAsync(new Dictionary<string, int> { ["b"] = 0, ["a"] = 0 }));
-        Assert.Equal(5, await RunsAfterAsync(new Dictionary<string, int> { ["a"] = 0 }));
+        Assert.Equal(4, await RunsAfterAsync(new Cam("a", Tags: new() { ["a"] = 0, ["b"] = 0 })));
+        Assert.Equal(4, await RunsAfterAsync(new Cam("a", Tags: new() { ["b"] = 0, ["a"] = 0 })));
+        Assert.Equal(5, await RunsAfterAsync(new Cam("a", Tags: new() { ["a"] = 0 })));
 
         async Task<int> RunsAfterAsync<T>(T argument)
         {

@@ -1,10 +1,12 @@
 using System.Net.WebSockets;
 using Gossip.Node;
+using Microsoft.AspNetCore.Antiforgery;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Authorization.Policy;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc.Authorization;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Gossip.Testing.Tests.Instances;
@@ -22,22 +24,28 @@ static class Rooms
         var builder = WebApplication.CreateEmptyBuilder(new() { EnvironmentName = "Development" });
         builder.WebHost.UseKestrelCore();
         builder.Services.AddRouting().AddAuthorization().AddSingleton<IAuthorizationMiddlewareResultHandler, Forbid>();
+        builder.Services.AddRequestDecompression().AddHttpClient("cluster").AddGossipDiscovery();
         builder.Services.AddGossip(gossip =>
         {
             configure?.Invoke(gossip);
             if (hasRooms) gossip.AddInstances<string>("room", RunAsync, room => room.IdleTimeout = TimeSpan.FromSeconds(20));
         });
         var app = builder.Build();
+        app.Use(ShowErrorAsync).UseRequestDecompression().Use(Reader("early")).UseRouting().UseAuthorization().Use(Reader("late"));
         app.UseWebSockets().Use((http, next) =>
         {
             http.Request.Headers.Append("Seen", "once");
             http.Response.Headers.Append("Seen", http.Request.Headers["Seen"]);
+            if (http.Request.Query.ContainsKey("no-token")) http.Features.Set<IAntiforgeryValidationFeature>(new NoToken());
             return next(http);
         });
         app.MapGet("/known", Describe).RouteToInstance("room", "id");
         var room = app.MapGroup("/rooms/{id}").RouteToInstance("room", "id", route => route.StartWith((_, _) => "new"));
         room.MapGet("/", Describe);
         room.MapGet("/private", Describe).RequireAuthorization();
+        room.MapGet("/filtered", Describe).WithMetadata(new AuthorizeFilter());
+        room.MapPost("/echo", async (Stream body, HttpContext http) => http.Items["read"] + await new StreamReader(body).ReadToEndAsync())
+            .RouteToInstance("room", "id", route => route.StartWith((_, http) => new StreamReader(http.Request.Body).ReadToEndAsync()));
         room.MapGet("/client", (HttpRequest request) => $"{request.Scheme}://{request.Host}");
         room.MapPost("/slow", async (HttpContext http, TimeProvider time) =>
         {
@@ -58,6 +66,29 @@ static class Rooms
         return app;
     }
 
+    static async Task ShowErrorAsync(HttpContext http, RequestDelegate next)
+    {
+        try
+        {
+            await next(http);
+        }
+        catch (InvalidOperationException error)
+        {
+            await Results.Text(error.Message, statusCode: 500).ExecuteAsync(http);
+        }
+    }
+
+    /// <summary>Middleware that reads the body, if the query has its name.</summary>
+    static Func<HttpContext, RequestDelegate, Task> Reader(string name) => async (http, next) =>
+    {
+        if (http.Request.Query.TryGetValue(name, out var how))
+        {
+            if (how == "buffered") http.Request.EnableBuffering();
+            http.Items["read"] = await new StreamReader(http.Request.Body).ReadToEndAsync();
+        }
+        await next(http);
+    };
+
     static string Describe(string id, HttpContext http) => $"{id} {http.GetInstance().Key} {http.GetInstance<Room>().Title}";
 
     static Task RunAsync(string title, InstanceContext run, CancellationToken stop)
@@ -65,6 +96,8 @@ static class Rooms
         run.Attach(new Room(title));
         return Clusters.Idle(stop);
     }
+
+    sealed record NoToken(bool IsValid = false, Exception? Error = null) : IAntiforgeryValidationFeature;
 
     /// <summary>A real scheme would write its keys to the home directory.</summary>
     sealed class Forbid : IAuthorizationMiddlewareResultHandler

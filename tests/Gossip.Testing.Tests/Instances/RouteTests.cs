@@ -1,10 +1,16 @@
+using System.IO.Compression;
 using System.Net;
+using System.Net.Http.Json;
 using System.Net.WebSockets;
+using System.Security.Cryptography;
 using Gossip.Cli.Demo;
 using Gossip.Node;
 using Gossip.Node.Sealing;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting.Server;
+using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace Gossip.Testing.Tests.Instances;
 
@@ -39,6 +45,10 @@ public sealed class RouteTests
         Assert.Equal(HttpStatusCode.NotFound, await StatusAsync("/known?id=a"));
         Assert.Equal(HttpStatusCode.BadRequest, await StatusAsync("/known?id=a&id=b"));
         Assert.Equal(HttpStatusCode.BadRequest, await StatusAsync($"/rooms/{new string('k', 1025)}"));
+        Assert.Equal(HttpStatusCode.BadRequest, await StatusAsync("/rooms/a?no-token"));
+        Assert.Contains("RequireAuthorization", await cluster.RunAsync(TextAsync(client.GetAsync("/rooms/a/filtered"))));
+        using var grpc = await cluster.RunAsync(client.PostAsync("/rooms/a/echo", new StringContent("", null, "application/grpc")));
+        Assert.Equal(["12"], grpc.Headers.GetValues("grpc-status"));
         client.DefaultRequestHeaders.Add("Gossip-Forwarded", $"https 192.0.2.9 1 {Convert.ToBase64String(new byte[32])}");
         Assert.Equal(HttpStatusCode.Forbidden, await StatusAsync("/rooms/a"));
         Assert.Null(await cluster.RunAsync(cluster.Hosts[0].Get<IGossipInstances>().FindAsync("room", "a")));
@@ -63,6 +73,55 @@ public sealed class RouteTests
         Assert.Equal(HttpStatusCode.ServiceUnavailable, last.StatusCode);
     }
 
+    [Fact]
+    public async Task A_body_is_forwarded_as_it_arrived_or_not_at_all()
+    {
+        await using var cluster = await StartAsync(2);
+        await cluster.RunAsync(CheckBodiesAsync(cluster.Hosts[0].CreateClient()));
+    }
+
+    [Fact]
+    public async Task Only_a_signed_request_counts_as_sent_by_a_host()
+    {
+        await using var cluster = await StartAsync(2);
+        using var client = cluster.Hosts[1].CreateClient();
+        var slow = client.PostAsync("/rooms/a/slow", null);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(1));
+        await cluster.RunAsync(cluster.Hosts[1].Get<IGossipInstances>().StartAsync("room", "a", "next"));
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(0.5));
+        Assert.False(slow.IsCompleted);
+        client.DefaultRequestHeaders.Add("Gossip-Instance", Convert.ToHexStringLower(SHA256.HashData("room/a"u8), 0, 12));
+        Assert.Equal("a a next", await cluster.RunAsync(client.GetStringAsync("/rooms/a")));
+
+        // Without a valid signature, gRPC is rejected.
+        using var request = new HttpRequestMessage(HttpMethod.Post, "http://room/rooms/a/echo").WithInstanceKey("a");
+        request.Content = new StringContent("hi", null, "application/grpc");
+        using var peer = cluster.Hosts[0].Get<IHttpClientFactory>().CreateClient("cluster");
+        Assert.Equal("hi", await cluster.RunAsync(TextAsync(peer.SendAsync(request))));
+    }
+
+    [Fact]
+    public async Task A_request_that_still_waits_when_its_host_stops_gets_503()
+    {
+        await using var cluster = await StartAsync(1);
+        var call = cluster.Hosts[0].CreateClient().PostAsync("/rooms/a/slow", null);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(1));
+        cluster.Hosts[0].Get<IHostApplicationLifetime>().StopApplication();
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, (await cluster.RunAsync(call, TimeSpan.FromSeconds(20))).StatusCode);
+    }
+
+    [Fact, SystemTest]
+    public async Task A_host_without_a_plain_port_says_so()
+    {
+        var keyring = Keyring.Generate();
+        await using var back = await ListenAsync(keyring, seed: null, hasHttpPort: false);
+        await using var front = await ListenAsync(keyring, back.Services.GetRequiredService<GossipNode>());
+        using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new Uri(front.Urls.Single()) };
+        var addresses = new ServerAddressesFeature { Addresses = { $"https://{client.BaseAddress.Authority}" } };
+        front.Services.GetRequiredService<IServer>().Features.Set<IServerAddressesFeature>(addresses);
+        Assert.Contains("only for HTTPS", await TextAsync(client.GetAsync("/rooms/a")));
+    }
+
     [Fact, SystemTest]
     public async Task Real_servers_forward_any_key_a_body_twice_and_a_WebSocket()
     {
@@ -76,6 +135,7 @@ public sealed class RouteTests
         var body = string.Join(' ', Enumerable.Range(0, 100_000));
         using var response = await client.PostAsync("/rooms/a/upload", new StringContent(body));
         Assert.Equal(body, await response.Content.ReadAsStringAsync());
+        await CheckBodiesAsync(client);
 
         using var socket = new ClientWebSocket();
         using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
@@ -89,9 +149,26 @@ public sealed class RouteTests
         await Assert.ThrowsAsync<WebSocketException>(() => socket.ReceiveAsync(echo, timeout.Token));
     }
 
+    static async Task CheckBodiesAsync(HttpClient client)
+    {
+        using var zipped = new MemoryStream();
+        await using (var zip = new GZipStream(zipped, CompressionLevel.Fastest)) await zip.WriteAsync("42"u8.ToArray());
+        Assert.Equal("42", await EchoAsync("", Zipped()));
+        Assert.Equal("42", await EchoAsync("late=buffered", Zipped()));
+        Assert.Contains("UseRouting", await EchoAsync("early=buffered", Zipped()));
+        Assert.Equal("42", await EchoAsync("late", JsonContent.Create(42)));
+        Assert.Equal("42", await EchoAsync("early=buffered", JsonContent.Create(42)));
+        Assert.Contains("UseRouting", await EchoAsync("early", JsonContent.Create(42)));
+
+        ByteArrayContent Zipped() => new(zipped.ToArray()) { Headers = { ContentEncoding = { "gzip" } } };
+        Task<string> EchoAsync(string query, HttpContent body) => TextAsync(client.PostAsync($"/rooms/b/echo?{query}", body));
+    }
+
+    static async Task<string> TextAsync(Task<HttpResponseMessage> response) => await (await response).Content.ReadAsStringAsync();
+
     static Task<TestCluster> StartAsync(int hosts) => TestCluster.StartAsync(hosts, host => Rooms.Build(hasRooms: host.Index > 0));
 
-    static async Task<WebApplication> ListenAsync(Keyring keyring, GossipNode? seed)
+    static async Task<WebApplication> ListenAsync(Keyring keyring, GossipNode? seed, bool hasHttpPort = true)
     {
         var port = FreePorts.Take();
         var app = Rooms.Build(hasRooms: seed is null, gossip =>
@@ -100,7 +177,7 @@ public sealed class RouteTests
             gossip.Keyring = keyring;
             gossip.BindAddress = "127.0.0.1";
             gossip.Port = 0;
-            gossip.HttpPort = port;
+            if (hasHttpPort) gossip.HttpPort = port;
             if (seed is not null) gossip.Seeds.Add(seed.Address.ToString());
         });
         app.Urls.Add($"http://127.0.0.1:{port}");

@@ -14,7 +14,11 @@ namespace Gossip.Core.Instances;
 /// </summary>
 sealed class InstanceDrainer(SlotTable slots, IMemberList members, InstanceUses uses, Outbox outbox) : INodePart, ISlotObserver
 {
-    sealed record Drain(RequestId Request, InstanceId Id, Instant Deadline, List<NodeId> Awaited);
+    sealed record Drain(RequestId Request, InstanceId Id, Instant Deadline, List<NodeId> Awaited)
+    {
+        public Instant SendAt { get; set; }
+        public TimeSpan Backoff { get; set; } = ResendInterval;
+    }
 
     const ulong FlushTimer = 0, ResendTimer = 1;
 
@@ -24,7 +28,7 @@ sealed class InstanceDrainer(SlotTable slots, IMemberList members, InstanceUses 
     /// <summary>The runs of a stopping host share their frames.</summary>
     static readonly TimeSpan FlushDelay = TimeSpan.FromMilliseconds(2);
 
-    static readonly TimeSpan ResendInterval = TimeSpan.FromMilliseconds(500);
+    static readonly TimeSpan ResendInterval = TimeSpan.FromMilliseconds(500), MaxBackoff = TimeSpan.FromSeconds(4);
     static readonly Type[] requests = [typeof(DrainInstance), typeof(ConfirmDrain)];
 
     readonly SortedDictionary<ulong, Drain> drains = [];
@@ -80,7 +84,7 @@ sealed class InstanceDrainer(SlotTable slots, IMemberList members, InstanceUses 
 
     void Begin(RequestId id, DrainInstance request, Turn turn)
     {
-        var drain = new Drain(id, request.Id, turn.Monotonic + request.Timeout, []);
+        var drain = new Drain(id, request.Id, turn.Monotonic + request.Timeout, []) { SendAt = turn.Monotonic };
         foreach (var member in members.Live) drain.Awaited.Add(member.Id);
         drains.Add(++lastNumber, drain);
         Advance(lastNumber, drain, turn);
@@ -96,7 +100,12 @@ sealed class InstanceDrainer(SlotTable slots, IMemberList members, InstanceUses 
             turn.Reply(drain.Request, new InstanceDrained());
             return;
         }
-        foreach (var node in drain.Awaited) Enqueue(unsentRequests, node, new DrainRequest(drain.Id, number), turn);
+        if (turn.Monotonic >= drain.SendAt)
+        {
+            foreach (var node in drain.Awaited) Enqueue(unsentRequests, node, new DrainRequest(drain.Id, number), turn);
+            drain.SendAt = turn.Monotonic + drain.Backoff;
+            if (drain.Backoff < MaxBackoff) drain.Backoff += drain.Backoff;
+        }
         if (!isResendDue) turn.Wake(new NodeTimer(NodeTimerKind.InstanceDrainDue, ResendTimer), ResendInterval);
         isResendDue = true;
     }

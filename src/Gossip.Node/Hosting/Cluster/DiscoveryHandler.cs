@@ -80,7 +80,12 @@ sealed class DiscoveryHandler(ClusterNames names, GossipDiscoveryOptions options
     {
         try
         {
-            if (instance is not null) request.Headers.TryAddWithoutValidation(InstanceTarget.Header, instance.Id.Hash);
+            if (instance is not null)
+            {
+                var signature = HeaderSignature.Of(names.Node.Keyring, InstanceTarget.Header, instance.Id.Hash);
+                request.Headers.Remove(InstanceTarget.Header); // A gateway may have copied its client's.
+                request.Headers.TryAddWithoutValidation(InstanceTarget.Header, signature);
+            }
             var response = await SendAsync(call, request, instance, cancel).ConfigureAwait(false);
             await CallStream.WatchAsync(response, call, cancel).ConfigureAwait(false);
             return response;
