@@ -11,13 +11,17 @@ sealed class HeldCalls(Func<Request, Task<Reply>> ask, TimeProvider time)
     /// <summary>Each is a socket with its receive buffer. One Service must not use up the node's share.</summary>
     const int MaxPerService = 1024, MaxPerNode = 4096;
 
-    const string TooMany = "too many connections are waiting for it";
+    public const string TooMany = "too many connections are waiting for it";
 
     /// <summary>A quarter of the minimum idle timeout, so that a workload with a held call always counts as in use.</summary>
     static readonly TimeSpan RenewInterval = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>Calls that leave together would overflow the listen queue of a server that could have served them as they came.</summary>
+    static readonly TimeSpan ReleaseInterval = TimeSpan.FromMilliseconds(3);
+
     readonly Lock gate = new();
     readonly Dictionary<ObjectName, HashSet<HeldCall>> services = [];
+    readonly Dictionary<ObjectName, TimeSpan> nextReleases = [];
     int total;
 
     /// <summary>Holds a call until it is disposed or has failed.</summary>
@@ -41,6 +45,19 @@ sealed class HeldCalls(Func<Request, Task<Reply>> ask, TimeProvider time)
     public int CountOf(ObjectName service)
     {
         lock (gate) return services.GetValueOrDefault(service)?.Count ?? 0;
+    }
+
+    /// <summary>How long a call that was held waits for its turn, now that the Service has so many pods.</summary>
+    public TimeSpan ReserveRelease(ObjectName service, int pods)
+    {
+        var now = time.GetElapsedTime(0);
+        lock (gate)
+        {
+            foreach (var over in nextReleases.Where(one => one.Value <= now)) nextReleases.Remove(over.Key);
+            var at = nextReleases.GetValueOrDefault(service, now);
+            nextReleases[service] = at + ReleaseInterval / pods;
+            return at - now;
+        }
     }
 
     static HeldCall? FindClosed(IEnumerable<HeldCall> calls) => calls.FirstOrDefault(call => call.HasClosedItsSide);

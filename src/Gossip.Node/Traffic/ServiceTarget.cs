@@ -23,6 +23,7 @@ sealed class ServiceTarget : CallTarget
     readonly Func<ServiceRoutes, ImmutableArray<Destination>?> find;
     readonly string? notedCaller;
     ImmutableArray<Destination>? listed = [];
+    bool wasHeld;
 
     /// <param name="find">Returns null if a NetworkPolicy forbids the call.</param>
     /// <param name="origin">The caller's address or name, for <see cref="RecentCallers"/>.</param>
@@ -54,16 +55,20 @@ sealed class ServiceTarget : CallTarget
 
     public override WaitLimits Limits => MaySleep && listed is not null ? WakeLimits : default;
 
-    public override ValueTask<ImmutableArray<Destination>> ListAsync(CancellationToken cancel)
+    public override async ValueTask<ImmutableArray<Destination>> ListAsync(CancellationToken cancel)
     {
         Routes = traffic.Routes;
         listed = find(Routes);
-        return new(listed ?? []);
+        if (wasHeld && listed is [_, ..] pods)
+            await Task.Delay(traffic.Held.ReserveRelease(service, pods.Length), traffic.Time, cancel).ConfigureAwait(false);
+        wasHeld = false;
+        return listed ?? [];
     }
 
     public override async Task<string?> WaitAsync(TimeSpan timeout, CancellationToken cancel)
     {
         using var held = traffic.Held.Add(service, Caller, Port);
+        wasHeld = listed is [];
         var startedAt = traffic.Time.GetTimestamp();
         for (var waited = TimeSpan.Zero; waited < timeout;)
         {
@@ -86,7 +91,8 @@ sealed class ServiceTarget : CallTarget
     public override string Explain(string failure)
     {
         if (Limits == default) return failure;
-        var message = $"the service {service.Namespace}/{service.Name} did not wake: {failure}";
+        var what = failure == HeldCalls.TooMany ? "is not awake yet" : "did not wake";
+        var message = $"the service {service.Namespace}/{service.Name} {what}: {failure}";
         traffic.Warn("HeldConnectionFailed", message);
         return message;
     }

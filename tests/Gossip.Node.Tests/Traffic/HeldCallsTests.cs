@@ -53,6 +53,19 @@ public sealed class HeldCallsTests
         Assert.True(call.Failure.IsCompleted);
     }
 
+    [Fact]
+    public void Held_calls_leave_one_by_one_and_the_first_at_once()
+    {
+        var calls = new HeldCalls(null!, new StoppedClock());
+        var delays = ((string[])["web", "web", "web", "db"]).Select(name => calls.ReserveRelease(new("Service", "shop", name), pods: 1));
+        Assert.Equal([0, 3, 6, 0], delays.Select(delay => delay.TotalMilliseconds).ToArray());
+    }
+
+    sealed class StoppedClock : TimeProvider
+    {
+        public override long GetTimestamp() => 0;
+    }
+
     static int CountHeld(HeldCall[] calls) => calls.Count(call => !call.Failure.IsCompleted);
 
     HeldCall[] Hold(string @namespace, int services, int each) =>
