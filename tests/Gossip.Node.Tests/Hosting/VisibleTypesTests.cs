@@ -22,7 +22,7 @@ public class VisibleTypesTests
         "IGossipQueues", "IGossipJob", "IQueueHandler", "QueueContext", "QueueOptions", "EnqueueOptions", "DeadLetter",
         "QueueException", "QueueError", "LegacyBehaviors",
         "IDurableState", "StateBatch", "StateError", "StateException", "PlacementOptions", "SingletonOptions", "IGossipBackup",
-        "BackupSummary", "QueueName", "IQueueName",
+        "BackupSummary", "QueueName", "IQueueName", "EnqueueContext",
     ];
 
     static readonly Type[] Visible =
