@@ -63,6 +63,9 @@ sealed class NodeClient : IDisposable
 
     public ApiCredentials Credentials { get; }
 
+    /// <summary>False for manifests that the user did not write.</summary>
+    public bool WarnsAboutSleep { get; init; } = true;
+
     /// <summary>
     /// A URL of a node's API, with a folder or without. Its address is written in full: the platform's reader takes http://10.1 for
     /// 10.0.0.1.
@@ -147,7 +150,8 @@ sealed class NodeClient : IDisposable
         // Only the cluster knows whether a node acts on these kinds, and what selects a sleeper. The files gave the other warnings.
         var showsAll = body?["kind"]?.ToString() is "Ingress" or "NetworkPolicy" || body?["spec"]?["loadBalancerIP"] is not null;
         foreach (var text in response.Headers.Warning.Select(warning => warning.Text.Trim('"')))
-            if (showsAll || text.StartsWith(SleepWarnings.Prefix, StringComparison.Ordinal)) Display.Output.Note($"warning: {text}");
+            if (showsAll || WarnsAboutSleep && text.StartsWith(SleepWarnings.Prefix, StringComparison.Ordinal))
+                Display.Output.Note($"warning: {text}");
         return (response.StatusCode, expected.Contains(response.StatusCode) ? null : await ReadAsync(response, cancel));
     }
 

@@ -72,7 +72,7 @@ sealed class DemoCluster : IAsyncDisposable
 
     public async Task<NodeClient> ClientOfAsync(DemoNode node)
     {
-        var client = new NodeClient(await node.Ready, TimeSpan.FromSeconds(3), credentials);
+        var client = new NodeClient(await node.Ready, TimeSpan.FromSeconds(3), credentials) { WarnsAboutSleep = false };
         clients.Add(client);
         return client;
     }
