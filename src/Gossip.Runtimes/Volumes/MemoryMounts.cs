@@ -17,14 +17,34 @@ static class MemoryMounts
     }
 
     /// <summary>Takes away every mount below a folder, so that the folder can be removed.</summary>
+    /// <param name="everywhere">Also in the mount namespaces that other programs have copied from this one meanwhile.</param>
     /// <returns>False when one is still there.</returns>
-    public static bool UnmountBelow(string folder)
+    public static bool UnmountBelow(string folder, bool everywhere = false)
     {
         if (!Possible) return true;
         var below = VolumeCalls.RealPath(folder) + "/";
         // Later mounts may be inside earlier ones.
-        foreach (var mount in MountTable.Read().Reverse())
-            if (mount.Path.StartsWith(below, StringComparison.Ordinal)) VolumeCalls.Unmount(mount.Path);
-        return !MountTable.Read().Any(mount => mount.Path.StartsWith(below, StringComparison.Ordinal));
+        var paths = MountPoints().Reverse().ToList();
+        paths.ForEach(VolumeCalls.Unmount);
+        if (paths.Count > 0 && MountPoints().Any()) return false;
+        if (everywhere) paths.ForEach(RemoveMountPoint);
+        return true;
+
+        IEnumerable<string> MountPoints() =>
+            MountTable.Read().Select(mount => mount.Path).Where(path => path.StartsWith(below, StringComparison.Ordinal));
+    }
+
+    /// <summary>Linux then detaches whatever is mounted on it in any namespace.</summary>
+    static void RemoveMountPoint(string path)
+    {
+        try
+        {
+            if (Directory.Exists(path)) Directory.Delete(path, recursive: false);
+            else if (new FileInfo(path) is { Exists: true, Length: 0 } file) file.Delete();
+        }
+        catch (Exception kept) when (kept is IOException or UnauthorizedAccessException)
+        {
+            // It has files of its own.
+        }
     }
 }

@@ -1,4 +1,6 @@
+using System.Diagnostics;
 using Gossip.Core.Primitives;
+using Gossip.Runtimes.Pods;
 using Gossip.Runtimes.Volumes;
 
 namespace Gossip.Runtimes.Tests.Volumes;
@@ -43,6 +45,27 @@ public sealed class ClaimImageTests : IDisposable
 
         Assert.Equal(new ImageHeader(2048L << 20, 2048L << 20, HasErrors: false), ImageHeader.Read(Image));
         Run("e2fsck -fn image");
+    }
+
+    [Fact]
+    public void A_finished_pod_frees_its_image_in_a_mount_namespace_that_was_copied_while_it_ran()
+    {
+        var pod = new PodFolder(Path.Combine(directory, "pod"));
+        ClaimImages.Mount(Image, new Bytes(16 << 20), Directory.CreateDirectory(pod.VolumePath("data")).FullName);
+        using var other = Process.Start(new ProcessStartInfo("unshare", ["--mount", "sh", "-c", "echo; exec cat"])
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+        })!;
+        other.StandardOutput.ReadLine();
+        var before = File.ReadAllText($"/proc/{other.Id}/mounts");
+
+        pod.Rest();
+
+        var after = File.ReadAllText($"/proc/{other.Id}/mounts");
+        other.StandardInput.Close();
+        Assert.Contains(pod.Path, before);
+        Assert.DoesNotContain(pod.Path, after);
     }
 
     [Fact]
