@@ -12,6 +12,8 @@ public sealed class SleepingDatabaseTests
         await using var shop = await Shop.StartAsync();
         await shop.DeployAsync();
         var (owner, replica) = await shop.UntilInSyncAsync();
+        // Without a health check, a pod that may not sleep yet counts as ready after a minute, even in the middle of initdb.
+        await Shop.UntilAsync("the database serves", async () => await QueryOnceAsync("SELECT 1") == "1\n");
         await shop.OutsideAsync(
             "kubectl", "--kubeconfig", shop.PathOf("kubeconfig"), "--cache-dir", shop.PathOf("kubectl"),
             "annotate", "-n", "shop", "deploy/db", "gossip.dev/idle-timeout=1s");
