@@ -143,7 +143,7 @@ class BenchCluster
     }
 
     /// <summary>The auctioneer of the one namespace.</summary>
-    BenchNode Owner => nodes[Ring.Successor(StableHash.Of("default"))];
+    public BenchNode Owner => nodes[Ring.Successor(StableHash.Of("default"))];
 
     public virtual void Post(Gossip.Core.Primitives.NodeAddress to, ReadOnlySpan<byte> datagram)
     {

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
@@ -50,8 +51,12 @@ sealed class BenchNode : NodeEffects, INodePart, ICommandStep
 
     public Auctioneer Auctioneer { get; }
 
+    /// <summary>The time that it has spent in its turns.</summary>
+    public Stopwatch Busy { get; } = new();
+
     public void Read(ReadOnlyMemory<byte> datagram)
     {
+        Busy.Start();
         Envelope.TryReadHeader(datagram.Span, out var sender, out _);
         ReadMessages(datagram[Limits.EnvelopeHeader..], sender);
         Flush();
@@ -59,11 +64,16 @@ sealed class BenchNode : NodeEffects, INodePart, ICommandStep
 
     public void Due(NodeTimer timer)
     {
+        Busy.Start();
         parts.Fire(timer, Turn);
         Flush();
     }
 
-    public void OnSlot(PodId pod) => Auctioneer.Open.OnSlot(pod, Turn);
+    public void OnSlot(PodId pod)
+    {
+        Busy.Start();
+        Auctioneer.Open.OnSlot(pod, Turn);
+    }
 
     /// <summary>What is free is told at once.</summary>
     public void Tell()
@@ -75,6 +85,7 @@ sealed class BenchNode : NodeEffects, INodePart, ICommandStep
     /// <summary>The turn's end: what it has to say is sent.</summary>
     public void Flush()
     {
+        Busy.Start();
         Auctioneer.OnSettled(Turn);
         while (outbox.TakeLooped() is { IsEmpty: false } toSelf)
         {
@@ -82,6 +93,7 @@ sealed class BenchNode : NodeEffects, INodePart, ICommandStep
             Auctioneer.OnSettled(Turn);
         }
         outbox.Flush(Turn);
+        Busy.Stop();
         cluster.Heard(index, swim.OwnCapacity);
     }
 

@@ -24,7 +24,7 @@ static class PlacementBench
         collector and compiler. Two baselines send nothing and read exact books: central filters and scores
         every node, sampled as many as kube-scheduler does by default (50 - n/125 per cent that would do, at least 5 and 100 nodes).
 
-        {"workload",-24}{"nodes",7}{"pods/s",10}{"filled",10}{"central",10}{"sampled",10}{"a node's",10}{"alloc B",10}{"held B",8}{"as rows",8}{"msgs",8}{"left",6}
+        {"workload",-24}{"nodes",7}{"pods/s",10}{"filled",10}{"central",10}{"sampled",10}{"a node's",10}{"alloc B",10}{"held B",8}{"as rows",8}{"msgs",8}{"left",6}{"auctioneer µs",15}
         """;
 
     public static Command Create()
@@ -78,7 +78,8 @@ static class PlacementBench
         var (hears, held, heldAsRows) = Listen(news, empty.Cluster);
         return new Placed(workload.Name, nodes, empty.PerSecond, full.PerSecond, Central(workload, nodes, sampled: false),
             Central(workload, nodes, sampled: true), 1 / (hears + 1 / empty.PerSecond / nodes),
-            empty.Allocated, held, heldAsRows, empty.Messages, empty.Unplaced + full.Unplaced);
+            empty.Allocated, held, heldAsRows, empty.Messages, empty.Unplaced + full.Unplaced,
+            empty.Cluster.Owner.Busy.Elapsed.TotalMicroseconds / empty.Placed);
     }
 
     /// <summary>Seconds a pod that its news costs every node, and bytes of its heap that it then holds.</summary>
@@ -128,6 +129,7 @@ static class PlacementBench
         var warm = pods.Length / 4;
         cluster.Place(pods[..warm]);
         GC.Collect();
+        cluster.Owner.Busy.Reset();
         var messages = cluster.Messages;
         var allocated = GC.GetAllocatedBytesForCurrentThread();
         var clock = CoreTime.Now;
@@ -138,7 +140,7 @@ static class PlacementBench
         if (news is not null)
             foreach (var row in cluster.Tables.All()) news.Add(Listener.Encode(row));
         return new Auctioned(
-            cluster, pods.Length, placed / took.TotalSeconds, (double)allocated / placed, (double)(cluster.Messages - messages) / placed,
+            cluster, placed, placed / took.TotalSeconds, (double)allocated / placed, (double)(cluster.Messages - messages) / placed,
             measured.Length - placed);
     }
 
@@ -175,10 +177,12 @@ static class PlacementBench
 /// <param name="HeldPerPod">Bytes of every node's heap: its rows, and what the slot table makes of them.</param>
 sealed record Placed(
     string Workload, int Nodes, double PodsPerSecond, double FilledPodsPerSecond, double BaselinePodsPerSecond, double SampledPodsPerSecond,
-    double NodePodsPerSecond, double AllocatedPerPod, double HeldPerPod, double HeldAsRowsPerPod, double MessagesPerPod, int Unplaced)
+    double NodePodsPerSecond, double AllocatedPerPod, double HeldPerPod, double HeldAsRowsPerPod, double MessagesPerPod, int Unplaced,
+    double AuctioneerMicrosecondsPerPod)
 {
     public override string ToString() => string.Create(CultureInfo.InvariantCulture,
         $"{Workload,-24}{Nodes,7}{PodsPerSecond,10:F0}{FilledPodsPerSecond,10:F0}{BaselinePodsPerSecond,10:F0}{SampledPodsPerSecond,10:F0}")
         + string.Create(CultureInfo.InvariantCulture,
-        $"{NodePodsPerSecond,10:F0}{AllocatedPerPod,10:F0}{HeldPerPod,8:F0}{HeldAsRowsPerPod,8:F0}{MessagesPerPod,8:F1}{Unplaced,6}");
+        $"{NodePodsPerSecond,10:F0}{AllocatedPerPod,10:F0}{HeldPerPod,8:F0}{HeldAsRowsPerPod,8:F0}{MessagesPerPod,8:F1}{Unplaced,6}")
+        + string.Create(CultureInfo.InvariantCulture, $"{AuctioneerMicrosecondsPerPod,15:F1}");
 }

@@ -29,6 +29,7 @@ sealed class ObjectParts
         Voters = new VoterBook(Slots.Objects, Slots.ById);
         Claims = new ClaimBook(Slots.Objects, swim);
         Slots.Load([Placed, Budgets, Gangs, Typical, Voters, .. moreIndexes, Claims]);
+        rows.ShareFairlyBy(new RowNamespaces(Slots.Objects, rows).Of);
         HasMetOthers = config.Acquainted.Length > 1 || rows.MetOthers || Slots.TellsOfOthers(config.Card.Id);
         KnowsOthers = HasMetOthers || config.Seeds.Any(seed => seed != config.Card.Address);
 

@@ -4,7 +4,7 @@ using Gossip.Core.Primitives;
 namespace Gossip.Core.Replication;
 
 /// <param name="Bypasses">How many children before this one did not acknowledge the update.</param>
-readonly record struct QueuedUpdate(RowUpdate Update, int Bypasses = 0);
+readonly record struct QueuedUpdate(RowUpdate Update, string Namespace, int Bypasses = 0);
 
 /// <summary>A batch that awaits its acknowledgement.</summary>
 sealed record SentBatch(ulong Seq, List<QueuedUpdate> Updates, bool IsFrame, Instant SentAt)
@@ -19,9 +19,12 @@ sealed class PushLink(NodeId child)
     /// <summary>A child that is this far behind gets the rest from anti-entropy. The queue only refers to rows, at 150 B each.</summary>
     const int MaxQueued = 65_536;
 
+    /// <summary>The rows of one ordinary change stay together.</summary>
+    const int UpdatesPerTurn = 16;
+
     static readonly TimeSpan Busy = TimeSpan.FromMilliseconds(20);
 
-    Queue<(Uid Row, NodeId End)>? order;
+    FairQueue<(Uid Row, NodeId End)>? order;
     Dictionary<(Uid Row, NodeId End), QueuedUpdate>? queue; // never enumerated
     Instant measuredAt;
 
@@ -31,12 +34,14 @@ sealed class PushLink(NodeId child)
     /// <summary>How long the child has lately taken to acknowledge. It rises at once, and falls slowly.</summary>
     public TimeSpan RoundTrip { get; private set; }
 
+    public bool IsBusy => RoundTrip > Busy;
+
     /// <summary>
     /// One frame is in flight at a time, and to a busy child one batch of any kind. So a slow child gets fewer and larger batches, and
     /// fills no buffer.
     /// </summary>
     public bool CanSend =>
-        queue is not null && (RoundTrip > Busy ? Unacknowledged.Count == 0 : !Unacknowledged.Exists(static batch => batch.IsFrame));
+        queue is not null && (IsBusy ? Unacknowledged.Count == 0 : !Unacknowledged.Exists(static batch => batch.IsFrame));
 
     public void Measure(TimeSpan sample, Instant now)
     {
@@ -58,11 +63,11 @@ sealed class PushLink(NodeId child)
     {
         queue ??= [];
         var key = (queued.Update.Uid, queued.Update.End);
-        if (queue.Count < MaxQueued && queue.TryAdd(key, queued)) (order ??= []).Enqueue(key);
+        if (queue.Count < MaxQueued && queue.TryAdd(key, queued)) (order ??= new(UpdatesPerTurn)).Enqueue(queued.Namespace, key);
         else if (queued.Bypasses == 0 && queue.ContainsKey(key)) queue[key] = queued;
     }
 
-    /// <summary>The oldest update that waits; null for none.</summary>
+    /// <summary>The update whose turn it is; null for none.</summary>
     public QueuedUpdate? Peek() => queue?[order!.Peek()];
 
     public void Dequeue()

@@ -165,11 +165,12 @@ sealed class Replica
         {
             if (update.Removal is { } removal)
             {
+                pusher.Forward(update, removed: Table.Find(removal.Uid));
                 Take(removal, isNews: false, turn);
-                pusher.Forward(update);
             }
             // The merged state, because it may replace one that waits in a queue.
-            else if (Table.Find(update.Uid) is { } row) pusher.Forward(RowPusher.FitsFrame(row) ? update with { Row = row } : update);
+            else if (!pusher.IsLeafFor(update) && Table.Find(update.Uid) is { } row)
+                pusher.Forward(RowPusher.FitsFrame(row) ? update with { Row = row } : update);
         }
     }
 
@@ -180,7 +181,7 @@ sealed class Replica
 
     void Spread(in RowRemoval removal, Row? last)
     {
-        if (!pusher.TryPush(new RowUpdate(last is { Kind: RowKind.Admission } ? last : null, removal))) gossip.Offer(removal, last);
+        if (!pusher.TryPush(new RowUpdate(last is { Kind: RowKind.Admission } ? last : null, removal), last)) gossip.Offer(removal, last);
     }
 
     /// <summary>Somebody remembers dots of this writer that it does not: the store is older than the node.</summary>

@@ -101,6 +101,9 @@ sealed class Replicator : INodePart, ITables, IRowWriter, IPiggyback, IMemberObs
     public ulong Version => replica.Table.Version;
     public ulong VersionOf(Uid uid) => replica.Table.VersionOf(uid);
 
+    /// <summary>Has the rows of different namespaces take turns when pushes queue up.</summary>
+    public void ShareFairlyBy(Func<Row, string> namespaceOf) => pusher.NamespaceOf = namespaceOf;
+
     /// <summary>For checkers and tests.</summary>
     internal RowTable Table => replica.Table;
     internal WriterId Writer => replica.Writer.Id;

@@ -13,12 +13,6 @@ namespace Gossip.Core.Replication;
 /// <remarks>Messages: <see cref="RowPush"/>, <see cref="RowPushAck"/>. Timer: PushDue.</remarks>
 sealed class RowPusher(NodeTimings timings, Outbox outbox, IMemberList members, RandomStream random)
 {
-    /// <summary>The rate limit: 50 batches a second. Each wakes a node, which costs more than a dozen rows.</summary>
-    const int BatchesPerInterval = 10;
-
-    /// <summary>The batches of so many intervals pass at once.</summary>
-    const int BurstIntervals = 5;
-
     /// <summary>With 10 % loss each way, one datagram in 150 is still unacknowledged after so many sends.</summary>
     const int MaxAttempts = 3;
 
@@ -49,31 +43,39 @@ sealed class RowPusher(NodeTimings timings, Outbox outbox, IMemberList members, 
     static readonly TimeSpan LossRememberedFor = TimeSpan.FromMinutes(1), LargeBufferKeptFor = TimeSpan.FromSeconds(10);
 
     readonly SortedList<NodeId, PushLink> links = [];
+    readonly PushLimit limit = new(timings);
     readonly List<Branch> branches = [];
     readonly HashSet<(NodeId Sender, ulong Seq)> received = [];
     readonly Queue<(NodeId Sender, ulong Seq)> receivedInOrder = [];
     WireBuffer scratch = new();
     ulong seq = random.Next() >> 34;
-    Instant? sendsFrom, wakesAt, lossAt, largeAt;
+    Instant? wakesAt, lossAt, largeAt;
     bool hasWork, wasDelayed;
 
+    /// <summary>The namespace that a row belongs to; empty for none.</summary>
+    public Func<Row, string> NamespaceOf { get; set; } = static _ => "";
+
     /// <summary>Queues a write of this node for all others. False if the tree cannot carry it, so that it must be gossiped.</summary>
-    public bool TryPush(in RowUpdate update)
+    /// <param name="removed">The row that the update removes.</param>
+    public bool TryPush(in RowUpdate update, Row? removed = null)
     {
         if (!FitsFrame(update.Row)) return false;
         foreach (var member in members.Live)
             if (!member.Supports(Protocol.RowPush)) return false;
-        Forward(update with { End = members.Self });
+        Forward(update with { End = members.Self }, removed);
         return true;
     }
 
     public static bool FitsFrame(Row? row) => row is null || (row.Count <= Limits.Cells && RowCodec.Measure(row) <= RowCodec.PartMost);
 
+    /// <summary>Whether the update ends here, as three in four do.</summary>
+    public bool IsLeafFor(in RowUpdate update) => update.End == BroadcastTree.EmptyArcAfter(members.Self);
+
     /// <summary>Queues an update for the members up to its end.</summary>
-    public void Forward(in RowUpdate update)
+    public void Forward(in RowUpdate update, Row? removed = null)
     {
         BroadcastTree.Split(members, update.End, branches);
-        Enqueue(new QueuedUpdate(update));
+        if (branches.Count > 0) Enqueue(new QueuedUpdate(update, (update.Row ?? removed) is { } row ? NamespaceOf(row) : ""));
     }
 
     /// <summary>Acknowledges a batch. False if it has arrived before.</summary>
@@ -133,7 +135,7 @@ sealed class RowPusher(NodeTimings timings, Outbox outbox, IMemberList members, 
             largeAt = null;
         }
         if (!hasWork) return;
-        if (sendsFrom is { } from && now < from)
+        if (limit.SendsFrom is { } from && now < from)
         {
             wasDelayed = true;
             WakeAt(from, turn);
@@ -141,11 +143,15 @@ sealed class RowPusher(NodeTimings timings, Outbox outbox, IMemberList members, 
         }
         // Three nodes in four are leaves. While nothing gets lost, their acknowledgements would nearly double the cost of a write.
         var leavesAcknowledge = wasDelayed || now - lossAt < LossRememberedFor || now - members.LastMissedAck < LossRememberedFor;
-        var batches = 0;
+        int batches = 0, toBusy = 0;
         for (var i = 0; i < links.Count; i++)
-            if (links.GetValueAtIndex(i) is { CanSend: true } link) batches += SendQueue(link, leavesAcknowledge, turn);
-        var idleSince = now - BurstIntervals * timings.GossipInterval;
-        sendsFrom = (sendsFrom > idleSince ? sendsFrom.Value : idleSince) + timings.GossipInterval * batches / BatchesPerInterval;
+        {
+            if (links.GetValueAtIndex(i) is not { CanSend: true } link) continue;
+            var sent = SendQueue(link, leavesAcknowledge, turn);
+            batches += sent;
+            if (link.IsBusy || members.LagWith(link.Child) > TimeSpan.Zero) toBusy += sent;
+        }
+        if (batches > 0) limit.Spend(batches, areChildrenBusy: 2 * toBusy >= batches, now);
         hasWork = wasDelayed = false;
     }
 

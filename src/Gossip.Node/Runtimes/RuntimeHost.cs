@@ -29,6 +29,7 @@ sealed partial class RuntimeHost : IAsyncDisposable
     readonly Dictionary<PodRun, PodLane> lanes = []; // every pod that may run here
     readonly ConcurrentDictionary<string, string> lost = new(StringComparer.Ordinal); // runtimes by their first class, and why
     readonly Prober prober = new();
+    readonly PreparationQueue preparations = new();
     readonly CancellationTokenSource stop = new();
     readonly TaskCompletionSource adopted = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -202,6 +203,8 @@ sealed partial class RuntimeHost : IAsyncDisposable
     async Task PerformAfterAsync(Task before, PodCommand command, CancellationToken beforeStop)
     {
         await before.ConfigureAwait(ConfigureAwaitOptions.ForceYielding); // the owner of the node waits for no runtime
+        if (command is PreparePod { Runtime: not RuntimeNames.InProcess, Launch: var launch })
+            await preparations.WaitAsync(launch.Namespace).ConfigureAwait(false);
         if (stop.IsCancellationRequested) return;
         if (RuntimeOf(command.Runtime) is not { } runtime)
         {

@@ -19,7 +19,7 @@ sealed class StreamListener(
     Func<CancellationToken, ValueTask<IConnection>> accept, SealContext context, Func<Keyring> keyring, IArrivals arrivals,
     Func<SealedConnection, NodeAddress, CancellationToken, Task<Reject>>? sessions)
 {
-    /// <summary>Every member of a cluster of a thousand may stream at once.</summary>
+    /// <summary>Beyond this, the stream that has been idle longest is closed. Its sender connects again when it needs to.</summary>
     public const int MostStreams = 1024;
 
     /// <summary>Of which this many may still owe their hello, and this many of one address.</summary>
@@ -28,6 +28,7 @@ sealed class StreamListener(
     const int GreatFrame = 64 * 1024;
     readonly SemaphoreSlim greatFrames = new(8); // 8 x 2 buffers x 1.1 MB
     readonly Strangers strangers = new(MostStrangers, StrangersOfOne);
+    readonly LinkedList<IConnection> idle = []; // between two frames, the longest first
     int streams;
 
     public async Task AcceptAsync(CancellationToken cancel)
@@ -36,7 +37,7 @@ sealed class StreamListener(
             try
             {
                 var socket = await accept(cancel).ConfigureAwait(false);
-                if (Volatile.Read(ref streams) >= MostStreams) socket.Dispose();
+                if (Volatile.Read(ref streams) >= MostStreams && !TryCloseIdle()) socket.Dispose();
                 else _ = ServeAsync(socket, cancel);
             }
             catch (SocketException)
@@ -88,7 +89,7 @@ sealed class StreamListener(
             using var closing = cancel.Register(socket.Dispose);
             if (why == Reject.None && hello.Length == FrameWire.WatchHello)
                 why = await ServeWatchAsync(reader, from, cancel).ConfigureAwait(false);
-            while (why == Reject.None) why = await ServeFrameAsync(reader, from, cancel).ConfigureAwait(false);
+            while (why == Reject.None) why = await ServeFrameAsync(socket, reader, from, cancel).ConfigureAwait(false);
             arrivals.Rejected(from, why);
         }
         catch (Exception ended) when (
@@ -117,9 +118,37 @@ sealed class StreamListener(
         }
     }
 
-    async Task<Reject> ServeFrameAsync(FrameReader reader, NodeAddress from, CancellationToken cancel)
+    bool TryCloseIdle()
     {
-        var length = await reader.ReadLengthAsync(FrameWire.ReceiverIdle).ConfigureAwait(false);
+        IConnection? longest;
+        lock (idle)
+        {
+            longest = idle.First?.Value;
+            if (longest is null) return false;
+            idle.RemoveFirst();
+        }
+        longest.Dispose();
+        return true;
+    }
+
+    /// <returns>The length of the next frame.</returns>
+    async Task<int> AwaitFrameAsync(IConnection socket, FrameReader reader)
+    {
+        LinkedListNode<IConnection> waiting;
+        lock (idle) waiting = idle.AddLast(socket);
+        try
+        {
+            return await reader.ReadLengthAsync(FrameWire.ReceiverIdle).ConfigureAwait(false);
+        }
+        finally
+        {
+            lock (idle) waiting.List?.Remove(waiting);
+        }
+    }
+
+    async Task<Reject> ServeFrameAsync(IConnection socket, FrameReader reader, NodeAddress from, CancellationToken cancel)
+    {
+        var length = await AwaitFrameAsync(socket, reader).ConfigureAwait(false);
         if (length is < 0 or > FrameWire.SealedMax) return Reject.TooLarge;
         var isGreat = length > GreatFrame;
         if (isGreat) await greatFrames.WaitAsync(cancel).ConfigureAwait(false);

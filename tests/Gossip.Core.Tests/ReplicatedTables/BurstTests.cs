@@ -134,6 +134,30 @@ public sealed class BurstTests
         Assert.All(ring, peer => Assert.Equal((10_000, 0), (peer.Rows.Table.Count, peer.Rows.Repaired)));
     }
 
+    [Fact]
+    public void A_row_passes_the_backlog_of_another_namespace_on_every_hop()
+    {
+        foreach (var peer in ring) peer.Rows.ShareFairlyBy(row => row.Kind == RowKind.Object ? "quiet" : "busy");
+        Author.Confirms = false;
+        for (var i = 0; i < 3000; i++) Author.Create(RowKind.Admission);
+        var single = Author.Create(RowKind.Object);
+        Author.Confirms = true;
+        Author.Settle();
+        Run(500);
+
+        Assert.All(ring[1..], peer => Assert.InRange(peer.Rows.Changes.FindIndex(change => change.Uid == single), 0, 16));
+    }
+
+    [Theory, InlineData(false, 350), InlineData(true, 100)]
+    public void Children_that_keep_up_get_more_batches_in_a_second_than_busy_ones(bool areBusy, int expected)
+    {
+        var limit = new PushLimit(Core.Membership.NodeTimings.Lan);
+        var sent = 0;
+        for (var now = default(Instant); now.Ticks < TimeSpan.TicksPerSecond; now = limit.SendsFrom ?? now, sent++)
+            limit.Spend(1, areBusy, now);
+        Assert.InRange(sent, expected, expected + 2);
+    }
+
     /// <summary>Sixty rows a second.</summary>
     void Write(int seconds)
     {

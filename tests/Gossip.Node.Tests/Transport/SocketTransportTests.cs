@@ -71,6 +71,25 @@ public sealed class SocketTransportTests : TransportContract
         Assert.False(AtB.HasMore);
     }
 
+    [Fact, SystemTest]
+    public async Task More_senders_than_streams_are_all_heard_and_the_first_connects_again()
+    {
+        using var stop = new CancellationTokenSource();
+        var context = SealContext.ForDatagrams("home");
+        var senders = Enumerable.Range(0, StreamListener.MostStreams + 50).Select(_ =>
+            new StreamToPeer(TcpConnection.OpenAsync, B.Address, A.Address, context, () => Keyring, AtA)).ToArray();
+        var running = Array.ConvertAll(senders, sender => sender.RunAsync(stop.Token));
+
+        foreach (var (number, sender) in senders.Append(senders[0]).Index())
+        {
+            sender.TryQueue(Bytes(10, number));
+            Same(A.Address, Bytes(10, number), await AtB.FrameAsync());
+        }
+
+        await stop.CancelAsync();
+        await Task.WhenAll(running);
+    }
+
     [Fact]
     public async Task A_recorded_stream_opens_nowhere_else()
     {

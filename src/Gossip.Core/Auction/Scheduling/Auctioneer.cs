@@ -21,8 +21,6 @@ namespace Gossip.Core.Scheduling;
 /// </remarks>
 sealed class Auctioneer : INodePart, IMemberObserver
 {
-    readonly NodeTimings timings;
-    readonly IMemberList members;
     readonly Outbox outbox;
     readonly AuctionRing ring;
     readonly Hearsay hearsay;
@@ -44,11 +42,10 @@ sealed class Auctioneer : INodePart, IMemberObserver
         NodeConfig config, SlotTable slots, PlacedPods placed, TypicalPods typical, BudgetBook budgets, AuctionRing ring, OpenPods open,
         IMemberList members, ITables tables, IRowWriter writer, RandomStream random, Outbox outbox, SchedulingRules rules)
     {
-        this.members = members;
         this.outbox = outbox;
         this.ring = ring;
         this.open = open;
-        timings = config.Timings;
+        var timings = config.Timings;
         hearsay = new Hearsay(slots, typical, members);
         distrust = open.Distrust;
         legacy = new LegacyBidders(members, hearsay, outbox);
@@ -56,7 +53,7 @@ sealed class Auctioneer : INodePart, IMemberObserver
         pacer = new RoundPacer(members);
         planner = new RoundPlanner(
             rules, slots, placed, members, open, ring, new Candidates(members, hearsay, rules), distrust, typical.Use,
-            new WakePlacement(members, placed, hearsay));
+            new WakePlacement(members, placed, hearsay), timings);
         bids = new BidCollector(slots, members, tables, outbox, legacy, ring, distrust, pacer);
         closer = new RoundCloser(
             timings, rules, slots, placed, members, open, queue, hearsay, new Contests(timings, members, ring),
@@ -118,6 +115,7 @@ sealed class Auctioneer : INodePart, IMemberObserver
     public void OnMember(in MemberChange change, Turn turn)
     {
         if (ring.OnMember(change, turn.Monotonic)) queue.OnRingChanged();
+        if (change.ChangesPods || !ReferenceEquals(change.Before?.Card, change.After?.Card)) open.Siblings.Clear();
         if (change.After is null)
         {
             bids.Forget(change.Node);
@@ -153,9 +151,8 @@ sealed class Auctioneer : INodePart, IMemberObserver
         if (queue.Take(@namespace, now) is not { Count: > 0 } due) return;
         open.Begin(due, turn.Now);
 
-        // Older nodes take over after a fixed silence, so rounds get no extra time for their size while there are any.
-        var timeouts = RoundTimeouts.Of(timings, members, ring.IsMixed ? 0 : due.Sum(lot => lot.Pods.Count), pacer.Slowdown);
-        var round = new Round(planner.Plan(lastNumber += LegacyBidders.NumbersPerRound, due, timeouts, queue.ScheduleAt(now), turn.Now));
+        lastNumber += LegacyBidders.NumbersPerRound;
+        var round = new Round(planner.Plan(lastNumber, due, pacer.Slowdown, queue.ScheduleAt(now), turn.Now));
         rounds.Add(round.Plan.Number, round);
         pacer.OnStarted(round.Plan);
         bids.SendRequests(round, turn);
@@ -177,7 +174,8 @@ sealed class Auctioneer : INodePart, IMemberObserver
         }
         else
         {
-            awards.Expire(round, turn);
+            // It looks at every award, so it runs for the timer, and not for each response.
+            if (round.WakeAt is null) awards.Expire(round, turn);
             if (round.TakeResend(now)) awards.SendAwards(round, turn);
         }
 

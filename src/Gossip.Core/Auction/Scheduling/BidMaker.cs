@@ -94,11 +94,15 @@ sealed class BidMaker(
 
     LotBid BidFor(OpenBid bid, int lot, Turn turn)
     {
+        var requested = bid.Request.Lots[lot];
+        if (objections.AcceptsWhole(requested, bid.Caller.Id, turn.Monotonic))
+            return Judge(bid, lot, slots.Find(requested.First.Pod)!, turn);
+
         var except = ImmutableArray.CreateBuilder<PodRejection>(0);
         Func<PodRun, NodeId?>? rivalOf = null;
         Objection first = default;
         Slot? acceptable = null;
-        foreach (var run in bid.Request.Lots[lot].Runs)
+        foreach (var run in requested.Runs)
         {
             var slot = slots.Find(run.Pod);
             if (slot is not null) rivalOf ??= objections.RivalsOf(bid.Caller.Id, slot, turn.Monotonic);

@@ -43,10 +43,10 @@ sealed class Candidates(IMemberList members, Hearsay hearsay, SchedulingRules ru
             : Node.CompareTo(other.Node);
     }
 
-    /// <summary>max(4, ceil(log2 n)) or two for each pod, doubled with each empty round, up to n.</summary>
+    /// <summary>max(4, ceil(log2 n)) or enough for the pods, doubled with each empty round, up to n.</summary>
     public static int Width(int live, int emptyRounds, int pods = 1)
     {
-        var least = Math.Max(Math.Max(4, 2 * pods), live <= 1 ? 0 : 64 - BitOperations.LeadingZeroCount((ulong)live - 1));
+        var least = Math.Max(Math.Max(4, NodesFor(pods)), live <= 1 ? 0 : 64 - BitOperations.LeadingZeroCount((ulong)live - 1));
         return (int)Math.Min(live, (long)least << Math.Min(emptyRounds, 31));
     }
 
@@ -75,10 +75,13 @@ sealed class Candidates(IMemberList members, Hearsay hearsay, SchedulingRules ru
         return new Invitation(nodes, feasible.PassedOver.RemoveAll(other => nodes.Contains(other.Node)), true, IsComplete: false);
     }
 
+    /// <summary>One for each pod, and as many again, but at most 128, to choose from.</summary>
+    static int NodesFor(int pods) => pods + Math.Min(pods, MaxExactNodes / 2);
+
     Invitation ChooseFeasible(in Search search)
     {
         var live = members.Live.Length;
-        var wanted = Math.Min(search.Width, Math.Max(hearsay.Placement.Asked(search.Width, live), 2 * search.Pods));
+        var wanted = Math.Min(search.Width, Math.Max(hearsay.Placement.Asked(search.Width, live), NodesFor(search.Pods)));
 
         // The pods that it likes or shuns may get their nodes in this very round.
         if (search.SharesRound && HasPodPreference(search)) wanted = Math.Max(wanted, Sample);

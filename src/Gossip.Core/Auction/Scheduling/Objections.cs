@@ -22,6 +22,25 @@ sealed class Objections(SlotTable slots, IMemberList members, OwnRoom room, Auct
     // Auctioneers of release 0.3 recognise these texts, so they must not change.
     const string NotWanted = "is being deleted", AlreadyRuns = "already runs it", HasIt = " has it", HoldsBidFor = "holds a bid for ";
 
+    /// <summary>A smaller lot is always checked pod by pod.</summary>
+    const int MinPodsJudgedByEnds = 32;
+
+    static readonly Func<PodRun, NodeId?> NoRivals = static _ => null;
+
+    /// <summary>
+    /// Whether a large lot of new pods can be bid for without a look at each. What only this node knows is checked for all of them: its
+    /// own pods, and other auctioneers. The tables are asked about the first and the last, and about the others only if they are awarded.
+    /// </summary>
+    public bool AcceptsWhole(RequestedLot lot, NodeId auctioneer, Instant now)
+    {
+        if (lot.Ranges is not [{ Keys.Count: >= MinPodsJudgedByEnds } range] || range.Epoch != Epoch.First) return false;
+        if (slots.Find(lot.First.Pod) is not { Gang: null } first || RivalsOf(auctioneer, first, now) != NoRivals) return false;
+        var last = lot.First with { Pod = first.Id with { Key = range.Keys[range.Keys.Count - 1] } };
+        return To(lot.First, first, rival: null, mover: null, now).IsNone
+            && To(last, slots.Find(last.Pod), rival: null, mover: null, now).IsNone
+            && !room.Books.Claims.Any(claim => lot.Contains(claim.Run));
+    }
+
     /// <summary>
     /// The runs of a slot's workload that an auctioneer may not award here, because a node that comes earlier on the ring auctions
     /// them too. Two nodes do that while they see different rings, and each would place the pod.
@@ -35,7 +54,7 @@ sealed class Objections(SlotTable slots, IMemberList members, OwnRoom room, Auct
             return run => slots.Find(run.Pod) is { } its && slots.IsOpen(its, now) && its.NextEpoch == run.Epoch ? members.Self : null;
         var rivals = open.OfOthers(slot.Id.Workload, auctioneer, now)
             .Where(other => IsEarlier(other.Auctioneer) && members.Find(other.Auctioneer) is { State: MemberState.Alive }).ToArray();
-        if (rivals.Length == 0) return static _ => null;
+        if (rivals.Length == 0) return NoRivals;
         return run => Array.Find(rivals, rival => rival.Lot.Contains(run)) is { Lot: not null } found ? found.Auctioneer : null;
     }
 

@@ -71,6 +71,54 @@ public class AssignmentReferenceTests
         Assert.Equal(expected.Select(one => (one.Run, one.Node.Id)), awards.Select(award => (award.Run, award.Node)));
     }
 
+    /// <summary>The shortlist breaks ties in another way, so this compares what the nodes are worth to the pod.</summary>
+    [Property(MaxTest = 10)]
+    public void Among_many_offers_every_award_is_as_good_as_that_of_the_reference(ulong seed, int more)
+    {
+        var random = new RandomStream(StableHash.Mix(seed, (ulong)more));
+        var lot = LargeLot(nodes: 100, pods: 150, random);
+        List<Placed> placed = [];
+
+        var awards = Assignment.Of([lot], SchedulingRules.Default)[0].Awards;
+
+        foreach (var award in awards)
+        {
+            var winner = lot.Offers.Single(offer => offer.Node.Id == award.Node).Node;
+            Assert.Equal(WorthOf(Choose(lot, award.Run, placed)!), WorthOf(winner));
+            placed.Add(new Placed(lot, award.Run, winner));
+        }
+        if (awards.Length < lot.Pods.Length) Assert.Null(Choose(lot, lot.Pods[awards.Length].Run, placed));
+
+        (int Replicas, int Taints, int Score) WorthOf(BiddingNode node)
+        {
+            var here = placed.Where(one => one.Node == node).Select(one => one.Lot).ToArray();
+            var facts = here.Aggregate(node.Facts, With) with { PodUse = lot.Use, OfWorkload = here.Length };
+            var score = Scoring.Score(lot.Template, facts);
+            return lot.Siblings is null ? (0, 0, score) : (here.Length, facts.Taints.Length, score);
+        }
+    }
+
+    [Theory, InlineData(100), InlineData(2000)]
+    public void A_pod_is_compared_with_few_offers_however_many_there_are(int nodes)
+    {
+        var lot = LargeLot(nodes, pods: 50, new RandomStream(1));
+        var ledger = new RoundLedger();
+        var ranking = new OfferRanking(lot, ledger, SchedulingRules.Default);
+        foreach (var pod in lot.Pods)
+        {
+            var best = ranking.Choose(pod, mayEvict: false)!;
+            ledger.Add(lot, pod, best.Node, best.Bid);
+        }
+        Assert.InRange((ranking.Compared - lot.Offers.Length) / 50, 1, 60);
+    }
+
+    static LotBids LargeLot(int nodes, int pods, RandomStream random)
+    {
+        var lot = AnyLot(2, [.. Enumerable.Range(1, nodes).Select(id => AnyNode(id, random))], random);
+        var runs = Enumerable.Range(0, pods).Select(key => new PodRun(lot.Pods[0].Run.Pod with { Key = key }, Epoch.First));
+        return lot with { Pods = [.. runs.Select(run => new LotPod(run))] };
+    }
+
     static BiddingNode? Choose(LotBids lot, PodRun run, List<Placed> placed, Surroundings around = default)
     {
         var pod = lot.Template;

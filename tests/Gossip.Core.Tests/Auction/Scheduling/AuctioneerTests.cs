@@ -58,6 +58,56 @@ public class AuctioneerTests
     }
 
     [Fact]
+    public void A_wide_round_asks_one_more_node_for_each_response_and_spreads_over_all()
+    {
+        var node = new TestNode(replicas: 600, nodes: 300).Start();
+        var asked = node.Requests();
+        Assert.Equal(BidCollector.MaxAskedAtOnce, asked.Length);
+
+        node.Respond(asked[0], LotBid.Of(500));
+        node.Respond([.. asked[1..], Assert.Single(node.Requests())], LotBid.Of(500));
+        node.Respond(node.Requests(), LotBid.Of(500));
+        Assert.Empty(node.Take<AwardRequest>());
+        node.Respond(node.Requests(), LotBid.Of(500));
+
+        Assert.Equal(Enumerable.Repeat(2, 300), node.Take<AwardRequest>().Select(award => award.Message.Pods.Length));
+    }
+
+    [Fact]
+    public void Silent_nodes_do_not_keep_a_wide_round_from_asking_the_others()
+    {
+        var node = new TestNode(replicas: 200, nodes: 300).Start();
+        node.Pass(200);
+        Assert.Equal(300, node.Requests().Length);
+    }
+
+    [Theory, InlineData(1UL), InlineData(2UL), InlineData(3UL)]
+    public void Counts_of_replicas_that_are_kept_between_rounds_equal_a_fresh_count(ulong seed)
+    {
+        var random = new RandomStream(seed);
+        var node = new TestNode(replicas: 80, nodes: 20).Start();
+        for (var step = 0; step < 40; step++)
+        {
+            node.Respond(node.Take<BidRequest>(), LotBid.Of(500));
+            foreach (var award in node.Take<AwardRequest>().Where(_ => random.Chance(0.9)))
+            {
+                var isAccepted = random.Chance(0.8);
+                node.Respond(award, isAccepted ? Rejection.None : Rejection.DoesNotFit);
+                foreach (var (run, _) in award.Message.Pods.Where(_ => isAccepted && award.To != node.Self && random.Chance(0.8)))
+                    node.Admit(award.To, run.Epoch.Value, ready: true, pod: run.Pod);
+            }
+            if (random.Chance(0.4)) node.Write(node.Workload, Fields.Replicas, $"{70 + random.Below(60)}");
+            node.Pass(random.Below(400));
+
+            var slot = node.Slots.Find(node.Pods[0])!;
+            var workload = node.Slots.Objects.Find(node.Workload)!;
+            var kept = node.Auctioneer.Open.Siblings.Of(slot, workload);
+            var fresh = new SiblingIndex(node.Slots, node, node.Auctioneer.Open).Of(slot, workload);
+            Assert.Equal(node.Ring.Select(fresh.On), node.Ring.Select(kept.On));
+        }
+    }
+
+    [Fact]
     public void Pods_that_arrive_during_a_round_share_the_next_and_count_its_awards()
     {
         var node = new TestNode(replicas: 2).Start();

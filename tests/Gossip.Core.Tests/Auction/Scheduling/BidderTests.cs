@@ -15,6 +15,19 @@ public class BidderTests
     static LotBid BidOf(BidResponse[] responses) => Assert.Single(Assert.Single(responses).Lots);
 
     [Fact]
+    public void A_bid_for_a_large_lot_names_a_pod_that_runs_here_and_the_award_checks_each_of_the_others()
+    {
+        var node = new TestNode(rank: 3, replicas: 100).Start().Sync();
+        var auctioneer = node.Ring[0];
+        var runs = node.FirstRuns(100);
+        node.Admit(node.Ring[1], 1, ready: true, pod: runs[40].Pod);
+
+        Assert.True(node.Ask(auctioneer, 1, runs)[0].Lots[0].IsOffer);
+        Assert.Equal([false, true], node.Award(auctioneer, 1, runs[40], runs[50]).Select(result => result == Rejection.None));
+        Assert.Contains(node.Ask(auctioneer, 2, runs)[0].Lots[0].Except, pod => pod.Pod == runs[50].Pod.Key);
+    }
+
+    [Fact]
     public void A_bid_reports_the_free_capacity_and_reserves_none_of_it()
     {
         var node = Open(replicas: 50);

@@ -54,7 +54,10 @@ sealed class OfferRanking(LotBids lot, RoundLedger ledger, SchedulingRules rules
     /// <summary>A larger lot is spread over many nodes anyway.</summary>
     const int MaxPodsWithLead = 8;
 
-    readonly RankedOffer[] offers = [.. lot.Offers.Select(offer => new RankedOffer(ledger.NodeOf(offer.Node), offer.Bid, offer.Evictable))];
+    /// <summary>With more offers, a large lot uses an <see cref="OfferShortlist"/>.</summary>
+    const int MaxOffersCompared = 64;
+
+    readonly RankedOffer[] all = [.. lot.Offers.Select(offer => new RankedOffer(ledger.NodeOf(offer.Node), offer.Bid, offer.Evictable))];
     readonly Siblings? siblings = ledger.SiblingsOf(lot);
     readonly bool isHard = lot.Pods[0].Around.Rules is { IsHard: true };
     readonly bool isSoft = lot.Pods[0].Around.Rules is { IsSoft: true };
@@ -64,20 +67,46 @@ sealed class OfferRanking(LotBids lot, RoundLedger ledger, SchedulingRules rules
     readonly bool isByCount =
         lot.Template is { Hash: Kinds.InstanceSetKind.TemplateHash, Requests: { Pods: 0, Cpu.Value: 0, Memory.Value: 0 } };
 
-    /// <summary>How many offers could take the last pod.</summary>
+    /// <summary>Those that were compared for the last pod.</summary>
+    RankedOffer[] offers = [];
+
+    OfferShortlist? shortlist;
+    RankedOffer? lastWinner;
+
+    /// <summary>How many offers could take a pod when all were last compared.</summary>
     public int Eligible { get; private set; }
 
-    /// <summary>Null if no offer can take the pod.</summary>
+    /// <summary>Offers that were compared, summed over the pods.</summary>
+    public int Compared { get; private set; }
+
+    /// <summary>Null if no offer can take the pod. Before the next call, the ledger must have the award.</summary>
     public RankedOffer? Choose(in LotPod pod, bool mayEvict)
     {
+        if (shortlist is not null && lastWinner is not null)
+        {
+            if (lastWinner.Bid.Evicts is null) Refresh(lastWinner, pod);
+            lastWinner = ChooseAmong(shortlist.After(lastWinner), pod, mayEvict);
+            if (lastWinner is not null) return lastWinner;
+        }
+        lastWinner = ChooseAmong(all, pod, mayEvict);
+        Eligible = all.Count(offer => offer.IsEligible);
+        if (all.Length > MaxOffersCompared && lot.Pods.Length > MaxPodsWithLead) shortlist ??= new OfferShortlist(all, pod, ReplicasOn);
+        return lastWinner;
+    }
+
+    int ReplicasOn(RankedOffer offer) =>
+        siblings?.On(offer.Node.Bidder.Id) ?? (evensLoad && (isByCount || isSoft) || lot.Template.SpreadsFirst ? OfWorkload(offer) : 0);
+
+    RankedOffer? ChooseAmong(RankedOffer[] candidates, in LotPod pod, bool mayEvict)
+    {
+        offers = candidates;
+        Compared += offers.Length;
         var seed = BidOrder.Seed(pod.Run);
         RankedOffer? best = null;
-        Eligible = 0;
         foreach (var offer in offers)
         {
             offer.IsEligible = CanTake(offer, pod, mayEvict);
             if (!offer.IsEligible) continue;
-            Eligible++;
             if (best is null || Compare(seed, offer, best) > 0) best = offer;
         }
         if (best is not { Bid.Evicts: null }) return best;
@@ -97,7 +126,7 @@ sealed class OfferRanking(LotBids lot, RoundLedger ledger, SchedulingRules rules
     }
 
     /// <summary>A node that is done for this round evicts less important pods than the offer, and may have more of them.</summary>
-    public bool MayFindCheaperVictims(RankedOffer than) => than.Bid.Evicts is { } cost && Array.Exists(offers, offer =>
+    public bool MayFindCheaperVictims(RankedOffer than) => than.Bid.Evicts is { } cost && Array.Exists(all, offer =>
         offer is { Node.Pods: > 0, Bid.Evicts: { } other }
         && (other.Violations, other.Greatest).CompareTo((cost.Violations, cost.Greatest)) < 0);
 
@@ -129,16 +158,17 @@ sealed class OfferRanking(LotBids lot, RoundLedger ledger, SchedulingRules rules
         // A node that evicts has checked the rules between pods, but may not have heard of the latest placements.
         if (offer.Bid.Evicts is not null) return mayEvict && offer.Node.Pods == 0 && KeepsRules(offer, pod);
 
-        // Under a soft rule between pods, an award anywhere can change the score.
-        var version = isSoft ? ledger.Version : offer.Node.Version;
-        if (offer.Version != version) Refresh(offer, pod, version);
+        Refresh(offer, pod);
         return offer.HasRoom && KeepsRules(offer, pod);
     }
 
     bool KeepsRules(RankedOffer offer, in LotPod pod) => !isHard || Filtering.PassesNeighbours(lot.Template, FactsOf(offer, pod));
 
-    void Refresh(RankedOffer offer, in LotPod pod, int version)
+    void Refresh(RankedOffer offer, in LotPod pod)
     {
+        // Under a soft rule between pods, an award anywhere can change the score.
+        var version = isSoft ? ledger.Version : offer.Node.Version;
+        if (offer.Version == version) return;
         var template = lot.Template;
         var facts = FactsOf(offer, pod);
         offer.Version = version;

@@ -20,6 +20,8 @@ sealed class OpenPods(NodeTimings timings, SlotTable slots, PlacedPods placed, I
     /// <summary>The nodes whose awards came to nothing.</summary>
     public Distrust Distrust { get; } = new(members, timings);
 
+    public SiblingIndex Siblings => field ??= new(slots, members, this);
+
     public int Count => pods.Count;
 
     public int LotCount => lots.Count;
@@ -53,6 +55,7 @@ sealed class OpenPods(NodeTimings timings, SlotTable slots, PlacedPods placed, I
 
     public void OnSlot(PodId id, Turn turn)
     {
+        Siblings.OnChanged(id);
         var known = Find(id);
         var slot = slots.Find(id);
         if (slot is null || IsHeld(slot, turn.Monotonic))
@@ -101,6 +104,7 @@ sealed class OpenPods(NodeTimings timings, SlotTable slots, PlacedPods placed, I
     public void Award(OpenPod pod, NodeId node)
     {
         pod.Award(node);
+        Siblings.OnChanged(pod.Run.Pod);
         placed.Expect(pod.Run.Pod, node);
     }
 
@@ -108,13 +112,16 @@ sealed class OpenPods(NodeTimings timings, SlotTable slots, PlacedPods placed, I
     {
         Measure(pod, turn);
         pod.Accept(until);
-        Touch(pod.Lot, slots.Find(pod.Run.Pod));
+        // A review looks at all pods of the lot. One that is due before this deadline serves it too.
+        var slot = slots.Find(pod.Run.Pod);
+        if (slot?.Gang is not null || !(pod.Lot.WakeAt <= until)) Touch(pod.Lot, slot);
     }
 
     /// <summary>The pod's award came to nothing.</summary>
     public void Reopen(OpenPod pod, Instant notBefore)
     {
         pod.Reopen();
+        Siblings.OnChanged(pod.Run.Pod);
         pod.NotBefore = notBefore;
         placed.ExpectNoMore(pod.Run.Pod);
         Touch(pod.Lot, slots.Find(pod.Run.Pod));

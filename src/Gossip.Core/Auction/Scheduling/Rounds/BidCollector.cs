@@ -15,6 +15,12 @@ sealed class BidCollector(
     /// <summary>Rows that a node is sent in one round. What is longer waits for gossip.</summary>
     const int MaxUpdateBytes = 64 * 1024;
 
+    /// <summary>
+    /// A round asks so many nodes at first, and another for each response. Responses of thousands at once would overflow this node's
+    /// socket and its listen queue.
+    /// </summary>
+    public const int MaxAskedAtOnce = 100;
+
     /// <summary>Nodes that a round waited for in vain. No round does that again until they respond in time.</summary>
     readonly HashSet<NodeId> late = [];
 
@@ -23,14 +29,11 @@ sealed class BidCollector(
 
     public void Forget(NodeId node) => late.Remove(node);
 
+    /// <summary>Repeats the requests without a response, and asks further nodes, so that silent ones hold up no others.</summary>
     public void SendRequests(Round round, Turn turn)
     {
-        foreach (var node in round.Missing)
-        {
-            var request = round.Plan.Requests[node];
-            if (legacy.IsLegacy(node)) legacy.Send(node, request.Message, turn);
-            else outbox.Send(request.Address, request.Message, turn);
-        }
+        foreach (var node in round.Missing) Send(round, node, turn);
+        AskNext(round, MaxAskedAtOnce, turn);
     }
 
     public void OnResponse(Round round, NodeId node, in BidResponse response, Turn turn)
@@ -38,6 +41,7 @@ sealed class BidCollector(
         if (round.Stage != RoundStage.Bidding || !round.Missing.Contains(node)) return;
         var request = round.Plan.Requests[node];
         if (response.Lots.Length != request.Lots.Length) throw Codec.Bad("bidResponse.lots", "does not match the request");
+        if (!round.Bids.ContainsKey(node)) AskNext(round, 1, turn);
         round.Take(node, response);
         LearnEpochs(node, request.Message, response, turn.Now);
 
@@ -64,16 +68,34 @@ sealed class BidCollector(
     public bool TryClose(Round round, Instant now)
     {
         var waited = now - round.StageBegan;
-        if (round.Missing.Count == 0) return true;
-        if (waited < round.Plan.Timeouts.Window) return false;
+        if (round.Missing.Count + round.Unasked.Count == 0) return true;
+        var isAsking = round.Unasked.Count > 0 || now - round.AskedAt < round.Plan.Timeouts.Window;
+        if (isAsking && waited < round.Plan.Timeouts.MaxBidding) return false;
         var awaited = round.Missing.Where(node => !late.Contains(node) && members.Find(node) is { State: MemberState.Alive }).ToArray();
 
         // Then the cluster is busy, and the few that were quick would get every pod.
         var areMostSilent = awaited.Count(node => !round.Bids.ContainsKey(node)) * 2 > round.Plan.Requests.Count;
         if (waited < round.Plan.Timeouts.MaxBidding) return !areMostSilent && !awaited.Any(node => IsNeeded(round, node, now));
-        if (areMostSilent) pacer.SlowDown();
+        if (areMostSilent || isAsking) pacer.SlowDown();
         else late.UnionWith(awaited);
         return true;
+    }
+
+    void AskNext(Round round, int count, Turn turn)
+    {
+        for (; count > 0 && round.Unasked.TryDequeue(out var node); count--)
+        {
+            round.Missing.Add(node);
+            round.AskedAt = turn.Monotonic;
+            Send(round, node, turn);
+        }
+    }
+
+    void Send(Round round, NodeId node, Turn turn)
+    {
+        var request = round.Plan.Requests[node];
+        if (legacy.IsLegacy(node)) legacy.Send(node, request.Message, turn);
+        else outbox.Send(request.Address, request.Message, turn);
     }
 
     /// <summary>Whether the node may respond otherwise in a moment, since it sees the cluster otherwise than this node does.</summary>

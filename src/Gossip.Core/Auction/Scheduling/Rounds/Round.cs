@@ -25,8 +25,14 @@ sealed class Round(RoundPlan plan)
     /// <summary>The last response of each node.</summary>
     public Dictionary<NodeId, BidResponse> Bids { get; } = [];
 
-    /// <summary>The nodes that have not responded, or only to say that they are behind.</summary>
-    public HashSet<NodeId> Missing { get; } = [.. plan.Requests.Keys];
+    /// <summary>The nodes whose requests are still to be sent.</summary>
+    public Queue<NodeId> Unasked { get; } = new(plan.Requests.Keys);
+
+    /// <summary>When the last of them was sent.</summary>
+    public Instant AskedAt { get; set; } = plan.StartedAt;
+
+    /// <summary>The nodes that were asked and have not responded, or only to say that they are behind.</summary>
+    public HashSet<NodeId> Missing { get; } = [];
 
     /// <summary>The nodes that were sent rows that they lacked.</summary>
     public HashSet<NodeId> Updated { get; } = [];
@@ -70,7 +76,7 @@ sealed class Round(RoundPlan plan)
         var limit = StageBegan + (Stage == RoundStage.Bidding ? timeouts.MaxBidding : timeouts.MaxAwarding);
 
         // A node that the round waits for may become suspect, so it looks once in each window.
-        var next = Stage == RoundStage.Bidding && now < StageBegan + timeouts.Window ? StageBegan + timeouts.Window : now + timeouts.Window;
+        var next = Stage == RoundStage.Bidding && now < AskedAt + timeouts.Window ? AskedAt + timeouts.Window : now + timeouts.Window;
         if (ResendAt < next) next = ResendAt;
         return now < limit && limit < next ? limit : next;
     }

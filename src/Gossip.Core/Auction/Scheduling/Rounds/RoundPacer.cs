@@ -38,7 +38,7 @@ sealed class RoundPacer(IMemberList members)
     public void OnClosed(Round round, bool hasDeferred, Instant now)
     {
         var plan = round.Plan;
-        if (round.Missing.Count == 0 && now - plan.StartedAt < plan.Timeouts.Window) Slowdown = Math.Max(1, Slowdown / 2);
+        if (round.Missing.Count == 0 && now - round.AskedAt < plan.Timeouts.Window) Slowdown = Math.Max(1, Slowdown / 2);
         foreach (var (name, last) in namespaces)
             if (last.NextAt <= now) namespaces.Remove(name);
 

@@ -31,12 +31,12 @@ sealed record NodeRequest(NodeAddress Address, BidRequest Message, ImmutableArra
 /// <summary>Everything that is fixed when a round begins: its lots in order, whom it asks about which, and how long it waits.</summary>
 sealed record RoundPlan(
     ulong Number, string Namespace, Instant StartedAt, RoundTimeouts Timeouts, ImmutableArray<PlannedLot> Lots,
-    ImmutableSortedDictionary<NodeId, NodeRequest> Requests)
+    IReadOnlyDictionary<NodeId, NodeRequest> Requests)
 {
     /// <summary>A lot counts as at least so many pods, which keeps a response with a reason for each lot within a frame.</summary>
     public const int MinLotWeight = 4;
 
-    /// <summary>An assignment compares each pod with each bid. Half a million comparisons take some tens of milliseconds.</summary>
+    /// <summary>More nodes mean more bids and awards for as many pods, and a round closes in one turn.</summary>
     public static int MaxPodsAmong(int nodes) => Math.Clamp(500_000 / Math.Max(nodes, 1), GangTerms.MinMost * MinLotWeight, 6_144);
 }
 
@@ -54,13 +54,13 @@ readonly record struct RoundTimeouts(TimeSpan Resend, TimeSpan Window, TimeSpan 
     public static TimeSpan WorkOf(int pods) => TimeSpan.FromMilliseconds(2) * Math.Min(pods, AuctionCodec.MaxPods);
 
     /// <param name="slowdown">Above 1 after rounds that were too short for the cluster.</param>
-    public static RoundTimeouts Of(NodeTimings timings, IMemberList members, int pods, int slowdown)
+    public static RoundTimeouts Of(NodeTimings timings, IMemberList members, IEnumerable<NodeId> asked, int pods, int slowdown)
     {
         var window = members.Timeout(timings.AuctionWindow);
 
         var lag = TimeSpan.Zero;
-        foreach (var member in members.Live)
-            if (members.LagWith(member.Id) > lag) lag = members.LagWith(member.Id);
+        foreach (var node in asked)
+            if (members.LagWith(node) > lag) lag = members.LagWith(node);
 
         // Half of the silence, so that the next node on the ring does not take over meanwhile.
         var bidding = (timings.AuctioneerSilence / 2 > 3 * window ? timings.AuctioneerSilence / 2 : 3 * window) + WorkOf(pods) + 4 * lag;

@@ -10,25 +10,28 @@ namespace Gossip.Core.Scheduling;
 /// <summary>Makes the plan of a round: for each lot whom to invite, and whether it may evict.</summary>
 sealed class RoundPlanner(
     SchedulingRules rules, SlotTable slots, PlacedPods placed, IMemberList members, OpenPods open, AuctionRing ring, Candidates candidates,
-    Distrust distrust, UseEstimates estimates, WakePlacement wakes)
+    Distrust distrust, UseEstimates estimates, WakePlacement wakes, NodeTimings timings)
 {
     /// <inheritdoc cref="Search.Planned"/>
     readonly Dictionary<NodeId, Load> planned = [];
 
-    public RoundPlan Plan(ulong number, List<DueLot> due, RoundTimeouts timeouts, LotSchedule schedule, Now now)
+    /// <param name="slowdown">See <see cref="RoundPacer.Slowdown"/>.</param>
+    public RoundPlan Plan(ulong number, List<DueLot> due, int slowdown, LotSchedule schedule, Now now)
     {
         planned.Clear();
-        var siblings = new Dictionary<Uid, List<Siblings>>();
         var podsByWorkload = due.AggregateBy(lot => lot.Lot.Key.Workload, 0, (sum, lot) => sum + lot.Pods.Count).ToDictionary();
         var lots = due.Select(lot => Plan(
-            lot, SiblingsOf(lot.Sample, siblings), podsByWorkload[lot.Lot.Key.Workload], sharesRound: due.Count > 1, schedule, now))
+            lot, SiblingsOf(lot.Sample), podsByWorkload[lot.Lot.Key.Workload], sharesRound: due.Count > 1, schedule, now))
             .ToImmutableArray();
+        open.Siblings.OnPlanned();
 
         var lotsByNode = new Dictionary<NodeId, List<int>>();
         for (var lot = 0; lot < lots.Length; lot++)
             foreach (var node in lots[lot].Invitation.Nodes.Concat(lots[lot].Consulted))
                 (CollectionsMarshal.GetValueRefOrAddDefault(lotsByNode, node, out _) ??= []).Add(lot);
-        var requests = lotsByNode.ToImmutableSortedDictionary(
+        // Older nodes take over after a fixed silence, so rounds get no extra time for their size while there are any.
+        var timeouts = RoundTimeouts.Of(timings, members, lotsByNode.Keys, ring.IsMixed ? 0 : due.Sum(lot => lot.Pods.Count), slowdown);
+        var requests = lotsByNode.OrderBy(asked => asked.Key.Value).ToDictionary(
             asked => asked.Key,
             asked => new NodeRequest(
                 members.Find(asked.Key)!.Address,
@@ -98,32 +101,13 @@ sealed class RoundPlanner(
         slots.LeastPriority < slots.PriorityOf(slot) && slots.MayPreempt(slot)
         && lot.FruitlessRounds > (invitation.IsComplete ? 0 : 3);
 
-    /// <summary>Where a pod's siblings are, including this node's awards that are not in the tables yet.</summary>
-    /// <param name="known">Those of the round's earlier lots, by workload.</param>
-    Siblings? SiblingsOf(Slot slot, Dictionary<Uid, List<Siblings>> known)
+    /// <summary>Null for a pod that is not spread by them.</summary>
+    Siblings? SiblingsOf(Slot slot)
     {
         if (!rules.SpreadsByDefault(slot) || slots.Objects.Find(slot.Id.Workload) is not { Slots.Count: > 1 } workload) return null;
-        // Instances come one at a time, and each round would count them all. So many are spread by their hosts' own counts.
+        // Instances come one at a time, and each round would copy their counts. So many are spread by their hosts' own counts.
         if (slot.Instance is not null && workload.Slots.Count > Chunk.Size) return null;
-        var ofWorkload = CollectionsMarshal.GetValueRefOrAddDefault(known, slot.Id.Workload, out _) ??= [];
-        if (ofWorkload.Find(counted => counted.Includes(slot.Id)) is { } shared) return shared;
-
-        var siblings = new Siblings(slot);
-        foreach (var other in workload.Slots)
-            if (other.IsDesired && siblings.Includes(other.Id) && NodeOf(other) is { } node)
-                siblings.Set(other.Id, node, Siblings.ZoneOf(slots.SettingsOf(node).Labels));
-        ofWorkload.Add(siblings);
-        return siblings;
-    }
-
-    NodeId? NodeOf(Slot slot)
-    {
-        var pod = open.Find(slot.Id);
-        if (pod is { Stage: not AuctionStage.Waiting }) return pod.Node;
-        foreach (var placement in slot.Admissions)
-            if (slot.Counts(placement) && !placement.Status.HasEnded && members.Find(placement.Node) is { HasPods: true })
-                return placement.Node;
-        return null;
+        return open.Siblings.Of(slot, workload);
     }
 
     string? WhySuspect(NodeId node) => members.Find(node) is { State: MemberState.Suspect } ? "does not respond" : null;

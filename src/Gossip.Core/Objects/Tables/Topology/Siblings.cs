@@ -34,7 +34,7 @@ sealed class Siblings
     sealed class Holder(string zone)
     {
         public string Zone { get; set; } = zone;
-        public List<int> Ordinals { get; } = [];
+        public List<int> Ordinals { get; init; } = [];
     }
 
     readonly Dictionary<PodId, NodeId> nodeOf = [];
@@ -45,15 +45,16 @@ sealed class Siblings
     /// <param name="member">Any of the pods.</param>
     public Siblings(Slot member) => template = ObjectKinds.WorkloadOf(member.Workload) is { HasPlaces: true } ? null : member.Id.Template;
 
-    Siblings(ulong? template) => this.template = template;
+    Siblings(Siblings other)
+    {
+        template = other.template;
+        nodeOf = new(other.nodeOf);
+        zones = new(other.zones, StringComparer.Ordinal);
+        foreach (var (node, holder) in other.holders) holders.Add(node, new Holder(holder.Zone) { Ordinals = [.. holder.Ordinals] });
+    }
 
     /// <summary>One with the same counts, which changes by itself from now on.</summary>
-    public Siblings Copy()
-    {
-        var copy = new Siblings(template);
-        foreach (var (pod, node) in nodeOf) copy.Set(pod, node, holders[node].Zone);
-        return copy;
-    }
+    public Siblings Copy() => new(this);
 
     /// <summary>They belong to a StatefulSet, whose highest ordinals are removed first.</summary>
     public bool AreOrdered => template is null;
@@ -66,6 +67,7 @@ sealed class Siblings
 
     public void Set(PodId pod, NodeId node, string zone)
     {
+        if (nodeOf.TryGetValue(pod, out var known) && known == node) return;
         Remove(pod);
         if (!holders.TryGetValue(node, out var holder)) holders.Add(node, holder = new Holder(zone));
         nodeOf.Add(pod, node);
