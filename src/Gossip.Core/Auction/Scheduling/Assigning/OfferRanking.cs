@@ -94,8 +94,7 @@ sealed class OfferRanking(LotBids lot, RoundLedger ledger, SchedulingRules rules
         return lastWinner;
     }
 
-    int ReplicasOn(RankedOffer offer) =>
-        siblings?.On(offer.Node.Bidder.Id) ?? (evensLoad && (isByCount || isSoft) || lot.Template.SpreadsFirst ? OfWorkload(offer) : 0);
+    int ReplicasOn(RankedOffer offer) => siblings?.On(offer.Node.Bidder.Id) ?? OfWorkload(offer);
 
     RankedOffer? ChooseAmong(RankedOffer[] candidates, in LotPod pod, bool mayEvict)
     {

@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
 using Gossip.Core.Tables.Topology;
@@ -7,7 +6,7 @@ namespace Gossip.Core.Scheduling;
 
 /// <summary>
 /// Spares a large lot the comparison of each pod with each offer. Offers that differ only in load and replicas form a group, which is
-/// kept sorted, and only the first of each group is compared. So a pod's cost follows the number of zones, and not of nodes.
+/// kept in heaps, and only the best of each group are compared. So a pod's cost follows the number of zones, and not of nodes.
 /// </summary>
 sealed class OfferShortlist
 {
@@ -17,17 +16,18 @@ sealed class OfferShortlist
         string Domains, long Preference, int HostScore, int Constrained, bool WasEligible, bool IsLastResort, bool Evicts,
         RankedOffer? Alone, bool IsOverloaded = false);
 
-    /// <summary>An offer's place in its group, as of its last award. The best comes first.</summary>
-    sealed record Entry(RankedOffer Offer, Group Group, int Replicas, int Score, int Fullness, ulong TieBreak);
+    /// <summary>What an offer is sorted by, as of its last award.</summary>
+    sealed record Entry(RankedOffer Offer, Group Group, int Replicas, int Score, int Fullness, int Use, ulong TieBreak);
 
-    static readonly Comparer<Entry> BestFirst = Comparer<Entry>.Create(static (one, other) =>
-        one.Offer.Bid.Evicts?.CompareTo(other.Offer.Bid.Evicts) is { } byCost and not 0 ? byCost
-        : one.Replicas != other.Replicas ? one.Replicas.CompareTo(other.Replicas)
-        : one.Score != other.Score ? other.Score.CompareTo(one.Score)
-        : one.Fullness != other.Fullness ? one.Fullness.CompareTo(other.Fullness)
-        : one.TieBreak.CompareTo(other.TieBreak));
+    /// <summary><see cref="OfferRanking"/> needs the best bid, the node with the fewest replicas, and the one that uses least.</summary>
+    static readonly Comparer<Entry>[] Orders =
+    [
+        Comparer<Entry>.Create(ByBid),
+        Comparer<Entry>.Create((one, other) => one.Replicas != other.Replicas ? one.Replicas.CompareTo(other.Replicas) : ByBid(one, other)),
+        Comparer<Entry>.Create((one, other) => one.Use != other.Use ? one.Use.CompareTo(other.Use) : ByBid(one, other)),
+    ];
 
-    readonly Dictionary<Group, SortedSet<Entry>> groups = [];
+    readonly Dictionary<Group, PriorityQueue<Entry, Entry>[]> groups = [];
     readonly Dictionary<RankedOffer, Entry> entries = [];
     readonly Func<RankedOffer, int> replicasOn;
     readonly ulong seed;
@@ -54,17 +54,20 @@ sealed class OfferShortlist
     /// <summary>The offers for the next pod. The last winner is among them, because its pod may attract the next.</summary>
     public RankedOffer[] After(RankedOffer winner)
     {
-        if (entries.Remove(winner, out var entry))
-        {
-            var sorted = groups[entry.Group];
-            sorted.Remove(entry);
-            if (sorted.Count == 0) groups.Remove(entry.Group);
-            Add(winner, entry.Group);
-        }
-        var next = new List<RankedOffer>(groups.Count + 1) { winner };
-        foreach (var sorted in groups.Values)
-            if (sorted.Min!.Offer is var best && best != winner) next.Add(best);
+        if (entries.Remove(winner, out var entry)) Add(winner, entry.Group);
+        HashSet<RankedOffer> next = [winner];
+        foreach (var heaps in groups.Values)
+            foreach (var heap in heaps)
+                if (FirstOf(heap) is { } first) next.Add(first);
         return [.. next];
+    }
+
+    /// <summary>An entry that an award has outdated stays in its heaps until it comes to the top.</summary>
+    RankedOffer? FirstOf(PriorityQueue<Entry, Entry> heap)
+    {
+        for (; heap.TryPeek(out var entry, out _); heap.Dequeue())
+            if (ReferenceEquals(entries.GetValueOrDefault(entry.Offer), entry)) return entry.Offer;
+        return null;
     }
 
     void Add(RankedOffer offer, Group group)
@@ -74,10 +77,19 @@ sealed class OfferShortlist
         if (offer.Use?.Max > Shares.Overloaded) group = group with { IsOverloaded = true };
         // A soft rule moves the scores of a whole domain, so those of different moments cannot be compared.
         var score = isSoft ? offer.Bid.Score : offer.Score;
-        var entry = new Entry(offer, group, replicasOn(offer), score, offer.Fullness, BidOrder.TieBreak(seed, offer.Node.Bidder.Id));
+        var use = offer.Use is { } shares ? shares.Cpu + shares.Memory : int.MaxValue;
+        var entry = new Entry(offer, group, replicasOn(offer), score, offer.Fullness, use, BidOrder.TieBreak(seed, offer.Node.Bidder.Id));
         entries.Add(offer, entry);
-        (CollectionsMarshal.GetValueRefOrAddDefault(groups, group, out _) ??= new SortedSet<Entry>(BestFirst)).Add(entry);
+        if (!groups.TryGetValue(group, out var heaps))
+            groups[group] = heaps = Array.ConvertAll(Orders, order => new PriorityQueue<Entry, Entry>(order));
+        foreach (var heap in heaps) heap.Enqueue(entry, entry);
     }
+
+    static int ByBid(Entry one, Entry other) =>
+        one.Offer.Bid.Evicts?.CompareTo(other.Offer.Bid.Evicts) is { } byCost and not 0 ? byCost
+        : one.Score != other.Score ? other.Score.CompareTo(one.Score)
+        : one.Fullness != other.Fullness ? one.Fullness.CompareTo(other.Fullness)
+        : one.TieBreak.CompareTo(other.TieBreak);
 
     static string[] TopologyKeysOf(PlacementRules? rules) => rules is null ? [] :
     [
