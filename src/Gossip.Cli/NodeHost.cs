@@ -249,7 +249,7 @@ static class NodeHost
                 settings.Acme, node.AskAsync, (secret, why) => Output.Note($"no certificate for {secret}: {why}"), node.ClusterTime);
             return await IngressServer.StartAsync(
                 settings.Ingress, settings.IngressTls, node.EndpointChangesSinceAsync, orders, settings.Options.Legacy,
-                traffic: node.Current?.Traffic);
+                traffic: node.Current?.Traffic, expiry: new(warning => Output.Note($"warning: {warning}"), node.ClusterTime));
         }
         catch (Exception failed) when (failed is IOException or SocketException)
         {

@@ -46,7 +46,7 @@ sealed class IngressServer : IAsyncDisposable
     readonly RequestHandler handler;
     readonly SiteCertificates certificates = new();
     readonly CancellationTokenSource stop = new();
-    Task following = Task.CompletedTask, ordering = Task.CompletedTask;
+    Task following = Task.CompletedTask, ordering = Task.CompletedTask, warning = Task.CompletedTask;
     volatile Snapshot? known; // null until the first view
 
     IngressServer(IPEndPoint? http, IPEndPoint? https, bool isFree)
@@ -96,7 +96,7 @@ sealed class IngressServer : IAsyncDisposable
     /// <exception cref="IOException">A port is taken.</exception>
     public static async Task<IngressServer> StartAsync(
         IPEndPoint? http, IPEndPoint? https, Func<ulong, CancellationToken, Task<ClusterView>> changes, CertificateOrders? orders = null,
-        LegacyBehaviors legacy = LegacyBehaviors.None, bool isFree = false, ServiceTraffic? traffic = null)
+        LegacyBehaviors legacy = LegacyBehaviors.None, bool isFree = false, ServiceTraffic? traffic = null, CertificateExpiry? expiry = null)
     {
         var server = new IngressServer(http, https, isFree);
         try
@@ -111,9 +111,9 @@ sealed class IngressServer : IAsyncDisposable
         server.Urls = [.. server.kestrel.Features.Get<IServerAddressesFeature>()!.Addresses.Select(address => new Uri(address))];
         if (https is not null) server.handler.TlsPort = server.Urls[^1].Port;
         server.following = server.FollowAsync(changes, legacy, traffic);
-        if (orders is not null)
-            server.ordering = orders.RunAsync(
-                () => server.known is { } now ? (now.Sites, now.View) : (SiteTable.Empty, null), server.certificates, server.stop.Token);
+        (SiteTable, ClusterView?) Look() => server.known is { } now ? (now.Sites, now.View) : (SiteTable.Empty, null);
+        if (orders is not null) server.ordering = orders.RunAsync(Look, server.certificates, server.stop.Token);
+        if (expiry is not null) server.warning = expiry.RunAsync(Look, server.certificates, server.stop.Token);
         return server;
     }
 
@@ -172,6 +172,7 @@ sealed class IngressServer : IAsyncDisposable
     {
         await stop.CancelAsync();
         await following;
+        await warning.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await ordering.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(2));
         await kestrel.StopAsync(patience.Token);

@@ -32,12 +32,16 @@ public static partial class IngressServices
                 ? null
                 : new CertificateOrders(acme, node.AskAsync, (secret, why) => NoCertificate(logger, $"{secret}", why), node.ClusterTime);
             return IngressServer.StartAsync(
-                http, https, node.EndpointChangesSinceAsync, orders, node.Options.Legacy, traffic: node.Current?.Traffic);
+                http, https, node.EndpointChangesSinceAsync, orders, node.Options.Legacy, traffic: node.Current?.Traffic,
+                expiry: new(warning => CertificateExpires(logger, warning), node.ClusterTime));
         }));
     }
 
     [LoggerMessage(LogLevel.Warning, "No certificate for {Secret}: {Reason}")]
     static partial void NoCertificate(ILogger logger, string secret, string reason);
+
+    [LoggerMessage(LogLevel.Warning, "{Warning}")]
+    static partial void CertificateExpires(ILogger logger, string warning);
 
     sealed class Hosted(Func<Task<IngressServer>> start) : IHostedService
     {

@@ -5,6 +5,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Gossip.Kubernetes.Api;
+using Gossip.Kubernetes.Security;
 using Gossip.Node;
 
 namespace Gossip.Cli.Client;
@@ -31,7 +32,7 @@ sealed class NodeClient : IDisposable
     readonly SocketsHttpHandler handler;
     readonly string server;
     readonly Failover? failover;
-    bool isChecked;
+    bool isChecked, hasWarnedOfLogin;
 
     /// <param name="credentials">Null for those that this user has for the server.</param>
     /// <param name="connect">Another way than this machine's network.</param>
@@ -232,7 +233,9 @@ sealed class NodeClient : IDisposable
             var at = Address;
             try
             {
-                return await SendToAsync(at, request, mayRepeat, until, cancel);
+                var response = await SendToAsync(at, request, mayRepeat, until, cancel);
+                ShowLoginWarning(response);
+                return response;
             }
             catch (Exception error) when (error is HttpRequestException or OperationCanceledException && !cancel.IsCancellationRequested)
             {
@@ -248,6 +251,16 @@ sealed class NodeClient : IDisposable
                 if (!responds || moves >= (Address == at ? 1 : MaxMoves)) throw Explain(error, at, mayBeDone);
             }
         }
+    }
+
+    /// <summary>Every response repeats it, so it is shown once and taken out.</summary>
+    void ShowLoginWarning(HttpResponseMessage response)
+    {
+        var warnings = response.Headers.Warning;
+        if (warnings.FirstOrDefault(one => one.Text.Contains(LoginLifetime.WarningPrefix, StringComparison.Ordinal)) is not { } found)
+            return;
+        warnings.Remove(found);
+        if (!Interlocked.Exchange(ref hasWarnedOfLogin, true)) Display.Output.Note($"warning: {found.Text.Trim('"')}");
     }
 
     /// <summary>Before the first request, so that a write starts at a node that has just responded.</summary>

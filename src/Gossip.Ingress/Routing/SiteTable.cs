@@ -41,6 +41,9 @@ sealed class SiteTable
     /// <summary>The hosts that a certificate is to be ordered for, by its Secret.</summary>
     public IEnumerable<IGrouping<ObjectName, string>> Ordered => ordered.GroupBy(host => secrets[host]);
 
+    /// <summary>The hosts whose certificates their owners supply, each with its Secret.</summary>
+    public IEnumerable<KeyValuePair<string, ObjectName>> Supplied => secrets.Where(one => !ordered.Contains(one.Key));
+
     public string[] HostsOf(ObjectName secret) => [.. ordered.Where(host => secrets[host] == secret)];
 
     /// <summary>The values of <see cref="RetryAnnotation"/> on the Ingresses that order a Secret.</summary>

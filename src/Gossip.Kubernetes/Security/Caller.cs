@@ -23,6 +23,9 @@ sealed record Caller(string Name, ImmutableArray<string> Groups)
     /// <summary>What a token says besides, such as its pod.</summary>
     public ImmutableDictionary<string, string> Extra { get; init; } = ImmutableDictionary<string, string>.Empty;
 
+    /// <summary>Of its certificate or token; null if that has none.</summary>
+    public LoginLifetime? Lifetime { get; init; }
+
     public JsonObject ToUserInfo()
     {
         var info = new JsonObject { ["username"] = Name, ["groups"] = new JsonArray([.. Groups.Select(group => (JsonNode)group)]) };

@@ -35,7 +35,9 @@ sealed class ClientCertificates(ApiSecurity security, TimeProvider clock)
 
     static Checked Check(X509Certificate2 shown, Authorities by, DateTimeOffset now)
     {
-        if (!by.IsOurs(shown, now, out var why)) return new Checked(by, now, null, $"the client's certificate is not accepted: {why}");
+        var lifetime = new LoginLifetime(shown.NotBefore, shown.NotAfter, LoginLifetime.CertificateRemedy);
+        if (!by.IsOurs(shown, now, out var why))
+            return new Checked(by, now, null, $"the client's certificate is not accepted: {why.TrimEnd('.')}. {lifetime.Remedy}");
         var (name, groups) = ("", new List<string>());
         foreach (var part in shown.SubjectName.EnumerateRelativeDistinguishedNames())
         {
@@ -45,6 +47,6 @@ sealed class ClientCertificates(ApiSecurity security, TimeProvider clock)
         }
         return name.Length == 0
             ? new Checked(by, now, null, "the client's certificate names no user: its subject has no CN")
-            : new Checked(by, new DateTimeOffset(shown.NotAfter), Caller.Known(name, groups), "");
+            : new Checked(by, lifetime.Until, Caller.Known(name, groups) with { Lifetime = lifetime }, "");
     }
 }

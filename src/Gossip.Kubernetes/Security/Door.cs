@@ -46,6 +46,7 @@ sealed class Door(RequestGuard guard, Identities? identities, Authorizer authori
         var (caller, wrong) = identities is null ? (Caller.Unsecured, "") : await identities.IdentifyAsync(context);
         audit?.Follow(context, caller ?? Caller.Anonymous);
         if (caller is null) return Statuses.Unauthorized(wrong);
+        if (identities?.ExpiryWarningFor(caller) is { } warning) AnswerWriter.Warn(context.Response, warning);
         if (caller.IsMaster && !Impersonation.IsAsked(request) && !AccessReviews.IsOne(request))
         {
             Enter(context, caller);

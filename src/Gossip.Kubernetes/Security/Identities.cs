@@ -11,6 +11,8 @@ sealed class Identities(ApiSecurity security, ClusterAccess cluster)
     readonly ClientCertificates certificates = new(security, cluster.Clock);
 
     public ApiSecurity Security => security;
+    public string? ExpiryWarningFor(Caller caller) => caller.Lifetime?.WarningAt(cluster.Clock.GetUtcNow());
+
     public BearerTokens Tokens { get; } = new(security, cluster);
 
     /// <summary>Who it is; else what is wrong with what the client showed.</summary>

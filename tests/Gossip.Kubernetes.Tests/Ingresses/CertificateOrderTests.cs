@@ -81,6 +81,25 @@ public sealed class CertificateOrderTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_certificate_that_is_not_renewed_warns_daily_in_its_last_month()
+    {
+        await LookAsync(Start(staging));
+        await PatchAsync("""{"metadata":{"annotations":null}}""");
+        var view = await cluster[0].LookAsync();
+        var sites = SiteTable.Of(view);
+        List<string> warnings = [];
+        var expiry = new CertificateExpiry(warnings.Add, clock);
+
+        foreach (var (daysLeft, count) in ((double, int)[])[(40, 0), (30, 1), (29.5, 1), (28, 2)])
+        {
+            clock.Now = certificates.Find("shop.test", sites, view)!.TargetCertificate.NotAfter.AddDays(-daysLeft);
+            expiry.Check(sites, view, certificates);
+            Assert.Equal(count, warnings.Count);
+        }
+        Assert.Contains("Secret/default/shop", warnings[0], StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_failing_name_backs_off_to_once_a_day_although_the_node_restarts()
     {
         staging.RetryAfter = "";

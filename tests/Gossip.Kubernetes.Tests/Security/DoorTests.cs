@@ -40,6 +40,23 @@ public sealed class DoorTests
         (code, body) = await SecuredApi.GetAsync(expired, Pods);
         Assert.Equal(HttpStatusCode.Unauthorized, code);
         Assert.Contains("expired", body, StringComparison.OrdinalIgnoreCase);
+        Assert.Contains("gossip kubeconfig", body, StringComparison.Ordinal);
+    }
+
+    [Theory, InlineData(335, 30, true), InlineData(325, 40, false), InlineData(1, 6, false), InlineData(5, 2, true)]
+    [InlineData(0.3, 0.1, false)]
+    public async Task A_login_warns_before_it_expires(double daysOld, double daysLeft, bool warns)
+    {
+        await using var api = SecuredApi.Start();
+        var now = DateTimeOffset.UtcNow;
+        var authority = new Authorities(api.Keyring).Primary;
+        using var admin = api.Client(
+            api.Keyring, authority.IssueClient("admin", [Caller.Masters], now.AddDays(-daysOld), now.AddDays(daysLeft)));
+
+        using var response = await admin.GetAsync(Pods, TestContext.Current.CancellationToken);
+
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
+        Assert.Equal(warns, response.Headers.Warning.Any(warning => warning.Text.Contains("gossip kubeconfig", StringComparison.Ordinal)));
     }
 
     [Fact]

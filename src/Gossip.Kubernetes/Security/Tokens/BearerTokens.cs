@@ -40,7 +40,7 @@ sealed class BearerTokens(ApiSecurity security, ClusterAccess cluster)
         if (known.TryGetValue(token, out var seen) && ReferenceEquals(seen.By, by) && now < seen.Until && audience == AccountToken.Api)
             return (seen.Who, "");
         if (by.Open(token) is not { } read) return (null, "the token is not accepted: it was not signed by this cluster");
-        if (now > read.Expires) return (null, $"the token is not accepted: it expired at {read.Expires:u}");
+        if (now > read.Expires) return (null, $"the token is not accepted: it expired at {read.Expires:u}. {LoginLifetime.TokenRemedy}");
         if (now < read.IssuedAt - Authorities.Skew) return (null, $"the token is not accepted: it is not valid before {read.IssuedAt:u}");
         if (!read.IsFor(audience))
             return (null, $"the token is not accepted: it is for {string.Join(", ", read.Audiences)}, not for {audience}");
@@ -48,6 +48,7 @@ sealed class BearerTokens(ApiSecurity security, ClusterAccess cluster)
         var name = Caller.ServiceAccountName(read.Namespace, read.Account);
         var who = Caller.Known(name, Caller.GroupsOfServiceAccount(name)) with { Uid = read.AccountUid };
         if (read.Pod.Length > 0) who = who with { Extra = who.Extra.Add(PodName, read.Pod).Add(PodUid, read.PodUid) };
+        else who = who with { Lifetime = new LoginLifetime(read.IssuedAt, read.Expires, LoginLifetime.TokenRemedy) };
         if (audience != AccountToken.Api) return (who, "");
         if (known.Count >= KnownMax) known.Clear();
         known[token] = new Known(by, now + Trust < read.Expires ? now + Trust : read.Expires, who);

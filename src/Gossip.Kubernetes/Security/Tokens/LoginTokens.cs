@@ -52,7 +52,7 @@ sealed class LoginTokens(ApiSecurity security, string module)
         var claims = JsonNode.Parse(json)!;
         var expires = DateTimeOffset.FromUnixTimeSeconds((long)claims["exp"]!);
         return now > expires
-            ? (null, $"the login expired at {expires:u}")
+            ? (null, $"the login expired at {expires:u}. Run 'gossip image login' again")
             : (Caller.Known((string)claims["sub"]!, claims["groups"]!.AsArray().Select(group => (string)group!)), "");
     }
 }
