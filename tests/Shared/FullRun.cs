@@ -9,6 +9,7 @@ static class FullRun
     public const string NativeArm64 = "the other architecture's native executable";
     public const string NativeHostApp = "the Native AOT host app";
     public const string Wine = "Wine";
+    public const string LargeSimulation = "a simulation at its full size";
     public const string OldRelease = "a build of a release before the last";
     public const string SecondVersion = "a second version of an engine or client";
     public const string Repeat = "a repeat of the demo or of the hosting tests";

@@ -25,7 +25,7 @@ enum AuthorityState : byte
 /// The one answer to "may this node decide?". Keeping replicas running is always allowed. What cannot be undone asks here first.
 /// docs/reference/partitions.md lists every such decision.
 /// </summary>
-/// <param name="Known">Members of the last 24 hours that have not left, also those of this node's earlier lives.</param>
+/// <param name="Known">The nodes of the <see cref="Roster"/> that have not left. Without one, the members of the last 24 hours.</param>
 /// <param name="Since">When the node was last connected, or started.</param>
 readonly record struct Authority(AuthorityState State, int Live, int Known, WallTime Since)
 {
@@ -40,7 +40,7 @@ readonly record struct Authority(AuthorityState State, int Live, int Known, Wall
     /// <summary>
     /// Whether it may fail, delete or shrink anything. After the grace, half of a cluster may: no other side can have a majority.
     /// </summary>
-    public bool MayDecide => IsConnected || (State == AuthorityState.Unjoined && Known == 1)
+    public bool MayDecide => IsConnected || (State == AuthorityState.Unjoined && Known == 1 && Live == 1)
         || (State == AuthorityState.Surviving && !IsOutnumbered);
 
     /// <summary>Whether it may take steps that the other side can repair after a heal, such as moving a pod.</summary>
@@ -60,7 +60,15 @@ readonly record struct Authority(AuthorityState State, int Live, int Known, Wall
         var known = members.Missed;
         foreach (var member in members.All)
             if (member.State != MemberState.Left && !(ignoresStopped && member.HasStopped)) known++;
-        var live = members.ReachesNobody ? 1 : members.Live.Length;
+        return Of(members.ReachesNobody ? 1 : members.Live.Length, known);
+    }
+
+    /// <summary>The count that is further from a majority.</summary>
+    public static Authority? Weaker(Authority? one, Authority? other) =>
+        one is not { } a || (other is { } b && (2 * b.Live) - b.Known < (2 * a.Live) - a.Known) ? other : one;
+
+    public static Authority Of(int live, int known)
+    {
         var counted = new Authority(AuthorityState.Connected, live, known, new WallTime(long.MaxValue));
         return counted.HasMajority || known == 0 ? counted : counted with { State = AuthorityState.Minority };
     }

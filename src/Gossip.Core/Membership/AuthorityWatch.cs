@@ -21,6 +21,7 @@ sealed class AuthorityWatch(
     bool hasUnresolvedSeeds = config.HasUnresolvedSeeds;
     bool hasJoined;
     Authority counted;
+    int reachable = 1, wasReachable = 1, rosterChanges;
     Instant lostAt;
     Instant caughtUpAt;
     Instant lastTurn;
@@ -33,8 +34,8 @@ sealed class AuthorityWatch(
     {
         lostAt = lastTurn = turn.Monotonic;
         Current = Current with { Since = turn.Wall };
-        counted = Count();
-        hasJoined = counted.Live > 1;
+        Recount();
+        hasJoined = reachable > 1;
         Update(turn);
     }
 
@@ -48,14 +49,14 @@ sealed class AuthorityWatch(
     {
         // Most changes are of capacity. A change whose two sides are the same signals ReachesNobody.
         if (change.Before?.State == change.After?.State && !ReferenceEquals(change.Before, change.After)) return;
-        counted = Count();
+        Recount();
         Update(turn);
     }
 
     public void OnSettled(Turn turn)
     {
         // Peers of an earlier life are forgotten without a member change.
-        if (!counted.HasMajority) counted = Count();
+        if (!counted.HasMajority || members.Roster?.Changes > rosterChanges) Recount();
         Update(turn);
     }
 
@@ -71,34 +72,55 @@ sealed class AuthorityWatch(
         {
             problems.Add(new HealthProblem("Minority", string.Create(CultureInfo.InvariantCulture,
                 $"this node sees {Current.Live} of {Current.Known} nodes, so Job failures, cleanup and autoscaling wait: "
-                + $"restore the network, or remove lost nodes with 'kubectl delete node'")));
+                + $"restore the network, or remove lost nodes with 'kubectl delete node', or in a host app recover the voters")));
         }
     }
 
-    /// <summary>
-    /// Each deployment under new names leaves stopped hosts behind, which would soon outnumber the live ones. They still count on a side
-    /// that lacks the voters, so that stopping all nodes in turn does not give the last ones a majority.
-    /// </summary>
-    Authority Count() => Authority.Count(members, ignoresStopped:
-        voters().Count(id => members.Find(id) is { IsLive: true }) > Math.Max(1, voters().Length / 2));
+    /// <summary>Counts the live members that match, against every set of nodes of which a majority is needed.</summary>
+    public Authority Count(Func<Member, bool> isPresent)
+    {
+        // A deployment may stop half of the hosts at once. They still count on a side that lacks the voters, so that stopping all nodes
+        // in turn does not give the last ones a majority.
+        var ignoresStopped = voters().Count(id => members.Find(id) is { IsLive: true }) > Math.Max(1, voters().Length / 2);
+        var roster = members.Roster;
+        var count = roster?.Count(isPresent, ignoresStopped);
+        if (count is null || roster is not { Exists: true } || members.HasOlderThan(Protocol.Roster))
+        {
+            var present = 0;
+            foreach (var member in members.Live)
+                if (isPresent(member)) present++;
+            count = Authority.Weaker(count, Authority.Of(present, Authority.Count(members, ignoresStopped).Known));
+        }
+        if (roster is { NeedsVoters: true } && count is { IsOutnumbered: false })
+            count = Authority.Weaker(count, roster.Count(voters(), isPresent, ignoresStopped: false));
+        return count!.Value;
+    }
+
+    void Recount()
+    {
+        rosterChanges = members.Roster?.Changes ?? 0;
+        reachable = members.ReachesNobody ? 1 : members.Live.Length;
+        counted = Count(member => reachable == members.Live.Length || member.Id == members.Self);
+    }
 
     void Update(Turn turn)
     {
         var now = turn.Monotonic;
         var wasPaused = now - lastTurn > PauseProbes * config.Timings.ProbeInterval;
         lastTurn = now;
-        hasJoined |= counted.Live > 1;
+        hasJoined |= reachable > 1;
         var state = StateAt(now);
         var wasApart = Current.State is not (AuthorityState.Connected or AuthorityState.Returning);
         if (state == AuthorityState.Connected)
         {
-            if (counted.Live > 1 && (wasApart || wasPaused)) caughtUpAt = now + config.Timings.Comeback;
+            if (reachable > 1 && (wasApart || wasPaused)) caughtUpAt = now + config.Timings.Comeback;
             if (now < caughtUpAt) state = AuthorityState.Returning;
             lostAt = now;
         }
 
         // A newcomer to this side may bring rows that the other side has too.
-        var isShared = state is AuthorityState.Connected or AuthorityState.Returning || !wasApart || counted.Live > Current.Live;
+        var isShared = state is AuthorityState.Connected or AuthorityState.Returning || !wasApart || reachable > wasReachable;
+        wasReachable = reachable;
         Current = counted with { State = state, Since = isShared ? turn.Wall : Current.Since };
     }
 

@@ -16,6 +16,9 @@ sealed class Beliefs(NodeConfig config, ulong boot, Outbox outbox, List<MemberCh
     readonly NodeId self = config.Card.Id;
     readonly WireBuffer scratch = new();
     readonly HashSet<NodeId> missed = []; // never enumerated
+
+    /// <summary>When a sender was last told how it is spoken of.</summary>
+    readonly Dictionary<NodeId, Instant> told = [];
     Instant namesakeAgain, started;
 
     public MemberTable Table { get; } = new();
@@ -90,9 +93,8 @@ sealed class Beliefs(NodeConfig config, ulong boot, Outbox outbox, List<MemberCh
         var news = record with { State = state = UnlessDeleted(record.Id, state) };
         if (held is null)
         {
-            if (state == MemberState.Dead && record.Age >= config.Timings.DeadRecord)
-                RememberedAddresses.Add(new RememberedAddress(record.Id, record.Card.Address));
-            else Replace(null, news, turn);
+            if (state <= MemberState.Suspect || record.Age < config.Timings.DeadRecord) Replace(null, news, turn);
+            else if (state != MemberState.Left) RememberedAddresses.Add(new RememberedAddress(record.Id, record.Card.Address));
         }
         else if (news.Overrides(held)) Replace(held, news, turn);
         else
@@ -156,14 +158,24 @@ sealed class Beliefs(NodeConfig config, ulong boot, Outbox outbox, List<MemberCh
         Spread(self);
     }
 
-    /// <summary>Forgets the records of those long dead; their addresses stay.</summary>
-    public void Reap(Now now)
+    /// <summary>Once a gossip interval is enough: two that have both left, and answer each word of the other, would never end.</summary>
+    public bool IsTold(NodeId sender, Now now)
     {
+        if (told.TryGetValue(sender, out var last) && now.Monotonic - last < config.Timings.GossipInterval) return true;
+        told[sender] = now.Monotonic;
+        return false;
+    }
+
+    /// <summary>Forgets the records of those long dead; their addresses stay.</summary>
+    public void Reap(Roster roster, Now now)
+    {
+        told.Clear();
         if (now.Monotonic - started >= config.Timings.DeadRecord) missed.Clear();
         for (var i = Table.All.Length - 1; i >= 0; i--)
         {
             var member = Table.All[i];
             if (member.IsLive || member.Id == self || now.Monotonic - member.Since < config.Timings.DeadRecord) continue;
+            if (roster.Awaits(member.Id)) continue;
             Table.Remove(member.Id);
             changes.Add(new MemberChange(member.Id, member, null));
         }

@@ -47,6 +47,10 @@ interface IMemberList
 
     FormerMembers? Former => null;
 
+    Roster? Roster => null;
+
+    RememberedAddresses? Remembered => null;
+
     /// <summary>Whether an operator has deleted the node, and it has not come back.</summary>
     bool IsDeleted(NodeId node) => false;
 
@@ -58,7 +62,18 @@ static class MemberListExtensions
 {
     /// <summary>The node's name; its id if this node has never known that.</summary>
     public static string NameOf(this IMemberList members, NodeId node) =>
-        (members.Find(node) ?? members.Former?.Find(node))?.Name ?? node.ToString();
+        members.FindListed(node)?.Name ?? node.ToString();
+
+    /// <summary>Also finds a member of this node's earlier lives.</summary>
+    public static Member? FindListed(this IMemberList members, NodeId node) => members.Find(node) ?? members.Former?.Find(node);
+
+    /// <summary>Whether a member that has not left lacks a feature.</summary>
+    public static bool HasOlderThan(this IMemberList members, ProtocolLevel feature)
+    {
+        foreach (var member in members.All)
+            if (member.State != MemberState.Left && !member.Supports(feature)) return true;
+        return false;
+    }
 
     /// <summary>Sends by stream, for protocols that rely on the order of their messages.</summary>
     public static void SendInOrder<TMessage>(this IMemberList members, Outbox outbox, NodeId to, in TMessage message, Turn turn)

@@ -12,6 +12,7 @@ sealed class MembershipParts
     {
         Outbox = new Outbox(config.Card.Id) { Boot = boot, StartId = random.For("start").Next(), Address = config.Card.Address };
         Swim = new Swim(config, boot, random.For("swim"), Outbox);
+        Coordinator = new Coordinator(Swim);
         Router = new LinkRouter(Swim, Swim.Links, Outbox);
         Outbox.Router = Router;
         Links = [Router, new LinkMonitor(config, Swim, Swim.Links, Router, random.For("links"))];
@@ -19,6 +20,7 @@ sealed class MembershipParts
 
     public Outbox Outbox { get; }
     public Swim Swim { get; }
+    public Coordinator Coordinator { get; }
     public LinkRouter Router { get; }
 
     /// <summary>The parts that find bad links, and route around them.</summary>

@@ -57,6 +57,7 @@ static class Protocol
     public const ProtocolLevel Queues = ProtocolLevel.V2;
     public const ProtocolLevel ReadinessReports = ProtocolLevel.V5;
     public const ProtocolLevel RegisterDigests = ProtocolLevel.V5;
+    public const ProtocolLevel Roster = ProtocolLevel.V5;
     public const ProtocolLevel RowPush = ProtocolLevel.V2;
     public const ProtocolLevel ScalingMetrics = ProtocolLevel.V4;
     public const ProtocolLevel Shards = ProtocolLevel.V2;

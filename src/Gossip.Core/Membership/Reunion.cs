@@ -98,8 +98,11 @@ sealed class Reunion(
                 Exchange(seed, asks: true, turn);
     }
 
-    public void OnDeadRetry(Turn turn)
+    /// <summary>Tries a recent loss, and then any address, so that each has its turn.</summary>
+    public void OnDeadRetry(Roster roster, Turn turn)
     {
+        var recent = beliefs.RememberedAddresses.Count == 0 ? null : RecentLoss(roster);
+        if (recent is { } address) Exchange(address, asks: true, turn);
         var doors = beliefs.RememberedAddresses.Count + gate.Seeds.Length;
         var first = doors == 0 ? 0 : random.Below(doors);
         for (var i = 0; i < doors; i++)
@@ -108,11 +111,21 @@ sealed class Reunion(
             var to = door < beliefs.RememberedAddresses.Count
                 ? beliefs.RememberedAddresses[door].Address
                 : gate.Seeds[door - beliefs.RememberedAddresses.Count];
-            if (to == Address || beliefs.Table.LiveAt(to) is not null) continue;
+            if (to == Address || to == recent || beliefs.Table.LiveAt(to) is not null) continue;
             Exchange(to, asks: true, turn);
             break;
         }
         WakeForTheDead(turn);
+    }
+
+    /// <summary>Nodes of the roster come first, then the latest losses. Each is a third as likely as the one before it.</summary>
+    NodeAddress? RecentLoss(Roster roster)
+    {
+        var ranked = Enumerable.Reverse(beliefs.RememberedAddresses.ToArray())
+            .OrderByDescending(one => roster.Has(one.Node)).ThenByDescending(one => beliefs.Table.Find(one.Node)?.Since.Ticks);
+        foreach (var (_, address) in ranked)
+            if (address != Address && beliefs.Table.LiveAt(address) is null && random.Chance(2.0 / 3)) return address;
+        return null;
     }
 
     /// <summary>Sends the whole list, in as many frames as it takes; only the last asks for the other's.</summary>
@@ -144,10 +157,8 @@ sealed class Reunion(
 
         // The wait for this turn is known. Those for the sender's turn, the connection and the read are not.
         if (sync.Clock is { } reading) clock.OnReading(reading, turn.Now, turn.Effects.Waited + (4 * health.LagWith(sender)));
-        foreach (var remembered in sync.RememberedAddresses.Span)
-            if (beliefs.Table.Find(remembered.Node) is null && !beliefs.RememberedAddresses.Has(remembered.Node)
-                && !beliefs.Deleted.Contains(remembered.Node))
-                beliefs.RememberedAddresses.Add(remembered);
+        beliefs.RememberedAddresses.AddOldest(sync.RememberedAddresses.ToArray().DistinctBy(one => one.Node).Where(one =>
+            beliefs.Table.Find(one.Node) is null && !beliefs.RememberedAddresses.Has(one.Node) && !beliefs.Deleted.Contains(one.Node)));
         if (sync.Asks) Exchange(sync.ReplyTo, asks: false, turn, response);
         if (sync.Asks && IsStillAlone(sender, sync, turn.Monotonic))
         {

@@ -39,8 +39,6 @@ sealed class Swim : INodePart, IMemberList, IPiggyback, IReportObserver, ISendOb
     readonly RandomPeers peers;
     readonly RandomStream random;
 
-    /// <summary>When a sender was last told how it is spoken of.</summary>
-    readonly Dictionary<NodeId, Instant> told = [];
     (NodeId Node, Instant Until) newcomer;
     int mismatches;
     bool gossips;
@@ -62,6 +60,7 @@ sealed class Swim : INodePart, IMemberList, IPiggyback, IReportObserver, ISendOb
         detector = new FailureDetector(config, beliefs, probe, Health, outbox);
         refusals = new Refusals(config, beliefs, probe, Health);
         unanswered = new UnansweredPeers(config, beliefs, probe, Health, outbox);
+        Roster = new Roster(this);
         Clock = new ClusterClock(beliefs.Table);
         Gate = new ClusterGate(config, beliefs, Former);
         reunion = new Reunion(config, beliefs, Gate, Clock, Health, random.For("reunion"), outbox);
@@ -96,6 +95,8 @@ sealed class Swim : INodePart, IMemberList, IPiggyback, IReportObserver, ISendOb
     public bool IsExpected(NodeId node) => beliefs.Expected.Contains(node);
 
     public FormerMembers Former { get; } = new();
+    public Roster Roster { get; }
+    public RememberedAddresses Remembered => beliefs.RememberedAddresses;
 
     public bool IsDeleted(NodeId node) => beliefs.Deleted.Contains(node) && Find(node) is not { IsLive: true };
 
@@ -169,17 +170,9 @@ sealed class Swim : INodePart, IMemberList, IPiggyback, IReportObserver, ISendOb
         if (Find(sender) is not { } member) return Reject.None;
         probe.LastHeard = sender;
         var isEarlier = boot < member.Incarnation.Boot;
-        if ((isEarlier || (!member.IsLive && boot == member.Incarnation.Boot)) && !IsTold(sender, turn.Now))
+        if ((isEarlier || (!member.IsLive && boot == member.Incarnation.Boot)) && !beliefs.IsTold(sender, turn.Now))
             outbox.Send(from, MemberRecord.Of(member, turn.Now), turn);
         return isEarlier && member.IsLive ? Reject.StaleBoot : Reject.None;
-    }
-
-    /// <summary>Once a gossip interval is enough: two that have both left, and answer each word of the other, would never end.</summary>
-    bool IsTold(NodeId sender, Now now)
-    {
-        if (told.TryGetValue(sender, out var last) && now.Monotonic - last < config.Timings.GossipInterval) return true;
-        told[sender] = now.Monotonic;
-        return false;
     }
 
     public void OnMessage(in Message message, Turn turn)
@@ -275,8 +268,8 @@ sealed class Swim : INodePart, IMemberList, IPiggyback, IReportObserver, ISendOb
                 reunion.OnJoinRetry(timer, turn);
                 break;
             case NodeTimerKind.DeadRetry:
-                beliefs.Reap(turn.Now);
-                reunion.OnDeadRetry(turn);
+                beliefs.Reap(Roster, turn.Now);
+                reunion.OnDeadRetry(Roster, turn);
                 break;
         }
         Follow(known, turn);

@@ -76,7 +76,7 @@ sealed class NodeMachine
         library = new LibraryParts(config, contents, membership, tables, objects, auction, voting);
         controllers = new ControllerParts(
             config, addresses, trace is null ? null : trace.OnPreempted, membership, tables, objects, auction, voting);
-        status = new StatusParts(config, membership, tables, objects, auction, controllers);
+        status = new StatusParts(config, membership, tables, objects, auction, controllers, addresses.Ranges, voting.LastBoot);
 
         parts = new NodeParts(InTurnOrder());
         inbox = new Inbox(membership.Router, status.Identity, Members, parts, status.NewerData, trace, Settle);
@@ -92,7 +92,7 @@ sealed class NodeMachine
     INodePart[] InTurnOrder() =>
     [
         // What every other part reads: the time, the cluster, its members, its rows and the pods derived from them.
-        status.Clock, status.Identity, membership.Swim, status.Authority, tables.Replicator, .. objects.Indexes,
+        status.Clock, status.Identity, membership.Swim, membership.Coordinator, status.Authority, tables.Replicator, .. objects.Indexes,
 
         // This node's capacity and pods are up to date before it starts an auction.
         .. auction.Bidding, .. status.Conditions, .. controllers.OwnPods, auction.Auctioneer,
@@ -104,7 +104,7 @@ sealed class NodeMachine
         .. objects.Writes, .. library.All,
 
         // Last, what follows from all the rest: idle workloads, unneeded rows, and the links that messages take.
-        controllers.Sleep, objects.Sweeper, .. membership.Links,
+        controllers.Sleep, .. objects.Sweepers, .. membership.Links,
     ];
 
     /// <summary>

@@ -1,4 +1,5 @@
 using Gossip.Core.Membership;
+using Gossip.Core.Network;
 using Gossip.Core.Nodes;
 using Gossip.Core.Turns;
 using Gossip.Core.Upgrades;
@@ -10,7 +11,7 @@ sealed class StatusParts
 {
     public StatusParts(
         NodeConfig config, MembershipParts membership, TableParts tables, ObjectParts objects, AuctionParts auction,
-        ControllerParts controllers)
+        ControllerParts controllers, RangeBook ranges, ulong lastBoot)
     {
         var swim = membership.Swim;
         var rows = tables.Replicator;
@@ -22,7 +23,14 @@ sealed class StatusParts
         NewerData = new NewerDataWatch(config, rows.Table, objects.Slots.Objects, swim, auction.Room.Capacity);
         Conditions = [new LagAnnouncer(swim), NewerData];
         Deletion = new NodeDeletion(swim, objects.Slots.Objects, rows);
-        FormerMembers = [new MemberMemory(config.Timings, rows.Own, swim, swim.Former), Deletion];
+        var roster = new RosterStore(swim.Roster, rows.Own, membership.Outbox);
+        roster.Load(lastBoot);
+        FormerMembers =
+        [
+            new MemberMemory(config.Timings, rows.Own, swim, swim.Former), Deletion,
+            new RosterController(config, swim, Authority, membership.Coordinator, objects.Voters, roster, membership.Outbox),
+            new NodeRetirement(config.Timings, swim, membership.Coordinator, objects.Slots, ranges, objects.Claims, objects.Voters, rows),
+        ];
     }
 
     public ClockMonitor Clock { get; }
@@ -34,6 +42,6 @@ sealed class StatusParts
     /// <summary>The parts that tell peers when this node is overloaded, or has data that it cannot read.</summary>
     public INodePart[] Conditions { get; }
 
-    /// <summary>The parts that track dead and deleted members.</summary>
+    /// <summary>The parts that track dead and deleted members, and retire them.</summary>
     public INodePart[] FormerMembers { get; }
 }

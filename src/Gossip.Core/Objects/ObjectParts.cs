@@ -48,7 +48,7 @@ sealed class ObjectParts
             new ContainerAdder(Slots, rows, rows),
             new PodStatusWriter(Slots, rows, rows),
         ];
-        Sweeper = new Sweeper(Slots, swim, rows);
+        Sweepers = [new Sweeper(Slots, swim, rows), new HistorySweeper(Slots, swim, membership.Coordinator, rows)];
     }
 
     public SlotTable Slots { get; }
@@ -60,7 +60,7 @@ sealed class ObjectParts
     public ClaimBook Claims { get; }
     public ViewBuilder Views { get; }
     public WriteOrder WriteOrder { get; }
-    public Sweeper Sweeper { get; }
+    public INodePart[] Sweepers { get; }
 
     /// <summary>Whether the node had met another before this start.</summary>
     public bool HasMetOthers { get; }

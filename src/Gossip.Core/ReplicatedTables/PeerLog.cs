@@ -47,6 +47,8 @@ sealed class PeerLog(NodeConfig config, Replica replica, IMemberList members)
             var standing = missedFor >= config.Timings.DeadRecord ? PeerStanding.Forgotten
                 : missedFor >= config.Timings.PartitionGrace ? PeerStanding.Lost
                 : PeerStanding.MayRunPods;
+            if (member is null && peer.Address != NodeAddress.None && members.Remembered?.Has(peer.Node) == false)
+                standing = PeerStanding.Left;
             if (standing < peer.Standing) Write(peer with { Standing = standing }, turn);
         }
     }

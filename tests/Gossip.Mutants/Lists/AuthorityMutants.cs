@@ -7,7 +7,8 @@ internal static class AuthorityMutants
 
     public static readonly Mutant[] List =
     [
-        new("stopped hosts outnumber the live ones", "Membership/Authority.Count", "member.HasStopped", "false", "VoterPlacementTests"),
+        new("stopped hosts outnumber the live ones", "Membership/AuthorityWatch.Count", "Math.Max(1, voters().Length / 2)", "99",
+            "VoterPlacementTests"),
         new("the last host to stop is a majority", "Membership/AuthorityWatch.Count", "Math.Max(1, voters().Length / 2)", "0",
             "VoterPlacementTests"),
         new("gate: a cut-off node autoscales", "Workloads/Scaling/Autoscaler.MayScale",

@@ -60,7 +60,7 @@ internal static class MembershipMutants
             "health.IsCutOff || beliefs.IsAlone", "false"),
         new("Lifeguard: a suspect is not told", "Membership/FailureDetector.Postpone", "TellSuspect(suspect.Id, turn);", ""),
         new("Lifeguard: a refusal expires during a pause", "Membership/Refusals.OnEnds", "health.Stalls(refusal.Due, turn)", "false"),
-        new("Lifeguard: a node that reaches nobody is not alone", "Membership/Authority.Count", "members.ReachesNobody", "false",
+        new("Lifeguard: a node that reaches nobody is not alone", "Membership/AuthorityWatch.Recount", "members.ReachesNobody", "false",
             "PartitionPolicyTests"),
         new("overload: a suspicion ignores lag", "Membership/Suspicions.LeftWith", "grace", "(0 * grace)", "LocalHealthTests"),
         new("overload: a peer's lag is ignored", "Membership/LocalHealth.LagWith", "peer.Capacity.Lag", "(0 * peer.Capacity.Lag)",

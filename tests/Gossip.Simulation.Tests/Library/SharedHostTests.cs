@@ -15,7 +15,7 @@ public sealed class SharedHostTests
         Enqueue(cluster, "a", 16);
         for (var kill = 0; kill < 2; kill++)
         {
-            cluster.Run(5);
+            cluster.Run(7); // interrupted jobs start again after about 5 s
             foreach (var node in cluster.Nodes) node.Kill();
             cluster.Serve(cluster.Nodes);
         }

@@ -16,6 +16,7 @@ sealed class RangeKeeper(NodeConfig config, RangeBook ranges, Catalog objects, I
 {
     bool isSynced;
     bool isAsked;
+    Ipv4Range? last = ranges.Own;
     int ownedAt = -1; // the version of the ranges at which it had one
     int fullAt = -1; // the version of the ranges at which none was free
 
@@ -31,10 +32,12 @@ sealed class RangeKeeper(NodeConfig config, RangeBook ranges, Catalog objects, I
         if (ranges.Own is not null)
         {
             ownedAt = ranges.Version;
+            last = ranges.Own;
             return;
         }
         if (ranges.Record is null || ranges.IsChanging || fullAt == ranges.Version) return;
-        if (ranges.Free([.. members.All.ToArray().Select(member => Ipv4.TryParse(member.Address.Host)).OfType<Ipv4>()]) is not { } range)
+        if (members.Find(members.Self) is { State: MemberState.Left }) return;
+        if (Choose() is not { } range)
         {
             fullAt = ranges.Version;
             turn.Note(new NodeNote(NoteLevel.Warning, "PodRangeFull", config.Card.Name,
@@ -48,4 +51,9 @@ sealed class RangeKeeper(NodeConfig config, RangeBook ranges, Catalog objects, I
         if (objects.Find(name) is { } held) writer.Edit(held.Uid, [field], turn, Then);
         else writer.Create(RowKind.Object, [(Fields.Birth, new ObjectBirth(name, "gossip.dev/v1").ToBytes()), field], turn, Then);
     }
+
+    /// <summary>A node that was retired takes its old range again if that is free, so that its pods keep their addresses.</summary>
+    Ipv4Range? Choose() => last is { } old && ranges.Cluster.Pods.Contains(old.First) && !ranges.IsClaimed(old.First)
+        ? old
+        : ranges.Free([.. members.All.ToArray().Select(member => Ipv4.TryParse(member.Address.Host)).OfType<Ipv4>()]);
 }

@@ -181,5 +181,6 @@ sealed class IdleInstances(SlotTable slots, IMemberList members, InstanceWriter 
     bool IsAlive(InstanceCaller caller) => members.Find(caller.Node) is { IsLive: true } member && member.Incarnation.Boot <= caller.Boot;
 
     /// <summary>One that only seems dead stays listed, or two callers with a broken link would keep removing each other.</summary>
-    bool IsKept(InstanceCaller caller) => caller.Node != members.Self && members.Find(caller.Node) is not { State: MemberState.Left };
+    bool IsKept(InstanceCaller caller) =>
+        caller.Node != members.Self && members.FindListed(caller.Node) is { State: not MemberState.Left };
 }

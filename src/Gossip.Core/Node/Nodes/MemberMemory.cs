@@ -40,8 +40,9 @@ sealed class MemberMemory(NodeTimings timings, OwnRecords own, IMemberList membe
     public void OnSettled(Turn turn)
     {
         if (forgetAt is not { } due || turn.Monotonic < due) return;
-        forgetAt = null;
-        foreach (var member in former.Listed.ToArray()) Forget(member.Id, turn);
+        foreach (var member in former.Listed.ToArray())
+            if (members.Roster?.Awaits(member.Id) != true) Forget(member.Id, turn);
+        forgetAt = former.Listed.Any() ? turn.Monotonic + timings.DeadRetry : null;
     }
 
     void Store(Member member, Turn turn)

@@ -2,7 +2,7 @@ using Gossip.Core.Primitives;
 
 namespace Gossip.Core.Kinds;
 
-/// <summary>The record that an operator deleted the node of this name. It stays until that node comes back.</summary>
+/// <summary>The record that an operator deleted the node of this name. It stays for a day, or until that node comes back.</summary>
 sealed class DeletedNodeKind : ObjectKind
 {
     public const string Kind = "DeletedNode";

@@ -20,8 +20,11 @@ sealed class AdmissionBook(SharedRows? shared)
         }
     }
 
-    /// <summary>Whether any node but this one ever admitted anything.</summary>
+    /// <summary>Whether any node but this one has an admission.</summary>
     public bool HasAnyBut(NodeId node) => byNode.Count > (byNode.ContainsKey(node) ? 1 : 0);
+
+    /// <summary>Those that have an admission, in order of id.</summary>
+    public IEnumerable<NodeId> Nodes => byNode.Keys.OrderBy(node => node.Value);
 
     /// <summary>In order of uid.</summary>
     public IEnumerable<Admission> Of(NodeId node) => byNode.TryGetValue(node, out var held) ? held : [];
@@ -57,6 +60,7 @@ sealed class AdmissionBook(SharedRows? shared)
     {
         var held = byNode[admission.Node];
         held.RemoveAt(IndexOf(held, admission.Uid));
+        if (held.Count == 0) byNode.Remove(admission.Node);
         Count(admission.Priority, -1);
     }
 

@@ -43,6 +43,9 @@ sealed class CatalogObject
     /// <summary>The templates that it keeps, in order of number; none while its template never changed.</summary>
     public ImmutableArray<Revision> Revisions { get; internal set; } = [];
 
+    /// <summary>Whether it is the present template or a kept revision.</summary>
+    public bool HasTemplate(ulong hash) => Spec?.Template?.Hash == hash || Rollouts.Revisions.Find(Revisions, hash) is not null;
+
     /// <summary>How far its pods are on their way to its present template; null while nobody has led them anywhere.</summary>
     public Rollout? Rollout { get; private set; }
 

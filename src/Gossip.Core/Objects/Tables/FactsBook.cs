@@ -11,6 +11,8 @@ sealed class FactsBook(SlotSet<PodId> slots)
 {
     readonly Dictionary<PodId, PodFacts> strays = [];
 
+    public PastEpochs Past { get; } = new();
+
     /// <summary>Null when no row speaks of the pod.</summary>
     public PodFacts? Find(PodId pod) => slots.Find(pod) is { } slot ? slot.Facts : strays.GetValueOrDefault(pod);
 
@@ -45,6 +47,7 @@ sealed class FactsBook(SlotSet<PodId> slots)
     public void Join(Slot slot)
     {
         if (strays.Remove(slot.Id, out var facts)) slot.Facts = facts;
+        if (Past.Of(slot.Id) is { Value: > 0 } past) (slot.Facts ??= new PodFacts()).Saw(past);
     }
 
     /// <summary>Its slot is gone, and is in the table no more; the rows are not.</summary>
@@ -54,5 +57,8 @@ sealed class FactsBook(SlotSet<PodId> slots)
     }
 
     /// <summary>The last row of a pod without a slot is gone.</summary>
-    public void Drop(PodId pod) => strays.Remove(pod);
+    public void Drop(PodId pod, CatalogObject? workload)
+    {
+        if (strays.Remove(pod, out var facts) && workload is not null) Past.Add(workload, pod, facts.GreatestSeen);
+    }
 }

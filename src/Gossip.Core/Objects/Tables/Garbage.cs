@@ -16,6 +16,7 @@ sealed class Garbage(ITables tables, Catalog catalog, FactsBook facts, PodOwners
     readonly SortedSet<PodId> strays = []; // without a slot: a workload knows those of its own
     readonly SortedSet<PodId> orphans = [];
     readonly SortedDictionary<Uid, Uid> parentless = []; // objects whose namespace has no row here: not yet, or not any more
+    readonly Dictionary<Uid, HashSet<Uid>> children = []; // by namespace; their order never matters
 
     public OwnerBook Owners { get; } = new(tables, catalog, pods);
     public Contents Contents { get; } = new(catalog);
@@ -29,12 +30,14 @@ sealed class Garbage(ITables tables, Catalog catalog, FactsBook facts, PodOwners
     /// <summary>An object came, changed or went.</summary>
     public void Note(CatalogObject workload, bool gone)
     {
+        IndexChild(workload, gone);
         NoteParent(workload, gone);
         Owners.Note(workload, gone);
         Contents.Note(workload, gone);
         if (gone || !workload.IsDeleting) deleting.Remove(workload.Uid);
         else deleting.Add(workload.Uid);
         if (!gone) return;
+        facts.Past.Remove(workload.Uid);
         foreach (var (pod, known) in PodsOf(workload.Uid, workload))
             if (!known.IsEmpty) orphans.Add(pod);
     }
@@ -64,8 +67,17 @@ sealed class Garbage(ITables tables, Catalog catalog, FactsBook facts, PodOwners
             parentless[held.Uid] = held.Birth.Parent;
         else if (parentless.Count > 0) parentless.Remove(held.Uid);
         if (ObjectKinds.RoleOf(held.Name) != KindRole.NamespaceLabels) return;
-        foreach (var child in catalog.All)
-            if (child.Birth.Parent == held.Uid) NoteParent(child, gone: false);
+        foreach (var child in children.GetValueOrDefault(held.Uid) ?? []) NoteParent(catalog.Find(child)!, gone: false);
+    }
+
+    void IndexChild(CatalogObject child, bool gone)
+    {
+        var parent = child.Birth.Parent;
+        if (parent == Uid.None) return;
+        if (!children.TryGetValue(parent, out var siblings)) children[parent] = siblings = [];
+        if (gone) siblings.Remove(child.Uid);
+        else siblings.Add(child.Uid);
+        if (siblings.Count == 0) children.Remove(parent);
     }
 
     public IEnumerable<Uid> Find(Func<Admission, bool> answers)

@@ -44,6 +44,17 @@ sealed class NodeBook(Catalog catalog, IMemberList members, NodeTimings timings)
         SettingsChanges++;
     }
 
+    /// <summary>The number of the last change in which an admission of each node came or went.</summary>
+    public Dictionary<NodeId, ulong> TenantVersions { get; } = []; // looked up only
+
+    public void RemoveIfGone(NodeId node, AdmissionBook admissions)
+    {
+        if (members.Find(node) is not null || admissions.Of(node).Any()) return;
+        TenantVersions.Remove(node);
+        strangersSince.Remove(node);
+        Versions.Remove(node);
+    }
+
     public NodeSettings SettingsOf(NodeId node)
     {
         if (settings.TryGetValue(node, out var known)) return known;

@@ -39,6 +39,10 @@ sealed class PodFacts
     /// <summary>Slot and summary rows: what is garbage once the workload is gone.</summary>
     public IEnumerable<Uid> Rows => slotRows.Concat(summaries).Select(row => row.Uid);
 
+    public IEnumerable<Uid> SlotRows => slotRows.Select(row => row.Uid);
+
+    public Epoch GreatestSeen => greatestSeen;
+
     public void Put(Admission admission)
     {
         Take(admission.Uid);

@@ -27,7 +27,6 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     readonly FactsBook facts;
     readonly SlotSet<PodName> byName = new(PodName.Of);
     readonly AdmissionBook admissions;
-    readonly Dictionary<NodeId, ulong> tenantVersions = [];
     readonly SlotSet<PodId> watched = new(slot => slot.Id);
     readonly Garbage garbage;
     ITableObserver[] observers = [];
@@ -108,6 +107,8 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     /// <summary>Admissions of a node, whatever their pods: what the node itself answers for. In order of uid.</summary>
     public IEnumerable<Admission> AdmissionsOf(NodeId node) => admissions.Of(node);
 
+    internal IEnumerable<NodeId> NodesWithAdmissions => admissions.Nodes;
+
     /// <inheritdoc cref="AdmissionBook.HasAnyBut"/>
     internal bool TellsOfOthers(NodeId node) => admissions.HasAnyBut(node);
 
@@ -133,7 +134,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     internal int? LeastPriority => admissions.LeastPriority;
 
     /// <summary>Moves when an admission of the node comes or goes.</summary>
-    internal ulong TenantsVersionOf(NodeId node) => tenantVersions.GetValueOrDefault(node);
+    internal ulong TenantsVersionOf(NodeId node) => nodes.TenantVersions.GetValueOrDefault(node);
 
     public void OnRow(in RowChange change, Turn turn) => Apply(change, turn.Now);
 
@@ -176,6 +177,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
         if (change.ChangesLiveness || change.ChangesPods || change.Before?.Card != change.After?.Card) Place(change.Node, now);
         if (change.Before?.State == change.After?.State) return; // capacity moves all the time, and moves no pod
         foreach (var admission in AdmissionsOf(change.Node)) Touch(admission.Run.Pod, now);
+        nodes.RemoveIfGone(change.Node, admissions);
     }
 
     /// <summary>By a peer's word that epoch is the pod's next: this node has not seen the admissions before it, which are gone.</summary>
@@ -249,7 +251,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
                 var node = NodeId.Of(changed.Name.Name);
                 nodes.Forget(node);
                 Place(node, now);
-                nodes.Versions[node] = Version;
+                if (members.FindListed(node) is not null) nodes.Versions[node] = Version;
                 Dirty.AddRange(WatchedIds()); // an uncordoned node may be what they wait for
                 break;
             case KindRole.Priority or KindRole.Voters:
@@ -338,7 +340,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
         }
         else facts.Join(slot);
         if (replaced is null && slot.Facts is { } known) // its admissions were here before it
-            foreach (var admission in known.Admissions) tenantVersions[admission.Node] = Version;
+            foreach (var admission in known.Admissions) nodes.TenantVersions[admission.Node] = Version;
         slots.Put(slot);
         if (replaced is not null) workload.Slots.Remove(replaced);
         workload.Slots.Add(slot);
@@ -352,12 +354,13 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
         var held = PodFacts.ReadNode((change.After ?? change.Before)!) is { } node ? admissions.Find(node, change.Uid) : null;
         var next = change.After is null ? null : admissions.Read(change.After, held);
         LastAdmission = (held, next);
-        if (held is null != next is null) tenantVersions[(next ?? held!).Node] = Version;
+        if (held is null != next is null) nodes.TenantVersions[(next ?? held!).Node] = Version;
         if ((next ?? held) is not { Run.Pod: var pod }) return;
         if (next is null) admissions.Remove(held!);
         else admissions.Put(next);
         if (next is null) facts.Of(pod).Take(held!.Uid);
         else facts.Of(pod).Put(next);
+        if (next is null) nodes.RemoveIfGone(held!.Node, admissions);
         // Of what is over in a Job those pods stay whose nodes still tell how they ended, and no others.
         if (!loading && held?.Status.HasEnded != next?.Status.HasEnded && catalog.Find(pod.Workload) is { } job
             && (job.End is not null || facts.Find(pod) is { Loss: not null })) Derive(job, gone: false, now);
@@ -371,7 +374,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
         var known = facts.Find(pod);
         var slot = Find(pod);
         if (known is not null) garbage.Note(pod, known, isStray: slot is null);
-        if (slot is null && known is { IsEmpty: true }) facts.Drop(pod);
+        if (slot is null && known is { IsEmpty: true }) facts.Drop(pod, catalog.Find(pod.Workload));
         if (slot is null) return;
         known?.CopyTo(slot);
         slot.Follow(catalog.Find(pod.Workload)?.Sleep ?? SleepState.Initial);

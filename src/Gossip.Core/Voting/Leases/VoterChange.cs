@@ -186,6 +186,7 @@ sealed class VoterChange(Voter voter, VoterBook voters, IMemberList members, IRo
         }
         // Whoever still counts by a list that this one replaces shall have none of its versions.
         var version = voters.List is { } old ? old.Version + VersionsApart : 1;
+        if (voters.List is not null) members.Roster?.Recover();
         foreach (var replaced in voters.Rows.ToArray()) writer.Remove(replaced, turn);
         var row = writer.Create(RowKind.Object, [(Fields.Birth, new ObjectBirth(VotersKind.Name, "gossip.dev/v1").ToBytes())], turn);
         Founded = row;

@@ -239,7 +239,11 @@ sealed class ClaimBook(Catalog objects, IMemberList members) : ITableObserver
 
     void Count(Uid claim)
     {
-        if (local.Remove(claim, out var was)) claimed[was.Node] -= was.Bytes;
+        if (local.Remove(claim, out var was))
+        {
+            claimed[was.Node] = claimed.GetValueOrDefault(was.Node) - was.Bytes;
+            if (claimed[was.Node] == 0) claimed.Remove(was.Node);
+        }
         replicated.Remove(claim);
         if (objects.Find(claim) is not { } held || VolumeOf(held).Length > 0 || NodeOf(held) is not { Length: > 0 } name) return;
         var (node, bytes) = local[claim] = (NodeId.Of(name), Math.Max(0, ClaimTerms.Read(held.Json).Storage));
