@@ -22,7 +22,9 @@ public class ConvergenceBench
     public void Memberlist() => Measure(isBaseline: true, (seed, joins) => new MemberlistCluster(Nodes, seed, joins));
 
     [Benchmark]
-    public void Gossip() => Measure(isBaseline: false, (seed, joins) => new GossipCluster(Nodes, seed, joins));
+    public void Gossip() => Measure(isBaseline: false, (seed, joins) => Scenario == Scenario.AgedHeal
+        ? new GossipCluster(Nodes, seed, joins: true, spareHosts: 60)
+        : new GossipCluster(Nodes, seed, joins));
 
     /// <summary>Keeps the run with the median time of five seeds; of 1,000 nodes there is one run.</summary>
     void Measure(bool isBaseline, Func<ulong, bool, ISimulatedCluster> create)

@@ -29,7 +29,7 @@ static class ConvergenceCommand
     {
         var isQuick = !isFull && scenario is null && nodes is null;
         bool IsChosen(ConvergenceCase row) => isQuick
-            ? row.Nodes < 1000 || row.Scenario == Scenario.Write
+            ? row.Nodes < (row.Scenario == Scenario.AgedHeal ? 100 : 1000) || row.Scenario == Scenario.Write
             : row.Scenario == (scenario ?? row.Scenario) && row.Nodes == (nodes ?? row.Nodes);
         var summary = BenchmarkRunner.Run<ConvergenceBench>(
             DefaultConfig.Instance.AddFilter(new SimpleFilter(benchmark => IsChosen(ConvergenceCase.Of(benchmark)))));

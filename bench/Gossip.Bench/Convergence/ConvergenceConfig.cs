@@ -2,6 +2,7 @@ using System.Globalization;
 using BenchmarkDotNet.Columns;
 using BenchmarkDotNet.Configs;
 using BenchmarkDotNet.Engines;
+using BenchmarkDotNet.Filters;
 using BenchmarkDotNet.Jobs;
 using BenchmarkDotNet.Reports;
 using BenchmarkDotNet.Running;
@@ -16,6 +17,7 @@ sealed class ConvergenceConfig : ManualConfig
     {
         AddJob(Job.Default.WithStrategy(RunStrategy.ColdStart).WithIterationCount(1)
             .WithToolchain(new InProcessNoEmitToolchain(TimeSpan.FromHours(1), logOutput: true)));
+        AddFilter(new SimpleFilter(benchmark => ConvergenceCase.Of(benchmark).IsMeasured));
         HideColumns(Column.Error, Column.Ratio, Column.RatioSD);
         AddColumn(
             new ResultColumn(1, "Converged", "Virtual time until the last node", (result, _) => Text(result.Until(1))),

@@ -22,6 +22,12 @@ public enum Scenario
 
     /// <summary>A workload of 100 pods is created, until every node knows where each runs.</summary>
     Place,
+
+    /// <summary><see cref="Heal"/> in a cluster that has seen 60 hosts come and go, and 20 rollouts.</summary>
+    AgedHeal,
+
+    /// <summary>Ten movable pods fill one node. From the uncordon of the others until every node sees at most half of them there.</summary>
+    Rebalance,
 }
 
 /// <param name="Curve">The share of nodes that had converged, over virtual time. It ends below 1 if the run timed out.</param>
@@ -39,7 +45,7 @@ sealed class ConvergenceRun(ISimulatedCluster cluster, int nodes, ulong seed)
 {
     public static readonly TimeSpan Timeout = TimeSpan.FromMinutes(10);
 
-    const int BurstWrites = 200, WritesPerSide = 10, Pods = 100;
+    const int BurstWrites = 200, WritesPerSide = 10, Pods = 100, MovablePods = 10;
 
     static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(15);
 
@@ -50,10 +56,12 @@ sealed class ConvergenceRun(ISimulatedCluster cluster, int nodes, ulong seed)
 
     public ConvergenceResult Run(Scenario scenario, double loss)
     {
+        if (scenario == Scenario.AgedHeal) ((GossipCluster)cluster).Age();
+        if (scenario == Scenario.Rebalance) ((GossipCluster)cluster).FillFirstNode(MovablePods);
         cluster.Network.DelaysStreams = true;
         var faults = cluster.Network.Faults = LinkFaults.None with { Loss = loss };
         if (scenario != Scenario.Join) cluster.RunFor(WarmUp + random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(1)));
-        if (scenario == Scenario.Heal) Partition();
+        if (scenario is Scenario.Heal or Scenario.AgedHeal) Partition();
 
         var (start, before) = (cluster.Elapsed, cluster.Network.SentByAll);
         var hasConverged = Begin(scenario);
@@ -83,7 +91,10 @@ sealed class ConvergenceRun(ISimulatedCluster cluster, int nodes, ulong seed)
             case Scenario.Crash:
                 cluster.LosePower(nodes - 1);
                 return node => cluster.MembersOn(node) == nodes - 1;
-            case Scenario.Heal:
+            case Scenario.Rebalance when cluster is GossipCluster gossip:
+                gossip.Uncordon();
+                return node => gossip.PodsOfFirstNodeOn(node) <= MovablePods / 2;
+            case Scenario.Heal or Scenario.AgedHeal:
                 cluster.Network.Heal();
                 return node => cluster.MembersOn(node) == nodes && cluster.WritesOn(node) == 2 * WritesPerSide;
             default:

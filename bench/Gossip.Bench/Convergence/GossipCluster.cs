@@ -23,14 +23,19 @@ sealed class GossipCluster : ISimulatedCluster
 
     readonly World world;
     readonly RowCounter rows;
+    readonly SimNode[] lasting;
 
     /// <param name="joins">The nodes start a millisecond apart and join through the first. Otherwise they know each other.</param>
-    public GossipCluster(int nodes, ulong seed, bool joins)
+    /// <param name="spareHosts">Machines for <see cref="Age"/>.</param>
+    public GossipCluster(int nodes, ulong seed, bool joins, int spareHosts = 0)
     {
         var faults = WorldFaults.None with { Seeds = 1 };
-        world = new World(nodes, seed, NodeTimings.Lan, index => Manifests.Node(index, PodsPerNode), () => $"seed {seed}", faults, !joins);
+        var timings = spareHosts > 0 ? AgingScenario.Timings : NodeTimings.Lan;
+        world = new World(
+            nodes + spareHosts, seed, timings, index => Manifests.Node(index, PodsPerNode), () => $"seed {seed}", faults, !joins);
         world.Check([rows = new RowCounter(world)]);
-        foreach (var node in world.Nodes) After(TimeSpan.FromMilliseconds(joins ? node.Index : 0), node.Start);
+        lasting = world.Nodes[..nodes];
+        foreach (var node in lasting) After(TimeSpan.FromMilliseconds(joins ? node.Index : 0), node.Start);
     }
 
     public World World => world;
@@ -55,6 +60,36 @@ sealed class GossipCluster : ISimulatedCluster
     public int MembersOn(int node) => world.Nodes[node].Machine?.LiveMembers ?? 0;
     public int WritesOn(int node) => rows.Objects[node];
     public int PlacementsOn(int node) => rows.Placed[node].Count;
+
+    public int PodsOfFirstNodeOn(int node) => world.Nodes[node].Machine!.Slots.AdmissionsOf(world.Nodes[0].Id).Count();
+
+    public void Age()
+    {
+        var aging = new AgingScenario(world, lasting);
+        aging.Deploy();
+        aging.Age(world.Nodes[lasting.Length..]);
+        Array.Clear(rows.Objects);
+    }
+
+    /// <summary>Cordons all other nodes first.</summary>
+    public void FillFirstNode(int pods)
+    {
+        var pause = TimeSpan.FromSeconds(10);
+        RunFor(pause);
+        foreach (var name in OtherNodes())
+            Ask(0, new CreateObject(name, "v1", [new ObjectField("spec.unschedulable", "true"u8.ToArray())]));
+        RunFor(pause);
+        Ask(0, Manifests.Deployment("web", pods, 100 * PodsPerNode / pods, shape: PodShape.Movable));
+        RunFor(pause);
+        if (PodsOfFirstNodeOn(0) != pods) throw new InvalidOperationException($"the first node has {PodsOfFirstNodeOn(0)} of {pods} pods");
+    }
+
+    public void Uncordon()
+    {
+        foreach (var name in OtherNodes()) world.Nodes[0].Ask(new DeleteObject(name, null), _ => { });
+    }
+
+    IEnumerable<ObjectName> OtherNodes() => lasting.Skip(1).Select(node => NodeBook.NameOf(node.Config.Card.Name));
 
     void Ask(int node, CreateObject request) => world.Nodes[node].Ask(request, reply =>
     {

@@ -13,7 +13,7 @@ sealed class MemberlistCluster : ISimulatedCluster
 
     readonly BaselineCluster cluster;
 
-    /// <inheritdoc cref="GossipCluster(int, ulong, bool)"/>
+    /// <inheritdoc cref="GossipCluster(int, ulong, bool, int)"/>
     public MemberlistCluster(int nodes, ulong seed, bool joins)
     {
         cluster = new BaselineCluster(nodes, seed, BaselineOptions.Memberlist);
