@@ -96,7 +96,8 @@ sealed class IngressServer : IAsyncDisposable
     /// <exception cref="IOException">A port is taken.</exception>
     public static async Task<IngressServer> StartAsync(
         IPEndPoint? http, IPEndPoint? https, Func<ulong, CancellationToken, Task<ClusterView>> changes, CertificateOrders? orders = null,
-        LegacyBehaviors legacy = LegacyBehaviors.None, bool isFree = false, ServiceTraffic? traffic = null, CertificateExpiry? expiry = null)
+        LegacyBehaviors legacy = LegacyBehaviors.None, bool isFree = false, ServiceTraffic? traffic = null,
+        CertificateExpiry? expiry = null)
     {
         var server = new IngressServer(http, https, isFree);
         try
