@@ -119,13 +119,11 @@ sealed class IngressServer : IAsyncDisposable
 
     async Task FollowAsync(Func<ulong, CancellationToken, Task<ClusterView>> changes, LegacyBehaviors legacy, ServiceTraffic? traffic)
     {
-        var (policies, planner) = (new PolicyPlanner(), new NetworkPlanner { Legacy = legacy });
+        var planner = new NetworkPlanner { Legacy = legacy };
         var backends = new ConditionalWeakTable<ClusterView, Backends>();
         var pickers = new DestinationPickers();
-        Backends BackendsOf(ClusterView view) => backends.GetValue(view, missing =>
-        {
-            lock (policies) return new Backends(missing, new TargetGuard(missing, policies.IndexOf(missing), planner));
-        });
+        Backends BackendsOf(ClusterView view) =>
+            backends.GetValue(view, missing => new Backends(missing, new TargetGuard(missing, PolicyIndex.Of(missing), planner)));
         try
         {
             while (true)

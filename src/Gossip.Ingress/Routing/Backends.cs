@@ -45,7 +45,6 @@ sealed class Backends(ClusterView view, TargetGuard guard)
     const int MaxAliases = 8;
 
     readonly ConcurrentDictionary<ServiceRef, Backend> found = [];
-    readonly Lazy<IReadOnlyDictionary<ObjectName, ImmutableArray<GivenEndpoint>>> given = new(() => new GivenEndpoints().Read(view));
 
     public TargetGuard Guard => guard;
 
@@ -127,7 +126,7 @@ sealed class Backends(ClusterView view, TargetGuard guard)
             var aliased = Named(spec.Alias, target, aliases - 1);
             return protocol.Length > 0 ? aliased with { AppProtocol = protocol } : aliased;
         }
-        var endpoints = ServiceEndpoint.Awake(name, view, ServiceEndpoint.Of(name, spec, view, given.Value.GetValueOrDefault(name, [])));
+        var endpoints = ServiceEndpoint.Awake(name, view, ServiceEndpoint.Of(name, spec, view, GivenEndpoints.Of(name, view)));
         var backend = OfEndpoints(wanted, port, protocol, endpoints.Where(one => hostname is null || one.Hostname == hostname));
         if (!view.Sleepers.MaySleep(name)) return backend with { Service = name };
         if (backend.Servers.IsEmpty && guard.ObjectionToWaking(name, port.Number) is { } objection) return Backend.None(objection);

@@ -124,9 +124,10 @@ sealed class ClusterAccess
     /// <summary>The same, or the known view with its own diagnoses once those are due.</summary>
     public async Task<ClusterIndex> ChangedAsync(ClusterIndex? known)
     {
-        if (known is null || ReferenceEquals(known.Diagnosed, known.View)) return await ChangedAsync(known?.View.Version ?? 0);
+        if (known is null || ReferenceEquals(known.Diagnosed, known.View) && !known.Diagnoses.IsStale)
+            return await ChangedAsync(known?.View.Version ?? 0);
         TimeSpan left;
-        lock (gate) left = diagnoses.TimeLeft;
+        lock (gate) left = diagnoses.TimeLeftFor(known.View);
         using var due = new CancellationTokenSource(left + LookAgain, Clock);
         try
         {

@@ -96,7 +96,7 @@ sealed class Deleter(ClusterAccess node)
     /// <summary>Takes the object out of the owners that others name; the answer says who could not be written.</summary>
     async Task<ApiAnswer?> DisownAsync(string uid, ClusterIndex cluster, CancellationToken ct)
     {
-        foreach (var held in cluster.View.Objects)
+        foreach (var held in cluster.DependentsOf(uid))
         {
             if (held.Name.Kind == Core.Kinds.ImageKinds.Pin) continue; // it goes with the last pod
             if (held[Fields.OwnerReferences] is not { } json || JsonNode.Parse(json.Span) is not JsonArray owners) continue;

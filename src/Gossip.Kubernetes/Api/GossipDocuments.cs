@@ -75,7 +75,7 @@ static class GossipDocuments
     public static JsonObject? Explain(ClusterIndex cluster, string ns, string name)
     {
         if (cluster.View.PodIndex.Named(ns, name).FirstOrDefault() is not { } pod) return null;
-        var report = Why.Explain(pod, cluster.View, cluster.Diagnoses);
+        var report = Why.Explain(pod, cluster.View, cluster.FreshDiagnoses);
         return new JsonObject
         {
             ["pod"] = report.Pod,

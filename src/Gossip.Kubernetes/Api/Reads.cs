@@ -101,5 +101,5 @@ static class Reads
     }
 
     static async Task<bool> HasStrongAsync(ApiCall call) =>
-        (await call.Cluster.LookAsync(call.Gone)).ObjectsOf(call.Path.Kind.TableKind).Any(held => held.Count > 0);
+        (await call.Cluster.LookAsync(call.Gone)).HasStrong(call.Path.Kind.TableKind);
 }

@@ -1,4 +1,6 @@
+using System.Runtime.CompilerServices;
 using Gossip.Core.Primitives;
+using Gossip.Core.Tables;
 using Gossip.Core.Tables.Quotas;
 using Gossip.Core.Templates;
 using Gossip.Core.View;
@@ -10,25 +12,31 @@ namespace Gossip.Kubernetes.Bounds;
 /// <summary>What a namespace holds, as its quotas count it.</summary>
 sealed class NamespaceUsage(ClusterView view, string @namespace)
 {
-    readonly (PodTemplate Template, int Runs)[] pods =
-    [
-        .. view.PodIndex.InNamespace(@namespace).GroupBy(pod => pod.Template, ReferenceEqualityComparer.Instance)
-            .Select(alike => (alike.First().Template, alike.Sum(pod => RunsOf(pod, view)))),
-        .. from sleeper in view.Sleepers.All
-           where sleeper.Name.Namespace == @namespace
-           from pod in SleepingPods.Of(sleeper.Uid, view)
-           let kept = sleeper.State.PlacementOf(pod.Id)
-           where kept is not null && view.PodIndex.Find(pod.Id) is null
-           select (ContainerDefaults.Apply(pod.Template, kept.Defaults), 1),
-    ];
+    /// <summary>Stands for the default StorageClass in the sums, which must not depend on other objects.</summary>
+    const string AnyClass = "*";
+
+    /// <summary>Replicas share their template.</summary>
+    static readonly ConditionalWeakTable<PodTemplate, Amount[]> ByTemplate = [];
+
+    /// <summary>By namespace and kind. A count lacks its resource, which for a custom kind is in another object.</summary>
+    static readonly DerivedSums<ObjectView> ObjectSums = new(held => held.NameConflict || held.Name.Kind == PodKind.Instance.Kind
+        ? []
+        : AmountsOf(held.Name.Namespace, held.Name.Kind, Usage.Of(held.Name.Kind, "", Fields(held), AnyClass)));
+
+    /// <summary>By namespace and <see cref="PodScopes.Key"/>.</summary>
+    static readonly DerivedSums<PodView> PodSums = new(pod => pod.HasEnded || pod.IsForbidden
+        ? []
+        : ByTemplate.GetValue(pod.Template, one => [.. AmountsOf("", PodScopes.Of(one).Key, Usage.Of(one))])
+            .Select(amount => amount with { Scope = pod.Namespace }));
+
+    static readonly DerivedIndex<PodView, PodView> WithEarlierRuns = PodIndex.Subset(pod => EarlierRunsOf(pod).Any());
 
     /// <summary>The namespace shows the ConfigMap <c>kube-root-ca.crt</c>, which counts although it need not be stored.</summary>
     public bool HasRootCertificates { get; init; }
 
     /// <summary>Of objects other than pods. One that is being deleted counts until it is gone.</summary>
-    public ResourceList Objects => field ??= view.ObjectIndex.InNamespace(@namespace)
-        .Where(held => !held.NameConflict && held.Name.Kind != PodKind.Instance.Kind)
-        .Aggregate(BuiltIn(), (sum, held) => sum.Add(Of(held.Name.Kind, ResourceOf(held, view), Fields(held))));
+    public ResourceList Objects => field ??= view.ObjectIndex.Get(ObjectSums).In(@namespace)
+        .Aggregate(BuiltIn(), (sum, amount) => Add(sum, NameOf(amount), amount));
 
     readonly string? defaultClass = view.ObjectIndex.OfKind(StorageClassKind.Instance.Kind)
         .Where(held => Core.Kinds.StorageClassKind.IsDefault(Fields(held))).MaxBy(held => held.CreatedAt)?.Name.Name;
@@ -47,26 +55,52 @@ sealed class NamespaceUsage(ClusterView view, string @namespace)
             [.. Of(LimitRangeKind.Instance).SelectMany(held => LimitRange.Read(Fields(held)))]);
     }
 
-    public ResourceList Of(Quota quota) => pods.Where(alike => quota.Selects(alike.Template)).Aggregate(
-        new ResourceList().Add(Objects, quota.Scopes.IsEmpty ? 1 : 0), (sum, alike) => sum.Add(Usage.Of(alike.Template), alike.Runs));
+    public ResourceList Of(Quota quota)
+    {
+        var used = new ResourceList().Add(Objects, quota.Scopes.IsEmpty ? 1 : 0);
+        foreach (var amount in view.PodIndex.Get(PodSums).In(@namespace))
+            if (quota.Selects(PodScopes.OfKey(amount.Group))) Add(used, amount.Name, amount);
+        foreach (var pod in Terminating().Concat(Sleeping()).Where(quota.Selects)) used.Add(Usage.Of(pod));
+        return used;
+    }
+
+    static IEnumerable<Amount> AmountsOf(string scope, string group, ResourceList list)
+    {
+        foreach (var (name, amount) in list) yield return new Amount(scope, group, name, amount);
+    }
+
+    static ResourceList Add(ResourceList sum, string name, Amount amount) =>
+        sum.Add(new ResourceList { [name] = long.CreateSaturating(amount.Value) });
+
+    string NameOf(Amount amount) => amount.Name == "count/" ? amount.Name + ResourceOf(amount.Group, view)
+        : amount.Name.Replace(AnyClass, defaultClass ?? Core.Kinds.StorageClassKind.Local, StringComparison.Ordinal);
 
     ResourceList BuiltIn() =>
         HasRootCertificates && view.ObjectIndex.Find(ConfigMapKind.Instance.Name(@namespace, ApiAccess.AuthorityMap)) is null
             ? Of(ConfigMapKind.Instance.Kind, ConfigMapKind.Instance.Resource, _ => default)
             : new ResourceList();
 
-    /// <summary>The pod itself, and its earlier runs that are still terminating.</summary>
-    static int RunsOf(PodView pod, ClusterView view)
-    {
-        var terminating = pod.Deleting ? 0 : pod.Admissions.Count(run => !(run.Run.Epoch >= pod.Standing?.Run.Epoch)
-            && !run.Status.HasEnded && view.Nodes.Any(node => node.Member.Id == run.Node && node.Member.HasPods));
-        return terminating + (pod.HasEnded || pod.IsForbidden ? 0 : 1);
-    }
+    static IEnumerable<Admission> EarlierRunsOf(PodView pod) =>
+        pod.Deleting ? [] : pod.Admissions.Where(run => !(run.Run.Epoch >= pod.Standing?.Run.Epoch) && !run.Status.HasEnded);
+
+    IEnumerable<PodTemplate> Terminating() =>
+        from pod in view.PodIndex.Get(WithEarlierRuns).Range(@namespace, PodIndex.CompareNamespace)
+        from run in EarlierRunsOf(pod)
+        where view.Nodes.Any(node => node.Member.Id == run.Node && node.Member.HasPods)
+        select pod.Template;
+
+    IEnumerable<PodTemplate> Sleeping() =>
+        from sleeper in view.Sleepers.All
+        where sleeper.Name.Namespace == @namespace
+        from pod in SleepingPods.Of(sleeper.Uid, view)
+        let kept = sleeper.State.PlacementOf(pod.Id)
+        where kept is not null && view.PodIndex.Find(pod.Id) is null
+        select ContainerDefaults.Apply(pod.Template, kept.Defaults);
 
     /// <summary>A custom kind is stored as <c>Kind.group</c>, and its definition is named <c>plural.group</c>.</summary>
-    static string ResourceOf(ObjectView held, ClusterView view) => held.Name.Kind.Split('.', 2) is [var kind, var group]
+    static string ResourceOf(string tableKind, ClusterView view) => tableKind.Split('.', 2) is [var kind, var group]
         ? view.ObjectIndex.OfKind(CustomResourceDefinitionKind.Instance.Kind).FirstOrDefault(definition =>
             definition.Name.Name.Split('.', 2)[^1] == group && definition["spec.names"] is { } names
             && JsonTexts.Text(JsonTexts.TryParse(names) ?? default, "kind") == kind)?.Name.Name ?? ""
-        : ServedKinds.Of(held.Name.Kind)?.Resource ?? "";
+        : ServedKinds.Of(tableKind)?.Resource ?? "";
 }

@@ -60,8 +60,6 @@ sealed class CustomKind : ServedKind
             ? "create not allowed while custom resource definition is terminating"
             : null;
 
-    public override IEnumerable<Entry> Candidates(ClusterIndex cluster, Choice choice) => Labelled(cluster, choice);
-
     public override IReadOnlyList<string> ShortNames => shortNames;
 
     public override IReadOnlyList<string> Categories { get; }

@@ -38,7 +38,7 @@ sealed class Visitor(HttpContext context, AccessTable table)
     /// <summary>Goes by these roles from now on. True if that changes an earlier decision.</summary>
     public bool Update(AccessTable newer)
     {
-        if (ReferenceEquals(table, newer)) return false;
+        if (table.IsSameAs(newer)) return false;
         table = newer;
         if (decisions.All(earlier => Decide(earlier.Key) == earlier.Value)) return false;
         decisions.Clear();

@@ -22,7 +22,8 @@ abstract class AccessKind : ServedKind
             ? Default(builtIn)
             : base.Find(name, cluster);
 
-    public override IEnumerable<Entry> List(ClusterIndex cluster) => DefaultRoles.Of(Kind).Select(Default).Concat(base.List(cluster));
+    protected override IEnumerable<Entry> List(ClusterIndex cluster, IEnumerable<Entry> stored) =>
+        DefaultRoles.Of(Kind).Select(Default).Concat(stored);
 
     public override string WhyNotWritten(string name, JsonObject shown) =>
         $"{Singular} {name} is built in and cannot be changed: create one with another name";

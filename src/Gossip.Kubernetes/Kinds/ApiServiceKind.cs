@@ -42,8 +42,8 @@ sealed class ApiServiceKind() : StoredKind(typeof(V1APIService), namespaced: fal
         Column.OfAge,
     ];
 
-    public override IEnumerable<Entry> List(ClusterIndex cluster) =>
-        base.List(cluster).Concat(Local(cluster)).DistinctBy(entry => entry.Name).OrderBy(entry => entry.Name);
+    protected override IEnumerable<Entry> List(ClusterIndex cluster, IEnumerable<Entry> stored) =>
+        stored.Concat(Local(cluster)).DistinctBy(entry => entry.Name).OrderBy(entry => entry.Name);
 
     public override Entry? Find(ObjectName name, ClusterIndex cluster) => base.Find(name, cluster) ?? Search(name, cluster);
 

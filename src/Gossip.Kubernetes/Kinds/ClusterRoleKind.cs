@@ -21,26 +21,30 @@ sealed class ClusterRoleKind : AccessKind
         Model = typeof(V1ClusterRole),
     };
 
+    static readonly DerivedIndex<ObjectView, ObjectView> Aggregated =
+        ObjectIndex.Subset(held => held.Name.Kind == Roles.ClusterKind && held[Roles.Aggregation] is not null);
+
     public override IReadOnlyList<Column> Columns { get; } =
         [Column.OfName, new("Created At", (role, _) => role.Below("metadata", "creationTimestamp").AsText())];
 
     /// <summary>Aggregated roles follow the others.</summary>
-    public override IEnumerable<ObjectName>? Changed(ClusterChange change) => change.Touches(Kind) ? null : [];
+    public override IEnumerable<ObjectName>? Changed(ClusterChange change) =>
+        change.Touches(Kind) ? change.Names(Kind).Concat(change.After.View.ObjectIndex.Get(Aggregated).Select(held => held.Name)) : [];
 
     /// <summary>An aggregated one changes with others.</summary>
     protected override ulong? StampOf(ObjectView held, ClusterIndex cluster) =>
         held["aggregationRule"] is null ? base.StampOf(held, cluster) : null;
 
-    protected override JsonObject Show(ObjectView held, ClusterIndex cluster) => WithRules(base.Show(held, cluster),
-        () => cluster.ObjectsOf(Kind).Select(ManifestMapper.ToJson));
+    protected override JsonObject Show(ObjectView held, ClusterIndex cluster) =>
+        WithRules(base.Show(held, cluster), cluster.View.ObjectIndex);
 
     /// <summary>As it is without roles of users, who see theirs in <c>kubectl auth can-i --list</c>.</summary>
-    protected override JsonObject Complete(JsonObject root) => WithRules(root, () => []);
+    protected override JsonObject Complete(JsonObject root) => WithRules(root, ObjectIndex.Empty);
 
-    static JsonObject WithRules(JsonObject role, Func<IEnumerable<JsonObject>> others)
+    static JsonObject WithRules(JsonObject role, ObjectIndex objects)
     {
         if (!Roles.IsAggregated(role)) return role;
-        var rules = new Roles(DefaultRoles.Of(Instance.Kind).Concat(others())).RulesOf(Roles.NameOf(role));
+        var rules = Roles.Of(objects).RulesOf(Instance.Name("", Roles.NameOf(role)));
         role["rules"] = new JsonArray([.. rules.Select(rule => (JsonNode)rule.ToJson())]);
         return role;
     }

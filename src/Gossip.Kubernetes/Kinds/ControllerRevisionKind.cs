@@ -31,7 +31,7 @@ sealed class ControllerRevisionKind() : StoredKind(typeof(V1ControllerRevision))
     public override IEnumerable<ObjectName>? Changed(ClusterChange change) =>
         change.Touches(DaemonSetKind.Instance.Kind, StatefulSetKind.Instance.Kind) ? null : change.Names(Kind);
 
-    public override IEnumerable<Entry> List(ClusterIndex cluster) => base.List(cluster).Concat(
+    protected override IEnumerable<Entry> List(ClusterIndex cluster, IEnumerable<Entry> stored) => stored.Concat(
         from kind in (WorkloadKind[])[DaemonSetKind.Instance, StatefulSetKind.Instance]
         from workload in cluster.ObjectsOf(kind.Kind)
         from revision in Revisions.Of(workload, cluster)

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Gossip.Core.Network;
 using Gossip.Core.Primitives;
 using Gossip.Core.View;
+using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Kubernetes.Manifests.Rules;
@@ -52,9 +53,18 @@ sealed class EndpointSliceKind() : StoredKind(typeof(V1EndpointSlice))
             select (node.Member.Name, node.Labels[BalancerPlanner.ZoneLabel]);
     }
 
-    public override IEnumerable<Entry> List(ClusterIndex cluster) => base.List(cluster).Concat(
+    protected override IEnumerable<Entry> List(ClusterIndex cluster, IEnumerable<Entry> stored) => stored.Concat(
         cluster.ObjectsOf(ServiceKind.Instance.Kind).Select(service => service.Name).Union([SystemService.Api, SystemService.Dns])
             .SelectMany(service => SlicesOf(service, cluster))).OrderBy(entry => entry.Name);
+
+    /// <summary>Clients find a Service's slices by this label.</summary>
+    public override IEnumerable<Entry> Candidates(ClusterIndex cluster, Choice choice)
+    {
+        if (choice.Namespace.Length == 0 || Labels.Of(choice.Labels.RequiredLabels())[GivenEndpoints.OfService] is not { } service)
+            return base.Candidates(cluster, choice);
+        var derived = SlicesOf(ServiceKind.Instance.Name(choice.Namespace, service), cluster);
+        return Unshadowed(Labelled(cluster, choice).Concat(derived).OrderBy(entry => entry.Name), cluster, choice);
+    }
 
     public override string WhyNotWritten(string name, JsonObject shown) =>
         $"endpointslice {name} is computed from its service: change the service's selector, or its Endpoints if it has none";

@@ -23,12 +23,16 @@ sealed class EventKind : ServedKind
         Model = typeof(Corev1Event),
     };
 
+    static readonly DerivedIndex<ObjectView, ObjectView> ByAge = new(
+        held => held.Name.Kind == Instance.Kind && !held.Deleting && !held.NameConflict ? [held] : [],
+        (one, other) => one.CreatedAt.CompareTo(other.CreatedAt) is not 0 and var order ? order : ObjectIndex.ByName(one, other));
+
     /// <summary>Events are named after their objects, and a role's name may have colons.</summary>
     public override string? NameProblem(string name) => RoleKind.Instance.NameProblem(name);
 
     /// <summary>Kubernetes keeps an event for an hour. Two go for each that comes, so that a backlog shrinks.</summary>
-    public override IEnumerable<ObjectView> Expired(ClusterIndex cluster, DateTimeOffset now) => cluster.ObjectsOf(Kind)
-        .Where(held => !held.Deleting && held.CreatedAt.UnixMilliseconds < now.AddHours(-1).ToUnixTimeMilliseconds()).Take(2);
+    public override IEnumerable<ObjectView> Expired(ClusterIndex cluster, DateTimeOffset now) => cluster.View.ObjectIndex.Get(ByAge)
+        .TakeWhile(held => held.CreatedAt.UnixMilliseconds < now.AddHours(-1).ToUnixTimeMilliseconds()).Take(2);
 
     public override IReadOnlyList<SelectableField> SelectableFields { get; } =
     [
@@ -51,28 +55,52 @@ sealed class EventKind : ServedKind
         Column.OfName with { Wide = true },
     ];
 
-    public override IEnumerable<Entry> List(ClusterIndex cluster) =>
-        cluster.View.Events.Select(seen => new Entry(NameOf(seen), () => Show(seen, cluster))).Concat(base.List(cluster));
+    protected override IEnumerable<Entry> List(ClusterIndex cluster, IEnumerable<Entry> stored) =>
+        cluster.View.Events.Select(seen => new Entry(NameOf(seen), () => Show(seen, cluster))).Concat(stored);
 
     /// <summary>Events are read for one object, by <c>kubectl describe</c>, more often than all of them.</summary>
     public override IEnumerable<Entry> Candidates(ClusterIndex cluster, Choice choice) => cluster.View.Events
         .Where(seen => choice.Fields.Allows("involvedObject.name", seen.About.Name))
-        .Select(seen => new Entry(NameOf(seen), () => Show(seen, cluster))).Concat(base.List(cluster)).DistinctBy(entry => entry.Name);
+        .Select(seen => new Entry(NameOf(seen), () => Show(seen, cluster))).Concat(Labelled(cluster, choice))
+        .DistinctBy(entry => entry.Name);
 
     public override Entry? Find(ObjectName name, ClusterIndex cluster) =>
         ulong.TryParse(name.Name.AsSpan(name.Name.LastIndexOf('.') + 1), NumberStyles.AllowHexSpecifier, null, out var number)
-        && cluster.View.Events.FirstOrDefault(one => one.Number == number) is { } seen && NameOf(seen) == name
+        && Numbered(number, cluster.View.Events.AsSpan()) is { } seen && NameOf(seen) == name
             ? new Entry(name, () => Show(seen, cluster))
             : base.Find(name, cluster);
 
     /// <summary>An event about a pod shows the pod's present uid, and why it waits now.</summary>
     public override IEnumerable<ObjectName>? Changed(ClusterChange change)
     {
-        HashSet<EventView> differing = new(change.Before.View.Events, ReferenceEqualityComparer.Instance);
-        differing.SymmetricExceptWith(change.After.View.Events);
-        HashSet<ObjectName> pods = [.. PodKind.Instance.Changed(change)!];
-        return differing.Concat(change.After.View.Events.Where(seen => pods.Contains(seen.About))).Select(NameOf)
+        // Names alone hash faster, and a namesake's event is only compared in vain.
+        var pods = PodKind.Instance.Changed(change)!.Select(pod => pod.Name).ToHashSet(StringComparer.Ordinal);
+        var ofPods = pods.Count == 0 ? [] : change.After.View.Events.Where(seen => pods.Contains(seen.About.Name));
+        return Differing(change.Before.View.Events.AsSpan(), change.After.View.Events.AsSpan()).Concat(ofPods).Select(NameOf)
             .Concat(change.Names(Kind));
+    }
+
+    /// <summary>Events are only ever removed, or added at the end.</summary>
+    static List<EventView> Differing(ReadOnlySpan<EventView> before, ReadOnlySpan<EventView> after)
+    {
+        List<EventView> gone = [];
+        foreach (var seen in before)
+        {
+            if (!after.IsEmpty && ReferenceEquals(seen, after[0])) after = after[1..];
+            else gone.Add(seen);
+        }
+        return [.. gone, .. after];
+    }
+
+    static EventView? Numbered(ulong number, ReadOnlySpan<EventView> rising)
+    {
+        while (!rising.IsEmpty)
+        {
+            var middle = rising.Length / 2;
+            if (rising[middle].Number == number) return rising[middle];
+            rising = rising[middle].Number < number ? rising[(middle + 1)..] : rising[..middle];
+        }
+        return null;
     }
 
     /// <summary>Events of what belongs to no namespace lie in the default one, as Kubernetes has it.</summary>

@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Kinds.Showing;
 using k8s.Models;
 
@@ -10,8 +9,6 @@ namespace Gossip.Kubernetes.Kinds;
 sealed class LeaseKind() : StoredKind(typeof(V1Lease))
 {
     public static readonly LeaseKind Instance = new();
-
-    public override IEnumerable<Entry> Candidates(ClusterIndex cluster, Choice choice) => Labelled(cluster, choice);
 
     public override IReadOnlyList<Column> Columns { get; } = [Column.OfName, Column.At("Holder", "spec.holderIdentity"), Column.OfAge];
 }

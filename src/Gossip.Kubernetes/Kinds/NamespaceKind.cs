@@ -55,7 +55,7 @@ sealed class NamespaceKind : ServedKind
     public override Entry? Find(ObjectName name, ClusterIndex cluster) =>
         base.Find(name, cluster) ?? (Initial.Contains(name.Name) ? EntryOfInitial(name) : null);
 
-    public override IEnumerable<Entry> List(ClusterIndex cluster) => base.List(cluster)
+    protected override IEnumerable<Entry> List(ClusterIndex cluster, IEnumerable<Entry> stored) => stored
         .Concat(Initial.Select(name => Name("", name)).Where(name => cluster.Find(name) is null).Select(EntryOfInitial))
         .OrderBy(entry => entry.Name);
 
@@ -63,7 +63,7 @@ sealed class NamespaceKind : ServedKind
 
     /// <summary>One that is terminating shows what is left in it.</summary>
     public override IEnumerable<ObjectName>? Changed(ClusterChange change) =>
-        change.Names(Kind).Concat(change.After.ObjectsOf(Kind).Where(held => held.Deleting).Select(held => held.Name));
+        change.Names(Kind).Concat(change.After.Deleting(Kind).Select(held => held.Name));
 
     protected override ulong? StampOf(ObjectView held, ClusterIndex cluster) => held.Deleting ? null : base.StampOf(held, cluster);
 

@@ -86,15 +86,18 @@ sealed class NodeKind : ServedKind
         new("Container-Runtime", (node, _) => Info(node, "containerRuntimeVersion"), Wide: true),
     ];
 
-    public override Entry? Find(ObjectName name, ClusterIndex cluster) => Search(name, cluster);
+    public override Entry? Find(ObjectName name, ClusterIndex cluster) =>
+        cluster.View.Nodes.FirstOrDefault(node => node.Member.Name == name.Name) is { } member
+            ? new Entry(name, () => Show(member, cluster))
+            : base.Find(name, cluster);
 
     public override IEnumerable<ObjectName>? Changed(ClusterChange change) => null;
 
-    public override IEnumerable<Entry> List(ClusterIndex cluster)
+    protected override IEnumerable<Entry> List(ClusterIndex cluster, IEnumerable<Entry> stored)
     {
         var members = cluster.View.Nodes.Select(node => node.Member.Name).ToHashSet(StringComparer.Ordinal);
         return cluster.View.Nodes.Select(node => new Entry(Name("", node.Member.Name), () => Show(node, cluster)))
-            .Concat(base.List(cluster).Where(entry => !members.Contains(entry.Name.Name)));
+            .Concat(stored.Where(entry => !members.Contains(entry.Name.Name)));
     }
 
     public static string IpOf(NodeView node)

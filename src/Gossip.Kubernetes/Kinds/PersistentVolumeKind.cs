@@ -37,8 +37,8 @@ sealed class PersistentVolumeKind() : StoredKind(typeof(V1PersistentVolume), "pv
         new("Path", (volume, _) => Annotation(volume, ReleasedVolume.PathAnnotation), Wide: true),
     ];
 
-    public override IEnumerable<Entry> List(ClusterIndex cluster) =>
-        base.List(cluster).Concat(cluster.ObjectsOf(ClaimKind).Where(LocalVolumes.HasOne).Select(claim => EntryOfLocal(claim, cluster)));
+    protected override IEnumerable<Entry> List(ClusterIndex cluster, IEnumerable<Entry> stored) =>
+        stored.Concat(cluster.ObjectsOf(ClaimKind).Where(LocalVolumes.HasOne).Select(claim => EntryOfLocal(claim, cluster)));
 
     public override Entry? Find(ObjectName name, ClusterIndex cluster) =>
         base.Find(name, cluster) ?? (LocalVolumes.ClaimOf(name.Name, cluster) is { } claim ? EntryOfLocal(claim, cluster) : null);

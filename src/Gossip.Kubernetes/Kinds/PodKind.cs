@@ -75,15 +75,14 @@ sealed class PodKind : ServedKind
         new("Readiness Gates", (pod, _) => PodConditions.GatesOf(pod), Wide: true),
     ];
 
-    public override IEnumerable<Entry> List(ClusterIndex cluster) =>
+    protected override IEnumerable<Entry> List(ClusterIndex cluster, IEnumerable<Entry> stored) =>
         PodInstances.Of(cluster.View.PodIndex.All, cluster).Select(pod => EntryOf(pod, cluster))
-            .Concat(Ended(cluster.ObjectsOf(Kind), cluster));
+            .Concat(Ended(cluster.Deleting(Kind), cluster));
 
     public override IEnumerable<Entry> Candidates(ClusterIndex cluster, Choice choice) =>
-        PodInstances.Of(
-                choice.Namespace.Length == 0 ? cluster.View.PodIndex.All : cluster.View.PodIndex.InNamespace(choice.Namespace), cluster)
+        PodInstances.Of(Selections.Pods(cluster.View, choice.Namespace, choice.Labels), cluster)
             .Where(pod => !choice.HasSelectors || MayMatch(pod, choice, cluster)).Select(pod => EntryOf(pod, cluster))
-            .Concat(Ended(cluster.ObjectsOf(Kind), cluster));
+            .Concat(Ended(cluster.Deleting(Kind), cluster));
 
     public override Entry? Find(ObjectName name, ClusterIndex cluster) => PodInstances.Find(name, cluster) is { } found
         ? EntryOf(found, cluster)

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
 using Gossip.Core.View;
+using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
 using k8s.Models;
@@ -31,12 +32,20 @@ sealed class ReplicaSetKind : WorkloadKind
     public override bool TakeOutShown(JsonObject root, ClusterIndex cluster) => OwnerReferences.TakeOut(
         root, cluster.Find(Name(root.Below("metadata", "namespace").AsText(), root.Below("metadata", "name").AsText()))?.Adopter);
 
-    public override IEnumerable<Entry> List(ClusterIndex cluster) =>
-        base.List(cluster).Concat(cluster.ObjectsOf(DeploymentKind.Instance.Kind).SelectMany(held => RevisionsOf(held, cluster)))
-            .Concat(OrphanedReplicaSets.Among(cluster.View.PodIndex.All));
+    protected override IEnumerable<Entry> List(ClusterIndex cluster, IEnumerable<Entry> stored) =>
+        stored.Concat(cluster.ObjectsOf(DeploymentKind.Instance.Kind).SelectMany(held => RevisionsOf(held, cluster)))
+            .Concat(OrphanedReplicaSets.All(cluster));
+
+    public override IEnumerable<Entry> Candidates(ClusterIndex cluster, Choice choice)
+    {
+        var revisions = Selections.Deployments(cluster.View.ObjectIndex, choice.Namespace, choice.Labels)
+            .SelectMany(held => RevisionsOf(held, cluster));
+        var orphaned = OrphanedReplicaSets.All(cluster).Select(entry => Find(entry.Name, cluster) ?? entry);
+        return Unshadowed(Labelled(cluster, choice).Concat(revisions).Concat(orphaned), cluster, choice);
+    }
 
     /// <summary>The same list, where a revision has only its owner, age and numbers of pods. Its template is costly to render.</summary>
-    public IEnumerable<Entry> ListCounts(ClusterIndex cluster) => base.List(cluster).Concat(
+    public IEnumerable<Entry> ListCounts(ClusterIndex cluster) => Stored(cluster).Concat(
         from deployment in cluster.ObjectsOf(DeploymentKind.Instance.Kind)
         from revision in Revisions.Of(deployment, cluster)
         select new Entry(

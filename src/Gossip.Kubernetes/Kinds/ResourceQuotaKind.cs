@@ -29,7 +29,14 @@ sealed class ResourceQuotaKind() : StoredKind(typeof(V1ResourceQuota), "quota")
         Column.OfAge,
     ];
 
-    public override IEnumerable<ObjectName>? Changed(ClusterChange change) => null;
+    public override IEnumerable<ObjectName>? Changed(ClusterChange change)
+    {
+        if (change.MovesNodes || change.RotatesKeys
+            || change.Touches(Core.Kinds.StorageClassKind.Kind, Core.Kinds.CustomResourceDefinitionKind.Kind)) return null;
+        var namespaces = change.AllObjects.Select(held => held.Name.Namespace).Union(change.Pods.Select(pod => pod.Namespace));
+        return namespaces.SelectMany(@namespace => change.After.View.ObjectIndex.OfKind(Kind, @namespace)).Select(held => held.Name)
+            .Concat(change.Names(Kind));
+    }
 
     /// <summary>What is used follows from the other objects of the namespace.</summary>
     protected override ulong? StampOf(ObjectView held, ClusterIndex cluster) => null;

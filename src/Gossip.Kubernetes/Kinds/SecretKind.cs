@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
 using Gossip.Core.View;
-using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Kubernetes.Manifests.Rules;
@@ -20,8 +19,6 @@ sealed class SecretKind : ServedKind
         Singular = "secret",
         Model = typeof(V1Secret),
     };
-
-    public override IEnumerable<Entry> Candidates(ClusterIndex cluster, Choice choice) => Labelled(cluster, choice);
 
     public override IReadOnlyList<ManifestRule> Rules { get; } = [new SecretDataRule(), new SecretTypeRule()];
 

@@ -154,12 +154,23 @@ abstract class ServedKind
     public abstract IReadOnlyList<Column> Columns { get; }
 
     /// <summary>What there is of it. Of several entries of one name the first is shown.</summary>
-    public virtual IEnumerable<Entry> List(ClusterIndex cluster) => cluster.ObjectsOf(TableKind).Select(held => EntryOf(held, cluster));
+    public IEnumerable<Entry> List(ClusterIndex cluster) => List(cluster, Stored(cluster));
+
+    /// <summary>Adds what has no object to the entries of some or all objects.</summary>
+    protected virtual IEnumerable<Entry> List(ClusterIndex cluster, IEnumerable<Entry> stored) => stored;
+
+    protected IEnumerable<Entry> Stored(ClusterIndex cluster) => cluster.ObjectsOf(TableKind).Select(held => EntryOf(held, cluster));
 
     /// <summary>The same, each name once. It may leave out what a choice cannot see, which then need not be rendered.</summary>
-    public virtual IEnumerable<Entry> Candidates(ClusterIndex cluster, Choice choice) => List(cluster).DistinctBy(entry => entry.Name);
+    public virtual IEnumerable<Entry> Candidates(ClusterIndex cluster, Choice choice) =>
+        Unshadowed(List(cluster, Labelled(cluster, choice)), cluster, choice);
 
-    /// <summary>The entry that <see cref="List"/> has for a name.</summary>
+    /// <summary>Each name once. An object that the selector has left out still hides a derived entry of its name.</summary>
+    protected IEnumerable<Entry> Unshadowed(IEnumerable<Entry> entries, ClusterIndex cluster, Choice choice) =>
+        entries.DistinctBy(entry => entry.Name)
+            .Select(entry => choice.Labels.IsEmpty || cluster.Find(entry.Name) is null ? entry : Find(entry.Name, cluster) ?? entry);
+
+    /// <summary>The entry that <see cref="List(ClusterIndex)"/> has for a name.</summary>
     public virtual Entry? Find(ObjectName name, ClusterIndex cluster) => cluster.Find(name) is { } held ? EntryOf(held, cluster) : null;
 
     /// <summary>
@@ -171,11 +182,9 @@ abstract class ServedKind
     protected Entry? Search(ObjectName name, ClusterIndex cluster) =>
         List(cluster).Where(entry => entry.Name == name).Cast<Entry?>().FirstOrDefault();
 
-    /// <summary><see cref="Candidates"/> for a kind that shows its objects, and only those, with the labels that they were given.</summary>
+    /// <summary>The entries of the objects that have a choice's namespace and labels.</summary>
     protected IEnumerable<Entry> Labelled(ClusterIndex cluster, Choice choice) =>
-        (choice.Namespace.Length == 0 ? cluster.ObjectsOf(TableKind) : cluster.View.ObjectIndex.OfKind(TableKind, choice.Namespace))
-        .Where(held => !held.NameConflict).DistinctBy(held => held.Name)
-        .Where(held => choice.Labels.IsEmpty || choice.Labels.Matches(ShownObject.LabelsOf(held))).Select(held => EntryOf(held, cluster));
+        Selections.Objects(cluster.View.ObjectIndex, TableKind, choice.Namespace, choice.Labels).Select(held => EntryOf(held, cluster));
 
     /// <summary>Of an object that somebody sent.</summary>
     public Entry EntryOf(ObjectView held, ClusterIndex cluster) =>

@@ -42,7 +42,7 @@ sealed class ServiceAccountKind : ServedKind
     public override IEnumerable<ObjectName>? Changed(ClusterChange change) =>
         change.Names(Kind).Concat(change.Names(NamespaceKind.Instance.Kind).Select(@namespace => Name(@namespace.Name, Default)));
 
-    public override IEnumerable<Entry> List(ClusterIndex cluster) => base.List(cluster).Concat(
+    protected override IEnumerable<Entry> List(ClusterIndex cluster, IEnumerable<Entry> stored) => stored.Concat(
         from @namespace in NamespaceKind.ActiveNames(cluster)
         let name = Name(@namespace, Default)
         where cluster.Find(name) is null

@@ -71,8 +71,8 @@ sealed class ServiceKind : ServedKind
     public override Entry? Find(ObjectName name, ClusterIndex cluster) =>
         SystemService.Find(name, cluster) is { } system ? EntryOf(system, cluster) : base.Find(name, cluster);
 
-    public override IEnumerable<Entry> List(ClusterIndex cluster) =>
-        base.List(cluster).Concat(SystemService.All(cluster).Select(system => EntryOf(system, cluster))).OrderBy(entry => entry.Name);
+    protected override IEnumerable<Entry> List(ClusterIndex cluster, IEnumerable<Entry> stored) =>
+        stored.Concat(SystemService.All(cluster).Select(system => EntryOf(system, cluster))).OrderBy(entry => entry.Name);
 
     public override string WhyNotWritten(string name, JsonObject shown) => $"service {name} is served by the nodes, and cannot be changed";
 
@@ -119,8 +119,8 @@ sealed class ServiceKind : ServedKind
     public override IEnumerable<ObjectName>? Changed(ClusterChange change) => change.Names(Kind)
         .Concat(SystemService.Changed(change)).Concat(
         change.MovesNodes || change.Touches(Core.Kinds.PodRangeKind.Kind, Core.Kinds.FloatingPoolKind.Kind)
-        || change.Objects(Kind).Any(held => LoadBalancers.IsOne(held) || ExternalAddresses.NamesAny(held))
-            ? change.After.ObjectsOf(Kind).Where(LoadBalancers.IsOne).Select(held => held.Name)
+        || change.Objects(Kind).Any(held => LoadBalancers.IsOne(held) || LoadBalancers.HasExternalIps(held))
+            ? change.After.View.ObjectIndex.Get(LoadBalancers.Exposed).Where(LoadBalancers.IsOne).Select(held => held.Name)
             : []);
 
     /// <summary>A load balancer's status follows the nodes and the pool of floating addresses.</summary>

@@ -221,7 +221,8 @@ sealed class KindHistory(ServedKind kind)
             return now = new KindSnapshot(this, log.Last, cluster, KindSnapshot.NoChanges);
         }
         var isSame = ReferenceEquals(now.Cluster.View, cluster.View) && cluster.Diagnosed.Version <= now.Cluster.Diagnosed.Version;
-        if (isSame || cluster.View.Version < now.Cluster.View.Version) return now;
+        var isRenewed = now.Cluster.Diagnoses.IsStale && !cluster.Diagnoses.IsStale && ReferenceEquals(cluster.Diagnosed, cluster.View);
+        if (isSame && !isRenewed || cluster.View.Version < now.Cluster.View.Version) return now;
         var before = now;
         seenAt = cluster.View.At;
         List<LastChange> removed = [], added = [];

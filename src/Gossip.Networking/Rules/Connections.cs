@@ -19,10 +19,9 @@ sealed class Connections
     /// <returns>The words of one call of <c>conntrack</c> each.</returns>
     public IEnumerable<ImmutableArray<string>> Outdated(NetworkPlan before, NetworkPlan now)
     {
-        var running = now.Running.ToHashSet();
-        (before, now) = WithoutCommonEnds(before, now);
-        var balancers = now.Balancers.DistinctBy(balancer => balancer.Name).ToDictionary(balancer => balancer.Name, StringComparer.Ordinal);
-        foreach (var old in before.Balancers)
+        var change = BalancerChange.Between(before.Balancers, now.Balancers);
+        var balancers = change.Added.DistinctBy(balancer => balancer.Name).ToDictionary(balancer => balancer.Name, StringComparer.Ordinal);
+        foreach (var old in change.Removed)
         {
             var present = balancers.GetValueOrDefault(old.Name);
             if (old == present) continue;
@@ -30,19 +29,19 @@ sealed class Connections
             {
                 if (present?.To.Contains(backend) == true) continue;
                 draining.Add(backend.Address);
-                if (!HasDatagrams(old) || !running.Contains(backend.Address)) continue;
+                if (!HasDatagrams(old) || now.Running.BinarySearch(backend.Address) < 0) continue;
                 string[] which = old.IsForAllPorts ? ["--orig-dst", $"{old.At[0].Address}"]
                     : old.KeepsPort ? ["--dst-nat"]
                     : ["--reply-port-src", Text(backend.Port)];
                 yield return ["-D", "-p", "udp", "--reply-src", backend.Address.ToString(), .. which];
             }
         }
-        Ipv4[] gone = [.. draining.Where(address => !running.Contains(address)).Order()];
+        Ipv4[] gone = [.. draining.Where(address => now.Running.BinarySearch(address) < 0).Order()];
         draining.ExceptWith(gone);
         foreach (var address in gone) yield return ["-D", "--reply-src", address.ToString()];
         // Who called a UDP service before there was anybody behind it is remembered with its own address.
-        var known = before.Balancers.DistinctBy(balancer => balancer.Name).ToDictionary(balancer => balancer.Name, StringComparer.Ordinal);
-        foreach (var balancer in now.Balancers)
+        var known = change.Removed.DistinctBy(balancer => balancer.Name).ToDictionary(balancer => balancer.Name, StringComparer.Ordinal);
+        foreach (var balancer in change.Added)
         {
             if (!HasDatagrams(balancer) || balancer.To.IsEmpty) continue;
             if (known.GetValueOrDefault(balancer.Name) is { To.IsEmpty: false }) continue;
@@ -54,15 +53,6 @@ sealed class Connections
                     "-D", "-p", "udp", .. address is { } at ? (string[])["--orig-dst", at.ToString()] : [], "--orig-port-dst", Text(port),
                 ];
         }
-    }
-
-    /// <summary>Only the balancers between those that both plans begin and end with: mostly the few of one service.</summary>
-    static (NetworkPlan Before, NetworkPlan Now) WithoutCommonEnds(NetworkPlan before, NetworkPlan now)
-    {
-        var (was, next) = (before.Balancers, now.Balancers);
-        var (head, tail) = (was.AsSpan().CommonPrefixLength(next.AsSpan()), 0);
-        while (head + tail < Math.Min(was.Length, next.Length) && was[^(tail + 1)] == next[^(tail + 1)]) tail++;
-        return (before with { Balancers = was[head..^tail] }, now with { Balancers = next[head..^tail] });
     }
 
     static bool HasDatagrams(Balancer balancer) => balancer.Protocol == PortProtocol.Udp || balancer.IsForAllPorts;

@@ -5,6 +5,7 @@ using Gossip.Core.Network;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
+using Gossip.Core.View;
 using Gossip.Networking.Machine;
 
 namespace Gossip.Networking.Rules;
@@ -31,89 +32,109 @@ sealed class RuleSet
 
     const string ToService = "to-", OfPolicy = "by-";
 
-    static readonly Dictionary<string, string> None = [];
+    /// <summary>Chains and the sets of <see cref="Affinity"/> are counted like the elements of sets with these names.</summary>
+    const string OfChains = " chains", OfClients = " clients";
+
+    ImmutableArray<Balancer> balancers = [];
+    readonly List<Amount> others = [];
+
+    /// <summary>How many parts of the plan want each element, by set, key and value. Balancers share some, such as their pods'.</summary>
+    Sums wanted = Sums.Empty;
+
+    /// <summary>The same with one value for each key.</summary>
+    SortedChunks<Amount> table = new(Sums.ByGroup);
 
     /// <summary>The table's fixed part depends on them.</summary>
     public ClusterRanges Ranges { get; private init; }
 
     /// <summary>By its name, the rules of each chain.</summary>
-    public SortedDictionary<string, ImmutableArray<string>> Chains { get; } = new(StringComparer.Ordinal);
+    public Dictionary<string, string[]> Chains => field ??= In(OfChains).ToDictionary(one => one.Group, one => one.Name.Split('\n'));
 
     /// <summary>By set or map, each element and where it leads; nowhere for one of a set.</summary>
-    public SortedDictionary<string, Dictionary<string, string>> Elements { get; } = new(StringComparer.Ordinal);
+    public Dictionary<string, Dictionary<string, string>> Elements =>
+        field ??= BySet(table).ToDictionary(set => set.Key, set => set.ToDictionary(one => one.Group, one => one.Name));
 
     /// <summary>The sets of <see cref="Affinity"/>, with their timeouts in seconds. The kernel fills them.</summary>
-    public Dictionary<string, int> Clients { get; } = new(StringComparer.Ordinal);
+    public Dictionary<string, int> Clients =>
+        field ??= In(OfClients).ToDictionary(one => one.Group, one => int.Parse(one.Name, CultureInfo.InvariantCulture));
 
-    /// <summary>The texts of each balancer, which are most of the work.</summary>
-    readonly Dictionary<Balancer, Texts> texts = new(ReferenceEqualityComparer.Instance); // looked up only
-
-    /// <param name="Rules">None for a balancer without pods.</param>
-    sealed record Texts(string Chain, ImmutableArray<string> Rules, List<(string Set, string Key, string Chain)> Elements);
-
-    /// <param name="before">What it is like, mostly: of what did not change the text is taken from there.</param>
+    /// <param name="before">What it is like, mostly: only the balancers that differ from those are read.</param>
     /// <param name="dnsServers">The machine's addresses whose port 53 no Service gets.</param>
     public static RuleSet Of(NetworkPlan plan, RuleSet? before = null, Ipv4[]? dnsServers = null)
     {
-        var rules = new RuleSet { Ranges = plan.Ranges };
-        foreach (var address in dnsServers ?? []) rules.Add("dnsservers", address.ToString(), "");
-        foreach (var address in plan.Floating) rules.Add("floating", address.ToString(), "");
-        foreach (var balancer in plan.Balancers)
+        if (before is null || before.Ranges != plan.Ranges) before = new RuleSet();
+        var rules = new RuleSet { Ranges = plan.Ranges, balancers = plan.Balancers };
+        rules.AddOthers(plan, dnsServers ?? []);
+        var change = BalancerChange.Between(before.balancers, plan.Balancers);
+        List<Amount> removed = [.. change.Removed.SelectMany(rules.ElementsOf)], added = [.. change.Added.SelectMany(rules.ElementsOf)];
+        if (!rules.others.SequenceEqual(before.others))
         {
-            if (balancer.Protocol == PortProtocol.Sctp) continue;
-            var texts = rules.texts[balancer] = before?.texts.GetValueOrDefault(balancer) ?? TextsOf(balancer, plan.Ranges);
-            if (!texts.Rules.IsEmpty) rules.Chains[texts.Chain] = texts.Rules;
-            foreach (var (set, key, chain) in texts.Elements) rules.Add(set, key, chain);
-            if (!balancer.KeepsClients) continue;
-            foreach (var pod in balancer.To) rules.Clients[Affinity.SetOf(balancer, pod)] = balancer.AffinitySeconds;
+            removed.AddRange(before.others);
+            added.AddRange(rules.others);
         }
-        foreach (var (address, port) in plan.Gossip)
-            foreach (var protocol in (string[])["tcp", "udp"])
-                if (address is { } at) rules.Add("nodes", string.Create(CultureInfo.InvariantCulture, $"{at} . {protocol} . {port}"), "");
-                else rules.Add("nodeports", string.Create(CultureInfo.InvariantCulture, $"{protocol} . {port}"), "");
-        foreach (var range in plan.Claimed) rules.Add("ranges", range.First.ToString(), "");
-        foreach (var machine in plan.Gossip.Select(node => node.Address ?? plan.Self).OfType<Ipv4>())
-            rules.Add("machines", machine.ToString(), "");
-        if (plan.ApiPort is { } api) rules.Add("apiports", string.Create(CultureInfo.InvariantCulture, $"tcp . {api}"), "");
-        foreach (var alike in plan.Isolated)
-        {
-            ImmutableArray<string> passages = [.. PolicyRules.Of(alike).Select(rule => Noted(rule, alike.Policies))];
-            // Named by what it says: one that changes is another, and pods go over to it in one step.
-            var chain = ChainOf(OfPolicy, string.Join('\n', passages));
-            rules.Chains[chain] = passages;
-            foreach (var pod in alike.Pods) rules.Add(alike.Way == Traffic.Ingress ? "ingress" : "egress", pod.ToString(), chain);
-        }
-        rules.AddNodeTraffic(plan);
+        rules.wanted = before.wanted.With(removed, added);
+        rules.table = before.table.With(removed, rules.Choose(removed.Concat(added)));
         return rules;
     }
 
-    void AddNodeTraffic(NetworkPlan plan)
+    /// <summary>The values that these keys have now. Of two Services that name one external address, the first in order has it.</summary>
+    IEnumerable<Amount> Choose(IEnumerable<Amount> keys)
     {
-        foreach (var port in plan.HostPorts.GroupBy(port => (port.Protocol, port.Port)))
+        SortedChunks<Amount>? firsts = null;
+        foreach (var key in keys)
         {
-            var key = string.Create(CultureInfo.InvariantCulture, $"{port.Key.Protocol.ToString().ToLowerInvariant()} . {port.Key.Port}");
-            AddChain("hostports", key, port.SelectMany(PolicyRules.Of), "host port");
-        }
-        AddChain("asingress", "tcp", plan.IngressCalls.Select(PolicyRules.Of), "Ingress");
-
-        void AddChain(string map, string key, IEnumerable<string> rules, string note)
-        {
-            if (rules.Select(rule => Noted(rule, note)).ToImmutableArray() is not [_, ..] noted) return;
-            var chain = ChainOf(OfPolicy, string.Join('\n', noted));
-            Chains[chain] = noted;
-            Add(map, key, chain);
+            var values = wanted.InGroupOf(key).Take(2).ToList();
+            if (values is [var only]) yield return only;
+            if (values.Count < 2) continue;
+            firsts ??= new SortedChunks<Amount>(Sums.ByGroup).With([], balancers.SelectMany(ElementsOf).Concat(others).Reverse());
+            yield return firsts.Find(key, Sums.ByGroup)!;
         }
     }
 
-    static Texts TextsOf(Balancer balancer, ClusterRanges ranges)
+    void AddOthers(NetworkPlan plan, Ipv4[] dnsServers)
     {
+        foreach (var address in dnsServers) Add("dnsservers", address.ToString());
+        foreach (var address in plan.Floating) Add("floating", address.ToString());
+        foreach (var (address, port) in plan.Gossip)
+            foreach (var protocol in (string[])["tcp", "udp"])
+                if (address is { } at) Add("nodes", string.Create(CultureInfo.InvariantCulture, $"{at} . {protocol} . {port}"));
+                else Add("nodeports", string.Create(CultureInfo.InvariantCulture, $"{protocol} . {port}"));
+        foreach (var range in plan.Claimed) Add("ranges", range.First.ToString());
+        foreach (var machine in plan.Gossip.Select(node => node.Address ?? plan.Self).OfType<Ipv4>()) Add("machines", machine.ToString());
+        if (plan.ApiPort is { } api) Add("apiports", string.Create(CultureInfo.InvariantCulture, $"tcp . {api}"));
+        foreach (var alike in plan.Isolated)
+        {
+            var pods = alike.Pods.Select(pod => pod.ToString());
+            AddChain(alike.Way == Traffic.Ingress ? "ingress" : "egress", pods, PolicyRules.Of(alike), alike.Policies);
+        }
+        foreach (var port in plan.HostPorts.GroupBy(port => (port.Protocol, port.Port)))
+        {
+            var key = string.Create(CultureInfo.InvariantCulture, $"{port.Key.Protocol.ToString().ToLowerInvariant()} . {port.Key.Port}");
+            AddChain("hostports", [key], port.SelectMany(PolicyRules.Of), "host port");
+        }
+        AddChain("asingress", ["tcp"], plan.IngressCalls.Select(PolicyRules.Of), "Ingress");
+    }
+
+    /// <summary>It is named by what it says: one that changes is another, and pods go over to it in one step.</summary>
+    void AddChain(string map, IEnumerable<string> keys, IEnumerable<string> rules, string note)
+    {
+        if (Noted(rules, note) is not { Length: > 0 } noted) return;
+        var chain = ChainOf(OfPolicy, noted);
+        Add(OfChains, chain, noted);
+        foreach (var key in keys) Add(map, key, chain);
+    }
+
+    IEnumerable<Amount> ElementsOf(Balancer balancer)
+    {
+        if (balancer.Protocol == PortProtocol.Sctp) yield break;
         var protocol = balancer.Protocol == PortProtocol.Udp ? "udp" : "tcp";
-        var rules = RulesOf(balancer, protocol, ranges).ToArray();
+        var rules = RulesOf(balancer, protocol, Ranges).ToArray();
         var isServed = rules.Length > 0;
 
         // All sleeping Services have the same rules, and share one chain.
         var name = balancer is { To.IsEmpty: true, Sources: null } ? "sleeping services" : balancer.Name;
-        var texts = new Texts(ChainOf(ToService, name), [.. rules.Select(rule => Noted(rule, name))], []);
+        var chain = ChainOf(ToService, name);
+        if (isServed) yield return Element(OfChains, chain, Noted(rules, name));
 
         // A range may cover the ports from which the machine itself calls, and a refusal would hit the responses too.
         foreach (var (address, port) in isServed || balancer.IsForAllPorts || !balancer.KeepsPort ? balancer.At : [])
@@ -122,11 +143,13 @@ sealed class RuleSet
                 : address is { } at
                 ? (isServed ? "services" : "unserved", string.Create(CultureInfo.InvariantCulture, $"{at} . {protocol} . {port}"))
                 : (isServed ? "ports" : "unservedports", string.Create(CultureInfo.InvariantCulture, $"{protocol} . {port}"));
-            texts.Elements.Add((set, key, isServed ? texts.Chain : ""));
+            yield return Element(set, key, isServed ? chain : "");
         }
         // A pod that calls itself by way of a service would not know its own address as a caller's.
-        foreach (var backend in balancer.To) texts.Elements.Add(("loops", $"{backend.Address} . {backend.Address}", ""));
-        return texts;
+        foreach (var backend in balancer.To) yield return Element("loops", $"{backend.Address} . {backend.Address}", "");
+        var seconds = balancer.AffinitySeconds.ToString(CultureInfo.InvariantCulture);
+        foreach (var pod in balancer.KeepsClients ? balancer.To : [])
+            yield return Element(OfClients, Affinity.SetOf(balancer, pod), seconds);
     }
 
     /// <summary>Whether it follows the plan; other chains are the table's fixed part.</summary>
@@ -135,11 +158,14 @@ sealed class RuleSet
 
     static string ChainOf(string kind, string what) => kind + StableHash.Of(what).ToString("x16", CultureInfo.InvariantCulture);
 
-    void Add(string set, string key, string chain)
-    {
-        if (!Elements.TryGetValue(set, out var elements)) Elements[set] = elements = new(StringComparer.Ordinal);
-        elements.TryAdd(key, chain); // two services that name one external address: the first in order has it
-    }
+    static Amount Element(string set, string key, string value) => new(set, key, value, 1);
+
+    void Add(string set, string key, string value = "") => others.Add(Element(set, key, value));
+
+    IEnumerable<Amount> In(string set) => table.Range(set, static (one, key) => string.CompareOrdinal(one.Scope, key));
+
+    static IEnumerable<IGrouping<string, Amount>> BySet(IEnumerable<Amount> elements) =>
+        elements.Where(one => one.Scope is not (OfChains or OfClients)).GroupBy(one => one.Scope);
 
     static IEnumerable<string> RulesOf(Balancer balancer, string protocol, ClusterRanges ranges)
     {
@@ -170,8 +196,8 @@ sealed class RuleSet
     }
 
     /// <summary>With a comment by which it is read back, and for whom it is: at most 128 characters, as nft has it.</summary>
-    static string Noted(string rule, string name) =>
-        $"{rule} comment \"{StableHash.Of(rule):x16} {(name.Length > 100 ? name[..100] : name)}\"";
+    static string Noted(IEnumerable<string> rules, string name) => string.Join('\n', rules.Select(rule =>
+        $"{rule} comment \"{StableHash.Of(rule):x16} {(name.Length > 100 ? name[..100] : name)}\""));
 
     /// <summary>The hash in a rule's comment.</summary>
     public static string HashOf(string rule) => rule.Split("comment \"") is [_, { Length: > 16 } note] ? note[..16] : "";
@@ -179,35 +205,39 @@ sealed class RuleSet
     /// <summary>What nft is to do, all at once, to get here from the set before; empty when nothing is.</summary>
     public string Since(RuleSet before)
     {
+        List<Amount> removed = [], added = [];
+        foreach (var (old, now) in table.Since(before.table))
+        {
+            if (old?.Name == now?.Name) continue;
+            // A chain is rewritten in place, since elements may lead to it.
+            if (old is not null && now?.Scope != OfChains) removed.Add(old);
+            if (now is not null) added.Add(now);
+        }
         var script = new StringBuilder();
-        foreach (var (set, elements) in before.Elements)
-            Write(script, "delete", set, Without(elements, Elements.GetValueOrDefault(set, None)));
-        foreach (var (set, seconds) in Clients.Where(set => !before.Clients.ContainsKey(set.Key)))
+        Write(script, "delete", removed);
+        foreach (var (_, set, seconds, _) in added.Where(one => one.Scope == OfClients))
             script.Append(CultureInfo.InvariantCulture,
                 $"add set ip gossip {set} {{ type ipv4_addr; flags dynamic,timeout; timeout {seconds}s; }}\n");
-        foreach (var (chain, rules) in Chains)
+        foreach (var (_, chain, rules, _) in added.Where(one => one.Scope == OfChains))
         {
-            if (before.Chains.TryGetValue(chain, out var old) && old.AsSpan().SequenceEqual(rules.AsSpan())) continue;
             script.Append(CultureInfo.InvariantCulture, $"add chain ip gossip {chain}\nflush chain ip gossip {chain}\n");
-            foreach (var rule in rules) script.Append(CultureInfo.InvariantCulture, $"add rule ip gossip {chain} {rule}\n");
+            foreach (var rule in rules.Split('\n')) script.Append(CultureInfo.InvariantCulture, $"add rule ip gossip {chain} {rule}\n");
         }
-        foreach (var (set, elements) in Elements)
-            Write(script, "add", set, Without(elements, before.Elements.GetValueOrDefault(set, None)));
-        foreach (var chain in before.Chains.Keys.Where(chain => !Chains.ContainsKey(chain)))
+        Write(script, "add", added);
+        foreach (var (_, chain, _, _) in removed.Where(one => one.Scope == OfChains))
             script.Append(CultureInfo.InvariantCulture, $"flush chain ip gossip {chain}\ndelete chain ip gossip {chain}\n");
-        foreach (var set in before.Clients.Keys.Where(set => !Clients.ContainsKey(set)))
+        foreach (var (_, set, _, _) in removed.Where(one => one.Scope == OfClients))
             script.Append(CultureInfo.InvariantCulture, $"delete set ip gossip {set}\n");
         return script.ToString();
     }
 
-    static IEnumerable<KeyValuePair<string, string>> Without(Dictionary<string, string> elements, Dictionary<string, string> others) =>
-        elements.Where(one => others.GetValueOrDefault(one.Key) != one.Value);
-
-    static void Write(StringBuilder script, string verb, string set, IEnumerable<KeyValuePair<string, string>> elements)
+    static void Write(StringBuilder script, string verb, List<Amount> elements)
     {
-        var list = string.Join(", ", elements.Select(one =>
-            verb == "add" && one.Value.Length > 0 ? $"{one.Key} : goto {one.Value}" : one.Key));
-        if (list.Length > 0) script.Append(CultureInfo.InvariantCulture, $"{verb} element ip gossip {set} {{ {list} }}\n");
+        foreach (var set in BySet(elements))
+        {
+            var list = set.Select(one => verb == "add" && one.Name.Length > 0 ? $"{one.Group} : goto {one.Name}" : one.Group);
+            script.Append(CultureInfo.InvariantCulture, $"{verb} element ip gossip {set.Key} {{ {string.Join(", ", list)} }}\n");
+        }
     }
 
     /// <summary>

@@ -25,10 +25,12 @@ sealed class Board
     readonly TypicalPods typical = new();
 
     /// <param name="pods">Null for all of the view.</param>
-    public Board(ClusterView view, IEnumerable<PodView>? pods = null)
+    /// <param name="countsBudgets">Only preemption needs them.</param>
+    public Board(ClusterView view, IEnumerable<PodView>? pods = null, bool countsBudgets = true)
     {
-        placed = new PlacedPods(NodeId.None, slots);
-        nodeOfClaim = NodesOfClaims(view).GetValueOrDefault;
+        placed = new PlacedPods(
+            NodeId.None, slots, name => NamespaceLabels.Named(name, view.ObjectIndex).LastOrDefault(one => !one.Source.Deleting)?.Labels);
+        nodeOfClaim = claim => NodeOfClaim(claim, view);
         foreach (var node in view.Nodes)
         {
             if (!node.Member.IsLive || node.Member.IsWitness) continue;
@@ -36,11 +38,8 @@ sealed class Board
             byId.Add(node.Member.Id, new BoardNode(node.Member, settings));
             placed.OnNode(node.Member.Id, new PlacedNode(node.Member.Name, settings), []);
         }
-        foreach (var held in view.ObjectIndex.OfRole(KindRole.NamespaceLabels))
-            if (!held.Deleting && !held.NameConflict)
-                placed.SetNamespace(held.Name.Name, NodeBook.ReadLabels(held[Fields.Labels] ?? default));
         Nodes = [.. byId.Values];
-        Budget[] budgets =
+        Budget[] budgets = !countsBudgets ? [] :
         [
             .. view.ObjectIndex.OfRole(KindRole.Budget).Where(held => !held.Deleting && !held.NameConflict)
                 .Select(held => new Budget(held.Uid, held.Name, DisruptionBudget.Read(path => held[path] ?? default))),
@@ -142,15 +141,11 @@ sealed class Board
     BoardNode? HolderOf(Admission admission) =>
         admission.Status.HasEnded ? null : byId.GetValueOrDefault(admission.Node);
 
-    static Dictionary<ObjectName, string?> NodesOfClaims(ClusterView view)
-    {
-        Dictionary<ObjectName, string?> nodes = [];
-        foreach (var held in view.ObjectIndex.OfRole(KindRole.Claim))
-            if (!held.Deleting && !held.NameConflict
-                && JsonTexts.TryParse(held[Fields.Annotations] ?? default) is { } annotations)
-                nodes[held.Name] = JsonTexts.Text(annotations, ClaimBinding.NodeAnnotation);
-        return nodes;
-    }
+    static string? NodeOfClaim(ObjectName name, ClusterView view) =>
+        view.ObjectIndex.Named(name).LastOrDefault(held => !held.Deleting && !held.NameConflict) is { } claim
+        && JsonTexts.TryParse(claim[Fields.Annotations] ?? default) is { } annotations
+            ? JsonTexts.Text(annotations, ClaimBinding.NodeAnnotation)
+            : null;
 
     static void Count(Slot slot, Budget[] budgets, bool isReady)
     {

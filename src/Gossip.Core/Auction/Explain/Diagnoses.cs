@@ -3,6 +3,7 @@ using Gossip.Core.Kinds;
 using Gossip.Core.Primitives;
 using Gossip.Core.Scheduling.Filters;
 using Gossip.Core.Tables;
+using Gossip.Core.Tables.Topology;
 using Gossip.Core.Templates;
 using Gossip.Core.View;
 
@@ -18,11 +19,42 @@ sealed class Diagnoses(ClusterView view)
 {
     sealed record Found(Diagnosis Diagnosis, HashSet<NodeId> Fitting);
 
-    readonly Lock gate = new();
-    Survey? placed, waiting;
+    sealed record Alike(Uid Workload, ulong Template, NodeId? Home, bool HasFailed);
 
-    /// <summary>A board, and what was found on it for each template.</summary>
-    sealed record Survey(Board Board, Dictionary<(Uid Workload, ulong Template, NodeId? Home), Found> Known);
+    /// <summary>The pods that may have a diagnosis.</summary>
+    public static readonly DerivedIndex<PodView, PodView> Waiting = PodIndex.Subset(IsWaiting);
+
+    /// <summary>Those of them with a required pod affinity.</summary>
+    public static readonly DerivedIndex<PodView, PodView> NeedNeighbours =
+        PodIndex.Subset(pod => IsWaiting(pod) && !pod.Template.PodAffinity.Required.IsEmpty);
+
+    /// <summary>The pods that can keep away one without rules of its own. What the others take is in their nodes' free capacity.</summary>
+    static readonly DerivedIndex<PodView, PodView> Obstacles = PodIndex.Subset(pod => PodIndex.IsPlaced(pod)
+        && (RuleBook.HasRules(pod.Template) || !pod.Template.HostPorts.IsDefaultOrEmpty || pod.Template.Device is not null));
+
+    Board? obstacles, placed, waiting;
+
+    /// <summary>Later views may take over its results, and add their own.</summary>
+    public bool IsReusable { get; init; }
+
+    /// <summary>It has taken over results that its own view might not give.</summary>
+    public bool IsStale { get; private init; }
+
+    /// <summary>About how many results it has.</summary>
+    public int Count => Known.Count;
+
+    /// <summary>Also the lock for the boards. Looked up only.</summary>
+    Dictionary<Alike, Found> Known { get; init; } = [];
+
+    /// <summary>For another view, in which only templates without a result are diagnosed.</summary>
+    public Diagnoses ReusedFor(ClusterView next) => new(next)
+    {
+        Known = Known,
+        IsReusable = true,
+        IsStale = IsStale || !HaveSameInputs(view, next) || view.PodIndex != next.PodIndex && next.PodIndex.Get(NeedNeighbours).Count > 0,
+    };
+
+    public bool SharesResultsWith(Diagnoses other) => Known == other.Known;
 
     /// <summary>Null for a pod that runs, has run, or waits for its gates, its PriorityClass, or the node that has its volumes.</summary>
     public Diagnosis? Of(PodView pod)
@@ -36,8 +68,17 @@ sealed class Diagnoses(ClusterView view)
     public static bool HaveSameInputs(ClusterView one, ClusterView other) =>
         one.PodIndex.Placed == other.PodIndex.Placed
         && one.Nodes.Select(node => (node.Member, node.Version)).SequenceEqual(other.Nodes.Select(node => (node.Member, node.Version)))
-        && !one.ObjectIndex.Since(other.ObjectIndex).Any(pair =>
-            ObjectKinds.RoleOf((pair.Before ?? pair.After)!.Name) is KindRole.NamespaceLabels or KindRole.Claim or KindRole.Priority);
+        && HaveSameObjects(one, other);
+
+    /// <summary>Whether they differ at most in their pods, and in what nodes report about their capacity.</summary>
+    public static bool DifferOnlyInLoad(ClusterView one, ClusterView other) =>
+        one.Nodes.Length == other.Nodes.Length && HaveSameObjects(one, other) && !one.Nodes.Where((node, at) =>
+            node.Member.Card != other.Nodes[at].Member.Card || node.Member.State != other.Nodes[at].Member.State).Any();
+
+    static bool HaveSameObjects(ClusterView one, ClusterView other) => !one.ObjectIndex.All.ChangedSince(other.ObjectIndex.All).Any(held =>
+        ObjectKinds.RoleOf(held.Name) is KindRole.NamespaceLabels or KindRole.Claim or KindRole.Priority or KindRole.NodeSettings);
+
+    static bool IsWaiting(PodView pod) => pod is { Standing: null, Phase: PodPhase.Pending };
 
     /// <summary>Whether the nodes look the same to a pod, and so to all of its template and home, in another view.</summary>
     public bool Agrees(Diagnoses other, PodView pod) => (Find(pod), other.Find(pod)) switch
@@ -49,26 +90,29 @@ sealed class Diagnoses(ClusterView view)
 
     (Found Found, Board Board)? Find(PodView pod)
     {
-        if (pod.Standing is not null || pod.Phase != PodPhase.Pending || !pod.Template.SchedulingGates.IsEmpty || LacksClass(pod.Template)
-            || pod.IsForbidden)
-            return null;
-        lock (gate)
+        if (!IsWaiting(pod) || !pod.Template.SchedulingGates.IsEmpty || LacksClass(pod.Template) || pod.IsForbidden) return null;
+        lock (Known)
         {
-            // Other Pending pods matter only to a pod that needs a neighbour, and then one of each template will do.
-            var (board, known) = pod.Template.PodAffinity.Required.IsEmpty
-                ? placed ??= SurveyOf(view.PodIndex.Placed)
-                : waiting ??= SurveyOf(view.PodIndex.Placed.Concat(view.PodIndex.All
-                    .Where(one => one is { Admissions.IsEmpty: true, Standing: null, Phase: PodPhase.Pending })
-                    .DistinctBy(one => (one.OwnerUid, one.Id.Template))));
+            var board = BoardFor(pod.Template);
             var slot = board.Find(pod.Id) ?? board.Outside(pod);
-            var alike = (slot.Id.Workload, slot.Id.Template, slot.Home);
-            if (known.TryGetValue(alike, out var found)) return (found, board);
+            // A pod that has failed does not take over a result from when others like it still fitted.
+            var alike = new Alike(slot.Id.Workload, slot.Id.Template, slot.Home, pod.HasFailedScheduling);
+            if (Known.TryGetValue(alike, out var found)) return (found, board);
             if (board.Find(pod.Id) is null) board.Add(slot);
-            return (known[alike] = Look(slot, board), board);
+            return (Known[alike] = Look(slot, board), board);
         }
     }
 
-    Survey SurveyOf(IEnumerable<PodView> pods) => new(new Board(view, pods), []);
+    /// <summary>Other Pending pods matter only to a pod that needs a neighbour, and then one of each template will do.</summary>
+    Board BoardFor(PodTemplate pod)
+    {
+        if (!RuleBook.HasRules(pod)) return obstacles ??= BoardOf(view.PodIndex.Get(Obstacles));
+        if (pod.PodAffinity.Required.IsEmpty) return placed ??= BoardOf(view.PodIndex.Placed);
+        return waiting ??= BoardOf(view.PodIndex.Placed.Concat(
+            view.PodIndex.Get(Waiting).Where(one => one.Admissions.IsEmpty).DistinctBy(one => (one.OwnerUid, one.Id.Template))));
+    }
+
+    Board BoardOf(IEnumerable<PodView> pods) => new(view, pods, countsBudgets: false);
 
     /// <summary>Only a node that is gone may have it, with its volumes: what others say of it does not matter.</summary>
     static bool IsBound(RoundSummary? round, Board board) => round is { Asked: 0, Answers.Length: > 0 }

@@ -19,6 +19,9 @@ sealed record AddressNeed(Ipv4 Address, ImmutableArray<string> Unmet, string? Ob
 /// <summary>Finds the addresses that are in use, and records each Service's so that it keeps it.</summary>
 sealed class AddressNeeds(IMemberList members, ReachMeter reach, IRowWriter writer)
 {
+    static readonly DerivedIndex<ObjectView, ObjectView> MayHaveAddress = ObjectIndex.Subset(stored =>
+        ObjectKinds.RoleOf(stored.Name) == KindRole.Service && (stored.FloatingAddress is not null || LoadBalancers.IsOne(stored)));
+
     readonly HashSet<Uid> writing = []; // looked up only
     ClusterView? last;
     FloatingAssignment? assignment;
@@ -69,7 +72,7 @@ sealed class AddressNeeds(IMemberList members, ReachMeter reach, IRowWriter writ
     /// <summary>A Service that has lost its address loses the record too, or it would later take the address from a younger one.</summary>
     void Record(ClusterView view, Turn turn)
     {
-        foreach (var service in view.ObjectIndex.OfKind(ServiceKind.Kind).Where(one => !one.NameConflict && !one.Deleting))
+        foreach (var service in view.ObjectIndex.Get(MayHaveAddress).Where(one => !one.NameConflict && !one.Deleting))
         {
             var address = assignment!.Services.GetValueOrDefault(service.Name).Address;
             if (service.FloatingAddress == address || !writing.Add(service.Uid)) continue;

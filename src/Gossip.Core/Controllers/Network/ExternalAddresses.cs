@@ -18,15 +18,15 @@ static class ExternalAddresses
         ClusterView view, Dictionary<ObjectName, string> balanced, FloatingAssignment floating)
     {
         HashSet<(ObjectName, Frontend, PortProtocol)> rejected = [];
-        var services = view.ObjectIndex.OfKind(ServiceKind.Kind).Where(one => !one.NameConflict);
-        if (!services.Any(NamesAny)) return rejected;
+        var services = view.ObjectIndex.Get(LoadBalancers.Exposed).Where(one => !one.NameConflict);
+        if (!services.Any(LoadBalancers.HasExternalIps)) return rejected;
         var ranges = RangesRecord.RangesOf(view);
         var claimed = view.ObjectIndex.OfRole(KindRole.PodRange).Select(one => RangeBook.Read(one[PodRangeKind.RangeField] ?? default))
             .OfType<Ipv4Range>().ToHashSet();
         var reserved = view.Nodes.Select(node => node.Member.Card).GroupBy(card => Ipv4.TryParse(card.Address.Host) ?? default)
             .ToDictionary(machine => machine.Key, LoadBalancers.ReservedBy);
         var owners = new Dictionary<(Frontend, PortProtocol), string>(); // namespaces
-        foreach (var service in services.Where(one => NamesAny(one) || IsBalanced(one))
+        foreach (var service in services.Where(one => LoadBalancers.HasExternalIps(one) || IsBalanced(one))
             .OrderBy(one => one.CreatedAt).ThenBy(one => one.Name))
         {
             var (spec, own) = (ServiceSpec.Of(service), service.Name.Namespace);
@@ -54,6 +54,4 @@ static class ExternalAddresses
 
         bool IsBalanced(ObjectView service) => balanced.GetValueOrDefault(service.Name) is "";
     }
-
-    public static bool NamesAny(ObjectView service) => service["spec.externalIPs"] is { Length: > 2 };
 }

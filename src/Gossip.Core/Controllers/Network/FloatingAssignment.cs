@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Gossip.Core.Kinds;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Templates;
@@ -50,14 +49,14 @@ sealed class FloatingAssignment
         assignment.used.Add(first);
         foreach (var ((port, protocol), owner) in LoadBalancers.ReservedBy(view.Nodes.Select(node => node.Member.Card)))
             assignment.taken[(first, port, protocol)] = owner;
-        ObjectView[] services = [.. view.ObjectIndex.OfKind(ServiceKind.Kind).OrderBy(one => one.CreatedAt).ThenBy(one => one.Name)];
+        ObjectView[] services = [.. view.ObjectIndex.Get(LoadBalancers.Exposed).OrderBy(one => one.CreatedAt).ThenBy(one => one.Name)];
         List<Applicant> waiting = [];
         // In one pass, so that no edit of a younger Service takes a port from an older one.
         foreach (var service in services)
         {
             if (LoadBalancers.IsOne(service) && new Applicant(service, ServiceSpec.Of(service), RequestOf(service)) is var applicant
                 && !assignment.TryKeep(applicant)) waiting.Add(applicant);
-            if (!service.NameConflict && ExternalAddresses.NamesAny(service)) assignment.AddExternal(ServiceSpec.Of(service));
+            if (!service.NameConflict && LoadBalancers.HasExternalIps(service)) assignment.AddExternal(ServiceSpec.Of(service));
         }
         foreach (var one in waiting.OrderBy(one => one.Requested.Length == 0)) assignment.Assign(one);
         return assignment;

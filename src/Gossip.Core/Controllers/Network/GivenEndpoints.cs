@@ -33,9 +33,8 @@ sealed record GivenEndpoint(Ipv4 Address, string Host, string NodeName, bool IsR
 
 /// <summary>
 /// What users give to services without a selector, by EndpointSlices with the service's name as a label, or by Endpoints of its name.
-/// Objects of it are only there to read each once.
 /// </summary>
-sealed class GivenEndpoints
+static class GivenEndpoints
 {
     public const string OfService = "kubernetes.io/service-name", ManagedBy = "endpointslice.kubernetes.io/managed-by";
 
@@ -45,27 +44,26 @@ sealed class GivenEndpoints
     /// <summary>Only Endpoints have it.</summary>
     const string Subsets = "subsets";
 
-    Dictionary<Uid, (ulong Version, ImmutableArray<GivenEndpoint> Endpoints)> read = []; // looked up only
+    static readonly DerivedIndex<ObjectView, Written> ByService = new(
+        one => ObjectKinds.RoleOf(one.Name) == KindRole.GivenEndpoints && !one.NameConflict && !one.Deleting && ServiceOf(one) is { } name
+            ? [new(new ObjectName(ServiceKind.Kind, one.Name.Namespace, name), one, [.. Read(one)])]
+            : [],
+        (one, other) => one.Service.CompareTo(other.Service) is not 0 and var order ? order : ObjectIndex.ByName(one.Source, other.Source));
 
-    /// <summary>By the service, in order of address.</summary>
-    public IReadOnlyDictionary<ObjectName, ImmutableArray<GivenEndpoint>> Read(ClusterView view)
+    sealed record Written(ObjectName Service, ObjectView Source, GivenEndpoint[] Endpoints);
+
+    /// <summary>In order of address.</summary>
+    public static ImmutableArray<GivenEndpoint> Of(ObjectName service, ClusterView view)
     {
-        var kept = new Dictionary<Uid, (ulong, ImmutableArray<GivenEndpoint>)>();
-        var given = new List<(ObjectName Service, ImmutableArray<GivenEndpoint> Endpoints)>();
-        foreach (var one in view.ObjectIndex.OfRole(KindRole.GivenEndpoints))
-        {
-            if (one.NameConflict || one.Deleting) continue;
-            var endpoints = read.TryGetValue(one.Uid, out var known) && known.Version == one.Version ? known.Endpoints : [.. Read(one)];
-            kept[one.Uid] = (one.Version, endpoints);
-            if (ServiceOf(one) is { } service) given.Add((new ObjectName(ServiceKind.Kind, one.Name.Namespace, service), endpoints));
-        }
-        read = kept;
+        var written = view.ObjectIndex.Get(ByService).Range(service, static (one, name) => one.Service.CompareTo(name));
+        if (!written.Any()) return [];
         var services = RangesRecord.RangesOf(view).Services; // a Service is no endpoint
-        return given.GroupBy(one => one.Service).ToDictionary(
-            service => service.Key,
-            service => service.SelectMany(one => one.Endpoints).Where(one => !services.Contains(one.Address))
-                .OrderBy(one => one.Address).ToImmutableArray());
+        return [.. written.SelectMany(one => one.Endpoints).Where(one => !services.Contains(one.Address)).OrderBy(one => one.Address)];
     }
+
+    /// <summary>The Services for which something else is written, some more than once.</summary>
+    public static IEnumerable<ObjectName> Changed(ClusterView before, ClusterView after) =>
+        before.ObjectIndex.Get(ByService).ChangedSince(after.ObjectIndex.Get(ByService)).Select(one => one.Service);
 
     /// <summary>Whether an Endpoints object leads anywhere. Some are only locks, and others opt out.</summary>
     public static bool IsMirrored(ObjectView endpoints) =>

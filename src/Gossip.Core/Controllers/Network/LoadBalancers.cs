@@ -19,12 +19,16 @@ static class LoadBalancers
 
     const PortProtocol Tcp = PortProtocol.Tcp, Udp = PortProtocol.Udp;
 
+    /// <summary>The Services that compete for ports outside the cluster's own addresses.</summary>
+    public static readonly DerivedIndex<ObjectView, ObjectView> Exposed = ObjectIndex.Subset(stored =>
+        ObjectKinds.RoleOf(stored.Name) == KindRole.Service && (IsOne(stored) || IsOnLoopbackOnly(stored) || HasExternalIps(stored)));
+
     /// <summary>For each Service of the type why it does not have its ports; empty where it has them.</summary>
     public static Dictionary<ObjectName, string> Judge(ClusterView view)
     {
         var verdicts = new Dictionary<ObjectName, string>();
         Dictionary<(int, PortProtocol), string>? taken = null;
-        var services = view.ObjectIndex.OfKind(ServiceKind.Kind).Where(service => IsOne(service) || IsOnLoopbackOnly(service));
+        var services = view.ObjectIndex.Get(Exposed).Where(service => IsOne(service) || IsOnLoopbackOnly(service));
         foreach (var service in services.OrderBy(held => held.CreatedAt).ThenBy(held => held.Name))
         {
             taken ??= ReservedBy(view.Nodes.Select(node => node.Member.Card));
@@ -45,9 +49,11 @@ static class LoadBalancers
         service is { Deleting: false, NameConflict: false } && service["spec.type"]?.Span.SequenceEqual("\"LoadBalancer\""u8) == true
         && service[ServiceSpec.ClassField] is not { Length: > 2 };
 
-    /// <summary>Such a Service competes for the same ports. Every plan asks this of every Service, so few are parsed.</summary>
+    /// <summary>Such a Service competes for the same ports.</summary>
     static bool IsOnLoopbackOnly(ObjectView service) => service is { Deleting: false, NameConflict: false }
         && service[Fields.Annotations]?.Span.IndexOf("\"loopback\""u8) >= 0 && ServiceSpec.Of(service).IsOnLoopbackOnly;
+
+    public static bool HasExternalIps(ObjectView service) => service["spec.externalIPs"] is { Length: > 2 };
 
     public static bool IsNodePort(int port) => (uint)(port - AddressPlan.FirstNodePort) < AddressPlan.NodePorts;
 

@@ -18,18 +18,19 @@ namespace Gossip.Core.Network;
 sealed class NetworkPlanner
 {
     readonly PolicyPlanner policies = new();
-    readonly GivenEndpoints given = new();
     readonly DockerPodPlanner dockerPods = new();
     SortedChunks<Planned> planned = new((one, other) => one.Service.CompareTo(other.Service));
     ClusterView last = new(0, default, default, [], [], [], [], []);
-    IReadOnlyDictionary<ObjectName, ImmutableArray<GivenEndpoint>> written = new Dictionary<ObjectName, ImmutableArray<GivenEndpoint>>();
     Dictionary<ObjectName, string> balanced = [];
     HashSet<(ObjectName Service, Frontend At, PortProtocol Protocol)> rejected = [];
     FloatingAssignment? floating;
     NetworkPlan? lastPlan;
 
     /// <summary>One service's part of a plan.</summary>
-    sealed record Planned(ObjectName Service, ImmutableArray<Balancer> Balancers, ServiceName Name);
+    sealed record Planned(ObjectName Service, ImmutableArray<Balancer> Balancers, ServiceName Name)
+    {
+        public bool IsOnLoopback { get; } = Balancers.Any(one => one.IsOnLoopback);
+    }
 
     /// <summary>The port of the node's own API at the DNS server's address; null if it is not served there.</summary>
     public ushort? PodApiPort { get; init; }
@@ -45,7 +46,8 @@ sealed class NetworkPlanner
             || (view.Nodes != last.Nodes && !view.Nodes.Select(WhereIs).SequenceEqual(last.Nodes.Select(WhereIs)));
         var haveDockerPodsMoved = nodesMoved
             || view.PodIndex.Placed.Since(last.PodIndex.Placed).Any(pod => DockerNetwork.IsOn((pod.After ?? pod.Before)!.Template));
-        lastPlan = lastPlan is { HasPolicies: false } && !haveDockerPodsMoved && DiffersOnlyInPods(view)
+        var mayIsolateOthers = lastPlan is { HasPolicies: true } && view.PodIndex.Placed != last.PodIndex.Placed;
+        lastPlan = lastPlan is not null && !mayIsolateOthers && !haveDockerPodsMoved && DiffersOnlyInPods(view)
             ? lastPlan with { Running = view.PodAddresses }
             : Replan(view, nodesMoved, haveDockerPodsMoved);
         last = view;
@@ -55,12 +57,15 @@ sealed class NetworkPlanner
     /// <summary>As in a burst of pods that no Service selects, when every node plans many times a second.</summary>
     bool DiffersOnlyInPods(ClusterView view) => view.EndpointIndex == last.EndpointIndex && view.Sleepers == last.Sleepers
         && (view.Nodes == last.Nodes || view.Nodes.Select(CardOf).SequenceEqual(last.Nodes.Select(CardOf)))
-        && view.ObjectIndex.Since(last.ObjectIndex).All(one => ObjectKinds.RoleOf((one.After ?? one.Before)!.Name) == KindRole.Workload);
+        && !view.ObjectIndex.All.ChangedSince(last.ObjectIndex.All).Any(IsInput);
+
+    static bool IsInput(ObjectView stored) => ObjectKinds.RoleOf(stored.Name) is KindRole.Service or KindRole.GivenEndpoints
+        or KindRole.NetworkPolicy or KindRole.NamespaceLabels or KindRole.ClusterRanges or KindRole.PodRange or KindRole.FloatingPool;
 
     NetworkPlan Replan(ClusterView view, bool nodesMoved, bool haveDockerPodsMoved)
     {
         var ranges = RangesRecord.RangesOf(view);
-        var changed = Changed(view, nodesMoved);
+        var changed = Changed(view, nodesMoved || ranges != lastPlan?.Ranges);
         var services = new BalancerPlanner(view);
         planned = planned.With(
             changed.Select(name => planned.Find(name, static (one, key) => one.Service.CompareTo(key))).OfType<Planned>(),
@@ -75,7 +80,7 @@ sealed class NetworkPlanner
                 ShowsCaller: true));
         foreach (var service in planned)
         {
-            if (service.Balancers.Any(one => one.IsOnLoopback) && !IsPrivileged(service.Service.Namespace, view))
+            if (service.IsOnLoopback && !IsPrivileged(service.Service.Namespace, view))
                 balancers.AddRange(service.Balancers.Select(one => one with { IsOnLoopback = false }));
             else balancers.AddRange(service.Balancers);
             names.Add(service.Name);
@@ -128,38 +133,36 @@ sealed class NetworkPlanner
     }
 
     /// <summary>The services whose plan may differ from the last one.</summary>
-    HashSet<ObjectName> Changed(ClusterView view, bool nodesMoved)
+    HashSet<ObjectName> Changed(ClusterView view, bool mayAllDiffer)
     {
-        HashSet<ObjectName> changed = nodesMoved ? [.. planned.Select(one => one.Service)] : [];
-        var (isWritten, isReassigned) = (false, nodesMoved || !view.Nodes.Select(CardOf).SequenceEqual(last.Nodes.Select(CardOf)));
+        HashSet<ObjectName> changed = mayAllDiffer ? [.. planned.Select(one => one.Service)] : [];
+        var isReassigned = mayAllDiffer || !view.Nodes.Select(CardOf).SequenceEqual(last.Nodes.Select(CardOf))
+            || last.ObjectIndex.Get(LoadBalancers.Exposed) != view.ObjectIndex.Get(LoadBalancers.Exposed);
         foreach (var (before, after) in view.ObjectIndex.Since(last.ObjectIndex))
         {
             var name = (before ?? after)!.Name;
             if (ObjectKinds.RoleOf(name) == KindRole.Service) changed.Add(name);
-            isWritten |= ObjectKinds.RoleOf(name) is KindRole.GivenEndpoints or KindRole.ClusterRanges;
-            isReassigned |= ObjectKinds.RoleOf(name) is KindRole.Service or KindRole.FloatingPool;
-        }
-        if (isReassigned || floating is null)
-        {
-            var before = floating?.Services ?? [];
-            floating = FloatingAssignment.Of(view);
-            changed.UnionWith(before.Except(floating.Services).Concat(floating.Services.Except(before)).Select(one => one.Key));
+            isReassigned |= ObjectKinds.RoleOf(name) is KindRole.FloatingPool or KindRole.PodRange;
         }
         changed.UnionWith(view.EndpointIndex.All.Since(last.EndpointIndex.All).Select(pair => (pair.Before ?? pair.After)!.Service));
         changed.UnionWith(view.Sleepers.Since(last.Sleepers));
-        if (isWritten)
-        {
-            changed.UnionWith(written.Keys);
-            written = given.Read(view);
-            changed.UnionWith(written.Keys);
-        }
+        changed.UnionWith(GivenEndpoints.Changed(last, view));
+        if (isReassigned) Reassign(view, changed);
+        return changed;
+    }
+
+    /// <summary>Decides which Services get the ports and addresses outside the cluster, and adds those for which that changes.</summary>
+    void Reassign(ClusterView view, HashSet<ObjectName> changed)
+    {
+        var before = floating?.Services ?? [];
+        floating = FloatingAssignment.Of(view);
+        changed.UnionWith(before.Except(floating.Services).Concat(floating.Services.Except(before)).Select(one => one.Key));
         var verdicts = LoadBalancers.Judge(view);
         changed.UnionWith(verdicts.Where(one => balanced.GetValueOrDefault(one.Key) != one.Value).Select(one => one.Key));
         balanced = verdicts;
         var former = rejected;
         if (!Legacy.HasFlag(LegacyBehaviors.UncheckedTargets)) rejected = ExternalAddresses.Rejected(view, verdicts, floating);
         changed.UnionWith(former.Except(rejected).Concat(rejected.Except(former)).Select(one => one.Service));
-        return changed;
     }
 
     static NodeCard CardOf(NodeView node) => node.Member.Card;
@@ -169,7 +172,7 @@ sealed class NetworkPlanner
     {
         if (view.ObjectIndex.Named(name).Where(one => !one.NameConflict).MinBy(one => one.Deleting) is not { } service) return null;
         var spec = ServiceSpec.Of(service);
-        var endpoints = ServiceEndpoint.Of(name, spec, view, written.GetValueOrDefault(name, []));
+        var endpoints = ServiceEndpoint.Of(name, spec, view, GivenEndpoints.Of(name, view));
         var isAtNodes = balanced.GetValueOrDefault(name) is "" && LoadBalancers.IsOne(service);
         var balancers = services.BalancersOf(
             name, spec, ServiceEndpoint.Awake(name, view, endpoints), isAtNodes, floating!.Services.GetValueOrDefault(name).Address,

@@ -15,7 +15,6 @@ sealed record NetworkReport(ImmutableArray<RangeReport> Ranges, ImmutableArray<S
         var states = view.Nodes.ToDictionary(node => node.Member.Name, node => node.Member, StringComparer.Ordinal);
         var self = view.Nodes.FirstOrDefault(node => node.Member.Id == view.Self)?.Member.Card;
         var endpoints = view.Endpoints.ToDictionary(one => one.Service);
-        var given = new GivenEndpoints().Read(view);
         return new NetworkReport(
             [
                 .. view.Objects.Where(one => ObjectKinds.RoleOf(one.Name) == KindRole.PodRange)
@@ -27,7 +26,7 @@ sealed record NetworkReport(ImmutableArray<RangeReport> Ranges, ImmutableArray<S
             ],
             [
                 .. view.Objects.Where(one => ObjectKinds.RoleOf(one.Name) == KindRole.Service && !one.NameConflict && !one.Deleting)
-                    .Select(one => Of(one, endpoints.GetValueOrDefault(one.Name), given.GetValueOrDefault(one.Name, []), states)),
+                    .Select(one => Of(one, endpoints.GetValueOrDefault(one.Name), GivenEndpoints.Of(one.Name, view), states)),
             ]);
     }
 

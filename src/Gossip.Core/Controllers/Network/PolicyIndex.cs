@@ -1,31 +1,49 @@
 using System.Collections.Immutable;
+using Gossip.Core.Kinds;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables.Topology;
 using Gossip.Core.Templates;
+using Gossip.Core.View;
 
 namespace Gossip.Core.Network;
 
 /// <summary>A NetworkPolicy and its name.</summary>
 sealed record Policy(ObjectName Name, PolicySpec Says);
 
-/// <summary>The cluster's NetworkPolicies by namespace, for decisions about single pods. Thread-safe.</summary>
+/// <summary>The NetworkPolicies of a view, for decisions about single pods. Thread-safe.</summary>
 sealed class PolicyIndex
 {
-    readonly ILookup<string, Policy> policies;
+    static readonly DerivedIndex<ObjectView, Entry> ByLabel = new(
+        EntriesOf, (one, other) => Compare(one, other.Key) is not 0 and var order ? order : ObjectIndex.ByName(one.Source, other.Source));
 
-    public PolicyIndex(IEnumerable<Policy> policies, IEnumerable<(string Name, Labels Labels)> namespaces)
+    readonly SortedChunks<Entry> policies;
+    readonly SortedChunks<NamespaceLabels> namespaces;
+
+    /// <param name="Key">Its namespace, and a label that all of its pods have, if there is one.</param>
+    sealed record Entry(string Key, ObjectView Source, Policy Policy);
+
+    PolicyIndex(ObjectIndex objects)
     {
-        this.policies = policies.ToLookup(policy => policy.Name.Namespace, StringComparer.Ordinal);
-        Namespaces.Set(Party.IngressNamespace, Party.IngressNamespaceLabels);
-        foreach (var (name, labels) in namespaces) Namespaces.Set(name, labels);
+        policies = objects.Get(ByLabel);
+        namespaces = objects.Get(NamespaceLabels.Index);
+        Namespaces = new NamespaceBook(name => NamespaceLabels.Named(name, objects).LastOrDefault()?.Labels
+            ?? (name == Party.IngressNamespace ? NamespaceBook.WithName(name, Party.IngressNamespaceLabels) : null));
     }
 
-    public NamespaceBook Namespaces { get; } = new();
+    public NamespaceBook Namespaces { get; }
 
-    /// <summary>The policies that isolate a pod in one direction.</summary>
+    /// <summary>Null without policies.</summary>
+    public static PolicyIndex? Of(ClusterView view) => view.ObjectIndex.Get(ByLabel).Count == 0 ? null : new(view.ObjectIndex);
+
+    public bool IsSameAs(PolicyIndex? other) => policies == other?.policies && namespaces == other.namespaces;
+
+    /// <summary>The policies that isolate a pod in one direction, in order of name.</summary>
     public ImmutableArray<Policy> Selecting(Party pod, Traffic way) =>
-        [.. policies[pod.Namespace].Where(policy => policy.Says.Rules(way) is not null && policy.Says.Pods.Matches(pod.Labels))];
+    [
+        .. pod.Labels.Append(default).SelectMany(label => policies.Range(KeyOf(pod.Namespace, label), Compare)).Select(one => one.Policy)
+            .Where(policy => policy.Says.Rules(way) is not null && policy.Says.Pods.Matches(pod.Labels)).OrderBy(policy => policy.Name),
+    ];
 
     /// <summary>The TCP ports that a pod's policies allow between it and an address.</summary>
     /// <param name="isIngress">The address is the Ingress's, so selectors can match it too.</param>
@@ -35,6 +53,17 @@ sealed class PolicyIndex
     /// <param name="parties">Those that have the peer's address.</param>
     public bool Allows(Party pod, Traffic way, Ipv4 peer, IEnumerable<Party> parties, ushort tcpPort) =>
         TcpPorts(pod, way, peer, parties).Any(ports => ports.Contains(tcpPort));
+
+    static IEnumerable<Entry> EntriesOf(ObjectView stored)
+    {
+        if (ObjectKinds.RoleOf(stored.Name) != KindRole.NetworkPolicy || stored.NameConflict || stored.Deleting) return [];
+        var spec = PolicySpec.Read(path => stored[path] ?? default);
+        return [new(KeyOf(stored.Name.Namespace, spec.Pods.RequiredLabels().FirstOrDefault()), stored, new Policy(stored.Name, spec))];
+    }
+
+    static string KeyOf(string @namespace, KeyValuePair<string, string> label) => $"{@namespace} {label.Key}={label.Value}";
+
+    static int Compare(Entry entry, string key) => string.CompareOrdinal(entry.Key, key);
 
     ImmutableArray<Interval> TcpPorts(Party pod, Traffic way, Ipv4 peer, IEnumerable<Party> parties)
     {

@@ -1,9 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
-using Gossip.Core.Kinds;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
-using Gossip.Core.Replication;
 using Gossip.Core.Tables;
 using Gossip.Core.View;
 
@@ -16,16 +14,12 @@ namespace Gossip.Core.Network;
 /// </summary>
 sealed class PolicyPlanner
 {
-    Dictionary<Uid, (ulong Version, Policy Policy)> read = []; // looked up only
-
-    static readonly Made Nothing = new([], [], [], null, []);
+    static readonly Made Nothing = new([], null, null, []);
 
     Made last = Nothing;
 
     /// <summary>A plan, and what it was made of.</summary>
-    sealed record Made(
-        List<Party> Parties, List<Policy> Policies, List<(string Name, Labels Labels)> Namespaces, (Ipv4, Ipv4)? Sources,
-        ImmutableArray<IsolatedPods> Plan);
+    sealed record Made(List<Party> Parties, PolicyIndex? Policies, (Ipv4, Ipv4)? Sources, ImmutableArray<IsolatedPods> Plan);
 
     /// <summary>A pod with the policies that isolate it in one direction.</summary>
     readonly record struct Isolated(Traffic Way, ImmutableArray<Policy> By, Party Pod)
@@ -63,28 +57,21 @@ sealed class PolicyPlanner
     /// <returns>First those for ingress; pods that are isolated alike are together.</returns>
     public ImmutableArray<IsolatedPods> Plan(ClusterView view)
     {
-        var policies = Read(view);
-        if (policies.Count == 0)
+        if (PolicyIndex.Of(view) is not { } index)
         {
             (last, HostPorts, IngressCalls) = (Nothing, [], []);
             return [];
         }
-        var (parties, namespaces, ingresses) = (PartiesOf(view), NamespacesOf(view), NodeTraffic.IngressRanges(view));
+        var (parties, ingresses) = (PartiesOf(view), NodeTraffic.IngressRanges(view));
         parties.AddRange(ingresses.Select(one => Party.Ingress(NodeTraffic.IngressAddress(one.Range))));
         var sources = SourcesOf(view, ingresses);
         // Most of what a node hears moves none of this.
-        if (parties.SequenceEqual(last.Parties) && policies.SequenceEqual(last.Policies) && namespaces.SequenceEqual(last.Namespaces)
-            && sources == last.Sources)
-            return last.Plan;
-        var index = new PolicyIndex(policies, namespaces);
-        last = new Made(parties, policies, namespaces, sources, Plan(parties, index));
+        if (index.IsSameAs(last.Policies) && parties.SequenceEqual(last.Parties) && sources == last.Sources) return last.Plan;
+        last = new Made(parties, index, sources, Plan(parties, index));
         HostPorts = NodeTraffic.HostPorts(parties, last.Plan);
         IngressCalls = sources is var (ingress, usual) ? NodeTraffic.CallsOfIngress(parties, index, ingress, usual) : [];
         return last.Plan;
     }
-
-    /// <summary>Null without policies.</summary>
-    public PolicyIndex? IndexOf(ClusterView view) => Read(view) is [_, ..] policies ? new(policies, NamespacesOf(view)) : null;
 
     /// <summary>The addresses by which this machine calls others' pods. Null if it serves no Ingress.</summary>
     static (Ipv4 Ingress, Ipv4 Usual)? SourcesOf(ClusterView view, List<(string Machine, Ipv4Range Range)> ingresses)
@@ -116,23 +103,6 @@ sealed class PolicyPlanner
             [.. alike[0].Rules.SelectMany(rule => peers.Passages(rule, by[0].Name.Namespace, called)).Distinct()]);
     }
 
-    List<Policy> Read(ClusterView view)
-    {
-        var kept = new Dictionary<Uid, (ulong, Policy)>();
-        var policies = new List<Policy>();
-        foreach (var one in view.ObjectIndex.OfRole(KindRole.NetworkPolicy))
-        {
-            if (one.NameConflict || one.Deleting) continue;
-            var policy = read.TryGetValue(one.Uid, out var known) && known.Version == one.Version
-                ? known.Policy
-                : new Policy(one.Name, PolicySpec.Read(path => one[path] ?? default));
-            kept[one.Uid] = (one.Version, policy);
-            policies.Add(policy);
-        }
-        read = kept;
-        return policies;
-    }
-
     /// <summary>
     /// Every run of a pod that has an address of the cluster's. Those with the network of their machine are the machine, which no policy
     /// speaks of. What a dead node of this machine ran may run on, and stays isolated.
@@ -158,10 +128,4 @@ sealed class PolicyPlanner
         }
         return parties;
     }
-
-    static List<(string Name, Labels Labels)> NamespacesOf(ClusterView view) =>
-    [
-        .. view.ObjectIndex.OfRole(KindRole.NamespaceLabels).Where(one => !one.NameConflict)
-            .Select(one => (one.Name.Name, NodeBook.ReadLabels(one[Fields.Labels] ?? default))),
-    ];
 }

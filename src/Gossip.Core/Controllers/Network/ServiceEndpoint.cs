@@ -27,7 +27,7 @@ sealed record ServiceEndpoint(string Ip, string Hostname, string NodeName, bool 
     GivenEndpoint? Given { get; init; }
 
     /// <summary>The endpoints of a Service: the pods that it selects, then the addresses that users wrote for it.</summary>
-    /// <param name="given">From <see cref="GivenEndpoints.Read(ClusterView)"/>.</param>
+    /// <param name="given">From <see cref="GivenEndpoints.Of"/>.</param>
     public static ServiceEndpoint[] Of(ObjectName service, ServiceSpec spec, ClusterView view, ImmutableArray<GivenEndpoint> given)
     {
         var selected = view.EndpointIndex.Find(service);

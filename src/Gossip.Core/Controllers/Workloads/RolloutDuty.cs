@@ -87,10 +87,6 @@ sealed class RolloutDuty(IMemberList members, Keepership keepership, IRowWriter 
                 seen.Pods[0].Template,
             _ => 0UL,
         };
-        var steps = seen.IsWhole || wish.Gang is not null
-            ? []
-            : rules.HasPlaces ? RolloutPlan.Replace(rules, wish.Hash, workload.Spec!.Keys, seen.Pods)
-            : RolloutPlan.Next(rules, wish.Hash, workload.Spec!.Keys, Grown(workload, wish.Hash, seen, rules), seen.OldRuns);
         // That a rollout failed is told until the next one, also after it was turned back.
         var isSameWish = last is not null && (last.Target == wish.Hash || last.Failed != 0 && wish.Hash == proven);
         var (failed, failure) = isSameWish ? (last!.Failed, last.Failure) : (0UL, "");
@@ -100,8 +96,12 @@ sealed class RolloutDuty(IMemberList members, Keepership keepership, IRowWriter 
             watch.FailedAt = now;
             (failed, failure) = (wish.Hash, seen.WhyNot);
         }
-        return isFirst && failed == 0 && !seen.IsWhole ? null
-            : new Rollout(wish.Hash, proven, failed, failure, steps) { Replicas = steps.IsEmpty ? 0 : workload.Spec!.Keys.Count };
+        if (isFirst && failed == 0 && !seen.IsWhole) return null;
+        var steps = seen.IsWhole || wish.Gang is not null
+            ? []
+            : rules.HasPlaces ? RolloutPlan.Replace(rules, wish.Hash, workload.Spec!.Keys, seen.Pods)
+            : RolloutPlan.Next(rules, wish.Hash, workload.Spec!.Keys, Grown(workload, wish.Hash, seen, rules), seen.OldRuns);
+        return new Rollout(wish.Hash, proven, failed, failure, steps) { Replicas = steps.IsEmpty ? 0 : workload.Spec!.Keys.Count };
     }
 
     static IReadOnlyCollection<RolledPod> Grown(CatalogObject workload, ulong target, RolloutSight seen, RolloutRules rules) =>

@@ -71,6 +71,14 @@ public sealed record Selector(Labels Pairs, ImmutableArray<SelectorTerm> Terms)
     /// <summary>Whether it has no term: then it matches every label.</summary>
     public bool IsEmpty => Pairs.Count == 0 && Terms.IsEmpty;
 
+    /// <summary>Labels that everything it matches has.</summary>
+    internal IEnumerable<KeyValuePair<string, string>> RequiredLabels()
+    {
+        foreach (var pair in Pairs) yield return pair;
+        foreach (var term in Terms)
+            if (term is { Operator: SelectorOperator.In, Values: [var only] }) yield return new(term.Key, only);
+    }
+
     /// <summary>Whether the labels meet every pair and term.</summary>
     public bool Matches(Labels labels)
     {

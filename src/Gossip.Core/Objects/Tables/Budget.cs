@@ -15,6 +15,10 @@ sealed class Budget
     public Uid Uid { get; }
     public ObjectName Name { get; }
     public DisruptionBudget Says { get; internal set; }
+
+    /// <summary>The label under which <see cref="BudgetBook"/> finds it.</summary>
+    internal KeyValuePair<string, string> Label { get; set; }
+
     internal int Expected { get; set; }
     internal int Healthy { get; set; }
 

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
+using Gossip.Core.Tables.Topology;
 
 namespace Gossip.Core.Tables;
 
@@ -16,6 +17,8 @@ sealed class BudgetBook : ITableObserver
     readonly SlotSet<PodId> slots;
     readonly Catalog? objects;
     readonly SortedDictionary<Uid, Budget> budgets = [];
+    readonly LabelIndex<Budget> budgetsByLabel = new();
+    readonly LabelIndex<Slot> slotsByLabel = new(); // empty without budgets
 
     /// <param name="objects">Null to count the surge of a rollout as expected pods.</param>
     internal BudgetBook(IMemberList members, SlotSet<PodId> slots, Catalog? objects = null)
@@ -58,32 +61,38 @@ sealed class BudgetBook : ITableObserver
     {
         if (change.Role != KindRole.Budget) return;
         var changed = change.Object;
-        if (change.IsGone || changed.IsDeleting || changed.NameConflict)
+        var hadNone = budgets.Count == 0;
+        List<Slot> concerned = [];
+        if (budgets.Remove(changed.Uid, out var budget))
         {
-            if (budgets.Remove(changed.Uid)) Recount(changed.Name.Namespace);
-            return;
+            budgetsByLabel.Remove(budget.Label, budget);
+            concerned.AddRange(CandidatesFor(budget));
         }
-        var says = DisruptionBudget.Read(changed.Json);
-        if (!budgets.TryGetValue(changed.Uid, out var budget)) budgets.Add(changed.Uid, new Budget(changed.Uid, changed.Name, says));
-        else budget.Says = says;
-        Recount(changed.Name.Namespace);
+        if (!change.IsGone && !changed.IsDeleting && !changed.NameConflict)
+        {
+            var says = DisruptionBudget.Read(changed.Json);
+            budget ??= new Budget(changed.Uid, changed.Name, says);
+            budget.Says = says;
+            budget.Label = LabelsOf(budget).MinBy(label => budgetsByLabel.With(label).Count);
+            budgets.Add(budget.Uid, budget);
+            budgetsByLabel.Add(budget.Label, budget);
+            concerned.AddRange(CandidatesFor(budget));
+        }
+        if (hadNone != (budgets.Count == 0)) concerned = [.. slots];
+        foreach (var slot in concerned) Recount(slot);
     }
 
     public void OnFacts(Slot slot)
     {
         if (budgets.Count == 0) return;
-        var before = slot.Budgets;
-        Count(
-            slot, before with
-            {
-                Labels = slot.Labels, By = ReferenceEquals(before.Labels, slot.Labels) ? before.By : BudgetsOf(slot),
-            });
+        if (ReferenceEquals(slot.Budgets.Labels, slot.Labels)) Count(slot, slot.Budgets);
+        else Recount(slot);
     }
 
     /// <summary>One that comes is counted with its first facts.</summary>
     public void OnSlot(Slot? before, Slot? after)
     {
-        if (before is not null) Detach(before);
+        if (before is not null) Forget(before);
     }
 
     internal static void Detach(Slot slot)
@@ -92,11 +101,28 @@ sealed class BudgetBook : ITableObserver
         slot.Budgets = BudgetShare.None;
     }
 
-    void Recount(string @namespace)
+    /// <summary>The namespace counts as one more label, so that a selector without any has one too.</summary>
+    static IEnumerable<KeyValuePair<string, string>> LabelsOf(Budget budget) =>
+        (budget.Says.Selector?.RequiredLabels() ?? []).Append(new("", budget.Name.Namespace));
+
+    static IEnumerable<KeyValuePair<string, string>> LabelsOf(Slot slot, Labels labels) =>
+        labels.Where(label => label.Key.Length > 0).Append(new("", slot.Workload.Namespace));
+
+    IReadOnlyCollection<Slot> CandidatesFor(Budget budget) => LabelsOf(budget).Select(slotsByLabel.With).MinBy(some => some.Count)!;
+
+    void Forget(Slot slot)
     {
-        foreach (var slot in slots)
-            if (string.Equals(slot.Workload.Namespace, @namespace, StringComparison.Ordinal))
-                Count(slot, new BudgetShare(slot.Labels, BudgetsOf(slot), false, false));
+        if (slot.Budgets.Labels is not { } labels) return;
+        foreach (var label in LabelsOf(slot, labels)) slotsByLabel.Remove(label, slot);
+        Detach(slot);
+    }
+
+    void Recount(Slot slot)
+    {
+        Forget(slot);
+        if (budgets.Count == 0) return;
+        foreach (var label in LabelsOf(slot, slot.Labels)) slotsByLabel.Add(label, slot);
+        Count(slot, new BudgetShare(slot.Labels, BudgetsOf(slot), false, false));
     }
 
     void Count(Slot slot, BudgetShare now)
@@ -121,14 +147,11 @@ sealed class BudgetBook : ITableObserver
         }
     }
 
-    ImmutableArray<Budget> BudgetsOf(Slot slot)
-    {
-        ImmutableArray<Budget>.Builder? found = null;
-        foreach (var budget in budgets.Values)
-            if (budget.Selects(slot.Workload.Namespace, slot.Labels))
-                (found ??= ImmutableArray.CreateBuilder<Budget>()).Add(budget);
-        return found?.DrainToImmutable() ?? [];
-    }
+    ImmutableArray<Budget> BudgetsOf(Slot slot) =>
+    [
+        .. LabelsOf(slot, slot.Labels).SelectMany(budgetsByLabel.With)
+            .Where(budget => budget.Selects(slot.Workload.Namespace, slot.Labels)).OrderBy(budget => budget.Uid),
+    ];
 }
 
 /// <summary>Which budgets count a slot, and as what they have counted it.</summary>

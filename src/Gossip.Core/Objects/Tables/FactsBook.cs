@@ -10,6 +10,7 @@ namespace Gossip.Core.Tables;
 sealed class FactsBook(SlotSet<PodId> slots)
 {
     readonly Dictionary<PodId, PodFacts> strays = [];
+    readonly SortedSet<PodId> strayIds = [];
 
     /// <summary>Null when no row speaks of the pod.</summary>
     public PodFacts? Find(PodId pod) => slots.Find(pod) is { } slot ? slot.Facts : strays.GetValueOrDefault(pod);
@@ -18,8 +19,18 @@ sealed class FactsBook(SlotSet<PodId> slots)
     public PodFacts Of(PodId pod)
     {
         if (slots.Find(pod) is { } slot) return slot.Facts ??= new PodFacts();
-        if (!strays.TryGetValue(pod, out var stray)) strays.Add(pod, stray = new PodFacts());
+        if (!strays.TryGetValue(pod, out var stray)) AddStray(pod, stray = new PodFacts());
         return stray;
+    }
+
+    /// <summary>How many of a workload's keys, from the first, may have facts. A long Job has not begun most of its completions.</summary>
+    public int CountBegun(CatalogObject workload)
+    {
+        if (workload.Spec?.Keys is not [.., var end] keys) return 0;
+        var last = strayIds.GetViewBetween(new PodId(workload.Uid, 0, 0), new PodId(workload.Uid, end, ulong.MaxValue)).Max.Key;
+        if (workload.Slots.Max is { } slot && slot.Id.Key.CompareTo(last) > 0) last = slot.Id.Key;
+        var at = keys.BinarySearch(last);
+        return at < 0 ? ~at : at + 1;
     }
 
     /// <summary>A slot row came, changed or went; null when it does not say of which pod it is.</summary>
@@ -44,15 +55,26 @@ sealed class FactsBook(SlotSet<PodId> slots)
     /// <summary>A slot is derived whose rows were here before it, or none.</summary>
     public void Join(Slot slot)
     {
-        if (strays.Remove(slot.Id, out var facts)) slot.Facts = facts;
+        if (!strays.TryGetValue(slot.Id, out var facts)) return;
+        slot.Facts = facts;
+        Drop(slot.Id);
     }
 
     /// <summary>Its slot is gone, and is in the table no more; the rows are not.</summary>
     public void Part(Slot slot)
     {
-        if (slot.Facts is { IsEmpty: false } facts) strays.Add(slot.Id, facts);
+        if (slot.Facts is { IsEmpty: false } facts) AddStray(slot.Id, facts);
     }
 
     /// <summary>The last row of a pod without a slot is gone.</summary>
-    public void Drop(PodId pod) => strays.Remove(pod);
+    public void Drop(PodId pod)
+    {
+        if (strays.Remove(pod)) strayIds.Remove(pod);
+    }
+
+    void AddStray(PodId pod, PodFacts facts)
+    {
+        strays.Add(pod, facts);
+        strayIds.Add(pod);
+    }
 }

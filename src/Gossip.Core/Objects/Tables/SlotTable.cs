@@ -89,6 +89,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     /// <summary>What its keeper says of a workload as a whole; null while there is nothing.</summary>
     internal PodFacts? FactsOf(Uid workload) => facts.Find(PodId.WholeOf(workload));
     internal PodFacts? FactsOf(PodId pod) => facts.Find(pod);
+    internal int CountBegun(CatalogObject job) => facts.CountBegun(job);
 
     /// <summary>The pod that people mean by a name: a wanted one, where an unwanted one has the name as well.</summary>
     public Slot? Find(string @namespace, string podName) => byName.Find(PodName.Of(@namespace, podName));

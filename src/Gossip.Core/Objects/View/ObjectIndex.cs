@@ -11,16 +11,22 @@ namespace Gossip.Core.View;
 sealed class ObjectIndex
 {
     public static readonly ObjectIndex Empty = new(
-        new((one, other) => one.Name.CompareTo(other.Name) is not 0 and var order ? order : one.Uid.CompareTo(other.Uid)),
+        new(ByName),
         new((one, other) => one.Uid.CompareTo(other.Uid) is not 0 and var order ? order : one.Name.CompareTo(other.Name)));
 
     readonly SortedChunks<ObjectView> byName, byUid;
+    readonly DerivedValues<ObjectView> derived;
     ImmutableArray<ObjectView> flat;
 
-    ObjectIndex(SortedChunks<ObjectView> byName, SortedChunks<ObjectView> byUid) => (this.byName, this.byUid) = (byName, byUid);
+    ObjectIndex(SortedChunks<ObjectView> byName, SortedChunks<ObjectView> byUid, DerivedValues<ObjectView>? derived = null)
+    {
+        this.byName = byName;
+        this.byUid = byUid;
+        this.derived = derived ?? new(byName);
+    }
 
     /// <summary>In order of kind, namespace and name.</summary>
-    public IReadOnlyCollection<ObjectView> All => byName;
+    public SortedChunks<ObjectView> All => byName;
 
     public static ObjectIndex Of(ImmutableArray<ObjectView> objects)
     {
@@ -34,8 +40,24 @@ sealed class ObjectIndex
     public ImmutableArray<ObjectView> ToArray() => !flat.IsDefault ? flat : flat =
         [.. byName.GroupBy(held => held.Name.Namespace).OrderBy(group => group.Key, StringComparer.Ordinal).SelectMany(group => group)];
 
-    public ObjectIndex With(IReadOnlyCollection<ObjectView> removed, IReadOnlyCollection<ObjectView> added) =>
-        removed.Count + added.Count == 0 ? this : new(byName.With(removed, added), byUid.With(removed, added));
+    public static int ByName(ObjectView one, ObjectView other) =>
+        one.Name.CompareTo(other.Name) is not 0 and var order ? order : one.Uid.CompareTo(other.Uid);
+
+    public static int CompareKind(ObjectView stored, string kind) => string.CompareOrdinal(stored.Name.Kind, kind);
+
+    /// <summary>Defines an index of some objects, in the order of <see cref="All"/>.</summary>
+    public static DerivedIndex<ObjectView, ObjectView> Subset(Func<ObjectView, bool> includes) =>
+        new(stored => includes(stored) ? [stored] : [], ByName);
+
+    public ObjectIndex With(IReadOnlyCollection<ObjectView> removed, IReadOnlyCollection<ObjectView> added)
+    {
+        if (removed.Count + added.Count == 0) return this;
+        var all = byName.With(removed, added);
+        return new(all, byUid.With(removed, added), derived.Next(all, removed.Count + added.Count));
+    }
+
+    public TValue Get<TValue>(Derived<ObjectView, TValue> definition)
+        where TValue : class => derived.Get(definition);
 
     public ObjectView? Find(Uid uid) => byUid.Find(uid, static (held, key) => held.Uid.CompareTo(key));
 
@@ -44,8 +66,7 @@ sealed class ObjectIndex
 
     public IEnumerable<ObjectView> Named(ObjectName name) => byName.Range(name, static (held, key) => held.Name.CompareTo(key));
 
-    public IEnumerable<ObjectView> OfKind(string kind) =>
-        byName.Range(kind, static (held, key) => string.CompareOrdinal(held.Name.Kind, key));
+    public IEnumerable<ObjectView> OfKind(string kind) => byName.Range(kind, CompareKind);
 
     public IEnumerable<ObjectView> OfKind(string kind, string @namespace) => byName.Range((kind, @namespace), static (held, key) =>
         string.CompareOrdinal(held.Name.Kind, key.kind) is not 0 and var order

@@ -11,14 +11,14 @@ sealed class PodIndex
     public static readonly PodIndex Empty = new(
         NoneByName,
         new((one, other) => one.OwnerUid.CompareTo(other.OwnerUid) is not 0 and var order ? order : one.Id.CompareTo(other.Id)),
-        NoneByName, NoneByName);
+        NoneByName, new(NoneByName));
 
     readonly SortedChunks<PodView> byOwner;
+    readonly DerivedValues<PodView> derived;
     ImmutableArray<PodView> flat;
 
-    PodIndex(
-        SortedChunks<PodView> all, SortedChunks<PodView> byOwner, SortedChunks<PodView> placed, SortedChunks<PodView> needNeighbours) =>
-        (All, this.byOwner, Placed, NeedNeighbours) = (all, byOwner, placed, needNeighbours);
+    PodIndex(SortedChunks<PodView> all, SortedChunks<PodView> byOwner, SortedChunks<PodView> placed, DerivedValues<PodView> derived) =>
+        (All, this.byOwner, Placed, this.derived) = (all, byOwner, placed, derived);
 
     /// <summary>In order of namespace and name.</summary>
     public SortedChunks<PodView> All { get; }
@@ -26,8 +26,8 @@ sealed class PodIndex
     /// <summary>Those that some node has admitted, in the same order. Nodes bound their number, and nothing bounds the rest.</summary>
     public SortedChunks<PodView> Placed { get; }
 
-    /// <summary>Those without a node that have a required pod affinity, in the same order.</summary>
-    public SortedChunks<PodView> NeedNeighbours { get; }
+    /// <summary>Defines an index of some pods, in the same order.</summary>
+    public static DerivedIndex<PodView, PodView> Subset(Func<PodView, bool> includes) => new(pod => includes(pod) ? [pod] : [], ByName);
 
     public static PodIndex Of(ImmutableArray<PodView> pods)
     {
@@ -50,9 +50,11 @@ sealed class PodIndex
         var all = All.With(removed, added);
         // A view of started pods never has others, so one list does for both.
         var placed = Placed == All && added.All(IsPlaced) ? all : Placed.With(removed.Where(IsPlaced), added.Where(IsPlaced));
-        var needNeighbours = NeedNeighbours.With(removed.Where(NeedsNeighbour), added.Where(NeedsNeighbour));
-        return new(all, byOwner.With(removed, added), placed, needNeighbours);
+        return new(all, byOwner.With(removed, added), placed, derived.Next(all, removed.Count + added.Count));
     }
+
+    public TValue Get<TValue>(Derived<PodView, TValue> definition)
+        where TValue : class => derived.Get(definition);
 
     public PodView? Find(PodId id) => byOwner.Find(id, static (pod, key) => pod.Id.CompareTo(key));
 
@@ -68,11 +70,9 @@ sealed class PodIndex
     /// <summary>In order of id.</summary>
     public IEnumerable<PodView> OfOwner(Uid owner) => byOwner.Range(owner, static (pod, key) => pod.OwnerUid.CompareTo(key));
 
-    static bool IsPlaced(PodView pod) => pod.Standing is not null || !pod.Admissions.IsDefaultOrEmpty;
+    public static bool IsPlaced(PodView pod) => pod.Standing is not null || !pod.Admissions.IsDefaultOrEmpty;
 
-    static bool NeedsNeighbour(PodView pod) => pod.Standing is null && !pod.Template.PodAffinity.Required.IsEmpty;
-
-    static int CompareNamespace(PodView pod, string @namespace) => string.CompareOrdinal(pod.Namespace, @namespace);
+    public static int CompareNamespace(PodView pod, string @namespace) => string.CompareOrdinal(pod.Namespace, @namespace);
 
     static int Compare(PodView pod, (string Namespace, string Name) key) =>
         CompareNamespace(pod, key.Namespace) is not 0 and var order ? order : string.CompareOrdinal(pod.Name, key.Name);

@@ -37,6 +37,8 @@ sealed class PodViews(SlotTable slots, IMemberList members, Func<Slot, bool>? in
     /// <summary>For a change that may concern any pod.</summary>
     public void NoteAll() => changed = null;
 
+    public void NoteUnplaced(Uid workload) => Note(index.OfOwner(workload).Where(pod => pod.Standing is null).Select(pod => pod.Id));
+
     public void NoteClaims() => claimsChanged = true;
 
     public void Note(IEnumerable<PodId> pods)

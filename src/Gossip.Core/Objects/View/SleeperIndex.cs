@@ -16,39 +16,38 @@ sealed record Sleeper(
     public bool HasPlacementOn(string node) => Nodes.Contains(node);
 }
 
+sealed record ServiceSleeper(ObjectName Service, Sleeper Sleeper);
+
 /// <summary>The sleepers of a view, by their names and by those of their Services. Immutable.</summary>
-sealed class SleeperIndex(
-    ImmutableSortedDictionary<ObjectName, Sleeper> byName, ImmutableSortedDictionary<ObjectName, ImmutableArray<Sleeper>> byService)
+sealed class SleeperIndex(SortedChunks<Sleeper> byName, SortedChunks<ServiceSleeper> byService)
 {
     public static readonly SleeperIndex Empty = new(
-        ImmutableSortedDictionary<ObjectName, Sleeper>.Empty, ImmutableSortedDictionary<ObjectName, ImmutableArray<Sleeper>>.Empty);
+        new((one, other) => one.Name.CompareTo(other.Name)),
+        new((one, other) => Compare(one, other.Service) is not 0 and var order ? order : one.Sleeper.Name.CompareTo(other.Sleeper.Name)));
 
-    public bool IsEmpty => byName.IsEmpty;
-    public IEnumerable<Sleeper> All => byName.Values;
-    IEnumerable<ObjectName> Services => byService.Keys;
+    public bool IsEmpty => byName.Count == 0;
+    public IEnumerable<Sleeper> All => byName;
+    SortedChunks<ServiceSleeper> ByService => byService;
 
-    public Sleeper? Find(ObjectName workload) => byName.GetValueOrDefault(workload);
+    public Sleeper? Find(ObjectName workload) => byName.Find(workload, static (one, name) => one.Name.CompareTo(name));
 
-    public ImmutableArray<Sleeper> Behind(ObjectName service) => byService.TryGetValue(service, out var sleepers) ? sleepers : [];
+    public ImmutableArray<Sleeper> Behind(ObjectName service) =>
+        MaySleep(service) ? [.. byService.Range(service, Compare).Select(one => one.Sleeper)] : [];
 
     /// <summary>Whether connections to the Service are held, and not refused, while it has no endpoint.</summary>
-    public bool MaySleep(ObjectName service) => byService.ContainsKey(service);
+    public bool MaySleep(ObjectName service) => byService.Find(service, Compare) is not null;
 
-    /// <summary>The Services whose sleepers differ. One may be named twice.</summary>
-    public IEnumerable<ObjectName> Since(SleeperIndex earlier) =>
-        earlier == this ? [] : Services.Concat(earlier.Services).Where(service => Behind(service) != earlier.Behind(service));
+    /// <summary>The Services whose sleepers differ. One may be named several times.</summary>
+    public IEnumerable<ObjectName> Since(SleeperIndex earlier) => byService.ChangedSince(earlier.ByService).Select(one => one.Service);
 
     /// <param name="sleeper">Null to remove it.</param>
     public SleeperIndex With(ObjectName workload, Sleeper? sleeper)
     {
-        var services = byService.ToBuilder();
-        foreach (var service in Find(workload)?.Services ?? [])
-        {
-            services[service] = services[service].RemoveAll(one => one.Name == workload);
-            if (services[service].IsEmpty) services.Remove(service);
-        }
-        if (sleeper is null) return new SleeperIndex(byName.Remove(workload), services.ToImmutable());
-        foreach (var service in sleeper.Services) services[service] = services.GetValueOrDefault(service, []).Add(sleeper);
-        return new SleeperIndex(byName.SetItem(workload, sleeper), services.ToImmutable());
+        Sleeper[] removed = Find(workload) is { } known ? [known] : [], added = sleeper is null ? [] : [sleeper];
+        return new(byName.With(removed, added), byService.With(removed.SelectMany(EntriesOf), added.SelectMany(EntriesOf)));
     }
+
+    static IEnumerable<ServiceSleeper> EntriesOf(Sleeper sleeper) => sleeper.Services.Select(name => new ServiceSleeper(name, sleeper));
+
+    static int Compare(ServiceSleeper one, ObjectName service) => one.Service.CompareTo(service);
 }

@@ -41,6 +41,29 @@ sealed class SortedChunks<T> : IReadOnlyCollection<T>
             }
     }
 
+    /// <summary>Whether an item of a <see cref="Range"/> passes a test. Allocates nothing.</summary>
+    public bool AnyIn<TKey>(TKey key, Func<T, TKey, int> compare, Func<T, TKey, bool> test)
+        where TKey : allows ref struct
+    {
+        for (var (chunk, at) = Seek(key, compare); chunk < chunks.Length; (chunk, at) = (chunk + 1, 0))
+            foreach (var item in chunks[chunk].AsSpan(at))
+            {
+                if (compare(item, key) != 0) return false;
+                if (test(item, key)) return true;
+            }
+        return false;
+    }
+
+    /// <summary>The length of a <see cref="Range"/>, without reading its items.</summary>
+    public int CountIn<TKey>(TKey key, Func<T, TKey, int> compare)
+    {
+        var first = Seek(key, compare);
+        var end = Seek(key, (item, same) => compare(item, same) > 0 ? 1 : -1);
+        var count = end.At - first.At;
+        for (var chunk = first.Chunk; chunk < end.Chunk; chunk++) count += chunks[chunk].Length;
+        return count;
+    }
+
     /// <summary>Removes some items, if they are there, and then adds or replaces others. Returns itself if there are none.</summary>
     public SortedChunks<T> With(IEnumerable<T> removed, IEnumerable<T> added)
     {
@@ -94,6 +117,16 @@ sealed class SortedChunks<T> : IReadOnlyCollection<T>
         }
     }
 
+    /// <summary>The earlier and the later state of each item of <see cref="Since"/>.</summary>
+    public IEnumerable<T> ChangedSince(SortedChunks<T> earlier)
+    {
+        foreach (var (before, after) in Since(earlier))
+        {
+            if (before is not null) yield return before;
+            if (after is not null) yield return after;
+        }
+    }
+
     public IEnumerator<T> GetEnumerator()
     {
         foreach (var chunk in chunks)
@@ -122,6 +155,7 @@ sealed class SortedChunks<T> : IReadOnlyCollection<T>
     }
 
     (int Chunk, int At) Seek<TKey>(TKey key, Func<T, TKey, int> compare)
+        where TKey : allows ref struct
     {
         var (chunk, end) = (0, chunks.Length);
         while (chunk < end)

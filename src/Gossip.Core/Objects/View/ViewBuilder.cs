@@ -154,7 +154,7 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
         }
         if (role == KindRole.Workload && held is not null
             && change.Before?[Fields.Replicas]?.Stamp != change.After?[Fields.Replicas]?.Stamp)
-            pods.Note(held.Slots.Select(slot => slot.Id)); // a Pending pod is as old as the number of replicas
+            pods.NoteUnplaced(held.Uid); // a Pending pod is as old as the number of replicas
     }
 
     void NotePods(IEnumerable<PodId> changed)

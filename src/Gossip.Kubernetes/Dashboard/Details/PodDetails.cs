@@ -75,7 +75,7 @@ static class PodDetails
     static JsonObject Explain(PodView pod, ClusterIndex cluster)
     {
         string NameOf(NodeId node) => cluster.Node(node)?.Member.Name ?? node.ToString();
-        var report = Why.Explain(pod, cluster.View, cluster.Diagnoses);
+        var report = Why.Explain(pod, cluster.View, cluster.FreshDiagnoses);
         var bids = (pod.Summary?.Answers ?? []).Where(answer => answer.IsBid).ToLookup(answer => NameOf(answer.Node));
         var why = new JsonObject
         {

@@ -19,7 +19,7 @@ static class ServiceDetails
 
     public static JsonObject? Of(ObjectName name, ClusterIndex cluster, Visitor visitor)
     {
-        var given = new GivenEndpoints().Read(cluster.View).GetValueOrDefault(name, []);
+        var given = GivenEndpoints.Of(name, cluster.View);
         if (ServiceRow.ToJson(name, given, cluster, visitor) is not { } page) return null;
         (page["name"], page["namespace"], page["events"]) = (name.Name, name.Namespace, EventList.Of(name, cluster, visitor));
         var isVisible = ServiceRow.SeesEndpoints(name.Namespace, visitor);

@@ -17,7 +17,6 @@ sealed class Summary(Visitor visitor, ClusterIndex first)
     static readonly Permission NodeUsage = new("list", "metrics.k8s.io", "nodes");
 
     readonly Problems problems = new(visitor);
-    readonly GivenEndpoints givenEndpoints = new();
 
     /// <summary>Of the last difference, what has not fitted a frame yet. A row is null if it is gone.</summary>
     readonly Queue<(string Section, string Key, JsonNode? Row)> unsent = [];
@@ -68,7 +67,7 @@ sealed class Summary(Visitor visitor, ClusterIndex first)
         foreach (var held in DashboardRoute.WorkloadKinds.SelectMany(kind => Shown.ObjectsOf(kind.Kind)).DistinctBy(held => held.Name))
             AddWorkload(held.Name, null, Shown);
         PodView[] pods = [.. view.PodIndex.All.Where(IsVisible)];
-        foreach (var pod in pods) problems.OnPod(pod.Id, pod, Shown, now, isFirstSight: true);
+        foreach (var pod in pods) problems.Pods.OnPod(pod.Id, pod, Shown, now, isFirstSight: true);
         foreach (var pod in PodInstances.Of(pods, Shown)) unsent.Enqueue(("pods", "", PodRow.ToJson(pod, Shown)));
         var services = Shown.ObjectsOf(ServiceKind.Instance.Kind).Select(held => held.Name);
         AddServices(services.Union([SystemService.Api, SystemService.Dns]), Shown);
@@ -87,13 +86,11 @@ sealed class Summary(Visitor visitor, ClusterIndex first)
         foreach (var owner in owners) AddWorkload(owner, before, after);
 
         pods = Array.FindAll(pods, IsVisible);
-        foreach (var id in pods.Select(pod => pod.Id).Distinct()) problems.OnPod(id, after.View.PodIndex.Find(id), after, now);
+        foreach (var id in pods.Select(pod => pod.Id).Distinct()) problems.Pods.OnPod(id, after.View.PodIndex.Find(id), after, now);
         var names = from pod in pods from name in PodInstances.NamesOf(pod, after) select PodKind.Instance.Name(pod.Namespace, name);
         foreach (var name in names.Distinct()) Add("pods", Json.KeyOf(name), RowOf(name, before), RowOf(name, after));
 
-        var withWrittenEndpoints = change.Names(EndpointsKind.Instance.Kind).Concat(change.Names(EndpointSliceKind.Instance.Kind))
-            .Select(name => name.Namespace).Distinct()
-            .SelectMany(ns => after.View.ObjectIndex.OfKind(ServiceKind.Instance.Kind, ns)).Select(held => held.Name);
+        var withWrittenEndpoints = GivenEndpoints.Changed(before.View, after.View);
         var services = change.Services.Union(after.View.Sleepers.Since(before.View.Sleepers));
         AddServices(services.Union(withWrittenEndpoints).Union(lostOrBack.Count > 0 ? [SystemService.Api] : []), after);
 
@@ -148,11 +145,10 @@ sealed class Summary(Visitor visitor, ClusterIndex first)
 
     void AddServices(IEnumerable<ObjectName> names, ClusterIndex cluster)
     {
-        IReadOnlyDictionary<ObjectName, ImmutableArray<GivenEndpoint>>? given = null;
         foreach (var name in names.Where(name => visitor.MayList(ServiceKind.Instance, name.Namespace)))
         {
-            given ??= givenEndpoints.Read(cluster.View);
-            unsent.Enqueue(("services", Json.KeyOf(name), ServiceRow.ToJson(name, given.GetValueOrDefault(name, []), cluster, visitor)));
+            var given = GivenEndpoints.Of(name, cluster.View);
+            unsent.Enqueue(("services", Json.KeyOf(name), ServiceRow.ToJson(name, given, cluster, visitor)));
         }
     }
 

@@ -23,12 +23,22 @@ sealed class ClusterIndex(ClusterView view)
     /// <summary>Reading the template is most of the cost of a workload's status, and views share unchanged objects.</summary>
     static readonly ConditionalWeakTable<ObjectView, StrongBox<ulong?>> Hashes = [];
 
+    static readonly DerivedIndex<ObjectView, ObjectView> BeingDeleted = ObjectIndex.Subset(held => held.Deleting && !held.NameConflict);
+    static readonly DerivedIndex<ObjectView, ObjectView> Strong = ObjectIndex.Subset(held => held.Count > 0 && !held.NameConflict);
+
+    static readonly DerivedIndex<ObjectView, Dependent> ByOwner = new(
+        held => OwnersOf(held).Select(owner => new Dependent(owner, held)),
+        (one, other) => string.CompareOrdinal(one.Owner, other.Owner) is not 0 and var order
+            ? order
+            : ObjectIndex.ByName(one.Object, other.Object));
+
     readonly Dictionary<Uid, JsonObject?> templates = [];
     Dictionary<NodeId, NodeView>? nodes;
     StrongBox<bool>? showsTokenVolumes;
-    ILookup<string, ObjectView>? dependents, jobs;
     Dictionary<ObjectName, string>? balanced;
     readonly ConcurrentDictionary<string, NamespaceUsage> usages = new(StringComparer.Ordinal);
+
+    sealed record Dependent(string Owner, ObjectView Object);
 
     public ClusterView View => view;
 
@@ -44,6 +54,9 @@ sealed class ClusterIndex(ClusterView view)
 
     /// <summary>What keeps pending pods from every node.</summary>
     public Diagnoses Diagnoses { get; init; } = new(view);
+
+    /// <summary>For a question about one pod, which can afford not to reuse old results.</summary>
+    public Diagnoses FreshDiagnoses => Diagnoses.IsStale ? new(view) : Diagnoses;
 
     public SurvivalCheck Survival => field ??= new SurvivalCheck(view);
 
@@ -88,15 +101,17 @@ sealed class ClusterIndex(ClusterView view)
     /// <summary>Those that count; of two objects of one name only the one that does.</summary>
     public IEnumerable<ObjectView> ObjectsOf(string kind) => view.ObjectIndex.OfKind(kind).Where(held => !held.NameConflict);
 
+    public IEnumerable<ObjectView> Deleting(string kind) => view.ObjectIndex.Get(BeingDeleted).Range(kind, ObjectIndex.CompareKind);
+
+    public bool HasStrong(string kind) => view.ObjectIndex.Get(Strong).Find(kind, ObjectIndex.CompareKind) is not null;
+
     /// <summary>Those that name a uid among their owners.</summary>
-    public IEnumerable<ObjectView> DependentsOf(string uid) => (dependents ??= ByOwner(view.ObjectIndex.All))[uid];
+    public IEnumerable<ObjectView> DependentsOf(string uid) =>
+        view.ObjectIndex.Get(ByOwner).Range(uid, static (one, key) => string.CompareOrdinal(one.Owner, key)).Select(one => one.Object);
 
     /// <summary>The Jobs among them that have not ended.</summary>
     public IEnumerable<ObjectView> ActiveJobsOf(string uid) =>
-        (jobs ??= ByOwner(ObjectsOf(JobKind.Instance.Kind).Where(job => job.Job is { EndedAt: null })))[uid];
-
-    static ILookup<string, ObjectView> ByOwner(IEnumerable<ObjectView> objects) =>
-        objects.SelectMany(OwnersOf, (held, owner) => (held, owner)).ToLookup(pair => pair.owner, pair => pair.held);
+        DependentsOf(uid).Where(held => held is { NameConflict: false, Job.EndedAt: null });
 
     public static IEnumerable<string> OwnersOf(ObjectView held) =>
         held[Fields.OwnerReferences] is { } json ? Cells.Texts(JsonNode.Parse(json.Span), "uid") : [];

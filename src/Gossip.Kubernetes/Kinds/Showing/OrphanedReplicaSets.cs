@@ -8,6 +8,10 @@ namespace Gossip.Kubernetes.Kinds.Showing;
 /// <summary>The ReplicaSets that a Deployment leaves when it is deleted with orphaning. Each is made from its pods.</summary>
 static class OrphanedReplicaSets
 {
+    static readonly DerivedIndex<PodView, PodView> Orphans = PodIndex.Subset(pod => NameOf(pod) is not null);
+
+    public static IEnumerable<Entry> All(ClusterIndex cluster) => Among(cluster.View.PodIndex.Get(Orphans));
+
     /// <summary>Null for a pod of no such ReplicaSet.</summary>
     public static ObjectName? NameOf(PodView pod) => pod is { Deleting: false, Ownership.Control: PodControl.ReplicaSet }
         ? ReplicaSetKind.Instance.Name(pod.Namespace, Revisions.NameOf(pod.Owner, pod.Id.Template))

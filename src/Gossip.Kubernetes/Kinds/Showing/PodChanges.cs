@@ -43,16 +43,17 @@ static class PodChanges
     /// <summary>Pods of one template get one diagnosis, unless each has a node of its own.</summary>
     static IEnumerable<PodView> Rediagnosed(ClusterChange change)
     {
-        if (change.Before.Diagnoses == change.After.Diagnoses) yield break;
-        var hasSameInputs = Diagnoses.HaveSameInputs(change.Before.Diagnosed, change.After.Diagnosed);
+        if (change.Before.Diagnoses.SharesResultsWith(change.After.Diagnoses)) yield break;
+        var hasSameInputs = !change.Before.Diagnoses.IsReusable && !change.After.Diagnoses.IsReusable
+            && Diagnoses.HaveSameInputs(change.Before.Diagnosed, change.After.Diagnosed);
         var pods = change.After.View.PodIndex;
-        // Whether the neighbour that a pod needs can ever come depends on the other Pending pods.
-        if (hasSameInputs && (pods == change.Before.View.PodIndex || pods.NeedNeighbours.Count == 0)) yield break;
+        if (hasSameInputs && pods == change.Before.View.PodIndex) yield break;
         var (last, agrees) = (default(PodView), true);
-        foreach (var pod in hasSameInputs ? pods.NeedNeighbours : pods.All)
+        // Whether the neighbour that a pod needs can ever come depends on the other Pending pods.
+        foreach (var pod in pods.Get(hasSameInputs ? Diagnoses.NeedNeighbours : Diagnoses.Waiting))
         {
-            if (pod.Standing is not null) continue;
-            var isLikeLast = last is not null && last.Id.IsLike(pod.Id) && !HasOwnNode(pod);
+            var isLikeLast = last is not null && last.Id.IsLike(pod.Id) && !HasOwnNode(pod)
+                && last.HasFailedScheduling == pod.HasFailedScheduling;
             if (isLikeLast && agrees) continue;
             // A pod that has changed is shown anew anyway, and its diagnosis may never be read.
             if (!ReferenceEquals(pod, change.Before.View.PodIndex.Find(pod.Id))) continue;

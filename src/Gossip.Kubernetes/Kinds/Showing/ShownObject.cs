@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
@@ -15,8 +16,15 @@ static class ShownObject
     public static ulong StampOf(ObjectView held) =>
         StableHash.Mix(StableHash.Mix(held.Uid.Birth.Writer.Value, held.Uid.Birth.Seq), (held.Version << 1) | (held.Deleting ? 1u : 0u));
 
-    public static Labels LabelsOf(ObjectView held) =>
-        held[Fields.Labels] is { IsEmpty: false } json ? Labels.Of(JsonNode.Parse(json.Span).AsTexts()) : Labels.Empty;
+    /// <summary>It never throws, because one index has the labels of all kinds.</summary>
+    public static Labels LabelsOf(ObjectView held)
+    {
+        if (JsonTexts.TryParse(held[Fields.Labels] ?? default) is not { ValueKind: JsonValueKind.Object } labels) return Labels.Empty;
+        List<KeyValuePair<string, string>> pairs = [];
+        foreach (var label in labels.EnumerateObject())
+            if (label.Value.ValueKind == JsonValueKind.String) pairs.Add(new(label.Name, JsonTexts.Scalar(label.Value)));
+        return Labels.Of(pairs);
+    }
 
     public static JsonObject Of(ObjectView held)
     {

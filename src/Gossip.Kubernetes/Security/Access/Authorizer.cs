@@ -1,6 +1,4 @@
-using Gossip.Core.View;
 using Gossip.Kubernetes.Api;
-using Gossip.Kubernetes.Kinds;
 
 namespace Gossip.Kubernetes.Security.Access;
 
@@ -12,15 +10,12 @@ sealed class Authorizer(ClusterAccess cluster)
 {
     static readonly TimeSpan Trust = TimeSpan.FromSeconds(1);
 
-    static readonly string[] Kinds =
-        [RoleKind.Instance.Kind, ClusterRoleKind.Instance.Kind, RoleBindingKind.Instance.Kind, ClusterRoleBindingKind.Instance.Kind];
-
     Known? latest;
     long writes;
 
     /// <param name="Writes">How many there had been when the node was asked.</param>
     /// <param name="At">When that was, in milliseconds of <see cref="Environment.TickCount64"/>.</param>
-    sealed record Known(long Writes, long At, ObjectIndex Objects, AccessTable Table);
+    sealed record Known(long Writes, long At, AccessTable Table);
 
     /// <summary>Something was written: what is known may be old.</summary>
     public void Forget() => Interlocked.Increment(ref writes);
@@ -37,13 +32,8 @@ sealed class Authorizer(ClusterAccess cluster)
     async Task<AccessTable> AskAsync(long now, CancellationToken ct)
     {
         var before = Interlocked.Read(ref writes);
-        var seen = await cluster.LookAsync(ct);
-        var (known, objects) = (Volatile.Read(ref latest), seen.View.ObjectIndex);
-        var table = known is not null && !HasChanged(known.Objects, objects) ? known.Table : new AccessTable(seen);
-        Volatile.Write(ref latest, new Known(before, now, objects, table));
+        var table = new AccessTable(await cluster.LookAsync(ct));
+        Volatile.Write(ref latest, new Known(before, now, table));
         return table;
     }
-
-    static bool HasChanged(ObjectIndex before, ObjectIndex now) =>
-        now.Since(before).Any(pair => Kinds.AsSpan().Contains((pair.Before ?? pair.After)!.Name.Kind));
 }

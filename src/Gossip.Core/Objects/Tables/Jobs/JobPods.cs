@@ -13,7 +13,8 @@ static class JobPods
         var terms = JobTerms.Read(job.Json);
         var free = job.End is null && !terms.IsSuspended ? terms.Parallelism : 0;
         var keys = new List<SlotKey>();
-        foreach (var key in job.Spec!.Keys)
+        var begun = facts.CountBegun(job);
+        foreach (var key in job.Spec!.Keys.Take(begun))
         {
             var known = facts.Find(new PodId(job.Uid, key, job.Spec.Template!.Hash));
             if (known is { HasSucceeded: true } or { Loss: not null } || known is { HasEnded: true } && job.End is not null)
@@ -28,6 +29,7 @@ static class JobPods
                 free--;
             }
         }
+        keys.AddRange(job.Spec.Keys.Skip(begun).Take(free));
         return keys;
     }
 
@@ -73,7 +75,7 @@ static class JobPods
     public static IEnumerable<(int Index, PodFacts Facts)> FactsOf(CatalogObject job, SlotTable slots)
     {
         if (job.Spec is not { Template: { } template } spec) yield break;
-        foreach (var key in spec.Keys)
+        foreach (var key in spec.Keys.Take(slots.CountBegun(job)))
             if (slots.FactsOf(new PodId(job.Uid, key, template.Hash)) is { } known) yield return (key.Ordinal, known);
     }
 

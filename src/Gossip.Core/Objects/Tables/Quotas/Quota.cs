@@ -6,18 +6,35 @@ using Gossip.Core.Templates;
 
 namespace Gossip.Core.Tables.Quotas;
 
+/// <summary>All that a quota's scopes can ask about a pod.</summary>
+sealed record PodScopes(bool IsTerminating, bool IsBestEffort, bool CrossesNamespaces, string PriorityClassName)
+{
+    /// <summary>The same as a text, to sum by.</summary>
+    public string Key => $"{(IsTerminating ? 't' : '-')}{(IsBestEffort ? 'b' : '-')}{(CrossesNamespaces ? 'c' : '-')}{PriorityClassName}";
+
+    public static PodScopes OfKey(string key) => new(key[0] == 't', key[1] == 'b', key[2] == 'c', key[3..]);
+
+    public static PodScopes Of(PodTemplate pod) =>
+        new(pod.ActiveDeadline is not null, pod.IsBestEffort, TermsOf(pod.PodAffinity).Any(NamesNamespaces), pod.PriorityClassName);
+
+    static bool NamesNamespaces(PodTerm term) =>
+        term.Pods is { AllNamespaces: true } or { Namespaces.IsEmpty: false } or { NamespaceSelector: not null };
+
+    static IEnumerable<PodTerm> TermsOf(PodAffinity affinity) =>
+        [.. affinity.Required, .. affinity.RequiredAnti, .. affinity.Preferred.Concat(affinity.PreferredAnti).Select(one => one.Term)];
+}
+
 /// <summary>One condition on the pods that a quota counts.</summary>
 readonly record struct QuotaScope(string Name, string Operator, ImmutableArray<string> Values)
 {
     /// <summary>A scope that this version does not know selects every pod, so that the quota still limits.</summary>
-    public bool Selects(PodTemplate pod) => Name switch
+    public bool Selects(PodScopes pod) => Name switch
     {
-        "Terminating" => pod.ActiveDeadline is not null,
-        "NotTerminating" => pod.ActiveDeadline is null,
+        "Terminating" => pod.IsTerminating,
+        "NotTerminating" => !pod.IsTerminating,
         "BestEffort" => pod.IsBestEffort,
         "NotBestEffort" => !pod.IsBestEffort,
-        "CrossNamespacePodAffinity" => TermsOf(pod.PodAffinity).Any(term =>
-            term.Pods is { AllNamespaces: true } or { Namespaces.IsEmpty: false } or { NamespaceSelector: not null }),
+        "CrossNamespacePodAffinity" => pod.CrossesNamespaces,
         PriorityClassKind.Kind => Operator switch
         {
             "In" => Values.Contains(pod.PriorityClassName),
@@ -27,9 +44,6 @@ readonly record struct QuotaScope(string Name, string Operator, ImmutableArray<s
         },
         _ => true,
     };
-
-    static IEnumerable<PodTerm> TermsOf(PodAffinity affinity) =>
-        [.. affinity.Required, .. affinity.RequiredAnti, .. affinity.Preferred.Concat(affinity.PreferredAnti).Select(one => one.Term)];
 }
 
 /// <summary>What a ResourceQuota says. The messages are Kubernetes' own.</summary>
@@ -47,7 +61,9 @@ sealed record Quota(string Name, ResourceList Hard, ImmutableArray<QuotaScope> S
                 JsonTexts.Text(scope, "scopeName") ?? "", JsonTexts.Text(scope, "operator") ?? "", JsonTexts.Texts(scope, "values"))),
         ]);
 
-    public bool Selects(PodTemplate pod) => Scopes.All(scope => scope.Selects(pod));
+    public bool Selects(PodTemplate pod) => Scopes.IsEmpty || Selects(PodScopes.Of(pod));
+
+    public bool Selects(PodScopes pod) => Scopes.All(scope => scope.Selects(pod));
 
     /// <summary>A quota on CPU or memory needs that amount from every container. Null if the pod has them all.</summary>
     public string? WhyIncomplete(PodTemplate pod)

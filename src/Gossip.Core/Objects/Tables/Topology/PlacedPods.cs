@@ -21,15 +21,16 @@ sealed class PlacedPods : ITableObserver
     readonly LabelIndex<TemplateSlots> byLabel = new();
     readonly Dictionary<PodId, (NodeId Node, int Claims)> claimed = []; // in the books that tell, which are this node's
     readonly Dictionary<PodId, NodeId> expected = [];    // where this node's auctions awarded it
-    readonly NamespaceBook namespaces = new();
+    readonly NamespaceBook namespaces;
     readonly RuleBook book;
     readonly List<Place> scratch = [];
     bool isRelabelling; // where pods are is no news then, and labels that change evict nobody
 
-    internal PlacedPods(NodeId self, SlotSet<PodId> slots)
+    internal PlacedPods(NodeId self, SlotSet<PodId> slots, Func<string, Labels?>? labelsOfNamespace = null)
     {
         this.self = self;
         this.slots = slots;
+        namespaces = new NamespaceBook(labelsOfNamespace);
         book = new RuleBook(nodes, namespaces);
     }
 
@@ -128,7 +129,7 @@ sealed class PlacedPods : ITableObserver
     /// change that costs a look at every pod for every rule.
     /// </summary>
     /// <param name="labels">Null when it has no object any more.</param>
-    internal void SetNamespace(string @namespace, Labels? labels)
+    void SetNamespace(string @namespace, Labels? labels)
     {
         var before = namespaces.Of(@namespace);
         namespaces.Set(@namespace, labels);
