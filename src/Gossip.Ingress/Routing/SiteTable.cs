@@ -17,6 +17,13 @@ sealed class SiteTable
 
     public static readonly SiteTable Empty = new();
 
+    /// <summary>Oldest first.</summary>
+    static readonly DerivedIndex<ObjectView, Parsed> Ingresses = new(
+        held => held.Name.Kind == IngressKind.Instance.Kind && !held.NameConflict ? [Parse(held)] : [],
+        (one, other) => one.Source.CreatedAt.CompareTo(other.Source.CreatedAt) is not 0 and var order
+            ? order
+            : ObjectIndex.ByName(one.Source, other.Source));
+
     // The host as written: a name, "*.example.org", or "" for every one. Of equals the oldest Ingress counts.
     readonly Dictionary<string, VirtualHost> hosts = new(StringComparer.OrdinalIgnoreCase);
     readonly Dictionary<string, string> canonicalHosts = new(StringComparer.OrdinalIgnoreCase);
@@ -27,6 +34,8 @@ sealed class SiteTable
     Site? fallback;
 
     SiteTable() { }
+
+    sealed record Parsed(ObjectView Source, JsonObject Root, Lazy<Site> Site);
 
     sealed class VirtualHost
     {
@@ -49,14 +58,8 @@ sealed class SiteTable
     public static SiteTable Of(ClusterView view, LegacyBehaviors legacy = LegacyBehaviors.None)
     {
         var cluster = new ClusterIndex(view);
-        var ingresses = (
-            from held in cluster.ObjectsOf(IngressKind.Instance.Kind)
-            orderby held.CreatedAt, held.Name
-            let root = ManifestMapper.ToJson(held)
-            where IngressClasses.IsOurs(root, cluster)
-            let options = new IngressOptions(root, held.Name.Namespace)
-            let fallback = ServiceRef.Of(held.Name.Namespace, root.Below("spec", "defaultBackend"))
-            select (Root: root, Site: new Site($"{held.Name.Namespace}/{held.Name.Name}", options, fallback))).ToArray();
+        var ingresses = view.ObjectIndex.Get(Ingresses).Where(one => IngressClasses.IsOurs(one.Root, cluster))
+            .Select(one => (one.Root, Site: one.Site.Value)).ToArray();
         var table = new SiteTable { HasPassthrough = ingresses.Any(one => one.Site.Options.Access.PassesTlsThrough) };
         foreach (var (root, site) in ingresses.OrderBy(one => one.Site.Options.Canary is not null))
         {
@@ -112,6 +115,16 @@ sealed class SiteTable
         foreach (var candidate in CandidatesFor(host))
             if (secrets.TryGetValue(candidate, out var secret)) return secret;
         return null;
+    }
+
+    /// <summary>The annotations of another controller's Ingress are never read.</summary>
+    static Parsed Parse(ObjectView held)
+    {
+        var root = ManifestMapper.ToJson(held);
+        var @namespace = held.Name.Namespace;
+        return new(held, root, new(() => new Site(
+            $"{@namespace}/{held.Name.Name}", new IngressOptions(root, @namespace),
+            ServiceRef.Of(@namespace, root.Below("spec", "defaultBackend")))));
     }
 
     IEnumerable<Site> SitesOf(string host) =>

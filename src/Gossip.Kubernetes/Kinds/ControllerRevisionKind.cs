@@ -26,20 +26,28 @@ sealed class ControllerRevisionKind() : StoredKind(typeof(V1ControllerRevision))
         Column.OfAge,
     ];
 
-    public override Entry? Find(ObjectName name, ClusterIndex cluster) => base.Find(name, cluster) ?? Search(name, cluster);
+    static WorkloadKind[] Owners => [DaemonSetKind.Instance, StatefulSetKind.Instance];
 
-    public override IEnumerable<ObjectName>? Changed(ClusterChange change) =>
-        change.Touches(DaemonSetKind.Instance.Kind, StatefulSetKind.Instance.Kind) ? null : change.Names(Kind);
+    public override Entry? Find(ObjectName name, ClusterIndex cluster) => base.Find(name, cluster)
+        ?? RevisionsOf(kind => cluster.View.ObjectIndex.Named(new(kind, name.Namespace, DerivedName.OwnerOf(name))), cluster)
+            .Where(entry => entry.Name == name).Cast<Entry?>().FirstOrDefault();
 
-    protected override IEnumerable<Entry> List(ClusterIndex cluster, IEnumerable<Entry> stored) => stored.Concat(
-        from kind in (WorkloadKind[])[DaemonSetKind.Instance, StatefulSetKind.Instance]
-        from workload in cluster.ObjectsOf(kind.Kind)
+    public override IEnumerable<ObjectName>? Changed(ClusterChange change) => change.Names(Kind).Concat(
+        RevisionsOf(change.Objects, change.Before).Concat(RevisionsOf(change.Objects, change.After)).Select(entry => entry.Name));
+
+    protected override IEnumerable<Entry> List(ClusterIndex cluster, IEnumerable<Entry> stored) =>
+        stored.Concat(RevisionsOf(cluster.ObjectsOf, cluster));
+
+    IEnumerable<Entry> RevisionsOf(Func<string, IEnumerable<ObjectView>> workloadsOfKind, ClusterIndex cluster) =>
+        from kind in Owners
+        from workload in workloadsOfKind(kind.Kind)
+        where !workload.NameConflict
         from revision in Revisions.Of(workload, cluster)
         select new Entry(
             Name(workload.Name.Namespace, Revisions.NameOf(workload.Name, revision.Template)), () => Show(kind, workload, revision))
         {
             Stamp = StableHash.Mix(ShownObject.StampOf(workload), revision.Template),
-        });
+        };
 
     public override string WhyNotWritten(string name, JsonObject shown) =>
         $"controllerrevision {name} is managed by its workload: roll back to it with `kubectl rollout undo`";

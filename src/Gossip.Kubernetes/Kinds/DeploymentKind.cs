@@ -63,7 +63,7 @@ sealed class DeploymentKind : WorkloadKind
         var available = (int)Cells.Number(status["availableReplicas"]);
         var updated = pods.Count(pod => pod.Id.Template == hash && pod.OwnerUid == held.Uid);
         status["updatedReplicas"] = updated;
-        var desired = cluster.PodsOf(held.Uid).Count(pod => !pod.Deleting);
+        var desired = pods.Length + ForbiddenOf(held, cluster).Count(pod => !pod.Deleting);
         if (desired > available) status["unavailableReplicas"] = desired - available;
         var isAvailable = held.IsAsleep || available >= BoundsOf(held, wanted).MinAvailable;
         // A rollout that is complete stays so when the Deployment is scaled, or loses a pod.
@@ -73,7 +73,7 @@ sealed class DeploymentKind : WorkloadKind
             Condition("Available", isAvailable, isAvailable ? "MinimumReplicasAvailable" : "MinimumReplicasUnavailable",
                 held.IsAsleep ? SleepStatus.AsleepMessage : $"{available} of {wanted} pods are available", held),
             Progress(held, hash, isDone, held.IsAsleep ? SleepStatus.AsleepMessage : $"{updated} of {wanted} pods are up to date"));
-        AddReplicaFailure(status, cluster.PodsOf(held.Uid));
+        AddReplicaFailure(status, ForbiddenOf(held, cluster));
     }
 
     /// <summary>How many pods its strategy allows, and needs.</summary>

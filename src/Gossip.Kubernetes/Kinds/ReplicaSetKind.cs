@@ -78,7 +78,7 @@ sealed class ReplicaSetKind : WorkloadKind
     protected override void Complete(JsonObject status, ObjectView held, PodView[] pods, int wanted, ClusterIndex cluster)
     {
         status["fullyLabeledReplicas"] = pods.Length;
-        AddReplicaFailure(status, cluster.PodsOf(held.Uid));
+        AddReplicaFailure(status, ForbiddenOf(held, cluster));
     }
 
     /// <summary>What a pod of a Deployment names as its owner.</summary>

@@ -28,6 +28,6 @@ sealed class ReplicationControllerKind : WorkloadKind
     protected override void Complete(JsonObject status, ObjectView held, PodView[] pods, int wanted, ClusterIndex cluster)
     {
         status["fullyLabeledReplicas"] = pods.Length;
-        AddReplicaFailure(status, cluster.PodsOf(held.Uid));
+        AddReplicaFailure(status, ForbiddenOf(held, cluster));
     }
 }

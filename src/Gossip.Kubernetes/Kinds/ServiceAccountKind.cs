@@ -37,16 +37,29 @@ sealed class ServiceAccountKind : ServedKind
     public override bool TakesSettings => true;
 
     public override Entry? Find(ObjectName name, ClusterIndex cluster) =>
-        base.Find(name, cluster) ?? (name.Name == Default ? Search(name, cluster) : null);
+        base.Find(name, cluster) ?? (name is { Name: Default, Namespace.Length: > 0 } ? DefaultIn(name.Namespace, cluster) : null);
 
     public override IEnumerable<ObjectName>? Changed(ClusterChange change) =>
         change.Names(Kind).Concat(change.Names(NamespaceKind.Instance.Kind).Select(@namespace => Name(@namespace.Name, Default)));
 
-    protected override IEnumerable<Entry> List(ClusterIndex cluster, IEnumerable<Entry> stored) => stored.Concat(
-        from @namespace in NamespaceKind.ActiveNames(cluster)
-        let name = Name(@namespace, Default)
-        where cluster.Find(name) is null
-        select new Entry(name, () => OfNamespace(name)) { Stamp = StableHash.Of(@namespace) }).OrderBy(entry => entry.Name);
+    protected override IEnumerable<Entry> List(ClusterIndex cluster, IEnumerable<Entry> stored) =>
+        WithDefaults(stored, NamespaceKind.ActiveNames(cluster), cluster);
+
+    public override IEnumerable<Entry> Candidates(ClusterIndex cluster, Choice choice) => choice.Namespace.Length == 0
+        ? base.Candidates(cluster, choice)
+        : WithDefaults(Labelled(cluster, choice), [choice.Namespace], cluster);
+
+    IEnumerable<Entry> WithDefaults(IEnumerable<Entry> stored, IEnumerable<string> namespaces, ClusterIndex cluster) =>
+        stored.Concat(namespaces.Select(@namespace => DefaultIn(@namespace, cluster)).OfType<Entry>()).OrderBy(entry => entry.Name);
+
+    Entry? DefaultIn(string @namespace, ClusterIndex cluster)
+    {
+        var name = Name(@namespace, Default);
+        var isActive = NamespaceKind.Initial.Contains(@namespace)
+            || cluster.View.ObjectIndex.Named(NamespaceKind.Instance.Name("", @namespace))
+                .Any(held => !held.Deleting && !held.NameConflict);
+        return isActive && cluster.Find(name) is null ? new(name, () => OfNamespace(name)) { Stamp = StableHash.Of(@namespace) } : null;
+    }
 
     public override IEnumerable<ObjectName> DeletedWith(ObjectName name, ClusterIndex cluster) =>
         SecretKind.TokensOf(name, cluster).Select(secret => secret.Name);

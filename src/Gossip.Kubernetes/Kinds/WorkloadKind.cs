@@ -31,6 +31,11 @@ abstract class WorkloadKind : ServedKind
         .. WideColumns,
     ];
 
+    static readonly DerivedIndex<PodView, PodView> Forbidden = PodIndex.Subset(pod => pod.IsForbidden);
+
+    static readonly DerivedIndex<PodView, PodView> Released =
+        PodIndex.Subset(pod => pod is { IsReleased: true, Deleting: false, HasEnded: false });
+
     /// <summary>Whether a document needs a selector, which then never changes; else its template's labels are one.</summary>
     public virtual bool NeedsSelector => true;
 
@@ -105,8 +110,8 @@ abstract class WorkloadKind : ServedKind
         var name = Name(root.Below("metadata", "namespace").AsText(), root.Below("metadata", "name").AsText());
         var bare = cluster.ObjectIndex.OfKind(PodKind.Instance.Kind, name.Namespace).SelectMany(held => cluster.PodIndex.OfOwner(held.Uid));
         return Core.Kinds.ObjectKinds.WorkloadOf(name) is { HasReplicas: true } ? bare : bare.Concat(
-            cluster.PodIndex.InNamespace(name.Namespace)
-                .Where(pod => pod is { IsReleased: true, Deleting: false, HasEnded: false } && !(IsRolledOut && pod.Owner == name)));
+            cluster.PodIndex.Get(Released).Range(name.Namespace, PodIndex.CompareNamespace)
+                .Where(pod => !(IsRolledOut && pod.Owner == name)));
     }
 
     /// <summary>Whom a pod of it names as its owner.</summary>
@@ -134,15 +139,24 @@ abstract class WorkloadKind : ServedKind
     protected override JsonObject Show(ObjectView held, ClusterIndex cluster)
     {
         var root = base.Show(held, cluster);
-        var pods = cluster.PodsOf(held.Uid).Where(pod => !pod.Deleting && !pod.IsForbidden).ToArray();
+        List<PodView> pods = [];
+        int ready = 0, available = 0;
+        foreach (var pod in cluster.PodsOf(held.Uid))
+        {
+            if (pod.Deleting || pod.IsForbidden) continue;
+            pods.Add(pod);
+            if (!pod.Ready) continue;
+            ready++;
+            if (Revisions.IsAvailable(pod, held, cluster.View.At)) available++;
+        }
         var status = new JsonObject
         {
             ["observedGeneration"] = held.Generation,
-            ["replicas"] = pods.Length,
-            ["readyReplicas"] = pods.Count(pod => pod.Ready),
-            ["availableReplicas"] = pods.Count(pod => Revisions.IsAvailable(pod, held, cluster.View.At)),
+            ["replicas"] = pods.Count,
+            ["readyReplicas"] = ready,
+            ["availableReplicas"] = available,
         };
-        Complete(status, held, pods, (int)Wanted(root), cluster);
+        Complete(status, held, [.. pods], (int)Wanted(root), cluster);
         SleepCondition.AddTo(status, held, Wanted(root), cluster.View);
         foreach (var condition in OthersConditions(root["status"])) ((JsonArray)(status["conditions"] ??= new JsonArray())).Add(condition);
         root["status"] = status;
@@ -152,6 +166,12 @@ abstract class WorkloadKind : ServedKind
 
     /// <summary>Adds to a status what only this kind tells.</summary>
     protected abstract void Complete(JsonObject status, ObjectView held, PodView[] pods, int wanted, ClusterIndex cluster);
+
+    /// <summary>Its pods that a quota or LimitRange forbids. Most namespaces have none.</summary>
+    protected static IEnumerable<PodView> ForbiddenOf(ObjectView held, ClusterIndex cluster) =>
+        cluster.View.PodIndex.Get(Forbidden).Find(held.Name.Namespace, PodIndex.CompareNamespace) is null
+            ? []
+            : cluster.PodsOf(held.Uid).Where(pod => pod.IsForbidden);
 
     /// <summary>Adds the condition ReplicaFailure if a quota or LimitRange forbids one of the pods.</summary>
     protected static void AddReplicaFailure(JsonObject status, IEnumerable<PodView> pods)

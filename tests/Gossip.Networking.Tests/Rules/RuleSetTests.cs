@@ -75,6 +75,39 @@ public class RuleSetTests
         Assert.Equal(straight.ToString(), table.ToString());
     }
 
+    [Fact]
+    public void A_set_that_follows_its_plans_equals_a_new_one_and_the_first_balancer_has_a_contested_address()
+    {
+        var random = new Random(5);
+        List<Balancer> balancers = [];
+        var rules = new RuleSet();
+        var table = new Table();
+        for (var step = 0; step < 400; step++)
+        {
+            for (var edits = random.Next(4); edits > 0; edits--)
+            {
+                var name = $"default/s{random.Next(8)}";
+                var moved = random.Next(2) == 0 ? balancers.Find(one => one.Name == name) : null;
+                var made = random.GetItems(Plan(random.Next(3), random.Next(3), random.Next(3)).Balancers.AsSpan(), 1)[0];
+                made = made with { Name = name, Service = new("Service", "", name), MaySleep = step % 2 == 0 };
+                balancers.RemoveAll(one => one.Name == name);
+                if (random.Next(3) > 0) balancers.Insert(random.Next(balancers.Count + 1), moved ?? made);
+            }
+            var plan = Plan(random.Next(3)) with { Balancers = [.. balancers] };
+            var next = RuleSet.Of(plan, rules);
+            table.Run(next.Since(rules));
+            rules = next;
+
+            var straight = new Table();
+            straight.Run(RuleSet.Of(plan).Since(new RuleSet()));
+            Assert.Equal(straight.ToString(), table.ToString());
+            var firsts = balancers.Where(one => one.MaySleep || !one.To.IsEmpty).DistinctBy(one => one.At[0]);
+            Assert.Equal(
+                RuleSet.Of(plan with { Balancers = [.. firsts] }).Elements.GetValueOrDefault("services"),
+                rules.Elements.GetValueOrDefault("services"));
+        }
+    }
+
     /// <summary>What nft would hold: enough of it to run the scripts, and it refuses what nft refuses.</summary>
     sealed class Table
     {

@@ -55,9 +55,7 @@ sealed class FactsBook(SlotSet<PodId> slots)
     /// <summary>A slot is derived whose rows were here before it, or none.</summary>
     public void Join(Slot slot)
     {
-        if (!strays.TryGetValue(slot.Id, out var facts)) return;
-        slot.Facts = facts;
-        Drop(slot.Id);
+        if (TakeStray(slot.Id) is { } facts) slot.Facts = facts;
     }
 
     /// <summary>Its slot is gone, and is in the table no more; the rows are not.</summary>
@@ -67,9 +65,12 @@ sealed class FactsBook(SlotSet<PodId> slots)
     }
 
     /// <summary>The last row of a pod without a slot is gone.</summary>
-    public void Drop(PodId pod)
+    public void Drop(PodId pod) => TakeStray(pod);
+
+    PodFacts? TakeStray(PodId pod)
     {
-        if (strays.Remove(pod)) strayIds.Remove(pod);
+        if (strays.Remove(pod, out var facts)) strayIds.Remove(pod);
+        return facts;
     }
 
     void AddStray(PodId pod, PodFacts facts)

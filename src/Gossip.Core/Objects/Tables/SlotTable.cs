@@ -293,15 +293,12 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
             workload.Spec = spec with { Keys = nodes.AdmittedBy(workload.Uid, daemon, facts) };
         var cohorts = Ownership.Complete(workload, gone || workload.IsDeleting || workload.NameConflict ? [] : Cohorts.Of(workload, facts));
         var waiting = gone ? null : OrderedScaleDown.Waiting(workload, members);
-        foreach (var slot in workload.Slots.ToArray())
+        var known = workload.Slots.ToArray();
+        foreach (var slot in known)
             SetDesired(slot, Cohorts.Have(cohorts, slot.Id) || slot.IsDesired && waiting?.Contains(slot.Id) == true, now);
-        foreach (var (template, keys) in cohorts)
-            foreach (var key in keys)
-            {
-                var pod = new PodId(workload.Uid, key, template.Hash);
-                var known = Find(pod)?.Template;
-                if (!ReferenceEquals(known?.Declared?.Template ?? known, template)) Add(workload, pod, template, now);
-            }
+        foreach (var cohort in cohorts)
+            foreach (var pod in cohort.MissingAmong(known, workload.Uid))
+                if (!cohort.IsTemplateOf(Find(pod))) Add(workload, pod, cohort.Template, now);
     }
 
     void SetDesired(Slot slot, bool isDesired, Now now)

@@ -62,6 +62,9 @@ sealed class EndpointViews(IMemberList members)
     public bool AnySelects(string @namespace, Labels labels) => services.Count > 0 && labels.Append(new("", "")).Any(label =>
         byLabel.GetValueOrDefault(new LabelKey(@namespace, label.Key, label.Value))?.Exists(one => one.Selector.Matches(labels)) == true);
 
+    /// <summary>Of the last build; null for a Service without one.</summary>
+    public Selector? SelectorOf(ObjectName service) => services.GetValueOrDefault(service)?.Selector;
+
     static bool HasAddress(PodView pod) => pod.Admissions.Any(HasAddress);
 
     static bool HasAddress(Admission run) => run.Status is { Ip.Length: > 0, HasEnded: false };

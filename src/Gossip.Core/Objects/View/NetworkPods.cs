@@ -36,19 +36,21 @@ sealed class NetworkPods
     /// <summary>A new Service or policy may concern pods that were left out so far.</summary>
     void FollowObjects(ObjectIndex newObjects)
     {
-        var namespaces = newObjects.Since(objects).Select(pair => pair.After?.Name).OfType<ObjectName>()
-            .Where(name => ObjectKinds.RoleOf(name) == KindRole.Service).Select(name => name.Namespace).ToHashSet(StringComparer.Ordinal);
+        var written = newObjects.Since(objects).Select(pair => pair.After?.Name).OfType<ObjectName>()
+            .Where(name => ObjectKinds.RoleOf(name) == KindRole.Service).ToList();
         objects = newObjects;
         if (hasPolicies != objects.OfRole(KindRole.NetworkPolicy).Any())
         {
             hasPolicies = !hasPolicies;
             Pods.NoteAll();
         }
-        if (namespaces.Count == 0) return;
+        if (written.Count == 0) return;
         services.Build(objects, built, slots.Version);
         if (hasPolicies || built.All.Count == slots.Slots.Count) return;
-        var concerned = slots.Slots.Where(slot => namespaces.Contains(slot.Workload.Namespace) && built.Find(slot.Id) is null);
-        Pods.Note(concerned.Select(slot => slot.Id));
+        var selectors = written.ToLookup(name => name.Namespace, services.SelectorOf, StringComparer.Ordinal);
+        foreach (var slot in slots.Slots)
+            foreach (var selector in selectors[slot.Workload.Namespace])
+                if (selector?.Matches(slot.InitialLabels) == true && built.Find(slot.Id) is null) Pods.Note(slot.Id);
     }
 
     bool Matters(Slot slot)

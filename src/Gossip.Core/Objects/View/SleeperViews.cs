@@ -35,11 +35,13 @@ sealed class SleeperViews
             else ReadWorkload(name);
         }
         else if (change.Kind == RowKind.Slot && (row[SleepState.Field] ?? row[KeptPlacements.Field]) is not null
-            && PodFacts.ReadPod(row) is { } whole && catalog.Find(whole.Workload) is { } workload) ReadWorkload(workload.Name);
+            && PodFacts.ReadPod(row) is { } whole && catalog.Find(whole.Workload) is { } workload)
+            ReadWorkload(workload.Name, hasSameServices: true);
         return Index != before;
     }
 
-    void ReadWorkload(ObjectName name)
+    /// <param name="hasSameServices">Only its state has changed, as whenever it falls asleep or wakes.</param>
+    void ReadWorkload(ObjectName name, bool hasSameServices = false)
     {
         if (!IdleTimeout.AppliesTo(name.Kind)) return;
         var known = Index.Find(name);
@@ -49,7 +51,7 @@ sealed class SleeperViews
             if (known is not null) Put(name, null);
             return;
         }
-        var services = ServicesOf(workload, known);
+        var services = hasSameServices && known is not null ? known.Services : ServicesOf(workload, known);
         var sleeper = new Sleeper(
             workload.Uid, name, template, workload.DesiredPods, workload.IdleTimeout ?? IdleTimeout.Min, workload.Sleep, services);
         if (sleeper != known) Put(name, sleeper);

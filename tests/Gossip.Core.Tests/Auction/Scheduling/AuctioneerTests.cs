@@ -276,6 +276,18 @@ public class AuctioneerTests
     }
 
     [Fact]
+    public void A_pod_that_has_waited_for_long_gets_a_new_summary_for_another_reason_and_not_for_another_free_amount()
+    {
+        var node = new TestNode().Start();
+        void Reject(string why) => node.Respond(node.NextRequests(60 * Second), new LotBid(Rejection.DoesNotFit, why));
+        for (var round = 0; round < 3; round++) Reject("needs 100m cpu, 20m free");
+        Reject("needs 100m cpu, 10m free");
+        Assert.Equal("needs 100m cpu, 20m free", Summary(node).Answers[0].Why);
+        Reject("needs 9Mi memory, 1Mi free");
+        Assert.Equal("needs 9Mi memory, 1Mi free", Summary(node).Answers[0].Why);
+    }
+
+    [Fact]
     public void Summaries_do_not_pile_up_while_a_backlog_drains()
     {
         var node = new TestNode(replicas: 20).Start();

@@ -2,6 +2,7 @@ using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
+using Gossip.Core.Requests;
 using Gossip.Core.Tables;
 using Gossip.Core.Tests.Tables;
 using Gossip.Core.Turns;
@@ -57,6 +58,21 @@ public class JobTests
             quiet = cluster.Tables.IsIdle ? quiet + 1 : 0;
             cluster.Settle();
         }
+    }
+
+    [Fact]
+    public void A_long_job_reads_only_the_completions_that_have_begun_also_when_their_pods_are_gone()
+    {
+        cluster.Create(Pi, Field("spec.completions", "10000"), Field("spec.template", Once));
+        for (var done = 0; done < 3; done++) Tell(cluster.Wanted[^1], Gossip.Core.Replication.Fields.Succeeded);
+        Assert.Equal([3], Ordinals);
+        Assert.Equal(4, cluster.Slots.CountBegun(Jobs[0]));
+
+        cluster.Do(new ReplaceObject(Pi, 0, [.. cluster.View.ObjectIndex.Find(Pi)!.Fields, Field("spec.suspend", "true")]));
+        cluster.Pass(TimeSpan.FromSeconds(1));
+        foreach (var slot in cluster.Wanted) cluster.Do(new DeleteObject(new ObjectName("Pod", "default", slot.Name), null));
+        Assert.Empty(cluster.Wanted);
+        Assert.Equal("0-2", cluster.View.ObjectIndex.Find(Pi)!.Job!.CompletedIndexes);
     }
 
     [Fact]

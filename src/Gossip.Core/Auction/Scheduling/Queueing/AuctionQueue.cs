@@ -27,7 +27,7 @@ sealed class AuctionQueue(
     readonly PriorityQueue<Lot, long> sleeping = new();
     readonly HashSet<Lot> rejected = [];
     readonly HashSet<NodeId> grown = []; // nodes that may take more since the last tick
-    Instant? nextTick;
+    Instant? nextTick, nextPoll;
 
     public bool IsIdle => open.Changed.Count == 0 && open.ChangedGangs.Count == 0 && due.Count == 0;
 
@@ -135,6 +135,9 @@ sealed class AuctionQueue(
 
     void HastenRejected(Instant now)
     {
+        // Many lots make many ticks, so not each tick looks at them all.
+        if (grown.Count == 0 && now < nextPoll) return;
+        nextPoll = now + NeighbourPoll * Math.Min(1, rejected.Count / 1000.0);
         rejected.RemoveWhere(lot => lot.Pods.Count == 0 || !lot.IsRetry);
 
         // The delay is random, or the same auctioneer would win every race for freed capacity. All lots share it, so priorities hold.

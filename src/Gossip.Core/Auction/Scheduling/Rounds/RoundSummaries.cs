@@ -13,6 +13,9 @@ namespace Gossip.Core.Scheduling;
 /// </summary>
 sealed class RoundSummaries(SlotTable slots, IMemberList members, IRowWriter writer, AuctionRing ring)
 {
+    /// <summary>After so many failures, another free amount is no news: each placement changes it for every pod that waits.</summary>
+    const int ExactRounds = 3;
+
     readonly List<(PodId[] Pods, byte[] Cell)> added = [];
     readonly HashSet<Uid> removing = [];
 
@@ -36,7 +39,7 @@ sealed class RoundSummaries(SlotTable slots, IMemberList members, IRowWriter wri
         var head = HeadOf(round, index, lot, turn) with { Run = pods[0].Run };
         RoundAnswer[] answers = [.. Rejections(round, index, result.Closing).Take(RoundSummary.AnswersMax)];
         var summary = new RoundSummary(RoundSummaryCodec.Write(head, answers, gang));
-        if (pods.TrueForAll(pod => pod.IsExplained) && lot.LastFailure is { } last && IsRepetition(last, summary, round)) return;
+        if (pods.TrueForAll(pod => pod.IsExplained) && lot.LastFailure is { } last && IsRepetition(last, summary, round, lot)) return;
         lot.LastFailure = summary;
         foreach (var pod in pods) pod.IsExplained = true;
         Add(pods.Select(pod => (pod.Run, NodeId.None)), head, answers, gang);
@@ -106,7 +109,7 @@ sealed class RoundSummaries(SlotTable slots, IMemberList members, IRowWriter wri
     /// Two rounds found nobody, and differ only in who was invited or responded in time. An invited node may add to what gossip says of it.
     /// A pod may wait for months, and its rounds must not fill the log.
     /// </summary>
-    static bool IsRepetition(RoundSummary last, RoundSummary next, Round round)
+    static bool IsRepetition(RoundSummary last, RoundSummary next, Round round, Lot lot)
     {
         var known = last.Answers;
         var answers = next.Answers;
@@ -114,8 +117,11 @@ sealed class RoundSummaries(SlotTable slots, IMemberList members, IRowWriter wri
         return answers.All(answer =>
             round.Plan.Requests.ContainsKey(answer.Node) && !round.Bids.ContainsKey(answer.Node)
             || (known.Any(one => one.Node == answer.Node)
-                ? known.Any(one => one.Node == answer.Node && Agree(one.Says, answer.Says))
+                ? known.Any(one => one.Node == answer.Node && Agree(Essence(one.Says), Essence(answer.Says)))
                 : known.Any(one => PendingReason.Short(one.Says) == PendingReason.Short(answer.Says))));
+
+        string Essence(string reasons) => lot.FruitlessRounds <= ExactRounds ? reasons : string.Join("; ", reasons.Split("; ")
+            .Select(reason => reason.EndsWith(" free", StringComparison.Ordinal) ? reason.Split(", ")[0] : reason));
 
         static bool Agree(string one, string other) => one.AsSpan().CommonPrefixLength(other) == Math.Min(one.Length, other.Length);
     }

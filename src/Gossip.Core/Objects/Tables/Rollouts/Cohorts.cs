@@ -8,7 +8,23 @@ namespace Gossip.Core.Tables.Rollouts;
 
 /// <summary>The pods of one template among a workload's.</summary>
 /// <param name="Keys">Rising.</param>
-readonly record struct Cohort(PodTemplate Template, IReadOnlyList<SlotKey> Keys);
+readonly record struct Cohort(PodTemplate Template, IReadOnlyList<SlotKey> Keys)
+{
+    public bool IsTemplateOf(Slot? slot) => ReferenceEquals(slot?.Template.Declared?.Template ?? slot?.Template, Template);
+
+    /// <summary>The pods that lack a slot with this template.</summary>
+    /// <param name="slots">Of one workload, in order of id.</param>
+    public IEnumerable<PodId> MissingAmong(Slot[] slots, Uid workload)
+    {
+        var at = 0;
+        foreach (var key in Keys)
+        {
+            var pod = new PodId(workload, key, Template.Hash);
+            while (at < slots.Length && slots[at].Id.CompareTo(pod) < 0) at++;
+            if (at == slots.Length || slots[at].Id != pod || !slots[at].IsDesired || !IsTemplateOf(slots[at])) yield return pod;
+        }
+    }
+}
 
 /// <summary>
 /// Which pods a workload has now, of which templates. A pure function of its object and of how far its rollout is, so every node
@@ -89,6 +105,7 @@ static class Cohorts
 
     static int IndexOf(IReadOnlyList<SlotKey> rising, SlotKey key)
     {
+        if (key.Value < (ulong)rising.Count && rising[(int)key.Value] == key) return (int)key.Value; // most have no gaps
         int low = 0, high = rising.Count - 1;
         while (low <= high)
         {
