@@ -22,7 +22,7 @@ abstract class AccessKind : ServedKind
             ? Default(builtIn)
             : base.Find(name, cluster);
 
-    protected override IEnumerable<Entry> List(ClusterIndex cluster, IEnumerable<Entry> stored) =>
+    protected override IEnumerable<Entry> ListWith(ClusterIndex cluster, IEnumerable<Entry> stored) =>
         DefaultRoles.Of(Kind).Select(Default).Concat(stored);
 
     public override string WhyNotWritten(string name, JsonObject shown) =>

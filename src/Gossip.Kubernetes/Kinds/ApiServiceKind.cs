@@ -42,7 +42,7 @@ sealed class ApiServiceKind() : StoredKind(typeof(V1APIService), namespaced: fal
         Column.OfAge,
     ];
 
-    protected override IEnumerable<Entry> List(ClusterIndex cluster, IEnumerable<Entry> stored) =>
+    protected override IEnumerable<Entry> ListWith(ClusterIndex cluster, IEnumerable<Entry> stored) =>
         stored.Concat(Local(cluster)).DistinctBy(entry => entry.Name).OrderBy(entry => entry.Name);
 
     public override Entry? Find(ObjectName name, ClusterIndex cluster) => base.Find(name, cluster) ?? Search(name, cluster);

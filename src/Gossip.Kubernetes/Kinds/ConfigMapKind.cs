@@ -33,7 +33,7 @@ sealed class ConfigMapKind : ServedKind
     public override IEnumerable<Entry> Candidates(ClusterIndex cluster, Choice choice) =>
         Labelled(cluster, choice).Concat(BuiltIn(cluster, choice.Namespace)).OrderBy(entry => entry.Name);
 
-    protected override IEnumerable<Entry> List(ClusterIndex cluster, IEnumerable<Entry> stored) => stored.Concat(BuiltIn(cluster, ""));
+    protected override IEnumerable<Entry> ListWith(ClusterIndex cluster, IEnumerable<Entry> stored) => stored.Concat(BuiltIn(cluster, ""));
 
     public override Entry? Find(ObjectName name, ClusterIndex cluster) => base.Find(name, cluster)
         ?? BuiltIn(cluster, name.Namespace).Where(entry => entry.Name == name).Cast<Entry?>().FirstOrDefault();

@@ -35,7 +35,7 @@ sealed class ControllerRevisionKind() : StoredKind(typeof(V1ControllerRevision))
     public override IEnumerable<ObjectName>? Changed(ClusterChange change) => change.Names(Kind).Concat(
         RevisionsOf(change.Objects, change.Before).Concat(RevisionsOf(change.Objects, change.After)).Select(entry => entry.Name));
 
-    protected override IEnumerable<Entry> List(ClusterIndex cluster, IEnumerable<Entry> stored) =>
+    protected override IEnumerable<Entry> ListWith(ClusterIndex cluster, IEnumerable<Entry> stored) =>
         stored.Concat(RevisionsOf(cluster.ObjectsOf, cluster));
 
     IEnumerable<Entry> RevisionsOf(Func<string, IEnumerable<ObjectView>> workloadsOfKind, ClusterIndex cluster) =>

@@ -53,7 +53,7 @@ sealed class EndpointSliceKind() : StoredKind(typeof(V1EndpointSlice))
             select (node.Member.Name, node.Labels[BalancerPlanner.ZoneLabel]);
     }
 
-    protected override IEnumerable<Entry> List(ClusterIndex cluster, IEnumerable<Entry> stored) => stored.Concat(
+    protected override IEnumerable<Entry> ListWith(ClusterIndex cluster, IEnumerable<Entry> stored) => stored.Concat(
         cluster.ObjectsOf(ServiceKind.Instance.Kind).Select(service => service.Name).Union([SystemService.Api, SystemService.Dns])
             .SelectMany(service => SlicesOf(service, cluster))).OrderBy(entry => entry.Name);
 

@@ -44,7 +44,7 @@ sealed class EndpointsKind : ServedKind
     public override IEnumerable<ObjectName>? Changed(ClusterChange change) =>
         change.Names(Kind).Concat(change.Services.Concat(SystemService.Changed(change)).Select(NameOf));
 
-    protected override IEnumerable<Entry> List(ClusterIndex cluster, IEnumerable<Entry> stored) =>
+    protected override IEnumerable<Entry> ListWith(ClusterIndex cluster, IEnumerable<Entry> stored) =>
         cluster.View.EndpointIndex.All.Select(one => one.Service).Concat([SystemService.Api, SystemService.Dns]).Select(NameOf)
             .Union(cluster.ObjectsOf(Kind).Select(held => held.Name)).Order().Select(name => Find(name, cluster)).OfType<Entry>();
 

@@ -55,7 +55,7 @@ sealed class EventKind : ServedKind
         Column.OfName with { Wide = true },
     ];
 
-    protected override IEnumerable<Entry> List(ClusterIndex cluster, IEnumerable<Entry> stored) =>
+    protected override IEnumerable<Entry> ListWith(ClusterIndex cluster, IEnumerable<Entry> stored) =>
         cluster.View.Events.Select(seen => new Entry(NameOf(seen), () => Show(seen, cluster))).Concat(stored);
 
     /// <summary>Events are read for one object, by <c>kubectl describe</c>, more often than all of them.</summary>

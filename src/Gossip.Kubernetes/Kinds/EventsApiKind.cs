@@ -53,7 +53,8 @@ sealed class EventsApiKind() : StoredKind(typeof(Eventsv1Event), "ev")
         return stored;
     }
 
-    protected override IEnumerable<Entry> List(ClusterIndex cluster, IEnumerable<Entry> stored) => CoreKind.List(cluster).Select(Convert);
+    protected override IEnumerable<Entry> ListWith(ClusterIndex cluster, IEnumerable<Entry> stored) =>
+        CoreKind.List(cluster).Select(Convert);
 
     public override Entry? Find(ObjectName name, ClusterIndex cluster) => CoreKind.Find(name, cluster) is { } entry ? Convert(entry) : null;
 

@@ -55,7 +55,7 @@ sealed class NamespaceKind : ServedKind
     public override Entry? Find(ObjectName name, ClusterIndex cluster) =>
         base.Find(name, cluster) ?? (Initial.Contains(name.Name) ? EntryOfInitial(name) : null);
 
-    protected override IEnumerable<Entry> List(ClusterIndex cluster, IEnumerable<Entry> stored) => stored
+    protected override IEnumerable<Entry> ListWith(ClusterIndex cluster, IEnumerable<Entry> stored) => stored
         .Concat(Initial.Select(name => Name("", name)).Where(name => cluster.Find(name) is null).Select(EntryOfInitial))
         .OrderBy(entry => entry.Name);
 

@@ -93,7 +93,7 @@ sealed class NodeKind : ServedKind
 
     public override IEnumerable<ObjectName>? Changed(ClusterChange change) => null;
 
-    protected override IEnumerable<Entry> List(ClusterIndex cluster, IEnumerable<Entry> stored)
+    protected override IEnumerable<Entry> ListWith(ClusterIndex cluster, IEnumerable<Entry> stored)
     {
         var members = cluster.View.Nodes.Select(node => node.Member.Name).ToHashSet(StringComparer.Ordinal);
         return cluster.View.Nodes.Select(node => new Entry(Name("", node.Member.Name), () => Show(node, cluster)))

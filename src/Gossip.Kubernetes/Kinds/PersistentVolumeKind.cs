@@ -37,7 +37,7 @@ sealed class PersistentVolumeKind() : StoredKind(typeof(V1PersistentVolume), "pv
         new("Path", (volume, _) => Annotation(volume, ReleasedVolume.PathAnnotation), Wide: true),
     ];
 
-    protected override IEnumerable<Entry> List(ClusterIndex cluster, IEnumerable<Entry> stored) =>
+    protected override IEnumerable<Entry> ListWith(ClusterIndex cluster, IEnumerable<Entry> stored) =>
         stored.Concat(cluster.ObjectsOf(ClaimKind).Where(LocalVolumes.HasOne).Select(claim => EntryOfLocal(claim, cluster)));
 
     public override Entry? Find(ObjectName name, ClusterIndex cluster) =>

@@ -75,7 +75,7 @@ sealed class PodKind : ServedKind
         new("Readiness Gates", (pod, _) => PodConditions.GatesOf(pod), Wide: true),
     ];
 
-    protected override IEnumerable<Entry> List(ClusterIndex cluster, IEnumerable<Entry> stored) =>
+    protected override IEnumerable<Entry> ListWith(ClusterIndex cluster, IEnumerable<Entry> stored) =>
         PodInstances.Of(cluster.View.PodIndex.All, cluster).Select(pod => EntryOf(pod, cluster))
             .Concat(Ended(cluster.Deleting(Kind), cluster));
 

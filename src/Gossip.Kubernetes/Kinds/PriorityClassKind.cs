@@ -46,7 +46,7 @@ sealed class PriorityClassKind : ServedKind
 
     public override Entry? Find(ObjectName name, ClusterIndex cluster) => base.Find(name, cluster) ?? Search(name, cluster);
 
-    protected override IEnumerable<Entry> List(ClusterIndex cluster, IEnumerable<Entry> stored) => stored
+    protected override IEnumerable<Entry> ListWith(ClusterIndex cluster, IEnumerable<Entry> stored) => stored
         .Append(BuiltIn(
             PriorityClass.ClusterCritical,
             "Used for system critical pods that must run in the cluster, but can be moved to another node if necessary."))

@@ -32,7 +32,7 @@ sealed class ReplicaSetKind : WorkloadKind
     public override bool TakeOutShown(JsonObject root, ClusterIndex cluster) => OwnerReferences.TakeOut(
         root, cluster.Find(Name(root.Below("metadata", "namespace").AsText(), root.Below("metadata", "name").AsText()))?.Adopter);
 
-    protected override IEnumerable<Entry> List(ClusterIndex cluster, IEnumerable<Entry> stored) =>
+    protected override IEnumerable<Entry> ListWith(ClusterIndex cluster, IEnumerable<Entry> stored) =>
         stored.Concat(cluster.ObjectsOf(DeploymentKind.Instance.Kind).SelectMany(held => RevisionsOf(held, cluster)))
             .Concat(OrphanedReplicaSets.All(cluster));
 

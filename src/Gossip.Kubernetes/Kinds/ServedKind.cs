@@ -154,23 +154,23 @@ abstract class ServedKind
     public abstract IReadOnlyList<Column> Columns { get; }
 
     /// <summary>What there is of it. Of several entries of one name the first is shown.</summary>
-    public IEnumerable<Entry> List(ClusterIndex cluster) => List(cluster, Stored(cluster));
+    public IEnumerable<Entry> List(ClusterIndex cluster) => ListWith(cluster, Stored(cluster));
 
     /// <summary>Adds what has no object to the entries of some or all objects.</summary>
-    protected virtual IEnumerable<Entry> List(ClusterIndex cluster, IEnumerable<Entry> stored) => stored;
+    protected virtual IEnumerable<Entry> ListWith(ClusterIndex cluster, IEnumerable<Entry> stored) => stored;
 
     protected IEnumerable<Entry> Stored(ClusterIndex cluster) => cluster.ObjectsOf(TableKind).Select(held => EntryOf(held, cluster));
 
     /// <summary>The same, each name once. It may leave out what a choice cannot see, which then need not be rendered.</summary>
     public virtual IEnumerable<Entry> Candidates(ClusterIndex cluster, Choice choice) =>
-        Unshadowed(List(cluster, Labelled(cluster, choice)), cluster, choice);
+        Unshadowed(ListWith(cluster, Labelled(cluster, choice)), cluster, choice);
 
     /// <summary>Each name once. An object that the selector has left out still hides a derived entry of its name.</summary>
     protected IEnumerable<Entry> Unshadowed(IEnumerable<Entry> entries, ClusterIndex cluster, Choice choice) =>
         entries.DistinctBy(entry => entry.Name)
             .Select(entry => choice.Labels.IsEmpty || cluster.Find(entry.Name) is null ? entry : Find(entry.Name, cluster) ?? entry);
 
-    /// <summary>The entry that <see cref="List(ClusterIndex)"/> has for a name.</summary>
+    /// <summary>The entry that <see cref="List"/> has for a name.</summary>
     public virtual Entry? Find(ObjectName name, ClusterIndex cluster) => cluster.Find(name) is { } held ? EntryOf(held, cluster) : null;
 
     /// <summary>

@@ -42,7 +42,7 @@ sealed class ServiceAccountKind : ServedKind
     public override IEnumerable<ObjectName>? Changed(ClusterChange change) =>
         change.Names(Kind).Concat(change.Names(NamespaceKind.Instance.Kind).Select(@namespace => Name(@namespace.Name, Default)));
 
-    protected override IEnumerable<Entry> List(ClusterIndex cluster, IEnumerable<Entry> stored) =>
+    protected override IEnumerable<Entry> ListWith(ClusterIndex cluster, IEnumerable<Entry> stored) =>
         WithDefaults(stored, NamespaceKind.ActiveNames(cluster), cluster);
 
     public override IEnumerable<Entry> Candidates(ClusterIndex cluster, Choice choice) => choice.Namespace.Length == 0

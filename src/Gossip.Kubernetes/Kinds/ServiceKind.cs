@@ -71,7 +71,7 @@ sealed class ServiceKind : ServedKind
     public override Entry? Find(ObjectName name, ClusterIndex cluster) =>
         SystemService.Find(name, cluster) is { } system ? EntryOf(system, cluster) : base.Find(name, cluster);
 
-    protected override IEnumerable<Entry> List(ClusterIndex cluster, IEnumerable<Entry> stored) =>
+    protected override IEnumerable<Entry> ListWith(ClusterIndex cluster, IEnumerable<Entry> stored) =>
         stored.Concat(SystemService.All(cluster).Select(system => EntryOf(system, cluster))).OrderBy(entry => entry.Name);
 
     public override string WhyNotWritten(string name, JsonObject shown) => $"service {name} is served by the nodes, and cannot be changed";

@@ -35,7 +35,7 @@ sealed class StorageClassKind() : StoredKind(typeof(V1StorageClass), "sc", names
     public override Entry? Find(ObjectName name, ClusterIndex cluster) => base.Find(name, cluster) ?? Search(name, cluster);
 
     /// <summary>Every cluster has the classes <c>local</c> and <c>replicated</c>. An object of such a name takes its place.</summary>
-    protected override IEnumerable<Entry> List(ClusterIndex cluster, IEnumerable<Entry> stored) => stored.Concat(
+    protected override IEnumerable<Entry> ListWith(ClusterIndex cluster, IEnumerable<Entry> stored) => stored.Concat(
         from name in (ObjectName[])[Name("", Classes.Local), Name("", Classes.Replicated)]
         where cluster.Find(name) is null
         select new Entry(name, () => ShowBuiltIn(name, cluster)));

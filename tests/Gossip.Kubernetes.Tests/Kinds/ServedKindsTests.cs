@@ -28,7 +28,7 @@ public class ServedKindsTests
     {
         foreach (var kind in ServedKinds.All)
         {
-            Assert.True(!Overrides(kind, "List") || Overrides(kind, "Find"), $"{kind.Kind} overrides List, but not Find");
+            Assert.True(!Overrides(kind, "ListWith") || Overrides(kind, "Find"), $"{kind.Kind} overrides ListWith, but not Find");
             Assert.True(!Overrides(kind, "StampOf") || Overrides(kind, "Changed"), $"{kind.Kind} overrides StampOf, but not Changed");
         }
 

@@ -3,7 +3,6 @@ using Gossip.Core.Backups;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Survey;
-using Gossip.Core.Tables;
 using Gossip.Core.View;
 using Gossip.Core.Wire;
 using Gossip.Kubernetes.Dashboard.Rows;
