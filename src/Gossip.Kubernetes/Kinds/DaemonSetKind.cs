@@ -45,12 +45,12 @@ sealed class DaemonSetKind : WorkloadKind
     public override bool TakeOutShown(JsonObject root, ClusterIndex cluster) => Revisions.RestoreKnown(root, this, cluster);
 
     /// <summary>kubectl asks for the strategy before it waits for a rollout.</summary>
-    protected override void Complete(JsonObject status, ObjectView held, PodView[] pods, int wanted, ClusterIndex cluster)
+    protected override void Complete(JsonObject status, ObjectView held, Replicas replicas, int wanted, ClusterIndex cluster)
     {
         // Nodes are counted. During a surge the old pod of a node speaks for it.
-        var misscheduled = pods.Where(pod => pod.Standing is { } placed && cluster.Node(placed.Node) is { } node
+        var misscheduled = replicas.Pods.Where(pod => pod.Standing is { } placed && cluster.Node(placed.Node) is { } node
             && node.Taints.Any(taint => taint.Effect == TaintEffect.NoSchedule && !pod.Template.Tolerates(taint))).ToArray();
-        pods = [.. pods.Except(misscheduled).OrderBy(pod => pod.Id.Template == cluster.TemplateHash(held.Uid))
+        PodView[] pods = [.. replicas.Pods.Except(misscheduled).OrderBy(pod => pod.Id.Template == cluster.TemplateHash(held.Uid))
             .DistinctBy(pod => pod.Id.Key)];
         var available = pods.Count(pod => Revisions.IsAvailable(pod, held, cluster.View.At));
         foreach (var field in (string[])["replicas", "readyReplicas", "availableReplicas"]) status.Remove(field);

@@ -57,18 +57,18 @@ sealed class DeploymentKind : WorkloadKind
 
     public override JsonObject OwnerOf(PodView pod) => ReplicaSetKind.Instance.RevisionOf(pod);
 
-    protected override void Complete(JsonObject status, ObjectView held, PodView[] pods, int wanted, ClusterIndex cluster)
+    protected override void Complete(JsonObject status, ObjectView held, Replicas replicas, int wanted, ClusterIndex cluster)
     {
         var hash = cluster.TemplateHash(held.Uid);
         var available = (int)Cells.Number(status["availableReplicas"]);
-        var updated = pods.Count(pod => pod.Id.Template == hash && pod.OwnerUid == held.Uid);
+        var updated = replicas.CountOf(hash);
         status["updatedReplicas"] = updated;
-        var desired = pods.Length + ForbiddenOf(held, cluster).Count(pod => !pod.Deleting);
+        var desired = replicas.Count + ForbiddenOf(held, cluster).Count(pod => !pod.Deleting);
         if (desired > available) status["unavailableReplicas"] = desired - available;
         var isAvailable = held.IsAsleep || available >= BoundsOf(held, wanted).MinAvailable;
         // A rollout that is complete stays so when the Deployment is scaled, or loses a pod.
-        var isDone = held.Rollout is { IsWhole: true } whole && whole.Target == hash && pods.Length == updated
-            || updated == wanted && pods.Length == updated && available >= wanted;
+        var isDone = held.Rollout is { IsWhole: true } whole && whole.Target == hash && replicas.Count == updated
+            || updated == wanted && replicas.Count == updated && available >= wanted;
         status["conditions"] = new JsonArray(
             Condition("Available", isAvailable, isAvailable ? "MinimumReplicasAvailable" : "MinimumReplicasUnavailable",
                 held.IsAsleep ? SleepStatus.AsleepMessage : $"{available} of {wanted} pods are available", held),

@@ -135,7 +135,7 @@ sealed class JobKind : WorkloadKind
         return true;
     }
 
-    protected override void Complete(JsonObject status, ObjectView held, PodView[] pods, int wanted, ClusterIndex cluster)
+    protected override void Complete(JsonObject status, ObjectView held, Replicas replicas, int wanted, ClusterIndex cluster)
     {
         foreach (var field in (string[])["observedGeneration", "replicas", "readyReplicas", "availableReplicas"]) status.Remove(field);
         if (held.Job is { } job) JobStatus.Fill(status, held, job, [.. cluster.PodsOf(held.Uid).Where(pod => !pod.IsForbidden)]);

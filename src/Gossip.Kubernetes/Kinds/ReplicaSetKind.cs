@@ -75,9 +75,9 @@ sealed class ReplicaSetKind : WorkloadKind
         : $"replicaset {name} is a revision of a Deployment, which manages its pods: change or scale that, or roll back to this revision "
             + "with `kubectl rollout undo`";
 
-    protected override void Complete(JsonObject status, ObjectView held, PodView[] pods, int wanted, ClusterIndex cluster)
+    protected override void Complete(JsonObject status, ObjectView held, Replicas replicas, int wanted, ClusterIndex cluster)
     {
-        status["fullyLabeledReplicas"] = pods.Length;
+        status["fullyLabeledReplicas"] = replicas.Count;
         AddReplicaFailure(status, ForbiddenOf(held, cluster));
     }
 

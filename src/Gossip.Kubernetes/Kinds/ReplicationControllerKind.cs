@@ -25,9 +25,9 @@ sealed class ReplicationControllerKind : WorkloadKind
 
     public override IReadOnlyList<Column> Columns => SetColumns;
 
-    protected override void Complete(JsonObject status, ObjectView held, PodView[] pods, int wanted, ClusterIndex cluster)
+    protected override void Complete(JsonObject status, ObjectView held, Replicas replicas, int wanted, ClusterIndex cluster)
     {
-        status["fullyLabeledReplicas"] = pods.Length;
+        status["fullyLabeledReplicas"] = replicas.Count;
         AddReplicaFailure(status, ForbiddenOf(held, cluster));
     }
 }

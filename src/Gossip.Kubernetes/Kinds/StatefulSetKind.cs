@@ -70,10 +70,10 @@ sealed class StatefulSetKind : WorkloadKind
         }
     }
 
-    protected override void Complete(JsonObject status, ObjectView held, PodView[] pods, int wanted, ClusterIndex cluster)
+    protected override void Complete(JsonObject status, ObjectView held, Replicas replicas, int wanted, ClusterIndex cluster)
     {
         var template = cluster.TemplateHash(held.Uid) ?? 0;
-        pods = Array.FindAll(pods, pod => !PodInstances.AwaitsItsTurn(pod, cluster));
+        var pods = replicas.Pods.Where(pod => !PodInstances.AwaitsItsTurn(pod, cluster)).ToArray();
         var updated = pods.Count(pod => pod.Id.Template == template);
         var old = pods.FirstOrDefault(pod => pod.Id.Template != template)?.Id.Template ?? template;
         // A terminating pod still has its ordinal.

@@ -139,24 +139,15 @@ abstract class WorkloadKind : ServedKind
     protected override JsonObject Show(ObjectView held, ClusterIndex cluster)
     {
         var root = base.Show(held, cluster);
-        List<PodView> pods = [];
-        int ready = 0, available = 0;
-        foreach (var pod in cluster.PodsOf(held.Uid))
-        {
-            if (pod.Deleting || pod.IsForbidden) continue;
-            pods.Add(pod);
-            if (!pod.Ready) continue;
-            ready++;
-            if (Revisions.IsAvailable(pod, held, cluster.View.At)) available++;
-        }
+        var replicas = new Replicas(held, cluster.View);
         var status = new JsonObject
         {
             ["observedGeneration"] = held.Generation,
-            ["replicas"] = pods.Count,
-            ["readyReplicas"] = ready,
-            ["availableReplicas"] = available,
+            ["replicas"] = replicas.Count,
+            ["readyReplicas"] = replicas.Ready,
+            ["availableReplicas"] = replicas.Available,
         };
-        Complete(status, held, [.. pods], (int)Wanted(root), cluster);
+        Complete(status, held, replicas, (int)Wanted(root), cluster);
         SleepCondition.AddTo(status, held, Wanted(root), cluster.View);
         foreach (var condition in OthersConditions(root["status"])) ((JsonArray)(status["conditions"] ??= new JsonArray())).Add(condition);
         root["status"] = status;
@@ -165,7 +156,7 @@ abstract class WorkloadKind : ServedKind
     }
 
     /// <summary>Adds to a status what only this kind tells.</summary>
-    protected abstract void Complete(JsonObject status, ObjectView held, PodView[] pods, int wanted, ClusterIndex cluster);
+    protected abstract void Complete(JsonObject status, ObjectView held, Replicas replicas, int wanted, ClusterIndex cluster);
 
     /// <summary>Its pods that a quota or LimitRange forbids. Most namespaces have none.</summary>
     protected static IEnumerable<PodView> ForbiddenOf(ObjectView held, ClusterIndex cluster) =>

@@ -95,6 +95,16 @@ public sealed class RandomChangeTests
     }
 
     [Fact]
+    public void Counts_of_replicas() => views.Run(200, () => views.WritePod(AnyName(), "{}", AnySpec()), cluster =>
+    {
+        foreach (var pods in cluster.View.Pods.GroupBy(pod => pod.OwnerUid))
+        {
+            var replicas = new Replicas(new(pods.Key, pods.First().Owner, "v1", default, 1, 1, null, false, []), cluster.View);
+            Assert.Equal((pods.Count(), pods.Count(), 0), (replicas.Count, replicas.CountOf(0), replicas.CountOf(1)));
+        }
+    });
+
+    [Fact]
     public void The_dashboards_problems_also_when_the_clock_is_set_back()
     {
         var problems = new PodProblems();
