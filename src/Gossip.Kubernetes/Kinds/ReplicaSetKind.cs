@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
 using Gossip.Core.View;
+using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
 using k8s.Models;
@@ -31,12 +32,20 @@ sealed class ReplicaSetKind : WorkloadKind
     public override bool TakeOutShown(JsonObject root, ClusterIndex cluster) => OwnerReferences.TakeOut(
         root, cluster.Find(Name(root.Below("metadata", "namespace").AsText(), root.Below("metadata", "name").AsText()))?.Adopter);
 
-    public override IEnumerable<Entry> List(ClusterIndex cluster) =>
-        base.List(cluster).Concat(cluster.ObjectsOf(DeploymentKind.Instance.Kind).SelectMany(held => RevisionsOf(held, cluster)))
-            .Concat(OrphanedReplicaSets.Among(cluster.View.PodIndex.All));
+    protected override IEnumerable<Entry> ListWith(ClusterIndex cluster, IEnumerable<Entry> stored) =>
+        stored.Concat(cluster.ObjectsOf(DeploymentKind.Instance.Kind).SelectMany(held => RevisionsOf(held, cluster)))
+            .Concat(OrphanedReplicaSets.All(cluster));
+
+    public override IEnumerable<Entry> Candidates(ClusterIndex cluster, Choice choice)
+    {
+        var revisions = Selections.Deployments(cluster.View.ObjectIndex, choice.Namespace, choice.Labels)
+            .SelectMany(held => RevisionsOf(held, cluster));
+        var orphaned = OrphanedReplicaSets.All(cluster).Select(entry => Find(entry.Name, cluster) ?? entry);
+        return Unshadowed(Labelled(cluster, choice).Concat(revisions).Concat(orphaned), cluster, choice);
+    }
 
     /// <summary>The same list, where a revision has only its owner, age and numbers of pods. Its template is costly to render.</summary>
-    public IEnumerable<Entry> ListCounts(ClusterIndex cluster) => base.List(cluster).Concat(
+    public IEnumerable<Entry> ListCounts(ClusterIndex cluster) => Stored(cluster).Concat(
         from deployment in cluster.ObjectsOf(DeploymentKind.Instance.Kind)
         from revision in Revisions.Of(deployment, cluster)
         select new Entry(
@@ -66,10 +75,10 @@ sealed class ReplicaSetKind : WorkloadKind
         : $"replicaset {name} is a revision of a Deployment, which manages its pods: change or scale that, or roll back to this revision "
             + "with `kubectl rollout undo`";
 
-    protected override void Complete(JsonObject status, ObjectView held, PodView[] pods, int wanted, ClusterIndex cluster)
+    protected override void Complete(JsonObject status, ObjectView held, Replicas replicas, int wanted, ClusterIndex cluster)
     {
-        status["fullyLabeledReplicas"] = pods.Length;
-        AddReplicaFailure(status, cluster.PodsOf(held.Uid));
+        status["fullyLabeledReplicas"] = replicas.Count;
+        AddReplicaFailure(status, ForbiddenOf(held, cluster));
     }
 
     /// <summary>What a pod of a Deployment names as its owner.</summary>
