@@ -57,12 +57,8 @@ sealed class FactsBook(SlotSet<PodId> slots)
     /// <summary>A slot is derived whose rows were here before it, or none.</summary>
     public void Join(Slot slot)
     {
-<<<<<<< HEAD
-        if (strays.Remove(slot.Id, out var facts)) slot.Facts = facts;
-        if (Past.Of(slot.Id) is { Value: > 0 } past) (slot.Facts ??= new PodFacts()).Saw(past);
-=======
         if (TakeStray(slot.Id) is { } facts) slot.Facts = facts;
->>>>>>> w-size
+        if (Past.Of(slot.Id) is { Value: > 0 } past) (slot.Facts ??= new PodFacts()).Saw(past);
     }
 
     /// <summary>Its slot is gone, and is in the table no more; the rows are not.</summary>
@@ -72,12 +68,10 @@ sealed class FactsBook(SlotSet<PodId> slots)
     }
 
     /// <summary>The last row of a pod without a slot is gone.</summary>
-<<<<<<< HEAD
     public void Drop(PodId pod, CatalogObject? workload)
     {
-        if (strays.Remove(pod, out var facts) && workload is not null) Past.Add(workload, pod, facts.GreatestSeen);
-=======
-    public void Drop(PodId pod) => TakeStray(pod);
+        if (TakeStray(pod) is { } facts && workload is not null) Past.Add(workload, pod, facts.GreatestSeen);
+    }
 
     PodFacts? TakeStray(PodId pod)
     {
@@ -89,6 +83,5 @@ sealed class FactsBook(SlotSet<PodId> slots)
     {
         strays.Add(pod, facts);
         strayIds.Add(pod);
->>>>>>> w-size
     }
 }
