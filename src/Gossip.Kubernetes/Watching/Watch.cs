@@ -143,7 +143,10 @@ sealed class Watch(ApiCall call, KindHistory history, Choice choice, ShownForm f
         body.Write(Encoding.ASCII.GetBytes($"{{\"type\":\"{type}\",\"object\":"));
         body.Write(json.Span);
         body.Write("}\n"u8);
-        if (body.UnflushedBytes > FlushAt) await FlushAsync(ct);
+        if (body.UnflushedBytes <= FlushAt) return;
+        await FlushAsync(ct);
+        // A fast client never makes the flush wait, and a burst would keep this thread from all other requests.
+        await Task.Yield();
     }
 
     async Task FlushAsync(CancellationToken ct)

@@ -22,7 +22,7 @@ sealed class StreamListener(
     /// <summary>Beyond this, the stream that has been idle longest is closed. Its sender connects again when it needs to.</summary>
     public const int MostStreams = 1024;
 
-    /// <summary>Of which this many may still owe their hello, and this many of one address.</summary>
+    /// <summary>This many more may still owe their hello, and this many of one address.</summary>
     public const int MostStrangers = 128, StrangersOfOne = 48;
 
     const int GreatFrame = 64 * 1024;
@@ -37,7 +37,7 @@ sealed class StreamListener(
             try
             {
                 var socket = await accept(cancel).ConfigureAwait(false);
-                if (Volatile.Read(ref streams) >= MostStreams && !TryCloseIdle()) socket.Dispose();
+                if (Volatile.Read(ref streams) >= MostStreams + MostStrangers) socket.Dispose();
                 else _ = ServeAsync(socket, cancel);
             }
             catch (SocketException)
@@ -76,6 +76,7 @@ sealed class StreamListener(
             {
                 if (!strangers.Leave(stranger)) return; // pushed out a moment before
                 from = FrameWire.ReadHello(hello.Span);
+                if (Volatile.Read(ref streams) > MostStreams) CloseIdle();
             }
             if (isSession && why == Reject.None)
             {
@@ -118,17 +119,16 @@ sealed class StreamListener(
         }
     }
 
-    bool TryCloseIdle()
+    void CloseIdle()
     {
         IConnection? longest;
         lock (idle)
         {
             longest = idle.First?.Value;
-            if (longest is null) return false;
+            if (longest is null) return;
             idle.RemoveFirst();
         }
         longest.Dispose();
-        return true;
     }
 
     /// <returns>The length of the next frame.</returns>

@@ -166,7 +166,13 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
     static bool IsOnlyLoad(in MemberChange change) => change is { Before: { } before, After: { } after }
         && after == before with
         {
-            Capacity = before.Capacity with { Version = after.Capacity.Version, Free = after.Capacity.Free, Lag = after.Capacity.Lag },
+            Capacity = before.Capacity with
+            {
+                Version = after.Capacity.Version,
+                Free = after.Capacity.Free,
+                Load = after.Capacity.Load,
+                Lag = after.Capacity.Lag,
+            },
         };
 
     /// <summary>A custom resource need not have a spec. Its controller skips changes that leave the generation as it is.</summary>

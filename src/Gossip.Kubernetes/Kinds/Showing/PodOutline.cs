@@ -43,14 +43,27 @@ sealed record PodOutline(PodView Pod, ClusterIndex Cluster)
     public bool LooksLike(PodOutline earlier)
     {
         var before = earlier.Pod;
-        if (before.Standing is not { } then || Pod.Standing is not { } now || then.Uid != now.Uid) return false;
-        return now.Status.SaysTheSame(then.Status with { Notes = now.Status.Notes })
-            && ReferenceEquals(before.Template, Pod.Template)
-            && before with { Version = Pod.Version, Standing = now, Admissions = Pod.Admissions, Summary = Pod.Summary } == Pod
+        var updated = before with
+        {
+            Version = Pod.Version,
+            Standing = Pod.Standing,
+            Admissions = Pod.Admissions,
+            Summary = Pod.Summary,
+            PendingBecause = Pod.PendingBecause,
+        };
+        return ReferenceEquals(before.Template, Pod.Template) && updated == Pod && HasStatusOf(earlier)
             && ReferenceEquals(earlier.Cluster.Object(Pod.OwnerUid), Cluster.Object(Pod.OwnerUid))
-            && TokenVolume.IsShownIn(before, earlier.Cluster) == TokenVolume.IsShownIn(Pod, Cluster)
-            && earlier.Cluster.Node(now.Node)?.Member.Address == Cluster.Node(now.Node)?.Member.Address;
+            && TokenVolume.IsShownIn(before, earlier.Cluster) == TokenVolume.IsShownIn(Pod, Cluster);
     }
+
+    bool HasStatusOf(PodOutline earlier) => (earlier.Pod.Standing, Pod.Standing) switch
+    {
+        ({ } then, { } now) => then.Uid == now.Uid && now.Status.SaysTheSame(then.Status with { Notes = now.Status.Notes })
+            && earlier.Cluster.Node(now.Node)?.Member.Address == Cluster.Node(now.Node)?.Member.Address,
+        (null, null) => earlier.Pod.PendingBecause.Length > 0 && Pod.PendingBecause.Length > 0
+            && earlier.Cluster.WhyPending(earlier.Pod) == Cluster.WhyPending(Pod),
+        _ => false,
+    };
 
     static bool Differ(AdmissionStatus one, AdmissionStatus other) =>
         one.Reason != other.Reason || one.Message != other.Message || one.Ip != other.Ip;

@@ -85,7 +85,7 @@ sealed class OfferRanking(LotBids lot, RoundLedger ledger, SchedulingRules rules
         if (shortlist is not null && lastWinner is not null)
         {
             if (lastWinner.Bid.Evicts is null) Refresh(lastWinner, pod);
-            lastWinner = ChooseAmong(shortlist.After(lastWinner), pod, mayEvict);
+            lastWinner = ChooseAmong(shortlist.After(lastWinner, offers), pod, mayEvict);
             if (lastWinner is not null) return lastWinner;
         }
         lastWinner = ChooseAmong(all, pod, mayEvict);

@@ -52,9 +52,15 @@ sealed class OfferShortlist
     }
 
     /// <summary>The offers for the next pod. The last winner is among them, because its pod may attract the next.</summary>
-    public RankedOffer[] After(RankedOffer winner)
+    /// <param name="compared">The offers for the last pod. One that a rule has excluded since must not hide the rest of its group.</param>
+    public RankedOffer[] After(RankedOffer winner, RankedOffer[] compared)
     {
-        if (entries.Remove(winner, out var entry)) Add(winner, entry.Group);
+        foreach (var offer in compared)
+        {
+            if (!entries.TryGetValue(offer, out var entry) || offer != winner && offer.IsEligible == entry.Group.WasEligible) continue;
+            entries.Remove(offer);
+            Add(offer, entry.Group with { WasEligible = offer.IsEligible });
+        }
         HashSet<RankedOffer> next = [winner];
         foreach (var heaps in groups.Values)
             foreach (var heap in heaps)

@@ -63,6 +63,7 @@ sealed class OpenPods(NodeTimings timings, SlotTable slots, PlacedPods placed, I
             if (known is not null) Close(known, slot, turn);
             return;
         }
+        var isNew = known is null;
         var summaries = slot.Facts?.Rounds ?? [];
         if (known is null || known.Run.Epoch != slot.NextEpoch || known.Stage == AuctionStage.Waiting && known.Lot.Key != LotKey.Of(slot))
         {
@@ -76,7 +77,15 @@ sealed class OpenPods(NodeTimings timings, SlotTable slots, PlacedPods placed, I
         }
         else known.Lot.ProgressAt = turn.Monotonic;
         known.SeenSummaries = summaries;
-        Touch(known.Lot, slot);
+        if (!isNew || !IsReviewedBeforeTakeover(known.Lot, slot, turn.Monotonic)) Touch(known.Lot, slot);
+    }
+
+    /// <summary>A review looks at all pods of a lot, and on every node. Pods that come one by one must not each cause one.</summary>
+    bool IsReviewedBeforeTakeover(Lot lot, Slot slot, Instant now)
+    {
+        if (lot.WakeAt is null || slot.Gang is not null || !slot.Admissions.IsEmpty) return false;
+        var point = ring.PointOf(slot);
+        return members.RankOfSelf(point) is > 0 and var rank && lot.WakeAt <= ring.TakeoverAt(point, rank, now, Count);
     }
 
     /// <summary>Records which of a lot's pods have opened as time passed.</summary>

@@ -25,8 +25,10 @@ sealed class Round(RoundPlan plan)
     /// <summary>The last response of each node.</summary>
     public Dictionary<NodeId, BidResponse> Bids { get; } = [];
 
-    /// <summary>The nodes whose requests are still to be sent.</summary>
-    public Queue<NodeId> Unasked { get; } = new(plan.Requests.Keys);
+    /// <summary>The nodes whose requests are still to be sent. In a wide round, the most important come first.</summary>
+    public Queue<NodeId> Unasked { get; } = new(plan.Requests.Count > BidCollector.MaxAskedAtOnce
+        ? plan.Lots.SelectMany(lot => lot.Consulted).Union(plan.Lots.SelectMany(lot => lot.Invitation.Nodes))
+        : plan.Requests.Keys);
 
     /// <summary>When the last of them was sent.</summary>
     public Instant AskedAt { get; set; } = plan.StartedAt;

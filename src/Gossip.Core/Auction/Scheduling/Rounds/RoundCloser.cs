@@ -123,7 +123,7 @@ sealed class RoundCloser(
             Allowance = planned.Request.MayEvict && lot.Lot.BudgetWaits < MaxBudgetWaits ? budgets.AllowanceOf : null,
             MayWiden = lot.Lot.Widenings < MaxWidenings,
             CountsConstraints = rules.CountsConstraints(lot.Sample),
-            InvitedAll = planned.Invitation.IsComplete,
+            InvitedAll = planned.Invitation.IsComplete && round.Unasked.Count == 0,
             Gang = lot.Gang is { } gang ? CollectionsMarshal.GetValueRefOrAddDefault(needs, gang, out _) ??= new(gang.Lacks) : null,
         };
     }
