@@ -15,6 +15,7 @@ sealed class ReadCheck(ReadOnlyMemory<byte> json)
     /// <exception cref="JsonException">Data would be dropped.</exception>
     public (ReadOnlyMemory<byte> Json, Shape Shape) Fit(Shape shape)
     {
+        if (shape.IsFlat && HasExactlyStoredMembers(shape)) return (json, shape);
         var options = shape.Info.Options;
         using var document = JsonDocument.Parse(json, new JsonDocumentOptions { MaxDepth = options.MaxDepth });
         var root = document.RootElement;
@@ -34,6 +35,19 @@ sealed class ReadCheck(ReadOnlyMemory<byte> json)
         }
         fitted.Write(json.Span[copied..]);
         return (fitted.WrittenMemory, shape);
+    }
+
+    /// <summary>True for what the same type has written. That is the usual case, and needs no document.</summary>
+    bool HasExactlyStoredMembers(Shape shape)
+    {
+        var reader = new Utf8JsonReader(json.Span, new JsonReaderOptions { MaxDepth = shape.Info.Options.MaxDepth });
+        if (!reader.Read() || reader.TokenType != JsonTokenType.StartObject) return false;
+        foreach (var member in shape.Stored)
+        {
+            if (!reader.Read() || reader.TokenType != JsonTokenType.PropertyName || !reader.ValueTextEquals(member.Name)) return false;
+            reader.Skip();
+        }
+        return reader.Read() && reader.TokenType == JsonTokenType.EndObject;
     }
 
     string? FindLoss(JsonElement value, Shape? shape)

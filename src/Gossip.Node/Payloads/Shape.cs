@@ -11,6 +11,7 @@ sealed class Shape
     readonly Func<Type, Shape?> shapeOf;
     readonly Lazy<bool> hasStack;
     readonly Lazy<bool> hasUnreadablePart;
+    readonly Lazy<bool> isFlat;
     readonly Lazy<JsonTypeInfo?> polymorphicBase;
 
     /// <param name="shapeOf">Null for a type without metadata.</param>
@@ -32,6 +33,8 @@ sealed class Shape
         hasStack = new(() => Reaches(part => Members.IsStack(part.Info.Type), []));
         hasUnreadablePart = new(() => Reaches(part => !part.CanBeCreated(), []));
         polymorphicBase = new(FindPolymorphicBase);
+        isFlat = new(() => info is { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null } && PolymorphicBase is null
+            && UnboundParameter is null && Array.TrueForAll(Stored, member => Of(member) is null));
     }
 
     public JsonTypeInfo Info { get; }
@@ -55,6 +58,9 @@ sealed class Shape
 
     /// <summary>The serializer cannot create this type, or one within it. A value in which that part is null can still be read.</summary>
     public bool HasUnreadablePart => hasUnreadablePart.Value;
+
+    /// <summary>An object without a discriminator, in whose <see cref="Stored"/> members there is nothing to check.</summary>
+    public bool IsFlat => isFlat.Value;
 
     /// <summary>The base class or interface that gives this type a discriminator.</summary>
     public JsonTypeInfo? PolymorphicBase => polymorphicBase.Value;

@@ -21,8 +21,13 @@ sealed class ItemWriter(GossipNode node)
     }
 
     /// <exception cref="NotSupportedException">The item would not arrive whole.</exception>
-    public async ValueTask<byte[]> WriteAsync<TItem>(string queue, TItem item, CancellationToken cancel) =>
-        (await ForQueueAsync<TItem>(queue, cancel).ConfigureAwait(false))(item);
+    public ValueTask<byte[]> WriteAsync<TItem>(string queue, TItem item, CancellationToken cancel)
+    {
+        ArgumentNullException.ThrowIfNull(queue);
+        return node.Options.Queues.Handlers.TryGetValue(queue, out var handler)
+            ? new(json.Value.Write(item, handler.Types[0]))
+            : WriteForPeerAsync(queue, item, cancel);
+    }
 
     /// <summary>For many items of one queue.</summary>
     public async ValueTask<Func<TItem, byte[]>> ForQueueAsync<TItem>(string queue, CancellationToken cancel)
@@ -33,6 +38,9 @@ sealed class ItemWriter(GossipNode node)
             reader = typeof(TItem);
         return item => json.Value.Write(item, reader);
     }
+
+    async ValueTask<byte[]> WriteForPeerAsync<TItem>(string queue, TItem item, CancellationToken cancel) =>
+        (await ForQueueAsync<TItem>(queue, cancel).ConfigureAwait(false))(item);
 
     async ValueTask<bool> IsReadByPeerAsync(string queue, Type type, CancellationToken cancel)
     {

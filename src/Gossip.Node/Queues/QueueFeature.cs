@@ -122,12 +122,16 @@ sealed class QueueFeature : IHostFeature
     }
 
     /// <exception cref="QueueException">No response came.</exception>
-    public async Task<QueueReply> CallAsync(string queue, QueueCall call, CancellationToken cancel)
+    public Task<QueueReply> CallAsync(string queue, QueueCall call, CancellationToken cancel) =>
+        declared.TryGetValue(queue, out var stored) && !stored.IsCompletedSuccessfully
+            ? CallAfterAsync(stored, queue, call, cancel)
+            : Caller.CallAsync(new CallQueue(queue, call), cancel);
+
+    async Task<QueueReply> CallAfterAsync(Task stored, string queue, QueueCall call, CancellationToken cancel)
     {
         try
         {
-            if (declared.TryGetValue(queue, out var stored))
-                await stored.WaitAsync(QueueClient.Timeout, context.App.Time, cancel).ConfigureAwait(false);
+            await stored.WaitAsync(QueueClient.Timeout, context.App.Time, cancel).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {

@@ -19,13 +19,19 @@ sealed class WorkRunner(string node, HostApp app, NodeMeter? meter = null)
     public CrashGate? Crashes { get; init; }
 
     /// <summary>Whatever the app's code throws is in the result.</summary>
-    public async Task<WorkResult> RunAsync(WorkRun run, CancellationToken stop)
+    public Task<WorkResult> RunAsync(WorkRun run, CancellationToken stop)
     {
-        await app.Ready.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!app.Ready.IsCompleted) return RunWhenReadyAsync(run, stop);
 
         // A queue counts the crashes of its items itself, in the items.
         var isUncounted = run.Kind == WorkKind.Queue || !run.CountsCrashes;
-        return await (Crashes is null || isUncounted ? StartAsync(run, stop) : Crashes.RunAsync(run, StartAsync, stop));
+        return Crashes is null || isUncounted ? StartAsync(run, stop) : Crashes.RunAsync(run, StartAsync, stop);
+    }
+
+    async Task<WorkResult> RunWhenReadyAsync(WorkRun run, CancellationToken stop)
+    {
+        await app.Ready.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return await RunAsync(run, stop);
     }
 
     async Task<WorkResult> StartAsync(WorkRun run, CancellationToken stop)
