@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 
 namespace Gossip.Packages.Tests;
 
@@ -56,6 +57,19 @@ public sealed class ReleaseTests(Workshop workshop)
         var depends = await Command.RunAsync(workshop.Root, [], "dpkg-deb", "--field", Deb(architecture), "Depends");
         Assert.Matches($@"^libc6 \(>= 2\.\d+\), {(isNative ? "" : @"libgcc-s1, libstdc\+\+6, ")}libssl3", depends);
         return Executable(runtime);
+    }
+
+    /// <summary>Each process unpacks them into private memory. docs/internals/storage.md says how to find what has grown.</summary>
+    [Fact]
+    public async Task The_executable_is_position_independent_and_its_type_tables_are_within_their_budget()
+    {
+        const int MaxBytes = 30_000_000;
+        var headers = await Command.RunAsync(workshop.Root, ["LC_ALL=C"], "readelf", "-hSW", Executable(Runtime));
+
+        Assert.Matches("Type: +DYN", headers);
+        if (Environment.GetEnvironmentVariable("GOSSIP_NATIVE") == "0") return;
+        var size = Regex.Match(headers, @"\.hydrated +NOBITS +\w+ +\w+ +(\w+)").Groups[1].Value;
+        Assert.InRange(Convert.ToInt32(size, 16), 1, MaxBytes);
     }
 
     [Fact]
