@@ -46,23 +46,24 @@ sealed class NetworkPlanner
             || (view.Nodes != last.Nodes && !view.Nodes.Select(WhereIs).SequenceEqual(last.Nodes.Select(WhereIs)));
         var haveDockerPodsMoved = nodesMoved
             || view.PodIndex.Placed.Since(last.PodIndex.Placed).Any(pod => DockerNetwork.IsOn((pod.After ?? pod.Before)!.Template));
-        var mayIsolateOthers = lastPlan is { HasPolicies: true } && view.PodIndex.Placed != last.PodIndex.Placed;
+        var mayIsolateOthers = lastPlan is { HasPolicies: true } && PolicyPlanner.HavePodsChanged(last, view);
         lastPlan = lastPlan is not null && !mayIsolateOthers && !haveDockerPodsMoved && DiffersOnlyInPods(view)
             ? lastPlan with { Running = view.PodAddresses }
-            : Replan(view, nodesMoved, haveDockerPodsMoved);
+            : Replan(view, nodesMoved, haveDockerPodsMoved, mayIsolateOthers);
         last = view;
         return lastPlan;
     }
 
     /// <summary>As in a burst of pods that no Service selects, when every node plans many times a second.</summary>
     bool DiffersOnlyInPods(ClusterView view) => view.EndpointIndex == last.EndpointIndex && view.Sleepers == last.Sleepers
-        && (view.Nodes == last.Nodes || view.Nodes.Select(CardOf).SequenceEqual(last.Nodes.Select(CardOf)))
-        && !view.ObjectIndex.All.ChangedSince(last.ObjectIndex.All).Any(IsInput);
+        && HasSameCards(view) && !view.ObjectIndex.All.ChangedSince(last.ObjectIndex.All).Any(IsInput);
 
-    static bool IsInput(ObjectView stored) => ObjectKinds.RoleOf(stored.Name) is KindRole.Service or KindRole.GivenEndpoints
-        or KindRole.NetworkPolicy or KindRole.NamespaceLabels or KindRole.ClusterRanges or KindRole.PodRange or KindRole.FloatingPool;
+    bool HasSameCards(ClusterView view) => view.Nodes == last.Nodes || view.Nodes.Select(CardOf).SequenceEqual(last.Nodes.Select(CardOf));
 
-    NetworkPlan Replan(ClusterView view, bool nodesMoved, bool haveDockerPodsMoved)
+    static bool IsInput(ObjectView stored) => PolicyPlanner.IsInput(stored)
+        || ObjectKinds.RoleOf(stored.Name) is KindRole.Service or KindRole.GivenEndpoints or KindRole.FloatingPool;
+
+    NetworkPlan Replan(ClusterView view, bool nodesMoved, bool haveDockerPodsMoved, bool mayIsolateOthers)
     {
         var ranges = RangesRecord.RangesOf(view);
         var changed = Changed(view, nodesMoved || ranges != lastPlan?.Ranges);
@@ -70,7 +71,9 @@ sealed class NetworkPlanner
         planned = planned.With(
             changed.Select(name => planned.Find(name, static (one, key) => one.Service.CompareTo(key))).OfType<Planned>(),
             changed.Select(name => PlanService(name, view, services)).OfType<Planned>());
-        var isolated = policies.Plan(view);
+        mayIsolateOthers |= nodesMoved || !HasSameCards(view)
+            || view.ObjectIndex.All.ChangedSince(last.ObjectIndex.All).Any(PolicyPlanner.IsInput);
+        var isolated = lastPlan is null || mayIsolateOthers ? policies.Plan(view) : lastPlan.Isolated;
         dockerPods.Plan(view, ranges, isolated, haveDockerPodsMoved || ranges != lastPlan?.Ranges);
         var balancers = ImmutableArray.CreateBuilder<Balancer>(planned.Count + 1);
         var names = ImmutableArray.CreateBuilder<ServiceName>(planned.Count);
@@ -119,8 +122,9 @@ sealed class NetworkPlanner
         return labels["pod-security.kubernetes.io/enforce"] is { } level ? level == "privileged" : !RestrictsPods;
     }
 
-    static (NodeId, MemberState, bool, NodeAddress, string?) WhereIs(NodeView node) =>
-        (node.Member.Id, node.Member.State, node.Member.IsReachable, node.Member.Address, node.Labels[BalancerPlanner.ZoneLabel]);
+    static (NodeId, MemberState, bool, bool, NodeAddress, string?) WhereIs(NodeView node) =>
+        (node.Member.Id, node.Member.State, node.Member.IsReachable, node.Member.HasPods, node.Member.Address,
+            node.Labels[BalancerPlanner.ZoneLabel]);
 
     static ImmutableArray<int> LocalApiPortsOf(ClusterView view)
     {
@@ -136,7 +140,7 @@ sealed class NetworkPlanner
     HashSet<ObjectName> Changed(ClusterView view, bool mayAllDiffer)
     {
         HashSet<ObjectName> changed = mayAllDiffer ? [.. planned.Select(one => one.Service)] : [];
-        var isReassigned = mayAllDiffer || !view.Nodes.Select(CardOf).SequenceEqual(last.Nodes.Select(CardOf))
+        var isReassigned = mayAllDiffer || !HasSameCards(view)
             || last.ObjectIndex.Get(LoadBalancers.Exposed) != view.ObjectIndex.Get(LoadBalancers.Exposed);
         foreach (var (before, after) in view.ObjectIndex.Since(last.ObjectIndex))
         {

@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using Gossip.Core.Kinds;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
+using Gossip.Core.Templates;
 using Gossip.Core.View;
 
 namespace Gossip.Core.Network;
@@ -20,6 +22,8 @@ sealed class PolicyPlanner
 
     /// <summary>A plan, and what it was made of.</summary>
     sealed record Made(List<Party> Parties, PolicyIndex? Policies, (Ipv4, Ipv4)? Sources, ImmutableArray<IsolatedPods> Plan);
+
+    sealed record AddressedRun(NodeId Node, string Ip, Labels Labels, PodTemplate Template);
 
     /// <summary>A pod with the policies that isolate it in one direction.</summary>
     readonly record struct Isolated(Traffic Way, ImmutableArray<Policy> By, Party Pod)
@@ -72,6 +76,17 @@ sealed class PolicyPlanner
         IngressCalls = sources is var (ingress, usual) ? NodeTraffic.CallsOfIngress(parties, index, ingress, usual) : [];
         return last.Plan;
     }
+
+    public static bool IsInput(ObjectView stored) => ObjectKinds.RoleOf(stored.Name)
+        is KindRole.NetworkPolicy or KindRole.NamespaceLabels or KindRole.ClusterRanges or KindRole.PodRange;
+
+    /// <summary>Whether a pod differs in what <see cref="PartiesOf"/> reads. Readiness, restarts and usage are not part of that.</summary>
+    public static bool HavePodsChanged(ClusterView before, ClusterView after) => after.PodIndex.Placed.Since(before.PodIndex.Placed)
+        .Any(pod => !RunsOf(pod.Before).SequenceEqual(RunsOf(pod.After)));
+
+    static IEnumerable<AddressedRun> RunsOf(PodView? pod) => pod is null || pod.Template.HostNetwork ? [] : pod.Admissions
+        .Where(run => run.Status is { Phase: PodPhase.Pending or PodPhase.Running, Ip.Length: > 0 })
+        .Select(run => new AddressedRun(run.Node, run.Status.Ip, pod.LabelsOf(run.Run.Epoch), pod.Template));
 
     /// <summary>The addresses by which this machine calls others' pods. Null if it serves no Ingress.</summary>
     static (Ipv4 Ingress, Ipv4 Usual)? SourcesOf(ClusterView view, List<(string Machine, Ipv4Range Range)> ingresses)

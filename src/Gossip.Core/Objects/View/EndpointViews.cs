@@ -100,7 +100,9 @@ sealed class EndpointViews(IMemberList members)
         // The label that the fewest Services have: all of one chart may share their first.
         var label = selector.Pairs.Select(pair => new LabelKey(name.Namespace, pair.Key, pair.Value))
             .DefaultIfEmpty(new LabelKey(name.Namespace, "", "")).MinBy(key => byLabel.GetValueOrDefault(key)?.Count ?? 0);
-        var selected = pods.PlacedIn(name.Namespace).Where(pod => Selects(selector, pod) && HasAddress(pod));
+        var selected = old?.Selector == selector
+            ? old.Pods
+            : pods.PlacedIn(name.Namespace).Where(pod => Selects(selector, pod) && HasAddress(pod));
         var service = services[name] = new Service(name, selector, label, [.. selected]);
         if (!byLabel.TryAdd(label, [service])) byLabel[label].Add(service);
     }

@@ -45,8 +45,10 @@ sealed class NetworkPods
             Pods.NoteAll();
         }
         if (written.Count == 0) return;
+        var known = written.ConvertAll(services.SelectorOf);
         services.Build(objects, built, slots.Version);
-        if (hasPolicies || built.All.Count == slots.Slots.Count) return;
+        written = [.. written.Where((name, at) => services.SelectorOf(name) is { } selector && selector != known[at])];
+        if (hasPolicies || written.Count == 0 || built.All.Count == slots.Slots.Count) return;
         var selectors = written.ToLookup(name => name.Namespace, services.SelectorOf, StringComparer.Ordinal);
         foreach (var slot in slots.Slots)
             foreach (var selector in selectors[slot.Workload.Namespace])

@@ -38,6 +38,58 @@ public sealed class RandomChangeTests
     }
 
     [Fact]
+    public void Endpoints_and_the_plan_from_the_networks_own_view()
+    {
+        var planner = new NetworkPlanner();
+        for (var step = 0; step < 600; step++)
+        {
+            Change();
+            if (random.Next(3) == 0) continue;
+            var whole = Unshared(cluster.View);
+            whole = whole with { EndpointIndex = new EndpointViews(cluster.Members).Build(whole.ObjectIndex, whole.PodIndex, 0) };
+            Assert.Equal(new NetworkPlanner().Plan(whole), planner.Plan(cluster.Views.Build(cluster.Now, ViewScope.NetworkPods)));
+        }
+    }
+
+    [Fact]
+    public void A_policy_stops_admitting_the_pods_of_an_absent_node_that_turns_out_to_have_shut_down()
+    {
+        var view = ViewWithTwoPeers();
+        var planner = new NetworkPlanner();
+        var admitting = planner.Plan(Away("")).Isolated;
+        var down = Away(Capacity.ShuttingDown);
+        Assert.NotEqual(admitting[0], planner.Plan(down).Isolated[0]);
+        Assert.Equal(new NetworkPlanner().Plan(down), planner.Plan(down));
+
+        ClusterView Away(string unready)
+        {
+            var member = view.Nodes[1].Member;
+            member = member with
+            {
+                Card = member.Card with { Address = NodeAddress.V4(0xC0000201, 7373) },
+                State = MemberState.Away,
+                Capacity = member.Capacity with { Unready = unready },
+            };
+            return view with { Nodes = view.Nodes.SetItem(1, view.Nodes[1] with { Member = member }) };
+        }
+    }
+
+    [Fact]
+    public void Policies_follow_a_pods_address_labels_and_end_but_not_its_readiness()
+    {
+        var view = ViewWithTwoPeers();
+        var pod = view.Pods[0];
+        var run = pod.Admissions[0];
+        Assert.False(Matters(With(run.Status with { Ready = false })));
+        Assert.True(Matters(With(run.Status with { Ip = "100.64.0.99" })));
+        Assert.True(Matters(With(run.Status with { Phase = PodPhase.Failed })));
+        Assert.True(Matters(pod with { InitialLabels = Labels.Of(("app", "other")) }));
+
+        PodView With(AdmissionStatus status) => pod with { Admissions = [run with { Status = status }] };
+        bool Matters(PodView next) => PolicyPlanner.HavePodsChanged(view, view with { PodIndex = view.PodIndex.With([pod], [next]) });
+    }
+
+    [Fact]
     public void Budgets()
     {
         for (var step = 0; step < 1500; step++)
@@ -65,6 +117,15 @@ public sealed class RandomChangeTests
             foreach (var pod in cluster.View.Pods.Where(pod => pod.Standing is null))
                 Assert.Equal(Diagnoses.Of(whole.Find(pod.Id)!, whole).Line, diagnoses.Of(pod)!.Line);
         }
+    }
+
+    ClusterView ViewWithTwoPeers()
+    {
+        cluster.Create("hello", 2);
+        foreach (var slot in cluster.Wanted)
+            cluster.Admit(slot, $"n{addresses++}", status: status => status with { Ip = $"100.64.0.{addresses}" });
+        Write("NetworkPolicy", "default", "spec.podSelector={}", "spec.ingress=[{'from':[{'podSelector':{}}]}]");
+        return cluster.View;
     }
 
     static ClusterView Unshared(ClusterView view) => view with { Objects = view.Objects, Pods = view.Pods };
