@@ -59,6 +59,19 @@ sealed class Catalog
         Between(new ObjectName(kind, @namespace, ""), new ObjectName(kind, @namespace, "\uffff"))
             .Where(held => held is { IsDeleting: false, NameConflict: false });
 
+    /// <summary>Every object in a namespace, in order of name. It takes two lookups for each kind.</summary>
+    public IEnumerable<CatalogObject> InNamespace(string @namespace)
+    {
+        if (names.Count == 0) yield break;
+        var last = names.Max;
+        for (var kind = names.Min.Kind; ; kind = names.GetViewBetween(new ObjectName(kind + '\0', "", ""), last).Min.Kind)
+        {
+            foreach (var found in Between(new ObjectName(kind, @namespace, ""), new ObjectName(kind, @namespace + '\0', "")))
+                yield return found;
+            if (kind == last.Kind) yield break;
+        }
+    }
+
     public CatalogObject? Find(Uid uid) => byUid.GetValueOrDefault(uid);
 
     /// <summary>The one that counts under a name; null when all are being deleted, or there is none.</summary>

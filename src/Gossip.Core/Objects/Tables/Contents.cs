@@ -49,6 +49,9 @@ sealed class Contents(Catalog catalog)
     }
 
     Container? Search(CatalogObject held) => ObjectKinds.Of(held.Name).ContentsOf(held.Name, held.Json) is { } contains
-        ? new Container(held, contains, [.. catalog.All.Where(other => contains(other.Name)).Select(other => other.Uid)])
+        ? new Container(held, contains, [.. Candidates(held.Name).Where(other => contains(other.Name)).Select(other => other.Uid)])
         : null;
+
+    IEnumerable<CatalogObject> Candidates(ObjectName container) =>
+        container.Kind == NamespaceKind.Kind ? catalog.InNamespace(container.Name) : catalog.All;
 }
