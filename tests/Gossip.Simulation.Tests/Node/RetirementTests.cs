@@ -45,6 +45,19 @@ public sealed class RetirementTests
         Assert.Same(pod, Assert.Single(cutOff.Runtime.Pods.Values));
     }
 
+    [Fact]
+    public void The_oldest_replica_stays_when_a_retired_node_returns()
+    {
+        var cluster = Start().Apply("Deployment/d", Workloads.Spec("\"replicas\":1")).For(5.Seconds());
+        var home = cluster.World.Nodes.Single(node => node.Runtime.Pods.Count > 0);
+        var pod = Assert.Single(home.Runtime.Pods.Values);
+
+        Assert.Equal(2, cluster.Partition(home.Index..(home.Index + 1)).For(70.Seconds()).Launches().Count());
+        cluster.Heal().For(60.Seconds());
+
+        Assert.Same(pod, Assert.Single(cluster.World.Nodes.SelectMany(node => node.Runtime.Pods.Values)));
+    }
+
     [Theory, InlineData(false), InlineData(true)]
     public void A_machine_that_returns_after_it_was_forgotten_keeps_its_volume_and_takes_a_free_range(bool wasCutOff)
     {

@@ -105,9 +105,11 @@ sealed class NodeRetirement(
     /// <summary>What a drain leaves behind. An operator's labels and taints stay, for the next node of that name.</summary>
     CatalogObject? CordonOf(string name) => slots.Objects.Find(NodeBook.NameOf(name)) is { } settings
         && settings.Values().All(field => field.Path is Fields.Birth or "spec.unschedulable" || Fields.IsInternal(field.Path)
-            || field.Json.Length <= "{}".Length || field.Path.StartsWith("managed.", StringComparison.Ordinal))
+            || IsEmpty(field.Json.Span) || field.Path.StartsWith("managed.", StringComparison.Ordinal))
         ? settings
         : null;
+
+    static bool IsEmpty(ReadOnlySpan<byte> json) => json.IsEmpty || json.SequenceEqual("{}"u8) || json.SequenceEqual("[]"u8);
 
     /// <summary>Something still refers to the node, so its address and the record of its deletion stay.</summary>
     bool IsNamed(NodeId node) => members.FindListed(node) is not null || members.Roster.Has(node) || voters.List?.Has(node) == true
@@ -134,7 +136,9 @@ sealed class NodeRetirement(
         if (placement.Status.HasEnded && kind is { RunsToEnd: true }) return false;
         if (slots.Find(placement.Run.Pod) is not { IsDesired: true } slot) return true;
         if (placement.Status.HasEnded && slot.Counts(placement)) return false;
-        return slot.Admissions.Any(other => (stage == Stage.Gone && other.Run.Epoch > placement.Run.Epoch)
+        // While the node is listed, gossip.dev/on-heal chooses between this pod and its replacement.
+        if (stage == Stage.Unreachable) return false;
+        return slot.Admissions.Any(other => other.Run.Epoch > placement.Run.Epoch
             || (other.Run.Epoch >= placement.Run.Epoch && other.Status.Ready && slot.Counts(other)
                 && members.Find(other.Node) is { State: MemberState.Alive }));
     }
