@@ -29,7 +29,7 @@ sealed class GossipCluster : ISimulatedCluster
     /// <param name="spareHosts">Machines for <see cref="Age"/>.</param>
     public GossipCluster(int nodes, ulong seed, bool joins, int spareHosts = 0)
     {
-        var faults = WorldFaults.None with { Seeds = 1 };
+        var faults = WorldFaults.None with { Seeds = 1, KeepsVoters = spareHosts > 0 };
         var timings = spareHosts > 0 ? AgingScenario.Timings : NodeTimings.Lan;
         world = new World(
             nodes + spareHosts, seed, timings, index => Manifests.Node(index, PodsPerNode), () => $"seed {seed}", faults, !joins);

@@ -11,7 +11,7 @@ namespace Gossip.Core.Membership;
 /// <param name="awaitsPeers">Some peer was up when the node last ran. A survivor that restarts does not become unready.</param>
 /// <param name="voters">The node's voters; empty without a list. A lone node that has one is a cluster by itself.</param>
 sealed class AuthorityWatch(
-    NodeConfig config, IMemberList members, bool hasMetOthers, bool awaitsPeers, Func<ImmutableArray<NodeId>> voters)
+    NodeConfig config, Swim members, bool hasMetOthers, bool awaitsPeers, Func<ImmutableArray<NodeId>> voters)
     : INodePart, IMemberObserver
 {
     /// <summary>A node with peers takes a turn in every probe period, so one that missed this many was paused.</summary>
@@ -55,9 +55,13 @@ sealed class AuthorityWatch(
 
     public void OnSettled(Turn turn)
     {
+        var hadMajority = counted.HasMajority;
         // Peers of an earlier life are forgotten without a member change.
-        if (!counted.HasMajority || members.Roster?.Changes > rosterChanges) Recount();
+        if (!hadMajority || members.Roster.Changes > rosterChanges) Recount();
         Update(turn);
+        // Some parts read the majority only when a member changes.
+        if (counted.HasMajority != hadMajority && members.Find(members.Self) is { } self)
+            members.Changes.Add(new MemberChange(self.Id, self, self));
     }
 
     public void CheckHealth(List<HealthProblem> problems, Now now)
@@ -83,22 +87,22 @@ sealed class AuthorityWatch(
         // in turn does not give the last ones a majority.
         var ignoresStopped = voters().Count(id => members.Find(id) is { IsLive: true }) > Math.Max(1, voters().Length / 2);
         var roster = members.Roster;
-        var count = roster?.Count(isPresent, ignoresStopped);
-        if (count is null || roster is not { Exists: true } || members.HasOlderThan(Protocol.Roster))
+        var count = roster.Count(isPresent, ignoresStopped);
+        if (count is null || !roster.Exists || members.HasOlderThan(Protocol.Roster))
         {
             var present = 0;
             foreach (var member in members.Live)
                 if (isPresent(member)) present++;
             count = Authority.Weaker(count, Authority.Of(present, Authority.Count(members, ignoresStopped).Known));
         }
-        if (roster is { NeedsVoters: true } && count is { IsOutnumbered: false })
+        if (roster.NeedsVoters && count is { IsOutnumbered: false })
             count = Authority.Weaker(count, roster.Count(voters(), isPresent, ignoresStopped: false));
         return count!.Value;
     }
 
     void Recount()
     {
-        rosterChanges = members.Roster?.Changes ?? 0;
+        rosterChanges = members.Roster.Changes;
         reachable = members.ReachesNobody ? 1 : members.Live.Length;
         counted = Count(member => reachable == members.Live.Length || member.Id == members.Self);
     }

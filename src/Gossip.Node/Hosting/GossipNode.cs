@@ -219,8 +219,9 @@ public sealed partial class GossipNode : IHostedLifecycleService, IAsyncDisposab
 
     /// <summary>
     /// Makes the live hosts the voters after a majority was lost for good, so that locks, singletons and schedules work again. It first
-    /// tries the old voters for a lease term, and changes nothing if they respond. Otherwise their Leases are lost. Call it only when the
+    /// tries the old voters for a lease term, and keeps them if they respond. Otherwise their Leases are lost. Call it only when the
     /// missing hosts are not running: behind a partition they would keep granting the same locks.
+    /// If the live hosts are no majority of all hosts, the missing ones stop counting in either case.
     /// </summary>
     /// <returns>The names of the voters, once a majority of them responds.</returns>
     /// <exception cref="InvalidOperationException">The node has stopped, cannot write, or knows no voters; or no host can vote.</exception>

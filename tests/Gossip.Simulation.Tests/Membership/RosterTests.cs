@@ -1,3 +1,4 @@
+using Gossip.Core.Leases;
 using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
 using Gossip.Core.Tables;
@@ -69,6 +70,72 @@ public sealed class RosterTests
         site.Ask(0, new FoundVoters(["n00"]));
 
         Assert.Equal([0], WithMajority(site.Run(5)));
+    }
+
+    [Fact]
+    public void Voters_that_survive_most_hosts_recover_the_majority_and_keep_their_list()
+    {
+        var site = Machines(7).Start(..3).Start(3..).Unplug(3.., seconds: 40);
+        var list = site.Voters(0).Row;
+        Assert.Empty(WithMajority(site));
+
+        site.Ask(1, new RecoverVoters());
+
+        Assert.Equal([0, 1, 2], WithMajority(site.Run(5)));
+        Assert.Equal(list, site.Voters(0).Row);
+    }
+
+    [Fact]
+    public void Hosts_without_voters_regain_the_majority_with_a_replacement()
+    {
+        var site = Machines(3).Seed(.., 0, 1).Start(..2).Unplug(..1).Start(2..);
+
+        Assert.Null(site[1].Machine!.Voters.List);
+        Assert.Equal([1, 2], WithMajority(site));
+    }
+
+    [Fact]
+    public void A_pod_that_stops_when_alone_runs_again_once_a_new_roster_gives_the_majority()
+    {
+        var site = Machines(3).Start(..2);
+        var template = """
+            {"metadata":{"annotations":{"gossip.dev/when-alone":"stop"}},
+             "spec":{"runtimeClassName":"process","containers":[{"name":"main","image":"i"}]}}
+            """u8.ToArray();
+        site.Ask(0, new CreateObject(Workloads.NameOf("DaemonSet/d"), "apps/v1", [new("spec.template", template)]));
+        Assert.Single(site.Run(5)[0].Runtime.Pods);
+        Assert.Empty(site.Unplug(1..2, seconds: 30)[0].Runtime.Pods);
+
+        var pod = Assert.Single(site.Start(2..)[0].Runtime.Pods.Values);
+
+        Assert.Same(pod, Assert.Single(site.Run(20)[0].Runtime.Pods.Values));
+    }
+
+    [Theory, InlineData(true, true), InlineData(true, false), InlineData(false, true), InlineData(false, false)]
+    public void A_quick_deployment_under_new_names_keeps_the_majority(bool leaves, bool startsFirst)
+    {
+        var site = Machines(9).Start(..3);
+        for (var old = 0; old < 6; old++)
+        {
+            var next = (old + 3)..(old + 4);
+            site.Seed(next, old + 2);
+            if (startsFirst) site.Start(next, seconds: 2);
+            SimShutdown.Begin(site[old], leaves);
+            site.Run(2);
+            if (!startsFirst) site.Start(next, seconds: 2);
+        }
+
+        Assert.Equal([6, 7, 8], WithMajority(site.Run(10)));
+    }
+
+    [Fact]
+    public void The_last_node_has_the_majority_after_the_others_leave_and_after_a_restart()
+    {
+        var site = Machines(3).Start(..);
+        foreach (var node in site.World.Nodes[..2]) SimShutdown.Begin(node, leaves: true);
+
+        Assert.Equal([2], WithMajority(site.Run(10)));
+        Assert.Equal([2], WithMajority(site.Stop(2..).Start(2.., seconds: 5)));
     }
 
     [Fact]

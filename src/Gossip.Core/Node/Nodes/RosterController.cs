@@ -141,9 +141,12 @@ sealed class RosterController(
         roster.Merge(roster.Committed, proposal);
     }
 
-    /// <summary>By then a peer that has a roster has sent it.</summary>
-    bool MayFound(Instant now) =>
-        now >= metAt + config.Timings.Comeback && members.Authority.IsConnected && !members.HasOlderThan(Protocol.Roster);
+    /// <summary>
+    /// Waits until a peer that has a roster has sent it. Without voters, nothing could break a tie or recover a lost majority, so a host
+    /// app that lost one of two hosts would never have a majority again.
+    /// </summary>
+    bool MayFound(Instant now) => voters.List is not null
+        && now >= metAt + config.Timings.Comeback && members.Authority.IsConnected && !members.HasOlderThan(Protocol.Roster);
 
     /// <summary>The voters break a tie, so that the survivor of two nodes can take in a replacement.</summary>
     bool HasQuorum(Instant now)

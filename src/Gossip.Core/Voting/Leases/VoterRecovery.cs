@@ -97,6 +97,8 @@ sealed class VoterRecovery(
         // The voters came back. The code must not replace them in some later partition.
         if (isConfigured) writer.Raise(list.Row, Fields.WithdrawnCodes, list.WithdrawnCodes + 1, "true"u8.ToArray(), turn);
         isConfigured = false;
+        // The voters may have survived the loss of most hosts, and a host app has no other way to give those up.
+        if (waiting.Count > 0) members.Roster?.Recover();
         foreach (var id in waiting) turn.Reply(id, new VotersAre(list.Version, list.Names));
         waiting.Clear();
     }
