@@ -32,17 +32,18 @@ public static class GossipDiscovery
 
     static void AddHandler(HttpMessageHandlerBuilder handlers, GossipDiscoveryOptions options)
     {
-        if (handlers.AdditionalHandlers.OfType<DiscoveryHandler>().FirstOrDefault() is { } earlier)
-            handlers.AdditionalHandlers.Remove(earlier);
+        var earlier = handlers.AdditionalHandlers.OfType<DiscoveryHandler>().FirstOrDefault();
+        if (earlier is not null) handlers.AdditionalHandlers.Remove(earlier);
         var names = handlers.Services.GetRequiredService<ClusterNames>();
         // The addresses of a test cluster are not real.
         var sockets = names.Node.App.Sandbox is null ? handlers.PrimaryHandler as SocketsHttpHandler : null;
         if (sockets is { ConnectCallback: null, Proxy: null }) sockets.Proxy = new ClusterProxy(names);
+        if (sockets is { ConnectCallback: null }) sockets.ConnectCallback = new ClusterDialer(names).ConnectAsync;
+        (handlers.PrimaryHandler, var maxRedirects) = Redirects.TakeOver(handlers.PrimaryHandler);
         handlers.AdditionalHandlers.Add(new DiscoveryHandler(names, options, canProbe: sockets is not null)
         {
             Proxy = sockets?.Proxy as ClusterProxy,
-            MaxRedirects = Redirects.TakeOver(handlers.PrimaryHandler),
+            MaxRedirects = earlier?.MaxRedirects ?? maxRedirects,
         });
-        if (sockets is { ConnectCallback: null }) sockets.ConnectCallback = new ClusterDialer(names).ConnectAsync;
     }
 }

@@ -5,33 +5,17 @@ namespace Gossip.Node.Cluster;
 /// <summary>Follows redirects by the rules of <see cref="HttpClient"/>, whose handler would send a replica's Host header along.</summary>
 static class Redirects
 {
-    /// <summary>Marks a handler that no longer follows them. An app may use the same one again.</summary>
-    const string LimitProperty = "Gossip.MaxRedirects";
-
-    /// <summary>Stops a primary handler from following redirects, and returns how many it would have followed.</summary>
-    public static int TakeOver(HttpMessageHandler primary)
+    /// <summary>A handler that follows no redirects, and how many this one would have followed.</summary>
+    /// <remarks>It is a copy, because the app may share its own with clients that have no discovery.</remarks>
+    public static (HttpMessageHandler Primary, int Max) TakeOver(HttpMessageHandler primary) => primary switch
     {
-        try
-        {
-            // Only the handler itself can withhold credentials that are not bound to a host.
-            if (primary is SocketsHttpHandler { AllowAutoRedirect: true, Credentials: null or CredentialCache } sockets)
-            {
-                sockets.AllowAutoRedirect = false;
-                sockets.Properties[LimitProperty] = sockets.MaxAutomaticRedirections;
-            }
-            if (primary is HttpClientHandler { AllowAutoRedirect: true, Credentials: null or CredentialCache } client)
-            {
-                client.AllowAutoRedirect = false;
-                client.Properties[LimitProperty] = client.MaxAutomaticRedirections;
-            }
-        }
-        catch (InvalidOperationException)
-        {
-            // It has sent requests already, and goes on as it is.
-        }
-        var properties = (primary as SocketsHttpHandler)?.Properties ?? (primary as HttpClientHandler)?.Properties;
-        return properties is not null && properties.TryGetValue(LimitProperty, out var limit) ? (int)limit! : 0;
-    }
+        // Only the handler itself can withhold credentials that are not bound to a host.
+        SocketsHttpHandler { AllowAutoRedirect: true, Credentials: null or CredentialCache } sockets =>
+            (HandlerCopies.WithoutRedirects(sockets), sockets.MaxAutomaticRedirections),
+        HttpClientHandler { AllowAutoRedirect: true, Credentials: null or CredentialCache } client
+            when client.GetType() == typeof(HttpClientHandler) => (HandlerCopies.WithoutRedirects(client), client.MaxAutomaticRedirections),
+        _ => (primary, 0),
+    };
 
     /// <summary>Changes the request into the next one, if the response is a redirect to follow.</summary>
     public static bool TryFollow(HttpRequestMessage request, HttpResponseMessage response)
