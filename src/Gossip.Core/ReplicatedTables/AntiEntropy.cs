@@ -115,7 +115,7 @@ sealed class AntiEntropy(NodeConfig config, Replica replica, WriterRanges ranges
     /// <summary>Two new nodes have equal tables while both lack everything. That counts only if nobody knows more.</summary>
     void OnSynced(NodeId peer)
     {
-        if (!IsCatchingUp || (members.Find(peer) is { } member && HasStarted(member))) HasSynced = true;
+        if (members.Find(peer) is { } member && (!IsCatchingUp || HasStarted(member))) HasSynced = true;
     }
 
     Member[] StartedPeers() => Array.FindAll(members.Live.ToArray(), HasStarted);
@@ -152,7 +152,10 @@ sealed class AntiEntropy(NodeConfig config, Replica replica, WriterRanges ranges
     public void OnDigest(in Digest digest, NodeId sender, NodeAddress from, Turn turn)
     {
         var isEqual = digest.Hashes.Span.SequenceEqual(Hashes());
-        if (isEqual) OnEqual(sender, turn);
+        // Who wants an answer has not synced, even if gossip still shows its previous process as started.
+        if (isEqual && !(digest.WantsAnswer && IsCatchingUp)) OnEqual(sender, turn);
+        // For the same reason, such a node must not confirm another's table.
+        if (isEqual && !HasSynced && members.Find(members.Self) is { Capacity.HasStarted: false }) return;
         if (isEqual && digest.Context == Table.Context.Hash())
         {
             if (digest.WantsAnswer) SendDigest(AddressOf(sender, from), wantsAnswer: false, turn);

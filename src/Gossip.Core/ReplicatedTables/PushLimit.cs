@@ -1,6 +1,5 @@
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
-using Gossip.Core.Turns;
 
 namespace Gossip.Core.Replication;
 

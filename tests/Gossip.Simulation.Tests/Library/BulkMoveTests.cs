@@ -127,10 +127,13 @@ public sealed class BulkMoveTests
         Assert.Equal(4, stopped);
     }
 
-    [Fact]
-    public void New_hosts_do_not_take_each_other_for_up_to_date()
+    public static TheoryData<int> Delays => [.. Enumerable.Range(0, 8)];
+
+    [Theory, MemberData(nameof(Delays))]
+    public void New_hosts_do_not_take_each_other_for_up_to_date(int delay)
     {
         StoreKeys();
+        cluster.Run(delay);
         foreach (var node in cluster.Nodes[1..])
         {
             node.LosePower();
