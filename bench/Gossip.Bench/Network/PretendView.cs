@@ -12,12 +12,10 @@ namespace Gossip.Bench.Network;
 /// <summary>What a node knows of many services, whose endpoints are written by hand.</summary>
 sealed class PretendView
 {
-    readonly List<ObjectView> objects = [];
-    readonly Dictionary<ObjectName, int> places = [];
+    ObjectIndex objects = ObjectIndex.Empty;
     ulong version = 1;
 
-    public ClusterView View =>
-        new(version, default, default, [], [.. objects.OrderBy(held => held.Name, ObjectViews.ByName)], [], [], []);
+    public ClusterView View => new(version, default, default, [], [], [], [], []) { ObjectIndex = objects };
 
     public static Ipv4 AddressOf(int service) => AddressPlan.Services[ClusterRanges.Default.NamedServices + service];
 
@@ -41,12 +39,11 @@ sealed class PretendView
     {
         version++;
         var called = new ObjectName(kind, "default", name);
-        if (!places.TryGetValue(called, out var place)) places[called] = place = objects.Count;
+        var old = objects.Find(called);
         var held = new ObjectView(
-            new Uid(1, (ulong)place + 1), called, "v1", default, 1, version, null, false,
+            old?.Uid ?? new Uid(1, version), called, "v1", default, 1, version, null, false,
             [.. fields.Select(field => new ObjectField(field.Path, Encoding.UTF8.GetBytes(field.Json)))]);
-        if (place == objects.Count) objects.Add(held);
-        else objects[place] = held;
+        objects = objects.With(old is null ? [] : [old], [held]);
         return this;
     }
 

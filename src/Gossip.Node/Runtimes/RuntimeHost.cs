@@ -203,8 +203,8 @@ sealed partial class RuntimeHost : IAsyncDisposable
     async Task PerformAfterAsync(Task before, PodCommand command, CancellationToken beforeStop)
     {
         await before.ConfigureAwait(ConfigureAwaitOptions.ForceYielding); // the owner of the node waits for no runtime
-        if (command is PreparePod { Runtime: not RuntimeNames.InProcess, Launch: var launch })
-            await preparations.WaitAsync(launch.Namespace).ConfigureAwait(false);
+        if (command is PreparePod { Runtime: not RuntimeNames.InProcess, Launch.Namespace: var @namespace })
+            await preparations.WaitAsync(@namespace).ConfigureAwait(false);
         if (stop.IsCancellationRequested) return;
         if (RuntimeOf(command.Runtime) is not { } runtime)
         {

@@ -73,6 +73,9 @@ sealed class OfferRanking(LotBids lot, RoundLedger ledger, SchedulingRules rules
     OfferShortlist? shortlist;
     RankedOffer? lastWinner;
 
+    /// <summary>Even the calmest node is so busy that some overloaded ones may win. The shortlist cannot tell which.</summary>
+    bool isOverloadInDoubt;
+
     /// <summary>How many offers could take a pod when all were last compared.</summary>
     public int Eligible { get; private set; }
 
@@ -86,7 +89,7 @@ sealed class OfferRanking(LotBids lot, RoundLedger ledger, SchedulingRules rules
         {
             if (lastWinner.Bid.Evicts is null) Refresh(lastWinner, pod);
             lastWinner = ChooseAmong(shortlist.After(lastWinner, offers), pod, mayEvict);
-            if (lastWinner is not null) return lastWinner;
+            if (lastWinner is not null && !isOverloadInDoubt) return lastWinner;
         }
         lastWinner = ChooseAmong(all, pod, mayEvict);
         Eligible = all.Count(offer => offer.IsEligible);
@@ -209,6 +212,8 @@ sealed class OfferRanking(LotBids lot, RoundLedger ledger, SchedulingRules rules
         var calmest = best;
         foreach (var offer in offers)
             if (offer.Use is { } use && IsCalmer(use, calmest.Use) && SuitsAsWell(offer, best)) calmest = offer;
+        isOverloadInDoubt = calmest.Use?.Max > Shares.Overloaded - OverloadMargin
+            && Array.Exists(offers, offer => offer.Use?.Max > Shares.Overloaded);
         var chosen = calmest;
         var least = CrowdingOf(chosen, pod);
         foreach (var offer in offers)

@@ -17,7 +17,7 @@ sealed class OfferShortlist
         RankedOffer? Alone, bool IsOverloaded = false);
 
     /// <summary>What an offer is sorted by, as of its last award.</summary>
-    sealed record Entry(RankedOffer Offer, Group Group, int Replicas, int Score, int Fullness, int Use, ulong TieBreak);
+    sealed record Entry(RankedOffer Offer, Group Group, int Replicas, int Score, int Fullness, long Use, ulong TieBreak);
 
     /// <summary><see cref="OfferRanking"/> needs the best bid, the node with the fewest replicas, and the one that uses least.</summary>
     static readonly Comparer<Entry>[] Orders =
@@ -83,7 +83,7 @@ sealed class OfferShortlist
         if (offer.Use?.Max > Shares.Overloaded) group = group with { IsOverloaded = true };
         // A soft rule moves the scores of a whole domain, so those of different moments cannot be compared.
         var score = isSoft ? offer.Bid.Score : offer.Score;
-        var use = offer.Use is { } shares ? shares.Cpu + shares.Memory : int.MaxValue;
+        var use = offer.Use is { } shares ? (long)(shares.Cpu + shares.Memory) << 32 | (uint)shares.Cpu : long.MaxValue;
         var entry = new Entry(offer, group, replicasOn(offer), score, offer.Fullness, use, BidOrder.TieBreak(seed, offer.Node.Bidder.Id));
         entries.Add(offer, entry);
         if (!groups.TryGetValue(group, out var heaps))
