@@ -70,7 +70,7 @@ sealed class ControllerParts
             new Autoscaler(config, slots, swim, rows, rows),
             new VolumeKeeper(objects.Claims, slots.Objects, swim, rows, rows),
             new DiskEvacuation(slots, objects.Placed, hearsay, swim, moves, evictor, Disk),
-            new RangeMove(slots, addresses.Ranges, InheritedAddresses.Read(rows.Own), swim, moves, evictor),
+            new RangeMove(slots, addresses.Ranges, InheritedAddresses.Read(rows.Own), swim, moves, evictor, rows, rows),
             new AddressMove(slots, swim, moves, evictor),
             .. AddressParts(addresses, outbox),
         ];

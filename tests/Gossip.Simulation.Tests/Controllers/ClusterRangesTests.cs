@@ -2,6 +2,8 @@ using Gossip.Core.Membership;
 using Gossip.Core.Network;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Core.Requests;
+using Gossip.Core.Tables;
 using Gossip.Simulation.Checkers;
 using Gossip.Simulation.Scenarios;
 using Gossip.Simulation.Time;
@@ -82,6 +84,34 @@ public sealed class ClusterRangesTests
             Assert.True(node.Machine!.Members.Find(moved.Id) is { State: MemberState.Alive } member && member.Address == address));
         cluster.ExpectRest();
         Assert.Equal(1, moved.Life);
+    }
+
+    [Fact]
+    public void A_returning_node_that_gets_no_range_ends_the_pods_in_its_old_one()
+    {
+        ClusterRanges forTwo = new(Ipv4Range.TryParse("10.200.0.0/22")!.Value, Ipv4Range.TryParse("10.210.0.0/24")!.Value);
+        Create(1, (_, config) => config with { Ranges = new RangeProposal(forTwo, IsExplicit: true) });
+        var (first, returning, newcomer) = (world.Nodes[0], world.Nodes[1], world.Nodes[2]);
+        first.Start();
+        returning.Start();
+        world.RunFor(20.Seconds());
+        var template = """{"spec":{"runtimeClassName":"process","containers":[{"name":"main","image":"i"}]}}"""u8.ToArray();
+        first.Ask(new CreateObject(Workloads.NameOf("DaemonSet/d"), "apps/v1", [new("spec.template", template)]), _ => { });
+        world.RunFor(5.Seconds());
+        var address = Ipv4.TryParse(Assert.Single(returning.Runtime.Pods.Values).Ip)!.Value;
+        returning.Kill();
+        world.RunFor(20.Seconds());
+        first.Ask(new DeleteObject(NodeBook.NameOf("n01"), null), _ => { });
+        newcomer.Start();
+        world.RunFor(20.Seconds());
+
+        returning.Start();
+        world.RunFor(20.Seconds());
+
+        Assert.True(newcomer.Machine!.Ranges.Own?.Contains(address));
+        Assert.Single(newcomer.Runtime.Pods);
+        Assert.Empty(returning.Runtime.Pods);
+        Assert.Empty(world.Violations);
     }
 
     static RangeProposal Proposal(int index) =>

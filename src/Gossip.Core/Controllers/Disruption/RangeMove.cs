@@ -3,6 +3,7 @@ using Gossip.Core.Membership;
 using Gossip.Core.Network;
 using Gossip.Core.Pods.Departures;
 using Gossip.Core.Primitives;
+using Gossip.Core.Replication;
 using Gossip.Core.Tables;
 using Gossip.Core.Turns;
 
@@ -14,8 +15,8 @@ namespace Gossip.Core.Disruption;
 /// </summary>
 /// <param name="inherited">See <see cref="InheritedAddresses"/>. Their pods stay, unless another node's range has the address.</param>
 sealed class RangeMove(
-    SlotTable slots, RangeBook ranges, ImmutableArray<Ipv4> inherited, IMemberList members, MoveReasons reasons, Evictor evictor)
-    : INodePart
+    SlotTable slots, RangeBook ranges, ImmutableArray<Ipv4> inherited, IMemberList members, MoveReasons reasons, Evictor evictor,
+    ITables tables, IRowWriter writer) : INodePart
 {
     static readonly TimeSpan Between = TimeSpan.FromSeconds(1);
 
@@ -24,8 +25,13 @@ sealed class RangeMove(
 
     public void OnSettled(Turn turn)
     {
-        if (turn.Monotonic < next || mover.IsMoving || ranges.Own is not { } own) return;
+        if (turn.Monotonic < next || mover.IsMoving) return;
         next = turn.Monotonic + Between;
+        if (ranges.Own is not { } own)
+        {
+            EndPodsWithLostAddresses(turn);
+            return;
+        }
         foreach (var admission in slots.AdmissionsOf(members.Self))
             if (!admission.Status.HasEnded && Ipv4.TryParse(admission.Status.Ip) is { } address && !own.Contains(address)
                 && ranges.IsForPods(address) && (!inherited.Contains(address) || ranges.IsClaimed(address))
@@ -34,5 +40,23 @@ sealed class RangeMove(
                 mover.Move(admission.Run, $"its address {address} is outside the node's range {own}", turn);
                 return;
             }
+    }
+
+    /// <summary>A node that can get no range starts no replacement, so a budget could keep two pods at one address for good.</summary>
+    void EndPodsWithLostAddresses(Turn turn)
+    {
+        if (!evictor.MayMovePods || ranges.Record is null) return;
+        var lost = slots.AdmissionsOf(members.Self)
+            .Where(one => !one.Status.HasEnded && Ipv4.TryParse(one.Status.Ip) is { } address && ranges.IsClaimed(address))
+            .Where(one => one.Status.Ip != members.Find(members.Self)!.Address.Host).ToArray();
+        if (lost.Length == 0) return;
+        var machines = members.All.ToArray().Select(member => Ipv4.TryParse(member.Address.Host)).OfType<Ipv4>();
+        if (ranges.Free([.. machines]) is not null) return;
+        foreach (var placement in lost)
+        {
+            if (slots.Find(placement.Run.Pod) is not { } slot || PodJudge.IsOver(slot, placement.Run.Epoch)) continue;
+            reasons.Add(placement.Run, $"its address {placement.Status.Ip} now belongs to another node");
+            RunEnds.Raise(slot, placement.Run.Epoch.Next, RunEnd.Evicted, tables, writer, turn, (_, _) => { });
+        }
     }
 }
