@@ -29,6 +29,7 @@ sealed class RolloutDuty(IMemberList members, Keepership keepership, IRowWriter 
     public Instant? Look(CatalogObject workload, Turn turn)
     {
         var (uid, now) = (workload.Uid, turn.Monotonic);
+        PruneHistory(workload, turn);
         if (workload.Spec?.Template is not { } wish || workload.IsRolledOut || workload.IsAsleep && !RolloutRules.BeginsAsleep(workload))
         {
             watches.Remove(uid);
@@ -69,6 +70,14 @@ sealed class RolloutDuty(IMemberList members, Keepership keepership, IRowWriter 
         else if (rules is { IsPaused: false, Deadline: { } deadline } && workload.Rollout is null or { Failed: 0 })
             return Earlier(seen.ChangesAt, watch.GotOnAt + deadline);
         return seen.ChangesAt;
+    }
+
+    /// <summary>Only after a rollout, since one that is under way may still have to roll back.</summary>
+    void PruneHistory(CatalogObject workload, Turn turn)
+    {
+        if (workload.Revisions.Length < 2 || !workload.IsRolledOut || !members.Authority.MayDecide) return;
+        (string, ReadOnlyMemory<byte>)[] cells = [.. Revisions.Surplus(workload).Select(old => (old.Cell, default(ReadOnlyMemory<byte>)))];
+        if (cells.Length > 0) writer.Edit(workload.Uid, [.. cells], turn);
     }
 
     /// <summary>Null when nothing is to be told: the pods are the workload's first, and on their way.</summary>

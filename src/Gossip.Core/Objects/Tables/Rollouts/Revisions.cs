@@ -75,6 +75,16 @@ static class Revisions
             if (!inUse.Contains(outdated.Template.Hash)) yield return (outdated.Cell, default);
     }
 
+    /// <summary>The old revisions beyond the history limit that no pod has, of a workload whose rollout is complete.</summary>
+    public static IEnumerable<Revision> Surplus(CatalogObject workload) => workload.Revisions
+        .Where(revision => revision.Template.Hash != workload.Spec?.Template?.Hash)
+        .SkipLast(Math.Min(RolloutRules.HistoryOf(workload.Json), KeptMost))
+        .Where(revision => !HasPods(workload, revision.Template.Hash));
+
+    static bool HasPods(CatalogObject workload, ulong template) =>
+        workload.Slots.Any(slot => slot.Id.Template == template && (slot.IsDesired || slot.Admissions.Any(one => !one.Status.HasEnded)))
+        || (workload.IsAsleep && workload.Sleep.Placements.All.Any(kept => kept.Template == template));
+
     public static Revision? Find(ImmutableArray<Revision> revisions, ulong template)
     {
         foreach (var revision in revisions)
