@@ -22,7 +22,7 @@ sealed class StatusParts
         swim.AuthorityWatch = Authority;
         NewerData = new NewerDataWatch(config, rows.Table, objects.Slots.Objects, swim, auction.Room.Capacity);
         Conditions = [new LagAnnouncer(swim), NewerData];
-        Deletion = new NodeDeletion(swim, objects.Slots.Objects, rows);
+        Deletion = new NodeDeletion(swim, objects.Slots.Objects, objects.Voters, rows);
         var roster = new RosterStore(swim.Roster, rows.Own, membership.Outbox);
         roster.Load(lastBoot);
         FormerMembers =

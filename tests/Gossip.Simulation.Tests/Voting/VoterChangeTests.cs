@@ -57,6 +57,29 @@ public sealed class VoterChangeTests
         Assert.NotEqual("n02", Assert.Single(Voters.Names));
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public void The_only_voter_hands_over_to_a_node_that_has_just_lost_its_vote_or_else_warns(bool isCutOff)
+    {
+        Start(3, keepsVoters: true);
+        world.Nodes[2].LosePower();
+        Run(10.Seconds());
+        world.Nodes[0].Ask(new DeleteObject(NodeBook.NameOf("n02"), null), _ => { });
+        Run(3.Seconds());
+        var voter = Assert.Single(world.Nodes, node => Voters.Has(node.Id));
+        var other = world.Nodes[1 - voter.Index];
+        if (isCutOff) world.Cut(0..1);
+
+        SimShutdown.Begin(voter, leaves: false);
+        Run(30.Seconds());
+        Reply? reply = null;
+        other.Ask(new DeleteObject(NodeBook.NameOf(voter.Config.Card.Name), null), given => reply = given);
+        Run(1.Seconds());
+
+        Assert.Equal(isCutOff ? voter.Id : other.Id, Assert.Single(Voters.Ids));
+        Assert.Equal(isCutOff ? 1 : 0, world.Sometimes["VoteNotHandedOver"]);
+        Assert.Equal(isCutOff, Assert.IsType<Deleted>(reply).Warning.Contains("gossip voters found", StringComparison.Ordinal));
+    }
+
     [Fact]
     public void A_voter_that_only_restarts_keeps_its_vote_when_no_other_node_can_take_it()
     {

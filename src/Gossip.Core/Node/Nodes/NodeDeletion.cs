@@ -15,7 +15,7 @@ namespace Gossip.Core.Nodes;
 /// Deletes nodes that are down. The deletion is a <see cref="DeletedNodeKind"/> object, so it reaches every node and survives restarts.
 /// Each node then treats the member as one that left, and stops listing it. A deleted node that runs again simply rejoins.
 /// </summary>
-sealed class NodeDeletion(Swim members, Catalog objects, IRowWriter writer) : INodePart, IRowObserver, IMemberObserver
+sealed class NodeDeletion(Swim members, Catalog objects, VoterBook voters, IRowWriter writer) : INodePart, IRowObserver, IMemberObserver
 {
     readonly SortedDictionary<Uid, string> records = []; // the node's name, by the row of its deletion
     readonly SortedSet<string> changed = new(StringComparer.Ordinal);
@@ -35,8 +35,13 @@ sealed class NodeDeletion(Swim members, Catalog objects, IRowWriter writer) : IN
         var boot = Encoding.UTF8.GetBytes(Find(name.Name)!.Incarnation.Boot.ToString(CultureInfo.InvariantCulture));
         writer.Create(
             RowKind.Object, [(Fields.Birth, birth.ToBytes()), (DeletedNodeKind.BootField, boot)], turn,
-            (_, later) => later.Reply(id, new Deleted(name)));
+            (_, later) => later.Reply(id, new Deleted(name) { Warning = VoteWarning(name.Name) }));
     }
+
+    string VoteWarning(string name) =>
+        voters.List is { } list && list.Has(NodeId.Of(name)) && list.WhyNoMajority(id => members.Find(id) is { IsLive: true }) is { } why
+            ? $"{name} keeps its vote, and leases, locks and singletons are unavailable, because {why}"
+            : "";
 
     public void OnSynced(Turn turn)
     {

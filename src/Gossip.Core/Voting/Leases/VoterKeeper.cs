@@ -21,11 +21,14 @@ sealed class VoterKeeper(NodeConfig config, VoterBook voters, IMemberList member
     /// <summary>How long each node that could make a move waits for the one before it.</summary>
     static readonly TimeSpan Stagger = TimeSpan.FromSeconds(2);
 
+    /// <summary>Shorter than the time that a host gives the handover by default.</summary>
+    static readonly TimeSpan WarnAfter = TimeSpan.FromSeconds(5);
+
     readonly List<RequestId> waiting = [];
     readonly HashSet<(NodeId Voter, ulong Boot)> leaving = []; // its order never matters
     Instant next, started, changedAt, pendingSince;
     Instant? stoppingSince;
-    bool hasSynced, leaves;
+    bool hasSynced, leaves, hasWarned;
     VoterList? seen;
     NodeId? removed;
     VoterMove? pending;
@@ -61,7 +64,9 @@ sealed class VoterKeeper(NodeConfig config, VoterBook voters, IMemberList member
 
     public void OnTimer(NodeTimer timer, Turn turn)
     {
-        if (!IsHandedOver(turn.Monotonic))
+        var isOver = IsHandedOver(turn.Monotonic);
+        if (isOver || turn.Monotonic >= stoppingSince + WarnAfter) WarnIfOnlyVoter(turn);
+        if (!isOver)
         {
             if (leaves) AnnounceLeaving(turn);
             turn.Wake(new NodeTimer(NodeTimerKind.HandoverDue), HandoverPause);
@@ -106,6 +111,17 @@ sealed class VoterKeeper(NodeConfig config, VoterBook voters, IMemberList member
     bool IsLeaving(Member stopping) => stopping.Id == members.Self
         ? leaves
         : !stopping.Supports(Protocol.VoterLeaving) || leaving.Contains((stopping.Id, stopping.Incarnation.Boot));
+
+    void WarnIfOnlyVoter(Turn turn)
+    {
+        if (hasWarned || voters.List is not { Ids: [var only] } list || only != members.Self) return;
+        var othersMayRun = members.All.ToArray().Any(member =>
+            member.Id != only && member is { State: not MemberState.Left, HasStopped: false, Capacity.IsStopping: false });
+        if (!othersMayRun) return;
+        hasWarned = true;
+        turn.Note(new NodeNote(NoteLevel.Warning, "VoteNotHandedOver", config.Card.Name,
+            $"no other node has taken the only vote, so leases, locks and singletons stop with this one: {list.Remedy([.. list.Names])}"));
+    }
 
     void AnnounceLeaving(Turn turn)
     {

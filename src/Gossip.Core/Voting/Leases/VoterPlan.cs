@@ -43,7 +43,7 @@ sealed class VoterPlan(
         .. members.Live.ToArray()
             .Where(CanVote)
             .Where(member => !list.Has(member.Id))
-            .Where(member => member.Id != removed || member.LiveSince > changedAt || now >= changedAt + AddBackAfter)
+            .Where(member => member.Id != removed || member.LiveSince > changedAt || MayAddBack)
             .OrderBy(member => !member.Supports(Protocol.GrantTransfer))
             .ThenBy(member => Zones.VotersBeside(member.Id)).ThenBy(member => !member.IsWitness)
             .ThenBy(member => member.Incarnation.Boot),
@@ -61,6 +61,9 @@ sealed class VoterPlan(
     bool MayShrink => list.Names.Length > SafeSize
         || list.Names.Length == 2 && (removed is not { } last || GoesForGood(last))
         || list.Ids.Any(GoesForGood);
+
+    /// <summary>The last voter cannot wait for the pause, because nobody could change the list once it has stopped.</summary>
+    bool MayAddBack => Staying.Length == 0 || now >= changedAt + AddBackAfter;
 
     bool IsEven => list.Names.Length % 2 == 0;
 
