@@ -85,7 +85,7 @@ sealed class VoterPlan(
             if (isSpare || isAtRisk) return stopping;
         }
         var desired = VoterList.SizeFor(members.Live.ToArray().Count(Stays));
-        if (CanAdd && list.Names.Length < desired) return VoterMove.Add;
+        if (list.Names.Length < desired && CanAdd) return VoterMove.Add;
 
         if (Spread(desired) is { } spreading) return spreading;
         // An even list survives no more failures than the odd one below it. One that an operator made is left alone.
@@ -105,7 +105,8 @@ sealed class VoterPlan(
     {
         if (!changesQuickly || desired < SafeSize || Staying.Length < list.Names.Length) return null;
         if (list.Names.Length == desired + 1 && Zones.Crowded.Length < Staying.Length) return First(id => id == Oldest());
-        if (list.Names.Length != desired) return null;
+        // Every node asks this each second, so the candidates are sorted only if one may help.
+        if (list.Names.Length != desired || !Zones.CanBeImproved(members.Live)) return null;
         var eligible = Candidates.TakeWhile(member => member.Supports(Protocol.GrantTransfer) && Zones.IsImprovedBy(member)).Count();
         return eligible > 0 ? VoterMove.Add with { Eligible = eligible } : null;
     }
