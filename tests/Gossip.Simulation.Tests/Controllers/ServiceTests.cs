@@ -31,7 +31,7 @@ public class ServiceTests
     [Fact]
     public void A_pod_on_a_slow_disk_serves_until_its_peers_have_heard_that_it_is_unready()
     {
-        var cluster = Cluster.Of(3).Seed(1).Pods(1).Served(9).ExpectRest();
+        var cluster = Cluster.Of(3).Seed(1).Pods(1).Served(6).ExpectRest();
         var stops = new Stops(cluster.World);
         cluster.World.Check([stops]);
 

@@ -71,7 +71,8 @@ sealed class Problems(Visitor visitor)
         var worst = others.Concat(ofPods.Take(MaxListed)).Order(Problem.WorstFirst).Take(MaxListed);
         return new JsonObject
         {
-            ["total"] = others.Length + ofPods.Count, ["items"] = Json.Array(worst.Select(problem => ToJson(problem, cluster))),
+            ["total"] = others.Length + ofPods.Count,
+            ["items"] = Json.Array(worst.Select(problem => ToJson(problem, cluster))),
         };
     }
 
