@@ -54,8 +54,11 @@ static class QueueHealth
 
         bool HasOneCopy(LocalQueue queue) => queue.Placement is { Spec.Copies: > 1 } && (queue.Replica.IsAlone
             ? queue.Replica.Store.Backlog.Count > 0 && missesHosts
-            : queue.Replica.Links.Any(link => IsLate(link.CopyWaitsSince) && link.Missing.Count > 0 && queue.Replica.Links.All(other =>
-                !other.Slots.Covers(link.Slots) || (IsLate(other.CopyWaitsSince) && other.Missing.Count > 0))));
+            : queue.Replica.Links.Any(link => LacksItems(queue, link)
+                && queue.Replica.Links.All(other => !other.Slots.Covers(link.Slots) || LacksItems(queue, other))));
+
+        bool LacksItems(LocalQueue queue, QueueLink link) =>
+            link.Missing.Count > 0 && (queue.Replica.WasCutOff || IsLate(link.CopyWaitsSince));
 
         bool IsStalled(LocalQueue queue) => IsLate(queue.Client.WaitsSince) || IsLate(queue.Worker?.WaitsSince)
             || (queue.Replica.Owner is not null && queue.Replica.Links.Any(link => IsLate(link.WaitsSince)));

@@ -56,6 +56,9 @@ sealed class QueueReplica
 
     public bool HasFullPeer => Array.Exists(links, link => link.IsPeerFull);
 
+    /// <summary>It was left alone with items, and has not finished copying them to the hosts that have come back.</summary>
+    public bool WasCutOff { get; private set; }
+
     public bool IsAlone => links.Length == 0;
 
     /// <summary>The slots that this host must hand over. The keys of expired items belong to all.</summary>
@@ -165,6 +168,7 @@ sealed class QueueReplica
             if (link.Slots.Overlaps(Held | Leftover))
                 link.Flush(Tenure, link.Slots.Overlaps(Store.Index.Owned) ? Owner!.Needed : -1, turn);
         Owner?.Respond(turn);
+        WasCutOff = Store.Backlog.Count > 0 && (IsAlone ? WasCutOff || host.Auction.MissesHosts : WasCutOff && IsCopying);
         if (Store.HasItems) host.FlushAt(turn.Monotonic + QueueHost.Heartbeat, turn);
     }
 
