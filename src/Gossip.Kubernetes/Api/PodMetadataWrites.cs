@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
+using Gossip.Core.Tables.Owners;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
 using ObjectField = Gossip.Core.Kinds.ObjectField;
@@ -13,6 +14,11 @@ namespace Gossip.Kubernetes.Api;
 /// <summary>Turns an update of a derived pod into a write of its <see cref="PodMetadataKind"/>.</summary>
 static class PodMetadataWrites
 {
+    /// <summary>Ten seconds in all. A node that has just joined, or was paused, catches up in four.</summary>
+    const int MaxRetries = 50;
+
+    static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(200);
+
     /// <summary>Everything else follows from the pod's workload.</summary>
     public static bool ChangesOnlyMetadata(JsonObject present, JsonObject wanted) =>
         JsonNode.DeepEquals(TokenVolume.Without(present)["spec"], WithNodeOf(present, TokenVolume.Without(wanted)["spec"]))
@@ -38,9 +44,20 @@ static class PodMetadataWrites
         if (pod.Deleting) return stored;
         var owners = OwnerReferences.StoredFor(pod, wanted.Below("metadata", "ownerReferences"));
         var request = new SetPodOwners(pod.Owner, pod.Id, Labels.Of(wanted.Below("metadata", "labels").AsTexts()), owners);
-        if (await node.AskAsync(request, ct) is not Refused refused) return stored;
-        return owners.Span.SequenceEqual((pod.Ownership?.Owners ?? default).Span) ? stored with { Warning = refused.Message } : refused;
+        var hasSameOwners = owners.Span.SequenceEqual((pod.Ownership?.Owners ?? default).Span);
+        var reply = await node.AskAsync(request, ct);
+        // The labels are written already, and no client repeats a request because of a warning.
+        for (var retries = 0; hasSameOwners && IsCatchingUp(reply) && retries < MaxRetries; retries++)
+        {
+            await Task.Delay(RetryDelay, ct);
+            reply = await node.AskAsync(request, ct);
+        }
+        if (reply is not Refused refused) return stored;
+        return hasSameOwners ? stored with { Warning = refused.Message } : refused;
     }
+
+    static bool IsCatchingUp(Reply reply) =>
+        reply is Refused refused && refused.Message.EndsWith(OwnershipBook.CatchingUp, StringComparison.Ordinal);
 
     /// <summary>Fails with 409 if somebody else has written since the pod was read.</summary>
     public static Request Of(ObjectName name, Found pod, JsonObject wanted, JsonArray managers)

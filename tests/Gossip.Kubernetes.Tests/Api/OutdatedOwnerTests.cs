@@ -65,7 +65,7 @@ public sealed class OutdatedOwnerTests(TwoNodes nodes)
         await client.CreateAsync("replicasets", "web", Selector);
         var outdated = (await client.PodsAsync(1))[0];
         var path = $"{client.Core}/pods/{NameOf(outdated)}";
-        await nodes.OkAsync("PATCH", path, """{"metadata":{"labels":{"app":"debug"}}}""");
+        Assert.Empty((await nodes.OkAsync("PATCH", path, """{"metadata":{"labels":{"app":"debug"}}}""")).Warnings);
         await client.PodsAsync(2);
 
         outdated["metadata"]!.AsObject().Remove("resourceVersion");

@@ -17,6 +17,8 @@ sealed class OwnershipBook(ITables tables, Catalog catalog, SlotSet<PodId> slots
     /// <summary>Of a slot: its generation is the first epoch after a released pod was deleted.</summary>
     public const string RemovedField = "removed";
 
+    public const string CatchingUp = "this node is catching up with its peers: try again in a few seconds";
+
     readonly SortedSet<Uid> rows = [];
     readonly SortedDictionary<Uid, SortedSet<Uid>> adopters = []; // by the row that they adopted from
     SortedSet<Uid> owningPods = [];
@@ -35,7 +37,7 @@ sealed class OwnershipBook(ITables tables, Catalog catalog, SlotSet<PodId> slots
     /// <summary>Why this node may not change an owner now; null if it may. Two sides of a partition must not both write the cell.</summary>
     public string? WhyNotChanged(Stamp createdAt) => WhyNotSupported(members.All.ToArray())
         ?? (HasMajority || members.Authority.IsUnshared(createdAt) ? null
-            : members.Authority.State == AuthorityState.Returning ? "this node is catching up with its peers: try again in a few seconds"
+            : members.Authority.State == AuthorityState.Returning ? CatchingUp
             : $"this node {members.Authority}: use a node that reaches the majority");
 
     /// <summary>Whether a workload that is created now gets <see cref="ObjectBirth.IsSinceV3"/>.</summary>
