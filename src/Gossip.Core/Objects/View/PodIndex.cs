@@ -17,8 +17,13 @@ sealed class PodIndex
     readonly DerivedValues<PodView> derived;
     ImmutableArray<PodView> flat;
 
-    PodIndex(SortedChunks<PodView> all, SortedChunks<PodView> byOwner, SortedChunks<PodView> placed, DerivedValues<PodView> derived) =>
-        (All, this.byOwner, Placed, this.derived) = (all, byOwner, placed, derived);
+    PodIndex(SortedChunks<PodView> all, SortedChunks<PodView> byOwner, SortedChunks<PodView> placed, DerivedValues<PodView> derived)
+    {
+        All = all;
+        this.byOwner = byOwner;
+        Placed = placed;
+        this.derived = derived;
+    }
 
     /// <summary>In order of namespace and name.</summary>
     public SortedChunks<PodView> All { get; }
