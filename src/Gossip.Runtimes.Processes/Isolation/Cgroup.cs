@@ -11,6 +11,10 @@ sealed class Cgroup(CgroupTree tree, string name)
 {
     const long PeriodMicroseconds = 100_000;
     const long MinShares = 2, MaxShares = 262_144, MaxWeight = 10_000; // the kernel's limits: shares in v1, weights in v2
+
+    // What the lowest weight of v2 is worth. With the 2 shares of v1, a pod beside a busy one takes seconds to serve a small request.
+    const long MinPodMilliCpu = 26;
+
     const int KilledWithin = 10_000; // ms; what sleeps in the kernel itself (state D) cannot be killed
 
     /// <summary>Below the root of each hierarchy.</summary>
@@ -67,14 +71,16 @@ sealed class Cgroup(CgroupTree tree, string name)
                 File.WriteAllText(At("cpu", "cpu.max"), string.Create(CultureInfo.InvariantCulture, $"{quota} {PeriodMicroseconds}"));
             else Write("cpu", "cpu.cfs_quota_us", quota); // the period is 100 ms by itself
         }
-        SetWeight(requests.Cpu);
+        WriteWeight(requests.Cpu.Value);
     }
 
     /// <summary>A weight counts only among siblings, so a pod's group needs one as well as its containers' groups.</summary>
-    public void SetWeight(MilliCpu request)
+    public void SetWeight(MilliCpu request) => WriteWeight(Math.Max(request.Value, MinPodMilliCpu));
+
+    void WriteWeight(long milliCpu)
     {
         if (!tree.Has("cpu")) return;
-        var shares = Math.Clamp(request.Value * 1024 / 1000, MinShares, MaxShares);
+        var shares = Math.Clamp(milliCpu * 1024 / 1000, MinShares, MaxShares);
         var weight = 1 + (shares - MinShares) * (MaxWeight - 1) / (MaxShares - MinShares); // Kubernetes' own conversion
         Write("cpu", WeightFile, tree.IsUnified ? weight : shares);
     }

@@ -62,7 +62,7 @@ public sealed class RollingUpgradeTests
             await Task.WhenAll(first.MoreAsync(40), second.MoreAsync(40), third.MoreAsync(40));
         }
 
-        Assert.All([first, second, third], callers => Assert.Equal("", string.Join('\n', callers.FailedSince(began))));
+        Assert.All([first, second, third], callers => Assert.Empty(callers.FailedSince(began)));
         Assert.Equal(pods, await PodsAsync(cluster));
         Assert.Equal(pages, await PagesAsync(link.Machines[0]));
         var shown = await cluster.KubectlAsync(0, "get", "nodes", "-o", "wide", "--no-headers");
