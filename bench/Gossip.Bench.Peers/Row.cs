@@ -23,7 +23,7 @@ sealed record Row(string What, string Unit, double Ours, params Result[] Peers)
         .Select(peer => $"| {What} | {Cell(Ours)} | {peer.System} | {Cell(peer.Value)} | {Ratio(peer.Value)} |")
         .DefaultIfEmpty($"| {What} | {Cell(Ours)} | | | |");
 
-    /// <summary>A line for each system, as <c>scripts/figures</c> reads them.</summary>
+    /// <summary>A line for each system, for scripts.</summary>
     public IEnumerable<string> Tsv() =>
         Peers.Prepend(new("Gossip", Ours)).Select(result => $"{What}\t{result.System}\t{result.Value:0.####}\t{Unit}");
 

@@ -30,7 +30,7 @@ static class SingletonBench
 
         List<double> handovers = [];
         foreach (var cluster in terminated) handovers.Add(await FailOverAsync(cluster, Terminate));
-        // The rest mostly waits, so it may overlap. scripts/figures starts other such work when it sees this line.
+        // The rest mostly waits, so it may overlap.
         Console.Error.WriteLine("waiting for timeouts");
         var (kills, stops) = (FailOverAllAsync(killed, Kill), FailOverAllAsync(stopped, Stop));
         return [ToRow("SIGTERM", [.. handovers]), ToRow("kill -9", await kills), ToRow("SIGSTOP", await stops)];
