@@ -7,6 +7,11 @@ public sealed class ChoiceTests
 {
     const string High = """ "priorityClassName":"major", """;
 
+    const string Spread = """
+        "topologySpreadConstraints":[{"maxSkew":1,"topologyKey":"kubernetes.io/hostname","whenUnsatisfiable":"DoNotSchedule",
+        "labelSelector":{"matchLabels":{"app":"shop"}}}],
+        """;
+
     [Fact]
     public void Pods_without_requests_are_shared_out_by_the_size_of_the_nodes()
     {
@@ -165,15 +170,20 @@ public sealed class ChoiceTests
     [Fact]
     public void Neither_a_new_node_nor_another_app_stops_a_pod_with_a_hard_spread()
     {
-        const string Spread = """
-            "topologySpreadConstraints":[{"maxSkew":1,"topologyKey":"kubernetes.io/hostname","whenUnsatisfiable":"DoNotSchedule",
-            "labelSelector":{"matchLabels":{"app":"shop"}}}],
-            """;
         var cluster = new LoadedCluster([4, 4, 4]);
         cluster.World.Nodes[2].LosePower();
         var before = cluster.Run(15).Deploy("shop", 6, spec: Spread).Run(15).Runs;
         cluster.World.Nodes[2].Start();
         cluster.Run(15).Deploy("blog", 2, spec: Spread.Replace("shop", "blog"), @namespace: "other").Run(30);
         Assert.Equal(6, before.Intersect(cluster.Runs).Count());
+    }
+
+    [Theory, InlineData(1UL), InlineData(2UL), InlineData(3UL)]
+    public void A_hard_spread_holds_when_other_namespaces_take_the_capacity_that_its_round_counted_on(ulong seed)
+    {
+        var cluster = new LoadedCluster([4, 4, 4], seed: seed);
+        for (var i = 0; i < 2; i++) cluster.Deploy("large", 1, 3500, @namespace: $"team{i}");
+        var counts = cluster.Deploy("shop", 45, 100, Spread).Run(10).Counts("shop");
+        Assert.InRange(counts.Min(), Math.Max(5, counts.Max() - 1), 15);
     }
 }

@@ -24,6 +24,9 @@ sealed class RoundCloser(
     /// <summary>Caution takes a round for each pod of a domain. A larger round leaves a broken spread to the mover.</summary>
     const int MaxCautiousPods = 24;
 
+    /// <summary>The same while another namespace is being placed, whose awards are what makes nodes decline.</summary>
+    const int MaxContestedCautiousPods = 256;
+
     /// <param name="Index">Its position in the plan.</param>
     sealed record ClosingLot(int Index, Slot Sample, List<OpenPod> Pods, GangDemand? Gang)
     {
@@ -40,8 +43,10 @@ sealed class RoundCloser(
                 bid.Key, hearsay.Of(members.Find(bid.Key)!, default) with { Free = bid.Value.Free, Load = bid.Value.Load },
                 bid.Value.TakesOnePod));
         var needs = new Dictionary<GangDemand, GangNeed>(ReferenceEqualityComparer.Instance);
-        var isSmall = lots.Where(lot => lot.Sample.Rules is { HasHardSpread: true }).Sum(lot => lot.Pods.Count) <= MaxCautiousPods;
-        var results = Assignment.Of([.. lots.Select(lot => ToBids(round, lot, nodes, needs) with { IsCautious = isSmall })], rules);
+        var spreadPods = lots.Where(lot => lot.Sample.Rules is { HasHardSpread: true }).Sum(lot => lot.Pods.Count);
+        var isCautious = spreadPods <= MaxCautiousPods
+            || spreadPods <= MaxContestedCautiousPods && AreOthersBeingPlaced(round.Plan.Namespace, turn.Monotonic);
+        var results = Assignment.Of([.. lots.Select(lot => ToBids(round, lot, nodes, needs) with { IsCautious = isCautious })], rules);
 
         var awards = new Dictionary<NodeId, List<AwardedPod>>();
         var jitter = random.Unit();
@@ -69,6 +74,9 @@ sealed class RoundCloser(
         foreach (var (node, pods) in awards) round.Awards.Add(node, new AwardRequest(round.Plan.Number, [.. pods]));
         return results.Any(result => result.Leftover == Leftover.Deferred);
     }
+
+    bool AreOthersBeingPlaced(string @namespace, Instant now) => open.Groups.Any(group => group.Key.Namespace != @namespace
+        && group.Value.Any(lot => open.SampleOf(lot) is { } slot && slots.IsOpen(slot, now) && !JobLoad.GivesWayTo(slot)));
 
     void Defer(Lot lot, LotResult result, Instant now)
     {
