@@ -77,6 +77,21 @@ public sealed class MoverTests
     }
 
     [Fact]
+    public void A_pod_that_stopped_for_a_move_gets_its_old_place_back_if_the_new_one_is_gone()
+    {
+        var cluster = new LoadedCluster([4, 4]);
+        cluster.OnlyOn(0, () => cluster.Deploy("db", 1, 3000, LoadedCluster.Prefers(1), OptIn, kind: "StatefulSet"));
+        cluster.Deploy("waiting", 1, 3000, LoadedCluster.On(0));
+        var target = cluster.World.Nodes[1];
+        bool HasBid() => target.Machine!.Bidder.OpenBids.Any(bid => bid.IsMove);
+        Assert.True(cluster.World.RunUntil(HasBid, TimeSpan.FromMinutes(1), TimeSpan.FromMilliseconds(0.2)));
+        target.Machine!.Bidder.OnStop(new Core.Turns.Turn(target.Now, target));
+
+        Assert.Equal([1, 0], cluster.Run(30).Counts("db"));
+        Assert.Equal(1, cluster.Moves);
+    }
+
+    [Fact]
     public void Holders_with_the_same_cause_do_not_stop_their_replicas_together()
     {
         var cluster = new LoadedCluster([4, 4, 4, 16]);

@@ -143,6 +143,8 @@ sealed class BidMaker(
         if (precedence.MustWait(slot, turn.Monotonic))
             return new LotBid(Rejection.HeldBack, "keeps its free capacity for a pod of another namespace that comes first");
 
+        if (!facts.IsWakingHere && precedence.MustWaitForMove(slot, turn.Monotonic))
+            return new LotBid(Rejection.HeldBack, "keeps its free capacity until a pod that is moving away has been placed");
         HostAnswer? host = null;
         if (rules.AskHost && !bid.HostAnswers.TryGetValue(lot, out host))
         {

@@ -45,6 +45,9 @@ sealed class OwnRoom
     /// <summary>How many pods have given their room back.</summary>
     public long Frees { get; private set; }
 
+    /// <summary>Runs that this node stopped in order to move them, and since when <see cref="Precedence"/> has kept their room.</summary>
+    public Dictionary<PodRun, Instant?> Moving { get; } = [];
+
     /// <summary>Room that others are to make.</summary>
     public PreemptionCommands Preemptions { get; } = new();
 
