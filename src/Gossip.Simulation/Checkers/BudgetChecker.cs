@@ -25,6 +25,7 @@ internal sealed class BudgetChecker(World world) : CalmChecker(world, "D1")
             || slot.LeastEpoch.Value >= cell.Generation)
             return;
         if (!known.Add((pod, cell.Generation)) || !slot.Budgets.IsHealthy || BudgetBook.Of(slot) is not [var budget]) return;
+        if (slot.Admissions.Any(placement => HasLostAddress(node, placement))) return;
         disrupted[pod] = new Epoch(cell.Generation);
         var together = 0;
         foreach (var (other, _) in disrupted)
@@ -34,6 +35,11 @@ internal sealed class BudgetChecker(World world) : CalmChecker(world, "D1")
         if (together > most && IsCalm)
             Violated(node, $"evicts {slot.Name}, the {together}th pod at once of {budget.Name.Name}, which may miss {most}");
     }
+
+    /// <summary>The node's own pod has an address of another node's range, so it only looks ready.</summary>
+    static bool HasLostAddress(SimNode node, Admission placement) =>
+        placement.Node == node.Id && Ipv4.TryParse(placement.Status.Ip) is { } address
+        && node.Machine!.Ranges.IsClaimed(address) && node.Machine.Ranges.Own?.Contains(address) != true;
 
     readonly HashSet<(PodId, uint)> known = []; // evictions that some node has heard of; looked up only
 }

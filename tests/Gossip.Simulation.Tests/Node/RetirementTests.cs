@@ -58,8 +58,8 @@ public sealed class RetirementTests
         Assert.Same(pod, Assert.Single(cluster.World.Nodes.SelectMany(node => node.Runtime.Pods.Values)));
     }
 
-    [Theory, InlineData(false), InlineData(true)]
-    public void A_machine_that_returns_after_it_was_forgotten_keeps_its_volume_and_takes_a_free_range(bool wasCutOff)
+    [Theory, InlineData(false, false), InlineData(true, false), InlineData(true, true)]
+    public void A_machine_that_returns_after_it_was_forgotten_keeps_its_volume_and_takes_a_free_range(bool wasCutOff, bool hasBudget)
     {
         var cluster = Start().Apply("StatefulSet/db", Workloads.Spec(
             """ "replicas":1,"volumeClaimTemplates":[{"metadata":{"name":"data"},"spec":{}}] """,
@@ -68,6 +68,7 @@ public sealed class RetirementTests
         var other = cluster.World.Nodes.First(node => node != home);
         var claim = cluster.ObjectOn(other.Index, "PersistentVolumeClaim/data-db-0")!.Uid;
         var range = home.Machine!.Ranges.Own;
+        if (hasBudget) cluster.Apply("PodDisruptionBudget/all", """{"maxUnavailable":0,"selector":{}}""").For(2.Seconds());
         (wasCutOff ? cluster.Partition(home.Index..(home.Index + 1)) : cluster.LoseMachine(home.Index)).For(UntilForgotten);
         Assert.Null(other.Machine!.Members.Find(home.Id));
         // The later of two objects counts, so this gives the free range to the other node.
@@ -76,7 +77,7 @@ public sealed class RetirementTests
             RowKind.Object, [(Fields.Birth, birth), (PodRangeKind.RangeField, System.Text.Encoding.UTF8.GetBytes($"\"{range}\""))],
             new Core.Turns.Turn(other.Now, other));
 
-        cluster.For(5.Seconds()).Heal().Restart(home.Index).For(60.Seconds());
+        cluster.For(5.Seconds()).Heal().Restart(home.Index).For((hasBudget ? 90 : 60).Seconds());
 
         Assert.Equal(range, other.Machine.Ranges.Own);
         Assert.NotEqual(range, home.Machine!.Ranges.Own);

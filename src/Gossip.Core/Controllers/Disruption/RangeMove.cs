@@ -10,7 +10,7 @@ using Gossip.Core.Turns;
 namespace Gossip.Core.Disruption;
 
 /// <summary>
-/// Moves the pods of this node whose addresses belong to another node since a partition healed: one at a time and within their budgets.
+/// Moves the pods of this node whose addresses belong to another node since a partition healed: at first one at a time, within budgets.
 /// Other machines do not reach them any more; they come back with other addresses, here or elsewhere.
 /// </summary>
 /// <param name="inherited">See <see cref="InheritedAddresses"/>. Their pods stay, unless another node's range has the address.</param>
@@ -18,10 +18,11 @@ sealed class RangeMove(
     SlotTable slots, RangeBook ranges, ImmutableArray<Ipv4> inherited, IMemberList members, MoveReasons reasons, Evictor evictor,
     ITables tables, IRowWriter writer) : INodePart
 {
-    static readonly TimeSpan Between = TimeSpan.FromSeconds(1);
+    static readonly TimeSpan Between = TimeSpan.FromSeconds(1), MaxBudgetWait = TimeSpan.FromSeconds(30);
 
     readonly PodMover mover = new(reasons, evictor);
     Instant next;
+    Instant? lostSince;
 
     public void OnSettled(Turn turn)
     {
@@ -29,7 +30,7 @@ sealed class RangeMove(
         next = turn.Monotonic + Between;
         if (ranges.Own is not { } own)
         {
-            EndPodsWithLostAddresses(turn);
+            EndPodsWithLostAddresses(own: null, turn);
             return;
         }
         foreach (var admission in slots.AdmissionsOf(members.Self))
@@ -38,20 +39,24 @@ sealed class RangeMove(
                 && admission.Status.Ip != members.Find(members.Self)!.Address.Host)
             {
                 mover.Move(admission.Run, $"its address {address} is outside the node's range {own}", turn);
+                EndPodsWithLostAddresses(own, turn);
                 return;
             }
+        lostSince = null;
     }
 
-    /// <summary>A node that can get no range starts no replacement, so a budget could keep two pods at one address for good.</summary>
-    void EndPodsWithLostAddresses(Turn turn)
+    /// <summary>Calls to such a pod reach another node's pod or nothing, so a budget must not keep it for good.</summary>
+    void EndPodsWithLostAddresses(Ipv4Range? own, Turn turn)
     {
         if (!evictor.MayMovePods || ranges.Record is null) return;
         var lost = slots.AdmissionsOf(members.Self)
-            .Where(one => !one.Status.HasEnded && Ipv4.TryParse(one.Status.Ip) is { } address && ranges.IsClaimed(address))
-            .Where(one => one.Status.Ip != members.Find(members.Self)!.Address.Host).ToArray();
-        if (lost.Length == 0) return;
+            .Where(one => !one.Status.HasEnded && Ipv4.TryParse(one.Status.Ip) is { } address && own?.Contains(address) != true
+                && ranges.IsClaimed(address) && one.Status.Ip != members.Find(members.Self)!.Address.Host).ToArray();
+        lostSince = lost.Length > 0 ? lostSince ?? turn.Monotonic : null;
+        if (lostSince is null) return;
+        // A node that can get no range starts no replacement, so it has nothing to wait for.
         var machines = members.All.ToArray().Select(member => Ipv4.TryParse(member.Address.Host)).OfType<Ipv4>();
-        if (ranges.Free([.. machines]) is not null) return;
+        if (own is null ? ranges.Free([.. machines]) is not null : turn.Monotonic - lostSince < MaxBudgetWait) return;
         foreach (var placement in lost)
         {
             if (slots.Find(placement.Run.Pod) is not { } slot || PodJudge.IsOver(slot, placement.Run.Epoch)) continue;
