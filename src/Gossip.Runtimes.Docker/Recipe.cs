@@ -18,7 +18,7 @@ namespace Gossip.Runtimes.Docker;
 static class Recipe
 {
     const long SharesOfACore = 1024; // cpu.shares, and its least
-    const long FewestShares = 2;
+    const long FewestShares = 26; // the lowest weight of cgroup v2; the 2 shares of v1 starve a container beside a busy one
     const long MaxShares = 262_144; // the kernel's limit: 256 cores
     const long CpuPeriod = 100_000, MinQuota = 1_000; // microseconds; the kernel rejects a smaller quota
     const long MaxMilliCpu = 100_000_000; // more than any machine has, and within the kernel's largest quota

@@ -84,8 +84,8 @@ public sealed class RecipeTests
     }
 
     [Theory]
-    [InlineData(0, 0, 2)]
-    [InlineData(1, 1_000, 2)]
+    [InlineData(0, 0, 26)]
+    [InlineData(1, 1_000, 26)]
     [InlineData(512_000, 51_200_000, 262_144)]
     public void Cpu_quota_and_shares_stay_within_the_kernel_s_bounds(long milliCpu, long quota, long shares)
     {
