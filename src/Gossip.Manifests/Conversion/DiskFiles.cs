@@ -44,7 +44,10 @@ sealed class DiskFiles(Stream? standardInput = null) : IFileSystem
             if (isLink) file = (FileInfo)file.ResolveLinkTarget(returnFinalTarget: true)!;
             // Docker Desktop shows every file of Windows as executable.
             var mode = OperatingSystem.IsWindows() ? UnixFileMode.UserExecute | UnixFileMode.OtherRead : file.UnixFileMode;
-            return new FileFacts(false, file.Length, mode.HasFlag(UnixFileMode.UserExecute), !mode.HasFlag(UnixFileMode.OtherRead), isLink);
+            return new FileFacts(false, file.Length, mode.HasFlag(UnixFileMode.UserExecute), !mode.HasFlag(UnixFileMode.OtherRead), isLink)
+            {
+                ModifiedAt = file.LastWriteTimeUtc,
+            };
         }
         catch (Exception failed) when (failed is IOException or UnauthorizedAccessException)
         {

@@ -19,4 +19,8 @@ interface IFileSystem
 }
 
 /// <param name="IsPrivate">Other users may not read it.</param>
-sealed record FileFacts(bool IsDirectory, long Length = 0, bool IsExecutable = false, bool IsPrivate = false, bool IsLink = false);
+sealed record FileFacts(bool IsDirectory, long Length = 0, bool IsExecutable = false, bool IsPrivate = false, bool IsLink = false)
+{
+    /// <summary>Null if it is not known.</summary>
+    public DateTimeOffset? ModifiedAt { get; init; }
+}

@@ -218,4 +218,16 @@ public class ComposeDataTests
         var converted = await cluster.ApplyAsync($"a: {On("a")}, b: {On("b")}");
         Assert.NotEqual(ClaimOf(converted, "a"), ClaimOf(converted, "b"));
     }
+
+    [Theory, InlineData("b"), InlineData("longer")]
+    public async Task An_edit_of_a_large_file_is_reported_with_its_cause(string ending)
+    {
+        var large = new string('x', 1 << 20);
+        await cluster.ApplyAsync(Web("./data:/d"), ("data/model", large + "a"));
+        cluster.Stored!["data/model"] = large + "a";
+        Assert.Empty((await cluster.ApplyAsync(Web("./data:/d"), ("data/model", large + "a"))).Warnings);
+
+        var edited = await cluster.ApplyAsync(Web("./data:/d"), ("data/model", large + ending));
+        Assert.Contains("over 1 MiB", Assert.Single(edited.Warnings));
+    }
 }

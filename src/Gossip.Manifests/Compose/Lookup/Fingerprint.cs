@@ -41,7 +41,8 @@ static class Fingerprint
     }
 
     /// <summary>Null if it cannot be read.</summary>
-    public static string? Of(IFileSystem disk, string source)
+    /// <param name="unread">Gets the files of which only the length counts.</param>
+    public static string? Of(IFileSystem disk, string source, List<FileFacts>? unread = null)
     {
         if (!HasFiles(disk, source)) return Empty;
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
@@ -56,6 +57,7 @@ static class Fingerprint
                     foreach (var child in disk.List(path) ?? []) pending.Push(child);
                 else if (facts is { Length: > 0 and <= MaxFileBytes } && (bytes += facts.Length) <= MaxBytes)
                     hash.AppendData(disk.Read(path, MaxFileBytes) ?? []);
+                else if (facts is { Length: > 0 }) unread?.Add(facts);
             }
             return Convert.ToHexStringLower(hash.GetHashAndReset().AsSpan(0, 8));
         }

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using System.Text.Json.Nodes;
 using Gossip.Core.Ports;
@@ -132,13 +133,39 @@ sealed class ProjectLookup(IProjectCluster cluster, IFileSystem disk, Applicatio
             var inner = files.Path.Length - outer.Length;
             files = files with { Source = files.Source[..^inner], Name = files.Name[..^inner], Path = outer };
         }
-        var fingerprint = Fingerprint.Of(disk, files.Source);
+        const string TooLarge = "a file over 1 MiB, or a directory over 64 MiB, is copied only once";
+        List<FileFacts> unread = [];
+        var fingerprint = Fingerprint.Of(disk, files.Source, unread);
+        var remedy = $"Copy them in with 'gossip volume cp FILE {application.Namespace}/{files.Claim}:/{files.Path}', "
+            + "or deploy every change by adding :ro to all mounts in it";
         if (!records.Keys.Any(path => LocalPath.Overlap(path, files.Path))) await CopyAsync(files, fingerprint, records, cancel);
-        else if (fingerprint is null or Fingerprint.Empty || records.GetValueOrDefault(files.Path).Fingerprint == fingerprint) return;
+        else if (fingerprint is null or Fingerprint.Empty) return;
+        else if (records.GetValueOrDefault(files.Path).Fingerprint == fingerprint)
+        {
+            if (await MayHideEditsAsync(files, fingerprint, unread, cancel))
+                facts.Messages[mounted] = ($"may have edits that the volume {files.Claim} does not get: {TooLarge}. {remedy}", false);
+        }
         else if (await WhyNotDeployedAsync(files, fingerprint, records, cancel) is { } why)
-            facts.Messages[mounted] = ($"has files that the volume {files.Claim} does not get: {why}. "
-                + $"Copy them in with 'gossip volume cp FILE {application.Namespace}/{files.Claim}:/{files.Path}', "
-                + "or deploy every change by adding :ro to all mounts in it", IsError: false);
+            facts.Messages[mounted] = ($"has files that the volume {files.Claim} does not get: {why}. {remedy}", IsError: false);
+    }
+
+    /// <summary>An edit that keeps the length of an unread file leaves the fingerprint as it was.</summary>
+    async Task<bool> MayHideEditsAsync(LocalFiles files, string fingerprint, List<FileFacts> unread, CancellationToken cancel)
+    {
+        if (unread.Count == 0) return false;
+        var created = (await FindClaimAsync(files.Claim, cancel))?["metadata"]?["creationTimestamp"]?.ToString();
+        if (DateTimeOffset.TryParse(created, CultureInfo.InvariantCulture, out var filledAt)
+            && unread.TrueForAll(file => file.ModifiedAt < filledAt.AddSeconds(1))) return false; // the timestamp is rounded down
+        try
+        {
+            // In a new checkout every file looks modified.
+            return disk.Describe(files.Source) is not { IsDirectory: true }
+                || (await cluster.ReadAsync(application.Namespace, files, cancel))?.Matches(fingerprint, disk, files.Source) != true;
+        }
+        catch (IOException)
+        {
+            return true;
+        }
     }
 
     async Task CopyAsync(LocalFiles files, string? fingerprint, SortedDictionary<string, CopyRecord> records, CancellationToken cancel)
@@ -162,14 +189,17 @@ sealed class ProjectLookup(IProjectCluster cluster, IFileSystem disk, Applicatio
         }
         try
         {
-            if (await cluster.ReadAsync(application.Namespace, files, cancel) is not { } stored) return Once;
+            if (await cluster.ReadAsync(application.Namespace, files, cancel) is not { } stored)
+                return $"{Once}, unless you use 'gossip apply' and its copy has at most 64 MiB";
             if (!stored.Matches(sent.Fingerprint, disk, files.Source)) stored = stored.WithoutMountPoints(disk, files.Source);
             var isHalfEdited = claim.Annotation(CopyRecord.Editing) == files.Path;
             if (isHalfEdited || !stored.Matches(fingerprint, disk, files.Source))
             {
                 // A pod that has not started yet has not made the first copy.
                 if (!isHalfEdited && stored.Exists && !stored.Matches(sent.Fingerprint, disk, files.Source))
-                    return $"a service writes there, so {Once}";
+                    return Fingerprint.Of(stored, StoredDirectory.Root) == sent.Fingerprint
+                        ? $"a service writes there, or you edited a file over 1 MiB, so {Once}"
+                        : $"a service writes there, so {Once}";
 
                 // Another checkout of a project has only placeholders, such as .gitkeep, where the first one had data.
                 var removed = stored.MissingIn(disk, files.Source);
