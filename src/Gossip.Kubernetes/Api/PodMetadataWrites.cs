@@ -3,7 +3,6 @@ using System.Text.Json.Nodes;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
-using Gossip.Core.Tables.Owners;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
 using ObjectField = Gossip.Core.Kinds.ObjectField;
@@ -47,7 +46,7 @@ static class PodMetadataWrites
         var hasSameOwners = owners.Span.SequenceEqual((pod.Ownership?.Owners ?? default).Span);
         var reply = await node.AskAsync(request, ct);
         // The labels are written already, and no client repeats a request because of a warning.
-        for (var retries = 0; hasSameOwners && IsCatchingUp(reply) && retries < MaxRetries; retries++)
+        for (var retries = 0; hasSameOwners && reply is Refused { IsCatchingUp: true } && retries < MaxRetries; retries++)
         {
             await Task.Delay(RetryDelay, ct);
             reply = await node.AskAsync(request, ct);
@@ -55,9 +54,6 @@ static class PodMetadataWrites
         if (reply is not Refused refused) return stored;
         return hasSameOwners ? stored with { Warning = refused.Message } : refused;
     }
-
-    static bool IsCatchingUp(Reply reply) =>
-        reply is Refused refused && refused.Message.EndsWith(OwnershipBook.CatchingUp, StringComparison.Ordinal);
 
     /// <summary>Fails with 409 if somebody else has written since the pod was read.</summary>
     public static Request Of(ObjectName name, Found pod, JsonObject wanted, JsonArray managers)

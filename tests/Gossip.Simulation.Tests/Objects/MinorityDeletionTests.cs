@@ -1,4 +1,6 @@
 using System.Text;
+using Gossip.Core.Membership;
+using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
 using Gossip.Core.View;
@@ -81,6 +83,18 @@ public sealed class MinorityDeletionTests
 
         Heal();
         ExpectRunning();
+    }
+
+    [Fact]
+    public void A_rejected_release_is_worth_retrying_only_once_the_node_is_catching_up()
+    {
+        var release = new SetPodOwners(pods[0].Owner, pods[0].Id, Labels.Of(("app", "debug")), default);
+        Split();
+        Assert.False(cluster.Send<Refused>(2, release).IsCatchingUp);
+
+        cluster.Heal().Until(() => cluster.World.Nodes[2].Machine!.Members.Authority.State == AuthorityState.Returning);
+        Assert.True(cluster.Send<Refused>(2, release).IsCatchingUp);
+        cluster.For(10.Seconds()).Send<ObjectStored>(2, release);
     }
 
     static string Spec(string app, int replicas) => $$"""

@@ -33,6 +33,9 @@ sealed class OwnershipWrites(SlotTable slots)
     public Refused? Check(CatalogObject workload, Cells cells) =>
         slots.Ownership.WhyNotChanged(workload.CreatedAt) is { } why
             ? new Refused(RefusedBecause.Unavailable, $"the pods of {workload.Name} cannot change their owner, because {why}")
+            {
+                IsCatchingUp = slots.Ownership.IsCatchingUp,
+            }
         : cells.Sum(cell => cell.Value.Length) > Limits.ObjectBytes / 2
             ? new Refused(RefusedBecause.TooLarge, $"{workload.Name} has too many pods without it as their only owner: delete some")
         : null;

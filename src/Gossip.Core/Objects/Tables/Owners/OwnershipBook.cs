@@ -17,8 +17,6 @@ sealed class OwnershipBook(ITables tables, Catalog catalog, SlotSet<PodId> slots
     /// <summary>Of a slot: its generation is the first epoch after a released pod was deleted.</summary>
     public const string RemovedField = "removed";
 
-    public const string CatchingUp = "this node is catching up with its peers: try again in a few seconds";
-
     readonly SortedSet<Uid> rows = [];
     readonly SortedDictionary<Uid, SortedSet<Uid>> adopters = []; // by the row that they adopted from
     SortedSet<Uid> owningPods = [];
@@ -37,8 +35,11 @@ sealed class OwnershipBook(ITables tables, Catalog catalog, SlotSet<PodId> slots
     /// <summary>Why this node may not change an owner now; null if it may. Two sides of a partition must not both write the cell.</summary>
     public string? WhyNotChanged(Stamp createdAt) => WhyNotSupported(members.All.ToArray())
         ?? (HasMajority || members.Authority.IsUnshared(createdAt) ? null
-            : members.Authority.State == AuthorityState.Returning ? CatchingUp
+            : IsCatchingUp ? "this node is catching up with its peers: try again in a few seconds"
             : $"this node {members.Authority}: use a node that reaches the majority");
+
+    /// <summary>Nothing else keeps this node from changing owners.</summary>
+    public bool IsCatchingUp => members.Authority.State == AuthorityState.Returning && AreAllUpgraded;
 
     /// <summary>Whether a workload that is created now gets <see cref="ObjectBirth.IsSinceV3"/>.</summary>
     public bool AreAllUpgraded => WhyNotSupported(members.All.ToArray()) is null;
