@@ -61,7 +61,7 @@ sealed class ControllerRevisionKind() : StoredKind(typeof(V1ControllerRevision))
         var template = OriginalTemplate.AsWritten(revision.Json);
         var labels = template.Below("metadata", "labels")?.DeepClone() as JsonObject ?? [];
         labels["controller-revision-hash"] = Revisions.HashOf(revision.Template);
-        metadata["creationTimestamp"] = ShownTime.Of(workload.CreatedAt.UnixMilliseconds);
+        metadata["creationTimestamp"] = Revisions.CreationTimeOf(workload, revision);
         metadata["labels"] = labels;
         if (Revisions.CauseOf(workload, revision) is { Length: > 0 } cause)
             metadata["annotations"] = new JsonObject { [Revisions.CauseAnnotation] = cause };

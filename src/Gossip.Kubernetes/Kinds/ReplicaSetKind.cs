@@ -97,7 +97,7 @@ sealed class ReplicaSetKind : WorkloadKind
         {
             ["metadata"] = new JsonObject
             {
-                ["creationTimestamp"] = ShownTime.Of(deployment.CreatedAt.UnixMilliseconds), ["ownerReferences"] = new JsonArray(owner),
+                ["creationTimestamp"] = Revisions.CreationTimeOf(deployment, revision), ["ownerReferences"] = new JsonArray(owner),
             },
             ["spec"] = new JsonObject { ["replicas"] = desired.Length },
             ["status"] = new JsonObject
@@ -121,7 +121,7 @@ sealed class ReplicaSetKind : WorkloadKind
         if (template["metadata"] is not JsonObject of) template["metadata"] = of = [];
         if (of["labels"] is not JsonObject labels) of["labels"] = labels = [];
         labels[Revisions.HashLabel] = hash;
-        metadata["creationTimestamp"] = ShownTime.Of(deployment.CreatedAt.UnixMilliseconds);
+        metadata["creationTimestamp"] = Revisions.CreationTimeOf(deployment, revision);
         metadata["generation"] = 1;
         metadata["labels"] = labels.DeepClone();
         metadata["annotations"] = AnnotationsOf(deployment, revision, sent);

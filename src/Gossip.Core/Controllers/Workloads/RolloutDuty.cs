@@ -76,6 +76,7 @@ sealed class RolloutDuty(IMemberList members, Keepership keepership, IRowWriter 
     void PruneHistory(CatalogObject workload, Turn turn)
     {
         if (workload.Revisions.Length < 2 || !workload.IsRolledOut || !members.Authority.MayDecide) return;
+        if (workload.Revisions[^1].Cell.Length == 0) return; // the present number follows from the one before it
         (string, ReadOnlyMemory<byte>)[] cells = [.. Revisions.Surplus(workload).Select(old => (old.Cell, default(ReadOnlyMemory<byte>)))];
         if (cells.Length > 0) writer.Edit(workload.Uid, [.. cells], turn);
     }

@@ -30,10 +30,13 @@ sealed class WorkloadReader
         var sameTemplate = change.Before?[Fields.Template]?.Dot == change.After[Fields.Template]?.Dot;
         changed.Spec = kind.Derive(
             changed.Json, change.After.Cells.Select(cell => cell.Field), sameTemplate ? changed.Spec?.Template : null, submitted);
-        if (kind.IsRolledOut && (change.Before is null || HasOther(change.Before, change.After, Revisions.Prefix)))
-            changed.Revisions = Revisions.Read(
+        if (kind.IsRolledOut && (change.Before is null || !sameTemplate || HasOther(change.Before, change.After, Revisions.Prefix)))
+        {
+            var stored = Revisions.Read(
                 change.After, template => kind.Complete(template, changed.Json),
                 [earlier, changed.Spec.Template, .. changed.Revisions.Select(revision => revision.Template)]);
+            changed.Revisions = Revisions.WithPresent(stored, change.After, changed.Spec.Template);
+        }
         return true;
     }
 

@@ -202,7 +202,11 @@ public sealed record JobView(int Failures, WallTime? EndedAt, string Failure, st
 /// <param name="Json">As it was sent, UTF-8.</param>
 /// <param name="Cause">What the user said of the change (annotation <c>kubernetes.io/change-cause</c>).</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RevisionView(uint Number, ulong Template, ReadOnlyMemory<byte> Json, string Cause);
+public sealed record RevisionView(uint Number, ulong Template, ReadOnlyMemory<byte> Json, string Cause)
+{
+    /// <summary>Zero if it counts as being as old as its workload.</summary>
+    internal Stamp CreatedAt { get; init; }
+}
 
 /// <summary>How far a workload's pods are on their way to a template.</summary>
 /// <param name="Target">The hash of that template.</param>

@@ -207,7 +207,8 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
             SharedVersion = SharedVersion.Of(held.Row),
             Revisions = held.Revisions.IsEmpty
                 ? []
-                : [.. held.Revisions.Select(one => new RevisionView(one.Number, one.Template.Hash, one.Json, one.Cause))],
+                : [.. held.Revisions.Select(one =>
+                    new RevisionView(one.Number, one.Template.Hash, one.Json, one.Cause) { CreatedAt = one.CreatedAt })],
             Job = ObjectKinds.WorkloadOf(held.Name) is { RunsToEnd: true } ? JobViews.Of(held, slots) : null,
             Adopted = held.Adopted,
             Adopter = Adopter.Of(slots?.Ownership.AdopterOf(held)),

@@ -36,6 +36,9 @@ static class Revisions
         ? revision.Cause
         : ManifestMapper.ToJson(workload).Below("metadata", "annotations", CauseAnnotation).AsText();
 
+    public static string CreationTimeOf(ObjectView workload, RevisionView revision) =>
+        ShownTime.Of(Math.Max(workload.CreatedAt.UnixMilliseconds, revision.CreatedAt.UnixMilliseconds));
+
     /// <summary>All that there are: only the present one where the template never changed.</summary>
     public static IReadOnlyList<RevisionView> Of(ObjectView workload, ClusterIndex cluster) =>
         workload.Revisions is { IsEmpty: false } kept ? kept

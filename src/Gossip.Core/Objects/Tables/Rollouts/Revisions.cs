@@ -52,6 +52,18 @@ static class Revisions
     }
 
     /// <summary>
+    /// Adds the present template if its cell was lost: one node can prune a revision while another rolls back to it. The next change of
+    /// the template writes it again.
+    /// </summary>
+    public static ImmutableArray<Revision> WithPresent(ImmutableArray<Revision> stored, Row row, PodTemplate? present)
+    {
+        if (stored.IsEmpty || present is null || Find(stored, present.Hash) is not null || row[Fields.Template] is not { } cell)
+            return stored;
+        var number = stored[^1].Number + 1;
+        return stored.Add(new Revision(number, number, present, cell.Value, "", Cell: "") { CreatedAt = cell.Stamp });
+    }
+
+    /// <summary>
     /// The cells that a change of the template writes besides it: the old and the new revision, and those that are too old.
     /// </summary>
     /// <param name="next">The new template.</param>
@@ -64,11 +76,12 @@ static class Revisions
         var known = workload.Revisions;
         var latest = known.IsEmpty ? 1 : known[^1].Number;
         var taken = known.Select(revision => revision.Cell).ToHashSet(StringComparer.Ordinal);
-        var old = Find(known, present.Hash) ?? new Revision(latest, latest, present, default, "", FreeCell(present, taken));
-        yield return (old.Cell, Write(old.Number, old.First, CauseOf(workload), workload.Json(Fields.Template)));
-        taken.Add(old.Cell);
+        var old = Find(known, present.Hash) ?? new Revision(latest, latest, present, default, "", Cell: "");
+        var oldCell = old.Cell.Length > 0 ? old.Cell : FreeCell(present, taken);
+        yield return (oldCell, Write(old.Number, old.First, CauseOf(workload), workload.Json(Fields.Template), old.CreatedAt));
+        taken.Add(oldCell);
         var again = Find(known, next.Hash);
-        yield return (again?.Cell ?? FreeCell(next, taken), Write(latest + 1, again?.First ?? latest + 1, "", json));
+        yield return (again?.Cell ?? FreeCell(next, taken), Write(latest + 1, again?.First ?? latest + 1, "", json, again?.CreatedAt));
         var others = known.Where(revision => revision != old && revision != again).ToArray();
         var inUse = Cohorts.Of(workload).Select(cohort => cohort.Template.Hash).ToHashSet();
         foreach (var outdated in others.Take(Math.Max(0, others.Length + 1 - Math.Min(keeps, KeptMost))))
@@ -118,15 +131,18 @@ static class Revisions
         return cell;
     }
 
-    static byte[] Write(uint number, uint first, string cause, ReadOnlyMemory<byte> json)
+    /// <param name="createdAt">Null for the time of this write.</param>
+    static byte[] Write(uint number, uint first, string cause, ReadOnlyMemory<byte> json, Stamp? createdAt)
     {
         var buffer = Codec.Scratch();
         var writer = new MessagePackWriter(buffer);
-        writer.WriteArrayHeader(CellFields);
+        writer.WriteArrayHeader(CellFields + 1); // release 0.4.0 ignores the last field
         writer.Write(number);
         writer.Write(first);
         Codec.WriteText(ref writer, cause, CauseMax);
         writer.Write(json.Span);
+        if (createdAt is { } stamp) writer.Write(stamp.Value);
+        else writer.WriteNil();
         writer.Flush();
         return buffer.Written.ToArray();
     }
@@ -136,7 +152,7 @@ static class Revisions
         try
         {
             var reader = new MessagePackReader(cell.Value);
-            Codec.ReadArray(ref reader, CellFields, "revision");
+            var fields = Codec.ReadArray(ref reader, CellFields, "revision");
             var (number, first) = (reader.ReadUInt32(), reader.ReadUInt32());
             var cause = Codec.ReadText(ref reader, CauseMax, "revision.cause");
             if (reader.ReadBytes() is not { } bytes) return null;
@@ -145,7 +161,8 @@ static class Revisions
             var template = complete(read);
             foreach (var one in known)
                 if (one?.Hash == template.Hash) template = one;
-            return new Revision(number, first, template, json, cause, cell.Field);
+            var createdAt = fields == CellFields ? Stamp.Zero : reader.TryReadNil() ? cell.Stamp : new Stamp(reader.ReadUInt64());
+            return new Revision(number, first, template, json, cause, cell.Field) { CreatedAt = createdAt };
         }
         catch (Exception poison) when (Codec.IsMalformed(poison))
         {
