@@ -61,6 +61,9 @@ sealed class LidgrenEngine : IAsyncDisposable
     public NetPeer Peer { get; }
     public IPEndPoint Endpoint { get; }
 
+    /// <summary>Of the established connections. Used on the engine's thread only.</summary>
+    public Dictionary<NetConnection, ResendDelay> ResendDelays { get; } = [];
+
     /// <summary>Runs an action on the engine's thread. Lidgren's table of handshakes is not thread-safe.</summary>
     public void Post(Action action)
     {
@@ -108,6 +111,7 @@ sealed class LidgrenEngine : IAsyncDisposable
     {
         try
         {
+            foreach (var delay in ResendDelays.Values) delay.Update();
             Peer.FlushSendQueue();
             LidgrenInternals.Heartbeat(Peer);
         }

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Reflection;
 using System.Runtime.CompilerServices;
 using Lidgren.Network;
 
@@ -10,6 +11,8 @@ namespace Gossip.Transports.Lidgren.Streams;
 /// </summary>
 static class LidgrenInternals
 {
+    const string ReliableChannel = "Lidgren.Network.NetReliableSenderChannel, Lidgren.Network";
+
     static readonly Lock Starting = new(); // all peers share one SHA256 object
 
     /// <summary>Binds the peer's socket.</summary>
@@ -34,6 +37,23 @@ static class LidgrenInternals
     /// <summary>Sends what is due, then receives what has arrived or arrives within a millisecond.</summary>
     [UnsafeAccessor(UnsafeAccessorKind.Method)]
     public static extern void Heartbeat(NetPeer peer);
+
+    /// <summary>It exists once a message was sent. An accessor cannot return a field whose type is internal.</summary>
+    public static object ReliableChannelOf(NetConnection connection)
+    {
+        var channels = typeof(NetConnection).GetField("m_sendChannels", BindingFlags.Instance | BindingFlags.NonPublic)!;
+        return ((object[])channels.GetValue(connection)!)[(int)NetDeliveryMethod.ReliableOrdered - 1];
+    }
+
+    [UnsafeAccessor(UnsafeAccessorKind.Method)]
+    public static extern double GetResendDelay(NetConnection connection);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "m_resendDelay")]
+    public static extern ref double ResendSeconds([UnsafeAccessorType(ReliableChannel)] object channel);
+
+    /// <summary>The packets that were acknowledged before an earlier one.</summary>
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "m_receivedAcks")]
+    public static extern ref NetBitVector EarlyAcks([UnsafeAccessorType(ReliableChannel)] object channel);
 
     [UnsafeAccessor(UnsafeAccessorKind.Method)]
     static extern void InitializeNetwork(NetPeer peer);

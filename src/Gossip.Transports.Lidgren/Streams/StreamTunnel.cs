@@ -236,7 +236,11 @@ sealed class StreamTunnel : IAsyncDisposable
 
     void OnStatus(Link link, NetConnection connection, NetConnectionStatus status)
     {
-        if (status == NetConnectionStatus.Disconnected) Release(link);
+        if (status == NetConnectionStatus.Disconnected)
+        {
+            engine.ResendDelays.Remove(connection);
+            Release(link);
+        }
         if (status != NetConnectionStatus.Connected) return;
         // Lidgren lets any port of the same IP address complete a handshake.
         if (!connection.RemoteEndPoint.Equals(link.ProxyEndpoint)) End(link.Id, SocketError.ConnectionReset, tellsPeer: true);
@@ -245,6 +249,7 @@ sealed class StreamTunnel : IAsyncDisposable
             connection.Disconnect("");
             return;
         }
+        engine.ResendDelays[connection] = new ResendDelay(connection);
         link.Stream.OnConnected(connection);
         if (link.Id % 2 == 1) accepted.Writer.TryWrite(link.Stream);
     }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Threading.Channels;
 using Gossip.Core.Primitives;
 using Gossip.Node.Transport;
@@ -46,6 +47,22 @@ public sealed class StreamTunnelTests : IAsyncDisposable
         Assert.Equal(0, await old.ReceiveAsync(new byte[1], timeout.Token));
     }
 
+    [Fact]
+    public async Task A_full_window_is_not_resent_while_a_slow_link_could_still_be_carrying_it()
+    {
+        const int Window = 64;
+        var connecting = a.ConnectAsync(AtB, timeout.Token).AsTask();
+        var resending = LoseFullPacketsAsync(Window + Window / 2);
+        var stream = await connecting;
+        var clock = Stopwatch.StartNew();
+
+        await stream.SendAsync(new byte[LidgrenStream.Window], timeout.Token);
+        await resending;
+
+        // A busy machine can only make this longer.
+        Assert.InRange(clock.ElapsedMilliseconds, 400, long.MaxValue);
+    }
+
     public async ValueTask DisposeAsync()
     {
         await Task.WhenAll(tunnels.Select(tunnel => tunnel.DisposeAsync().AsTask()));
@@ -67,6 +84,16 @@ public sealed class StreamTunnelTests : IAsyncDisposable
     {
         await foreach (var (to, kind, body) in wire.Reader.ReadAllAsync())
             (to == AtA ? a : b).Receive(to == AtA ? AtB : AtA, kind, body);
+    }
+
+    async Task LoseFullPacketsAsync(int count)
+    {
+        while (count > 0)
+        {
+            var (to, kind, body) = await wire.Reader.ReadAsync(timeout.Token);
+            if (body.Length >= LidgrenEngine.MaxPacket) count--;
+            else (to == AtA ? a : b).Receive(to == AtA ? AtB : AtA, kind, body);
+        }
     }
 
     async Task AssertCarriesAsync(IConnection from, StreamTunnel to)
