@@ -1,5 +1,7 @@
 using System.Diagnostics.Metrics;
 using System.Net;
+using System.Net.Sockets;
+using System.Text;
 using Gossip.Cli.Demo;
 using Gossip.Node.Shards;
 using Microsoft.Extensions.DependencyInjection;
@@ -148,6 +150,42 @@ public sealed class DiscoveryTests(DiscoveryTests.Hosts hosts) : IClassFixture<D
         Assert.InRange(turns[1] - turns[0], 0, Calls / 2);
     }
 
+    [Theory, InlineData(true, false), InlineData(false, true), InlineData(true, true)]
+    public async Task Another_server_gets_its_own_host_header_and_no_secret_after_a_redirect(bool isWrapped, bool hasPassword)
+    {
+        using var other = new TcpListener(IPAddress.Loopback, 0);
+        using var replica = new TcpListener(IPAddress.Loopback, FreePorts.Take());
+        other.Start();
+        replica.Start();
+        const string Challenge = "401 Unauthorized\r\nWWW-Authenticate: Basic";
+        var name = $"mailer:{((IPEndPoint)replica.LocalEndpoint).Port}";
+        var handler = new HttpClientHandler { UseProxy = false, Credentials = hasPassword ? new NetworkCredential("ann", "x") : null };
+        using var client = Client(builder => builder.AddGossipDiscovery()
+            .ConfigurePrimaryHttpMessageHandler(() => isWrapped ? new Signer(handler) : handler));
+
+        var call = client.GetAsync($"http://{name}/");
+        if (!isWrapped) await RespondAsync(replica, Challenge);
+        Assert.Contains("Authorization", await RespondAsync(replica, "302 Found\r\nLocation: /next"));
+        Assert.Contains($"Host: {name}", await RespondAsync(replica, $"302 Found\r\nLocation: http://{other.LocalEndpoint}/"));
+        var redirected = await RespondAsync(other, Challenge);
+
+        Assert.Contains($"Host: {other.LocalEndpoint}", redirected);
+        Assert.DoesNotContain("Authorization", redirected);
+        using var response = await call;
+        Assert.Equal(HttpStatusCode.Unauthorized, response.StatusCode);
+    }
+
+    /// <returns>The request's head.</returns>
+    static async Task<string> RespondAsync(TcpListener server, string response)
+    {
+        using var socket = await server.AcceptSocketAsync().WaitAsync(TimeSpan.FromSeconds(30));
+        using var reader = new StreamReader(new NetworkStream(socket));
+        List<string> lines = [];
+        while (await reader.ReadLineAsync() is { Length: > 0 } line) lines.Add(line);
+        await socket.SendAsync(Encoding.ASCII.GetBytes($"HTTP/1.1 {response}\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"));
+        return string.Join('\n', lines);
+    }
+
     HttpClient Client(Action<IHttpClientBuilder> configure)
     {
         var services = new ServiceCollection().AddSingleton(hosts.Cluster["a"]);
@@ -182,6 +220,15 @@ public sealed class DiscoveryTests(DiscoveryTests.Hosts hosts) : IClassFixture<D
     {
         protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
             Task.FromResult(new HttpResponseMessage());
+    }
+
+    sealed class Signer(HttpMessageHandler inner) : DelegatingHandler(inner)
+    {
+        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            request.Headers.Authorization = new("Bearer", "secret");
+            return base.SendAsync(request, cancellationToken);
+        }
     }
 
     sealed class Spy(List<string> seen) : DelegatingHandler

@@ -152,6 +152,7 @@ sealed class DiscoveryHandler(ClusterNames names, GossipDiscoveryOptions options
         var hostHeader = request.Headers.Host;
         var address = new UriBuilder(url) { Host = at.Address.ToString(), Port = at.Port }.Uri;
         (request.RequestUri, request.Headers.Host) = (address, hostHeader ?? url.Authority); // TLS takes the name from the header.
+        if (hostHeader is null) request.Options.Set(RedirectFollower.HasReplicaHost, true);
         request.Options.Set(Dialer.ConnectTimeout, options.ConnectTimeout);
         using var abort = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         try

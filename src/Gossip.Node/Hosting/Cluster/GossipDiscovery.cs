@@ -35,8 +35,9 @@ public static class GossipDiscovery
         var earlier = handlers.AdditionalHandlers.OfType<DiscoveryHandler>().FirstOrDefault();
         if (earlier is not null) handlers.AdditionalHandlers.Remove(earlier);
         var names = handlers.Services.GetRequiredService<ClusterNames>();
+        var primary = (handlers.PrimaryHandler as RedirectFollower)?.InnerHandler ?? handlers.PrimaryHandler;
         // The addresses of a test cluster are not real.
-        var sockets = names.Node.App.Sandbox is null ? handlers.PrimaryHandler as SocketsHttpHandler : null;
+        var sockets = names.Node.App.Sandbox is null ? primary as SocketsHttpHandler : null;
         if (sockets is { ConnectCallback: null, Proxy: null }) sockets.Proxy = new ClusterProxy(names);
         if (sockets is { ConnectCallback: null }) sockets.ConnectCallback = new ClusterDialer(names).ConnectAsync;
         (handlers.PrimaryHandler, var maxRedirects) = Redirects.TakeOver(handlers.PrimaryHandler);

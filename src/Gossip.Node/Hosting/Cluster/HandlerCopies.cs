@@ -1,9 +1,11 @@
+using System.Net;
+
 namespace Gossip.Node.Cluster;
 
 /// <summary>Copies the settings of .NET's two HTTP handlers. A copy shares the original's cookies, but not its connections.</summary>
 static class HandlerCopies
 {
-    public static SocketsHttpHandler WithoutRedirects(SocketsHttpHandler original) => new()
+    public static SocketsHttpHandler WithoutRedirects(SocketsHttpHandler original, ICredentials? credentials) => new()
     {
         AllowAutoRedirect = false,
         ActivityHeadersPropagator = original.ActivityHeadersPropagator,
@@ -11,7 +13,7 @@ static class HandlerCopies
         ConnectCallback = original.ConnectCallback,
         ConnectTimeout = original.ConnectTimeout,
         CookieContainer = original.CookieContainer,
-        Credentials = original.Credentials,
+        Credentials = credentials,
         DefaultProxyCredentials = original.DefaultProxyCredentials,
         EnableMultipleHttp2Connections = original.EnableMultipleHttp2Connections,
         EnableMultipleHttp3Connections = original.EnableMultipleHttp3Connections,
@@ -37,7 +39,7 @@ static class HandlerCopies
         UseProxy = original.UseProxy,
     };
 
-    public static HttpClientHandler WithoutRedirects(HttpClientHandler original)
+    public static HttpClientHandler WithoutRedirects(HttpClientHandler original, ICredentials? credentials)
     {
         var copy = new HttpClientHandler
         {
@@ -46,7 +48,7 @@ static class HandlerCopies
             CheckCertificateRevocationList = original.CheckCertificateRevocationList,
             ClientCertificateOptions = original.ClientCertificateOptions,
             CookieContainer = original.CookieContainer,
-            Credentials = original.Credentials,
+            Credentials = credentials,
             DefaultProxyCredentials = original.DefaultProxyCredentials,
             MaxConnectionsPerServer = original.MaxConnectionsPerServer,
             MaxResponseHeadersLength = original.MaxResponseHeadersLength,

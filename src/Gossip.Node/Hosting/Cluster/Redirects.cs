@@ -5,17 +5,14 @@ namespace Gossip.Node.Cluster;
 /// <summary>Follows redirects by the rules of <see cref="HttpClient"/>, whose handler would send a replica's Host header along.</summary>
 static class Redirects
 {
-    /// <summary>A handler that follows no redirects, and how many this one would have followed.</summary>
-    /// <remarks>It is a copy, because the app may share its own with clients that have no discovery.</remarks>
-    public static (HttpMessageHandler Primary, int Max) TakeOver(HttpMessageHandler primary) => primary switch
+    /// <summary>The handler to use instead, and how many redirects its caller must follow for it.</summary>
+    /// <remarks>It works with copies, because the app may share its own handler with clients that have no discovery.</remarks>
+    public static (HttpMessageHandler Primary, int Max) TakeOver(HttpMessageHandler primary)
     {
-        // Only the handler itself can withhold credentials that are not bound to a host.
-        SocketsHttpHandler { AllowAutoRedirect: true, Credentials: null or CredentialCache } sockets =>
-            (HandlerCopies.WithoutRedirects(sockets), sockets.MaxAutomaticRedirections),
-        HttpClientHandler { AllowAutoRedirect: true, Credentials: null or CredentialCache } client
-            when client.GetType() == typeof(HttpClientHandler) => (HandlerCopies.WithoutRedirects(client), client.MaxAutomaticRedirections),
-        _ => (primary, 0),
-    };
+        if (primary is DelegatingHandler wrapper) InsertBelow(wrapper);
+        if (Copy(primary) is not { } copy) return (primary, 0);
+        return copy.Anonymous is null ? (copy.Handler, copy.Max) : (new RedirectFollower(copy.Handler, copy.Anonymous, copy.Max), 0);
+    }
 
     /// <summary>Changes the request into the next one, if the response is a redirect to follow.</summary>
     public static bool TryFollow(HttpRequestMessage request, HttpResponseMessage response)
@@ -36,4 +33,34 @@ static class Redirects
         request.Headers.TransferEncodingChunked = null;
         return true;
     }
+
+    /// <summary>A wrapper may add a secret to each request, so it must not see those that follow a redirect.</summary>
+    static void InsertBelow(DelegatingHandler wrapper)
+    {
+        while (wrapper.InnerHandler is DelegatingHandler next) wrapper = next;
+        if (Copy(wrapper.InnerHandler) is not { } copy) return;
+        var follower = new RedirectFollower(copy.Handler, copy.Anonymous, copy.Max);
+        try
+        {
+            wrapper.InnerHandler = follower;
+        }
+        catch (InvalidOperationException)
+        {
+            follower.Dispose(); // Another client has already sent through the wrapper.
+        }
+    }
+
+    /// <summary>Null if it follows no redirects, or has the app's own code. There are two if its credentials are for any host.</summary>
+    static (HttpMessageHandler Handler, HttpMessageHandler? Anonymous, int Max)? Copy(HttpMessageHandler? handler) => handler switch
+    {
+        SocketsHttpHandler { AllowAutoRedirect: true } sockets => (
+            HandlerCopies.WithoutRedirects(sockets, sockets.Credentials),
+            sockets.Credentials is null or CredentialCache ? null : HandlerCopies.WithoutRedirects(sockets, credentials: null),
+            sockets.MaxAutomaticRedirections),
+        HttpClientHandler { AllowAutoRedirect: true } client when client.GetType() == typeof(HttpClientHandler) => (
+            HandlerCopies.WithoutRedirects(client, client.Credentials),
+            client.Credentials is null or CredentialCache ? null : HandlerCopies.WithoutRedirects(client, credentials: null),
+            client.MaxAutomaticRedirections),
+        _ => null,
+    };
 }
