@@ -258,15 +258,12 @@ public sealed class PodAccess
         if (found.Standing!.Node == self) return await handler.PerformAsync(asked, console, cancel).ConfigureAwait(false);
         var address = Address(view, found.Standing.Node);
         var host = view.Nodes.First(node => node.Member.Id == found.Standing.Node).Member;
-        var asking = calls.AskAsync(found.NodeName, address, asked, console, cancel);
-        if (console.OnConnected is { } assume && !host.Supports(Protocol.ConnectedSignal))
-        {
-            // An older node reports only a refusal, which is likely enough at a wake to wait for it.
-            if (view.Sleepers.Find(found.Owner) is not null)
-                await ((Task)asking).WaitAsync(RefusalTime, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (!asking.IsCompleted) await assume().ConfigureAwait(false);
-        }
-        return await asking.ConfigureAwait(false);
+
+        // An older node reports only a refusal, which is likely enough at a wake to wait for it.
+        TimeSpan? refusalTime = host.Supports(Protocol.ConnectedSignal) ? null
+            : view.Sleepers.Find(found.Owner) is null ? TimeSpan.Zero
+            : RefusalTime;
+        return await calls.AskAsync(found.NodeName, address, asked, console, refusalTime, cancel).ConfigureAwait(false);
     }
 
     async Task<IEnumerable<(PodView Pod, ImmutableArray<ContainerUsage> Containers)>> UsageOfAsync(
