@@ -100,7 +100,8 @@ sealed class PodAdopter(ProcessContext context, PodRemover remover, ContainerLiv
         if (!folder.Rests) context.Addresses.Keep(file.Ip);
         try
         {
-            pod.HostPorts = HostPorts.Open(file.Launch.Template, file.Ip, context.Options.HostAddress, context.Options.PublishesEverywhere);
+            pod.HostPorts = HostPorts.Open(
+                file.Launch.Template, file.Ip, context.Options.HostAddress, context.Options.PublishesEverywhere, context.Options.Note);
         }
         catch (HostPortError error)
         {

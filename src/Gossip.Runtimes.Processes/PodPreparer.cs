@@ -40,7 +40,8 @@ sealed class PodPreparer(ProcessContext context, PodRemover remover, IContainerD
                     await DockerResolver.RedirectAsync(launch, sandbox.HolderPid, pod.Ip, context.Reports).ConfigureAwait(false);
                 pod.Volumes.Create(files);
                 pod.HostPorts = HostPorts.Open(
-                    launch.Template, pod.Ip, launch.HostIp ?? context.Options.HostAddress, context.Options.PublishesEverywhere);
+                    launch.Template, pod.Ip, launch.HostIp ?? context.Options.HostAddress, context.Options.PublishesEverywhere,
+                    context.Options.Note);
             }
             catch
             {

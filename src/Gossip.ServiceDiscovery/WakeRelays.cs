@@ -24,7 +24,7 @@ sealed class WakeRelays(ClusterNames names) : IDisposable
             var listener = new TcpListener(IPAddress.Loopback, 0);
             listener.Start();
             listeners[name] = listener;
-            _ = Pump.AcceptAsync(Dialer.WithKeepAlive(listener.Server).AcceptAsync, caller => RelayAsync(caller, name));
+            _ = Pump.AcceptAsync(Dialer.WithKeepAlive(listener.Server).AcceptAsync, caller => RelayAsync(caller, name), Warn);
             return listener.LocalEndpoint;
         }
     }
@@ -35,6 +35,8 @@ sealed class WakeRelays(ClusterNames names) : IDisposable
         lock (gate)
             foreach (var listener in listeners.Values) listener.Dispose();
     }
+
+    void Warn(string reason, string message) => names.Node.Current?.Traffic.Warn(reason, message);
 
     async Task RelayAsync(Socket caller, DnsEndPoint name)
     {

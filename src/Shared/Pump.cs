@@ -20,12 +20,13 @@ static class Pump
     static readonly TimeSpan HalfClosedTimeout = TimeSpan.FromMinutes(1);
 
     /// <summary>Serves each connection until the listener is disposed. A connection is reset if serving it throws.</summary>
-    public static async Task AcceptAsync(Func<Task<Socket>> accept, Func<Socket, Task> serve)
+    /// <param name="warn">Gets a reason and a message for an exception that no broken connection explains.</param>
+    public static async Task AcceptAsync(Func<Task<Socket>> accept, Func<Socket, Task> serve, Action<string, string> warn)
     {
         while (true)
             try
             {
-                _ = ServeAsync(await accept().ConfigureAwait(false), serve);
+                _ = ServeAsync(await accept().ConfigureAwait(false), serve, warn);
             }
             catch (ObjectDisposedException)
             {
@@ -46,7 +47,16 @@ static class Pump
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancel, hostDied);
         using var stream = new NetworkStream(caller);
         var sending = SendAsync(stream, server, end.Token);
-        await server.CopyToAsync(stream, BufferSize, end.Token).ConfigureAwait(false);
+        try
+        {
+            await server.CopyToAsync(stream, BufferSize, end.Token).ConfigureAwait(false);
+        }
+        catch
+        {
+            await end.CancelAsync().ConfigureAwait(false);
+            await sending.ConfigureAwait(false); // If it throws, that is the cause.
+            throw;
+        }
         caller.Shutdown(SocketShutdown.Send);
         if (server is not NetworkStream) return;
 
@@ -68,11 +78,11 @@ static class Pump
         finally
         {
             await end.CancelAsync().ConfigureAwait(false);
-            await sending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await sending.ConfigureAwait(false);
         }
     }
 
-    static async Task ServeAsync(Socket caller, Func<Socket, Task> serve)
+    static async Task ServeAsync(Socket caller, Func<Socket, Task> serve, Action<string, string> warn)
     {
         using var _ = caller;
         try
@@ -80,9 +90,10 @@ static class Pump
             caller.NoDelay = true;
             await serve(caller).ConfigureAwait(false);
         }
-        catch (Exception error) when (IsBreak(error))
+        catch (Exception error) when (error is not OutOfMemoryException)
         {
             caller.Close(timeout: 0); // It could take an orderly close for the end of a response.
+            if (!IsBreak(error)) warn("ProxyFailed", $"a connection was reset by a bug in Gossip; please report it: {error}");
         }
     }
 
@@ -102,12 +113,13 @@ static class Pump
             if (server is NetworkStream direct) direct.Socket.Shutdown(SocketShutdown.Send);
             else ((IHalfClosable)server).EndOutput();
         }
-        catch (Exception error) when (IsBreak(error))
+        catch (Exception error) when (error is not OutOfMemoryException)
         {
             // A server that no longer reads may have responded. But one whose caller is gone would wait for ever.
-            if (!isReading || cancel.IsCancellationRequested) return;
+            if (!isReading && IsBreak(error) || cancel.IsCancellationRequested) return;
             (server as NetworkStream)?.Socket.Close(timeout: 0);
             await server.DisposeAsync().ConfigureAwait(false);
+            if (!IsBreak(error)) throw;
         }
         finally
         {

@@ -34,6 +34,8 @@ sealed class ConnectionForwarder : IDisposable
         this.pods = pods;
     }
 
+    public void Warn(string reason, string message) => traffic?.Warn(reason, message);
+
     public static bool IsAllowed(Balancer balancer, IPAddress caller) => balancer.Sources is not { } ranges
         || Ipv4.TryParse(caller.ToString()) is { } address && ranges.Any(range => range.Contains(address));
 

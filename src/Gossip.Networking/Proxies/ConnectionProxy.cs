@@ -26,7 +26,7 @@ sealed class ConnectionProxy : IServiceProxy
     public void Use(Balancer balancer)
     {
         this.balancer = balancer;
-        accepting ??= Task.Run(() => Pump.AcceptAsync(listener.AcceptAsync, ServeAsync));
+        accepting ??= Task.Run(() => Pump.AcceptAsync(listener.AcceptAsync, ServeAsync, forwarder.Warn));
     }
 
     public void Dispose() => listener.Dispose();

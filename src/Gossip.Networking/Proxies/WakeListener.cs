@@ -39,7 +39,7 @@ sealed class WakeListener(ConnectionForwarder forwarder) : IDisposable
         {
             var socket = listener = SharedSocket.Bind(EndPointOf(plan.Ranges.Resolver, Port), SocketType.Stream);
             socket.Listen(Backlog);
-            _ = Task.Run(() => Pump.AcceptAsync(socket.AcceptAsync, ServeAsync));
+            _ = Task.Run(() => Pump.AcceptAsync(socket.AcceptAsync, ServeAsync, forwarder.Warn));
             return "";
         }
         catch (SocketException taken)

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Net;
 using System.Net.Sockets;
+using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
 
 namespace Gossip.Runtimes.Processes.Network;
@@ -9,16 +10,16 @@ namespace Gossip.Runtimes.Processes.Network;
 /// A pod's ports on the machine: the node listens there and passes every connection on to the pod's address. It needs no
 /// rule of a firewall and no privilege; it lasts as long as the node, and a later life of the node takes it up again.
 /// </summary>
-sealed class HostPorts : IDisposable
+sealed class HostPorts(Action<NodeNote>? note) : IDisposable
 {
     readonly List<IDisposable> listeners = [];
     readonly CancellationTokenSource closed = new();
 
     /// <param name="isEverywhere">A TCP port is on all IPv4 addresses, not only on loopback and <paramref name="machine"/>.</param>
     /// <exception cref="HostPortError">One cannot be had.</exception>
-    public static HostPorts Open(PodTemplate template, string ip, string machine, bool isEverywhere)
+    public static HostPorts Open(PodTemplate template, string ip, string machine, bool isEverywhere, Action<NodeNote>? note = null)
     {
-        var ports = new HostPorts();
+        var ports = new HostPorts(note);
         if (template.HostNetwork) return ports;
         ImmutableArray<IPAddress> addresses = [.. new[] { IPAddress.Loopback, IPAddress.Parse(machine) }.Distinct()];
         foreach (var port in template.AllContainers.SelectMany(container => container.Ports))
@@ -59,7 +60,9 @@ sealed class HostPorts : IDisposable
         var listener = new TcpListener(here);
         listeners.Add(listener);
         listener.Start();
-        _ = Pump.AcceptAsync(Dialer.WithKeepAlive(listener.Server).AcceptAsync, caller => PassOnAsync(caller, there));
+        _ = Pump.AcceptAsync(Dialer.WithKeepAlive(listener.Server).AcceptAsync, caller => PassOnAsync(caller, there), Warn);
+
+        void Warn(string reason, string message) => note?.Invoke(new NodeNote(NoteLevel.Warning, reason, $"{here}", message));
     }
 
     void OpenUdp(IPEndPoint here, IPEndPoint there)

@@ -47,7 +47,7 @@ public sealed class CallPolicyTests
             () => throw (isClosed || ++attempts == 10_000
                 ? new ObjectDisposedException("listener")
                 : new SocketException((int)SocketError.TooManyOpenSockets)),
-            _ => Task.CompletedTask);
+            _ => Task.CompletedTask, (_, _) => { });
         Assert.False(accepting.IsCompleted);
         isClosed = true;
         await accepting;
