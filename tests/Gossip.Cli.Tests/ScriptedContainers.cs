@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using System.Formats.Tar;
 using System.Text;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
@@ -76,8 +77,14 @@ sealed class ScriptedContainers : IPodRuntime
     public Task AttachAsync(PodRun pod, string container, PodConsole console, CancellationToken cancel) =>
         throw new PodAccessException("it has no console");
 
-    public Task CopyOutAsync(PodRun pod, string container, string path, Stream tar, CancellationToken cancel) =>
-        throw new PodAccessException("it has no files");
+    /// <summary>A container's only file is <c>/name</c>, which holds its name.</summary>
+    public async Task CopyOutAsync(PodRun pod, string container, string path, Stream tar, CancellationToken cancel)
+    {
+        if (path != "/name") throw new PodAccessException("it has no files");
+        await using var archive = new TarWriter(tar, leaveOpen: true);
+        var file = new UstarTarEntry(TarEntryType.RegularFile, "name") { DataStream = new MemoryStream(Encoding.UTF8.GetBytes(container)) };
+        await archive.WriteEntryAsync(file, cancel);
+    }
 
     public ValueTask DisposeAsync() => default;
 

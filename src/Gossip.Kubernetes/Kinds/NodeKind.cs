@@ -58,15 +58,9 @@ sealed class NodeKind : ServedKind
         var name = present.Below("metadata", "name").AsText();
         return wanted.Below("spec", "unschedulable")?.GetValueKind() == System.Text.Json.JsonValueKind.True
             ? cluster.Pods.Where(pod => pod is { IsPinned: true, HasEnded: false } && pod.NodeName == name).Take(PinnedPodsNamed)
-                .Select(CannotMove).Concat(SleepersOn(name, cluster).Take(PinnedPodsNamed))
+                .Select(CannotMove).Concat(NodeSleepers.Warnings(name, cluster).Take(PinnedPodsNamed))
             : [];
     }
-
-    static IEnumerable<string> SleepersOn(string node, ClusterView cluster) =>
-        from sleeper in cluster.Sleepers.All
-        where sleeper.State.Phase == Core.Tables.SleepPhase.Asleep && sleeper.HasPlacementOn(node)
-        select $"{sleeper.Name.Namespace}/{sleeper.Name.Name} is asleep on node {node}, and may wake there until "
-            + $"'gossip drain {node}' has evicted it";
 
     public static string CannotMove(PodView pod) =>
         $"pod {pod.Namespace}/{pod.Name} has a volume on node {pod.NodeName} and cannot move: "

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Gossip.Core.Kinds;
 using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
+using Gossip.Fixtures;
 
 namespace Gossip.Cli.Tests.Services;
 
@@ -103,6 +104,40 @@ public sealed class SleepingServiceTests : IDisposable
         async Task<IEnumerable<string>> NodesAsync() => Assert.Single((await node.Node.LookAsync()).Sleepers.All).Nodes;
     }
 
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task A_cordon_and_the_dashboard_say_whether_it_can_wake_without_that_node(bool hasVolume)
+    {
+        await using var node = await StartAsync();
+        var file = Write(pod: hasVolume ? "volumes: [{name: data, persistentVolumeClaim: {claimName: data} }]," : "");
+        await node.Client.PostAsync("api/v1/namespaces/default/persistentvolumeclaims", JsonNode.Parse("""
+            {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "data"},
+             "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Mi"}}}}
+            """)!, default);
+        await OkAsync(node, "apply", "-f", file, "--wait");
+        await UntilAsleepAsync(node);
+
+        using var cordon = new HttpRequestMessage(HttpMethod.Patch, $"api/v1/nodes/{DataFixture.NodeName}");
+        cordon.Content = new StringContent("""{"spec": {"unschedulable": true}}""", null, "application/merge-patch+json");
+        using var response = await node.Client.SendAsync(cordon, default);
+
+        Assert.Contains(hasVolume ? "cannot wake while that is off" : "may wake there", Assert.Single(response.Headers.Warning).Text);
+        var page = await node.GetAsync($"gossip/v1/dashboard/nodes/{DataFixture.NodeName}");
+        Assert.Equal(hasVolume ? """["default/web"]""" : "[]", page["tiedSleepers"]!.ToJsonString());
+    }
+
+    [Fact]
+    public async Task Copying_a_file_wakes_it()
+    {
+        await using var node = await StartAsync();
+        await OkAsync(node, "apply", "-f", Write(), "--wait");
+        await UntilAsleepAsync(node);
+
+        await OkAsync(node, "cp", "web:/name", directory.FullName);
+
+        Assert.Equal("main", await File.ReadAllTextAsync(Path.Combine(directory.FullName, "name")));
+        Assert.Equal(2, containers.Starts["main"]);
+    }
+
     [Fact]
     public async Task A_host_port_gets_a_warning_and_ps_says_why_it_stays_awake()
     {
@@ -142,7 +177,7 @@ public sealed class SleepingServiceTests : IDisposable
 
     Task<ServedNode> StartAsync() => ServedNode.StartAsync(configure: options => options.Runtimes.Add(_ => containers));
 
-    string Write(string kind = "Deployment", string timeout = "1s", string container = "main")
+    string Write(string kind = "Deployment", string timeout = "1s", string container = "main", string pod = "")
     {
         var path = Path.Combine(directory.FullName, "web.yaml");
         File.WriteAllText(path, $$"""
@@ -156,7 +191,7 @@ public sealed class SleepingServiceTests : IDisposable
             metadata: {name: web, annotations: {gossip.dev/idle-timeout: {{timeout}} } }
             spec:
               selector: {matchLabels: {app: web} }
-              template: {metadata: {labels: {app: web} }, spec: {containers: [{name: {{container}}, image: web}]} }
+              template: {metadata: {labels: {app: web} }, spec: { {{pod}} containers: [{name: {{container}}, image: web}]} }
             """);
         return path;
     }

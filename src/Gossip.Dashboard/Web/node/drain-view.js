@@ -15,10 +15,13 @@ const names = pods => pods.slice(0, MAX_NAMES).map(pod => nameOf(pod.key)).join(
 export function askToDrain(node) {
   const pods = (node.pods ?? []).filter(mustLeave);
   const withData = pods.filter(pod => pod.localData);
+  const tied = (node.tiedSleepers ?? []).map(key => ({ key }));
   confirm({
     title: `Drain ${node.name}?`,
     body: html`
       <p>This cordons the node and evicts ${count(pods.length, 'pod')}, as fast as their disruption budgets allow. Keep this tab open.</p>
+      ${tied.length > 0 && html`
+        <${Notice} tone="warn">These sleep with a volume on this node, and cannot wake while it is off: ${names(tied)}<//>`}
       ${withData.length > 0 && html`
         <label class="check"><input type="checkbox" required />Delete the emptyDir data of ${names(withData)}</label>`}`,
     verb: 'Drain',

@@ -131,6 +131,23 @@ public sealed class ReplicaPlacementTests
         Assert.Equal(0, cluster.DegradedTicks);
     }
 
+    [Theory, InlineData(true), InlineData(false)]
+    public void A_sleeper_wakes_with_its_volume_after_its_drained_machine_is_switched_off(bool shutsDown)
+    {
+        var cluster = new VolumeCluster().Settle();
+        cluster.FallAsleep("");
+        var drained = cluster.Owner;
+        cluster.Drain(drained);
+        cluster.For(2.Seconds());
+
+        if (shutsDown) cluster.ShutDown(drained);
+        else drained.LosePower();
+        cluster.Until("two other nodes have it", () => cluster.Record.IsInSync && cluster.Owner.IsUp && cluster.Replica.IsUp);
+        cluster.Ask(new Core.Sleep.WakeService(Workloads.NameOf("Service/db")));
+
+        Assert.InRange(cluster.UntilCommitting(), TimeSpan.Zero, 5.Seconds());
+    }
+
     /// <summary>A second pod that mounts the database's claim.</summary>
     static void AddUser(VolumeCluster cluster, Core.Kinds.ObjectField rule) =>
         cluster.Write(new Core.Requests.CreateObject(new ObjectName("Pod", "default", "user"), "v1",

@@ -1,0 +1,42 @@
+using Gossip.Core.Primitives;
+using Gossip.Core.Replication;
+using Gossip.Core.Tables;
+using Gossip.Core.Tables.Claims;
+using Gossip.Core.Templates;
+using Gossip.Core.View;
+
+namespace Gossip.Kubernetes.Kinds.Showing;
+
+/// <summary>The workloads that sleep on a node. They have no pods, so a drain that lists pods would not mention them.</summary>
+static class NodeSleepers
+{
+    /// <summary>Those that cannot wake while the node is off.</summary>
+    public static IEnumerable<Sleeper> TiedTo(string node, ClusterView view) =>
+        view.Sleepers.All.Where(sleeper => SleepingPods.Of(sleeper.Uid, view).Any(pod => NeedsVolumeOn(node, pod, view)));
+
+    /// <summary>For a cordon, the most serious first.</summary>
+    public static IEnumerable<string> Warnings(string node, ClusterView view)
+    {
+        var tied = TiedTo(node, view).Select(sleeper => sleeper.Name).ToArray();
+        foreach (var name in tied)
+            yield return $"{name.Namespace}/{name.Name} is asleep with a volume on node {node}, and cannot wake while that is off: "
+                + "see 'gossip drain --help' for how to move it";
+        var placed = view.Sleepers.All.Where(sleeper => sleeper.State.Phase == SleepPhase.Asleep && sleeper.HasPlacementOn(node));
+        foreach (var name in placed.Select(sleeper => sleeper.Name).Except(tied))
+            yield return $"{name.Namespace}/{name.Name} is asleep on node {node}, and may wake there until "
+                + $"'gossip drain {node}' has evicted it";
+    }
+
+    static bool NeedsVolumeOn(string node, PodView pod, ClusterView view) => pod.Template.Volumes.OfType<ClaimVolume>()
+        .Select(volume => volume.IsOfPod ? $"{volume.Name}-{pod.Name}" : volume.Claim)
+        .Select(claim => view.ObjectIndex.Find(new ObjectName(Core.Kinds.PersistentVolumeClaimKind.Kind, pod.Namespace, claim)))
+        .Any(claim => claim is not null && OnlyNodeOf(claim) == node);
+
+    /// <summary>Null if another node has a current copy, or can reach its PersistentVolume.</summary>
+    static string? OnlyNodeOf(ObjectView claim) => claim.LocalVolume switch
+    {
+        { Replica.IsInSync: true } => null,
+        { } volume => volume.Node,
+        null => JsonTexts.Text(JsonTexts.TryParse(claim[Fields.Annotations] ?? default) ?? default, ClaimBinding.NodeAnnotation),
+    };
+}
