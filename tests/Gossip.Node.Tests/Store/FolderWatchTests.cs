@@ -103,7 +103,7 @@ public sealed class FolderWatchTests : IDisposable
 
     void Fill(bool isTemporary = false)
     {
-        TestSystem.RequireLinux("it replaces open files");
+        TestSystem.RequireLinux("replacing open files");
         Open(isTemporary);
         store.Compact("snapshot"u8);
         store.Append("record"u8);

@@ -1,5 +1,7 @@
 using System.Text;
 using Gossip.Core.Kinds;
+using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Requests;
 using Gossip.Core.Sleep;
@@ -295,6 +297,28 @@ public class SleepTests
         Assert.Equal(proven, Call(1).Pod!.Value.Pod.Template);
     }
 
+    [Fact]
+    public void Without_its_service_account_it_wakes_and_stays_awake_until_that_is_back()
+    {
+        foreach (var node in cluster.World.Nodes)
+        {
+            node.Config = node.Config with { Credentials = new Tokens() };
+            cluster.Stop(node.Index).For(1.Seconds()).Restart(node.Index).For(5.Seconds());
+        }
+        cluster.ApplyOn(0, "ServiceAccount/web", "{}");
+        Deploy(pod: """ "serviceAccountName":"web", "automountServiceAccountToken":true, """);
+        UntilAsleep();
+
+        cluster.Send<Deleted>(0, new DeleteObject(Workloads.NameOf("ServiceAccount/web"), null));
+
+        Assert.Contains("ServiceAccount web", cluster.For(30.Seconds()).Object(Web).StaysAwakeBecause, StringComparison.Ordinal);
+        Assert.Single(cluster.Launches());
+        Call(1);
+        cluster.ApplyOn(0, "ServiceAccount/web", "{}");
+        UntilAsleep();
+        Call(2);
+    }
+
     void Deploy(string name = Web, string spec = "", string container = "", string pod = "", string podAnnotations = "")
     {
         var annotations = new ObjectField(Fields.Annotations, Encoding.UTF8.GetBytes($$"""{"{{IdleTimeout.Annotation}}":"5s"}"""));
@@ -314,5 +338,13 @@ public class SleepTests
         var call = traffic.Connect(cluster.World.Nodes[node], Workloads.NameOf("Service/web"), length);
         cluster.Until(() => call.Pod is not null);
         return call;
+    }
+
+    sealed class Tokens : IPodCredentials
+    {
+        public (string Host, int Port) Server => ("127.0.0.1", 8080);
+        public ReadOnlyMemory<byte> Authority => "authority"u8.ToArray();
+        public string Sign(in PodTokenClaims claims) => claims.AccountUid;
+        public string SignForSecret(ObjectName secret, Uid secretUid, string account, string accountUid) => accountUid;
     }
 }

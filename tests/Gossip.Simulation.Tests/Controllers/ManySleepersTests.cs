@@ -1,0 +1,46 @@
+using Gossip.Core.Kinds;
+using Gossip.Core.Replication;
+using Gossip.Simulation.Sleep;
+using Gossip.Simulation.Time;
+
+namespace Gossip.Simulation.Tests;
+
+public class ManySleepersTests
+{
+    [Theory, InlineData(40), InlineData(1000)]
+    [SystemTest]
+    public void All_fall_asleep_and_then_cause_no_events_and_each_wakes_alone(int count)
+    {
+        if (count > 100) FullRun.Require(FullRun.LargeSimulation);
+        var cluster = Sides.Connected(3);
+        var traffic = new SimTraffic(cluster.World);
+        var whenEmpty = IdleEvents(cluster);
+
+        for (var i = 0; i < count; i++) Deploy(cluster, $"web{i}");
+        cluster.Until(() => cluster.ObjectsOn(0).Sleeping.All.Count() == count && !cluster.Launches().Any());
+
+        Assert.InRange(IdleEvents(cluster), 0, whenEmpty * 1.2);
+        for (var i = 0; i < 3; i++)
+        {
+            var call = traffic.Connect(cluster.World.Nodes[i], Workloads.NameOf($"Service/web{i * count / 3}"), 10.Seconds());
+            cluster.For(1.Seconds());
+            Assert.NotNull(call.Pod);
+            Assert.Equal(i + 1, cluster.Launches().Count());
+        }
+    }
+
+    static long IdleEvents(Cluster cluster)
+    {
+        var before = cluster.For(30.Seconds()).Events;
+        return cluster.For(30.Seconds()).Events - before;
+    }
+
+    static void Deploy(Cluster cluster, string name)
+    {
+        cluster.ApplyOn(0, $"Service/{name}", $$"""{"selector":{"app":"{{name}}"},"ports":[{"port":80}]}""");
+        cluster.ApplyOn(0, $"Deployment/{name}", $$"""
+            {"template":{"metadata":{"labels":{"app":"{{name}}"} },
+              "spec":{"runtimeClassName":"process","containers":[{"name":"main","image":"i"}]} } }
+            """, new ObjectField(Fields.Annotations, """{"gossip.dev/idle-timeout":"1s"}"""u8.ToArray()));
+    }
+}
