@@ -1,4 +1,5 @@
 using Gossip.Core.Kinds;
+using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Simulation.Sleep;
 using Gossip.Simulation.Time;
@@ -16,13 +17,13 @@ public class ManySleepersTests
         var traffic = new SimTraffic(cluster.World);
         var whenEmpty = IdleEvents(cluster);
 
-        for (var i = 0; i < count; i++) Deploy(cluster, $"web{i}");
+        for (var i = 0; i < count; i++) Deploy(cluster, i);
         cluster.Until(() => cluster.ObjectsOn(0).Sleeping.All.Count() == count && !cluster.Launches().Any());
 
         Assert.InRange(IdleEvents(cluster), 0, whenEmpty * 1.2);
         for (var i = 0; i < 3; i++)
         {
-            var call = traffic.Connect(cluster.World.Nodes[i], Workloads.NameOf($"Service/web{i * count / 3}"), 10.Seconds());
+            var call = traffic.Connect(cluster.World.Nodes[i], NameOf("Service", i * count / 3), 10.Seconds());
             cluster.For(1.Seconds());
             Assert.NotNull(call.Pod);
             Assert.Equal(i + 1, cluster.Launches().Count());
@@ -35,11 +36,14 @@ public class ManySleepersTests
         return cluster.For(30.Seconds()).Events - before;
     }
 
-    static void Deploy(Cluster cluster, string name)
+    /// <summary>Ten to a namespace: a checker rebuilds the view each second, which matches each sleeper with all Services there.</summary>
+    static ObjectName NameOf(string kind, int number) => new(kind, $"team{number / 10}", $"web{number}");
+
+    static void Deploy(Cluster cluster, int number)
     {
-        cluster.ApplyOn(0, $"Service/{name}", $$"""{"selector":{"app":"{{name}}"},"ports":[{"port":80}]}""");
-        cluster.ApplyOn(0, $"Deployment/{name}", $$"""
-            {"template":{"metadata":{"labels":{"app":"{{name}}"} },
+        cluster.ApplyOn(0, NameOf("Service", number), $$"""{"selector":{"app":"web{{number}}"},"ports":[{"port":80}]}""");
+        cluster.ApplyOn(0, NameOf("Deployment", number), $$"""
+            {"template":{"metadata":{"labels":{"app":"web{{number}}"} },
               "spec":{"runtimeClassName":"process","containers":[{"name":"main","image":"i"}]} } }
             """, new ObjectField(Fields.Annotations, """{"gossip.dev/idle-timeout":"1s"}"""u8.ToArray()));
     }
