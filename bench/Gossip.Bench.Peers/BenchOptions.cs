@@ -18,7 +18,10 @@ sealed class BenchOptions
     readonly Dictionary<string, int> given = [];
 
     public static IEnumerable<string> Help =>
-        Numbers.Select(number => $"{$"{number.Name} N",-18} {number.Meaning}. Default: {number.Full}.");
+        Numbers.Select(number => $"{$"{number.Name} N",-18} {number.Meaning}. Default: {number.Full}.")
+            .Append($"{"--column NAME",-18} Limits the matrix to a column, such as OneKilled:no-disks. It can be repeated.");
+
+    public List<string> Columns { get; } = [];
 
     public List<string> Names { get; } = [];
 
@@ -51,6 +54,7 @@ sealed class BenchOptions
             var max = Array.Find(Numbers, number => number.Name == arg).Max;
             if (arg == "--quick") options.IsQuick = true;
             else if (arg == "--tsv") options.AsTsv = true;
+            else if (arg == "--column" && rest.TryDequeue(out var column)) options.Columns.Add(column);
             else if (max == 0) options.Names.Add(arg);
             else if (rest.TryDequeue(out var text) && int.TryParse(text, out var value) && value >= 1 && value <= max)
                 options.given[arg] = value;

@@ -6,7 +6,12 @@ namespace Gossip.Bench.Peers.Deploys;
 /// <summary>The matrix of work and routine events with real processes, and the time that a handover takes.</summary>
 static class DeployBench
 {
-    const int AwakeInstances = 6;
+    /// <summary>Of the rows other than the sleepers. They count towards the same limit.</summary>
+    const int OtherInstances = 12;
+    const string Backup = "Backup";
+
+    static readonly string[] Columns =
+        [.. from disks in (string[])["disks", "no-disks"] from name in Enum.GetNames<RoutineEvent>() select $"{name}:{disks}", Backup];
 
     static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
 
@@ -28,8 +33,10 @@ static class DeployBench
     /// <summary>A cluster goes through one column after another until it fails, because filling it takes long.</summary>
     public static async Task<Row[]> MatrixAsync(BenchRun run)
     {
+        if (run.Options.Columns.Except(Columns).FirstOrDefault() is { } unknown)
+            throw new IOException($"there is no column {unknown}. Choose from {string.Join(", ", Columns)}");
         var sizes = new MatrixSizes(
-            run.Options.Sleepers - AwakeInstances, Jobs: run.Count(100_000, 1_000), run.Options.Shards, ShardBytes: run.Count(50_000, 100),
+            run.Options.Sleepers - OtherInstances, Jobs: run.Count(100_000, 1_000), run.Options.Shards, ShardBytes: run.Count(50_000, 100),
             SingletonBytes: run.Count(33_500_000, 1_000_000), Interval: run.Count(30, 2));
 
         // A backup reads one state after another, which takes minutes at these sizes. So it runs once, at the end.
@@ -37,10 +44,9 @@ static class DeployBench
         List<Row> results = [];
         List<string> failed = [];
         (ProcessHosts Hosts, MatrixRun Matrix)? cluster = null;
-        foreach (var haveDisks in (bool[])[true, false])
-            foreach (var column in Enum.GetValues<RoutineEvent>())
-                await RunCellAsync($"{column}, {(haveDisks ? "with" : "without")} disks", haveDisks, matrix => matrix.RunAsync(column));
-        await RunCellAsync("Backup", haveDisks: false, matrix => matrix.BackUpAsync());
+        foreach (var name in run.Options.Columns is [] ? [.. Columns] : run.Options.Columns)
+            await RunCellAsync(name, name.EndsWith(":disks", StringComparison.Ordinal), matrix =>
+                name == Backup ? matrix.BackUpAsync() : matrix.RunAsync(Enum.Parse<RoutineEvent>(name.Split(':')[0])));
         return failed.Count == 0 ? [.. results] : throw new IOException(string.Join("; ", failed));
 
         async Task RunCellAsync(string name, bool haveDisks, Func<MatrixRun, Task> step)
