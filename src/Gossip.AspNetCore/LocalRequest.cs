@@ -23,6 +23,7 @@ sealed class LocalRequest(HttpContext http, InstanceRun run, InstanceTarget? tar
         finally
         {
             await OnRespondedAsync();
+            run.OnHandlerEnded();
         }
     }
 

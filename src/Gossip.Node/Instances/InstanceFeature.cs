@@ -52,13 +52,21 @@ sealed partial class InstanceFeature(FeatureContext context, LockFeature locks, 
 
             // Code that ignores its token must not keep the lock from its successor.
             await ((Task)running).WaitAsync(token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            return await running.WaitAsync(workload.Options.StopWithin, context.App.Time, CancellationToken.None);
+            return await EndAsync(running, run).WaitAsync(workload.Options.StopWithin, context.App.Time, CancellationToken.None);
         }
         catch (Exception ended) when (ended is OperationCanceledException or TimeoutException)
         {
             if (ended is TimeoutException) LogAbandoned(context.App.Logger, workload.Name, instance.Key);
             return new WorkResult(WorkOutcome.Interrupted);
         }
+    }
+
+    /// <summary>The handlers of routed requests use the run's objects, so the lock covers them too.</summary>
+    static async Task<WorkResult> EndAsync(Task<WorkResult> running, InstanceRun run)
+    {
+        var result = await running;
+        await run.WaitForHandlersAsync();
+        return result;
     }
 
     WorkRun RunOf(InstanceHandler handler, InstanceRun run, ContainerStart start, IGossipLock? held, StartReporter reporter)

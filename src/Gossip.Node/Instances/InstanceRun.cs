@@ -14,7 +14,7 @@ sealed class InstanceRun(InstanceId id, TimeSpan drainTimeout, FeatureContext co
     static readonly TimeSpan AbortDelay = TimeSpan.FromSeconds(1);
 
     readonly Lock gate = new();
-    readonly PendingCount unanswered = new();
+    readonly PendingCount unanswered = new(), handlers = new();
     CancellationTokenSource? abort;
     CancellationToken stop;
     Task? drain;
@@ -47,11 +47,17 @@ sealed class InstanceRun(InstanceId id, TimeSpan drainTimeout, FeatureContext co
             if (isClosed || stop.IsCancellationRequested) return false;
             abort ??= new CancellationTokenSource(Timeout.InfiniteTimeSpan, context.App.Time);
             unanswered.Increment();
+            handlers.Increment();
             return true;
         }
     }
 
     public void OnResponded() => unanswered.Decrement();
+
+    /// <summary>Follows <see cref="OnResponded"/>, which is much earlier for a stream.</summary>
+    public void OnHandlerEnded() => handlers.Decrement();
+
+    public Task WaitForHandlersAsync() => handlers.WaitForZeroAsync();
 
     /// <summary>Its pod is stopping. Waits for the requests of all hosts, also those that are still on their way.</summary>
     public Task DrainAsync() => DrainAsync(asksCallers: true);

@@ -73,6 +73,36 @@ public sealed class RouteTests
         Assert.Equal(HttpStatusCode.ServiceUnavailable, last.StatusCode);
     }
 
+    [Theory, InlineData(25, 25), InlineData(1000, 45)]
+    public async Task A_handler_that_ignores_its_token_delays_the_next_exclusive_run_up_to_StopWithin(int takes, int nextRunAfter)
+    {
+        var runs = 0;
+        await using var cluster = await TestCluster.StartAsync(1, _ =>
+        {
+            var app = Rooms.Build(hasRooms: false, gossip => gossip.AddInstances<int>("only", RunAsync, only => only.Exclusive = true));
+            app.MapPost("/only/{id}", (TimeProvider time) => Task.Delay(TimeSpan.FromSeconds(takes), time)).RouteToInstance("only", "id");
+            return app;
+        });
+        var instances = cluster.Hosts[0].Get<IGossipInstances>();
+        await cluster.RunAsync(instances.StartAsync("only", "a", 1));
+        await cluster.AdvanceUntilAsync(() => runs == 1);
+        using var client = cluster.Hosts[0].CreateClient();
+        _ = client.PostAsync("/only/a", null);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(1));
+
+        await cluster.RunAsync(instances.StartAsync("only", "a", 2));
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(nextRunAfter - 3));
+        Assert.Equal(1, runs);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(6));
+        Assert.Equal(2, runs);
+
+        Task RunAsync(int argument, InstanceContext run, CancellationToken stop)
+        {
+            runs++;
+            return Clusters.Idle(stop);
+        }
+    }
+
     [Fact]
     public async Task A_body_is_forwarded_as_it_arrived_or_not_at_all()
     {
