@@ -44,6 +44,7 @@ sealed class LibraryParts
         var lookups = new LockLookups(voters, swim, peers);
         var wasAlone = voters.List is not null && !objects.HasMetOthers && !replicator.IsDamaged;
         var claims = new OwnClaims(config, contents.Processes, outbox);
+        var ended = new EndedClaims(config, claims, swim, outbox);
         Locks = new LockClient(config, voting.Leases, voters, swim, epochs, peers, lookups, claims, outbox);
         watch = new HolderWatch(config, voting.Voter, Locks, swim);
         var grantees = new GranteeLog(voting.Voter, swim, replicator.Own);
@@ -66,8 +67,8 @@ sealed class LibraryParts
         All =
         [
             .. InstanceParts(slots, swim, replicator, objects.WriteOrder, outbox),
-            new LockVoter(voting.Voter, voters, swim, epochs, recovery, watch, outbox, wasAlone),
-            recovery, watch, claims, Locks, lookups, hostLocks,
+            new LockVoter(voting.Voter, voters, swim, epochs, recovery, watch, outbox, ended, wasAlone),
+            recovery, watch, claims, ended, Locks, lookups, hostLocks,
             scheduler,
             Queues, shards, repair, State, new StateHandover(copies, State, shards, bids, slots, instanceSync), crashes,
             new ReadinessGate(config, swim, voters, voting.Registers, Queues, State, repair, instanceSync, outbox),

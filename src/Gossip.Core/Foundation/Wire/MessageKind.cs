@@ -26,7 +26,7 @@ enum MessageKind : byte
     HomeRequest = 90, HomeResponse = 91,
     // Locks and schedules
     LockRequest = 100, LockResponse = 101, LockRelease = 102, LockWait = 103, LockFreed = 104, TickStarted = 105,
-    ClaimQuery = 107, ClaimReport = 108,
+    ClaimQuery = 107, ClaimReport = 108, ClaimsEnded = 109,
 
     // Crashing work
     WorkRecords = 106,

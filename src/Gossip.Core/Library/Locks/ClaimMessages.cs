@@ -61,3 +61,32 @@ readonly record struct ClaimReport(ulong Start, ImmutableArray<uint> Processes, 
         return new ClaimReport(start, [.. processes], [.. claims]);
     }
 }
+
+/// <summary>From a process that exits: its attempts before <paramref name="Next"/> have ended, apart from the open ones.</summary>
+readonly record struct ClaimsEnded(ulong Next, ImmutableArray<ulong> Open) : IWireMessage<ClaimsEnded>
+{
+    /// <summary>At 9 bytes each, these fit a datagram.</summary>
+    public const int MaxOpen = 100;
+
+    public static MessageKind Kind => MessageKind.ClaimsEnded;
+
+    public bool Covers(LockClaim claim) => claim.Process == Next >> 32 && claim.Attempt < Next && !Open.Contains(claim.Attempt);
+
+    public static void Write(ref MessagePackWriter writer, in ClaimsEnded message)
+    {
+        writer.WriteArrayHeader(2);
+        writer.Write(message.Next);
+        writer.WriteArrayHeader(message.Open.Length);
+        foreach (var attempt in message.Open) writer.Write(attempt);
+    }
+
+    public static ClaimsEnded Read(ref MessagePackReader reader)
+    {
+        var fields = Codec.ReadArray(ref reader, 2, "claimsEnded");
+        var next = reader.ReadUInt64();
+        var open = new ulong[Codec.ReadCount(ref reader, MaxOpen, "claimsEnded.open")];
+        for (var i = 0; i < open.Length; i++) open[i] = reader.ReadUInt64();
+        Codec.SkipRest(ref reader, fields - 2);
+        return new ClaimsEnded(next, [.. open]);
+    }
+}

@@ -15,7 +15,7 @@ namespace Gossip.Core.Locks;
 /// <param name="wasAlone">Its intact data shows that it never met another node, so its earlier locks ended with its process.</param>
 sealed class LockVoter(
     Voter voter, VoterBook voters, IMemberList members, FencingEpochs epochs, GrantRecovery recovery, HolderWatch watch, Outbox outbox,
-    bool wasAlone) : INodePart
+    EndedClaims ended, bool wasAlone) : INodePart
 {
     /// <summary>Locks share these counters, so a released lock leaves nothing. Sharing one only costs an occasional retry.</summary>
     const int Counters = 256;
@@ -51,6 +51,7 @@ sealed class LockVoter(
         // Also while the lock is held, so that waiters start a new epoch before the handover.
         var knowsCeiling = request.Step == LockStep.Acquire && KnowsCeiling(list, turn);
         var lease = new LeaseAsk(0, request.Claim.Run, request.List, request.Claim.Lock);
+        ReleaseEnded(sender, lease, now);
         // A copied grant may have been released long ago. It need not block a renewal, which counts only while the hold is unbroken.
         if (voter.OtherHolder(sender, lease, now) is { } other
             && (request.Step != LockStep.Renew || voter.HasGranted(other.Holder, other.Run, now)))
@@ -75,6 +76,12 @@ sealed class LockVoter(
         token = Math.Max(token, request.Token);
         highest = Math.Max(highest, token);
         return notReady with { Verdict = LockVerdict.Granted };
+    }
+
+    void ReleaseEnded(NodeId sender, in LeaseAsk lease, Instant now)
+    {
+        while (voter.OtherHolder(sender, lease, now) is { } grant && ended.Contains(grant.Holder, LockClaim.Of(grant.Run), now))
+            voter.ReleaseLock(grant.Holder, grant.Run);
     }
 
     /// <summary>The counters say nothing of what was granted before this start, or under a list without this voter.</summary>

@@ -30,6 +30,14 @@ sealed class OwnClaims(NodeConfig config, ProcessHistory? history, Outbox outbox
     /// <summary>If not, the process that made it may still run, on a copy of this node's disk.</summary>
     public bool Knows(LockClaim claim) => claim.Attempt - First < count || crashed.Contains(claim.Process);
 
+    /// <summary>Null if this process has made no claim.</summary>
+    public ClaimsEnded? Ended()
+    {
+        if (count == 0) return null;
+        ulong[] open = [.. Attempts.Keys.OrderBy(attempt => attempt).Append(First + count).Take(ClaimsEnded.MaxOpen + 1)];
+        return new ClaimsEnded(open[^1], [.. open[..^1]]);
+    }
+
     public void OnMessage(in Message message, Turn turn)
     {
         var query = Codec.Read<ClaimQuery>(message.Body);

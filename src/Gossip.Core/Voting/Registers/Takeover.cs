@@ -31,8 +31,14 @@ sealed class Takeover(
     /// </summary>
     const uint UnseenWrites = 100_000;
 
+    /// <summary>No lock is granted during a takeover, so its 30 or more pages must not take a round trip each.</summary>
+    const int PagesAhead = 8;
+
     sealed class Source
     {
+        /// <summary>The pages that were requested before their turn, by the name that they follow. Null until one has arrived.</summary>
+        public Dictionary<ObjectName, RegisterPage?> Ahead { get; } = []; // looked up only
+
         public uint Settled { get; set; }
         public bool IsSound { get; set; }
         public Ballot Floor { get; set; }
@@ -117,18 +123,31 @@ sealed class Takeover(
     }
 
     /// <summary>Voters of the list before have nearly the same registers, which can be many megabytes.</summary>
-    void Pull(VoterList list, NodeId voter, Turn turn)
+    void Pull(VoterList list, NodeId voter, Turn turn, ObjectName? after = null)
     {
-        var pull = new RegisterPull(list.Row, list.Version, sources[voter].Last);
+        var pull = new RegisterPull(list.Row, list.Version, after ?? sources[voter].Last);
         if (members.Find(voter) is { Level: >= Protocol.RegisterDigests })
             pull = pull with { Digest = RegisterPage.DigestOf(OwnPage(list, pull.After).Registers) };
         inquiry!.Ask([voter], pull, turn);
     }
 
+    /// <summary>After an equal page, the next ones probably begin where this voter's own do.</summary>
+    void PullAhead(VoterList list, NodeId voter, Turn turn)
+    {
+        var source = sources[voter];
+        var names = book.All.Keys.SkipWhile(name => name.CompareTo(source.Last) < 0).SkipLast(1);
+        foreach (var after in names.Where((_, index) => index % RegisterPage.Most == 0).Take(PagesAhead))
+            if (source.Ahead.TryAdd(after, null)) Pull(list, voter, turn, after);
+    }
+
     void Hear(RegisterPage page, NodeId sender, Turn turn)
     {
         if (taking is not { } list || page.List != list.Version || !sources.TryGetValue(sender, out var source) || source.IsWhole) return;
-        if (page.After != source.Last) return; // said twice
+        if (page.After != source.Last)
+        {
+            if (source.Ahead.ContainsKey(page.After)) source.Ahead[page.After] = page;
+            return;
+        }
         if (page.SameAs != 0)
         {
             page = page with { Registers = OwnPage(list, page.After).Registers };
@@ -149,8 +168,10 @@ sealed class Takeover(
         if (!source.IsWhole)
         {
             source.Last = page.Registers[^1].Name;
-            Pull(list, sender, turn);
+            if (page.SameAs != 0) PullAhead(list, sender, turn);
+            if (!source.Ahead.Remove(source.Last, out var next)) Pull(list, sender, turn);
             inquiry!.Wake(NodeTimerKind.TakeoverDue, number, turn);
+            if (next is { } arrived) Hear(arrived, sender, turn);
         }
         else if (Suffices(list, turn.Monotonic)) Take(list, turn);
     }

@@ -165,6 +165,7 @@ static class WireSamples
         Of(new LockWait(new LockClaim(21, 23))),
         Of(new LockFreed(21, 7_000_001, [Node])),
         Of(new ClaimQuery(7)),
+        Of(new ClaimsEnded(9, [7])),
         Of(new ClaimReport(7, [8], [new LockClaim(21, 22)])),
         Of(new ShardReport(7, 8, IsLeaving: true, [new HostedShards("tenants", new ShardLayout(12, IsExclusive: true), [0x81, 0x02])])
         {
