@@ -44,6 +44,40 @@ public sealed class StateHandoverTests
         Assert.InRange(Assert.Single(Holders).Machine!.Library.State.Host.Server.Bytes, 1_800_000, 1_900_000);
     }
 
+    [Theory, InlineData(0), InlineData(1)]
+    public void Holders_that_stop_a_moment_apart_leave_two_copies(int first)
+    {
+        StoreAll();
+        var holders = Holders;
+        Array.Fill(cluster.World.Network.Distance, 20.Milliseconds());
+
+        cluster.World.Handle(holders[first], NodeInput.StopRequested());
+        cluster.Run(0.5);
+        cluster.World.Handle(holders[1 - first], NodeInput.StopRequested());
+        cluster.Run(2);
+
+        Assert.Equal(2, Holders.Except(holders).Count());
+    }
+
+    [Fact]
+    public void An_older_release_gets_no_new_copy_that_it_could_not_store()
+    {
+        foreach (var node in cluster.Nodes[1..]) RestartAs(node, "0.4.0");
+        Store(Up[0], Keys[0], new byte[250_000], entries: 17);
+        Assert.Single(Holders);
+
+        RestartAs(cluster.Nodes[1], "0.5.0");
+        Assert.Equal(cluster.Nodes[..2], Holders);
+
+        void RestartAs(SimNode node, string release)
+        {
+            node.Kill();
+            node.Config = node.Config with { Release = release };
+            node.Start();
+            cluster.Run(10);
+        }
+    }
+
     [Fact]
     public void The_states_of_one_register_are_repaired_with_two_writes()
     {

@@ -12,8 +12,11 @@ sealed class BundleSender(Member peer, StateHost host, Action<Turn> onIdle)
 
     const int MaxWindow = 16;
 
-    /// <summary>The window grows while responses are this quick. Votes and queue items share the stream.</summary>
-    static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(1);
+    /// <summary>
+    /// The window grows while responses are this quick. A busy peer takes over a second even for one bundle. Much longer would hold up
+    /// the votes and queue items that share the stream.
+    /// </summary>
+    static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(3);
 
     readonly PriorityQueue<StateCopy, (int Rank, int Place)> unsent = new();
     readonly HashSet<StateCopy> underWay = []; // looked up only

@@ -22,6 +22,7 @@ sealed class StateCopies(string group, GroupRules rules, StateClaim claim, State
     /// <summary>The links that a record names, or may name because its write had no clear outcome.</summary>
     readonly HashSet<StateLink> named = [];
     readonly Dictionary<NodeId, Instant> avoided = [];
+    readonly HashSet<NodeId> tooOld = []; // looked up only
     StateLink? wanted, recorded;
     ulong? chosenAt;
     bool isRecordKnown, isWriting;
@@ -38,6 +39,9 @@ sealed class StateCopies(string group, GroupRules rules, StateClaim claim, State
     public bool HasDropped { get; set; }
 
     public bool IsSingle => IsOpen && recorded is null;
+
+    /// <summary>A host was passed over, because its release cannot store a copy of this size.</summary>
+    public bool NeedsUpgrade => tooOld.Count > 0;
 
     public long SupersededBy => links.Select(link => link.SupersededBy).DefaultIfEmpty().Max();
 
@@ -61,8 +65,10 @@ sealed class StateCopies(string group, GroupRules rules, StateClaim claim, State
         if (isSilent) avoided[wanted!.Peer.Id] = turn.Monotonic + AvoidFor;
         if (chosenAt == host.Auction.Version && !isSilent && wanted?.IsBroken != true) return;
         chosenAt = host.Auction.Version;
+        if (wanted is { IsTooLarge: true }) tooOld.Add(wanted.Peer.Id);
+        if (NeedsUpgrade) tooOld.RemoveWhere(node => host.Members.Find(node) is not { IsLive: true, Level: < Protocol.StateHandover });
         var candidates = host.Auction.Candidates(GroupRecords.PlacementKey(group), rules, Protocol.Groups)
-            .Where(one => one.Member.Id != host.Members.Self)
+            .Where(one => one.Member.Id != host.Members.Self && !tooOld.Contains(one.Member.Id))
             .Select(one => turn.Monotonic < avoided.GetValueOrDefault(one.Member.Id) ? Avoided(one)
                 : one with { Rank = IsCurrent(one.Member.Id) ? 0 : one.Rank | 1 });
 

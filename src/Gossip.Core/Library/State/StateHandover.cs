@@ -33,7 +33,7 @@ sealed class StateHandover(StateHost host, StateRouter state, ShardController sh
     HashSet<string> declared = [];
     Instant? replanAt;
     ulong plannedVersion, timers;
-    bool isStopping, haveRunsEnded;
+    bool isStopping, haveRunsEnded, isDone;
 
     public ReadOnlySpan<MessageKind> Messages => [MessageKind.StateBundle];
 
@@ -83,10 +83,19 @@ sealed class StateHandover(StateHost host, StateRouter state, ShardController sh
         if (timer.Epoch == timers) Advance(turn);
     }
 
+    /// <summary>A holder that begins to stop now counts on this host to fill one of the two homes.</summary>
+    public void OnSettled(Turn turn)
+    {
+        if (!isDone || plannedVersion == host.Holders.Version) return;
+        isDone = false;
+        Wake(turn);
+    }
+
     void Wake(Turn turn) => turn.Wake(new NodeTimer(NodeTimerKind.StateHandoverDue, Epoch: ++timers), Interval);
 
     void Advance(Turn turn)
     {
+        isDone = false;
         var isUnderWay = replanAt is { } at ? turn.Monotonic < at : senders.Exists(sender => sender.IsBusy);
         if ((isUnderWay && plannedVersion == host.Holders.Version) || !IsDone(Plan(turn), turn.Monotonic))
         {
@@ -95,6 +104,7 @@ sealed class StateHandover(StateHost host, StateRouter state, ShardController sh
         }
         foreach (var id in waiting) turn.Reply(id, StateResult.Empty);
         waiting.Clear();
+        isDone = true;
     }
 
     bool IsDone(StateLeft left, Instant now)

@@ -16,7 +16,9 @@ static class StateHealth
     {
         Report(Lost, owner => owner.IsLost, owner => $"is lost: {owner.Why}");
         Report(Unavailable, owner => !owner.IsLost && now - owner.WaitsSince >= MaxWait, owner => $"does not respond: {owner.Why}");
-        Report(SingleCopy, owner => owner.IsSingleCopy && auction.MissesHosts, _ => "has only one copy. Start a second host");
+        Report(SingleCopy, owner => owner.IsSingleCopy && (auction.MissesHosts || owner.NeedsUpgrade), owner => owner.NeedsUpgrade
+            ? "has only one copy, because releases before 0.5 cannot take a new copy of over 4 MiB. Upgrade another host"
+            : "has only one copy. Start a second host");
 
         void Report(string type, Predicate<StateOwner> isAffected, Func<StateOwner, string> what)
         {

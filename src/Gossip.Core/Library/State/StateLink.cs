@@ -1,4 +1,5 @@
 using Gossip.Core.Membership;
+using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Turns;
 
@@ -31,6 +32,9 @@ sealed class StateLink(string group, long epoch, Member peer, LogPoint from, Sta
 
     /// <inheritdoc cref="StateRecovery.SupersededBy"/>
     public long SupersededBy { get; private set; }
+
+    /// <summary>The peer runs a release that would crash on storing a new copy of this size.</summary>
+    public bool IsTooLarge { get; private set; }
 
     public bool IsInstalling => snapshot is not null;
 
@@ -80,6 +84,15 @@ sealed class StateLink(string group, long epoch, Member peer, LogPoint from, Sta
         });
     }
 
+    /// <summary>Release 0.4.0 logs a new copy as one record, with the group's name in each key.</summary>
+    bool CanStore(StateEntry[] entries)
+    {
+        const int EntryOverhead = 16, RecordOverhead = 1024;
+        if (host.Members.Find(peer.Id) is { Level: >= Protocol.StateHandover }) return true;
+        var bytes = entries.Sum(entry => (long)entry.Size - StateLimits.EntryBytes + group.Length + EntryOverhead);
+        return bytes + RecordOverhead <= StoreFormat.LongestRecord;
+    }
+
     void OnResponse(in StateRequest message, long covers, in StateResponse response)
     {
         if (response.Verdict == StateVerdict.Superseded) SupersededBy = response.Point.Epoch;
@@ -89,6 +102,8 @@ sealed class StateLink(string group, long epoch, Member peer, LogPoint from, Sta
             var own = host.Server.CopyOf(group);
             (snapshot, offset, sent) = (own.Snapshot(), 0, own.Point);
             unsent.Clear();
+            IsTooLarge = response.Point == default && !CanStore(snapshot);
+            if (IsTooLarge) Close();
         }
         else if (response.Point == message.To) (snapshot, Point, Confirmed) = (null, message.To, Math.Max(Confirmed, covers));
         else offset += message.Entries.Length;

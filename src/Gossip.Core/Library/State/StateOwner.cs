@@ -61,6 +61,9 @@ sealed class StateOwner
 
     public bool IsSingleCopy => copies is { IsSingle: true };
 
+    /// <inheritdoc cref="StateCopies.NeedsUpgrade"/>
+    public bool NeedsUpgrade => copies is { NeedsUpgrade: true };
+
     public bool IsLost => recovery is { IsLost: true };
 
     /// <inheritdoc cref="StateRecovery.IsMissing"/>
