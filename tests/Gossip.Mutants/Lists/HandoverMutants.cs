@@ -16,7 +16,7 @@ internal static class HandoverMutants
         new("queue handover: all links send in one order", "Queues/QueueLink.Restart",
             "new FirstCopy(store, Slots, Missing, offerNumber)", "new FirstCopy(store, Slots, Missing, 0)", Tests),
         new("queue handover: pushes are too large for a slow link", "Queues/QueueLink.NextPush",
-            "pace.BatchBytes", "QueueLimits.BatchBytes", Tests),
+            "UsesWindow ? window.BatchBytes : pace.BatchBytes", "QueueLimits.BatchBytes", Tests),
         new("queue handover: the other home's copy is forgotten", "Queues/QueueReplica.Place",
             "Array.Find(earlier, link => link.Peer == home)", "null", Tests),
         new("queue handover: a stopping host counts as a copy", "Queues/QueueReplica.CountLeft",

@@ -141,7 +141,7 @@ sealed class QueueClient(string queue, QueueHost host)
             }
         }
         host.FlushAt(scanAt, turn);
-        if (!host.HasSynced) return;
+        if (!host.KnowsPeers(turn.Monotonic)) return;
         while (windowBytes < WindowBytes && waiting.TryDequeue(out var next))
         {
             if (!IsOpen(next)) continue;

@@ -89,6 +89,12 @@ sealed class QueueHost(IMemberList members, OwnRecords records, Outbox outbox, R
     /// <summary>Until then the node may not know its peers yet, and would wrongly take one copy for enough.</summary>
     public bool HasSynced { get; set; }
 
+    /// <summary>From when a first sync counts as slow. Null for a host with damaged data, which must wait for it.</summary>
+    public Instant? SlowSyncAt { get; set; }
+
+    /// <summary>Large tables take longer to sync than a call may wait. The list of members is complete long before.</summary>
+    public bool KnowsPeers(Instant now) => HasSynced || (now >= SlowSyncAt && IsCatchingUp());
+
     public bool IsStopping { get; set; }
 
     /// <inheritdoc cref="ServeWaitingCallers"/>

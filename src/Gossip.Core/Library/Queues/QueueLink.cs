@@ -6,10 +6,15 @@ namespace Gossip.Core.Queues;
 
 /// <summary>
 /// Copies this host's items of some slots to one of their homes. One push is in flight. The next takes what has changed meanwhile, and
-/// then as much of the <see cref="FirstCopy"/> as fits, so a large backlog does not hold up new items.
+/// then as much of the <see cref="FirstCopy"/> as fits, so a large backlog does not hold up new items. A stopping host sends its
+/// first copy in several pushes at once.
 /// </summary>
 sealed class QueueLink
 {
+    /// <param name="Covers">The store's last change that the peer has with this push and the earlier ones.</param>
+    /// <param name="BytesAhead">Of the pushes that were in flight when it was sent.</param>
+    readonly record struct SentPush(QueuePush Push, long Covers, bool EndsCopy, int Bytes, int BytesAhead, Instant At);
+
     /// <summary>At 28 bytes each, these fit a datagram.</summary>
     const int DatagramRanges = 32;
 
@@ -26,12 +31,13 @@ sealed class QueueLink
     readonly Queue<(QueueEntry Entry, long Change)> unsent = [];
     readonly HashSet<QueueEntry> isUnsent = [];
     readonly PushPace pace = new();
-    (QueuePush Push, long Covers, bool EndsCopy)? inFlight;
+    readonly HandoverWindow window = new();
+    readonly Queue<SentPush> inFlight = [];
     FirstCopy? copy;
     ExpiredKeys peerHas = new();
     long confirmed, lastChange;
-    int batchBytes;
-    Instant sendAt, pushedAt, offerAt;
+    int bytesInFlight;
+    Instant sendAt, offerAt;
     ulong peerTenure, offerNumber;
     bool areKeysUnsent, hasOfferedAll;
 
@@ -77,7 +83,11 @@ sealed class QueueLink
 
     /// <summary>The peer has everything.</summary>
     public bool IsDrained => HasCopied && unsent.Count == 0 && !areKeysUnsent
-        && (inFlight is not { Push: var push } || push.Items.Length + push.Expired.Length == 0);
+        && inFlight.All(sent => sent.Push.Items.Length + sent.Push.Expired.Length == 0);
+
+    bool UsesWindow => host.IsStopping && copy is { IsDone: false };
+
+    TimeSpan ResendAfter => host.Resend + pace.TransferTime(bytesInFlight);
 
     /// <param name="isFromPeer">It needs no copy, though its own may not be durable yet.</param>
     public void OnChanged(QueueEntry entry, bool isNew, bool isFromPeer)
@@ -113,19 +123,25 @@ sealed class QueueLink
 
     public void OnAck(in QueuePushAck ack, Turn turn)
     {
-        if (inFlight is not var (push, covers, endsCopy) || push.Number != ack.Number) return;
+        // Acks come in order. After a loss, all pushes are sent again.
+        if (!inFlight.TryPeek(out var sent) || sent.Push.Number != ack.Number) return;
         if (ack.Tenure == 0)
         {
             offerAt = sendAt = turn.Monotonic + host.Retry;
             hasOfferedAll = false;
             return;
         }
-        (inFlight, confirmed, sendAt, WaitsSince) = (null, covers, turn.Monotonic + QueueHost.Heartbeat, null);
+        inFlight.Dequeue();
+        bytesInFlight -= sent.Bytes;
+        confirmed = sent.Covers;
+        sendAt = turn.Monotonic + (inFlight.Count == 0 ? QueueHost.Heartbeat : ResendAfter);
+        WaitsSince = inFlight.Count == 0 ? null : turn.Monotonic;
         IsPeerFull = ack.IsFull;
-        pace.OnConfirmed(batchBytes, turn.Monotonic - pushedAt);
-        foreach (var item in push.Items)
+        pace.OnConfirmed(sent.BytesAhead + sent.Bytes, turn.Monotonic - sent.At);
+        window.OnConfirmed(sent.BytesAhead + sent.Bytes, turn.Monotonic - sent.At);
+        foreach (var item in sent.Push.Items)
             if (Missing.Remove(item.Key)) Delivered.Add(item.Key);
-        if (endsCopy && copy is { IsDone: true }) (copy, peerHas) = (null, new ExpiredKeys());
+        if (sent.EndsCopy && inFlight.Count == 0 && copy is { IsDone: true }) (copy, peerHas) = (null, new ExpiredKeys());
         if (HasCopied) CopyWaitsSince = null;
     }
 
@@ -144,14 +160,26 @@ sealed class QueueLink
     {
         if (!HasCopied && store.Backlog.Count > 0 && turn.Monotonic >= offerAt) Offer(turn);
         // An empty push finds a peer that has dropped its copy while this host noticed no change.
-        var isDue = turn.Monotonic >= sendAt && (inFlight is not null || store.HasItems || IsPeerFull);
-        if (inFlight is null && (isDue || !IsDrained || Confirmed < needed)) (inFlight, isDue) = (NextPush(turn), true);
-        if (isDue)
-        {
-            host.Send(Peer.Id, inFlight!.Value.Push with { Tenure = tenure }, turn);
-            sendAt = turn.Monotonic + host.Resend + pace.TransferTime(batchBytes);
-        }
-        if (inFlight is not null || store.HasItems || IsPeerFull) host.FlushAt(sendAt, turn);
+        var isDue = turn.Monotonic >= sendAt && (inFlight.Count > 0 || store.HasItems || IsPeerFull);
+        if (inFlight.Count == 0 && (isDue || !IsDrained || Confirmed < needed)) SendNext(tenure, turn);
+        else if (isDue)
+            foreach (var sent in inFlight) Send(sent.Push, tenure, turn);
+        while (UsesWindow && window.HasRoom(inFlight.Count, bytesInFlight)) SendNext(tenure, turn);
+        if (inFlight.Count > 0 || store.HasItems || IsPeerFull) host.FlushAt(sendAt, turn);
+    }
+
+    void SendNext(ulong tenure, Turn turn)
+    {
+        var next = NextPush(turn);
+        inFlight.Enqueue(next);
+        bytesInFlight += next.Bytes;
+        Send(next.Push, tenure, turn);
+    }
+
+    void Send(in QueuePush push, ulong tenure, Turn turn)
+    {
+        host.Send(Peer.Id, push with { Tenure = tenure }, turn);
+        sendAt = turn.Monotonic + ResendAfter;
     }
 
     /// <summary>By datagram, so that the peer learns what it lacks even if no stream works.</summary>
@@ -166,25 +194,26 @@ sealed class QueueLink
         hasOfferedAll = true;
     }
 
-    (QueuePush, long, bool) NextPush(Turn turn)
+    SentPush NextPush(Turn turn)
     {
         List<QueueItem> items = [];
-        batchBytes = 0;
+        var batchBytes = 0;
+        var maxBytes = UsesWindow ? window.BatchBytes : pace.BatchBytes;
         while (unsent.TryPeek(out var next) && TryAdd(next.Entry is { IsRemoved: true, Item.IsFinal: false } ? null : next.Entry.Item))
             isUnsent.Remove(unsent.Dequeue().Entry);
         // The number of reads is bounded as well, because most may be skipped.
         for (var reads = 0; reads < QueueLimits.BatchCount && copy is { IsDone: false } && TryAdd(copy.Peek()); reads++) copy.Advance();
         var push = new QueuePush(queue, 0, host.NewToken(), areKeysUnsent ? store.Expired.Ranges : [], [.. items]) { Slots = Slots };
         areKeysUnsent = false;
-        pushedAt = turn.Monotonic;
-        WaitsSince ??= pushedAt;
-        CopyWaitsSince ??= pushedAt;
-        return (push, unsent.TryPeek(out var left) ? left.Change - 1 : store.Changes, copy is { IsDone: true } && unsent.Count == 0);
+        WaitsSince ??= turn.Monotonic;
+        CopyWaitsSince ??= turn.Monotonic;
+        var covers = unsent.TryPeek(out var left) ? left.Change - 1 : store.Changes;
+        return new SentPush(push, covers, copy is { IsDone: true } && unsent.Count == 0, batchBytes, bytesInFlight, turn.Monotonic);
 
         bool TryAdd(QueueItem? item)
         {
             if (item is null || (item.Version == 0 && peerHas.Contains(item.Key))) return true;
-            if (items.Count == QueueLimits.BatchCount || (items.Count > 0 && batchBytes + item.Size > pace.BatchBytes)) return false;
+            if (items.Count == QueueLimits.BatchCount || (items.Count > 0 && batchBytes + item.Size > maxBytes)) return false;
             items.Add(item);
             batchBytes += item.Size;
             return true;
@@ -193,7 +222,8 @@ sealed class QueueLink
 
     void Restart(long safe)
     {
-        (inFlight, confirmed, lastChange, areKeysUnsent) = (null, -1, store.Changes, true);
+        inFlight.Clear();
+        (bytesInFlight, confirmed, lastChange, areKeysUnsent) = (0, -1, store.Changes, true);
         (offerNumber, offerAt, hasOfferedAll, peerHas) = (host.NewToken(), default, false, new ExpiredKeys());
         (Missing, Delivered) = (store.BacklogIn(Slots), new KeySet());
         copy = new FirstCopy(store, Slots, Missing, offerNumber);

@@ -107,7 +107,7 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
         Dependencies.Flush(turn);
         provisional.Flush(dispatcher.Policy.Retention, turn.Wall);
         if (Ticker is { } ticker) ticker.Tick(turn);
-        else if (host.IsCatchingUp()) host.FlushAt(turn.Monotonic + host.Retry, turn);
+        else if (!host.HasSynced || host.IsCatchingUp()) host.FlushAt(turn.Monotonic + host.Retry, turn);
         else dispatcher.Assign(placement.HasOldHosts, Snapshots.IsFull, turn);
         expiry.Flush(dispatcher.DeadLetterRetention, dispatcher.Policy.Retention, turn);
         watches.Sweep(turn);

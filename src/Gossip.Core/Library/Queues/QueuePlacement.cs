@@ -1,6 +1,7 @@
 using Gossip.Core.Groups;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
+using Gossip.Core.Scheduling;
 
 namespace Gossip.Core.Queues;
 
@@ -50,8 +51,17 @@ sealed record QueuePlacement(QueueSpec Spec, QueuePeer[][] Shards, NodeId[] Near
             });
         }
         var eligible = bids.FindAll(bid => bid.Bid.Tier != BidTier.Rejected);
+        if (bids.TrueForAll(bid => bid.Member.Supports(Protocol.StateHandover))) eligible = eligible.ConvertAll(SlowBeforeStopping);
         var nearby = Nearest(bids, spec.Shards > 1 ? MaxNearbyOfShards : MaxNearby).Union(Nearest(eligible, MaxNearby));
         return new QueuePlacement(spec, Assign(spec, eligible), [.. nearby], [.. bids], hasOldHosts) { IsPaused = host.IsPaused(queue) };
+
+        // A handover can make its receiver's disk slow. The queue must not then go back to the hosts that are stopping.
+        CopyCandidate SlowBeforeStopping(CopyCandidate one)
+        {
+            var isStopping = one.Member.Capacity.IsStopping || (host.IsStopping && one.Member.Id == host.Members.Self);
+            if (one.Bid.Tier != BidTier.Leaving || isStopping) return one;
+            return one with { Bid = one.Bid with { Tier = BidTier.Reserved, Penalty = one.Bid.Penalty + Scoring.Greatest + 1 } };
+        }
 
         IEnumerable<NodeId> Nearest(List<CopyCandidate> some, int count) =>
             some.OrderBy(bid => bid.Rank).Select(bid => bid.Member.Id).Where(node => node != host.Members.Self).Take(count);

@@ -121,9 +121,10 @@ sealed class QueueRejoin(QueueHost host, NodeTimings timings, KnownPeers known)
         if (currentAt is null && (now >= askAt || peers.Any(peer => !firstAsked.ContainsKey(peer.Id)))) Ask(peers, own, turn);
 
         RejoinState?[] states = [own, .. peers.Select(peer => StateOf(peer, now))];
+        var hasJoined = host.HasSynced || (host.KnowsPeers(now) && states.Skip(1).Contains(RejoinState.Current));
         var isResolved = states.Contains(RejoinState.Current) || Array.TrueForAll(states, state => state == RejoinState.Complete);
         // A pause travels with the tables, which take a moment to sync after a late join.
-        if (isResolved && host.HasSynced) currentAt ??= HasWaited && peers.Length > 0 ? now + timings.Comeback : now;
+        if (isResolved && hasJoined) currentAt ??= HasWaited && peers.Length > 0 ? now + timings.Comeback : now;
 
         IsCurrent = currentAt <= now;
         IsWaiting = host.HasSynced && currentAt is null && states.Contains(RejoinState.Waiting) && !states.Contains(null);

@@ -26,6 +26,8 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
     static readonly TimeSpan KeepUnused = TimeSpan.FromSeconds(30);
 
     readonly QueueHost host;
+    readonly Catalog objects;
+    readonly Replicator replicator;
     readonly Dictionary<string, LocalQueue> queues = new(StringComparer.Ordinal);
     readonly List<RequestId> handovers = [];
     ulong placedAt;
@@ -35,6 +37,8 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
         NodeConfig config, IMemberList members, GroupAuction auction, JobLoad load, Catalog objects, Replicator replicator,
         IItemStore? items, Outbox outbox)
     {
+        this.objects = objects;
+        this.replicator = replicator;
         var random = new RandomStream(StableHash.Mix(config.Seed, outbox.Boot)).For("queues");
         host = new QueueHost(members, replicator.Own, outbox, random, HeldBytes)
         {
@@ -105,6 +109,7 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
         }
         if (host.Items is { } items) host.Pager.Start(items, turn);
         host.Rejoin.Start(hasItems: queues.Count > 0, turn);
+        if (!replicator.IsDamaged) host.SlowSyncAt = turn.Monotonic + (2 * host.Timings.SyncWait);
         hasMoved = queues.Count > 0;
     }
 
@@ -243,6 +248,7 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
                 break;
             case MessageKind.QueueProbe:
                 var probe = Codec.Read<QueueProbe>(message.Body);
+                SendOptions(probe.Queue, sender, turn);
                 if (queues.GetValueOrDefault(probe.Queue)?.Replica.OnProbe(sender, probe) != false)
                     host.Send(sender, new QueueDrained(probe.Queue, probe.Number), turn);
                 break;
@@ -273,6 +279,13 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
     }
 
     static QueueResult NotOwner(QueueCall call) => QueueResult.Of(call.Ticket, QueueStatus.NotOwner);
+
+    /// <summary>A new owner may be in the middle of its first sync.</summary>
+    void SendOptions(string queue, NodeId owner, Turn turn)
+    {
+        foreach (var name in (ReadOnlySpan<ObjectName>)[QueueSpec.NameOf(queue), QueuePause.NameOf(queue)])
+            if (objects.Find(name) is { } stored && replicator.Find(stored.Uid) is { } row) host.Send(owner, new RowDelta(row), turn);
+    }
 
     LocalQueue Open(string name, Turn turn)
     {

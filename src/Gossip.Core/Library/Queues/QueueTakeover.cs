@@ -1,3 +1,4 @@
+using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Turns;
 
@@ -28,7 +29,7 @@ sealed class QueueTakeover(string queue, QueueHost host, QueueSlots slots)
         drained.Clear();
     }
 
-    public void OnProgress(Turn turn) => giveUpAt = turn.Monotonic + Timeout;
+    public void OnProgress(Turn turn) => giveUpAt = host.HasSynced ? turn.Monotonic + Timeout : null;
 
     public void OnDrained(NodeId sender, in QueueDrained response)
     {
@@ -37,9 +38,10 @@ sealed class QueueTakeover(string queue, QueueHost host, QueueSlots slots)
 
     public void Flush(ulong tenure, Turn turn)
     {
-        if (IsDone || !host.HasSynced) return;
-        giveUpAt ??= turn.Monotonic + Timeout;
+        if (IsDone || !host.KnowsPeers(turn.Monotonic)) return;
+        if (host.HasSynced) giveUpAt ??= turn.Monotonic + Timeout;
         IsDone = Array.TrueForAll(nearby, drained.Contains) || turn.Monotonic >= giveUpAt;
+        IsDone &= host.HasSynced || Array.Exists(nearby, SendsOptions);
         IsDone &= host.Rejoin.IsCurrent || host.Rejoin.IsWaiting; // Otherwise it will know in a moment.
         if (IsDone) return;
         if (turn.Monotonic >= probeAt)
@@ -50,4 +52,7 @@ sealed class QueueTakeover(string queue, QueueHost host, QueueSlots slots)
         }
         host.FlushAt(probeAt, turn);
     }
+
+    /// <summary>Without the queue's options, an owner could acknowledge an item with too few copies.</summary>
+    bool SendsOptions(NodeId peer) => host.Members.Find(peer) is { Level: >= Protocol.StartingHosts, Capacity.HasStarted: true };
 }
