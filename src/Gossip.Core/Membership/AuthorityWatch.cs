@@ -28,6 +28,9 @@ sealed class AuthorityWatch(
 
     public Authority Current { get; private set; } = new(AuthorityState.Unjoined, 1, 1, default);
 
+    /// <summary>A first sync of large tables takes longer than the comeback time.</summary>
+    public required Func<bool> IsCatchingUp { get; init; }
+
     bool SeeksSeeds => (hasSeeds || hasUnresolvedSeeds) && !hasMetOthers && voters().IsEmpty;
 
     public void Start(Turn turn)
@@ -118,7 +121,7 @@ sealed class AuthorityWatch(
         if (state == AuthorityState.Connected)
         {
             if (reachable > 1 && (wasApart || wasPaused)) caughtUpAt = now + config.Timings.Comeback;
-            if (now < caughtUpAt) state = AuthorityState.Returning;
+            if (now < caughtUpAt || IsCatchingUp()) state = AuthorityState.Returning;
             lostAt = now;
         }
 

@@ -18,7 +18,10 @@ sealed class StatusParts
         Clock = new ClockMonitor(swim, rows.Stamps);
         Identity = new ClusterIdentity(config.Timings, swim, objects.Voters, rows.Own);
         Authority = new AuthorityWatch(
-            config, swim, objects.HasMetOthers, controllers.Alone.HadPeers, () => objects.Voters.List?.Ids ?? []);
+            config, swim, objects.HasMetOthers, controllers.Alone.HadPeers, () => objects.Voters.List?.Ids ?? [])
+        {
+            IsCatchingUp = () => rows.IsCatchingUp,
+        };
         swim.AuthorityWatch = Authority;
         NewerData = new NewerDataWatch(config, rows.Table, objects.Slots.Objects, swim, auction.Room.Capacity);
         Conditions = [new LagAnnouncer(swim), NewerData];

@@ -49,7 +49,8 @@ sealed class ObjectParts
             new ContainerAdder(Slots, rows, rows),
             new PodStatusWriter(Slots, rows, rows),
         ];
-        Sweepers = [new Sweeper(Slots, swim, rows), new HistorySweeper(Slots, swim, membership.Coordinator, rows)];
+        var sweeper = new Sweeper(Slots, swim, rows) { IsCatchingUp = () => rows.IsCatchingUp };
+        Sweepers = [sweeper, new HistorySweeper(Slots, swim, membership.Coordinator, rows)];
     }
 
     public SlotTable Slots { get; }

@@ -61,7 +61,7 @@ sealed class AntiEntropy(NodeConfig config, Replica replica, WriterRanges ranges
     public bool HasSynced { get; private set; }
 
     /// <summary>A peer may have rows that this node has never seen, even if it has begun its work while it was alone.</summary>
-    public bool IsCatchingUp => !HasSynced && StartedPeers() is not [];
+    public bool IsCatchingUp => !HasSynced && HasStartedPeer();
 
     /// <summary>Changes of the table that repairs made, for metrics.</summary>
     public long Repaired { get; private set; }
@@ -116,6 +116,13 @@ sealed class AntiEntropy(NodeConfig config, Replica replica, WriterRanges ranges
     void OnSynced(NodeId peer)
     {
         if (members.Find(peer) is { } member && (!IsCatchingUp || HasStarted(member))) HasSynced = true;
+    }
+
+    bool HasStartedPeer()
+    {
+        foreach (var peer in members.Live)
+            if (HasStarted(peer)) return true;
+        return false;
     }
 
     Member[] StartedPeers() => Array.FindAll(members.Live.ToArray(), HasStarted);

@@ -19,8 +19,7 @@ sealed class GossipBackup(GossipNode node) : IGossipBackup
     async Task<BackupNode> SyncedAsync(CancellationToken cancel)
     {
         var running = await node.StartedAsync(cancel).ConfigureAwait(false);
-        while (!running.Loop.IsSynced && !running.Completion.IsCompleted)
-            await Task.Delay(TimeSpan.FromMilliseconds(100), running.Loop.Time, cancel).ConfigureAwait(false);
+        await node.CaughtUpAsync(cancel).ConfigureAwait(false);
         return new BackupNode(running.Loop.AskAsync, running.Loop.Time);
     }
 }

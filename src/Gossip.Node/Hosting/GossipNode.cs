@@ -332,6 +332,14 @@ public sealed partial class GossipNode : IHostedLifecycleService, IAsyncDisposab
         return node;
     }
 
+    /// <summary>For a caller that reads all rows of a kind, and would silently miss some.</summary>
+    internal async ValueTask CaughtUpAsync(CancellationToken cancel)
+    {
+        var node = await SyncedAsync(cancel).ConfigureAwait(false);
+        while (!node.Loop.HasCaughtUp && !node.Completion.IsCompleted)
+            await Task.Delay(TimeSpan.FromMilliseconds(100), App.Time, cancel).ConfigureAwait(false);
+    }
+
     RunningNode Running => running ?? throw NotRunning();
 
     static InvalidOperationException NotRunning() => new("the node is not running");

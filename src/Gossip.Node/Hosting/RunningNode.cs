@@ -139,7 +139,7 @@ sealed class RunningNode
     ClusterLink Link(PodQuestion service) => new(
         Name, app.Time, (request, cancel) => Loop.AskAsync(request, cancel),
         (version, cancel) => Loop.ChangesSinceAsync(version, cancel, ViewScope.NoPods),
-        () => Loop.IsSynced, (to, cancel) => new PodCalls(OpenSessionAsync).OpenAsync(to, service, cancel));
+        () => Loop.HasCaughtUp, (to, cancel) => new PodCalls(OpenSessionAsync).OpenAsync(to, service, cancel));
 
     void CheckData(NodeMachine machine, NodeConfig config, string? lossCode)
     {

@@ -57,6 +57,7 @@ sealed class GossipInstances(GossipNode node) : IGossipInstances
     public async IAsyncEnumerable<InstanceInfo> ListAsync(string name, [EnumeratorCancellation] CancellationToken cancel = default)
     {
         var request = new ListInstances(Checked(name));
+        await node.CaughtUpAsync(cancel).ConfigureAwait(false);
         while (await AskAsync<InstancePage>(request, cancel).ConfigureAwait(false) is { Items: [.., var last] items })
         {
             foreach (var status in items) yield return InfoOf(status);

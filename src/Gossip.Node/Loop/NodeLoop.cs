@@ -50,8 +50,7 @@ sealed class NodeLoop : IArrivals, IPodReports
     Instant countAt, startedAt;
     Instant? sleepsUntil; // null: until the bell rings
     bool runs; // between its first turn and its last
-    volatile bool isSynced;
-    volatile int liveMembers = 1;
+    volatile bool isSynced, isCatchingUp;
 
     public NodeLoop(
         NodeMachine machine, ITransport transport, IStore store, long compactAt, Action<PodCommand> perform, Action<HostCall> askHost,
@@ -74,15 +73,17 @@ sealed class NodeLoop : IArrivals, IPodReports
 
     public TimeProvider Time { get; }
     public Core.Membership.ClockOffset ClockOffset => machine.Members.Clock.Offset;
+    public HealthSampler? Health { get; init; }
+    public IItemStore? Items { init => effects.ItemWriter = write => ItemWriter.Start(value, write, done => _ = AskAsync(done, default)); }
 
     /// <summary>True once the node's tables are as good as its peers', or it has none.</summary>
     public bool IsSynced => isSynced;
 
-    public HealthSampler? Health { get; init; }
-    public IItemStore? Items { init => effects.ItemWriter = write => ItemWriter.Start(value, write, done => _ = AskAsync(done, default)); }
+    /// <summary>Unlike <see cref="IsSynced"/>, false again while a node that began alone has its first sync.</summary>
+    public bool HasCaughtUp => isSynced && !isCatchingUp;
 
     /// <summary>Members that live, this node among them; up to a second old.</summary>
-    public int LiveMembers => liveMembers;
+    public int LiveMembers { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); } = 1;
 
     /// <summary>Runs until stopped; faults when the node cannot go on (the store failed, or a bug of ours).</summary>
     public Task RunAsync() => sandbox is not null
@@ -169,6 +170,7 @@ sealed class NodeLoop : IArrivals, IPodReports
                 if (effects.Now > timersAt + TimeBetweenTimers) break;
             }
             if (!isSynced && machine.HasSynced && machine.IsDamaged) log.ForgetDamage();
+            isCatchingUp = machine.Tables.IsCatchingUp;
             isSynced = machine.HasSynced;
             Count(due.Monotonic);
             Health?.Sample(machine, due);
@@ -282,9 +284,8 @@ sealed class NodeLoop : IArrivals, IPodReports
         payload.CopyTo(rented);
         try
         {
-            await LeaveAsync(
-                new Arrival(ArrivalKind.Input, NodeInput.FrameArrived(from, rented.AsMemory(0, payload.Length)), rented), cancel)
-                    .ConfigureAwait(false);
+            var frame = NodeInput.FrameArrived(from, rented.AsMemory(0, payload.Length));
+            await LeaveAsync(new Arrival(ArrivalKind.Input, frame, rented), cancel).ConfigureAwait(false);
         }
         catch (ChannelClosedException)
         {
@@ -351,7 +352,7 @@ sealed class NodeLoop : IArrivals, IPodReports
     {
         if (now < countAt) return;
         countAt = now + CountsEvery;
-        meter.Counts(liveMembers = machine.LiveMembers, machine.OwnPods);
+        meter.Counts(LiveMembers = machine.LiveMembers, machine.OwnPods);
         meter.CountVoters(machine.Voters.List?.Ids.Length ?? 0, machine.Library.LiveVoters);
         var tables = machine.Tables;
         meter.CountRows(tables.Table.Count, (long)(tables.Version - firstVersion), tables.Repaired, tables.Quarantined, machine.HasSynced);

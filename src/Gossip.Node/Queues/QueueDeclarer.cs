@@ -15,7 +15,7 @@ static class QueueDeclarer
         var (loop, name) = (context.Loop, QueueSpec.NameOf(queue));
         for (; ; await Task.Delay(RetryDelay, context.App.Time).ConfigureAwait(false))
         {
-            var isSynced = loop.IsSynced;
+            var isSynced = loop.HasCaughtUp;
             if (await loop.AskAsync(Look.AtObjects, CancellationToken.None).ConfigureAwait(false) is not Seen { View: var view }) return;
             if (!isSynced) continue;
             var stored = view.ObjectIndex.OfKind(name.Kind, name.Namespace).FirstOrDefault(one => one.Name == name && !one.NameConflict);

@@ -2,12 +2,15 @@ using Gossip.Core;
 using Gossip.Core.Instances;
 using Gossip.Core.Locks;
 using Gossip.Core.Queues;
+using Gossip.Core.Registers;
+using Gossip.Core.Requests;
 using Gossip.Core.Shards;
 using Gossip.Core.State;
 using Gossip.Core.Survey;
 using Gossip.Core.Tables.Instances;
 using Gossip.Core.Wire;
 using Gossip.Simulation.Machines;
+using Gossip.Simulation.Queues;
 using Gossip.Simulation.Time;
 
 namespace Gossip.Simulation.Tests.Library;
@@ -161,13 +164,107 @@ public sealed class BulkMoveTests
         Assert.Equal([true], wasSynced);
     }
 
+    [Fact]
+    public void A_new_owner_accepts_items_during_a_slow_first_sync_with_all_their_copies()
+    {
+        var queue = Enumerable.Range(0, 100).Select(number => $"q{number}").First(IsOwnedByNew);
+        QueueLayouts.Store(Old, queue, QueueSpec.Default with { Copies = 3 });
+        New.LosePower();
+        New.LoseDisk();
+        StoreKeys(count: 4000);
+        cluster.World.Network.StreamBytesPerSecond = 1_000_000;
+        New.Start();
+        cluster.Run(3);
+
+        var reply = Assert.IsType<QueueReply>(cluster.Ask(Old, new CallQueue(queue, HostCluster.Item("job", delay: 0))));
+
+        Assert.Equal(QueueStatus.Done, reply.Result.Status);
+        Assert.False(New.Machine!.HasSynced);
+        Assert.All(cluster.Nodes, node => Assert.Equal(1, node.Machine!.Library.Queues.StoreOf(queue)!.Backlog.Count));
+    }
+
+    [Fact]
+    public void A_host_that_began_alone_makes_no_decisions_during_its_first_sync()
+    {
+        JoinSlowly(isSeedLate: true);
+        Assert.True(cluster.World.RunUntil(() => New.Machine!.Members.Authority.MayDecide, 60.Seconds(), 10.Milliseconds()));
+        Assert.Equal(Keys, New.Machine!.Slots.Instances.Count);
+    }
+
+    [Fact]
+    public void A_backlog_is_handed_over_in_time_to_a_host_that_responds_late()
+    {
+        const int Items = 6000;
+        cluster.EnqueueMany(Old, Items);
+        var homes = cluster.Holders;
+        var next = cluster.Nodes.Except(homes).Single();
+        cluster.World.Network.Distance[next.Index] = 600.Milliseconds();
+
+        foreach (var home in homes) cluster.World.Handle(home, NodeInput.StopRequested());
+        cluster.Run(20);
+
+        Assert.Equal(Items, HostCluster.StoreOf(next)!.Backlog.Count);
+    }
+
+    [Fact]
+    public void A_host_with_a_slow_disk_takes_the_queues_of_stopping_hosts()
+    {
+        cluster.EnqueueMany(Old, 10);
+        var homes = cluster.Holders;
+        var next = cluster.Nodes.Except(homes).Single();
+        next.SyncDelay = 3.Seconds();
+
+        foreach (var home in homes) cluster.World.Handle(home, NodeInput.StopRequested());
+        cluster.Run(25);
+
+        Assert.Contains("DiskSlow", cluster.Problems(next));
+        Assert.Equal(10, HostCluster.StoreOf(next)!.Backlog.Count);
+    }
+
+    [Fact]
+    public void A_large_state_is_handed_over_in_time_to_a_host_that_responds_late()
+    {
+        StateEntry[] entries = [.. Enumerable.Range(0, 48).Select(key => new StateEntry($"{key}", new byte[250_000]))];
+        Assert.IsType<StateResult>(cluster.Ask(Old, new ImportState("singleton/large", entries)));
+        var next = cluster.Nodes.Single(node => node.Machine!.Library.State.Host.Server.Bytes == 0);
+        cluster.World.Network.Distance[next.Index] = 600.Milliseconds();
+
+        foreach (var holder in cluster.Nodes.Except([next])) cluster.World.Handle(holder, NodeInput.StopRequested());
+        cluster.Run(8);
+
+        Assert.Equal(entries.Sum(entry => entry.Size), next.Machine!.Library.State.Host.Server.Bytes);
+    }
+
+    [Fact]
+    public void A_change_of_the_voters_takes_no_round_trip_for_each_page_of_registers()
+    {
+        const int Registers = 1000;
+        var stored = 0;
+        for (var number = 0; number < Registers; number++)
+            Old.Ask(
+                new CreateObject(TextRegisters.NameOf($"r{number}"), "coordination.k8s.io/v1", []),
+                reply => stored += reply is ObjectStored ? 1 : 0);
+        Array.Fill(cluster.World.Network.Distance, 100.Milliseconds());
+        cluster.Run(10);
+        Assert.Equal(Registers, stored);
+        var isHeld = false;
+        Old.Signalled += (_, change) => isHeld |= change is LockChanged { Status: LockStatus.Held };
+
+        Assert.IsType<VotersAre>(cluster.Ask(Old, new ChangeVoters([], [New.Config.Card.Name])));
+        cluster.Ask(Old, new AcquireLock(1, "lock/new", Waits: true));
+        cluster.Run(10);
+
+        Assert.True(isHeld);
+        Assert.InRange(Old.Machine!.Registers.All.Count, Registers, Registers + 1);
+    }
+
     bool IsOwnedByNew(string queue) => Old.Machine!.Library.Queues.PlacementOf(queue).OwnerOf(0).Id == New.Id;
 
     /// <summary>A first sync then takes about ten seconds.</summary>
-    void StoreKeys()
+    void StoreKeys(int count = Keys)
     {
         byte[] argument = [.. Enumerable.Repeat((byte)'1', 4000)];
-        for (var key = 0; key < Keys; key++)
+        for (var key = 0; key < count; key++)
         {
             var start = new StartInstance(InstanceId.Of("room", $"{key}"), $"{key}", argument) { IsRestore = true };
             Assert.IsType<InstanceWritten>(cluster.Ask(Old, start));

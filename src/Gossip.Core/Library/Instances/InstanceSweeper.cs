@@ -24,7 +24,7 @@ sealed class InstanceSweeper(SlotTable slots, IMemberList members, ITables table
 
     public void OnSettled(Turn turn)
     {
-        if (turn.Monotonic >= due) Sweep(turn);
+        if (turn.Monotonic >= due && members.Authority.State != AuthorityState.Returning) Sweep(turn);
     }
 
     void Sweep(Turn turn)

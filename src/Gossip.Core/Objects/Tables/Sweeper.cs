@@ -22,6 +22,9 @@ sealed class Sweeper(SlotTable slots, IMemberList members, IRowWriter writer) : 
     Instant next;
     bool isSynced;
 
+    /// <summary>A node that began alone has its first sync later.</summary>
+    public Func<bool> IsCatchingUp { get; init; } = () => false;
+
     /// <summary>Before that, an object may look unused only because its users have not arrived.</summary>
     public void OnSynced(Turn turn) => isSynced = true;
 
@@ -43,7 +46,7 @@ sealed class Sweeper(SlotTable slots, IMemberList members, IRowWriter writer) : 
                 held, grace: null, writer, turn, Done,
                 finalizers.AtDeletion(held, inForeground: slots.Garbage.Owners.IsAwaited(held.Uid), turn.Monotonic),
                 slots.Ownership.CellsAtDeletion(held));
-        if (isSynced) RemoveFinalizers(turn);
+        if (isSynced && !IsCatchingUp()) RemoveFinalizers(turn);
     }
 
     void RemoveFinalizers(Turn turn)

@@ -52,7 +52,7 @@ sealed partial class WorkloadDeclarer
                 var isDone = declarations.All(declaration => stamps.ContainsKey(declaration.Name));
                 var view = await NextAsync(version, isDone, cancel).ConfigureAwait(false);
                 version = view.Version;
-                if (!loop.IsSynced || !HasSettled(view)) continue;
+                if (!loop.HasCaughtUp || !HasSettled(view)) continue;
                 foreach (var declaration in declarations) await DeclareAsync(declaration, view, cancel).ConfigureAwait(false);
                 await DeclareServicesAsync(cancel).ConfigureAwait(false);
                 await RetireAsync(view, cancel).ConfigureAwait(false);
