@@ -2,6 +2,7 @@ using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
+using Gossip.Core.State;
 using Gossip.Simulation.Machines;
 using Gossip.Simulation.Time;
 
@@ -118,6 +119,18 @@ public class AuthorityTests
 
         Assert.All(cluster.World.Nodes, node => Assert.Equal(real.Object.Uid, node.Machine!.Slots.Objects.Find(name)!.Uid));
         Assert.DoesNotContain(unjoined.Machine.CheckHealth(unjoined.Now), problem => problem.FailsReadiness);
+    }
+
+    [Theory, InlineData(0, false), InlineData(2, true)]
+    public void A_backup_on_an_unjoined_node_logs_a_warning(int node, bool warns)
+    {
+        var cluster = Start(3).LoseMachineAndDisk(2).Partition(2..3).Restart(2).For(20.Seconds());
+        using var log = new StringWriter();
+        cluster.World.Log = log;
+
+        cluster.Send<StateGroups>(node, new ListStateGroups());
+
+        Assert.Equal(warns, log.ToString().Contains("BackupBeforeJoin", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -125,6 +125,10 @@ sealed class StateRouter(StateHost host, LockClient locks, OwnBids bids, Catalog
                 turn.Reply(id, StateOwner.NotOwner(call.Group));
                 break;
             case ListStateGroups:
+                // Only backups and restores ask. They go on, because the seeds may name hosts that were never started.
+                if (host.Members.Authority.State == AuthorityState.Unjoined)
+                    turn.Note(new NodeNote(NoteLevel.Warning, "BackupBeforeJoin", host.Self.Name,
+                        "has not joined a cluster, so its backups and restores cover only its own data: check the seeds"));
                 turn.Reply(id, new StateGroups([.. host.Records.Copies().Select(record => record.Key).Order(StringComparer.Ordinal)]));
                 break;
             case ExportState export:
