@@ -49,8 +49,11 @@ static class RebalanceVerb
             var client = new MoveClient(node);
             var status = await client.StatusAsync(cancel);
             var setting = status.Setting;
-            if (status.Warning() is { } warning) Output.Note($"warning: {warning}");
-            if (parsed.GetValue(set) is { } word) return await SetAsync(client, word, asJson, cancel);
+            if (parsed.GetValue(set) is { } word)
+            {
+                if (status.Warning() is { } warning) Output.Note($"warning: {warning}");
+                return await SetAsync(client, word, asJson, cancel);
+            }
 
             var policy = parsed.GetValue(pods) ?? (setting == "all" ? setting : "replicas");
             var run = new Rebalancing(node, Invocation.Of(parsed).Time, asJson ? _ => { } : move => Output.Line(move.ToString()));

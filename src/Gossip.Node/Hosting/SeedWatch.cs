@@ -101,7 +101,7 @@ sealed partial class SeedWatch(
             : "";
         foreach (var address in seed.Addresses)
             if (address != transport.Address) trouble = await DiagnoseAsync(address, cancel).ConfigureAwait(false);
-        if (trouble.Length == 0) return "";
+        if (trouble.Length == 0 || !IsAlone) return ""; // A busy node may have joined during the probe.
         if (seed.IsGuess)
         {
             NotOurs(seed.Text, trouble);
