@@ -14,7 +14,7 @@ public sealed class CpuWeightTests : IDisposable
     [Theory]
     [InlineData(false, "26 1536 1562")]
     [InlineData(true, "1 59 60")]
-    public void Pods_are_weighted_by_request_with_one_minimum_in_both_versions_and_their_runtime_gets_the_sum(bool isUnified, string weights)
+    public void Pods_are_weighted_by_request_above_a_minimum_and_their_runtime_gets_the_sum(bool isUnified, string weights)
     {
         var tree = new CgroupTree(isUnified, "n", ImmutableSortedDictionary<string, string>.Empty.Add("cpu", folder.FullName));
         tree.Group(folder.CreateSubdirectory("batch").Name).SetWeight(default);
