@@ -223,7 +223,10 @@ sealed class QueueLink
     void Restart(long safe)
     {
         inFlight.Clear();
-        (bytesInFlight, confirmed, lastChange, areKeysUnsent) = (0, -1, store.Changes, true);
+        bytesInFlight = 0;
+        confirmed = -1;
+        lastChange = store.Changes;
+        areKeysUnsent = true;
         (offerNumber, offerAt, hasOfferedAll, peerHas) = (host.NewToken(), default, false, new ExpiredKeys());
         (Missing, Delivered) = (store.BacklogIn(Slots), new KeySet());
         copy = new FirstCopy(store, Slots, Missing, offerNumber);
