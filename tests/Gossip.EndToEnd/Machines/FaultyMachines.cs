@@ -25,6 +25,7 @@ public sealed class FaultyMachines : IAsyncLifetime
               containers:
               - name: main
                 command: [/bin/sh, -c, 'echo $(hostname) >/tmp/index.html; exec /bin/busybox httpd -f -p 8080 -h /tmp']
+                resources: {requests: {cpu: 500m} } # so that another test's busy pod does not starve it
                 readinessProbe: {tcpSocket: {port: 8080}, periodSeconds: 1}
                 lifecycle: {preStop: {sleep: {seconds: 2}}}
         """;

@@ -33,6 +33,8 @@ public sealed class RollingUpgradeTests
               containers:
               - name: main
                 command: [/bin/sh, -c, 'cat /proc/sys/kernel/random/uuid >/tmp/index.html; exec /bin/busybox httpd -f -p 8080 -h /tmp']
+                # All tests share one kernel, where a pod of an earlier release has the weight of one core.
+                resources: {requests: {cpu: "1"} }
                 readinessProbe: {tcpSocket: {port: 8080}, periodSeconds: 1}
         """;
 
