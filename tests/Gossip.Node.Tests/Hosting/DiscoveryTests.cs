@@ -150,8 +150,19 @@ public sealed class DiscoveryTests(DiscoveryTests.Hosts hosts) : IClassFixture<D
         Assert.InRange(turns[1] - turns[0], 0, Calls / 2);
     }
 
-    [Theory, InlineData(true, false), InlineData(false, true), InlineData(true, true)]
-    public async Task Another_server_gets_its_own_host_header_and_no_secret_after_a_redirect(bool isWrapped, bool hasPassword)
+    [Fact]
+    public void A_primary_handler_keeps_its_inner_handler_because_its_code_may_cast_it()
+    {
+        var inner = new HttpClientHandler();
+        var outer = new Spy([]) { InnerHandler = inner };
+        using var client = Client(builder => builder.AddGossipDiscovery().ConfigurePrimaryHttpMessageHandler(() => outer));
+
+        Assert.Same(inner, outer.InnerHandler);
+        Assert.True(inner.AllowAutoRedirect);
+    }
+
+    [Fact]
+    public async Task Another_server_gets_its_own_host_header_and_no_password_after_a_redirect()
     {
         using var other = new TcpListener(IPAddress.Loopback, 0);
         using var replica = new TcpListener(IPAddress.Loopback, FreePorts.Take());
@@ -159,12 +170,11 @@ public sealed class DiscoveryTests(DiscoveryTests.Hosts hosts) : IClassFixture<D
         replica.Start();
         const string Challenge = "401 Unauthorized\r\nWWW-Authenticate: Basic";
         var name = $"mailer:{((IPEndPoint)replica.LocalEndpoint).Port}";
-        var handler = new HttpClientHandler { UseProxy = false, Credentials = hasPassword ? new NetworkCredential("ann", "x") : null };
-        using var client = Client(builder => builder.AddGossipDiscovery()
-            .ConfigurePrimaryHttpMessageHandler(() => isWrapped ? new Signer(handler) : handler));
+        var handler = new HttpClientHandler { UseProxy = false, Credentials = new NetworkCredential("ann", "x") };
+        using var client = Client(builder => builder.AddGossipDiscovery().ConfigurePrimaryHttpMessageHandler(() => handler));
 
         var call = client.GetAsync($"http://{name}/");
-        if (!isWrapped) await RespondAsync(replica, Challenge);
+        await RespondAsync(replica, Challenge);
         Assert.Contains("Authorization", await RespondAsync(replica, "302 Found\r\nLocation: /next"));
         Assert.Contains($"Host: {name}", await RespondAsync(replica, $"302 Found\r\nLocation: http://{other.LocalEndpoint}/"));
         var redirected = await RespondAsync(other, Challenge);
@@ -220,15 +230,6 @@ public sealed class DiscoveryTests(DiscoveryTests.Hosts hosts) : IClassFixture<D
     {
         protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
             Task.FromResult(new HttpResponseMessage());
-    }
-
-    sealed class Signer(HttpMessageHandler inner) : DelegatingHandler(inner)
-    {
-        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
-        {
-            request.Headers.Authorization = new("Bearer", "secret");
-            return base.SendAsync(request, cancellationToken);
-        }
     }
 
     sealed class Spy(List<string> seen) : DelegatingHandler

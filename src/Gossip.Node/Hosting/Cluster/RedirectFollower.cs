@@ -1,16 +1,16 @@
 namespace Gossip.Node.Cluster;
 
 /// <summary>
-/// Follows redirects at the place where .NET's handler would, for a client whose wrapper or credentials must not apply to other servers.
+/// Follows redirects at the place where .NET's handler would, for a client whose credentials must not apply to other servers.
 /// Unlike that handler, it drops the Host header that <see cref="DiscoveryHandler"/> has set for the replica.
 /// </summary>
-/// <param name="anonymous">For other servers than the first; null if <paramref name="inner"/> will do.</param>
-sealed class RedirectFollower(HttpMessageHandler inner, HttpMessageHandler? anonymous, int max) : DelegatingHandler(inner)
+/// <param name="anonymous">For other servers than the first.</param>
+sealed class RedirectFollower(HttpMessageHandler inner, HttpMessageHandler anonymous, int max) : DelegatingHandler(inner)
 {
     /// <summary>On a request whose Host header is not the app's own.</summary>
     public static readonly HttpRequestOptionsKey<bool> HasReplicaHost = new("Gossip.HasReplicaHost");
 
-    readonly HttpMessageInvoker? elsewhere = anonymous is null ? null : new(anonymous);
+    readonly HttpMessageInvoker elsewhere = new(anonymous);
 
     protected override HttpResponseMessage Send(HttpRequestMessage request, CancellationToken cancellationToken) =>
         SendAsync(request, cancellationToken).GetAwaiter().GetResult();
@@ -21,7 +21,7 @@ sealed class RedirectFollower(HttpMessageHandler inner, HttpMessageHandler? anon
         var hasLeft = false;
         for (var redirects = 0; ; redirects++)
         {
-            var response = hasLeft && elsewhere is not null
+            var response = hasLeft
                 ? await elsewhere.SendAsync(request, cancellationToken).ConfigureAwait(false)
                 : await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
             if (redirects == max || !Redirects.TryFollow(request, response)) return response;
@@ -33,7 +33,7 @@ sealed class RedirectFollower(HttpMessageHandler inner, HttpMessageHandler? anon
 
     protected override void Dispose(bool disposing)
     {
-        if (disposing) elsewhere?.Dispose();
+        if (disposing) elsewhere.Dispose();
         base.Dispose(disposing);
     }
 }

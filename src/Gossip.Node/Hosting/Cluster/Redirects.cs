@@ -9,7 +9,6 @@ static class Redirects
     /// <remarks>It works with copies, because the app may share its own handler with clients that have no discovery.</remarks>
     public static (HttpMessageHandler Primary, int Max) TakeOver(HttpMessageHandler primary)
     {
-        if (primary is DelegatingHandler wrapper) InsertBelow(wrapper);
         if (Copy(primary) is not { } copy) return (primary, 0);
         return copy.Anonymous is null ? (copy.Handler, copy.Max) : (new RedirectFollower(copy.Handler, copy.Anonymous, copy.Max), 0);
     }
@@ -34,24 +33,8 @@ static class Redirects
         return true;
     }
 
-    /// <summary>A wrapper may add a secret to each request, so it must not see those that follow a redirect.</summary>
-    static void InsertBelow(DelegatingHandler wrapper)
-    {
-        while (wrapper.InnerHandler is DelegatingHandler next) wrapper = next;
-        if (Copy(wrapper.InnerHandler) is not { } copy) return;
-        var follower = new RedirectFollower(copy.Handler, copy.Anonymous, copy.Max);
-        try
-        {
-            wrapper.InnerHandler = follower;
-        }
-        catch (InvalidOperationException)
-        {
-            follower.Dispose(); // Another client has already sent through the wrapper.
-        }
-    }
-
     /// <summary>Null if it follows no redirects, or has the app's own code. There are two if its credentials are for any host.</summary>
-    static (HttpMessageHandler Handler, HttpMessageHandler? Anonymous, int Max)? Copy(HttpMessageHandler? handler) => handler switch
+    static (HttpMessageHandler Handler, HttpMessageHandler? Anonymous, int Max)? Copy(HttpMessageHandler handler) => handler switch
     {
         SocketsHttpHandler { AllowAutoRedirect: true } sockets => (
             HandlerCopies.WithoutRedirects(sockets, sockets.Credentials),
