@@ -107,7 +107,7 @@ public class ApplyTests
         var file = Path.Combine(folder.Path, "broken.yaml");
         await File.WriteAllTextAsync(file, yaml);
         var outcome = await GossipProgram.RunAsync("apply", "-f", file);
-        Assert.Equal(2, outcome.ExitCode);
+        Assert.True(outcome.ExitCode == 2, $"{outcome}");
         Assert.Contains("broken.yaml", outcome.Error);
         Assert.Contains(named, outcome.Error);
         Assert.DoesNotContain("   at ", outcome.Error);

@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
 using Gossip.Cli.Demo;
+using Gossip.EndToEnd.Compatibility;
 using Gossip.Tests.Browsers;
 
 namespace Gossip.EndToEnd;
@@ -26,6 +27,13 @@ public class DemoTests
         Assert.Contains("replicas move to a new node", outcome.Output);
         Assert.Equal(0, outcome.ExitCode);
         leftovers.AssertNone();
+    }
+
+    [Fact]
+    public Task The_demo_returns_the_values_and_the_exit_code_of_the_last_release()
+    {
+        FullRun.Require(FullRun.Repeat);
+        return CommandValuesTests.CompareAsync("demo");
     }
 
     [Fact]

@@ -21,10 +21,11 @@ public sealed class CommandValuesTests
 
     static readonly string Sessions = Path.Combine(Releases.Repository, "tests", "Gossip.EndToEnd", "Compatibility", "Commands");
 
-    [Theory, InlineData("stored-cluster"), InlineData("machine"), InlineData("demo")]
-    public async Task Every_command_returns_the_values_and_the_exit_code_of_the_last_release(string session)
+    [Theory, InlineData("stored-cluster"), InlineData("machine")]
+    public Task Every_command_returns_the_values_and_the_exit_code_of_the_last_release(string session) => CompareAsync(session);
+
+    internal static async Task CompareAsync(string session)
     {
-        if (session == "demo") FullRun.Require(FullRun.Repeat);
         var obstacle = Link.Obstacle ?? BackupTools.Obstacle ?? ReplicaPrograms.Missing().Select(one => $"needs {one}").FirstOrDefault();
         Assert.SkipWhen(obstacle is not null, obstacle ?? "");
 

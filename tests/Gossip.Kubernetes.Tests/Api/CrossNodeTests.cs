@@ -82,7 +82,8 @@ public sealed class CrossNodeTests(CrossNodeTests.ThreeNodes nodes) : IClassFixt
         for (var round = 0; round < 5; round++)
         {
             var responses = await Task.WhenAll(Enumerable.Range(0, 3).Select(node => SendAsync(node, HttpMethod.Post, Maps, Map("once"))));
-            Assert.Equal([201, 409, 409], responses.Select(response => (int)response.Code).Order());
+            var codes = responses.Select(response => (int)response.Code).Order();
+            Assert.True(codes.SequenceEqual([201, 409, 409]), string.Join('\n', responses));
             await OkAsync(round, HttpMethod.Delete, $"{Maps}/once");
         }
         Assert.Equal(HttpStatusCode.NotFound, (await SendAsync(2, HttpMethod.Get, $"{Maps}/once")).Code);

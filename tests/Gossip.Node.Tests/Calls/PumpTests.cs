@@ -21,6 +21,7 @@ public sealed class PumpTests
         _ = Pump.AcceptAsync(proxy.Server.AcceptAsync, ServeAsync, (_, message) => warning.SetResult(message));
 
         Assert.Contains(nameof(InvalidOperationException), await warning.Task.WaitAsync(Timeout));
+        TestSystem.RequireLinux("resets, which look like an orderly close under Wine");
         await Assert.ThrowsAsync<IOException>(() => client.CopyToAsync(Stream.Null).WaitAsync(Timeout));
 
         async Task ServeAsync(Socket caller)
