@@ -19,7 +19,7 @@ static partial class JsonFacts
 
     static IEnumerable<string> Exactly(string path, JsonNode? node, Regex varies) => node switch
     {
-        _ when varies.IsMatch(path) => [$"{path} is a {node?.GetValueKind()}"],
+        _ when varies.IsMatch(path) => [$"{path} is a {TypeOf(node?.GetValueKind())}"],
         JsonObject fields => fields.SelectMany(field => Exactly($"{path}.{field.Key}", field.Value, varies)),
         JsonArray { Count: > 0 } items => items.SelectMany(item => Exactly($"{path}[{NameOf(item)}]", item, varies)),
         _ => [$"{path} = {node?.ToJsonString() ?? "null"}"],
@@ -33,6 +33,8 @@ static partial class JsonFacts
         _ when Varies().IsMatch(path) || node.ToString() is "" => [$"{path} is a {node.GetValueKind()}"],
         _ => [$"{path} is a {node.GetValueKind()}", $"{path} = {node.ToJsonString()}"],
     };
+
+    static string TypeOf(JsonValueKind? kind) => kind is JsonValueKind.True or JsonValueKind.False ? "Boolean" : $"{kind}";
 
     static string NameOf(JsonNode? item) =>
         item is JsonObject fields
