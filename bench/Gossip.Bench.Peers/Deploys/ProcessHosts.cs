@@ -6,6 +6,7 @@ using Gossip.Cli.Demo;
 using Gossip.Matrix;
 using Gossip.Node.Sealing;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -35,6 +36,7 @@ sealed class ProcessHosts(BenchRun run, MatrixSizes sizes, string[] rows, Matrix
             .ToArray();
         var app = new MatrixApp(settings.Name, settings.Sizes, chosen, Console.WriteLine) { StartDelay = settings.Delay };
         var builder = WebApplication.CreateEmptyBuilder(new());
+        builder.Configuration.AddEnvironmentVariables("DOTNET_"); // for shutdownTimeoutSeconds
         var httpPort = FreePorts.Take();
         builder.Logging.AddConsole(log => log.LogToStandardErrorThreshold = LogLevel.Trace)
             .AddSimpleConsole(format =>
