@@ -2,7 +2,7 @@ using Gossip.Adapters.Tests.Outbox;
 using Xunit.MicrosoftTestingPlatform;
 using Xunit.Runner.InProc.SystemConsole;
 
-namespace Gossip.Adapters.Tests;
+namespace Gossip.Library.Tests;
 
 static class Program
 {

@@ -19,6 +19,7 @@ internal sealed record Outcome(Mutant Mutant, string? Caught, int? Runs, TimeSpa
 internal sealed class Workshop : IDisposable
 {
     const string Core = "Gossip.Core.dll";
+    const string Simulations = "Gossip.Simulation.Tests*";
 
     /// <summary>One of each kind that <see cref="Seeds"/> has.</summary>
     const int FirstRuns = 8;
@@ -28,7 +29,7 @@ internal sealed class Workshop : IDisposable
     static readonly TimeSpan TestsWithin = TimeSpan.FromMinutes(8);
 
     readonly CoreSources sources;
-    readonly string folder, simulator, coreTests, simulationTests;
+    readonly string folder, simulator, coreTests;
 
     /// <param name="tests">The folder of the test projects, built.</param>
     public Workshop(CoreSources sources, string tests, string folder)
@@ -38,7 +39,6 @@ internal sealed class Workshop : IDisposable
         simulator = Copy(AppContext.BaseDirectory, "simulator");
         var output = Path.GetRelativePath(Path.Combine(tests, "Gossip.Mutants"), AppContext.BaseDirectory);
         coreTests = Copy(Path.Combine(tests, "Gossip.Core.Tests", output), "core-tests");
-        simulationTests = Copy(Path.Combine(tests, "Gossip.Simulation.Tests", output), "simulation-tests");
     }
 
     /// <param name="isQuick">Only the first runs and the unit tests, which catch most.</param>
@@ -55,14 +55,13 @@ internal sealed class Workshop : IDisposable
                 if (isSound(broken.Number)) return As($"{broken.Rule} ({broken.Name})", broken.Number + 1);
             return null;
         }
-        Outcome? Test(string place, string assembly, params string[] only) =>
-            RunTests(place, assembly, only, end) is { } test ? As(test, null) : null;
+        Outcome? Test(params string[] only) => RunTests(coreTests, "Gossip.Core.Tests", only, end) is { } test ? As(test, null) : null;
 
         // The cheapest first: all the runs take as long as the unit tests ten times over.
-        return (mutant.Scenarios is null ? null : Test(simulationTests, "Gossip.Simulation.Tests", "-class", "*." + mutant.Scenarios))
+        return (mutant.Scenarios is null ? null : Test("-namespace", Simulations, "-class", "*." + mutant.Scenarios))
             ?? Simulate(0, FirstRuns)
-            ?? Test(coreTests, "Gossip.Core.Tests", "-namespace", mutant.NearTests + "*") ?? Test(coreTests, "Gossip.Core.Tests")
-            ?? (isQuick ? null : Simulate(FirstRuns, Seeds.Most) ?? Test(simulationTests, "Gossip.Simulation.Tests")) ?? As(null, null);
+            ?? Test("-namespace", mutant.NearTests + "*") ?? Test("-namespace-", Simulations)
+            ?? (isQuick ? null : Simulate(FirstRuns, Seeds.Most) ?? Test("-namespace", Simulations)) ?? As(null, null);
     }
 
     /// <summary>Whether a run is green without any mutant.</summary>
@@ -75,7 +74,7 @@ internal sealed class Workshop : IDisposable
     {
         var made = Path.Combine(folder, Core);
         sources.Compile(mutant, made);
-        foreach (var place in (string[])[simulator, coreTests, simulationTests])
+        foreach (var place in (string[])[simulator, coreTests])
             File.Copy(made, Path.Combine(place, Core), overwrite: true);
     }
 

@@ -1,7 +1,8 @@
+using Gossip.Runtimes.Processes.Tests;
 using Xunit.MicrosoftTestingPlatform;
 using Xunit.Runner.InProc.SystemConsole;
 
-namespace Gossip.Runtimes.Processes.Tests;
+namespace Gossip.Server.Tests;
 
 /// <summary>
 /// The tests' runner, or the helper that a test started: an entry of our own, since a helper that runs before Main, while the

@@ -29,14 +29,14 @@ public class CoreGroupsTests
 
     [Theory]
     [InlineData("src/Gossip.Core")]
-    [InlineData("tests/Gossip.Core.Tests")]
-    public void Every_file_is_in_a_group(string project) =>
-        Assert.Equal(CoreGroups.Order.ToHashSet(), TopLevelOf(project));
+    [InlineData("tests/Gossip.Core.Tests", "Simulation")]
+    public void Every_file_is_in_a_group(string project, params string[] besides) =>
+        Assert.Equal(CoreGroups.Order.Concat(besides).ToHashSet(), TopLevelOf(project));
 
     [Fact]
     public void The_simulated_tests_are_in_the_same_groups()
     {
-        var others = TopLevelOf("tests/Gossip.Simulation.Tests").Except(CoreGroups.Order);
+        var others = TopLevelOf("tests/Gossip.Core.Tests/Simulation").Except(CoreGroups.Order);
 
         // Shared helpers stand beside the folders, and the simulator has tests of its own.
         Assert.DoesNotContain(others, name => name != "Simulator" && (FolderGraph.IsFolder(name) || name.EndsWith("Tests.cs")));

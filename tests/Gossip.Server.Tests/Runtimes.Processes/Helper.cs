@@ -10,7 +10,7 @@ namespace Gossip.Runtimes.Processes.Tests;
 
 /// <summary>
 /// What a test needs another process to do. It is this same program, started with <c>--helper</c>: no tool has to be
-/// installed for it. See <see cref="Program"/>.
+/// installed for it. See <see cref="Server.Tests.Program"/>.
 /// </summary>
 static class Helper
 {

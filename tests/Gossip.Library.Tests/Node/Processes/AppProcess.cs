@@ -17,7 +17,7 @@ sealed class AppProcess : IDisposable
     public AppProcess(string name, IEnumerable<string> settings, Action<AppProcess, string, long[]> onReport, string? directory = null)
     {
         Name = name;
-        directory ??= AppContext.BaseDirectory.Replace("Gossip.Node.Tests", "Gossip.HostApp", StringComparison.Ordinal);
+        directory ??= AppContext.BaseDirectory.Replace("Gossip.Library.Tests", "Gossip.HostApp", StringComparison.Ordinal);
         var arguments = settings.Append($"Name={name}").Select(setting => $"--Gossip:{setting}");
         process = Process.Start(new ProcessStartInfo("dotnet", [Path.Combine(directory, "Gossip.HostApp.dll"), .. arguments])
         {

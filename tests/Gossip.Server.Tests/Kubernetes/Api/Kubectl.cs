@@ -54,7 +54,7 @@ sealed class Kubectl(Uri server, string program = "kubectl") : IDisposable
         start.Environment["KUBECONFIG"] = Path.Combine(Folder, "config");
         start.Environment["HOME"] = Folder;
         if (environment.Name is { } name) start.Environment[name] = environment.Value;
-        return Process.Start(start)!;
+        return TestProcess.Start(start)!;
     }
 
     /// <summary>What it printed; fails the test when it failed.</summary>
