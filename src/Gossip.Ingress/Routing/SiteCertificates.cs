@@ -7,6 +7,7 @@ using Gossip.Core.Primitives;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
+using Gossip.Kubernetes.Security;
 
 namespace Gossip.Ingress.Routing;
 
@@ -38,7 +39,7 @@ sealed class SiteCertificates
             chain.RemoveAt(0);
             // Through PKCS 12, since some platforms cannot use a key that is only in memory.
             var usable = X509CertificateLoader.LoadPkcs12(leaf.Export(X509ContentType.Pkcs12), password: null);
-            return SslStreamCertificateContext.Create(usable, chain, offline: true);
+            return TlsIdentity.CreateForServer(usable, chain);
         }
         catch (Exception unreadable) when (unreadable is FormatException or CryptographicException or ArgumentException)
         {

@@ -56,7 +56,7 @@ sealed class ServerCertificates(ApiSecurity security, IReadOnlyList<string> name
         var certificate = by.Primary.IssueServer(all, now - Authorities.Skew, now + Life);
         return new SslServerAuthenticationOptions
         {
-            ServerCertificateContext = TlsIdentity.Create(certificate, by.Vouched),
+            ServerCertificateContext = TlsIdentity.CreateForServer(certificate, by.Vouched),
             ApplicationProtocols = [SslApplicationProtocol.Http11],
             // A client may show a certificate. Whose it is, the door finds out, and answers in words what is wrong with it.
             ClientCertificateRequired = true,

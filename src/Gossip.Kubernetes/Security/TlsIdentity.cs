@@ -19,6 +19,27 @@ static class TlsIdentity
     public static SslStreamCertificateContext Create(X509Certificate2 certificate, X509Certificate2Collection? chain) =>
         SslStreamCertificateContext.Create(OperatingSystem.IsWindows() ? WithStoredKey(certificate) : certificate, chain, offline: true);
 
+    /// <summary>For a server, which sends every issuer in <paramref name="chain"/>, whatever this machine trusts.</summary>
+    /// <remarks>A server that asks for client certificates must set its own policy for them, because this one trusts nobody.</remarks>
+    public static SslStreamCertificateContext CreateForServer(X509Certificate2 certificate, X509Certificate2Collection chain)
+    {
+        // .NET builds the chain again, and ends it at the first root that it finds in the chain or among those that the machine trusts.
+        // That would drop the root's cross-signed certificate, which older clients need. So it gets no roots. Clients have their own.
+        var noRoots = SslCertificateTrust.CreateForX509Collection([]);
+        X509Certificate2Collection issuers = [.. chain.Where(issuer => !IsRoot(issuer))];
+        var usable = OperatingSystem.IsWindows() ? WithStoredKey(certificate) : certificate;
+        return SslStreamCertificateContext.Create(usable, issuers, offline: true, noRoots);
+    }
+
+    /// <summary>An authority that changes its key signs the new one with the old, under the same name. That is no root.</summary>
+    static bool IsRoot(X509Certificate2 certificate)
+    {
+        if (!certificate.SubjectName.RawData.AsSpan().SequenceEqual(certificate.IssuerName.RawData)) return false;
+        var signerKey = certificate.Extensions.OfType<X509AuthorityKeyIdentifierExtension>().FirstOrDefault()?.KeyIdentifier;
+        var ownKey = certificate.Extensions.OfType<X509SubjectKeyIdentifierExtension>().FirstOrDefault()?.SubjectKeyIdentifierBytes;
+        return signerKey is null || ownKey is null || signerKey.Value.Span.SequenceEqual(ownKey.Value.Span);
+    }
+
     /// <summary>A copy whose key is in the user's key store: importing PKCS #12 puts it there.</summary>
     internal static X509Certificate2 WithStoredKey(X509Certificate2 certificate)
     {
