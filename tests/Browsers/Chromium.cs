@@ -24,7 +24,7 @@ sealed class Chromium(Process process, HttpClient http, Uri devTools) : IAsyncDi
             $"--user-data-dir={profile}", "--remote-debugging-port=0",
         ])
         { RedirectStandardError = true, Environment = { ["HOME"] = profile } };
-        var process = Process.Start(around?.Invoke(start) ?? start)!;
+        var process = TestProcess.Start(around?.Invoke(start) ?? start)!;
         var address = new TaskCompletionSource<Uri>(TaskCreationOptions.RunContinuationsAsynchronously);
         process.ErrorDataReceived += (_, line) =>
         {

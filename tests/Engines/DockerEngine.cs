@@ -11,7 +11,7 @@ public sealed class DockerEngine(params string[] machine) : TestEngine
 {
     static readonly Lazy<bool> hasCdi = new(() =>
     {
-        using var help = Process.Start(new ProcessStartInfo("dockerd", "--help") { RedirectStandardOutput = true })!;
+        using var help = TestProcess.Start(new ProcessStartInfo("dockerd", "--help") { RedirectStandardOutput = true })!;
         return help.StandardOutput.ReadToEnd().Contains("--cdi-spec-dir", StringComparison.Ordinal);
     });
 

@@ -91,7 +91,7 @@ public abstract class TestEngine : IAsyncDisposable
         var start = new ProcessStartInfo("/bin/sh") { UseShellExecute = false };
         foreach (var part in (string[])["-c", "log=$1; shift; exec \"$@\" </dev/null >>\"$log\" 2>&1", "sh", Path.Combine(Folder, $"{name}.log"), .. command]) start.ArgumentList.Add(part);
         foreach (var (key, value) in variables) start.Environment[key] = value;
-        var process = Process.Start(start)!;
+        var process = TestProcess.Start(start)!;
         processes.Add(process);
         return process;
     }
@@ -102,7 +102,7 @@ public abstract class TestEngine : IAsyncDisposable
         if (!process.HasExited)
         {
             if (kill) process.Kill();
-            else using (var term = Process.Start("kill", ["-TERM", process.Id.ToString(System.Globalization.CultureInfo.InvariantCulture)])) await term.WaitForExitAsync();
+            else using (var term = TestProcess.Start("kill", ["-TERM", process.Id.ToString(System.Globalization.CultureInfo.InvariantCulture)])) await term.WaitForExitAsync();
             using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(20));
             try
             {
@@ -142,7 +142,7 @@ public abstract class TestEngine : IAsyncDisposable
 
     protected static async Task RunAsync(string program, params string[] arguments)
     {
-        using var process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardError = true })!;
+        using var process = TestProcess.Start(new ProcessStartInfo(program, arguments) { RedirectStandardError = true })!;
         await process.StandardError.ReadToEndAsync();
         await process.WaitForExitAsync();
     }

@@ -68,7 +68,7 @@ public sealed class AcmeTests : IDisposable
 
     void Start(string program, string arguments)
     {
-        started.Add(Process.Start(new ProcessStartInfo(program, arguments)
+        started.Add(TestProcess.Start(new ProcessStartInfo(program, arguments)
         {
             WorkingDirectory = folder.Path, RedirectStandardOutput = true, Environment = { ["PEBBLE_VA_NOSLEEP"] = "1" },
         })!);

@@ -42,7 +42,7 @@ public sealed class BackupScheduleTests
 
         // restic hangs while it reads a pipe that gets no data.
         var pipe = $"{directory}/index/{new string('0', 64)}";
-        using (var mkfifo = Process.Start("mkfifo", [pipe])) await mkfifo.WaitForExitAsync();
+        using (var mkfifo = TestProcess.Start("mkfifo", [pipe])) await mkfifo.WaitForExitAsync();
         await RunAsync("--schedule", "@every 1s");
         await using var writer = await Task.Run(() => File.OpenWrite(pipe)).WaitAsync(TimeSpan.FromMinutes(2));
         await RunAsync("--schedule", "off");

@@ -65,10 +65,10 @@ public class DemoTests
         start.ArgumentList.Insert(0, start.FileName);
         start.ArgumentList.Insert(0, "--default-signal=INT");
         start.FileName = "env";
-        using var demo = Process.Start(start)!;
+        using var demo = TestProcess.Start(start)!;
         var errors = demo.StandardError.ReadToEndAsync();
         await HeldAsync(demo, "5 members agree");
-        using (var kill = Process.Start("kill", ["-INT", demo.Id.ToString()])) await kill.WaitForExitAsync();
+        using (var kill = TestProcess.Start("kill", ["-INT", demo.Id.ToString()])) await kill.WaitForExitAsync();
         await demo.StandardOutput.ReadToEndAsync();
         await demo.WaitForExitAsync();
         Assert.True(demo.ExitCode != 0, await errors);
@@ -81,7 +81,7 @@ public class DemoTests
     {
         FullRun.Require(FullRun.Repeat);
         using var leftovers = new Leftovers();
-        using var demo = Process.Start(leftovers.Demo())!;
+        using var demo = TestProcess.Start(leftovers.Demo())!;
         await HeldAsync(demo, "ten web servers run");
         demo.Kill();
         await demo.StandardOutput.ReadToEndAsync(); // the nodes do not have it: it ends with the demo

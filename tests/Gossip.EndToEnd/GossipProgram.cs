@@ -41,7 +41,7 @@ static class GossipProgram
     /// <inheritdoc cref="RunAsync(string[])"/>
     public static async Task<GossipOutcome> RunAsync(ProcessStartInfo start)
     {
-        using var process = Process.Start(start)!;
+        using var process = TestProcess.Start(start)!;
         process.StandardInput.Close();
         using var patience = new CancellationTokenSource(Patience);
         try

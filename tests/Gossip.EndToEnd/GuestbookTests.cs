@@ -73,7 +73,7 @@ public sealed class GuestbookTests
 
     static async Task<string> PingAsync(string ip)
     {
-        using var client = Process.Start(
+        using var client = TestProcess.Start(
             new ProcessStartInfo(Client, ["-h", ip, "ping"]) { RedirectStandardOutput = true, RedirectStandardError = true })!;
         var error = client.StandardError.ReadToEndAsync();
         var answer = await client.StandardOutput.ReadToEndAsync();

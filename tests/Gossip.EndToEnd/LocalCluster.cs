@@ -15,6 +15,7 @@ public sealed class LocalCluster : IAsyncDisposable
 {
     static readonly TimeSpan Patience = TimeSpan.FromMinutes(1); // a bound for what never comes, not a measure
     static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(50), MaxPause = TimeSpan.FromSeconds(1);
+    static readonly TimeSpan MinPauseAfterProcess = TimeSpan.FromMilliseconds(500);
 
     readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("gossip-e2e-");
     readonly List<NodeProcess> everStarted = [];
@@ -77,6 +78,7 @@ public sealed class LocalCluster : IAsyncDisposable
     public static async Task UntilAsync(string what, Func<Task<bool>> holds)
     {
         using var patience = new CancellationTokenSource(Patience);
+        var startsProcesses = TestProcess.WatchForStart();
         Exception? last = null;
         while (true)
         {
@@ -92,8 +94,9 @@ public sealed class LocalCluster : IAsyncDisposable
             }
             if (patience.IsCancellationRequested) throw new TimeoutException($"never came true: {what}", last);
 
-            // Many checks start processes. Without a pause as long as the check, they would take the processors from the nodes.
-            var pause = Math.Clamp(Stopwatch.GetElapsedTime(began).Ticks, MinPause.Ticks, MaxPause.Ticks);
+            // Checks must leave the processors to the nodes, and starting a process such as kubectl is costly.
+            var minPause = startsProcesses.Value ? MinPauseAfterProcess : MinPause;
+            var pause = Math.Clamp(Stopwatch.GetElapsedTime(began).Ticks, minPause.Ticks, MaxPause.Ticks);
             await Task.Delay(TimeSpan.FromTicks(pause));
         }
     }

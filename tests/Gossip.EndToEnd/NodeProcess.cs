@@ -78,7 +78,7 @@ public sealed class NodeProcess : IAsyncDisposable
         start.Environment["PATH"] += $"{Path.PathSeparator}{Machines.BackupTools.Programs}";
         if (setup.IsTemporary) start.Environment["TMPDIR"] = setup.Data;
         var node = new NodeProcess(setup, around is null ? start : around(start));
-        node.process.Start();
+        TestProcess.Start(node.process);
         node.process.StandardInput.Close();
         node.process.BeginOutputReadLine();
         node.process.BeginErrorReadLine();
@@ -106,7 +106,7 @@ public sealed class NodeProcess : IAsyncDisposable
     /// <summary>SIGTERM, and the end of the node as it wants it.</summary>
     public async Task StopAsync()
     {
-        using (var kill = Process.Start("sh", ["-c", $"kill -TERM {ProcessId}"])) await kill.WaitForExitAsync();
+        using (var kill = TestProcess.Start("sh", ["-c", $"kill -TERM {ProcessId}"])) await kill.WaitForExitAsync();
         await process.WaitForExitAsync().WaitAsync(Patience);
         Assert.True(process.ExitCode == 0, $"{Name} exited with code {process.ExitCode}:\n{Said()}");
     }

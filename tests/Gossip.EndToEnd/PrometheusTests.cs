@@ -156,7 +156,7 @@ public sealed class PrometheusTests : IAsyncDisposable
 
     Process Start(string program, params string[] arguments)
     {
-        programs.Add(Process.Start(new ProcessStartInfo(program, arguments) { WorkingDirectory = directory.FullName })!);
+        programs.Add(TestProcess.Start(new ProcessStartInfo(program, arguments) { WorkingDirectory = directory.FullName })!);
         return programs[^1];
     }
 

@@ -161,7 +161,7 @@ public sealed class SecureApiTests : IAsyncDisposable
     async Task<(int Code, string Output, string Error)> RunAsync(ProcessStartInfo start, string? input = null)
     {
         start.Environment["KUBECONFIG"] = Path.Combine(folder.FullName, "kubeconfig");
-        using var process = Process.Start(start)!;
+        using var process = TestProcess.Start(start)!;
         await process.StandardInput.WriteAsync(input ?? "");
         process.StandardInput.Close();
         var (output, error) = (process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());

@@ -90,7 +90,7 @@ public sealed class SeeingIntoPodsTests(SeeingIntoPodsTests.Cluster cluster) : I
     [Fact]
     public async Task A_followed_log_goes_on_until_who_follows_leaves()
     {
-        using var following = Process.Start(GossipProgram.With("logs", "-f", "--tail", "1", "talker", "--server", cluster.Last))!;
+        using var following = TestProcess.Start(GossipProgram.With("logs", "-f", "--tail", "1", "talker", "--server", cluster.Last))!;
         try
         {
             for (var lines = 0; lines < 10; lines++)
@@ -106,7 +106,7 @@ public sealed class SeeingIntoPodsTests(SeeingIntoPodsTests.Cluster cluster) : I
     [Fact]
     public async Task Who_follows_for_nobody_stops()
     {
-        using var following = Process.Start(GossipProgram.With("logs", "-f", "talker", "--server", cluster.Last))!;
+        using var following = TestProcess.Start(GossipProgram.With("logs", "-f", "talker", "--server", cluster.Last))!;
         try
         {
             await following.StandardOutput.ReadLineAsync().WaitAsync(TimeSpan.FromMinutes(1));
@@ -135,7 +135,7 @@ public sealed class SeeingIntoPodsTests(SeeingIntoPodsTests.Cluster cluster) : I
     public async Task A_command_ends_with_its_client()
     {
         var seconds = $"3600.{Environment.ProcessId}";
-        using var client = Process.Start(GossipProgram.With("exec", "--server", cluster.Last, "talker", "--", "sleep", seconds))!;
+        using var client = TestProcess.Start(GossipProgram.With("exec", "--server", cluster.Last, "talker", "--", "sleep", seconds))!;
         await LocalCluster.UntilAsync("the command runs", () => Task.FromResult(IsRunning("sleep", seconds)));
         client.Kill();
         await LocalCluster.UntilAsync("the command is gone", () => Task.FromResult(!IsRunning("sleep", seconds)));
@@ -144,7 +144,7 @@ public sealed class SeeingIntoPodsTests(SeeingIntoPodsTests.Cluster cluster) : I
     [Fact]
     public async Task Attached_one_hears_and_is_heard()
     {
-        using var attached = Process.Start(GossipProgram.With("attach", "-i", "pair", "-c", "b", "--server", cluster.Last))!;
+        using var attached = TestProcess.Start(GossipProgram.With("attach", "-i", "pair", "-c", "b", "--server", cluster.Last))!;
         try
         {
             // Nothing says when the attached one is joined: say it again until it is heard.
@@ -207,7 +207,7 @@ public sealed class SeeingIntoPodsTests(SeeingIntoPodsTests.Cluster cluster) : I
     public async Task Plain_kubectl_follows_a_log()
     {
         Assert.SkipUnless(Kubectl.IsThere, Kubectl.Absent);
-        using var following = Process.Start(
+        using var following = TestProcess.Start(
             new ProcessStartInfo("kubectl", ["-s", cluster.Last, "logs", "-f", "--tail=1", "talker"]) { RedirectStandardOutput = true })!;
         try
         {
@@ -254,7 +254,7 @@ public sealed class SeeingIntoPodsTests(SeeingIntoPodsTests.Cluster cluster) : I
 
     async Task<string> TypeAsync(string typed, string verb, params IEnumerable<string> rest)
     {
-        using var process = Process.Start(GossipProgram.With([verb, "--server", cluster.Last, .. rest]))!;
+        using var process = TestProcess.Start(GossipProgram.With([verb, "--server", cluster.Last, .. rest]))!;
         try
         {
             var output = process.StandardOutput.ReadToEndAsync();

@@ -107,7 +107,7 @@ sealed class SmallDisk : IDisposable
         try
         {
             var start = new ProcessStartInfo(program, arguments) { RedirectStandardError = true, RedirectStandardOutput = true };
-            using var process = Process.Start(start)!;
+            using var process = TestProcess.Start(start)!;
             process.StandardError.ReadToEnd();
             process.WaitForExit();
             return process.ExitCode == 0;

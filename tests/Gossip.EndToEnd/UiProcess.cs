@@ -14,7 +14,7 @@ sealed class UiProcess(Process process) : IAsyncDisposable
 
     public static async Task<UiProcess> StartAsync(ProcessStartInfo start)
     {
-        var ui = new UiProcess(Process.Start(start)!);
+        var ui = new UiProcess(TestProcess.Start(start)!);
         try
         {
             await ui.LogInAsync();
@@ -52,7 +52,7 @@ sealed class UiProcess(Process process) : IAsyncDisposable
 
     public async Task<int> StopAsync()
     {
-        using (var kill = Process.Start("kill", ["-TERM", $"{process.Id}"])) await kill.WaitForExitAsync();
+        using (var kill = TestProcess.Start("kill", ["-TERM", $"{process.Id}"])) await kill.WaitForExitAsync();
         await process.WaitForExitAsync();
         return process.ExitCode;
     }

@@ -75,7 +75,7 @@ public sealed class VolumeTests
 
         // The source is killed while it waits for the pod to stop.
         await user.OkAsync("volume", "cp", Path.Combine(cluster.Folder, "seed"), "logs:slow");
-        using (var move = Process.Start(GossipProgram.With("volume", "move", "data", "node-1", "--server", user.Server))!)
+        using (var move = TestProcess.Start(GossipProgram.With("volume", "move", "data", "node-1", "--server", user.Server))!)
         {
             await LocalCluster.UntilAsync("the pod stops", async () => (await kubectl.OkAsync("get pods -o yaml")).Contains("VolumeHeld"));
             await cluster[1].KillAsync();

@@ -39,7 +39,7 @@ sealed partial class DebianRegistry : IAsyncDisposable
             {{{settings}}}
             """);
         var listening = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var process = registry.process = Process.Start(
+        var process = registry.process = TestProcess.Start(
             new ProcessStartInfo(Program, ["serve", config]) { RedirectStandardOutput = true, RedirectStandardError = true })!;
         process.OutputDataReceived += (_, line) => registry.Log.Enqueue(line.Data ?? "");
         process.ErrorDataReceived += (_, line) =>

@@ -34,7 +34,7 @@ sealed class RealKubernetes : IAsyncDisposable
         var start = new ProcessStartInfo("unshare", words) { RedirectStandardInput = true };
         start.Environment.Clear(); // no proxies
         start.Environment["PATH"] = "/usr/sbin:/usr/bin:/sbin:/bin";
-        process = Process.Start(machine.Around(start))!;
+        process = TestProcess.Start(machine.Around(start))!;
     }
 
     /// <summary>Why it cannot run here; null if it can.</summary>

@@ -27,7 +27,7 @@ sealed class BackupTools : IAsyncDisposable
         foreach (var pair in Credentials.Split('\n').Select(line => line.Split('='))) start.Environment[pair[0]] = pair[1];
         foreach (var proxy in start.Environment.Keys.Where(key => key.EndsWith("_proxy", StringComparison.OrdinalIgnoreCase)).ToArray())
             start.Environment.Remove(proxy);
-        server = Process.Start(start)!;
+        server = TestProcess.Start(start)!;
     }
 
     public static string? Obstacle { get; } =

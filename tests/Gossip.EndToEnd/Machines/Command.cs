@@ -7,7 +7,7 @@ public static class Command
 {
     public static async Task<(int ExitCode, string Output, string Error)> RunAsync(string program, params IEnumerable<string> words)
     {
-        using var process = Process.Start(
+        using var process = TestProcess.Start(
             new ProcessStartInfo(program, words) { RedirectStandardOutput = true, RedirectStandardError = true })!;
         var error = process.StandardError.ReadToEndAsync();
         var output = await process.StandardOutput.ReadToEndAsync();

@@ -56,7 +56,7 @@ public sealed class FreshMachine : IAsyncDisposable
             "--mount", "--uts", "--pid", "--fork", "--kill-child", "--mount-proc",
             "sh", "-ec", Boot, directory.FullName, build,
         ];
-        first = Process.Start(network.Around(new ProcessStartInfo("unshare", words) { RedirectStandardOutput = true }))!;
+        first = TestProcess.Start(network.Around(new ProcessStartInfo("unshare", words) { RedirectStandardOutput = true }))!;
     }
 
     public NetworkNamespace Network { get; }

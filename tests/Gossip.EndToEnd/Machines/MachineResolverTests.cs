@@ -18,7 +18,7 @@ public sealed class MachineResolverTests
         await machine.SeparateRunAsync();
         // udev gives a new bridge a MAC address, after which it has no carrier.
         await machine.RunAsync("sh", "-ec", "ip link add gossip0 type bridge; ip link set gossip0 address 02:00:00:00:00:01");
-        using var daemons = Process.Start(machine.Around(new ProcessStartInfo("sh", ["-ec", $"""
+        using var daemons = TestProcess.Start(machine.Around(new ProcessStartInfo("sh", ["-ec", $"""
             mkdir /run/dbus /run/systemd
             printf 'root:x:0:0::/:\nsystemd-resolve:x:0:0::/:\n' >/run/passwd && mount --bind /run/passwd /etc/passwd
             bus=$(dbus-daemon --session --address=unix:path=/run/dbus/system_bus_socket --fork --print-pid)

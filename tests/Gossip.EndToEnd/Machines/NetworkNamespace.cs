@@ -54,7 +54,7 @@ public sealed partial class NetworkNamespace : IAsyncDisposable
     public async Task SeparateRunAsync()
     {
         const string Script = "mount -t tmpfs none /run && echo && exec sleep infinity";
-        files = Process.Start(new ProcessStartInfo("unshare", ["--mount", "sh", "-c", Script]) { RedirectStandardOutput = true })!;
+        files = TestProcess.Start(new ProcessStartInfo("unshare", ["--mount", "sh", "-c", Script]) { RedirectStandardOutput = true })!;
         await files.StandardOutput.ReadLineAsync();
     }
 

@@ -44,7 +44,7 @@ sealed partial class Machine(Link link, int index, string directory, string[] ar
         await LocalCluster.UntilAsync($"{Name}'s disk is free", async () => await Command.OkAsync("losetup", "-j", disk) == "");
         const string Script = "mount -t tmpfs none /run; mount -o loop $0 $1; echo; while :; do sleep 3600 & wait; done";
         string[] enter = [.. link.Machines[index].Enter, "unshare", "--pid", "--mount", "--fork", "--kill-child", "--mount-proc"];
-        boot = Process.Start(new ProcessStartInfo(enter[0], [.. enter[1..], "bash", "-ec", Script, disk, Root])
+        boot = TestProcess.Start(new ProcessStartInfo(enter[0], [.. enter[1..], "bash", "-ec", Script, disk, Root])
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,

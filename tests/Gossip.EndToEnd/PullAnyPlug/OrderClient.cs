@@ -82,7 +82,7 @@ sealed class OrderClient : IAsyncDisposable
     {
         while (!stop.IsCancellationRequested)
         {
-            using var psql = Process.Start(new ProcessStartInfo(shop.Link.EnterOutside[0], [.. shop.Link.EnterOutside[1..], .. Psql()])
+            using var psql = TestProcess.Start(new ProcessStartInfo(shop.Link.EnterOutside[0], [.. shop.Link.EnterOutside[1..], .. Psql()])
             {
                 RedirectStandardInput = true,
                 RedirectStandardOutput = true,
