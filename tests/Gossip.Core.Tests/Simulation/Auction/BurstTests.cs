@@ -106,6 +106,7 @@ public class BurstTests(ITestOutputHelper output)
         Assert.InRange(Until(world, () => Running(world, "second") == 70), TimeSpan.Zero, 800.Milliseconds());
     }
 
+    [SystemTest]
     [Theory, InlineData(0), InlineData(1), InlineData(2), InlineData(4), InlineData(8)]
     public void An_auctioneer_that_dies_during_its_round_delays_its_pods_by_one_takeover_and_none_runs_twice(int afterMilliseconds)
     {
@@ -134,6 +135,7 @@ public class BurstTests(ITestOutputHelper output)
         Until(world, () => Running(world, "web") == 1);
     }
 
+    [SystemTest]
     [Fact]
     public void Replicas_with_claims_are_spread_evenly_by_one_round()
     {
@@ -168,6 +170,7 @@ public class BurstTests(ITestOutputHelper output)
         }
     }
 
+    [SystemTest]
     [Theory, InlineData(1UL), InlineData(2UL), InlineData(3UL)]
     public void Two_namespaces_that_race_for_the_last_capacity_neither_spin_nor_starve(ulong seed)
     {

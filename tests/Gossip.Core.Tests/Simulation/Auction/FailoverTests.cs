@@ -29,6 +29,7 @@ public class FailoverTests
         return cluster.Elapsed - start;
     }
 
+    [SystemTest]
     [Theory, InlineData(true, 4), InlineData(false, 5.5)]
     public void An_only_replica_is_ready_elsewhere_before_its_node_is_given_up(bool isCalled, double max)
     {
@@ -59,6 +60,7 @@ public class FailoverTests
         Assert.All(patient, timings => Assert.True(UntilReplaced(With(1, timings: timings)) > 8.Seconds()));
     }
 
+    [SystemTest]
     [Theory, InlineData(1), InlineData(3)]
     public void A_host_that_pauses_for_five_seconds_keeps_its_running_pods(int replicas)
     {

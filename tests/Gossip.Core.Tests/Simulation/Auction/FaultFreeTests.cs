@@ -9,6 +9,7 @@ public sealed class FaultFreeTests
     [Theory, InlineData(1UL), InlineData(2UL), InlineData(3UL), InlineData(4UL)]
     public void Ordinary_use_keeps_replicas_even_and_single(ulong seed) => Run(6, 8, seed);
 
+    [SystemTest]
     [Theory, InlineData(19UL), InlineData(80UL), InlineData(120UL), InlineData(158UL), InlineData(177UL), InlineData(206UL)]
     public void A_host_that_stalls_during_its_start_causes_no_second_copy(ulong seed) => Run(5, 6, seed);
 

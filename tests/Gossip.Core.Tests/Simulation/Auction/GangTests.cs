@@ -34,6 +34,7 @@ public class GangTests
         Assert.InRange(cluster.Took, TimeSpan.Zero, TimeSpan.FromSeconds(15));
     }
 
+    [SystemTest]
     [Theory, InlineData(1UL), InlineData(2UL), InlineData(3UL), InlineData(4UL), InlineData(5UL)]
     public void A_partition_in_the_middle_of_a_commit_runs_no_part_of_it(ulong seed) =>
         Cluster.Of(8).Seed(seed).Pods(24).ExpectOneOwnerPerPod().Gang("band", 9).UntilPartlyAdmitted("band")

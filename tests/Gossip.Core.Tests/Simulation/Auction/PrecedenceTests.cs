@@ -58,6 +58,7 @@ public class PrecedenceTests
         Assert.Empty(world.Violations);
     }
 
+    [SystemTest]
     [Theory, InlineData(1UL), InlineData(2UL), InlineData(3UL), InlineData(4UL)]
     public void The_oldest_gang_gets_it_and_the_others_hold_none_of_it(ulong seed)
     {

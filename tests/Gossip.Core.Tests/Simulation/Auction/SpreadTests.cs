@@ -9,6 +9,7 @@ public class SpreadTests
 {
     public static IEnumerable<TheoryDataRow<ulong>> Seeds => Enumerable.Range(1, 20).Select(seed => new TheoryDataRow<ulong>((ulong)seed));
 
+    [SystemTest]
     [Theory, MemberData(nameof(Seeds))]
     public void Three_copies_are_on_three_machines_without_a_move(ulong seed)
     {
@@ -16,6 +17,7 @@ public class SpreadTests
         Assert.Equal(0, cluster.For(1.Minutes()).SpreadMoves);
     }
 
+    [SystemTest]
     [Theory, InlineData(1UL), InlineData(2UL), InlineData(3UL), InlineData(4UL), InlineData(5UL)]
     public void Six_copies_on_three_machines_are_on_six_when_three_more_come(ulong seed)
     {

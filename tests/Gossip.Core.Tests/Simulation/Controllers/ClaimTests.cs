@@ -18,6 +18,7 @@ public sealed class ClaimTests
     static readonly string[] Volumes = ["data", "log"];
 
     /// <summary>The node that was cut off knows the set, and not that its pod has been writing for minutes.</summary>
+    [SystemTest]
     [Theory]
     [InlineData(1UL, false, "oldest")]
     [InlineData(2UL, true, "oldest")]
@@ -41,6 +42,7 @@ public sealed class ClaimTests
         Assert.Equal(files, FilesOf(cluster));
     }
 
+    [SystemTest]
     [Theory, InlineData(1UL, false), InlineData(2UL, true), InlineData(3UL, false), InlineData(4UL, true)]
     public void Of_two_sides_that_bind_at_once_one_gets_all_claims_of_a_pod(ulong seed, bool isUsersClaim)
     {

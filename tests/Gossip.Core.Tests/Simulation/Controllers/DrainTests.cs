@@ -8,6 +8,7 @@ namespace Gossip.Simulation.Tests;
 /// <summary>Nodes are emptied on purpose; what budgets allow is checked all along (D1).</summary>
 public class DrainTests
 {
+    [SystemTest]
     [Theory, InlineData(1UL), InlineData(2UL), InlineData(3UL), InlineData(4UL)]
     public void Two_drains_at_once_end_and_never_take_more_than_the_budget_allows(ulong seed)
     {
@@ -18,6 +19,7 @@ public class DrainTests
         Assert.Equal(0, cluster.Sometimes("two disruptions of one budget at once"));
     }
 
+    [SystemTest]
     [Fact]
     public void A_budget_that_allows_nothing_keeps_its_pods_where_they_are()
     {
@@ -27,6 +29,7 @@ public class DrainTests
         Assert.Throws<ScenarioFailed>(() => cluster.ExpectEmpty(1));
     }
 
+    [SystemTest]
     [Theory, InlineData(1UL), InlineData(2UL)]
     public void A_drain_goes_on_when_the_keeper_of_the_budget_dies(ulong seed)
     {
@@ -35,6 +38,7 @@ public class DrainTests
         cluster.ExpectEmpty(1).TakeBack(1).ExpectRest();
     }
 
+    [SystemTest]
     [Theory, InlineData(1UL), InlineData(2UL)]
     public void Each_side_of_a_partition_drains_by_what_it_sees_and_the_whole_recovers(ulong seed) =>
         Cluster.Of(8).Seed(seed).Pods(16).ExpectOneOwnerPerPod().Budget(0, 1).For(10.Seconds())

@@ -29,6 +29,7 @@ public sealed class FloatingPartitionTests
     SimNode[] Holders => [.. held.Keys.Where(node => node.HasPower)];
     SimNode Holder => Assert.Single(Holders);
 
+    [SystemTest]
     [Theory, MemberData(nameof(Cuts))]
     public void A_holder_that_is_cut_off_from_the_only_pod_yields(int nodes, Cut cut, ulong seed)
     {
@@ -42,6 +43,7 @@ public sealed class FloatingPartitionTests
         ExpectNoMove(20.Seconds());
     }
 
+    [SystemTest]
     [Theory, MemberData(nameof(Cuts))]
     public void The_address_goes_to_a_cut_off_machine_that_has_the_only_pod(int nodes, Cut cut, ulong seed)
     {

@@ -9,6 +9,7 @@ namespace Gossip.Simulation.Tests;
 /// <summary>Jobs are counted once, and schedules tick once, whatever becomes of the nodes.</summary>
 public class JobTests
 {
+    [SystemTest]
     [Theory, InlineData(1UL), InlineData(2UL), InlineData(3UL)]
     public void A_job_comes_to_its_completions_while_nodes_die(ulong seed) =>
         Cluster.Of(5).Seed(seed).Pods(5).For(5.Seconds()).Job(30, 6).For(3.Seconds()).Kill(1).For(5.Seconds()).LoseMachine(2)
@@ -25,6 +26,7 @@ public class JobTests
         Assert.Equal(4, cluster.World.Completed.Count);
     }
 
+    [SystemTest]
     [Theory, InlineData(1UL), InlineData(2UL)]
     public void Each_minute_has_one_job_though_a_node_dies_at_each(ulong seed)
     {
@@ -36,6 +38,7 @@ public class JobTests
     }
 
     /// <summary>In Berlin half past two never comes on 29 March 2026, and comes twice on 25 October.</summary>
+    [SystemTest]
     [Theory, InlineData("2026-03-29T00:25Z", 0), InlineData("2026-10-25T00:25Z", 2)]
     public void A_night_on_which_clocks_change_has_the_ticks_of_its_clock_though_nodes_are_a_minute_apart(string begin, int ticks)
     {
@@ -44,6 +47,7 @@ public class JobTests
         Assert.Equal(ticks, cluster.For(TimeSpan.FromMinutes(70)).ExpectJobsDone().Sometimes("a schedule makes a job"));
     }
 
+    [SystemTest]
     [Theory, InlineData("600", 1), InlineData("30", 0)]
     public void A_tick_at_which_all_machines_were_off_is_made_up_for_within_its_deadline(string deadline, int jobs)
     {
@@ -84,6 +88,7 @@ public class JobTests
         Assert.Equal(3, cluster.Apply("Job/j", """{"suspend":true}""").For(5.Seconds()).Object("Job/j").Job!.Failures);
     }
 
+    [SystemTest]
     [Fact]
     public void A_completed_pod_can_be_deleted_and_still_counts()
     {

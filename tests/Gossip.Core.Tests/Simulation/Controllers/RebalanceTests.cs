@@ -5,6 +5,7 @@ namespace Gossip.Simulation.Tests;
 /// <summary>Pods that allow it move to a node that is back, as few as even out the load; others never do.</summary>
 public class RebalanceTests
 {
+    [SystemTest]
     [Theory, InlineData(1UL), InlineData(2UL), InlineData(3UL)]
     public void A_node_that_is_back_gets_its_share_and_then_nothing_moves_any_more(ulong seed)
     {
@@ -25,6 +26,7 @@ public class RebalanceTests
         Assert.Empty(cluster.World.Nodes[3].Runtime.Pods);
     }
 
+    [SystemTest]
     [Fact]
     public void A_budget_that_allows_nothing_holds_for_moves_too()
     {

@@ -7,6 +7,7 @@ public sealed class RevisionHistoryTests
 {
     const string Deployment = "Deployment/d";
 
+    [SystemTest]
     [Theory, InlineData("Deployment/d"), InlineData("StatefulSet/d"), InlineData("DaemonSet/d")]
     public void The_limit_applies_when_it_is_lowered_and_when_a_rollout_completes(string name)
     {

@@ -21,6 +21,7 @@ public class RolloutTests
         Assert.True(cluster.Sometimes("a rollout takes a step") > 2);
     }
 
+    [SystemTest]
     [Theory, InlineData(1UL), InlineData(2UL)]
     public void A_rollout_goes_on_when_its_keeper_dies(ulong seed)
     {
@@ -29,6 +30,7 @@ public class RolloutTests
         cluster.ExpectRolledOut().ExpectRest();
     }
 
+    [SystemTest]
     [Theory, InlineData(1UL), InlineData(2UL)]
     public void Both_sides_of_a_partition_roll_out_and_one_plan_is_left(ulong seed) =>
         Cluster.Of(6).Seed(seed).Pods(18).ExpectOneOwnerPerPod().For(10.Seconds()).Partition(0..3).For(15.Seconds())

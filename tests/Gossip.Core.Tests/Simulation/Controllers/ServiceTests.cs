@@ -68,6 +68,7 @@ public class ServiceTests
     }
 
     /// <summary>N2 is watched all along.</summary>
+    [SystemTest]
     [Theory, InlineData(1UL), InlineData(2UL), InlineData(3UL)]
     public void A_service_leads_to_ready_pods_only_while_pods_start_and_machines_fail(ulong seed)
     {
@@ -77,6 +78,7 @@ public class ServiceTests
     }
 
     /// <summary>That no address is in use twice is watched at rest.</summary>
+    [SystemTest]
     [Theory, InlineData(1UL), InlineData(2UL)]
     public void Of_two_nodes_that_claimed_one_range_in_two_partitions_one_moves_its_pods(ulong seed)
     {

@@ -36,6 +36,7 @@ public class SickDiskTests
         new(new ObjectName("ConfigMap", "default", name), "v1", [new ObjectField("data.a", "1"u8.ToArray())]);
 
     /// <summary>A hanging fsync once made 14 processes for 12 pods: the node went on bidding.</summary>
+    [SystemTest]
     [Theory, InlineData(1UL), InlineData(2UL), InlineData(3UL), InlineData(4UL)]
     public void While_an_fsync_hangs_the_node_says_so_and_no_pod_runs_twice(ulong seed)
     {
@@ -51,6 +52,7 @@ public class SickDiskTests
         Assert.Equal(DiskState.Healthy, DiskOf(cluster, node: 1, seenBy: 0));
     }
 
+    [SystemTest]
     [Theory, InlineData(1UL), InlineData(2UL)]
     public void A_disk_that_stays_slow_loses_its_pods_to_others_and_has_its_share_of_new_ones_when_it_is_well(ulong seed)
     {

@@ -12,6 +12,7 @@ public class SleepTwinTests
     public static TheoryData<int> Seeds =>
         [.. Enumerable.Range(1, int.Parse(Environment.GetEnvironmentVariable("GOSSIP_SEEDS") ?? "3", CultureInfo.InvariantCulture))];
 
+    [SystemTest]
     [Theory, MemberData(nameof(Seeds))]
     public void A_sleeper_serves_whenever_its_twin_does(int seed)
     {
@@ -43,6 +44,7 @@ public class SleepTwinTests
         Assert.NotEqual(0, wakes);
     }
 
+    [SystemTest]
     [Theory, MemberData(nameof(Changes))]
     public void It_wakes_again_and_again_after_what_would_reject_a_new_pod(string change)
     {

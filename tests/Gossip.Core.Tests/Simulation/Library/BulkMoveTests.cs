@@ -132,6 +132,7 @@ public sealed class BulkMoveTests
 
     public static TheoryData<int> Delays => [.. Enumerable.Range(0, 8)];
 
+    [SystemTest]
     [Theory, MemberData(nameof(Delays))]
     public void New_hosts_do_not_take_each_other_for_up_to_date(int delay)
     {
@@ -164,6 +165,7 @@ public sealed class BulkMoveTests
         Assert.Equal([true], wasSynced);
     }
 
+    [SystemTest]
     [Fact]
     public void A_new_owner_accepts_items_during_a_slow_first_sync_with_all_their_copies()
     {
@@ -191,6 +193,7 @@ public sealed class BulkMoveTests
         Assert.Equal(Keys, New.Machine!.Slots.Instances.Count);
     }
 
+    [SystemTest]
     [Fact]
     public void A_backlog_is_handed_over_in_time_to_a_host_that_responds_late()
     {

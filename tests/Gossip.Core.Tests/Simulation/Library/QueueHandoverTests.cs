@@ -16,6 +16,7 @@ public sealed class QueueHandoverTests
 
     World world = null!;
 
+    [SystemTest]
     [Fact]
     public void Two_stopping_hosts_share_the_handover()
     {
@@ -50,6 +51,7 @@ public sealed class QueueHandoverTests
         Assert.Empty(Problems());
     }
 
+    [SystemTest]
     [Fact]
     public void The_report_of_a_loss_ends()
     {
@@ -60,6 +62,7 @@ public sealed class QueueHandoverTests
         Assert.Empty(Problems());
     }
 
+    [SystemTest]
     [Fact]
     public void Nothing_counts_as_lost_while_the_other_home_stays()
     {
@@ -84,6 +87,7 @@ public sealed class QueueHandoverTests
         Assert.All(all, node => Assert.Equal(new ItemsLeft(0, Items), Left(node)));
     }
 
+    [SystemTest]
     [Fact]
     public void The_survivor_of_two_hosts_reports_one_copy()
     {

@@ -59,6 +59,7 @@ public sealed class QueuePlacementTests
         Assert.Equal(QueueStatus.Done, cluster.Enqueue(cluster.Nodes[0], "afterwards").Status);
     }
 
+    [SystemTest]
     [Fact]
     public void Ids_stay_unique_and_every_item_runs_once_when_the_number_of_shards_changes()
     {

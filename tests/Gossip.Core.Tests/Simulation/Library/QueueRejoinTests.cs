@@ -121,6 +121,7 @@ public sealed class QueueRejoinTests
         Assert.Equal(["done", "new", "waiting"], cluster.Started.Order(StringComparer.Ordinal));
     }
 
+    [SystemTest]
     [Theory]
     [InlineData((int)QueueOperation.Enqueue, "cancelled")]
     [InlineData((int)QueueOperation.Cancel, "unknown")]

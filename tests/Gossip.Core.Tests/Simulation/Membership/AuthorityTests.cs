@@ -11,6 +11,7 @@ namespace Gossip.Simulation.Tests;
 /// <summary>What a node decides while it is cut off does not harm the others after the heal.</summary>
 public class AuthorityTests
 {
+    [SystemTest]
     [Theory]
     [InlineData(3, 0, 40, false), InlineData(3, 2, 60, false), InlineData(3, 0, 400, false), InlineData(3, 0, 60, true)]
     [InlineData(2, 0, 40, false), InlineData(2, 0, 400, false)]

@@ -51,6 +51,7 @@ public sealed class ClusterClockTests
         Assert.All(site.World.Nodes, node => Assert.InRange(ClusterTime(node) - Now(site), -500, 500));
     }
 
+    [SystemTest]
     [Theory]
     [InlineData(1)]
     [InlineData(3)]

@@ -58,6 +58,7 @@ public class OverloadTests
         return world.Elapsed - from;
     }
 
+    [SystemTest]
     [Theory]
     [InlineData(2, 1, 100, 3, "lan"), InlineData(3, 3, 100, 6, "lan"), InlineData(10, 1, 100, 6, "lan"), InlineData(10, 3, 30, 3, "lan")]
     [InlineData(10, 10, 100, 3, "lan"), InlineData(20, 20, 50, 1, "lan"), InlineData(5, 2, 100, 3, "local")]

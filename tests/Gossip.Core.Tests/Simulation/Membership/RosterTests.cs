@@ -165,6 +165,7 @@ public sealed class RosterTests
         Assert.False(LoadsAfter(1));
     }
 
+    [SystemTest]
     [Theory, MemberData(nameof(Seeds))]
     public void At_most_one_side_has_the_majority(int seed)
     {

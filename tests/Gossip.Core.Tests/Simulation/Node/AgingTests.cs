@@ -13,6 +13,7 @@ public sealed class AgingTests(ITestOutputHelper output)
 {
     const int Lasting = 5, Partitions = 20;
 
+    [SystemTest]
     [Fact]
     public void A_cluster_does_not_wear_out_in_60_hosts_and_20_rollouts() => Check(hosts: 60);
 

@@ -55,6 +55,7 @@ public sealed class CostTests
         Assert.True(world.RunUntil(() => Placed(world) == 150, TimeSpan.FromSeconds(15), Step), $"{Placed(world)} are placed");
     }
 
+    [SystemTest]
     [Theory]
     [InlineData(30)]
     [InlineData(150)]
@@ -77,6 +78,7 @@ public sealed class CostTests
         bool HasAll(SimNode node) => node.Machine?.Tables.Table.Count >= objects;
     }
 
+    [SystemTest]
     [Fact]
     public void The_view_of_one_more_Deployment_with_its_Service_allocates_as_much_in_a_large_cluster()
     {

@@ -44,6 +44,7 @@ public class RandomScenarioTests
     }
 
     /// <summary>A fault that is left out changes no draw of the others.</summary>
+    [SystemTest]
     [Fact]
     public void A_run_without_faults_has_none()
     {

@@ -99,6 +99,7 @@ public sealed class RetirementTests
         Assert.Equal(rows, Placements(cluster));
     }
 
+    [SystemTest]
     [Theory, InlineData("Deployment/d"), InlineData("StatefulSet/d"), InlineData("DaemonSet/d")]
     public void Rollouts_leave_no_rows_and_a_rollback_makes_new_pods(string name)
     {

@@ -13,6 +13,7 @@ public class ScenarioTests
     public void A_node_alone_runs_what_it_can() => Cluster.Of(1).Seed(2).Pods(4).ExpectRest();
 
     /// <summary>Seeds on which the one node of the first side that the picky pod may go to has room left for it.</summary>
+    [SystemTest]
     [Theory, InlineData(1UL), InlineData(2UL), InlineData(4UL), InlineData(6UL)]
     public void Each_side_of_a_partition_runs_everything_and_after_the_heal_one_copy_is_left(ulong seed)
     {

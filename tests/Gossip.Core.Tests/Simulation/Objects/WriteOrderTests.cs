@@ -36,6 +36,7 @@ public class WriteOrderTests
 
     static bool Has(Cluster cluster, int node) => cluster.World.Nodes[node].Machine!.Slots.Objects.Find(Map) is not null;
 
+    [SystemTest]
     [Theory]
     [InlineData(2, 0)]
     [InlineData(5, 0)]
@@ -116,6 +117,7 @@ public class WriteOrderTests
         Assert.Equal(50, replies.Count(reply => reply is Refused { Because: RefusedBecause.AlreadyExists }));
     }
 
+    [SystemTest]
     [Theory]
     [InlineData(10)]
     [InlineData(1_000_000)]

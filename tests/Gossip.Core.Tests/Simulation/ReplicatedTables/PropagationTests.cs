@@ -50,6 +50,7 @@ public sealed class PropagationTests
         Assert.InRange((sent - idle).Messages, Nodes / 2, 2 * Nodes);
     }
 
+    [SystemTest]
     [Fact]
     public void With_10_percent_loss_most_writes_reach_all_nodes_within_300_ms()
     {
@@ -63,6 +64,7 @@ public sealed class PropagationTests
         Assert.InRange(quick, 15, 20);
     }
 
+    [SystemTest]
     [Fact]
     public void An_idle_node_sends_under_500_bytes_a_second_however_many_objects_there_are()
     {

@@ -89,6 +89,7 @@ public sealed class FoundingTests
         }
     }
 
+    [SystemTest]
     [Theory, MemberData(nameof(Restarts))]
     public void A_seed_host_that_restarts_without_its_data_joins_the_cluster_it_had(ulong seed, int secondsOff, bool isOwnSeed)
     {

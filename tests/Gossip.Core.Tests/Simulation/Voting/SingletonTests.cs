@@ -11,6 +11,7 @@ public class SingletonTests
 {
     static Cluster Five(ulong seed) => Cluster.Of(5).Seed(seed).Pods(5).Singletons(3).ExpectOneOwnerPerPod();
 
+    [SystemTest]
     [Theory, InlineData(1UL), InlineData(2UL), InlineData(3UL)]
     public void The_side_of_a_partition_with_the_voters_majority_takes_it_over(ulong seed)
     {
@@ -18,6 +19,7 @@ public class SingletonTests
         Assert.True(cluster.Sometimes("a singleton runs") >= 3);
     }
 
+    [SystemTest]
     [Fact]
     public void Without_a_majority_on_any_side_it_ends_everywhere_and_comes_back_with_the_heal() =>
         Five(4).LoseMachine(1).Partition(0..1).For(60.Seconds()).Restart(1).Heal().ExpectRest();
@@ -38,6 +40,7 @@ public class SingletonTests
         Assert.Contains(view.Pods, pod => pod.Template.IsSingleton && Why.Explain(pod, view).ToText().Contains(Remedy));
     }
 
+    [SystemTest]
     [Fact]
     public void The_voters_change_one_name_at_a_time_and_only_with_a_majority()
     {
@@ -62,6 +65,7 @@ public class SingletonTests
         Assert.Equal(cluster.VotersOn(0), cluster.VotersOn(4));
     }
 
+    [SystemTest]
     [Fact]
     public void A_machine_whose_node_is_paused_or_killed_lets_it_go_in_time()
     {

@@ -103,6 +103,7 @@ public sealed class VoterChangeTests
         Assert.Equal(["n02"], Voters.Names.ToArray());
     }
 
+    [SystemTest]
     [Theory, MemberData(nameof(CutOffHolders))]
     public void A_lease_of_a_holder_that_is_cut_off_outlives_all_the_voters_that_granted_it(ulong seed, bool voterRestarts)
     {

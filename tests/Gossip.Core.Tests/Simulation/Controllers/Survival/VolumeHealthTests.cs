@@ -12,6 +12,7 @@ public sealed class VolumeHealthTests
 {
     static readonly string[] Types = ["VolumeNearlyFull", "VolumeOwnerDown", "VolumeReplicaDown", "FailoverBlocked"];
 
+    [SystemTest]
     [Theory]
     [InlineData(2, 0, false), InlineData(2, 1, true), InlineData(3, 0, true), InlineData(3, 1, true), InlineData(3, 2, true)]
     public void The_database_commits_again_after_exactly_the_losses_that_it_was_said_to_survive(int nodes, int lost, bool survives)

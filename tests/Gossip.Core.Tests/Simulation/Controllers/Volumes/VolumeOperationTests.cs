@@ -20,6 +20,7 @@ public sealed class VolumeOperationTests
         third = cluster.Third;
     }
 
+    [SystemTest]
     [Theory, InlineData(true), InlineData(false)]
     public void A_drain_never_leaves_one_current_copy(bool drainsOwner)
     {
@@ -61,6 +62,7 @@ public sealed class VolumeOperationTests
         Assert.Equal(drained, cluster.Owner);
     }
 
+    [SystemTest]
     [Theory, InlineData("power"), InlineData("daemon"), InlineData("network")]
     public void A_successor_that_fails_costs_neither_the_replica_nor_the_pod(string fault)
     {
