@@ -10,6 +10,7 @@ static class Program
     {
         if (args is [nameof(CrashingHost), var database, var directory, var step])
             return await CrashingHost.RunAsync(database, directory, Enum.Parse<CrashAt>(step));
+        TestThreads.Reserve();
         return args.Contains("--server")
             ? await TestPlatformTestFramework.RunAsync(args, SelfRegisteredExtensions.AddSelfRegisteredExtensions)
             : await ConsoleRunner.Run(args);

@@ -17,7 +17,8 @@ enum LoginState : byte
 /// <summary>Tries a login. Credentials are sent only after the handshake, and so only to a server that its CA vouches for.</summary>
 static class LoginCheck
 {
-    static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
+    /// <summary>Tests lengthen it for slow machines.</summary>
+    public static TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(5);
 
     public static LoginState Of(Uri server, SocketsHttpHandler handler, AuthenticationHeaderValue? header)
     {

@@ -51,11 +51,14 @@ sealed class NodeClient : IDisposable
             && !(IPAddress.TryParse(address.IdnHost, out var ip) && MachineFacts.HasAddress(ip));
         http = new HttpClient(handler)
         {
-            BaseAddress = address, Timeout = timeout ?? TimeSpan.FromSeconds(10), MaxResponseContentBufferSize = AnswerMax,
+            BaseAddress = address, Timeout = timeout ?? DefaultTimeout, MaxResponseContentBufferSize = AnswerMax,
         };
         http.DefaultRequestHeaders.Authorization = credentials.Header;
         if (mayMove) failover = Failover.For(address, credentials);
     }
+
+    /// <summary>For one request. Tests lengthen it for slow machines.</summary>
+    public static TimeSpan DefaultTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <summary>The node that it talks to now.</summary>
     public string Server => Address == http.BaseAddress ? server : Failover.NameOf(Address);

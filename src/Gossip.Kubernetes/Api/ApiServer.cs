@@ -35,14 +35,14 @@ sealed class ApiServer : IAsyncDisposable
     /// <summary>Kestrel's 1 MiB is more blocks than the shared pool keeps, so half of a pushed layer would become garbage.</summary>
     const int ReadAhead = 64 << 10;
 
-    /// <summary>A client that has connected has so long to agree on keys.</summary>
-    static readonly TimeSpan Handshake = TimeSpan.FromSeconds(5);
-
     readonly KestrelServer kestrel;
     readonly ServiceProvider services;
     readonly CancellationTokenSource stop = new();
 
     ApiServer(KestrelServer kestrel, ServiceProvider services) => (this.kestrel, this.services) = (kestrel, services);
+
+    /// <summary>How long a client that has connected may take to agree on keys. Tests lengthen it for slow machines.</summary>
+    public static TimeSpan HandshakeTimeout { get; set; } = TimeSpan.FromSeconds(5);
 
     /// <summary>Where it answers, such as https://127.0.0.1:8080.</summary>
     public Uri Url { get; private set; } = null!;
@@ -143,7 +143,7 @@ sealed class ApiServer : IAsyncDisposable
 
     static TlsHandshakeCallbackOptions Tls(ServerCertificates certificates) => new()
     {
-        HandshakeTimeout = Handshake,
+        HandshakeTimeout = HandshakeTimeout,
         OnConnection = hello => ValueTask.FromResult(certificates.For(((IPEndPoint)hello.Connection.LocalEndPoint!).Address)),
     };
 

@@ -50,7 +50,11 @@ sealed class FakeNode : IAsyncDisposable
         {
             if (key is null) return;
             var certificates = new ServerCertificates(new ApiSecurity(() => key), [], TimeProvider.System);
-            listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = _ => new(certificates.For(IPAddress.Loopback)) });
+            listen.UseHttps(new TlsHandshakeCallbackOptions
+            {
+                OnConnection = _ => new(certificates.For(IPAddress.Loopback)),
+                HandshakeTimeout = TestTimeout.Hang,
+            });
         }));
         var node = new FakeNode(builder.Build());
         node.app.Run(async context =>

@@ -70,7 +70,7 @@ sealed class ServedNode : IAsyncDisposable
 
     public static async Task UntilAsync(Func<Task<bool>> condition)
     {
-        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        using var timeout = new CancellationTokenSource(TestTimeout.Hang);
         while (!await condition()) await Task.Delay(20, timeout.Token);
     }
 

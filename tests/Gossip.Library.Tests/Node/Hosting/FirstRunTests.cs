@@ -140,7 +140,7 @@ public sealed class FirstRunTests
         host.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping.Register(() => stopped = true);
         await host.StartAsync();
         var gossip = host.Services.GetRequiredService<IGossip>();
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        using var patience = new CancellationTokenSource(TestTimeout.Hang);
         await foreach (var state in gossip.WatchAsync(patience.Token))
             if (state.Workloads.Any(workload =>
                 workload.Name == "bad" && workload.Running.Any(copy => copy.Waiting.Contains("CrashLoopBackOff", StringComparison.Ordinal)))

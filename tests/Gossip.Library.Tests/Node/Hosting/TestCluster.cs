@@ -11,7 +11,7 @@ namespace Gossip.Node.Tests.Hosting;
 /// <summary>Real nodes in this process, over the loopback; all are stopped at the end.</summary>
 sealed class TestCluster : IAsyncDisposable
 {
-    static readonly TimeSpan Patience = TimeSpan.FromSeconds(60); // a bound for broken code, not a measure
+    static readonly TimeSpan Patience = TestTimeout.Hang;
 
     readonly List<GossipNode> nodes = [];
 

@@ -58,7 +58,7 @@ public sealed class JobHostTests
         static int AddedThreads()
         {
             ThreadPool.GetMinThreads(out var workers, out _);
-            return workers - Environment.ProcessorCount;
+            return workers - TestThreads.Min;
         }
     }
 
@@ -77,7 +77,7 @@ public sealed class JobHostTests
         var hasSpareThreads = SpinWait.SpinUntil(() =>
         {
             ThreadPool.GetMinThreads(out var workers, out _);
-            return workers > 100;
+            return workers - TestThreads.Min >= 100;
         }, Timeout);
         release.Set();
 

@@ -161,7 +161,7 @@ public sealed class HostAppBackupTests : IDisposable
         await queues.EnqueueAsync("mail", "now");
         await queues.EnqueueAsync("mail", "later", new EnqueueOptions { Delay = TimeSpan.FromDays(1) });
         for (var i = 0; i < 4; i++) await queues.EnqueueAsync("unserved", new string('x', 150_000));
-        await started.Reader.WaitToReadAsync().AsTask().WaitAsync(TimeSpan.FromMinutes(1));
+        await started.Reader.WaitToReadAsync().AsTask().WaitAsync(TestTimeout.Hang);
         await new GossipSchedules(node.Node).TriggerAsync("report");
         await ServedNode.UntilAsync(async () => await node.GetAsync("gossip/v1/dashboard/host") is var page
             && page["schedules"]![0]!["last"] is not null && (int?)page["queues"]![0]!["failed"] == 1);

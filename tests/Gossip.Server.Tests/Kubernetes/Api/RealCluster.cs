@@ -17,10 +17,10 @@ namespace Gossip.Kubernetes.Tests.Api;
 /// <summary>Real nodes in this process, n1, n2 …, each with its sockets, its log and its API. Only their runtimes pretend.</summary>
 sealed class RealCluster : IAsyncDisposable
 {
-    static readonly TimeSpan Patience = TimeSpan.FromMinutes(1), Look = TimeSpan.FromMilliseconds(25);
+    static readonly TimeSpan Patience = TestTimeout.Hang, Look = TimeSpan.FromMilliseconds(25);
 
     readonly List<(GossipNode Node, ApiServer Server)> members = [];
-    readonly HttpClient http = new();
+    readonly HttpClient http = new() { Timeout = TestTimeout.Hang };
 
     public GossipNode this[int node] => members[node].Node;
 

@@ -9,7 +9,7 @@ namespace Gossip.Kubernetes.Tests.Api;
 [CollectionDefinition(nameof(TwoNodes))]
 public sealed class TwoNodes : IAsyncLifetime, ICollectionFixture<TwoNodes>
 {
-    readonly HttpClient http = new();
+    readonly HttpClient http = new() { Timeout = TestTimeout.Hang };
     int namespaces;
 
     internal RealCluster Cluster { get; private set; } = null!;
@@ -56,7 +56,7 @@ public sealed class TwoNodes : IAsyncLifetime, ICollectionFixture<TwoNodes>
     /// <summary>Tries again when the node asks for it, as it does after it has joined or was starved of CPU.</summary>
     public async Task<Response> SendAsync(string method, string path, string? body = null, int node = 0, bool isStrategic = false)
     {
-        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        using var timeout = new CancellationTokenSource(TestTimeout.Hang);
         while (true)
         {
             var response = await SendOnceAsync(method, path, body, node, isStrategic);
@@ -98,7 +98,7 @@ public sealed class TwoNodes : IAsyncLifetime, ICollectionFixture<TwoNodes>
 
     public async Task<Response> UntilAsync(string path, Func<Response, bool> holds, int node = 0)
     {
-        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        using var timeout = new CancellationTokenSource(TestTimeout.Hang);
         while (true)
         {
             var response = await SendAsync("GET", path, node: node);

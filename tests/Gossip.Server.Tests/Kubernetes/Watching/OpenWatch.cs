@@ -6,7 +6,6 @@ namespace Gossip.Kubernetes.Tests.Watching;
 /// <summary>A watch's connection, read event by event.</summary>
 sealed class OpenWatch : IDisposable
 {
-    static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
     readonly HttpResponseMessage response;
     readonly StreamReader lines;
 
@@ -26,7 +25,7 @@ sealed class OpenWatch : IDisposable
 
     /// <summary>The next event; null when the stream ended.</summary>
     public async Task<JsonNode?> NextAsync() =>
-        await lines.ReadLineAsync().WaitAsync(Patience) is { } line ? JsonNode.Parse(line) : null;
+        await lines.ReadLineAsync().WaitAsync(TestTimeout.Hang) is { } line ? JsonNode.Parse(line) : null;
 
     /// <summary>As <c>ADDED name</c>.</summary>
     public async Task<string> TellAsync()
