@@ -6,7 +6,7 @@ using Gossip.Volumes.Replication;
 
 namespace Gossip.EndToEnd.Compatibility;
 
-/// <summary>The volumes of an earlier release's cluster, from its nodes' data directories and from its restic backup.</summary>
+/// <summary>The volumes and pods of an earlier release's cluster, from its nodes' data directories and from its restic backup.</summary>
 [SystemTest]
 public sealed class StoredClusterTests : IAsyncDisposable
 {
@@ -17,7 +17,7 @@ public sealed class StoredClusterTests : IAsyncDisposable
     readonly List<DataFixture> fixtures = [];
     readonly List<NodeProcess> nodes = [];
 
-    [Theory, InlineData("0.3.0"), InlineData("0.4.0")]
+    [Theory, InlineData("0.3.0"), InlineData("0.4.0"), InlineData("0.5.0")]
     public async Task The_data_directories_have_the_volumes_and_the_replica_catches_up(string release)
     {
         Assert.SkipWhen(Obstacle is not null, Obstacle ?? "");
@@ -26,9 +26,10 @@ public sealed class StoredClusterTests : IAsyncDisposable
 
         await AssertContentsAsync();
         if (release != "0.3.0") await AssertSleeperWakesAsync();
+        if (release is not ("0.3.0" or "0.4.0")) await AssertMovedPodStaysAsync(release);
     }
 
-    [Theory, InlineData("0.3.0"), InlineData("0.4.0")]
+    [Theory, InlineData("0.3.0"), InlineData("0.4.0"), InlineData("0.5.0")]
     public async Task The_restic_backup_restores_on_new_nodes(string release)
     {
         Assert.SkipWhen(Obstacle is not null, Obstacle ?? "");
@@ -85,6 +86,23 @@ public sealed class StoredClusterTests : IAsyncDisposable
         // The node holds the request for longer than its client here would wait.
         using var client = new HttpClient();
         Assert.Contains("sleeper-", await client.GetStringAsync($"{Server}api/v1/namespaces/default/services/sleeper:80/proxy/"));
+    }
+
+    async Task AssertMovedPodStaysAsync(string release)
+    {
+        var stored = JsonNode.Parse(await File.ReadAllTextAsync(DataFixture.Original($"release-{release}/moved-pod.json")))!;
+        var path = $"api/v1/namespaces/default/pods/{stored["name"]}";
+        foreach (var node in nodes)
+        {
+            await LocalCluster.UntilAsync($"{node.Name} shows the moved pod as ready", async () =>
+                (bool?)(await node.GetAsync(path))["status"]!["containerStatuses"]?[0]?["ready"] == true);
+            var pod = await node.GetAsync(path);
+            var move = (await node.GetAsync($"gossip/v1/why/default/{stored["name"]}"))["move"];
+
+            Assert.Equal($"{stored["uid"]} {stored["node"]}", $"{pod["metadata"]!["uid"]} {pod["spec"]!["nodeName"]}");
+            Assert.Equal("moved fixture peer", $"{move?["state"]} {move?["from"]} {move?["to"]}");
+            Assert.Equal($"{stored["move"]!["why"]}", $"{move!["why"]}");
+        }
     }
 
     string Server => $"{nodes[0].Api.BaseAddress}";

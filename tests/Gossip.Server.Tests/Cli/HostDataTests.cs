@@ -15,7 +15,7 @@ public sealed class HostDataTests
     readonly ConcurrentDictionary<string, IDurableState> states = [];
     readonly ConcurrentDictionary<string, string> seenByInstances = [];
 
-    [Theory, InlineData("0.3.0", 2026), InlineData("0.4.0", 2027)]
+    [Theory, InlineData("0.3.0", 2026), InlineData("0.4.0", 2027), InlineData("0.5.0", 2027)]
     public async Task The_data_directory_has_everything(string release, int year)
     {
         using var data = new DataFixture($"release-{release}/library.tar.gz");
@@ -27,12 +27,13 @@ public sealed class HostDataTests
         Assert.Equal("42", (await jobs.FindAsync("divide", "done"))?.ResultJson);
         Assert.True((await jobs.GetQueueAsync("mail")).IsPaused);
         Assert.Contains((await jobs.FindScheduleAsync("leap-day"))!.RecentRuns, run => run.ScheduledAt.Year == year);
-        if (release != "0.3.0") await AssertInstancesAsync(node, isAsleep: true);
+        if (release != "0.3.0") await AssertInstancesAsync(node, release, isAsleep: true);
     }
 
     [Theory]
     [InlineData("0.3.0", "backup-2.json"), InlineData("0.3.0", "backup.jsonl")]
     [InlineData("0.4.0", "backup-2.json"), InlineData("0.4.0", "backup.jsonl")]
+    [InlineData("0.5.0", "backup-2.json"), InlineData("0.5.0", "backup.jsonl")]
     public async Task A_backup_file_restores_everything(string release, string file)
     {
         using var keys = new DataFixture("files");
@@ -44,7 +45,7 @@ public sealed class HostDataTests
 
         Assert.True(run.ExitCode == 0, run.Error);
         await AssertContentsAsync(new GossipJobs(node.Node));
-        if (release != "0.3.0") await AssertInstancesAsync(node, isAsleep: false);
+        if (release != "0.3.0") await AssertInstancesAsync(node, release, isAsleep: false);
         if (file == "backup.jsonl") return;
         var secret = await node.GetAsync("api/v1/namespaces/default/secrets/password");
         Assert.Equal("Y29ycmVjdCBob3JzZQ==", (string?)secret["data"]!["password"]);
@@ -78,18 +79,24 @@ public sealed class HostDataTests
         }
     }
 
-    async Task AssertInstancesAsync(ServedNode node, bool isAsleep)
+    async Task AssertInstancesAsync(ServedNode node, string release, bool isAsleep)
     {
         var instances = new GossipInstances(node.Node);
-        var stored = Assert.Single(await instances.ListAsync("match").ToArrayAsync());
-        Assert.Equal("final", stored.Key);
-        if (isAsleep) Assert.Equal(InstanceState.Asleep, stored.State);
+        var stored = await instances.ListAsync("match").ToArrayAsync();
+        Assert.Equal(release == "0.4.0" ? ["final"] : ["final", "semi-final"], stored.Select(instance => instance.Key).Order());
+        if (isAsleep) Assert.All(stored, instance => Assert.Equal(InstanceState.Asleep, instance.State));
 
-        // A stopped instance has kept its state too.
-        await instances.StartAsync("match", "final", 0);
-        await instances.StartAsync("match", "stopped", 0);
-        await ServedNode.UntilAsync(() => Task.FromResult(seenByInstances.Count == 3));
-        Assert.Equal(("rtsp://door", "3", "1"), (seenByInstances["door/17"], seenByInstances["final"], seenByInstances["stopped"]));
+        // A stopped instance has kept its state too. The deleted one had 9 goals, and begins again with none.
+        Dictionary<string, string> goals = new() { ["final"] = "3", ["stopped"] = "1" };
+        if (release != "0.4.0")
+        {
+            goals["semi-final"] = "2";
+            goals["deleted"] = "0";
+        }
+        foreach (var key in goals.Keys) await instances.StartAsync("match", key, 0);
+        await ServedNode.UntilAsync(() => Task.FromResult(seenByInstances.Count == goals.Count + 1));
+        Assert.Equal("rtsp://door", seenByInstances["door/17"]);
+        Assert.All(goals, match => Assert.Equal(match.Value, seenByInstances[match.Key]));
     }
 
     async Task AssertContentsAsync(GossipJobs jobs)

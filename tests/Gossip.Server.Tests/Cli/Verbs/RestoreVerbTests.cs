@@ -47,7 +47,7 @@ public sealed class RestoreVerbTests : IDisposable
         Assert.Matches(OnlyPolicyWarning, (await RestoreAsync(node, $"{written}")).Error);
     }
 
-    [Theory, InlineData("release-0.2.0"), InlineData("release-0.3.0"), InlineData("release-0.4.0")]
+    [Theory, InlineData("release-0.2.0"), InlineData("release-0.3.0"), InlineData("release-0.4.0"), InlineData("release-0.5.0")]
     public async Task A_backup_of_format_1_that_a_later_release_wrote_restores(string fixture)
     {
         var stored = JsonNode.Parse(File.ReadAllText(DataFixture.Original($"{fixture}/backup.json")))!;
