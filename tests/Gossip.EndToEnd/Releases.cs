@@ -6,7 +6,10 @@ namespace Gossip.EndToEnd;
 static class Releases
 {
     /// <summary>The commit whose API, flags and routes every later build must keep.</summary>
-    public const string Latest = "2447b79";
+    public const string Latest = "b7796fb5";
+
+    /// <summary>Release 0.4.0, the last whose nodes neither bid by measured load nor move pods.</summary>
+    public const string Fourth = "2447b79";
 
     /// <summary>Release 0.3.0, the last with an auction for each pod and with the first layout of volumes.</summary>
     public const string Third = "b01c83d";

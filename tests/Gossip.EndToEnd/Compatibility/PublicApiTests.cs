@@ -19,7 +19,7 @@ public sealed class PublicApiTests
 
     /// <summary>The build fails unless these files match the code. They also hold constants, default arguments and nullability.</summary>
     [Theory, InlineData(Releases.First), InlineData(Releases.Latest)]
-    [InlineData("cf45a33"), InlineData(Releases.Third)] // 0.2.0 and 0.3.0, which need no build for this
+    [InlineData("cf45a33"), InlineData(Releases.Third), InlineData(Releases.Fourth)] // 0.2.0 to 0.4.0, which need no build for this
     public async Task Every_released_declaration_is_still_declared(string commit)
     {
         var released = await DeclarationsAsync(commit);

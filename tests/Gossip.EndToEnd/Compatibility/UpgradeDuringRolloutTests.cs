@@ -35,7 +35,7 @@ public sealed class UpgradeDuringRolloutTests : IAsyncDisposable
 
     public ValueTask DisposeAsync() => cluster?.DisposeAsync() ?? default;
 
-    [Theory, InlineData(Releases.Third), InlineData(Releases.Latest)]
+    [Theory, InlineData(Releases.Third), InlineData(Releases.Fourth), InlineData(Releases.Latest)]
     public async Task No_pod_runs_twice_or_restarts_on_the_way_up_or_back(string commit)
     {
         await StartAsync(commit);

@@ -95,7 +95,7 @@ public sealed class ComposeNetworkTests
             LocalCluster.UntilAsync($"in app{app}, '{script}' prints {output}", async () => (await InAsync(app, script)).Trim() == output);
     }
 
-    [Theory, InlineData(Releases.Third), InlineData(Releases.Latest)]
+    [Theory, InlineData(Releases.Third), InlineData(Releases.Fourth), InlineData(Releases.Latest)]
     public async Task A_project_keeps_its_addresses_through_an_apply_while_a_node_still_runs_the_release_that_made_it(string commit)
     {
         Assert.SkipWhen(Link.Obstacle is not null, Link.Obstacle ?? "");

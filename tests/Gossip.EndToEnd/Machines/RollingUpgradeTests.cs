@@ -38,7 +38,8 @@ public sealed class RollingUpgradeTests
                 readinessProbe: {tcpSocket: {port: 8080}, periodSeconds: 1}
         """;
 
-    [Theory, InlineData(Releases.First, "0.1.0"), InlineData(Releases.Third, "0.3.0"), InlineData(Releases.Latest, "0.4.0")]
+    [Theory, InlineData(Releases.First, "0.1.0"), InlineData(Releases.Third, "0.3.0")]
+    [InlineData(Releases.Fourth, "0.4.0"), InlineData(Releases.Latest, "0.5.0")]
     public async Task No_write_is_lost_no_call_fails_and_no_pod_restarts(string commit, string oldVersion)
     {
         var obstacle = Link.Obstacle ?? (Kubectl.IsThere ? null : Kubectl.Absent);

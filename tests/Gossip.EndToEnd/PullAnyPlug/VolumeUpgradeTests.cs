@@ -4,7 +4,7 @@ namespace Gossip.EndToEnd.PullAnyPlug;
 [SystemTest]
 public sealed class VolumeUpgradeTests
 {
-    [Theory, InlineData(Releases.Third), InlineData(Releases.Latest)]
+    [Theory, InlineData(Releases.Third), InlineData(Releases.Fourth), InlineData(Releases.Latest)]
     public async Task The_daemons_survive_and_the_volume_moves_between_releases(string commit)
     {
         Assert.SkipWhen(Shop.Obstacle is not null, Shop.Obstacle ?? "");

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Gossip.EndToEnd;
 
 namespace Gossip.Node.Tests.Processes;
 
@@ -53,10 +54,10 @@ public sealed class RealProcessTests : IDisposable
         await CheckHistoryAsync();
     }
 
-    [Fact]
-    public async Task A_rolling_upgrade_from_the_latest_release_keeps_the_same_promises()
+    [Theory, InlineData(Releases.Fourth), InlineData(Releases.Latest)]
+    public async Task A_rolling_upgrade_from_an_earlier_release_keeps_the_same_promises(string commit)
     {
-        var released = await ReleasedApp.BuildAsync(data.CreateSubdirectory("released").FullName);
+        var released = await ReleasedApp.BuildAsync(commit, data.CreateSubdirectory("released").FullName);
         foreach (var name in new[] { "a", "b", "c" }) await StartAsync(name, released, leaves: false);
         await UntilAsync("the first write", () => counter > 0);
 

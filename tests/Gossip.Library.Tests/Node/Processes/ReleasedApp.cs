@@ -3,13 +3,13 @@ using Gossip.EndToEnd;
 
 namespace Gossip.Node.Tests.Processes;
 
-/// <summary>tests/Gossip.HostApp, compiled against the latest release.</summary>
+/// <summary>tests/Gossip.HostApp, compiled against an earlier release.</summary>
 static class ReleasedApp
 {
     /// <returns>The directory that holds the app.</returns>
-    public static async Task<string> BuildAsync(string directory)
+    public static async Task<string> BuildAsync(string commit, string directory)
     {
-        var release = await Releases.DirectoryAsync(Releases.Latest);
+        var release = await Releases.DirectoryAsync(commit);
         await File.WriteAllTextAsync(Path.Combine(directory, "Gossip.HostApp.csproj"), $"""
             <Project Sdk="Microsoft.NET.Sdk">
               <PropertyGroup>
