@@ -20,15 +20,15 @@ static class TlsIdentity
         SslStreamCertificateContext.Create(OperatingSystem.IsWindows() ? WithStoredKey(certificate) : certificate, chain, offline: true);
 
     /// <summary>For a server, which sends every issuer in <paramref name="chain"/>, whatever this machine trusts.</summary>
-    /// <remarks>A server that asks for client certificates must set its own policy for them, because this one trusts nobody.</remarks>
+    /// <remarks>A server that asks for client certificates must set a policy for them, or .NET judges them by this chain.</remarks>
     public static SslStreamCertificateContext CreateForServer(X509Certificate2 certificate, X509Certificate2Collection chain)
     {
         // .NET builds the chain again, and ends it at the first root that it finds in the chain or among those that the machine trusts.
         // That would drop the root's cross-signed certificate, which older clients need. So it gets no roots. Clients have their own.
-        var noRoots = SslCertificateTrust.CreateForX509Collection([]);
         X509Certificate2Collection issuers = [.. chain.Where(issuer => !IsRoot(issuer))];
+        var insteadOfMachineRoots = SslCertificateTrust.CreateForX509Collection(issuers);
         var usable = OperatingSystem.IsWindows() ? WithStoredKey(certificate) : certificate;
-        return SslStreamCertificateContext.Create(usable, issuers, offline: true, noRoots);
+        return SslStreamCertificateContext.Create(usable, issuers, offline: true, insteadOfMachineRoots);
     }
 
     /// <summary>An authority that changes its key signs the new one with the old, under the same name. That is no root.</summary>

@@ -45,7 +45,7 @@ static partial class JsonFacts
     [GeneratedRegex("""
         (uid|ID|[tT]ime|[tT]imestamp|At|IP)$
         | \.(resourceVersion|generation|id|ip|address|apiUrl|incarnation|gitVersion|goVersion|gitCommit|kubeletVersion|score)$
-        | \.(window|milliseconds|usage\.\w+)$ | ^gossip\ top\ .*\.(milliCpu|memory)$ | Pressure\]\.(status|reason)$
+        | \.(window|milliseconds|usage\.\w+|used\.(milliCpu|memory))$ | ^gossip\ top\ .*\.(milliCpu|memory)$ | Pressure\]\.(status|reason)$
         | kubeletEndpoint\.Port$ | members\b.*\]\.version$
         | \.(message|problem|headline|why|remarks\[\]|lines\[\]|outlook\[\])$
         """, RegexOptions.IgnorePatternWhitespace)]
