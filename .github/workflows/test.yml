@@ -28,5 +28,5 @@ jobs:
       - run: dotnet build
       - run: dotnet test --no-build
       - run: dotnet pack
-      - run: scripts/check-format
+      - run: scripts/analyze && scripts/check-format
         if: runner.os == 'Linux'
