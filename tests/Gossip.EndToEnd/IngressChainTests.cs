@@ -69,7 +69,8 @@ public sealed class IngressChainTests : IAsyncLifetime
 
     async Task ServeAsync(X509Certificate2[] chain, Party? clients = null)
     {
-        var data = new JsonObject { ["tls.crt"] = Pem([Site.SignedBy(Issuer), .. chain]), ["tls.key"] = Site.Key.ExportPkcs8PrivateKeyPem() };
+        var certificates = Pem([Site.SignedBy(Issuer), .. chain]);
+        var data = new JsonObject { ["tls.crt"] = certificates, ["tls.key"] = Site.Key.ExportPkcs8PrivateKeyPem() };
         var annotations = new JsonObject();
         if (clients is not null)
         {

@@ -2,7 +2,7 @@ namespace Gossip;
 
 /// <summary>
 /// Skips what only <c>.ci/run --full</c> runs, which sets GOSSIP_FULL. scripts/system-tests counts these skips by their reason.
-/// Every test of the product's own behaviour belongs in every run.
+/// Every run must keep a test of each behaviour of the product; contributing.md lists them.
 /// </summary>
 static class FullRun
 {
@@ -12,6 +12,7 @@ static class FullRun
     public const string LargeSimulation = "a simulation at its full size";
     public const string OldRelease = "a build of a release before the last";
     public const string SecondVersion = "a second version of an engine or client";
+    public const string Costly = "a costly test of a behaviour that a cheaper one covers";
     public const string Repeat = "a repeat of the demo or of the hosting tests";
 
     public static bool IsOn { get; } = Environment.GetEnvironmentVariable("GOSSIP_FULL") == "1";

@@ -14,17 +14,31 @@ public sealed class ComposeComparisonTests
     /// <summary>Most of a project's time is waiting.</summary>
     const int AtOnce = 8;
 
+    /// <summary>One project of each file. Only a full run compares them all.</summary>
+    static readonly string[] Sample = ["variables", "named-volume", "second-up", "ports"];
+
     [Fact]
     public void There_are_enough_projects_and_the_manual_names_every_difference()
     {
         var projects = ComposeProject.ReadAll();
         var manual = File.ReadAllText(Path.Combine(Releases.Repository, "docs", "guides", "compose.md"));
         Assert.InRange(projects.DistinctBy(project => project.Name).Count(), Math.Max(25, projects.Length), int.MaxValue);
+        Assert.Empty(Sample.Except(projects.Select(project => project.Name)));
         Assert.All(projects.SelectMany(one => one.Differs.Values), reason => Assert.Contains(reason, manual, StringComparison.Ordinal));
     }
 
     [Fact]
-    public async Task Containers_and_clients_see_the_same_as_with_docker_compose()
+    public Task Containers_and_clients_see_the_same_as_with_docker_compose() =>
+        CompareAsync(Environment.GetEnvironmentVariable("GOSSIP_PROJECTS")?.Split(',') ?? Sample);
+
+    [Fact]
+    public Task The_same_holds_for_all_other_projects()
+    {
+        FullRun.Require(FullRun.Costly);
+        return CompareAsync([.. ComposeProject.ReadAll().Select(project => project.Name).Except(Sample)]);
+    }
+
+    static async Task CompareAsync(string[] names)
     {
         Assert.SkipWhen(DockerComposeRunner.Obstacle is not null, DockerComposeRunner.Obstacle ?? "");
         // Both machines have the same address, and so have their clients.
@@ -41,8 +55,7 @@ public sealed class ComposeComparisonTests
         await BoxImage.WriteAsync(archive, image);
         await Task.WhenAll(docker.LoadAsync(archive, image), gossip.LoadAsync(archive, image));
 
-        var only = Environment.GetEnvironmentVariable("GOSSIP_PROJECTS")?.Split(',');
-        var projects = ComposeProject.ReadAll().Where(project => only?.Contains(project.Name) != false);
+        var projects = ComposeProject.ReadAll().Where(project => names.Contains(project.Name));
         ConcurrentBag<string> problems = [];
         await Parallel.ForEachAsync(projects, new ParallelOptions { MaxDegreeOfParallelism = AtOnce }, async (project, _) =>
         {

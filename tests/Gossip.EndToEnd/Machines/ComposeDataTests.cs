@@ -42,6 +42,7 @@ public sealed class ComposeDataTests
     [Theory, InlineData("oci"), InlineData("docker"), InlineData("podman")]
     public async Task Files_are_copied_once_and_outlive_a_restart_and_a_new_version(string runtime)
     {
+        if (runtime == "podman") FullRun.Require(FullRun.Costly);
         var obstacle = Link.Obstacle ?? DockerEngine.Obstacle ?? PodmanEngine.CurrentObstacle;
         Assert.SkipWhen(obstacle is not null, obstacle ?? "");
         await using var link = await Link.CreateAsync(1);

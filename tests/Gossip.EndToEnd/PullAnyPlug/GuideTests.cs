@@ -13,6 +13,7 @@ public sealed class GuideTests
     [Fact]
     public async Task A_client_at_one_address_keeps_committing_while_each_machine_is_unplugged_in_turn()
     {
+        FullRun.Require(FullRun.Costly);
         await using var shop = await Shop.StartAsync();
         await shop.GossipAsync("address", "add", Address);
         await shop.DeployAsync();
@@ -41,6 +42,7 @@ public sealed class GuideTests
     [Fact]
     public async Task A_local_volume_becomes_replicated_and_then_moves_grows_and_is_promoted_only_on_request()
     {
+        FullRun.Require(FullRun.Costly);
         await using var shop = await Shop.StartAsync();
         await shop.DeployAsync("{}");
         await using var client = await OrderClient.StartAsync(shop, [.. shop.Machines.Select(machine => machine.Address)]);

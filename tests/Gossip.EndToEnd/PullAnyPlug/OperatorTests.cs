@@ -16,6 +16,7 @@ public sealed class OperatorTests(ITestOutputHelper output)
     [Fact]
     public async Task No_acknowledged_row_is_lost_and_the_status_tells_of_every_danger()
     {
+        FullRun.Require(FullRun.Costly);
         Assert.SkipWhen((Shop.Obstacle ?? BackupTools.Obstacle) is not null, Shop.Obstacle ?? BackupTools.Obstacle ?? "");
         var random = new Random(Setting("GOSSIP_VOLUME_SEED") ?? 1);
         await using var shop = await Shop.StartAsync();
