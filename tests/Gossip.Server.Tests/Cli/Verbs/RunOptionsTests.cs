@@ -107,7 +107,7 @@ public sealed class RunOptionsTests : IDisposable
             ["--partition-grace"] = (["90s"], settings => settings.Options.Timings.PartitionGrace.ToString()),
             ["--label"] = (["disk=ssd"], settings => string.Join(' ', settings.Options.Labels)),
             ["--taint"] = (["disk=slow:NoSchedule"], settings => string.Join(' ', settings.Options.Taints)),
-            ["--cpu"] = (["500m"], settings => settings.Options.Resources.Cpu.ToString()),
+            ["--cpu"] = (["123m"], settings => settings.Options.Resources.Cpu.ToString()),
             ["--memory"] = (["8Gi"], settings => settings.Options.Resources.Memory.ToString()),
             ["--device"] = (["gpu:T4:2"], settings => $"{settings.Options.Resources.Devices.Groups.Length}"),
             ["--pods"] = (["7"], settings => settings.Options.Resources.Pods.ToString(CultureInfo.InvariantCulture)),
