@@ -4,6 +4,8 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Gossip.Testing.Tests;
 
+// It counts what every host in the process drops, so it runs alone.
+[Collection(nameof(LockTelemetryTests))]
 public class BroadcastTests
 {
     sealed record Change(int Sender, int Number);

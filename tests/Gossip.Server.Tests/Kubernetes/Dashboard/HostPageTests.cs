@@ -112,7 +112,7 @@ public sealed class HostPageTests
         List<string> samples = [];
         listener.InstrumentPublished = (gauge, _) =>
         {
-            if (gauge.Name == "gossip.instances") listener.EnableMeasurementEvents(gauge);
+            if (gauge.Name == "gossip.instances" && gauge.Meter == cluster[0].Pods.Meter!.Meter) listener.EnableMeasurementEvents(gauge);
         };
         listener.SetMeasurementEventCallback<int>((_, value, tags, _) => samples.Add($"{tags[0].Value} {tags[1].Value} {value}"));
         listener.Start();
