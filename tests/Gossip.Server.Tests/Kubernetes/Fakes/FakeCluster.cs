@@ -24,7 +24,15 @@ sealed class FakeCluster
     ulong version = 100;
 
     /// <summary>What every node tells of every pod, made of what it would tell of one that runs.</summary>
-    public Func<AdmissionStatus, AdmissionStatus> Tells { get; set; } = status => status;
+    public Func<AdmissionStatus, AdmissionStatus> Tells
+    {
+        get;
+        set
+        {
+            // A view that is being built must not show half of the change.
+            lock (gate) field = value;
+        }
+    } = status => status;
 
     /// <summary>Why a pod may not be evicted; null when it may.</summary>
     public Func<PodView, Refused?> Evicts { get; set; } = _ => null;

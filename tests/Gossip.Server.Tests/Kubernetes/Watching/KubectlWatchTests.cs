@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Gossip.Core.Tables;
 using Gossip.Kubernetes.Tests.Api;
 
@@ -77,13 +78,39 @@ public class KubectlWatchTests
     {
         await using var served = await StartAsync(ready: true);
         var kubectl = served.Kubectl!;
-        var list = kubectl.RunAsync("get pods -w --request-timeout=6s");
-        var one = kubectl.RunAsync("get deploy web -w --request-timeout=6s");
-        await WatchedAsync(served, Gossip.Kubernetes.Kinds.PodKind.Instance);
-        await WatchedAsync(served, Gossip.Kubernetes.Kinds.DeploymentKind.Instance);
+        var list = await StartWatchAsync(kubectl, "get pods -w", lineCount: 5);
+        var one = await StartWatchAsync(kubectl, "get deploy web -w", lineCount: 3);
         served.Cluster.Tells = Unready;
-        var (pods, deployment) = ((await list).Out, (await one).Out);
+        var (pods, deployment) = (await list, await one);
         Assert.Matches(@"NAME +READY +STATUS.*(\nweb-abcdef01-[01] +1/1 .*){2}(\nweb-abcdef01-[01] +0/1 .*){2}", pods);
         Assert.Matches(@"NAME +READY.*\nweb +2/2 .*\nweb +0/2 ", deployment);
+    }
+
+    /// <summary>Waits for the response. An earlier change would be in the first event, which kubectl drops for one object.</summary>
+    /// <returns>The task that reads the output.</returns>
+    static async Task<Task<string>> StartWatchAsync(Kubectl kubectl, string arguments, int lineCount)
+    {
+        var process = kubectl.Start($"{arguments} -v=6");
+        var log = process.StandardError;
+        var output = ReadLinesAsync(process, lineCount);
+        while (await log.ReadLineAsync() is { } line)
+            if (line.Contains("watch=true") && line.Contains("200 OK")) break;
+        return output;
+    }
+
+    static async Task<string> ReadLinesAsync(Process process, int count)
+    {
+        using var timeout = new CancellationTokenSource(TestTimeout.Hang);
+        List<string> lines = [];
+        try
+        {
+            while (lines.Count < count && await process.StandardOutput.ReadLineAsync(timeout.Token) is { } line) lines.Add(line);
+            return string.Join('\n', lines);
+        }
+        finally
+        {
+            process.Kill(entireProcessTree: true);
+            process.Dispose();
+        }
     }
 }
