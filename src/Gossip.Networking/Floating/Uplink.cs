@@ -1,6 +1,7 @@
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using Gossip.Core.Primitives;
+using Gossip.Node;
 
 namespace Gossip.Networking.Floating;
 
@@ -9,7 +10,7 @@ sealed record Uplink(string Name, int Index, byte[] Hardware, bool IsUp, Ipv4 Ad
 {
     public static List<Uplink> All() =>
     [
-        .. from device in NetworkInterface.GetAllNetworkInterfaces()
+        .. from device in NetworkDevices.All()
            where device.NetworkInterfaceType != NetworkInterfaceType.Loopback && device.Supports(NetworkInterfaceComponent.IPv4)
            where !device.Name.StartsWith("gsp-", StringComparison.Ordinal) // there is one for each pod
            let properties = device.GetIPProperties()

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.NetworkInformation;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Node;
 
 namespace Gossip.Networking.Machine;
 
@@ -26,6 +27,6 @@ static class LocalDnsServers
         ];
     }
 
-    static IEnumerable<IPAddress> AllAddresses() => NetworkInterface.GetAllNetworkInterfaces()
+    static IEnumerable<IPAddress> AllAddresses() => NetworkDevices.All()
         .SelectMany(device => device.GetIPProperties().UnicastAddresses).Select(one => one.Address);
 }

@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Net;
-using System.Net.NetworkInformation;
 using System.Text;
 using System.Text.Json;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Node;
 
 namespace Gossip.Networking.Machine;
 
@@ -141,7 +141,7 @@ sealed class PodRoutes(SystemTool ip, SystemTool? bridge, WireGuard? encrypted)
     static List<Ipv4Range> Links()
     {
         var links = new List<Ipv4Range>();
-        foreach (var one in NetworkInterface.GetAllNetworkInterfaces().SelectMany(device => device.GetIPProperties().UnicastAddresses))
+        foreach (var one in NetworkDevices.All().SelectMany(device => device.GetIPProperties().UnicastAddresses))
         {
             if (one.PrefixLength == 32 || IPAddress.IsLoopback(one.Address)) continue;
             if (Ipv4.TryParse(one.Address.ToString()) is not { } address) continue;

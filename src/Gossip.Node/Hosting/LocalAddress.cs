@@ -28,7 +28,7 @@ sealed record LocalAddress(string Device, IPAddress Address, bool HasGateway)
     public static List<LocalAddress> All()
     {
         var kernel = KernelAddresses.Read();
-        var devices = NetworkInterface.GetAllNetworkInterfaces().OrderBy(device => device.Name, StringComparer.Ordinal);
+        var devices = NetworkDevices.All().OrderBy(device => device.Name, StringComparer.Ordinal);
         return [.. devices.SelectMany(device => Of(device, kernel))];
     }
 

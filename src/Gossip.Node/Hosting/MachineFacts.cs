@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using Gossip.Core.Primitives;
 using Gossip.Core.Wire;
@@ -45,7 +44,7 @@ static class MachineFacts
             : named with { Disk = new Bytes(Math.Min(drive.TotalSize / 10 * 9, Core.Primitives.Resources.Greatest)) };
 
     /// <summary>Whether the address is loopback, or belongs to an interface of this machine.</summary>
-    public static bool HasAddress(IPAddress address) => IPAddress.IsLoopback(address) || NetworkInterface.GetAllNetworkInterfaces()
+    public static bool HasAddress(IPAddress address) => IPAddress.IsLoopback(address) || NetworkDevices.All()
         .Any(network => network.GetIPProperties().UnicastAddresses.Any(own => own.Address.Equals(address)));
 
     /// <summary>An address where others may reach this machine, else the loopback.</summary>

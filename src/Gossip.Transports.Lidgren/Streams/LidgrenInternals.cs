@@ -26,9 +26,10 @@ static class LidgrenInternals
             {
                 InitializeNetwork(peer);
             }
-            catch (NullReferenceException) when (peer.Socket is { IsBound: true })
+            catch (Exception failure) when (failure is NullReferenceException or ArgumentException && peer.Socket is { IsBound: true })
             {
-                // There is no MAC address. Only the last step failed, which derives an identifier that we do not use.
+                // There is no MAC address, or an interface came or went while it looked for one.
+                // Only the last step failed, which derives an identifier that we do not use.
                 Status(peer) = NetPeerStatus.Running;
             }
         }

@@ -1,10 +1,10 @@
 using System.Globalization;
 using System.Net;
-using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
+using Gossip.Node;
 using Gossip.Runtimes.Processes.Containers;
 using Gossip.Runtimes.Processes.Isolation;
 using Gossip.Runtimes.Processes.Kernel;
@@ -269,7 +269,7 @@ public class IsolatedRuntimeTests : ProcessRuntimeContract
         await StartAsync(launch);
         await UntilReadyAsync(launch.Pod, "main");
         var tree = IsolationTools.FindGroups(Folder)!;
-        Assert.Contains(NetworkInterface.GetAllNetworkInterfaces(), device => device.Name == PodNetwork.Device(ip));
+        Assert.Contains(NetworkDevices.All(), device => device.Name == PodNetwork.Device(ip));
         Assert.NotEmpty(tree.Pods());
         await Runtime.StopAsync(launch.Pod, Long, default);
 
@@ -313,7 +313,7 @@ public class IsolatedRuntimeTests : ProcessRuntimeContract
 
     void AssertNothingLeft(string ip)
     {
-        Assert.DoesNotContain(NetworkInterface.GetAllNetworkInterfaces(), device => device.Name == PodNetwork.Device(ip));
+        Assert.DoesNotContain(NetworkDevices.All(), device => device.Name == PodNetwork.Device(ip));
         Assert.Empty(IsolationTools.FindGroups(Folder)!.Pods());
         Assert.DoesNotContain(Folder, File.ReadAllText("/proc/self/mounts"), StringComparison.Ordinal);
         Assert.Empty(ProcessTable.Members(0, $"{PodEnvironment.Mark}={Folder}"));

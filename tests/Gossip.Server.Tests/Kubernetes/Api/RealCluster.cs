@@ -22,6 +22,10 @@ sealed class RealCluster : IAsyncDisposable
     readonly List<(GossipNode Node, ApiServer Server)> members = [];
     readonly HttpClient http = new() { Timeout = TestTimeout.Hang };
 
+    // In memory where possible: other tests can stall the disk for longer than the 5 s in which voters must sync a Lease.
+    readonly DirectoryInfo data = Directory.CreateDirectory(
+        Path.Combine(Directory.Exists("/dev/shm") ? "/dev/shm" : Path.GetTempPath(), $"gossip-api-{Guid.NewGuid():N}"));
+
     public GossipNode this[int node] => members[node].Node;
 
     /// <param name="turn">Any number: the nodes take turns.</param>
@@ -36,7 +40,7 @@ sealed class RealCluster : IAsyncDisposable
             var options = new GossipOptions
             {
                 Name = $"n{i + 1}", Keyring = keyring, BindAddress = "127.0.0.1", Port = 0,
-                Timings = NodeTimings.Local,
+                Timings = NodeTimings.Local, DataFolder = Path.Combine(cluster.data.FullName, $"n{i + 1}"),
             };
             if (i > 0) options.Seeds.Add(cluster[0].Address.ToString());
             var runtime = new ShownRuntime().Anew();
@@ -104,5 +108,6 @@ sealed class RealCluster : IAsyncDisposable
             await server.DisposeAsync();
             await node.DisposeAsync();
         }
+        data.Delete(recursive: true);
     }
 }
