@@ -154,14 +154,14 @@ public sealed class Cluster
         w => w.Nodes[node].Runtime.Faults = w.Nodes[node].Runtime.Faults with { StopDelay = takes });
 
     /// <summary>How many pods were moved to spread them, by the nodes that live.</summary>
-    public int SpreadMoves => World.Nodes.Sum(node => node.Machine?.Mover.Made.GetValueOrDefault(Core.Moves.MoveCause.Spread) ?? 0);
+    public int SpreadMoves => World.Nodes.Sum(node => node.Machine?.Moves.Made.GetValueOrDefault(Core.Moves.MoveCause.Spread) ?? 0);
 
     /// <summary>The names of what runs, once for each machine on which it does.</summary>
     public IEnumerable<string> RunningNow =>
         World.Nodes.SelectMany(node => node.Runtime.Pods.Values.Where(held => held.IsAnythingUp).Select(held => held.Launch.Name));
 
     /// <summary>How many pods were moved for any reason, by the nodes that live.</summary>
-    public int Moves => World.Nodes.Sum(node => node.Machine?.Mover.Made.Values.Sum() ?? 0);
+    public int Moves => World.Nodes.Sum(node => node.Machine?.Moves.Made.Values.Sum() ?? 0);
 
     /// <summary>A user wants so many pods together, or none.</summary>
     public Cluster Gang(string name, int pods) => Doing($".Gang({name}, {pods})", _ => users!.CreateGang(name, pods, 100));

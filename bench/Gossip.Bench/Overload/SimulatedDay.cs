@@ -64,7 +64,7 @@ sealed class SimulatedDay
         return ((double)overloaded / LooksPerMinute, moves + world.Nodes.Sum(MovesOf));
     }
 
-    static int MovesOf(SimNode node) => node.Machine!.Mover.Made.Values.Sum();
+    static int MovesOf(SimNode node) => node.Machine!.Moves.Made.Values.Sum();
 
     void BeginStep()
     {

@@ -10,7 +10,7 @@ namespace Gossip.Cli.Client;
 /// <param name="Colocated">A sentence for each workload whose replicas needlessly share one node.</param>
 sealed record MoveStatus(string Setting, IReadOnlyList<string> Colocated, string? OlderNode = null)
 {
-    public string? Warning() => OlderNode is null ? null : $"no pod moves while node {OlderNode} runs a release before 0.5.0";
+    public string? Warning() => OlderNode is null ? null : $"pods are not rebalanced until node {OlderNode} is upgraded";
 }
 
 /// <param name="Obstacle">Why no pod moves at the moment; null if pods may.</param>

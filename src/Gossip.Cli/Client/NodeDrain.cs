@@ -1,11 +1,12 @@
 using System.Diagnostics;
 using System.Net;
 using System.Text.Json.Nodes;
+using Gossip.Core.Templates;
 
 namespace Gossip.Cli.Client;
 
 /// <summary>How far one pod of a node that is drained has come.</summary>
-/// <param name="State">evicting, waiting (its budget forbids it for now), leaving, gone or failed.</param>
+/// <param name="State">evicting, waiting (for its replacement or its budget), leaving, gone, stays or failed.</param>
 /// <param name="Why">What it waits for, or why it failed.</param>
 sealed record DrainedPod(string Namespace, string Name, string State, string Why)
 {
@@ -13,8 +14,8 @@ sealed record DrainedPod(string Namespace, string Name, string State, string Why
 }
 
 /// <summary>
-/// Empties a node by the API that kubectl drain uses: cordons it, evicts everything that is on it, again and again what a budget
-/// forbids for now, and is done when nothing is left there, not even what still ends.
+/// Empties a node by the API that kubectl drain uses: cordons it, and evicts each pod, which waits for its replacement and its budget.
+/// It is done when nothing is left there, not even what is terminating.
 /// </summary>
 sealed class NodeDrain(NodeClient client, string node)
 {
@@ -23,11 +24,19 @@ sealed class NodeDrain(NodeClient client, string node)
     /// <summary>Five seconds. A node that was only slow is called dead as well, and refutes that within moments.</summary>
     const int LooksAtTheDead = 20;
 
+    const string ComesBack = "it was evicted once and has come back, because it names this node or tolerates the cordon";
+
     /// <summary>By uid.</summary>
     readonly Dictionary<string, (Task<(HttpStatusCode Code, string Message)?> Asked, TimeSpan Again)> evictions =
         new(StringComparer.Ordinal);
     readonly Stopwatch clock = Stopwatch.StartNew();
     readonly Dictionary<string, DrainedPod> pods = new(StringComparer.Ordinal); // by uid
+
+    /// <summary>The uid of each slot's first pod that the drain has met.</summary>
+    readonly Dictionary<(string Namespace, string Name), string> firstOfSlot = [];
+
+    /// <summary>Evicts pods without waiting for their replacements, as kubectl drain does.</summary>
+    public bool StopsFirst { get; init; }
 
     /// <summary>Everything that was on the node since the drain began, in order of namespace and name.</summary>
     public IReadOnlyList<DrainedPod> Pods =>
@@ -77,11 +86,27 @@ sealed class NodeDrain(NodeClient client, string node)
                 .ToDictionary(pod => pod.Text("uid"), pod => pod!, StringComparer.Ordinal);
             foreach (var (uid, pod) in pods.ToArray())
                 if (!left.ContainsKey(uid) && pod.State != "gone") Note(uid, pod with { State = "gone", Why = "" }, changed);
+            foreach (var (uid, pod) in left.Where(one => HasComeBack(one.Key, one.Value)).ToArray())
+            {
+                left.Remove(uid);
+                Note(uid, new DrainedPod(pod.Text("namespace"), pod.Text("name"), "stays", ComesBack), changed);
+            }
             foreach (var (uid, pod) in left) Pursue(uid, pod, changed, cancel);
             if (left.Count == 0) return;
             if (left.Keys.All(uid => pods[uid].State == "failed"))
-                throw new CliFailure($"{left.Count} pods on {node} cannot be evicted: {pods[left.Keys.First()].Why}");
+                throw new CliFailure(
+                    $"{left.Count} pods on {node} cannot be evicted: {pods[left.Keys.First()].Why}", 1,
+                    StopsFirst ? [] : [$"They keep running. To stop them without a replacement, run 'gossip drain {node} --stop-first'."]);
         }
+    }
+
+    /// <summary>It replaces a pod that this drain has evicted. Evicting it too would never end.</summary>
+    bool HasComeBack(string uid, JsonNode pod)
+    {
+        // A node of 0.5.0 does not say which pods ignore a cordon, and gives all runs of a slot one name.
+        if (pod["ignoresCordon"] is not null && !pod.Flag("ignoresCordon")) return false;
+        var slot = (pod.Text("namespace"), pod.Text(pod["slotName"] is null ? "name" : "slotName"));
+        return !firstOfSlot.TryAdd(slot, uid) && firstOfSlot[slot] != uid && !pod.Flag("leaves");
     }
 
     void Pursue(string uid, JsonNode pod, Action<DrainedPod> changed, CancellationToken cancel)
@@ -116,7 +141,12 @@ sealed class NodeDrain(NodeClient client, string node)
         {
             ["apiVersion"] = "policy/v1",
             ["kind"] = "Eviction",
-            ["metadata"] = new JsonObject { ["name"] = name, ["namespace"] = ns },
+            ["metadata"] = new JsonObject
+            {
+                ["name"] = name,
+                ["namespace"] = ns,
+                ["annotations"] = new JsonObject { [AnnotationReader.Handover] = StopsFirst ? "stop-first" : "start-first" },
+            },
             ["deleteOptions"] = new JsonObject { ["preconditions"] = new JsonObject { ["uid"] = uid } },
         }, cancel, isIdempotent: true);
 

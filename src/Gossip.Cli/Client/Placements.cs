@@ -13,7 +13,11 @@ sealed record LoadInfo(long MilliCpu, long Memory)
 sealed record MoveInfo(string State, string From, string To, string Why, string Message);
 
 /// <param name="Node">Empty while it has none.</param>
-sealed record PlacementInfo(string Namespace, string Name, string Node, bool Ready, LoadInfo Requested, MoveInfo? Move);
+sealed record PlacementInfo(string Namespace, string Name, string Node, bool Ready, LoadInfo Requested, MoveInfo? Move)
+{
+    /// <summary>The name without the suffix of its run. Null from a node of 0.5.0, whose runs have none.</summary>
+    public string? SlotName { get; init; }
+}
 
 /// <summary>Pods as <c>/gossip/v1/placements</c> lists them.</summary>
 sealed record Placements(IReadOnlyList<PlacementInfo> Pods)

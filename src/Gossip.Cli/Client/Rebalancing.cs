@@ -9,7 +9,7 @@ sealed class Rebalancing(NodeClient node, TimeProvider time, Action<PodMove> rep
 {
     static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>A rejected move leaves no record. Nodes check a request every 2.5 s, and wait 4 s after a node has come or gone.</summary>
+    /// <summary>A rejected move leaves no record. Nodes check a request every 2.5 s, and a new node gets no pod for 4 s.</summary>
     static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(20);
 
     readonly MoveClient client = new(node);
@@ -27,8 +27,8 @@ sealed class Rebalancing(NodeClient node, TimeProvider time, Action<PodMove> rep
         {
             // Each pod gets one attempt, so this ends.
             var first = moves.Count;
-            var tried = moves.Select(move => (move.Namespace, move.Name)).ToHashSet();
-            moves.AddRange((await PlanAsync(pods, isDryRun, cancel)).Where(move => !tried.Contains((move.Namespace, move.Name))));
+            var tried = moves.Select(move => move.Slot).ToHashSet();
+            moves.AddRange((await PlanAsync(pods, isDryRun, cancel)).Where(move => !tried.Contains(move.Slot)));
             foreach (var move in moves.Skip(first)) report(move);
             if (isDryRun || Obstacle is not null || moves.Count == first) return;
             try
@@ -66,9 +66,9 @@ sealed class Rebalancing(NodeClient node, TimeProvider time, Action<PodMove> rep
             await Task.Delay(PollInterval, time, cancel);
             var placements = await Placements.FindAsync(node, ns, cancel)
                 ?? throw new CliFailure("cannot follow the moves: you need the right to list pods");
+            var bySlot = placements.SelectMany(named => named).ToLookup(pod => (pod.Namespace, pod.SlotName ?? pod.Name));
             for (var i = 0; i < moves.Count; i++)
-                if (Update(i, moves[i].After(placements[(moves[i].Namespace, moves[i].Name)].FirstOrDefault()))
-                    || moves[i].State == PodMove.Moving)
+                if (Update(i, moves[i].After(bySlot[moves[i].Slot].FirstOrDefault())) || moves[i].State == PodMove.Moving)
                     lastActive = time.GetTimestamp();
             if (time.GetElapsedTime(requestedAt) > MoveSettings.RequestLife / 3 && await client.RemoveRequestAsync(cancel))
             {

@@ -6,6 +6,7 @@ using Gossip.Core.View;
 using Gossip.Formats;
 using Gossip.Formats.Compose.Mapping;
 using Gossip.Formats.Units;
+using Gossip.Kubernetes.Api.Pods;
 using Gossip.Kubernetes.Kinds;
 
 namespace Gossip.Cli.Services;
@@ -69,6 +70,7 @@ sealed record PodTarget(string Namespace, string Name, Workload? Service)
     {
         if (!NameGrammar.IsDnsName(name)) return false;
         using var request = new HttpRequestMessage(HttpMethod.Get, $"api/v1/namespaces/{Uri.EscapeDataString(@namespace)}/pods/{name}");
+        request.Headers.Add(ReplacedPods.CommandHeader, "gossip exec"); // so that the name of a replaced pod is found
         using var response = await node.SendAsync(request, cancel);
         if (response.StatusCode != HttpStatusCode.Forbidden) return response.StatusCode != HttpStatusCode.NotFound;
         // A user whose rights are all in other namespaces means one of those.

@@ -134,7 +134,7 @@ sealed class ClusterDeparture(NodeClient client, ApiCredentials credentials, str
         {
             throw new CliFailure(
                 $"{name} still has pods after {timeout.TotalSeconds:0} s. It is cordoned: 'gossip uncordon {name}' undoes that",
-                1, drain.Pods.Where(pod => pod.State != "gone").Select(pod => pod.ToString()));
+                1, drain.Pods.Where(pod => pod.State is not ("gone" or "stays")).Select(pod => pod.ToString()));
         }
     }
 

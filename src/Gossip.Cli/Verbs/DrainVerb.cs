@@ -13,6 +13,8 @@ static class DrainVerb
     const string Help = """
         Cordon a node and move its pods to other nodes.
 
+        A pod's replacement starts first wherever its workload allows a surge. If that
+        fails, the pod keeps running and the drain fails, unless you pass --stop-first.
         Respects disruption budgets, and moves bare pods too. Returns when all pods on
         the node have ended and its singletons, shards and queues have moved, so that it
         can be stopped. Those that no other host can take stay, and are listed.
@@ -41,8 +43,9 @@ static class DrainVerb
         {
             Description = "Do not wait for new replicas, and only warn about volumes with one current copy",
         };
+        var stopFirst = new Option<bool>("--stop-first") { Description = "Evict pods before their replacements start, as kubectl does" };
         var (server, json) = (ServerOption.Create(), ServerOption.Json());
-        var command = new Command("drain", Help) { node, timeout, move, allowDegraded, server, json };
+        var command = new Command("drain", Help) { node, timeout, move, allowDegraded, stopFirst, server, json };
         command.SetAction(async (parsed, cancel) =>
         {
             var name = parsed.GetValue(node)!;
@@ -51,7 +54,11 @@ static class DrainVerb
             using var client = server.Connect(parsed, Timeout.InfiniteTimeSpan);
             using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancel);
             if (most > TimeSpan.Zero) patience.CancelAfter(most > StartTimeout ? most : StartTimeout);
-            var drain = new NodeDrain(client, name) { Cordoned = most > TimeSpan.Zero ? () => patience.CancelAfter(most) : null };
+            var drain = new NodeDrain(client, name)
+            {
+                StopsFirst = parsed.GetValue(stopFirst),
+                Cordoned = most > TimeSpan.Zero ? () => patience.CancelAfter(most) : null,
+            };
             var needsTwoCopies = !parsed.GetValue(allowDegraded);
             var groups = new GroupDrain(client, name);
             var volumes = new VolumeDrain(client, name) { FailsOnOnlyCopy = needsTwoCopies };
@@ -108,7 +115,7 @@ static class DrainVerb
 
     static CliFailure Unfinished(string node, TimeSpan time, NodeDrain drain, GroupDrain groups, VolumeDrain volumes, ReplicaDrain replicas)
     {
-        string[] pods = [.. drain.Pods.Where(pod => pod.State != "gone").Select(pod => pod.ToString())];
+        string[] pods = [.. drain.Pods.Where(pod => pod.State is not ("gone" or "stays")).Select(pod => pod.ToString())];
         string[] moving = [.. groups.Groups.Where(group => group.State == "moving").Select(group => group.ToString())];
         string[] staying =
         [

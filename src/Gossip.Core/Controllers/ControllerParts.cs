@@ -59,12 +59,12 @@ sealed class ControllerParts
         // Whatever moves a pod goes through one evictor, so that disruption budgets hold.
         var budgets = new BudgetKeeper(config, slots, objects.Budgets, swim, rows, rows, outbox);
         var evictor = new Evictor(slots, swim, budgets, outbox);
-        var moveAuction = new MoveAuction(config.Timings, slots, swim, rows, outbox, auction.Auctioneer, auction.Rules, evictor, moves);
-        Mover = new Mover(config.Timings, slots, objects.Placed, hearsay, swim, room, auction.Auctioneer.Open, auction.Rules, moveAuction);
+        var pacer = new MovePacer(config.Timings, swim, room.Load);
+        Moves = new MoveLog(slots, rows, pacer);
         Cluster =
         [
             .. StorageParts(auction, voting),
-            budgets, evictor, moveAuction, Mover,
+            budgets, evictor, .. MoveParts(auction, addresses, hearsay, outbox, pacer, evictor, moves),
             new MachineShutdown(swim, room.Capacity, Pods, outbox),
             new WorkloadKeeper(config, slots, swim, rows, rows),
             new Autoscaler(config, slots, swim, rows, rows),
@@ -80,7 +80,7 @@ sealed class ControllerParts
     public DiskWatch Disk { get; }
     public AloneWatch Alone { get; }
     public PodKeeper Pods { get; }
-    public Mover Mover { get; }
+    public MoveLog Moves { get; }
     public SleepController Sleep { get; }
 
     /// <summary>The parts that run this node's pods.</summary>
@@ -88,6 +88,28 @@ sealed class ControllerParts
 
     /// <summary>The controllers of the cluster's objects.</summary>
     public INodePart[] Cluster { get; }
+
+    INodePart[] MoveParts(
+        AuctionParts auction, AddressIndexes addresses, Hearsay hearsay, Outbox outbox, MovePacer pacer, Evictor evictor,
+        MoveReasons reasons)
+    {
+        var timings = config.Timings;
+        var room = auction.Room;
+        var limits = new SurgeLimits(slots, objects.Quotas, swim);
+        var criteria = new MoveCriteria(auction.Rules, room.Load);
+        var targets = new TargetPorts(slots, addresses.Services);
+        var moveAuction = new MoveAuction(
+            timings, slots, swim, outbox, auction.Auctioneer, auction.Rules, criteria, targets, evictor, reasons, Moves);
+        MoveBoard NewBoard(Now now) => new(timings, slots, objects.Placed, hearsay, swim, room, criteria, now);
+
+        // A drain has somebody waiting for it, so its moves come first.
+        return
+        [
+            limits, new SurgeController(timings, swim, limits, outbox), Moves, moveAuction,
+            new DrainMover(slots, swim, outbox, NewBoard, moveAuction),
+            new Mover(timings, slots, objects.Placed, swim, room, auction.Auctioneer.Open, objects.Quotas, NewBoard, pacer, moveAuction),
+        ];
+    }
 
     INodePart[] StorageParts(AuctionParts auction, VoterParts voting)
     {

@@ -84,9 +84,11 @@ static class MemberListExtensions
     }
 
     /// <summary>Index in <see cref="IMemberList.Live"/> of the first member at or after a point of the ring; wraps. O(log n).</summary>
-    public static int Successor(this IMemberList members, ulong point)
+    public static int Successor(this IMemberList members, ulong point) => Successor(members.Live, point);
+
+    /// <summary>The same among any members that are in order of id.</summary>
+    public static int Successor(ReadOnlySpan<Member> live, ulong point)
     {
-        var live = members.Live;
         int low = 0, high = live.Length;
         while (low < high)
         {

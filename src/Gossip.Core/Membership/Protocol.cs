@@ -15,8 +15,11 @@ enum ProtocolLevel : byte
     /// <summary>Release 0.4.</summary>
     V4,
 
-    /// <summary>Release 0.5 and later.</summary>
+    /// <summary>Release 0.5.</summary>
     V5,
+
+    /// <summary>Release 0.6 and later.</summary>
+    V6,
 }
 
 /// <summary>The level that each feature needs from a peer. Test it with <see cref="Member.Supports"/>.</summary>
@@ -60,6 +63,7 @@ static class Protocol
     public const ProtocolLevel RegisterDigests = ProtocolLevel.V5;
     public const ProtocolLevel Roster = ProtocolLevel.V5;
     public const ProtocolLevel RowPush = ProtocolLevel.V2;
+    public const ProtocolLevel RunNames = ProtocolLevel.V6;
     public const ProtocolLevel ScalingMetrics = ProtocolLevel.V4;
     public const ProtocolLevel Shards = ProtocolLevel.V2;
     public const ProtocolLevel Sketches = ProtocolLevel.V2;
@@ -84,5 +88,6 @@ static class Protocol
         : release.StartsWith("0.1.", StringComparison.Ordinal) || release.StartsWith("0.2.", StringComparison.Ordinal) ? ProtocolLevel.V2
         : release.StartsWith("0.3.", StringComparison.Ordinal) ? ProtocolLevel.V3
         : release.StartsWith("0.4.", StringComparison.Ordinal) ? ProtocolLevel.V4
-        : ProtocolLevel.V5;
+        : release.StartsWith("0.5.", StringComparison.Ordinal) ? ProtocolLevel.V5
+        : ProtocolLevel.V6;
 }

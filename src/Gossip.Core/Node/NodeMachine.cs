@@ -160,7 +160,7 @@ sealed class NodeMachine
     internal RegisterBook Registers => voting.Registers;
     internal LibraryParts Library => library;
     internal PodKeeper Keeper => controllers.Pods;
-    internal Mover Mover => controllers.Mover;
+    internal MoveLog Moves => controllers.Moves;
 
     DiskWatch Disk => controllers.Disk;
 

@@ -1,4 +1,5 @@
 using Gossip.Core.Membership;
+using Gossip.Core.Ports;
 using Gossip.Core.Replication;
 using Gossip.Core.Requests;
 using Gossip.Core.Tables;
@@ -24,6 +25,8 @@ sealed class ObjectParts
         var rows = tables.Replicator;
         var workloads = new WorkloadReader();
         Slots = new SlotTable(rows, swim, config.Timings, shared, workloads);
+        Slots.Tags.ReusesNames = config.Legacy.HasFlag(LegacyBehaviors.ReusedPodNames);
+        Quotas = new QuotaBook(Slots, swim);
         Placed = new PlacedPods(config.Card.Id, Slots.ById);
         Budgets = new BudgetBook(swim, Slots.ById, Slots.Objects);
         Voters = new VoterBook(Slots.Objects, Slots.ById);
@@ -35,7 +38,7 @@ sealed class ObjectParts
 
         // Views come last, because the two before them still change slots.
         Views = new ViewBuilder(Slots, Budgets, swim, notesEvents: shared is null) { Voters = Voters };
-        Indexes = [Slots, new LingeringPods(Slots, swim), new QuotaBook(Slots, swim), Views];
+        Indexes = [Slots, new LingeringPods(Slots, swim), Quotas, Views];
 
         // In the order of a write, so that one whose locks arrive is handled in the same turn.
         var sync = new ObjectSync(Slots.Objects, rows);
@@ -56,6 +59,7 @@ sealed class ObjectParts
     public SlotTable Slots { get; }
     public PlacedPods Placed { get; }
     public BudgetBook Budgets { get; }
+    public QuotaBook Quotas { get; }
     public Gangs Gangs { get; } = new();
     public TypicalPods Typical { get; } = new();
     public VoterBook Voters { get; }

@@ -3,6 +3,7 @@ using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
 using Gossip.Core.Tables;
+using Gossip.Core.Templates;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Kinds.Showing;
@@ -12,8 +13,8 @@ using Gossip.Kubernetes.Webhooks;
 namespace Gossip.Kubernetes.Api;
 
 /// <summary>
-/// Performs POST of a policy/v1 Eviction, as kubectl drain sends it. A pod keeps its name when it moves, so the name tells a
-/// client nothing about when the old run is gone: the answer comes when it is, or when its grace is over.
+/// Performs POST of a policy/v1 Eviction, as kubectl drain sends it. Some pods keep their name when they move, so the name tells a
+/// client nothing about when the old run is gone: the response comes when it is, or when its grace is over.
 /// </summary>
 static class Evictions
 {
@@ -45,7 +46,11 @@ static class Evictions
             : ["evicted pods use their own terminationGracePeriodSeconds: the given grace period is ignored"];
         if (pod is { IsPinned: true, Standing: { } placed } && cluster.Node(placed.Node) is { Unschedulable: true })
             warnings = [.. warnings, Kinds.NodeKind.CannotMove(pod)];
-        return await node.AskAsync(new EvictPod(path.Kind.Name(path.Namespace, path.Name), options.Uid, options.DryRun), ct) switch
+        var request = new EvictPod(path.Kind.Name(path.Namespace, path.Name), options.Uid, options.DryRun)
+        {
+            StartsFirst = root.Below("metadata", "annotations", AnnotationReader.Handover).AsText() == "start-first",
+        };
+        return await node.AskAsync(request, ct) switch
         {
             Evicted { Run: { } run } when !options.DryRun => await AwaitEndAsync(pod, run, node, ct) with { Warnings = warnings },
             Evicted => Done() with { Warnings = warnings },

@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Gossip.Core.Explain;
 using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
+using Gossip.Core.Moves;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
 using Gossip.Core.View;
@@ -50,32 +51,38 @@ static class GossipDocuments
             ["state"] = node.Member.State.ToString(),
             ["unschedulable"] = node.Unschedulable,
             ["hasSleepers"] = view.Sleepers.All.Any(sleeper => sleeper.HasPlacementOn(name)),
-            ["pods"] = new JsonArray([.. from pod in view.Pods
-                                         from held in pod.Admissions
-                                         where held.Node == node.Member.Id
-                                         // An evicted pod's containers exit before its files and mounts are removed.
-                                         where held.Status.Phase is PodPhase.Pending or PodPhase.Running || held.Status.Draining
-                                             || held.Status.Reason is PodReasons.Evicted or PodReasons.Rebalanced
-                                         select (JsonNode)new JsonObject
-                                         {
-                                             ["namespace"] = pod.Namespace,
-                                             ["name"] = pod.Name,
-                                             ["uid"] = new PodRun(pod.Id, held.Run.Epoch).Uid,
-                                             ["owner"] = pod.Owner.ToString(),
-                                             // It belongs to the node.
-                                             ["stays"] = ObjectKinds.WorkloadOf(pod.Owner) is { IsOnEveryNode: true },
-                                             ["phase"] = held.Status.Phase.ToString(),
-                                             ["ready"] = held.Status.Ready,
-                                             ["leaves"] = pod.Deleting || pod.Standing?.Uid != held.Uid,
-                                         }]),
+            ["pods"] = new JsonArray([.. view.Pods.SelectMany(pod => RunsOn(node.Member.Id, pod))]),
         };
     }
 
-    /// <summary><c>GET /gossip/v1/why/NAMESPACE/POD</c>: null when there is no such pod.</summary>
-    public static JsonObject? Explain(ClusterIndex cluster, string ns, string name)
+    static IEnumerable<JsonNode> RunsOn(NodeId node, PodView pod) =>
+        from held in pod.Admissions
+        where held.Node == node
+        // An evicted pod's containers exit before its files and mounts are removed.
+        where held.Status.Phase is PodPhase.Pending or PodPhase.Running || held.Status.Draining
+            || held.Status.Reason is PodReasons.Evicted or PodReasons.Rebalanced
+        let other = pod.Others.FirstOrDefault(run => run.Placement.Uid == held.Uid)
+        select new JsonObject
+        {
+            ["namespace"] = pod.Namespace,
+            ["name"] = other?.Name ?? held.Identity.NameIn(pod.SlotName),
+            ["slotName"] = pod.SlotName,
+            ["uid"] = other?.Uid ?? held.Identity.Uid,
+            ["owner"] = pod.Owner.ToString(),
+            // It belongs to the node.
+            ["stays"] = ObjectKinds.WorkloadOf(pod.Owner) is { IsOnEveryNode: true },
+            ["ignoresCordon"] = pod.Template.NamesNode || pod.Template.Tolerates(Taint.Cordon),
+            ["phase"] = held.Status.Phase.ToString(),
+            ["ready"] = held.Status.Ready,
+            ["leaves"] = other?.IsTerminating ?? (pod.Deleting || pod.Standing?.Uid != held.Uid),
+        };
+
+    /// <summary><c>GET /gossip/v1/why/NAMESPACE/POD</c></summary>
+    /// <param name="mobility">Null if the node has not said.</param>
+    public static JsonObject Explain(PodView pod, ClusterIndex cluster, MoveExplained? mobility)
     {
-        if (cluster.View.PodIndex.Named(ns, name).FirstOrDefault() is not { } pod) return null;
         var report = Why.Explain(pod, cluster.View, cluster.FreshDiagnoses);
+        if (mobility is { WhyNot: { } why }) report = report with { Remarks = report.Remarks.Add($"it is not rebalanced: {why}") };
         return new JsonObject
         {
             ["pod"] = report.Pod,
@@ -94,6 +101,7 @@ static class GossipDocuments
             ["requested"] = MoveDocuments.Amount(Load.Of(pod.Template.Requests)),
             ["peak"] = MoveDocuments.Amount(pod.Standing?.Status.Use),
             ["move"] = MoveDocuments.Move(pod, cluster.View),
+            ["notRebalancedBecause"] = mobility?.WhyNot,
             ["diagnosis"] = report.Diagnosis is { } diagnosis ? ShownPlacement.Of(diagnosis) : null,
             ["remarks"] = new JsonArray([.. report.Remarks.Select(remark => (JsonNode)remark)]),
             ["lines"] = new JsonArray([.. report.ToText().Split('\n').Select(line => (JsonNode)line)]),

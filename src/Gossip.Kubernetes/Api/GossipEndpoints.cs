@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Gossip.Core.Moves;
 using Gossip.Core.Primitives;
 using Gossip.Formats.Applying;
 using Gossip.Kubernetes.Api.Http;
@@ -24,7 +25,7 @@ sealed class GossipEndpoints(ClusterAccess node)
         Show("members", (_, cluster) => new ApiAnswer(200, GossipDocuments.Members(cluster.View)));
         Show("network", (_, cluster) => new ApiAnswer(200, NetworkDocuments.Network(cluster.View)));
         Find("names/{namespace}/{name}", ServiceKind.Instance, (cluster, ns, name) => NetworkDocuments.Find(cluster.View, ns, name));
-        Find("why/{namespace}/{name}", PodKind.Instance, GossipDocuments.Explain);
+        routes.Get(Root + "why/{namespace}/{name}", async context => await ExplainAsync(context));
         Show("ready/{namespace}/{kind}/{name}", (context, cluster) => new ApiAnswer(200, Ready(context, cluster)));
         Find("nodes/{name}/pods", NodeKind.Instance, (cluster, _, name) => GossipDocuments.PodsOn(cluster.View, name));
         Show("placements/{namespace?}", (context, cluster) =>
@@ -57,6 +58,17 @@ sealed class GossipEndpoints(ClusterAccess node)
         var name = new ObjectName(context.Routed("kind"), context.Routed("namespace"), context.Routed("name"));
         var readiness = Readiness.AppliesTo(name.Kind) ? Readiness.Of(name, cluster.View) : new(ReadyState.Ready, "has no pods");
         return readiness.ToJson();
+    }
+
+    async Task<ApiAnswer> ExplainAsync(HttpContext context)
+    {
+        var cluster = await node.LookAsync(context.RequestAborted);
+        var name = context.Routed("name");
+        if (cluster.View.PodIndex.Resolve(context.Routed("namespace"), name) is not { } pod)
+            return Statuses.NotFound(PodKind.Instance, name);
+        var runsAlone = pod is { Ready: true, Deleting: false, Others.IsEmpty: true };
+        var mobility = runsAlone ? await node.AskAsync(new ExplainMove(pod.Run), context.RequestAborted) as MoveExplained : null;
+        return new ApiAnswer(200, GossipDocuments.Explain(pod, cluster, mobility));
     }
 
     async Task<ApiAnswer> PlanAsync(HttpRequest request, CancellationToken gone)

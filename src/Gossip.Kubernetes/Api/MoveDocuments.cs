@@ -21,7 +21,7 @@ static class MoveDocuments
             ? word
             : "none",
         ["olderNode"] = cluster.View.Nodes.Select(node => node.Member)
-            .FirstOrDefault(member => member.HasPods && !member.Supports(Protocol.LoadBids))?.Name,
+            .FirstOrDefault(member => member.HasPods && !member.Supports(Protocol.RunNames))?.Name,
         ["colocated"] = new JsonArray([.. ColocatedReplicas.In(cluster.View).Select(one => (JsonNode)$"{one.Workload}: {one.Message}")]),
     };
 
@@ -39,6 +39,7 @@ static class MoveDocuments
             {
                 ["namespace"] = move.Namespace,
                 ["name"] = move.Pod,
+                ["slotName"] = move.SlotName,
                 ["uid"] = move.Uid,
                 ["from"] = move.From,
                 ["to"] = move.To,
@@ -56,6 +57,7 @@ static class MoveDocuments
             {
                 ["namespace"] = pod.Namespace,
                 ["name"] = pod.Name,
+                ["slotName"] = pod.SlotName,
                 ["node"] = pod.NodeName,
                 ["ready"] = pod.Ready,
                 ["requested"] = Amount(Load.Of(pod.Template.Requests)),

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
 using Gossip.Kubernetes.Api.Http;
+using Gossip.Kubernetes.Api.Pods;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Watching;
 
@@ -32,7 +33,8 @@ static class Reads
         if (options is null) return refused;
         if (path.Name.Length == 0) return await ListAsync(call, history, choice, form, options);
         var mayBeStale = query["resourceVersion"] == "0";
-        if (await call.Cluster.FindAsync(path.Kind, path.Namespace, path.Name, call.Gone, mayBeStale: mayBeStale) is not { } found)
+        var name = await ReplacedPods.NameToReadAsync(call);
+        if (await call.Cluster.FindAsync(path.Kind, path.Namespace, name, call.Gone, mayBeStale: mayBeStale) is not { } found)
             return Statuses.NotFound(path.Kind, path.Name);
         return new ApiAnswer(200, []) { Raw = form.Alone(found.Shown, call.Cluster.Clock.GetUtcNow()), ContentType = form.ContentType };
     }

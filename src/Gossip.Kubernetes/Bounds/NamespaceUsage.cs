@@ -29,7 +29,7 @@ sealed class NamespaceUsage(ClusterView view, string @namespace)
         : ByTemplate.GetValue(pod.Template, one => [.. AmountsOf("", PodScopes.Of(one).Key, Usage.Of(one))])
             .Select(amount => amount with { Scope = pod.Namespace }));
 
-    static readonly DerivedIndex<PodView, PodView> WithEarlierRuns = PodIndex.Subset(pod => EarlierRunsOf(pod).Any());
+    static readonly DerivedIndex<PodView, PodView> WithOtherRuns = PodIndex.Subset(pod => !pod.Others.IsEmpty);
 
     /// <summary>The namespace shows the ConfigMap <c>kube-root-ca.crt</c>, which counts although it need not be stored.</summary>
     public bool HasRootCertificates { get; init; }
@@ -60,7 +60,7 @@ sealed class NamespaceUsage(ClusterView view, string @namespace)
         var used = new ResourceList().Add(Objects, quota.Scopes.IsEmpty ? 1 : 0);
         foreach (var amount in view.PodIndex.Get(PodSums).In(@namespace))
             if (quota.Selects(PodScopes.OfKey(amount.Group))) Add(used, amount.Name, amount);
-        foreach (var pod in Terminating().Concat(Sleeping()).Where(quota.Selects)) used.Add(Usage.Of(pod));
+        foreach (var pod in OtherRuns().Concat(Sleeping()).Where(quota.Selects)) used.Add(Usage.Of(pod));
         return used;
     }
 
@@ -80,13 +80,9 @@ sealed class NamespaceUsage(ClusterView view, string @namespace)
             ? Of(ConfigMapKind.Instance.Kind, ConfigMapKind.Instance.Resource, _ => default)
             : new ResourceList();
 
-    static IEnumerable<Admission> EarlierRunsOf(PodView pod) =>
-        pod.Deleting ? [] : pod.Admissions.Where(run => !(run.Run.Epoch >= pod.Standing?.Run.Epoch) && !run.Status.HasEnded);
-
-    IEnumerable<PodTemplate> Terminating() =>
-        from pod in view.PodIndex.Get(WithEarlierRuns).Range(@namespace, PodIndex.CompareNamespace)
-        from run in EarlierRunsOf(pod)
-        where view.Nodes.Any(node => node.Member.Id == run.Node && node.Member.HasPods)
+    IEnumerable<PodTemplate> OtherRuns() =>
+        from pod in view.PodIndex.Get(WithOtherRuns).Range(@namespace, PodIndex.CompareNamespace)
+        from run in pod.Others
         select pod.Template;
 
     IEnumerable<PodTemplate> Sleeping() =>

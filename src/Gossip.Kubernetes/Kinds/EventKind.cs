@@ -163,7 +163,7 @@ sealed class EventKind : ServedKind
     }
 
     /// <summary>
-    /// Each run of a pod has another uid, and <c>kubectl describe</c> asks by the present one. It shall find what ended the earlier runs.
+    /// Runs that share a name differ in their uid, and <c>kubectl describe</c> asks by the present one. It shall find all their events.
     /// </summary>
     static string UidNow(EventView seen, ClusterIndex cluster) =>
         cluster.Pod(seen.About) is { } pod && cluster.Object(pod.OwnerUid)?.CreatedAt.UnixMilliseconds <= seen.First.UnixMilliseconds

@@ -313,9 +313,7 @@ public sealed class PodAccess
     /// <summary>A pod that some node admitted.</summary>
     static PodView Find(ClusterView view, string ns, string name)
     {
-        var pod = view.Pods.FirstOrDefault(
-            pod => string.Equals(pod.Namespace, ns, StringComparison.Ordinal) && string.Equals(pod.Name, name, StringComparison.Ordinal))
-            ?? throw new PodAccessException($"there is no pod {name} in namespace {ns}");
+        var pod = view.PodIndex.Resolve(ns, name) ?? throw new PodAccessException($"there is no pod {name} in namespace {ns}");
         return pod.Standing is not null ? pod
             : throw new PodAccessException(
                 $"pod {name} is not running yet: {(pod.PendingBecause.Length > 0 ? pod.PendingBecause : "it waits for a node")}");

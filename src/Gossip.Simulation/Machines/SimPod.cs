@@ -10,6 +10,10 @@ internal sealed class SimPod(PodLaunch launch, string runtime, string ip)
     public string Runtime => runtime;
     public string Ip => ip;
     public bool Stopping { get; set; }
+    public SimProgram Program { get; init; } = new();
+
+    /// <summary>By the world's time.</summary>
+    public TimeSpan ListensAt { get; set; }
 
     /// <summary>By the machine's monotonic clock; null for one that needs no lease.</summary>
     public Instant? LeasedUntil { get; set; }
@@ -36,6 +40,10 @@ internal sealed class SimPod(PodLaunch launch, string runtime, string ip)
         else Containers[at] = container;
     }
 }
+
+/// <summary>What a container does after each of its starts.</summary>
+/// <param name="CrashesAfter">Null for never.</param>
+internal sealed record SimProgram(TimeSpan ListensAfter = default, TimeSpan? CrashesAfter = null);
 
 /// <summary>How pods behave on one machine.</summary>
 /// <param name="Exits">Probability that a started container exits within five seconds.</param>

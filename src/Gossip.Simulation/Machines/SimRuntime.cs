@@ -25,6 +25,9 @@ internal sealed class SimRuntime(SimNode node, RandomStream random, Sometimes so
 
     public RuntimeFaults Faults { get; set; } = RuntimeFaults.None;
 
+    /// <summary>How the programs of pods that are prepared from now on behave.</summary>
+    public SimProgram Program { get; set; } = new();
+
     /// <summary>
     /// What everything that may run asks for: the truth about the machine, whatever the node's books say. What ended only has logs left.
     /// </summary>
@@ -134,7 +137,7 @@ internal sealed class SimRuntime(SimNode node, RandomStream random, Sometimes so
             addresses++;
             var ip = Ipv4Range.TryParse(prepare.Launch.Range)?[addresses % 250 + 2].ToString()
                 ?? string.Create(CultureInfo.InvariantCulture, $"127.{node.Index / 250 + 1}.{node.Index % 250}.{addresses % 250 + 1}");
-            pods.Add(prepare.Pod, pod = new SimPod(prepare.Launch, prepare.Runtime, ip));
+            pods.Add(prepare.Pod, pod = new SimPod(prepare.Launch, prepare.Runtime, ip) { Program = Program });
             node.World.Prepared(node);
         }
         node.Report(new PodPrepared(prepare.Pod, pod.Ip));
@@ -191,6 +194,8 @@ internal sealed class SimRuntime(SimNode node, RandomStream random, Sometimes so
         pod.Put(new SurvivingContainer(name, attempt, node.Now.Wall, null));
         node.World.ContainerRan(node, start.Pod);
         node.Report(new ContainerStarted(start.Pod, name, attempt, node.Now.Wall));
+        pod.ListensAt = node.World.Elapsed + pod.Program.ListensAfter;
+        if (pod.Program.CrashesAfter is { } life) node.World.After(life, WhilePowered(() => Exit(start.Pod, name, attempt, 1)));
         var spec = start.Start.Added ?? pod.Launch.Template.Find(name)!;
         var crashes = spec.Command is ["fail"] || Faults.Exits > 0 && random.Chance(Faults.Exits);
         if (!crashes && spec.Role != ContainerRole.Init && spec.Command is not ["once"]) return;
@@ -201,7 +206,8 @@ internal sealed class SimRuntime(SimNode node, RandomStream random, Sometimes so
     void Act(RunAction action)
     {
         var runs = !IsLost && pods.TryGetValue(action.Pod, out var pod) && pod.Find(action.Container) is { ExitCode: null };
-        var passed = runs && !(Faults.ActionFails > 0 && random.Chance(Faults.ActionFails));
+        var isRefused = action.Action is TcpSocketAction && runs && node.World.Elapsed < pods[action.Pod].ListensAt;
+        var passed = runs && !isRefused && !(Faults.ActionFails > 0 && random.Chance(Faults.ActionFails));
         sometimes.Count($"{action.Purpose} {(passed ? "passes" : "fails")}");
         node.Report(new ActionEnded(action.Pod, action.Container, action.Attempt, action.Purpose, passed, Why));
     }

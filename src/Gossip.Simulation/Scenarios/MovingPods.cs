@@ -25,7 +25,7 @@ internal sealed class MovingPods(World world)
         var since = world.Elapsed;
         bool HasEnded()
         {
-            var now = world.Nodes.Sum(node => node.Machine?.Mover.Made.Values.Sum() ?? 0);
+            var now = world.Nodes.Sum(node => node.Machine?.Moves.Made.Values.Sum() ?? 0);
             if (now != moves) since = world.Elapsed;
             moves = now;
             return world.Elapsed - since >= Quiet && whyNot() is null;

@@ -27,7 +27,7 @@ internal sealed class Operators(World world, RandomStream random)
             var (isDrain, patience) = (random.Chance(0.6), random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(3)));
             world.After(random.Between(TimeSpan.FromSeconds(3), length), () =>
             {
-                if (isDrain) Drain(node);
+                if (isDrain) Drain(node, startsFirst: node % 2 == 0);
                 else Taint(node);
             });
             world.After(length + patience, () => TakeBack(node));
@@ -50,12 +50,13 @@ internal sealed class Operators(World world, RandomStream random)
             [Field($"spec.{field}", share), Field("spec.selector", $$$"""{"matchLabels":{"app":"{{{app}}}"}}""")]),
         (_, _) => { }, 20);
 
-    /// <summary>As kubectl drain: cordons it, and evicts what is there for as long as anything is.</summary>
-    public void Drain(int node)
+    /// <summary>Cordons it, and evicts what is there for as long as anything is.</summary>
+    /// <param name="startsFirst">As gossip drain does, and kubectl drain does not.</param>
+    public void Drain(int node, bool startsFirst = false)
     {
         world.Sometimes.Count("a node is drained");
         Cordon(node);
-        if (draining.Add(node)) Evict(node);
+        if (draining.Add(node)) Evict(node, startsFirst);
     }
 
     public void Cordon(int node) => Set(node, Field("spec.unschedulable", "true"));
@@ -72,18 +73,18 @@ internal sealed class Operators(World world, RandomStream random)
         client.Ask(new DeleteObject(NameOf(node), null), (_, _) => { }, 10);
     }
 
-    void Evict(int node)
+    void Evict(int node, bool startsFirst)
     {
         if (!draining.Contains(node)) return;
         if (ClusterState.Someone(world)?.Machine is { } somebody)
             foreach (var slot in somebody.Slots.Slots)
                 foreach (var admission in slot.Admissions)
-                    if (admission.Node == world.Nodes[node].Id && slot.IsDesired && admission.Run.Epoch >= slot.LeastEpoch)
-                        client.Ask(
-                            new EvictPod(
-                                new ObjectName("Pod", slot.Workload.Namespace, slot.Name), new PodRun(slot.Id, admission.Run.Epoch).Uid),
-                                Answered, 1);
-        world.After(Look, () => Evict(node));
+                {
+                    if (admission.Node != world.Nodes[node].Id || !slot.IsDesired || admission.Run.Epoch < slot.LeastEpoch) continue;
+                    var name = new ObjectName("Pod", slot.Workload.Namespace, slot.NameOf(admission));
+                    client.Ask(new EvictPod(name, admission.Identity.Uid) { StartsFirst = startsFirst }, Answered, 1);
+                }
+        world.After(Look, () => Evict(node, startsFirst));
     }
 
     void Answered(SimNode node, Reply reply) => world.Sometimes.Count(reply switch

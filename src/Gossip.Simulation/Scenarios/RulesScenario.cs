@@ -172,7 +172,7 @@ internal sealed class RulesScenario : IScenario
         var (moves, since) = (-1, World.Elapsed);
         Await(() =>
         {
-            var now = World.Nodes.Sum(node => node.Machine!.Mover.Made.Values.Sum());
+            var now = World.Nodes.Sum(node => node.Machine!.Moves.Made.Values.Sum());
             if (now > moves) (moves, since) = (now, World.Elapsed);
             if (World.Elapsed - since < MovesAgainWithin)
                 return new Shortcoming("D2", null, string.Create(CultureInfo.InvariantCulture, $"pods go on moving, {moves} times by now"));

@@ -158,9 +158,8 @@ static class Why
     /// <summary>The last time that it had to go for another, as this node saw it.</summary>
     static string? Eviction(PodView pod, ClusterView view)
     {
-        var name = new ObjectName(PodKind.Kind, pod.Namespace, pod.Name);
         for (var i = view.Events.Length - 1; i >= 0; i--)
-            if (view.Events[i] is { Reason: PodReasons.Preempted } evicted && evicted.About == name)
+            if (view.Events[i] is { Reason: PodReasons.Preempted } evicted && RunIdentity.AreOfOneSlot(evicted.AboutUid, pod.Uid))
                 return $"evicted at {evicted.Last.ToDateTimeOffset().ToString("u", CultureInfo.InvariantCulture)}: {evicted.Message}";
         return null;
     }

@@ -29,13 +29,13 @@ sealed class AwardTaker(
         bid.IsAwarded = true;
 
         var results = ImmutableArray.CreateBuilder<Rejection>(award.Pods.Length);
-        var accepted = new List<(Claim Claim, Victory Won)>();
+        var accepted = new List<(Claim Claim, AwardedPod Pod)>();
         var rivals = new Dictionary<(Uid, ulong), Func<PodRun, NodeId?>>();
         string? why = null;
         var filled = node.Fullness - bid.Basis.Fullness;
         foreach (var pod in award.Pods)
         {
-            var (run, won) = pod;
+            var run = pod.Run;
             var slot = slots.Find(run.Pod);
             Func<PodRun, NodeId?>? rivalOf = null;
             if (slot is not null && !rivals.TryGetValue((run.Pod.Workload, run.Pod.Template), out rivalOf))
@@ -52,7 +52,7 @@ sealed class AwardTaker(
             }
 
             results.Add(objection.Kind);
-            if (objection.IsNone) accepted.Add((Admit(run, slot!, bid), won));
+            if (objection.IsNone) accepted.Add((Admit(run, slot!, bid), pod));
             else why ??= objection.Why;
         }
         Write(accepted, losers: "", award, new AwardResponse(award.Round, results.MoveToImmutable(), why ?? ""), from, turn);
@@ -63,14 +63,14 @@ sealed class AwardTaker(
     {
         var award = command.Award;
         var claim = preemptions.AdmitBehind(command);
-        Write([(claim, award.Pods[0].Won)], command.Losers, award, new AwardResponse(award.Round, [Rejection.None]), command.From, turn);
+        Write([(claim, award.Pods[0])], command.Losers, award, new AwardResponse(award.Round, [Rejection.None]), command.From, turn);
     }
 
     Claim Admit(PodRun run, Slot slot, OpenBid bid)
     {
         var claim = books.Admit(run, slot.Template, checkRoom: true);
         if (bid.UseOf(run) is { } use) books.SetUse(claim, use);
-        if (bid.IsMove) claim.ReplacesSince = slot.Admissions[0].AdmittedAt;
+        if (bid.IsMove) claim.ReplacesSince = slot.Admissions.Max(old => old.AdmittedAt);
         return claim;
     }
 
@@ -105,18 +105,19 @@ sealed class AwardTaker(
     /// <summary>The placements are durable before the auctioneer hears of them, and before anything starts.</summary>
     /// <param name="losers">At whose cost they were won, for people; empty for nobody's.</param>
     void Write(
-        List<(Claim Claim, Victory Won)> accepted, string losers, AwardRequest award, AwardResponse response, BidCaller to, Turn turn)
+        List<(Claim Claim, AwardedPod Pod)> accepted, string losers, AwardRequest award, AwardResponse response, BidCaller to, Turn turn)
     {
         room.Capacity.Changed(turn); // also if it declined all: the auctioneer deducts the award until the next announcement
         if (accepted.Count == 0) replies.Send(to, award, response, turn);
-        foreach (var (claim, won) in accepted)
+        foreach (var (claim, pod) in accepted)
         {
             // Whatever the clocks say, the running copy comes first until its replacement is ready.
             var at = new Stamp(Math.Max(writer.Tick(turn.Now).Value, claim.ReplacesSince?.Value + 1 ?? 0));
             var birth = new AdmissionBirth(config.Card.Id, claim.Run, at, losers)
             {
                 IsMove = claim.ReplacesSince is not null,
-                Won = won,
+                Won = pod.Won,
+                Tag = pod.Tag,
                 Devices = claim.Devices,
                 Priority = slots.Find(claim.Run.Pod) is { } slot ? slots.PriorityOf(slot) : 0,
                 KeepsNewest = claim.Template.KeepsNewest,

@@ -42,7 +42,7 @@ sealed class Preemptions(NodeConfig config, SlotTable slots, OwnRoom room, Sleep
     public PreemptionCommand CommandFor(PodRun run, PodTemplate template, PreemptionPlan plan, AwardRequest award, BidCaller from)
     {
         var by = slots.Find(run.Pod) is { } slot
-            ? $"{slot.Workload.Namespace}/{slot.Name} of priority {slots.PriorityOf(slot)}"
+            ? $"{slot.Workload.Namespace}/{slots.Tags.Next(slot).NameIn(slot.Name)} of priority {slots.PriorityOf(slot)}"
             : run.ToString();
         return new PreemptionCommand(run, [.. plan.Victims.Select(victim => victim.Run)], $"by {by}, which fits nowhere else")
         {

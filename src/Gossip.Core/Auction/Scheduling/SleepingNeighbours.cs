@@ -79,9 +79,9 @@ sealed class SleepingNeighbours(SlotTable slots, PlacedPods placed, IMemberList 
         return false;
     }
 
-    static bool IsMovable(Slot slot) =>
+    bool IsMovable(Slot slot) =>
         slot.Gang is null && ObjectKinds.WorkloadOf(slot.Workload) is not (PodKind or { RunsToEnd: true })
-        && !WakePlacement.WritesToNode(slot.Template) && slot.Template.Annotations[AnnotationReader.Rebalance] != "false";
+        && !WakePlacement.WritesToNode(slot.Template) && RebalanceChoice.Of(slot, slots.Objects.Find(slot.Id.Workload)) != false;
 
     IEnumerable<string> KeysAgainst(Slot pod, Slot other) =>
         from term in pod.Template.PodAffinity.RequiredAnti

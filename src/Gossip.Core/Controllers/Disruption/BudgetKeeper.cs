@@ -45,7 +45,7 @@ sealed class BudgetKeeper(
         }
         var number = ask.Number;
         underWay.Add((run, takes));
-        RunEnds.Raise(slot, Epoch.Max(slot.GreatestEpoch, run.Epoch).Next, RunEnd.Evicted, tables, writer, turn, (_, later) =>
+        RunEnds.End(slot, run.Epoch, RunEnd.Evicted, slots.Runs, tables, writer, turn, (_, later) =>
         {
             underWay.RemoveAll(ending => ending.Run == run);
             outbox.Send(from, new EvictionReply(number, run, EvictionVerdict.Granted, ""), later);
@@ -61,6 +61,7 @@ sealed class BudgetKeeper(
                 ? (EvictionVerdict.Granted, "")
                 : (EvictionVerdict.NotYet, "the node that tracks its disruption budget has not seen it yet");
         if (PodJudge.IsOver(slot, run.Epoch)) return (EvictionVerdict.Granted, "");
+        if (IsSpare(slot, run)) return (EvictionVerdict.Granted, "");
         if (slot.GreatestEpoch < run.Epoch || runs && PodJudge.First(slot, members)?.Status.Phase is not PodPhase.Running)
             return (EvictionVerdict.NotYet, "the node that tracks its disruption budget has not seen it running yet");
         var doubtful = BudgetBook.Of(slot) is [var guard] ? Doubtful(guard, slot, now.Monotonic) : 0;
@@ -73,6 +74,10 @@ sealed class BudgetKeeper(
         if (judged.Counts) takes = budget;
         return (EvictionVerdict.Granted, "");
     }
+
+    /// <summary>The new run of a move, which serves nobody yet. Budgets count the old one.</summary>
+    bool IsSpare(Slot slot, PodRun run) => PodJudge.First(slot, members) is { } first
+        && slot.Admissions.Any(other => other.Run == run && other.IsReplacing(first) && !other.Status.Ready);
 
     /// <summary>
     /// What is not to be counted upon: granted and not yet in the tables; or healthy by the word of a node that has only just come (back),

@@ -41,6 +41,10 @@ enum EvictionVerdict : byte
     Ambiguous = 2,
     /// <summary>It cannot say yet, and may in a moment: the asker asks again.</summary>
     NotYet = 3,
+    /// <summary>Of a surge: other moves have taken it up. Ask again when one of them has ended.</summary>
+    Busy = 4,
+    /// <summary>Of a replacement: it did not start on other nodes, so the pod stays.</summary>
+    Failed = 5,
 }
 
 /// <param name="Why">For people; empty when granted.</param>
@@ -59,7 +63,7 @@ readonly record struct EvictionReply(ulong Number, PodRun Run, EvictionVerdict V
     {
         var fields = PodCodec.ReadHead(ref reader, 4, "eviction", out var number, out var run);
         var verdict = reader.ReadByte();
-        if (verdict > (byte)EvictionVerdict.NotYet) throw Codec.Bad("eviction.verdict", "is not known");
+        if (verdict > (byte)EvictionVerdict.Failed) throw Codec.Bad("eviction.verdict", "is not known");
         var why = Codec.ReadText(ref reader, Limits.Why * 2, "eviction.why");
         Codec.SkipRest(ref reader, fields - 4);
         return new EvictionReply(number, run, (EvictionVerdict)verdict, why);

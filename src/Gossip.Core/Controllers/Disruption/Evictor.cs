@@ -17,7 +17,8 @@ delegate void EvictionDone(EvictionVerdict verdict, string why, Turn turn);
 /// silent or cannot say yet, and gives up after two seconds, for whoever drains a node tries again anyway.
 /// </summary>
 /// <remarks>
-/// Inputs: <see cref="EvictPod"/>, <see cref="EvictionReply"/>, the timer EvictionDue. Outputs: <see cref="EvictionAsk"/>, replies.
+/// Inputs: <see cref="EvictPod"/>, <see cref="EvictionReply"/>, the timer EvictionDue.
+/// Outputs: <see cref="EvictionAsk"/>, <see cref="SurgeRequest"/>, <see cref="ReplaceRequest"/>, replies.
 /// </remarks>
 sealed class Evictor(SlotTable slots, IMemberList members, BudgetKeeper keeper, Outbox outbox) : INodePart
 {
@@ -27,13 +28,15 @@ sealed class Evictor(SlotTable slots, IMemberList members, BudgetKeeper keeper, 
     /// <summary>An eviction also ends the pod's replacement on the other side of a partition, once that heals.</summary>
     public bool MayMovePods => members.Authority.MayProceed;
 
+    delegate void Sender(Inquiry inquiry, ulong number, Slot slot, Turn turn);
+
     sealed class Case
     {
         public required PodRun Run { get; init; }
-        public required bool DryRun { get; init; }
+        public required Sender Send { get; init; }
         public required EvictionDone Done { get; init; }
         public required Inquiry Inquiry { get; init; }
-        public string Why { get; set; } = "the node that tracks its disruption budget does not respond";
+        public required string Why { get; set; }
     }
 
     readonly Dictionary<ulong, Case> open = []; // looked up only
@@ -48,34 +51,60 @@ sealed class Evictor(SlotTable slots, IMemberList members, BudgetKeeper keeper, 
     public void OnQuestion(RequestId id, Request question, Turn turn)
     {
         var request = (EvictPod)question;
-        if (slots.Find(request.Name.Namespace, request.Name.Name) is not { } slot)
-        {
+        if (slots.Runs.Find(request.Name.Namespace, request.Name.Name, turn.Monotonic) is not var (slot, placement, uid))
             turn.Reply(id, new Refused(RefusedBecause.NotFound, $"{request.Name} not found"));
-            return;
-        }
-        var shown = slots.Standing(slot, turn.Monotonic);
-        var uid = new PodRun(slot.Id, shown?.Run.Epoch ?? slot.NextEpoch).Uid;
-        if (request.Uid.Length > 0 && request.Uid != uid)
+        else if (request.Uid.Length > 0 && request.Uid != uid)
             turn.Reply(
                 id, new Refused(
                     RefusedBecause.Conflict, $"the UID in the precondition ({request.Uid}) does not match the UID in record ({uid})"));
-        else if (shown is null || !slot.IsDesired || shown.Status.HasEnded)
+        else if (placement is null || !slot.IsDesired || placement.Status.HasEnded || !slot.Counts(placement))
             turn.Reply(id, new Evicted(request.Name, null)); // nothing of it runs that anybody wants
-        else
-            Evict(shown.Run, request.DryRun, (verdict, why, later) => later.Reply(id, verdict switch
-            {
-                EvictionVerdict.Granted => new Evicted(request.Name, shown.Run),
-                EvictionVerdict.Ambiguous => new Refused(RefusedBecause.Invalid, why),
-                EvictionVerdict.Forbidden => new Refused(RefusedBecause.Disrupted, why),
-                _ => new Refused(RefusedBecause.Unavailable, why),
-            }), turn);
+        else if (request is { StartsFirst: true, DryRun: false } && CanStartFirst(placement))
+            Replace(placement, Respond, turn);
+        else Evict(placement.Run, request.DryRun, Respond, turn);
+
+        void Respond(EvictionVerdict verdict, string why, Turn later) => later.Reply(id, verdict switch
+        {
+            EvictionVerdict.Granted => new Evicted(request.Name, placement.Run),
+            EvictionVerdict.Ambiguous or EvictionVerdict.Failed => new Refused(RefusedBecause.Invalid, why),
+            EvictionVerdict.Forbidden => new Refused(RefusedBecause.Disrupted, why),
+            _ => new Refused(RefusedBecause.Unavailable, why),
+        });
     }
 
     /// <summary>Ends a run if its budget allows it; its pod is auctioned anew, and the node that had it holds back.</summary>
-    public void Evict(PodRun run, bool dryRun, EvictionDone done, Turn turn)
+    public void Evict(PodRun run, bool dryRun, EvictionDone done, Turn turn) =>
+        Open(run, "the node that tracks its disruption budget does not respond", done, turn, (inquiry, number, slot, later) =>
+        {
+            var runs = slot.Admissions.Any(admission => admission.Run == run && admission.Status.Phase == PodPhase.Running);
+            inquiry.Ask([keeper.KeeperOf(slot)], new EvictionAsk(number, run, runs, dryRun), later);
+        });
+
+    /// <summary>Asks whether a second run of the pod may start.</summary>
+    public void RequestSurge(PodRun run, bool isDrain, EvictionDone done, Turn turn) =>
+        Open(run, "the node that counts moves does not respond", done, turn, (inquiry, number, _, later) =>
+            inquiry.Ask([SurgeController.NodeOf(members)], new SurgeRequest(number, run, isDrain), later));
+
+    bool CanStartFirst(Admission placement) => !slots.Tags.IsMixed && members.Find(placement.Node) is { State: MemberState.Alive };
+
+    /// <summary>Has the pod's node move it, and evicts it if that cannot be done.</summary>
+    void Replace(Admission placement, EvictionDone done, Turn turn)
     {
-        open.Add(
-            ++numbers, new Case { Run = run, DryRun = dryRun, Done = done, Inquiry = new Inquiry(members, outbox, TryAgain, TriesMost) });
+        Open(placement.Run, "its node does not respond", OnResponse, turn, (inquiry, number, _, later) =>
+            inquiry.Ask([placement.Node], new ReplaceRequest(number, placement.Run), later));
+
+        void OnResponse(EvictionVerdict verdict, string why, Turn later)
+        {
+            if (verdict == EvictionVerdict.Forbidden) Evict(placement.Run, dryRun: false, done, later);
+            else done(verdict, why, later);
+        }
+    }
+
+    /// <param name="silence">What to report if no response comes.</param>
+    void Open(PodRun run, string silence, EvictionDone done, Turn turn, Sender send)
+    {
+        var inquiry = new Inquiry(members, outbox, TryAgain, TriesMost);
+        open.Add(++numbers, new Case { Run = run, Send = send, Done = done, Inquiry = inquiry, Why = silence });
         Ask(numbers, turn);
     }
 
@@ -102,9 +131,7 @@ sealed class Evictor(SlotTable slots, IMemberList members, BudgetKeeper keeper, 
             End(number, EvictionVerdict.Granted, "", turn);
             return;
         }
-        var runs = false;
-        foreach (var admission in slot.Admissions) runs |= admission.Run == waiting.Run && admission.Status.Phase == PodPhase.Running;
-        waiting.Inquiry.Ask([keeper.KeeperOf(slot)], new EvictionAsk(number, waiting.Run, runs, waiting.DryRun), turn);
+        waiting.Send(waiting.Inquiry, number, slot, turn);
         waiting.Inquiry.Wake(NodeTimerKind.EvictionDue, number, turn);
     }
 

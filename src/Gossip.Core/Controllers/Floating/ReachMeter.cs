@@ -44,7 +44,7 @@ sealed class ReachMeter(IMemberList members, SlotTable slots, VoterBook voters, 
         bool Reaches(NodeId node) => replies.Reaches(node, now);
 
         // Such a pod may look ready, but without the voters it cannot drop its replica, and so cannot write.
-        bool WaitsForReplica(string @namespace, EndpointView pod) => slots.Find(@namespace, pod.PodName) is { } slot
+        bool WaitsForReplica(string @namespace, EndpointView pod) => slots.Runs.Find(@namespace, pod.PodName, now)?.Slot is { } slot
             && MountedVolumes.Of(slot, slots.Objects)
                 .Any(volume => volume.Replica is { IsInSync: true } replica && !Reaches(NodeId.Of(replica.Node)));
     }

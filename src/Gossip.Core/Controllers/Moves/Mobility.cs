@@ -4,44 +4,59 @@ using Gossip.Core.Templates;
 
 namespace Gossip.Core.Moves;
 
-/// <summary>Whether and how a pod can move, by its manifest.</summary>
-readonly struct Mobility(Slot slot)
+/// <summary>What ties a pod to its node, by its manifest. Each reason is for people, and null if there is none.</summary>
+readonly struct Mobility(Slot slot, CatalogObject? workload)
 {
+    /// <inheritdoc cref="RebalanceChoice.Of"/>
+    public bool? Choice => RebalanceChoice.Of(slot, workload);
+
     PodTemplate Pod => slot.Template;
 
     WorkloadKind? Kind => ObjectKinds.WorkloadOf(slot.Workload);
 
-    /// <summary>It belongs to its node or its gang, or to an operator that writes to this very run.</summary>
-    public bool IsFixed => !slot.IsDesired || slot.Home is not null || slot.Gang is not null || Pod.NamesNode
-        || slot.Ownership is { IsReleased: true } || slot.Edits is not null && !Pod.MayMove && !Pod.SpreadsFirst;
+    public bool RunsToEnd => Kind is { RunsToEnd: true };
 
-    bool OptsOut => Pod.Annotations[AnnotationReader.Rebalance] == "false";
+    /// <summary>Why nothing moves it.</summary>
+    public string? WhyFixed =>
+        !slot.IsDesired ? "it is terminating"
+        : slot.IsPinned ? "its volumes are on its node"
+        : slot.Home is not null ? "it is its node's own pod of a DaemonSet"
+        : slot.Gang is not null ? "it is part of a gang"
+        : Pod.NamesNode ? "it names its node"
+        : slot.Ownership is { IsReleased: true } ? "its workload has released it"
+        : null;
 
-    bool HasFilesOnNode => slot.Claims is not null || Pod.Volumes.Any(volume => volume is HostPathVolume);
+    /// <summary>An operator has written to this very run, and the next one would lack that.</summary>
+    public bool IsEdited => slot.Edits is not null && Choice != true && !Pod.SpreadsFirst;
 
-    /// <summary>Clients may know it by its node's address, or other pods were placed beside it.</summary>
-    bool IsExpectedHere =>
-        Pod.HostNetwork || !Pod.HostPorts.IsDefaultOrEmpty || slot.Rules?.DrawnBy.Exists(tally => tally.Weight > 0) == true;
+    public bool IsFixed => WhyFixed is not null || IsEdited;
 
-    /// <summary>It must never run twice, or a second copy could not get ready.</summary>
-    public bool StopsFirst(Replicas replicas) =>
-        Pod.StopsFirst || Pod.IsSingleton || Pod.KeepsNewest || Pod.RuntimeClass == RuntimeNames.InProcess || slot.Claims is not null
-        || !Pod.ReadinessGates.IsDefaultOrEmpty || replicas.ForbidsSurge
-        || Kind is not (DeploymentKind or ReplicaSetKind or ReplicationControllerKind);
+    /// <summary>Which files a move would lose. An emptyDir counts even while it is empty, since that can change during the move.</summary>
+    public string? WhyFilesStay =>
+        Pod.Volumes.Any(volume => volume is EmptyDirVolume) ? "it would lose the files of its emptyDir"
+        : Pod.Volumes.Any(volume => volume is HostPathVolume) ? "it has a hostPath"
+        : null;
 
-    /// <summary>Whether it may move while it runs well.</summary>
-    public bool IsMovable(MovePolicy policy, Replicas replicas, int readySiblings)
-    {
-        if (Pod.MayMove) return true;
-        if (policy == MovePolicy.None || policy == MovePolicy.Replicas && readySiblings < 1) return false;
-        return !OptsOut && !StopsFirst(replicas) && !HasFilesOnNode && !IsExpectedHere && Pod.Device is null;
-    }
+    public bool MountsNodeFiles => slot.Claims is not null || Pod.Volumes.Any(volume => volume is HostPathVolume);
 
-    /// <summary>Whether it may move to repair a hard spread constraint that concurrent decisions broke.</summary>
-    public bool MayRepairSkew => !OptsOut && Kind is not { RunsToEnd: true };
+    /// <summary>Why clients or other pods may expect it on this node.</summary>
+    public string? WhyExpectedHere =>
+        Pod.HostNetwork || !Pod.HostPorts.IsDefaultOrEmpty ? "it uses its node's ports"
+        : Pod.Device is not null ? "it has a device"
+        : slot.Rules?.DrawnBy.Exists(tally => tally.Weight > 0) == true ? "other pods were placed beside it"
+        : null;
 
-    /// <summary>Whether it may be tried elsewhere when it does not start. A limit on its restarts must keep counting.</summary>
-    public bool MayRetry(Admission placement) => Pod.MayMove
-        || !OptsOut && !HasFilesOnNode && Kind is not PodKind && RestartAnnotations.Limit(Pod.Annotations) is null
-        && (Kind is not { RunsToEnd: true } || placement.Status.Containers.All(one => one is { Last: null, Started: false }));
+    /// <summary>Why it must never run twice, or a second run could not get ready.</summary>
+    public string? WhyStopsFirst(Replicas replicas) =>
+        Kind is not (DeploymentKind or ReplicaSetKind or ReplicationControllerKind)
+            ? (Kind is PodKind ? "it is a bare Pod" : $"it belongs to a {slot.Workload.Kind}")
+        : Pod.IsSingleton ? "it is a singleton"
+        : Pod.RuntimeClass == RuntimeNames.InProcess ? "it runs in a host app"
+        : Pod.StopsFirst ? "its handover is stop-first"
+        : Pod.KeepsNewest ? $"its {AnnotationReader.OnHeal} is newest"
+        : slot.Claims is not null ? "it has a claim"
+        : !Pod.ReadinessGates.IsDefaultOrEmpty ? "it has readiness gates"
+        : replicas.WhyNoSurge;
+
+    public bool StopsFirst(Replicas replicas) => WhyStopsFirst(replicas) is not null;
 }

@@ -11,8 +11,14 @@ enum MoveCause : byte
     /// <summary>The pod does not start on its node.</summary>
     Failing,
 
+    /// <summary>It started long ago, and only its siblings got ready. It may be a standby, so it gets one trial elsewhere.</summary>
+    NeverReady,
+
     /// <summary>Its domain has more pods than a hard spread constraint allows.</summary>
     Skew,
+
+    /// <summary>The same, because concurrent decisions broke the constraint. See <see cref="SkewWatch"/>.</summary>
+    BrokenSkew,
 
     /// <summary>Another node has at least two replicas fewer.</summary>
     Spread,
@@ -27,6 +33,19 @@ enum MoveCause : byte
 
     /// <summary>A pending pod would fit in its place.</summary>
     Room,
+
+    /// <summary>Its node is being drained.</summary>
+    Drain,
+}
+
+static class MoveCauses
+{
+    public static bool IsFailure(this MoveCause cause) => cause is MoveCause.Failing or MoveCause.NeverReady;
+
+    public static bool IsSkew(this MoveCause cause) => cause is MoveCause.Skew or MoveCause.BrokenSkew;
+
+    /// <summary>Any node that can take the pod is better than its own.</summary>
+    public static bool TakesAnyNode(this MoveCause cause) => cause.IsFailure() || cause.IsSkew() || cause == MoveCause.Drain;
 }
 
 /// <summary>A node as a place for one pod. The holder is shown without that pod, so that it competes like any other.</summary>
@@ -41,7 +60,7 @@ sealed record HeldPod(Slot Slot, Admission Placement, Mobility Mobility, Replica
 
     public bool HasBudgetLeft => BudgetBook.Of(Slot).All(budget => budget.Status.DisruptionsAllowed > 0);
 
-    public bool IsMovable(MovePolicy policy) => Mobility.IsMovable(policy, Replicas, Replicas.Ready - (Placement.Status.Ready ? 1 : 0));
+    public bool StopsFirst => Mobility.StopsFirst(Replicas);
 }
 
 /// <param name="Targets">The nodes that gossip shows as better than the holder, best first. Their bids decide.</param>
@@ -55,7 +74,14 @@ sealed record PlanMoves(MovePolicy Policy) : DisklessRequest;
 /// <param name="MaxWait">How long a requested pod may have to wait for its holder's turn.</param>
 sealed record MovesPlanned(ImmutableArray<PlannedMove> Moves, string? Obstacle, TimeSpan MaxWait) : Reply;
 
+/// <summary>Asks whether the mover may take a pod to another node. The response is <see cref="MoveExplained"/>.</summary>
+sealed record ExplainMove(PodRun Run) : DisklessRequest;
+
+/// <param name="WhyNot">Null if it moves once another node is better.</param>
+sealed record MoveExplained(string? WhyNot) : Reply;
+
+/// <param name="SlotName">The name that its replacement will share with it, but for a suffix.</param>
 /// <param name="To">The likely winner.</param>
 /// <param name="StopsFirst">The pod ends before it starts there.</param>
 sealed record PlannedMove(
-    string Namespace, string Pod, string Uid, string From, string To, MoveCause Cause, string Why, bool StopsFirst);
+    string Namespace, string Pod, string SlotName, string Uid, string From, string To, MoveCause Cause, string Why, bool StopsFirst);

@@ -8,7 +8,8 @@ namespace Gossip.Core.Moves;
 
 /// <summary>The scratch state of one plan: the cluster as it will be after the moves under way and those planned so far.</summary>
 sealed class MoveBoard(
-    SlotTable slots, PlacedPods placed, Hearsay hearsay, IMemberList members, OwnRoom room, MoveCriteria criteria, WallTime now)
+    NodeTimings timings, SlotTable slots, PlacedPods placed, Hearsay hearsay, IMemberList members, OwnRoom room, MoveCriteria criteria,
+    Now now)
 {
     const int MaxBidders = 8;
 
@@ -20,14 +21,14 @@ sealed class MoveBoard(
 
     public bool IsPlanned(HeldPod pod) => planned.Contains(pod.Run);
 
-    /// <summary>Null unless this is the only copy of a pod that can move at all.</summary>
+    /// <summary>Null unless this is the slot's only run.</summary>
     public HeldPod? Hold(Slot slot, Admission placement)
     {
-        var mobility = new Mobility(slot);
-        if (mobility.IsFixed || slot.Admissions.Length != 1 || !slot.Counts(placement) || placement.Status.HasEnded) return null;
+        if (!slots.Runs.IsOnly(slot, placement)) return null;
         if (slots.Objects.Find(slot.Id.Workload) is not { } workload) return null;
-        if (!workloads.TryGetValue(workload.Uid, out var replicas)) workloads[workload.Uid] = replicas = new(workload, slots, members, now);
-        return new HeldPod(slot, placement, mobility, replicas, UseOf(placement));
+        if (!workloads.TryGetValue(workload.Uid, out var replicas))
+            workloads[workload.Uid] = replicas = new(workload, slots, members, now.Wall);
+        return new HeldPod(slot, placement, new Mobility(slot, workload), replicas, UseOf(placement));
     }
 
     public NodeFacts FactsOf(NodeId node, Slot slot) => FactsOf(node) with { Around = placed.Around(slot) };
@@ -36,7 +37,8 @@ sealed class MoveBoard(
     public void Release(Slot slot, Admission placement) => nodes[placement.Node] = Without(FactsOf(placement.Node), slot, placement);
 
     /// <summary>Null if no node is better than its holder.</summary>
-    public Move? Find(MoveCause cause, HeldPod pod)
+    /// <param name="excluded">Nodes that are not to get the pod.</param>
+    public Move? Find(MoveCause cause, HeldPod pod, IReadOnlyCollection<NodeId>? excluded = null)
     {
         var from = pod.Placement.Node;
         var own = Without(FactsOf(from, pod.Slot), pod.Slot, pod.Placement);
@@ -50,7 +52,8 @@ sealed class MoveBoard(
         List<Site> better = [];
         foreach (var member in members.Live)
         {
-            if (member.Id == from || !pod.Slot.MayGoTo(member.Id)) continue;
+            if (member.Id == from || !pod.Slot.MayGoTo(member.Id) || excluded?.Contains(member.Id) == true) continue;
+            if (member.State != MemberState.Alive || cause != MoveCause.Drain && HasJustCome(member)) continue;
             var facts = FactsOf(member.Id, pod.Slot) with { OfWorkload = pod.Replicas.On(member.Id), PodUse = pod.Use };
             var site = new Site(member.Id, facts, zones.GetValueOrDefault(Siblings.ZoneOf(facts.Labels)));
             if (criteria.IsBetter(cause, pod, holder, site)) better.Add(site);
@@ -80,6 +83,9 @@ sealed class MoveBoard(
         planned.Clear();
         nodes.Clear();
     }
+
+    /// <summary>What gossip shows of it may be from before it went.</summary>
+    bool HasJustCome(Member member) => now.Monotonic < member.LiveSince + timings.Comeback;
 
     NodeFacts FactsOf(NodeId node)
     {

@@ -2,14 +2,15 @@ using System.Globalization;
 using Gossip.Core.Primitives;
 using Gossip.Core.Scheduling;
 using Gossip.Core.Scheduling.Filters;
+using Gossip.Core.Templates;
 
 namespace Gossip.Core.Moves;
 
 /// <summary>
 /// Compares a pod's holder with another node. The other must remove the cause of the move without giving a cause to move back, which is
-/// why moves end. Pure.
+/// why moves end.
 /// </summary>
-sealed class MoveCriteria(SchedulingRules rules)
+sealed class MoveCriteria(SchedulingRules rules, OwnLoad load)
 {
     /// <summary>In thousandths: how much less a node must use, with the pod, than the overloaded holder.</summary>
     const int MinRelief = 100;
@@ -28,12 +29,12 @@ sealed class MoveCriteria(SchedulingRules rules)
         var template = pod.Slot.Template;
         return cause switch
         {
-            MoveCause.Skew => !HardSpread.Passes(template, holder.Facts),
+            MoveCause.Skew or MoveCause.BrokenSkew => !HardSpread.Passes(template, holder.Facts),
             MoveCause.Spread when template.SpreadsFirst => Constrained(pod, holder) > 0,
             MoveCause.Spread => holder.Facts.OfWorkload > 0 && rules.SpreadsByDefault(pod.Slot),
             MoveCause.Preference => !template.NodeAffinity.Preferred.IsEmpty || !holder.Facts.Taints.IsDefaultOrEmpty,
             MoveCause.Overload => holder.Facts.UseWithPod()?.Max > Shares.Overloaded,
-            MoveCause.Uneven => template.MayMove && holder.Facts.WeightWith(template).Max >= MinGap
+            MoveCause.Uneven => pod.Mobility.Choice == true && holder.Facts.WeightWith(template).Max >= MinGap
                 && Load.Max(pod.Use, Load.Of(template.Requests)) != default,
             _ => true,
         };
@@ -43,7 +44,8 @@ sealed class MoveCriteria(SchedulingRules rules)
     {
         var template = pod.Slot.Template;
         if (!Filtering.Passes(template, other.Facts)) return false;
-        if (cause is MoveCause.Failing or MoveCause.Skew) return true;
+        if (LacksFigures(cause, pod, other)) return false;
+        if (cause.TakesAnyNode()) return true;
         if (WouldOverload(holder, other, cause == MoveCause.Overload ? Shares.Overloaded : Comfortable)) return false;
         if (template.SpreadsFirst && Constrained(pod, other) > Constrained(pod, holder)) return false;
         return cause switch
@@ -77,19 +79,26 @@ sealed class MoveCriteria(SchedulingRules rules)
         var use = UseOf(pod, holder);
         return cause switch
         {
-            MoveCause.Failing when pod.Placement.Status.Containers.All(one => one is { Started: true, Restarts: 0 }) =>
-                $"it does not get ready on {node}",
+            MoveCause.NeverReady => $"it does not get ready on {node}",
             MoveCause.Failing => $"it keeps failing to start on {node}",
-            MoveCause.Skew => $"its place on {node} breaks the maxSkew of a spread constraint",
+            MoveCause.Skew or MoveCause.BrokenSkew => $"its place on {node} breaks the maxSkew of a spread constraint",
             MoveCause.Spread => string.Create(
                 CultureInfo.InvariantCulture, $"{node} has {holder.Facts.OfWorkload + 1} of its {pod.Replicas.Count} replicas"),
             MoveCause.Preference => $"it prefers another node to {node}",
             MoveCause.Overload => string.Create(
                 CultureInfo.InvariantCulture, $"{node} is overloaded: {use.Cpu / 10}% of its CPU and {use.Memory / 10}% of its memory"),
             MoveCause.Uneven => $"{node} is much fuller than another node",
+            MoveCause.Drain => $"{node} is being drained",
             _ => $"a pending pod needs its room on {node}",
         };
     }
+
+    /// <summary>
+    /// A node that has not measured itself yet may be too small or too busy. A drain cannot wait for that, and pods of host apps are not
+    /// measured one by one.
+    /// </summary>
+    bool LacksFigures(MoveCause cause, HeldPod pod, Site other) => load.IsMeasured && other.Facts.Load.Used is null
+        && cause != MoveCause.Drain && pod.Slot.Template.RuntimeClass != RuntimeNames.InProcess;
 
     /// <summary>Where all nodes are busy, one that is about as busy as the holder will do. Memory must still suffice.</summary>
     static bool WouldOverload(Site holder, Site other, int limit) =>

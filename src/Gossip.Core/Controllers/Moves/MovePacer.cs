@@ -21,7 +21,7 @@ sealed class MovePacer(NodeTimings timings, IMemberList members, OwnLoad load)
     public static int AttemptsOf(HeldPod pod) =>
         LastMove.Of(pod.Slot) is { } last && (last.From == pod.Run.Epoch || last.To == pod.Run.Epoch) ? last.Attempts : 0;
 
-    /// <summary>It has started long ago, and only its siblings got ready. It may be a standby, so it gets one trial elsewhere.</summary>
+    /// <inheritdoc cref="MoveCause.NeverReady"/>
     public bool IsNeverReady(HeldPod pod, WallTime now) =>
         pod.Placement.Status is { Ready: false, ReadySince.UnixMilliseconds: 0, Phase: PodPhase.Running } status
         && status.Containers.All(one => one.Started || one.Stage == ContainerStage.Terminated)
@@ -33,12 +33,12 @@ sealed class MovePacer(NodeTimings timings, IMemberList members, OwnLoad load)
     public bool Allows(MoveCause cause, HeldPod pod, Turn turn)
     {
         var now = turn.Monotonic;
-        if (cause == MoveCause.Failing && AttemptsOf(pod) < MaxAttempts) return true;
+        if (cause.IsFailure() && AttemptsOf(pod) < MaxAttempts) return true;
         if (moved.IsWaiting(pod.Slot.Id, now)) return false;
         return cause switch
         {
             // A sibling shows that the pod can run somewhere, and another trial costs the pod nothing.
-            MoveCause.Failing => pod.Replicas.Ready > 0 && !pod.Mobility.StopsFirst(pod.Replicas),
+            MoveCause.Failing => pod.Replicas.Ready > 0 && !pod.StopsFirst,
             MoveCause.Overload => IsOverloadedWithout(default) && !(now < lastForOverload + 15 * period) && HasRested(pod, turn),
             MoveCause.Uneven => HasRested(pod, turn),
             _ => true,
@@ -49,8 +49,8 @@ sealed class MovePacer(NodeTimings timings, IMemberList members, OwnLoad load)
     public bool IsTurnOf(MoveCause cause, HeldPod pod)
     {
         var replicas = pod.Replicas;
-        var stopsFirst = pod.Mobility.StopsFirst(replicas);
-        if (cause == MoveCause.Failing || !stopsFirst && !DependsOnTallies(pod)) return true;
+        var stopsFirst = pod.StopsFirst;
+        if (cause.IsFailure() || !stopsFirst && !DependsOnTallies(pod)) return true;
         if (replicas.IsChanging) return false;
         if (cause != MoveCause.Spread || !stopsFirst) return replicas.Planned == 0;
 
@@ -106,8 +106,8 @@ sealed class MovePacer(NodeTimings timings, IMemberList members, OwnLoad load)
         pod.Slot.Template.SpreadsFirst && pod.Slot.Template.TopologySpread.Any(rule => rule.TopologyKey != NodeBook.HostnameLabel);
 
     static bool TakesTurns(Move move) =>
-        move.Pod is { Slot.Instance: null, Replicas.Count: > 1 } pod && pod.Mobility.StopsFirst(pod.Replicas)
-        && move.Cause is not (MoveCause.Failing or MoveCause.Skew) && (move.Cause != MoveCause.Spread || IsSpreadByDomain(pod));
+        move.Pod is { Slot.Instance: null, Replicas.Count: > 1 } pod && pod.StopsFirst
+        && !move.Cause.TakesAnyNode() && (move.Cause != MoveCause.Spread || IsSpreadByDomain(pod));
 
     static bool IsOfNode(Move move) => move.Cause is MoveCause.Overload or MoveCause.Uneven;
 
@@ -116,7 +116,7 @@ sealed class MovePacer(NodeTimings timings, IMemberList members, OwnLoad load)
     /// <summary>Counts are exact, so two checks in a row suffice where users asked for even ones. Loads need three periods.</summary>
     TimeSpan WaitOf(Move move) => move.Cause switch
     {
-        MoveCause.Failing or MoveCause.Skew => period / 10,
+        _ when move.Cause.TakesAnyNode() => period / 10,
         MoveCause.Spread when move.Pod.Slot.Template.SpreadsFirst || move.Pod.Slot.Instance is not null => period / 10,
         MoveCause.Overload or MoveCause.Uneven => 2 * period,
         _ => period,

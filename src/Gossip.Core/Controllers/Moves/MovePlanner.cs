@@ -21,13 +21,16 @@ sealed class MovePlanner(
     /// <summary>Bounds on the search: pods of one node, and pending lots.</summary>
     const int MaxPodsTried = 32, MaxPendingTried = 8;
 
+    /// <summary>The most urgent first.</summary>
+    static readonly MoveCause[] CausesOfWorkloads =
+        [MoveCause.Failing, MoveCause.NeverReady, MoveCause.BrokenSkew, MoveCause.Skew, MoveCause.Preference, MoveCause.Spread];
+
     /// <param name="rotation">A number that all nodes count alike. It passes the making of room on from a node that fails at it.</param>
     public List<Move> Plan(NodeId[] holders, long rotation)
     {
         var held = holders.Select(node => PodsOf(node)).Where(pods => pods.Count > 0).ToArray();
         if (held.Length == 0) return [];
-        foreach (var cause in (MoveCause[])[MoveCause.Failing, MoveCause.Skew, MoveCause.Preference, MoveCause.Spread])
-            PlanByWorkload(cause, held.SelectMany(pods => pods));
+        foreach (var cause in CausesOfWorkloads) PlanByWorkload(cause, held.SelectMany(pods => pods));
         foreach (var pods in held)
         {
             PlanForLoad(MoveCause.Overload, pods, MaxOfNode);

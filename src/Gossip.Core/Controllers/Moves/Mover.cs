@@ -4,6 +4,7 @@ using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Scheduling;
 using Gossip.Core.Tables;
+using Gossip.Core.Tables.Quotas;
 using Gossip.Core.Tables.Topology;
 using Gossip.Core.Turns;
 
@@ -13,16 +14,15 @@ namespace Gossip.Core.Moves;
 /// Offers this node's pods to other nodes where they would be better. A pod passes <see cref="MovePlanner"/>, <see cref="MovePacer"/>
 /// and <see cref="MoveAuction"/>. (protocols/moves.md)
 /// </summary>
-/// <remarks>Inputs: slots, members, <see cref="MoveSettings"/>, <see cref="PlanMoves"/>, the timer RebalanceDue.</remarks>
+/// <remarks>Inputs: slots, members, <see cref="MoveSettings"/>, <see cref="PlanMoves"/>, <see cref="ExplainMove"/>,
+/// the timer RebalanceDue.</remarks>
 sealed class Mover(
-    NodeTimings timings, SlotTable slots, PlacedPods placed, Hearsay hearsay, IMemberList members, OwnRoom room, OpenPods open,
-    SchedulingRules rules, MoveAuction auction) : INodePart, IMemberObserver, IRowObserver, ISlotObserver
+    NodeTimings timings, SlotTable slots, PlacedPods placed, IMemberList members, OwnRoom room, OpenPods open, QuotaBook quotas,
+    Func<Now, MoveBoard> newBoard, MovePacer pacer, MoveAuction auction) : INodePart, IMemberObserver, IRowObserver, ISlotObserver
 {
     /// <summary>Pods of this node whose second copies may be starting at once.</summary>
     const int MaxStarting = 4;
 
-    readonly MoveCriteria criteria = new(rules);
-    readonly MovePacer pacer = new(timings, members, room.Load);
     readonly SkewWatch skew = new(timings, slots, placed, members);
     readonly List<Move> due = [];
     readonly List<HeldPod> starting = [];
@@ -30,12 +30,13 @@ sealed class Mover(
     Instant hurriesUntil;
     int stuck;
 
-    /// <summary>The moves that this life of the node has begun, by cause.</summary>
-    internal Dictionary<MoveCause, int> Made { get; } = [];
-
     public ReadOnlySpan<NodeTimerKind> Timers => [NodeTimerKind.RebalanceDue];
 
-    public ReadOnlySpan<Type> Questions => new[] { typeof(PlanMoves) };
+    public ReadOnlySpan<Type> Questions => new[] { typeof(PlanMoves), typeof(ExplainMove) };
+
+    MovePolicy Policy =>
+        MoveSettings.Parse(MoveSettings.TextOf(slots.Objects.Find(MoveSettings.Policy)?.Json(MoveSettings.Field) ?? default))
+        ?? MovePolicy.None;
 
     TimeSpan ShortPeriod => timings.RebalancePeriod / 8;
 
@@ -72,7 +73,7 @@ sealed class Mover(
             var move = due[0];
             due.RemoveAt(0);
             if (starting.Count >= MaxStarting || !pacer.IsTimeFor(move, turn.Wall)) continue;
-            if (auction.IsUnchanged(move) && Obstacle(turn.Monotonic) is null) Begin(move, turn);
+            if (auction.IsUnchanged(move) && Obstacle() is null) Begin(move, turn);
         }
     }
 
@@ -82,22 +83,40 @@ sealed class Mover(
         if (nextCheck?.Ticks != (long)timer.Epoch) return; // an earlier timer has replaced this one
         nextCheck = null;
         skew.Expire(now);
-        if (room.Books.Count > 0 && members.Live.Length > 1 && !auction.IsBusy && Obstacle(now) is null) Check(turn);
+        if (room.Books.Count > 0 && members.Live.Length > 1 && !auction.IsBusy && Obstacle() is null) Check(turn);
         CheckIn(now < hurriesUntil ? ShortPeriod : timings.RebalancePeriod, turn);
     }
 
-    public void OnQuestion(RequestId id, Request question, Turn turn)
+    public void OnQuestion(RequestId id, Request question, Turn turn) =>
+        turn.Reply(id, question is ExplainMove explain ? Explain(explain.Run, turn) : PlanAll(((PlanMoves)question).Policy, turn));
+
+    MovesPlanned PlanAll(MovePolicy policy, Turn turn)
     {
-        var policy = ((PlanMoves)question).Policy;
         var moves = Plan(
             [.. members.Live.ToArray().Select(member => member.Id)], policy, turn,
-            (cause, pod) => cause != MoveCause.Failing && (pod.Replicas.Planned == 0 || !MovePacer.DependsOnTallies(pod)));
-        var planned = moves.Select(move => new PlannedMove(
-            move.Pod.Slot.Workload.Namespace, move.Pod.Slot.Name, move.Pod.Run.Uid, move.Holder.Facts.Name, move.Targets[0].Facts.Name,
-            move.Cause, move.Pod.HasBudgetLeft ? move.Why : $"{move.Why}, but its disruption budget allows no move now",
-            move.Pod.Mobility.StopsFirst(move.Pod.Replicas)));
+            (cause, pod) => !cause.IsFailure() && (pod.Replicas.Planned == 0 || !MovePacer.DependsOnTallies(pod)));
+        var planned =
+            from move in moves
+            let pod = move.Pod
+            let why = pod.HasBudgetLeft ? move.Why : $"{move.Why}, but its disruption budget allows no move now"
+            select new PlannedMove(
+                pod.Slot.Workload.Namespace, pod.Slot.NameOf(pod.Placement), pod.Slot.Name, pod.Placement.Identity.Uid,
+                move.Holder.Facts.Name, move.Targets[0].Facts.Name, move.Cause, why, pod.StopsFirst);
         var maxWait = moves.Select(pacer.MaxWaitForTurn).DefaultIfEmpty().Max();
-        turn.Reply(id, new MovesPlanned([.. planned], Obstacle(turn.Monotonic), maxWait));
+        var needsSurge = moves.Exists(move => !move.Pod.StopsFirst);
+        return new MovesPlanned([.. planned], Obstacle() ?? (needsSurge ? OlderNode(Protocol.RunNames, "0.6.0") : null), maxWait);
+    }
+
+    /// <summary>For a pod that runs well. Of those causes, spread is the one that may move the most pods.</summary>
+    MoveExplained Explain(PodRun run, Turn turn)
+    {
+        if (slots.Find(run.Pod) is not { } slot || slot.Admissions.FirstOrDefault(one => one.Run == run) is not { } placement)
+            return new MoveExplained("it has no node");
+        if (newBoard(turn.Now).Hold(slot, placement) is not { } pod) return new MoveExplained("it has a second run");
+        var why = MoveRules.WhyNot(MoveCause.Spread, pod, Policy) ?? Obstacle();
+        if (!pod.HasBudgetLeft) why ??= "its disruption budget allows no disruption";
+        if (!pod.StopsFirst) why ??= OlderNode(Protocol.RunNames, "0.6.0") ?? quotas.WhyNoRoom(slot, []);
+        return new MoveExplained(why);
     }
 
     void Check(Turn turn)
@@ -108,16 +127,14 @@ sealed class Mover(
 
         // A requested pod gets one attempt.
         if (Requested(turn) is var (uids, at))
-            due.AddRange(Plan([members.Self], MovePolicy.All, turn, (cause, pod) => uids.Contains(pod.Run.Uid) && IsFree(cause, pod)
-                && !(pod.Slot.Facts?.Greatest(Fields.Moved)?.Stamp.Value > at.Value)));
+            due.AddRange(Plan([members.Self], MovePolicy.All, turn, (cause, pod) => uids.Contains(pod.Placement.Identity.Uid)
+                && IsFree(cause, pod) && !(pod.Slot.Facts?.Greatest(Fields.Moved)?.Stamp.Value > at.Value)));
         if (due.Count > 0)
         {
             Hurry(turn);
             return;
         }
-        var policy = MoveSettings.Parse(MoveSettings.TextOf(slots.Objects.Find(MoveSettings.Policy)?.Json(MoveSettings.Field) ?? default));
-        var plan = Plan(
-            [members.Self], policy ?? MovePolicy.None, turn, (cause, pod) => IsFree(cause, pod) && pacer.Allows(cause, pod, turn));
+        var plan = Plan([members.Self], Policy, turn, (cause, pod) => IsFree(cause, pod) && pacer.Allows(cause, pod, turn));
         due.AddRange(pacer.Due(plan, now));
         if (plan.Count > 0) Hurry(turn);
     }
@@ -125,28 +142,25 @@ sealed class Mover(
     List<Move> Plan(NodeId[] holders, MovePolicy policy, Turn turn, Func<MoveCause, HeldPod, bool> isAllowed)
     {
         var planner = new MovePlanner(
-            slots, members, open, new MoveBoard(slots, placed, hearsay, members, room, criteria, turn.Wall), IsCandidate,
-            (cause, pod) => IsPermitted(cause, pod, policy, turn.Wall) && isAllowed(cause, pod));
+            slots, members, open, newBoard(turn.Now), IsCandidate,
+            (cause, pod) => HasCause(cause, pod, turn.Wall) && MoveRules.WhyNot(cause, pod, policy) is null && isAllowed(cause, pod));
         return planner.Plan(holders, pacer.TurnAt(turn.Wall, periods: 15));
 
         bool IsCandidate(Slot slot, Admission placement) =>
-            policy != MovePolicy.None && !slot.Template.StopsFirst || slot.Template.MayMove || slot.Template.SpreadsFirst
-            || skew.IsSuspect(slot) || stuck > 0 && room.Failures.Stuck.Contains(placement.Run);
+            policy != MovePolicy.None && !slot.Template.StopsFirst || slot.Template.SpreadsFirst || skew.IsSuspect(slot)
+            || stuck > 0 && room.Failures.Stuck.Contains(placement.Run)
+            || RebalanceChoice.Of(slot, slots.Objects.Find(slot.Id.Workload)) == true;
     }
 
-    bool IsPermitted(MoveCause cause, HeldPod pod, MovePolicy policy, WallTime now)
+    /// <summary>What only the pod's own node knows of a cause. <see cref="MoveCriteria"/> judges the rest.</summary>
+    bool HasCause(MoveCause cause, HeldPod pod, WallTime now) => cause switch
     {
-        if (cause == MoveCause.Failing)
-            return room.Failures.Stuck.Contains(pod.Run)
-                ? !pod.Placement.Status.Ready && pod.Mobility.MayRetry(pod.Placement)
-                : pacer.IsNeverReady(pod, now) && !pod.Mobility.StopsFirst(pod.Replicas) && pod.IsMovable(policy);
-        if (!pod.Placement.Status.Ready || pod.Replicas.IsRollingOut) return false;
-        if (cause == MoveCause.Spread && pod.Slot.Template is { SpreadsFirst: true, IsSingleton: false }) return true;
-        var isMovable = pod.IsMovable(policy);
-        return cause == MoveCause.Skew
-            ? (isMovable || skew.IsSuspect(pod.Slot) && pod.Mobility.MayRepairSkew) && skew.IsTurnOf(pod)
-            : isMovable;
-    }
+        MoveCause.Failing => room.Failures.Stuck.Contains(pod.Run) && !pod.Placement.Status.Ready,
+        MoveCause.NeverReady => !room.Failures.Stuck.Contains(pod.Run) && pacer.IsNeverReady(pod, now),
+        MoveCause.BrokenSkew => skew.IsSuspect(pod.Slot) && skew.IsTurnOf(pod),
+        MoveCause.Skew => !skew.IsSuspect(pod.Slot) && skew.IsTurnOf(pod),
+        _ => true,
+    };
 
     (HashSet<string> Uids, Stamp At)? Requested(Turn turn) =>
         slots.Objects.Find(MoveSettings.Request) is { } request && request.Row[MoveSettings.Field]?.Stamp is { } at
@@ -154,34 +168,31 @@ sealed class Mover(
             ? ([.. MoveSettings.TextOf(request.Json(MoveSettings.Field)).Split(',')], at)
             : null;
 
-    /// <summary>Why no pod moves now; null if pods may.</summary>
-    string? Obstacle(Instant now)
+    /// <summary>Why no pod moves now; null if pods may. A node that comes or goes holds up only the moves to itself.</summary>
+    string? Obstacle()
     {
         if (!members.Authority.MayProceed) return "the node does not see most of the cluster, or has only just seen it again";
         if (room.Capacity.Announced is { HasStarted: false } or { IsStopping: true }) return "the node is starting or stopping";
-        foreach (var member in members.All)
-        {
-            if (member.HasPods && !member.Supports(Protocol.LoadBids)) return $"node {member.Name} runs a release before 0.5.0: upgrade it";
-            if (member.State == MemberState.Suspect || now < (member.IsLive ? member.LiveSince : member.Since) + timings.Comeback)
-                return $"node {member.Name} has just come or gone";
-        }
-        return null;
+        return OlderNode(Protocol.LoadBids, "0.5.0");
     }
 
-    void Begin(Move move, Turn turn) => auction.Begin(move, (result, later) =>
+    string? OlderNode(ProtocolLevel feature, string release) =>
+        members.All.ToArray().FirstOrDefault(member => member.HasPods && !member.Supports(feature)) is { } older
+            ? $"node {older.Name} runs a release before {release}: upgrade it"
+            : null;
+
+    void Begin(Move move, Turn turn) => auction.Begin(move, (result, _, later) =>
     {
-        if (result == Rejection.None)
+        if (result == MoveResult.Begun)
         {
-            Made[move.Cause] = Made.GetValueOrDefault(move.Cause) + 1;
-            pacer.OnMoved(move, later.Monotonic);
-            if (!move.Pod.Mobility.StopsFirst(move.Pod.Replicas)) starting.Add(move.Pod);
+            if (!move.Pod.StopsFirst) starting.Add(move.Pod);
             return;
         }
 
-        // The workload's other moves would meet the same bids. A lost race is simply tried again.
+        // The workload's other moves would meet the same bids and limits.
         var alike = due.FindAll(other => other.Pod.Replicas == move.Pod.Replicas || other.Cause == MoveCause.Room);
         due.RemoveAll(alike.Contains);
-        if (result == Rejection.Outdated) return;
+        if (result == MoveResult.Postponed) return;
         foreach (var one in alike.Append(move)) pacer.OnRefused(one, later.Monotonic);
     }, turn);
 

@@ -19,8 +19,7 @@ sealed class Replicas
     public Replicas(CatalogObject workload, SlotTable slots, IMemberList members, WallTime now)
     {
         this.slots = slots;
-        var rollout = RolloutRules.Of(workload);
-        ForbidsSurge = rollout.IsRecreate || rollout.Surge is (0, _);
+        WhyNoSurge = SurgeRules.WhyNone(workload);
         foreach (var slot in workload.Slots)
         {
             if (!slot.IsDesired || slot.Succeeded) continue;
@@ -35,7 +34,7 @@ sealed class Replicas
             var node = ReplacementOf(slot, first)?.Node ?? first.Node;
             IsChanging |= node != first.Node;
             byNode[node] = On(node) + 1;
-            if (first.Status.Ready && !new Mobility(slot).IsFixed) givers.Add(node);
+            if (first.Status.Ready && !new Mobility(slot, workload).IsFixed) givers.Add(node);
             Count++;
         }
     }
@@ -45,8 +44,8 @@ sealed class Replicas
 
     public int Ready { get; }
 
-    /// <summary>Its rollouts start no pod beside an old one.</summary>
-    public bool ForbidsSurge { get; }
+    /// <inheritdoc cref="SurgeRules.WhyNone"/>
+    public string? WhyNoSurge { get; }
 
     public bool IsRollingOut { get; }
 

@@ -45,8 +45,10 @@ sealed class SkewWatch(NodeTimings timings, SlotTable slots, PlacedPods placed, 
     public bool IsTurnOf(HeldPod pod) => Broken(pod.Slot, pod.Placement).Any(tally => placed.SlotsIn(tally).All(other =>
         other == pod.Slot || !other.IsDesired || other.Succeeded
         || other.Places.Count(place => !place.Leaves) == 1 && PodJudge.First(other, members) is { } held
-        && (placed.DomainOf(tally, held.Node) != placed.DomainOf(tally, pod.Placement.Node) || new Mobility(other).IsFixed
+        && (placed.DomainOf(tally, held.Node) != placed.DomainOf(tally, pod.Placement.Node) || !CanRepair(other)
             || (held.AdmittedAt, held.Node).CompareTo((pod.Placement.AdmittedAt, pod.Placement.Node)) < 0)));
+
+    bool CanRepair(Slot slot) => new Mobility(slot, slots.Objects.Find(slot.Id.Workload)) is { IsFixed: false, Choice: not false };
 
     IEnumerable<Tally> Broken(Slot slot, Admission placement) =>
         from rule in slot.Rules?.Spread ?? []

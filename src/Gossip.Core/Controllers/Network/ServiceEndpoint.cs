@@ -15,14 +15,12 @@ sealed record ServiceEndpoint(string Ip, string Hostname, string NodeName, bool 
     /// <summary>Null for an address that a user wrote.</summary>
     public PodView? Pod { get; private init; }
 
-    /// <summary>The uid of the pod's run. A terminating run may have a successor already, which is then the pod's own.</summary>
-    public string PodUid { get; private init; } = "";
+    public string PodUid => Pod?.Uid ?? "";
 
-    /// <summary>The name of the pod, or of its terminating run. In a StatefulSet that run keeps the pod's name.</summary>
+    /// <summary>In a StatefulSet, a terminating run keeps the pod's name.</summary>
     public string PodName => Pod is null ? ""
         : Pod.Owner.Kind == StatefulSetKind.Kind ? Tables.PodName.Of(Pod.Owner, Pod.Id).ToString()
-        : Pod.Uid == PodUid ? Pod.Name
-        : Tables.PodName.OfEnding(Pod.Name, Pod.Admissions.First(held => held.Run.Uid == PodUid).Run.Epoch);
+        : Pod.Name;
 
     GivenEndpoint? Given { get; init; }
 
@@ -48,15 +46,10 @@ sealed record ServiceEndpoint(string Ip, string Hostname, string NodeName, bool 
 
         IEnumerable<ServiceEndpoint> OfPods(IEnumerable<EndpointView> runs, bool isServing, bool isTerminating) =>
             from run in runs
-            let pod = view.PodIndex.Named(service.Namespace, run.PodName)
-                .FirstOrDefault(pod => pod.Uid == run.PodUid || pod.Admissions.Any(held => held.Run.Uid == run.PodUid))
+            let pod = view.PodIndex.RunsNamed(service.Namespace, run.PodName).FirstOrDefault(pod => pod.Uid == run.PodUid)
             where pod is not null
             let isReady = spec.ShowsUnready || isServing && !isTerminating
-            select new ServiceEndpoint(run.Ip, run.Hostname, run.NodeName, isReady, isServing, isTerminating)
-            {
-                Pod = pod,
-                PodUid = run.PodUid,
-            };
+            select new ServiceEndpoint(run.Ip, run.Hostname, run.NodeName, isReady, isServing, isTerminating) { Pod = pod };
     }
 
     /// <summary>

@@ -62,13 +62,13 @@ sealed record WakeFailure(string Reason, string Message)
     static WakeFailure? OfRun(Slot slot, Admission run)
     {
         if (run.Status.Reason is PodReasons.FailedMount or PodReasons.VolumeLost)
-            return new WakeFailure(run.Status.Reason, $"{slot.Name}: {run.Status.Message}");
+            return new WakeFailure(run.Status.Reason, $"{slot.NameOf(run)}: {run.Status.Message}");
         foreach (var container in run.Status.Containers)
         {
             var hasExited = container.Stage == ContainerStage.Terminated && slot.Template.Containers.Any(one => one.Name == container.Name);
-            if (hasExited) return new WakeFailure("Exited", $"{slot.Name}, container {container.Name}: it has exited");
+            if (hasExited) return new WakeFailure("Exited", $"{slot.NameOf(run)}, container {container.Name}: it has exited");
             if (container.Stage == ContainerStage.Waiting && IsLasting(container.Reason))
-                return new WakeFailure(container.Reason, $"{slot.Name}, container {container.Name}: {container.Message}");
+                return new WakeFailure(container.Reason, $"{slot.NameOf(run)}, container {container.Name}: {container.Message}");
         }
         return null;
     }

@@ -99,10 +99,10 @@ sealed record RolloutSight(
         if (standing is null) return $"{slot.Name} has no node: {PendingReason.Of(slot, node => node.ToString())}";
         foreach (var container in standing.Status.Containers)
             if (!container.Ready && (container.Message.Length > 0 || container.Reason.Length > 0 || container.Last is not null))
-                return $"{slot.Name}, container {container.Name}: {Both(container.Reason, container.Message)}"
+                return $"{slot.NameOf(standing)}, container {container.Name}: {Both(container.Reason, container.Message)}"
                     + (container.Last is { Message: { Length: > 0 } words } ? $"; its termination message: {words}" : "");
-        foreach (var note in standing.Status.Notes.Reverse()) return $"{slot.Name}: {Both(note.Reason, note.Message)}";
-        return $"{slot.Name} is not ready";
+        foreach (var note in standing.Status.Notes.Reverse()) return $"{slot.NameOf(standing)}: {Both(note.Reason, note.Message)}";
+        return $"{slot.NameOf(standing)} is not ready";
     }
 
     static string Both(string reason, string message) =>

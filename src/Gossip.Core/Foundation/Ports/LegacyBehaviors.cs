@@ -63,4 +63,7 @@ public enum LegacyBehaviors
 
     /// <summary>A host that stops with the only copy of jobs, instances or state logs that, but still exits with code 0.</summary>
     ExitZeroAfterLoss = 1 << 18,
+
+    /// <summary>A workload's replacement pod has the name of the pod that it replaces, even while both run.</summary>
+    ReusedPodNames = 1 << 19,
 }

@@ -153,6 +153,9 @@ public enum ActionPurpose : byte
 
     /// <summary>The hook before the stop.</summary>
     PreStop,
+
+    /// <summary>Whether a port accepts connections, before and during a move.</summary>
+    PortCheck,
 }
 
 /// <summary>What a run of a host app's instance is given.</summary>

@@ -16,7 +16,7 @@ enum MessageKind : byte
     Ask = 40, Bid = 41, Refusal = 42, Award = 43, Verdict = 44, Release = 45, Unheard = 46,
     BidRequest = 47, BidResponse = 48, AwardRequest = 49, AwardResponse = 50,
     // Disruption
-    EvictionAsk = 60, EvictionReply = 61,
+    EvictionAsk = 60, EvictionReply = 61, SurgeRequest = 62, ReplaceRequest = 63,
     // Singletons
     LeaseAsk = 70, LeaseReply = 71, LeaseEnd = 72, VoteAsk = 73, VoteReply = 74, GrantPull = 75, GrantPage = 76, ListFounded = 77,
     LeaseRenewal = 78, LeaseRenewed = 79,

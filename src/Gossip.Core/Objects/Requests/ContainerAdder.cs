@@ -21,12 +21,12 @@ sealed class ContainerAdder(SlotTable slots, ITables tables, IRowWriter writer) 
     public void OnQuestion(RequestId id, Request question, Turn turn)
     {
         var add = (AddContainers)question;
-        if (slots.Find(add.Name.Namespace, add.Name.Name) is not { } slot)
+        if (slots.Runs.Find(add.Name.Namespace, add.Name.Name, turn.Monotonic) is not var (slot, placement, uid))
         {
             turn.Reply(id, new Refused(RefusedBecause.NotFound, $"{add.Name} not found"));
             return;
         }
-        if (slots.Standing(slot, turn.Monotonic) is not { Status.HasEnded: false } standing || standing.Run.Uid != add.Uid)
+        if (slots.Standing(slot, turn.Monotonic) is not { Status.HasEnded: false } standing || standing != placement || uid != add.Uid)
         {
             turn.Reply(id, new Refused(RefusedBecause.Conflict, $"{add.Name} is not running: check its status"));
             return;

@@ -36,8 +36,9 @@ sealed class PodStatusWriter(SlotTable slots, ITables tables, IRowWriter writer)
         var kind = ObjectKinds.WorkloadOf(slot.Workload)!;
         if (!write.Failure.IsEmpty && kind is not (PodKind or { RunsToEnd: true }) && slot.Ownership is not { Control: PodControl.None })
         {
-            // Clients wait until the failed pod's name is gone. Only a DaemonSet's names are free to change.
-            if (kind.IsOnEveryNode) writer.Raise(row, Fields.Renamed, epoch.Next.Value, PodFacts.Yes.ToArray(), turn, (_, _) => { });
+            // Clients wait until the failed pod's name is gone. Without tags, only a DaemonSet's names are free to change.
+            if (kind.IsOnEveryNode && slots.Tags.ForAward(slot, epoch.Next) == 0)
+                writer.Raise(row, Fields.Renamed, epoch.Next.Value, PodFacts.Yes.ToArray(), turn, (_, _) => { });
             writer.Raise(row, Fields.LeastEpoch, epoch.Next.Value, new[] { (byte)RunEnd.Deleted }, turn, Done);
             return;
         }

@@ -84,7 +84,11 @@ sealed record RefreshObject(ObjectName Name) : Request;
 /// <param name="Uid">The pod's as shown, which must still be its own; empty for any.</param>
 /// <param name="DryRun">Only says whether.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record EvictPod(ObjectName Name, string Uid = "", bool DryRun = false) : Request;
+public sealed record EvictPod(ObjectName Name, string Uid = "", bool DryRun = false) : Request
+{
+    /// <summary>Where the workload allows it, its replacement starts first. The request is rejected until that has taken over.</summary>
+    internal bool StartsFirst { get; init; }
+}
 
 /// <summary>
 /// Adds containers to the run that a pod has now, on whatever node: they start there at once and end with it. Answered by <see

@@ -82,7 +82,7 @@ sealed class RequestHandler(
     {
         var name = NameOf(request);
         var isDerivedPod = request is DeleteObject && PodKind.IsOf(name) && !slots.Objects.Every(name).Any()
-            && slots.Find(name.Namespace, name.Name) is not null;
+            && slots.Runs.Find(name.Namespace, name.Name, turn.Monotonic) is not null;
         if (order is null || isDerivedPod) Begin(id, request, turn);
         else
             order.Lock(name, turn, (locks, later) =>
@@ -280,29 +280,37 @@ sealed class RequestHandler(
     /// <summary>Its workload still wants it: the next epoch is to be another pod, on whatever node wins it.</summary>
     Reply? DeleteDerived(RequestId id, DeleteObject delete, Turn turn)
     {
-        if (slots.Find(delete.Name.Namespace, delete.Name.Name) is not { } slot) return DeleteEnding(id, delete, turn);
+        if (slots.Runs.Find(delete.Name.Namespace, delete.Name.Name, turn.Monotonic) is not var (slot, placement, _))
+            return DeletePredecessor(id, delete, turn);
+        var run = placement?.Run.Epoch ?? slot.NextEpoch;
+        if (slot.IsDesired && placement is not null && !slot.Counts(placement)) return DeleteEnding(id, delete, slot, run, turn);
         if (!slot.IsDesired && delete.Grace is null) return new Deleted(delete.Name);
         if (slot.Ownership is { Control: PodControl.None })
         {
             RunEnds.Remove(slot, tables, writer, turn, (_, _) => finished.Add(new Finished(id, delete.Name, Uid.None)), delete.Grace);
             return null;
         }
-        var shown = slots.Standing(slot, turn.Monotonic)?.Run.Epoch ?? slot.NextEpoch;
-        var least = Epoch.Max(slot.GreatestEpoch, shown).Next;
-        RunEnds.Raise(
-            slot, least, RunEnd.Deleted, tables, writer, turn, (_, _) => finished.Add(new Finished(id, delete.Name, Uid.None)),
-                delete.Grace);
+        RunEnds.End(
+            slot, run, RunEnd.Deleted, slots.Runs, tables, writer, turn, (_, _) => finished.Add(new Finished(id, delete.Name, Uid.None)),
+            delete.Grace);
         return null;
     }
 
-    /// <summary>An instance that was deleted before, and is listed under a name of its own, can be given less time.</summary>
-    Reply? DeleteEnding(RequestId id, DeleteObject delete, Turn turn)
+    /// <summary>A run of an earlier template or workload, whose name another slot has taken.</summary>
+    Reply? DeletePredecessor(RequestId id, DeleteObject delete, Turn turn)
     {
         if (PodName.SplitEnding(delete.Name.Name) is not var (name, epoch) || slots.Find(delete.Name.Namespace, name) is not { } next)
             return NotFound(delete.Name);
         var slot = slots.Objects.Every(next.Workload).SelectMany(workload => workload.Slots)
             .Where(one => one.Name == name && one.Admissions.Any(held => held.Run.Epoch == epoch)).MinBy(one => one.IsDesired);
-        if (slot is null) return NotFound(delete.Name);
+        return slot is null ? NotFound(delete.Name) : DeleteEnding(id, delete, slot, epoch, turn);
+    }
+
+    /// <summary>A run that is terminating already can be given less time.</summary>
+    Reply? DeleteEnding(RequestId id, DeleteObject delete, Slot slot, Epoch epoch, Turn turn)
+    {
+        // Its grace is kept with the minimum epoch, which would end an earlier run too.
+        if (slot.IsDesired && slots.Runs.Active(slot).Any(other => other.Run.Epoch < epoch)) return new Deleted(delete.Name);
         if (PodJudge.IsOver(slot, epoch) && !(delete.Grace < (slot.Facts?.GraceOf(epoch) ?? slot.Template.TerminationGrace)))
             return new Deleted(delete.Name);
         RunEnds.Raise(

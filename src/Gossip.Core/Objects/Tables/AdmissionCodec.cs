@@ -25,6 +25,7 @@ static class AdmissionCodec
 
     // 220 - array 1 - node 9 - run 38 - stamp 9 - victory 11 - text header 2, 10 for its devices, 5 for its priority, 1 for its policy
     const int SaysMax = 133;
+    const int TagBytes = 6; // with the flag of a move before it
     const int BirthFields = 4 + Victory.Fields;
 
     /// <summary>A score for one that was not won.</summary>
@@ -56,13 +57,13 @@ static class AdmissionCodec
     {
         var buffer = Codec.Scratch();
         var writer = new MessagePackWriter(buffer);
-        var tail = birth.IsMove ? 5 : birth.KeepsNewest ? 4 : birth.Priority != 0 ? 3 : birth.Devices is not null ? 2 : 0;
+        var tail = birth.Tag != 0 ? 6 : birth.IsMove ? 5 : birth.KeepsNewest ? 4 : birth.Priority != 0 ? 3 : birth.Devices is not null ? 2 : 0;
         writer.WriteArrayHeader(BirthFields + tail);
         writer.Write(birth.Node.Value);
         PodCodec.Write(ref writer, birth.Run);
         writer.Write(birth.AdmittedAt.Value);
         (birth.Won ?? new Victory(NotWon, 0)).Write(ref writer);
-        Codec.WriteText(ref writer, birth.Says, SaysMax);
+        Codec.WriteText(ref writer, birth.Says, birth.Tag == 0 ? SaysMax : SaysMax - TagBytes);
         if (tail > 0)
         {
             writer.Write(birth.Devices?.Group ?? 0);
@@ -71,6 +72,7 @@ static class AdmissionCodec
         if (tail > 2) writer.Write(birth.Priority);
         if (tail > 3) writer.Write(birth.KeepsNewest);
         if (tail > 4) writer.Write(birth.IsMove);
+        if (tail > 5) writer.Write(birth.Tag);
         writer.Flush();
         return buffer.Written.ToArray();
     }
@@ -104,6 +106,7 @@ static class AdmissionCodec
             Priority = fields < BirthFields + 3 ? 0 : reader.ReadInt32(),
             KeepsNewest = fields >= BirthFields + 4 && reader.ReadBoolean(),
             IsMove = fields >= BirthFields + 5 && reader.ReadBoolean(),
+            Tag = fields < BirthFields + 6 ? 0 : reader.ReadUInt32(),
         };
     }
 

@@ -110,6 +110,9 @@ public sealed record AdmissionBirth(NodeId Node, PodRun Run, Stamp AdmittedAt, s
 
     /// <summary>It starts beside a running copy, which it is to replace once it is ready.</summary>
     internal bool IsMove { get; init; }
+
+    /// <inheritdoc cref="RunIdentity.Tag"/>
+    internal uint Tag { get; init; }
 }
 
 /// <summary>The status cell of an admission: its own node overwrites it.</summary>
@@ -159,12 +162,14 @@ public sealed record AdmissionStatus(
 public sealed record Admission
 {
     readonly bool hasDevices;
+    readonly uint tag;
 
     internal Admission(Row row, AdmissionBirth birth, AdmissionStatus status)
     {
         Row = row;
         hasDevices = birth.Devices is not null;
         IsMove = birth.IsMove;
+        tag = birth.Tag;
         (Node, Run, AdmittedAt, Priority, KeepsNewest, Status) =
             (birth.Node, birth.Run, birth.AdmittedAt, birth.Priority, birth.KeepsNewest, status);
     }
@@ -196,6 +201,8 @@ public sealed record Admission
 
     /// <inheritdoc cref="AdmissionBirth.IsMove"/>
     internal bool IsMove { get; }
+
+    internal RunIdentity Identity => new(Run, tag);
 
     /// <summary>It is to replace that copy, and has not taken the lead yet.</summary>
     internal bool IsReplacing(Admission other) => IsMove && Status.Rank == 0 && other.Run.Epoch < Run.Epoch;

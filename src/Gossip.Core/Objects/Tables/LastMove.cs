@@ -1,5 +1,7 @@
+using System.Collections.Immutable;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
+using Gossip.Core.Templates;
 using Gossip.Core.Wire;
 using MessagePack;
 
@@ -13,7 +15,13 @@ namespace Gossip.Core.Tables;
 /// <param name="Why">For people.</param>
 sealed record LastMove(Epoch From, Epoch To, int Attempts, string Node, string Why)
 {
-    const int FieldCount = 5, MaxName = 63;
+    const int FieldCount = 7, MinFields = 5, MaxName = 63;
+
+    /// <summary>Whether its node was being drained.</summary>
+    public bool IsDrain { get; init; }
+
+    /// <summary>The ports of its Services on which the old run accepted no connection. The new one need not either.</summary>
+    public ImmutableArray<ushort> ClosedPorts { get; init; } = [];
 
     /// <summary>Null if there was none, or if it cannot be read.</summary>
     public static LastMove? Of(Slot slot)
@@ -22,10 +30,15 @@ sealed record LastMove(Epoch From, Epoch To, int Attempts, string Node, string W
         try
         {
             var reader = new MessagePackReader(cell.Value);
-            Codec.ReadArray(ref reader, FieldCount, "move");
-            return new LastMove(
+            var fields = Codec.ReadArray(ref reader, MinFields, "move");
+            var move = new LastMove(
                 new Epoch(reader.ReadUInt32()), new Epoch(reader.ReadUInt32()), reader.ReadUInt16(),
                 Codec.ReadText(ref reader, MaxName, "move.node"), Codec.ReadText(ref reader, AdmissionCodec.MessageMax, "move.why"));
+            if (fields < FieldCount) return move;
+            var isDrain = reader.ReadBoolean();
+            var closed = new ushort[Codec.ReadCount(ref reader, StartCheckTerms.MaxPorts, "move.ports")];
+            for (var i = 0; i < closed.Length; i++) closed[i] = reader.ReadUInt16();
+            return move with { IsDrain = isDrain, ClosedPorts = [.. closed] };
         }
         catch (Exception poison) when (Codec.IsMalformed(poison))
         {
@@ -43,6 +56,9 @@ sealed record LastMove(Epoch From, Epoch To, int Attempts, string Node, string W
         writer.Write(Math.Min(Attempts, ushort.MaxValue));
         Codec.WriteText(ref writer, Node, MaxName);
         Codec.WriteText(ref writer, Why, AdmissionCodec.MessageMax);
+        writer.Write(IsDrain);
+        writer.WriteArrayHeader(ClosedPorts.Length);
+        foreach (var port in ClosedPorts) writer.Write(port);
         writer.Flush();
         return buffer.Written.ToArray();
     }

@@ -10,6 +10,11 @@ static class ObjectOrigin
 
     public static bool IsConverted(ReadOnlyMemory<byte> annotations) => annotations.Span.IndexOf("\"gossip.dev/checksum\""u8) >= 0;
 
+    /// <summary>By the labels that Compose services have had in every release, and that Score's workloads and components lack.</summary>
+    public static bool IsComposeService(CatalogObject held) => IsConverted(held) && held.Spec?.Template?.Labels is { } labels
+        && labels["app.kubernetes.io/part-of"] is not null
+        && (labels["gossip.dev/score-workload"] ?? labels["gossip.dev/component"]) is null;
+
     /// <summary>From any file, by <c>gossip apply</c> or a host app.</summary>
     public static bool IsApplied(CatalogObject held) => IsConverted(held) || Has(held, "\"gossip.dev/applied\""u8);
 

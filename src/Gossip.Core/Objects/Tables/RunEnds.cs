@@ -1,3 +1,4 @@
+using System.Globalization;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Tables.Owners;
@@ -24,14 +25,35 @@ static class RunEnds
         bool isFinal = false)
     {
         byte[] says = [(byte)why, .. grace is { } asked ? Deletion.WriteGrace(asked) : []];
-        var row = slot.FactsRow is { } facts && tables.Find(facts) is not null
-            ? facts
-            : writer.Create(RowKind.Slot, [(Fields.Birth, PodCodec.SlotBirth(slot.Id))], turn);
+        var row = RowOf(slot, tables, writer, turn);
         if (isFinal) writer.Raise(row, OwnershipBook.RemovedField, least.Value, PodFacts.Yes.ToArray(), turn);
         writer.Raise(row, Fields.LeastEpoch, least.Value, says, turn, then);
+    }
+
+    /// <summary>Ends one run, and spares another of the slot that a running node has, such as the other half of a move.</summary>
+    public static void End(
+        Slot slot, Epoch run, RunEnd why, SlotRuns runs, ITables tables, IRowWriter writer, Turn turn, WriteDone then,
+        TimeSpan? grace = null)
+    {
+        var spared = runs.Active(slot).Select(other => other.Run.Epoch).Where(other => other != run).ToList();
+        if (spared.Exists(other => other < run))
+        {
+            // The minimum epoch would end the earlier run too.
+            var failed = string.Create(CultureInfo.InvariantCulture, $"{Fields.FailedPrefix}{run}");
+            writer.Edit(RowOf(slot, tables, writer, turn), [(failed, PodFacts.Uncounted.ToArray())], turn, then);
+            return;
+        }
+        var last = spared.Count > 0 ? run : Epoch.Max(slot.GreatestEpoch, run);
+        Raise(slot, last.Next, why, tables, writer, turn, then, grace);
     }
 
     /// <summary>Deletes a released pod, which nobody replaces.</summary>
     public static void Remove(Slot slot, ITables tables, IRowWriter writer, Turn turn, WriteDone then, TimeSpan? grace = null) => Raise(
         slot, Epoch.Max(slot.NextEpoch, slot.Ownership!.Since).Next, RunEnd.Deleted, tables, writer, turn, then, grace, isFinal: true);
+
+    /// <summary>The row for the slot's facts, which is created if there is none.</summary>
+    public static Uid RowOf(Slot slot, ITables tables, IRowWriter writer, Turn turn) =>
+        slot.FactsRow is { } facts && tables.Find(facts) is not null
+            ? facts
+            : writer.Create(RowKind.Slot, [(Fields.Birth, PodCodec.SlotBirth(slot.Id))], turn);
 }

@@ -18,8 +18,12 @@ sealed class Slot
     public required PodId Id { get; init; }
     public required ObjectName Workload { get; init; }
 
-    /// <summary>The pod's own name: of a bare Pod the object's, else <c>WORKLOAD-HASH-ORDINAL</c>.</summary>
+    /// <summary>Of a bare Pod the object's, else <c>WORKLOAD-HASH-ORDINAL</c>. Later runs add to it: see <see cref="RunTags"/>.</summary>
     public string Name => PodName.Of(this).ToString();
+
+    /// <summary>The name of one of its runs, or without one its own.</summary>
+    public string NameOf(Admission? run) => run?.Identity.NameIn(Name) ?? Name;
+
     /// <inheritdoc cref="PodFacts.Renamed"/>
     internal uint Renamed { get; set; }
     /// <inheritdoc cref="ObjectBirth.IsSinceV3"/>

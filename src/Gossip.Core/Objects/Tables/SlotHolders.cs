@@ -13,16 +13,24 @@ namespace Gossip.Core.Tables;
 /// </summary>
 sealed class SlotHolders(Catalog catalog, NodeBook nodes, IMemberList members, NodeTimings timings)
 {
-    /// <summary>The placement that readers see: the first active one, unless its node is silent and another one is ready.</summary>
+    /// <summary>The placement that stands for the slot: the first active one, unless it is doubtful and has a successor.</summary>
     public Admission? Shown(Slot slot, Instant now)
     {
         foreach (var admission in slot.Admissions)
         {
             if (!IsActive(slot, admission, now)) continue;
-            return slot.Admissions.Length > 1 && IsSilent(admission.Node) ? Serving(slot) ?? admission : admission;
+            if (slot.Admissions.Length == 1) return admission;
+            if (IsSilent(admission.Node)) return Serving(slot) ?? admission;
+            return IsUnconfirmed(admission) ? Successor(slot, admission, now) ?? admission : admission;
         }
         return null;
     }
+
+    /// <summary>Its node has restarted since it wrote the status. After a loss of power, nothing is left of the pod.</summary>
+    public bool IsUnconfirmed(Admission admission) =>
+        admission.Status.ToldAs.Boot is > 0 and var boot && boot < members.Find(admission.Node)?.Incarnation.Boot;
+
+    public bool IsDoubtful(Admission admission) => IsSilent(admission.Node) || IsUnconfirmed(admission);
 
     /// <summary>The placement that keeps the slot from being auctioned.</summary>
     public Admission? Holding(Slot slot, Instant now)
@@ -59,6 +67,9 @@ sealed class SlotHolders(Catalog catalog, NodeBook nodes, IMemberList members, N
             if (sibling != slot && sibling.IsDesired && Serving(sibling) is not null) return false;
         return !RolloutRules.Of(workload).IsRecreate;
     }
+
+    Admission? Successor(Slot slot, Admission lost, Instant now) =>
+        slot.Admissions.FirstOrDefault(other => other.Run.Epoch > lost.Run.Epoch && !other.IsReplacing(lost) && IsActive(slot, other, now));
 
     Admission? Serving(Slot slot)
     {

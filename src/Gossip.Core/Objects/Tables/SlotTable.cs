@@ -43,6 +43,8 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
         admissions = new AdmissionBook(shared);
         nodes = new NodeBook(catalog, members, timings);
         Holders = new SlotHolders(catalog, nodes, members, timings);
+        Tags = new RunTags(catalog, members);
+        Runs = new SlotRuns(this, members);
         priorities = new PriorityBook(catalog);
         facts = new FactsBook(slots);
         Ownership = new OwnershipBook(tables, catalog, slots, facts, members, new PodOwners(slots, byName, nodes, members));
@@ -173,6 +175,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     public void Apply(in MemberChange change, Now now)
     {
         Version++;
+        Tags.OnMember(change);
         nodes.Versions[change.Node] = Version;
         if (change.Before?.Card != change.After?.Card) nodes.Forget(change.Node);
         if (change.ChangesLiveness || change.ChangesPods || change.Before?.Card != change.After?.Card) Place(change.Node, now);
@@ -194,6 +197,8 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     public Admission? Standing(Slot slot, Instant now) => Holders.Shown(slot, now);
 
     internal SlotHolders Holders { get; }
+    internal RunTags Tags { get; }
+    internal SlotRuns Runs { get; }
 
     /// <summary>Which nodes answer for their admissions, and until when.</summary>
     internal NodeBook Nodes => nodes;

@@ -227,6 +227,29 @@ public sealed record PodView(
     WallTime CreatedAt, ulong Version, bool Deleting, Admission? Standing, string NodeName,
     PodPhase Phase, string PendingBecause, RoundSummary? Summary, ImmutableArray<Admission> Admissions)
 {
+    /// <summary>The name without the suffix of its run. It stays when the pod is replaced.</summary>
+    internal string SlotName { get => field ?? Name; init; }
+
+    /// <summary>The slot's other runs that have not ended. Clients see each as a pod of its own.</summary>
+    internal ImmutableArray<OtherRun> Others { get; init; } = [];
+
+    /// <summary>The pods that <see cref="Others"/> are listed as.</summary>
+    internal IEnumerable<PodView> OtherPods => Others.Select(run => this with
+    {
+        Name = run.Name,
+        SlotName = SlotName,
+        Uid = run.Uid,
+        CreatedAt = new WallTime(run.Placement.AdmittedAt.UnixMilliseconds),
+        Standing = run.Placement,
+        NodeName = run.NodeName,
+        Phase = run.Placement.Status.Phase,
+        PendingBecause = "",
+        Deleting = run.IsTerminating,
+        Written = null,
+        Added = [],
+        Others = [],
+    });
+
     /// <summary>How the gang that it is part of does; empty for a pod on its own.</summary>
     public string Gang { get; init; } = "";
 

@@ -108,25 +108,27 @@ sealed class EndpointViews(IMemberList members)
     }
 
     ImmutableArray<EndpointView> Addresses(Service service, bool ready) =>
-    [
-        .. from pod in service.Pods
-           where pod is { Deleting: false, Standing: not null } && pod.Ready == ready && Serves(pod, pod.Standing, service)
-           select EndpointOf(pod, pod.Standing!, service),
-    ];
+        [.. RunsOf(service).Where(run => !run.Deleting && run.Ready == ready).Select(run => EndpointOf(run, run.Standing!, service))];
 
     ImmutableArray<EndpointView> Terminating(Service service) =>
-    [
-        .. from pod in service.Pods
-           from run in pod.Admissions
-           where (pod.Deleting || run.Status.Draining || !(run.Run.Epoch >= pod.Standing?.Run.Epoch)) && Serves(pod, run, service)
-           select EndpointOf(pod, run, service),
-    ];
+        [.. RunsOf(service).Where(run => run.Deleting).Select(run => EndpointOf(run, run.Standing!, service))];
+
+    IEnumerable<PodView> RunsOf(Service service)
+    {
+        foreach (var pod in service.Pods)
+        {
+            if (pod.Standing is { } standing && Serves(pod, standing, service)) yield return pod;
+            if (pod.Others.IsEmpty) continue;
+            foreach (var (other, run) in pod.Others.Zip(pod.OtherPods))
+                if (!other.IsDoubtful && Serves(pod, other.Placement, service)) yield return run;
+        }
+    }
 
     bool Serves(PodView pod, Admission run, Service service) => HasAddress(run) && members.Find(run.Node) is { HasPods: true }
         && (pod.Edits is null || service.Selector.Matches(pod.LabelsOf(run.Run.Epoch)));
 
     EndpointView EndpointOf(PodView pod, Admission run, Service service) =>
-        new(run.Status.Ip, pod.Name, members.NameOf(run.Node), run.Run == pod.Standing?.Run ? pod.Uid : run.Run.Uid)
+        new(run.Status.Ip, pod.Name, members.NameOf(run.Node), pod.Uid)
         {
             Hostname = HostnameOf(pod, service.Name.Name),
             IsServing = run.Status.Ready || run.Status.Phase == PodPhase.Running && run.Status.Containers.All(container =>

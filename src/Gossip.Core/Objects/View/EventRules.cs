@@ -78,7 +78,9 @@ static class EventRules
 
     static void NoteFailed(PodRun run, string reason, SlotTable slots, EventLog events, WallTime at)
     {
-        if (slots.NameOf(run.Pod) is { } pending) events.Note(pending, run.Uid, true, FailedScheduling, reason, at);
+        if (slots.NameOf(run.Pod) is not { } name) return;
+        var pending = slots.Find(run.Pod) is { } slot && slot.NextEpoch == run.Epoch ? slots.Tags.Next(slot) : new RunIdentity(run, 0);
+        events.Note(name with { Name = pending.NameIn(name.Name) }, pending.Uid, true, FailedScheduling, reason, at);
     }
 
     /// <summary>
@@ -105,10 +107,11 @@ static class EventRules
         events.Defer(() => NoteAdmission(before, after, name.ToObjectName(), node, events, at), isNew);
     }
 
-    static void NoteAdmission(Admission? before, Admission? after, ObjectName about, string node, EventLog events, WallTime at)
+    static void NoteAdmission(Admission? before, Admission? after, ObjectName slot, string node, EventLog events, WallTime at)
     {
         var admission = (after ?? before)!;
-        var uid = admission.Run.Uid;
+        var about = slot with { Name = admission.Identity.NameIn(slot.Name) };
+        var uid = admission.Identity.Uid;
         if (before is null)
             events.Note(
                 about, uid, false, "Scheduled",
@@ -120,14 +123,7 @@ static class EventRules
             return;
         }
         if (after.Status.Draining && before is not { Status.Draining: true })
-        {
-            var tells = after.Status.Reason
-                is PodReasons.TopologyConflict or PodReasons.TaintedOut or PodReasons.Preempted or PodReasons.OutgrewNode
-                or PodReasons.DependencyLost or PodReasons.Rebalanced or PodReasons.MoveFailed;
-            events.Note(
-                about, uid, false, "Killing", $"Draining on {node}: {(tells ? after.Status.Message : "an older replica is running")}", at,
-                node: node);
-        }
+            events.Note(about, uid, false, "Killing", Words($"Draining on {node}", after.Status.Message), at, node: node);
         new PodEvents((warning, reason, message, times, container) =>
                 events.Note(about, uid, warning, reason, message, at, times, node, container))
             .Compare(before?.Status, after.Status);

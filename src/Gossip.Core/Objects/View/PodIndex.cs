@@ -13,6 +13,11 @@ sealed class PodIndex
         new((one, other) => one.OwnerUid.CompareTo(other.OwnerUid) is not 0 and var order ? order : one.Id.CompareTo(other.Id)),
         NoneByName, new(NoneByName));
 
+    static readonly DerivedIndex<PodView, PodView> OtherRuns = new(pod => pod.OtherPods, ByName);
+
+    static readonly DerivedIndex<PodView, PodView> Replacements =
+        new(pod => pod.Name == pod.SlotName || pod.Deleting ? [] : [pod with { Name = pod.SlotName }], ByName);
+
     readonly SortedChunks<PodView> byOwner;
     readonly DerivedValues<PodView> derived;
     ImmutableArray<PodView> flat;
@@ -64,6 +69,14 @@ sealed class PodIndex
     public PodView? Find(PodId id) => byOwner.Find(id, static (pod, key) => pod.Id.CompareTo(key));
 
     public IEnumerable<PodView> Named(string @namespace, string name) => All.Range((@namespace, name), Compare);
+
+    /// <summary>Also finds a run that does not stand for its slot, such as one that is terminating.</summary>
+    public IEnumerable<PodView> RunsNamed(string @namespace, string name) =>
+        Named(@namespace, name).Concat(Get(OtherRuns).Range((@namespace, name), Compare));
+
+    /// <summary>The run of that name. Once a slot's first run is gone, its name means the slot's current run, as scripts expect.</summary>
+    public PodView? Resolve(string @namespace, string name) => RunsNamed(@namespace, name).FirstOrDefault()
+        ?? (Get(Replacements).Range((@namespace, name), Compare).FirstOrDefault() is { } replacement ? Find(replacement.Id) : null);
 
     public IEnumerable<PodView> StartingWith(string @namespace, string prefix) => All.Range((@namespace, prefix), static (pod, key) =>
         pod.Namespace == key.@namespace && pod.Name.StartsWith(key.prefix, StringComparison.Ordinal) ? 0 : Compare(pod, key));

@@ -52,7 +52,7 @@ sealed class PodViews(SlotTable slots, IMemberList members, Func<Slot, bool>? in
         var due = changed ?? [.. index.All.Select(pod => pod.Id), .. slots.Slots.Where(IsIncluded).Select(slot => slot.Id)];
         due.UnionWith(transient);
         if (claimsChanged) due.UnionWith(claimants);
-        due.UnionWith(unwanted.Where(pod => slots.Find(pod) is { } slot && ShownName(slot) != index.Find(pod)?.Name));
+        due.UnionWith(unwanted.Where(pod => slots.Find(pod) is { } slot && ShownName(slot) != index.Find(pod)?.SlotName));
         AddGangs(due);
         (changed, claimsChanged, TurnsAt) = ([], false, null);
         List<PodView> removed = [], added = [];
@@ -117,7 +117,8 @@ sealed class PodViews(SlotTable slots, IMemberList members, Func<Slot, bool>? in
     string? ShownName(Slot slot)
     {
         if (slot.IsDesired) return slot.Name;
-        if (slot.Admissions.FirstOrDefault(HasItsPods) is not { } ending) return null;
+        if (slots.Runs.Remaining(slot) is not { } ending) return null;
+        if (ending.Identity.Tag != 0) return slot.Name; // its suffix keeps it apart
         return slots.Find(slot.Workload.Namespace, slot.Name) is { } other && other != slot
             ? PodName.OfEnding(slot.Name, ending.Run.Epoch)
             : slot.Name;
@@ -128,20 +129,19 @@ sealed class PodViews(SlotTable slots, IMemberList members, Func<Slot, bool>? in
     /// </summary>
     static bool IsSame(PodView before, PodView now) =>
         before.Standing?.Uid == now.Standing?.Uid && before.Priority == now.Priority && before.Deleting == now.Deleting
-        && before.IsPinned == now.IsPinned
+        && before.IsPinned == now.IsPinned && before.Others.SequenceEqual(now.Others)
         && string.Equals(before.Name, now.Name, StringComparison.Ordinal)
         && string.Equals(before.NodeName, now.NodeName, StringComparison.Ordinal)
         && string.Equals(before.Gang, now.Gang, StringComparison.Ordinal)
         && string.Equals(before.PendingBecause, now.PendingBecause, StringComparison.Ordinal);
 
-    bool HasItsPods(Admission admission) => members.Find(admission.Node) is { HasPods: true };
-
     string NameOf(NodeId node) => members.NameOf(node);
 
     PodView View(Slot slot, string name, Instant now)
     {
-        var standing = slots.Standing(slot, now) ?? (slot.IsDesired ? null : slot.Admissions.FirstOrDefault(HasItsPods));
-        var epoch = standing?.Run.Epoch ?? slot.NextEpoch;
+        var standing = slots.Standing(slot, now) ?? (slot.IsDesired ? null : slots.Runs.Remaining(slot));
+        var current = slots.Runs.Current(slot, standing);
+        var epoch = current.Run.Epoch;
         var workload = slots.Objects.Find(slot.Id.Workload);
         var created = standing?.AdmittedAt ?? workload?.Row[Fields.Replicas]?.Stamp ?? workload?.CreatedAt ?? Stamp.Zero;
         var gang = slot.Gang is null ? default(GangState?) : StateOf(slot.Gang, now);
@@ -151,11 +151,13 @@ sealed class PodViews(SlotTable slots, IMemberList members, Func<Slot, bool>? in
         var phase = standing?.Status.Phase
             ?? (hasFailed ? PodPhase.Failed : slot.Succeeded ? PodPhase.Succeeded : PodPhase.Pending);
         return new PodView(
-            slot.Id, name, slot.Workload.Namespace, new PodRun(slot.Id, epoch).Uid, slot.Workload, slot.Id.Workload,
+            slot.Id, current.NameIn(name), slot.Workload.Namespace, current.Uid, slot.Workload, slot.Id.Workload,
             slot.TemplateOf(epoch), new WallTime(created.UnixMilliseconds), slot.Version, !slot.IsDesired, standing,
             standing is null ? "" : NameOf(standing.Node), phase,
             standing is null && !slot.Succeeded ? Shared(Pending(slot, gang)) : "", slot.Summary, slot.Admissions)
         {
+            SlotName = name,
+            Others = slots.Runs.Beside(slot, standing),
             Gang = gang?.ToString() ?? "",
             Priority = standing?.Priority ?? slots.PriorityOf(slot),
             IsPinned = slot.IsPinned,

@@ -55,6 +55,7 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
         // A node that restarted at once keeps its state, but its gangs may no longer count on its pods.
         if (change.Before?.Incarnation != change.After?.Incarnation || change.Before?.Since != change.After?.Since)
             NotePods(slots.AdmissionsOf(change.Node).Select(admission => admission.Run.Pod));
+        if (RunTags.IsAffectedBy(change)) pods.Note(slots.Watching.Select(slot => slot.Id));
         addresses.Note(change);
         if (!IsOnlyLoad(change)) partialChangedAt = slots.Version;
         if (notesEvents) EventRules.Note(change, events, turn.Wall);

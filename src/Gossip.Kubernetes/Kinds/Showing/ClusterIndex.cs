@@ -76,7 +76,7 @@ sealed class ClusterIndex(ClusterView view)
     public ObjectView? Object(Uid uid) => view.ObjectIndex.Find(uid);
 
     public PodView? Pod(ObjectName name) =>
-        name.Kind == PodKind.Instance.Kind ? view.PodIndex.Named(name.Namespace, name.Name).LastOrDefault() : null;
+        name.Kind == PodKind.Instance.Kind ? view.PodIndex.RunsNamed(name.Namespace, name.Name).LastOrDefault() : null;
 
     public IEnumerable<PodView> PodsOf(Uid owner) => view.PodsOf(owner);
 

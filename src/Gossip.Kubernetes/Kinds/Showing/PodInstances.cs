@@ -5,8 +5,8 @@ using Gossip.Core.View;
 namespace Gossip.Kubernetes.Kinds.Showing;
 
 /// <summary>
-/// The pods that clients see. A workload's pod keeps its name when it is replaced, so an instance that is still ending is listed as
-/// <c>NAME-runN</c>. In a StatefulSet or DaemonSet the next one cannot start before that, so the ending one keeps the name.
+/// The pods that clients see: each run of each slot. In a StatefulSet or DaemonSet the next run cannot start before the last has ended,
+/// so it is hidden until then, and the ending one keeps its name.
 /// </summary>
 static class PodInstances
 {
@@ -19,25 +19,26 @@ static class PodInstances
             if (last?.Name == pod.Name && last.Namespace == pod.Namespace) continue;
             last = pod;
             var awaited = AwaitedBy(pod, cluster);
-            if (awaited is not null) yield return awaited with { Name = pod.Name };
+            if (awaited is not null) yield return SharesName(awaited, pod) ? awaited with { Name = pod.Name } : awaited;
             else if (!pod.IsForbidden && !IsAwaited(pod, cluster) && !AwaitsItsTurn(pod, cluster)) yield return pod;
-            if (pod.Admissions.IsEmpty || pod.Admissions is [var only] && ReferenceEquals(only, pod.Standing)) continue;
-            foreach (var ending in EndingOf(pod, cluster).DistinctBy(one => one.Name))
-                if (ending.Uid != awaited?.Uid) yield return ending;
+            if (pod.Others.IsEmpty) continue;
+            foreach (var other in pod.OtherPods)
+                if (other.Uid != awaited?.Uid) yield return other;
         }
     }
 
     public static PodView? Find(ObjectName name, ClusterIndex cluster)
     {
         var pods = cluster.View.PodIndex;
-        return Of(pods.Named(name.Namespace, DerivedName.OwnerOf(name)).Concat(pods.Named(name.Namespace, name.Name)), cluster)
+        var slots = pods.RunsNamed(name.Namespace, name.Name).Select(run => pods.Find(run.Id) ?? run);
+        return Of(pods.Named(name.Namespace, DerivedName.OwnerOf(name)).Concat(slots), cluster)
             .FirstOrDefault(pod => pod.Name == name.Name);
     }
 
     /// <summary>The names that may show something else when a pod has changed.</summary>
     public static IEnumerable<string> NamesOf(PodView pod, ClusterIndex cluster)
     {
-        var names = pod.Admissions.Select(held => PodName.OfEnding(pod.Name, held.Run.Epoch)).Prepend(pod.Name);
+        var names = pod.Others.Select(run => run.Name).Prepend(pod.Name);
         if (pod.Deleting && IsDaemon(pod)) return names.Concat(OthersOnItsNode(pod, cluster).Select(other => other.Name));
         return IsOfSet(pod)
             ? names.Concat([OwnName(pod), NameAt(pod, 1)]).Concat(PredecessorsOf(pod, cluster).Select(other => other.Name))
@@ -68,12 +69,14 @@ static class PodInstances
 
     static string NameAt(PodView pod, int offset) => PodName.Of(pod.Owner, pod.Id with { Key = pod.Id.Ordinal + offset }).ToString();
 
-    /// <summary>A preempted instance also keeps the name while the next has no node, so a watch sees one pod go and one come.</summary>
+    static bool SharesName(PodView ending, PodView next) => next.Name == next.SlotName && ending.Standing!.Identity.Tag == 0;
+
+    /// <summary>A preempted run also keeps a shared name while the next has no node, so a watch sees one pod go and one come.</summary>
     static PodView? AwaitedBy(PodView pod, ClusterIndex cluster) =>
         pod is not { Deleting: false, Phase: PodPhase.Pending } ? null
         : IsOfSet(pod) ? EndingOf(pod, cluster).Concat(PredecessorsOf(pod, cluster)).FirstOrDefault()
         : IsDaemon(pod) ? EndingOf(pod, cluster).FirstOrDefault()
-        : pod is { Standing: null, Admissions.IsEmpty: false }
+        : pod is { Standing: null, Admissions.IsEmpty: false } && pod.Name == pod.SlotName
             ? EndingOf(pod, cluster).FirstOrDefault(ending => ending.Standing!.Status.Reason == PodReasons.Preempted)
             : null;
 
@@ -86,25 +89,8 @@ static class PodInstances
             .Where(other => other.Deleting && other.Owner == pod.Owner && other.Id.Key == pod.Id.Key);
 
     /// <summary>Earlier instances of the same slot that still have their grace period.</summary>
-    static IEnumerable<PodView> EndingOf(PodView pod, ClusterIndex cluster)
-    {
-        if (pod.Deleting) yield break;
-        foreach (var held in pod.Admissions)
-            if (!(held.Run.Epoch >= pod.Standing?.Run.Epoch) && !held.Status.HasEnded
-                && cluster.Node(held.Node) is { Member.IsLive: true } node)
-                yield return pod with
-                {
-                    Name = PodName.OfEnding(pod.Name, held.Run.Epoch),
-                    Uid = held.Run.Uid,
-                    CreatedAt = new WallTime(held.AdmittedAt.UnixMilliseconds),
-                    Standing = held,
-                    NodeName = node.Member.Name,
-                    Phase = held.Status.Phase,
-                    PendingBecause = "",
-                    Deleting = true,
-                    Written = null,
-                };
-    }
+    static IEnumerable<PodView> EndingOf(PodView pod, ClusterIndex cluster) => pod.OtherPods.Where(other =>
+        other.Deleting && !(other.Run.Epoch >= pod.Standing?.Run.Epoch) && cluster.Node(other.Standing!.Node) is { Member.IsLive: true });
 
     static bool IsOfSet(PodView pod) => pod.Owner.Kind == Core.Kinds.StatefulSetKind.Kind;
 

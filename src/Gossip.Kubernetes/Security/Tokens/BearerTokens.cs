@@ -66,12 +66,10 @@ sealed class BearerTokens(ApiSecurity security, ClusterAccess cluster)
         if (token.Secret.Length > 0 && (secret is not { Deleting: false } || secret.Uid.ToString() != token.SecretUid))
             return $"its Secret {token.Secret} was deleted";
         if (token.Pod.Length == 0) return null;
-        foreach (var pod in cluster.View.PodIndex.Named(token.Namespace, token.Pod))
-            if (pod.Uid == token.PodUid || IsOtherCopyInMove(pod, token.PodUid)) return null;
+
+        // A run that shares its name with another may be listed under a third.
+        foreach (var pod in cluster.View.PodIndex.RunsNamed(token.Namespace, token.Pod))
+            if (pod.Uid == token.PodUid || pod.Others.Any(run => run.Uid == token.PodUid)) return null;
         return $"its pod {token.Pod} is gone";
     }
-
-    /// <summary>The new copy may need the API to get ready, and the old one to stop in good order.</summary>
-    static bool IsOtherCopyInMove(PodView pod, string uid) => pod.Standing is { } shown && pod.Admissions.Any(copy =>
-        copy.Run.Uid == uid && (copy.IsReplacing(shown) || shown.IsMove && copy.Run.Epoch == pod.LastMove?.From));
 }

@@ -51,6 +51,6 @@ static class TokenRequests
     {
         var (kind, name, uid) = (reference.Below("kind").AsText(), reference.Below("name").AsText(), reference.Below("uid").AsText());
         return kind != PodKind.Instance.Kind ? null
-            : view.PodIndex.Named(@namespace, name).FirstOrDefault(pod => uid.Length == 0 || pod.Uid == uid);
+            : view.PodIndex.RunsNamed(@namespace, name).FirstOrDefault(pod => uid.Length == 0 || pod.Uid == uid);
     }
 }

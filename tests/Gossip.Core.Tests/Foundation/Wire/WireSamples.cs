@@ -109,6 +109,8 @@ static class WireSamples
         Of(new AwardRequest(9, [new AwardedPod(Run, new Victory(710, 3, true)) { Lead = 30 }])),
         Of(new AwardResponse(9, [Rejection.None, Rejection.Expired], "the bid has expired")),
         Of(new EvictionAsk(9, Run, true, true)),
+        Of(new SurgeRequest(9, Run, true)),
+        Of(new ReplaceRequest(9, Run)),
         Of(new EvictionReply(9, Run, EvictionVerdict.Forbidden, "needs 2 healthy pods")),
         Of(new LeaseAsk(9, Run, 4, 21)),
         Of(new LeaseReply(9, Run, LeaseVerdict.Held, "has granted it to b")),

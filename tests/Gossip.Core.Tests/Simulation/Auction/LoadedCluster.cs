@@ -1,4 +1,5 @@
 using Gossip.Core.Membership;
+using Gossip.Core.Moves;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
@@ -39,7 +40,7 @@ sealed class LoadedCluster
     public SimUse Use { get; }
     public Operators Operators { get; }
 
-    public int Moves => World.Nodes.Sum(node => node.Machine?.Mover.Made.Values.Sum() ?? 0);
+    public int Moves => World.Nodes.Sum(node => node.Machine?.Moves.Made.Values.Sum() ?? 0);
 
     public PodRun[] Runs => [.. World.Nodes.SelectMany(node => node.Runtime.Pods.Keys)];
 
@@ -83,6 +84,11 @@ sealed class LoadedCluster
         others.ForEach(Operators.TakeBack);
         return Run(2);
     }
+
+    public void Rebalance(string policy) => Ask(new ReplaceObject(MoveSettings.Policy, 0, Manifests.Rebalancing(policy).Fields));
+
+    public void Quota(int pods) => Ask(new CreateObject(
+        new ObjectName("ResourceQuota", "default", "pods"), "v1", [PlanTests.Field("spec.hard", $$"""{"pods":"{{pods}}"}""")]));
 
     public void Break(int node) => World.Nodes[node].Runtime.Faults = RuntimeFaults.None with { Exits = 1 };
 

@@ -32,16 +32,21 @@ readonly record struct AwardRequest(ulong Round, ImmutableArray<AwardedPod> Pods
 readonly record struct AwardedPod(PodRun Run, Victory Won)
 {
     const int Fields = 1 + Victory.Fields;
+    const int NoLimit = int.MaxValue;
 
     /// <summary>The node declines the pod if other rounds have filled more thousandths of it since its bid. Null for no limit.</summary>
     public int? Lead { get; init; }
 
+    /// <summary>See <see cref="Tables.RunTags"/>.</summary>
+    public uint Tag { get; init; }
+
     public static void Write(ref MessagePackWriter writer, in AwardedPod pod)
     {
-        writer.WriteArrayHeader(pod.Lead is null ? Fields : Fields + 1);
+        writer.WriteArrayHeader(Fields + (pod.Tag != 0 ? 2 : pod.Lead is null ? 0 : 1));
         PodCodec.Write(ref writer, pod.Run);
         pod.Won.Write(ref writer);
-        if (pod.Lead is { } lead) writer.Write(lead);
+        if (pod.Tag != 0 || pod.Lead is not null) writer.Write(pod.Lead ?? NoLimit);
+        if (pod.Tag != 0) writer.Write(pod.Tag);
     }
 
     public static AwardedPod Read(ref MessagePackReader reader)
@@ -49,9 +54,10 @@ readonly record struct AwardedPod(PodRun Run, Victory Won)
         var fields = Codec.ReadArray(ref reader, Fields, "awardedPod");
         var pod = new AwardedPod(PodCodec.ReadRun(ref reader), Victory.Read(ref reader))
         {
-            Lead = fields > Fields ? reader.ReadInt32() : null,
+            Lead = fields > Fields && reader.ReadInt32() is not NoLimit and var lead ? lead : null,
+            Tag = fields > Fields + 1 ? reader.ReadUInt32() : 0,
         };
-        Codec.SkipRest(ref reader, fields - Fields - 1);
+        Codec.SkipRest(ref reader, fields - Fields - 2);
         return pod;
     }
 }

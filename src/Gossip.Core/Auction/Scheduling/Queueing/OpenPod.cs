@@ -33,6 +33,9 @@ sealed class OpenPod(PodRun run, Lot lot, Instant opened)
     /// <summary>The node of its last award, whatever came of that; none before.</summary>
     public NodeId Node { get; private set; }
 
+    /// <summary>Its awards that no node has declined. Each of them may have started a run.</summary>
+    public int UndeclinedAwards { get; set; }
+
     /// <summary>How many of its awards were declined as <see cref="Rejection.Outdated"/>.</summary>
     public int Declines { get; set; }
 
@@ -52,6 +55,7 @@ sealed class OpenPod(PodRun run, Lot lot, Instant opened)
     {
         MoveTo(AuctionStage.Awarded, from: AuctionStage.Waiting);
         Node = node;
+        UndeclinedAwards++;
         IsExplained = false;
     }
 

@@ -36,6 +36,7 @@ sealed class AwardTracker(
                 pod.Declines++;
                 wasAllowed = true;
             }
+            if (response.Pods[i] != Rejection.None) pod.UndeclinedAwards--;
             if (response.Pods[i] == Rejection.None) open.Accept(pod, turn.Monotonic + MaxAwarding(round, node), turn);
             else open.Reopen(pod, retryAt ??= turn.Monotonic + random.Between(TimeSpan.Zero, RetrySpan(pod)));
         }

@@ -57,12 +57,13 @@ sealed class RoundCloser(
             var use = round.Plan.Lots[lot.Index].Request.Use;
             foreach (var (pod, award) in lot.Pods.Zip(result.Awards))
             {
+                var tag = TagOf(pod, award.Node);
                 open.Award(pod, award.Node);
                 hearsay.Deduct(award.Node, lot.Sample.Template, use ?? default);
                 budgets.Add(pod, award.Spends);
                 var lead = use is not null && pod.Declines < MaxDeclines ? award.Lead + LeadTolerance : null;
                 (CollectionsMarshal.GetValueRefOrAddDefault(awards, award.Node, out _) ??= [])
-                    .Add(new AwardedPod(award.Run, award.Won) { Lead = lead });
+                    .Add(new AwardedPod(award.Run, award.Won) { Lead = lead, Tag = tag });
             }
             if (!result.Awards.IsEmpty) summaries.AddWon(round, lot.Index, lot.Lot, result, turn);
             if (result.Leftover == Leftover.None) lot.Lot.Succeed();
@@ -73,6 +74,13 @@ sealed class RoundCloser(
 
         foreach (var (node, pods) in awards) round.Awards.Add(node, new AwardRequest(round.Plan.Number, [.. pods]));
         return results.Any(result => result.Leftover == Leftover.Deferred);
+    }
+
+    uint TagOf(OpenPod pod, NodeId winner)
+    {
+        var slot = slots.Find(pod.Run.Pod)!;
+        var mayRunElsewhere = pod.UndeclinedAwards > 0 && slot.Home is null;
+        return mayRunElsewhere ? slots.Tags.ForWinner(slot, winner) : slots.Tags.ForAward(slot, pod.Run.Epoch);
     }
 
     bool AreOthersBeingPlaced(string @namespace, Instant now) => open.Groups.Any(group => group.Key.Namespace != @namespace

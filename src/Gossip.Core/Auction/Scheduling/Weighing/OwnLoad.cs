@@ -23,6 +23,9 @@ sealed class OwnLoad(Books books)
     /// <summary>What was really used in the last minute, without peaks and estimates.</summary>
     public Shares RecentWithout(Load part) => recentTotal.Above(part).SharesOf(Load.Of(books.Allocatable));
 
+    /// <summary>False where nothing measures the machine.</summary>
+    public bool IsMeasured => samples > 0;
+
     public bool IsMemoryLow { get; private set; }
 
     public void Take(LoadMeasured measured, Instant now)

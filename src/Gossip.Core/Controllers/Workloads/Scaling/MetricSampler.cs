@@ -78,8 +78,8 @@ sealed class MetricSampler
             return new MetricResult(metric, measure, problem);
         }
         var values = reading.Values.ToLookup(value => value.Pod, value => (long?)value.Milli, StringComparer.Ordinal);
-        var loads = pods.Select(pod =>
-            new PodLoad(values[pod.Slot.Name].FirstOrDefault(), 0, IsStarting: pod.Placed is not { Status.Phase: PodPhase.Running }));
+        var loads = pods.Select(pod => new PodLoad(
+            values[pod.Slot.NameOf(pod.Placed)].FirstOrDefault(), 0, IsStarting: pod.Placed is not { Status.Phase: PodPhase.Running }));
         return new MetricResult(metric, ScalingMeasure.Of(metric, terms, current, [.. loads]), problem);
     }
 
@@ -96,6 +96,7 @@ sealed class MetricSampler
             from pod in pods
             from container in PodMeter.ContainersOf(pod.Slot.Template, metric)
             where PodMeter.RequestOf(container, metric) == 0
-            select $"missing request for {metric.Resource} in container {container.Name} of Pod {pod.Slot.Name}").FirstOrDefault();
+            select $"missing request for {metric.Resource} in container {container.Name} of Pod {pod.Slot.NameOf(pod.Placed)}")
+            .FirstOrDefault();
     }
 }

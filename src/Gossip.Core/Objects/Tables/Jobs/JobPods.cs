@@ -98,7 +98,7 @@ static class JobPods
             }
             else if (slots.Find(new PodId(job.Uid, index, job.Spec!.Template!.Hash)) is { IsDesired: true } slot
                 && PodJudge.First(slot, members) is { Status.Phase: PodPhase.Failed } first
-                && !RunsElsewhere(slot, first.Node, members)) failed = slot.Name;
+                && !RunsElsewhere(slot, first.Node, members)) failed = first.Identity.NameIn(slot.Name);
         }
         return new JobProgress(succeeded, lost, FailuresOf(job, slots) + lost, failed, broken);
     }

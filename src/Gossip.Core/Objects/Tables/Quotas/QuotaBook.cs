@@ -66,6 +66,11 @@ sealed class QuotaBook(SlotTable slots, IMemberList members) : INodePart, IRowOb
         undecided.Clear();
     }
 
+    /// <summary>Why the namespace has no room for a second run of the slot; null if it has.</summary>
+    /// <param name="promised">Second runs that the tables do not show yet.</param>
+    public string? WhyNoRoom(Slot slot, IEnumerable<Slot> promised) =>
+        ledgers.GetValueOrDefault(slot.Workload.Namespace)?.WhyNoRoom(slot.Template, promised.Select(other => other.Template));
+
     static bool IsLimit(in ObjectName name) => ObjectKinds.Of(name) is ResourceQuotaKind or LimitRangeKind;
 
     void Read(string @namespace)
@@ -107,9 +112,12 @@ sealed class QuotaBook(SlotTable slots, IMemberList members) : INodePart, IRowOb
     }
 
     /// <summary>A run on a dead node keeps its share for its replacement. One that is terminating counts until it has ended.</summary>
-    int RunsOf(Slot slot, Admission? placed) => slot.Admissions
-        .Where(run => !run.Status.HasEnded && (run == placed && slot.IsDesired || members.Find(run.Node) is { HasPods: true }))
-        .Select(run => slot.IsDesired && slot.Counts(run) ? Epoch.None : run.Run.Epoch).Distinct().Count();
+    int RunsOf(Slot slot, Admission? placed)
+    {
+        var running = slot.Admissions.Count(run => !run.Status.HasEnded && members.Find(run.Node) is { HasPods: true });
+        var awaitsReplacement = slot.IsDesired && placed is { Status.HasEnded: false } && !slots.Runs.Active(slot).Any();
+        return running + (awaitsReplacement ? 1 : 0);
+    }
 
     Slot WithDefaults(Slot slot, string defaults, Now now)
     {

@@ -46,25 +46,42 @@ sealed class QuotaLedger(string @namespace, NamespaceLimits limits, Catalog obje
         List<(PodId, string?)> changes = [];
         var queue = groups.Where(one => one.Value.Waiting > 0).OrderBy(one => ChangedAt(one.Key.Workload)).ToArray();
         if (queue.Length == 0) return changes;
-        var used = limits.Quotas.Select(_ => new ResourceList()).ToArray();
-        foreach (var group in groups.Values) Charge(group, group.Runs);
-        foreach (var asleep in objects.Sleeping.In(@namespace).Where(pod => !charges.ContainsKey(pod.Id)))
-            Charge(new Group(asleep.Template, limits), 1);
+        var used = UsedByPlaced();
         foreach (var (_, group) in queue)
         {
             var count = group.Invalid is not null ? 0
                 : (int)group.Quotas.Select(index => limits.Quotas[index].Fits(used[index], group.Usage)).Append(group.Waiting).Min();
-            Charge(group, count);
+            Charge(used, group, count);
             var why = count == group.Waiting ? null : group.Invalid
                 ?? group.Quotas.Select(index => limits.Quotas[index].WhyExceeded(used[index], group.Usage)).First(one => one is not null);
             changes.AddRange(group.Changes(count, why));
         }
         return changes;
+    }
 
-        void Charge(Group group, int pods)
-        {
-            foreach (var index in group.Quotas) used[index].Add(group.Usage, pods);
-        }
+    /// <summary>Why one more pod does not fit beside those that are placed, are about to be, or were promised; null if it does.</summary>
+    public string? WhyNoRoom(PodTemplate pod, IEnumerable<PodTemplate> promised)
+    {
+        var used = UsedByPlaced();
+        foreach (var group in groups.Values) Charge(used, group, group.Allowed.Count);
+        foreach (var other in promised) Charge(used, new Group(other, limits), 1);
+        var extra = new Group(pod, limits);
+        return extra.Quotas.Select(index => limits.Quotas[index].WhyExceeded(used[index], extra.Usage)).OfType<string>().FirstOrDefault();
+    }
+
+    /// <summary>For each quota.</summary>
+    ResourceList[] UsedByPlaced()
+    {
+        var used = limits.Quotas.Select(_ => new ResourceList()).ToArray();
+        foreach (var group in groups.Values) Charge(used, group, group.Runs);
+        foreach (var asleep in objects.Sleeping.In(@namespace).Where(pod => !charges.ContainsKey(pod.Id)))
+            Charge(used, new Group(asleep.Template, limits), 1);
+        return used;
+    }
+
+    static void Charge(ResourceList[] used, Group group, int pods)
+    {
+        foreach (var index in group.Quotas) used[index].Add(group.Usage, pods);
     }
 
     Stamp ChangedAt(Uid workload) => objects.Find(workload)?.Row.Cells

@@ -1,0 +1,123 @@
+using Gossip.Core.Disruption;
+using Gossip.Core.Membership;
+using Gossip.Core.Primitives;
+using Gossip.Core.Tables;
+using Gossip.Core.Turns;
+using Gossip.Core.Wire;
+
+namespace Gossip.Core.Moves;
+
+/// <summary>
+/// Starts the replacements of this node's pods for a drain. Whoever drains repeats its request until the pod has gone, and each response
+/// says how far it is. So nothing is stored, and a drain that is interrupted begins no further move.
+/// </summary>
+/// <remarks>Inputs: <see cref="ReplaceRequest"/>, slots. Outputs: <see cref="EvictionReply"/>.</remarks>
+sealed class DrainMover(SlotTable slots, IMemberList members, Outbox outbox, Func<Now, MoveBoard> newBoard, MoveAuction auction)
+    : INodePart, ISlotObserver
+{
+    /// <summary>Nodes on which the replacement may fail before the fault is taken to be its own.</summary>
+    const int MaxFailedNodes = 2;
+
+    /// <summary>Auctions without a winner, after which the pod stops first. One may fail only because gossip lags.</summary>
+    const int MaxVainAuctions = 3;
+
+    /// <summary>A drain that was silent for so long has ended, and the next one starts afresh.</summary>
+    static readonly TimeSpan Memory = TimeSpan.FromSeconds(10);
+
+    /// <summary>Covers the repeats of one request, should the response be lost.</summary>
+    static readonly TimeSpan FailureMemory = TimeSpan.FromSeconds(1);
+
+    /// <summary>For the second run's placement to arrive here, and between two attempts.</summary>
+    static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+
+    sealed class Progress
+    {
+        public Instant ForgetAt { get; set; }
+        public Instant NextAttempt { get; set; }
+        public bool IsInAuction { get; set; }
+        public bool MustStopFirst { get; set; }
+        public bool HasFailed { get; set; }
+        public int VainAuctions { get; set; }
+        public List<NodeId> FailedOn { get; } = [];
+        public string Failure { get; set; } = "";
+        public string Status { get; set; } = "it waits for another node to take it";
+    }
+
+    readonly Dictionary<PodRun, Progress> pods = []; // looked up, and pruned in any order
+    readonly Queue<PodRun> due = [];
+
+    public ReadOnlySpan<MessageKind> Messages => [MessageKind.ReplaceRequest];
+
+    public void OnMessage(in Message message, Turn turn)
+    {
+        var request = Codec.Read<ReplaceRequest>(message.Body);
+        var (verdict, why) = Advance(request.Run, turn.Monotonic);
+        outbox.Send(message.From, new EvictionReply(request.Number, request.Run, verdict, why), turn);
+    }
+
+    /// <summary>A replacement that has failed says why only until it has ended, which may be before the next request.</summary>
+    public void OnSlot(PodId pod, Turn turn)
+    {
+        if (pods.Count == 0 || slots.Find(pod) is not { } slot || OwnRun(slot) is not { } own) return;
+        if (!pods.TryGetValue(own.Run, out var progress)) return;
+        foreach (var run in slot.Admissions)
+        {
+            var isGivenUp = run.Status.Reason == PodReasons.MoveFailed || slot.FailedEpochs.Contains(run.Run.Epoch);
+            if (!run.IsReplacing(own) || !isGivenUp || progress.FailedOn.Contains(run.Node)) continue;
+            progress.FailedOn.Add(run.Node);
+            progress.Failure = $"its replacement failed on {members.NameOf(run.Node)}"
+                + (run.Status.Message.Length > 0 ? $": {run.Status.Message}" : "");
+        }
+    }
+
+    public void OnSettled(Turn turn)
+    {
+        while (!auction.IsBusy && due.TryDequeue(out var run))
+            if (pods.TryGetValue(run, out var progress)) Attempt(run, progress, turn);
+    }
+
+    (EvictionVerdict Verdict, string Why) Advance(PodRun run, Instant now)
+    {
+        foreach (var (known, old) in pods)
+            if (now >= old.ForgetAt && !old.IsInAuction) pods.Remove(known);
+        if (slots.Find(run.Pod) is not { } slot || OwnRun(slot)?.Run != run) return (EvictionVerdict.Granted, "");
+        if (!pods.TryGetValue(run, out var progress)) pods[run] = progress = new Progress();
+        progress.ForgetAt = now + (progress.HasFailed ? FailureMemory : Memory);
+        if (progress.HasFailed) return (EvictionVerdict.Failed, progress.Failure);
+        if (slots.Runs.Active(slot).FirstOrDefault(other => other.Run.Epoch > run.Epoch) is { } next)
+            return (EvictionVerdict.NotYet, $"its replacement {slot.NameOf(next)} is starting on {members.NameOf(next.Node)}");
+        if (progress.MustStopFirst) return (EvictionVerdict.Forbidden, "");
+        if (!progress.IsInAuction && now >= progress.NextAttempt)
+        {
+            progress.IsInAuction = true;
+            due.Enqueue(run);
+        }
+        return (EvictionVerdict.NotYet, progress.Status);
+    }
+
+    void Attempt(PodRun run, Progress progress, Turn turn)
+    {
+        var board = newBoard(turn.Now);
+        if (slots.Find(run.Pod) is not { } slot || OwnRun(slot) is not { } own || board.Hold(slot, own) is not { } pod)
+            End(progress, MoveResult.Postponed, "another of its runs is still terminating", turn);
+        else if (MoveRules.WhyNot(MoveCause.Drain, pod, MovePolicy.All) is { } why) End(progress, MoveResult.Forbidden, why, turn);
+        else if (progress.FailedOn.Count < MaxFailedNodes && board.Find(MoveCause.Drain, pod, progress.FailedOn) is { } move)
+            auction.Begin(move, (result, reason, later) => End(progress, result, reason, later), turn);
+        else End(progress, MoveResult.Forbidden, "no other node can take it", turn);
+    }
+
+    static void End(Progress progress, MoveResult result, string why, Turn turn)
+    {
+        progress.IsInAuction = false;
+        progress.NextAttempt = turn.Monotonic + Pause;
+        if (why.Length > 0) progress.Status = why;
+        if (result == MoveResult.NoWinner) progress.VainAuctions++;
+        if (result != MoveResult.Forbidden && progress.VainAuctions < MaxVainAuctions) return;
+
+        // Once a replacement has failed, stopping the pod would turn maintenance into an outage.
+        progress.HasFailed = progress.FailedOn.Count > 0;
+        progress.MustStopFirst = !progress.HasFailed;
+    }
+
+    Admission? OwnRun(Slot slot) => slots.Runs.Active(slot).FirstOrDefault(run => run.Node == members.Self);
+}

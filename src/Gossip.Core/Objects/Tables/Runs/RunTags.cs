@@ -1,0 +1,91 @@
+using Gossip.Core.Kinds;
+using Gossip.Core.Membership;
+using Gossip.Core.Primitives;
+using Gossip.Core.Templates;
+
+namespace Gossip.Core.Tables;
+
+/// <summary>
+/// Chooses the tag of a run's <see cref="RunIdentity"/>. Both sides of a partition count epochs alike, so the tag comes from the node
+/// that awards the run. Every node can tell which one that will be, so a Pending pod has its name before it is placed.
+/// (protocols/derived-pods.md)
+/// </summary>
+sealed class RunTags(Catalog objects, IMemberList members)
+{
+    /// <summary>Keeps the tags of moves and of repeated awards apart from those of ordinary awards.</summary>
+    const ulong WinnerSalt = 0x77696E6E6572;
+
+    bool? isMixed;
+
+    /// <summary>See <see cref="Ports.LegacyBehaviors.ReusedPodNames"/>.</summary>
+    public bool ReusesNames { get; set; }
+
+    /// <summary>A node of an earlier release would list a run with a tag under another name and uid.</summary>
+    public bool IsMixed => isMixed ??= members.All.ToArray().Any(member => member.HasPods && !member.Supports(Protocol.RunNames));
+
+    /// <summary>Its name is part of what it is. So its next run waits until the last one has ended.</summary>
+    public static bool KeepsName(Slot slot) =>
+        ObjectKinds.WorkloadOf(slot.Workload) is null or PodKind or StatefulSetKind
+        || slot.Template is { IsSingleton: true } or { RuntimeClass: RuntimeNames.InProcess }
+        || slot.Template.StopsFirst && slot.Template.Annotations[AnnotationReader.Handover] is not null;
+
+    /// <summary>Whether Pending pods may have other names after the change.</summary>
+    public static bool IsAffectedBy(in MemberChange change) => change.ChangesLiveness || change.ChangesPods
+        || change.Before?.Incarnation.Boot != change.After?.Incarnation.Boot || change.Before?.Release != change.After?.Release
+        || change.Before?.State == MemberState.Left != (change.After?.State == MemberState.Left);
+
+    public void OnMember(in MemberChange change)
+    {
+        if (IsAffectedBy(change)) isMixed = null;
+    }
+
+    /// <summary>The slot's next run, as its auctioneer will award it.</summary>
+    public RunIdentity Next(Slot slot)
+    {
+        var run = new PodRun(slot.Id, slot.NextEpoch);
+        if (!IsTagged(slot) || members.Live.IsEmpty) return new RunIdentity(run, 0);
+        var auctioneer = members.Live[members.Successor(StableHash.Of(slot.Workload.Namespace))];
+        return new RunIdentity(run, TagOf(slot, run.Epoch, auctioneer));
+    }
+
+    /// <summary>For an award of this node.</summary>
+    public uint ForAward(Slot slot, Epoch epoch) => IsTagged(slot) ? TagOf(slot, epoch, members.Find(members.Self)!) : 0;
+
+    /// <summary>For a run that another node may have as well: in a move, and after an award that got no response.</summary>
+    public uint ForWinner(Slot slot, NodeId winner) => IsTagged(slot) ? Fold(StableHash.Mix(winner.Value, WinnerSalt)) : 0;
+
+    bool IsTagged(Slot slot) => !ReusesNames && !IsMixed && !KeepsName(slot);
+
+    uint TagOf(Slot slot, Epoch epoch, Member auctioneer)
+    {
+        var isFirstOfName = epoch == Epoch.First && !HasNamesake(slot);
+
+        // Only that node can have the run, whoever awards it.
+        if (slot.Home is { } home) return isFirstOfName ? 0 : Fold(home.Value);
+
+        // A node that stands in for a silent owner cannot know whether the owner has given the slot's name away.
+        if (isFirstOfName && auctioneer.Id == UsualAuctioneer(slot)) return 0;
+        return Fold(StableHash.Mix(auctioneer.Id.Value, auctioneer.Incarnation.Boot));
+    }
+
+    /// <summary>A deleted workload of the same name still has this pod.</summary>
+    bool HasNamesake(Slot slot)
+    {
+        foreach (var other in objects.Every(slot.Workload))
+            if (other.Uid != slot.Id.Workload && other.Slots.Any(old => old.Id with { Workload = slot.Id.Workload } == slot.Id))
+                return true;
+        return false;
+    }
+
+    /// <summary>The ring owner of the namespace among all members that have not left, whether or not they respond.</summary>
+    NodeId UsualAuctioneer(Slot slot)
+    {
+        var all = members.All;
+        var first = MemberListExtensions.Successor(all, StableHash.Of(slot.Workload.Namespace));
+        for (var step = 0; step < all.Length; step++)
+            if (all[(first + step) % all.Length] is { State: not MemberState.Left } member) return member.Id;
+        return NodeId.None;
+    }
+
+    static uint Fold(ulong hash) => Math.Max(1, (uint)(hash ^ hash >> 32));
+}
