@@ -137,7 +137,7 @@ public sealed class Cluster
 
     /// <summary>The machines on which anything of the pod runs.</summary>
     public IReadOnlyList<int> Running(string pod) =>
-        [.. World.Nodes.Where(node => node.Runtime.Pods.Values.Any(held => held.Launch.Name == pod && held.IsAnythingUp))
+        [.. World.Nodes.Where(node => node.Runtime.Pods.Values.Any(held => held.SlotName == pod && held.IsAnythingUp))
             .Select(node => node.Index)];
 
     /// <summary>Users want so many pods that are to be spread over the zones, each a workload of its own.</summary>
@@ -158,7 +158,10 @@ public sealed class Cluster
 
     /// <summary>The names of what runs, once for each machine on which it does.</summary>
     public IEnumerable<string> RunningNow =>
-        World.Nodes.SelectMany(node => node.Runtime.Pods.Values.Where(held => held.IsAnythingUp).Select(held => held.Launch.Name));
+        World.Nodes.SelectMany(node => node.Runtime.Pods.Values.Where(held => held.IsAnythingUp).Select(held => held.SlotName));
+
+    /// <summary>How many pods were moved to repair a hard spread, by the nodes that live.</summary>
+    public int SkewRepairs => World.Nodes.Sum(node => node.Machine?.Moves.Made.GetValueOrDefault(Core.Moves.MoveCause.BrokenSkew) ?? 0);
 
     /// <summary>How many pods were moved for any reason, by the nodes that live.</summary>
     public int Moves => World.Nodes.Sum(node => node.Machine?.Moves.Made.Values.Sum() ?? 0);

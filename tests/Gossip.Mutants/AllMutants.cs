@@ -17,6 +17,6 @@ internal static class AllMutants
         .. HandoverMutants.List, .. AuthorityMutants.List,
         .. InstanceMutants.List,
         .. QueueMutants.List, .. ShardMutants.List, .. ImageMutants.List, .. LinkMutants.List, .. GroupMutants.List,
-        .. VolumeMutants.List, .. SleepMutants.List,
+        .. VolumeMutants.List, .. SleepMutants.List, .. MoveMutants.List, .. RosterMutants.List,
     ];
 }

@@ -52,7 +52,7 @@ sealed class Rebalancing(NodeClient node, TimeProvider time, Action<PodMove> rep
             if (!isDryRun && Obstacle is null && plan.Obstacle is not null) Output.Note($"waiting, because {plan.Obstacle}");
             Obstacle = plan.Obstacle;
             maxWaitForTurn = TimeSpan.FromSeconds(plan.MaxWaitSeconds);
-            if (isDryRun || Obstacle is null || time.GetElapsedTime(began) > StartTimeout) return plan.Moves;
+            if (isDryRun || Obstacle is null || time.GetElapsedTime(began) > MoveBoard.MaxMeasuring) return plan.Moves;
         }
     }
 

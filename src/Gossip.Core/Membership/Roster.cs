@@ -47,6 +47,7 @@ sealed class Roster(IMemberList members)
         var before = ToMessage().Hash;
         if (committed.IsAfter(Committed)) Committed = committed;
         Proposed = [.. Proposed.Concat(proposed).Where(one => one.IsAfter(Committed)).DistinctBy(one => one.Rank).OrderBy(one => one.Rank)];
+        Check.That(Proposed.All(one => one.IsAfter(Committed))); // A proposal that was overtaken no longer counts.
         if (ToMessage().Hash == before) return;
         Changes++;
         Left.RemoveWhere(node => !Has(node));
@@ -89,6 +90,7 @@ sealed class Roster(IMemberList members)
             known++;
             if (member is { IsLive: true } && isPresent(member)) present++;
         }
+        Check.That(present <= known);
         return known == 0 ? null : Authority.Of(present, known);
     }
 }

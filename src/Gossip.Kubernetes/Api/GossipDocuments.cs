@@ -5,6 +5,7 @@ using Gossip.Core.Membership;
 using Gossip.Core.Moves;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
+using Gossip.Core.Templates;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Plans;

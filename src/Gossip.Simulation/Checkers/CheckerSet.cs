@@ -18,6 +18,8 @@ internal static class CheckerSet
         new VoterListChecker(world),
         new MakingWayChecker(world),
         new MoveChecker(world),
+        new RunNameChecker(world),
+        new ListedPodChecker(world),
         new BudgetChecker(world),
         new RolloutChecker(world),
         new PlaceChecker(world),

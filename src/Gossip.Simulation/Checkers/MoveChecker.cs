@@ -32,11 +32,14 @@ internal sealed class MoveChecker(World world) : Checker(world, "D4")
     public override void Performed(SimNode node, PodCommand command)
     {
         if (command is not (StopPod or StopContainer) || node.Machine!.Slots.Find(command.Pod.Pod) is not { } slot) return;
-        if (PodJudge.IsOver(slot, command.Pod.Epoch) || node.Machine.Keeper.ReasonOf(command.Pod) != PodReasons.Rebalanced) return;
+        if (PodJudge.IsOver(slot, command.Pod.Epoch) || !IsMoved(node.Machine.Keeper.ReasonOf(command.Pod), slot)) return;
         if (slot.Admissions is not [{ IsMove: true } next, ..] || next.Run.Epoch <= command.Pod.Epoch) return;
         World.Sometimes.Count("a pod ends after its replacement is ready");
         if (!ran.Contains(next.Run) || !wasReady.Contains(next.Run)) Violated(node, $"stops {slot.Name} before its replacement was ready");
     }
+
+    static bool IsMoved(string? reason, Slot slot) =>
+        reason == PodReasons.Rebalanced || reason == PodReasons.Evicted && LastMove.Of(slot) is { IsDrain: true };
 
     static bool MustRunOnce(Slot slot) => slot.Template.IsSingleton || slot.Template.StopsFirst || slot.Claims is not null
         || slot.Workload.Kind is StatefulSetKind.Kind or JobKind.Kind or PodKind.Kind;

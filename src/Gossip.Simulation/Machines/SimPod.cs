@@ -1,5 +1,6 @@
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Core.Tables;
 
 namespace Gossip.Simulation.Machines;
 
@@ -7,6 +8,10 @@ namespace Gossip.Simulation.Machines;
 internal sealed class SimPod(PodLaunch launch, string runtime, string ip)
 {
     public PodLaunch Launch => launch;
+
+    /// <summary>What all runs of its pod have in common. Not for names that were shortened.</summary>
+    public string SlotName => RunIdentity.TagOf(launch.Uid) == 0 ? launch.Name : launch.Name[..^RunIdentity.SuffixLength];
+
     public string Runtime => runtime;
     public string Ip => ip;
     public bool Stopping { get; set; }

@@ -20,6 +20,13 @@ static class Workloads
 
     public static string Job(string command, string more) => Spec(more, $"\"command\":[\"{command}\"]", "\"restartPolicy\":\"Never\",");
 
+    public static string Annotated(string spec, string annotation, string value)
+    {
+        var root = JsonNode.Parse(spec)!;
+        root["template"]!["metadata"] = new JsonObject { ["annotations"] = new JsonObject { [annotation] = value } };
+        return root.ToJsonString();
+    }
+
     /// <summary>Creates the object, or changes the fields of its spec that are given.</summary>
     public static Cluster Apply(this Cluster cluster, string name, string spec)
     {

@@ -52,7 +52,6 @@ internal static class WorkloadMutants
         new("a pod starts beside one whose rows are gone", "Pods/StartGates/PlaceGate.Ask",
             "launch.Name == slot.Name", "false", "PlaceTests"),
         new("a pod runs on away from its claim", "Pods/Departures/ClaimDeparture.Judge", "node != config.Card.Name", "false", "ClaimTests"),
-        new("a new copy leads before it is ready", "Pods/Departures/ReplacementDeparture.Judge", "pod.IsReady", "true", "MoverTests"),
         new("a retained claim is deleted", "Workloads/ClaimDuty.Look", "policy.GoesWithOrdinal && copy is { GoesWithOrdinal: true }",
             "true", "ClaimTests"),
         new("an undo counts on pods that are ending", "Workloads/RolloutSight.MayBeStale",

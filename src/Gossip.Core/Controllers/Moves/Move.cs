@@ -65,7 +65,11 @@ sealed record HeldPod(Slot Slot, Admission Placement, Mobility Mobility, Replica
 
 /// <param name="Targets">The nodes that gossip shows as better than the holder, best first. Their bids decide.</param>
 /// <param name="Why">For people.</param>
-sealed record Move(HeldPod Pod, MoveCause Cause, Site Holder, ImmutableArray<Site> Targets, string Why);
+sealed record Move(HeldPod Pod, MoveCause Cause, Site Holder, ImmutableArray<Site> Targets, string Why)
+{
+    /// <summary>None of its targets has measured its load yet, so it cannot begin.</summary>
+    public bool AwaitsFigures { get; init; }
+}
 
 /// <summary>Asks which pods of the cluster would move now under a policy. The response is <see cref="MovesPlanned"/>.</summary>
 sealed record PlanMoves(MovePolicy Policy) : DisklessRequest;

@@ -13,6 +13,9 @@ sealed class MoveBoard(
 {
     const int MaxBidders = 8;
 
+    /// <summary>A new node has its first figures by then. Plans include it meanwhile, so that the two waits overlap.</summary>
+    public static readonly TimeSpan MaxMeasuring = TimeSpan.FromSeconds(60);
+
     readonly Dictionary<NodeId, NodeFacts> nodes = [];
     readonly Dictionary<Uid, Replicas> workloads = [];
     readonly HashSet<PodRun> planned = [];
@@ -56,11 +59,15 @@ sealed class MoveBoard(
             if (member.State != MemberState.Alive || cause != MoveCause.Drain && HasJustCome(member)) continue;
             var facts = FactsOf(member.Id, pod.Slot) with { OfWorkload = pod.Replicas.On(member.Id), PodUse = pod.Use };
             var site = new Site(member.Id, facts, zones.GetValueOrDefault(Siblings.ZoneOf(facts.Labels)));
-            if (criteria.IsBetter(cause, pod, holder, site)) better.Add(site);
+            var staysUnmeasured = criteria.LacksFigures(cause, pod, site) && now.Monotonic >= member.LiveSince + MaxMeasuring;
+            if (!staysUnmeasured && criteria.IsBetter(cause, pod, holder, site)) better.Add(site);
         }
         return better.Count == 0
             ? null
-            : new Move(pod, cause, holder, [.. criteria.InOrder(pod, better).Take(MaxBidders)], MoveCriteria.Explain(cause, pod, holder));
+            : new Move(pod, cause, holder, [.. criteria.InOrder(pod, better).Take(MaxBidders)], MoveCriteria.Explain(cause, pod, holder))
+            {
+                AwaitsFigures = better.TrueForAll(site => criteria.LacksFigures(cause, pod, site)),
+            };
     }
 
     public void Add(Move move)

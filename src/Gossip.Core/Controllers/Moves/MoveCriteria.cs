@@ -44,7 +44,6 @@ sealed class MoveCriteria(SchedulingRules rules, OwnLoad load)
     {
         var template = pod.Slot.Template;
         if (!Filtering.Passes(template, other.Facts)) return false;
-        if (LacksFigures(cause, pod, other)) return false;
         if (cause.TakesAnyNode()) return true;
         if (WouldOverload(holder, other, cause == MoveCause.Overload ? Shares.Overloaded : Comfortable)) return false;
         if (template.SpreadsFirst && Constrained(pod, other) > Constrained(pod, holder)) return false;
@@ -64,6 +63,13 @@ sealed class MoveCriteria(SchedulingRules rules, OwnLoad load)
             _ => KeepsSpread(pod, holder, other),
         };
     }
+
+    /// <summary>
+    /// A node that has not measured itself yet may be too small or too busy. A drain cannot wait for that, and pods of host apps are not
+    /// measured one by one.
+    /// </summary>
+    public bool LacksFigures(MoveCause cause, HeldPod pod, Site other) => load.IsMeasured && other.Facts.Load.Used is null
+        && cause != MoveCause.Drain && pod.Slot.Template.RuntimeClass != RuntimeNames.InProcess;
 
     /// <summary>Best first, much as an ordinary auction would have them.</summary>
     public IEnumerable<Site> InOrder(HeldPod pod, IEnumerable<Site> sites) => sites.OrderBy(site => (
@@ -92,13 +98,6 @@ sealed class MoveCriteria(SchedulingRules rules, OwnLoad load)
             _ => $"a pending pod needs its room on {node}",
         };
     }
-
-    /// <summary>
-    /// A node that has not measured itself yet may be too small or too busy. A drain cannot wait for that, and pods of host apps are not
-    /// measured one by one.
-    /// </summary>
-    bool LacksFigures(MoveCause cause, HeldPod pod, Site other) => load.IsMeasured && other.Facts.Load.Used is null
-        && cause != MoveCause.Drain && pod.Slot.Template.RuntimeClass != RuntimeNames.InProcess;
 
     /// <summary>Where all nodes are busy, one that is about as busy as the holder will do. Memory must still suffice.</summary>
     static bool WouldOverload(Site holder, Site other, int limit) =>

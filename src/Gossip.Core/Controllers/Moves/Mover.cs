@@ -72,7 +72,7 @@ sealed class Mover(
         {
             var move = due[0];
             due.RemoveAt(0);
-            if (starting.Count >= MaxStarting || !pacer.IsTimeFor(move, turn.Wall)) continue;
+            if (starting.Count >= MaxStarting || move.AwaitsFigures || !pacer.IsTimeFor(move, turn.Wall)) continue;
             if (auction.IsUnchanged(move) && Obstacle() is null) Begin(move, turn);
         }
     }
@@ -103,8 +103,11 @@ sealed class Mover(
                 pod.Slot.Workload.Namespace, pod.Slot.NameOf(pod.Placement), pod.Slot.Name, pod.Placement.Identity.Uid,
                 move.Holder.Facts.Name, move.Targets[0].Facts.Name, move.Cause, why, pod.StopsFirst);
         var maxWait = moves.Select(pacer.MaxWaitForTurn).DefaultIfEmpty().Max();
-        var needsSurge = moves.Exists(move => !move.Pod.StopsFirst);
-        return new MovesPlanned([.. planned], Obstacle() ?? (needsSurge ? OlderNode(Protocol.RunNames, "0.6.0") : null), maxWait);
+        var obstacle = Obstacle();
+        if (moves.Exists(move => !move.Pod.StopsFirst)) obstacle ??= OlderNode(Protocol.RunNames, "0.6.0");
+        if (moves.Find(move => move.AwaitsFigures) is { } early)
+            obstacle ??= $"node {early.Targets[0].Facts.Name} is still measuring its load";
+        return new MovesPlanned([.. planned], obstacle, maxWait);
     }
 
     /// <summary>For a pod that runs well. Of those causes, spread is the one that may move the most pods.</summary>

@@ -115,6 +115,7 @@ sealed class RosterController(
 
     void Send(Member peer, bool wantsResponse, Turn turn)
     {
+        Check.That(store.IsDurable); // What a peer receives counts as this node's acknowledgement.
         if (wantsResponse) sent[peer.Id] = (hash, turn.Monotonic);
         outbox.Send(peer.Address, roster.ToMessage() with { WantsResponse = wantsResponse }, turn);
     }
@@ -132,11 +133,17 @@ sealed class RosterController(
     {
         if (roster.Proposed is [.., var latest])
         {
-            if (HasQuorum(now)) roster.Merge(latest);
+            if (!HasQuorum(now)) return;
+            roster.Merge(latest);
+            Check.That(roster.Committed == latest && roster.Proposed.IsEmpty); // The latest proposal supersedes all others.
             return;
         }
         if (now < proposeAt || !(roster.Exists || MayFound(now)) || !HasQuorum(now)) return;
         if (plan.Next(member => RespondedAt(member, now), now) is not { } proposal) return;
+        Check.That(proposal.Number == roster.Committed.Number + 1 && proposal.Nodes.Length is > 0 and <= Roster.MaxNodes);
+
+        // A newcomer that has not stored the roster could not keep another side from a majority.
+        Check.That(!roster.Exists || proposal.Nodes.All(node => roster.Has(node) || RespondedAt(members.Find(node)!, now) is not null));
         proposeAt = now + config.Timings.GossipInterval;
         roster.Merge(roster.Committed, proposal);
     }

@@ -16,6 +16,9 @@ sealed class LoadedCluster
 {
     public const long GiB = 1L << 30;
 
+    /// <summary>Until every node has its first figures, and so takes moved pods.</summary>
+    public const int SecondsToMeasure = 45;
+
     readonly Dictionary<string, Load> uses = [];
 
     public LoadedCluster(int[] cores, string policy = "none", ulong seed = 1)
@@ -53,7 +56,7 @@ sealed class LoadedCluster
 
     public LoadedCluster Deploy(
         string name, int replicas = 1, int cpu = 0, string spec = "", string annotations = "", string container = "",
-        string @namespace = "default", string kind = "Deployment", string command = "server")
+        string @namespace = "default", string kind = "Deployment", string command = "server", string workloadAnnotations = "")
     {
         var template = $$"""
             {"metadata":{"labels":{"app":"{{name}}"},"annotations":{ {{annotations}} } },"spec":{ {{spec}} "runtimeClassName":"process",
@@ -63,6 +66,7 @@ sealed class LoadedCluster
         [
             PlanTests.Field(Fields.Selector, $$"""{"matchLabels":{"app":"{{name}}"} }"""),
             PlanTests.Field(Fields.Replicas, $"{replicas}"), PlanTests.Field(Fields.Template, template),
+            PlanTests.Field(Fields.Annotations, $"{{{workloadAnnotations}}}"),
         ]));
         return this;
     }
@@ -86,6 +90,13 @@ sealed class LoadedCluster
     }
 
     public void Rebalance(string policy) => Ask(new ReplaceObject(MoveSettings.Policy, 0, Manifests.Rebalancing(policy).Fields));
+
+    public LoadedCluster Serve(string app)
+    {
+        Ask(new CreateObject(new ObjectName("Service", "default", app), "v1",
+            [PlanTests.Field("spec.ports", """[{"port":80}]"""), PlanTests.Field(Fields.Selector, $$"""{"app":"{{app}}"}""")]));
+        return this;
+    }
 
     public void Quota(int pods) => Ask(new CreateObject(
         new ObjectName("ResourceQuota", "default", "pods"), "v1", [PlanTests.Field("spec.hard", $$"""{"pods":"{{pods}}"}""")]));

@@ -26,7 +26,7 @@ public class NeighbourTests
         var seen = 0L;
         for (var seed = 1UL; seed <= 8; seed++)
             seen += Cluster.Of(12).Seed(seed).ExpectAllMembersAgree().Partition(0..6).Spread(12).For(15.Seconds()).Heal()
-                .ExpectSpread().Moves;
+                .ExpectSpread().SkewRepairs;
         Assert.True(seen > 0);
     }
 }

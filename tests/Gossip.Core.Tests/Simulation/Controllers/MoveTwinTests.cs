@@ -83,8 +83,7 @@ public sealed class MoveTwinTests
     {
         var cluster = new LoadedCluster([8, 8, 8], seed: seed);
         cluster.OnlyOn(0, () => cluster.Ask(new CreateObject(Manifests.NameOf("web"), "apps/v1", FieldsOf(app, restartedAt: "never"))));
-        cluster.Ask(new CreateObject(new ObjectName("Service", "default", "web"), "v1",
-            [PlanTests.Field("spec.ports", """[{"port":80}]"""), PlanTests.Field(Fields.Selector, """{"app":"web"}""")]));
+        cluster.Serve("web");
         if (app.HasBudget) cluster.Operators.Budget("web", "maxUnavailable", "1");
         if (app.SparePods is { } spare) cluster.Quota(app.Replicas + spare);
         Assert.True(cluster.Run(30).AreReady(app.Replicas));

@@ -56,7 +56,7 @@ public sealed class MoverTests
     public void A_pod_returns_to_the_node_that_it_prefers()
     {
         var cluster = new LoadedCluster([4, 4, 4], "all");
-        cluster.OnlyOn(0, () => cluster.Deploy("web", spec: LoadedCluster.Prefers(2))).Run(60, () => cluster.AreReady(1));
+        cluster.OnlyOn(0, () => cluster.Deploy("web", spec: LoadedCluster.Prefers(2))).Run(80, () => cluster.AreReady(1));
         Assert.Equal([0, 0, 1], cluster.Counts());
     }
 
@@ -158,7 +158,7 @@ public sealed class MoverTests
     [Fact]
     public void A_request_makes_the_planned_moves_once()
     {
-        var cluster = new LoadedCluster([4, 4, 4]);
+        var cluster = new LoadedCluster([4, 4, 4]).Run(LoadedCluster.SecondsToMeasure);
         Reply? reply = null;
         cluster.OnlyOn(0, () => cluster.Deploy("web", 9)).World.Nodes[1].Ask(new PlanMoves(MovePolicy.Replicas), plan => reply = plan);
         var moves = Assert.IsType<MovesPlanned>(reply).Moves;
@@ -167,7 +167,7 @@ public sealed class MoverTests
 
         var uids = PlanTests.Field(MoveSettings.Field, $"\"{string.Join(',', moves.Select(move => move.Uid))}\"");
         cluster.Ask(new CreateObject(MoveSettings.Request, "v1", [uids]));
-        Assert.Equal([3, 3, 3], cluster.Run(40, () => cluster.AreReady(9)).Counts());
+        Assert.Equal([3, 3, 3], cluster.Run(60, () => cluster.AreReady(9)).Counts());
         Assert.Equal(6, cluster.Moves);
     }
 }

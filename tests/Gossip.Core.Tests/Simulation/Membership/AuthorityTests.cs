@@ -38,7 +38,9 @@ public class AuthorityTests
     [Theory, InlineData(0), InlineData(2)]
     public void A_run_that_failed_on_a_cut_off_node_gives_way_to_one_that_is_still_starting(int backoffLimit)
     {
-        var cluster = Start(3).Apply("Job/j", Workloads.Job("server", $"\"backoffLimit\":{backoffLimit}")).For(5.Seconds());
+        // Otherwise a pod that does not start is tried on other nodes, and may end on any.
+        var spec = Workloads.Annotated(Workloads.Job("server", $"\"backoffLimit\":{backoffLimit}"), "gossip.dev/rebalance", "false");
+        var cluster = Start(3).Apply("Job/j", spec).For(5.Seconds());
         var cutOff = Runners(cluster).Single();
         var failed = cutOff.Runtime.Pods.Keys.Single();
         cluster.FailStarts(..).Partition(cutOff.Index..(cutOff.Index + 1)).For(30.Seconds());
@@ -48,9 +50,7 @@ public class AuthorityTests
 
         var job = cluster.Object("Job/j").Job!;
         Assert.Equal(("", 0), (job.Failure, job.Failures + job.FinalFailures));
-
-        // A pod that does not start is tried on other nodes, so it may end on any.
-        Assert.Single(Runners(cluster));
+        Assert.NotSame(cutOff, Assert.Single(Runners(cluster)));
         Assert.DoesNotContain(failed, cutOff.Runtime.Pods.Keys);
     }
 

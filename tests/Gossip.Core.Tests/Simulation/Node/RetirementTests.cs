@@ -46,9 +46,10 @@ public sealed class RetirementTests
     }
 
     [Fact]
-    public void The_oldest_replica_stays_when_a_retired_node_returns()
+    public void With_on_heal_oldest_the_oldest_replica_stays_when_a_retired_node_returns()
     {
-        var cluster = Start().Apply("Deployment/d", Workloads.Spec("\"replicas\":1")).For(5.Seconds());
+        var spec = Workloads.Annotated(Workloads.Spec("\"replicas\":1"), "gossip.dev/on-heal", "oldest");
+        var cluster = Start().Apply("Deployment/d", spec).For(5.Seconds());
         var home = cluster.World.Nodes.Single(node => node.Runtime.Pods.Count > 0);
         var pod = Assert.Single(home.Runtime.Pods.Values);
 

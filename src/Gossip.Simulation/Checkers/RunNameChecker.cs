@@ -1,0 +1,42 @@
+using Gossip.Core.Membership;
+using Gossip.Core.Primitives;
+using Gossip.Core.Tables;
+using Gossip.Simulation.Machines;
+
+namespace Gossip.Simulation.Checkers;
+
+/// <summary>L2: two runs that overlap share neither a name, which is also the host name, nor a uid.</summary>
+internal sealed class RunNameChecker(World world) : Checker(world, "L2")
+{
+    readonly Dictionary<(string Namespace, string NameOrUid), List<(SimNode Node, SimPod Pod)>> bearers = []; // looked up only
+    bool hasHadOlderNode;
+
+    /// <summary>Runs get no names of their own while a node of an earlier release is a member.</summary>
+    public override void Started(SimNode node) => hasHadOlderNode |= Protocol.LevelOf(node.Config.Release) < Protocol.RunNames;
+
+    public override void ContainerRan(SimNode node, PodRun run)
+    {
+        if (hasHadOlderNode || node.Machine?.Slots.Find(run.Pod) is not { } slot) return;
+        var pod = node.Runtime.Pods[run];
+        if (pod.Launch.Name != slot.Name) World.Sometimes.Count("a run has a name of its own");
+        foreach (var key in (string[])[pod.Launch.Name, pod.Launch.Uid])
+        {
+            if (!bearers.TryGetValue((pod.Launch.Namespace, key), out var others)) bearers[(pod.Launch.Namespace, key)] = others = [];
+            others.RemoveAll(other => other.Pod == pod || other.Node.Runtime.Pods.GetValueOrDefault(other.Pod.Launch.Pod) != other.Pod);
+            foreach (var (otherNode, other) in others)
+                if (other.IsAnythingUp && !MayShare(node, slot, pod, otherNode, other))
+                    Violated(node, $"starts {run} as {key}, while {other.Launch.Pod} runs as that on {otherNode.Config.Card.Name}");
+            others.Add((node, pod));
+        }
+    }
+
+    /// <summary>A pod that keeps its name waits for the earlier runs that its node knows of, and cannot wait for a lost node.</summary>
+    static bool MayShare(SimNode node, Slot slot, SimPod pod, SimNode otherNode, SimPod other)
+    {
+        if (!RunTags.KeepsName(slot)) return false;
+        var isKnown = slot.Admissions.Any(run => run.Run == other.Launch.Pod && run.Node == otherNode.Id && !run.Status.HasEnded)
+            && node.Machine!.Members.Find(otherNode.Id) is { IsLive: true };
+        var isRestart = pod.Containers.Count > 1 || pod.Containers[0].Attempt > 0;
+        return !isKnown || isRestart || other.Launch.Pod.Epoch >= pod.Launch.Pod.Epoch;
+    }
+}

@@ -1,0 +1,168 @@
+using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
+using Gossip.Core.Requests;
+using Gossip.Core.View;
+using Gossip.Simulation.Machines;
+using Gossip.Simulation.Time;
+
+namespace Gossip.Simulation.Tests;
+
+/// <summary>Each run is a pod of its own. <c>RunNameChecker</c> and <c>ListedPodChecker</c> watch every other simulation too.</summary>
+public sealed class RunNameTests
+{
+    static readonly string OneReplica = Workloads.Spec("\"replicas\":1");
+
+    [Theory, InlineData("web", false), InlineData("web", true)]
+    [InlineData("a.very-long-name-that.leaves-no-room-for-a-suffix-of-a-run", false)]
+    public void A_replacement_has_its_name_from_the_start_and_the_old_pod_keeps_its_own(string workload, bool evicts)
+    {
+        var cluster = Start(3).Apply($"Deployment/{workload}", OneReplica).For(5.Seconds()).SlowToStopAll(8.Seconds());
+        for (var run = 0; run < 3; run++)
+        {
+            var old = Assert.Single(Listed(cluster));
+            var name = new ObjectName("Pod", "default", old.Name);
+            cluster.World.Nodes[run].Ask(evicts ? new EvictPod(name, old.Uid) : new DeleteObject(name, null), _ => { });
+            HashSet<(string Name, string Uid)> seen = [], ran = [];
+            cluster.Watch(12.Seconds(), running =>
+            {
+                ran.UnionWith(running.Select(pod => (pod.Name, pod.Uid)));
+                seen.UnionWith(Listed(cluster).Select(pod => (pod.Name, pod.Uid)));
+                if (Listed(cluster) is [_, _] both) Assert.All(both, pod => Assert.Equal(pod.Name == old.Name, pod.Deleting));
+            });
+
+            Assert.Equal(2, ran.Count);
+            Assert.Equal(ran, seen);
+            Assert.All(seen, pod => Assert.Matches("^[a-z0-9]([-a-z0-9]|[.][a-z0-9])*$", pod.Name));
+            Assert.All(seen, pod => Assert.InRange(pod.Name.Length, 1, 63));
+            var next = Assert.Single(Listed(cluster));
+            Assert.Equal(next.Uid, cluster.View().PodIndex.Resolve("default", old.SlotName)?.Uid);
+        }
+    }
+
+    [Theory, InlineData("StatefulSet", "start-first"), InlineData("Deployment", "stop-first")]
+    public void A_pod_that_keeps_its_name_starts_after_its_last_run(string kind, string handover)
+    {
+        var spec = Workloads.Annotated(OneReplica, "gossip.dev/handover", handover);
+        var cluster = Start(3).Apply($"{kind}/db", spec).For(5.Seconds()).SlowToStopAll(8.Seconds());
+        var old = Assert.Single(cluster.Launches());
+        cluster.World.Nodes[0].Ask(new EvictPod(new ObjectName("Pod", "default", old.Name)), _ => { });
+
+        cluster.Watch(20.Seconds(), pods => Assert.InRange(pods.Length, 0, 1));
+
+        Assert.Equal((old.Name, 2U), cluster.Launches().Select(pod => (pod.Name, pod.Pod.Epoch.Value)).Single());
+    }
+
+    [Fact]
+    public void An_evicted_bare_pod_does_not_overlap_its_next_run()
+    {
+        var cluster = Start(3).SlowToStopAll(8.Seconds());
+        cluster.World.Nodes[0].Ask(Scenarios.Manifests.Pod("solo", 10, ""), _ => { });
+        cluster.For(5.Seconds()).World.Nodes[0].Ask(new EvictPod(new ObjectName("Pod", "default", "solo")), _ => { });
+
+        cluster.Watch(20.Seconds(), pods => Assert.InRange(pods.Length, 0, 1));
+
+        Assert.Equal(2U, Assert.Single(cluster.Launches()).Pod.Epoch.Value);
+    }
+
+    [Theory, InlineData(1), InlineData(2)]
+    public void The_sides_of_a_partition_choose_different_names(int replicas)
+    {
+        var cluster = Start(5).Apply("Deployment/web", OneReplica).For(5.Seconds());
+        var lost = Holder(cluster);
+        cluster.LoseMachine(lost.Index).Partition(0..2).For(40.Seconds());
+        var web = cluster.Object("Deployment/web");
+        var scaled = web.Fields.Select(field => field.Path == "spec.replicas" ? PlanTests.Field(field.Path, $"{replicas}") : field);
+        foreach (var side in (SimNode[][])[cluster.World.Nodes[..2], cluster.World.Nodes[2..]])
+            side.First(node => node.IsUp).Ask(new ReplaceObject(web.Name, 0, [.. scaled]), _ => { });
+
+        var pods = cluster.For(10.Seconds()).Launches().ToList();
+
+        Assert.Equal(2 * replicas, pods.DistinctBy(pod => pod.Name).DistinctBy(pod => pod.Uid).Count());
+        Assert.Equal(replicas, pods.DistinctBy(pod => pod.Pod).Count());
+    }
+
+    [Theory, InlineData(3, true), InlineData(3, false), InlineData(2, true)]
+    public void A_machine_that_returns_changes_nothing_for_the_replacement(int nodes, bool losesPower)
+    {
+        var cluster = Start(nodes).Apply("Deployment/web", Served).Apply("Service/web", """{"selector":{"app":"web"}}""").For(5.Seconds());
+        var lost = Holder(cluster);
+        (losesPower ? cluster.LoseMachine(lost.Index) : cluster.Partition(lost.Index..(lost.Index + 1))).For(40.Seconds());
+        var observer = cluster.World.Nodes.First(node => node != lost);
+        ClusterView View() => observer.Machine!.View(observer.Now);
+        var replacement = Assert.Single(View().Pods);
+        var endpoints = View().Endpoints.Single().Ready;
+        int Events() => View().Events.Where(one => one.AboutUid == replacement.Uid).Sum(one => one.Count);
+        var events = Events();
+
+        (losesPower ? cluster.Restart(lost.Index) : cluster.Heal()).Watch(30.Seconds(), _ =>
+        {
+            Assert.Equal((replacement.Uid, true), (View().Pods.Single().Uid, View().Pods.Single().Ready));
+            Assert.All(View().Pods.Single().OtherPods, old => Assert.True(old.Deleting));
+            Assert.Equal(endpoints, View().Endpoints.Single().Ready);
+        });
+
+        Assert.Equal(events, Events());
+        Assert.Equal(replacement.Uid, Assert.Single(cluster.Launches()).Uid);
+    }
+
+    [Fact]
+    public void What_a_cut_off_node_started_gives_way_when_it_returns()
+    {
+        var cluster = Start(3).Apply("Deployment/web", OneReplica).For(5.Seconds());
+        var original = Assert.Single(cluster.Launches());
+        var other = (Holder(cluster).Index + 1) % 3;
+
+        Assert.Equal(2, cluster.Partition(other..(other + 1)).For(60.Seconds()).Launches().Count());
+
+        Assert.Same(original, Assert.Single(cluster.Heal().For(30.Seconds()).Launches()));
+    }
+
+    [Fact]
+    public void Runs_keep_the_slots_name_until_the_last_node_is_upgraded()
+    {
+        var cluster = Start(3);
+        foreach (var node in cluster.World.Nodes) cluster.RunRelease(node, "0.5.0");
+        cluster.Apply("Deployment/web", OneReplica).For(5.Seconds());
+        var name = new ObjectName("Pod", "default", Assert.Single(cluster.Launches()).Name);
+        PodLaunch Replace()
+        {
+            cluster.World.Nodes[0].Ask(new DeleteObject(name, null), _ => { });
+            return Assert.Single(cluster.For(5.Seconds()).Launches());
+        }
+        foreach (var node in cluster.World.Nodes[..2]) cluster.RunRelease(node, Core.Membership.Releases.Current);
+
+        var second = Replace();
+        cluster.RunRelease(cluster.World.Nodes[2], Core.Membership.Releases.Current);
+
+        Assert.Same(second, Assert.Single(cluster.Launches()));
+        Assert.Equal((name.Name, second.Uid), Listed(cluster).Select(pod => (pod.Name, pod.Uid)).Single());
+        Assert.StartsWith($"{name.Name}-", Replace().Name, StringComparison.Ordinal);
+    }
+
+    const string Served = """
+        {"replicas":1,"template":{"metadata":{"labels":{"app":"web"}},
+        "spec":{"runtimeClassName":"process","containers":[{"name":"main","image":"i"}]}}}
+        """;
+
+    static Cluster Start(int nodes) => Cluster.Of(nodes).Seed(1).ExpectAllMembersAgree().For(10.Seconds());
+
+    static SimNode Holder(Cluster cluster) => cluster.World.Nodes.Single(node => node.Runtime.Pods.Count > 0);
+
+    static PodView[] Listed(Cluster cluster) => [.. cluster.View().Pods.SelectMany(pod => pod.OtherPods.Prepend(pod))];
+}
+
+file static class Steps
+{
+    public static Cluster SlowToStopAll(this Cluster cluster, TimeSpan time)
+    {
+        foreach (var node in cluster.World.Nodes) cluster.SlowToStop(node.Index, time);
+        return cluster;
+    }
+
+    public static void RunRelease(this Cluster cluster, SimNode node, string release)
+    {
+        cluster.Stop(node.Index).For(1.Seconds());
+        node.Config = node.Config with { Release = release };
+        cluster.Restart(node.Index).For(6.Seconds());
+    }
+}
