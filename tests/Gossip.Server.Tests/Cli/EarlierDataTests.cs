@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Gossip.Core.Tables;
 using Gossip.Fixtures;
 using Gossip.Kubernetes.Manifests;
 
@@ -32,7 +33,10 @@ public sealed class EarlierDataTests
         await UntilPodsAreGivenUpAsync(node);
         foreach (var (path, before) in DataFixture.Objects(fixture))
         {
-            var now = (await node.GetAsync(path))["items"]!.AsArray().ToDictionary(NameOf);
+            var items = (await node.GetAsync(path))["items"]!.AsArray();
+            if (path == "api/v1/pods")
+                foreach (var pod in items.Concat(before!.AsArray())) RemoveRun(pod!["metadata"]!);
+            var now = items.ToDictionary(NameOf);
             Assert.DoesNotContain(now.Keys, name => name.Contains("gone", StringComparison.Ordinal));
             foreach (var item in before!.AsArray())
             {
@@ -40,11 +44,7 @@ public sealed class EarlierDataTests
                     item!["metadata"]!["generation"] = (int)item["metadata"]!["generation"]! + 1; // it was given a cluster IP
                 if (isFormatOne && path == "api/v1/pods" && NameOf(item).StartsWith("shop/web-", StringComparison.Ordinal))
                     item!["metadata"]!.AsObject().Remove("ownerReferences"); // a ReplicaSet now stands between a Deployment and its pods
-                var shown = Assert.Contains(NameOf(item), now);
-                // The end of a pod's uid counts its runs, and a node without a runtime gives up the run that it had.
-                foreach (var pod in path == "api/v1/pods" ? (JsonNode?[])[item, shown] : [])
-                    pod!["metadata"]!["uid"] = pod.Below("metadata", "uid").AsText()[..^4];
-                AssertContains(item, shown, $"{path}/{NameOf(item)}");
+                AssertContains(item, Assert.Contains(NameOf(item), now), $"{path}/{NameOf(item)}");
             }
             if (path == "api/v1/pods") Assert.Equal(before.AsArray().Count, now.Count);
         }
@@ -95,6 +95,14 @@ public sealed class EarlierDataTests
         Assert.Distinct(listed.Select(NameOf));
         return listed.All(pod => pod.Below("spec", "nodeName") is null || pod.Below("status", "phase").AsText() == "Succeeded");
     });
+
+    /// <summary>A node without a runtime gives up the run that it had. The next has a suffix, and its uid ends differently.</summary>
+    static void RemoveRun(JsonNode metadata)
+    {
+        var uid = metadata["uid"].AsText();
+        if (RunIdentity.TagOf(uid) != 0) metadata["name"] = metadata["name"].AsText()[..^RunIdentity.SuffixLength];
+        metadata["uid"] = uid[..18];
+    }
 
     static string NameOf(JsonNode? item) => $"{item.Below("metadata", "namespace").AsText()}/{item.Below("metadata", "name").AsText()}";
 

@@ -234,7 +234,7 @@ public sealed record PodView(
     internal ImmutableArray<OtherRun> Others { get; init; } = [];
 
     /// <summary>The pods that <see cref="Others"/> are listed as.</summary>
-    internal IEnumerable<PodView> OtherPods => Others.Select(run => this with
+    internal IEnumerable<PodView> OtherPods => Others.IsEmpty ? [] : Others.Select(run => this with
     {
         Name = run.Name,
         SlotName = SlotName,

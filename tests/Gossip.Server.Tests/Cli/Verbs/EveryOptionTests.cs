@@ -151,7 +151,7 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
         ("volume cp", "--node", "VolumeTests"), ("drain", "--move-volumes", "VolumeTests"),
         ("init", "--floating-address", "FloatingAddressTests"), ("join", "--floating-address", "FloatingAddressTests"),
         ("drain", "--allow-degraded", "OnlyCopyTests"), ("backup", "--ignore-exclude-label", "ExcludeLabelTests"),
-        ("join", "--witness", "WitnessTests"), ("rebalance", "--dry-run", "RebalanceTests"),
+        ("drain", "--stop-first", "DrainTests"), ("join", "--witness", "WitnessTests"), ("rebalance", "--dry-run", "RebalanceTests"),
         ("logs", "--no-prefix", "EverydayTests"),
         ("restore", "--dry-run", "RestoreVerbTests"), ("restore", "--existing-volumes", "BackupTests"),
         .. ((string[])["--state", "--objects-only", "--json"]).Select(option => ("restore", option, "HostAppBackupTests")),

@@ -137,7 +137,7 @@ public sealed class RebalanceVerbTests
     public void Doctor_names_the_setting_and_only_warns()
     {
         Assert.EndsWith("none. To change that: gossip rebalance --set replicas", Assert.Single(RebalanceCheck.Of(new("none", []))).Detail);
-        Assert.Contains("while node old runs", RebalanceCheck.Of(new("all", [], "old")).Last().Detail);
+        Assert.Contains("until node old is upgraded", RebalanceCheck.Of(new("all", [], "old")).Last().Detail);
         Assert.Equal([Severity.Warning, Severity.Warning], RebalanceCheck.Of(new("some", ["web"])).Select(finding => finding.Status));
     }
 }

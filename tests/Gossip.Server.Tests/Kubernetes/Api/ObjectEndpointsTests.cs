@@ -62,7 +62,7 @@ public class ObjectEndpointsTests
     }
 
     [Fact]
-    public async Task Defaults_that_are_sent_back_replace_no_pod_and_a_new_run_keeps_the_events_of_the_old()
+    public async Task Defaults_that_are_sent_back_replace_no_pod_and_each_run_has_its_own_events()
     {
         const string Set = "/apis/apps/v1/namespaces/default/replicasets/web";
         await using var cluster = await RealCluster.StartAsync(1);
@@ -82,8 +82,10 @@ public class ObjectEndpointsTests
 
         await cluster.SendAsync(0, HttpMethod.Delete, $"{Default}/pods/{first.Name}");
         await cluster.UntilAsync("another run is ready", views => views[0].Pods is [{ Ready: true } next] && next.Uid != first.Uid);
-        var uid = (await cluster[0].LookAsync()).Pods[0].Uid;
-        var (_, events) = await cluster.SendAsync(0, HttpMethod.Get, $"{Default}/events?fieldSelector=involvedObject.uid={uid}");
-        Assert.Equal(2, Cells.Texts(events["items"], "reason").Count(reason => reason == "Started"));
+        foreach (var uid in (string[])[first.Uid, (await cluster[0].LookAsync()).Pods[0].Uid])
+        {
+            var (_, events) = await cluster.SendAsync(0, HttpMethod.Get, $"{Default}/events?fieldSelector=involvedObject.uid={uid}");
+            Assert.Single(Cells.Texts(events["items"], "reason"), "Started");
+        }
     }
 }

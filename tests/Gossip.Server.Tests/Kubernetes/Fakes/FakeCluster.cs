@@ -211,13 +211,15 @@ sealed class FakeCluster
             ? []
             : [new Admission(
                 new Uid(9, (ulong)ordinal), new AdmissionBirth(node!.Member.Id, new PodRun(id, Epoch.First), Stamp.At(Start), ""), told)];
+        var name = isPod ? owner.Name.Name : $"{owner.Name.Name}-abcdef01-{ordinal}";
         return new PodView(
-            id, isPod ? owner.Name.Name : $"{owner.Name.Name}-abcdef01-{ordinal}", owner.Name.Namespace,
+            id, name, owner.Name.Namespace,
             StableHash.GuidText(id.Hash(), epoch.Value), owner.Name, owner.Uid, template, Start, owner.Version, false,
             admission, node?.Member.Name ?? "", admission is null ? PodPhase.Pending : told.Phase,
             admission is null ? $"no node has runtime '{runtime}'" : "", null, admission is null ? [] : [admission, .. lingering])
         {
             NextEpoch = epoch,
+            Others = [.. lingering.Select(run => new OtherRun(run, $"{name}-run1", run.Run.Uid, node!.Member.Name, true, false))],
             InitialLabels = Core.Kinds.ObjectKinds.WorkloadOf(owner.Name) is { } kind
                 ? template.Labels.With(kind.SharedLabelsOf(owner.Name, id)).With(kind.OwnLabelsOf(owner.Name, id, template))
                 : template.Labels,
