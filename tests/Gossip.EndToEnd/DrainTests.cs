@@ -64,7 +64,7 @@ public sealed class DrainTests
 
         // The same by gossip, which tells of each pod; and what is tainted is left at once.
         var next = await NodeOfOneAsync(kubectl);
-        var drained = await GossipProgram.RunAsync("drain", next, "--json", "--server", cluster[1].Api.BaseAddress!.ToString());
+        var drained = await GossipProgram.RunAsync("drain", next, "--stop-first", "--json", "--server", $"{cluster[1].Api.BaseAddress}");
         Assert.True(drained.ExitCode == 0, drained.Error);
         var report = JsonNode.Parse(drained.Output)!;
         Assert.True((bool)report["drained"]!);
@@ -88,6 +88,24 @@ public sealed class DrainTests
         await kubectl.OkAsync($"taint node {third} broken-");
         Assert.Equal("old", await kubectl.OkAsync($"get node {third} -o jsonpath={{.metadata.labels.disk}}"));
         Assert.Equal("", await kubectl.OkAsync($"get node {third} -o jsonpath={{.spec.taints}}"));
+    }
+
+    [Fact]
+    public async Task A_drain_evicts_a_pod_that_names_its_node_once_and_ends()
+    {
+        Assert.SkipUnless(Kubectl.IsThere, Kubectl.Absent);
+        await using var cluster = await LocalCluster.StartAsync(1);
+        using var kubectl = new Kubectl(cluster[0].Api.BaseAddress!);
+        await kubectl.OkAsync("create -f -", Web.Replace("MIN", "maxUnavailable: 2", StringComparison.Ordinal)
+            .Replace("runtimeClassName:", "nodeName: node-1\n      runtimeClassName:", StringComparison.Ordinal));
+        await UntilReadyAsync(kubectl);
+
+        var drained = await GossipProgram.RunAsync("drain", "node-1", "--json", "--server", $"{cluster[0].Api.BaseAddress}");
+
+        Assert.True(drained.ExitCode == 0, drained.Error);
+        var states = JsonNode.Parse(drained.Output)!["pods"]!.AsArray().Select(pod => $"{pod!["state"]}").ToList();
+        Assert.Equal(4, states.Count(state => state == "gone"));
+        Assert.InRange(states.Count(state => state == "stays"), 2, 4); // the last ones may come back after the drain
     }
 
     static Task UntilReadyAsync(Kubectl kubectl) => LocalCluster.UntilAsync("four pods are ready", async () =>

@@ -51,18 +51,19 @@ public sealed class RebalanceTests
         Assert.DoesNotContain("gossip-rebalance", $"{await node.GetAsync("api/v1/configmaps")}");
 
         var name = $"{move["name"]}";
+        await LocalCluster.UntilAsync("the old pod has ended", async () => (await node.GetAsync(Pods))["items"]!.AsArray().Count == 2);
         var why = await OkAsync(node, "why", name);
         Assert.Contains($"moved from node-1 (reason to move: {Reason})", why);
         Assert.Contains("requested: cpu 10m, memory 8Mi", why);
-        Assert.Matches($"{name} .* 10m +8Mi +moved from node-1", await OkAsync(node, "top"));
+        Assert.Matches($"{name}-[a-z0-9]{{5}} .* 10m +8Mi +moved from node-1", await OkAsync(node, "top"));
 
-        await LocalCluster.UntilAsync("the old pod has ended", async () => (await node.GetAsync(Pods))["items"]!.AsArray().Count == 2);
         Assert.All(await EventsAsync(node, deployments, $"{Deployments}/web"), one => Assert.True(IsWhole(one["object"]!), $"{one}"));
-        var changes = from one in await EventsAsync(node, pods, $"{Pods}/{name}")
-                      let pod = one["object"]!
-                      where $"{pod["metadata"]!["name"]}" == name && $"{one["type"]}" != "MODIFIED"
-                      select $"{one["type"]} {pod["spec"]!["nodeName"]}";
-        Assert.Equal(["ADDED node-1", "DELETED node-1", "ADDED node-2"], changes);
+        var next = (await node.GetAsync($"gossip/v1/why/default/{name}"))["pod"]!.ToString().Split('/')[1];
+        var changes = from one in await EventsAsync(node, pods, $"{Pods}/{next}")
+                      let pod = $"{one["object"]!["metadata"]!["name"]}"
+                      where (pod == name || pod == next) && $"{one["type"]}" != "MODIFIED"
+                      select $"{one["type"]} {pod} {one["object"]!["spec"]!["nodeName"]}";
+        Assert.Equal([$"ADDED {name} node-1", $"ADDED {next} node-2", $"DELETED {name} node-1"], changes);
         var events = (await node.GetAsync($"api/v1/events?fieldSelector=involvedObject.name={name}"))["items"]!.AsArray();
         Assert.Contains(events, one => $"{one!["message"]}" == $"Draining on node-1: {Reason}");
         Assert.DoesNotContain(events, one => $"{one!["type"]}" == "Warning" && $"{one["reason"]}" != "FailedScheduling");

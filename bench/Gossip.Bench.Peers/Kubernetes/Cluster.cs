@@ -157,6 +157,19 @@ sealed class Cluster : IAsyncDisposable
         }
     }
 
+    /// <summary>Runs a client, such as kubectl, as the administrator.</summary>
+    public async Task RunAsync(string program, params string[] arguments)
+    {
+        var start = new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true };
+        start.Environment["KUBECONFIG"] = script.PathOf("kubeconfig");
+        start.Environment["KUBECACHEDIR"] = script.PathOf("kubectl-cache");
+        start.Environment["NO_PROXY"] = start.Environment["no_proxy"] = "*";
+        using var client = Process.Start(start)!;
+        var output = await client.StandardOutput.ReadToEndAsync().WaitAsync(MaxWait);
+        await client.WaitForExitAsync();
+        if (client.ExitCode != 0) throw new IOException($"{program} {string.Join(' ', arguments)} failed: {output}");
+    }
+
     public Task<Stream> OpenAsync(string query, CancellationToken cancel) => http.GetStreamAsync(query, cancel);
 
     public string PathOf(string file) => script.PathOf(file);

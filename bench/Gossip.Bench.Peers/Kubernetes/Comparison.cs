@@ -8,11 +8,11 @@ sealed class Comparison(Dictionary<string, RunSettings> systems, int runs)
     public const string Ours = "Gossip", Plain = "placement", Scale = "scale";
 
     const string Spread = "spread", AntiAffinity = "anti-affinity", Mixed = "mixed", Latency = "latency";
-    const string Pods = "pods", OneReplica = "failover-1", TwoReplicas = "failover-2";
+    const string Pods = "pods", OneReplica = "failover-1", TwoReplicas = "failover-2", Drain = "drain";
     const string Wake = "wake", Awake = "awake", Asleep = "asleep";
 
     public static readonly string[] Rows =
-        [Plain, Spread, AntiAffinity, Mixed, Latency, Scale, Pods, OneReplica, TwoReplicas, Wake, Awake, Asleep];
+        [Plain, Spread, AntiAffinity, Mixed, Latency, Scale, Pods, OneReplica, TwoReplicas, Drain, Wake, Awake, Asleep];
 
     readonly List<(string What, string Unit, string System, double Value)> samples = [];
 
@@ -20,7 +20,7 @@ sealed class Comparison(Dictionary<string, RunSettings> systems, int runs)
 
     public async Task MeasureAsync(string row, int[] sizes, int pods)
     {
-        if (row is Pods or OneReplica or TwoReplicas) await MeasureMachinesAsync(row);
+        if (row is Pods or OneReplica or TwoReplicas or Drain) await MeasureMachinesAsync(row);
         else if (row is Wake or Awake or Asleep) await MeasureSleepAsync(row);
         else if (row == Scale) foreach (var nodes in sizes) await MeasureScaleAsync(nodes, pods);
         else foreach (var nodes in sizes) await MeasurePlacementAsync(WorkloadOf(row, nodes, pods));
@@ -55,7 +55,12 @@ sealed class Comparison(Dictionary<string, RunSettings> systems, int runs)
                 await TryAsync(row, system, prefix: "", record =>
                 {
                     var measurements = new Measurements(settings.System, settings.Programs, settings.IsQuick, record);
-                    return row == Pods ? measurements.PodsAsync() : measurements.FailoverAsync(row == OneReplica ? 1 : 2);
+                    return row switch
+                    {
+                        Pods => measurements.PodsAsync(),
+                        Drain => measurements.DrainAsync(),
+                        _ => measurements.FailoverAsync(row == OneReplica ? 1 : 2),
+                    };
                 });
     }
 

@@ -57,6 +57,29 @@ sealed class Measurements(string system, string programs, bool isQuick, Recorder
         else record("The same with two replicas, until the last failed call", "s", last < 0 ? 0 : calls[last].Start.TotalSeconds);
     }
 
+    /// <summary>Each system with its own command. A node is uncordoned before the next is drained, as in maintenance.</summary>
+    public async Task DrainAsync()
+    {
+        await using var cluster = await Cluster.StartAsync(system, programs);
+        WebApp[] apps = [.. Enumerable.Range(0, 10).Select(index => new WebApp(cluster, $"web-{index}", 1))];
+        foreach (var app in apps) await app.CreateAsync();
+        var drains = TimeAsync(async () =>
+        {
+            foreach (var node in (string[])["n1", "n2", "n3"])
+            {
+                if (system == "gossip") await cluster.RunAsync(programs, "drain", node);
+                else await cluster.RunAsync("kubectl", "drain", node);
+                await cluster.RunAsync("kubectl", "uncordon", node);
+            }
+        });
+        var tail = drains.ContinueWith(_ => Task.Delay(TimeSpan.FromSeconds(5)), TaskScheduler.Default).Unwrap();
+        var loads = apps.Select(app => app.LoadAsync(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(2), _ => !tail.IsCompleted));
+        Call[] calls = [.. (await Task.WhenAll(loads)).SelectMany(ofApp => ofApp)];
+        record("Three nodes with ten single replicas are drained in turn", "s", await drains);
+        record("Calls during those drains", "", calls.Length);
+        record("Failed calls during those drains", "", calls.Count(call => !call.HasSucceeded));
+    }
+
     static async Task<double> TimeAsync(Func<Task> work)
     {
         var clock = Stopwatch.StartNew();

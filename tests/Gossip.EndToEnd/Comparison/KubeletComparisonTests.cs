@@ -17,7 +17,7 @@ public sealed class KubeletComparisonTests
     };
 
     [Fact]
-    public async Task A_process_sees_the_same_as_on_the_kubelet()
+    public async Task A_process_and_a_watch_see_the_same_as_with_the_kubelet()
     {
         Assert.SkipWhen(RealKubernetes.Obstacle is not null, RealKubernetes.Obstacle ?? "");
         await using var link = await Link.CreateAsync(1);
@@ -37,6 +37,11 @@ public sealed class KubeletComparisonTests
         string[] differences =
             [.. expected.Except(actual).Select(line => $"{line} (kubelet)"), .. actual.Except(expected).Select(line => $"{line} (Gossip)")];
         Assert.True(differences.Length == 0, string.Join('\n', differences.Order(StringComparer.Ordinal)));
+
+        var theirs = new ReplacementWatch(kubernetes.KubectlAsync, $"{gossip.Folder}/theirs").RunAsync(image);
+        var ours = await new ReplacementWatch(words => gossip.KubectlAsync(0, words), $"{gossip.Folder}/ours").RunAsync(image);
+        Assert.Equal(["terminating DELETED", "ADDED ready terminating DELETED", "ADDED ready"], await theirs);
+        Assert.Equal(await theirs, ours);
     }
 
     /// <returns>The lines that the pods printed, each after its pod's name.</returns>

@@ -153,6 +153,8 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
             if (role is KindRole.Priority or KindRole.Voters) views.NoteAll();
             else if (role == KindRole.Claim) views.NoteClaims();
         }
+        if (role == KindRole.Workload && (change.Before is null || change.After is null))
+            foreach (var namesake in slots.Objects.Every(name)) pods.NoteUnplaced(namesake.Uid); // see RunTags.HasNamesake
         if (role == KindRole.Workload && held is not null
             && change.Before?[Fields.Replicas]?.Stamp != change.After?[Fields.Replicas]?.Stamp)
             pods.NoteUnplaced(held.Uid); // a Pending pod is as old as the number of replicas

@@ -43,7 +43,7 @@ sealed class RunTags(Catalog objects, IMemberList members)
     public RunIdentity Next(Slot slot)
     {
         var run = new PodRun(slot.Id, slot.NextEpoch);
-        if (!IsTagged(slot) || members.Live.IsEmpty) return new RunIdentity(run, 0);
+        if (slot.Succeeded || !IsTagged(slot) || members.Live.IsEmpty) return new RunIdentity(run, 0);
         var auctioneer = members.Live[members.Successor(StableHash.Of(slot.Workload.Namespace))];
         return new RunIdentity(run, TagOf(slot, run.Epoch, auctioneer));
     }
@@ -68,14 +68,8 @@ sealed class RunTags(Catalog objects, IMemberList members)
         return Fold(StableHash.Mix(auctioneer.Id.Value, auctioneer.Incarnation.Boot));
     }
 
-    /// <summary>A deleted workload of the same name still has this pod.</summary>
-    bool HasNamesake(Slot slot)
-    {
-        foreach (var other in objects.Every(slot.Workload))
-            if (other.Uid != slot.Id.Workload && other.Slots.Any(old => old.Id with { Workload = slot.Id.Workload } == slot.Id))
-                return true;
-        return false;
-    }
+    /// <summary>Another workload of the same name is still terminating, or was created on the other side of a partition.</summary>
+    bool HasNamesake(Slot slot) => objects.Every(slot.Workload).Any(other => other.Uid != slot.Id.Workload);
 
     /// <summary>The ring owner of the namespace among all members that have not left, whether or not they respond.</summary>
     NodeId UsualAuctioneer(Slot slot)
