@@ -15,6 +15,8 @@ sealed class FormerMembers
 
     public IEnumerable<Member> Listed => AreListed ? members.Values : [];
 
+    public IEnumerable<Member> All => members.Values;
+
     public Member? Find(NodeId node) => members.GetValueOrDefault(node);
 
     public void Add(Member member) => members[member.Id] = member;

@@ -11,7 +11,7 @@ internal static class MoveMutants
             "Fold(StableHash.Mix(auctioneer.Id.Value, auctioneer.Incarnation.Boot))", "1", Names),
         new("move: a stand-in gives the slot's name away", "Tables/RunTags.TagOf", "auctioneer.Id == UsualAuctioneer(slot)", "true", Names),
         new("move: the second run has the first one's name", "Tables/RunTags.ForWinner", "IsTagged(slot)", "false", Twins),
-        new("move: a returning machine takes over", "Pods/LeadWatch.Look", "ReplacesLostRun(pod, slot, ours)", "false", Names),
+        new("move: a returning machine takes over", "Pods/LeadWatch.Look", "ReplacesLostRun(pod, slot, ours, turn)", "false", Names),
         new("move: a cut-off node's replacements win", "Pods/LeadWatch.ReplacesLostRun", "HearsMajority()", "true", Names),
         new("move: a new run leads before it listens", "Pods/Probing/MoveTrial.Watch",
             "scan.Closed.Except(optional).Cast<ushort?>().Min()", "null", Safety),

@@ -57,7 +57,7 @@ sealed class RoundCloser(
             var use = round.Plan.Lots[lot.Index].Request.Use;
             foreach (var (pod, award) in lot.Pods.Zip(result.Awards))
             {
-                var tag = TagOf(pod, award.Node);
+                var tag = TagOf(pod, award.Node, turn.Wall);
                 open.Award(pod, award.Node);
                 hearsay.Deduct(award.Node, lot.Sample.Template, use ?? default);
                 budgets.Add(pod, award.Spends);
@@ -76,10 +76,10 @@ sealed class RoundCloser(
         return results.Any(result => result.Leftover == Leftover.Deferred);
     }
 
-    uint TagOf(OpenPod pod, NodeId winner)
+    uint TagOf(OpenPod pod, NodeId winner, WallTime now)
     {
         var slot = slots.Find(pod.Run.Pod)!;
-        var mayRunElsewhere = pod.UndeclinedAwards > 0 && slot.Home is null;
+        var mayRunElsewhere = slot.Home is null && (pod.UndeclinedAwards > 0 || slots.Tags.MayBeAwardedAlready(slot, now));
         return mayRunElsewhere ? slots.Tags.ForWinner(slot, winner) : slots.Tags.ForAward(slot, pod.Run.Epoch);
     }
 

@@ -15,6 +15,9 @@ sealed class RunTags(Catalog objects, IMemberList members)
     /// <summary>Keeps the tags of moves and of repeated awards apart from those of ordinary awards.</summary>
     const ulong WinnerSalt = 0x77696E6E6572;
 
+    /// <summary>A node has auctioned the pods that it found open by then.</summary>
+    const long NewForMilliseconds = 30_000;
+
     bool? isMixed;
 
     /// <summary>See <see cref="Ports.LegacyBehaviors.ReusedPodNames"/>.</summary>
@@ -54,6 +57,18 @@ sealed class RunTags(Catalog objects, IMemberList members)
     /// <summary>For a run that another node may have as well: in a move, and after an award that got no response.</summary>
     public uint ForWinner(Slot slot, NodeId winner) => IsTagged(slot) ? Fold(StableHash.Mix(winner.Value, WinnerSalt)) : 0;
 
+    /// <summary>
+    /// Whether this node's last life, or the auctioneer before it, may have awarded the first run to a node that has not reported it yet.
+    /// A failed round says that there was no room for it.
+    /// </summary>
+    public bool MayBeAwardedAlready(Slot slot, WallTime now)
+    {
+        var bootedAt = 1000 * (long)members.Find(members.Self)!.Incarnation.Boot;
+        var isNew = now.UnixMilliseconds - bootedAt < NewForMilliseconds && (members.All.Length > 1 || members.Missed > 0);
+        if (!isNew || slot.NextEpoch != Epoch.First || slot.LastRound?.Winner == NodeId.None) return false;
+        return objects.Find(slot.Id.Workload)?.Row.Cells.All(cell => cell.Stamp.UnixMilliseconds < bootedAt) == true;
+    }
+
     bool IsTagged(Slot slot) => !ReusesNames && !IsMixed && !KeepsName(slot);
 
     uint TagOf(Slot slot, Epoch epoch, Member auctioneer)
@@ -74,11 +89,17 @@ sealed class RunTags(Catalog objects, IMemberList members)
     /// <summary>The ring owner of the namespace among all members that have not left, whether or not they respond.</summary>
     NodeId UsualAuctioneer(Slot slot)
     {
+        var point = StableHash.Of(slot.Workload.Namespace);
         var all = members.All;
-        var first = MemberListExtensions.Successor(all, StableHash.Of(slot.Workload.Namespace));
-        for (var step = 0; step < all.Length; step++)
-            if (all[(first + step) % all.Length] is { State: not MemberState.Left } member) return member.Id;
-        return NodeId.None;
+        var first = MemberListExtensions.Successor(all, point);
+        var step = 0;
+        while (step < all.Length - 1 && all[(first + step) % all.Length].State == MemberState.Left) step++;
+        var owner = all[(first + step) % all.Length].Id;
+
+        // After a restart, this node may not have met the owner again.
+        foreach (var former in members.Former?.All ?? [])
+            if (former.State != MemberState.Left && Chunk.Distance(point, former.Id) < Chunk.Distance(point, owner)) owner = former.Id;
+        return owner;
     }
 
     static uint Fold(ulong hash) => Math.Max(1, (uint)(hash ^ hash >> 32));
