@@ -160,9 +160,6 @@ public sealed class Cluster
     public IEnumerable<string> RunningNow =>
         World.Nodes.SelectMany(node => node.Runtime.Pods.Values.Where(held => held.IsAnythingUp).Select(held => held.SlotName));
 
-    /// <summary>How many pods were moved to repair a hard spread, by the nodes that live.</summary>
-    public int SkewRepairs => World.Nodes.Sum(node => node.Machine?.Moves.Made.GetValueOrDefault(Core.Moves.MoveCause.BrokenSkew) ?? 0);
-
     /// <summary>How many pods were moved for any reason, by the nodes that live.</summary>
     public int Moves => World.Nodes.Sum(node => node.Machine?.Moves.Made.Values.Sum() ?? 0);
 

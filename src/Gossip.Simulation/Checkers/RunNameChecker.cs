@@ -1,4 +1,5 @@
 using Gossip.Core.Membership;
+using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
 using Gossip.Simulation.Machines;
@@ -16,7 +17,7 @@ internal sealed class RunNameChecker(World world) : Checker(world, "L2")
 
     public override void ContainerRan(SimNode node, PodRun run)
     {
-        if (hasHadOlderNode || node.Machine?.Slots.Find(run.Pod) is not { } slot) return;
+        if (hasHadOlderNode || node.Machine?.Slots.Find(run.Pod) is not { } slot || RunTags.KeepsName(slot)) return;
         var pod = node.Runtime.Pods[run];
         if (pod.Launch.Name != slot.Name) World.Sometimes.Count("a run has a name of its own");
         foreach (var key in (string[])[pod.Launch.Name, pod.Launch.Uid])
@@ -24,19 +25,21 @@ internal sealed class RunNameChecker(World world) : Checker(world, "L2")
             if (!bearers.TryGetValue((pod.Launch.Namespace, key), out var others)) bearers[(pod.Launch.Namespace, key)] = others = [];
             others.RemoveAll(other => other.Pod == pod || other.Node.Runtime.Pods.GetValueOrDefault(other.Pod.Launch.Pod) != other.Pod);
             foreach (var (otherNode, other) in others)
-                if (other.IsAnythingUp && !MayShare(node, slot, pod, otherNode, other))
+                if (other.IsAnythingUp)
                     Violated(node, $"starts {run} as {key}, while {other.Launch.Pod} runs as that on {otherNode.Config.Card.Name}");
             others.Add((node, pod));
         }
     }
 
-    /// <summary>A pod that keeps its name waits for the earlier runs that its node knows of, and cannot wait for a lost node.</summary>
-    static bool MayShare(SimNode node, Slot slot, SimPod pod, SimNode otherNode, SimPod other)
+    /// <summary>A pod that keeps its name waits for the earlier runs that its node knows of. It cannot wait for a lost node.</summary>
+    public override void Performed(SimNode node, PodCommand command)
     {
-        if (!RunTags.KeepsName(slot)) return false;
-        var isKnown = slot.Admissions.Any(run => run.Run == other.Launch.Pod && run.Node == otherNode.Id && !run.Status.HasEnded)
-            && node.Machine!.Members.Find(otherNode.Id) is { IsLive: true };
-        var isRestart = pod.Containers.Count > 1 || pod.Containers[0].Attempt > 0;
-        return !isKnown || isRestart || other.Launch.Pod.Epoch >= pod.Launch.Pod.Epoch;
+        if (command is not PreparePod || node.Machine!.Slots.Find(command.Pod.Pod) is not { } slot || !RunTags.KeepsName(slot)) return;
+        foreach (var earlier in slot.Admissions.Where(run => run.Run.Epoch < command.Pod.Epoch && !run.Status.HasEnded))
+        {
+            var isUp = World.NodeOf(earlier.Node)?.Runtime.Pods.GetValueOrDefault(earlier.Run) is { IsAnythingUp: true };
+            if (isUp && !slot.Template.IsSingleton && node.Machine.Members.Find(earlier.Node) is { IsLive: true })
+                Violated(node, $"prepares {slot.Name} as {command.Pod}, while {earlier.Run} is still up");
+        }
     }
 }

@@ -57,7 +57,8 @@ static class AdmissionCodec
     {
         var buffer = Codec.Scratch();
         var writer = new MessagePackWriter(buffer);
-        var tail = birth.Tag != 0 ? 6 : birth.IsMove ? 5 : birth.KeepsNewest ? 4 : birth.Priority != 0 ? 3 : birth.Devices is not null ? 2 : 0;
+        var tail = birth.Tag != 0 ? 6 : birth.IsMove ? 5 : birth.KeepsNewest ? 4
+            : birth.Priority != 0 ? 3 : birth.Devices is not null ? 2 : 0;
         writer.WriteArrayHeader(BirthFields + tail);
         writer.Write(birth.Node.Value);
         PodCodec.Write(ref writer, birth.Run);

@@ -95,12 +95,6 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     /// <summary>The pod that people mean by a name: a wanted one, where an unwanted one has the name as well.</summary>
     public Slot? Find(string @namespace, string podName) => byName.Find(PodName.Of(@namespace, podName));
 
-    /// <summary>What people call a pod, also one whose slot is gone; null once its object is.</summary>
-    public ObjectName? NameOf(PodId pod) => PodNameOf(pod)?.ToObjectName();
-
-    internal PodName? PodNameOf(PodId pod) => catalog.Find(pod.Workload) is not { Birth: var owner } ? null
-        : Find(pod) is { } slot ? PodName.Of(slot) : PodName.Of(owner.Name, pod, owner.IsSinceV3);
-
     /// <summary>All of them. The order is the same wherever the same changes came in the same order.</summary>
     public IReadOnlyCollection<Slot> Slots => slots;
 

@@ -78,7 +78,7 @@ static class EventRules
 
     static void NoteFailed(PodRun run, string reason, SlotTable slots, EventLog events, WallTime at)
     {
-        if (slots.NameOf(run.Pod) is not { } name) return;
+        if (slots.Runs.SlotNameOf(run.Pod)?.ToObjectName() is not { } name) return;
         var pending = slots.Find(run.Pod) is { } slot && slot.NextEpoch == run.Epoch ? slots.Tags.Next(slot) : new RunIdentity(run, 0);
         events.Note(name with { Name = pending.NameIn(name.Name) }, pending.Uid, true, FailedScheduling, reason, at);
     }
@@ -99,7 +99,7 @@ static class EventRules
     static void NoteAdmission(
         Admission? before, Admission? after, SlotTable slots, Func<NodeId, string> nodeName, EventLog events, WallTime at)
     {
-        if ((after ?? before) is not { } admission || slots.PodNameOf(admission.Run.Pod) is not { } name) return;
+        if ((after ?? before) is not { } admission || slots.Runs.SlotNameOf(admission.Run.Pod) is not { } name) return;
         var node = nodeName(admission.Node);
         // A placement is an event, and so is the first note or start of a run.
         var isNew = before is null

@@ -1,3 +1,4 @@
+using Gossip.Core.Moves;
 using Gossip.Simulation.Time;
 
 namespace Gossip.Simulation.Tests;
@@ -26,7 +27,7 @@ public class NeighbourTests
         var seen = 0L;
         for (var seed = 1UL; seed <= 8; seed++)
             seen += Cluster.Of(12).Seed(seed).ExpectAllMembersAgree().Partition(0..6).Spread(12).For(15.Seconds()).Heal()
-                .ExpectSpread().SkewRepairs;
+                .ExpectSpread().World.Nodes.Sum(node => node.Machine!.Moves.Made.GetValueOrDefault(MoveCause.BrokenSkew));
         Assert.True(seen > 0);
     }
 }

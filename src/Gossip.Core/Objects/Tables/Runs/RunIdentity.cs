@@ -13,7 +13,7 @@ readonly record struct RunIdentity(PodRun Run, uint Tag)
     /// <summary>No vowels, so no words. The first character is a letter, so a suffix is never taken for an ordinal.</summary>
     const string Letters = "bcdfghjklmnpqrstvwxz", Characters = Letters + "2456789";
 
-    /// <summary>The end of a slot's name that tells it from its siblings: a hash of 8 digits, an ordinal of up to 10, two hyphens.</summary>
+    /// <summary>What tells a slot's name from its siblings': a hash of 8 digits, an ordinal of up to 10, and two hyphens.</summary>
     const int TailLength = 20;
 
     /// <summary>The tag is above the epoch, so that an owner reference still yields both.</summary>

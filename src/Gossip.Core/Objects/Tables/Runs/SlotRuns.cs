@@ -15,6 +15,11 @@ sealed class SlotRuns(SlotTable slots, IMemberList members)
     /// <summary>The run that stands for the slot: its placement, or else the one to come.</summary>
     public RunIdentity Current(Slot slot, Admission? standing) => standing?.Identity ?? slots.Tags.Next(slot);
 
+    /// <summary>The name of a slot, also of one that is gone; null once its object is.</summary>
+    public PodName? SlotNameOf(PodId pod) => slots.Objects.Find(pod.Workload) is not { Birth: var owner } ? null
+        : slots.Find(pod) is { } slot ? PodName.Of(slot)
+        : PodName.Of(owner.Name, pod, owner.IsSinceV3);
+
     /// <summary>What a slot that nobody wants is shown with; null if only dead nodes ran it.</summary>
     public Admission? Remaining(Slot slot) => slot.Admissions.FirstOrDefault(run => members.Find(run.Node) is { HasPods: true });
 
