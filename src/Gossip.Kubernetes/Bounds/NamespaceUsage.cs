@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using Gossip.Core.Primitives;
-using Gossip.Core.Tables;
 using Gossip.Core.Tables.Quotas;
 using Gossip.Core.Templates;
 using Gossip.Core.View;

@@ -77,7 +77,7 @@ sealed class SurgeLimits(SlotTable slots, QuotaBook quotas, IMemberList members)
 
     int PodsOf(Slot slot, WallTime now)
     {
-        var runs = slot.Admissions.Count(run => !run.Status.HasEnded && members.Find(run.Node) is { HasPods: true } && IsCounted(run));
+        var runs = slot.Admissions.Count(run => !run.Status.HasEnded && members.Find(run.Node) is { IsLive: true } && IsCounted(run));
         return slot.IsDesired ? Math.Max(1, runs) : runs;
 
         bool IsCounted(Admission run)

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Gossip.Core.View;
 using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Kinds.Showing;

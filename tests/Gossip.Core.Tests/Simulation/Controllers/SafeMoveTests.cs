@@ -104,7 +104,7 @@ public sealed class SafeMoveTests
     [InlineData("", "", EmptyDir, "it would lose the files of its emptyDir"), InlineData(OptIn, "", EmptyDir, null)]
     [InlineData("", OptIn, EmptyDir, null), InlineData(OptIn, OptOut, "", "is not \"true\"")]
     [InlineData(OptOut, OptIn, "", "is not \"true\""), InlineData(""" "gossip.dev/spread":"first" """, OptOut, "", "is not \"true\"")]
-    public void The_annotation_works_on_the_template_and_on_the_workload(string onTemplate, string onWorkload, string spec, string whyNot)
+    public void The_annotation_works_on_the_template_and_on_the_workload(string onTemplate, string onWorkload, string spec, string? whyNot)
     {
         var cluster = Measured([4, 4], "replicas");
         cluster.OnlyOn(0, () => cluster.Deploy("web", 2, spec: spec, annotations: onTemplate, workloadAnnotations: onWorkload)).Run(60);
@@ -146,6 +146,22 @@ public sealed class SafeMoveTests
         cluster.OnlyOn(0, () => cluster.Deploy("db", cpu: 2000, kind: kind)).Operators.Drain(0, startsFirst: true);
 
         Assert.Equal(0, cluster.Run(8, () => cluster.Runs.Length <= 1).Counts()[0]);
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public void A_pod_that_replaced_one_of_a_lost_node_moves_like_any_other(bool wasStopped)
+    {
+        var cluster = new LoadedCluster([4, 4, 4]);
+        var lost = cluster.OnlyOn(2, () => cluster.Deploy("web")).World.Nodes[2];
+        if (wasStopped) lost.StopCleanly();
+        else lost.LosePower();
+        var holder = Array.IndexOf(cluster.Run(45).Counts(), 1);
+        Assert.Empty(Assert.Single(View(cluster).Pods).Others);
+
+        cluster.Operators.Drain(holder, startsFirst: true);
+
+        Assert.Equal([1, 1], cluster.Run(9).Counts()[..2]);
+        Assert.Equal(0, cluster.Run(9).Counts()[holder]);
     }
 
     [Fact]

@@ -114,9 +114,10 @@ sealed class QuotaBook(SlotTable slots, IMemberList members) : INodePart, IRowOb
     /// <summary>A run on a dead node keeps its share for its replacement. One that is terminating counts until it has ended.</summary>
     int RunsOf(Slot slot, Admission? placed)
     {
-        var running = slot.Admissions.Count(run => !run.Status.HasEnded && members.Find(run.Node) is { HasPods: true });
-        var awaitsReplacement = slot.IsDesired && placed is { Status.HasEnded: false } && !slots.Runs.Active(slot).Any();
-        return running + (awaitsReplacement ? 1 : 0);
+        var terminating = slot.Admissions
+            .Count(run => !slot.Counts(run) && !run.Status.HasEnded && members.Find(run.Node) is { HasPods: true });
+        var keepsShare = slot.IsDesired && placed is { Status.HasEnded: false };
+        return terminating + Math.Max(slots.Runs.Active(slot).Count(), keepsShare ? 1 : 0);
     }
 
     Slot WithDefaults(Slot slot, string defaults, Now now)

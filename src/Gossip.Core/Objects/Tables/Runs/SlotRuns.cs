@@ -23,14 +23,14 @@ sealed class SlotRuns(SlotTable slots, IMemberList members)
     /// <summary>What a slot that nobody wants is shown with; null if only dead nodes ran it.</summary>
     public Admission? Remaining(Slot slot) => slot.Admissions.FirstOrDefault(run => members.Find(run.Node) is { HasPods: true });
 
-    /// <summary>The runs that nobody has ended, on nodes whose pods run.</summary>
-    public IEnumerable<Admission> Active(Slot slot) =>
-        slot.Admissions.Where(run => slot.Counts(run) && !run.Status.HasEnded && members.Find(run.Node) is { HasPods: true });
+    /// <summary>The runs that nobody has ended, on live nodes. That of a node whose process is away counts until it is replaced.</summary>
+    public IEnumerable<Admission> Active(Slot slot) => slot.Admissions.Where(run => slot.Counts(run) && !run.Status.HasEnded
+        && members.Find(run.Node) is { HasPods: true } node && (node.IsLive || HasNoRival(slot, run)));
 
     /// <summary>It is active, and no other run of the slot is left. That of a dead node stays in the tables for a long time.</summary>
     public bool IsOnly(Slot slot, Admission run) =>
         slot.Counts(run) && !run.Status.HasEnded && slot.Admissions.Any(one => one.Uid == run.Uid)
-        && slot.Admissions.All(other => other.Uid == run.Uid || members.Find(other.Node) is not { HasPods: true });
+        && slot.Admissions.All(other => other.Uid == run.Uid || members.Find(other.Node) is not { IsLive: true });
 
     public ImmutableArray<OtherRun> Beside(Slot slot, Admission? standing)
     {
@@ -40,7 +40,7 @@ sealed class SlotRuns(SlotTable slots, IMemberList members)
         List<OtherRun> others = [];
         foreach (var run in slot.Admissions)
         {
-            if (run.Uid == standing?.Uid || run.Status.HasEnded || members.Find(run.Node) is not { HasPods: true } node) continue;
+            if (run.Uid == standing?.Uid || run.Status.HasEnded || members.Find(run.Node) is not { IsLive: true } node) continue;
             var identity = run.Identity;
             var name = identity.NameIn(slot.Name);
 
@@ -66,6 +66,9 @@ sealed class SlotRuns(SlotTable slots, IMemberList members)
         }
         return null;
     }
+
+    bool HasNoRival(Slot slot, Admission run) => slot.Admissions.All(other =>
+        other == run || !slot.Counts(other) || other.IsReplacing(run) || members.Find(other.Node) is not { IsLive: true });
 
     IEnumerable<Slot> SlotsThatMayHave(string @namespace, string name)
     {
