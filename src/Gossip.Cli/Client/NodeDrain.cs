@@ -94,10 +94,18 @@ sealed class NodeDrain(NodeClient client, string node)
             foreach (var (uid, pod) in left) Pursue(uid, pod, changed, cancel);
             if (left.Count == 0) return;
             if (left.Keys.All(uid => pods[uid].State == "failed"))
-                throw new CliFailure(
-                    $"{left.Count} pods on {node} cannot be evicted: {pods[left.Keys.First()].Why}", 1,
-                    StopsFirst ? [] : [$"They keep running. To stop them without a replacement, run 'gossip drain {node} --stop-first'."]);
+                throw Failure([.. left.Keys.Select(uid => pods[uid])]);
         }
+    }
+
+    CliFailure Failure(List<DrainedPod> failed)
+    {
+        var details = failed.Skip(1).Select(pod => pod.ToString()).ToList();
+
+        // Several budgets forbid any eviction.
+        if (!StopsFirst && failed.Exists(pod => !pod.Why.Contains("PodDisruptionBudget", StringComparison.Ordinal)))
+            details.Add($"They keep running. To stop them without a replacement, run 'gossip drain {node} --stop-first'.");
+        return new CliFailure($"{failed.Count} pods on {node} cannot be evicted: {failed[0].Name}: {failed[0].Why}", 1, details);
     }
 
     /// <summary>It replaces a pod that this drain has evicted. Evicting it too would never end.</summary>

@@ -66,7 +66,10 @@ static class GossipDocuments
         select new JsonObject
         {
             ["namespace"] = pod.Namespace,
-            ["name"] = other?.Name ?? held.Identity.NameIn(pod.SlotName),
+            // A StatefulSet's terminating pod keeps its name.
+            ["name"] = other is { IsTerminating: true } && pod.Owner.Kind == Core.Kinds.StatefulSetKind.Kind
+                ? pod.Name
+                : other?.Name ?? held.Identity.NameIn(pod.SlotName),
             ["slotName"] = pod.SlotName,
             ["uid"] = other?.Uid ?? held.Identity.Uid,
             ["owner"] = pod.Owner.ToString(),

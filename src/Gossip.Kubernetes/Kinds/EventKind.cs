@@ -163,10 +163,12 @@ sealed class EventKind : ServedKind
     }
 
     /// <summary>
-    /// Runs that share a name differ in their uid, and <c>kubectl describe</c> asks by the present one. It shall find all their events.
+    /// Runs that share a name differ in their uid, and <c>kubectl describe</c> asks by the present one. It shall find what ended the
+    /// earlier ones, but not what becomes of one on a machine that returns later.
     /// </summary>
     static string UidNow(EventView seen, ClusterIndex cluster) =>
         cluster.Pod(seen.About) is { } pod && cluster.Object(pod.OwnerUid)?.CreatedAt.UnixMilliseconds <= seen.First.UnixMilliseconds
+        && !(pod.Standing?.Status.StartedAt.UnixMilliseconds is > 0 and var started && started < seen.First.UnixMilliseconds)
             ? pod.Uid
             : seen.AboutUid;
 

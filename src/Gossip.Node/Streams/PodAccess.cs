@@ -314,6 +314,7 @@ public sealed class PodAccess
     static PodView Find(ClusterView view, string ns, string name)
     {
         var pod = view.PodIndex.Resolve(ns, name) ?? throw new PodAccessException($"there is no pod {name} in namespace {ns}");
+        pod = view.PodIndex.WithContainers(pod);
         return pod.Standing is not null ? pod
             : throw new PodAccessException(
                 $"pod {name} is not running yet: {(pod.PendingBecause.Length > 0 ? pod.PendingBecause : "it waits for a node")}");

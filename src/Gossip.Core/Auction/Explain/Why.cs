@@ -80,6 +80,8 @@ static class Why
         foreach (var copy in pod.Admissions)
             if (IsReplacement(copy, pod) && view.Nodes.Any(node => node.Member.Id == copy.Node && node.Member.IsLive))
                 return new(MoveState.Moving, pod.NodeName, NameIn(view, copy.Node), last?.To == copy.Run.Epoch ? last.Why : "");
+        if (pod.Standing is { Status.Ready: false } own && pod.Admissions.FirstOrDefault(own.IsReplacing) is { } old)
+            return new(MoveState.Moving, NameIn(view, old.Node), pod.NodeName, last?.To == own.Run.Epoch ? last.Why : "");
         if (last is null || last.From != pod.Run.Epoch && last.To != pod.Run.Epoch) return null;
         if (pod.NodeName == last.Node) return new(MoveState.Stayed, last.Node, "", last.Why);
         return new(pod.Standing is null ? MoveState.Moving : MoveState.Moved, last.Node, pod.NodeName, last.Why);
@@ -194,6 +196,7 @@ static class Why
         if (pod.RuntimeFailure is { } failure) yield return failure;
         if (pod.Standing?.Status is { Phase: PodPhase.Pending or PodPhase.Failed, Message.Length: > 0 } held)
             yield return $"{held.Reason}: {held.Message}";
+        else if (pod.Standing is { IsMove: true, Status: { Ready: false, Message.Length: > 0 } trial }) yield return trial.Message;
         foreach (var wait in Waits(pod)) yield return wait;
         if (pod is { Standing: null, Phase: PodPhase.Pending })
             foreach (var cause in MissingRuntimes(pod, view)) yield return cause;

@@ -43,7 +43,7 @@ enum EvictionVerdict : byte
     NotYet = 3,
     /// <summary>Of a surge: other moves have taken it up. Ask again when one of them has ended.</summary>
     Busy = 4,
-    /// <summary>Of a replacement: it did not start on other nodes, so the pod stays.</summary>
+    /// <summary>Of a drain: no replacement can start, and stopping the pod would cause an outage. So it stays.</summary>
     Failed = 5,
 }
 

@@ -59,7 +59,7 @@ sealed class Evictor(SlotTable slots, IMemberList members, BudgetKeeper keeper, 
                     RefusedBecause.Conflict, $"the UID in the precondition ({request.Uid}) does not match the UID in record ({uid})"));
         else if (placement is null || !slot.IsDesired || placement.Status.HasEnded || !slot.Counts(placement))
             turn.Reply(id, new Evicted(request.Name, null)); // nothing of it runs that anybody wants
-        else if (request is { StartsFirst: true, DryRun: false } && CanStartFirst(placement))
+        else if (request is { StartsFirst: true, DryRun: false } && CanStartFirst(slot, placement))
             Replace(placement, Respond, turn);
         else Evict(placement.Run, request.DryRun, Respond, turn);
 
@@ -85,7 +85,9 @@ sealed class Evictor(SlotTable slots, IMemberList members, BudgetKeeper keeper, 
         Open(run, "the node that counts moves does not respond", done, turn, (inquiry, number, _, later) =>
             inquiry.Ask([SurgeController.NodeOf(members)], new SurgeRequest(number, run, isDrain), later));
 
-    bool CanStartFirst(Admission placement) => !slots.Tags.IsMixed && members.Find(placement.Node) is { State: MemberState.Alive };
+    /// <summary>A move that has begun goes on while its node is away, since that may be only a restart.</summary>
+    bool CanStartFirst(Slot slot, Admission placement) => !slots.Tags.IsMixed
+        && (members.Find(placement.Node) is { HasPods: true } || slots.Runs.Active(slot).Any(run => run.IsReplacing(placement)));
 
     /// <summary>Has the pod's node move it, and evicts it if that cannot be done.</summary>
     void Replace(Admission placement, EvictionDone done, Turn turn)
@@ -95,9 +97,12 @@ sealed class Evictor(SlotTable slots, IMemberList members, BudgetKeeper keeper, 
 
         void OnResponse(EvictionVerdict verdict, string why, Turn later)
         {
-            if (verdict == EvictionVerdict.Forbidden) Evict(placement.Run, dryRun: false, done, later);
+            if (verdict == EvictionVerdict.Forbidden) Evict(placement.Run, dryRun: false, Explaining(why), later);
             else done(verdict, why, later);
         }
+
+        EvictionDone Explaining(string noSurge) => (verdict, why, later) =>
+            done(verdict, verdict == EvictionVerdict.Forbidden ? $"{why}. It has to stop first, because {noSurge}" : why, later);
     }
 
     /// <param name="silence">What to report if no response comes.</param>

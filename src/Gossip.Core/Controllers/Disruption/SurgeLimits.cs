@@ -51,9 +51,11 @@ sealed class SurgeLimits(SlotTable slots, QuotaBook quotas, IMemberList members)
         if (pods < max) return null;
         var isRolloutStuck = workload.Slots.Count(slot => slot.IsDesired) >= max
             && (workload.Rollout?.Failed == workload.Spec?.Template?.Hash || RolloutRules.Of(workload).IsPaused);
-        return isRolloutStuck
-            ? (EvictionVerdict.Forbidden, "a rollout that does not advance takes up its maxSurge")
-            : (EvictionVerdict.Busy, "its workload has as many pods as maxSurge allows");
+        if (!isRolloutStuck) return (EvictionVerdict.Busy, "its workload has as many pods as maxSurge allows");
+        var ready = workload.Slots.Count(slot => slot.IsDesired && PodJudge.First(slot, members) is { Status.Ready: true });
+        return ready > 1
+            ? (EvictionVerdict.Forbidden, "a paused or failed rollout takes up its maxSurge")
+            : (EvictionVerdict.Failed, "it is the last ready pod, and a paused or failed rollout takes up maxSurge: finish or undo that");
     }
 
     (EvictionVerdict, string)? ByBudget(Slot slot, bool isDrain, List<Slot> moving)

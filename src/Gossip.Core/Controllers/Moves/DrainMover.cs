@@ -30,6 +30,9 @@ sealed class DrainMover(SlotTable slots, IMemberList members, Outbox outbox, Fun
     /// <summary>For the second run's placement to arrive here, and between two attempts.</summary>
     static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
+    /// <summary>A pod that is to stop first has been evicted by then, unless its budget refuses that.</summary>
+    static readonly TimeSpan EvictionTime = TimeSpan.FromSeconds(5);
+
     sealed class Progress
     {
         public Instant ForgetAt { get; set; }
@@ -86,13 +89,14 @@ sealed class DrainMover(SlotTable slots, IMemberList members, Outbox outbox, Fun
         if (progress.HasFailed) return (EvictionVerdict.Failed, progress.Failure);
         if (slots.Runs.Active(slot).FirstOrDefault(other => other.Run.Epoch > run.Epoch) is { } next)
             return (EvictionVerdict.NotYet, $"its replacement {slot.NameOf(next)} is starting on {members.NameOf(next.Node)}");
-        if (progress.MustStopFirst) return (EvictionVerdict.Forbidden, "");
+
+        // If its budget then refuses the eviction, a move may become possible later.
         if (!progress.IsInAuction && now >= progress.NextAttempt)
         {
             progress.IsInAuction = true;
             due.Enqueue(run);
         }
-        return (EvictionVerdict.NotYet, progress.Status);
+        return (progress.MustStopFirst ? EvictionVerdict.Forbidden : EvictionVerdict.NotYet, progress.Status);
     }
 
     void Attempt(PodRun run, Progress progress, Turn turn)
@@ -109,14 +113,15 @@ sealed class DrainMover(SlotTable slots, IMemberList members, Outbox outbox, Fun
     static void End(Progress progress, MoveResult result, string why, Turn turn)
     {
         progress.IsInAuction = false;
-        progress.NextAttempt = turn.Monotonic + Pause;
         if (why.Length > 0) progress.Status = why;
-        if (result == MoveResult.NoWinner) progress.VainAuctions++;
-        if (result != MoveResult.Forbidden && progress.VainAuctions < MaxVainAuctions) return;
+        progress.VainAuctions = result == MoveResult.NoWinner ? progress.VainAuctions + 1 : 0;
+        var isImpossible = result == MoveResult.Forbidden || progress.VainAuctions >= MaxVainAuctions;
+        if (result == MoveResult.Failed) progress.Failure = why;
 
         // Once a replacement has failed, stopping the pod would turn maintenance into an outage.
-        progress.HasFailed = progress.FailedOn.Count > 0;
-        progress.MustStopFirst = !progress.HasFailed;
+        progress.HasFailed = result == MoveResult.Failed || isImpossible && progress.FailedOn.Count > 0;
+        progress.MustStopFirst = isImpossible && !progress.HasFailed;
+        progress.NextAttempt = turn.Monotonic + (progress.MustStopFirst ? EvictionTime : Pause);
     }
 
     Admission? OwnRun(Slot slot) => slots.Runs.Active(slot).FirstOrDefault(run => run.Node == members.Self);

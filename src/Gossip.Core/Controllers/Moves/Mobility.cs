@@ -10,6 +10,9 @@ readonly struct Mobility(Slot slot, CatalogObject? workload)
     /// <inheritdoc cref="RebalanceChoice.Of"/>
     public bool? Choice => RebalanceChoice.Of(slot, workload);
 
+    public string? WhyOptedOut =>
+        Choice == false ? $"{AnnotationReader.Rebalance} is {RebalanceChoice.WhereRefused(slot, workload)}" : null;
+
     PodTemplate Pod => slot.Template;
 
     WorkloadKind? Kind => ObjectKinds.WorkloadOf(slot.Workload);

@@ -24,6 +24,9 @@ enum MoveResult : byte
 
     /// <summary>Its budget, a quota or a rollout does not allow it.</summary>
     Forbidden,
+
+    /// <inheritdoc cref="EvictionVerdict.Failed"/>
+    Failed,
 }
 
 /// <param name="why">For people; empty if the move has begun.</param>
@@ -173,6 +176,7 @@ sealed class MoveAuction(
         if (!IsUnchanged(attempt.Move)) End(attempt, MoveResult.Postponed, "it has changed meanwhile", turn);
         else if (verdict == EvictionVerdict.Granted) Award(attempt, turn);
         else if (attempt.Move.Cause == MoveCause.Failing) Evict(attempt, turn); // it serves nobody, so it need not wait for a surge
+        else if (verdict == EvictionVerdict.Failed) End(attempt, MoveResult.Failed, why, turn);
         else End(attempt, verdict == EvictionVerdict.Forbidden ? MoveResult.Forbidden : MoveResult.Postponed, why, turn);
     }
 

@@ -16,7 +16,7 @@ static class MoveRules
 
         // A drain ends the pod anyway, so all that matters is whether a second run helps.
         if (cause == MoveCause.Drain) return mobility.WhyStopsFirst(pod.Replicas) ?? WhyNotServing(pod);
-        if (mobility.Choice == false) return $"{Annotation} is not \"true\" on the pod, its template or its workload";
+        if (mobility.WhyOptedOut is { } optOut) return optOut;
         if (mobility.IsEdited) return NeedsAnnotation("its labels or annotations were edited");
         if (cause == MoveCause.Failing) return mobility.Choice == true ? null : WhyNoRetry(pod);
         if (cause == MoveCause.NeverReady) return mobility.WhyStopsFirst(pod.Replicas) ?? WhyNotChosen(pod, policy);

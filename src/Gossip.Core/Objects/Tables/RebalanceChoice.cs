@@ -21,6 +21,12 @@ static class RebalanceChoice
         return choice;
     }
 
+    /// <summary>For people, of a pod whose choice is false.</summary>
+    public static string WhereRefused(Slot slot, CatalogObject? workload) =>
+        OnWorkload(workload) is not (null or "true") and var text ? $"\"{text}\" on its {slot.Workload.Kind}"
+        : slot.Template.Annotations[AnnotationReader.Rebalance] == "false" ? "\"false\" in its template"
+        : "not \"true\" on the pod";
+
     /// <summary>Searching first spares nearly every pod a parse.</summary>
     static string? OnWorkload(CatalogObject? workload)
     {

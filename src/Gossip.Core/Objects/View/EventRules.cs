@@ -101,6 +101,9 @@ static class EventRules
     {
         if ((after ?? before) is not { } admission || slots.Runs.SlotNameOf(admission.Run.Pod) is not { } name) return;
         var node = nodeName(admission.Node);
+        var hasMoveFailed = after?.Status.Reason == PodReasons.MoveFailed && before?.Status.Reason != PodReasons.MoveFailed;
+        if (hasMoveFailed && slots.Objects.Find(admission.Run.Pod.Workload) is { } workload) // the pod itself is gone in a moment
+            events.Note(workload.Name, workload.Uid.ToString(), true, PodReasons.MoveFailed, $"On {node}: {after!.Status.Message}", at);
         // A placement is an event, and so is the first note or start of a run.
         var isNew = before is null
             || (before.Status.Containers.IsEmpty && after?.Status is { Notes.IsEmpty: false } or { Phase: PodPhase.Running });

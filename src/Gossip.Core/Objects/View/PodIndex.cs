@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
+using Gossip.Core.Kinds;
 using Gossip.Core.Primitives;
+using Gossip.Core.Tables;
 
 namespace Gossip.Core.View;
 
@@ -77,6 +79,14 @@ sealed class PodIndex
     /// <summary>The run of that name. Once a slot's first run is gone, its name means the slot's current run, as scripts expect.</summary>
     public PodView? Resolve(string @namespace, string name) => RunsNamed(@namespace, name).FirstOrDefault()
         ?? (Get(Replacements).Range((@namespace, name), Compare).FirstOrDefault() is { } replacement ? Find(replacement.Id) : null);
+
+    /// <summary>A StatefulSet's next run has no containers until its last has ended, so the name still means that one.</summary>
+    public PodView WithContainers(PodView pod)
+    {
+        if (pod is not { Phase: PodPhase.Pending, Owner.Kind: StatefulSetKind.Kind }) return pod;
+        var predecessors = StartingWith(pod.Namespace, pod.Name + PodName.EndingMark).Where(other => other.Owner == pod.Owner);
+        return pod.OtherPods.Concat(predecessors).FirstOrDefault(last => last is { Deleting: true, Phase: PodPhase.Running }) ?? pod;
+    }
 
     public IEnumerable<PodView> StartingWith(string @namespace, string prefix) => All.Range((@namespace, prefix), static (pod, key) =>
         pod.Namespace == key.@namespace && pod.Name.StartsWith(key.prefix, StringComparison.Ordinal) ? 0 : Compare(pod, key));

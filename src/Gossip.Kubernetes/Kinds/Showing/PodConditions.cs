@@ -47,15 +47,19 @@ static class PodConditions
         var waits = Names(unready);
         var since = status.ReadySince.UnixMilliseconds > 0 ? status.ReadySince : prepared;
         var closed = pod.Template.ReadinessGates.AsSpan().ToArray().Where(gate => pod.Written?.IsTrue(gate) != true).ToArray();
-        var isGated = closed.Length > 0 && pod.Phase == PodPhase.Running && !unready.Any();
+        var areContainersReady = pod.Phase == PodPhase.Running && !unready.Any();
+        var isGated = closed.Length > 0 && areContainersReady;
+        var isOnTrial = standing.IsMove && areContainersReady && status.Message.Length > 0;
         var message = $"containers with unready status: {waits}";
+        var (readyReason, readyMessage) = (why, message);
+        if (isGated)
+            (readyReason, readyMessage) = ("ReadinessGatesNotReady", $"readiness gates that are not True: [{string.Join(' ', closed)}]");
+        else if (isOnTrial) (readyReason, readyMessage) = ("MoveOnTrial", status.Message);
         return new JsonArray(
             Condition("PodReadyToStartContainers", pod.Ip.Length > 0 && !hasEnded, prepared),
             Initialized(pod, status, prepared),
-            Because(
-                Condition("Ready", pod.Ready, since), isGated ? "ReadinessGatesNotReady" : why,
-                isGated ? $"readiness gates that are not True: [{string.Join(' ', closed)}]" : message, hasEnded),
-            Because(Condition("ContainersReady", pod.Ready || isGated, since), why, message, hasEnded),
+            Because(Condition("Ready", pod.Ready, since), readyReason, readyMessage, hasEnded),
+            Because(Condition("ContainersReady", pod.Ready || isGated || isOnTrial, since), why, message, hasEnded),
             Condition("PodScheduled", true, admitted));
     }
 

@@ -47,9 +47,25 @@ public sealed class RunNameTests
         var old = Assert.Single(cluster.Launches());
         cluster.World.Nodes[0].Ask(new EvictPod(new ObjectName("Pod", "default", old.Name)), _ => { });
 
-        cluster.Watch(20.Seconds(), pods => Assert.InRange(pods.Length, 0, 1));
+        var pods = cluster.For(500.Milliseconds()).View().PodIndex;
+        Assert.Equal(kind == "StatefulSet", pods.WithContainers(pods.Resolve("default", old.Name)!).Uid == old.Uid);
+        cluster.Watch(20.Seconds(), running => Assert.InRange(running.Length, 0, 1));
 
         Assert.Equal((old.Name, 2U), cluster.Launches().Select(pod => (pod.Name, pod.Pod.Epoch.Value)).Single());
+    }
+
+    [Theory, InlineData("Deployment", "replicas", "0", "1"), InlineData("Job", "suspend", "true", "false")]
+    public void A_terminating_pod_that_is_wanted_again_is_replaced(string kind, string field, string off, string on)
+    {
+        var spec = kind == "Job" ? Workloads.Job("server", "\"backoffLimit\":0") : OneReplica;
+        var cluster = Start(1).Apply($"{kind}/web", spec).For(5.Seconds()).SlowToStopAll(1.Minutes());
+        var old = Assert.Single(cluster.Launches());
+
+        cluster.Apply($"{kind}/web", $$"""{"{{field}}":{{off}}}""").For(1.Seconds());
+        cluster.Apply($"{kind}/web", $$"""{"{{field}}":{{on}}}""").For(1.Seconds());
+
+        Assert.Equal([false, true], Listed(cluster).Select(pod => pod.Deleting));
+        Assert.NotEqual(old.Name, Assert.Single(cluster.For(40.Seconds()).Launches()).Name);
     }
 
     [Fact]

@@ -102,8 +102,8 @@ public sealed class SafeMoveTests
 
     [Theory]
     [InlineData("", "", EmptyDir, "it would lose the files of its emptyDir"), InlineData(OptIn, "", EmptyDir, null)]
-    [InlineData("", OptIn, EmptyDir, null), InlineData(OptIn, OptOut, "", "is not \"true\"")]
-    [InlineData(OptOut, OptIn, "", "is not \"true\""), InlineData(""" "gossip.dev/spread":"first" """, OptOut, "", "is not \"true\"")]
+    [InlineData("", OptIn, EmptyDir, null), InlineData(OptIn, OptOut, "", "is \"false\" on its Deployment")]
+    [InlineData(OptOut, OptIn, "", "in its template"), InlineData(""" "gossip.dev/spread":"first" """, OptOut, "", "on its Deployment")]
     public void The_annotation_works_on_the_template_and_on_the_workload(string onTemplate, string onWorkload, string spec, string? whyNot)
     {
         var cluster = Measured([4, 4], "replicas");
@@ -180,8 +180,55 @@ public sealed class SafeMoveTests
         }
 
         var why = Assert.IsType<Refused>(last).Message;
-        Assert.Equal($"its replacement failed on n01: its container main keeps failing, so {old.Name} stays on n00", why);
+        Assert.Matches("^its replacement failed on n01: the pod stays on n00, because the new container main keeps exiting with code", why);
+        Assert.Contains(View(cluster).Events, one => one is { About.Kind: "Deployment", Reason: "MoveFailed" });
         Assert.Equal([old.Run], cluster.Runs);
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public void A_restart_of_the_old_runs_node_does_not_cut_the_trial_short(bool isKilled)
+    {
+        var cluster = new LoadedCluster([4, 4, 4]).Serve("web");
+        cluster.OnlyOn(2, () => cluster.Deploy("web"));
+        foreach (var node in cluster.World.Nodes[..2]) node.Runtime.Program = new SimProgram(ListensAfter: 30.Seconds());
+        cluster.Operators.Drain(2, startsFirst: true);
+        var holder = cluster.Run(4).World.Nodes[2];
+        if (isKilled) holder.Kill();
+        else holder.StopCleanly();
+        cluster.Run(2);
+        holder.Start();
+
+        cluster.Run(30, () => cluster.Counts()[2] == 1);
+
+        Assert.Equal(0, cluster.Run(15).Counts()[2]);
+    }
+
+    [Fact]
+    public void A_drain_that_a_budget_holds_up_moves_the_pod_once_a_node_has_room()
+    {
+        var cluster = new LoadedCluster([4, 4]);
+        cluster.OnlyOn(0, () => cluster.Deploy("web")).Operators.Budget("web", "minAvailable", "1");
+        cluster.Operators.Cordon(1);
+        cluster.Run(2).Operators.Drain(0, startsFirst: true);
+        cluster.Run(10).Operators.TakeBack(1);
+
+        Assert.Equal([0, 1], cluster.Run(25, () => cluster.AreReady(1)).Counts());
+    }
+
+    [Fact]
+    public void A_drain_leaves_the_last_ready_pod_of_a_failed_rollout()
+    {
+        var cluster = new LoadedCluster([4, 4]);
+        var old = Assert.Single(cluster.OnlyOn(0, () => cluster.Deploy("web")).Runs);
+        var web = View(cluster).ObjectIndex.Find(Scenarios.Manifests.NameOf("web"))!;
+        var stuck = """
+            {"metadata":{"labels":{"app":"web"}},"spec":{"nodeName":"none","containers":[{"name":"main","image":"i"}]}}
+            """;
+        Core.Kinds.ObjectField[] changed = [PlanTests.Field("spec.progressDeadlineSeconds", "5"), PlanTests.Field("spec.template", stuck)];
+        cluster.Ask(new ReplaceObject(web.Name, 0, [.. changed.UnionBy(web.Fields, field => field.Path)]));
+        cluster.Run(2).Operators.Drain(0, startsFirst: true);
+
+        Assert.Equal([old], cluster.Run(30).Runs);
     }
 
     [Fact]
