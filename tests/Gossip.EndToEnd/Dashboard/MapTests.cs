@@ -23,11 +23,12 @@ public sealed class MapTests(DashboardCluster cluster) : BrowserTest(cluster)
         await doomed.LoseAsync();
 
         await Tab.SeeAsync("[data-node=doomed].is-dead");
-        await Tab.SeeAsync($"[data-node=node-2] .pod.ready[data-pod='{pod}']");
+        var tile = $"[data-node=node-2] .pod.ready[data-pod^='{pod}-']";
+        await Tab.SeeAsync(tile);
         await Tab.UntilGoneAsync("[data-node=doomed] .pod");
         await Tab.SeeAsync(".problems", "doomed");
         await Tab.SeeAsync(".activity", "moved from doomed to node-2");
-        Assert.True((bool?)await Tab.EvaluateAsync($"flown.has('{pod}')"));
+        Assert.True((bool?)await Tab.EvaluateAsync($"flown.has(document.querySelector(`{tile}`).dataset.pod)"));
     }
 
     [Fact]

@@ -12,8 +12,6 @@ const nodeNews = { alive: 'is back', suspect: 'stopped responding', dead: 'was d
  */
 export const activity = [];
 
-/** The last node of each pod that has none now. */
-const displaced = new Map();
 let nextId = 0;
 
 function add(entry) {
@@ -29,20 +27,17 @@ function describe(before, after) {
   if (before.cordoned !== after.cordoned) return after.cordoned ? 'was cordoned' : 'was uncordoned';
 }
 
-updated.listen(({ nodes, pods, first }) => {
+updated.listen(({ nodes, pods, moves, first }) => {
   if (first) return;
   for (const [before, after] of nodes) {
     const text = describe(before, after);
     if (text) add({ node: (after ?? before).name, text });
   }
+  for (const { pod: { key, workload, node, move }, from } of moves) {
+    add({ pod: key, workload, text: `moved from ${from} to ${node}${move?.why ? `: ${move.why}` : ''}` });
+  }
   for (const [before, after] of pods) {
-    if (!before) continue;
-    const from = before.node || displaced.get(before.key);
-    displaced.delete(before.key);
-    if (!from || !after) continue;
-    const { key, workload, node, move } = after;
-    if (!node) displaced.set(key, from);
-    else if (node !== from) add({ pod: key, workload, text: `moved from ${from} to ${node}${move?.why ? `: ${move.why}` : ''}` });
-    else if (before.move?.state === 'moving' && move?.state === 'stayed') add({ pod: key, workload, text: move.message });
+    const hasStayed = before?.move?.state === 'moving' && after?.move?.state === 'stayed';
+    if (hasStayed) add({ pod: after.key, workload: after.workload, text: after.move.message });
   }
 });

@@ -1,13 +1,14 @@
 // The page's copy of the cluster, kept current by the stream's frames. Rows are replaced, never changed.
 
 import { Signal } from './signal.js';
+import { followSlots } from './slots.js';
 import { Table } from './table.js';
 
 /** @import { Frame, Node, Pod } from './types.js' */
 
 /**
- * What one frame did. Both are pairs of a row before and after; a row that is new or gone has one of them undefined.
- * @typedef {{nodes: [Node?, Node?][], pods: [Pod?, Pod?][], first: boolean, changed: boolean}} Change
+ * What one frame did. `nodes` and `pods` are pairs of a row before and after; one is undefined if the row is new or gone.
+ * @typedef {{nodes: [Node?, Node?][], pods: [Pod?, Pod?][], first: boolean, changed: boolean} & ReturnType<followSlots>} Change
  */
 
 export const cluster = {
@@ -55,10 +56,11 @@ export function apply(frame) {
   }
   for (const [node, usage] of Object.entries(frame.usage ?? {})) cluster.usage.set(node, usage);
   cluster.problems = frame.problems ?? cluster.problems;
-  updated.emit({ nodes, pods, first, changed: Boolean(frame.changed || frame.reset) });
+  updated.emit({ nodes, pods, first, changed: Boolean(frame.changed || frame.reset), ...followSlots(pods) });
 }
 
-const toPod = ([key, workload, node, state, reason, restarts, move]) => ({ key, workload, node, state, reason, restarts, move });
+const toPod = ([key, workload, node, state, reason, restarts, move, slot = key]) =>
+  ({ key, workload, node, state, reason, restarts, move, slot });
 
 const keyOf = row => row.key ?? row.name;
 

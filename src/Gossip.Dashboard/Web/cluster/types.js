@@ -15,7 +15,8 @@
 
 /**
  * @typedef {object} Pod
- * @property {string} key `namespace/name`. A pod keeps it when it moves.
+ * @property {string} key `namespace/name`.
+ * @property {string} slot The same for a pod and its replacements.
  * @property {string} workload `Kind/namespace/name`. The kind of a bare pod is `Pod`.
  * @property {string} node Empty while no node has it.
  * @property {'pending'|'starting'|'ready'|'unready'|'failing'|'terminating'|'succeeded'|'failed'} state

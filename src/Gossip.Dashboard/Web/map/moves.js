@@ -20,10 +20,13 @@ function locate(map, isWanted) {
 
 export function useMovingPods(map) {
   const departures = useRef(new Map()).current;
-  useLayoutEffect(() => updated.listen(({ pods }) => {
-    const moved = new Set(pods.filter(([before, after]) => before && after && before.node !== after.node).map(([{ key }]) => key));
-    if (!moved.size || reducedMotion.matches) return;
-    for (const place of locate(map.current, key => moved.has(key))) departures.set(place.key, place);
+  useLayoutEffect(() => updated.listen(({ origins }) => {
+    if (!origins.size || reducedMotion.matches) return;
+    const successors = new Map([...origins].map(([key, origin]) => [origin, key]));
+    for (const place of locate(map.current, key => successors.has(key))) departures.set(successors.get(place.key), place);
+
+    // A pod may be replaced again before it was drawn.
+    for (const [key, origin] of origins) if (!departures.has(key) && departures.has(origin)) departures.set(key, departures.get(origin));
   }), []);
   useLayoutEffect(() => {
     if (!departures.size) return;

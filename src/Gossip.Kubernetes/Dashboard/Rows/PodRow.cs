@@ -31,7 +31,10 @@ readonly record struct PodRow(PodState State, string Reason = "", string Message
     {
         var row = Of(pod, cluster);
         var json = new JsonArray(KeyOf(pod), pod.Owner.ToString(), pod.NodeName, row.StateName, row.Reason, RestartsOf(pod));
-        if (MoveDocuments.Move(pod, cluster.View) is JsonNode move) json.Add(move);
+        JsonNode? move = MoveDocuments.Move(pod, cluster.View);
+        var hasOwnName = pod.Name != pod.SlotName;
+        if (move is not null || hasOwnName) json.Add(move);
+        if (hasOwnName) json.Add((JsonNode)$"{pod.Namespace}/{pod.SlotName}");
         return json;
     }
 

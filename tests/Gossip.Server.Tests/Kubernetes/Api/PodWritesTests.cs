@@ -202,7 +202,7 @@ public sealed class PodWritesTests(TwoNodes nodes)
     }
 
     [Fact, SystemTest]
-    public async Task A_workloads_preempted_pod_keeps_its_name_until_it_has_ended()
+    public async Task A_workloads_preempted_pod_is_listed_with_its_replacement_until_it_has_ended()
     {
         const string Spec = """
             "nodeSelector":{"kubernetes.io/hostname":"n1"},
@@ -216,9 +216,12 @@ public sealed class PodWritesTests(TwoNodes nodes)
 
         var ending = await nodes.UntilAsync(path, pod => pod["metadata", "deletionTimestamp"].Length > 0);
         Assert.Equal(victim["metadata", "uid"], ending["metadata", "uid"]);
-        Assert.Single((await nodes.OkAsync("GET", $"{space.Core}/pods?labelSelector=app%3Dw")).Body["items"]!.AsArray());
+        var list = $"{space.Core}/pods?labelSelector=app%3Dw";
+        await nodes.UntilAsync(list, pods => pods.Body["items"]!.AsArray().Count == 2);
         await nodes.OkAsync("DELETE", $"{path}?gracePeriodSeconds=0");
-        await nodes.UntilAsync(path, pod => pod["status", "phase"] == "Pending" && pod["metadata", "uid"] != victim["metadata", "uid"]);
+        var next = (await nodes.UntilAsync(list, pods => pods.Body["items"]!.AsArray().Count == 1)).Body["items"]![0]!;
+        Assert.Equal("Pending", (string)next["status"]!["phase"]!);
+        Assert.NotEqual(victim["metadata", "name"], (string)next["metadata"]!["name"]!);
     }
 
     [Fact]
