@@ -66,10 +66,8 @@ static class GossipDocuments
         select new JsonObject
         {
             ["namespace"] = pod.Namespace,
-            // A StatefulSet's terminating pod keeps its name.
-            ["name"] = other is { IsTerminating: true } && pod.Owner.Kind == Core.Kinds.StatefulSetKind.Kind
-                ? pod.Name
-                : other?.Name ?? held.Identity.NameIn(pod.SlotName),
+            // Also a terminating run that shares its name with the next one, and is therefore listed as NAME-runN.
+            ["name"] = other is { IsTerminating: false } ? other.Name : held.Identity.NameIn(pod.SlotName),
             ["slotName"] = pod.SlotName,
             ["uid"] = other?.Uid ?? held.Identity.Uid,
             ["owner"] = pod.Owner.ToString(),

@@ -18,15 +18,15 @@ sealed class ReplacementWatch(Func<string[], Task<string>> kubectl, string direc
               selector: {matchLabels: {app: watched}}
               template:
                 metadata: {labels: {app: watched}}
-                spec: {terminationGracePeriodSeconds: 2, containers: [{name: main, image: "{{{image}}}", command: [sleep, inf]}]}
+                spec: {terminationGracePeriodSeconds: 60, containers: [{name: main, image: "{{{image}}}", command: [sleep, inf]}]}
             """);
         await kubectl(["create", "--validate=false", "-f", $"{directory}/watched.yaml"]);
         var (first, version) = await UntilOneIsReadyAsync(besides: "");
-        await kubectl(["delete", "pod", first]);
+        await EndAsync(first, ["delete", "pod", first, "--wait=false"]);
         var (second, _) = await UntilOneIsReadyAsync(besides: first);
         await File.WriteAllTextAsync(
             $"{directory}/eviction.json", $$$"""{"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": "{{{second}}}"}}""");
-        await kubectl(["create", "--raw", $"{Pods}/{second}/eviction", "-f", $"{directory}/eviction.json"]);
+        await EndAsync(second, ["create", "--raw", $"{Pods}/{second}/eviction", "-f", $"{directory}/eviction.json"]);
         await UntilOneIsReadyAsync(besides: second);
 
         var events = await kubectl(["get", "--raw", $"{Pods}?{Query}&watch=true&timeoutSeconds=1&resourceVersion={version}"]);
@@ -38,6 +38,16 @@ sealed class ReplacementWatch(Func<string[], Task<string>> kubectl, string direc
                group StageOf(change) by ($"{metadata["name"]}", $"{metadata["uid"]}") into pod
                select string.Join(' ', pod.OfType<string>().Distinct()),
         ];
+    }
+
+    /// <summary>A watch that starts later may skip states that nobody has read. So the pod terminates until it was read.</summary>
+    async Task EndAsync(string pod, string[] command)
+    {
+        var request = kubectl(command);
+        await LocalCluster.UntilAsync($"{pod} is terminating", async () =>
+            JsonNode.Parse(await kubectl(["get", "--raw", $"{Pods}/{pod}"]))!["metadata"]!["deletionTimestamp"] is not null);
+        await kubectl(["delete", "pod", pod, "--grace-period=0", "--force"]);
+        await request;
     }
 
     static string? StageOf(JsonNode change) => $"{change["type"]}" is not "MODIFIED" and var type ? type

@@ -92,8 +92,11 @@ public sealed class CommandValuesTests
             var subject = $"{command} (line {index + 1})";
             var varying = $"{Prose} {parts.ElementAtOrDefault(1)}".Trim().Replace(' ', '|');
             facts.Add($"{subject} exits with {code}");
-            facts.AddRange(JsonFacts.Exactly(subject, output, new Regex($@"\.({varying})$")));
+            facts.AddRange(JsonFacts.Exactly(subject, WithoutRunSuffixes(output), new Regex($@"\.({varying})$")));
         }
         return facts;
     }
+
+    /// <summary>A pod that a session has replaced has a random suffix, which 0.5.0 did not give it.</summary>
+    static string WithoutRunSuffixes(string output) => Regex.Replace(output, @"(?<=-[0-9a-f]{8}-\d+)-[a-z0-9]{5}\b", "");
 }
