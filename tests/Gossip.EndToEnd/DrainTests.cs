@@ -105,6 +105,7 @@ public sealed class DrainTests
         Assert.True(drained.ExitCode == 0, drained.Error);
         var states = JsonNode.Parse(drained.Output)!["pods"]!.AsArray().Select(pod => $"{pod!["state"]}").ToList();
         Assert.Equal(4, states.Count(state => state == "gone"));
+        Assert.Contains("it stopped before a replacement started", drained.Output, StringComparison.Ordinal);
         Assert.InRange(states.Count(state => state == "stays"), 2, 4); // the last ones may come back after the drain
     }
 

@@ -7,7 +7,7 @@ namespace Gossip.Cli.Client;
 
 /// <summary>How far one pod of a node that is drained has come.</summary>
 /// <param name="State">evicting, waiting (for its replacement or its budget), leaving, gone, stays or failed.</param>
-/// <param name="Why">What it waits for, or why it failed.</param>
+/// <param name="Why">What it waits for, why it failed, or what was lost with it.</param>
 sealed record DrainedPod(string Namespace, string Name, string State, string Why)
 {
     public override string ToString() => $"pod/{Name} -n {Namespace} {State}{(Why.Length == 0 ? "" : $": {Why}")}";
@@ -31,6 +31,9 @@ sealed class NodeDrain(NodeClient client, string node)
         new(StringComparer.Ordinal);
     readonly Stopwatch clock = Stopwatch.StartNew();
     readonly Dictionary<string, DrainedPod> pods = new(StringComparer.Ordinal); // by uid
+
+    /// <summary>What is lost if the pod stops now, by uid.</summary>
+    readonly Dictionary<string, string> losses = new(StringComparer.Ordinal);
 
     /// <summary>The uid of each slot's first pod that the drain has met.</summary>
     readonly Dictionary<(string Namespace, string Name), string> firstOfSlot = [];
@@ -85,7 +88,8 @@ sealed class NodeDrain(NodeClient client, string node)
             var left = there.Items("pods").Where(pod => !pod.Flag("stays")).DistinctBy(pod => pod.Text("uid"))
                 .ToDictionary(pod => pod.Text("uid"), pod => pod!, StringComparer.Ordinal);
             foreach (var (uid, pod) in pods.ToArray())
-                if (!left.ContainsKey(uid) && pod.State != "gone") Note(uid, pod with { State = "gone", Why = "" }, changed);
+                if (!left.ContainsKey(uid) && pod.State != "gone")
+                    Note(uid, pod with { State = "gone", Why = losses.GetValueOrDefault(uid, "") }, changed);
             foreach (var (uid, pod) in left.Where(one => HasComeBack(one.Key, one.Value)).ToArray())
             {
                 left.Remove(uid);
@@ -105,7 +109,8 @@ sealed class NodeDrain(NodeClient client, string node)
         // Several budgets forbid any eviction.
         if (!StopsFirst && failed.Exists(pod => !pod.Why.Contains("PodDisruptionBudget", StringComparison.Ordinal)))
             details.Add($"They keep running. To stop them without a replacement, run 'gossip drain {node} --stop-first'.");
-        return new CliFailure($"{failed.Count} pods on {node} cannot be evicted: {failed[0].Name}: {failed[0].Why}", 1, details);
+        var count = failed.Count == 1 ? "1 pod" : $"{failed.Count} pods";
+        return new CliFailure($"{count} on {node} cannot be evicted: {failed[0].Name}: {failed[0].Why}", 1, details);
     }
 
     /// <summary>It replaces a pod that this drain has evicted. Evicting it too would never end.</summary>
@@ -125,6 +130,7 @@ sealed class NodeDrain(NodeClient client, string node)
             Note(uid, new DrainedPod(ns, name, "leaving", ""), changed);
             return;
         }
+        losses[uid] = string.Join(", and ", LossesOf(pod));
         if (evictions.TryGetValue(uid, out var eviction))
         {
             if (!eviction.Asked.IsCompleted) return;
@@ -140,6 +146,14 @@ sealed class NodeDrain(NodeClient client, string node)
         }
         else Note(uid, new DrainedPod(ns, name, "evicting", ""), changed);
         evictions[uid] = (EvictAsync(ns, name, uid, cancel), clock.Elapsed + TryAgain);
+    }
+
+    /// <summary>A node of 0.5.0 reports neither.</summary>
+    IEnumerable<string> LossesOf(JsonNode pod)
+    {
+        var isUnreplaced = pod["hasReplacement"] is not null && !pod.Flag("hasReplacement");
+        if (isUnreplaced && pod.Flag("ready") && !StopsFirst) yield return "it stopped before a replacement started";
+        if (pod["hasEmptyDir"] is not null && pod.Flag("hasEmptyDir")) yield return "the files of its emptyDir were deleted";
     }
 
     Task<(HttpStatusCode Code, string Message)?> EvictAsync(string ns, string name, string uid, CancellationToken cancel) =>

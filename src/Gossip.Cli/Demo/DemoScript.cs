@@ -204,7 +204,7 @@ sealed class DemoScript(DemoCluster cluster, DemoScreen screen, CancellationToke
         DemoNode[] lost = [talkingTo, leader is null || leader == talkingTo ? cluster.Nodes[^1] : leader];
         var names = lost.Select(machine => machine.Name).ToHashSet(StringComparer.Ordinal);
         var before = (await PodsAsync()).Where(pod => names.Contains(pod.Node) && !IsSleepy(pod))
-            .Select(pod => pod.Name).ToHashSet(StringComparer.Ordinal);
+            .Select(pod => pod.SlotName).ToHashSet(StringComparer.Ordinal);
         screen.Doing($"losing {string.Join(" and ", names)}: SIGKILL to each node and to all {before.Count} pods on them");
         var clock = Stopwatch.StartNew();
         await Task.WhenAll(lost.Select(machine => machine.LoseAsync()));
@@ -215,7 +215,8 @@ sealed class DemoScript(DemoCluster cluster, DemoScreen screen, CancellationToke
         var all = await UntilAsync(async () =>
         {
             foreach (var pod in await PodsAsync())
-                if (before.Contains(pod.Name) && pod.Ready && !names.Contains(pod.Node)) back.TryAdd(pod.Name, clock.Elapsed.TotalSeconds);
+                if (before.Contains(pod.SlotName) && pod.Ready && !names.Contains(pod.Node))
+                    back.TryAdd(pod.SlotName, clock.Elapsed.TotalSeconds);
             return back.Count == before.Count;
         });
         var times = back.Values.Order().ToList();

@@ -74,6 +74,8 @@ static class GossipDocuments
             // It belongs to the node.
             ["stays"] = ObjectKinds.WorkloadOf(pod.Owner) is { IsOnEveryNode: true },
             ["ignoresCordon"] = pod.Template.NamesNode || pod.Template.Tolerates(Taint.Cordon),
+            ["hasEmptyDir"] = pod.Template.Volumes.Any(volume => volume is EmptyDirVolume),
+            ["hasReplacement"] = pod.Admissions.Any(run => run.IsReplacing(held) && !run.Status.HasEnded),
             ["phase"] = held.Status.Phase.ToString(),
             ["ready"] = held.Status.Ready,
             ["leaves"] = other?.IsTerminating ?? (pod.Deleting || pod.Standing?.Uid != held.Uid),

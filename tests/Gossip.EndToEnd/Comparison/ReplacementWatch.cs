@@ -35,8 +35,9 @@ sealed class ReplacementWatch(Func<string[], Task<string>> kubectl, string direc
             .. from line in events.Split('\n', StringSplitOptions.RemoveEmptyEntries)
                let change = JsonNode.Parse(line)!
                let metadata = change["object"]!["metadata"]!
-               group StageOf(change) by ($"{metadata["name"]}", $"{metadata["uid"]}") into pod
-               select string.Join(' ', pod.OfType<string>().Distinct()),
+               from stage in StagesOf(change)
+               group stage by ($"{metadata["name"]}", $"{metadata["uid"]}") into pod
+               select string.Join(' ', pod.Distinct()),
         ];
     }
 
@@ -50,10 +51,15 @@ sealed class ReplacementWatch(Func<string[], Task<string>> kubectl, string direc
         await request;
     }
 
-    static string? StageOf(JsonNode change) => $"{change["type"]}" is not "MODIFIED" and var type ? type
-        : change["object"]!["metadata"]!["deletionTimestamp"] is not null ? "terminating"
-        : IsReady(change["object"]!) ? "ready"
-        : null;
+    /// <summary>One event may show several: a pod can be ready by the time it is first read.</summary>
+    static IEnumerable<string> StagesOf(JsonNode change)
+    {
+        var (type, pod) = ($"{change["type"]}", change["object"]!);
+        if (type != "MODIFIED") yield return type;
+        if (type == "DELETED") yield break;
+        if (pod["metadata"]!["deletionTimestamp"] is not null) yield return "terminating";
+        else if (IsReady(pod)) yield return "ready";
+    }
 
     static bool IsReady(JsonNode pod) =>
         pod["status"]!["conditions"]?.AsArray().Any(condition => $"{condition!["type"]} {condition["status"]}" == "Ready True") == true;

@@ -195,7 +195,7 @@ static class Why
         if (Eviction(pod, view) is { } eviction) yield return eviction;
         if (pod.RuntimeFailure is { } failure) yield return failure;
         if (pod.Standing?.Status is { Phase: PodPhase.Pending or PodPhase.Failed, Message.Length: > 0 } held)
-            yield return $"{held.Reason}: {held.Message}";
+            yield return held.Reason.Length > 0 ? $"{held.Reason}: {held.Message}" : held.Message;
         else if (pod.Standing is { IsMove: true, Status: { Ready: false, Message.Length: > 0 } trial }) yield return trial.Message;
         foreach (var wait in Waits(pod)) yield return wait;
         if (pod is { Standing: null, Phase: PodPhase.Pending })

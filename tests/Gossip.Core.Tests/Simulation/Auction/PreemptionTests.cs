@@ -49,7 +49,7 @@ public class PreemptionTests
             var evicted = view.Events.Where(one => one.Reason == "Preempted").ToArray();
             Assert.NotEmpty(evicted);
             Assert.All(evicted, one => Assert.StartsWith("Preempted: by default/urgent-", one.Message, StringComparison.Ordinal));
-            var waiting = view.Pods.First(pod => evicted[0].About.Name.StartsWith(pod.SlotName, StringComparison.Ordinal));
+            var waiting = view.Pods.First(pod => $"{evicted[0].About.Name}-".StartsWith($"{pod.SlotName}-", StringComparison.Ordinal));
             Assert.Contains(Why.Explain(waiting, view).Remarks, remark => remark.StartsWith("evicted at ", StringComparison.Ordinal));
             var winner = view.Pods.First(
                 pod => pod.Owner.Name == "urgent" && pod.Standing!.Birth.Winner.Contains("evicting", StringComparison.Ordinal));

@@ -114,7 +114,7 @@ public sealed class NodeDrainTests
     {
         var cluster = new Cluster("bad", "good") { Evict = (pod, _) => pod == "bad" ? Refuse(422, "never") : new Answer("{}", 201) };
         var failure = await Assert.ThrowsAsync<CliFailure>(() => DrainAsync(cluster));
-        Assert.Contains("1 pods on node-1 cannot be evicted: never", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("1 pod on node-1 cannot be evicted: bad: never", failure.Message, StringComparison.Ordinal);
         Assert.Equal(["evict bad", "evict good"], cluster.Log[1..].Order(StringComparer.Ordinal)); // a final refusal is not asked again
     }
 
