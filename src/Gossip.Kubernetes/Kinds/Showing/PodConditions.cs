@@ -51,14 +51,14 @@ static class PodConditions
         var isGated = closed.Length > 0 && areContainersReady;
         var isOnTrial = standing.IsMove && areContainersReady && status.Message.Length > 0;
         var message = $"containers with unready status: {waits}";
-        var (readyReason, readyMessage) = (why, message);
-        if (isGated)
-            (readyReason, readyMessage) = ("ReadinessGatesNotReady", $"readiness gates that are not True: [{string.Join(' ', closed)}]");
-        else if (isOnTrial) (readyReason, readyMessage) = ("MoveOnTrial", status.Message);
+        var ready = Condition("Ready", pod.Ready, since);
+        var gates = $"readiness gates that are not True: [{string.Join(' ', closed)}]";
         return new JsonArray(
             Condition("PodReadyToStartContainers", pod.Ip.Length > 0 && !hasEnded, prepared),
             Initialized(pod, status, prepared),
-            Because(Condition("Ready", pod.Ready, since), readyReason, readyMessage, hasEnded),
+            isGated ? Because(ready, "ReadinessGatesNotReady", gates, hasEnded)
+            : isOnTrial ? Because(ready, "MoveOnTrial", status.Message, hasEnded)
+            : Because(ready, why, message, hasEnded),
             Because(Condition("ContainersReady", pod.Ready || isGated || isOnTrial, since), why, message, hasEnded),
             Condition("PodScheduled", true, admitted));
     }
