@@ -19,15 +19,15 @@ static class ContainerShell
     // Of the outer shell only: the command finds caught signals as they were, since it runs in a subshell. A pipe that is
     // opened for both ways waits for nobody and never ends.
     const string Record = """
-        folder=$1 attempt=$2 input=$3 lease=$4
-        shift 4
+        folder=$1 attempt=$2 input=$3 lease=$4 members=$5
+        shift 5
         umask 077
         trap : HUP INT QUIT TERM USR1 USR2 ALRM PIPE
         read -r boot </proc/sys/kernel/random/boot_id
         read -r self </proc/$$/stat
         printf '%s\n%s\n%s\n' "$attempt" "$boot" "$self" >"$folder/pid" || exit 126
         exec <>"$input" 3>>"$folder/log"
-        kill_group() { while read -r member; do kill -KILL "$member"; done <"$folder/members"; } 2>/dev/null
+        kill_group() { while read -r member; do kill -KILL "$member"; done <"$members"; } 2>/dev/null
 
         """;
 
@@ -79,10 +79,12 @@ static class ContainerShell
 
     // What makes the container ends at once. The container's first process says itself when it is ready. It alone holds the pipe for the
     // exit code, so that its end is the pipe's, and of what a container may write there no more than a code is read.
+    // A runc that is killed leaves its init process behind, which would wait for ever and keep the pipes open.
     const string RunIsolated = """
         exec 5>&1
-        code=$(umask 022; "$@" 4>&3 3>&1 >&5 5>&- | head -c 3)
+        code=$(umask 022; { "$@" 4>&3 3>&1 >&5 5>&- || kill_group; } | head -c 3)
         case $code in '' | *[!0-9]*) code=137 ;; esac
+        kill_group
         [ -z "$lease" ] || { kill -USR2 0; wait; } # the guard; the container is not in this group
 
         """;
@@ -137,24 +139,21 @@ static class ContainerShell
     public static Task StartPlainAsync(
         ContainerFolder folder, int attempt, IEnumerable<string> words, string directory, string input,
         Dictionary<string, string> variables, string lease) =>
-        StartAsync(folder, attempt, words, directory, input, variables, lease, RunPlain);
+        StartAsync(folder, attempt, words, directory, input, variables, lease, members: "", RunPlain);
 
     /// <inheritdoc cref="StartPlainAsync"/>
     /// <param name="words">What makes the container, and passes on two descriptors: 3 for the exit code, 4 for the log.</param>
-    public static Task StartIsolatedAsync(ContainerFolder folder, int attempt, IEnumerable<string> words, string input, string lease) =>
-        StartAsync(folder, attempt, words, "/", input, Outside(folder.Path), lease, RunIsolated);
+    /// <param name="members">The file that lists the processes of its cgroup.</param>
+    public static Task StartIsolatedAsync(
+        ContainerFolder folder, int attempt, IEnumerable<string> words, string members, string input, string lease) =>
+        StartAsync(folder, attempt, words, "/", input, Outside(folder.Path), lease, members, RunIsolated);
 
     /// <summary>Returns once the container is recorded on disk and runc is about to run.</summary>
     /// <param name="words">The shim or runc, which exits when the container does.</param>
     /// <param name="members">The file that lists the processes of its cgroup. An image's programs do not carry the mark.</param>
     public static Task StartImageAsync(
-        ContainerFolder folder, int attempt, IEnumerable<string> words, string members, string input, string lease)
-    {
-        var link = Path.Combine(folder.Path, "members");
-        File.Delete(link);
-        File.CreateSymbolicLink(link, members);
-        return StartAsync(folder, attempt, words, "/", input, Outside(folder.Path), lease, RunImage);
-    }
+        ContainerFolder folder, int attempt, IEnumerable<string> words, string members, string input, string lease) =>
+        StartAsync(folder, attempt, words, "/", input, Outside(folder.Path), lease, members, RunImage);
 
     /// <summary>
     /// The variables of what runs as the node's user for an isolated container, and outside of it: none of the pod's own, one of which
@@ -165,7 +164,7 @@ static class ContainerShell
 
     static async Task StartAsync(
         ContainerFolder folder, int attempt, IEnumerable<string> words, string directory, string input,
-        Dictionary<string, string> variables, string lease, string run)
+        Dictionary<string, string> variables, string lease, string members, string run)
     {
         var isIsolated = run == RunIsolated;
         var start = new ProcessStartInfo(Setsid!)
@@ -179,7 +178,7 @@ static class ContainerShell
             {
                 ShellPath, "-c", Record + InputOnce + (lease.Length > 0 ? Guard : "") + run + Conclude,
                 "gossip-container",
-                folder.Path, attempt.ToString(CultureInfo.InvariantCulture), input, lease,
+                folder.Path, attempt.ToString(CultureInfo.InvariantCulture), input, lease, members,
             },
         };
         foreach (var word in words) start.ArgumentList.Add(word);

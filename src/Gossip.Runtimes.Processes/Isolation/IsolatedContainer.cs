@@ -81,7 +81,7 @@ static class IsolatedContainer
             await ContainerShell.StartIsolatedAsync(
                 folder, asked.Attempt,
                 [context.Runc, "--root", state, "run", "--detach", "--preserve-fds", "2", "--bundle", folder.Path, Name],
-                folder.Input(spec), PodLease.Of(pod)).ConfigureAwait(false);
+                group.MembersPath, folder.Input(spec), PodLease.Of(pod)).ConfigureAwait(false);
         }
         finally
         {

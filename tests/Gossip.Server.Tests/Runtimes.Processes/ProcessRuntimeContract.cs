@@ -32,8 +32,10 @@ public abstract class ProcessRuntimeContract : ProcessRuntimeFixture
     {
         var launch = Singleton("trap '' TERM; echo ready; sleep 1000");
         await PrepareAsync(launch);
-        Runtime.Lease(launch.Pod, () => TimeSpan.FromSeconds(1));
+        Runtime.Lease(launch.Pod, () => Long);
         await StartAsync(launch);
+        await UntilLoggedAsync(launch.Pod, "main", "ready\n");
+        Runtime.Lease(launch.Pod, () => Short);
 
         Assert.Equal(137, (await Reports.Await<ContainerExited>()).ExitCode);
         Assert.Empty(ProcessTable.Members(session: 0, $"GOSSIP_CONTAINER={Path.GetDirectoryName(Runtime.LogPath(launch.Pod, "main"))}"));
@@ -44,9 +46,10 @@ public abstract class ProcessRuntimeContract : ProcessRuntimeFixture
     {
         var launch = Singleton("echo ready; while :; do sleep 0.1; echo on; done");
         await PrepareAsync(launch);
-        Runtime.Lease(launch.Pod, () => TimeSpan.FromSeconds(1.5));
+        Runtime.Lease(launch.Pod, () => Long);
         await StartAsync(launch);
         await UntilLoggedAsync(launch.Pod, "main", "ready\n");
+        Runtime.Lease(launch.Pod, () => TimeSpan.FromSeconds(1.5));
         Runtime.Lease(launch.Pod, () => TimeSpan.FromMinutes(1));
         await UntilAsync(() => Log(launch.Pod, "main").Split("on").Length > 25);
 
