@@ -32,7 +32,7 @@ enum QueueOperation : byte
 enum QueueStatus : byte { Done, Duplicate, NotFound, TooManyItems, QueueTooLarge, HostTooLarge, NotOwner, TooFewCopies, Lost }
 
 /// <summary>One operation on a queue.</summary>
-/// <param name="Ticket">Random, and the same when the call is repeated.</param>
+/// <param name="Ticket">Random, and the same when the call is repeated, unless <see cref="IdempotencyKey"/> takes its place.</param>
 /// <param name="Key">The item to watch, or where the previous page has ended.</param>
 /// <param name="Delay">In milliseconds.</param>
 readonly record struct QueueCall(
@@ -59,7 +59,7 @@ readonly record struct QueueCall(
 
     public int Limit { get; init; }
 
-    /// <summary>Replaces the ticket for an enqueue that other hosts may repeat, after its id is free again. 0 for none.</summary>
+    /// <summary>Replaces the ticket for an enqueue that is sent again, or that other hosts may repeat. 0 for none.</summary>
     public ulong IdempotencyKey { get; init; }
 
     /// <inheritdoc cref="QueueItem.EnqueuedBy"/>

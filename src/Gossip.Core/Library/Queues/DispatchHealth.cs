@@ -49,7 +49,7 @@ sealed class DispatchHealth(string queue)
         if (report.Outcome is not (RunOutcome.Failed or RunOutcome.FailedForGood)) return;
         failures++;
         failedAt = now;
-        lastError = report.Error;
+        lastError = report.ExceptionType;
     }
 
     public void OnSuspectWaits(Instant now) => suspectWaitedAt = now;
@@ -61,10 +61,9 @@ sealed class DispatchHealth(string queue)
         else if (store.Index.Running.Any(entry => HoldsUpItsKey(entry.Item, store, time.Wall)))
             problems.Add(new HealthProblem(Stalled, $"jobs of queue {queue} wait for a run with their key, which has neither ended nor "
                 + $"reported progress in {StalledAfter.TotalMinutes:0} minutes. Cancel it, or give the queue a Timeout"));
-        // Only the exception's type: its message may hold the app's data, and health is widely visible.
         if (failures >= FailuresInARow && now - failedAt < FailingFor)
             problems.Add(new HealthProblem(Failing,
-                $"the last {FailuresInARow} runs of queue {queue} have failed ({lastError.Split(':')[0]}). See their history"));
+                $"the last {FailuresInARow} runs of queue {queue} have failed ({lastError}). See their history"));
         if (now - suspectWaitedAt < SuspectedFor)
             problems.Add(new HealthProblem(Suspected,
                 $"jobs of queue {queue} take turns or run alone, because hosts crashed while they ran. Restart those hosts"));

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using Gossip.Core.Membership;
 using Gossip.Core.Ports;
@@ -36,9 +37,14 @@ sealed class QueueClient(string queue, QueueHost host)
 
         /// <summary>Null until it was sent, and while it is about to be sent again.</summary>
         public Instant? ResendAt { get; set; }
+
+        /// <summary>Of the earlier sends of an enqueue, with their times.</summary>
+        public List<(ulong Ticket, Instant At)>? EarlierSends { get; set; }
+
+        public Instant? SentAt { get; set; }
     }
 
-    readonly Dictionary<ulong, Pending> byTicket = [];
+    readonly Dictionary<ulong, Pending> byTicket = [], byEarlierTicket = [];
     readonly Dictionary<CallQueue, Pending> byRequest = new(ReferenceEqualityComparer.Instance);
     readonly Queue<Pending> waiting = [], due = [], dueWatches = [];
     readonly Queue<(Pending Call, Instant At)> deadlines = [];
@@ -96,7 +102,8 @@ sealed class QueueClient(string queue, QueueHost host)
     {
         foreach (var result in results)
         {
-            if (!byTicket.TryGetValue(result.Ticket, out var pending)) continue;
+            if (!byTicket.TryGetValue(result.Ticket, out var pending)
+                && !IsStoredByEarlierSend(result, turn.Monotonic, out pending)) continue;
             if (result.Status == QueueStatus.NotFound && pending.Call.Slots - result.Slots is { IsEmpty: false } rest)
             {
                 // An item with a user's key is not where its id points, so the other owners are asked in turn.
@@ -152,7 +159,7 @@ sealed class QueueClient(string queue, QueueHost host)
         while (due.Count > 0)
         {
             var batch = Array.FindAll(QueueLimits.TakeBatch(due, pending => pending.Call.Size), IsOpen);
-            foreach (var pending in batch) pending.ResendAt = turn.Monotonic + (pending.IsWatch ? RenewWatch : host.Resend);
+            foreach (var pending in batch) OnSending(pending, turn.Monotonic);
             batch = RejectUnsupported(batch, turn);
             if (!placement!.HasExtensions) batch = RejectExtensions(batch, turn);
             if (placement!.HasOldHosts) batch = Array.FindAll(batch, pending => !pending.Call.NeedsNewHosts);
@@ -161,6 +168,38 @@ sealed class QueueClient(string queue, QueueHost host)
                 else
                     foreach (var pending in calls.Where(pending => pending.Call.AddsItem)) End(pending, TooFewCopies(pending), turn);
         }
+    }
+
+    /// <summary>
+    /// Each send of an enqueue has a ticket of its own. An earlier send may be rejected, as a duplicate or for a full queue, and a later
+    /// one stored. So only the response to the last can tell that nothing was.
+    /// </summary>
+    void OnSending(Pending pending, Instant now)
+    {
+        if (pending is { Call.Operation: QueueOperation.Enqueue, SentAt: { } sentAt } && placement!.HasIdempotencyKeys)
+        {
+            var earlier = pending.Call.Ticket;
+            pending.Call = pending.Call with { Ticket = host.NewToken(), IdempotencyKey = pending.Call.EnqueuedBy };
+            (pending.EarlierSends ??= []).Add((earlier, sentAt));
+            byTicket.Remove(earlier);
+            byEarlierTicket.Add(earlier, pending);
+            byTicket.Add(pending.Call.Ticket, pending);
+        }
+        pending.SentAt = now;
+        pending.ResendAt = now + (pending.IsWatch ? RenewWatch : host.Resend);
+    }
+
+    bool IsStoredByEarlierSend(in QueueResult result, Instant now, [NotNullWhen(true)] out Pending? pending)
+    {
+        if (!byEarlierTicket.TryGetValue(result.Ticket, out pending)) return false;
+        if (result.Status == QueueStatus.Done) return true;
+        if (result.Status == QueueStatus.NotOwner || pending.ResendAt is null) return false;
+
+        // A slow owner needs as long for the last send, which must not be replaced meanwhile.
+        var ticket = result.Ticket;
+        var took = now - pending.EarlierSends!.Find(send => send.Ticket == ticket).At;
+        pending.ResendAt = now + took + host.Resend;
+        return false;
     }
 
     /// <returns>The other calls.</returns>
@@ -248,6 +287,8 @@ sealed class QueueClient(string queue, QueueHost host)
     {
         byTicket.Remove(pending.Call.Ticket);
         byRequest.Remove(pending.Request);
+        if (pending.EarlierSends is { } sends)
+            foreach (var send in sends) byEarlierTicket.Remove(send.Ticket);
         if (pending is { IsWatch: true, Then: null }) watches--;
         if (pending.IsInWindow) windowBytes -= pending.Call.Size;
         if (pending.Then is { } then) then(reply, turn);

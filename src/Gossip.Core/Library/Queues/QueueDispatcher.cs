@@ -1,4 +1,3 @@
-using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Turns;
 
@@ -20,10 +19,16 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
     readonly ReadyItems ready = new(host, replica.Store);
     readonly RunOutcomes outcomes = new(host);
     readonly StartPacer pacer = new();
-    int next;
     Instant checkAt, resumedAt;
 
+    /// <summary>All that waits are retries that want another host.</summary>
+    bool hasOnlyDeferred;
+
     public DispatchHealth Health { get; } = new(queue);
+
+    public FailingHosts Failing => field ??= new FailingHosts(queue, host, store, sessions);
+
+    WorkerChoice Choice => field ??= new WorkerChoice(host, store, sessions, Failing);
 
     /// <summary>From the last pull.</summary>
     public QueuePolicy Policy { get; private set; } = queue == ScheduleQueue.Name ? ScheduleQueue.Policy : QueuePolicy.Default;
@@ -58,7 +63,7 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
         // A cancelled handler may still be stopping. Its host's first heartbeat tells.
         foreach (var item in store.KeysIn(ItemStage.Cancelled).Keys.Select(key => store.Index.Find(key)!.Item))
             if (item.Details.Runs is [.., { Result: RunResult.Interrupted } run] && run.EndedAt == item.Since.UnixMilliseconds
-                && IsLive(NodeId.Of(run.Node)))
+                && host.IsLive(NodeId.Of(run.Node)))
                 ready.OnStopping(item, SessionOf(NodeId.Of(run.Node), turn).Worker);
     }
 
@@ -78,7 +83,7 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
             Health.OnReport(report, turn.Monotonic);
             // A backlog that keeps failing must not fill a disk with its stack traces.
             var lacksRoom = report.Exception.Length > 0 && (host.HeldBytes > host.MaxHeldBytes / 2 || replica.HasFullPeer);
-            Apply(session, lacksRoom ? report with { Exception = "" } : report, turn.Wall);
+            Apply(session, lacksRoom ? report with { Exception = "" } : report, turn);
             if (report.Outcome != RunOutcome.Progress) session.Confirm(new QueueRun(report.Key, report.Version), store.Changes);
         }
         if (isKnown && pull.IsHeartbeat) OnHeartbeat(session, pull.Held, turn);
@@ -97,7 +102,9 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
         if (turn.Monotonic >= checkAt) CheckWorkers(turn);
         if (sessions.Count > 0) host.FlushAt(checkAt, turn);
         if (host.Pager.IsBehind) return;
+        Failing.Judge(turn);
         ready.Advance(turn);
+        hasOnlyDeferred = false;
         RateLimitedUntil = null;
         var obstacle = IsPaused ? QueueObstacle.Paused : waitsForBackup ? QueueObstacle.Backup : GrantReady(hasOldHosts, turn);
         Health.OnAssigned(obstacle, turn);
@@ -112,9 +119,13 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
             if (started > 0 && RateLimitedUntil is not null) host.FlushSoon(turn);
             var hasWaiting = Health.Obstacle is QueueObstacle.Busy or QueueObstacle.TooLarge
                 && (store.Index.Owned != QueueSlots.All || session.Policy.PullsOnDemand);
-            session.Send(queue, host, safe, hasWaiting, turn);
+            session.Send(queue, host, safe, hasWaiting && WouldGetItem(session, turn.Monotonic), turn);
         }
     }
+
+    /// <summary>A host that hears of waiting items keeps capacity for them, which its other queues then lack.</summary>
+    bool WouldGetItem(WorkerSession session, Instant now) =>
+        session.Results.MayGetJob(now) && (!hasOnlyDeferred || Choice.HasDeferredFor(session, now));
 
     /// <returns>What keeps the next item from starting.</returns>
     QueueObstacle GrantReady(bool hasOldHosts, Turn turn)
@@ -122,7 +133,7 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
         var maxRunning = ReadLimits();
         var isLimited = maxRunning < int.MaxValue;
         var now = turn.Wall;
-        while (ready.First(Policy.Retention, now) is { } item)
+        while ((Choice.NextDeferred(ready, turn) ?? ready.First(Policy.Retention, now)) is { } item)
         {
             if (store.Index.Running.Count + ready.Stopping >= maxRunning) return QueueObstacle.ConcurrencyLimit;
             RateLimitedUntil = pacer.WaitUntil(now.UnixMilliseconds, sessions.Sum(session => session.ReservedCount));
@@ -131,19 +142,23 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
                 host.FlushAt(new WallTime(until), turn);
                 return QueueObstacle.RateLimit;
             }
-            if (NextWithRoom(item) is not { } session) return WhyNoRoom(item, turn.Monotonic);
+            var session = Choice.Choose(item, Policy, turn, out var isDeferred);
+            if (isDeferred) continue;
+            if (session is null) return WhyNoRoom(item, turn.Monotonic);
 
+            session.Results.OnGranted(turn.Monotonic);
             if (hasOldHosts) Grant(item, item.Details, session, isLimited, now);
             else if (item.Interruptions > 0) GrantAfterLoss(item, session, isLimited, turn);
             else Grant(item, RunRecord.Start(item, NameOf(session), session.Boot, now), session, isLimited, now);
         }
-        return QueueObstacle.None;
+        hasOnlyDeferred = Choice.HasDeferred;
+        return hasOnlyDeferred ? QueueObstacle.Busy : QueueObstacle.None;
     }
 
     QueueObstacle WhyNoRoom(QueueItem item, Instant now)
     {
         if (sessions.Count == 0) return now - resumedAt < FirstPullTimeout ? QueueObstacle.None : QueueObstacle.NoHandler;
-        if (!sessions.Exists(session => CanRead(session, item))) return QueueObstacle.OldHandlers;
+        if (!sessions.Exists(session => Choice.CanRead(session, item))) return QueueObstacle.OldHandlers;
         return sessions.TrueForAll(session => session.Policy.IsHostTooSmall) ? QueueObstacle.TooLarge : QueueObstacle.Busy;
     }
 
@@ -187,12 +202,12 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
         if (!ItemCrashRules.MayJoin(suspect, trial)) return null;
         if (trial is not [var first, ..]) return offered;
         // To wait for that host in a busy queue would cost the item its place, which is too much after only two losses.
-        return sessions.Find(session => session.Worker == first.Runner && session.HasRoom && CanRead(session, suspect))
+        return sessions.Find(session => session.Worker == first.Runner && session.HasRoom && Choice.CanRead(session, suspect))
             ?? (ItemCrashRules.TakesTurns(suspect) ? null : offered);
     }
 
     bool MayRisk(QueueItem item, WorkerSession session, WallTime now) =>
-        sessions.Exists(other => other != session && IsLive(other.Worker)) || ItemCrashRules.MayRunOnLastHost(item, NameOf(session), now);
+        sessions.Exists(other => other != session && host.IsLive(other.Worker)) || ItemCrashRules.MayRunOnLastHost(item, NameOf(session), now);
 
     void Grant(QueueItem item, JobDetails details, WorkerSession session, bool isLimited, WallTime now)
     {
@@ -206,24 +221,6 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
         }
         session.Grant(item);
         pacer.OnStarted(1, now.UnixMilliseconds);
-    }
-
-    bool CanRead(WorkerSession session, QueueItem item) =>
-        !JobEnvelope.HasHeaders(item.Body) || host.Members.Find(session.Worker)?.Supports(Protocol.JobHeaders) == true;
-
-    WorkerSession? NextWithRoom(QueueItem item)
-    {
-        // A start on the owner must wait for the disks, so an idle peer comes first.
-        var hasIdlePeer = store.Index.Running.Count < sessions.Count - 1;
-        WorkerSession? own = null;
-        for (var left = sessions.Count; left > 0; left--)
-        {
-            var session = sessions[next = (next + 1) % sessions.Count];
-            if (!session.HasRoom || !IsLive(session.Worker) || !CanRead(session, item)) continue;
-            if (!hasIdlePeer || session.Worker != host.Members.Self) return session;
-            own = session;
-        }
-        return own;
     }
 
     void OnHeartbeat(WorkerSession session, QueueRun[] runs, Turn turn)
@@ -248,11 +245,12 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
         if (store.Index.Running.Count + ready.Stopping == 0) return;
         HashSet<Dot> held = [.. runs.Select(run => run.Key), .. session.Unseen];
         ready.OnStoppedAllBut(held, session.Worker);
-        TakeBack(item => item.Runner == session.Worker && !held.Contains(item.Key), session.Boot, turn);
+        TakeBack(item => item.Runner == session.Worker && !held.Contains(item.Key), session.Boot, session, turn);
     }
 
-    void Apply(WorkerSession session, in RunReport report, WallTime now)
+    void Apply(WorkerSession session, in RunReport report, Turn turn)
     {
+        var now = turn.Wall;
         if (report.Outcome != RunOutcome.Progress) ready.OnStopped(report.Key, session.Worker);
         if (store.Find(report.Key, now) is not { } entry) return;
         replica.Expedite(entry);
@@ -260,6 +258,7 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
         // A success counts even if the item was taken back meanwhile.
         if (report.Outcome == RunOutcome.Succeeded)
         {
+            session.Results.OnSucceeded(turn.Monotonic);
             if (item.Runner != session.Worker && sessions.Exists(other => other.Worker == item.Runner)) ready.OnStopping(item, item.Runner);
             store.Merge(outcomes.After(report, item, Policy, now), now);
         }
@@ -270,7 +269,18 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
             var details = RunRecord.Start(item, NameOf(session), session.Boot, now) with { Isolation = step };
             Grant(item, details, session, isLimited: false, now);
         }
+        else if (report.Outcome == RunOutcome.Failed) ApplyFailure(session, report, item, turn);
         else store.Merge(outcomes.After(report, item, Policy, now), now);
+    }
+
+    void ApplyFailure(WorkerSession session, in RunReport report, QueueItem item, Turn turn)
+    {
+        var cause = Failing.OnFailed(session, item, report.ExceptionType, turn);
+        // The verdict may have refunded this item's earlier attempts.
+        var current = store.Index.Find(item.Key)!.Item;
+        var next = outcomes.After(report, current, Policy, turn.Wall, cause);
+        store.Merge(next, turn.Wall);
+        Failing.OnApplied(session.Results, cause, current, next);
     }
 
     void CheckWorkers(Turn turn)
@@ -279,13 +289,14 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
         checkAt = now + QueueHost.Heartbeat;
         // Items that an earlier owner granted keep running where they are.
         foreach (var entry in store.Index.Running) SessionOf(entry.Item.Runner, turn);
-        foreach (var lost in sessions.FindAll(session => !IsLive(session.Worker) || now - session.HeardAt > WorkerTimeout))
+        foreach (var lost in sessions.FindAll(session => !host.IsLive(session.Worker) || now - session.HeardAt > WorkerTimeout))
         {
             sessions.Remove(lost);
             Withdraw(lost, turn.Wall);
             ready.OnStoppedAllBut([], lost.Worker);
-            TakeBack(item => item.Runner == lost.Worker, liveBoot: 0, turn);
+            TakeBack(item => item.Runner == lost.Worker, liveBoot: 0, lost, turn);
         }
+        Failing.ForgetOld(now);
     }
 
     void Withdraw(WorkerSession session, WallTime now)
@@ -294,29 +305,32 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
     }
 
     /// <param name="liveBoot">Of the worker's process, if it is there. What that process lacks, it never got.</param>
-    void TakeBack(Func<QueueItem, bool> isLost, ulong liveBoot, Turn turn)
+    void TakeBack(Func<QueueItem, bool> isLost, ulong liveBoot, WorkerSession session, Turn turn)
     {
         var lost = store.Index.Running.Select(entry => entry.Item).Where(isLost).ToArray();
         var suspects = lost.Count(ItemCrashRules.IsSuspect);
+        var firstStarted = Array.Find(lost, item => HasStarted(item) && !item.Details.IsRunnerStopping);
         foreach (var item in lost)
         {
-            var hasStarted = item.Details.Isolation != IsolationStep.Requested && (liveBoot == 0 || liveBoot != item.Details.RunnerBoot);
-            var taken = hasStarted ? ItemCrashRules.AfterLoss(item, suspects, turn.Wall) : RunOutcomes.Unstarted(item, turn.Wall);
+            var taken = HasStarted(item) ? ItemCrashRules.AfterLoss(item, suspects, turn.Wall) : RunOutcomes.Unstarted(item, turn.Wall);
             store.Merge(taken, turn.Wall);
             if (taken.State == ItemState.Dead)
                 turn.Note(new NodeNote(NoteLevel.Warning, SetAside, queue, $"item {item.Id} is a dead letter: {taken.Error}"));
         }
+        // One crash is one failure, however many runs it has ended.
+        if (firstStarted is not null) Failing.OnFailed(session, firstStarted, "it is lost while they run", turn);
+
+        bool HasStarted(QueueItem item) =>
+            item.Details.Isolation != IsolationStep.Requested && (liveBoot == 0 || liveBoot != item.Details.RunnerBoot);
     }
 
-    string NameOf(WorkerSession session) => host.Members.Find(session.Worker)?.Name ?? "";
-
-    bool IsLive(NodeId node) => host.Members.Find(node) is { IsLive: true };
+    string NameOf(WorkerSession session) => host.NameOf(session.Worker);
 
     WorkerSession SessionOf(NodeId worker, Turn turn)
     {
         foreach (var session in sessions)
             if (session.Worker == worker) return session;
-        sessions.Add(new WorkerSession(worker, host.NewToken()) { HeardAt = turn.Monotonic });
+        sessions.Add(new WorkerSession(worker, host.NewToken(), Failing.ResultsOf(worker)) { HeardAt = turn.Monotonic });
         return sessions[^1];
     }
 }

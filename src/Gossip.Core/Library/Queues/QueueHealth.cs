@@ -15,7 +15,7 @@ static class QueueHealth
     static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(10);
 
     /// <summary>Only a queue's owner finds these, but they concern every host that uses the queue.</summary>
-    public static bool IsOfWholeQueue(string type) => type is Full or Blocked or ScheduleTicker.Failing
+    public static bool IsOfWholeQueue(string type) => type is Full or Blocked or ScheduleTicker.Failing or FailingHosts.Type
         or DispatchHealth.NoHandler or DispatchHealth.Stalled or DispatchHealth.Failing or DispatchHealth.Suspected;
 
     public static void Check(IReadOnlyCollection<LocalQueue> queues, bool missesHosts, Now now, List<HealthProblem> problems)

@@ -100,6 +100,10 @@ sealed class QueueHost(IMemberList members, OwnRecords records, Outbox outbox, R
     /// <inheritdoc cref="ServeWaitingCallers"/>
     public bool ServesWaitingCallers { get; set; }
 
+    public string NameOf(NodeId node) => members.Find(node)?.Name ?? "";
+
+    public bool IsLive(NodeId node) => members.Find(node) is { IsLive: true };
+
     /// <summary>A random number that is not 0.</summary>
     public ulong NewToken() => random.Next() | 1;
 

@@ -116,6 +116,7 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
     public void CheckHealth(List<HealthProblem> problems, Now now)
     {
         dispatcher.Health.Check(problems, store, now);
+        dispatcher.Failing.CheckHealth(problems, now.Monotonic);
         if (CheckLimits(QueueCall.Of(QueueOperation.Enqueue, "")) is { } full)
             problems.Add(new HealthProblem(QueueHealth.Full, full.Explain(queue)));
         if (watches.WaitsForDeadLetter)

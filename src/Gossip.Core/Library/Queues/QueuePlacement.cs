@@ -22,6 +22,9 @@ sealed record QueuePlacement(QueueSpec Spec, QueuePeer[][] Shards, NodeId[] Near
     /// <summary>No node of release 0.3.0 or earlier takes part.</summary>
     public bool HasExtensions { get; } = Array.TrueForAll(Bids, bid => bid.Member.Supports(Protocol.JobExtensions));
 
+    /// <summary>No node of release 0.4.0 or earlier takes part. It would not know a repeated enqueue by its key.</summary>
+    public bool HasIdempotencyKeys { get; } = Array.TrueForAll(Bids, bid => bid.Member.Supports(Protocol.UniqueJobs));
+
     public bool IsShort => Shards[0].Length < Spec.MinCopies;
 
     public IEnumerable<QueuePeer> Homes => Shards.SelectMany(homes => homes).Distinct();

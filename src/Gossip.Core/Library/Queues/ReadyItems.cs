@@ -62,12 +62,14 @@ sealed class ReadyItems(QueueHost host, QueueStore store)
                 store.Merge(ProvisionalItems.CheckId(item, store, retention, now), now);
                 continue;
             }
-            if (item.Details.KeyHash == 0 || NextOf(item.Details.KeyHash) == item.Key) return item;
+            if (IsNextOfItsKey(item)) return item;
             // A retried dead letter, or an item from the other side of a partition, has come before it.
             SetHeld(item, true, now);
         }
         return null;
     }
+
+    public bool IsNextOfItsKey(QueueItem item) => item.Details.KeyHash == 0 || NextOf(item.Details.KeyHash) == item.Key;
 
     Dot? NextOf(ulong keyHash) => stopping.Count > 0 && stopping.ContainsValue(keyHash) ? null : store.Order.Next(keyHash);
 

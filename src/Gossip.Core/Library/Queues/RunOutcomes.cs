@@ -12,7 +12,7 @@ sealed class RunOutcomes(QueueHost host)
         return RunRecord.End(item, null, now).To(ItemState.Waiting, since);
     }
 
-    public QueueItem After(in RunReport report, QueueItem item, QueuePolicy policy, WallTime now)
+    public QueueItem After(in RunReport report, QueueItem item, QueuePolicy policy, WallTime now, FailureCause cause = FailureCause.Job)
     {
         item = RunRecord.Annotate(item, report);
         switch (report.Outcome)
@@ -31,20 +31,23 @@ sealed class RunOutcomes(QueueHost host)
             default:
                 item = ItemCrashRules.Acquit(RunRecord.End(item, RunResult.Failed, now, report.Error)) with { Error = report.Error };
                 return report.Outcome == RunOutcome.Failed
-                    ? AfterFailure(item, policy, now)
+                    ? AfterFailure(item, policy, now, cause)
                     : item.To(ItemState.Dead, now) with { Failures = item.Failures + 1 };
         }
     }
 
-    QueueItem AfterFailure(QueueItem item, QueuePolicy policy, WallTime now)
+    QueueItem AfterFailure(QueueItem item, QueuePolicy policy, WallTime now, FailureCause cause)
     {
+        if (cause == FailureCause.Host) return item.To(ItemState.Waiting, now, policy.DelayAfter(1, host.Random.Unit()));
+
         var failed = item with { Failures = item.Failures + 1 };
         if (failed.Failures < policy.MaxAttempts)
             return failed.To(ItemState.Waiting, now, policy.DelayAfter(failed.Failures, host.Random.Unit()));
 
         // The partition may be the cause. So the last attempt is repeated once it has healed, or this side may proceed.
-        return host.IsOutnumbered
-            ? item.To(ItemState.Waiting, now, (long)host.Timings.PartitionGrace.TotalMilliseconds)
+        if (host.IsOutnumbered) return item.To(ItemState.Waiting, now, (long)host.Timings.PartitionGrace.TotalMilliseconds);
+        return cause == FailureCause.Unknown
+            ? item.To(ItemState.Waiting, now, FailingHosts.VerdictMilliseconds)
             : failed.To(ItemState.Dead, now);
     }
 }

@@ -23,6 +23,8 @@ readonly record struct RunRecord(int Number, string Node, long StartedAt, long W
 
     public string TraceId { get; init; } = "";
 
+    public bool IsFailure => Result is RunResult.Failed or RunResult.HostLost;
+
     /// <summary>Adds a run to the history of an item that is due.</summary>
     public static JobDetails Start(QueueItem item, string node, ulong boot, WallTime now)
     {

@@ -60,6 +60,9 @@ readonly record struct RunReport(Dot Key, int Version, RunOutcome Outcome, strin
 
     public string TraceId { get; init; } = "";
 
+    /// <summary>For health, which is widely visible. The exception's message may hold the app's data.</summary>
+    public string ExceptionType => Error.Split(':')[0];
+
     /// <summary>Release 0.3.0 does not know these.</summary>
     public bool HasDiagnostics => Exception.Length + TraceId.Length > 0;
 

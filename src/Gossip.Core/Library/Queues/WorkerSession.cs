@@ -4,7 +4,7 @@ using Gossip.Core.Turns;
 namespace Gossip.Core.Queues;
 
 /// <summary>The owner's record of one host that pulls items.</summary>
-sealed class WorkerSession(NodeId worker, ulong id)
+sealed class WorkerSession(NodeId worker, ulong id, HostResults results)
 {
     /// <summary>With one more item, what the worker has not seen fits one message.</summary>
     const int MaxUnseenBytes = QueueLimits.BatchBytes - (2 * QueueLimits.BodyBytes);
@@ -19,6 +19,8 @@ sealed class WorkerSession(NodeId worker, ulong id)
     bool isGrantDue, toldWaiting;
 
     public NodeId Worker => worker;
+
+    public HostResults Results => results;
 
     public Instant HeardAt { get; set; }
 

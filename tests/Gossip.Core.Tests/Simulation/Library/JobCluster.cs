@@ -24,6 +24,11 @@ sealed class JobCluster
     public List<string> Ended { get; } = [];
     public Func<RunItem, double> Seconds { get; set; } = _ => 0.01;
     public RunOutcome Outcome { get; set; } = RunOutcome.Succeeded;
+
+    /// <summary>The runs that fail at once, whatever <see cref="Outcome"/> is.</summary>
+    public Func<SimNode, QueueItem, bool> Throws { get; set; } = (_, _) => false;
+
+    public List<(SimNode Node, QueueItem Item)> Runs { get; } = [];
     public ServeQueue[] Handlers { get; set; } = [new(HostCluster.Queue, 16, QueuePolicy.Default)];
     public string[] Problems => [.. Nodes.Where(node => node.IsUp).SelectMany(Hosts.Problems)];
 
@@ -73,11 +78,14 @@ sealed class JobCluster
     {
         Started.Add(run.Item.Id);
         var life = node.Life;
-        Hosts.World.After(TimeSpan.FromSeconds(Seconds(run)), () =>
+        Runs.Add((node, run.Item));
+        var throws = Throws(node, run.Item);
+        Hosts.World.After(TimeSpan.FromSeconds(throws ? 0.001 : Seconds(run)), () =>
         {
             if (!node.IsUp || node.Life != life) return;
             Ended.Add(run.Item.Id);
-            node.Ask(new EndRun(run.Queue, new RunReport(run.Item.Key, 0, Outcome, "", default)), _ => { });
+            var report = new RunReport(run.Item.Key, 0, throws ? RunOutcome.Failed : Outcome, throws ? "IOException: secret" : "", default);
+            node.Ask(new EndRun(run.Queue, report), _ => { });
         });
     }
 }

@@ -1,0 +1,152 @@
+using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
+using Gossip.Core.Turns;
+
+namespace Gossip.Core.Queues;
+
+/// <summary>What has caused a failed run.</summary>
+enum FailureCause
+{
+    Job,
+
+    /// <summary>Its host is suspected, and no other host has succeeded since.</summary>
+    Unknown,
+    Host,
+}
+
+/// <summary>
+/// Finds the hosts that fail at a queue's jobs while others succeed. Such a host always has a free slot, so it would otherwise fail most
+/// of the backlog. It gets one job now and then, and its failures cost no attempts.
+/// </summary>
+sealed class FailingHosts(string queue, QueueHost host, QueueStore store, List<WorkerSession> sessions)
+{
+    public const string Type = "QueueHostFailing";
+
+    /// <summary>A last attempt that has failed on a suspected host waits so long for the other hosts' results.</summary>
+    public const long VerdictMilliseconds = 2000;
+
+    /// <summary>A host is suspected when a sound one would fail as many jobs in a row with less than this probability.</summary>
+    const double Chance = 0.002;
+
+    /// <summary>A sound host is assumed to fail at least this often. So three jobs are needed.</summary>
+    const double MinFailureRate = 0.1;
+
+    const int MinJobs = 3;
+
+    /// <summary>When all hosts begin to fail, some successes from before are still on their way.</summary>
+    static readonly TimeSpan SuccessAfter = TimeSpan.FromSeconds(1);
+
+    static readonly TimeSpan ForgetAfter = TimeSpan.FromMinutes(5);
+
+    /// <summary>These outlast a session, so that a host that keeps restarting is found too.</summary>
+    readonly Dictionary<NodeId, HostResults> hosts = [];
+
+    /// <summary>The last attempts that wait for a verdict on their host.</summary>
+    readonly List<(HostResults Host, QueueRun Waiting)> undecided = [];
+
+    public HostResults ResultsOf(NodeId worker)
+    {
+        if (!hosts.TryGetValue(worker, out var results)) hosts[worker] = results = new HostResults();
+        return results;
+    }
+
+    /// <param name="item">Its running version.</param>
+    public FailureCause OnFailed(WorkerSession session, QueueItem item, string cause, Turn turn)
+    {
+        var name = host.NameOf(session.Worker);
+        var hasFailedElsewhere = Array.Exists(item.Details.Runs, run => run.IsFailure && !run.IsOn(name));
+        if (hasFailedElsewhere)
+            foreach (var other in hosts.Values) other.Jobs.Remove(item.Key);
+
+        var results = session.Results;
+        results.OnFailed(hasFailedElsewhere || item.Details.IsNone ? null : item.Key, cause, turn.Monotonic);
+        Judge(session, turn);
+        if (results.IsFailing) return FailureCause.Host;
+        return results.SuspectedSince is null || hasFailedElsewhere ? FailureCause.Job : FailureCause.Unknown;
+    }
+
+    /// <summary>Keeps what a later verdict on the host must correct.</summary>
+    /// <param name="next">The item's version after the failure.</param>
+    public void OnApplied(HostResults results, FailureCause cause, QueueItem item, QueueItem next)
+    {
+        if (next.State != ItemState.Waiting) return;
+        if (next.Failures > item.Failures && results.Jobs.ContainsKey(item.Key)) results.Jobs[item.Key]++;
+        var awaitsVerdict = cause == FailureCause.Unknown && next.Failures == item.Failures && !host.IsOutnumbered;
+        if (awaitsVerdict) undecided.Add((results, new QueueRun(next.Key, next.Version)));
+    }
+
+    public void Judge(Turn turn)
+    {
+        foreach (var session in sessions) Judge(session, turn);
+        if (undecided.Count > 0) Decide(turn.Wall);
+    }
+
+    public void ForgetOld(Instant now)
+    {
+        foreach (var (worker, results) in hosts)
+            if (!HasFailedLately(results, now) && !sessions.Exists(session => session.Worker == worker)) hosts.Remove(worker);
+    }
+
+    /// <summary>Whether a job that has failed elsewhere has a better chance there.</summary>
+    public bool IsWorking(WorkerSession session) => session.Results is { IsWorking: true, SuspectedSince: null }
+        && !session.Policy.IsHostTooSmall
+        && host.Members.Find(session.Worker) is { IsLive: true, Capacity.IsStopping: false };
+
+    public void CheckHealth(List<HealthProblem> problems, Instant now)
+    {
+        foreach (var session in sessions)
+            if (session.Results.IsFailing && HasFailedLately(session.Results, now))
+                problems.Add(new HealthProblem(Type, Explain(session)));
+    }
+
+    static bool HasFailedLately(HostResults results, Instant now) => now - results.FailedAt < ForgetAfter;
+
+    string Explain(WorkerSession session) =>
+        $"host {host.NameOf(session.Worker)} fails at the jobs of queue {queue} ({session.Results.Cause}), while other hosts succeed. "
+        + "It gets few until one succeeds. See its log";
+
+    void Judge(WorkerSession session, Turn turn)
+    {
+        var results = session.Results;
+        var betterHosts = results.Jobs.Count < MinJobs ? null : FindBetterHosts(session);
+        if (betterHosts is not [_, ..])
+        {
+            results.Trust();
+            return;
+        }
+        results.Suspect(turn.Monotonic);
+        if (results.ProbeAt > turn.Monotonic) host.FlushAt(results.ProbeAt, turn);
+
+        var provenFrom = results.SuspectedSince + SuccessAfter;
+        if (results.IsFailing || !betterHosts.Exists(other => other.Results.SucceededAt >= provenFrom)) return;
+        results.IsFailing = true;
+        RefundAttempts(results, turn.Wall);
+        turn.Note(new NodeNote(NoteLevel.Warning, Type, queue, Explain(session)));
+    }
+
+    List<WorkerSession> FindBetterHosts(WorkerSession session) => sessions.FindAll(other => other != session && IsWorking(other)
+        && Math.Pow(Math.Max(MinFailureRate, other.Results.FailureRate), session.Results.Jobs.Count) < Chance);
+
+    void RefundAttempts(HostResults results, WallTime now)
+    {
+        foreach (var (key, attempts) in results.Jobs.Where(job => job.Value > 0).ToArray())
+        {
+            results.Jobs[key] = 0;
+            if (store.Find(key, now)?.Item is not { IsActive: true } item) continue;
+            // The version stays, because the item may be running on another host.
+            store.Merge(item.Revise(item.Details) with { Failures = Math.Max(0, item.Failures - attempts) }, now);
+        }
+    }
+
+    /// <summary>A last attempt counts after all, once its host is no worse than the others. Otherwise the job runs again.</summary>
+    void Decide(WallTime now)
+    {
+        foreach (var (results, waiting) in undecided)
+        {
+            if (results.SuspectedSince is not null) continue;
+            if (store.Find(waiting.Key, now)?.Item is { } item && item.Version == waiting.Version)
+                store.Merge(item.To(ItemState.Dead, now) with { Failures = item.Failures + 1 }, now);
+        }
+        undecided.RemoveAll(one => one.Host.SuspectedSince is null || one.Host.IsFailing);
+    }
+}

@@ -1,0 +1,90 @@
+using System.Numerics;
+using Gossip.Core.Primitives;
+
+namespace Gossip.Core.Queues;
+
+/// <summary>How one host's latest runs of a queue have ended, and how rarely it gets a job while it is suspected.</summary>
+sealed class HostResults
+{
+    /// <summary>More than a host can start before it is suspected.</summary>
+    const int MaxJobs = 2 * QueueLimits.MaxConcurrency;
+
+    const int Window = 32;
+    const uint LastThree = 0b111;
+
+    static readonly TimeSpan MinProbeInterval = TimeSpan.FromMilliseconds(250), MaxProbeInterval = TimeSpan.FromSeconds(30);
+
+    /// <summary>A bit for each result, set for a failure. The lowest is the latest.</summary>
+    uint failures;
+    int count;
+    TimeSpan probeInterval;
+
+    /// <summary>The jobs that have failed here and nowhere else since the last success, with the attempts that it has cost each.</summary>
+    public Dictionary<Dot, int> Jobs { get; } = [];
+
+    public Instant? SucceededAt { get; private set; }
+
+    public Instant? FailedAt { get; private set; }
+
+    /// <summary>The type of the last exception, or another short cause.</summary>
+    public string Cause { get; private set; } = "";
+
+    public double FailureRate => count == 0 ? 0 : (double)BitOperations.PopCount(failures) / count;
+
+    /// <summary>Also true for a host without results.</summary>
+    public bool IsWorking => (failures & LastThree) != LastThree && FailureRate < 1;
+
+    /// <summary>Since when it has failed more often in a row than chance explains, while another host works.</summary>
+    public Instant? SuspectedSince { get; private set; }
+
+    /// <summary>It is suspected, and another host has succeeded since.</summary>
+    public bool IsFailing { get; set; }
+
+    /// <summary>When it gets its next job, while it is suspected.</summary>
+    public Instant ProbeAt { get; private set; }
+
+    public bool MayGetJob(Instant now) => SuspectedSince is null || now >= ProbeAt;
+
+    public void OnGranted(Instant now)
+    {
+        if (SuspectedSince is null) return;
+        probeInterval = 2 * probeInterval < MaxProbeInterval ? 2 * probeInterval : MaxProbeInterval;
+        ProbeAt = now + probeInterval;
+    }
+
+    public void OnSucceeded(Instant now)
+    {
+        Add(isFailure: false);
+        SucceededAt = now;
+        Jobs.Clear();
+    }
+
+    /// <param name="job">Null for one that has also failed on another host.</param>
+    public void OnFailed(Dot? job, string cause, Instant now)
+    {
+        Add(isFailure: true);
+        FailedAt = now;
+        Cause = cause;
+        if (job is { } key && Jobs.Count < MaxJobs) Jobs.TryAdd(key, 0);
+    }
+
+    public void Suspect(Instant now)
+    {
+        if (SuspectedSince is not null) return;
+        SuspectedSince = now;
+        probeInterval = MinProbeInterval;
+        ProbeAt = now + probeInterval;
+    }
+
+    public void Trust()
+    {
+        SuspectedSince = null;
+        IsFailing = false;
+    }
+
+    void Add(bool isFailure)
+    {
+        failures = (failures << 1) | (isFailure ? 1u : 0);
+        count = Math.Min(count + 1, Window);
+    }
+}
