@@ -7,6 +7,9 @@ sealed class BenchRun(BenchOptions options) : IDisposable
 
     readonly Stack<Action> cleanups = [];
 
+    /// <summary>This program as it was built at an earlier commit, or null.</summary>
+    public static string? Baseline => Environment.GetEnvironmentVariable("BASELINE_PEERS");
+
     public BenchOptions Options => options;
 
     /// <summary>Another build of this program for the hosts that start from now on, or null.</summary>

@@ -17,6 +17,12 @@ interface IMatrixHosts
 
     Task KillAsync(int host);
 
+    /// <summary>Like SIGSTOP, or SIGCONT.</summary>
+    Task SetPausedAsync(int host, bool isPaused);
+
+    /// <summary>Drops the packets that it sends or receives. With both true, the whole network works again.</summary>
+    Task SetLinkAsync(int host, bool canSend, bool canReceive);
+
     /// <inheritdoc cref="MatrixApp.RunAsync"/>
     Task<string> CallAsync(int host, string command);
 

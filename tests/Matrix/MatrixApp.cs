@@ -54,11 +54,12 @@ sealed class MatrixApp(string name, MatrixSizes sizes, MatrixRow[] rows, Action<
         await base.StartAsync(cancellationToken);
     }
 
-    /// <param name="command"><c>fill</c>, <c>verify</c>, <c>backup</c>, <c>throw</c>, <c>recover</c>, or a health check.</param>
+    /// <param name="command">fill, burst, verify, backup, throw, recover, or a health check.</param>
     /// <returns>What is wrong; empty if nothing is.</returns>
     public async Task<string> RunAsync(string command)
     {
         if (command is "fill") return await ForEachAsync(rows, row => row.Fill);
+        if (command is "burst") return await ForEachAsync(rows, row => row.Burst);
         if (command is "verify") return await ForEachAsync(rows, row => row.Verify);
         if (command is "backup") return await ForEachAsync(MatrixRows.Of(sizes).Where(row => row.Name == command), row => row.Verify);
         if (command is "throw" or "recover")

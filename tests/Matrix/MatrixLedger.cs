@@ -7,9 +7,13 @@ sealed class MatrixLedger
 {
     readonly ConcurrentDictionary<(string Kind, string Row), ConcurrentDictionary<string, bool>> seen = [];
 
-    public void Add(string line)
+    /// <summary>The host whose runs do not count, because its work must move.</summary>
+    public string? BadHost { get; set; }
+
+    public void Add(string host, string line)
     {
         if (line.Split(' ') is not [var kind, var row, var what]) throw new FormatException(line);
+        if (kind == "ran" && host == BadHost) return;
         if (!Of(kind, row).TryAdd(what, true) && kind == "once") Of("lost", row)[what] = true;
     }
 

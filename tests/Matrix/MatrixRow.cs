@@ -5,7 +5,11 @@ namespace Gossip.Matrix;
 
 /// <summary>How much data the rows store.</summary>
 /// <param name="Interval">Seconds between two steps of running work.</param>
-sealed record MatrixSizes(int Sleepers, int Jobs, int Shards, int ShardBytes, int SingletonBytes, int Interval);
+sealed record MatrixSizes(int Sleepers, int Jobs, int Shards, int ShardBytes, int SingletonBytes, int Interval)
+{
+    /// <summary>In which all running work takes a step, and each schedule ticks.</summary>
+    public TimeSpan Period => TimeSpan.FromSeconds((2 * Interval) + 6);
+}
 
 /// <summary>One kind of work or data of a host app. Its code runs in the hosts, and reports to the <see cref="MatrixLedger"/>.</summary>
 /// <param name="Covers">The <see cref="WorkKind"/>s and the library's services that it stands for.</param>
@@ -20,6 +24,9 @@ sealed record MatrixRow(string Name, params object[] Covers)
 
     /// <summary>On one host of an empty cluster.</summary>
     public Func<RowContext, Task>? Fill { get; init; }
+
+    /// <summary>On a sound host, as another goes bad. The jobs that it accepts must finish while that lasts.</summary>
+    public Func<RowContext, Task>? Burst { get; init; }
 
     /// <summary>On every host, again and again.</summary>
     public Func<RowContext, CancellationToken, Task>? Repeat { get; init; }

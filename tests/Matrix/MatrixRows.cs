@@ -8,7 +8,7 @@ static class MatrixRows
     public const int SleeperBytes = 100;
 
     const string Cron = "*/5 * * * * *";
-    const int ValueBytes = 250_000, MaxWakes = 500;
+    const int ValueBytes = 250_000, MaxWakes = 500, BurstJobs = 200;
 
     public static MatrixRow[] Of(MatrixSizes sizes) =>
         [.. Running(sizes), .. Instances(sizes), .. Jobs(sizes), .. Calls(), .. HttpRows.All];
@@ -97,6 +97,23 @@ static class MatrixRows
                 await row.Get<IGossipQueues>().EnqueueAsync(row.Name, job, stop);
                 row.Accepted(job);
             },
+        },
+        new("backlog")
+        {
+            Parts = _ => 0,
+            Declare = (gossip, row) => gossip.AddQueue<string>(row.Name, async (job, _, stop) =>
+            {
+                row.ThrowIfFaulty();
+                await row.PauseAsync(stop);
+                row.Finished(job);
+            }),
+            Burst = async row =>
+            {
+                string[] jobs = [.. Enumerable.Range(0, BurstJobs).Select(_ => $"{Guid.NewGuid()}")];
+                await row.Get<IGossipQueues>().EnqueueManyAsync(row.Name, jobs);
+                foreach (var job in jobs) row.Accepted(job);
+            },
+            Verify = async row => Expect(0, await row.Get<IGossipQueues>().GetDeadLettersAsync(row.Name).CountAsync()),
         },
         new("paused-backlog", typeof(IGossipJobs))
         {

@@ -1,12 +1,21 @@
 namespace Gossip.Matrix;
 
 /// <summary>The columns of the matrix.</summary>
-public enum RoutineEvent { RollingDeploy, OneKilled, OneStartsSlowly, OneThrows, AllReplacedTogether, ThreeToSixToTwo, AllRestarted }
+public enum RoutineEvent
+{
+    RollingDeploy, OneKilled, OneStartsSlowly, OneThrows, AllReplacedTogether, ThreeToSixToTwo, AllRestarted,
+
+    // See BadHost.
+    OneFailsFast, OneIsVerySlow, OneCanOnlySend, OneCanOnlyReceive, OneKeepsRestarting, OneWasSuspended,
+}
 
 /// <summary>Takes three hosts through routine events. Each row must then have lost nothing and go on, and health must be true.</summary>
+/// <param name="period">In which each part of each row runs at least once.</param>
 /// <param name="timeout">For each thing that must come true. It then throws <see cref="TimeoutException"/>.</param>
-sealed class MatrixRun(IMatrixHosts hosts, MatrixRow[] rows, MatrixLedger ledger, TimeSpan timeout)
+sealed class MatrixRun(IMatrixHosts hosts, MatrixRow[] rows, MatrixLedger ledger, TimeSpan period, TimeSpan timeout)
 {
+    const int SteadyPeriods = 3;
+
     /// <summary>One belongs to the host where it throws, and the other is asleep.</summary>
     static readonly string[] StandStillWhileOneThrows = ["on-every-host", "sleepers"];
 
@@ -56,6 +65,11 @@ sealed class MatrixRun(IMatrixHosts hosts, MatrixRow[] rows, MatrixLedger ledger
                 break;
             case RoutineEvent.AllRestarted:
                 await RestartAllAsync();
+                break;
+            default:
+                // Each host in turn, so that whatever a host holds is hit.
+                foreach (var host in old) await SurviveAsync(new BadHost(hosts, host, column));
+                ledger.Forget("failed");
                 break;
         }
         await VerifyAsync();
@@ -120,6 +134,34 @@ sealed class MatrixRun(IMatrixHosts hosts, MatrixRow[] rows, MatrixLedger ledger
         ledger.Forget("ran");
         await UntilAsync(() => WhatStandsStill(rows.ExceptBy(StandStillWhileOneThrows, row => row.Name)));
         await hosts.CallAsync(host, "recover");
+    }
+
+    /// <summary>All work must run on the other hosts, and stay there, while the fault lasts.</summary>
+    async Task SurviveAsync(BadHost bad)
+    {
+        await UntilHealthyAsync();
+        live.Remove(bad.Index);
+        ledger.BadHost = bad.Name;
+        Require(await hosts.CallAsync(live[0], "burst"));
+        await bad.BeginAsync();
+
+        var moving = rows.Where(row => row.Name != "sleepers").ToArray();
+        var deadline = hosts.Now + timeout;
+        for (var steadyPeriods = 0; steadyPeriods < SteadyPeriods;)
+        {
+            ledger.Forget("ran");
+            await bad.ContinueAsync(period);
+            var unfinished = ledger.All("accepted", "backlog").Except(ledger.All("finished", "backlog")).Count();
+            var problem = unfinished > 0 ? $"{unfinished} jobs of the backlog are not done" : await WhatStandsStill(moving);
+            steadyPeriods = problem == "" ? steadyPeriods + 1 : 0;
+            if (problem != "" && hosts.Now >= deadline) throw new TimeoutException($"while {bad.Name} is bad, {problem}");
+        }
+        if (bad.Fault == RoutineEvent.OneFailsFast && !(await hosts.CallAsync(live[0], "gossip")).Contains($"host {bad.Name} fails"))
+            throw new IOException($"health does not name {bad.Name}");
+
+        await bad.EndAsync();
+        ledger.BadHost = null;
+        live.Add(bad.Index);
     }
 
     /// <summary>Without disks this loses everything, as the manual says. The hosts must say so too.</summary>

@@ -10,8 +10,12 @@ static class DeployBench
     const int OtherInstances = 12;
     const string Backup = "Backup";
 
+    /// <summary>The others need a network between the hosts.</summary>
+    static readonly RoutineEvent[] Events =
+        [.. Enum.GetValues<RoutineEvent>().Except([RoutineEvent.OneCanOnlySend, RoutineEvent.OneCanOnlyReceive])];
+
     static readonly string[] Columns =
-        [.. from disks in (string[])["disks", "no-disks"] from name in Enum.GetNames<RoutineEvent>() select $"{name}:{disks}", Backup];
+        [.. from disks in (string[])["disks", "no-disks"] from name in Events select $"{name}:{disks}", Backup];
 
     static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
 
@@ -86,7 +90,7 @@ static class DeployBench
     {
         var ledger = new MatrixLedger();
         var hosts = new ProcessHosts(run, sizes, [.. rows.Select(row => row.Name)], ledger) { HaveDisks = haveDisks };
-        return (hosts, new MatrixRun(hosts, rows, ledger, Timeout));
+        return (hosts, new MatrixRun(hosts, rows, ledger, sizes.Period, Timeout));
     }
 
     static async Task<double> TimeAsync(string what, Func<Task> step)

@@ -72,7 +72,7 @@ sealed class ProcessHosts(BenchRun run, MatrixSizes sizes, string[] rows, Matrix
         {
             if (output.Data is not { } line) responses.Writer.Complete(new IOException($"{settings.Name} has exited"));
             else if (line == "ready" || line.StartsWith("done ", StringComparison.Ordinal)) responses.Writer.TryWrite(line);
-            else ledger.Add(line);
+            else ledger.Add(settings.Name, line);
         };
         process.BeginOutputReadLine();
         all[host] = new Running(settings, process, responses);
@@ -94,6 +94,15 @@ sealed class ProcessHosts(BenchRun run, MatrixSizes sizes, string[] rows, Matrix
         all[host].Process.Kill();
         return all[host].Process.WaitForExitAsync();
     }
+
+    public async Task SetPausedAsync(int host, bool isPaused)
+    {
+        using var kill = Process.Start("kill", [isPaused ? "-STOP" : "-CONT", $"{all[host].Process.Id}"]);
+        await kill.WaitForExitAsync();
+    }
+
+    public Task SetLinkAsync(int host, bool canSend, bool canReceive) =>
+        throw new NotSupportedException("hosts on loopback have no links of their own");
 
     public async Task<string> CallAsync(int host, string command)
     {

@@ -8,14 +8,12 @@ static class JobsBench
 {
     public const string Host = "gossip-jobs", KeyedHost = "gossip-keyed";
 
-    /// <summary>History cannot be turned off, so this variable may name a build of this program that lacks it.</summary>
-    const string Baseline = "BASELINE_PEERS";
-
     public static async Task<Row[]> ThroughputAsync(BenchRun run)
     {
         var keyed = await RateAsync(KeyedHost);
         List<Result> peers = [new("Gossip with history only", await RateAsync(ReplicatedQueueBench.GossipHost))];
-        run.Program = Environment.GetEnvironmentVariable(Baseline);
+        // History cannot be turned off, so the baseline is a build that lacks it.
+        run.Program = BenchRun.Baseline;
         if (run.Program is not null) peers.Add(new("Gossip without any", await RateAsync(ReplicatedQueueBench.GossipHost)));
         return [new("Queue with history, keys and priorities: items a second", "/s", keyed, [.. peers])];
 

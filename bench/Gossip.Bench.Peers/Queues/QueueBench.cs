@@ -26,19 +26,22 @@ static class QueueBench
 
     public static async Task<Row[]> LatencyAsync(BenchRun run)
     {
-        var (ours, theirs) = await CompareAsync(run, async hosts =>
-        {
-            await WarmUpAsync(hosts, run.Count(2, 1));
-            await DrainAsync(hosts);
-            await TrickleAsync(hosts, run.Count(30, 6));
-            var count = run.Count(400, 30);
-            var delays = await TrickleAsync(hosts, count);
-            if (delays.Length != count) Console.Error.WriteLine($"{count} items ran {delays.Length} times");
-            return delays.Length >= count * 0.99 ? delays : throw new IOException("over 1 % of the items did not run");
-        });
+        var (ours, theirs) = await CompareAsync(run, hosts => MeasureDelaysAsync(run, hosts));
         var (p99, theirP99) = (Row.Percentile(ours, 99), Row.Percentile(theirs, 99));
         Console.Error.WriteLine($"p50: Gossip {Row.Percentile(ours, 50):G3} ms, Hangfire {Row.Percentile(theirs, 50):G3} ms");
         return [new("Queue: enqueue to start when idle, p99", "ms", p99, new Result(Peer, theirP99))];
+    }
+
+    /// <returns>The milliseconds from enqueue to start in an idle queue.</returns>
+    public static async Task<double[]> MeasureDelaysAsync(BenchRun run, HostProcess[] hosts)
+    {
+        await WarmUpAsync(hosts, run.Count(2, 1));
+        await DrainAsync(hosts);
+        await TrickleAsync(hosts, run.Count(30, 6));
+        var count = run.Count(400, 30);
+        var delays = await TrickleAsync(hosts, count);
+        if (delays.Length != count) Console.Error.WriteLine($"{count} items ran {delays.Length} times");
+        return delays.Length >= count * 0.99 ? delays : throw new IOException("over 1 % of the items did not run");
     }
 
     static async Task<(T Ours, T Theirs)> CompareAsync<T>(BenchRun run, Func<HostProcess[], Task<T>> measure)

@@ -13,6 +13,7 @@ sealed class MemoryNetwork(Action onSend)
     readonly ConcurrentQueue<(Port From, NodeAddress To, byte[] Payload, bool IsFrame)> inFlight = [];
     readonly ConcurrentDictionary<NodeAddress, Port> listening = [];
     readonly ConcurrentDictionary<NodeAddress, int> sides = [];
+    readonly ConcurrentDictionary<(NodeAddress From, NodeAddress To), bool> blocked = [];
     int lastSide;
 
     public Port Open(NodeAddress address, TimeProvider time) => new(this, address, time);
@@ -23,16 +24,27 @@ sealed class MemoryNetwork(Action onSend)
         foreach (var address in side) sides[address] = number;
     }
 
-    public void Heal() => sides.Clear();
+    /// <summary>Drops the packets of one direction.</summary>
+    public void Block(NodeAddress from, NodeAddress to) => blocked[(from, to)] = true;
 
-    public bool Connects(NodeAddress from, NodeAddress to) => sides.GetValueOrDefault(from) == sides.GetValueOrDefault(to);
+    public void Heal()
+    {
+        sides.Clear();
+        blocked.Clear();
+    }
+
+    /// <summary>A connection needs both directions.</summary>
+    public bool Connects(NodeAddress from, NodeAddress to) => Reaches(from, to) && Reaches(to, from);
+
+    bool Reaches(NodeAddress from, NodeAddress to) =>
+        sides.GetValueOrDefault(from) == sides.GetValueOrDefault(to) && !blocked.ContainsKey((from, to));
 
     /// <summary>False if nothing was in flight.</summary>
     public bool DeliverOne()
     {
         if (!inFlight.TryDequeue(out var packet)) return false;
         var (from, to, payload, isFrame) = packet;
-        if (!Connects(from.Address, to))
+        if (!(isFrame ? Connects(from.Address, to) : Reaches(from.Address, to)))
         {
             if (isFrame) from.FailLater(to);
         }

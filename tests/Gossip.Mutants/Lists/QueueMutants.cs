@@ -3,7 +3,7 @@ namespace Gossip.Mutants.Lists;
 /// <summary>Queues: two copies, handovers, and what runs when.</summary>
 internal static class QueueMutants
 {
-    const string Scenario = "QueueScenarioTests";
+    const string Scenario = "QueueScenarioTests", BadHost = "FailingHostTests";
 
     public static readonly Mutant[] List =
     [
@@ -50,5 +50,13 @@ internal static class QueueMutants
             "item.Interruptions >= SuspectAfter", "false", "CrashingItemTests"),
         new("an item that crashes its owner at once is not counted", "Queues/QueueDispatcher.Grant",
             "session.Worker == host.Members.Self", "false", "CrashingItemTests"),
+        new("a failing host gets jobs as usual", "Queues/HostResults.MayGetJob", "SuspectedSince is null", "true", BadHost),
+        new("a failing host is never tried again", "Queues/HostResults.MayGetJob", "now >= ProbeAt", "false", BadHost),
+        new("a failing host's first failures cost attempts", "Queues/FailingHosts.JudgeHost",
+            "RefundAttempts(results, turn.Wall);", ";", BadHost),
+        new("one host uses all attempts of a job", "Queues/WorkerChoice.Defer",
+            "needsAnotherHost ? null : now + MaxWait", "now + MaxWait", BadHost),
+        new("the rejection of an earlier send ends an enqueue", "Queues/QueueClient.IsStoredByEarlierSend",
+            "result.Status == QueueStatus.Done", "result.Status != QueueStatus.NotOwner", "ResentEnqueueTests"),
     ];
 }

@@ -60,7 +60,7 @@ sealed class FailingHosts(string queue, QueueHost host, QueueStore store, List<W
 
         var results = session.Results;
         results.OnFailed(hasFailedElsewhere || item.Details.IsNone ? null : item.Key, cause, turn.Monotonic);
-        Judge(session, turn);
+        JudgeHost(session, turn);
         if (results.IsFailing) return FailureCause.Host;
         return results.SuspectedSince is null || hasFailedElsewhere ? FailureCause.Job : FailureCause.Unknown;
     }
@@ -77,7 +77,7 @@ sealed class FailingHosts(string queue, QueueHost host, QueueStore store, List<W
 
     public void Judge(Turn turn)
     {
-        foreach (var session in sessions) Judge(session, turn);
+        foreach (var session in sessions) JudgeHost(session, turn);
         if (undecided.Count > 0) Decide(turn.Wall);
     }
 
@@ -105,7 +105,7 @@ sealed class FailingHosts(string queue, QueueHost host, QueueStore store, List<W
         $"host {host.NameOf(session.Worker)} fails at the jobs of queue {queue} ({session.Results.Cause}), while other hosts succeed. "
         + "It gets few until one succeeds. See its log";
 
-    void Judge(WorkerSession session, Turn turn)
+    void JudgeHost(WorkerSession session, Turn turn)
     {
         var results = session.Results;
         var betterHosts = results.Jobs.Count < MinJobs ? null : FindBetterHosts(session);

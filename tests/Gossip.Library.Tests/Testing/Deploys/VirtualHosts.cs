@@ -19,7 +19,7 @@ sealed class VirtualHosts : IMatrixHosts, IAsyncDisposable
     {
         this.sizes = sizes;
         rows = Array.FindAll(MatrixRows.Of(sizes), row => only is [] || only.Contains(row.Name));
-        Run = new MatrixRun(this, rows, Ledger, TimeSpan.FromMinutes(3));
+        Run = new MatrixRun(this, rows, Ledger, sizes.Period, TimeSpan.FromMinutes(3));
     }
 
     public MatrixRun Run { get; }
@@ -53,6 +53,19 @@ sealed class VirtualHosts : IMatrixHosts, IAsyncDisposable
 
     public Task KillAsync(int host) => Cluster.Hosts[host].KillAsync();
 
+    public Task SetPausedAsync(int host, bool isPaused) => isPaused ? Cluster.Hosts[host].PauseAsync() : Cluster.Hosts[host].ResumeAsync();
+
+    public async Task SetLinkAsync(int host, bool canSend, bool canReceive)
+    {
+        await Cluster.HealAsync();
+        var address = Cluster.Hosts[host].NodeAddress;
+        foreach (var other in Cluster.Hosts.Where(other => other.Index != host))
+        {
+            if (!canSend) Cluster.Driver.Network.Block(address, other.NodeAddress);
+            if (!canReceive) Cluster.Driver.Network.Block(other.NodeAddress, address);
+        }
+    }
+
     public Task<string> CallAsync(int host, string command) => Cluster.RunAsync(Cluster.Hosts[host].Get<MatrixApp>().RunAsync(command));
 
     public Task WaitAsync(TimeSpan time) => Cluster.AdvanceAsync(time);
@@ -64,10 +77,13 @@ sealed class VirtualHosts : IMatrixHosts, IAsyncDisposable
         return Cluster.DisposeAsync();
     }
 
-    WebApplication BuildApp(TestHost host) =>
-        new MatrixApp(host.Name, sizes, rows, Ledger.Add) { StartDelay = delay }.Build(WebApplication.CreateEmptyBuilder(new()), gossip =>
+    WebApplication BuildApp(TestHost host)
+    {
+        var app = new MatrixApp(host.Name, sizes, rows, line => Ledger.Add(host.Name, line)) { StartDelay = delay };
+        return app.Build(WebApplication.CreateEmptyBuilder(new()), gossip =>
         {
             gossip.DataFolder = HaveDisks ? "data" : null;
             Configure(gossip);
         });
+    }
 }
