@@ -52,7 +52,7 @@ sealed class LibraryParts
         scheduler = new Scheduler(new ScheduleContext(config.Card.Name, registers, Locks, peers, swim), slots);
 
         Queues = new QueueRouter(config, swim, groups, auction.Room.Jobs, slots.Objects, replicator, contents.Items, outbox);
-        var bids = new OwnBids(groups, swim);
+        var bids = new OwnBids(groups, swim, contents.Processes?.Crashed.Length ?? 0);
         var records = new GroupRecords(registers, slots.Objects);
         var followsCrash = contents.Processes?.Crashed.Length > 0 && !replicator.IsDamaged;
         var shards = new ShardController(config, swim, voters, bids, outbox) { FollowsCrash = followsCrash };

@@ -24,7 +24,8 @@ sealed class FailureDetector(NodeConfig config, Beliefs beliefs, ProbeCycle prob
         health.Stalls(periodDue, turn);
         if (probe.EndsPeriod(turn.Monotonic))
         {
-            if (probe.Conclude(turn) is { } silent)
+            // On a slow network every ack is too late, and each accusation would interrupt a sound member's queues.
+            if (probe.Conclude(turn) is { } silent && !probe.Late.IsSlow(turn.Monotonic))
             {
                 beliefs.Hear(new Accusation(silent.Id, silent.Incarnation, config.Card.Id), turn);
                 TellSuspect(silent.Id, turn);

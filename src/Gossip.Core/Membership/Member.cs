@@ -139,6 +139,11 @@ public readonly record struct Capacity(ulong Boot, ulong Version, Resources Free
 
     internal bool IsNetworkImpaired => Unready == NetworkImpaired;
 
+    /// <summary><see cref="Unready"/> because of <see cref="LateResponses"/>. Peers compare the text, so it must not change.</summary>
+    internal const string NetworkSlow = "the network delays this node's messages by seconds";
+
+    internal bool IsNetworkSlow => Unready == NetworkSlow;
+
     /// <summary>What the node's machine is short of.</summary>
     public Pressures Pressures { get; init; }
 

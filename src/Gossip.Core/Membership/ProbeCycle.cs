@@ -32,6 +32,8 @@ sealed class ProbeCycle(
     /// <summary>When the last probe began.</summary>
     public Instant SentAt => sentAt;
 
+    public LateResponses Late { get; } = new(health);
+
     NodeTimer TimeoutTimer => new(NodeTimerKind.ProbeTimeout, target.Value, seq);
 
     /// <summary>A newcomer gets its turn at a random place of what is left of this round.</summary>
@@ -82,6 +84,7 @@ sealed class ProbeCycle(
         repeat = NodeId.None;
         if ((again ?? Next()) is not { } member) return null;
         seq++;
+        Late.OnProbe(seq, turn.Monotonic);
         if (again is null) firstSeq = seq;
         var forDistance = Timeouts.For(links.RoundTrip(member.Id), config.Timings.ProbeTimeout) / config.Timings.ProbeTimeout;
         var stretch = Math.Max(health.Multiplier, (int)Math.Round(forDistance));
@@ -139,8 +142,9 @@ sealed class ProbeCycle(
         return true;
     }
 
-    public void OnNack(in Nack nack)
+    public void OnNack(in Nack nack, NodeId relay, Turn turn)
     {
+        Late.OnResponse(nack.Seq, relay, turn.Monotonic);
         health.OnResponse();
         hasNack |= nack.Target == target && nack.Seq >= firstSeq;
     }
@@ -149,6 +153,7 @@ sealed class ProbeCycle(
     public bool OnAck(in Ack ack, Turn turn)
     {
         health.OnResponse();
+        Late.OnResponse(ack.Seq, ack.Node, turn.Monotonic);
         if (ack.Seq < firstSeq || ack.Seq > seq || ack.Node != target) return false;
         turn.Effects.Cancel(TimeoutTimer);
         // After the timeout, the ack may be that of an indirect probe.

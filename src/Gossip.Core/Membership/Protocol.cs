@@ -69,6 +69,7 @@ static class Protocol
     public const ProtocolLevel Sketches = ProtocolLevel.V2;
     public const ProtocolLevel Sleep = ProtocolLevel.V4;
     public const ProtocolLevel SleepCallers = ProtocolLevel.V5;
+    public const ProtocolLevel SlowHosts = ProtocolLevel.V6;
     public const ProtocolLevel StartingHosts = ProtocolLevel.V5;
     public const ProtocolLevel StateDeletion = ProtocolLevel.V5;
     public const ProtocolLevel StateHandover = ProtocolLevel.V5;

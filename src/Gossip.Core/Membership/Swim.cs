@@ -92,6 +92,8 @@ sealed class Swim : INodePart, IMemberList, IPiggyback, IReportObserver, ISendOb
     public int Missed => beliefs.Missed;
     public Instant? LastMissedAck => probe.LastMissedAck;
     public bool ReachesNobody { get; private set; }
+
+    public bool IsNetworkSlow(Instant now) => probe.Late.IsSlow(now);
     public bool IsExpected(NodeId node) => beliefs.Expected.Contains(node);
 
     public FormerMembers Former { get; } = new();
@@ -190,7 +192,7 @@ sealed class Swim : INodePart, IMemberList, IPiggyback, IReportObserver, ISendOb
                 relay.OnRequest(PingRequest.Read(ref reader), turn);
                 break;
             case MessageKind.Nack:
-                probe.OnNack(Nack.Read(ref reader));
+                probe.OnNack(Nack.Read(ref reader), message.Sender, turn);
                 break;
             case MessageKind.Ack:
                 OnAck(Ack.Read(ref reader), message.Sender, turn);

@@ -32,6 +32,9 @@ internal sealed class SimClock(long origin, double drift, TimeSpan wallAhead)
     /// <summary>Moves the wall clock, as an operator or NTP does. The monotonic clock does not notice.</summary>
     public void Step(TimeSpan by) => ahead += by;
 
+    /// <summary>The monotonic clock has missed this time, as that of a virtual machine which its host suspended may.</summary>
+    public void LoseTime(TimeSpan time) => origin -= time.Ticks;
+
     /// <summary>A step that <see cref="Correct"/> undoes, as the node's next start does.</summary>
     public void StepUntilRestart(TimeSpan by)
     {

@@ -25,6 +25,6 @@ internal static class LinkMutants
         new("link: timeouts ignore the round trip", "Membership/Timeouts.For", "2 * roundTrip > min", "false", Scenarios),
         new("link: a far waiter is never queued", "Locks/LockClient.OnWait", "line.Attempt is not null || line.IsQueued", "!hasEnded",
             Scenarios),
-        new("link: a far node's token is always stale", "Locks/LockClient.Request", "SkipTokens(line);", ";", Scenarios),
+        new("link: a far node's token is always stale", "Locks/TokenProposals.Next", "SkipTokens(line);", ";", Scenarios),
     ];
 }

@@ -36,8 +36,8 @@ sealed class GroupAuction(IMemberList members, SlotTable slots) : INodePart, IMe
     {
         if (change.Before is not { } before || change.After is not { } after || Facts(before) != Facts(after)) changes++;
 
-        static (bool, bool, ulong, string, BidTier) Facts(Member member) => (
-            member.IsLive, member.Capacity.IsStopping, member.Incarnation.Boot, member.Release,
+        static (bool, bool, bool, ulong, string, BidTier) Facts(Member member) => (
+            member.IsLive, member.Capacity.IsStopping, member.Capacity.IsNetworkSlow, member.Incarnation.Boot, member.Release,
             GroupBid.Best.ForCopy(member.Capacity).Tier);
     }
 
@@ -50,6 +50,9 @@ sealed class GroupAuction(IMemberList members, SlotTable slots) : INodePart, IMe
     public GroupBid BidOf(Member member, GroupRules rules)
     {
         var bid = GroupBid.Of(rules, Hearsay.Facts(member, slots.SettingsOf(member.Id), default));
+        // An older node would choose other homes for a queue.
+        var isTooSlow = member.Capacity.IsNetworkSlow && !members.HasOlderThan(Protocol.SlowHosts);
+        if (isTooSlow && bid.Tier != BidTier.Rejected) bid = bid with { Tier = BidTier.BadDisk, Why = "network is too slow" };
         if (rules.Template.PodAffinity is not { IsNone: false } neighbours) return bid;
         watchesPods = true;
         if (neighbours.Required.FirstOrDefault(term => !Runs(member, term)) is { } missing)

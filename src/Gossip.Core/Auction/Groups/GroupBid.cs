@@ -16,6 +16,8 @@ enum BidTier : byte
 
     /// <summary>Stopping, or its disk is slow.</summary>
     Leaving,
+
+    /// <summary>Its disk is full or failing, or its network is too slow.</summary>
     BadDisk,
 
     /// <summary>The group's placement options rule it out.</summary>

@@ -21,13 +21,13 @@ sealed class CapacityAnnouncer(string node, Swim members, Books books, OwnLoad l
     const int LoadStep = 50;
 
     Instant announcedAt;
-    bool isDue, isImpaired, isShuttingDown;
+    bool isDue, isImpaired, isSlow, isShuttingDown;
     string hostFault = "";
     Instant hostFaultAt;
 
     /// <summary>Why this node bids for nothing; empty when it bids.</summary>
     public string Unready => unready.Length > 0 ? unready : alone.Length > 0 ? alone : diskTrouble.Length > 0 ? diskTrouble
-        : isImpaired ? Capacity.NetworkImpaired : pressure.Why;
+        : isSlow ? Capacity.NetworkSlow : isImpaired ? Capacity.NetworkImpaired : pressure.Why;
 
     /// <inheritdoc cref="NodeFacts.IsUnderPressure"/>
     public bool IsUnderPressure => pressure.Now != Pressures.None && Unready == pressure.Why;
@@ -73,7 +73,8 @@ sealed class CapacityAnnouncer(string node, Swim members, Books books, OwnLoad l
 
     public void FollowLinks(Now now)
     {
-        if (isImpaired == members.Links.IsImpaired) return;
+        if (isImpaired == members.Links.IsImpaired && isSlow == members.IsNetworkSlow(now.Monotonic)) return;
+        isSlow = members.IsNetworkSlow(now.Monotonic);
         isImpaired = members.Links.IsImpaired;
         Announce(now);
     }

@@ -1,3 +1,4 @@
+using System.Numerics;
 using Gossip.Core.Leases;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
@@ -8,6 +9,9 @@ namespace Gossip.Core.Locks;
 /// <param name="list">The one list whose majority can acquire it. Renewals follow the latest.</param>
 sealed class LockAttempt(LockClaim claim, long token, VoterList list, Lease grants)
 {
+    uint responded; // a bit for each voter of the list
+    (uint Request, uint Voters) overtaken;
+
     public LockClaim Claim => claim;
     public long Token => token;
     public VoterList List => list;
@@ -26,6 +30,24 @@ sealed class LockAttempt(LockClaim claim, long token, VoterList list, Lease gran
     /// <summary>Of the rejections that name a holder, one that names the most frequent.</summary>
     public LockResponse? LikelyHolder => Rejections.Select(one => one.Response).Where(one => one.Verdict == LockVerdict.Held)
         .GroupBy(one => one.HolderAttempt).MaxBy(same => same.Count())?.First();
+
+    /// <returns>How many voters have responded so far.</returns>
+    public int CountResponse(NodeId voter)
+    {
+        responded |= BitOf(voter, list);
+        return BitOperations.PopCount(responded);
+    }
+
+    /// <summary>Takes the rejection of a renewal. True once a majority has named another holder in response to the latest.</summary>
+    public bool IsOvertaken(NodeId voter, in LockResponse response, VoterList? latest)
+    {
+        if (latest is null || response.Verdict != LockVerdict.Held || response.Number != Requests) return false;
+        var earlier = overtaken.Request == Requests ? overtaken.Voters : 0;
+        overtaken = (Requests, earlier | BitOf(voter, latest));
+        return BitOperations.PopCount(overtaken.Voters) >= latest.Majority;
+    }
+
+    static uint BitOf(NodeId voter, VoterList among) => among.Ids.IndexOf(voter) is >= 0 and var index ? 1u << index : 0;
 }
 
 /// <summary>What this node knows of one lock while somebody here holds or wants it.</summary>

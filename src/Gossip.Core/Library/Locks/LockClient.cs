@@ -27,13 +27,16 @@ sealed class LockClient(
     /// <summary>For a release that is on its way, or another node that was given its turn.</summary>
     static readonly TimeSpan Handover = TimeSpan.FromMilliseconds(25);
 
+    /// <summary>A node that others miss may be overloaded. Its further locks are checked when they are overdue.</summary>
+    const int MaxRechecks = 256;
+
     readonly TimeSpan term = config.Timings.LeaseTerm;
     readonly Dictionary<ulong, LockLine> lines = []; // looked up, or sorted
     readonly Dictionary<ulong, LockAttempt> attempts = claims.Attempts;
-    readonly List<LockLine> awaitingEpoch = [];
     readonly LockTimers timers = new();
-    long highestToken;
-    Instant nextWarning;
+    readonly TokenProposals tokens = new(epochs);
+    readonly TicketFailures failures = new(peers);
+    readonly VoterContact contact = new(leases.Term, voters, peers, new Lease(default, default, new Inquiry(members, outbox, default)));
 
     public ReadOnlySpan<MessageKind> Messages => [MessageKind.LockResponse, MessageKind.LockWait, MessageKind.LockFreed];
 
@@ -100,18 +103,30 @@ sealed class LockClient(
     public void OnMember(in MemberChange change, Turn turn)
     {
         if (change is not { Before: { } before, After: { } after } || lines.Count == 0) return;
-        if (after.Incarnation.Boot > before.Incarnation.Boot) RetryNow(after.Id, turn);
-        else if (before.IsLive && after.State == MemberState.Dead) RetryNow(restarted: null, turn);
+        if (after.Id == members.Self && after.Incarnation != before.Incarnation) RenewNow(turn);
+        if (after.Incarnation.Boot > before.Incarnation.Boot) RetryNow(line => line.Blocker?.Node == after.Id, turn);
+        else if (before.IsLive && after.State == MemberState.Dead) RetryNow(line => line.WantsFastFailover, turn);
     }
 
-    void RetryNow(NodeId? restarted, Turn turn)
+    /// <summary>Others have missed this node. If its clock stood still meanwhile, only the voters can tell that a lease is over.</summary>
+    void RenewNow(Turn turn)
     {
-        foreach (var line in Lines(line => restarted is null ? line.WantsFastFailover : line.Blocker?.Node == restarted))
+        foreach (var line in Lines(line => line.Attempt?.Holder is not null).Take(MaxRechecks)) Request(line, turn);
+    }
+
+    void RetryNow(Func<LockLine, bool> matches, Turn turn)
+    {
+        foreach (var line in Lines(matches))
         {
             line.Failures = 0;
-            line.Due = turn.Monotonic;
-            Advance(line, turn);
+            Retry(line, turn);
         }
+    }
+
+    void Retry(LockLine line, Turn turn)
+    {
+        line.Due = turn.Monotonic;
+        Advance(line, turn);
     }
 
     /// <summary>That voter may take this process for dead, and end its grants.</summary>
@@ -141,12 +156,14 @@ sealed class LockClient(
     void Advance(LockLine line, Turn turn)
     {
         var now = turn.Monotonic;
-        if (line.Attempt is { } hold && StateOf(hold, now) == LeaseState.Lost) Lose(line, hold, peers.WhyNoDecision(), turn);
-        if (line.Attempt?.Holder is null && now >= line.LastProgress + DecisionTimeout) ReportNoDecision(line, turn);
+        if (line.Attempt is { } hold && StateOf(hold, now) == LeaseState.Lost)
+        {
+            contact.OnLapse(now);
+            Lose(line, hold, peers.WhyNoDecision(), turn);
+        }
+        if (line.Attempt?.Holder is null && now >= line.LastProgress + DecisionTimeout) failures.ReportNoDecision(line, turn);
         if (lines.GetValueOrDefault(line.Hash) != line) return; // A callback has released it.
-        if (line.Attempt is { Holder: null } open
-            && (line.Waiters.Count == 0 || !ReferenceEquals(open.List, voters.List) || now >= line.Due && open.Rejections.Count > 0))
-            Fail(line, open, turn);
+        if (line.Attempt is { Holder: null } open && IsFutile(line, open, now)) Fail(line, open, turn);
         if (line is { Attempt: null, Waiters.Count: 0 } && (now >= line.Due || line.Failures > 0)) Remove(line, turn);
         if (lines.GetValueOrDefault(line.Hash) != line) return;
         if (line.Attempt is { Grants.Shared: not null } shared && StateOf(shared, now) == LeaseState.Held) return;
@@ -154,6 +171,10 @@ sealed class LockClient(
         var next = line.Attempt is { Holder: not null } held && held.HeldFrom + LostAfter < line.Due ? held.HeldFrom + LostAfter : line.Due;
         timers.Set(line, next, turn);
     }
+
+    bool IsFutile(LockLine line, LockAttempt open, Instant now) =>
+        line.Waiters.Count == 0 || !ReferenceEquals(open.List, voters.List) || contact.IsLost(now)
+        || (now >= line.Due && open.Rejections.Count > 0);
 
     void Remove(LockLine line, Turn turn)
     {
@@ -175,17 +196,21 @@ sealed class LockClient(
             line.Due = now + (5 * FirstResend);
             return;
         }
+        if (line.Attempt is null && contact.IsLost(now))
+        {
+            line.Due = now + leases.Term.RetryAfter + timers.ExtraWait(line);
+            contact.Probe(list, turn);
+            return;
+        }
         if (line.Attempt is null)
         {
-            SkipTokens(line);
-            if (FencingEpochs.EndsEpoch(highestToken))
+            if (tokens.Next(line) is not { } token)
             {
-                AwaitEpoch(line, turn);
+                tokens.AwaitEpoch(line, Retry, turn);
                 return;
             }
-
-            // A node that knows no token proposes 0, which the voters reject with theirs.
-            var (claim, token) = (claims.Next(line.Hash), highestToken == 0 ? 0 : ++highestToken);
+            contact.OnAttempt(now);
+            var claim = claims.Next(line.Hash);
             var grants = new Lease(claim.Run, now, new Inquiry(members, outbox, term));
             line.Attempt = new LockAttempt(claim, token, list, grants) { FastFailover = line.WantsFastFailover };
             attempts.Add(claim.Attempt, line.Attempt);
@@ -196,40 +221,21 @@ sealed class LockClient(
         peers.Request(new LockRequest(attempt.Claim, step, attempt.Requests, list.Version, attempt.Token), attempt.FastFailover, turn);
     }
 
-    /// <summary>Nodes near the voters use up tokens while a far node's request is on its way, so that node has to aim ahead.</summary>
-    void SkipTokens(LockLine line)
-    {
-        var count = line.StaleTokens < 2 || highestToken == 0 ? 0 : 1 << Math.Min(2 * line.StaleTokens, 10);
-        while (count-- > 0 && !FencingEpochs.EndsEpoch(highestToken)) highestToken++;
-    }
-
-    void AwaitEpoch(LockLine line, Turn turn)
-    {
-        if (awaitingEpoch.Contains(line)) return;
-        awaitingEpoch.Add(line);
-        if (awaitingEpoch.Count > 1) return;
-        epochs.Advance(highestToken, turn, (start, later) =>
-        {
-            LockLine[] waiting = [.. awaitingEpoch];
-            awaitingEpoch.Clear();
-            if (start is null) return;
-            highestToken = Math.Max(highestToken, start.Value);
-            foreach (var one in waiting.Where(one => one.Attempt is null))
-            {
-                one.Due = later.Monotonic;
-                Advance(one, later);
-            }
-        });
-    }
-
     void OnResponse(in LockResponse response, NodeId voter, Turn turn)
     {
-        highestToken = Math.Max(highestToken, response.HighestToken);
+        tokens.Observe(response.HighestToken);
+        if (VoterContact.IsProbe(response.Claim))
+        {
+            if (contact.OnProbeResponse(response.Number, voter, turn.Monotonic)) RetryNow(line => line.Attempt is null, turn);
+            return;
+        }
         if (!lines.TryGetValue(response.Claim.Lock, out var line) || line.Attempt is not { } attempt || attempt.Claim != response.Claim)
         {
             lookups.OnResponse(response, voter, turn);
             return;
         }
+        if (attempt.Holder is null && attempt.CountResponse(voter) == attempt.List.Majority)
+            contact.OnMajority(attempt.Grants.Since, turn.Monotonic);
         if (response.Verdict == LockVerdict.Granted)
         {
             attempt.Grants.TryGrant(response.Number, voter);
@@ -241,6 +247,8 @@ sealed class LockClient(
             var possible = attempt.List.Ids.Count(id => peers.CanRespond(id) && !attempt.Rejections.Exists(one => one.Voter == id));
             if (possible < attempt.List.Majority) Fail(line, attempt, turn);
         }
+        else if (attempt.Holder is not null && attempt.IsOvertaken(voter, response, voters.List))
+            Lose(line, attempt, $"the voters have granted it to {members.NameOf(response.Holder)}", turn);
         Advance(line, turn);
     }
 
@@ -252,6 +260,8 @@ sealed class LockClient(
         {
             // After a lapse another node may have held the lock, and this token is stale.
             if (from <= attempt.HeldFrom || StateOf(attempt, now) == LeaseState.Lost) return;
+            // Overlapping renewals could keep the lock on a host whose other requests all time out.
+            if (contact.IsLate(from, now) && members.Find(members.Self)!.Capacity.IsNetworkSlow) return;
             (attempt.HeldFrom, line.Due) = (from, from + leases.Term.OverdueAfter);
             attempt.Grants.Review ??= later =>
             {
@@ -264,13 +274,13 @@ sealed class LockClient(
             leases.Shared.Add(attempt.Grants, turn);
             return;
         }
-        if (!ReferenceEquals(attempt.List, voters.List) || line.Waiters.First?.Value is not { } first) return;
+        if (!ReferenceEquals(attempt.List, voters.List) || contact.IsLost(now) || line.Waiters.First?.Value is not { } first) return;
         Check.That(line.Attempt == attempt && first.Attempt is null); // One holder for a lock, and one token for a holder.
         line.Waiters.RemoveFirst();
         (attempt.Holder, attempt.HeldFrom, first.Attempt, first.Token) = (first, from, attempt.Claim.Attempt, attempt.Token);
         (line.Due, line.Failures, line.Blocker) = (from + leases.Term.RenewAfter, 0, null);
         line.StaleTokens = line.TurnRetries = 0;
-        Reject(line, LockStatus.Busy, turn);
+        failures.Reject(line, LockStatus.Busy, turn);
         first.Become(LockStatus.Held, turn);
     }
 
@@ -309,7 +319,7 @@ sealed class LockClient(
         line.LastProgress = now;
         var poll = Doubled(HandoverTo(held.Holder), line.Failures - 1, term / 5) + Backoff(line);
         line.Due = now + (held.Remaining < poll ? held.Remaining + FirstBackoff : poll);
-        if (now >= line.Blocker!.Value.Since + Handover) Reject(line, LockStatus.Busy, turn);
+        if (now >= line.Blocker!.Value.Since + Handover) failures.Reject(line, LockStatus.Busy, turn);
         else if (line.Waiters.Any(waiter => !waiter.Waits)) line.Due = now + Handover;
     }
 
@@ -349,7 +359,7 @@ sealed class LockClient(
 
     void OnFreed(in LockFreed freed, Turn turn)
     {
-        highestToken = Math.Max(highestToken, freed.Token);
+        tokens.Observe(freed.Token);
         if (!lines.TryGetValue(freed.Lock, out var line) || line is { Attempt: null, Waiters.Count: 0 })
         {
             if (freed.Token > 0 && line is not null) Remove(line, turn);
@@ -363,31 +373,6 @@ sealed class LockClient(
         var retry = freed.Token > 0 ? turn.Monotonic : turn.Monotonic + Backoff(line);
         if (retry < line.Due) line.Due = retry;
         Advance(line, turn);
-    }
-
-    void ReportNoDecision(LockLine line, Turn turn)
-    {
-        line.UndecidedAt = line.LastProgress = turn.Monotonic;
-        if (line.Waiters.First?.Value is not { } first) return;
-        line.Blocker = null;
-        if (turn.Monotonic >= nextWarning)
-        {
-            nextWarning = turn.Monotonic + TimeSpan.FromMinutes(1);
-            turn.Note(new NodeNote(NoteLevel.Warning, "LockUnavailable", first.Name, peers.WhyNoDecision()));
-        }
-        Reject(line, LockStatus.Unavailable, turn);
-    }
-
-    /// <summary>Fails the tickets that do not wait.</summary>
-    void Reject(LockLine line, LockStatus status, Turn turn)
-    {
-        if (line.Waiters.Count == 0) return;
-        foreach (var ticket in line.Waiters.Where(ticket => !ticket.Waits).ToArray())
-        {
-            line.Waiters.Remove(ticket.Place!);
-            ticket.Why = peers.Describe(line);
-            ticket.Become(status, turn);
-        }
     }
 
     /// <summary>Random, or contenders that have split the votes would do so again.</summary>
