@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using System.Text;
 
 namespace Gossip.Runtimes.Docker;
@@ -8,9 +7,9 @@ namespace Gossip.Runtimes.Docker;
 /// Three fields of 8 bytes: the start of the kernel's boot id, and the end in nanoseconds since that boot and since 1970. The last is
 /// for an engine in a virtual machine. Container ids of 64 characters follow. Running watchdogs outlive an upgrade, so keep this format.
 /// </remarks>
-sealed partial class LeaseFile(string podFolder)
+sealed class LeaseFile(string podFolder)
 {
-    const int IdLength = 64, BootTimeClock = 7; // CLOCK_BOOTTIME, which goes on while the machine sleeps
+    const int IdLength = 64;
     const string BootIdPath = "/proc/sys/kernel/random/boot_id";
 
     static readonly byte[] BootId = File.Exists(BootIdPath) ? File.ReadAllBytes(BootIdPath)[..8] : new byte[8];
@@ -24,14 +23,14 @@ sealed partial class LeaseFile(string podFolder)
     {
         get
         {
-            lock (ids) return SinceBoot() < endSinceBoot;
+            lock (ids) return BootClock.SinceBoot() < endSinceBoot;
         }
     }
 
     public void Extend(Func<TimeSpan> left)
     {
         // The clocks are read first, so a pause here shortens the lease.
-        var sinceBoot = SinceBoot();
+        var sinceBoot = BootClock.SinceBoot();
         var sinceEpoch = DateTimeOffset.UtcNow - DateTimeOffset.UnixEpoch;
         var remaining = left();
         lock (ids)
@@ -63,15 +62,4 @@ sealed partial class LeaseFile(string podFolder)
     }
 
     static byte[] Nanoseconds(TimeSpan time) => BitConverter.GetBytes(time.Ticks * TimeSpan.NanosecondsPerTick);
-
-    static TimeSpan SinceBoot()
-    {
-        Span<nint> time = stackalloc nint[2];
-        return OperatingSystem.IsLinux() && ClockGetTime(BootTimeClock, time) == 0
-            ? TimeSpan.FromTicks((time[0] * TimeSpan.TicksPerSecond) + (time[1] / TimeSpan.NanosecondsPerTick))
-            : TimeSpan.FromMilliseconds(Environment.TickCount64);
-    }
-
-    [LibraryImport("libc", EntryPoint = "clock_gettime")]
-    private static partial int ClockGetTime(int clock, Span<nint> time);
 }

@@ -315,14 +315,8 @@ sealed class NodeLoop : IArrivals, IPodReports
     void Sleep()
     {
         if (arrivals.Count > 0) return;
-        if (sleepsUntil is not { } next)
-        {
-            bell.WaitOne();
-            return;
-        }
-        // Rounded up: a sleep that ends a part of a millisecond early would only begin again.
-        var wait = Math.Ceiling((next - Clocks.Read(Time).Monotonic).TotalMilliseconds);
-        if (wait > 0) bell.WaitOne((int)Math.Min(wait, int.MaxValue));
+        if (sleepsUntil is { } next) Clocks.WaitUntil(next, bell, Time);
+        else bell.WaitOne();
     }
 
     bool Take(in Arrival arrival)
