@@ -9,7 +9,7 @@ namespace Gossip.Bench.Peers.Singletons;
 static class SingletonBench
 {
     const int Kill = 9, Terminate = 15, Stop = 19;
-    const string Fast = "fast";
+    const string WaitForLease = "wait-for-lease";
 
     static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250), Timeout = TimeSpan.FromSeconds(Row.MaxSeconds);
 
@@ -58,18 +58,18 @@ static class SingletonBench
         List<Row> samples = [];
         for (var left = run.Count(full: 5, quick: 1); left > 0; left--)
         {
-            samples.Add(await CompareAsync("SIGTERM", Terminate, [], PeerLocks.OnRedis, redis));
-            samples.Add(await CompareAsync("kill -9 with FastFailover", Kill, [Fast], PeerLocks.OnPostgres, postgres));
+            samples.Add(await CompareAsync("SIGTERM", Terminate, PeerLocks.OnRedis, redis));
+            samples.Add(await CompareAsync("kill -9", Kill, PeerLocks.OnPostgres, postgres));
             samples.Add(await RestartAsync(run.Options));
             foreach (var line in samples[^3..].SelectMany(row => row.Markdown())) Console.Error.WriteLine(line);
         }
         return [.. samples.GroupBy(row => row.What).Select(rows => new Row(rows.Key, "s", Row.Percentile(rows.Select(row => row.Ours), 50),
             rows.First().Peers[0] with { Value = Row.Percentile(rows.Select(row => row.Peers[0].Value), 50) }))];
 
-        async Task<Row> CompareAsync(string what, int signal, string[] options, string peer, string connection)
+        async Task<Row> CompareAsync(string what, int signal, string peer, string connection)
         {
             using var sample = new BenchRun(run.Options);
-            string[][] arguments = [.. GossipHosts.Arguments(sample).Select(args => args.Concat(options).ToArray())];
+            var arguments = GossipHosts.Arguments(sample);
             var ours = await FailOverAsync(await StartSettledAsync(sample, "gossip-singleton", arguments), signal);
             sample.Dispose();
             var peers = await StartSettledAsync(sample, "peer-election", PeerLocks.Arguments(peer, connection));
@@ -80,7 +80,8 @@ static class SingletonBench
     static async Task<Row> RestartAsync(BenchOptions options)
     {
         using var sample = new BenchRun(options);
-        var arguments = GossipHosts.Arguments(sample);
+        // Otherwise another host would take over first.
+        string[][] arguments = [.. GossipHosts.Arguments(sample).Select(args => args.Append(WaitForLease).ToArray())];
         var cluster = await StartSettledAsync(sample, "gossip-singleton", arguments);
         var (holder, _) = (await LatestStartAsync(cluster, after: 0))!.Value;
         var index = Array.IndexOf(cluster, holder);
@@ -109,7 +110,7 @@ static class SingletonBench
         {
             OnStarted();
             return Task.Delay(System.Threading.Timeout.Infinite, stop);
-        }, singleton => singleton.FastFailover = args[^1] == Fast));
+        }, singleton => singleton.FastFailover = args[^1] != WaitForLease));
         await Task.WhenAny(ServeAsync(), host.WaitForShutdownAsync());
     }
 

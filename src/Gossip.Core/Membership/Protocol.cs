@@ -33,7 +33,7 @@ static class Protocol
     public const ProtocolLevel ClusterIds = ProtocolLevel.V3;
     public const ProtocolLevel ClusterRanges = ProtocolLevel.V2;
     public const ProtocolLevel ConnectedSignal = ProtocolLevel.V5;
-    public const ProtocolLevel FastFailover = ProtocolLevel.V4;
+    public const ProtocolLevel FastFailover = ProtocolLevel.V6; // V4 and V5 take a reset for a death.
     public const ProtocolLevel Finalizers = ProtocolLevel.V2;
     public const ProtocolLevel FloatingAddresses = ProtocolLevel.V3;
     public const ProtocolLevel ForgottenKeys = ProtocolLevel.V3;

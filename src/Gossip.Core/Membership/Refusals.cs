@@ -15,7 +15,7 @@ sealed class Refusals(NodeConfig config, Beliefs beliefs, ProbeCycle probe, Loca
     /// <param name="Number">Of the wait for relays, or 0 while only a stream was asked.</param>
     readonly record struct Refusal(Incarnation Of, ulong Number, Instant Due = default, bool WasReset = false);
 
-    /// <summary>The wait when an established connection was reset as well. Overload causes no reset, so it adds nothing.</summary>
+    /// <summary>The wait when an established connection was closed as well. Overload closes none, so it adds nothing.</summary>
     static readonly TimeSpan WaitAfterReset = TimeSpan.FromMilliseconds(10);
 
     readonly Dictionary<NodeId, Refusal> open = [];
@@ -24,7 +24,7 @@ sealed class Refusals(NodeConfig config, Beliefs beliefs, ProbeCycle probe, Loca
     public void OnRefused(Member member, StreamFailure why, Turn turn)
     {
         if (member.DownPaths != LinkPaths.None) return; // a firewall's, and probes of the link keep causing more
-        if (why == StreamFailure.ResetAndRefused) AskRelays(member, turn, wasReset: true);
+        if (why == StreamFailure.ClosedAndRefused) AskRelays(member, turn, wasReset: true);
         else if (!open.TryGetValue(member.Id, out var refusal) || refusal.Of != member.Incarnation)
         {
             open[member.Id] = new Refusal(member.Incarnation, 0);

@@ -285,7 +285,7 @@ sealed class Swim : INodePart, IMemberList, IPiggyback, IReportObserver, ISendOb
     /// <summary>Takes a refusal of a member's port as evidence; that somebody cannot be reached says nothing.</summary>
     public void OnStreamFailed(NodeAddress to, StreamFailure why, Turn turn)
     {
-        if (why is not (StreamFailure.Refused or StreamFailure.ResetAndRefused) || beliefs.HasLeft) return;
+        if (why is not (StreamFailure.Refused or StreamFailure.ClosedAndRefused) || beliefs.HasLeft) return;
         if (beliefs.Table.LiveAt(to) is { } member && member.Id != Self) refusals.OnRefused(member, why, turn);
         else reunion.OnRefused(to, turn);
     }

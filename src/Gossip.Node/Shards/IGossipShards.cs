@@ -37,8 +37,15 @@ public sealed class ShardOptions : PlacementOptions
     /// </summary>
     public bool Exclusive { get; set; }
 
-    /// <summary>As <see cref="SingletonOptions.FastFailover"/>, for a set that is <see cref="Exclusive"/>.</summary>
-    public bool FastFailover { get; set; }
+    /// <summary>As <see cref="SingletonOptions.FastFailover"/>. Default: true for a set that is <see cref="Exclusive"/>.</summary>
+    public bool FastFailover
+    {
+        get => ChosenFastFailover ?? Exclusive;
+        set => ChosenFastFailover = value;
+    }
+
+    /// <inheritdoc cref="SingletonOptions.ChosenFastFailover"/>
+    internal bool? ChosenFastFailover { get; private set; }
 
     /// <summary>How long a shard may take to end once its token is cancelled, at most a day. Then it is abandoned, and moves.</summary>
     public TimeSpan StopWithin { get; set; } = TimeSpan.FromSeconds(30);

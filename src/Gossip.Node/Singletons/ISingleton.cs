@@ -19,11 +19,17 @@ public sealed class SingletonOptions : PlacementOptions
     public TimeSpan? Timeout { get; set; }
 
     /// <summary>
-    /// Another host takes over as soon as the holder's machine resets its connections and refuses new ones, as after a crash of the
-    /// process. A proxy or firewall can fake that, and two runs may then overlap. Fencing tokens and durable state stay safe.
-    /// Needs the default transport, and has no effect on Windows. Default: false, to wait until the lease has expired.
+    /// Another host takes over at once if the holder's process has provably ended. Where that is not proven, as behind NAT or a proxy, on
+    /// Windows, or with another transport than the default, it waits until the lease has expired. False always waits. Default: true.
     /// </summary>
-    public bool FastFailover { get; set; }
+    public bool FastFailover
+    {
+        get => ChosenFastFailover ?? true;
+        set => ChosenFastFailover = value;
+    }
+
+    /// <summary>Null unless the app has set it.</summary>
+    internal bool? ChosenFastFailover { get; private set; }
 }
 
 /// <summary>What one run of a singleton is given. Tests may create their own.</summary>

@@ -16,9 +16,9 @@ static class FrameWire
     public const int LengthPrefix = 4;
     public const int SealedMax = Limits.FramePayload + Limits.SealOverhead;
     public const int Hello = 18; // address 16, port 2
-    public const int WatchHello = Hello + 1; // see PeerWatch
     public const int SessionHello = Hello + SealContext.ChallengeLength;
-    public const int SessionHelloSealed = SessionHello + Limits.SealOverhead;
+    public const int WatchHello = SessionHello + Hello; // with the address of the sender's socket; see PeerWatch
+    public const int LongestHelloSealed = WatchHello + Limits.SealOverhead;
 
     /// <summary>The connecting side closes first, so that no frame goes to a stream that is being closed.</summary>
     public static readonly TimeSpan SenderIdle = TimeSpan.FromSeconds(30), ReceiverIdle = TimeSpan.FromSeconds(90);
@@ -53,6 +53,13 @@ static class FrameWire
         var length = sealer.Seal(frame, into[LengthPrefix..]);
         BinaryPrimitives.WriteInt32LittleEndian(into, length);
         return LengthPrefix + length;
+    }
+
+    /// <summary>For a frame of so few bytes that they always fit the socket's buffer.</summary>
+    public static ValueTask SendShortAsync(IConnection socket, Sealer sealer, ReadOnlySpan<byte> frame)
+    {
+        var buffer = new byte[LengthPrefix + frame.Length + Limits.SealOverhead];
+        return socket.SendAsync(buffer.AsMemory(0, Seal(sealer, frame, buffer)), CancellationToken.None);
     }
 
     /// <summary>Fills the buffer; false when the stream ended before it was full.</summary>

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using System.Security.Cryptography;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Wire;
@@ -7,12 +8,13 @@ using Gossip.Node.Sealing;
 namespace Gossip.Node.Transport;
 
 /// <summary>
-/// Keeps an idle connection to a peer, which the peer's kernel closes when the process ends. A longer hello begins the watch, and an
-/// empty frame ends it. Nothing is sent in between, so a firewall that rejects packets has none to answer with a reset.
+/// Keeps an idle connection to a peer, which the peer's kernel closes in order when the process ends. Only that counts: firewalls send
+/// resets, a proxy shows by the source address that the peer sees, and a live peer sends a byte first (<see cref="WatchedPeer"/>).
+/// Nothing is sent after the hello, because a kernel resets a connection that has unread data.
 /// </summary>
 sealed class PeerWatch(NodeAddress peer, Func<NodeAddress> self, SealContext context, Func<Keyring> keyring, IArrivals arrivals)
 {
-    enum Outcome { Expired, Reset, Refused, Dropped, Unreachable }
+    public enum Outcome { Expired, Closed, Refused, Dropped, Unproven }
 
     /// <summary>A dying process may still accept connections for a moment, and then drops them.</summary>
     const int MaxDropped = 5;
@@ -21,62 +23,71 @@ sealed class PeerWatch(NodeAddress peer, Func<NodeAddress> self, SealContext con
 
     public async Task RunAsync(CancellationToken stop)
     {
-        var triesAfterReset = 0;
+        var triesAfterClose = 0;
         while (!stop.IsCancellationRequested)
         {
             var outcome = await WatchOnceAsync(stop).ConfigureAwait(false);
-            if (outcome == Outcome.Refused && triesAfterReset > 0) arrivals.StreamFailed(peer, StreamFailure.ResetAndRefused);
+            if (outcome == Outcome.Refused && triesAfterClose > 0) arrivals.StreamFailed(peer, StreamFailure.ClosedAndRefused);
             var delay = outcome switch
             {
                 Outcome.Expired => TimeSpan.Zero,
-                Outcome.Reset when triesAfterReset <= 0 => TimeSpan.Zero,
-                Outcome.Dropped when triesAfterReset > 0 => QuickRetry,
-                _ => Retry, // also after a second reset in a row, as by a peer with another key
+                Outcome.Closed when triesAfterClose <= 0 => TimeSpan.Zero,
+                Outcome.Dropped when triesAfterClose > 0 => QuickRetry,
+                _ => Retry,
             };
-            triesAfterReset = outcome switch { Outcome.Reset => MaxDropped, Outcome.Dropped => Math.Max(0, triesAfterReset - 1), _ => 0 };
+            triesAfterClose = outcome switch { Outcome.Closed => MaxDropped, Outcome.Dropped => Math.Max(0, triesAfterClose - 1), _ => 0 };
             await Task.Delay(delay, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
-    async Task<Outcome> WatchOnceAsync(CancellationToken stop)
+    public async Task<Outcome> WatchOnceAsync(CancellationToken stop)
     {
-        var ifClosed = Outcome.Dropped;
+        var ifReset = Outcome.Dropped;
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(stop);
         deadline.CancelAfter(FrameWire.Connect);
         try
         {
-            using var socket = await TcpConnection.OpenAsync(peer, deadline.Token).ConfigureAwait(false);
+            using var socket = (TcpConnection)await TcpConnection.OpenAsync(peer, deadline.Token).ConfigureAwait(false);
+            socket.ResetOnClose(); // The peer takes an orderly close for a proxy's.
             // A new connection replaces it before the peer, or a NAT, would drop it as idle.
             deadline.CancelAfter(FrameWire.SenderIdle);
             var challenge = new byte[SealContext.ChallengeLength];
-            if (!await FrameWire.TryFillAsync(socket, challenge, deadline.Token).ConfigureAwait(false)) return ifClosed;
-            ifClosed = Outcome.Reset;
-            using var sealer = new Sealer(keyring(), context.ForStream(challenge));
-            var hello = new byte[FrameWire.WatchHello];
-            FrameWire.WriteHello(self(), hello);
-            await SendAsync(socket, sealer, hello).ConfigureAwait(false);
+            if (!await FrameWire.TryFillAsync(socket, challenge, deadline.Token).ConfigureAwait(false)) return Outcome.Dropped;
+            ifReset = Outcome.Unproven;
+            var isDirect = await IsDirectAsync(socket, challenge, deadline.Token).ConfigureAwait(false);
 
-            Task closed = socket.ReceiveAsync(new byte[1], deadline.Token).AsTask();
-            await closed.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (!deadline.IsCancellationRequested) return ifClosed;
-            await SendAsync(socket, sealer, []).ConfigureAwait(false);
-            return Outcome.Expired;
+            var received = socket.ReceiveAsync(new byte[1], deadline.Token).AsTask();
+            await ((Task)received).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (deadline.IsCancellationRequested) return Outcome.Expired;
+            return await received.ConfigureAwait(false) == 0 && isDirect ? Outcome.Closed : Outcome.Unproven;
         }
-        catch (Exception error) when (error is SocketException or OperationCanceledException)
+        catch (Exception error) when (error is SocketException or OperationCanceledException or EndOfStreamException)
         {
             return (error as SocketException)?.SocketErrorCode switch
             {
-                SocketError.ConnectionRefused => Outcome.Refused,
-                SocketError.ConnectionReset or SocketError.Shutdown => ifClosed,
-                _ => Outcome.Unreachable,
+                SocketError.ConnectionRefused when ifReset == Outcome.Dropped => Outcome.Refused,
+                SocketError.ConnectionReset or SocketError.Shutdown => ifReset,
+                _ => Outcome.Unproven,
             };
         }
     }
 
-    /// <summary>So few bytes always fit the socket's buffer.</summary>
-    static ValueTask SendAsync(IConnection socket, Sealer sealer, ReadOnlySpan<byte> frame)
+    /// <summary>Whether the peer confirms, sealed for this connection, that it sees the address and port of this very socket.</summary>
+    async Task<bool> IsDirectAsync(TcpConnection socket, byte[] challenge, CancellationToken cancel)
     {
-        var buffer = new byte[FrameWire.LengthPrefix + frame.Length + Limits.SealOverhead];
-        return socket.SendAsync(buffer.AsMemory(0, FrameWire.Seal(sealer, frame, buffer)), CancellationToken.None);
+        var keys = keyring();
+        var own = RandomNumberGenerator.GetBytes(SealContext.ChallengeLength);
+        var hello = new byte[FrameWire.WatchHello];
+        FrameWire.WriteHello(self(), hello);
+        own.CopyTo(hello, FrameWire.Hello);
+        FrameWire.WriteHello(socket.Local.ToNodeAddress(), hello.AsSpan(FrameWire.SessionHello));
+        using var sealer = new Sealer(keys, context.ForStream(challenge));
+        await FrameWire.SendShortAsync(socket, sealer, hello).ConfigureAwait(false);
+
+        const int ResponseLength = 1 + Limits.SealOverhead;
+        using var opener = new Opener(keys, context.ForReply(challenge, own), new InTurn(), ResponseLength);
+        using var reader = new FrameReader(socket, opener, cancel);
+        var (response, why) = await reader.ReadAsync(ResponseLength, FrameWire.Handshake).ConfigureAwait(false);
+        return why == Reject.None && response.Span is [WatchedPeer.Direct];
     }
 }

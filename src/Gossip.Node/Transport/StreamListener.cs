@@ -10,7 +10,7 @@ using Gossip.Node.Streams;
 namespace Gossip.Node.Transport;
 
 /// <summary>
-/// Accepts streams and reads their frames. Until a stream has proved by its hello that it knows the key it may hold 79
+/// Accepts streams and reads their frames. Until a stream has proved by its hello that it knows the key it may hold 97
 /// bytes for ten seconds; after that a member is trusted with frames, but not with all our memory: of great frames only a
 /// few are read at once, the others wait in the senders' kernels. A stream whose hello asks for a session is handed on.
 /// </summary>
@@ -68,7 +68,7 @@ sealed class StreamListener(
             using var reader = new FrameReader(socket, opener, cancel);
 
             await socket.SendAsync(challenge, cancel).ConfigureAwait(false);
-            var (hello, why) = await reader.ReadAsync(FrameWire.SessionHelloSealed, FrameWire.Handshake).ConfigureAwait(false);
+            var (hello, why) = await reader.ReadAsync(FrameWire.LongestHelloSealed, FrameWire.Handshake).ConfigureAwait(false);
             var isSession = hello.Length == FrameWire.SessionHello;
             var isPlain = hello.Length is FrameWire.Hello or FrameWire.WatchHello;
             if (why == Reject.None && !isPlain && !(isSession && sessions is not null)) why = Reject.Malformed;
@@ -85,11 +85,15 @@ sealed class StreamListener(
                 why = await sessions!(connection, from, cancel).ConfigureAwait(false);
                 if (why == Reject.None) return;
             }
+            if (why == Reject.None && hello.Length == FrameWire.WatchHello)
+            {
+                using var sealer = new Sealer(keys, context.ForReply(challenge, FrameWire.ReadSessionHello(hello.Span)));
+                await WatchedPeer.ServeAsync(socket, hello, sealer, arrivals, cancel).ConfigureAwait(false);
+                return;
+            }
 
             // The stream must be closed once the transport has stopped, or the peer's next frame would be lost in it.
             using var closing = cancel.Register(socket.Dispose);
-            if (why == Reject.None && hello.Length == FrameWire.WatchHello)
-                why = await ServeWatchAsync(reader, from, cancel).ConfigureAwait(false);
             while (why == Reject.None) why = await ServeFrameAsync(socket, reader, from, cancel).ConfigureAwait(false);
             arrivals.Rejected(from, why);
         }
@@ -102,20 +106,6 @@ sealed class StreamListener(
         {
             Interlocked.Decrement(ref streams);
             if (stranger is not null) strangers.Leave(stranger);
-        }
-    }
-
-    /// <summary>Waits for the frame with which a <see cref="PeerWatch"/> ends in order.</summary>
-    async Task<Reject> ServeWatchAsync(FrameReader reader, NodeAddress from, CancellationToken cancel)
-    {
-        try
-        {
-            return (await reader.ReadAsync(Limits.SealOverhead, FrameWire.ReceiverIdle).ConfigureAwait(false)).Why;
-        }
-        catch (Exception reset) when (reset is SocketException or EndOfStreamException && !cancel.IsCancellationRequested)
-        {
-            arrivals.StreamFailed(from, StreamFailure.WatcherReset);
-            throw;
         }
     }
 

@@ -8,6 +8,8 @@ sealed class TcpConnection(Socket socket) : IConnection
 {
     public IPEndPoint Remote => (IPEndPoint)socket.RemoteEndPoint!;
 
+    public IPEndPoint Local => (IPEndPoint)socket.LocalEndPoint!;
+
     public bool IsReadable => socket.Poll(0, SelectMode.SelectRead);
 
     public static ValueTask<IConnection> OpenAsync(NodeAddress to, CancellationToken cancel)
@@ -41,6 +43,9 @@ sealed class TcpConnection(Socket socket) : IConnection
             // Some sandboxes lack the option.
         }
     }
+
+    /// <summary>The peer then gets a reset instead of an orderly close, also when this process is killed.</summary>
+    public void ResetOnClose() => socket.LingerState = new LingerOption(enable: true, seconds: 0);
 
     public void Dispose() => socket.Dispose();
 

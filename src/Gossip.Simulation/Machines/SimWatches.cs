@@ -19,22 +19,22 @@ internal sealed class SimWatches(World world)
     {
         foreach (var (watcher, address) in watches)
         {
-            if (!node.HasPower || world.NodeAt(address) is not { } peer || !world.Network.Reaches(watcher, peer)) continue;
-            if (peer == node || watcher == node) Reset(watcher, peer);
+            if (address != node.Address || !world.Network.Reaches(watcher, node)) continue;
+            world.Network.Fail(watcher, address, StreamFailure.ClosedAndRefused, 3 * world.Network.Latency());
         }
         watches.RemoveAll(watch => watch.Watcher == node);
     }
 
-    /// <summary>The proxy in front of a running node ends.</summary>
+    /// <summary>A proxy in front of a running node ends, which had passed on even the source addresses and ports.</summary>
     public void Forge(SimNode node)
     {
-        foreach (var (watcher, _) in watches.Where(watch => watch.Peer == node.Address)) Reset(watcher, node);
+        foreach (var (watcher, _) in watches.Where(watch => watch.Peer == node.Address)) CloseBothEnds(watcher, node);
     }
 
-    void Reset(SimNode watcher, SimNode peer)
+    void CloseBothEnds(SimNode watcher, SimNode peer)
     {
         var latency = world.Network.Latency();
-        world.Network.Fail(peer, watcher.Address, StreamFailure.WatcherReset, latency);
-        world.Network.Fail(watcher, peer.Address, StreamFailure.ResetAndRefused, 3 * latency);
+        world.Network.Fail(peer, watcher.Address, StreamFailure.WatcherClosed, latency);
+        world.Network.Fail(watcher, peer.Address, StreamFailure.ClosedAndRefused, 3 * latency);
     }
 }

@@ -50,13 +50,10 @@ sealed class MemoryNetwork(Action onSend)
     }
 
     /// <summary>The kernel closes the connections of a process that ends.</summary>
-    void ResetWatches(Port closed)
+    void CloseWatches(Port closed)
     {
-        foreach (var peer in listening.Values.Where(peer => Connects(closed.Address, peer.Address)))
-        {
-            if (peer.Watches(closed)) peer.Arrivals?.StreamFailed(closed.Address, StreamFailure.ResetAndRefused);
-            if (closed.Watches(peer)) peer.Arrivals?.StreamFailed(closed.Address, StreamFailure.WatcherReset);
-        }
+        foreach (var peer in listening.Values.Where(peer => Connects(closed.Address, peer.Address) && peer.Watches(closed)))
+            peer.Arrivals?.StreamFailed(closed.Address, StreamFailure.ClosedAndRefused);
     }
 
     /// <summary>The port of one process. It is never opened again once it is closed.</summary>
@@ -85,7 +82,7 @@ sealed class MemoryNetwork(Action onSend)
         {
             if (isClosed) return;
             isClosed = true;
-            network.ResetWatches(this);
+            network.CloseWatches(this);
         }
 
         public void FailLater(NodeAddress to) =>
@@ -93,7 +90,7 @@ sealed class MemoryNetwork(Action onSend)
 
         public ValueTask DisposeAsync()
         {
-            Close();
+            isClosed = true; // A node that stops tells its watchers that its process lives on.
             return ValueTask.CompletedTask;
         }
     }

@@ -90,6 +90,15 @@ public sealed partial class NetworkNamespace : IAsyncDisposable
         }
     }
 
+    /// <summary>Listens on all addresses of this machine.</summary>
+    public Socket Listen(int port)
+    {
+        var listener = Open(ProtocolType.Tcp);
+        listener.Bind(new IPEndPoint(IPAddress.Any, port));
+        listener.Listen();
+        return listener;
+    }
+
     /// <summary>Passes connections to a port on this machine's loopback on to the same port on the test's, until it is disposed.</summary>
     public IDisposable Forward(int port)
     {

@@ -27,10 +27,12 @@ public sealed class FailoverTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Only_with_fast_failover_work_moves_with_its_state_before_its_lease_has_expired(bool isFast)
+    [InlineData(null)]
+    public async Task Unless_fast_failover_is_off_work_moves_with_its_state_before_its_lease_has_expired(bool? option)
     {
         var runs = 0;
-        await using var cluster = await Clusters.StartAsync(gossip => Declare(gossip, isFast, count => runs = count));
+        var isFast = option != false;
+        await using var cluster = await Clusters.StartAsync(gossip => Declare(gossip, option, count => runs = count));
         await cluster.AdvanceAsync(Settling);
 
         await Assert.Single(cluster.HostsRunning("outbox")).KillAsync();
@@ -51,7 +53,7 @@ public sealed class FailoverTests
 
     static int Shards(TestCluster cluster) => cluster.Hosts.Sum(host => host.IndexesOf("parts").Count);
 
-    static void Declare(GossipOptions gossip, bool isFast, Action<int> onRun)
+    static void Declare(GossipOptions gossip, bool? isFast, Action<int> onRun)
     {
         gossip.DataFolder = "data";
         gossip.AddSingleton("outbox", async (run, stop) =>
@@ -60,11 +62,14 @@ public sealed class FailoverTests
             await run.State.SetAsync("runs", count, stop);
             onRun(count);
             await Clusters.Idle(stop);
-        }, singleton => singleton.FastFailover = isFast);
+        }, singleton =>
+        {
+            if (isFast is { } chosen) singleton.FastFailover = chosen;
+        });
         gossip.AddShards("parts", 6, (_, stop) => Clusters.Idle(stop), set =>
         {
             set.Exclusive = true;
-            set.FastFailover = isFast;
+            if (isFast is { } chosen) set.FastFailover = chosen;
         });
     }
 }

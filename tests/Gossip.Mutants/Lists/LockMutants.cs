@@ -3,7 +3,7 @@ namespace Gossip.Mutants.Lists;
 /// <summary>Locks, their fencing tokens, and the schedules on top of them.</summary>
 internal static class LockMutants
 {
-    const string Scenarios = "HostAppTests", Crashes = "CrashedHolderTests";
+    const string Scenarios = "HostAppTests", Crashes = "CrashedHolderTests", BadHosts = "BadNetworkHostTests";
 
     public static readonly Mutant[] List =
     [
@@ -19,7 +19,9 @@ internal static class LockMutants
         new("a released lock stays in memory", "Locks/LockClient.Remove", "lines.Remove(line.Hash);", "line.Due += term;", Scenarios),
         new("a copy of a disk releases the original's locks", "Locks/OwnClaims.Knows", "crashed.Contains(claim.Process)", "true", Crashes),
         new("a restarted voter waits for no grantee", "Locks/GrantRecovery.Recover", "missing.Count == 0", "true", Crashes),
-        new("a reset ends every lock", "Locks/HolderWatch.ReleaseIfEnded", "grant.FastFailover", "true", Crashes),
+        new("a holder's end frees every lock", "Locks/HolderWatch.ReleaseIfEnded", "grant.FastFailover", "true", Crashes),
+        new("a deaf host keeps asking for locks", "Locks/VoterContact.IsLost", "now >= unansweredSince + MaxRoundTrip", "false", BadHosts),
+        new("a slow host keeps its shards", "Membership/LateResponses.IsSlow", "now < slowUntil", "false", BadHosts),
         new("a started tick is not settled", "Schedules/ScheduleState.Start", "Math.Max(Settled, tick.At)", "Settled", Scenarios),
         new("an interrupted tick is forgotten", "Schedules/ScheduleRecord.Pending",
             "foreach (var run in known.Running) yield return run.Tick;", "{ }", Scenarios),

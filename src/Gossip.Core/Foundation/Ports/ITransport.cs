@@ -26,7 +26,7 @@ interface ITransport : IAsyncDisposable
     void SendFrame(NodeAddress to, ReadOnlySpan<byte> frame);
 
     /// <summary>
-    /// Starts or stops keeping an idle connection to a peer, for <see cref="StreamFailure.ResetAndRefused"/>. A transport whose
+    /// Starts or stops keeping an idle connection to a peer, for <see cref="StreamFailure.ClosedAndRefused"/>. A transport whose
     /// connections the kernel does not know does nothing.
     /// </summary>
     void Watch(NodeAddress peer, bool isWatched) { }

@@ -7,8 +7,8 @@ enum StreamFailure : byte
     Refused,
     /// <summary>No answer in time, or no route. Says nothing about the process.</summary>
     Unreachable,
-    /// <summary>The connection of <see cref="ITransport.Watch"/> was closed or reset, and the next one was refused.</summary>
-    ResetAndRefused,
-    /// <summary>The connection by which that peer watched this node was closed or reset without notice.</summary>
-    WatcherReset,
+    /// <summary>The peer's kernel closed the connection of <see cref="ITransport.Watch"/>, and the next one was refused.</summary>
+    ClosedAndRefused,
+    /// <summary>Something in between closed the connection by which that peer watches this node, as if this process had ended.</summary>
+    WatcherClosed,
 }

@@ -7,8 +7,8 @@ using Gossip.Core.Turns;
 namespace Gossip.Core.Locks;
 
 /// <summary>
-/// Fast failover. A voter keeps a connection to each process that asks for it. If that is reset, the next is refused, and the node then
-/// responds to no probe, the voter ends those of its grants that allow it. A holder that sees such a reset stops counting on that voter.
+/// Fast failover. A voter keeps a connection to each process that asks for it. If the kernel closes that, the next is refused, and the node
+/// then responds to no probe, the voter ends those of its grants that allow it. A holder that sees such a close discards that grant.
 /// </summary>
 sealed class HolderWatch(NodeConfig config, Voter voter, LockClient client, IMemberList members) : INodePart, IMemberObserver
 {
@@ -21,14 +21,13 @@ sealed class HolderWatch(NodeConfig config, Voter voter, LockClient client, IMem
     static readonly TimeSpan EvidenceLasts = TimeSpan.FromSeconds(3);
 
     readonly SortedDictionary<NodeId, Holder> holders = [];
-    bool isStopping;
 
     public ReadOnlySpan<NodeTimerKind> Timers => [NodeTimerKind.HolderWatchEnds];
 
     /// <summary>Also for a request that is rejected, so that a standby is connected before it takes over.</summary>
     public void Add(NodeId node, uint process, Turn turn)
     {
-        if (isStopping || node == members.Self || members.Find(node) is not { IsLive: true } member) return;
+        if (node == members.Self || members.Find(node) is not { IsLive: true } member || !member.Supports(Protocol.FastFailover)) return;
         if (holders.TryGetValue(node, out var known) && known.Process == process && known.Address == member.Address) return;
         foreach (var old in holders.Values.Where(one => one.Node == node || one.Address == member.Address).ToArray()) Remove(old, turn);
         holders.Add(node, new Holder(node, member.Address, process));
@@ -37,12 +36,12 @@ sealed class HolderWatch(NodeConfig config, Voter voter, LockClient client, IMem
 
     public void OnStreamFailed(NodeAddress peer, StreamFailure why, Turn turn)
     {
-        if (why == StreamFailure.WatcherReset)
+        if (why == StreamFailure.WatcherClosed)
         {
             foreach (var member in members.All)
-                if (member.Address == peer && member.Id != members.Self) client.OnReset(member.Id, turn);
+                if (member.Address == peer && member.Id != members.Self) client.OnWatchClosed(member.Id, turn);
         }
-        else if (why == StreamFailure.ResetAndRefused && holders.Values.FirstOrDefault(one => one.Address == peer) is { } holder)
+        else if (why == StreamFailure.ClosedAndRefused && holders.Values.FirstOrDefault(one => one.Address == peer) is { } holder)
         {
             holder.RefusedAt = turn.Monotonic;
             ReleaseIfEnded(holder, turn);
@@ -65,13 +64,6 @@ sealed class HolderWatch(NodeConfig config, Voter voter, LockClient client, IMem
     {
         var node = new NodeId(timer.Subject);
         if (members.Find(node) is not { IsLive: true } && holders.TryGetValue(node, out var holder)) Remove(holder, turn);
-    }
-
-    /// <summary>Holders would take the end of this process for a reset.</summary>
-    public void OnStop(Turn turn)
-    {
-        isStopping = true;
-        foreach (var holder in holders.Values.ToArray()) Remove(holder, turn);
     }
 
     void ReleaseIfEnded(Holder holder, Turn turn)

@@ -130,13 +130,13 @@ sealed class LockClient(
     }
 
     /// <summary>That voter may take this process for dead, and end its grants.</summary>
-    public void OnReset(NodeId voter, Turn turn)
+    public void OnWatchClosed(NodeId voter, Turn turn)
     {
         foreach (var line in Lines(line => line.Attempt is { FastFailover: true }))
         {
             if (line.Attempt is not { } hold || !hold.Grants.Revoke(voter) || hold.Holder is null) continue;
             if (hold.Grants.From(voters.List) is { } from) hold.HeldFrom = from;
-            else Lose(line, hold, $"its connection with the voter {members.NameOf(voter)} was reset", turn);
+            else Lose(line, hold, $"a proxy closed its connection with the voter {members.NameOf(voter)}", turn);
             Advance(line, turn);
         }
     }
@@ -266,7 +266,7 @@ sealed class LockClient(
             attempt.Grants.Review ??= later =>
             {
                 OnGranted(line, attempt, later);
-                // With a bare majority of grants, the crash of one voter would end the hold.
+                // A voter that has only a copy of the grant would keep it after a crash of this process.
                 if (attempt.FastFailover && peers.LacksGrant(attempt.Grants, later.Monotonic - leases.Term.OverdueAfter))
                     Request(line, later);
                 Advance(line, later);

@@ -15,7 +15,7 @@ readonly record struct Grant(NodeId Holder, PodRun Run, ulong Place, ulong Numbe
     /// <summary>A <see cref="LeaseRenewal"/> covers it. Locks that are held only briefly stay out, or no digest would ever match.</summary>
     public bool IsShared { get; init; }
 
-    /// <summary>Its holder has agreed to lose it when its connections are reset. Copies of the grant lack this.</summary>
+    /// <summary>Its holder has agreed to lose it when its process ends. Copies of the grant lack this.</summary>
     public bool FastFailover { get; init; }
 }
 

@@ -34,10 +34,12 @@ public class CrashedHolderTests
         }
     }
 
-    [Fact]
-    public void Voters_of_an_older_release_free_the_lock_after_a_restart_but_not_after_a_reset()
+    [Theory]
+    [InlineData("0.3.0")]
+    [InlineData("0.5.0")]
+    public void Voters_of_an_older_release_free_the_lock_after_a_restart_but_not_after_a_kill(string release)
     {
-        Start(3, 3, othersRelease: "0.3.0");
+        Start(3, 3, othersRelease: release);
         Hold(0, isFast: true);
         Nodes[0].Kill();
         Assert.False(Acquires(1, id: 2, seconds: 5));
@@ -159,7 +161,7 @@ public class CrashedHolderTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_holder_whose_connections_are_reset_stops_and_is_waited_for_if_it_responds(bool isCutOff)
+    public void A_holder_whose_proxy_fakes_its_end_stops_and_is_waited_for_if_it_responds(bool isCutOff)
     {
         Start(3, 3);
         Hold(0, isFast: true);
@@ -180,6 +182,26 @@ public class CrashedHolderTests
             world.RunFor(8.Seconds());
         }
         Assert.Equal([(1, LockStatus.Held)], events);
+    }
+
+    [Fact]
+    public void A_holder_with_fast_failover_outlives_the_crash_of_the_only_voter()
+    {
+        Start(2, 1);
+        Hold(1, isFast: true);
+        Restart(0);
+        world.RunFor(20.Seconds());
+        Assert.Equal([(1, LockStatus.Held)], events);
+    }
+
+    [Fact]
+    public void The_death_of_a_holder_of_an_older_release_is_not_proven()
+    {
+        Start(2, 1, othersRelease: "0.5.0");
+        Hold(1, isFast: true);
+        Nodes[1].Kill();
+        Assert.False(Acquires(0, id: 2, seconds: 11, isFast: true));
+        Assert.True(IsAcquired(2, seconds: 6));
     }
 
     void Start(int hosts, int voters, string? othersRelease = null)

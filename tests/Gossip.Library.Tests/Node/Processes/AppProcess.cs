@@ -14,17 +14,21 @@ sealed class AppProcess : IDisposable
 
     /// <param name="onReport">Given the first word of each line, and the numbers after it.</param>
     /// <param name="directory">Holds the app; null for this build.</param>
-    public AppProcess(string name, IEnumerable<string> settings, Action<AppProcess, string, long[]> onReport, string? directory = null)
+    /// <param name="around">Changes how it is started.</param>
+    public AppProcess(
+        string name, IEnumerable<string> settings, Action<AppProcess, string, long[]> onReport, string? directory = null,
+        Func<ProcessStartInfo, ProcessStartInfo>? around = null)
     {
         Name = name;
         directory ??= AppContext.BaseDirectory.Replace("Gossip.Library.Tests", "Gossip.HostApp", StringComparison.Ordinal);
         var arguments = settings.Append($"Name={name}").Select(setting => $"--Gossip:{setting}");
-        process = Process.Start(new ProcessStartInfo("dotnet", [Path.Combine(directory, "Gossip.HostApp.dll"), .. arguments])
+        var start = new ProcessStartInfo("dotnet", [Path.Combine(directory, "Gossip.HostApp.dll"), .. arguments])
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
-        })!;
+        };
+        process = Process.Start(around?.Invoke(start) ?? start)!;
         process.ErrorDataReceived += (_, line) => log.Enqueue(line.Data ?? "");
         process.OutputDataReceived += (_, line) =>
         {

@@ -67,7 +67,7 @@ public sealed class HostileSessionTests : SessionFixture
     public async Task A_frame_longer_than_any_is_refused_before_it_is_read()
     {
         await using var wire = new Wire(B.Address);
-        const int Hello = FrameWire.LengthPrefix + FrameWire.SessionHelloSealed;
+        const int Hello = FrameWire.LengthPrefix + FrameWire.SessionHello + Limits.SealOverhead;
         wire.FromAsker = (bytes, position) =>
         {
             if (position <= Hello && position + bytes.Length > Hello + FrameWire.LengthPrefix)

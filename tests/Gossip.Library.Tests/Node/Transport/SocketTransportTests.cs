@@ -32,32 +32,6 @@ public sealed class SocketTransportTests : TransportContract
     }
 
     [Fact]
-    public async Task When_a_proxy_ends_both_sides_of_a_watch_see_the_reset()
-    {
-        using var proxy = new TcpListener(IPAddress.Loopback, 0);
-        proxy.Start();
-        var address = ((IPEndPoint)proxy.LocalEndpoint).ToNodeAddress();
-        A.Watch(address, isWatched: true);
-        await using (var watcher = new NetworkStream(await proxy.AcceptSocketAsync(), ownsSocket: true))
-        await using (var watched = new NetworkStream(await DialAsync(), ownsSocket: true))
-        {
-            await ForwardAsync(watched, watcher, SealContext.ChallengeLength);
-            await ForwardAsync(watcher, watched, FrameWire.LengthPrefix + FrameWire.WatchHello + Limits.SealOverhead);
-            proxy.Stop();
-        }
-
-        Assert.Equal((address, StreamFailure.ResetAndRefused), await AtA.FailureAsync());
-        Assert.Equal((A.Address, StreamFailure.WatcherReset), await AtB.FailureAsync());
-
-        static async Task ForwardAsync(Stream from, Stream to, int count)
-        {
-            var bytes = new byte[count];
-            await from.ReadExactlyAsync(bytes);
-            await to.WriteAsync(bytes);
-        }
-    }
-
-    [Fact]
     public async Task A_replayed_datagram_is_rejected()
     {
         using var wire = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
@@ -113,7 +87,7 @@ public sealed class SocketTransportTests : TransportContract
     }
 
     [Theory]
-    [InlineData(FrameWire.SessionHelloSealed + 1)]
+    [InlineData(FrameWire.LongestHelloSealed + 1)]
     [InlineData(int.MaxValue)]
     [InlineData(-1)]
     public async Task A_stranger_that_announces_more_than_a_hello_is_dropped(int length)
