@@ -69,13 +69,12 @@ sealed class MatrixRun(IMatrixHosts hosts, MatrixRow[] rows, MatrixLedger ledger
             default:
                 // Each host in turn, so that whatever a host holds is hit.
                 foreach (var host in old) await SurviveAsync(new BadHost(hosts, host, column));
-                ledger.Forget("failed");
                 break;
         }
         await VerifyAsync();
 
-        // A killed host takes its requests with it, and without any host none can be served.
-        if (column is not (RoutineEvent.OneKilled or RoutineEvent.AllRestarted)) RequireNone("failed");
+        // A killed or bad host takes its requests with it, and without any host none can be served.
+        if (column is not (RoutineEvent.OneKilled or RoutineEvent.AllRestarted or >= RoutineEvent.OneFailsFast)) RequireNone("failed");
     }
 
     public async Task AddAsync(int count, TimeSpan startDelay = default)
@@ -141,11 +140,11 @@ sealed class MatrixRun(IMatrixHosts hosts, MatrixRow[] rows, MatrixLedger ledger
     {
         await UntilHealthyAsync();
         live.Remove(bad.Index);
-        ledger.BadHost = bad.Name;
+        ledger.BadHost = bad.CanWork ? null : bad.Name;
         Require(await hosts.CallAsync(live[0], "burst"));
         await bad.BeginAsync();
 
-        var moving = rows.Where(row => row.Name != "sleepers").ToArray();
+        var moving = rows.Where(row => row.Name != "sleepers" && !bad.Keeps(row)).ToArray();
         var deadline = hosts.Now + timeout;
         for (var steadyPeriods = 0; steadyPeriods < SteadyPeriods;)
         {
@@ -162,6 +161,11 @@ sealed class MatrixRun(IMatrixHosts hosts, MatrixRow[] rows, MatrixLedger ledger
         await bad.EndAsync();
         ledger.BadHost = null;
         live.Add(bad.Index);
+        if (bad.Fault != RoutineEvent.OneFailsFast) return;
+
+        // It is trusted again only when a job has succeeded there, and gets one every 30 s.
+        await hosts.WaitAsync(TimeSpan.FromSeconds(30));
+        Require(await hosts.CallAsync(live[0], "burst"));
     }
 
     /// <summary>Without disks this loses everything, as the manual says. The hosts must say so too.</summary>

@@ -49,10 +49,10 @@ sealed class LibraryParts
         watch = new HolderWatch(config, voting.Voter, Locks, swim);
         var grantees = new GranteeLog(voting.Voter, swim, replicator.Own);
         var recovery = new GrantRecovery(config, contents.Processes, voting, grantees, voters, swim, outbox);
-        scheduler = new Scheduler(new ScheduleContext(config.Card.Name, registers, Locks, peers, swim), slots);
+        scheduler = new Scheduler(new ScheduleContext(config.Card.Name, registers, Locks, peers, swim, groups), slots);
 
         Queues = new QueueRouter(config, swim, groups, auction.Room.Jobs, slots.Objects, replicator, contents.Items, outbox);
-        var bids = new OwnBids(groups, swim, contents.Processes?.Crashed.Length ?? 0);
+        var bids = new OwnBids(groups, swim);
         var records = new GroupRecords(registers, slots.Objects);
         var followsCrash = contents.Processes?.Crashed.Length > 0 && !replicator.IsDamaged;
         var shards = new ShardController(config, swim, voters, bids, outbox) { FollowsCrash = followsCrash };

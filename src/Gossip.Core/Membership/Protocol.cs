@@ -61,6 +61,7 @@ static class Protocol
     public const ProtocolLevel Queues = ProtocolLevel.V2;
     public const ProtocolLevel ReadinessReports = ProtocolLevel.V5;
     public const ProtocolLevel RegisterDigests = ProtocolLevel.V5;
+    public const ProtocolLevel RestartNotices = ProtocolLevel.V6;
     public const ProtocolLevel Roster = ProtocolLevel.V5;
     public const ProtocolLevel RowPush = ProtocolLevel.V2;
     public const ProtocolLevel RunNames = ProtocolLevel.V6;

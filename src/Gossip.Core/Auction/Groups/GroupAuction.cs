@@ -14,6 +14,7 @@ namespace Gossip.Core.Groups;
 /// </summary>
 sealed class GroupAuction(IMemberList members, SlotTable slots) : INodePart, IMemberObserver, ISlotObserver
 {
+    readonly HashSet<NodeId> restarting = [];
     ulong changes;
     bool watchesPods;
 
@@ -46,10 +47,19 @@ sealed class GroupAuction(IMemberList members, SlotTable slots) : INodePart, IMe
         if (watchesPods && pods.Count > 0) changes++;
     }
 
+    /// <summary>See <see cref="RestartWatch"/>.</summary>
+    public bool KeepsRestarting(NodeId node) => restarting.Contains(node);
+
+    public void SetRestarting(NodeId node, bool isRestarting)
+    {
+        if (isRestarting ? restarting.Add(node) : restarting.Remove(node)) changes++;
+    }
+
     /// <summary>For running the group's code.</summary>
     public GroupBid BidOf(Member member, GroupRules rules)
     {
         var bid = GroupBid.Of(rules, Hearsay.Facts(member, slots.SettingsOf(member.Id), default));
+        if (KeepsRestarting(member.Id) && bid.Tier < BidTier.Leaving) bid = bid with { Tier = BidTier.Leaving, Why = "keeps restarting" };
         // An older node would choose other homes for a queue.
         var isTooSlow = member.Capacity.IsNetworkSlow && !members.HasOlderThan(Protocol.SlowHosts);
         if (isTooSlow && bid.Tier != BidTier.Rejected) bid = bid with { Tier = BidTier.BadDisk, Why = "network is too slow" };

@@ -14,7 +14,7 @@ enum BidTier : byte
     /// <summary>Cordoned or tainted.</summary>
     Reserved,
 
-    /// <summary>Stopping, or its disk is slow.</summary>
+    /// <summary>Stopping or restarting again and again, or its disk is slow.</summary>
     Leaving,
 
     /// <summary>Its disk is full or failing, or its network is too slow.</summary>

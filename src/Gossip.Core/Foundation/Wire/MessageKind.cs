@@ -36,7 +36,7 @@ enum MessageKind : byte
     QueueDrained = 117, QueueOffer = 118, QueueInventory = 119, RejoinReport = 120,
 
     // Shards: 130 to 139
-    ShardReport = 130, ShardAck = 131,
+    ShardReport = 130, ShardAck = 131, RestartNotice = 132,
 
     // Survey of host apps
     HostQuery = 140, HostReport = 141, ReadinessQuery = 142, ReadinessReport = 143,

@@ -85,10 +85,14 @@ sealed class DeclaredSchedule(ScheduleSpec spec, long declaredAt, ScheduleContex
 
     long TurnAt(TickId tick)
     {
-        if (Record.Known.Running.Any(run => run.Tick == tick)) return Record.ChangedAt + standbyDelay;
+        var isRunning = Record.Known.Running.Any(run => run.Tick == tick);
+        var dueAt = isRunning || tick.IsTriggered ? Record.ChangedAt : tick.At;
+        if (context.KeepsRestarting(context.Host)) return dueAt + standbyDelay + YieldDelay;
+        if (isRunning) return dueAt + standbyDelay;
         var isFirst = Record.Known.Host is not { } host || host == context.Host || !context.Peers.CanRespond(NodeId.Of(host))
-            || context.Members.Find(NodeId.Of(host))!.Capacity.IsStopping || tick == new TickId(ownTrigger, IsTriggered: true);
-        return (tick.IsTriggered ? Record.ChangedAt : tick.At) + (isFirst ? 0 : standbyDelay) + (Yields(isFirst) ? YieldDelay : 0);
+            || context.Members.Find(NodeId.Of(host))!.Capacity.IsStopping || tick == new TickId(ownTrigger, IsTriggered: true)
+            || context.KeepsRestarting(host);
+        return dueAt + (isFirst ? 0 : standbyDelay) + (Yields(isFirst) ? YieldDelay : 0);
     }
 
     void CountFailures()

@@ -1,3 +1,4 @@
+using Gossip.Core.Groups;
 using Gossip.Core.Locks;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
@@ -7,7 +8,8 @@ using Gossip.Core.Turns;
 namespace Gossip.Core.Schedules;
 
 /// <summary>What the schedules of one node share.</summary>
-sealed class ScheduleContext(string host, TextRegisters registers, LockClient locks, LockPeers peers, IMemberList members)
+sealed class ScheduleContext(
+    string host, TextRegisters registers, LockClient locks, LockPeers peers, IMemberList members, GroupAuction groups)
 {
     long lastRunId;
 
@@ -28,6 +30,8 @@ sealed class ScheduleContext(string host, TextRegisters registers, LockClient lo
     public bool HasMajority => peers.HasMajority;
 
     public static ObjectName RegisterOf(string schedule) => TextRegisters.NameOf($"gossip-schedule-{schedule}");
+
+    public bool KeepsRestarting(string name) => groups.KeepsRestarting(NodeId.Of(name));
 
     public long Now(Turn turn) => turn.Wall.UnixMilliseconds;
 

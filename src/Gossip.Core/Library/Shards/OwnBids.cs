@@ -7,8 +7,7 @@ using Gossip.Core.Primitives;
 namespace Gossip.Core.Shards;
 
 /// <summary>This host's bids for the singletons and shard sets that it declares. They travel in its <see cref="ShardReport"/>.</summary>
-/// <param name="crashes">Of this host's processes, since one last stopped in order.</param>
-sealed class OwnBids(GroupAuction auction, IMemberList members, int crashes)
+sealed class OwnBids(GroupAuction auction, IMemberList members)
 {
     /// <summary>Missed labels cost at most 1,000, so a starting host loses to every serving one of its tier.</summary>
     const int StartingPenalty = 2000;
@@ -16,15 +15,9 @@ sealed class OwnBids(GroupAuction auction, IMemberList members, int crashes)
     /// <summary>An app's start may be waiting for a shard of its own, and must not wait for ever.</summary>
     static readonly TimeSpan MaxStartTime = TimeSpan.FromMinutes(5);
 
-    /// <summary>A host that has crashed so often in a row is a last resort, until it has stayed up for <see cref="Probation"/>.</summary>
-    const int CrashesBeforeProbation = 3;
-
-    static readonly TimeSpan Probation = TimeSpan.FromSeconds(30);
-
     readonly SortedDictionary<string, GroupRules> rules = new(StringComparer.Ordinal);
     ulong? judgedAt;
-    Instant? startingUntil, probationUntil;
-    bool isOnProbation = crashes >= CrashesBeforeProbation;
+    Instant? startingUntil;
 
     /// <summary>By group: <c>singleton/NAME</c> or <c>shard/NAME</c>.</summary>
     public ImmutableSortedDictionary<string, GroupBid> All { get; private set; } = ShardReport.NoBids;
@@ -51,11 +44,6 @@ sealed class OwnBids(GroupAuction auction, IMemberList members, int crashes)
     public bool Update(Instant now)
     {
         if (now >= startingUntil) SetServing(true, now);
-        if (isOnProbation && now >= (probationUntil ??= now + Probation))
-        {
-            isOnProbation = false;
-            judgedAt = null;
-        }
         if (rules.Count == 0 || judgedAt == auction.Version) return false;
         judgedAt = auction.Version;
         var (self, before) = (members.Find(members.Self)!, All);
@@ -66,7 +54,6 @@ sealed class OwnBids(GroupAuction auction, IMemberList members, int crashes)
     GroupBid BidOf(Member self, GroupRules placement)
     {
         var bid = auction.BidOf(self, placement);
-        if (isOnProbation && bid.Tier < BidTier.Leaving) bid = bid with { Tier = BidTier.Leaving, Why = "host keeps crashing" };
         if (startingUntil is null || bid.Tier == BidTier.Rejected) return bid;
         return bid with { Penalty = bid.Penalty + StartingPenalty, Why = bid.Why.Length > 0 ? bid.Why : "app is starting" };
     }

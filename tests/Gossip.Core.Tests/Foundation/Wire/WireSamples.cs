@@ -174,6 +174,7 @@ static class WireSamples
             Bids = ShardReport.NoBids.Add("shard/tenants", new GroupBid(BidTier.Reserved, 500, "node is cordoned")),
         }),
         Of(new ShardAck(7, 8, 9, 10)),
+        Of(new RestartNotice(new NodeId(7), TimeSpan.FromSeconds(30))),
         Of(new LinkProbe(LinkPaths.Streams, new Instant(7), 2, Node) { IsResponse = true, Down = LinkPaths.Datagrams }),
         Of(new Relayed(Node, "ab"u8.ToArray())),
         Of(new Fragment(new TunnelId(7, new Instant(8)), 10, 9, IsFirst: true, IsLast: false, "ab"u8.ToArray())),

@@ -174,14 +174,15 @@ public class BadNetworkHostTests
         Assert.Equal([(1, LockStatus.Held), (2, LockStatus.Held), (1, LockStatus.Lost)], events);
     }
 
-    [Fact]
-    public void A_host_that_keeps_crashing_gets_no_shards_until_it_stays_up()
+    [Theory, InlineData(false), InlineData(true)]
+    public void A_host_that_keeps_crashing_gets_no_shards_until_it_stays_up(bool losesDisk)
     {
         var apps = Array.ConvertAll(Nodes, node => new LockedWork(node, GroupRules.None));
         cluster.Run(10);
         for (var crashes = 1; crashes < 10; crashes++)
         {
             Nodes[1].Kill();
+            if (losesDisk) Nodes[1].LoseDisk();
             cluster.Run(1);
             Nodes[1].Start();
             apps[1] = new LockedWork(Nodes[1], GroupRules.None);

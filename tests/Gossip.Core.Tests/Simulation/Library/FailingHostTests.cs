@@ -152,6 +152,25 @@ public sealed class FailingHostTests
         Assert.Equal(100, cluster.Ended.Distinct().Count());
     }
 
+    [Fact]
+    public void A_queue_leaves_an_owner_that_keeps_restarting_and_returns_when_it_stays_up()
+    {
+        cluster.Hosts.EnqueueMany(cluster.Nodes[0], 100);
+        var owner = cluster.Owner;
+        for (var restart = 1; restart <= 8; restart++)
+        {
+            owner.LosePower();
+            owner.LoseDisk();
+            owner.Start();
+            cluster.Run(4);
+            Assert.Equal(restart < 3, cluster.Owner == owner);
+        }
+        cluster.Run(35);
+
+        Assert.Equal(owner, cluster.Owner);
+        Assert.Equal(100, Count.Ready);
+    }
+
     void Serve(int attempts)
     {
         cluster.Handlers = [cluster.Handlers[0] with { Policy = QueuePolicy.Default with { MaxAttempts = attempts } }];

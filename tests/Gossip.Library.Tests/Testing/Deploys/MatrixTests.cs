@@ -5,7 +5,14 @@ namespace Gossip.Testing.Tests.Deploys;
 
 public sealed class MatrixTests
 {
-    public static MatrixTheoryData<RoutineEvent, bool> Columns => new(Enum.GetValues<RoutineEvent>(), [false, true]);
+    /// <summary>Of the bad hosts, only one that restarts reads its disk.</summary>
+    public static TheoryData<RoutineEvent, bool> Columns =>
+    [
+        .. from column in Enum.GetValues<RoutineEvent>()
+           from haveDisks in (bool[])[false, true]
+           where haveDisks || column is < RoutineEvent.OneFailsFast or RoutineEvent.OneKeepsRestarting
+           select (column, haveDisks),
+    ];
 
     [Theory]
     [MemberData(nameof(Columns))]
