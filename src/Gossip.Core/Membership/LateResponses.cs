@@ -8,39 +8,52 @@ namespace Gossip.Core.Membership;
 /// </summary>
 sealed class LateResponses(LocalHealth health)
 {
+    const int MaxProbes = 128;
+
     /// <summary>Twice the longest round trip that timeouts adapt to.</summary>
     static readonly TimeSpan LateAfter = TimeSpan.FromSeconds(4);
 
     /// <summary>Without any response for so long, the node is cut off or alone, and not slow.</summary>
     static readonly TimeSpan Memory = TimeSpan.FromMinutes(2);
 
-    readonly List<(ulong Seq, Instant At)> probes = [];
-    Instant timelyAt, slowUntil;
-    NodeId latePeer;
+    readonly Instant[] sentAt = new Instant[MaxProbes];
+    ulong lastSeq;
+    Instant slowUntil;
+
+    /// <summary>The first late ack since the last timely response.</summary>
+    (NodeId Peer, Instant At)? firstLate;
 
     public bool IsSlow(Instant now) => now < slowUntil;
 
     public void OnProbe(ulong seq, Instant now)
     {
-        while (probes.Count > 0 && now - probes[0].At > Memory) probes.RemoveAt(0);
-        probes.Add((seq, now));
+        lastSeq = seq;
+        sentAt[seq % MaxProbes] = now;
     }
 
-    /// <summary>An ack or a nack of that peer.</summary>
-    public void OnResponse(ulong seq, NodeId peer, Instant now)
+    /// <summary>A late nack shows nothing, because a relay waits long for an overloaded target.</summary>
+    public void OnNack(ulong seq, Instant now)
     {
-        if (probes.Count == 0 || seq < probes[0].Seq || seq > probes[^1].Seq) return;
-        var sent = probes[(int)(seq - probes[0].Seq)].At; // Probes are numbered without gaps.
-        if (now - sent < LateAfter)
-        {
-            timelyAt = now;
-            slowUntil = default;
-            latePeer = NodeId.None;
-            return;
-        }
-        var isExplained = health.HasStalledSince(sent) || now - sent < LateAfter + (2 * health.LagWith(peer));
-        if (isExplained || timelyAt > sent) return;
-        if (latePeer == NodeId.None) latePeer = peer;
-        if (peer != latePeer || IsSlow(now)) slowUntil = now + Memory;
+        if (SentAt(seq) is { } sent && now - sent < LateAfter) Clear();
+    }
+
+    public void OnAck(ulong seq, NodeId peer, Instant now)
+    {
+        if (SentAt(seq) is not { } sent) return;
+        if (now - sent < LateAfter) Clear();
+        if (health.HasStalledSince(sent) || now - sent < LateAfter + (2 * health.LagWith(peer))) return;
+        var first = firstLate ??= (peer, now);
+
+        // After a pause of the peers, or an outage, old acks arrive in one burst.
+        var isLasting = sent > first.At && peer != first.Peer;
+        if (isLasting || IsSlow(now)) slowUntil = now + Memory;
+    }
+
+    Instant? SentAt(ulong seq) => seq > 0 && seq <= lastSeq && lastSeq - seq < MaxProbes ? sentAt[seq % MaxProbes] : null;
+
+    void Clear()
+    {
+        slowUntil = default;
+        firstLate = null;
     }
 }

@@ -142,9 +142,9 @@ sealed class ProbeCycle(
         return true;
     }
 
-    public void OnNack(in Nack nack, NodeId relay, Turn turn)
+    public void OnNack(in Nack nack, Turn turn)
     {
-        Late.OnResponse(nack.Seq, relay, turn.Monotonic);
+        Late.OnNack(nack.Seq, turn.Monotonic);
         health.OnResponse();
         hasNack |= nack.Target == target && nack.Seq >= firstSeq;
     }
@@ -153,7 +153,7 @@ sealed class ProbeCycle(
     public bool OnAck(in Ack ack, Turn turn)
     {
         health.OnResponse();
-        Late.OnResponse(ack.Seq, ack.Node, turn.Monotonic);
+        Late.OnAck(ack.Seq, ack.Node, turn.Monotonic);
         if (ack.Seq < firstSeq || ack.Seq > seq || ack.Node != target) return false;
         turn.Effects.Cancel(TimeoutTimer);
         // After the timeout, the ack may be that of an indirect probe.

@@ -192,7 +192,7 @@ sealed class Swim : INodePart, IMemberList, IPiggyback, IReportObserver, ISendOb
                 relay.OnRequest(PingRequest.Read(ref reader), turn);
                 break;
             case MessageKind.Nack:
-                probe.OnNack(Nack.Read(ref reader), message.Sender, turn);
+                probe.OnNack(Nack.Read(ref reader), turn);
                 break;
             case MessageKind.Ack:
                 OnAck(Ack.Read(ref reader), message.Sender, turn);

@@ -8,7 +8,7 @@ static class WatchedPeer
 {
     public const byte Direct = 1, Proxied = 0;
 
-    /// <summary>Nothing else may close the socket until this has ended, or the watcher would take that for the end of the process.</summary>
+    /// <summary>Nothing else may close the socket meanwhile, or the watcher would take that for the end of the process.</summary>
     public static async Task ServeAsync(
         IConnection socket, ReadOnlyMemory<byte> hello, Sealer sealer, IArrivals arrivals, CancellationToken stop)
     {

@@ -28,7 +28,7 @@ public class BadNetworkHostTests
         var bad = Array.FindIndex(apps, app => app.Running.Contains(LockedWork.Singleton));
 
         Impair(bad, fault);
-        cluster.Run(60);
+        cluster.Run(SettlingSeconds(fault));
 
         AssertAllRunsOn([.. apps.Where(app => app != apps[bad])], seconds: 90);
         Repair(bad);
@@ -49,7 +49,7 @@ public class BadNetworkHostTests
         Assert.Contains(LockedWork.Singleton, apps[1].Running);
 
         Impair(1, fault);
-        cluster.Run(60);
+        cluster.Run(SettlingSeconds(fault));
 
         AssertAllRunsOn([apps[0], apps[2]], seconds: 60);
     }
@@ -106,7 +106,7 @@ public class BadNetworkHostTests
         cluster.Serve(sound, item => started.Add(item.Id));
 
         Impair(bad, fault);
-        cluster.Run(60);
+        cluster.Run(SettlingSeconds(fault));
 
         for (var i = 1; i < 30; i++)
         {
@@ -132,7 +132,7 @@ public class BadNetworkHostTests
             };
             node.Ask(new DeclareSchedule(ScheduleSpec.Every("report", 5_000)), _ => { });
         }
-        cluster.Run(60);
+        cluster.Run(SettlingSeconds(fault));
         var before = ticks.Count;
 
         cluster.Run(60);
@@ -148,7 +148,7 @@ public class BadNetworkHostTests
         var bad = Array.FindIndex(pods.World.Nodes, Runs);
 
         Impair(pods.World, bad, fault);
-        pods.For(90.Seconds());
+        pods.For((SettlingSeconds(fault) + 30).Seconds());
 
         for (var second = 0; second < 60; second++)
             Assert.Contains(pods.For(1.Seconds()).World.Nodes, node => node.Index != bad && Runs(node));
@@ -191,6 +191,20 @@ public class BadNetworkHostTests
         cluster.Run(40);
         Assert.Equal(4, apps[1].Running.Count);
     }
+
+    [Fact]
+    public void A_host_whose_peers_were_paused_does_not_take_itself_for_slow()
+    {
+        foreach (var peer in Nodes[1..]) peer.Pause();
+        cluster.Run(12);
+        foreach (var peer in Nodes[1..]) peer.Resume();
+
+        bool IsSlow() => Nodes[0].Machine!.Members.IsNetworkSlow(Nodes[0].Now.Monotonic);
+        Assert.False(cluster.World.RunUntil(IsSlow, 10.Seconds(), TimeSpan.FromMilliseconds(10)));
+    }
+
+    /// <summary>A slow host needs two round trips to find that out, and half of one to say so.</summary>
+    static int SettlingSeconds(string fault) => fault == "20 s away" ? 150 : 60;
 
     void AssertAllRunsOn(LockedWork[] apps, int seconds)
     {

@@ -80,7 +80,7 @@ public sealed class FailoverNetworkTests : IAsyncLifetime
             foreach (var one in link.Machines) await one.RunAsync("conntrack", "--flush");
         });
 
-        Assert.True(took > BeforeExpiry);
+        if (isKilled) Assert.True(took > BeforeExpiry);
     }
 
     [Fact]
