@@ -94,7 +94,7 @@ sealed class GossipOutbox(GossipNode node, IEnumerable<OutboxSource> sources) : 
         };
         // Such an id is free again when its job ends, so it cannot tell the queue that a row is relayed twice.
         var idempotencyKey = options.UniqueWhileActive ? (ulong)Random.Shared.NextInt64(1, long.MaxValue) : 0;
-        new RowOptions(options.Priority, QueueTracing.Capture(), headers, idempotencyKey).WriteTo(job);
+        new RowOptions(options.Priority, QueueTracing.Capture(), headers, idempotencyKey) { Name = options.Name }.WriteTo(job);
         return job;
     }
 

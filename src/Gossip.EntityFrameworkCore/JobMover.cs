@@ -70,6 +70,7 @@ sealed partial class JobMover(OutboxTable table, OutboxHealth health, GossipNode
         {
             Id = job.JobId,
             UniqueWhileActive = stored.IdempotencyKey != 0,
+            Name = stored.Name,
             Key = job.Key,
             Priority = stored.Priority,
             Delay = job.DueAt - node.ClusterTime.GetUtcNow() is { Ticks: > 0 } left ? left : TimeSpan.Zero,

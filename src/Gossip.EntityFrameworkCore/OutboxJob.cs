@@ -19,13 +19,13 @@ public class OutboxJob
     /// <summary>See <see cref="EnqueueOptions.Key"/>.</summary>
     public string? Key { get; set; }
 
-    /// <summary>See <see cref="EnqueueOptions.Priority"/>. It is 1,000,000 higher if <see cref="Trace"/> has options.</summary>
+    /// <summary>See <see cref="EnqueueOptions.Priority"/>. It is 1 or 2 million higher if <see cref="Trace"/> has options.</summary>
     public int Priority { get; set; }
 
     /// <summary>The job does not start earlier. Null if it has no delay.</summary>
     public DateTimeOffset? DueAt { get; set; }
 
-    /// <summary>The caller's W3C trace context, after any headers and <see cref="EnqueueOptions.UniqueWhileActive"/>.</summary>
+    /// <summary>The caller's W3C trace context, after any headers, name and <see cref="EnqueueOptions.UniqueWhileActive"/>.</summary>
     public string? Trace { get; set; }
 
     /// <summary>Why the last attempt to relay it failed. It is tried again until it is deleted.</summary>

@@ -30,4 +30,14 @@ public static class TypedOutboxExtensions
     public static string Enqueue<TItem, TResult>(
         this IGossipOutbox outbox, DbContext context, QueueName<TItem, TResult> queue, TItem item, EnqueueOptions? options = null) =>
         outbox.Enqueue(context, queue.Name, item, options);
+
+    /// <inheritdoc cref="IGossipOutbox.EnqueueAsync"/>
+    public static Task<string> EnqueueAsync(
+        this IGossipOutbox outbox, DbContext context, QueueName queue, EnqueueOptions? options = null,
+        CancellationToken cancel = default) =>
+        outbox.EnqueueAsync(context, queue.Name, QueueName.NoItem, options, cancel);
+
+    /// <inheritdoc cref="IGossipOutbox.EnqueueAsync"/>
+    public static string Enqueue(this IGossipOutbox outbox, DbContext context, QueueName queue, EnqueueOptions? options = null) =>
+        outbox.Enqueue(context, queue.Name, QueueName.NoItem, options);
 }

@@ -9,6 +9,7 @@ static class JobsTour
     [
         "jobs: paused with 1 ready", "jobs: ran tea+pot, cup, last", "jobs: Succeeded after 1 with 2", "jobs: middleware saw baskets",
         "jobs: 1 schedule, paused True", "jobs: broadcast tea+pot", "jobs: lock held True", "jobs: mailer on port 8080",
+        "jobs: Purge has Succeeded without an argument",
     ];
 
     const string Source = """
@@ -30,6 +31,7 @@ static class JobsTour
                 .AddServiceDiscovery().AddGossipServiceEndpointProvider(options => options.Ports["http"] = 8080)
                 .AddHostedService<JobsTour>()
                 .AddGossip(gossip => gossip.UseQueueJson(JobsJson.Default.Options).UseMiddleware<Announcer>()
+                    .AddQueue<Purger>(new QueueName("purge"))
                     .AddQueue<Basket, int>("baskets", Count, queue => queue.RetryFor(TimeSpan.FromDays(1))));
 
             protected override async Task ExecuteAsync(CancellationToken cancel)
@@ -67,6 +69,10 @@ static class JobsTour
                 Console.WriteLine($"jobs: ran {string.Join(", ", ran)}");
                 var found = await jobs.FindAsync("baskets", first.Id, cancel);
                 Console.WriteLine($"jobs: {found?.State} after {found?.Attempts.Count} with {found?.ResultJson}");
+                var purge = await queues.EnqueueAsync(new QueueName("purge"), new() { Name = "Purge" }, cancel);
+                await purge.WaitAsync(cancel);
+                found = await jobs.FindAsync(purge.Id, cancel);
+                Console.WriteLine($"jobs: {found?.Name} has {found?.State} without an argument");
             }
 
             static Task<int> Count(Basket basket, QueueContext context, CancellationToken stop)
@@ -75,6 +81,11 @@ static class JobsTour
                 if (basket.Products is ["tick"]) ticked.TrySetResult();
                 return Task.FromResult(basket.Products.Count);
             }
+        }
+
+        sealed class Purger : IQueueHandler
+        {
+            public Task HandleAsync(QueueContext context, CancellationToken stop) => Task.CompletedTask;
         }
 
         sealed class Announcer : IWorkMiddleware

@@ -44,6 +44,7 @@ static class Protocol
     public const ProtocolLevel Instances = ProtocolLevel.V4;
     public const ProtocolLevel JobExtensions = ProtocolLevel.V4;
     public const ProtocolLevel JobHeaders = ProtocolLevel.V5;
+    public const ProtocolLevel JobNames = ProtocolLevel.V6;
     public const ProtocolLevel Jobs = ProtocolLevel.V3;
     public const ProtocolLevel Lag = ProtocolLevel.V4;
     public const ProtocolLevel Links = ProtocolLevel.V3;

@@ -42,6 +42,7 @@ sealed class DashboardEndpoints(ClusterAccess node, Authorizer authorizer)
             case DashboardPage.Schedule: return await hosts.ShowScheduleAsync(name, visitor, context.RequestAborted);
             case DashboardPage.ChangeSchedule: return await HostActions.ChangeScheduleAsync(context, node, visitor, name, route.Choice);
             case DashboardPage.Queue or DashboardPage.PauseQueue or DashboardPage.Jobs or DashboardPage.Job or DashboardPage.ChangeFailed:
+            case DashboardPage.AllJobs or DashboardPage.RunJobAgain:
             case DashboardPage.JobSchedules or DashboardPage.JobSchedule or DashboardPage.ChangeJobSchedule:
                 return await new JobEndpoints(context, node, visitor, route).RespondAsync();
         }

@@ -9,6 +9,7 @@ enum DashboardPage : byte
 {
     Stream, Pod, PodUsage, Workload, Node, NodeUsage, Service, Host, Group, NodeGroups, FailedItems, ChangeJob, Schedule,
     ChangeSchedule, Queue, PauseQueue, Jobs, Job, JobSchedules, JobSchedule, ChangeJobSchedule, Servers, Namespaces, ChangeFailed,
+    AllJobs, RunJobAgain,
 }
 
 /// <summary>
@@ -48,6 +49,9 @@ sealed record DashboardRoute(DashboardPage Page, Permission Permission, ObjectNa
         ("GET", ["queues", var name]) => OfHost(DashboardPage.Queue, Visitor.OnHosts("list", "queues", name: name)),
         ("GET", ["queues", var name, "jobs", var state]) =>
             OfHost(DashboardPage.Jobs, Visitor.OnHosts("get", "queues", state == "failed" ? "failed" : "jobs", name), state),
+        ("GET", ["jobs", var state]) =>
+            OfHost(DashboardPage.AllJobs, Visitor.OnHosts("get", "queues", state == "failed" ? "failed" : "jobs"), state),
+        ("POST", ["queues", var name, "rerun"]) => OfAction(DashboardPage.RunJobAgain, "queues", name, "rerun"),
         ("GET", ["queues", var name, "job"]) => OfHost(DashboardPage.Job, Visitor.OnHosts("get", "queues", "jobs", name)),
         ("POST", ["queues", var name, ("retry" or "run" or "cancel" or "delete") and var action]) =>
             OfAction(DashboardPage.ChangeJob, "queues", name, action),

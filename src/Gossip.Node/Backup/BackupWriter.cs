@@ -54,7 +54,7 @@ sealed class BackupWriter(BackupNode node)
         for (var attempt = 0; attempt < MaxAttempts; attempt++)
         {
             await using var queues = new QueueBackup(node, cancel);
-            await queues.BeginAsync(QueuesOf(hosts), async () => QueuesOf(await SurveyAsync(cancel).ConfigureAwait(false)))
+            await queues.BeginAsync(hosts.Queues, async () => (await SurveyAsync(cancel).ConfigureAwait(false)).Queues)
                 .ConfigureAwait(false);
             foreach (var queue in queues.Queues)
                 if (await IsPausedAsync(queue, cancel).ConfigureAwait(false)) yield return new PausedQueueLine(queue);
@@ -77,15 +77,12 @@ sealed class BackupWriter(BackupNode node)
         }
     }
 
-    static IEnumerable<string> QueuesOf(HostsSurveyed hosts) =>
-        hosts.Reports.Values.SelectMany(host => host.Queues).Select(queue => queue.Name).Distinct();
-
     async Task<HostsSurveyed> SurveyAsync(CancellationToken cancel)
     {
         var hosts = await node.AskAsync<HostsSurveyed>(new SurveyHosts(), "hosts", cancel).ConfigureAwait(false);
         if (!hosts.Silent.IsEmpty)
             throw new GossipRefusedException($"{string.Join(", ", hosts.Silent)} did not say which queues they hold. Try again");
-        if (hosts.Reports.FirstOrDefault(host => host.Value.IsCut && host.Value.Queues.Length == HostReport.MaxEntries).Key is { } crowded)
+        if (hosts.CrowdedHost is { } crowded)
             throw new GossipRefusedException($"{crowded} has more than {HostReport.MaxEntries} queues, which a backup cannot list");
         return hosts;
     }

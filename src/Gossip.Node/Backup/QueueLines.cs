@@ -35,7 +35,8 @@ sealed record ItemLine(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] long Sequence = 0,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] int Priority = 0,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] ParentJob[]? After = null,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] ulong UniqueJob = 0) : QueueLine
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] ulong UniqueJob = 0,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] string? Name = null) : QueueLine
 {
     public static ItemLine Of(string queue, QueueItem item)
     {
@@ -44,13 +45,14 @@ sealed record ItemLine(
             queue, item.Id, item.Body.ToArray(), item.Wait == 0 ? 0 : item.Since.UnixMilliseconds + item.Wait, item.State == ItemState.Dead,
             item.Failures, item.Error, item.Trace, details.KeyHash == 0 ? null : details.OrderKey, details.Sequence, details.Priority,
             details.After.Length == 0 ? null : Array.ConvertAll(details.After, ParentJob.Of),
-            details.IsUniqueWhileActive ? item.EnqueuedBy : 0);
+            details.IsUniqueWhileActive ? item.EnqueuedBy : 0, details.Name.Length == 0 ? null : details.Name);
     }
 
     public override bool IsValid() => IsJob(Queue, Id)
         && this is { Payload.Length: <= QueueLimits.BodyBytes, Failures: >= 0, DueAt: >= 0 }
         && After is null or { Length: <= QueueLimits.MaxParents }
         && Fits(Error, QueueLimits.ErrorBytes) && Fits(Trace, QueueLimits.TraceBytes) && Fits(Key, QueueLimits.IdBytes)
+        && Fits(Name, QueueLimits.NameBytes)
         && Array.TrueForAll(After ?? [], job => job is { Slot: >= 0 and < QueueSlots.Total } && IsJob(job.Queue, job.Id));
 
     public override CallQueue ToCall(long now) => new(Queue, QueueCall.Of(QueueOperation.Restore, Id) with
@@ -65,6 +67,7 @@ sealed record ItemLine(
         Details = new JobDetails
         {
             OrderKey = Key ?? "",
+            Name = Name ?? "",
             Sequence = Sequence,
             Priority = Priority,
             IsUniqueWhileActive = UniqueJob != 0,

@@ -50,14 +50,63 @@ sealed class GossipJobs : IGossipJobs
     public async Task<JobPage<JobInfo>> ListAsync(string queue, JobState state, JobQuery? query = null, CancellationToken cancel = default)
     {
         QueueArguments.CheckQueue(queue);
-        if (!Enum.IsDefined(state)) throw new ArgumentOutOfRangeException(nameof(state), state, $"it is no {nameof(JobState)}");
         return await JobPages.ReadAsync(
-            caller, queue, (ItemStage)state, query ?? FirstPage, item => JobViews.Job(queue, item, caller), cancel).ConfigureAwait(false);
+            caller, queue, StageOf(state), query ?? FirstPage, item => JobViews.Job(queue, item, caller), cancel).ConfigureAwait(false);
     }
 
     public async Task<bool> RetryAsync(string queue, string id, CancellationToken cancel = default) =>
         (await CallJobAsync(QueueOperation.RetryDead, queue, id, cancel).ConfigureAwait(false)).Status == QueueStatus.Done
         || (await CallJobAsync(QueueOperation.EndDelay, queue, id, cancel).ConfigureAwait(false)).Status == QueueStatus.Done;
+
+    public async Task<bool> RunAgainAsync(string queue, string id, CancellationToken cancel = default)
+    {
+        var found = await CallJobAsync(QueueOperation.Find, queue, id, cancel).ConfigureAwait(false);
+        if (found.Items is not [{ IsFinal: true, Details: var finished }]) return false;
+        if (finished.Payload.IsEmpty)
+            throw new QueueException(QueueError.NoPayload, $"queue {queue}: job {id} cannot run again, because its payload was not kept. "
+                + "That needs KeepPayloads in the queue's options before the job ends, and release 0.6 on all hosts. "
+                + $"A queue keeps the latest {QueueLimits.QueueBytes >> 20} MiB");
+        // A final state wins over any later version, so this is a new item. As a unique job, it is added once if two callers race.
+        var call = QueueCall.Of(QueueOperation.Enqueue, id) with
+        {
+            Trace = QueueTracing.Capture(),
+            Body = finished.Payload,
+            Details = new JobDetails
+            {
+                Name = finished.Name,
+                OrderKey = finished.OrderKey,
+                Priority = finished.Priority,
+                IsUniqueWhileActive = true,
+            },
+        };
+        var result = await CallAsync(new CallQueue(queue, call), cancel).ConfigureAwait(false);
+        if (result.Status is not (QueueStatus.Done or QueueStatus.Duplicate)) throw QueueCaller.Rejection(queue, result);
+        return result.Status == QueueStatus.Done;
+    }
+
+    public async Task<JobInfo?> FindAsync(string id, CancellationToken cancel = default)
+    {
+        QueueArguments.CheckText(id, nameof(id));
+        return await (await SurveyAsync(cancel).ConfigureAwait(false)).FindAsync(id, cancel).ConfigureAwait(false);
+    }
+
+    public async Task<bool> CancelAsync(string id, CancellationToken cancel = default) =>
+        await FindAsync(id, cancel).ConfigureAwait(false) is { } job
+        && (await CallJobAsync(QueueOperation.Cancel, job.Queue, id, cancel).ConfigureAwait(false)).Status == QueueStatus.Done;
+
+    public async Task<bool> RetryAsync(string id, CancellationToken cancel = default) =>
+        await FindAsync(id, cancel).ConfigureAwait(false) is { } job && await RetryAsync(job.Queue, id, cancel).ConfigureAwait(false);
+
+    public async Task<bool> RunAgainAsync(string id, CancellationToken cancel = default) =>
+        await FindAsync(id, cancel).ConfigureAwait(false) is { } job && await RunAgainAsync(job.Queue, id, cancel).ConfigureAwait(false);
+
+    public async Task<JobPage<JobInfo>> ListAsync(JobState state, JobQuery? query = null, CancellationToken cancel = default)
+    {
+        var stage = StageOf(state);
+        return await (await SurveyAsync(cancel).ConfigureAwait(false)).ListAsync(stage, query ?? FirstPage, cancel).ConfigureAwait(false);
+    }
+
+    public Task<AllQueues> SurveyAsync(CancellationToken cancel) => AllQueues.SurveyAsync(this, caller, time, cancel);
 
     public async Task<QueueSummary> GetQueueAsync(string queue, CancellationToken cancel = default) =>
         JobViews.Queue(await DescribeAsync(queue, cancel).ConfigureAwait(false));
@@ -94,6 +143,10 @@ sealed class GossipJobs : IGossipJobs
         schedules.ChangeAsync(QueueOperation.Cancel, name, cancel);
 
     public Task<IGossipJob?> TriggerScheduleAsync(string name, CancellationToken cancel = default) => schedules.TriggerAsync(name, cancel);
+
+    static ItemStage StageOf(JobState state) => Enum.IsDefined(state)
+        ? (ItemStage)state
+        : throw new ArgumentOutOfRangeException(nameof(state), state, $"it is no {nameof(JobState)}");
 
     /// <summary>The setting travels by gossip, so the owners are asked until all follow it.</summary>
     async Task SetPausedAsync(string queue, bool isPaused, CancellationToken cancel)

@@ -76,6 +76,9 @@ public sealed record JobInfo
     /// <inheritdoc cref="IGossipJob.Id"/>
     public required string Id { get; init; }
 
+    /// <summary><see cref="EnqueueOptions.Name"/>. Without one, the name of the schedule whose tick it is, or else its queue's.</summary>
+    public string Name { get => field ?? Queue; init; }
+
     /// <inheritdoc cref="JobState"/>
     public required JobState State { get; init; }
 
@@ -115,7 +118,10 @@ public sealed record JobInfo
     /// <summary>Why it last failed, or why the queue cancelled it.</summary>
     public string? Error { get; init; }
 
-    /// <summary>The serialized item. Null in a list, and once the job has succeeded or is cancelled.</summary>
+    /// <summary>
+    /// The serialized item. Null in a list, and once the job has succeeded or is cancelled, unless its queue has
+    /// <see cref="QueueOptions.KeepPayloads"/>.
+    /// </summary>
     public string? ItemJson { get; init; }
 
     /// <summary>Its headers. Empty whenever <see cref="ItemJson"/> is null.</summary>

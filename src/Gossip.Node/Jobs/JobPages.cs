@@ -6,6 +6,10 @@ using Gossip.Node.Queues;
 
 namespace Gossip.Node.Jobs;
 
+/// <summary>Items of one queue, each with the position that follows it.</summary>
+/// <param name="Next">The position after all that was searched; null at the end.</param>
+sealed record ListedItems(List<(QueueItem Item, QueueCursor After)> Items, QueueCursor? Next);
+
 /// <summary>Collects one page of a listing from a queue's owners.</summary>
 static class JobPages
 {
@@ -15,24 +19,43 @@ static class JobPages
     public static async Task<JobPage<T>> ReadAsync<T>(
         QueueCaller caller, string queue, ItemStage? stage, JobQuery query, Converter<QueueItem, T> view, CancellationToken cancel)
     {
+        CheckLimit(query);
+        var start = Parse(query.Cursor ?? "") ?? throw BadCursor(nameof(query));
+        var listed = await ListAsync(caller, queue, stage, query, start, cancel).ConfigureAwait(false);
+        return new JobPage<T>(listed.Items.ConvertAll(one => view(one.Item)), Format(listed.Next));
+    }
+
+    public static void CheckLimit(JobQuery query)
+    {
         if (query.Limit is < 1 or > MaxLimit)
             throw new ArgumentOutOfRangeException(nameof(query), query.Limit, $"Limit must be from 1 to {MaxLimit}");
+    }
+
+    public static ArgumentException BadCursor(string parameter) => new("Cursor must be the value of Next in the previous page", parameter);
+
+    /// <param name="start">In place of the query's cursor.</param>
+    public static async Task<ListedItems> ListAsync(
+        QueueCaller caller, string queue, ItemStage? stage, JobQuery query, QueueCursor start, CancellationToken cancel)
+    {
         var search = Codec.Cut(query.Search ?? "", QueueLimits.IdBytes);
-        QueueCursor? next = Parse(query.Cursor ?? "")
-            ?? throw new ArgumentException("Cursor must be the value of Next in the previous page", nameof(query));
-        List<QueueItem> items = [];
+        QueueCursor? next = start;
+        List<(QueueItem, QueueCursor)> items = [];
         for (var calls = 0; next is { } cursor && items.Count < query.Limit && (search.Length == 0 || calls < MaxSearchCalls); calls++)
         {
             var call = cursor.Call(QueueOperation.List) with { Id = search, Stage = stage, Limit = query.Limit - items.Count };
             var page = (await caller.CallAsync(new CallQueue(queue, call), cancel).ConfigureAwait(false)).Result;
-            items.AddRange(page.Items);
+            items.AddRange(page.Items.Select(item => (item, new QueueCursor(cursor.Remaining, page.Slots & cursor.Current, item.Key))));
             next = cursor.Next(page);
         }
-        return new JobPage<T>(items.ConvertAll(view), Format(next));
+        return new ListedItems(items, next);
     }
 
-    public static string? Format(QueueCursor? cursor) =>
-        cursor is var (remaining, current, after) ? $"{after.Writer.Value:x}-{after.Seq:x}-{remaining.Bits:x}-{current.Bits:x}" : null;
+    public static string? Format(QueueCursor? cursor)
+    {
+        if (cursor is not var (remaining, current, after)) return null;
+        var key = $"{after.Writer.Value:x}-{after.Seq:x}";
+        return current == QueueSlots.All ? key : $"{key}-{remaining.Bits:x}-{current.Bits:x}";
+    }
 
     /// <returns>Null if the text is no cursor.</returns>
     public static QueueCursor? Parse(string text) => text.Length == 0 ? QueueCursor.Start : Array.ConvertAll(text.Split('-', 5), Hex) switch

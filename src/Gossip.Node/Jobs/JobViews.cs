@@ -11,11 +11,12 @@ static class JobViews
     public static JobInfo Job(string queue, QueueItem item, QueueCaller caller, QueueObstacle obstacle = QueueObstacle.None)
     {
         var details = item.Details;
-        var (headers, json) = JobHeaders.Read(item.Body);
+        var (headers, json) = JobHeaders.Read(item.IsFinal ? details.Payload : item.Body);
         return new JobInfo
         {
             Queue = queue,
             Id = item.Id,
+            Name = Text(details.Name) ?? ScheduleQueue.ScheduleOf(item.Id) ?? queue,
             State = (JobState)item.Stage,
             Key = Text(details.OrderKey),
             Priority = details.Priority,
@@ -29,9 +30,9 @@ static class JobViews
             WaitsFor = item.IsFinal ? [] : Array.ConvertAll(details.After, parent => parent.ToString()),
             Progress = details.Percent < 0 ? null : new JobProgress(details.Percent, Text(details.Message)),
             Error = Text(item.Error),
-            ItemJson = item.IsFinal ? null : Json(json),
+            ItemJson = Json(json),
             Headers = headers,
-            ResultJson = item.IsFinal ? Json(json) : null,
+            ResultJson = item.IsFinal ? Json(item.Body) : null,
             Job = new GossipJob(caller, new JobRef(queue, item.Id, item.Key, item.Slot), isDuplicate: false)
             {
                 IsKnownToHaveSucceeded = item.State == ItemState.Succeeded,

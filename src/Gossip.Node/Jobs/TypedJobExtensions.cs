@@ -30,18 +30,22 @@ public static class TypedJobExtensions
         CancellationToken cancel = default) =>
         jobs.ScheduleAsync(name, cron, queue.Name, item, options, cancel);
 
-    /// <inheritdoc cref="IGossipJobs.FindAsync"/>
+    /// <inheritdoc cref="IGossipJobs.FindAsync(string, string, CancellationToken)"/>
     public static Task<JobInfo?> FindAsync(this IGossipJobs jobs, IQueueName queue, string id, CancellationToken cancel = default) =>
         jobs.FindAsync(queue.Name, id, cancel);
 
-    /// <inheritdoc cref="IGossipJobs.ListAsync"/>
+    /// <inheritdoc cref="IGossipJobs.ListAsync(string, JobState, JobQuery, CancellationToken)"/>
     public static Task<JobPage<JobInfo>> ListAsync(
         this IGossipJobs jobs, IQueueName queue, JobState state, JobQuery? query = null, CancellationToken cancel = default) =>
         jobs.ListAsync(queue.Name, state, query, cancel);
 
-    /// <inheritdoc cref="IGossipJobs.RetryAsync"/>
+    /// <inheritdoc cref="IGossipJobs.RetryAsync(string, string, CancellationToken)"/>
     public static Task<bool> RetryAsync(this IGossipJobs jobs, IQueueName queue, string id, CancellationToken cancel = default) =>
         jobs.RetryAsync(queue.Name, id, cancel);
+
+    /// <inheritdoc cref="IGossipJobs.RunAgainAsync(string, string, CancellationToken)"/>
+    public static Task<bool> RunAgainAsync(this IGossipJobs jobs, IQueueName queue, string id, CancellationToken cancel = default) =>
+        jobs.RunAgainAsync(queue.Name, id, cancel);
 
     /// <inheritdoc cref="IGossipJobs.GetQueueAsync"/>
     public static Task<QueueSummary> GetQueueAsync(this IGossipJobs jobs, IQueueName queue, CancellationToken cancel = default) =>

@@ -85,7 +85,7 @@ public static class GossipQueueExtensions
     }
 
     /// <summary>The handler has done its work, and another attempt would only repeat that.</summary>
-    static byte[] WriteResult<TResult>(QueueJson json, TResult result)
+    internal static byte[] WriteResult<TResult>(QueueJson json, TResult result)
     {
         try
         {
@@ -97,7 +97,8 @@ public static class GossipQueueExtensions
         }
     }
 
-    static GossipOptions AddHandler(GossipOptions gossip, string name, Type[] types, Action<QueueOptions>? configure, HandleItem handle)
+    internal static GossipOptions AddHandler(
+        GossipOptions gossip, string name, Type[] types, Action<QueueOptions>? configure, HandleItem handle)
     {
         var options = new QueueOptions();
         configure?.Invoke(options);

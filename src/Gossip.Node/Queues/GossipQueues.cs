@@ -149,6 +149,7 @@ sealed class GossipQueues(GossipNode node) : IGossipQueues
         QueueArguments.CheckQueue(queue);
         QueueArguments.CheckOrder(options.Key, options.Priority);
         if (options.Id is { } id) QueueArguments.CheckText(id, nameof(id));
+        if (options.Name is { } name) QueueArguments.CheckText(name, nameof(options.Name), QueueLimits.NameBytes);
         if (options is { UniqueWhileActive: true, Id: null })
             throw new ArgumentException("UniqueWhileActive needs an Id, which says what counts as the same job", nameof(options));
         if (options.Delay.TotalMilliseconds > QueueCodec.MaxDuration)
@@ -196,10 +197,12 @@ sealed class GossipQueues(GossipNode node) : IGossipQueues
 
     static JobDetails DetailsOf(EnqueueOptions options)
     {
-        if (options is { Key: null, Priority: 0, After.Count: 0, AfterEnded.Count: 0, UniqueWhileActive: false }) return JobDetails.None;
+        if (options is { Key: null, Name: null, Priority: 0, After.Count: 0, AfterEnded.Count: 0, UniqueWhileActive: false })
+            return JobDetails.None;
         return new JobDetails
         {
             OrderKey = options.Key ?? "",
+            Name = options.Name ?? "",
             Priority = options.Priority,
             IsUniqueWhileActive = options.UniqueWhileActive,
             After = [.. Unfinished(options.After), .. Unfinished(options.AfterEnded).Select(job => job with { AcceptsAnyEnd = true })],

@@ -57,7 +57,7 @@ public interface IGossipQueues
     Task<bool> DeleteDeadLetterAsync(string queue, string id, CancellationToken cancel = default);
 
     /// <summary>Puts all dead letters back into their queue, or those that match a search. After an error, repeat the call.</summary>
-    /// <param name="search">At most 200 bytes that the id, the key, the last error or its causes must contain, in any case.</param>
+    /// <param name="search">At most 200 bytes that the id, name, key, last error or its causes must contain, in any case.</param>
     /// <returns>How many.</returns>
     Task<int> RetryDeadLettersAsync(string queue, string? search = null, CancellationToken cancel = default) =>
         DeadLetters.ChangeEachAsync(GetDeadLettersAsync(queue, cancel), search, id => RetryDeadLetterAsync(queue, id, cancel));
@@ -76,6 +76,12 @@ public sealed class EnqueueOptions
     /// job: until <see cref="QueueOptions.Retention"/> after it has succeeded, unless <see cref="UniqueWhileActive"/> is set.
     /// </summary>
     public string? Id { get; init; }
+
+    /// <summary>
+    /// What the dashboard and <see cref="JobInfo.Name"/> call the job, in at most 200 bytes. It need not be unique. Those who may not
+    /// see payloads see it too.
+    /// </summary>
+    public string? Name { get; init; }
 
     /// <summary>
     /// Enqueues the item unless a job with its <see cref="Id"/> is waiting or running, which includes delays and retries. An earlier

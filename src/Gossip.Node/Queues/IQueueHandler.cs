@@ -3,6 +3,13 @@ using Microsoft.Extensions.Logging;
 
 namespace Gossip;
 
+/// <summary>Runs the jobs of a queue that have no argument. An instance is created for each run, in a scope that ends with it.</summary>
+public interface IQueueHandler
+{
+    /// <inheritdoc cref="IQueueHandler{TItem}.HandleAsync"/>
+    Task HandleAsync(QueueContext context, CancellationToken stop);
+}
+
 /// <summary>Handles the items of a queue. An instance is created for each run, in a scope that ends with the run.</summary>
 public interface IQueueHandler<in TItem>
 {

@@ -25,6 +25,12 @@ public enum QueueError
 
     /// <summary>No live host has the item. It runs only if a host that had it returns with its disk.</summary>
     Lost,
+
+    /// <summary>Several queues have a job with the id. Nothing was changed; repeat the call with the queue's name.</summary>
+    Ambiguous,
+
+    /// <summary>The finished job cannot run again, because its payload was not kept. See <see cref="QueueOptions.KeepPayloads"/>.</summary>
+    NoPayload,
 }
 
 /// <summary>A call on a queue or a job failed.</summary>

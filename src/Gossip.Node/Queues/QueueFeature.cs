@@ -52,6 +52,7 @@ sealed class QueueFeature : IHostFeature
     public void Start()
     {
         if (HasHandlers) _ = LimitRunsAsync();
+        if (HasHandlers) QueuePriorities.Warn(context.Options.Queues.Handlers, context.Options.MaxConcurrentJobs, context.App.Logger);
         foreach (var runner in runners.Values) runner.Serve();
         foreach (var (queue, handler) in context.Options.Queues.Handlers)
         {

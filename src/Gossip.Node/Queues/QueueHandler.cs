@@ -24,6 +24,7 @@ sealed class QueueHandlers
     {
         if (maxConcurrentJobs < 1) yield return $"MaxConcurrentJobs: {maxConcurrentJobs} must be at least 1";
         if (Handlers.Count == 0) yield break;
+        foreach (var error in QueuePriorities.Errors(Handlers, maxConcurrentJobs)) yield return error;
         var json = new QueueJson(Json, legacy);
         foreach (var (name, handler) in Handlers)
         {

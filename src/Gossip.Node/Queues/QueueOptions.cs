@@ -5,8 +5,8 @@ using Gossip.Node.Workloads;
 namespace Gossip;
 
 /// <summary>
-/// How a queue is run and stored. Give every host the same values, except for <see cref="Concurrency"/>. The placement options choose the
-/// hosts that store it; every host with the handler runs its items.
+/// How a queue is run and stored. Give every host the same values, except for <see cref="Concurrency"/> and <see cref="Priority"/>.
+/// The placement options choose the hosts that store it; every host with the handler runs its items.
 /// </summary>
 public sealed class QueueOptions : PlacementOptions
 {
@@ -17,6 +17,12 @@ public sealed class QueueOptions : PlacementOptions
 
     /// <summary>How many items this host runs at a time, from 1 to 1,024. Default: 16.</summary>
     public int Concurrency { get; set; } = 16;
+
+    /// <summary>
+    /// This host's free slot goes to the queue with the highest priority that has a job ready, and equal ones share. The slots are
+    /// <see cref="Node.GossipOptions.MaxConcurrentJobs"/>, which must be set unless the queues use <see cref="Requests"/>. Default: 0.
+    /// </summary>
+    public int Priority { get; set; }
 
     /// <summary>After so many failed attempts an item is a dead letter. 1 means no retries. Default: 5.</summary>
     public int MaxAttempts { get; set; } = QueuePolicy.Default.MaxAttempts;
@@ -42,6 +48,12 @@ public sealed class QueueOptions : PlacementOptions
     /// results, the oldest go earlier. Default: 1 hour.
     /// </summary>
     public TimeSpan Retention { get; set; } = TimeSpan.FromMilliseconds(QueuePolicy.Default.Retention);
+
+    /// <summary>
+    /// A finished job keeps its payload and headers for <see cref="Retention"/>, so that it can be run again. Beyond 64 MiB of payloads
+    /// and results, the oldest payloads go earlier. Default: false.
+    /// </summary>
+    public bool KeepPayloads { get; set; }
 
     /// <summary>
     /// A dead letter is deleted so long after its last attempt, from 1 minute. That cancels the jobs which wait for its success.
@@ -119,7 +131,7 @@ public sealed class QueueOptions : PlacementOptions
 
     internal RunCost Cost => new(1, requests.MilliCpu, requests.MemoryBytes);
 
-    internal QueueSpec ToSpec() => new(Shards, Copies, MinCopies, ToRules());
+    internal QueueSpec ToSpec() => new(Shards, Copies, MinCopies, ToRules()) { KeepsPayloads = KeepPayloads };
 
     internal QueuePolicy ToPolicy() => new(
         MaxAttempts, QueueCodec.Milliseconds(RetryDelay), QueueCodec.Milliseconds(RetryDelay > MaxRetryDelay ? RetryDelay : MaxRetryDelay),

@@ -29,7 +29,11 @@ sealed partial class QueueRunner(string queue, QueueHandler handler, FeatureCont
 
     public void Serve()
     {
-        var serve = new ServeQueue(queue, handler.Options.Concurrency, policy) { Cost = handler.Options.Cost };
+        var serve = new ServeQueue(queue, handler.Options.Concurrency, policy)
+        {
+            Cost = handler.Options.Cost,
+            Priority = handler.Options.Priority,
+        };
         _ = context.Loop.AskAsync(serve, CancellationToken.None);
     }
 

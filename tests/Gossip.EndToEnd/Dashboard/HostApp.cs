@@ -34,6 +34,7 @@ sealed class HostApp : IAsyncDisposable
             gossip.AddShards("tenants", count: 8, (_, stop) => Task.Delay(Timeout.Infinite, stop));
             gossip.AddSchedule("report", "0 3 29 2 *", (_, _) => Task.FromResult(Reported.TrySetResult()));
             gossip.AddQueue<string, string>("echo", (item, _, _) => Task.FromResult($"echo {item}"));
+            gossip.AddQueue<string, string>("kept", (item, _, _) => Task.FromResult($"kept {item}"), queue => queue.KeepPayloads = true);
             gossip.AddQueue<string>(Queue, (item, _, _) => Seen.TryAdd(item, true)
                 ? throw new InvalidOperationException(markup)
                 : Task.FromResult(Mailed.TrySetResult(item)), queue => queue.MaxAttempts = 1);

@@ -203,4 +203,30 @@ public sealed class PageTests(DashboardCluster cluster) : BrowserTest(cluster)
         await Tab.SeeAsync("h1", "talker");
         await Tab.SeeAsync(".chart:has(polyline)", "CPU");
     }
+
+    [Fact]
+    public async Task The_jobs_of_all_queues_are_listed_by_name_and_a_finished_one_runs_again()
+    {
+        var queues = Cluster.Host.Queues;
+        var later = await queues.EnqueueAsync(HostApp.Queue, "later", new EnqueueOptions { Delay = TimeSpan.FromDays(1) });
+        await later.CancelAsync();
+        var named = await queues.EnqueueAsync("kept", "twice", new EnqueueOptions { Name = Markup, Delay = TimeSpan.FromDays(1) });
+        await named.CancelAsync();
+        await OpenAsync("#/host");
+        await Tab.ClickAsync(".host-queues a", "All jobs");
+        await Tab.ClickAsync(".states a", "Cancelled");
+        await Tab.SeeAsync("td a", $"{Markup} {named.Id}");
+        await Tab.SaveAsync("/var/tmp/jr/list.png");
+
+        await Tab.ClickAsync("td a", $"{HostApp.Queue} {later.Id}");
+        await Tab.SeeAsync("p", "its payload was not kept");
+        await OpenAsync($"#/host/jobs?q={named.Id}");
+        await Tab.ClickAsync(".notice a", named.Id);
+        await Tab.SeeAsync("h1", Markup);
+        await Tab.SaveAsync("/var/tmp/jr/job.png");
+        await Tab.ClickAsync("button", "Run again");
+        await Tab.ClickAsync("dialog button", "Run job");
+
+        await Tab.SeeAsync(".json", "kept twice");
+    }
 }

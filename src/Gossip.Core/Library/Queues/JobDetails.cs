@@ -82,17 +82,23 @@ sealed record JobDetails
     /// <summary>Only a waiting or running item with its id makes it a duplicate.</summary>
     public bool IsUniqueWhileActive { get; init; }
 
+    /// <summary>What the enqueue has called the job. Release 0.5.0 drops it, as it does <see cref="Payload"/>.</summary>
+    public string Name { get; init; } = "";
+
+    /// <summary>The payload of a finished item, whose body is its result. See <see cref="QueueSpec.KeepsPayloads"/>.</summary>
+    public ReadOnlyMemory<byte> Payload { get; init; }
+
     public bool IsNone => ReferenceEquals(this, None);
 
     /// <summary>An upper bound of the encoded size.</summary>
-    public int Size => IsNone ? 0 : 80 + (Runs.Length * RunRecord.MaxBytes) + (3 * VariableBytes);
+    public int Size => IsNone ? 0 : 80 + (Runs.Length * RunRecord.MaxBytes) + (3 * VariableBytes) + Payload.Length;
 
-    /// <summary>Roughly what it takes beyond an ordinary item's details.</summary>
+    /// <summary>Roughly what it takes beyond an ordinary item's details, without <see cref="Payload"/>.</summary>
     public int VariableBytes
     {
         get
         {
-            var bytes = OrderKey.Length + Message.Length + (Recurrence?.VariableBytes ?? 0);
+            var bytes = OrderKey.Length + Name.Length + Message.Length + (Recurrence?.VariableBytes ?? 0);
             foreach (var parent in After) bytes += parent.VariableBytes;
             foreach (var run in Runs) bytes += run.Error.Length + run.Exception.Length + run.TraceId.Length;
             return bytes;
@@ -104,7 +110,8 @@ sealed record JobDetails
 
     public void Write(ref MessagePackWriter writer)
     {
-        writer.WriteArrayHeader(IsUniqueWhileActive ? Fields + 2 : IsProvisional ? Fields + 1 : Fields);
+        var optional = !Payload.IsEmpty ? 4 : Name.Length > 0 ? 3 : IsUniqueWhileActive ? 2 : IsProvisional ? 1 : 0;
+        writer.WriteArrayHeader(Fields + optional);
         writer.Write(OrderKey);
         writer.Write(Sequence);
         writer.Write(IsHeld);
@@ -121,11 +128,13 @@ sealed record JobDetails
         writer.Write(Suspicion);
         if (Recurrence is null) writer.WriteNil();
         else Recurrence.Write(ref writer);
-        if (IsProvisional || IsUniqueWhileActive) writer.Write(IsProvisional);
-        if (IsUniqueWhileActive) writer.Write(true);
+        if (optional >= 1) writer.Write(IsProvisional);
+        if (optional >= 2) writer.Write(IsUniqueWhileActive);
+        if (optional >= 3) writer.Write(Name);
+        if (optional >= 4) writer.Write(Payload.Span); // Last, so that the store can find it in the record.
     }
 
-    public static JobDetails Read(ref MessagePackReader reader)
+    public static JobDetails Read(ref MessagePackReader reader, bool sharesPayload = false)
     {
         var fields = Codec.ReadArray(ref reader, Fields, "queue.details");
         var details = new JobDetails
@@ -147,8 +156,10 @@ sealed record JobDetails
             Recurrence = reader.TryReadNil() ? null : Recurrence.Read(ref reader),
             IsProvisional = fields > Fields && reader.ReadBoolean(),
             IsUniqueWhileActive = fields > Fields + 1 && reader.ReadBoolean(),
+            Name = fields > Fields + 2 ? Codec.ReadText(ref reader, QueueLimits.NameBytes, "queue.jobName") : "",
+            Payload = fields > Fields + 3 ? QueueCodec.ReadBody(ref reader, sharesPayload) : default,
         };
-        Codec.SkipRest(ref reader, fields - Fields - 2);
+        Codec.SkipRest(ref reader, fields - Fields - 4);
         return details;
     }
 }

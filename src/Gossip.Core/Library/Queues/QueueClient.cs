@@ -182,6 +182,7 @@ sealed class QueueClient(string queue, QueueHost host)
         {
             if (pending.Call.Details.IsUniqueWhileActive) Require(pending, Protocol.UniqueJobs, "UniqueWhileActive");
             if (JobEnvelope.HasHeaders(pending.Call.Body)) Require(pending, Protocol.JobHeaders, "a job with headers");
+            if (pending.Call.Details.Name.Length > 0) host.Names.OnSent(queue, placement!, turn);
         }
         return Array.FindAll(batch, IsOpen);
 

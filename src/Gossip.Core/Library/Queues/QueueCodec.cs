@@ -69,6 +69,10 @@ static class QueueCodec
     /// <summary>A copy, because a message's bytes are reused after the turn.</summary>
     public static byte[] ReadBody(ref MessagePackReader reader) => WireBytes.Read(ref reader, QueueLimits.BodyBytes).ToArray();
 
+    /// <param name="sharesMemory">The reader's bytes are a record, which stays.</param>
+    public static ReadOnlyMemory<byte> ReadBody(ref MessagePackReader reader, bool sharesMemory) =>
+        sharesMemory ? WireBytes.Read(ref reader, QueueLimits.BodyBytes) : ReadBody(ref reader);
+
     /// <summary>The clock is read in whole milliseconds, and an item must not start early.</summary>
     public static long WaitFor(long delay) => delay == 0 ? 0 : Math.Min(delay + 1, MaxDuration);
 

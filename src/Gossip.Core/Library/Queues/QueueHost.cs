@@ -47,6 +47,7 @@ sealed class QueueHost(IMemberList members, OwnRecords records, Outbox outbox, R
 
     public Isolation Isolation => field ??= new Isolation(this);
     public RunBudget Budget => field ??= new RunBudget(Load);
+    public JobNameWarning Names { get; } = new();
     public QueueRejoin Rejoin => field ??= new QueueRejoin(this, Timings, KnownPeers);
 
     /// <summary>The other side of a partition may be the larger. Hosts that have shut down are on neither side.</summary>

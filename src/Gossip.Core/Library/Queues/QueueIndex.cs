@@ -31,6 +31,9 @@ sealed class QueueIndex
 
     public SortedSet<QueueEntry> Finished { get; } = new(QueueEntry.ByDue);
 
+    /// <summary>The finished entries that have kept their payload.</summary>
+    public SortedSet<QueueEntry> WithPayload { get; } = new(QueueEntry.ByDue);
+
     public IReadOnlyCollection<QueueEntry> All => byKey.Values;
 
     public IEnumerable<QueueEntry> Unfinished => Ready.Concat(Delayed).Concat(Running).Concat(Others);
@@ -121,6 +124,7 @@ sealed class QueueIndex
         // One step of priority outweighs any age, so one number orders the ready items, on disk too.
         if (item.Stage == ItemStage.Ready) entry.Due -= (long)item.Details.Priority << 44;
         SetOf(entry).Add(entry);
+        if (!item.Details.Payload.IsEmpty) WithPayload.Add(entry);
         Count(item, 1);
         UnlinkEarlierJob(entry);
     }
@@ -128,12 +132,13 @@ sealed class QueueIndex
     void Leave(QueueEntry entry)
     {
         SetOf(entry).Remove(entry);
+        if (!entry.Item.Details.Payload.IsEmpty) WithPayload.Remove(entry);
         Count(entry.Item, -1);
     }
 
     void Count(QueueItem item, int sign)
     {
-        if (item.IsFinal) ResultBytes += sign * (item.Body.Length + item.Details.VariableBytes);
+        if (item.IsFinal) ResultBytes += sign * (item.Body.Length + item.Details.Payload.Length + item.Details.VariableBytes);
         else BacklogBytes += sign * BytesOf(item);
     }
 

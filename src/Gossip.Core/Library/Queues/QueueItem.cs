@@ -88,6 +88,22 @@ sealed record QueueItem(Dot Key, string Id) : IQueueElement<QueueItem>
     public QueueItem Finish(ItemState state, WallTime now, long retention, ReadOnlyMemory<byte> result = default) =>
         To(state, now, retention) with { Trace = "", Error = "", Body = result };
 
+    /// <summary>With a kept payload removed, or replaced by the same bytes elsewhere in memory.</summary>
+    public QueueItem WithPayload(ReadOnlyMemory<byte> payload) =>
+        Details.Payload.IsEmpty ? this : this with { Details = Details with { Payload = payload } };
+
+    /// <summary>
+    /// Adds what this version must keep of the one before it. Every home does so, because an owner of release 0.5.0 keeps neither.
+    /// </summary>
+    public QueueItem Inherit(QueueItem earlier, bool keepsPayload)
+    {
+        var details = Details;
+        if (earlier.Details.Name.Length > 0 && details.Name.Length == 0) details = details with { Name = earlier.Details.Name };
+        var hasLostPayload = keepsPayload && IsFinal && details.Payload.IsEmpty;
+        if (hasLostPayload) details = details with { Payload = earlier.IsFinal ? earlier.Details.Payload : earlier.Body };
+        return ReferenceEquals(details, Details) ? this : this with { Details = details };
+    }
+
     /// <param name="body">The payload within the record.</param>
     public byte[] Encode(out ReadOnlyMemory<byte> body)
     {
@@ -153,8 +169,8 @@ sealed record QueueItem(Dot Key, string Id) : IQueueElement<QueueItem>
             Wait = QueueCodec.ReadDuration(ref reader),
             Trace = Codec.ReadText(ref reader, QueueLimits.TraceBytes, "queue.trace"),
             Error = Codec.ReadText(ref reader, QueueLimits.ErrorBytes, "queue.error"),
-            Body = sharesBody ? WireBytes.Read(ref reader, QueueLimits.BodyBytes) : QueueCodec.ReadBody(ref reader),
-            Details = fields > Fields ? JobDetails.Read(ref reader) : JobDetails.None,
+            Body = QueueCodec.ReadBody(ref reader, sharesBody),
+            Details = fields > Fields ? JobDetails.Read(ref reader, sharesBody) : JobDetails.None,
         };
         Codec.SkipRest(ref reader, fields - Fields - 1);
         return item;

@@ -9,7 +9,7 @@ static class QueueLimits
     /// <summary>The names and values of a job's headers. They also count towards <see cref="BodyBytes"/>.</summary>
     public const int HeaderBytes = 8 << 10;
 
-    public const int IdBytes = 200, ErrorBytes = 2000;
+    public const int IdBytes = 200, NameBytes = 200, ErrorBytes = 2000;
 
     /// <summary>A W3C traceparent of 55, a space, and a tracestate of 512.</summary>
     public const int TraceBytes = 568;
@@ -17,7 +17,7 @@ static class QueueLimits
     /// <summary>Items of one queue that wait, run or are dead letters.</summary>
     public const int DefaultBacklog = 100_000, MaxBacklog = 10_000_000;
 
-    /// <summary>The kept results of one queue. Also its backlog, where a home must keep that in memory.</summary>
+    /// <summary>The kept results and payloads of one queue. Also its backlog, where a home must keep that in memory.</summary>
     public const long QueueBytes = 64 << 20;
 
     /// <summary>The backlogs in the memory of one host. A snapshot of the store is built in one buffer.</summary>

@@ -68,7 +68,7 @@ static class QueueListing
             read += item.Body.Length;
             if (result.Slots.Has(item.Slot) && Matches(item, call.Id))
             {
-                page.Add(item with { Body = default, Trace = "" });
+                page.Add(item.WithPayload(default) with { Body = default, Trace = "" });
                 bytes += page[^1].Size;
             }
             if (page.Count >= call.Limit || bytes >= QueueLimits.BodyBytes || read >= 32 * QueueLimits.BodyBytes) break;
@@ -78,6 +78,7 @@ static class QueueListing
 
     static bool Matches(QueueItem item, string text) =>
         item.Id.Contains(text, StringComparison.OrdinalIgnoreCase) || item.Error.Contains(text, StringComparison.OrdinalIgnoreCase)
+        || item.Details.Name.Contains(text, StringComparison.OrdinalIgnoreCase)
         || (item.Details.Recurrence?.OrderKey ?? item.Details.OrderKey).Contains(text, StringComparison.OrdinalIgnoreCase)
         || (item.Details.Runs is [.., var last] && CausesOf(last.Exception).Contains(text, StringComparison.OrdinalIgnoreCase));
 

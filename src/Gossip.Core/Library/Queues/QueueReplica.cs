@@ -68,6 +68,7 @@ sealed class QueueReplica
     {
         var (self, earlier, safe) = (host.Members.Self, links, Owner?.Responded ?? Store.Changes);
         var (held, owned) = (placement.HeldBy(self), placement.OwnedBy(self));
+        Store.KeepsPayloads = placement.Spec.KeepsPayloads;
         if (owned != Store.Index.Owned)
         {
             // Callers and workers repeat what the former owner has not responded to.

@@ -7,6 +7,9 @@ namespace Gossip.Core.Queues;
 sealed record ServeQueue(string Queue, int Concurrency, QueuePolicy Policy) : DisklessRequest
 {
     public RunCost Cost { get; init; } = RunCost.OneRun;
+
+    /// <summary>Among this host's queues, the highest gets a free slot first.</summary>
+    public int Priority { get; init; }
 }
 
 /// <summary>Sets <see cref="RunBudget.MaxRuns"/>.</summary>

@@ -56,6 +56,8 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
 
     public Isolation Isolation => host.Isolation;
 
+    public QueueReach Reach => field ??= new QueueReach(host);
+
     public ReadOnlySpan<MessageKind> Messages =>
     [
         MessageKind.QueueCalls, MessageKind.QueueResults, MessageKind.QueuePull, MessageKind.QueueGrant,
@@ -132,6 +134,7 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
 
     public void OnMember(in MemberChange change, Turn turn)
     {
+        Reach.OnMember(change, turn.Monotonic);
         if (queues.Count == 0) return;
         if (change is not { Before: { } before, After: { } after } || change.Node != host.Members.Self) return;
         // This node has refuted a suspicion or its death.

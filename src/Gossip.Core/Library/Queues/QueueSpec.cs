@@ -19,6 +19,9 @@ sealed record QueueSpec(int Shards, int Copies, int MinCopies, GroupRules Rules)
 
     const string Prefix = "gossip-queue-", Namespace = "kube-system";
 
+    /// <summary>A finished item keeps its payload, so that it can run again.</summary>
+    public bool KeepsPayloads { get; init; }
+
     public static QueueSpec Default { get; } = new(1, 2, 1, GroupRules.None);
 
     public static ObjectName NameOf(string queue) => new(ConfigMapKind.Kind, Namespace, Prefix + queue);
@@ -39,7 +42,10 @@ sealed record QueueSpec(int Shards, int Copies, int MinCopies, GroupRules Rules)
             Number("shards", QueueSlots.Total) ?? Default.Shards, copies, Number("minCopies", copies) ?? Default.MinCopies,
             Text("affinity") is { } affinity && affinity != GroupRules.None.Affinity
                 ? GroupRules.TryRead(affinity) ?? GroupRules.None
-                : GroupRules.None);
+                : GroupRules.None)
+        {
+            KeepsPayloads = Text("keepPayloads") == "true",
+        };
 
         string? Text(string key) =>
             JsonTexts.TryParse(field($"data.{key}")) is { ValueKind: JsonValueKind.String } text ? text.GetString() : null;
@@ -53,7 +59,10 @@ sealed record QueueSpec(int Shards, int Copies, int MinCopies, GroupRules Rules)
     public bool Matches(QueueSpec other) => this with { Rules = other.Rules } == other && Rules.Affinity == other.Rules.Affinity;
 
     public ObjectField[] ToFields() =>
-        [Field("affinity", Rules.Affinity), Field("copies", Copies), Field("minCopies", MinCopies), Field("shards", Shards)];
+    [
+        Field("affinity", Rules.Affinity), Field("copies", Copies), Field("keepPayloads", KeepsPayloads ? "true" : "false"),
+        Field("minCopies", MinCopies), Field("shards", Shards),
+    ];
 
     static ObjectField Field(string key, object value) => new(
         $"data.{key}", Encoding.UTF8.GetBytes(JsonValue.Create(Convert.ToString(value, CultureInfo.InvariantCulture))!.ToJsonString()));

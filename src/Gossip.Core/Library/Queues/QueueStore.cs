@@ -68,6 +68,9 @@ sealed class QueueStore
     /// <summary>This version is about to be replaced by a later one.</summary>
     public Action<QueueItem>? Replaced { get; set; }
 
+    /// <inheritdoc cref="QueueSpec.KeepsPayloads"/>
+    public bool KeepsPayloads { get; set; }
+
     public bool HasItems => !Counts.Occupied.IsEmpty;
 
     public bool IsEmpty => !HasItems && Expired.Ranges.Length == 0 && unsaved.Count == 0 && !areKeysUnsaved;
@@ -177,6 +180,7 @@ sealed class QueueStore
                 source = default; // No peer has this version.
             }
             if (!item.Supersedes(entry.Item)) return;
+            item = item.Inherit(entry.Item, KeepsPayloads);
             Replaced?.Invoke(entry.Item);
             Count(entry.Item, entry.Slot, -1);
             Index.Update(entry, item, now);
@@ -236,6 +240,12 @@ sealed class QueueStore
         var now = turn.Now.IsWallUncertain ? long.MinValue : turn.Wall.UnixMilliseconds;
         if (turn.Monotonic < expireAt && Index.Finished.Count < QueueLimits.Finished + ExpiryBatch) return;
         expireAt = turn.Monotonic + QueueHost.Heartbeat;
+        // Payloads go first, so that keeping them does not make the queue forget ids and results any sooner.
+        while (Index.ResultBytes > QueueLimits.QueueBytes && Index.WithPayload.Min is { } entry)
+        {
+            Index.Update(entry, entry.Item.WithPayload(default), turn.Wall);
+            MarkUnsaved(entry);
+        }
         List<KeyRange>? keys = null;
         while (Index.Finished.Min is { } oldest
             && (oldest.Due <= now || Index.Finished.Count > QueueLimits.Finished || Index.ResultBytes > QueueLimits.QueueBytes))
@@ -321,7 +331,7 @@ sealed class QueueStore
     static ReadOnlyMemory<byte> Encode(QueueEntry entry)
     {
         var record = entry.Item.Encode(out var body);
-        entry.Item = entry.Item with { Body = body };
+        entry.Item = entry.Item.WithPayload(record.AsMemory(^entry.Item.Details.Payload.Length)) with { Body = body };
         return record;
     }
 

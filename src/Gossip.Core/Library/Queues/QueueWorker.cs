@@ -44,6 +44,13 @@ sealed class QueueWorker(ServeQueue handler, QueueHost host, QueueClient client)
     public Instant? WaitsSince { get; private set; }
 
     public RunCost Cost => handler.Cost;
+    public int Priority => handler.Priority;
+    public int UnconfirmedReports => reports.Count;
+    public bool LacksSession => host.HasSynced && Array.Exists(channels, channel => channel.Session == 0);
+
+    /// <summary>Counts the items that its owners have sent, whether or not they could start.</summary>
+    public long Granted { get; private set; }
+
     public int Running => running.Count;
     public bool HasWaitingItems => Array.Exists(channels, channel => channel.HasWaiting);
 
@@ -96,6 +103,7 @@ sealed class QueueWorker(ServeQueue handler, QueueHost host, QueueClient client)
         }
         foreach (var item in grant.Items)
         {
+            Granted++;
             channel.ReportedCredit--;
             channel.Credit = Math.Max(0, channel.Credit - 1);
             channel.GrantedBytes += item.Size;

@@ -19,17 +19,12 @@ readonly record struct RunCost(long Runs, long Cpu, long Memory)
 
 /// <summary>
 /// Divides a host's limit of runs, and the CPU and memory that its pods leave, among its queues. Only a queue with waiting items gets a
-/// share, so an idle one holds nothing back. The queue with the fewest runs comes first.
+/// share, so an idle one holds nothing back. The queue with the highest priority comes first, and among equals that with the fewest runs.
 /// </summary>
 sealed class RunBudget(JobLoad load)
 {
-    /// <summary>
-    /// A key or a limit lets a queue's next item start only a moment after the last. So long it keeps one place, which a long run of
-    /// another queue would otherwise take each time.
-    /// </summary>
-    static readonly TimeSpan KeepPlaceFor = TimeSpan.FromSeconds(1.5);
-
-    readonly List<QueueWorker> workers = [];
+    readonly List<RunClaim> claims = [];
+    int minPriority;
 
     /// <summary>Of all queues together; null for no limit.</summary>
     public int? MaxRuns { get; set; }
@@ -43,49 +38,74 @@ sealed class RunBudget(JobLoad load)
         }
     }
 
-    RunCost Unused => workers.Aggregate(Total, (left, worker) => left.Minus(worker.Cost, worker.Running));
+    RunCost Unused => claims.Aggregate(Total, (left, claim) => left.Minus(claim.Worker.Cost, claim.Worker.Running));
 
-    public void Add(QueueWorker worker) => workers.Add(worker);
+    public void Add(QueueWorker worker)
+    {
+        claims.Add(new RunClaim(worker));
+        minPriority = claims.Min(claim => claim.Worker.Priority);
+        foreach (var claim in claims) claim.IsUrgent = claim.Worker.Priority > minPriority;
+    }
 
     public bool Limits(QueueWorker worker) => MaxRuns is not null || worker.Cost != RunCost.OneRun;
 
-    public bool HasRoomFor(QueueWorker worker) => !Limits(worker) || Unused.Covers(worker.Cost);
+    public bool HasRoomFor(QueueWorker worker)
+    {
+        if (!Limits(worker)) return true;
+        var left = Unused;
+        // A grant that was under way must not take a slot that is meant for a more urgent queue.
+        foreach (var claim in claims)
+            if (claim.HasPrecedence && claim.Worker.Priority > worker.Priority)
+                left = left.Minus(claim.Worker.Cost, Math.Max(0, claim.Allotted - claim.Worker.Running));
+        return left.Covers(worker.Cost);
+    }
 
     /// <summary>Its items would not fit even if no other ran.</summary>
     public bool IsTooSmallFor(QueueWorker worker) => !Total.Covers(worker.Cost with { Runs = 0 });
 
     public void Divide(Instant now)
     {
-        List<QueueWorker>? wanting = null;
-        foreach (var worker in workers)
+        List<RunClaim>? wanting = null;
+        foreach (var claim in claims)
         {
+            var worker = claim.Worker;
             worker.Share = int.MaxValue;
             if (!Limits(worker)) continue;
-            // An owner of an earlier release does not report waiting items. It is offered one run, which may then be declined.
-            worker.Share = worker.HasOldOwner && HasRoomFor(worker) ? 1 : 0;
-            if (Demand(worker, now) > 0 && !IsTooSmallFor(worker)) (wanting ??= []).Add(worker);
+            claim.Update(now);
+            // An owner of an earlier release does not report waiting items, and a stalled one shows by a grant that it is back.
+            // Each is offered one run, which may then be declined.
+            worker.Share = claim.IsStalled || (worker.HasOldOwner && HasRoomFor(worker)) ? 1 : 0;
+            if (claim.Demand > 0 && !IsTooSmallFor(worker)) (wanting ??= []).Add(claim);
         }
-        if (wanting is null) return;
+        if (wanting is not null) Allot(wanting);
+        foreach (var claim in claims)
+            if (claim.IsUrgent) claim.OnDivided(HoldsUpOthers(claim), now);
+    }
 
+    void Allot(List<RunClaim> wanting)
+    {
         var left = Unused;
-        while (NextOf(wanting, now) is { } next)
+        while (NextOf(wanting) is { Worker: var next } claim)
         {
             if (left.Covers(next.Cost))
             {
                 next.Share++;
+                claim.Allotted++;
                 left = left.Minus(next.Cost);
                 continue;
             }
-            wanting.Remove(next);
+            wanting.Remove(claim);
             // What becomes free is saved up for it, or small items would starve large ones.
-            if (next.Running + next.Share == 0) left = left.Minus(next.Cost with { Runs = 0 });
+            if (claim.HasPrecedence || next.Running + next.Share == 0) left = left.Minus(next.Cost with { Runs = 0 });
         }
     }
 
-    static QueueWorker? NextOf(List<QueueWorker> wanting, Instant now) => wanting.Where(worker => worker.Share < Demand(worker, now))
-        .MinBy(worker => (worker.Running + worker.Share, !worker.HasWaitingItems, worker.StartedAt.Ticks));
+    RunClaim? NextOf(List<RunClaim> wanting) => wanting.Where(claim => claim.Worker.Share < claim.Demand).MinBy(claim => (
+        -(long)(claim.HasPrecedence ? claim.Worker.Priority : minPriority),
+        claim.Worker.Running + claim.Worker.Share,
+        !claim.Worker.HasWaitingItems,
+        claim.Worker.StartedAt.Ticks));
 
-    static int Demand(QueueWorker worker, Instant now) => worker.HasWaitingItems ? worker.Free
-        : worker.Running == 0 && now - worker.EndedAt < KeepPlaceFor ? Math.Min(1, worker.Free)
-        : 0;
+    bool HoldsUpOthers(RunClaim urgent) => urgent is { HasPrecedence: true, Worker.Share: > 0 } && claims.Exists(other =>
+        other.Worker.Priority < urgent.Worker.Priority && other.Worker.HasWaitingItems && other.Worker.Share < other.Demand);
 }

@@ -27,6 +27,15 @@ static class ScheduleQueue
     public static string JobIdOf(string schedule, long tick) =>
         string.Create(CultureInfo.InvariantCulture, $"{schedule}@{DateTimeOffset.FromUnixTimeMilliseconds(tick):yyyy-MM-ddTHH:mm:ss}Z");
 
+    /// <summary>The schedule whose tick has this job id, or null.</summary>
+    public static string? ScheduleOf(string jobId)
+    {
+        var at = jobId.LastIndexOf('@');
+        var isTick = at > 0 && DateTime.TryParseExact(
+            jobId.AsSpan(at + 1), "yyyy-MM-ddTHH:mm:ss'Z'", CultureInfo.InvariantCulture, DateTimeStyles.None, out _);
+        return isTick ? jobId[..at] : null;
+    }
+
     /// <summary>The next version, which waits for <see cref="Recurrence.Next"/>.</summary>
     public static QueueItem Arm(QueueItem item, Recurrence recurrence, WallTime now) =>
         item.To(ItemState.Waiting, now, Math.Clamp(recurrence.Next - now.UnixMilliseconds, 1, QueueCodec.MaxDuration)) with

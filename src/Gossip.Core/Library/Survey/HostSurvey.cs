@@ -26,6 +26,17 @@ sealed record HostsSurveyed(
     public static readonly HostsSurveyed None = new(ImmutableSortedDictionary<string, HostReport>.Empty, [], [], [], null);
 
     public ImmutableArray<GroupInfo> Groups { get; init; } = [];
+
+    /// <inheritdoc cref="QueueReach.HasJoined"/>
+    public bool HasJoined { get; init; }
+
+    /// <inheritdoc cref="QueueReach.MissingHomes"/>
+    public ImmutableArray<string> MissingHomes { get; init; } = [];
+
+    public IEnumerable<string> Queues => Reports.Values.SelectMany(host => host.Queues).Select(queue => queue.Name).Distinct();
+
+    /// <summary>A host that has more queues than it has listed, or null.</summary>
+    public string? CrowdedHost => Reports.FirstOrDefault(host => host.Value.IsCut && host.Value.Queues.Length == HostReport.MaxEntries).Key;
 }
 
 /// <summary>
@@ -45,7 +56,9 @@ sealed class HostSurvey(
     static readonly TimeSpan Round = TimeSpan.FromMilliseconds(250);
 
     /// <param name="Turns">The nodes that may still be asked, the next one first.</param>
-    sealed record OpenSurvey(RequestId Request, Queue<NodeId> Turns, HashSet<NodeId> Awaited, Dictionary<NodeId, HostReport> Reports);
+    /// <param name="HasJoined">When the nodes to ask were chosen.</param>
+    sealed record OpenSurvey(
+        RequestId Request, Queue<NodeId> Turns, HashSet<NodeId> Awaited, Dictionary<NodeId, HostReport> Reports, bool HasJoined);
 
     readonly Dictionary<ulong, OpenSurvey> open = []; // looked up only
     ulong count;
@@ -60,7 +73,8 @@ sealed class HostSurvey(
         foreach (var member in members.Live)
             if (member.Id != members.Self && peers.CanRespond(member.Id)) others.Add(member.Id);
         var number = StableHash.Mix(outbox.Boot, ++count);
-        open.Add(number, new OpenSurvey(id, new(others), [.. others], new() { [members.Self] = Report(number, turn) }));
+        var hasJoined = queues.Reach.HasJoined(turn.Monotonic);
+        open.Add(number, new OpenSurvey(id, new(others), [.. others], new() { [members.Self] = Report(number, turn) }, hasJoined));
         Advance(number, round: 0, turn);
     }
 
@@ -106,12 +120,14 @@ sealed class HostSurvey(
         var reports = survey!.Reports.ToImmutableSortedDictionary(one => members.NameOf(one.Key), one => one.Value, StringComparer.Ordinal);
         ImmutableArray<ShardSetInfo> sets = [.. shards.List()];
         var needsVoters = sets.Any(set => set.Layout.IsExclusive) || reports.Values.Any(one => one.Locks.Length + one.Schedules.Length > 0);
-        turn.Reply(survey.Request, new HostsSurveyed(
+        var found = new HostsSurveyed(
             reports, [.. survey.Awaited.Select(members.NameOf).Order(StringComparer.Ordinal)], scheduler.ListStored(), sets,
             needsVoters && !peers.HasMajority ? peers.WhyNoDecision() : null)
         {
             Groups = groups.List(reports),
-        });
+            HasJoined = survey.HasJoined,
+        };
+        turn.Reply(survey.Request, found with { MissingHomes = [.. queues.Reach.MissingHomes(found.Queues, turn.Monotonic)] });
     }
 
     HostReport Report(ulong number, Turn turn)

@@ -115,7 +115,8 @@ export function HostPage() {
     ${host.warnings.map(warning => html`<${Notice}>${capitalize(warning)}<//>`)}
     <div class="stack">
       ${sections.filter(({ name }) => !unused.includes(name)).map(({ name, columns, rows }) => html`
-        <${Card} key=${name} name="host-${name}" title=${capitalize(name)}>
+        <${Card} key=${name} name="host-${name}" title=${capitalize(name)}
+          aside=${name === 'queues' && rows && html`<a href=${href('host/jobs')}>All jobs</a>`}>
           ${rows ? html`<${DataTable} label=${name} rows=${rows} columns=${columns} pageKey=${name} />`
             : html`<${Forbidden} what=${name} />`}
         <//>`)}

@@ -5,7 +5,7 @@ import { useResource } from '../ui/hooks.js';
 import { html } from '../ui/html.js';
 import { Card, Empty, Facts, Heading, joined, Missing, nodeLink, Notice, Outdated, time } from '../ui/parts.js';
 import { route } from '../ui/route.js';
-import { errorText, jobActions, jobLink, JsonCard, POLL, progressBar, queueLink, stateBadge, withQuery } from './parts.js';
+import { errorText, jobActions, jobLink, JsonCard, POLL, progressBar, queueLink, RunAgainButton, stateBadge, withQuery } from './parts.js';
 
 const attempts = {
   State: run => stateBadge(run.outcome ?? 'running'),
@@ -23,8 +23,13 @@ export function JobPage({ id: queue }) {
   const parent = [queue, `host/queues/${queue}`];
   const { data: job, error, refresh } = useResource(withQuery(`queues/${escapeKey(queue)}/job`, { id }), POLL);
   if (!job) return html`<${Missing} title=${id} parent=${parent} error=${error} />`;
+  const finished = ['succeeded', 'cancelled'].includes(job.state);
+  const hasPayload = job.payload !== undefined;
   return html`
-    <${Heading} title=${id} parent=${parent} context="Job" badges=${stateBadge(job.state)}>${jobActions(queue, job, job.can, refresh)}<//>
+    <${Heading} title=${job.name ?? id} parent=${parent} context="Job" badges=${stateBadge(job.state)}>
+      ${jobActions(queue, job, job.can, refresh)}
+      ${finished && hasPayload && job.can.rerun && html`<${RunAgainButton} job=${job} refresh=${refresh} />`}
+    <//>
     <${Outdated} error=${error} />
     ${job.error && ['failed', 'cancelled'].includes(job.state) && html`<${Notice} tone="bad">${errorText(job.error)}<//>`}
     ${job.waitReason && html`<${Notice}>This job waits: ${job.waitReason}.<//>`}
@@ -37,9 +42,12 @@ export function JobPage({ id: queue }) {
         <//>
         <${JsonCard} title="Payload" json=${job.payload} />
         <${JsonCard} title="Result" json=${job.result} />
+        ${finished && !hasPayload && html`
+          <p class="muted">This job cannot run again, because its payload was not kept. See the queue's option KeepPayloads.</p>`}
       </div>
       <${Card} title="Details">
         <${Facts} facts=${{
+          'Id': html`<code>${id}</code>`,
           'Queue': queueLink(queue),
           'Progress': job.state !== 'succeeded' && progressBar(job.progress),
           'Waits for': job.waitsFor.length ? joined(job.waitsFor.map(dependency)) : job.state === 'blocked' && 'A job with its key',

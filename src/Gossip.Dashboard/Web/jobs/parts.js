@@ -19,6 +19,10 @@ export const queueLink = name => html`<a href=${href(`host/queues/${name}`)}>${n
 
 export const jobLink = (queue, id) => html`<a href=${href(`host/queues/${queue}/job`, { id })}><code>${id}</code></a>`;
 
+/** A job's name with its id below. */
+export const namedJobLink = ({ queue, id, name }) => html`
+  <a class="job-name" href=${href(`host/queues/${queue}/job`, { id })}>${name} <code>${id}</code></a>`;
+
 const tones = { ready: 'accent', running: 'busy', blocked: 'warn', paused: 'warn', succeeded: 'good', failed: 'bad', hostlost: 'bad' };
 
 export const stateBadge = state => state &&
@@ -69,7 +73,7 @@ export function jobActions(queue, { id, state }, can, refresh) {
     title: `${remove} this job?`,
     body: html`
       <p><code>${id}</code></p>
-      <p>${state === 'running' && 'Its handler is told to stop. '}Its payload is deleted, so it cannot be retried.</p>`,
+      <p>${state === 'running' && 'Its handler is told to stop. '}It cannot run again, unless its queue keeps payloads.</p>`,
     verb: `${remove} job`,
     dismiss: 'Keep it',
     danger: true,
@@ -83,6 +87,17 @@ export function jobActions(queue, { id, state }, can, refresh) {
           run=${send(state === 'failed' ? 'retry' : 'run')}>${retry}<//>`}
       ${remove && html`<button class="small" aria-label="${remove}: ${id}" onClick=${ask}>${remove}</button>`}
     </span>`;
+}
+
+export function RunAgainButton({ job: { queue, id, name }, refresh }) {
+  const ask = () => confirm({
+    title: 'Run this job again?',
+    body: html`<p>${name} <code>${id}</code></p><p>Its handler gets the same payload, and repeats whatever it did.</p>`,
+    verb: 'Run job',
+    done: 'The job is ready to run.',
+    run: () => post(`queues/${escapeKey(queue)}/rerun`, { id }).finally(refresh),
+  });
+  return html`<button class="small" onClick=${ask}>Run again</button>`;
 }
 
 export const PauseButton = ({ name, paused, can, send }) => (paused ? can.resume : can.pause) && html`

@@ -1,4 +1,5 @@
 import { HostPage } from '../host/page.js';
+import { AllJobsPage } from '../jobs/all-jobs.js';
 import { JobScheduleList, JobSchedulePage } from '../jobs/job-schedules.js';
 import { JobPage } from '../jobs/job.js';
 import { QueuePage } from '../jobs/queue.js';
@@ -23,6 +24,7 @@ const pages = {
   'services': ServiceList,
   'services/*/*': ServicePage,
   'host': HostPage,
+  'host/jobs': AllJobsPage,
   'host/queues/*': QueuePage,
   'host/queues/*/job': JobPage,
   'host/schedules/*': SchedulePage,

@@ -4,6 +4,7 @@ using Gossip.Core.Queues;
 using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Dashboard.Rows;
+using Gossip.Kubernetes.Manifests;
 using Gossip.Node.Jobs;
 using Gossip.Node.Queues;
 using Microsoft.AspNetCore.Http;
@@ -29,6 +30,8 @@ sealed class JobEndpoints(HttpContext context, ClusterAccess node, Visitor visit
             {
                 DashboardPage.Queue => ShowQueueAsync(timeout.Token),
                 DashboardPage.Jobs => ListJobsAsync(timeout.Token),
+                DashboardPage.AllJobs => ListAllJobsAsync(timeout.Token),
+                DashboardPage.RunJobAgain => RunAgainAsync(timeout.Token),
                 DashboardPage.Job => ShowJobAsync(timeout.Token),
                 DashboardPage.PauseQueue => SetPausedAsync(timeout.Token),
                 DashboardPage.ChangeFailed => ChangeFailedAsync(context.RequestAborted), // There may be millions.
@@ -43,7 +46,12 @@ sealed class JobEndpoints(HttpContext context, ClusterAccess node, Visitor visit
         }
         catch (QueueException failed)
         {
-            return failed.Error == QueueError.Full ? Statuses.TooMany(failed.Message) : Statuses.Unavailable(failed.Message);
+            return failed.Error switch
+            {
+                QueueError.Full => Statuses.TooMany(failed.Message),
+                QueueError.NoPayload => Statuses.BadRequest(failed.Message),
+                _ => Statuses.Unavailable(failed.Message),
+            };
         }
         catch (OperationCanceledException) when (!context.RequestAborted.IsCancellationRequested)
         {
@@ -56,15 +64,42 @@ sealed class JobEndpoints(HttpContext context, ClusterAccess node, Visitor visit
 
     async Task<JsonObject> ListJobsAsync(CancellationToken cancel)
     {
+        var page = JobJson.Page(await jobs.ListAsync(Name, ChosenState(), Query, cancel), JobJson.Row);
+        if (SearchedId() is { } id && await jobs.FindAsync(Name, id, cancel) is { } exact) page["exact"] = JobJson.Row(exact);
+        return page.With("can", JobJson.AllowedOnQueue(visitor, Name));
+    }
+
+    async Task<JsonObject> ListAllJobsAsync(CancellationToken cancel)
+    {
+        var state = ChosenState();
+        var queues = await jobs.SurveyAsync(cancel);
+        var page = JobJson.Page(
+            await queues.ListAsync((ItemStage)state, Query, cancel),
+            job => JobJson.Row(job).With("can", JobJson.AllowedOnQueue(visitor, job.Queue)));
+        if (SearchedId() is { } id) page["exact"] = Json.Array((await queues.FindAllAsync(id, cancel)).Select(JobJson.Row));
+        return page;
+    }
+
+    JobState ChosenState()
+    {
         var states = Enum.GetValues<JobState>().ToDictionary(JobJson.NameOf);
         if (!states.TryGetValue(route.Choice, out var state)) throw ActionBody.Bad($"the states are {string.Join(", ", states.Keys)}");
-        var page = JobJson.Page(await jobs.ListAsync(Name, state, Query, cancel), JobJson.Row);
-        // Someone who pastes an id does not know the job's state.
-        if (Query.Search is { Length: > 0 } id && Encoding.UTF8.GetByteCount(id) <= QueueLimits.IdBytes
-            && visitor.May(Visitor.OnHosts("get", "queues", "jobs", Name))
-            && await jobs.FindAsync(Name, id, cancel) is { } exact)
-            page["exact"] = JobJson.Row(exact);
-        return page.With("can", JobJson.AllowedOnQueue(visitor, Name));
+        return state;
+    }
+
+    /// <summary>Someone who pastes an id does not know the job's state.</summary>
+    string? SearchedId()
+    {
+        if (Query.Search is not { Length: > 0 } id || Encoding.UTF8.GetByteCount(id) > QueueLimits.IdBytes) return null;
+        return visitor.May(Visitor.OnHosts("get", "queues", "jobs", Name)) ? id : null;
+    }
+
+    async Task<JsonObject> RunAgainAsync(CancellationToken cancel)
+    {
+        var id = (await AdmitActionAsync())["id"].AsText();
+        return await jobs.RunAgainAsync(Name, id, cancel)
+            ? []
+            : throw new RequestRejected(Statuses.Missing($"queue {Name} has no finished job '{id}': its state may have changed"));
     }
 
     async Task<JsonObject> ShowJobAsync(CancellationToken cancel)

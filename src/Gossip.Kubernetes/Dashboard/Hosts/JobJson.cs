@@ -28,7 +28,9 @@ static class JobJson
 
     public static JsonObject Row(JobInfo job) => new()
     {
+        ["queue"] = job.Queue,
         ["id"] = job.Id,
+        ["name"] = job.Name,
         ["state"] = NameOf(job.State),
         ["key"] = job.Key,
         ["priority"] = job.Priority,
@@ -81,7 +83,7 @@ static class JobJson
         KeyValuePair.Create(action, (JsonNode?)visitor.MayAct(Visitor.OnHosts("create", resource, action, name)))));
 
     public static JsonObject AllowedOnQueue(Visitor visitor, string queue) =>
-        Allowed(visitor, "queues", queue, "retry", "run", "cancel", "delete", "pause", "resume");
+        Allowed(visitor, "queues", queue, "retry", "run", "rerun", "cancel", "delete", "pause", "resume");
 
     /// <summary>The member is absent if there is no value, and null if the visitor may not see it.</summary>
     static JsonObject WithPrivate(this JsonObject json, string name, string? value, string queue, Visitor visitor)

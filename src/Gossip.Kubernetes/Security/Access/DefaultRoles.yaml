@@ -80,8 +80,8 @@ rules:
   resources: [images]
   verbs: [create, delete]
 - apiGroups: [gossip.dev]
-  resources: [queues/retry, queues/run, queues/cancel, queues/delete, queues/pause, queues/resume, schedules/run, schedules/pause,
-    schedules/resume, jobschedules/run, jobschedules/pause, jobschedules/resume, jobschedules/delete]
+  resources: [queues/retry, queues/run, queues/rerun, queues/cancel, queues/delete, queues/pause, queues/resume, schedules/run,
+    schedules/pause, schedules/resume, jobschedules/run, jobschedules/pause, jobschedules/resume, jobschedules/delete]
   verbs: [create]
 - apiGroups: [gossip.dev]
   resources: [queues/payload]

@@ -28,4 +28,22 @@ public sealed class ItemFormatTests
             + """["@daily",0,"UTC",0,"mail","",0,false,0,0,[],9],true]]""",
             MessagePackSerializer.ConvertToJson(stored), StringComparison.Ordinal);
     }
+
+    [Fact]
+    public void A_name_and_a_kept_payload_follow_the_fields_of_release_0_5_and_cost_other_items_nothing()
+    {
+        var waiting = new QueueItem(Dot.None, "id") { Body = "7"u8.ToArray(), Details = new JobDetails() };
+        var named = waiting with { Details = new JobDetails { Name = "Brew" } };
+        // As an owner of release 0.5.0 sends it.
+        var finished = waiting.Finish(ItemState.Succeeded, default, 0, "8"u8.ToArray());
+
+        var kept = QueueItem.Decode(finished.Inherit(named, keepsPayload: true).Encode(out _));
+
+        Assert.EndsWith("""null,false,false,"Brew","Nw=="]]""", JsonOf(kept), StringComparison.Ordinal);
+        Assert.Equal("8"u8, kept.Body.Span);
+        Assert.Same(finished, finished.Inherit(waiting, keepsPayload: false));
+        Assert.EndsWith("0,0,null]]", JsonOf(finished), StringComparison.Ordinal);
+
+        static string JsonOf(QueueItem item) => MessagePackSerializer.ConvertToJson(item.Encode(out _));
+    }
 }

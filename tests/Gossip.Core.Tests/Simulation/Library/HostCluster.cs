@@ -78,7 +78,7 @@ sealed class HostCluster : Checker
         Run(3);
     }
 
-    public static QueueStore? StoreOf(SimNode node) => node.Machine?.Library.Queues.StoreOf(Queue);
+    public static QueueStore? StoreOf(SimNode node, string queue = Queue) => node.Machine?.Library.Queues.StoreOf(queue);
 
     public SimNode[] Holders => Array.FindAll(Nodes, node => StoreOf(node) is { HasItems: true });
 

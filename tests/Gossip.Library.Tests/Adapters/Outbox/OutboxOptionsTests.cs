@@ -60,6 +60,20 @@ public sealed class OutboxOptionsTests(Servers servers) : Apps(Nodes.InTestClust
         Assert.Equal(["first nobody", "second nobody"], runs);
     }
 
+    [Theory, InlineData(-100_000), InlineData(100_000)]
+    public async Task A_row_keeps_its_name_and_needs_no_argument(int priority)
+    {
+        const string Name = "50%\n\0<é>";
+        await using var db = await OpenAsync();
+        var id = Get<IGossipOutbox>(0).Enqueue(db, new QueueName("purge"), new() { Name = Name, Priority = priority });
+        Assert.True(db.Jobs.Local.Single().Priority - 1_000_000 > 100_000, "a relay of release 0.5.0 must reject the row");
+
+        await RelayAsync(db);
+
+        var job = (await RunAsync(Get<IGossipJobs>(1).FindAsync(id)))!;
+        Assert.Equal((Name, priority, JobState.Succeeded), (job.Name, job.Priority, job.State));
+    }
+
     async Task RelayAsync(ShopDb db)
     {
         await db.SaveChangesAsync();
@@ -76,6 +90,7 @@ public sealed class OutboxOptionsTests(Servers servers) : Apps(Nodes.InTestClust
             .AddDbContext<ShopDb>(options => ShopDb.Configure(options, database))
             .AddGossip(gossip => gossip
                 .OnEnqueue(job => job.Headers["tenant"] = tenant.Value ?? "nobody")
+                .AddQueue(new QueueName("purge"), (_, _) => Task.CompletedTask)
                 .AddQueue<string>("mail", (item, context, _) =>
                 {
                     runs.Enqueue($"{item} {context.Headers.GetValueOrDefault("tenant")}");

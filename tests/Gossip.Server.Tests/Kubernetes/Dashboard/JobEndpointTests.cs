@@ -122,6 +122,22 @@ public sealed class JobEndpointTests : IAsyncLifetime
         Assert.Contains("   at ", Assert.Single(job.Items("attempts")).Of("exception"), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task One_list_has_all_queues_and_a_job_without_its_payload_does_not_run_again()
+    {
+        await (await Queues.EnqueueAsync("mail", "secret", new EnqueueOptions { Id = Odd, Name = "Greet" })).WaitAsync();
+        await Queues.EnqueueAsync("unserved", "secret");
+
+        Assert.Equal("mail Greet", Assert.Single((await viewer.GetAsync("jobs/succeeded")).Items("items")).Of("queue", "name"));
+        Assert.Equal("unserved", Assert.Single((await viewer.GetAsync("jobs/ready")).Items("items")).Of("name"));
+        Assert.Equal("succeeded", Assert.Single((await viewer.GetAsync($"jobs/ready?search={Escaped}")).Items("exact")).Of("state"));
+        await AssertHiddenAsync("jobs/ready", $"jobs/succeeded?search={Escaped}");
+        Assert.Equal(400, (await viewer.SendAsync("GET", "jobs/ready?cursor=x")).Code);
+        Assert.Equal(403, (await viewer.SendAsync("POST", "queues/mail/rerun", Body)).Code);
+        Assert.Equal(400, (await editor.SendAsync("POST", "queues/mail/rerun", Body)).Code);
+        Assert.Equal(404, (await editor.SendAsync("POST", "queues/unserved/rerun", Body)).Code);
+    }
+
     async Task AssertHiddenAsync(params string[] paths)
     {
         foreach (var path in paths) Assert.DoesNotContain("secret", (await viewer.GetAsync(path)).ToString(), StringComparison.Ordinal);
