@@ -5,7 +5,7 @@ using Gossip.Simulation.Machines;
 
 namespace Gossip.Simulation.Tests.Library;
 
-/// <summary>Headers and unique jobs beside a host of release 0.4.0.</summary>
+/// <summary>Headers, unique jobs and names beside a host of an earlier release.</summary>
 public sealed class MixedReleaseJobTests
 {
     static readonly QueueCall WithHeaders =
@@ -47,6 +47,20 @@ public sealed class MixedReleaseJobTests
 
         Assert.Equal(["job"], cluster.Started);
         Assert.ThrowsAny<JsonException>(() => JsonDocument.Parse(WithHeaders.Body));
+    }
+
+    [Theory, InlineData("0.5.0", 1), InlineData("0.6.0", 0)]
+    public void Named_jobs_are_accepted_beside_an_older_host_with_one_warning(string release, int warnings)
+    {
+        foreach (var node in cluster.Nodes) Restart(node, node.Index == 2 ? release : "0.6.0");
+
+        foreach (var id in (string[])["first", "second"])
+        {
+            var named = HostCluster.Item(id, 0) with { Details = new() { Name = "Brew" } };
+            Assert.Equal(QueueStatus.Done, cluster.Hosts.Call(cluster.Nodes[0], named).Status);
+        }
+
+        Assert.Equal(warnings, cluster.Hosts.World.Sometimes[JobNameWarning.Reason]);
     }
 
     void Restart(SimNode node, string release)

@@ -11,22 +11,31 @@ public sealed class QueuePriorityTests
 {
     static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    [Fact]
-    public async Task The_backlogs_of_three_queues_run_in_their_order()
+    [Theory]
+    [InlineData(1, false, "lll uuuuuuuuu nnnnnnnnn llllll")]
+    [InlineData(4, false, "lll uuuuuuuuu nnnnnnnnn llllll")]
+    [InlineData(1, true, "lll nnnnnnnnn llllll")]
+    public async Task The_backlogs_of_three_queues_run_in_their_order_unless_one_is_paused(int shards, bool isPaused, string expected)
     {
         ConcurrentQueue<string> runs = [];
         string[] names = ["low", "normal", "urgent"];
         await using var cluster = await Clusters.StartAsync(gossip =>
         {
             gossip.MaxConcurrentJobs = 1;
-            foreach (var (index, name) in names.Index()) gossip.AddQueue<int>(name, RunAsync, queue => queue.Priority = index - 1);
+            foreach (var (index, name) in names.Index())
+                gossip.AddQueue<int>(name, RunAsync, queue =>
+                {
+                    queue.Priority = index - 1;
+                    queue.Shards = shards;
+                });
         });
+        if (isPaused) await cluster.RunAsync(cluster.Hosts[0].Get<IGossipJobs>().PauseQueueAsync("urgent", Cancel));
         var queues = cluster.Hosts[0].Get<IGossipQueues>();
         foreach (var name in names) await cluster.RunAsync(queues.EnqueueManyAsync(name, Enumerable.Range(0, 9), null, Cancel));
 
-        await cluster.AdvanceUntilAsync(() => runs.Count == 27);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(isPaused ? 17 : 26));
 
-        Assert.Equal("lll" + "uuuuuuuuu" + "nnnnnnnnn" + "llllll", string.Concat(runs.Select(queue => queue[0])));
+        Assert.Equal(expected.Replace(" ", "", StringComparison.Ordinal), string.Concat(runs.Select(queue => queue[0])));
 
         Task RunAsync(int item, QueueContext context, CancellationToken stop)
         {
