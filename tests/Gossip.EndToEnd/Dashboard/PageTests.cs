@@ -216,14 +216,12 @@ public sealed class PageTests(DashboardCluster cluster) : BrowserTest(cluster)
         await Tab.ClickAsync(".host-queues a", "All jobs");
         await Tab.ClickAsync(".states a", "Cancelled");
         await Tab.SeeAsync("td a", $"{Markup} {named.Id}");
-        await Tab.SaveAsync("/var/tmp/jr/list.png");
 
         await Tab.ClickAsync("td a", $"{HostApp.Queue} {later.Id}");
         await Tab.SeeAsync("p", "its payload was not kept");
         await OpenAsync($"#/host/jobs?q={named.Id}");
         await Tab.ClickAsync(".notice a", named.Id);
         await Tab.SeeAsync("h1", Markup);
-        await Tab.SaveAsync("/var/tmp/jr/job.png");
         await Tab.ClickAsync("button", "Run again");
         await Tab.ClickAsync("dialog button", "Run job");
 

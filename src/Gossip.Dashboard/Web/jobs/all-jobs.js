@@ -10,7 +10,7 @@ export function AllJobsPage() {
   const { state: chosen } = route().query;
   const state = Object.hasOwn(states, chosen) ? chosen : 'succeeded';
   return html`
-    <${Heading} title="All jobs" parent=${hostApps}><${FilterBar} namespaced=${false} label="Search name, id, key or error" /><//>
+    <${Heading} title="All jobs" parent=${hostApps}><${FilterBar} namespaced=${false} label="Name, id, key or error" /><//>
     <${StateTabs} path="host/jobs" state=${state} />
     <${Jobs} state=${state} />`;
 }

@@ -24,7 +24,7 @@ export function QueuePage({ id: name }) {
   const state = Object.hasOwn(states, chosen) ? chosen : first.current;
   return html`
     <${Heading} title=${name} parent=${hostApps} context="Queue" badges=${queue?.paused && stateBadge('paused')}>
-      <${FilterBar} namespaced=${false} label="Search name, id, key or error" />
+      <${FilterBar} namespaced=${false} label="Name, id, key or error" />
       ${queue && html`<${PauseButton} name=${name} ...${queue} send=${verb => post(`${path}/${verb}`).finally(refresh)} />`}
     <//>
     ${queue ? html`<${Outdated} error=${error} />` : error.status !== 403 && html`<${Notice}>${capitalize(error.message)}<//>`}

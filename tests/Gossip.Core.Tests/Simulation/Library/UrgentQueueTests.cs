@@ -1,4 +1,5 @@
 using Gossip.Core.Queues;
+using Gossip.Simulation.Machines;
 
 namespace Gossip.Simulation.Tests.Library;
 
@@ -27,31 +28,37 @@ public sealed class UrgentQueueTests
     [Theory, InlineData(0, "key"), InlineData(2, "")]
     public void A_slot_is_kept_for_the_urgent_job_that_the_end_of_another_sets_free(int maxRunning, string key)
     {
-        var cluster = Start(3, 4, Urgent with { Policy = Urgent.Policy with { MaxRunning = maxRunning } }, handlers: 1);
+        var cluster = Start(5, 4, Urgent with { Policy = Urgent.Policy with { MaxRunning = maxRunning } }, handlers: 0);
         cluster.Seconds = run => run.Queue == "n" ? 1000 : 0.1 + (cluster.Started.Count % 3 / 20.0);
         Enqueue(cluster, "u", 100, number => new JobDetails { OrderKey = key.Length == 0 ? "" : $"{key}{number % 2}" });
-        cluster.Run(0.5);
-
         Enqueue(cluster, "n", 10);
-        cluster.Run(5);
+        cluster.Run(2);
+        var (owner, worker) = OwnerAndWorker(cluster);
+        cluster.Serve(worker);
+        cluster.Run(2);
+
+        Delay(cluster, owner);
+        cluster.Run(3);
 
         Assert.Equal(2, cluster.Started.Count(id => id[0] == 'n'));
-        Assert.InRange(cluster.Ended.Count, 40, 99);
+        Assert.InRange(cluster.Ended.Count, 20, 99);
     }
 
     [Fact]
     public void A_host_that_starts_beside_two_backlogs_takes_the_urgent_one()
     {
-        var cluster = Start(3, 4, Urgent, handlers: 0);
+        var cluster = Start(5, 4, Urgent, handlers: 0);
         cluster.Seconds = _ => 10;
         Enqueue(cluster, "n", 20);
         Enqueue(cluster, "u", 20);
         cluster.Run(2);
+        var (owner, worker) = OwnerAndWorker(cluster);
 
-        cluster.Serve(cluster.Nodes);
+        cluster.Serve(worker);
+        Delay(cluster, owner);
         cluster.Run(3);
 
-        Assert.Equal(new string('u', 12), string.Concat(cluster.Started.Select(id => id[0])));
+        Assert.Equal("uuuu", string.Concat(cluster.Started.Select(id => id[0])));
     }
 
     [Fact]
@@ -76,9 +83,7 @@ public sealed class UrgentQueueTests
         Enqueue(cluster, "u", 300);
         Enqueue(cluster, "n", 300);
         cluster.Run(2);
-        var owner = cluster.Nodes.Single(node => HostCluster.StoreOf(node, "u") is { Index.Owned.IsEmpty: false });
-        var worker = cluster.Nodes.First(node => node != owner && HostCluster.StoreOf(node, "n") is not { HasItems: true });
-        Assert.False(HostCluster.StoreOf(owner, "n") is { Index.Owned.IsEmpty: false }, "the queues need different owners");
+        var (owner, worker) = OwnerAndWorker(cluster);
         cluster.Serve(worker);
         cluster.Run(1);
 
@@ -115,6 +120,22 @@ public sealed class UrgentQueueTests
         foreach (var node in cluster.Nodes) node.Ask(new LimitRuns(limit), _ => { });
         cluster.Serve([.. cluster.Nodes.Take(handlers)]);
         return cluster;
+    }
+
+    /// <summary>The urgent queue's owner, and a host whose link to it does not matter to the normal queue.</summary>
+    static (SimNode Owner, SimNode Worker) OwnerAndWorker(JobCluster cluster)
+    {
+        var owner = cluster.Nodes.Single(node => HostCluster.StoreOf(node, "u") is { Index.Owned.IsEmpty: false });
+        Assert.False(HostCluster.StoreOf(owner, "n") is { Index.Owned.IsEmpty: false }, "the queues need different owners");
+        return (owner, cluster.Nodes.First(node => node != owner && HostCluster.StoreOf(node, "n") is not { HasItems: true }));
+    }
+
+    /// <summary>Makes the owner late with what it has waiting.</summary>
+    static void Delay(JobCluster cluster, SimNode owner)
+    {
+        owner.Pause();
+        cluster.Run(0.3);
+        owner.Resume();
     }
 
     static void Enqueue(JobCluster cluster, string queue, int count, Func<int, JobDetails>? details = null)

@@ -51,7 +51,7 @@ public sealed class AccessTests : IAsyncLifetime
             $"{Web}/scale", $"{Web}/restart", $"{Web}/undo", $"{Pod}/evict", "nodes/n1/cordon", "nodes/n1/uncordon", "queues/mail/retry",
             "schedules/report/run", "schedules/report/pause", "schedules/report/resume", "queues/mail/run", "queues/mail/cancel",
             "queues/mail/delete", "queues/mail/pause", "queues/mail/resume", "job-schedule/run", "job-schedule/pause",
-            "job-schedule/resume", "job-schedule/delete",
+            "job-schedule/resume", "job-schedule/delete", "queues/mail/rerun",
         ];
         foreach (var page in (Page[])[viewer, tenant])
         {
