@@ -1,8 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
-using Gossip.Core.Wire;
 using Gossip.Node;
 using Gossip.Node.Sealing;
 using Gossip.Node.Transport;
@@ -69,16 +67,5 @@ sealed record SeedCheck(NodeAddress Seed, IPAddress Source, Keyring Key, string 
         var options = new GossipOptions();
         if (Transport == TransportKind.Lidgren) options.UseLidgren();
         return options.CreateTransport(new IPEndPoint(Source, 0), null, Cluster, Key);
-    }
-
-    sealed class NoArrivals : IArrivals
-    {
-        public void DatagramArrived(NodeAddress from, ReadOnlySpan<byte> payload) { }
-
-        public ValueTask FrameArrivedAsync(NodeAddress from, ReadOnlyMemory<byte> payload, CancellationToken cancel) => default;
-
-        public void StreamFailed(NodeAddress to, StreamFailure why) { }
-
-        public void Rejected(NodeAddress from, Reject why) { }
     }
 }

@@ -37,6 +37,9 @@ sealed record NodeConfig(
     /// <summary>Some seed's name did not resolve, so <see cref="Seeds"/> lacks its addresses.</summary>
     public bool HasUnresolvedSeeds { get; init; }
 
+    /// <summary>Seeds that may be waiting for this node. It asks them first, but founds a voter list if they have none.</summary>
+    public ImmutableArray<NodeAddress> SeedHints { get; init; } = [];
+
     /// <summary>The version of Gossip that it reports; empty to report none, as 0.1.0 does.</summary>
     public string Release { get; init; } = "";
 

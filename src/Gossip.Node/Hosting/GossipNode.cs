@@ -130,6 +130,7 @@ public sealed partial class GossipNode : IHostedLifecycleService, IAsyncDisposab
             var verdict = new GossipOptionsCheck().Validate(null, options);
             if (verdict.Failed) throw new OptionsValidationException(nameof(GossipOptions), typeof(GossipOptions), verdict.Failures);
             if (App.Sandbox is null) await Node.DataFolder.WaitUntilFreeAsync(options, logger, cancel).ConfigureAwait(false);
+            if (App.Sandbox is null) OwnKey.Apply(options, logger);
             started = running = await RunningNode.StartAsync(options, App, cancel).ConfigureAwait(false);
         }
         catch (Exception error)

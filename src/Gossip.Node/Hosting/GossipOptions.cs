@@ -29,14 +29,17 @@ public sealed class GossipOptions
 
     /// <summary>
     /// The node's name, a DNS label, its own in the cluster. Null for the name stored in <see cref="DataFolder"/>, or else the
-    /// machine's, with the port behind it where another node has the default port of this machine.
+    /// machine's, with a number behind it where another node has the default port of this machine.
     /// </summary>
     public string? Name { get; set; }
 
     /// <summary>The cluster's label: nodes with another do not hear each other, even with the same key.</summary>
     public string Cluster { get; set; } = "gossip";
 
-    /// <summary>The cluster's secret; needed. Make one with <see cref="Sealing.Keyring.Generate"/> or <c>gossip keygen</c>.</summary>
+    /// <summary>
+    /// The cluster's secret. Make one with <see cref="Sealing.Keyring.Generate"/> or <c>gossip keygen</c>. It may be null only for a host
+    /// with a <see cref="DataFolder"/> and no cluster settings, which then runs alone and keeps a key of its own there.
+    /// </summary>
     public Keyring? Keyring { get; set; }
 
     /// <summary>
@@ -46,8 +49,8 @@ public sealed class GossipOptions
     public string? BindAddress { get; set; }
 
     /// <summary>
-    /// For datagrams (UDP) and streams (TCP) alike; 0 takes any that is free. Null: <see cref="DefaultPort"/>, or where that is taken any
-    /// that is free, and the node that has it is asked first.
+    /// For datagrams (UDP) and streams (TCP) alike; 0 takes any that is free. Null: <see cref="DefaultPort"/>, or where that is taken a
+    /// port that follows from the key, so that the hosts of one app on a machine find each other.
     /// </summary>
     public int? Port { get; set; }
 

@@ -29,8 +29,8 @@ public sealed class GossipOptionsCheck : IValidateOptions<GossipOptions>
             yield return $"Name: '{options.Name}' is not a DNS label (a-z, 0-9 and '-', at most {Limits.Label}, no '-' at either end)";
         if (options.Cluster.Length == 0 || Encoding.UTF8.GetByteCount(options.Cluster) > 128)
             yield return "Cluster: needs 1 to 128 bytes";
-        if (options.Keyring is null)
-            yield return "Keyring: required; create one with Keyring.Generate() or `gossip keygen`, and use it on every node";
+        if (options.Keyring is null && OwnKey.Obstacle(options) is { } obstacle)
+            yield return $"Keyring: required; create one with Keyring.Generate() or `gossip keygen`, and use it on every node. {obstacle}";
         if (options.Port is < 0 or > ushort.MaxValue)
             yield return $"Port: {options.Port} is not a port (0 to 65535)";
         if (options.HttpPort is < 1 or > ushort.MaxValue)

@@ -9,9 +9,9 @@ namespace Gossip.Node;
 
 /// <summary>Where a node listens, under which name, and whom of its own machine it asks first (docs/reference/options.md).</summary>
 /// <param name="Name">As set, or the data directory's, or the machine's.</param>
-/// <param name="Neighbour">The node that has the default port of this machine; null when this one has it, or its port was set.</param>
+/// <param name="Neighbours">Null when its port was set.</param>
 /// <param name="IsClosed">Only this machine reaches it, though nobody asked for that.</param>
-sealed record Listening(NetworkTransport Transport, string Name, NodeAddress? Neighbour, bool IsClosed)
+sealed record Listening(NetworkTransport Transport, string Name, Neighbours? Neighbours, bool IsClosed)
 {
     /// <exception cref="GossipStartException">It cannot listen there.</exception>
     public static Listening Open(GossipOptions options, IReadOnlyList<Seed> seeds)
@@ -21,18 +21,44 @@ sealed record Listening(NetworkTransport Transport, string Name, NodeAddress? Ne
         var known = DataFolder.NodeName(options);
         var name = known ?? MachineFacts.Name();
         if (options.Port is { } port) return new Listening(Bind(options, address, port, advertised), name, null, isClosed);
-        try
+
+        var (transport, taken) = BindFirstFree(options, address, advertised);
+        if (taken != options.UsualPort)
         {
-            return new Listening(Bind(options, address, options.UsualPort, advertised), name, null, isClosed);
+            // A name that is stored outlives the port, which another host may have by then.
+            var number = options.DataFolder is null ? transport.Address.Port : Random.Shared.Next(100_000, 1_000_000);
+            name = known ?? Numbered(name, number);
         }
-        catch (GossipStartException taken) when (taken.Option == nameof(GossipOptions.Port))
+        return new Listening(transport, name, new Neighbours(options, address, LocalAddressOf(address, advertised), taken), isClosed);
+    }
+
+    /// <summary>Whether the sender may be another app of this machine, which tries the same ports without being told to.</summary>
+    public bool MayBeOtherApp(GossipOptions options, NodeAddress sender) =>
+        (options.Port is null || options.Port == options.UsualPort)
+        && (IPAddress.IsLoopback(sender.ToIPAddress()) || sender.ToIPAddress().Equals(Transport.Address.ToIPAddress()));
+
+    /// <returns>The port is 0 if all of the list are taken, and the system chose one.</returns>
+    static (NetworkTransport Transport, int Port) BindFirstFree(GossipOptions options, IPAddress address, IPEndPoint? advertised)
+    {
+        foreach (var port in Neighbours.Ports(options))
         {
-            var transport = Bind(options, address, 0, advertised);
-            // Sealed with the cluster's key, so that whoever has that port, nobody but a node of this cluster can read or answer it.
-            var isIPv6 = address.AddressFamily == AddressFamily.InterNetworkV6 && advertised?.AddressFamily != AddressFamily.InterNetwork;
-            var first = Addresses.ToNodeAddress(isIPv6 ? IPAddress.IPv6Loopback : IPAddress.Loopback, (ushort)options.UsualPort);
-            return new Listening(transport, known ?? Numbered(name, transport.Address.Port), first, isClosed);
+            try
+            {
+                return (Bind(options, address, port, advertised), port);
+            }
+            catch (GossipStartException taken) when (taken.Option == nameof(GossipOptions.Port))
+            {
+                // Try the next.
+            }
         }
+        return (Bind(options, address, 0, advertised), 0);
+    }
+
+    static IPAddress LocalAddressOf(IPAddress bound, IPEndPoint? advertised)
+    {
+        if (bound.Equals(IPAddress.Any)) return IPAddress.Loopback;
+        if (!bound.Equals(IPAddress.IPv6Any)) return bound;
+        return advertised?.AddressFamily == AddressFamily.InterNetwork ? IPAddress.Loopback : IPAddress.IPv6Loopback;
     }
 
     /// <summary>The address to bind, and the one that others are told if it differs.</summary>
@@ -87,9 +113,9 @@ sealed record Listening(NetworkTransport Transport, string Name, NodeAddress? Ne
     }
 
     /// <summary>Two nodes of one machine need two names.</summary>
-    static string Numbered(string name, int port)
+    static string Numbered(string name, int number)
     {
-        var end = string.Create(CultureInfo.InvariantCulture, $"-{port}");
+        var end = string.Create(CultureInfo.InvariantCulture, $"-{number}");
         return (name.Length + end.Length > Limits.Label ? name[..(Limits.Label - end.Length)].TrimEnd('-') : name) + end;
     }
 }

@@ -16,7 +16,7 @@ static class PortWait
             await Task.Delay(Interval, cancel).ConfigureAwait(false);
     }
 
-    static bool IsInUse(IPEndPoint address, SocketType type)
+    public static bool IsInUse(IPEndPoint address, SocketType type)
     {
         try
         {

@@ -92,13 +92,14 @@ sealed class RunningNode
             var config = Config([.. seeds.SelectMany(seed => seed.Addresses)], own) with
             {
                 HasUnresolvedSeeds = listening is not null && options.Discover || seeds.Any(seed => seed.Addresses.IsEmpty),
+                SeedHints = [.. seeds.Where(seed => seed.IsHint).SelectMany(seed => seed.Addresses)],
             };
             var machine = new NodeMachine(config, contents, options.Scheduling.ToRules());
             CheckData(machine, config, contents.LossCode);
             known = [.. machine.KnownAddresses.Reverse()];
             Loop = new NodeLoop(
                 machine, Transport, store, options.CompactAt, Perform, OnCall,
-                meter, new RejectLog(app.Logger), notes, app.Sandbox)
+                meter, new RejectLog(app.Logger, from => listening?.MayBeOtherApp(options, from) == true), notes, app.Sandbox)
             {
                 Health = new HealthSampler(meter, conditions.Set) { App = app },
                 Items = contents.Items,
@@ -174,11 +175,11 @@ sealed class RunningNode
         var found = await Task.WhenAll(options.Seeds.Select(text => Seed.FindAsync(text, cancel))).ConfigureAwait(false);
         var seeds = found.ToImmutableArray();
         var listening = app.Sandbox is null ? Listening.Open(options, seeds) : null;
-        if (listening?.Neighbour is { } neighbour) seeds = seeds.Add(new Seed(neighbour.ToString(), [neighbour], IsGuess: true));
         RunningNode? node = null;
         LanDiscovery? discovery = null;
         try
         {
+            if (listening?.Neighbours is { } local) seeds = seeds.AddRange(await local.FindAsync(app.Logger, cancel).ConfigureAwait(false));
             if (listening is not null && options.Discover) discovery = LanDiscovery.Open(listening.Transport, options.Cluster, app.Logger);
             var nearby = discovery is null ? [] : await discovery.FindAsync(cancel).ConfigureAwait(false);
             node = new RunningNode(options, app, listening, nearby.IsEmpty ? seeds : seeds.Add(new Seed("discovered", nearby)));

@@ -7,9 +7,12 @@ using Gossip.Node.Transport;
 namespace Gossip.Node;
 
 /// <summary>One seed as it was given, and what it stands for now; no addresses for a name that nobody could resolve.</summary>
-/// <param name="IsGuess">Nobody gave it: whoever has the default port of this machine may be of another cluster.</param>
+/// <param name="IsGuess">Nobody gave it: it is one of the <see cref="Neighbours"/>.</param>
 sealed record Seed(string Text, ImmutableArray<NodeAddress> Addresses, string Problem = "", bool IsGuess = false)
 {
+    /// <inheritdoc cref="Core.Membership.NodeConfig.SeedHints"/>
+    public bool IsHint { get; init; }
+
     /// <summary>Looks its name up: every address that it has now.</summary>
     /// <exception cref="FormatException">It is no <c>host:port</c>.</exception>
     public static async Task<Seed> FindAsync(string text, CancellationToken cancel)

@@ -1,4 +1,6 @@
 using System.Net.Sockets;
+using Gossip.Core.Pods.Access;
+using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Wire;
 using Gossip.Node.Streams;
@@ -12,10 +14,13 @@ enum SeedStatus { Accepted, ConnectionRefused, Unreachable, WrongKey, OtherTrans
 /// <param name="Error">The system's message, for a seed that is unreachable.</param>
 readonly record struct SeedProbe(SeedStatus Status, string Error = "")
 {
-    /// <summary>A node with another key closes the connection at once. One with the same key waits longer for a request.</summary>
+    /// <summary>A node with another key closes the connection at once. One with the same key responds, unless it is busy.</summary>
     static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(1);
 
     static readonly TimeSpan NoticeTimeout = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>The seed has sent something that only the same key and label can seal.</summary>
+    public bool HasSameKey { get; private init; }
 
     /// <param name="transport">Already started.</param>
     public static async Task<SeedProbe> RunAsync(NetworkTransport transport, NodeAddress address, CancellationToken cancel)
@@ -29,7 +34,7 @@ readonly record struct SeedProbe(SeedStatus Status, string Error = "")
             // A node with the other transport accepts no connection, but it responds to a datagram: here an envelope with no messages.
             transport.Send(address, new byte[Limits.EnvelopeHeader]);
             await notice.Task.WaitAsync(NoticeTimeout, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            return notice.Task.IsCompleted ? new SeedProbe(SeedStatus.OtherTransport) : probe;
+            return notice.Task.IsCompleted ? new SeedProbe(SeedStatus.OtherTransport) { HasSameKey = true } : probe;
         }
         finally
         {
@@ -46,11 +51,18 @@ readonly record struct SeedProbe(SeedStatus Status, string Error = "")
     {
         try
         {
-            using var session = await transport.OpenSessionAsync(address, cancel).ConfigureAwait(false);
-            var (_, reject) = await session.ReceiveAsync(CloseTimeout).ConfigureAwait(false);
-            return new SeedProbe(reject == Reject.None ? SeedStatus.Accepted : SeedStatus.WrongKey);
+            // Every release responds to this request, which is about no pod.
+            var request = new UsageQuestion([]);
+            await using var session = await new PodCalls(transport.OpenSessionAsync).OpenAsync(address, request, cancel)
+                .ConfigureAwait(false);
+            await session.Result.WaitAsync(CloseTimeout, cancel).ConfigureAwait(false);
+            return new SeedProbe(SeedStatus.Accepted) { HasSameKey = true };
         }
-        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
+        catch (PodAccessException)
+        {
+            return new SeedProbe(SeedStatus.Accepted) { HasSameKey = true };
+        }
+        catch (TimeoutException)
         {
             return new SeedProbe(SeedStatus.Accepted);
         }

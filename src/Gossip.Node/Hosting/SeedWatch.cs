@@ -141,8 +141,7 @@ sealed partial class SeedWatch(
             + $"{nameof(GossipOptions.Advertise)} (--advertise), and check that no other node is named '{name}'",
     };
 
-    [LoggerMessage(
-        51, LogLevel.Information, "alone: the process on the default port, {Address}, is not a node of this cluster: {Why}")]
+    [LoggerMessage(51, LogLevel.Information, "alone: the process at {Address} is not a node of this cluster: {Why}")]
     partial void NotOurs(string address, string why);
 
     [LoggerMessage(50, LogLevel.Warning, "alone: the seed {Seed} does not answer; {Why}")]

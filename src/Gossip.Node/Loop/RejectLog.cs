@@ -8,7 +8,8 @@ namespace Gossip.Node.Loop;
 /// Says what was dropped, at most once a second for each peer. Peers' addresses may be forged, so only so many are
 /// remembered: beyond them all strangers share one second.
 /// </summary>
-sealed partial class RejectLog(ILogger logger)
+/// <param name="mayBeOtherApp">Senders whose other key or cluster label is no mistake.</param>
+sealed partial class RejectLog(ILogger logger, Func<NodeAddress, bool>? mayBeOtherApp = null)
 {
     const int MostPeers = 1024;
     readonly Lock gate = new();
@@ -17,6 +18,7 @@ sealed partial class RejectLog(ILogger logger)
     public void Say(NodeAddress from, Reject why)
     {
         if (!logger.IsEnabled(LogLevel.Warning)) return;
+        if (why is Reject.UnknownKey or Reject.WrongCluster && mayBeOtherApp?.Invoke(from) == true) return;
         var now = Environment.TickCount64;
         lock (gate)
         {

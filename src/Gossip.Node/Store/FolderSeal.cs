@@ -51,6 +51,10 @@ sealed class FolderSeal : IDisposable
             + "was down, add the old key after the new one in the key file, separated by a comma, and start again");
     }
 
+    /// <summary>Whether a key of the ring opens a folder that is sealed. Changes nothing.</summary>
+    public static bool Opens(string folder, Keyring keyring) =>
+        SealedBytes.TryOpen(keyring, Purpose, File.ReadAllBytes(PathIn(folder))) is not null;
+
     /// <summary>From now on the folder opens with the primary key of this ring.</summary>
     public void Use(Keyring keyring)
     {

@@ -17,7 +17,7 @@ sealed class VoterFounder(
     NodeConfig config, bool hasMetOthers, VoterBook voters, IMemberList members, ITables tables, VoterChange changes, Outbox outbox)
     : INodePart
 {
-    bool knowsOthers = hasMetOthers || config.Seeds.Any(seed => seed != config.Card.Address);
+    bool knowsOthers = hasMetOthers || config.Seeds.Any(seed => PreventsFounding(seed, config));
     bool hasUnresolvedSeeds = config.HasUnresolvedSeeds;
     bool hasSeeds = !config.Seeds.IsEmpty;
     bool hasSynced, hasFounded;
@@ -35,8 +35,10 @@ sealed class VoterFounder(
     {
         hasSeeds = true;
         hasUnresolvedSeeds = report.HasUnresolved;
-        knowsOthers |= report.Addresses.Any(seed => seed != config.Card.Address);
+        knowsOthers |= report.Addresses.Any(seed => PreventsFounding(seed, config));
     }
+
+    static bool PreventsFounding(NodeAddress seed, NodeConfig config) => seed != config.Card.Address && !config.SeedHints.Contains(seed);
 
     public void OnSynced(Turn turn) => hasSynced = true;
 

@@ -1,3 +1,4 @@
+using Gossip.Node.Sealing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 
@@ -30,7 +31,12 @@ sealed class TestIsolation(IServiceCollection registered, IServiceProvider servi
     void Isolate(GossipOptions options, FactoryTest test)
     {
         var inCode = test.OptionsInCode();
-        if (inCode.DataFolder is null && !test.Sets(options.DataFolder)) options.DataFolder = null;
+        if (inCode.DataFolder is null && !test.Sets(options.DataFolder))
+        {
+            // The app's own key stays in its directory.
+            if (options.DataFolder is not null) options.Keyring ??= Keyring.Generate();
+            options.DataFolder = null;
+        }
         if (!inCode.Discover && !test.SetsKey(nameof(options.Discover))) options.Discover = false;
         foreach (var seed in options.Seeds.Where(seed => !inCode.Seeds.Contains(seed) && !test.Sets(seed)).ToList())
             options.Seeds.Remove(seed);

@@ -64,6 +64,26 @@ public sealed class FoundingTests
         Assert.All(world.Nodes[..2], node => Assert.Null(node.Machine!.Voters.List));
     }
 
+    /// <summary>The others wait for the first host, which knows them only as hints.</summary>
+    [Theory, InlineData(false), InlineData(true)]
+    public void A_host_with_only_hints_founds_a_list_unless_they_have_one(bool haveList)
+    {
+        Create(3, seed: 1, config => config);
+        var first = world.Nodes[0];
+        first.Config = first.Config with { Seeds = [world.Nodes[1].Address], SeedHints = [world.Nodes[1].Address] };
+        // With a list, they do not look for the first host, so only its hint can prevent a second one.
+        if (haveList) world.Nodes[1].Config = world.Nodes[1].Config with { Seeds = [] };
+        if (haveList) world.Nodes[2].Config = world.Nodes[2].Config with { Seeds = [world.Nodes[1].Address] };
+        foreach (var node in world.Nodes[1..]) node.Start();
+        Run(10.Seconds());
+        Assert.Equal(haveList ? 1 : 0, everFounded.Count);
+
+        first.Start();
+        Run(45.Seconds());
+
+        AssertOneList(voters: 3);
+    }
+
     /// <summary>Discovery reports its nodes as seeds, and always that there may be more.</summary>
     [Theory, InlineData(0), InlineData(3)]
     public void Two_groups_that_discover_each_other_late_never_have_two_lists(int expected)

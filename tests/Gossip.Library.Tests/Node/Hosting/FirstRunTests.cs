@@ -62,24 +62,6 @@ public sealed class FirstRunTests
     }
 
     [Fact]
-    public async Task Another_program_on_the_usual_port_costs_nothing_but_a_line_in_the_log()
-    {
-        await using var cluster = new TestCluster();
-        await using var others = new TestCluster();
-        var usual = FreePorts.Take();
-        await others.StartAsync("x", options => options.Port = usual);
-        var copies = new Copies();
-        await cluster.StartAsync("a", options =>
-        {
-            (options.Port, options.UsualPort) = (null, usual);
-            options.AddWorkload("mailer", 1, copies.RunAsync);
-        });
-        await copies.UntilAsync(now => now.Count == 1);
-        await cluster.Log.AwaitAsync(line =>
-            line.Level == LogLevel.Information && line.Text.Contains("is not a node of this cluster", StringComparison.Ordinal));
-    }
-
-    [Fact]
     public async Task A_host_that_was_told_nothing_listens_on_the_loopback_only_and_says_so()
     {
         await using var cluster = new TestCluster();

@@ -27,7 +27,7 @@ sealed class TestCluster : IAsyncDisposable
     {
         var node = new GossipNode(Options.Create(OptionsOf(name, configure)), Log);
         await node.StartAsync(CancellationToken.None);
-        nodes.Add(node);
+        lock (nodes) nodes.Add(node);
         Seed ??= string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{node.Address.Port}");
         return node;
     }
