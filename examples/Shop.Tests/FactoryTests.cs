@@ -64,6 +64,16 @@ public sealed class FactoryTests : IDisposable
         Assert.Equal(Data, NodeOf(second).DataFolder);
     }
 
+    [Fact]
+    public async Task An_app_that_keeps_its_own_key_needs_none_in_a_test()
+    {
+        await using var factory = new ShopFactory(key, host => AddAppSettings(host, new { DataFolder = Data })
+            .ConfigureTestServices(services => services.Configure<GossipOptions>(gossip => gossip.Keyring = null)));
+
+        Assert.Single((await NodeOf(factory).LookAsync()).Nodes);
+        Assert.False(Directory.Exists(Data));
+    }
+
     static GossipNode NodeOf(ShopFactory factory) => factory.Services.GetRequiredService<GossipNode>();
 
     IWebHostBuilder AddAppSettings(IWebHostBuilder host, object gossip)
