@@ -26,17 +26,28 @@ sealed partial class Neighbours(GossipOptions options, IPAddress bound, IPAddres
     static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>The ports to try, in order.</summary>
-    public static int[] Ports(GossipOptions options) => [options.UsualPort, .. KeyPorts(options).Take(PortsPerKey)];
+    public static int[] Ports(GossipOptions options) => [options.UsualPort, .. KeyPorts(options)[..PortsPerKey]];
 
-    /// <summary>Of every key, because a rotation changes the primary one on one host after another.</summary>
-    static IEnumerable<int> KeyPorts(GossipOptions options) => options.Keyring!.Derive($"gossip ports {options.Cluster}", sizeof(uint))
-        .SelectMany(bytes => Enumerable.Range(LowestPort + (int)(BinaryPrimitives.ReadUInt32LittleEndian(bytes) % PortRange), PortsPerKey));
-
-    public async Task<Seed[]> FindAsync(ILogger logger, CancellationToken cancel)
+    /// <summary>Of every key, the primary one first, because a rotation changes that on one host after another.</summary>
+    static List<int> KeyPorts(GossipOptions options)
     {
-        var earlier = Ports(options).TakeWhile(port => port != ownPort).ToArray();
+        var ports = new List<int>();
+        foreach (var bytes in options.Keyring!.Derive($"gossip ports {options.Cluster}", sizeof(uint)))
+        {
+            var first = LowestPort + (int)(BinaryPrimitives.ReadUInt32LittleEndian(bytes) % PortRange);
+            for (var port = first; port < first + PortsPerKey; port++) ports.Add(port);
+        }
+        return ports;
+    }
+
+    public async Task<IReadOnlyList<Seed>> FindAsync(ILogger logger, CancellationToken cancel)
+    {
+        var ports = Ports(options);
+        var earlier = ownPort == 0 ? ports : ports[..Array.IndexOf(ports, ownPort)];
         // A host on a later port may be waiting for this one to respond, so it is not probed.
-        var later = KeyPorts(options).Except([ownPort, .. earlier]).Where(IsInUse).Select(port => SeedAt(port, isHint: true)).ToArray();
+        var later = new List<Seed>();
+        foreach (var port in KeyPorts(options))
+            if (port != ownPort && !earlier.Contains(port) && IsInUse(port)) later.Add(SeedAt(port, isHint: true));
         var taken = Array.FindAll(earlier, IsInUse);
         if (taken.Length == 0) return later;
 
