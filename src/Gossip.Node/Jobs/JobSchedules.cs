@@ -49,8 +49,6 @@ sealed class JobSchedules(QueueCaller caller, ILogger logger, TimeProvider time)
     {
         if ((await CallAsync(CallOf(QueueOperation.Find, name), cancel).ConfigureAwait(false)).Items is not [var item]) return null;
         var enqueue = item.Details.Recurrence!.Enqueue("", item.Body);
-        // Unlike a tick's id, a generated one does not tell the schedule.
-        enqueue = enqueue with { Call = enqueue.Call with { Details = enqueue.Call.Details with { Name = name } } };
         var reply = await caller.CallAsync(enqueue, cancel).ConfigureAwait(false);
         if (reply.Result.Status != QueueStatus.Done) throw QueueCaller.Rejection(enqueue.Queue, reply.Result);
         var job = JobRef.Of(enqueue.Queue, reply);

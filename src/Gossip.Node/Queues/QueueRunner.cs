@@ -162,7 +162,8 @@ sealed partial class QueueRunner(string queue, QueueHandler handler, FeatureCont
     [LoggerMessage(121, LogLevel.Warning, "queue {Queue}: item {Id} failed in attempt {Attempt} of {MaxAttempts}, and will be retried")]
     static partial void LogFailed(ILogger logger, string queue, string id, int attempt, int maxAttempts, Exception error);
 
-    [LoggerMessage(122, LogLevel.Error, "queue {Queue}: item {Id} failed in its last attempt ({Attempt}), and is now a dead letter")]
+    [LoggerMessage(122, LogLevel.Error, "queue {Queue}: item {Id} failed in its last attempt ({Attempt}), and is now a dead letter, "
+        + "unless this host is found to be the cause")]
     static partial void LogDead(ILogger logger, string queue, string id, int attempt, Exception error);
 
     [LoggerMessage(123, LogLevel.Warning, "queue {Queue}: item {Id} failed while it was being stopped")]
