@@ -85,8 +85,7 @@ public sealed class JobByIdTests : JobTest
     {
         await StartAsync();
         await Cluster.RunAsync(Jobs.ScheduleAsync("a@b", "* * * * *", "work", "tick", Cancel));
-        await AdvanceAsync(61);
-        await Cluster.RunAsync(Jobs.TriggerScheduleAsync("a@b", Cancel));
+        await AdvanceAsync(121);
 
         Assert.False(await Cluster.RunAsync(Jobs.CancelAsync("a@b", Cancel)));
         var runs = (await Cluster.RunAsync(Jobs.FindScheduleAsync("a@b", Cancel)))!.RecentRuns;
