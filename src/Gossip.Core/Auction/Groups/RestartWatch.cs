@@ -28,6 +28,8 @@ sealed class RestartWatch(IMemberList members, GroupAuction auction, Outbox outb
     public void OnMember(in MemberChange change, Turn turn)
     {
         if (change.After is null) restarts.Remove(change.Node);
+        // A process that has just started does not know of this host's probation.
+        else if (change.After.Incarnation.Boot != change.Before?.Incarnation.Boot) repeatAt = default;
         if (change is not { Before: { } before, After: { } after } || after.Id == members.Self) return;
         if (after.Incarnation.Boot <= before.Incarnation.Boot) return;
 
@@ -45,7 +47,6 @@ sealed class RestartWatch(IMemberList members, GroupAuction auction, Outbox outb
     public void OnMessage(in Message message, Turn turn)
     {
         var notice = Codec.Read<RestartNotice>(message.Body);
-        if (members.Find(notice.Node) is null) return;
         if (notice.Node == members.Self && !probationEnds.ContainsKey(notice.Node))
             turn.Note(new NodeNote(NoteLevel.Warning, "KeepsRestarting", members.NameOf(notice.Node),
                 $"other hosts are preferred for singletons, shards, schedules and queues until it has run for {Probation.TotalSeconds} s"));

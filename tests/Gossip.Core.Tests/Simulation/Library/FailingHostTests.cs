@@ -171,6 +171,23 @@ public sealed class FailingHostTests
         Assert.Equal(100, Count.Ready);
     }
 
+    [Fact]
+    public void Hosts_that_restart_in_turns_agree_on_the_owner()
+    {
+        cluster.Hosts.EnqueueMany(cluster.Nodes[0], 10);
+        var homes = cluster.Hosts.Holders;
+        for (var restart = 0; restart < 12; restart++)
+        {
+            homes[restart % 2].LosePower();
+            homes[restart % 2].Start();
+            cluster.Run(1);
+            Assert.Single(cluster.Nodes.Select(node => node.Machine!.Library.Queues.PlacementOf(HostCluster.Queue).OwnerOf(0)).Distinct());
+            cluster.Run(2.3);
+        }
+
+        Assert.DoesNotContain(cluster.Owner, homes);
+    }
+
     void Serve(int attempts)
     {
         cluster.Handlers = [cluster.Handlers[0] with { Policy = QueuePolicy.Default with { MaxAttempts = attempts } }];

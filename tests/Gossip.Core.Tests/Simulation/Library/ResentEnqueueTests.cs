@@ -16,13 +16,14 @@ public sealed class ResentEnqueueTests
         cluster.Serve(cluster.Nodes);
         var caller = cluster.Nodes[2];
         cluster.Hosts.Cordon(caller);
-        KeepCalling(caller, seconds: 20);
         for (var deploy = 0; deploy < 6; deploy++)
         {
-            cluster.Run(2);
+            KeepCalling(caller, seconds: 3);
+            cluster.Run(0.5);
             var owner = cluster.Owner;
             cluster.Stop(owner);
             cluster.Serve(owner);
+            cluster.Run(31); // Or it would count as a host that keeps restarting.
         }
 
         AssertResponsesAreTrue();
