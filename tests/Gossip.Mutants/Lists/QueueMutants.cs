@@ -55,7 +55,9 @@ internal static class QueueMutants
         new("a failing host's first failures cost attempts", "Queues/FailingHosts.JudgeHost",
             "RefundAttempts(results, turn.Wall);", ";", BadHost),
         new("one host uses all attempts of a job", "Queues/WorkerChoice.Defer",
-            "needsAnotherHost ? null : now + MaxWait", "now + MaxWait", BadHost),
+            "Until: null", "now + MaxWait", BadHost),
+        new("bad jobs make a busy host look failing", "Queues/FailingHosts.CountLongRuns", "runs > 0", "false", BadHost),
+        new("two failing hosts clear each other", "Queues/FailingHosts.OnFailed", "results.IsSucceeding", "true", BadHost),
         new("the rejection of an earlier send ends an enqueue", "Queues/QueueClient.IsStoredByEarlierSend",
             "result.Status == QueueStatus.Done", "result.Status != QueueStatus.NotOwner", "ResentEnqueueTests"),
     ];

@@ -36,6 +36,9 @@ sealed class FailingHosts(string queue, QueueHost host, QueueStore store, List<W
     /// <summary>When all hosts begin to fail, some successes from before are still on their way.</summary>
     static readonly TimeSpan SuccessAfter = TimeSpan.FromSeconds(1);
 
+    /// <summary>A sound host can fail a few bad jobs in a row.</summary>
+    static readonly TimeSpan AllFailFor = TimeSpan.FromMilliseconds(500);
+
     static readonly TimeSpan ForgetAfter = TimeSpan.FromMinutes(5);
 
     /// <summary>These outlast a session, so that a host that keeps restarting is found too.</summary>
@@ -53,16 +56,20 @@ sealed class FailingHosts(string queue, QueueHost host, QueueStore store, List<W
     /// <param name="item">Its running version.</param>
     public FailureCause OnFailed(WorkerSession session, QueueItem item, string cause, Turn turn)
     {
-        var name = host.NameOf(session.Worker);
-        var hasFailedElsewhere = Array.Exists(item.Details.Runs, run => run.IsFailure && !run.IsOn(name));
-        if (hasFailedElsewhere)
-            foreach (var other in hosts.Values) other.Jobs.Remove(item.Key);
-
         var results = session.Results;
-        results.OnFailed(hasFailedElsewhere || item.Details.IsNone ? null : item.Key, cause, turn.Monotonic);
+        var earlierHosts = item.Details.Runs.Where(run => run.IsFailure).Select(run => NodeId.Of(run.Node))
+            .Where(node => node != session.Worker).Select(ResultsOf).ToList();
+
+        // A job that fails on a sound host is bad itself. Two failing hosts must not clear each other.
+        if (results.IsSucceeding)
+            foreach (var other in earlierHosts) other.Jobs.Remove(item.Key);
+        var isEvidence = !item.Details.IsNone && !earlierHosts.Exists(other => other.IsSucceeding);
+
+        results.OnFailed(isEvidence ? item.Key : null, cause, AgeOf(item, turn.Wall), turn.Monotonic);
         JudgeHost(session, turn);
         if (results.IsFailing) return FailureCause.Host;
-        return results.SuspectedSince is null || hasFailedElsewhere ? FailureCause.Job : FailureCause.Unknown;
+        var isOnlyOnSuspects = results.SuspectedSince is not null && earlierHosts.TrueForAll(other => other.SuspectedSince is not null);
+        return isOnlyOnSuspects ? FailureCause.Unknown : FailureCause.Job;
     }
 
     /// <summary>Keeps what a later verdict on the host must correct.</summary>
@@ -77,6 +84,7 @@ sealed class FailingHosts(string queue, QueueHost host, QueueStore store, List<W
 
     public void Judge(Turn turn)
     {
+        foreach (var session in sessions) CountLongRuns(session, turn);
         foreach (var session in sessions) JudgeHost(session, turn);
         if (undecided.Count > 0) Decide(turn.Wall);
     }
@@ -88,7 +96,10 @@ sealed class FailingHosts(string queue, QueueHost host, QueueStore store, List<W
     }
 
     /// <summary>Whether a job that has failed elsewhere has a better chance there.</summary>
-    public bool IsWorking(WorkerSession session) => session.Results is { IsWorking: true, SuspectedSince: null }
+    public bool IsWorking(WorkerSession session) => session.Results.IsWorking && IsCandidate(session);
+
+    /// <summary>Whether a job may wait for that host.</summary>
+    public bool IsCandidate(WorkerSession session) => session.Results.SuspectedSince is null
         && !session.Policy.IsHostTooSmall
         && host.Members.Find(session.Worker) is { IsLive: true, Capacity.IsStopping: false };
 
@@ -101,20 +112,44 @@ sealed class FailingHosts(string queue, QueueHost host, QueueStore store, List<W
 
     static bool HasFailedLately(HostResults results, Instant now) => now - results.FailedAt < ForgetAfter;
 
+    static TimeSpan AgeOf(QueueItem running, WallTime now) =>
+        TimeSpan.FromMilliseconds(Math.Max(0, now.UnixMilliseconds - running.Since.UnixMilliseconds));
+
     string Explain(WorkerSession session) =>
         $"host {host.NameOf(session.Worker)} fails at the jobs of queue {queue} ({session.Results.Cause}), while other hosts succeed. "
         + "It gets few until one succeeds. See its log";
 
+    /// <summary>Bad jobs end at once, and good ones may take hours. So a host that has filled up since then counts as working.</summary>
+    void CountLongRuns(WorkerSession session, Turn turn)
+    {
+        var results = session.Results;
+        if (results is not { IsFailing: false, FailureTime: { } time, FailedAt: { } failedAt } || session.HasRoom) return;
+        if (turn.Monotonic < failedAt + time) return;
+        var runs = store.Index.Running.Count(entry => entry.Item.Runner == session.Worker && AgeOf(entry.Item, turn.Wall) >= time);
+        if (runs > 0) results.OnGoodRuns(runs);
+    }
+
     void JudgeHost(WorkerSession session, Turn turn)
     {
         var results = session.Results;
-        var betterHosts = results.Jobs.Count < MinJobs ? null : FindBetterHosts(session);
-        if (betterHosts is not [_, ..])
+        if (results.Jobs.Count < MinJobs)
         {
             results.Trust();
             return;
         }
-        results.Suspect(turn.Monotonic);
+        var betterHosts = FindBetterHosts(session);
+        if (betterHosts.Count > 0) results.Suspect(turn.Monotonic);
+        if (results.SuspectedSince is null) return;
+
+        // The better host may only be restarting, so a suspicion ends soon only if the others are there and fail too.
+        var doOthersFail = !results.IsFailing && sessions.Exists(other => other != session && IsCandidate(other));
+        var trustAt = results.OutdoneAt + (doOthersFail ? AllFailFor : ForgetAfter);
+        if (turn.Monotonic >= trustAt)
+        {
+            results.Trust();
+            return;
+        }
+        if (betterHosts.Count == 0) host.FlushAt(trustAt, turn);
         if (results.ProbeAt > turn.Monotonic) host.FlushAt(results.ProbeAt, turn);
 
         var provenFrom = results.SuspectedSince + SuccessAfter;

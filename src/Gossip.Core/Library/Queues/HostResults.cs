@@ -14,12 +14,15 @@ sealed class HostResults
 
     static readonly TimeSpan MinProbeInterval = TimeSpan.FromMilliseconds(250), MaxProbeInterval = TimeSpan.FromSeconds(30);
 
+    /// <summary>Less than this is the jitter of reports.</summary>
+    static readonly TimeSpan MinFailureTime = TimeSpan.FromMilliseconds(100);
+
     /// <summary>A bit for each result, set for a failure. The lowest is the latest.</summary>
     uint failures;
     int count;
     TimeSpan probeInterval;
 
-    /// <summary>The jobs that have failed here and nowhere else since the last success, with the attempts that it has cost each.</summary>
+    /// <summary>The jobs that have failed here since the last success, and on no sound host. Each with the attempts that it has cost.</summary>
     public Dictionary<Dot, int> Jobs { get; } = [];
 
     public Instant? SucceededAt { get; private set; }
@@ -29,10 +32,18 @@ sealed class HostResults
     /// <summary>The type of the last exception, or another short cause.</summary>
     public string Cause { get; private set; } = "";
 
+    /// <summary>A run that lasts longer does not end like the last failure. Null unless the last result is a failure.</summary>
+    public TimeSpan? FailureTime { get; private set; }
+
     public double FailureRate => count == 0 ? 0 : (double)BitOperations.PopCount(failures) / count;
 
     /// <summary>Also true for a host without results.</summary>
     public bool IsWorking => (failures & LastThree) != LastThree && FailureRate < 1;
+
+    public bool IsSucceeding => IsWorking && count > 0;
+
+    /// <summary>When another host was last seen to do better.</summary>
+    public Instant OutdoneAt { get; private set; }
 
     /// <summary>Since when it has failed more often in a row than chance explains, while another host works.</summary>
     public Instant? SuspectedSince { get; private set; }
@@ -54,15 +65,22 @@ sealed class HostResults
 
     public void OnSucceeded(Instant now)
     {
-        Add(isFailure: false);
+        OnGoodRuns(1);
         SucceededAt = now;
+    }
+
+    public void OnGoodRuns(int runs)
+    {
+        for (var run = 0; run < Math.Min(runs, Window); run++) Add(isFailure: false);
+        FailureTime = null;
         Jobs.Clear();
     }
 
-    /// <param name="job">Null for one that has also failed on another host.</param>
-    public void OnFailed(Dot? job, string cause, Instant now)
+    /// <param name="job">Null for one that says nothing about the host.</param>
+    public void OnFailed(Dot? job, string cause, TimeSpan took, Instant now)
     {
         Add(isFailure: true);
+        FailureTime = MinFailureTime + (2 * took);
         FailedAt = now;
         Cause = cause;
         if (job is { } key && Jobs.Count < MaxJobs) Jobs.TryAdd(key, 0);
@@ -70,6 +88,7 @@ sealed class HostResults
 
     public void Suspect(Instant now)
     {
+        OutdoneAt = now;
         if (SuspectedSince is not null) return;
         SuspectedSince = now;
         probeInterval = MinProbeInterval;

@@ -19,10 +19,10 @@ sealed class WorkerChoice(QueueHost host, QueueStore store, List<WorkerSession> 
     static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(250);
 
     /// <param name="Run">The number of its last run.</param>
-    /// <param name="Until">When it accepts the host that it avoids; null for never.</param>
-    sealed record DeferredRetry(Dot Key, int Run, NodeId Avoids, Instant? Until)
+    /// <param name="Until">When it accepts the hosts that it avoids; null for never.</param>
+    sealed record DeferredRetry(Dot Key, int Run, NodeId[] Avoids, Instant? Until)
     {
-        public bool Accepts(WorkerSession session, Instant now) => session.Worker != Avoids || now >= Until;
+        public bool Accepts(WorkerSession session, Instant now) => !Avoids.Contains(session.Worker) || now >= Until;
     }
 
     readonly List<DeferredRetry> deferred = [];
@@ -72,17 +72,18 @@ sealed class WorkerChoice(QueueHost host, QueueStore store, List<WorkerSession> 
         return null;
     }
 
-    /// <summary>One host alone must not make a dead letter, by the last attempt or by crashing again.</summary>
-    DeferredRetry Defer(QueueItem item, RunRecord last, QueuePolicy policy, Instant now)
+    /// <summary>Bad hosts alone must not make a dead letter, by the last attempt or by crashing again.</summary>
+    static DeferredRetry Defer(QueueItem item, RunRecord last, QueuePolicy policy, Instant now)
     {
         var isLastChance = item.Failures + 1 >= policy.MaxAttempts || ItemCrashRules.IsSuspect(item);
-        var needsAnotherHost = isLastChance && Array.TrueForAll(item.Details.Runs, run => !run.IsFailure || run.Node == last.Node);
-        var avoided = sessions.Find(session => last.IsOn(host.NameOf(session.Worker)))?.Worker ?? NodeId.None;
-        return new DeferredRetry(item.Key, last.Number, avoided, needsAnotherHost ? null : now + MaxWait);
+        if (!isLastChance) return new DeferredRetry(item.Key, last.Number, [NodeId.Of(last.Node)], now + MaxWait);
+        NodeId[] tried = [.. item.Details.Runs.Where(run => run.IsFailure).Select(run => NodeId.Of(run.Node))];
+        return new DeferredRetry(item.Key, last.Number, tried, Until: null);
     }
 
     bool MustWait(DeferredRetry retry, QueueItem item, WorkerSession offered, Instant now) => !retry.Accepts(offered, now)
-        && sessions.Exists(other => other != offered && failing.IsWorking(other) && CanRead(other, item));
+        && sessions.Exists(other => retry.Accepts(other, now) && CanRead(other, item)
+            && (retry.Until is null ? failing.IsCandidate(other) : failing.IsWorking(other)));
 
     /// <returns>Null if it has left memory, or no longer waits for this retry.</returns>
     QueueItem? Find(DeferredRetry retry) =>

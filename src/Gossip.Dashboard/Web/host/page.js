@@ -1,6 +1,7 @@
 // What host apps coordinate through the cluster. Most of it is not in the stream, so the page polls.
 
 import { escapeKey, post } from '../cluster/api.js';
+import { FailingHosts } from '../jobs/failing-hosts.js';
 import { JobSchedulesCard, useJobSchedules } from '../jobs/job-schedules.js';
 import { queueLink, stateBadge } from '../jobs/parts.js';
 import { ActionButton } from '../ui/actions.js';
@@ -112,6 +113,7 @@ export function HostPage() {
     <${Heading} title="Host apps"><${FilterBar} namespaced=${false} /><//>
     <${Outdated} error=${error} />
     <${HeldBack} />
+    <${FailingHosts} />
     ${host.warnings.map(warning => html`<${Notice}>${capitalize(warning)}<//>`)}
     <div class="stack">
       ${sections.filter(({ name }) => !unused.includes(name)).map(({ name, columns, rows }) => html`

@@ -1,5 +1,4 @@
 import { escapeKey, post } from '../cluster/api.js';
-import { cluster } from '../cluster/store.js';
 import { confirm } from '../ui/actions.js';
 import { FilterBar } from '../ui/filter.js';
 import { capitalize, number } from '../ui/format.js';
@@ -9,13 +8,9 @@ import { Heading, Missing, Notice, Outdated } from '../ui/parts.js';
 import { route } from '../ui/route.js';
 import { toast } from '../ui/toasts.js';
 import { ActivityCharts } from './activity.js';
+import { FailingHosts } from './failing-hosts.js';
 import { ExactMatch, jobColumns, JobTable, NoJobList, states, StateTabs } from './list.js';
 import { errorText, hostApps, jobActions, PauseButton, POLL, stateBadge, useSearch, withQuery } from './parts.js';
-
-/** The queue's owners report them in a condition, which may also cover other queues. */
-const failingHosts = queue => [...new Set(cluster.nodes.rows.flatMap(node => node.conditions)
-  .flatMap(condition => condition.match(/^QueueHostFailing: (.*)/s)?.[1].split('; ') ?? [])
-  .filter(why => why.includes(` of queue ${queue} (`)))];
 
 const byInterest = ['failed', 'running', 'ready', 'delayed', 'blocked', 'succeeded'];
 
@@ -36,7 +31,7 @@ export function QueuePage({ id: name }) {
     ${queue ? html`<${Outdated} error=${error} />` : error.status !== 403 && html`<${Notice}>${capitalize(error.message)}<//>`}
     ${queue?.paused && html`<${Notice}>No job starts until the queue is resumed. Running jobs finish, and new ones are accepted.<//>`}
     ${queue?.waitReason && !queue.paused && html`<${Notice}>Ready jobs wait: ${queue.waitReason}.<//>`}
-    ${failingHosts(name).map(why => html`<${Notice} tone="bad">${capitalize(why)}.<//>`)}
+    <${FailingHosts} queue=${name} />
     ${queue && html`<${ActivityCharts} ...${queue} />`}
     <${StateTabs} path="host/queues/${name}" state=${state} counts=${queue?.counts} />
     <${Jobs} queue=${name} state=${state} onChange=${refresh} basic=${state === 'failed' && !queue && error.status === 503} />`;

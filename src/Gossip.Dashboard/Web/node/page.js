@@ -1,6 +1,7 @@
 import { escapeKey, post } from '../cluster/api.js';
 import { cluster, podsOn } from '../cluster/store.js';
 import { NodeGroups } from '../host/placement.js';
+import { FailingHosts, isAboutFailingHosts } from '../jobs/failing-hosts.js';
 import { PodTable } from '../pod/table.js';
 import { ActionButton } from '../ui/actions.js';
 import { Events } from '../ui/events.js';
@@ -34,7 +35,8 @@ export function NodePage({ id: name }) {
       ${node.can.drain && progress?.state !== 'running' && html`<button onClick=${() => askToDrain(node)}>Drain</button>`}
     <//>
     <${Outdated} error=${error} />
-    ${node.conditions.map(condition => html`<${Notice}>${condition}<//>`)}
+    ${node.conditions.filter(condition => !isAboutFailingHosts(condition)).map(condition => html`<${Notice}>${condition}<//>`)}
+    <${FailingHosts} host=${name} />
     <div class="columns">
       <div class="stack">
         ${progress && (node.cordoned || progress.state === 'failed') && html`<${DrainProgress} name=${name} progress=${progress} />`}

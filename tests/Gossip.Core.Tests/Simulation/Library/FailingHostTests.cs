@@ -69,6 +69,54 @@ public sealed class FailingHostTests
         Assert.InRange(cluster.Runs.Count, 200, 300);
     }
 
+    [Theory, InlineData(1, 2), InlineData(2, 0)]
+    public void Two_failing_hosts_are_found_under_light_load(int first, int second)
+    {
+        Serve(attempts: 2);
+        cluster.Seconds = _ => 0.1;
+        cluster.Throws = (node, _) => node.Index == first || node.Index == second;
+        for (var job = 0; job < 100; job++)
+        {
+            cluster.Hosts.Enqueue(cluster.Nodes[0], $"{job}");
+            cluster.Run(1);
+        }
+
+        Assert.InRange(Count.Dead, 0, 3);
+        Assert.Equal(2, Assert.Single(cluster.Owner.Machine!.CheckHealth(cluster.Owner.Now)).Message.Split("; ").Length);
+    }
+
+    [Theory, InlineData(3, 6, 600), InlineData(2, 2, 600), InlineData(3, 1, 10), InlineData(2, 1, 10), InlineData(2, 1, 3)]
+    public void Bad_jobs_do_not_hide_a_failing_host(int hosts, int inARow, int every)
+    {
+        var badJobs = Enumerable.Range(0, 240).Count(IsBad);
+        cluster.Seconds = _ => 30;
+        cluster.Throws = (node, item) => node == Bad || IsBad(int.Parse(item.Id));
+        cluster.Serve(cluster.Nodes[^hosts..]);
+        cluster.Run(2);
+        WorkOff(cluster, 240);
+
+        Assert.Equal(badJobs, Count.Dead);
+
+        bool IsBad(int job) => job % every < inARow;
+    }
+
+    [Theory, InlineData(3, false), InlineData(3, true), InlineData(20, true)]
+    public void The_only_sound_host_may_restart(int after, bool crashes)
+    {
+        cluster.Throws = (node, _) => node == Bad;
+        var sound = cluster.Nodes[..2].First(node => node.Machine!.Library.Queues.PlacementOf(HostCluster.Queue).OwnedBy(node.Config.Card.Id).IsEmpty);
+        cluster.Serve(sound, Bad);
+        cluster.Hosts.EnqueueMany(Bad, 200);
+        cluster.Run(after);
+        if (crashes) sound.LosePower();
+        else cluster.Stop(sound);
+        cluster.Run(40);
+        cluster.Serve(sound);
+        cluster.Run(90);
+
+        Assert.Equal(200, Count.Succeeded);
+    }
+
     [Fact]
     public void A_host_that_fails_at_only_some_jobs_makes_no_dead_letter()
     {
