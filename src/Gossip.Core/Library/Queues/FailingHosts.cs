@@ -61,8 +61,8 @@ sealed class FailingHosts(string queue, QueueHost host, QueueStore store, List<W
             .Where(node => node != session.Worker).Select(ResultsOf).ToList();
 
         // A job that fails on a sound host is bad itself. Two failing hosts must not clear each other.
-        if (results.IsSucceeding)
-            foreach (var other in earlierHosts) other.Jobs.Remove(item.Key);
+        foreach (var other in earlierHosts)
+            if (results.IsSucceeding || results.SucceededAt >= other.SuspectedSince) other.Jobs.Remove(item.Key);
         var isEvidence = !item.Details.IsNone && !earlierHosts.Exists(other => other.IsSucceeding);
 
         results.OnFailed(isEvidence ? item.Key : null, cause, AgeOf(item, turn.Wall), turn.Monotonic);
@@ -99,9 +99,10 @@ sealed class FailingHosts(string queue, QueueHost host, QueueStore store, List<W
     public bool IsWorking(WorkerSession session) => session.Results.IsWorking && IsCandidate(session);
 
     /// <summary>Whether a job may wait for that host.</summary>
-    public bool IsCandidate(WorkerSession session) => session.Results.SuspectedSince is null
-        && !session.Policy.IsHostTooSmall
-        && host.Members.Find(session.Worker) is { IsLive: true, Capacity.IsStopping: false };
+    public bool IsCandidate(WorkerSession session) => session.Results.SuspectedSince is null && IsPresent(session);
+
+    public bool IsPresent(WorkerSession session) =>
+        !session.Policy.IsHostTooSmall && host.Members.Find(session.Worker) is { IsLive: true, Capacity.IsStopping: false };
 
     public void CheckHealth(List<HealthProblem> problems, Instant now)
     {
@@ -119,13 +120,17 @@ sealed class FailingHosts(string queue, QueueHost host, QueueStore store, List<W
         $"host {host.NameOf(session.Worker)} fails at the jobs of queue {queue} ({session.Results.Cause}), while other hosts succeed. "
         + "It gets few until one succeeds. See its log";
 
-    /// <summary>Bad jobs end at once, and good ones may take hours. So a host that has filled up since then counts as working.</summary>
+    /// <summary>Bad jobs end at once, and good ones may take hours. So long runs that fill or probe a host count too.</summary>
     void CountLongRuns(WorkerSession session, Turn turn)
     {
         var results = session.Results;
-        if (results is not { IsFailing: false, FailureTime: { } time, FailedAt: { } failedAt } || session.HasRoom) return;
-        if (turn.Monotonic < failedAt + time) return;
-        var runs = store.Index.Running.Count(entry => entry.Item.Runner == session.Worker && AgeOf(entry.Item, turn.Wall) >= time);
+        if (results is not { IsFailing: false, FailureTime: { } time, FailedAt: { } failedAt } || turn.Monotonic < failedAt + time) return;
+        if (session.HasRoom && results.SuspectedSince is null) return;
+
+        // A run from before the suspicion may only hang.
+        var maxAge = turn.Monotonic - results.SuspectedSince ?? TimeSpan.MaxValue;
+        var runs = store.Index.Running.Where(entry => entry.Item.Runner == session.Worker)
+            .Select(entry => AgeOf(entry.Item, turn.Wall)).Count(age => age >= time && age < maxAge);
         if (runs > 0) results.OnGoodRuns(runs);
     }
 
@@ -150,10 +155,12 @@ sealed class FailingHosts(string queue, QueueHost host, QueueStore store, List<W
             return;
         }
         if (betterHosts.Count == 0) host.FlushAt(trustAt, turn);
-        if (results.ProbeAt > turn.Monotonic) host.FlushAt(results.ProbeAt, turn);
+        var nextJobAt = results.IsFailing ? results.ProbeAt : results.OverflowAt;
+        if (nextJobAt > turn.Monotonic) host.FlushAt(nextJobAt, turn);
 
         var provenFrom = results.SuspectedSince + SuccessAfter;
-        if (results.IsFailing || !betterHosts.Exists(other => other.Results.SucceededAt >= provenFrom)) return;
+        var isProven = betterHosts.Exists(other => other.Results.IsSucceeding && other.Results.SucceededAt >= provenFrom);
+        if (results.IsFailing || !isProven) return;
         results.IsFailing = true;
         RefundAttempts(results, turn.Wall);
         turn.Note(new NodeNote(NoteLevel.Warning, Type, queue, Explain(session)));

@@ -22,7 +22,7 @@ sealed class HostResults
     int count;
     TimeSpan probeInterval;
 
-    /// <summary>The jobs that have failed here since the last success, and on no sound host. Each with the attempts that it has cost.</summary>
+    /// <summary>The jobs that have failed here since the last success, and on no sound host, with the attempts lost.</summary>
     public Dictionary<Dot, int> Jobs { get; } = [];
 
     public Instant? SucceededAt { get; private set; }
@@ -54,18 +54,26 @@ sealed class HostResults
     /// <summary>When it gets its next job, while it is suspected.</summary>
     public Instant ProbeAt { get; private set; }
 
-    public bool MayGetJob(Instant now) => SuspectedSince is null || now >= ProbeAt;
+    /// <summary>When it gets a job that no other host has room for. Until that is proven, a row of bad jobs may be the cause.</summary>
+    public Instant OverflowAt { get; private set; }
+
+    public bool IsDue(Instant now) => SuspectedSince is null || now >= ProbeAt;
+
+    public bool MayGetJob(Instant now) => IsDue(now) || (!IsFailing && now >= OverflowAt);
 
     public void OnGranted(Instant now)
     {
         if (SuspectedSince is null) return;
+        OverflowAt = now + MinProbeInterval;
+        if (now < ProbeAt) return;
         probeInterval = 2 * probeInterval < MaxProbeInterval ? 2 * probeInterval : MaxProbeInterval;
         ProbeAt = now + probeInterval;
     }
 
-    public void OnSucceeded(Instant now)
+    /// <param name="isRetry">Many jobs succeed at their second attempt anywhere, so that does not make this host look better.</param>
+    public void OnSucceeded(bool isRetry, Instant now)
     {
-        OnGoodRuns(1);
+        OnGoodRuns(isRetry ? 0 : 1);
         SucceededAt = now;
     }
 
@@ -92,7 +100,7 @@ sealed class HostResults
         if (SuspectedSince is not null) return;
         SuspectedSince = now;
         probeInterval = MinProbeInterval;
-        ProbeAt = now + probeInterval;
+        ProbeAt = OverflowAt = now + probeInterval;
     }
 
     public void Trust()

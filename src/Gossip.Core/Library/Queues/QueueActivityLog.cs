@@ -46,9 +46,13 @@ sealed class QueueActivityLog
 
     readonly Dictionary<(long At, int Slot), ActivitySample> samples = [];
     long trimmedAt;
+    (string Node, long At) latestStart, startElsewhere;
 
     /// <summary>In Unix milliseconds; 0 if no run is known.</summary>
     public long LastStart { get; private set; }
+
+    /// <summary>When a run last started on another node, in Unix milliseconds; 0 if none is known.</summary>
+    public long LastStartBeside(string node) => latestStart.Node == node ? startElsewhere.At : latestStart.At;
 
     /// <summary>Counts the starts and ends that a new version of an item shows.</summary>
     public void Observe(RunRecord[] before, RunRecord[] after, int slot, WallTime now)
@@ -60,6 +64,8 @@ sealed class QueueActivityLog
             if (isNew)
             {
                 LastStart = Math.Max(LastStart, run.StartedAt);
+                if (run.Node != latestStart.Node) startElsewhere = latestStart;
+                latestStart = (run.Node, run.StartedAt);
                 Add(new ActivitySample(run.StartedAt, 1, 0, 0, run.Waited), slot, now);
             }
             else if (run.Number < known.Number || run.Result == known.Result) continue;

@@ -207,7 +207,8 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
     }
 
     bool MayRisk(QueueItem item, WorkerSession session, WallTime now) =>
-        sessions.Exists(other => other != session && host.IsLive(other.Worker)) || ItemCrashRules.MayRunOnLastHost(item, NameOf(session), now);
+        sessions.Exists(other => other != session && host.IsLive(other.Worker))
+        || ItemCrashRules.MayRunOnLastHost(item, NameOf(session), now);
 
     void Grant(QueueItem item, JobDetails details, WorkerSession session, bool isLimited, WallTime now)
     {
@@ -258,7 +259,8 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
         // A success counts even if the item was taken back meanwhile.
         if (report.Outcome == RunOutcome.Succeeded)
         {
-            session.Results.OnSucceeded(turn.Monotonic);
+            var isRetry = item.Details.Runs is [.., { IsFailure: true }, _];
+            session.Results.OnSucceeded(isRetry, turn.Monotonic);
             if (item.Runner != session.Worker && sessions.Exists(other => other.Worker == item.Runner)) ready.OnStopping(item, item.Runner);
             store.Merge(outcomes.After(report, item, Policy, now), now);
         }

@@ -12,25 +12,25 @@ sealed class WorkerChoice(QueueHost host, QueueStore store, List<WorkerSession> 
 {
     const int MaxDeferred = 256;
 
-    /// <summary>The stored delay of a deferred retry. It only matters to the next owner.</summary>
-    const long DeferMilliseconds = 2000;
+    /// <summary>The stored delay of a deferred retry. It matters to the next owner, and beyond <see cref="MaxDeferred"/>.</summary>
+    const long DeferMilliseconds = 10_000;
 
     /// <summary>Most jobs fail for reasons of their own, so a retry does not wait long while its last host is idle.</summary>
     static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>A last attempt waits until the other hosts have taken no retry for so long.</summary>
+    static readonly TimeSpan MaxLastWait = TimeSpan.FromMinutes(1);
+
     /// <param name="Run">The number of its last run.</param>
-    /// <param name="Until">When it accepts the hosts that it avoids; null for never.</param>
-    sealed record DeferredRetry(Dot Key, int Run, NodeId[] Avoids, Instant? Until)
-    {
-        public bool Accepts(WorkerSession session, Instant now) => !Avoids.Contains(session.Worker) || now >= Until;
-    }
+    sealed record DeferredRetry(Dot Key, int Run, NodeId[] Avoids, bool IsLastChance, Instant Since);
 
     readonly List<DeferredRetry> deferred = [];
-    int next;
+    int next, nextForRetry;
+    Instant movedAt;
 
     public bool HasDeferred => deferred.Count > 0;
 
-    public bool HasDeferredFor(WorkerSession session, Instant now) => deferred.Exists(retry => retry.Accepts(session, now));
+    public bool HasDeferredFor(WorkerSession session, Instant now) => deferred.Exists(retry => Accepts(retry, session, now));
 
     public bool CanRead(WorkerSession session, QueueItem item) =>
         !JobEnvelope.HasHeaders(item.Body) || host.Members.Find(session.Worker)?.Supports(Protocol.JobHeaders) == true;
@@ -43,8 +43,8 @@ sealed class WorkerChoice(QueueHost host, QueueStore store, List<WorkerSession> 
         foreach (var retry in deferred)
         {
             var item = Find(retry)!;
-            if (NextWithRoom(item, turn.Monotonic) is { } session && !MustWait(retry, item, session, turn.Monotonic)) return item;
-            if (retry.Until is { } until && until > turn.Monotonic) host.FlushAt(until, turn);
+            if (BestForRetry(item, turn.Monotonic) is { } session && !MustWait(retry, item, session, turn)) return item;
+            if (DeadlineOf(retry) > turn.Monotonic) host.FlushAt(DeadlineOf(retry), turn);
         }
         return null;
     }
@@ -55,18 +55,19 @@ sealed class WorkerChoice(QueueHost host, QueueStore store, List<WorkerSession> 
     {
         isDeferred = false;
         var now = turn.Monotonic;
-        var session = NextWithRoom(item, now);
-        if (session is null || item.Details.Runs is not [.., { IsFailure: true } last]) return session;
+        if (item.Details.Runs is not [.., { IsFailure: true } last]) return NextInTurn(item, now);
+        if (BestForRetry(item, now) is not { } session) return null;
 
         var known = deferred.Find(retry => retry.Key == item.Key);
         var retry = known ?? Defer(item, last, policy, now);
-        if (!MustWait(retry, item, session, now))
+        var hasPlace = known is not null || deferred.Count < MaxDeferred;
+        if (!MustWait(retry, item, session, turn) || !(hasPlace || retry.IsLastChance))
         {
-            deferred.Remove(retry);
+            if (deferred.Remove(retry) && !retry.Avoids.Contains(session.Worker)) movedAt = now;
+            nextForRetry = sessions.IndexOf(session) + 1;
             return session;
         }
-        if (known is null && deferred.Count == MaxDeferred) return null;
-        if (known is null) deferred.Add(retry);
+        if (known is null && hasPlace) deferred.Add(retry);
         store.Merge(item.To(ItemState.Waiting, turn.Wall, DeferMilliseconds), turn.Wall);
         isDeferred = true;
         return null;
@@ -75,46 +76,61 @@ sealed class WorkerChoice(QueueHost host, QueueStore store, List<WorkerSession> 
     /// <summary>Bad hosts alone must not make a dead letter, by the last attempt or by crashing again.</summary>
     static DeferredRetry Defer(QueueItem item, RunRecord last, QueuePolicy policy, Instant now)
     {
-        var isLastChance = item.Failures + 1 >= policy.MaxAttempts || ItemCrashRules.IsSuspect(item);
-        if (!isLastChance) return new DeferredRetry(item.Key, last.Number, [NodeId.Of(last.Node)], now + MaxWait);
-        NodeId[] tried = [.. item.Details.Runs.Where(run => run.IsFailure).Select(run => NodeId.Of(run.Node))];
-        return new DeferredRetry(item.Key, last.Number, tried, Until: null);
+        var isCrashSuspect = ItemCrashRules.IsSuspect(item);
+        var isLastChance = isCrashSuspect || item.Failures + 1 >= policy.MaxAttempts;
+        var cause = isCrashSuspect ? RunResult.HostLost : RunResult.Failed;
+        var avoided = isLastChance ? Array.FindAll(item.Details.Runs, run => run.Result == cause) : [last];
+        return new DeferredRetry(item.Key, last.Number, Array.ConvertAll(avoided, run => NodeId.Of(run.Node)), isLastChance, now);
     }
 
-    bool MustWait(DeferredRetry retry, QueueItem item, WorkerSession offered, Instant now) => !retry.Accepts(offered, now)
-        && sessions.Exists(other => retry.Accepts(other, now) && CanRead(other, item)
-            && (retry.Until is null ? failing.IsCandidate(other) : failing.IsWorking(other)));
+    Instant DeadlineOf(DeferredRetry retry) =>
+        retry.IsLastChance ? (retry.Since > movedAt ? retry.Since : movedAt) + MaxLastWait : retry.Since + MaxWait;
+
+    bool Accepts(DeferredRetry retry, WorkerSession session, Instant now) =>
+        !retry.Avoids.Contains(session.Worker) || now >= DeadlineOf(retry);
+
+    bool MustWait(DeferredRetry retry, QueueItem item, WorkerSession offered, Turn turn)
+    {
+        if (Accepts(retry, offered, turn.Monotonic)) return false;
+        var hasAlternative = sessions.Exists(other => !retry.Avoids.Contains(other.Worker) && CanRead(other, item)
+            && (retry.IsLastChance ? failing.IsCandidate(other) : failing.IsWorking(other)));
+        return hasAlternative || (retry.IsLastChance && AwaitsReturn(retry, offered, turn.Wall));
+    }
+
+    /// <summary>The job has failed only on the one host that is left, and another may just be restarting.</summary>
+    bool AwaitsReturn(DeferredRetry retry, WorkerSession only, WallTime now) =>
+        Array.TrueForAll(retry.Avoids, node => node == only.Worker)
+        && !sessions.Exists(other => other != only && failing.IsPresent(other))
+        && now.UnixMilliseconds - store.Activity.LastStartBeside(host.NameOf(only.Worker)) < MaxLastWait.TotalMilliseconds;
 
     /// <returns>Null if it has left memory, or no longer waits for this retry.</returns>
     QueueItem? Find(DeferredRetry retry) =>
         store.Index.Find(retry.Key)?.Item is { Stage: ItemStage.Ready or ItemStage.Delayed, Details.Runs: [.., var last] } item
         && last.Number == retry.Run ? item : null;
 
-    WorkerSession? NextWithRoom(QueueItem item, Instant now)
+    WorkerSession? NextInTurn(QueueItem item, Instant now)
     {
-        if (item.Details.Runs is [.., { IsFailure: true }]) return BestForRetry(item, now);
-
         // A start on the owner must wait for the disks, so an idle peer comes first.
         var hasIdlePeer = store.Index.Running.Count < sessions.Count - 1;
-        WorkerSession? own = null;
+        WorkerSession? own = null, suspect = null;
         for (var left = sessions.Count; left > 0; left--)
         {
             var session = sessions[next = (next + 1) % sessions.Count];
             if (!CanStart(session, item, now)) continue;
-            if (!hasIdlePeer || session.Worker != host.Members.Self) return session;
-            own = session;
+            if (!session.Results.IsDue(now)) suspect = session;
+            else if (!hasIdlePeer || session.Worker != host.Members.Self) return session;
+            else own = session;
         }
-        return own;
+        return own ?? suspect;
     }
 
     /// <summary>The host whose failure at the item is the oldest, or that has none.</summary>
-    WorkerSession? BestForRetry(QueueItem item, Instant now)
-    {
-        next = (next + 1) % Math.Max(1, sessions.Count);
-        return sessions.Select((_, index) => sessions[(next + index) % sessions.Count])
-            .Where(session => CanStart(session, item, now))
-            .MinBy(session => Array.FindLastIndex(item.Details.Runs, run => run.IsFailure && run.IsOn(host.NameOf(session.Worker))));
-    }
+    WorkerSession? BestForRetry(QueueItem item, Instant now) => sessions
+        .Select((_, index) => sessions[(nextForRetry + index) % sessions.Count])
+        .Where(session => CanStart(session, item, now))
+        .MinBy(session => (
+            !session.Results.IsDue(now),
+            Array.FindLastIndex(item.Details.Runs, run => run.IsFailure && run.IsOn(host.NameOf(session.Worker)))));
 
     bool CanStart(WorkerSession session, QueueItem item, Instant now) =>
         session.HasRoom && session.Results.MayGetJob(now) && host.IsLive(session.Worker) && CanRead(session, item);

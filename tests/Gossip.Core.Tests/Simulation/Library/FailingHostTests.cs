@@ -1,9 +1,10 @@
 using Gossip.Core.Queues;
 using Gossip.Simulation.Machines;
+using Gossip.Simulation.Time;
 
 namespace Gossip.Simulation.Tests.Library;
 
-/// <summary>A queue with a failing host works like one without that host. Jobs that fail everywhere end as if no host were judged.</summary>
+/// <summary>A queue with a failing host works like one without that host. Jobs that fail everywhere still end on time.</summary>
 public sealed class FailingHostTests
 {
     readonly JobCluster cluster = new(3) { Seconds = _ => 5 };
@@ -13,6 +14,7 @@ public sealed class FailingHostTests
     QueueCount Count => HostCluster.StoreOf(cluster.Owner)!.Counts.In(QueueSlots.All);
 
     [Theory, InlineData(0), InlineData(1), InlineData(2)]
+    [SystemTest]
     public void A_backlog_takes_as_long_as_without_the_host(int bad)
     {
         var twin = new JobCluster(3) { Seconds = cluster.Seconds };
@@ -24,7 +26,7 @@ public sealed class FailingHostTests
 
         Assert.InRange(WorkOff(cluster, 600), 0.9 * expected, 1.1 * expected);
         Assert.Equal(0, Count.Dead);
-        Assert.InRange(cluster.Runs.Count(run => run.Node.Index == bad), 17, 45);
+        Assert.InRange(cluster.Runs.Count(run => run.Node.Index == bad), 17, 60);
         Assert.All(cluster.Runs.TakeLast(100), run => Assert.Equal(0, run.Item.Failures));
     }
 
@@ -70,6 +72,7 @@ public sealed class FailingHostTests
     }
 
     [Theory, InlineData(1, 2), InlineData(2, 0)]
+    [SystemTest]
     public void Two_failing_hosts_are_found_under_light_load(int first, int second)
     {
         Serve(attempts: 2);
@@ -86,6 +89,7 @@ public sealed class FailingHostTests
     }
 
     [Theory, InlineData(3, 6, 600), InlineData(2, 2, 600), InlineData(3, 1, 10), InlineData(2, 1, 10), InlineData(2, 1, 3)]
+    [SystemTest]
     public void Bad_jobs_do_not_hide_a_failing_host(int hosts, int inARow, int every)
     {
         var badJobs = Enumerable.Range(0, 240).Count(IsBad);
@@ -100,24 +104,78 @@ public sealed class FailingHostTests
         bool IsBad(int job) => job % every < inARow;
     }
 
-    [Theory, InlineData(3, false), InlineData(3, true), InlineData(20, true)]
-    public void The_only_sound_host_may_restart(int after, bool crashes)
+    [Theory, InlineData(3, false, false), InlineData(20, true, false), InlineData(3, false, true), InlineData(20, true, true)]
+    [SystemTest]
+    public void The_only_sound_host_may_restart(int after, bool crashes, bool isOwner)
     {
-        cluster.Throws = (node, _) => node == Bad;
-        var sound = cluster.Nodes[..2].First(node => node.Machine!.Library.Queues.PlacementOf(HostCluster.Queue).OwnedBy(node.Config.Card.Id).IsEmpty);
-        cluster.Serve(sound, Bad);
-        cluster.Hosts.EnqueueMany(Bad, 200);
+        cluster.Hosts.EnqueueMany(Bad, 400);
+        var sound = cluster.Nodes.First(node => (node == cluster.Owner) == isOwner);
+        var bad = cluster.Nodes.First(node => node != sound);
+        cluster.Throws = (node, _) => node == bad;
+        cluster.Serve(sound, bad);
         cluster.Run(after);
         if (crashes) sound.LosePower();
         else cluster.Stop(sound);
         cluster.Run(40);
         cluster.Serve(sound);
-        cluster.Run(90);
+        cluster.Run(160);
 
-        Assert.Equal(200, Count.Succeeded);
+        Assert.Equal(400, Count.Succeeded);
     }
 
     [Fact]
+    [SystemTest]
+    public void Bad_jobs_beside_a_host_with_a_long_job_delay_good_ones_by_seconds_and_end()
+    {
+        cluster.Handlers = [cluster.Handlers[0] with { Concurrency = 1 }];
+        cluster.Seconds = run => run.Item.Id == "long" ? 600 : 0.1;
+        cluster.Throws = (_, item) => int.TryParse(item.Id, out var job) && job < 20;
+        cluster.Serve(cluster.Nodes[..2]);
+        cluster.Hosts.Enqueue(cluster.Nodes[0], "long");
+        cluster.Run(1);
+        cluster.Hosts.EnqueueMany(cluster.Nodes[0], 70);
+        cluster.Run(15);
+        Assert.Equal(50, Count.Succeeded);
+        Assert.DoesNotContain(FailingHosts.Type, cluster.Problems);
+
+        cluster.Run(620);
+        Assert.Equal(20, Count.Dead);
+        Assert.DoesNotContain(FailingHosts.Type, cluster.Problems);
+    }
+
+    [Fact]
+    public void A_last_attempt_waits_only_a_minute_for_a_busy_host()
+    {
+        cluster.Seconds = _ => 600;
+        cluster.Serve(cluster.Nodes[0]);
+        cluster.Hosts.EnqueueMany(cluster.Nodes[0], 16);
+        cluster.Throws = (_, item) => item.Id == "bad";
+        cluster.Serve(Bad);
+        cluster.Hosts.Enqueue(Bad, "bad");
+        cluster.Run(82);
+
+        Assert.Equal(1, Count.Dead);
+    }
+
+    [Theory, InlineData(2), InlineData(3)]
+    [SystemTest]
+    public void Jobs_that_succeed_at_their_second_attempt_accuse_no_host(int hosts)
+    {
+        cluster.Seconds = _ => 0.1;
+        cluster.Throws = (_, item) => item.Failures == 0;
+        cluster.Serve(cluster.Nodes[..hosts]);
+        for (var job = 0; job < 40; job++)
+        {
+            cluster.Hosts.Enqueue(cluster.Nodes[0], $"{job}");
+            cluster.Run(10);
+            Assert.Empty(cluster.Problems);
+        }
+
+        Assert.Equal(80, cluster.Runs.Count);
+    }
+
+    [Fact]
+    [SystemTest]
     public void A_host_that_fails_at_only_some_jobs_makes_no_dead_letter()
     {
         cluster.Seconds = run => int.Parse(run.Item.Id) % 2 == 0 ? 20 : 0.1;
@@ -131,13 +189,13 @@ public sealed class FailingHostTests
     [Fact]
     public void A_single_job_keeps_its_last_attempt_for_a_busy_host_and_holds_up_no_other()
     {
-        cluster.Seconds = run => run.Item.Id == "fine" ? 0.1 : 100;
+        cluster.Seconds = run => run.Item.Id == "fine" ? 0.1 : 70;
         cluster.Serve(cluster.Nodes[0]);
         cluster.Hosts.EnqueueMany(cluster.Nodes[0], 16);
         cluster.Throws = (node, item) => node == Bad && item.Id == "unlucky";
         cluster.Serve(Bad);
         cluster.Hosts.Enqueue(Bad, "unlucky");
-        cluster.Run(60);
+        cluster.Run(40);
         cluster.Hosts.Enqueue(Bad, "fine");
         cluster.Run(1);
         Assert.Contains("fine", cluster.Ended);
@@ -172,6 +230,7 @@ public sealed class FailingHostTests
     }
 
     [Theory, InlineData(10), InlineData(3), InlineData(2)]
+    [SystemTest]
     public void Bad_jobs_among_good_ones_use_their_attempts_and_accuse_no_host(int everyNth)
     {
         cluster.Seconds = run => 0.1 + (int.Parse(run.Item.Id) % 7 * 0.1);
@@ -184,6 +243,7 @@ public sealed class FailingHostTests
     }
 
     [Theory, InlineData(0), InlineData(1), InlineData(2)]
+    [SystemTest]
     public void A_host_that_restarts_before_its_jobs_end_sets_none_aside(int bad)
     {
         cluster.Seconds = _ => 40;
@@ -250,7 +310,7 @@ public sealed class FailingHostTests
         var start = world.Elapsed;
         cluster.Hosts.EnqueueMany(cluster.Nodes[0], jobs);
         var store = HostCluster.StoreOf(cluster.Owner)!;
-        Assert.True(world.RunUntil(() => store.Backlog.Count == store.Dead.Count, TimeSpan.FromMinutes(10), TimeSpan.FromMilliseconds(100)));
+        Assert.True(world.RunUntil(() => store.Backlog.Count == store.Dead.Count, 600.Seconds(), TimeSpan.FromMilliseconds(100)));
         return (world.Elapsed - start).TotalSeconds;
     }
 }
