@@ -42,6 +42,9 @@ sealed class BadHost(IMatrixHosts hosts, int index, RoutineEvent fault)
         RoutineEvent.OneCanOnlySend => hosts.SetLinkAsync(index, canSend: true, canReceive: !isBad),
         RoutineEvent.OneCanOnlyReceive => hosts.SetLinkAsync(index, canSend: !isBad, canReceive: true),
         RoutineEvent.OneWasSuspended => hosts.SetPausedAsync(index, isBad),
+
+        // The replicas that stayed on it were there at each crash, so they are set aside until a user releases them.
+        RoutineEvent.OneKeepsRestarting when !isBad => hosts.CallAsync(index, "release"),
         _ => Task.CompletedTask,
     };
 

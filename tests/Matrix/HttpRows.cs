@@ -53,7 +53,9 @@ static class HttpRows
     {
         try
         {
-            using var response = await row.Get<IHttpClientFactory>().CreateClient(Client).SendAsync(request, stop);
+            // A killed host never responds, and the client's own timeout does not follow virtual time.
+            var client = row.Get<IHttpClientFactory>().CreateClient(Client);
+            using var response = await client.SendAsync(request, stop).WaitAsync(client.Timeout, row.Get<TimeProvider>(), stop);
             response.EnsureSuccessStatusCode();
             row.Ran(part);
         }

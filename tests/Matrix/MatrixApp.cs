@@ -54,7 +54,7 @@ sealed class MatrixApp(string name, MatrixSizes sizes, MatrixRow[] rows, Action<
         await base.StartAsync(cancellationToken);
     }
 
-    /// <param name="command">fill, burst, verify, backup, throw, recover, or a health check.</param>
+    /// <param name="command">fill, burst, verify, backup, throw, recover, release, or a health check.</param>
     /// <returns>What is wrong; empty if nothing is.</returns>
     public async Task<string> RunAsync(string command)
     {
@@ -62,6 +62,7 @@ sealed class MatrixApp(string name, MatrixSizes sizes, MatrixRow[] rows, Action<
         if (command is "burst") return await ForEachAsync(rows, row => row.Burst);
         if (command is "verify") return await ForEachAsync(rows, row => row.Verify);
         if (command is "backup") return await ForEachAsync(MatrixRows.Of(sizes).Where(row => row.Name == command), row => row.Verify);
+        if (command is "release") return await ForEachAsync(rows, _ => row => row.Get<IGossip>().ReleaseWorkAsync(row.Name));
         if (command is "throw" or "recover")
         {
             IsFaulty = command is "throw";

@@ -110,7 +110,7 @@ static class SingletonBench
         {
             OnStarted();
             return Task.Delay(System.Threading.Timeout.Infinite, stop);
-        }, singleton => singleton.FastFailover = args[^1] != WaitForLease));
+        }, singleton => singleton.WaitForLease = args[^1] == WaitForLease));
         await Task.WhenAny(ServeAsync(), host.WaitForShutdownAsync());
     }
 

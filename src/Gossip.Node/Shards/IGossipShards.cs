@@ -31,21 +31,25 @@ public interface IShard
 /// <summary>How and where a shard set runs.</summary>
 public sealed class ShardOptions : PlacementOptions
 {
+    bool? chosenFastFailover;
+
     /// <summary>
     /// Each shard runs only while its host holds a lock on it, and gets a <see cref="ShardContext.FencingToken"/>. In a partition, only
     /// the side with a majority of the voters then runs shards.
     /// </summary>
     public bool Exclusive { get; set; }
 
-    /// <summary>As <see cref="SingletonOptions.FastFailover"/>. Default: true for a set that is <see cref="Exclusive"/>.</summary>
+    /// <summary>As <see cref="SingletonOptions.WaitForLease"/>. Only a set that is <see cref="Exclusive"/> has leases.</summary>
+    public bool WaitForLease { get; set; }
+
+    /// <summary>As <see cref="SingletonOptions.FastFailover"/>, for a set that is <see cref="Exclusive"/>.</summary>
     public bool FastFailover
     {
-        get => ChosenFastFailover ?? Exclusive;
-        set => ChosenFastFailover = value;
+        get => chosenFastFailover == true;
+        set => chosenFastFailover = value;
     }
 
-    /// <inheritdoc cref="SingletonOptions.ChosenFastFailover"/>
-    internal bool? ChosenFastFailover { get; private set; }
+    internal bool FailsOverFast => !WaitForLease && chosenFastFailover != false;
 
     /// <summary>How long a shard may take to end once its token is cancelled, at most a day. Then it is abandoned, and moves.</summary>
     public TimeSpan StopWithin { get; set; } = TimeSpan.FromSeconds(30);

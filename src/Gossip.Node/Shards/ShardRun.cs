@@ -37,7 +37,7 @@ sealed partial class ShardRun(FeatureContext context, LockFeature locks, StateFe
             try
             {
                 await using var held = set.Options.Exclusive
-                    ? await locks.AcquireForWorkAsync(LockScope.Shard, id, set.Options.FastFailover, owned.Token)
+                    ? await locks.AcquireForWorkAsync(LockScope.Shard, id, set.Options.FailsOverFast, owned.Token)
                     : null;
                 using var stop = CancellationTokenSource.CreateLinkedTokenSource(owned.Token, held?.Lost ?? default);
                 await RestartUntilAsync(held, stop.Token);

@@ -13,23 +13,30 @@ public interface ISingleton
 /// <summary>How and where a singleton runs.</summary>
 public sealed class SingletonOptions : PlacementOptions
 {
+    bool? chosenFastFailover;
+
     /// <summary>
     /// How long a run may take, at most 45 days. Then its token is cancelled, and it fails and restarts. Default: null, for no limit.
     /// </summary>
     public TimeSpan? Timeout { get; set; }
 
     /// <summary>
-    /// Another host takes over at once if the holder's process has provably ended. Where that is not proven, as behind NAT or a proxy, on
-    /// Windows, or with another transport than the default, it waits until the lease has expired. False always waits. Default: true.
+    /// After a crash, the next host always waits until the lease has expired. Default: false, to take over at once if the holder's process
+    /// has provably ended. That is never proven behind NAT or a proxy, on Windows, or with another transport than the default.
+    /// </summary>
+    public bool WaitForLease { get; set; }
+
+    /// <summary>
+    /// Fast failover needs no option. Setting this to false does the same as <see cref="WaitForLease"/>, and true changes nothing.
+    /// It reads as false until it is set.
     /// </summary>
     public bool FastFailover
     {
-        get => ChosenFastFailover ?? true;
-        set => ChosenFastFailover = value;
+        get => chosenFastFailover == true;
+        set => chosenFastFailover = value;
     }
 
-    /// <summary>Null unless the app has set it.</summary>
-    internal bool? ChosenFastFailover { get; private set; }
+    internal bool FailsOverFast => !WaitForLease && chosenFastFailover != false;
 }
 
 /// <summary>What one run of a singleton is given. Tests may create their own.</summary>

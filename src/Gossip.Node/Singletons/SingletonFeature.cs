@@ -58,7 +58,7 @@ sealed partial class SingletonFeature(FeatureContext context, LockFeature locks,
     async Task ContendAsync(string name, FailureReporter failures, CancellationToken placed)
     {
         var (time, restart) = (context.App.Time, new RestartDelay(context.App.Time));
-        var fastFailover = context.Options.Singletons[name].Options.FastFailover;
+        var fastFailover = context.Options.Singletons[name].Options.FailsOverFast;
         for (var attempt = 1; !placed.IsCancellationRequested; attempt++)
         {
             failures.OnStarting(); // A long wait shows that it runs well on another host.

@@ -28,11 +28,12 @@ public sealed class FailoverTests
     [InlineData(false)]
     [InlineData(true)]
     [InlineData(null)]
-    public async Task Unless_fast_failover_is_off_work_moves_with_its_state_before_its_lease_has_expired(bool? option)
+    [InlineData(null, true)]
+    public async Task Unless_fast_failover_is_off_work_moves_with_its_state_before_its_lease_has_expired(bool? option, bool waits = false)
     {
         var runs = 0;
-        var isFast = option != false;
-        await using var cluster = await Clusters.StartAsync(gossip => Declare(gossip, option, count => runs = count));
+        var isFast = option != false && !waits;
+        await using var cluster = await Clusters.StartAsync(gossip => Declare(gossip, option, count => runs = count, waits));
         await cluster.AdvanceAsync(Settling);
 
         await Assert.Single(cluster.HostsRunning("outbox")).KillAsync();
@@ -53,7 +54,7 @@ public sealed class FailoverTests
 
     static int Shards(TestCluster cluster) => cluster.Hosts.Sum(host => host.IndexesOf("parts").Count);
 
-    static void Declare(GossipOptions gossip, bool? isFast, Action<int> onRun)
+    static void Declare(GossipOptions gossip, bool? isFast, Action<int> onRun, bool waits = false)
     {
         gossip.DataFolder = "data";
         gossip.AddSingleton("outbox", async (run, stop) =>
@@ -64,11 +65,13 @@ public sealed class FailoverTests
             await Clusters.Idle(stop);
         }, singleton =>
         {
+            singleton.WaitForLease = waits;
             if (isFast is { } chosen) singleton.FastFailover = chosen;
         });
         gossip.AddShards("parts", 6, (_, stop) => Clusters.Idle(stop), set =>
         {
             set.Exclusive = true;
+            set.WaitForLease = waits;
             if (isFast is { } chosen) set.FastFailover = chosen;
         });
     }

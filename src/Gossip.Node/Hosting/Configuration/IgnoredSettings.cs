@@ -13,8 +13,8 @@ static class IgnoredSettings
         if (!isWindows || options.Sandbox is not null) yield break;
         string[] fast =
         [
-            .. options.Singletons.Where(one => one.Value.Options.ChosenFastFailover == true).Select(one => one.Key),
-            .. options.ShardSets.Where(one => one.Value.Options.ChosenFastFailover == true).Select(one => one.Key),
+            .. options.Singletons.Where(one => one.Value.Options.FastFailover).Select(one => one.Key),
+            .. options.ShardSets.Where(one => one.Value.Options.FastFailover).Select(one => one.Key),
         ];
         if (fast.Length > 0)
             yield return $"FastFailover of {string.Join(", ", fast)} has no effect on Windows, which does not refuse connections in time. "
