@@ -28,6 +28,7 @@ static class Protocol
     public const ProtocolLevel Autoscalers = ProtocolLevel.V2;
     public const ProtocolLevel Broadcasts = ProtocolLevel.V3;
     public const ProtocolLevel BulkRounds = ProtocolLevel.V3;
+    public const ProtocolLevel CallLinks = ProtocolLevel.V6;
     public const ProtocolLevel ClaimReports = ProtocolLevel.V4;
     public const ProtocolLevel ClaimsEnded = ProtocolLevel.V5;
     public const ProtocolLevel ClusterIds = ProtocolLevel.V3;

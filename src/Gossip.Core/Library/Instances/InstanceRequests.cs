@@ -26,7 +26,8 @@ sealed record InstanceWritten(bool HasChanged, Instance? Existing = null) : Repl
 sealed record FindInstance(InstanceId Id) : DisklessRequest;
 
 /// <summary>Wakes the instance, and keeps it awake until its idle timeout has passed after the <see cref="EndInstanceUse"/>.</summary>
-sealed record BeginInstanceUse(InstanceId Id) : DisklessRequest;
+/// <param name="PrefersSelf">If this wakes the instance, it should run on this node.</param>
+sealed record BeginInstanceUse(InstanceId Id, bool PrefersSelf = false) : DisklessRequest;
 
 /// <param name="IdleFor">How long ago its last request ended.</param>
 sealed record EndInstanceUse(InstanceId Id, TimeSpan IdleFor = default) : DisklessRequest;
@@ -50,7 +51,11 @@ sealed record InstanceDrained : Reply;
 /// <param name="Status">Null if there is no such instance.</param>
 /// <param name="IsCallable">It is running, and will not fall asleep while this node uses it.</param>
 /// <param name="IsKnownSet">The name is declared, or has instances.</param>
-sealed record InstanceFound(InstanceStatus? Status, bool IsCallable, bool IsKnownSet) : Reply;
+sealed record InstanceFound(InstanceStatus? Status, bool IsCallable, bool IsKnownSet) : Reply
+{
+    /// <summary>Null if it never sleeps.</summary>
+    public TimeSpan? IdleTimeout { get; init; }
+}
 
 /// <param name="After">The hash that the previous page ended with.</param>
 sealed record ListInstances(string Set, string After = "") : DisklessRequest;

@@ -74,7 +74,10 @@ sealed class InstanceUses(SlotTable slots, InstanceReader reader, IdleInstances 
         if (slots.Instances.Find(id) is not { } instance)
             return new InstanceFound(null, false, slots.Instances.FindSet(id.Set) is not null || slots.Instances.Of(id.Set).Any());
         var status = reader.StatusOf(instance, turn.Monotonic);
-        return new InstanceFound(status, status.Phase == InstancePhase.Running && idle.StaysAwake(instance), IsKnownSet: true);
+        return new InstanceFound(status, status.Phase == InstancePhase.Running && idle.StaysAwake(instance), IsKnownSet: true)
+        {
+            IdleTimeout = slots.Instances.IdleTimeoutOf(id.Set),
+        };
     }
 
     void SignalAll(Turn turn)
