@@ -35,7 +35,7 @@ public sealed class InstanceRouteOptions
             http.Request.Body.Position = 0;
             var value = await argument(key, http);
             http.Request.Body.Position = 0;
-            await instances.StartAsync(Name, key, value, keepsExisting: true, http.RequestAborted);
+            await instances.StartHereAsync(Name, key, key, value, http.RequestAborted);
         };
     }
 }

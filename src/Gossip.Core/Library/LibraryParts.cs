@@ -9,12 +9,10 @@ using Gossip.Core.Primitives;
 using Gossip.Core.Queues;
 using Gossip.Core.Registers;
 using Gossip.Core.Replication;
-using Gossip.Core.Requests;
 using Gossip.Core.Schedules;
 using Gossip.Core.Shards;
 using Gossip.Core.State;
 using Gossip.Core.Survey;
-using Gossip.Core.Tables;
 using Gossip.Core.Turns;
 
 namespace Gossip.Core;
@@ -66,7 +64,7 @@ sealed class LibraryParts
         crashes = new CrashGuard(swim, new WorkLedger(swim, replicator.Own, outbox), Queues.Isolation);
         All =
         [
-            .. InstanceParts(slots, swim, replicator, objects.WriteOrder, outbox),
+            .. InstanceParts(objects, auction, records, swim, replicator, outbox),
             new LockVoter(voting.Voter, voters, swim, epochs, recovery, watch, outbox, ended, wasAlone),
             recovery, watch, claims, ended, Locks, lookups, hostLocks,
             scheduler,
@@ -94,18 +92,24 @@ sealed class LibraryParts
     /// <summary>When the next delayed item on this node becomes due, for drivers that skip time.</summary>
     public WallTime? NextQueueItem(WallTime now) => Queues.NextDue(now);
 
-    INodePart[] InstanceParts(SlotTable slots, Swim swim, Replicator replicator, WriteOrder order, Outbox outbox)
+    INodePart[] InstanceParts(
+        ObjectParts objects, AuctionParts auction, GroupRecords records, Swim swim, Replicator replicator, Outbox outbox)
     {
-        var writer = new InstanceWriter(slots, replicator, order, new RandomStream(outbox.StartId).For("instances"));
+        var slots = objects.Slots;
+        var keys = new KeyResolver(slots.Instances, records, swim);
+        var counts = new PlacementCounts(slots);
+        var likely = new LikelyHosts(slots, swim, objects.Typical, auction.Rules, auction.Auctioneer.Open.Distrust, counts);
+        var writer = new InstanceWriter(slots, replicator, objects.WriteOrder, new RandomStream(outbox.StartId).For("instances"));
         var idle = new IdleInstances(slots, swim, writer);
         var reader = new InstanceReader(slots, swim);
-        var uses = new InstanceUses(slots, reader, idle, outbox);
+        var uses = new InstanceUses(slots, reader, keys, idle, outbox);
         idle.Written = uses.Signal;
         return
         [
-            new InstanceRouter(reader, writer), idle, writer, new InstanceHealth(slots, swim, reader),
+            new InstanceRouter(reader, writer, keys, swim.Self), idle, writer, new InstanceHealth(slots, swim, reader),
             uses, new InstanceDrainer(slots, swim, uses, outbox), // Callers hear of a change before the drain that follows from it.
             new InstanceSweeper(slots, swim, replicator, replicator), new InstanceDeleter(slots, swim, writer, State, Locks),
+            counts, new InstanceLocator(slots, reader, keys, likely),
         ];
     }
 

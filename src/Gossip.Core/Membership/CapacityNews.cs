@@ -27,7 +27,7 @@ readonly record struct CapacityNews(NodeId Node, Capacity Capacity) : IWireMessa
     const ulong VersionMost = 1UL << 62;
 
     const int Fields = 2;
-    const int CapacityFields = 13, CapacityFieldsLeast = 4, TailMost = 7;
+    const int CapacityFields = 14, CapacityFieldsLeast = 4, TailMost = 8;
 
     /// <summary>In milliseconds; a hybrid stamp holds no more.</summary>
     const long ClockMost = 1L << 48;
@@ -69,6 +69,7 @@ readonly record struct CapacityNews(NodeId Node, Capacity Capacity) : IWireMessa
         var tail = hasLoad ? 7 : capacity.Lag != TimeSpan.Zero ? 6 : capacity.NewerData != NewerData.None ? 5
             : capacity.ClockAhead != TimeSpan.Zero ? 4 : capacity.Pressures != Pressures.None ? 3
             : capacity.Disk != default ? 2 : capacity.StoreDamage.Length > 0 ? 1 : 0;
+        if (capacity.IsLastResort && capacity.StoreDamage.Length == 0) tail = 8;
         writer.WriteArrayHeader(CapacityFields - TailMost + tail);
         writer.Write(capacity.Boot);
         writer.Write(capacity.Version);
@@ -83,6 +84,7 @@ readonly record struct CapacityNews(NodeId Node, Capacity Capacity) : IWireMessa
         if (tail > 4) writer.Write((byte)capacity.NewerData);
         if (tail > 5) writer.Write((byte)(capacity.Lag / LagMeter.Unit));
         if (tail > 6) capacity.Load.Write(ref writer);
+        if (tail > 7) writer.Write(capacity.IsLastResort);
     }
 
     public static Capacity ReadFields(ref MessagePackReader reader)
@@ -111,6 +113,7 @@ readonly record struct CapacityNews(NodeId Node, Capacity Capacity) : IWireMessa
         if (fields > CapacityFieldsLeast + 7)
             capacity = capacity with { Lag = LagMeter.Unit * Codec.ReadUpTo(ref reader, byte.MaxValue, "capacity.lag") };
         if (fields > CapacityFieldsLeast + 8) capacity = capacity with { Load = NodeLoad.Read(ref reader) };
+        if (fields > CapacityFieldsLeast + 9) capacity = capacity with { IsLastResort = reader.ReadBoolean() };
         Codec.SkipRest(ref reader, fields - CapacityFields);
         return capacity;
     }

@@ -155,6 +155,9 @@ public readonly record struct Capacity(ulong Boot, ulong Version, Resources Free
 
     internal NodeLoad Load { get; init; }
 
+    /// <summary>Its host app is still starting or low on memory, so it gets the app's pods only if no other node has room.</summary>
+    internal bool IsLastResort { get; init; }
+
     /// <summary>Such as <c>3 days ahead of</c> or <c>1.5 s behind</c>.</summary>
     internal static string Tell(TimeSpan clockAhead)
     {

@@ -47,7 +47,9 @@ static class Protocol
     public const ProtocolLevel JobHeaders = ProtocolLevel.V5;
     public const ProtocolLevel JobNames = ProtocolLevel.V6;
     public const ProtocolLevel Jobs = ProtocolLevel.V3;
+    public const ProtocolLevel KeyAliases = ProtocolLevel.V6;
     public const ProtocolLevel Lag = ProtocolLevel.V4;
+    public const ProtocolLevel LastResortHosts = ProtocolLevel.V6;
     public const ProtocolLevel Links = ProtocolLevel.V3;
     public const ProtocolLevel LoadBids = ProtocolLevel.V5;
     public const ProtocolLevel Locks = ProtocolLevel.V2;

@@ -75,7 +75,11 @@ sealed record StateLine(string Group, int Entries) : BackupLine;
 
 sealed record EntryLine(string Key, byte[] Value) : BackupLine;
 
-sealed record InstanceLine(string Name, string Key, byte[] Argument) : BackupLine;
+sealed record InstanceLine(string Name, string Key, byte[] Argument) : BackupLine
+{
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Alias { get; init; }
+}
 
 sealed record EndLine(long Lines) : BackupLine;
 

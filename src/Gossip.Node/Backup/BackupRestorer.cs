@@ -68,7 +68,7 @@ sealed class BackupRestorer(BackupNode node)
     }
 
     Task<InstanceWritten> RestoreAsync(InstanceLine line, CancellationToken cancel) => node.AskAsync<InstanceWritten>(
-        new StartInstance(InstanceId.Of(line.Name, line.Key), line.Key, line.Argument) { IsRestore = true },
+        new StartInstance(InstanceId.Of(line.Name, line.Key), line.Key, line.Argument) { IsRestore = true, Spelling = line.Alias },
         $"instances {line.Name}", cancel);
 
     async Task PauseAsync(string queue, CancellationToken cancel)

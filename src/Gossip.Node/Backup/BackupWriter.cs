@@ -71,7 +71,8 @@ sealed class BackupWriter(BackupNode node)
             var request = new ListInstances(set.Name);
             while (await node.AskAsync<InstancePage>(request, "instances", cancel).ConfigureAwait(false) is { Items: [.., var last] page })
             {
-                foreach (var one in page) yield return new InstanceLine(set.Name, one.Instance.Key, one.Instance.Argument.ToArray());
+                foreach (var one in page.Select(status => status.Instance))
+                    yield return new InstanceLine(set.Name, one.Key, one.Argument.ToArray()) { Alias = one.Alias?.Spelling };
                 request = request with { After = last.Instance.Id.Hash };
             }
         }

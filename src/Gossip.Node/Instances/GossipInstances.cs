@@ -24,10 +24,21 @@ sealed class GossipInstances(GossipNode node) : IGossipInstances
     readonly SemaphoreSlim deletions = new(InstanceWriter.MaxConcurrent);
 
     public Task StartAsync<T>(string name, string key, T argument, CancellationToken cancel = default) =>
-        StartAsync(name, key, argument, keepsExisting: false, cancel);
+        StartAsync(name, key, spelling: null, argument, cancel);
 
-    public async Task StartAsync<T>(string name, string key, T argument, bool keepsExisting, CancellationToken cancel)
+    /// <summary>Starts it on this node if it can. An instance that exists under either spelling stays, so locate it again.</summary>
+    /// <param name="key">That of its <see cref="InstanceLocation"/>.</param>
+    /// <param name="spelling">The key as the client wrote it.</param>
+    public async Task StartHereAsync<T>(string name, string key, string spelling, T argument, CancellationToken cancel)
     {
+        if (spelling != key && await FindAsync(InstanceId.Of(name, spelling), cancel).ConfigureAwait(false) is { Status: not null }) return;
+        await StartAsync(name, key, spelling, argument, cancel).ConfigureAwait(false);
+    }
+
+    /// <param name="spelling">Null unless a routed request starts it.</param>
+    async Task StartAsync<T>(string name, string key, string? spelling, T argument, CancellationToken cancel)
+    {
+        var isRouted = spelling is not null;
         var id = IdOf(name, key);
         var running = await node.StartNowAsync(cancel).ConfigureAwait(false);
         var serializer = running.Features.Get<InstanceFeature>().Json;
@@ -38,21 +49,40 @@ sealed class GossipInstances(GossipNode node) : IGossipInstances
                 $"The argument takes {json.Length} bytes as JSON, and the limit is {Instance.MaxArgumentBytes}. Pass an id of the data.",
                 nameof(argument));
 
+        (id, key) = await ResolveAsync(id, key, cancel).ConfigureAwait(false);
+
         // Comparing values runs the app's constructors and converters, which the loop must not do.
-        var start = new StartInstance(id, key, json);
+        var start = new StartInstance(id, key, json) { PrefersSelf = isRouted, Spelling = spelling };
         var first = await WriteAsync(start with { KeepsExisting = true }, writes, cancel).ConfigureAwait(false);
-        if (keepsExisting || first.Existing is not { } stored || HasSameValues<T>(stored.Argument, json, serializer, handler)) return;
+        if (isRouted || first.Existing is not { } stored || HasSameValues<T>(stored.Argument, json, serializer, handler)) return;
         await WriteAsync(start, writes, cancel).ConfigureAwait(false);
     }
 
     public Task<bool> StopAsync(string name, string key, CancellationToken cancel = default) =>
-        RemoveAsync(new StopInstance(IdOf(name, key)), writes, cancel);
+        RemoveAsync(IdOf(name, key), key, id => new StopInstance(id), writes, cancel);
 
     public Task<bool> DeleteAsync(string name, string key, CancellationToken cancel = default) =>
-        RemoveAsync(new DeleteInstance(IdOf(name, key)), deletions, cancel);
+        RemoveAsync(IdOf(name, key), key, id => new DeleteInstance(id), deletions, cancel);
 
-    public async Task<InstanceInfo?> FindAsync(string name, string key, CancellationToken cancel = default) =>
-        await FindAsync(IdOf(name, key), cancel).ConfigureAwait(false) is { Status: { } status } ? InfoOf(status) : null;
+    public async Task<InstanceInfo?> FindAsync(string name, string key, CancellationToken cancel = default)
+    {
+        var (id, _) = await ResolveAsync(IdOf(name, key), key, cancel).ConfigureAwait(false);
+        return await FindAsync(id, cancel).ConfigureAwait(false) is { Status: { } status } ? InfoOf(status) : null;
+    }
+
+    /// <summary>Follows an alias, including one that another host has stored just now. Any other key is returned as it is.</summary>
+    public async ValueTask<(InstanceId Id, string Key)> ResolveAsync(InstanceId id, string key, CancellationToken cancel)
+    {
+        if (!KeySpellings.OtherCanonicals(key).Any()) return (id, key);
+        var locate = new LocateInstance(id.Set, key, KeyFormat.Text);
+        var location = await AskAsync<InstanceLocation>(locate, cancel).ConfigureAwait(false);
+        if (location.Kind != LocationKind.Unknown) return (location.Id, location.Key);
+
+        foreach (var canonical in KeySpellings.OtherCanonicals(key))
+            await AskAsync<Reply>(new RefreshObject(InstanceId.Of(id.Set, canonical).Name), writes, cancel).ConfigureAwait(false);
+        location = await AskAsync<InstanceLocation>(locate, cancel).ConfigureAwait(false);
+        return (location.Id, location.Key);
+    }
 
     public async IAsyncEnumerable<InstanceInfo> ListAsync(string name, [EnumeratorCancellation] CancellationToken cancel = default)
     {
@@ -104,15 +134,21 @@ sealed class GossipInstances(GossipNode node) : IGossipInstances
     static bool AreEqual(ReadOnlySpan<byte> one, ReadOnlySpan<byte> other) =>
         JsonElement.DeepEquals(JsonElement.Parse(one), JsonElement.Parse(other));
 
-    async Task<bool> RemoveAsync(Request request, SemaphoreSlim limit, CancellationToken cancel) =>
-        (await WriteAsync(request, limit, cancel).ConfigureAwait(false)).HasChanged;
+    async Task<bool> RemoveAsync(InstanceId id, string key, Func<InstanceId, Request> request, SemaphoreSlim limit, CancellationToken cancel)
+    {
+        var resolved = await ResolveAsync(id, key, cancel).ConfigureAwait(false);
+        return (await WriteAsync(request(resolved.Id), limit, cancel).ConfigureAwait(false)).HasChanged;
+    }
 
-    async Task<InstanceWritten> WriteAsync(Request request, SemaphoreSlim limit, CancellationToken cancel)
+    Task<InstanceWritten> WriteAsync(Request request, SemaphoreSlim limit, CancellationToken cancel) =>
+        AskAsync<InstanceWritten>(request, limit, cancel);
+
+    async Task<TReply> AskAsync<TReply>(Request request, SemaphoreSlim limit, CancellationToken cancel) where TReply : Reply
     {
         await limit.WaitAsync(cancel).ConfigureAwait(false);
         try
         {
-            return await AskAsync<InstanceWritten>(request, cancel).ConfigureAwait(false);
+            return await AskAsync<TReply>(request, cancel).ConfigureAwait(false);
         }
         finally
         {

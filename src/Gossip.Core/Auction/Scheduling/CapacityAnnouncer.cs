@@ -21,7 +21,7 @@ sealed class CapacityAnnouncer(string node, Swim members, Books books, OwnLoad l
     const int LoadStep = 50;
 
     Instant announcedAt;
-    bool isDue, isImpaired, isSlow, isShuttingDown;
+    bool isDue, isImpaired, isSlow, isShuttingDown, isLastResort;
     string hostFault = "";
     Instant hostFaultAt;
 
@@ -76,6 +76,15 @@ sealed class CapacityAnnouncer(string node, Swim members, Books books, OwnLoad l
         if (isImpaired == members.Links.IsImpaired && isSlow == members.IsNetworkSlow(now.Monotonic)) return;
         isSlow = members.IsNetworkSlow(now.Monotonic);
         isImpaired = members.Links.IsImpaired;
+        Announce(now);
+    }
+
+    /// <summary>As with the load, it is announced only among nodes that can read it.</summary>
+    public void FollowLastResort(bool isSo, Now now)
+    {
+        var announces = isSo && members.Live.Length > 1 && !members.HasOlderThan(Protocol.LastResortHosts);
+        if (announces == isLastResort) return;
+        isLastResort = announces;
         Announce(now);
     }
 
@@ -181,6 +190,7 @@ sealed class CapacityAnnouncer(string node, Swim members, Books books, OwnLoad l
             Alone = trouble,
             IsOwnShutdown = isShuttingDown,
             Disk = disk,
+            IsLastResort = isLastResort,
             Load = LoadToAnnounce(),
             NewerData = NewerData,
             Pressures = IsUnderPressure ? pressure.Now : Pressures.None, // what Unready tells of

@@ -12,6 +12,9 @@ sealed class MovePacer(NodeTimings timings, IMemberList members, OwnLoad load)
     /// <summary>Other nodes on which a failing pod is tried before the fault is taken to be its own.</summary>
     const int MaxAttempts = 3;
 
+    /// <summary>See <see cref="RestsOnPreferredHost"/>.</summary>
+    const int PreferredHostPeriods = 10;
+
     readonly TimeSpan period = timings.RebalancePeriod;
     readonly Backoffs<PodId> refused = new(timings.RebalancePeriod / 4, 15 * timings.RebalancePeriod);
     readonly Backoffs<PodId> moved = new(3 * timings.RebalancePeriod, TimeSpan.FromDays(1));
@@ -41,6 +44,7 @@ sealed class MovePacer(NodeTimings timings, IMemberList members, OwnLoad load)
             MoveCause.Failing => pod.Replicas.Ready > 0 && !pod.StopsFirst,
             MoveCause.Overload => IsOverloadedWithout(default) && !(now < lastForOverload + 15 * period) && HasRested(pod, turn),
             MoveCause.Uneven => HasRested(pod, turn),
+            MoveCause.Spread => !RestsOnPreferredHost(pod, turn),
             _ => true,
         };
     }
@@ -99,6 +103,16 @@ sealed class MovePacer(NodeTimings timings, IMemberList members, OwnLoad load)
         moved.Begin(move.Pod.Slot.Id, now);
         if (move.Cause == MoveCause.Overload) lastForOverload = now;
         if (IsOfNode(move)) causesSince.Remove(KeyOf(move));
+    }
+
+    /// <summary>Hashing spreads instances only roughly. Later starts get time to even that out, unless a host has joined since.</summary>
+    bool RestsOnPreferredHost(HeldPod pod, Turn turn)
+    {
+        if (pod.Slot.PreferredHostOf(pod.Run.Epoch) != pod.Placement.Node) return false;
+        var age = TimeSpan.FromMilliseconds(turn.Wall.UnixMilliseconds - pod.Placement.AdmittedAt.UnixMilliseconds);
+        foreach (var member in members.Live)
+            if (turn.Monotonic - member.LiveSince < age) return false;
+        return age < PreferredHostPeriods * period;
     }
 
     /// <summary>The fullest zone need not have the fullest node.</summary>

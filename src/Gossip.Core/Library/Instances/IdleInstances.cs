@@ -34,6 +34,7 @@ sealed class IdleInstances(SlotTable slots, IMemberList members, InstanceWriter 
 
         public Instant? TimerAt { get; set; }
         public bool IsWriting { get; set; }
+        public bool PrefersSelf { get; set; }
     }
 
     readonly Dictionary<InstanceId, Watch> watches = [];
@@ -53,9 +54,13 @@ sealed class IdleInstances(SlotTable slots, IMemberList members, InstanceWriter 
     {
         var watch = WatchOf(id);
         watch.Requests += change;
+        if (watch.Requests == 0) watch.PrefersSelf = false;
         if (!(watch.LastRequest > at)) watch.LastRequest = at;
         Advance(watch, turn);
     }
+
+    /// <summary>Until its requests have ended, a wake by this node asks for a run on this node.</summary>
+    public void PreferSelf(InstanceId id) => WatchOf(id).PrefersSelf = true;
 
     public bool StaysAwake(Instance instance) => slots.Instances.IdleTimeoutOf(instance.Id.Set) is null
         || (watches.GetValueOrDefault(instance.Id) is { IsWriting: false } && instance.Callers.Contains(Self));
@@ -127,7 +132,8 @@ sealed class IdleInstances(SlotTable slots, IMemberList members, InstanceWriter 
         Instance? DecideAgain(Instance? latest, Turn now)
         {
             var next = Decide(watch, latest, now);
-            return latest is { IsIdle: true } && next is { IsIdle: false } ? next with { Slot = writer.NextSlot(watch.Id.Set) } : next;
+            if (latest is not { IsIdle: true } || next is not { IsIdle: false }) return next;
+            return next with { Slot = writer.NextSlot(watch.Id.Set), PreferredHost = watch.PrefersSelf ? members.Self : NodeId.None };
         }
     }
 

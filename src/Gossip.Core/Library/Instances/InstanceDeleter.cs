@@ -36,6 +36,7 @@ sealed class InstanceDeleter(SlotTable slots, IMemberList members, InstanceWrite
             return;
         }
         var instance = ((DeleteInstance)question).Id;
+        // The alias goes last, so that a deletion that fails can be repeated by it.
         writer.Write(instance, (_, _) => null, (hasChanged, later) => Advance(new Deletion(id, instance, hasChanged), later));
     }
 
@@ -77,8 +78,15 @@ sealed class InstanceDeleter(SlotTable slots, IMemberList members, InstanceWrite
         {
             if (ticket is not null) locks.Release(ticket, later);
             if (error is not null) later.Reply(deletion.Request, Failed(error));
-            else later.Reply(deletion.Request, record.Epoch > 0 ? startedAgain : new InstanceWritten(deletion.WasStarted || hadState));
+            else if (record.Epoch > 0) later.Reply(deletion.Request, startedAgain);
+            else Finish(deletion, new InstanceWritten(deletion.WasStarted || hadState), later);
         });
+    }
+
+    void Finish(Deletion deletion, InstanceWritten result, Turn turn)
+    {
+        if (slots.Instances.Spellings.AliasOf(deletion.Id) is null) turn.Reply(deletion.Request, result);
+        else writer.RemoveAlias(deletion.Id, (_, later) => later.Reply(deletion.Request, result));
     }
 
     void Retry(Deletion deletion, Turn turn)

@@ -59,7 +59,7 @@ sealed class InstanceReader(SlotTable slots, IMemberList members)
 
     static string WhyNotReady(AdmissionStatus status)
     {
-        if (!status.Ready && status.Containers.Any(container => container.Ready)) return "it is stopping here, and then starts again";
+        if (IsStopping(status)) return "it is stopping here, and then starts again";
         return status.Containers.Select(MessageOf).Append(status.Message).FirstOrDefault(message => message.Length > 0)
             ?? status.Notes.Where(note => note.Reason == PodReasons.SlowStart).Select(note => note.Message).LastOrDefault("it is starting");
     }
@@ -68,6 +68,40 @@ sealed class InstanceReader(SlotTable slots, IMemberList members)
         container is { Reason: PodReasons.CrashLoopBackOff, Last: { } last }
             ? $"its code {(last.Message.Length > 0 ? $"failed with {last.Message}" : "has ended")}, and starts again after a delay"
             : container.Message;
+
+    static bool IsStopping(AdmissionStatus status) => !status.Ready && status.Containers.Any(container => container.Ready);
+
+    /// <summary>Of a pod that is not running: the live host of its next run, if that is placed.</summary>
+    public Member? StartingOn(Slot slot, Instant now)
+    {
+        if (slots.Standing(slot, now) is not { } placement) return null;
+        var isEnding = !slot.Counts(placement) || placement.Status.HasEnded || IsStopping(placement.Status);
+        return !isEnding && members.Find(placement.Node) is { IsLive: true, Capacity.IsStopping: false } host ? host : null;
+    }
+
+    /// <inheritdoc cref="InstanceFound.DrainingOn"/>
+    public Member? DrainingOn(Instance instance)
+    {
+        foreach (var ending in slots.Instances.EndingOf(instance.Id))
+        {
+            // Only sleep ends a pod and keeps its argument.
+            var isReplaced = ending.Instance!.FirstSlot != instance.FirstSlot;
+            if (isReplaced && DrainingOn(ending) is { } host) return host;
+        }
+        return slots.Instances.SlotOf(instance) is { } slot ? DrainingOn(slot) : null;
+    }
+
+    Member? DrainingOn(Slot slot)
+    {
+        foreach (var placement in slot.Admissions)
+        {
+            var status = placement.Status;
+            var isAboutToStop = status.Ready && !(slot.IsDesired && slot.Counts(placement));
+            if (!isAboutToStop && !IsStopping(status)) continue;
+            if (members.Find(placement.Node) is { IsLive: true } host && status.ToldAs.Boot >= host.Incarnation.Boot) return host;
+        }
+        return null;
+    }
 
     public Member? RunningOn(Slot slot)
     {

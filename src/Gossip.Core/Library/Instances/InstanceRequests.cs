@@ -12,6 +12,12 @@ sealed record StartInstance(InstanceId Id, string Key, ReadOnlyMemory<byte> Argu
     public bool IsRestore { get; init; }
 
     public bool KeepsExisting { get; init; }
+
+    /// <summary>The run that this starts should be on this node.</summary>
+    public bool PrefersSelf { get; init; }
+
+    /// <summary>The key as the client wrote it. If <see cref="Key"/> is its canonical form, it becomes a new instance's alias.</summary>
+    public string? Spelling { get; init; }
 }
 
 sealed record StopInstance(InstanceId Id) : Request;
@@ -48,13 +54,16 @@ sealed record ConfirmDrain(NodeId Host, ulong Number) : DisklessRequest;
 
 sealed record InstanceDrained : Reply;
 
-/// <param name="Status">Null if there is no such instance.</param>
+/// <param name="Status">Null if there is no such instance. For the id of an alias, that of the real one.</param>
 /// <param name="IsCallable">It is running, and will not fall asleep while this node uses it.</param>
 /// <param name="IsKnownSet">The name is declared, or has instances.</param>
 sealed record InstanceFound(InstanceStatus? Status, bool IsCallable, bool IsKnownSet) : Reply
 {
     /// <summary>Null if it never sleeps.</summary>
     public TimeSpan? IdleTimeout { get; init; }
+
+    /// <summary>The live host on which a run that was ready is stopping. Null if there is none, or if that run falls asleep.</summary>
+    public Member? DrainingOn { get; init; }
 }
 
 /// <param name="After">The hash that the previous page ended with.</param>

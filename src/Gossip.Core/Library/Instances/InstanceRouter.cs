@@ -1,11 +1,13 @@
+using System.Text;
 using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
 using Gossip.Core.Tables.Instances;
 using Gossip.Core.Turns;
 
 namespace Gossip.Core.Instances;
 
 /// <summary>Starts, stops and lists instances for the host app.</summary>
-sealed class InstanceRouter(InstanceReader reader, InstanceWriter writer) : INodePart
+sealed class InstanceRouter(InstanceReader reader, InstanceWriter writer, KeyResolver keys, NodeId self) : INodePart
 {
     static readonly Type[] requests = [typeof(StartInstance), typeof(StopInstance), typeof(ListInstances), typeof(CountInstances)];
 
@@ -22,7 +24,7 @@ sealed class InstanceRouter(InstanceReader reader, InstanceWriter writer) : INod
                 Start(id, start);
                 break;
             case StopInstance stop:
-                writer.Write(stop.Id, (_, _) => null, (hasChanged, later) => later.Reply(id, new InstanceWritten(hasChanged)));
+                writer.Remove(stop.Id, keys.HasState, (hasChanged, later) => later.Reply(id, new InstanceWritten(hasChanged)));
                 break;
             case ListInstances list:
                 turn.Reply(id, reader.List(list, turn.Monotonic));
@@ -46,7 +48,18 @@ sealed class InstanceRouter(InstanceReader reader, InstanceWriter writer) : INod
                 return stored;
             isRejected = stored is null && writer.IsFull;
             if (isRejected) return null;
-            return new Instance(start.Id, start.Key, start.Argument, writer.NextSlot(start.Id.Set)) { IsIdle = start.IsRestore };
+            return new Instance(start.Id, start.Key, start.Argument, writer.NextSlot(start.Id.Set))
+            {
+                IsIdle = start.IsRestore,
+                PreferredHost = start.PrefersSelf ? self : NodeId.None,
+                Alias = AliasOf(start),
+            };
         }
+    }
+
+    static KeyAlias? AliasOf(StartInstance start)
+    {
+        if (start.Spelling is not { } spelling || Encoding.UTF8.GetByteCount(spelling) > Instance.MaxKeyBytes) return null;
+        return KeySpellings.OtherCanonicals(spelling).Contains(start.Key) ? new KeyAlias(spelling, start.Key) : null;
     }
 }

@@ -10,12 +10,15 @@ using Gossip.Core.Turns;
 namespace Gossip.Core.Instances;
 
 /// <summary>Tells the host app where the instances that it calls run, whenever that may have changed.</summary>
-sealed class InstanceUses(SlotTable slots, InstanceReader reader, IdleInstances idle, Outbox outbox)
+sealed class InstanceUses(SlotTable slots, InstanceReader reader, KeyResolver keys, IdleInstances idle, Outbox outbox)
     : INodePart, IRowObserver, ISlotObserver, IMemberObserver
 {
     static readonly Type[] requests = [typeof(FindInstance), typeof(BeginInstanceUse), typeof(EndInstanceUse), typeof(HurryInstance)];
 
     readonly Dictionary<InstanceId, int> uses = [];
+
+    /// <summary>Pods that were signalled as draining. The table has forgotten their instances when they end. Looked up only.</summary>
+    readonly Dictionary<PodId, InstanceId> draining = [];
 
     public ReadOnlySpan<Type> Questions => requests;
 
@@ -29,6 +32,7 @@ sealed class InstanceUses(SlotTable slots, InstanceReader reader, IdleInstances 
                 turn.Reply(id, Find(find.Id, turn));
                 break;
             case BeginInstanceUse begin:
+                if (begin.PrefersSelf) idle.PreferSelf(begin.Id);
                 Count(begin.Id, 1, turn.Monotonic, turn);
                 turn.Reply(id, Find(begin.Id, turn));
                 break;
@@ -51,12 +55,15 @@ sealed class InstanceUses(SlotTable slots, InstanceReader reader, IdleInstances 
         var birth = slots.Objects.Find(change.Uid)?.Birth ?? Catalog.TryReadBirth(change.After ?? change.Before!);
         if (birth is not { Name: var name }) return;
         if (InstanceSetKind.IsOf(name)) SignalAll(turn);
-        else if (InstanceId.Of(name) is { } id) Signal(id, turn);
+        if (InstanceId.Of(name) is not { } id) return;
+        Signal(id, turn);
+        if (slots.Instances.Spellings.AliasOf(id) is { } alias) Signal(InstanceId.Of(id.Set, alias.Spelling), turn);
     }
 
     public void OnSlot(PodId pod, Turn turn)
     {
-        if (uses.Count > 0 && slots.Find(pod) is { Instance.Id: var id }) Signal(id, turn);
+        if (draining.Count > 0 && draining.Remove(pod, out var drained)) Signal(drained, turn);
+        else if (uses.Count > 0 && slots.Find(pod) is { Instance.Id: var id }) Signal(id, turn);
     }
 
     public void OnMember(in MemberChange change, Turn turn)
@@ -66,17 +73,24 @@ sealed class InstanceUses(SlotTable slots, InstanceReader reader, IdleInstances 
 
     public void Signal(InstanceId id, Turn turn)
     {
-        if (Has(id)) turn.Signal(new InstanceChanged(id, Find(id, turn)));
+        if (!Has(id)) return;
+        var found = Find(id, turn);
+        if (found.DrainingOn is not null)
+            foreach (var ending in slots.Instances.EndingOf(id)) draining[ending.Id] = id;
+        turn.Signal(new InstanceChanged(id, found));
     }
 
     public InstanceFound Find(InstanceId id, Turn turn)
     {
-        if (slots.Instances.Find(id) is not { } instance)
+        if (slots.Instances.Find(keys.Resolve(id)) is not { } instance)
             return new InstanceFound(null, false, slots.Instances.FindSet(id.Set) is not null || slots.Instances.Of(id.Set).Any());
         var status = reader.StatusOf(instance, turn.Monotonic);
-        return new InstanceFound(status, status.Phase == InstancePhase.Running && idle.StaysAwake(instance), IsKnownSet: true)
+        // A use of an alias neither keeps the instance awake nor delays its drain.
+        var isCallable = instance.Id == id && status.Phase == InstancePhase.Running && idle.StaysAwake(instance);
+        return new InstanceFound(status, isCallable, IsKnownSet: true)
         {
             IdleTimeout = slots.Instances.IdleTimeoutOf(id.Set),
+            DrainingOn = reader.DrainingOn(instance),
         };
     }
 

@@ -17,7 +17,10 @@ sealed class InstanceWriter(SlotTable slots, IRowWriter writer, WriteOrder order
     /// <summary>While so many are in progress, further changes gather, to share their datagrams, syncs and auction rounds.</summary>
     const int Batch = 64;
 
-    sealed record Change(InstanceId Id, Func<Instance?, Turn, Instance?> Apply, Action<bool, Turn> Done);
+    sealed record Change(InstanceId Id, Func<Instance?, Turn, Instance?> Apply, Action<bool, Turn> Done)
+    {
+        public Func<InstanceId, bool> KeepsAlias { get; init; } = _ => true;
+    }
 
     readonly Dictionary<InstanceId, Queue<Change>> changes = []; // looked up only
     readonly Queue<Change> ready = [];
@@ -38,11 +41,20 @@ sealed class InstanceWriter(SlotTable slots, IRowWriter writer, WriteOrder order
 
     /// <param name="apply">Returns what the instance is to be: the same object for no change, or null for none.</param>
     /// <param name="done">Told whether anything changed, once that is on disk and in the index.</param>
-    public void Write(InstanceId id, Func<Instance?, Turn, Instance?> apply, Action<bool, Turn> done)
+    public void Write(InstanceId id, Func<Instance?, Turn, Instance?> apply, Action<bool, Turn> done) => Enqueue(new Change(id, apply, done));
+
+    /// <param name="keepsAlias">Whether a row that has an alias stays for it, so that the alias still leads to the durable state.</param>
+    public void Remove(InstanceId id, Func<InstanceId, bool> keepsAlias, Action<bool, Turn> done) =>
+        Enqueue(new Change(id, (_, _) => null, done) { KeepsAlias = keepsAlias });
+
+    /// <summary>Removes a row that stayed for its alias, unless the instance was started again.</summary>
+    public void RemoveAlias(InstanceId id, Action<bool, Turn> done) =>
+        Enqueue(new Change(id, (latest, _) => latest, done) { KeepsAlias = _ => false });
+
+    void Enqueue(Change change)
     {
-        var change = new Change(id, apply, done);
-        if (changes.TryAdd(id, [])) ready.Enqueue(change);
-        else changes[id].Enqueue(change);
+        if (changes.TryAdd(change.Id, [])) ready.Enqueue(change);
+        else changes[change.Id].Enqueue(change);
     }
 
     public void OnSettled(Turn turn)
@@ -66,8 +78,12 @@ sealed class InstanceWriter(SlotTable slots, IRowWriter writer, WriteOrder order
         // A partition may have left several rows of the name. The one that counts comes last.
         Uid[] rows = [.. slots.Objects.Every(name).OrderBy(row => !row.NameConflict).Select(row => row.Uid)];
         var isNew = rows.Length == 0;
+        var isOnlyAliasLeft = after is null && slots.Instances.Spellings.AliasOf(change.Id) is not null;
+        var dropsAlias = isOnlyAliasLeft && !change.KeepsAlias(change.Id);
 
-        if (ReferenceEquals(before, after)) Finish(false, turn);
+        if (ReferenceEquals(before, after) && !dropsAlias) Finish(false, turn);
+        else if (isOnlyAliasLeft && !dropsAlias)
+            foreach (var row in rows) writer.Edit(row, [Instance.StoppedCell], turn, row == rows[^1] ? OnStored : null);
         else if (after is null)
             foreach (var row in rows) writer.Remove(row, turn, row == rows[^1] ? OnStored : null);
         else if (isNew)
@@ -75,11 +91,12 @@ sealed class InstanceWriter(SlotTable slots, IRowWriter writer, WriteOrder order
             creating++;
             var birth = new ObjectBirth(name, InstanceSetKind.ApiVersion) { IsProvisional = order.IsUnjoined };
             (string, ReadOnlyMemory<byte>)[] use = after.IsIdle ? [after.UseCell()] : [];
-            writer.Create(RowKind.Object, [(Fields.Birth, birth.ToBytes()), after.SpecCell(), .. use], turn, OnStored);
+            (string, ReadOnlyMemory<byte>)[] alias = after.Alias is null ? [] : [after.Alias.Cell()];
+            writer.Create(RowKind.Object, [(Fields.Birth, birth.ToBytes()), after.SpecCell(), .. use, .. alias], turn, OnStored);
         }
         else writer.Edit(rows[^1], [after.FirstSlot == before?.FirstSlot ? after.UseCell() : after.SpecCell()], turn, OnStored);
 
-        void OnStored(Uid row, Turn now) => stored.Enqueue(later => Finish(true, later));
+        void OnStored(Uid row, Turn now) => stored.Enqueue(later => Finish(!ReferenceEquals(before, after), later));
 
         void Finish(bool hasChanged, Turn now)
         {

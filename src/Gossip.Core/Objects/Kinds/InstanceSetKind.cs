@@ -20,6 +20,9 @@ sealed class InstanceSetKind : ReplicatedKind
 
     public static ObjectName NameOf(string set) => new(Kind, Namespace, set);
 
+    /// <summary>The name under which a host announces that it has the set's code.</summary>
+    public static string ImageOf(string set) => $"{set}.instances";
+
     /// <summary>An instance has no process or address, so it does not count toward a node's max pods.</summary>
     public override PodTemplate Complete(PodTemplate template, Func<string, ReadOnlyMemory<byte>> json) =>
         template with { Hash = TemplateHash, Requests = template.Requests with { Pods = 0 } };

@@ -34,6 +34,9 @@ sealed class Slot
     /// <summary>Of an instance's pod: its key and argument, which never change for one pod. Null for others.</summary>
     internal Instance? Instance { get; set; }
 
+    /// <summary>The node that should get this run if it can; none for most.</summary>
+    internal NodeId PreferredHostOf(Epoch run) => run == Epoch.First && Instance is { } instance ? instance.PreferredHost : NodeId.None;
+
     /// <summary>The template's labels with those that its kind adds. Written by <see cref="PodLabels"/>.</summary>
     internal Labels InitialLabels { get => Ownership?.Labels ?? field ?? Template.Labels; set; }
 

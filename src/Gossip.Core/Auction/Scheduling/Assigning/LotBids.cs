@@ -13,7 +13,8 @@ sealed record BiddingNode(NodeId Id, NodeFacts Facts, bool TakesOnePod = false);
 /// <param name="Evictable">For a bid that evicts under rules between pods: all that its node could evict.</param>
 readonly record struct LotOffer(BiddingNode Node, LotBid Bid, Departures? Evictable = null);
 
-readonly record struct LotPod(PodRun Run, Surroundings Around = default);
+/// <param name="PreferredHost">It wins whatever the default spread says, if it suits the pod as well as any other.</param>
+readonly record struct LotPod(PodRun Run, Surroundings Around = default, NodeId PreferredHost = default);
 
 /// <summary>How many more pods a gang needs at once. Its lots share one instance, and follow each other.</summary>
 sealed class GangNeed(int pods)

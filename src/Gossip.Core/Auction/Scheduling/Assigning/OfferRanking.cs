@@ -48,6 +48,9 @@ sealed class OfferRanking(LotBids lot, RoundLedger ledger, SchedulingRules rules
     /// <summary>Added to a winning bid's explanation.</summary>
     public const string SpreadReason = "chosen to spread the replicas";
 
+    /// <inheritdoc cref="SpreadReason"/>
+    const string PreferredHostReason = "chosen because a request waits there";
+
     /// <summary>The default spread passes over an overloaded node only for one that uses so many thousandths less.</summary>
     public const int OverloadMargin = 250;
 
@@ -101,6 +104,23 @@ sealed class OfferRanking(LotBids lot, RoundLedger ledger, SchedulingRules rules
 
     RankedOffer? ChooseAmong(RankedOffer[] candidates, in LotPod pod, bool mayEvict)
     {
+        if (pod.PreferredHost == NodeId.None || OfferOf(pod.PreferredHost) is not { } preferred) return BestOf(candidates, pod, mayEvict);
+        var best = BestOf(candidates.Contains(preferred) ? candidates : [.. candidates, preferred], pod, mayEvict);
+        return best is not null && MayReplace(preferred, best) ? preferred : best;
+    }
+
+    RankedOffer? OfferOf(NodeId node) => Array.Find(all, offer => offer.Node.Bidder.Id == node);
+
+    /// <summary>A preferred host overrides the default spread. Under weights that turn that off, it only breaks a tie.</summary>
+    bool MayReplace(RankedOffer preferred, RankedOffer best)
+    {
+        if (!SuitsAsWell(preferred, best)) return false;
+        var isOverloaded = best.Use is { } use && preferred.Use?.IsOverloadedBeside(use, OverloadMargin) == true;
+        return rules.PacksPods ? preferred.Score >= best.Score : !isOverloaded;
+    }
+
+    RankedOffer? BestOf(RankedOffer[] candidates, in LotPod pod, bool mayEvict)
+    {
         offers = candidates;
         Compared += offers.Length;
         var seed = BidOrder.Seed(pod.Run);
@@ -120,6 +140,7 @@ sealed class OfferRanking(LotBids lot, RoundLedger ledger, SchedulingRules rules
     public int? LeadOf(RankedOffer winner, in LotPod pod)
     {
         if (!evensLoad || lot.Pods.Length > MaxPodsWithLead || lot.Gang is not null || siblings is { AreOrdered: true }) return null;
+        if (winner.Node.Bidder.Id == pod.PreferredHost) return null;
         int? next = null;
         foreach (var offer in offers)
             if (offer != winner && SuitsAsWell(offer, winner) && !(next <= offer.Fullness)
@@ -146,7 +167,8 @@ sealed class OfferRanking(LotBids lot, RoundLedger ledger, SchedulingRules rules
         var bids = eligible.Select(offer =>
         {
             var wonBySpread = offer == winner && Array.Exists(eligible, other => CompareBids(seed, other, offer) > 0);
-            var says = !wonBySpread ? offer.Bid.Says : offer.Bid.Says.Length == 0 ? SpreadReason : $"{offer.Bid.Says}, {SpreadReason}";
+            var reason = offer.Node.Bidder.Id == pod.PreferredHost ? PreferredHostReason : SpreadReason;
+            var says = !wonBySpread ? offer.Bid.Says : offer.Bid.Says.Length == 0 ? reason : $"{offer.Bid.Says}, {reason}";
             return new RoundAnswer(offer.Node.Bidder.Id, offer.Score, says) { Parts = offer.Bid.Parts, Evicts = offer.Bid.Evicts };
         });
         var rejections = offers.Where(offer => !offer.IsEligible).OrderBy(offer => offer.Node.Bidder.Id).Take(RoundSummary.AnswersMax)

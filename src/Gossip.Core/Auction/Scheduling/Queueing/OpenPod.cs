@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
+using Gossip.Core.Tables;
 
 namespace Gossip.Core.Scheduling;
 
@@ -50,6 +51,9 @@ sealed class OpenPod(PodRun run, Lot lot, Instant opened)
 
     /// <summary>Its lot's last summary of a failed round covers it.</summary>
     public bool IsExplained { get; set; }
+
+    /// <summary>A preference holds for one award, so a node that declines cannot keep the pod waiting.</summary>
+    public NodeId PreferredHostIn(Slot slot) => Node == NodeId.None ? slot.PreferredHostOf(run.Epoch) : NodeId.None;
 
     public void Award(NodeId node)
     {

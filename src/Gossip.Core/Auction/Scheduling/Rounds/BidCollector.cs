@@ -117,6 +117,7 @@ sealed class BidCollector(
 
             // A pod that keeps failing must not hold up each round of its namespace.
             if (lot.IsRetry || !lot.Invitation.LooksFeasible || lot.Consulted.Contains(node)) continue;
+            if (isSilent && lot.Invitation.PreferredHosts.Contains(node)) return true;
             var offers = round.BidsFor(index).Where(one => one.Bid.IsOffer).Select(one => one.Node).ToArray();
             if (isSilent && round.BidsFor(index).All(one => !one.Bid.IsOffer || one.Bid.IsLastResort)) return true;
             if (lot.Invitation.Preferred.Contains(node) && !offers.Any(lot.Invitation.Preferred.Contains)) return true;

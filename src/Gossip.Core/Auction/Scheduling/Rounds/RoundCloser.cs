@@ -131,7 +131,7 @@ sealed class RoundCloser(
         var offers = round.BidsFor(lot.Index)
             .Where(one => IsValid(one.Bid) && nodes.ContainsKey(one.Node) && !planned.Consulted.Contains(one.Node))
             .Select(one => new LotOffer(nodes[one.Node], one.Bid, one.Bid.Evicts is null ? null : hearsay.Evictable(lot.Sample, one.Node)));
-        var pods = lot.Pods.Select(pod => new LotPod(pod.Run, placed.Around(slots.Find(pod.Run.Pod)!)));
+        var pods = lot.Pods.Select(ToLotPod);
         return new LotBids(lot.Sample.Template, slots.PriorityOf(lot.Sample), [.. pods], [.. offers])
         {
             Siblings = planned.Siblings,
@@ -142,6 +142,12 @@ sealed class RoundCloser(
             InvitedAll = planned.Invitation.IsComplete && round.Unasked.Count == 0,
             Gang = lot.Gang is { } gang ? CollectionsMarshal.GetValueRefOrAddDefault(needs, gang, out _) ??= new(gang.Lacks) : null,
         };
+    }
+
+    LotPod ToLotPod(OpenPod pod)
+    {
+        var slot = slots.Find(pod.Run.Pod)!;
+        return new LotPod(pod.Run, placed.Around(slot), pod.PreferredHostIn(slot));
     }
 
     /// <summary>No honest score is higher, unless its node has heard of pods with devices before this one.</summary>

@@ -76,6 +76,7 @@ sealed class RoundPlanner(
             invitation = new Invitation(
                 [.. invitation.Nodes.Union([last.Id])], invitation.PassedOver.RemoveAll(other => other.Node == last.Id), true, true);
         }
+        if (slot.Instance is not null && invitation.LooksFeasible) invitation = WithPreferredHosts(invitation, pods, now);
         foreach (var node in invitation.LooksFeasible ? invitation.Nodes.Take(pods.Count) : [])
             planned[node] = planned.GetValueOrDefault(node) + search.Weight;
 
@@ -91,6 +92,20 @@ sealed class RoundPlanner(
             IsRetry = lot.IsRetry,
             HasHome = slot.Home is not null,
         };
+    }
+
+    Invitation WithPreferredHosts(Invitation invitation, List<OpenPod> pods, Now now)
+    {
+        ImmutableArray<NodeId> hosts = [.. pods.Select(pod => pod.PreferredHostIn(slots.Find(pod.Run.Pod)!)).Distinct().Where(MayBid)];
+        return hosts.IsEmpty ? invitation : invitation with
+        {
+            Nodes = [.. hosts.Union(invitation.Nodes)],
+            PassedOver = invitation.PassedOver.RemoveAll(other => hosts.Contains(other.Node)),
+            PreferredHosts = hosts,
+        };
+
+        bool MayBid(NodeId node) =>
+            members.Find(node) is { State: MemberState.Alive, Capacity.Unready: "" } && distrust.WhyNot(node, now) is null;
     }
 
     /// <summary>

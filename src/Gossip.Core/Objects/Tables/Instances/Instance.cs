@@ -30,16 +30,25 @@ sealed record Instance(InstanceId Id, string Key, ReadOnlyMemory<byte> Argument,
 
     public InstanceCaller[] Callers { get; init; } = [];
 
+    /// <summary>Where a request waits for the first run of <see cref="Slot"/>; none if any host will do.</summary>
+    public NodeId PreferredHost { get; init; }
+
+    public KeyAlias? Alias { get; init; }
+
+    /// <summary>An empty array, which every release reads as no instance.</summary>
+    public static (string, ReadOnlyMemory<byte>) StoppedCell => (SpecField, new[] { MessagePackCode.MinFixArray });
+
     public string PodName => field ??= Id.PodNameFor(Key);
 
     public (string, ReadOnlyMemory<byte>) SpecCell()
     {
         var buffer = new ArrayBufferWriter<byte>();
         var writer = new MessagePackWriter(buffer);
-        writer.WriteArrayHeader(3);
+        writer.WriteArrayHeader(4);
         writer.Write(Key);
         writer.Write(Argument.Span);
         writer.Write(FirstSlot.Value);
+        writer.Write(PreferredHost.Value);
         writer.Flush();
         return (SpecField, buffer.WrittenMemory);
     }
@@ -48,7 +57,7 @@ sealed record Instance(InstanceId Id, string Key, ReadOnlyMemory<byte> Argument,
     {
         var buffer = new ArrayBufferWriter<byte>();
         var writer = new MessagePackWriter(buffer);
-        writer.WriteArrayHeader(4);
+        writer.WriteArrayHeader(5);
         writer.Write(FirstSlot.Value);
         writer.Write(Slot.Value);
         writer.Write(IsIdle);
@@ -58,21 +67,27 @@ sealed record Instance(InstanceId Id, string Key, ReadOnlyMemory<byte> Argument,
             writer.Write(caller.Node.Value);
             writer.Write(caller.Boot);
         }
+        writer.Write(PreferredHost.Value);
         writer.Flush();
         return (UseField, buffer.WrittenMemory);
     }
 
     public static bool IsOf(Row row) => row[SpecField] is not null;
 
-    /// <summary>Null if the row cannot be read.</summary>
-    public static Instance? Read(InstanceId id, Row row)
+    /// <summary>Null if the row cannot be read, or only keeps the alias of a stopped instance.</summary>
+    public static Instance? Read(InstanceId id, Row row, KeyAlias? alias)
     {
         try
         {
             var reader = new MessagePackReader(row[SpecField]?.Value ?? default);
-            Codec.ReadArray(ref reader, 3, "instance");
+            var fields = reader.ReadArrayHeader();
+            if (fields < 3) return null;
             var key = Codec.ReadText(ref reader, MaxKeyBytes, "instance.key");
-            var instance = new Instance(id, key, WireBytes.Read(ref reader, Limits.ObjectBytes), new SlotKey(reader.ReadUInt64()));
+            var instance = new Instance(id, key, WireBytes.Read(ref reader, Limits.ObjectBytes), new SlotKey(reader.ReadUInt64()))
+            {
+                PreferredHost = fields > 3 ? new NodeId(reader.ReadUInt64()) : NodeId.None,
+                Alias = alias,
+            };
             return row[UseField] is { IsNull: false } use ? instance.WithUse(use.Value) : instance;
         }
         catch (Exception malformed) when (Codec.IsMalformed(malformed))
@@ -84,12 +99,14 @@ sealed record Instance(InstanceId Id, string Key, ReadOnlyMemory<byte> Argument,
     Instance WithUse(ReadOnlyMemory<byte> cell)
     {
         var reader = new MessagePackReader(cell);
-        Codec.ReadArray(ref reader, 4, "instance.use");
+        var fields = Codec.ReadArray(ref reader, 4, "instance.use");
         var isOfThisArgument = reader.ReadUInt64() == FirstSlot.Value;
         var slot = new SlotKey(reader.ReadUInt64());
         var isIdle = reader.ReadBoolean();
         var callers = new InstanceCaller[reader.ReadMapHeader()];
         for (var i = 0; i < callers.Length; i++) callers[i] = new InstanceCaller(new NodeId(reader.ReadUInt64()), reader.ReadUInt64());
-        return isOfThisArgument ? this with { Slot = slot, IsIdle = isIdle, Callers = callers } : this with { Callers = callers };
+        if (!isOfThisArgument) return this with { Callers = callers };
+        var preferred = fields > 4 ? new NodeId(reader.ReadUInt64()) : NodeId.None;
+        return this with { Slot = slot, IsIdle = isIdle, Callers = callers, PreferredHost = preferred };
     }
 }

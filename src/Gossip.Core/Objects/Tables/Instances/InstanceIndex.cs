@@ -19,6 +19,8 @@ sealed class InstanceIndex(
 
     public int Count { get; private set; }
 
+    public SpellingIndex Spellings { get; } = new();
+
     /// <summary>The names that have instances.</summary>
     public IEnumerable<string> Sets => sets.Keys;
 
@@ -57,7 +59,11 @@ sealed class InstanceIndex(
     {
         if (!sets.TryGetValue(id.Set, out var instances)) sets.Add(id.Set, instances = new(StringComparer.Ordinal));
         if (instances.Remove(id.Hash, out var before)) Count--;
-        var after = catalog.Find(name) is { } stored ? Instance.Read(id, stored.Row) : null;
+        var row = catalog.Find(name)?.Row;
+        Spellings.SetAlias(id, row is null ? null : KeyAlias.Read(row));
+        var after = row is null ? null : Instance.Read(id, row, Spellings.AliasOf(id));
+        if (before is not null && before.Key != after?.Key) Spellings.Remove(before);
+        if (after is not null && after.Key != before?.Key) Spellings.Add(after);
         if (after is not null && instances.TryAdd(id.Hash, after)) Count++;
         if (instances.Count == 0) sets.Remove(id.Set);
 

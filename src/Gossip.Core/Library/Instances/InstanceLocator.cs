@@ -1,0 +1,62 @@
+using Gossip.Core.Membership;
+using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
+using Gossip.Core.Replication;
+using Gossip.Core.Tables;
+using Gossip.Core.Tables.Instances;
+using Gossip.Core.Turns;
+
+namespace Gossip.Core.Instances;
+
+/// <summary>Responds to <see cref="LocateInstance"/>, and signals <see cref="LocationChanged"/>.</summary>
+sealed class InstanceLocator(SlotTable slots, InstanceReader reader, KeyResolver keys, LikelyHosts likely)
+    : INodePart, IRowObserver, ISlotObserver, IMemberObserver
+{
+    static readonly Type[] requests = [typeof(LocateInstance)];
+
+    /// <summary>Only instances that exist, so that each entry goes with its row at the latest.</summary>
+    readonly HashSet<InstanceId> awaited = [];
+
+    public ReadOnlySpan<Type> Questions => requests;
+
+    public void OnQuestion(RequestId id, Request question, Turn turn)
+    {
+        var location = Locate((LocateInstance)question, turn.Now);
+        if (location is { Host: null, Kind: not LocationKind.Unknown }) awaited.Add(location.Id);
+        turn.Reply(id, location);
+    }
+
+    public void OnRow(in RowChange change, Turn turn)
+    {
+        if (awaited.Count == 0 || change.Kind != RowKind.Object) return;
+        var birth = slots.Objects.Find(change.Uid)?.Birth ?? Catalog.TryReadBirth(change.After ?? change.Before!);
+        if (birth is { Name: var name } && InstanceId.Of(name) is { } id) Signal(id, turn);
+    }
+
+    public void OnSlot(PodId pod, Turn turn)
+    {
+        if (awaited.Count > 0 && slots.Find(pod) is { Instance.Id: var id }) Signal(id, turn);
+    }
+
+    public void OnMember(in MemberChange change, Turn turn)
+    {
+        if (!change.ChangesLiveness) return;
+        foreach (var id in awaited.ToArray()) Signal(id, turn);
+    }
+
+    InstanceLocation Locate(LocateInstance request, Now now)
+    {
+        var key = keys.Resolve(request.Set, request.Key, request.Format);
+        var id = InstanceId.Of(request.Set, key);
+        if (slots.Instances.Find(id) is not { } instance) return new(id, key, LocationKind.Unknown, likely.Of(id, now));
+        if (slots.Instances.FindSet(id.Set) is null) return new(id, key, LocationKind.Starting, null);
+        if (slots.Instances.SlotOf(instance) is not { } slot) return new(id, key, LocationKind.Asleep, likely.Of(id, now));
+        if (reader.RunningOn(slot) is { } host) return new(id, key, LocationKind.Running, host);
+        return new(id, key, LocationKind.Starting, reader.StartingOn(slot, now.Monotonic));
+    }
+
+    void Signal(InstanceId id, Turn turn)
+    {
+        if (awaited.Remove(id)) turn.Signal(new LocationChanged(id));
+    }
+}

@@ -1,0 +1,37 @@
+using System.Globalization;
+
+namespace Gossip.Core.Tables.Instances;
+
+/// <summary>The ways to write one GUID or integer. It parses as ASP.NET's route constraints do.</summary>
+static class KeySpellings
+{
+    /// <summary>The digits of <see cref="int.MaxValue"/>.</summary>
+    const int MaxPaddedDigits = 10;
+
+    static readonly string[] GuidFormats = ["D", "N", "B", "P"];
+
+    /// <summary>Null for text, and for a key that is not of the format.</summary>
+    public static string? Canonical(string key, KeyFormat format) => format switch
+    {
+        KeyFormat.Guid when Guid.TryParse(key, out var guid) => guid.ToString("D"),
+        KeyFormat.Integer when long.TryParse(key, NumberStyles.Integer, CultureInfo.InvariantCulture, out var number) =>
+            number.ToString(CultureInfo.InvariantCulture),
+        _ => null,
+    };
+
+    /// <summary>The canonical spellings that differ from the key. There can be two, because 32 digits fit both formats.</summary>
+    public static IEnumerable<string> OtherCanonicals(string key)
+    {
+        if (Canonical(key, KeyFormat.Guid) is { } guid && guid != key) yield return guid;
+        if (Canonical(key, KeyFormat.Integer) is { } number && number != key) yield return number;
+    }
+
+    /// <summary>What programs commonly print for the value, in a fixed order.</summary>
+    public static IEnumerable<string> Usual(string canonical, KeyFormat format)
+    {
+        if (format == KeyFormat.Guid)
+            return GuidFormats.Select(Guid.Parse(canonical).ToString).SelectMany(text => new[] { text, text.ToUpperInvariant() });
+        if (canonical.StartsWith('-')) return [];
+        return Enumerable.Range(1, MaxPaddedDigits).Skip(canonical.Length).Select(width => canonical.PadLeft(width, '0'));
+    }
+}
