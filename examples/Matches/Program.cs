@@ -10,7 +10,6 @@ builder.Services.AddGossip(builder.Configuration.GetSection("Gossip"), gossip =>
 {
     gossip.Keyring = Gossip.Node.Sealing.Keyring.Parse(builder.Configuration["GOSSIP_KEY"]!);
     gossip.BindAddress = "127.0.0.1";
-    gossip.HttpPort = port;
     gossip.AddInstances<string>("match", (_, _, stop) => Task.Delay(Timeout.Infinite, stop), match =>
     {
         match.Exclusive = true;

@@ -1,6 +1,7 @@
 using Gossip.Node;
 using Gossip.Node.Cluster;
 using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Mvc;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -15,6 +16,8 @@ static class RoutingServices
         if (services.Any(service => service.ServiceType == typeof(InstanceDispatcher))) return;
         services.TryAddSingleton(provider => new ClusterNames(provider.GetRequiredService<GossipNode>()));
         services.AddSingleton<InstanceDispatcher>().AddSingleton<InstanceForwarder>().AddSingleton<ForwardedClient>();
+        services.AddSingleton<HostFinder>().AddSingleton<InstanceWaker>().AddSingleton<LinkForwarder>().AddSingleton<RoutingErrors>();
+        services.PostConfigure<MvcOptions>(mvc => mvc.Filters.Add(new StartFilter()));
         services.AddSingleton<MatcherPolicy, InstanceMatcherPolicy>();
         // The first filter's middleware runs before all other.
         services.Insert(0, ServiceDescriptor.Singleton<IStartupFilter, ArrivalFilter>());

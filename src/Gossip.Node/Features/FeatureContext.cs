@@ -1,3 +1,5 @@
+using Gossip.Node.Calls;
+using Gossip.Node.Links;
 using Gossip.Node.Loop;
 using Gossip.Node.Metrics;
 using Gossip.Node.Work;
@@ -6,4 +8,6 @@ namespace Gossip.Node.Features;
 
 /// <summary>What a feature uses of its node and its host app.</summary>
 /// <param name="Node">The node's name.</param>
-sealed record FeatureContext(string Node, GossipOptions Options, HostApp App, NodeLoop Loop, NodeMeter Meter, WorkRunner Runner);
+sealed record FeatureContext(
+    string Node, GossipOptions Options, HostApp App, NodeLoop Loop, NodeMeter Meter, WorkRunner Runner, ILinkTransport Links,
+    HostDeaths Deaths);

@@ -2,6 +2,7 @@ using Gossip.Core.Ports;
 using Gossip.Core.Requests;
 using Gossip.Node.Broadcasts;
 using Gossip.Node.Instances;
+using Gossip.Node.Links;
 using Gossip.Node.Locks;
 using Gossip.Node.Queues;
 using Gossip.Node.Schedules;
@@ -27,6 +28,8 @@ sealed class HostFeatures
         shutdownTime = ShutdownTime.ForJobs(context.Options, context.App.Services);
         var (locks, state) = (new LockFeature(context), new StateFeature(context));
         var instances = new LocalInstances(context, shutdownTime);
+        var links = new IncomingLinks(context, instances);
+        context.Links.LinkHandler = links.ServeAsync;
         all =
         [
             locks,
@@ -36,7 +39,8 @@ sealed class HostFeatures
             new QueueFeature(context, shutdownTime),
             new ShardFeature(context, locks, state),
             new BroadcastFeature(context),
-            instances, new InstanceFeature(context, locks, state, instances), new InstanceRoutes(context),
+            instances, new InstanceFeature(context, locks, state, instances), new InstanceRoutes(context), new InstanceLocations(),
+            links, new OutgoingLinks(context, links),
         ];
         context.Loop.Signalled = OnEvent;
     }

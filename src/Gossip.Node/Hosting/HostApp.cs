@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Node.Links;
 using Gossip.Node.Loop;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -24,6 +25,9 @@ sealed record HostApp(ILoggerFactory? Loggers = null, IServiceProvider? Services
 
     /// <summary>Cancelled when all hosted services have started, the web server among them. Null without a host.</summary>
     public CancellationToken? Started { get; init; }
+
+    /// <summary>Set by Gossip.AspNetCore when the web server starts.</summary>
+    public LinkedApp? Web { get; set; }
 
     /// <summary>The source of every time and delay outside of Core.</summary>
     public TimeProvider Time => Sandbox?.Time ?? TimeProvider.System;

@@ -1,4 +1,5 @@
 using Gossip.Core.Ports;
+using Gossip.Node.Links;
 using Gossip.Node.Loop;
 
 namespace Gossip.Node;
@@ -8,6 +9,7 @@ interface ISandbox
 {
     TimeProvider Time { get; }
     ITransport Transport { get; }
+    ILinkTransport Links { get; }
     IStore Store { get; }
     ulong RandomSeed { get; }
 

@@ -104,7 +104,7 @@ sealed class RunningNode
                 Health = new HealthSampler(meter, conditions.Set) { App = app },
                 Items = contents.Items,
             };
-            Features = new HostFeatures(new FeatureContext(Name, options, app, Loop, meter, runner));
+            Features = new(new FeatureContext(Name, options, app, Loop, meter, runner, Sockets ?? app.Sandbox!.Links, Traffic.Deaths));
             host = new HostRules(options.Scheduling, answer => Loop.Leave(NodeInput.HostAnswered(answer)), app.Sandbox is not null);
             claims = new ClaimSweeper(Folder, Loop, facts.Note);
             driver = network is null ? null : new NetworkDriver(Loop, network, Traffic, options);

@@ -10,17 +10,18 @@ namespace Gossip.Node.Instances;
 sealed record OpenRequests(PendingCount Unanswered, PendingCount Unfinished);
 
 /// <summary>Where one instance runs, as Core signals it. Calls share it, so that they need no turn of the loop. Thread-safe.</summary>
-sealed class InstanceRoute(InstanceId id, NodeLoop loop)
+/// <param name="prefersSelf">See <see cref="BeginInstanceUse"/>.</param>
+sealed class InstanceRoute(InstanceId id, bool prefersSelf, NodeLoop loop)
 {
     /// <summary>The message is a datagram, and each failed attempt needs another.</summary>
     public static readonly TimeSpan HurryInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>A response that has begun may be endless, and new requests wait during a drain.</summary>
-    static readonly TimeSpan MaxStreamDrain = TimeSpan.FromSeconds(5);
+    public static readonly TimeSpan MaxStreamDrain = TimeSpan.FromSeconds(5);
 
     readonly Lock gate = new();
     readonly Dictionary<NodeId, OpenRequests> byHost = [];
-    readonly Lazy<Task<Reply>> begun = new(() => loop.AskAsync(new BeginInstanceUse(id), CancellationToken.None));
+    readonly Lazy<Task<Reply>> begun = new(() => loop.AskAsync(new BeginInstanceUse(id, prefersSelf), CancellationToken.None));
     TaskCompletionSource changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     InstanceFound found = new(null, false, false);
     long usedAt = loop.Time.GetTimestamp();
@@ -44,6 +45,11 @@ sealed class InstanceRoute(InstanceId id, NodeLoop loop)
     {
         lock (gate)
             if (--calls == 0) usedAt = loop.Time.GetTimestamp();
+    }
+
+    public (InstanceFound Found, Task Changed) Peek()
+    {
+        lock (gate) return (found, changed.Task);
     }
 
     /// <summary>If the instance is callable, this also counts a request, so that no drain can come in between.</summary>
@@ -91,12 +97,16 @@ sealed class InstanceRoute(InstanceId id, NodeLoop loop)
             if (byHost.GetValueOrDefault(host) == open && open.Unfinished.WaitForZeroAsync().IsCompleted) byHost.Remove(host);
     }
 
-    /// <summary>Ends the use, if it has had no call for so long.</summary>
-    public bool TryClose(TimeSpan minIdle)
+    /// <summary>Ends the use, if it has had no call for a while. That is soon enough for the instance to fall asleep on time.</summary>
+    public bool TryClose(TimeSpan maxLinger)
     {
         lock (gate)
         {
-            if (isClosed || calls > 0 || loop.Time.GetElapsedTime(usedAt) < minIdle) return false;
+            // Clients may ask for any number of unknown keys.
+            var linger = found.Status is null ? TimeSpan.Zero : found.IdleTimeout / 2 ?? maxLinger;
+            var idleFor = loop.Time.GetElapsedTime(usedAt);
+            var isDue = idleFor >= linger || idleFor >= maxLinger;
+            if (isClosed || calls > 0 || !isDue) return false;
             isClosed = true;
         }
         _ = EndAsync();

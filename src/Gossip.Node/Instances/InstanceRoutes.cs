@@ -9,19 +9,22 @@ namespace Gossip.Node.Instances;
 /// <summary>The routes to the instances that this host has called recently. Thread-safe.</summary>
 sealed class InstanceRoutes(FeatureContext context) : IHostFeature
 {
-    /// <summary>An unused route closes within twice this time, which is the shortest idle timeout.</summary>
-    static readonly TimeSpan Linger = TimeSpan.FromMilliseconds(500);
+    /// <summary>Half of the shortest idle timeout. A route lingers for at most the other half.</summary>
+    static readonly TimeSpan SweepInterval = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>A test cluster skips time after a lease term without activity, and an open route would keep its instance awake.</summary>
+    readonly TimeSpan maxLinger = context.App.Sandbox is null ? TimeSpan.FromSeconds(30) : SweepInterval;
 
     readonly ConcurrentDictionary<InstanceId, InstanceRoute> routes = [];
     readonly ConcurrentDictionary<InstanceDraining, bool> pendingDrains = [];
     bool isSweeping;
 
     /// <summary>End it with <see cref="InstanceRoute.RemoveCall"/>.</summary>
-    public InstanceRoute AddCall(InstanceId id)
+    public InstanceRoute AddCall(InstanceId id, bool prefersSelf)
     {
         while (true)
         {
-            var route = routes.GetOrAdd(id, static (id, loop) => new InstanceRoute(id, loop), context.Loop);
+            if (!routes.TryGetValue(id, out var route)) route = routes.GetOrAdd(id, new InstanceRoute(id, prefersSelf, context.Loop));
             SweepLater();
             if (route.TryAddCall()) return route;
             routes.TryRemove(KeyValuePair.Create(id, route));
@@ -54,9 +57,9 @@ sealed class InstanceRoutes(FeatureContext context) : IHostFeature
 
     async Task SweepAsync()
     {
-        await Task.Delay(Linger, context.App.Time).ConfigureAwait(false);
+        await Task.Delay(SweepInterval, context.App.Time).ConfigureAwait(false);
         foreach (var entry in routes)
-            if (entry.Value.TryClose(Linger)) routes.TryRemove(entry);
+            if (entry.Value.TryClose(maxLinger)) routes.TryRemove(entry);
         Interlocked.Exchange(ref isSweeping, false);
         if (!routes.IsEmpty) SweepLater();
     }

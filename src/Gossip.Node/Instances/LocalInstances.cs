@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
+using Gossip.Core.Primitives;
 using Gossip.Core.Tables.Instances;
 using Gossip.Node.Features;
 
@@ -17,11 +18,13 @@ sealed class LocalInstances(FeatureContext context, TimeSpan shutdownTime) : IHo
 
     public bool IsEmpty => ready.IsEmpty;
 
+    public TimeSpan Now => context.App.Time.GetElapsedTime(0);
+
     /// <summary>Cancelled when the host's shutdown has no more time for requests.</summary>
     public CancellationToken OutOfTime => hurry.Token;
 
-    public InstanceRun Create(InstanceId id, InstanceOptions options) =>
-        new(id, options.StopWithin / 2 < MaxDrain ? options.StopWithin / 2 : MaxDrain, context, hurry.Token);
+    public InstanceRun Create(InstanceId id, SlotKey slot, InstanceOptions options) =>
+        new(id, slot, options.StopWithin / 2 < MaxDrain ? options.StopWithin / 2 : MaxDrain, context, hurry.Token);
 
     public void Open(InstanceRun run, InstanceContext instance, CancellationToken stop)
     {
@@ -35,8 +38,9 @@ sealed class LocalInstances(FeatureContext context, TimeSpan shutdownTime) : IHo
         ready.TryRemove(KeyValuePair.Create(run.Id, run));
     }
 
-    /// <inheritdoc cref="InstanceRun.TryAccept"/>
-    public InstanceRun? TryAccept(InstanceId id) => ready.TryGetValue(id, out var run) && run.TryAccept() ? run : null;
+    public InstanceRun? Find(InstanceId id) => ready.TryGetValue(id, out var run) ? run : null;
+
+    public bool DrainsOtherThan(InstanceId id) => ready.Any(run => run.Value.IsDraining && run.Key != id);
 
     /// <summary>The other half is for the runs to end, and for their state to be handed over.</summary>
     public void BeginStop() => hurry.CancelAfter(shutdownTime / 2);

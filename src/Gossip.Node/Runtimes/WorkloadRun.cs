@@ -49,7 +49,7 @@ sealed partial class WorkloadRun(WorkloadHost host, Workload workload, PodLaunch
         if (workload.Instances is not null)
         {
             if (start.Instance is { Key: var key })
-                instance = Instances.Create(InstanceId.Of(workload.Name, key), workload.Instances.Options);
+                instance = Instances.Create(InstanceId.Of(workload.Name, key), launch.Pod.Pod.Key, workload.Instances.Options);
             running = host.App.Run(() => WatchAsync(() => RunInstanceAsync(start)));
             return;
         }

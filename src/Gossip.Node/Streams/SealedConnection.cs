@@ -27,9 +27,10 @@ sealed class SealedConnection(IConnection socket, FrameReader reader, Sealer sea
     /// <summary>When it last sent, in milliseconds of <see cref="Environment.TickCount64"/>.</summary>
     public long LastSent { get; private set; }
 
-    /// <param name="stop">Ends reading for good.</param>
-    public static async Task<SealedConnection> ConnectAsync(
-        Connect connect, NodeAddress to, NodeAddress self, SealContext context, Keyring keyring, CancellationToken stop,
+    /// <summary>Opens a session. The caller owns all three parts.</summary>
+    /// <param name="helloLength">Tells the other node what the session carries.</param>
+    public static async Task<(IConnection Socket, Sealer Sealer, Opener Opener)> ConnectAsync(
+        Connect connect, NodeAddress to, NodeAddress self, SealContext context, Keyring keyring, int helloLength, CancellationToken stop,
         CancellationToken cancel)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(stop, cancel);
@@ -41,14 +42,13 @@ sealed class SealedConnection(IConnection socket, FrameReader reader, Sealer sea
             if (!await FrameWire.TryFillAsync(socket, challenge, deadline.Token).ConfigureAwait(false))
                 throw new ConnectionLost("the connection was closed immediately: the node may be busy");
             var mine = RandomNumberGenerator.GetBytes(SealContext.ChallengeLength);
-            var hello = new byte[FrameWire.SessionHello];
+            var hello = new byte[helloLength];
             FrameWire.WriteHello(self, hello);
             mine.CopyTo(hello, FrameWire.Hello);
             var opener = new Opener(keyring, context.ForReply(challenge, mine), new InTurn(), TextMax + Limits.SealOverhead);
-            var connection = new SealedConnection(
-                socket, new FrameReader(socket, opener, stop), new Sealer(keyring, context.ForStream(challenge)), opener, socket);
-            await connection.SendRawAsync(hello, deadline.Token).ConfigureAwait(false);
-            return connection;
+            var sealer = new Sealer(keyring, context.ForStream(challenge));
+            await FrameWire.SendShortAsync(socket, sealer, hello).ConfigureAwait(false);
+            return (socket, sealer, opener);
         }
         catch
         {

@@ -5,6 +5,7 @@ using System.Runtime.CompilerServices;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Wire;
+using Gossip.Node.Links;
 using Gossip.Node.Sealing;
 using Gossip.Node.Streams;
 
@@ -20,7 +21,7 @@ sealed record TransportOwner(
 /// What the transports on a real network share: a sealed UDP socket, and sealed frames and sessions over the connections that a
 /// subclass provides.
 /// </summary>
-abstract class NetworkTransport(TransportKind kind, string cluster, Keyring keyring) : ITransport
+abstract class NetworkTransport(TransportKind kind, string cluster, Keyring keyring) : ITransport, ILinkTransport
 {
     readonly SealContext context = SealContext.ForDatagrams(cluster);
     readonly ReplayWindows replays = new(); // they outlive a change of address
@@ -55,6 +56,8 @@ abstract class NetworkTransport(TransportKind kind, string cluster, Keyring keyr
     /// <summary>Serves the sessions that others begin, each until it ends. Set before <see cref="Start"/>.</summary>
     public Func<SealedConnection, NodeAddress, CancellationToken, Task<Reject>>? SessionHandler { private get; set; }
 
+    public Func<ILinkConnection, Task>? LinkHandler { private get; set; }
+
     /// <summary>Set before <see cref="Start"/>. Null for a transport that only probes a seed.</summary>
     public TransportOwner? Owner { protected get; set; }
 
@@ -83,9 +86,24 @@ abstract class NetworkTransport(TransportKind kind, string cluster, Keyring keyr
     /// <exception cref="ConnectionLost">Nobody answers there, or somebody who does not speak as we do.</exception>
     public async Task<SealedConnection> OpenSessionAsync(NodeAddress to, CancellationToken cancel)
     {
+        var ended = stop.Token;
+        var (socket, sealer, opener) = await HandshakeAsync(to, FrameWire.SessionHello, cancel).ConfigureAwait(false);
+        return new SealedConnection(socket, new FrameReader(socket, opener, ended), sealer, opener, socket);
+    }
+
+    public async Task<ILinkConnection> OpenLinkAsync(NodeAddress to)
+    {
+        var ended = stop.Token;
+        var keys = keyring;
+        var (socket, sealer, opener) = await HandshakeAsync(to, FrameWire.LinkHello, CancellationToken.None).ConfigureAwait(false);
+        return new SealedLinkConnection(socket, sealer, opener, () => keyring == keys, ended);
+    }
+
+    async Task<(IConnection, Sealer, Opener)> HandshakeAsync(NodeAddress to, int helloLength, CancellationToken cancel)
+    {
         try
         {
-            return await SealedConnection.ConnectAsync(ConnectAsync, to, Address, context, keyring, stop.Token, cancel)
+            return await SealedConnection.ConnectAsync(ConnectAsync, to, Address, context, keyring, helloLength, stop.Token, cancel)
                 .ConfigureAwait(false);
         }
         catch (Exception failed) when (!cancel.IsCancellationRequested && failed is SocketException or OperationCanceledException)
@@ -187,6 +205,7 @@ abstract class NetworkTransport(TransportKind kind, string cluster, Keyring keyr
     void Accept()
     {
         var cancel = stop.Token;
-        accepting = Task.Run(() => new StreamListener(AcceptAsync, context, () => keyring, arrivals!, SessionHandler).AcceptAsync(cancel));
+        var listener = new StreamListener(AcceptAsync, context, () => keyring, arrivals!, SessionHandler) { Links = LinkHandler };
+        accepting = Task.Run(() => listener.AcceptAsync(cancel));
     }
 }

@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Wire;
+using Gossip.Node.Links;
 using Gossip.Node.Sealing;
 using Gossip.Node.Streams;
 
@@ -30,6 +31,9 @@ sealed class StreamListener(
     readonly Strangers strangers = new(MostStrangers, StrangersOfOne);
     readonly LinkedList<IConnection> idle = []; // between two frames, the longest first
     int streams;
+
+    /// <inheritdoc cref="ILinkTransport.LinkHandler"/>
+    public Func<ILinkConnection, Task>? Links { get; init; }
 
     public async Task AcceptAsync(CancellationToken cancel)
     {
@@ -71,7 +75,8 @@ sealed class StreamListener(
             var (hello, why) = await reader.ReadAsync(FrameWire.LongestHelloSealed, FrameWire.Handshake).ConfigureAwait(false);
             var isSession = hello.Length == FrameWire.SessionHello;
             var isPlain = hello.Length is FrameWire.Hello or FrameWire.WatchHello;
-            if (why == Reject.None && !isPlain && !(isSession && sessions is not null)) why = Reject.Malformed;
+            var isLink = hello.Length == FrameWire.LinkHello && Links is not null;
+            if (why == Reject.None && !isPlain && !isLink && !(isSession && sessions is not null)) why = Reject.Malformed;
             if (why == Reject.None)
             {
                 if (!strangers.Leave(stranger)) return; // pushed out a moment before
@@ -84,6 +89,12 @@ sealed class StreamListener(
                     socket, reader, new Sealer(keys, context.ForReply(challenge, FrameWire.ReadSessionHello(hello.Span))));
                 why = await sessions!(connection, from, cancel).ConfigureAwait(false);
                 if (why == Reject.None) return;
+            }
+            if (isLink && why == Reject.None)
+            {
+                var sealer = new Sealer(keys, context.ForReply(challenge, FrameWire.ReadSessionHello(hello.Span)));
+                await Links!(new SealedLinkConnection(socket, sealer, opener, () => keyring() == keys, cancel)).ConfigureAwait(false);
+                return;
             }
             if (why == Reject.None && hello.Length == FrameWire.WatchHello)
             {

@@ -16,7 +16,10 @@ sealed class MemoryNetwork(Action onSend)
     readonly ConcurrentDictionary<(NodeAddress From, NodeAddress To), bool> blocked = [];
     int lastSide;
 
-    public Port Open(NodeAddress address, TimeProvider time) => new(this, address, time);
+    public Port Open(NodeAddress address, TimeProvider time, Func<bool> isFrozen) => new(this, address, time, isFrozen);
+
+    /// <summary>Null if nothing listens there.</summary>
+    public MemoryLinks? LinksAt(NodeAddress address) => listening.GetValueOrDefault(address) is { Arrivals: not null } at ? at.Links : null;
 
     public void Partition(IEnumerable<NodeAddress> side)
     {
@@ -69,7 +72,7 @@ sealed class MemoryNetwork(Action onSend)
     }
 
     /// <summary>The port of one process. It is never opened again once it is closed.</summary>
-    public sealed class Port(MemoryNetwork network, NodeAddress address, TimeProvider time) : ITransport
+    public sealed class Port(MemoryNetwork network, NodeAddress address, TimeProvider time, Func<bool> isFrozen) : ITransport
     {
         readonly ConcurrentDictionary<NodeAddress, bool> watched = [];
         volatile IArrivals? arrivals;
@@ -77,6 +80,7 @@ sealed class MemoryNetwork(Action onSend)
 
         public NodeAddress Address => address;
         public IArrivals? Arrivals => isClosed ? null : arrivals;
+        public MemoryLinks Links { get; } = new(network, address, time, isFrozen);
 
         public void Start(IArrivals into)
         {
@@ -95,6 +99,7 @@ sealed class MemoryNetwork(Action onSend)
             if (isClosed) return;
             isClosed = true;
             network.CloseWatches(this);
+            Links.Close();
         }
 
         public void FailLater(NodeAddress to) =>
@@ -103,6 +108,7 @@ sealed class MemoryNetwork(Action onSend)
         public ValueTask DisposeAsync()
         {
             isClosed = true; // A node that stops tells its watchers that its process lives on.
+            Links.Close();
             return ValueTask.CompletedTask;
         }
     }

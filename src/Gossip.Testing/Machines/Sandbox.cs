@@ -4,6 +4,7 @@ using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Turns;
 using Gossip.Node;
+using Gossip.Node.Links;
 using Gossip.Node.Loop;
 
 namespace Gossip.Testing.Machines;
@@ -25,7 +26,7 @@ sealed class Sandbox : ISandbox
         AppTime = new FakeTime(clock, () => clock.Wall, _ => WallTimers);
         // A delay longer than a lease is no protocol's timeout. It is one that the app asked for, so skipped time counts.
         Time = new FakeTime(clock, () => clock.Protocol, delay => delay > Timings.LeaseTerm ? WallTimers : ProtocolTimers);
-        port = network.Open(address, Time);
+        port = network.Open(address, Time, () => IsFrozen);
     }
 
     public HttpMessageHandler Http { get; set; } = null!;
@@ -34,6 +35,7 @@ sealed class Sandbox : ISandbox
     public TimeProvider AppTime { get; }
     public TimeProvider Time { get; }
     public ITransport Transport => port;
+    public ILinkTransport Links => port.Links;
     public IStore Store { get; set; } = null!;
     public ulong RandomSeed { get; init; }
     public NodeTimings Timings { get; set; } = NodeTimings.Lan;

@@ -10,9 +10,16 @@ sealed record LocateInstance(string Set, string Key, KeyFormat Format) : Diskles
 
 /// <param name="Key">As it is stored, or would be.</param>
 /// <param name="Host">Null if no host can take the request yet.</param>
-sealed record InstanceLocation(InstanceId Id, string Key, LocationKind Kind, Member? Host) : Reply;
+sealed record InstanceLocation(InstanceId Id, string Key, LocationKind Kind, Member? Host) : Reply
+{
+    /// <summary>Its set has an idle timeout, so requests must count as use.</summary>
+    public bool MaySleep { get; init; }
+}
 
-/// <summary>Signalled once, at the next change of an instance whose location had no host.</summary>
+/// <summary>Signalled with the response for a running instance. It holds until <see cref="LocationChanged"/>.</summary>
+sealed record InstanceLocated(LocateInstance Request, InstanceLocation Location) : HostEvent;
+
+/// <summary>Signalled once, at the next change of an instance that was located.</summary>
 sealed record LocationChanged(InstanceId Id) : HostEvent;
 
 enum LocationKind : byte

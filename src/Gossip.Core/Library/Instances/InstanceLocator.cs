@@ -1,3 +1,4 @@
+using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
@@ -21,8 +22,10 @@ sealed class InstanceLocator(SlotTable slots, InstanceReader reader, KeyResolver
 
     public void OnQuestion(RequestId id, Request question, Turn turn)
     {
-        var location = Locate((LocateInstance)question, turn.Now);
-        if (location is { Host: null, Kind: not LocationKind.Unknown }) awaited.Add(location.Id);
+        var request = (LocateInstance)question;
+        var location = Locate(request, turn.Now) with { MaySleep = slots.Instances.IdleTimeoutOf(request.Set) is not null };
+        if (location.Kind != LocationKind.Unknown) awaited.Add(location.Id);
+        if (location.Kind == LocationKind.Running) turn.Signal(new InstanceLocated(request, location));
         turn.Reply(id, location);
     }
 
@@ -30,7 +33,9 @@ sealed class InstanceLocator(SlotTable slots, InstanceReader reader, KeyResolver
     {
         if (awaited.Count == 0 || change.Kind != RowKind.Object) return;
         var birth = slots.Objects.Find(change.Uid)?.Birth ?? Catalog.TryReadBirth(change.After ?? change.Before!);
-        if (birth is { Name: var name } && InstanceId.Of(name) is { } id) Signal(id, turn);
+        if (birth is not { Name: var name }) return;
+        if (InstanceSetKind.IsOf(name)) SignalAll(turn);
+        else if (InstanceId.Of(name) is { } id) Signal(id, turn);
     }
 
     public void OnSlot(PodId pod, Turn turn)
@@ -40,7 +45,11 @@ sealed class InstanceLocator(SlotTable slots, InstanceReader reader, KeyResolver
 
     public void OnMember(in MemberChange change, Turn turn)
     {
-        if (!change.ChangesLiveness) return;
+        if (change.ChangesLiveness || change.Before?.Incarnation != change.After?.Incarnation) SignalAll(turn);
+    }
+
+    void SignalAll(Turn turn)
+    {
         foreach (var id in awaited.ToArray()) Signal(id, turn);
     }
 

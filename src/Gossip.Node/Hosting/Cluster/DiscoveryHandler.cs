@@ -81,12 +81,6 @@ sealed class DiscoveryHandler(ClusterNames names, GossipDiscoveryOptions options
     {
         try
         {
-            if (instance is not null)
-            {
-                var signature = HeaderSignature.Of(names.Node.Keyring, InstanceTarget.Header, instance.Id.Hash);
-                request.Headers.Remove(InstanceTarget.Header); // A gateway may have copied its client's.
-                request.Headers.TryAddWithoutValidation(InstanceTarget.Header, signature);
-            }
             var response = await SendAsync(call, request, instance, cancel).ConfigureAwait(false);
             await CallStream.WatchAsync(response, call, cancel).ConfigureAwait(false);
             return response;
@@ -98,7 +92,7 @@ sealed class DiscoveryHandler(ClusterNames names, GossipDiscoveryOptions options
         }
         finally
         {
-            if (instance is not null) request.Headers.Remove(InstanceTarget.Header);
+            if (instance is not null) InstanceTarget.RemoveHeaders(request);
         }
     }
 
@@ -109,6 +103,7 @@ sealed class DiscoveryHandler(ClusterNames names, GossipDiscoveryOptions options
         var url = request.RequestUri!;
         while (await call.NextAsync(cancel).ConfigureAwait(false) is { } replica)
         {
+            if (instance is { IsRouted: false }) instance.AddHeaders(request, names.Node.Keyring);
             if (await TrySendAsync(call, replica, request, url, cancel).ConfigureAwait(false) is not { } response) continue;
             if (instance is null) return response;
             // With 421 the app says that the instance has just left, and that it did not handle the request.

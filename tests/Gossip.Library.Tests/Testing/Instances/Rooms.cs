@@ -6,7 +6,6 @@ using Microsoft.AspNetCore.Authorization.Policy;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Mvc.Authorization;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Gossip.Testing.Tests.Instances;
@@ -14,10 +13,7 @@ namespace Gossip.Testing.Tests.Instances;
 /// <summary>A web app whose endpoints are routed to rooms.</summary>
 static class Rooms
 {
-    sealed record Room(string Title)
-    {
-        public int Uploads { get; set; }
-    }
+    sealed record Room(string Title);
 
     public static WebApplication Build(bool hasRooms, Action<GossipOptions>? configure = null)
     {
@@ -43,7 +39,6 @@ static class Rooms
         var room = app.MapGroup("/rooms/{id}").RouteToInstance("room", "id", route => route.StartWith((_, _) => "new"));
         room.MapGet("/", Describe);
         room.MapGet("/private", Describe).RequireAuthorization();
-        room.MapGet("/filtered", Describe).WithMetadata(new AuthorizeFilter());
         room.MapPost("/echo", async (Stream body, HttpContext http) => http.Items["read"] + await new StreamReader(body).ReadToEndAsync())
             .RouteToInstance("room", "id", route => route.StartWith((_, http) => new StreamReader(http.Request.Body).ReadToEndAsync()));
         room.MapGet("/client", (HttpRequest request) => $"{request.Scheme}://{request.Host}");
@@ -51,11 +46,6 @@ static class Rooms
         {
             await Task.Delay(TimeSpan.FromSeconds(3), time, http.RequestAborted);
             return http.GetInstance().Node;
-        });
-        room.MapPost("/upload", async (Stream body, HttpContext http) =>
-        {
-            var text = await new StreamReader(body).ReadToEndAsync();
-            return ++http.GetInstance<Room>().Uploads == 1 ? Results.StatusCode(421) : Results.Text(text);
         });
         room.MapGet("/socket", async http =>
         {

@@ -7,8 +7,6 @@ using Gossip.Cli.Demo;
 using Gossip.Node;
 using Gossip.Node.Sealing;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting.Server;
-using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -46,9 +44,6 @@ public sealed class RouteTests
         Assert.Equal(HttpStatusCode.BadRequest, await StatusAsync("/known?id=a&id=b"));
         Assert.Equal(HttpStatusCode.BadRequest, await StatusAsync($"/rooms/{new string('k', 1025)}"));
         Assert.Equal(HttpStatusCode.BadRequest, await StatusAsync("/rooms/a?no-token"));
-        Assert.Contains("RequireAuthorization", await cluster.RunAsync(TextAsync(client.GetAsync("/rooms/a/filtered"))));
-        using var grpc = await cluster.RunAsync(client.PostAsync("/rooms/a/echo", new StringContent("", null, "application/grpc")));
-        Assert.Equal(["12"], grpc.Headers.GetValues("grpc-status"));
         client.DefaultRequestHeaders.Add("Gossip-Forwarded", $"https 192.0.2.9 1 {Convert.ToBase64String(new byte[32])}");
         Assert.Equal(HttpStatusCode.Forbidden, await StatusAsync("/rooms/a"));
         Assert.Null(await cluster.RunAsync(cluster.Hosts[0].Get<IGossipInstances>().FindAsync("room", "a")));
@@ -122,12 +117,6 @@ public sealed class RouteTests
         Assert.False(slow.IsCompleted);
         client.DefaultRequestHeaders.Add("Gossip-Instance", Convert.ToHexStringLower(SHA256.HashData("room/a"u8), 0, 12));
         Assert.Equal("a a next", await cluster.RunAsync(client.GetStringAsync("/rooms/a")));
-
-        // Without a valid signature, gRPC is rejected.
-        using var request = new HttpRequestMessage(HttpMethod.Post, "http://room/rooms/a/echo").WithInstanceKey("a");
-        request.Content = new StringContent("hi", null, "application/grpc");
-        using var peer = cluster.Hosts[0].Get<IHttpClientFactory>().CreateClient("cluster");
-        Assert.Equal("hi", await cluster.RunAsync(TextAsync(peer.SendAsync(request))));
     }
 
     [Fact]
@@ -141,19 +130,7 @@ public sealed class RouteTests
     }
 
     [Fact, SystemTest]
-    public async Task A_host_without_a_plain_port_says_so()
-    {
-        var keyring = Keyring.Generate();
-        await using var back = await ListenAsync(keyring, seed: null, hasHttpPort: false);
-        await using var front = await ListenAsync(keyring, back.Services.GetRequiredService<GossipNode>());
-        using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new Uri(front.Urls.Single()) };
-        var addresses = new ServerAddressesFeature { Addresses = { $"https://{client.BaseAddress.Authority}" } };
-        front.Services.GetRequiredService<IServer>().Features.Set<IServerAddressesFeature>(addresses);
-        Assert.Contains("only for HTTPS", await TextAsync(client.GetAsync("/rooms/a")));
-    }
-
-    [Fact, SystemTest]
-    public async Task Real_servers_forward_any_key_a_body_twice_and_a_WebSocket()
+    public async Task Real_servers_forward_any_key_a_large_body_and_a_WebSocket()
     {
         var keyring = Keyring.Generate();
         await using var back = await ListenAsync(keyring, seed: null);
@@ -162,8 +139,9 @@ public sealed class RouteTests
         foreach (var key in (string[])["tenant/7", "tenant%2F7", "%2f/%252F/", "a/../b", "門 ?#+\\%"])
             Assert.Equal($"{key} {key} new", await client.GetStringAsync($"/rooms/{Uri.EscapeDataString(key)}?x=%252F"));
 
+        await client.GetStringAsync("/rooms/a");
         var body = string.Join(' ', Enumerable.Range(0, 100_000));
-        using var response = await client.PostAsync("/rooms/a/upload", new StringContent(body));
+        using var response = await client.PostAsync("/rooms/a/echo", new StringContent(body));
         Assert.Equal(body, await response.Content.ReadAsStringAsync());
         await CheckBodiesAsync(client);
 
@@ -185,10 +163,14 @@ public sealed class RouteTests
         await using (var zip = new GZipStream(zipped, CompressionLevel.Fastest)) await zip.WriteAsync("42"u8.ToArray());
         Assert.Equal("42", await EchoAsync("", Zipped()));
         Assert.Equal("42", await EchoAsync("late=buffered", Zipped()));
-        Assert.Contains("UseRouting", await EchoAsync("early=buffered", Zipped()));
+        Assert.Equal("42", await EchoAsync("early=buffered", Zipped()));
         Assert.Equal("42", await EchoAsync("late", JsonContent.Create(42)));
         Assert.Equal("42", await EchoAsync("early=buffered", JsonContent.Create(42)));
-        Assert.Contains("UseRouting", await EchoAsync("early", JsonContent.Create(42)));
+        Assert.Equal("42", await EchoAsync("early", JsonContent.Create(42)));
+        var large = new string('x', 1 << 20);
+        Assert.Equal(large, await EchoAsync("early", new StringContent(large)));
+        Assert.Equal(large + large, await EchoAsync("early=buffered", new StringContent(large + large)));
+        Assert.Contains("UseRouting", await EchoAsync("early", new StringContent(large + large)));
 
         ByteArrayContent Zipped() => new(zipped.ToArray()) { Headers = { ContentEncoding = { "gzip" } } };
         Task<string> EchoAsync(string query, HttpContent body) => TextAsync(client.PostAsync($"/rooms/b/echo?{query}", body));
@@ -198,7 +180,7 @@ public sealed class RouteTests
 
     static Task<TestCluster> StartAsync(int hosts) => TestCluster.StartAsync(hosts, host => Rooms.Build(hasRooms: host.Index > 0));
 
-    static async Task<WebApplication> ListenAsync(Keyring keyring, GossipNode? seed, bool hasHttpPort = true)
+    static async Task<WebApplication> ListenAsync(Keyring keyring, GossipNode? seed)
     {
         var port = FreePorts.Take();
         var app = Rooms.Build(hasRooms: seed is null, gossip =>
@@ -207,7 +189,6 @@ public sealed class RouteTests
             gossip.Keyring = keyring;
             gossip.BindAddress = "127.0.0.1";
             gossip.Port = 0;
-            if (hasHttpPort) gossip.HttpPort = port;
             if (seed is not null) gossip.Seeds.Add(seed.Address.ToString());
         });
         app.Urls.Add($"http://127.0.0.1:{port}");

@@ -13,15 +13,15 @@ sealed class ForwardedClient(GossipNode node)
 
     public string Describe(OriginalRequest request, string method)
     {
-        var client = $"{request.Scheme} {request.Address} {request.Port}";
-        var signature = HeaderSignature.Of(node.Keyring, Header, $"{client} {method} {request.Path}");
+        var client = $"{request.Scheme} {request.RemoteAddress} {request.RemotePort}";
+        var signature = HeaderSignature.Of(node.Keyring, Header, $"{client} {method} {request.PathBase}{request.Path}");
         return $"{client} {signature}";
     }
 
     public bool TryRestore(HttpContext http, string header)
     {
         if (header.Split(' ') is not [var scheme, var address, var port, var signature]) return false;
-        var signed = $"{scheme} {address} {port} {http.Request.Method} {OriginalRequest.PathOf(http.Request)}";
+        var signed = $"{scheme} {address} {port} {http.Request.Method} {http.Request.PathBase.Value}{http.Request.Path.Value}";
         if (!HeaderSignature.IsValid(node.Keyring, Header, signed, signature)) return false;
         http.Request.Scheme = scheme;
         http.Connection.RemoteIpAddress = address.Length > 0 ? IPAddress.Parse(address) : null;

@@ -1,0 +1,50 @@
+using Gossip.Node;
+using Gossip.Node.Links;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+
+namespace Gossip.AspNetCore;
+
+/// <summary>Surrounds the app's middleware. It records a request as it arrived, and afterwards forwards it if routing said so.</summary>
+sealed class ArrivalFilter(GossipNode node, ForwardedClient clients, RoutingErrors errors) : IStartupFilter
+{
+    public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app =>
+    {
+        app.Use(pipeline =>
+        {
+            var server = new LinkServer(node, app.ApplicationServices, errors, request => RunAsync(request, pipeline));
+            node.App.Web = new LinkedApp(new(() => AppIdentity.Of(app.ApplicationServices)), server.ServeAsync);
+            return http => InvokeAsync(http, pipeline);
+        });
+        next(app);
+    };
+
+    Task InvokeAsync(HttpContext http, RequestDelegate pipeline)
+    {
+        var isForwarded = http.Request.Headers.Remove(ForwardedClient.Header, out var header);
+        if (isForwarded && !clients.TryRestore(http, header.ToString()))
+        {
+            http.Response.StatusCode = StatusCodes.Status403Forbidden;
+            return http.Response.WriteAsync($"The header {ForwardedClient.Header} is not signed with this cluster's key. Leave it out.");
+        }
+        return RunAsync(new ArrivedRequest(http, head: null) { IsFromLegacyHost = isForwarded }, pipeline);
+    }
+
+    async Task RunAsync(ArrivedRequest request, RequestDelegate pipeline)
+    {
+        try
+        {
+            await pipeline(request.Http);
+        }
+        catch (Exception error) when (request.Forward is not null)
+        {
+            errors.LogFirstPassFailed(error);
+        }
+        finally
+        {
+            request.Instance?.Leave();
+        }
+        if (request.Forward is { } forward) await forward();
+    }
+}

@@ -1,0 +1,126 @@
+using System.Buffers;
+using System.Diagnostics.CodeAnalysis;
+using System.IO.Pipelines;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.WebUtilities;
+
+namespace Gossip.AspNetCore;
+
+/// <summary>A request's body as the client sent it. While the request may yet be forwarded, it keeps what the app reads.</summary>
+[SuppressMessage("Usage", "CA2213", Justification = "The streams are disposed with the request.")]
+sealed class OriginalBody : BodyStream, IRequestBodyPipeFeature
+{
+    /// <summary>
+    /// What is kept of a request that will probably be served here, and of any other in memory. Above 1 MiB, ASP.NET grows its buffer
+    /// as needed instead of renting it whole.
+    /// </summary>
+    const int MaxMemoryBytes = (1 << 20) + 1;
+
+    /// <summary>A body up to this size travels with the headers if it has arrived, which saves a round trip.</summary>
+    const int MaxSmallBytes = 16 << 10;
+
+    readonly HttpContext http;
+    readonly Stream source;
+    readonly string? encoding;
+    readonly long? length;
+    readonly IRequestBodyPipeFeature? serverPipe;
+    PipeReader? serverReader;
+    FileBufferingReadStream? kept, adopted;
+    byte[]? small;
+    bool keepsAll, hasStopped, wasRead;
+
+    public OriginalBody(HttpContext http)
+    {
+        this.http = http;
+        source = http.Request.Body;
+        encoding = http.Request.Headers.ContentEncoding;
+        length = http.Request.ContentLength;
+        serverPipe = http.Features.Get<IRequestBodyPipeFeature>();
+        serverReader = serverPipe?.Reader;
+        http.Request.Body = this;
+        if (serverPipe is not null) http.Features.Set<IRequestBodyPipeFeature>(this);
+    }
+
+    public override bool CanRead => true;
+
+    /// <summary>The part that the app has not read.</summary>
+    public PipeReader Rest => serverReader ??= PipeReader.Create(source, new(leaveOpen: true));
+
+    /// <summary>A request that stays here gets the server's own reader, which copies less.</summary>
+    PipeReader IRequestBodyPipeFeature.Reader
+    {
+        get
+        {
+            var isUntouched = !wasRead && http.Request.Body == this;
+            if (isUntouched && !MayBeForwarded) http.Request.Body = source;
+            return serverPipe!.Reader;
+        }
+    }
+
+    bool MayBeForwarded => !hasStopped && (http.GetEndpoint() is not { } endpoint || RoutedEndpoint.Of(endpoint) is not null);
+
+    /// <summary>The instance is not known to run here.</summary>
+    public void KeepAll()
+    {
+        if (keepsAll) return;
+        keepsAll = true;
+        // Middleware before routing may have its own copy of a large body.
+        var isLost = wasRead && kept is null;
+        if (isLost && http.Request.Headers.ContentEncoding == encoding) adopted = http.Request.Body as FileBufferingReadStream;
+    }
+
+    /// <summary>The request is served here, so the rest of an upload needs no copy.</summary>
+    public void StopKeeping() => hasStopped = true;
+
+    /// <summary>The part that the app has read, up to the stream's <see cref="Stream.Length"/>. Null if there is none.</summary>
+    /// <exception cref="InvalidOperationException">It was not kept.</exception>
+    public Stream? GetReadPart() => !wasRead ? null : kept ?? adopted ?? throw new InvalidOperationException(
+        "Cannot forward the request to its instance: middleware has read over 1 MiB of its body. Put that middleware after UseRouting.");
+
+    /// <summary>The whole body, as a stream that can be rewound.</summary>
+    public Stream Whole() => GetReadPart() ?? Keep();
+
+    /// <summary>Null unless the whole body is small, and has arrived.</summary>
+    public byte[]? TryTakeSmall(long? maxSize)
+    {
+        // The first read fixes the server's size limit, and responds to an Expect header.
+        var isReadHarmless = length <= Math.Min(MaxSmallBytes, maxSize ?? MaxSmallBytes) && http.Request.Headers.Expect.Count == 0;
+        if (small is not null || wasRead || !isReadHarmless) return small;
+        if (!Rest.TryRead(out var read)) return null;
+        var hasTrailers = http.Features.Get<IHttpRequestTrailersFeature>() is { Available: true, Trailers.Count: > 0 };
+        if (read.IsCompleted && !hasTrailers) small = read.Buffer.ToArray();
+        Rest.AdvanceTo(small is null ? read.Buffer.Start : read.Buffer.End);
+        return small;
+    }
+
+    public override int Read(byte[] buffer, int offset, int count) => OnRead(ref count).Read(buffer, offset, count);
+
+    public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        var count = buffer.Length;
+        return OnRead(ref count).ReadAsync(buffer[..count], cancellationToken);
+    }
+
+    /// <param name="count">Lowered to what can still be kept.</param>
+    Stream OnRead(ref int count)
+    {
+        var room = keepsAll ? long.MaxValue : MaxMemoryBytes - (kept?.Length ?? 0);
+        var isLost = wasRead && kept is null;
+        wasRead = true;
+        if (isLost || room == 0 || !MayBeForwarded)
+        {
+            kept = null;
+            return source;
+        }
+        count = (int)Math.Min(count, room);
+        return kept ?? Keep();
+    }
+
+    FileBufferingReadStream Keep()
+    {
+        kept = new FileBufferingReadStream(source, MaxMemoryBytes);
+        http.Response.RegisterForDisposeAsync(kept);
+        return kept;
+    }
+}

@@ -1,0 +1,82 @@
+using Gossip.Core.Instances;
+using Gossip.Core.Tables.Instances;
+using Gossip.Node;
+using Gossip.Node.Instances;
+using Microsoft.AspNetCore.Antiforgery;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace Gossip.AspNetCore;
+
+/// <summary>Takes a request that has passed the middleware to its endpoint's handler, or has it forwarded.</summary>
+sealed class InstanceDispatcher(GossipNode node, HostFinder finder, InstanceWaker waker, LinkForwarder forwarder, RoutingErrors errors)
+{
+    public async Task DispatchAsync(HttpContext http, RoutedEndpoint endpoint)
+    {
+        if (endpoint.ReadKey(http) is not { } key)
+        {
+            var what = endpoint.Route.RouteKey is { } name ? $"one '{name}'" : "a key";
+            await RejectAsync(http, $"The request needs {what} of 1 to {Instance.MaxKeyBytes} bytes.");
+            return;
+        }
+        // That middleware only records its verdict, and leaves the rejection to the endpoint.
+        if (http.Features.Get<IAntiforgeryValidationFeature>() is { IsValid: false })
+        {
+            await RejectAsync(http, "The request needs a valid antiforgery token.");
+            return;
+        }
+
+        var request = http.Features.GetRequiredFeature<ArrivedRequest>();
+        request.HasReachedEndpoint = true;
+        if (request.Located?.Key != key && !await TryLocateAsync(request, endpoint.Route, key)) return;
+        var running = node.Current ?? await node.StartedAsync(http.RequestAborted);
+        InstanceRequest.Current = request.Instance ??= new InstanceRequest(running.Features.Get<LocalInstances>());
+
+        using var local = new LocalRequest(request, endpoint.Route, running);
+        if (!local.IsAccepted && endpoint.StartsAt != EndpointStage.Entry) await ServeWithLateStartAsync(http, endpoint, local);
+        else if (await waker.TryWakeAsync(local)) await endpoint.Handler(http);
+    }
+
+    static Task RejectAsync(HttpContext http, string message)
+    {
+        http.Response.StatusCode = StatusCodes.Status400BadRequest;
+        return http.Response.WriteAsync(message);
+    }
+
+    /// <summary>For a key that was not known during routing. False if the request has been dealt with.</summary>
+    async ValueTask<bool> TryLocateAsync(ArrivedRequest request, InstanceRouteOptions route, InstanceKey key)
+    {
+        try
+        {
+            var next = await finder.FindAsync(request, route, key);
+            if (next.Link is null) request.Located = (key, next.Location);
+            else forwarder.ForwardLater(request, route, key, next);
+            return next.Link is null;
+        }
+        catch (Exception error) when (RoutingErrors.IsExpected(error))
+        {
+            errors.Fail(request, key.Set, error);
+            return false;
+        }
+    }
+
+    async Task ServeWithLateStartAsync(HttpContext http, RoutedEndpoint endpoint, LocalRequest local)
+    {
+        // StartWith may read the body after model binding has.
+        if (local.Location.Kind == LocationKind.Unknown && endpoint.Route.Start is not null) http.Request.EnableBuffering();
+        var start = new PendingStart(endpoint, () => waker.TryWakeAsync(local).AsTask());
+        http.Features.Set(start);
+        try
+        {
+            await endpoint.Handler(http);
+        }
+        catch (OperationCanceledException) when (start.HasEnded)
+        {
+            // See PendingStart.StartNow.
+        }
+        finally
+        {
+            http.Features.Set<PendingStart>(null);
+        }
+    }
+}

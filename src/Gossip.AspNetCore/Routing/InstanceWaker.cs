@@ -1,0 +1,95 @@
+using Gossip.Node.Calls;
+using Gossip.Node.Cluster;
+using Gossip.Node.Instances;
+using Gossip.Node.Links;
+using Microsoft.AspNetCore.Http;
+
+namespace Gossip.AspNetCore;
+
+/// <summary>Starts or wakes the instance of a request that the app has accepted, and follows it if it runs on another host.</summary>
+sealed class InstanceWaker(ClusterNames names, HostFinder finder, LinkForwarder forwarder, InstanceForwarder legacy, RoutingErrors errors)
+{
+    /// <returns>False if the request has been dealt with, and its handler must not run here.</returns>
+    public async ValueTask<bool> TryWakeAsync(LocalRequest local)
+    {
+        try
+        {
+            var isHere = (local.IsAccepted && await local.TryKeepAwakeAsync()) || await WakeAsync(local);
+            if (isHere) local.Attach();
+            return isHere;
+        }
+        catch (Exception error) when (RoutingErrors.IsExpected(error))
+        {
+            errors.Fail(local.Arrived, local.Key.Set, error);
+        }
+        catch (InvalidOperationException) when (names.Node.Current is null)
+        {
+            errors.Fail(local.Arrived, local.Key.Set, RoutingErrors.Unavailable("this host's node has stopped"));
+        }
+        return false;
+    }
+
+    async Task<bool> WakeAsync(LocalRequest local)
+    {
+        var request = local.Arrived;
+        request.Instance!.Leave();
+        request.Body?.KeepAll();
+        if (request.IsFromLegacyHost)
+        {
+            await InstanceForwarder.RespondMisdirectedAsync(request.Http);
+            return false;
+        }
+
+        local.BeginUse();
+        var (id, key, _, _) = local.Location;
+        var target = new InstanceTarget(finder.Instances, local.Node, id, key, HttpPorts.Default)
+        {
+            IsRouted = true,
+            Waited = request.Waited,
+            Start = local.Route.Start is { } start ? () => start(finder.Instances, key, local.Key.Text, request.Http) : null,
+        };
+        using var call = names.Call(target, id.Set, HttpPorts.Default);
+        // Waiting must not use up the shutdown, which the web server holds up for every open request.
+        using var cancel = CancellationTokenSource.CreateLinkedTokenSource(request.Http.RequestAborted, finder.OutOfTime);
+        while (await call.NextAsync(cancel.Token) is { } destination)
+        {
+            if (destination.Node != names.Node.Id)
+            {
+                if (await TryForwardAsync(local, call, target)) return false;
+            }
+            else if (request.Instance.TryEnter(target.Id, RequestKind.New)) return true;
+            else call.OnFailed(null);
+        }
+        throw new RoutingException(StatusCodes.Status503ServiceUnavailable, call.Failure, call.Error);
+    }
+
+    /// <returns>False if the call is to try again.</returns>
+    async Task<bool> TryForwardAsync(LocalRequest local, ServiceCall call, InstanceTarget target)
+    {
+        var request = local.Arrived;
+        CallLink? link;
+        try
+        {
+            link = await finder.ConnectAsync(request, local.Node.Features.Get<OutgoingLinks>(), target.Host!);
+        }
+        catch (IOException error)
+        {
+            call.OnFailed(new IOException(HostFinder.Unreachable(target.Host!, error)));
+            return false;
+        }
+
+        request.RequireForwardable();
+        var isGateway = finder.IsGatewayTo(link, local.Key.Set);
+        if (link is not null && isGateway) return await forwarder.TryForwardAsync(request, link, call, target);
+        if (link is not null) forwarder.ForwardLater(request, local.Route, local.Key, first: null);
+        else
+        {
+            // The forwarder makes a call of its own, and this one would hold up a drain meanwhile.
+            legacy.RequirePort(target.Host!);
+            call.Dispose();
+            if (isGateway) await legacy.ForwardAsync(local);
+            else request.ForwardLater(() => legacy.ForwardAsync(local));
+        }
+        return true;
+    }
+}

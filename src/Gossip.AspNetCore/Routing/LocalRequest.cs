@@ -1,0 +1,61 @@
+using Gossip.Core.Instances;
+using Gossip.Node;
+using Gossip.Node.Instances;
+using Microsoft.AspNetCore.Http;
+
+namespace Gossip.AspNetCore;
+
+/// <summary>A request inside its endpoint on this host. Until it is disposed, it keeps its instance awake, and ends with its run.</summary>
+sealed class LocalRequest(ArrivedRequest request, InstanceRouteOptions route, RunningNode node) : IDisposable
+{
+    InstanceRoute? use;
+    CancellationTokenRegistration onRunEnded;
+
+    public ArrivedRequest Arrived => request;
+    public InstanceRouteOptions Route => route;
+    public RunningNode Node => node;
+    public InstanceKey Key { get; } = request.Located!.Value.Key;
+    public InstanceLocation Location { get; } = request.Located.Value.Location;
+
+    /// <summary>A run of its instance on this host has accepted it.</summary>
+    public bool IsAccepted => request.Instance!.Run?.Id == Location.Id;
+
+    /// <summary>From now on it counts as a use, which wakes the instance, on this host if possible.</summary>
+    public InstanceRoute BeginUse() => use ??= node.Features.Get<InstanceRoutes>().AddCall(Location.Id, prefersSelf: true);
+
+    /// <summary>False if the run that has accepted it was already falling asleep.</summary>
+    public async ValueTask<bool> TryKeepAwakeAsync()
+    {
+        if (!Location.MaySleep || request.IsCounted) return true;
+        var uses = BeginUse();
+        await uses.BeginAsync();
+        while (true)
+        {
+            var (found, changed) = uses.Peek();
+            if (found.Status is not { } status) return true;
+            if (status.Instance.IsIdle || status.Instance.Slot != request.Instance!.Run!.Slot) return false;
+            // A run that drains waits for this request.
+            if (found.IsCallable || status.Phase != InstancePhase.Running) return true;
+            await changed.WaitAsync(request.Http.RequestAborted);
+        }
+    }
+
+    /// <summary>Gives the endpoint the run that has accepted the request.</summary>
+    public void Attach()
+    {
+        var http = request.Http;
+        var run = request.Instance!.Run!;
+        request.HasRunHandler = true;
+        request.Body?.StopKeeping();
+        onRunEnded = run.Aborted.UnsafeRegister(static http => ((HttpContext)http!).Abort(), http);
+        http.Features.Set(run.Context);
+        // For long polling, SignalR copies a GET request with its items, but without its features.
+        if (HttpMethods.IsGet(request.Original.Method)) http.Items[typeof(InstanceContext)] = run.Context;
+    }
+
+    public void Dispose()
+    {
+        onRunEnded.Dispose();
+        use?.RemoveCall();
+    }
+}

@@ -1,0 +1,52 @@
+using System.Net;
+using Gossip.Node;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging;
+
+namespace Gossip.AspNetCore;
+
+/// <summary>Turns a failure to reach an instance into a status. The cause may quote the app's exceptions, so only the log has it.</summary>
+sealed partial class RoutingErrors(GossipNode node)
+{
+    readonly ILogger logger = node.App.LoggerOf("Gossip.AspNetCore");
+
+    /// <summary>The request has not reached its endpoint.</summary>
+    public static RoutingException Unavailable(string cause) => new(StatusCodes.Status503ServiceUnavailable, cause);
+
+    public static bool IsExpected(Exception error) => error
+        is RoutingException or OperationCanceledException or GossipRefusedException
+        or HttpRequestException { StatusCode: HttpStatusCode.NotFound };
+
+    public void Fail(ArrivedRequest request, string name, Exception error)
+    {
+        if (request.Http.Response.HasStarted) return;
+        var status = error switch
+        {
+            _ when request.Http.RequestAborted.IsCancellationRequested => StatusCodes.Status499ClientClosedRequest,
+            _ when error.GetBaseException() is BadHttpRequestException bad => bad.StatusCode,
+            RoutingException routing => routing.Status,
+            HttpRequestException { StatusCode: HttpStatusCode.NotFound } => StatusCodes.Status404NotFound,
+            HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError } => StatusCodes.Status503ServiceUnavailable,
+            OperationCanceledException or GossipRefusedException => StatusCodes.Status503ServiceUnavailable,
+            _ => StatusCodes.Status502BadGateway,
+        };
+        if (request.Response.IsMuted) request.SetResponse(new ResponseHead(status, null, []) { KeepsFirstPass = true });
+        else request.Http.Response.StatusCode = status;
+        if (status >= StatusCodes.Status500InternalServerError) LogFailed(name, status, error);
+    }
+
+    [LoggerMessage(304, LogLevel.Warning, "a request for an instance of {Name} failed with status {Status}")]
+    partial void LogFailed(string name, int status, Exception error);
+
+    [LoggerMessage(305, LogLevel.Error, "the app has thrown an unhandled exception for a request that another host forwarded")]
+    public partial void LogUnhandled(Exception error);
+
+    [LoggerMessage(306, LogLevel.Warning,
+        "middleware has failed on the empty 307 response that stands for a forwarded request. The request is still forwarded")]
+    public partial void LogFirstPassFailed(Exception error);
+}
+
+sealed class RoutingException(int status, string message, Exception? inner = null) : Exception(message, inner)
+{
+    public int Status => status;
+}

@@ -1,0 +1,55 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc;
+using Microsoft.AspNetCore.Mvc.Filters;
+
+namespace Gossip.AspNetCore;
+
+/// <summary>How far a request has come inside its endpoint.</summary>
+enum EndpointStage : byte
+{
+    Entry,
+
+    /// <summary>Past MVC's authorization and resource filters.</summary>
+    Authorized,
+
+    /// <summary>Past model binding, validation and the other filters.</summary>
+    Handler,
+}
+
+/// <summary>Starts or wakes a request's instance after the app's filters have let the request pass.</summary>
+sealed class StartFilter : IAsyncResourceFilter, IAsyncActionFilter, IOrderedFilter
+{
+    /// <summary>In the metadata of an endpoint that has it as an endpoint filter.</summary>
+    public static readonly object Marker = new();
+
+    public int Order => int.MaxValue;
+
+    /// <summary>Follows the endpoint filters that have been added so far. ASP.NET has no way to follow later ones.</summary>
+    public static void AddTo(EndpointBuilder endpoint, InstanceRouteOptions route)
+    {
+        if (endpoint.FilterFactories.Count == 0) return;
+        endpoint.FilterFactories.Add((_, next) =>
+        {
+            if (endpoint.Metadata.OfType<InstanceRouteOptions>().Last() != route) return next;
+            // Only now is it certain that this kind of endpoint runs filters.
+            endpoint.Metadata.Add(Marker);
+            return async call => await PassAsync(call.HttpContext, EndpointStage.Handler) ? await next(call) : Results.Empty;
+        });
+    }
+
+    public async Task OnResourceExecutionAsync(ResourceExecutingContext context, ResourceExecutionDelegate next)
+    {
+        if (await PassAsync(context.HttpContext, EndpointStage.Authorized)) await next();
+        else context.Result = new EmptyResult();
+    }
+
+    public async Task OnActionExecutionAsync(ActionExecutingContext context, ActionExecutionDelegate next)
+    {
+        if (await PassAsync(context.HttpContext, EndpointStage.Handler)) await next();
+        else context.Result = new EmptyResult();
+    }
+
+    static ValueTask<bool> PassAsync(HttpContext http, EndpointStage stage) =>
+        http.Features.Get<PendingStart>()?.PassAsync(stage) ?? new(true);
+}

@@ -1,0 +1,35 @@
+using System.Buffers;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.Primitives;
+
+namespace Gossip.AspNetCore;
+
+/// <summary>Throws where Kestrel does, when an invalid header is set. On the receiving host, the app could not handle the error.</summary>
+/// <param name="kestrel">Null if the app uses another server.</param>
+sealed class CheckedHeaders(KestrelServerOptions? kestrel) : HeaderDictionary, IHeaderDictionary
+{
+    /// <summary>RFC 9110, section 5.6.2.</summary>
+    static readonly SearchValues<char> NameCharacters =
+        SearchValues.Create("!#$%&'*+-.^_`|~0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz");
+
+    StringValues IHeaderDictionary.this[string key] { get => this[key]; set => this[key] = Checked(key, value); }
+
+    void IDictionary<string, StringValues>.Add(string key, StringValues value) => Add(key, Checked(key, value));
+
+    StringValues Checked(string name, StringValues values)
+    {
+        if (kestrel is null) return values;
+        if (name.AsSpan().IndexOfAnyExcept(NameCharacters) is >= 0 and var index) throw Invalid(name[index]);
+        foreach (var value in values)
+            foreach (var character in value ?? "")
+            {
+                var isPlain = character is (>= ' ' and <= '~') or '\t';
+                if (isPlain) continue;
+                if (char.IsAscii(character) || kestrel.ResponseHeaderEncodingSelector(name) is null) throw Invalid(character);
+            }
+        return values;
+    }
+
+    static InvalidOperationException Invalid(char character) => new($"Invalid non-ASCII or control character in header: 0x{(int)character:X4}");
+}

@@ -1,0 +1,108 @@
+using Gossip.Node.Links;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
+using MinDataRate = Microsoft.AspNetCore.Server.Kestrel.Core.MinDataRate;
+
+namespace Gossip.AspNetCore;
+
+/// <summary>The body of a forwarded request. The first read asks the receiving host for it.</summary>
+sealed class ForwardedBody(LinkStream stream, ForwardedRequest request) : BodyStream,
+    IHttpRequestBodyDetectionFeature, IHttpMaxRequestBodySizeFeature, IHttpMinRequestBodyDataRateFeature, IHttpRequestTrailersFeature
+{
+    ReadOnlyMemory<byte> unread = request.Head.Body;
+    Header[] trailers = [];
+    RateSetting? minRate;
+    IOException? error;
+    bool isComplete = request.Head.Body is not null || !request.Has(ServerFeatures.Body);
+    bool hasStarted;
+
+    public override bool CanRead => true;
+    public bool CanHaveBody => request.Has(ServerFeatures.Body);
+    public bool IsArriving => hasStarted && !isComplete;
+
+    /// <summary>It came with the headers, so the receiving host's server does not know that it exceeds the limit.</summary>
+    public bool IsTooLarge { get; private set; }
+
+    bool IHttpMaxRequestBodySizeFeature.IsReadOnly => hasStarted;
+
+    bool IHttpRequestTrailersFeature.Available => isComplete;
+
+    public long? MaxRequestBodySize
+    {
+        get;
+        set
+        {
+            if (hasStarted) throw new InvalidOperationException("Cannot change the size limit after reading of the body has begun.");
+            ArgumentOutOfRangeException.ThrowIfNegative(value ?? 0, nameof(value));
+            field = value;
+        }
+    } = request.Head.Request.MaxBodySize;
+
+    public MinDataRate? MinDataRate
+    {
+        get => minRate is null ? request.Kestrel?.Limits.MinRequestBodyDataRate : minRate.Rate;
+        set => minRate = new RateSetting(value);
+    }
+
+    public IHeaderDictionary Trailers => isComplete
+        ? field ??= ForwardedRequest.ToDictionary(trailers)
+        : throw new InvalidOperationException("The trailers have not arrived yet. Read the body to its end first.");
+
+    /// <summary>From now on, the receiving host sends all that the client does.</summary>
+    public void OnTunnelOpened()
+    {
+        hasStarted = true;
+        isComplete = false;
+    }
+
+    public override int Read(byte[] buffer, int offset, int count)
+    {
+        request.RequireSynchronousIO(nameof(ReadAsync));
+        return base.Read(buffer, offset, count);
+    }
+
+    public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        if (!hasStarted) Start();
+        while (error is null && unread.IsEmpty && !isComplete)
+        {
+            await stream.WaitAsync().WaitAsync(cancellationToken);
+            Receive();
+        }
+        if (error is not null) throw error;
+        var length = Math.Min(unread.Length, buffer.Length);
+        unread[..length].CopyTo(buffer);
+        unread = unread[length..];
+        return length;
+    }
+
+    void Start()
+    {
+        hasStarted = true;
+        IsTooLarge = unread.Length > MaxRequestBodySize;
+        if (IsTooLarge)
+            error = new BadHttpRequestException(
+                $"Request body too large. The max request body size is {MaxRequestBodySize} bytes.", StatusCodes.Status413PayloadTooLarge);
+        if (!isComplete) stream.Send(HttpMessage.ReadBody, new BodyLimits(MaxRequestBodySize, minRate).Encode());
+    }
+
+    void Receive()
+    {
+        if (!stream.TryReceive(out var message))
+        {
+            // Apps check the token when they see this error.
+            request.Abort();
+            error = new ConnectionResetException("The request was aborted.");
+        }
+        else if (message.Kind == HttpMessage.Data) unread = message.Body;
+        else if (message.Kind == HttpMessage.Error) error = HttpCodec.DecodeError(message.Body);
+        else if (message.Kind == HttpMessage.BodyEnd)
+        {
+            trailers = HttpCodec.DecodeTrailers(message.Body);
+            isComplete = true;
+        }
+    }
+}

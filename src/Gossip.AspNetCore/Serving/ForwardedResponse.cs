@@ -1,0 +1,102 @@
+using Gossip.Node.Links;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
+
+namespace Gossip.AspNetCore;
+
+/// <summary>The status, headers, trailers and callbacks of a forwarded request's response.</summary>
+sealed class ForwardedResponse(LinkStream stream, ForwardedRequest request)
+    : IHttpResponseFeature, IHttpResponseTrailersFeature, IHttpMinResponseDataRateFeature
+{
+    readonly record struct Callback(Func<object, Task> Run, object State);
+
+    readonly Stack<Callback> onStarting = [];
+    Stack<Callback>? onCompleted;
+    IHeaderDictionary? trailers;
+    RateSetting? minRate;
+    bool isComplete;
+
+    public ArrivedRequest? Arrived { get; set; }
+    public ResponseWriter Writer { get; } = new(stream, request);
+    public bool HasStarted { get; private set; }
+    public string? ReasonPhrase { get; set; }
+    public IHeaderDictionary Headers { get; set; } = new CheckedHeaders(request.Kestrel);
+    public IHeaderDictionary Trailers { get => trailers ??= new CheckedHeaders(request.Kestrel); set => trailers = value; }
+    Stream IHttpResponseFeature.Body { get => field ?? Writer.Stream; set; }
+
+    public int StatusCode
+    {
+        get;
+        set
+        {
+            RequireNotStarted();
+            field = value;
+        }
+    } = StatusCodes.Status200OK;
+
+    public MinDataRate? MinDataRate
+    {
+        get => minRate is null ? request.Kestrel?.Limits.MinResponseDataRate : minRate.Rate;
+        set => minRate = new RateSetting(value);
+    }
+
+    public void OnStarting(Func<object, Task> callback, object state)
+    {
+        RequireNotStarted();
+        onStarting.Push(new(callback, state));
+    }
+
+    public void OnCompleted(Func<object, Task> callback, object state) => (onCompleted ??= []).Push(new(callback, state));
+
+    public void RequireNotStarted()
+    {
+        if (HasStarted) throw new InvalidOperationException("The response has already started.");
+    }
+
+    /// <param name="firstWrite">Its length. If that is too long, the app can still respond with an error.</param>
+    public async Task StartAsync(ResponseStart start, int firstWrite = 0)
+    {
+        while (onStarting.TryPop(out var callback)) await callback.Run(callback.State);
+        if (HasStarted) return;
+        Writer.CheckLength(firstWrite);
+        HasStarted = true;
+        if (request.Body.IsTooLarge && HttpProtocol.IsHttp11(request.Head.Request.Protocol)) Headers.Connection = "close";
+        (Headers as HeaderDictionary)?.IsReadOnly = true;
+        var head = new ResponseHead(StatusCode, ReasonPhrase, Headers.ToArray(), start)
+        {
+            KeepsFirstPass = Arrived!.KeepsFirstPass,
+            MinRate = minRate,
+        };
+        stream.Send(HttpMessage.Head, head.Encode());
+    }
+
+    public async Task CompleteAsync()
+    {
+        if (isComplete) return;
+        await Writer.CloseAsync();
+        isComplete = true;
+        stream.Send(HttpMessage.Complete, HttpCodec.EncodeTrailers(trailers));
+    }
+
+    /// <summary>The app has returned.</summary>
+    public async Task EndAsync()
+    {
+        await Writer.CloseAsync();
+        stream.SendLast(HttpMessage.End, HttpCodec.EncodeTrailers(isComplete ? null : trailers));
+    }
+
+    public async Task RunOnCompletedAsync(RoutingErrors errors)
+    {
+        while (onCompleted?.TryPop(out var callback) == true)
+            try
+            {
+                await callback.Run(callback.State);
+            }
+            catch (Exception error)
+            {
+                errors.LogUnhandled(error);
+            }
+    }
+}

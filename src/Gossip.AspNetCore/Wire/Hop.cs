@@ -1,0 +1,39 @@
+using Gossip.Core.Tables.Instances;
+using MessagePack;
+
+namespace Gossip.AspNetCore;
+
+/// <summary>Why a request is sent to a host, which refuses it unread if that no longer holds.</summary>
+enum HopReason : byte
+{
+    /// <summary>The instance runs there.</summary>
+    Running,
+
+    /// <summary>The same, from a gateway: another app, which has run its own middleware and keeps the instance awake.</summary>
+    Gateway,
+
+    /// <summary>The instance starts there, or should.</summary>
+    Starting,
+
+    /// <summary>It is the sender itself, whose pipeline has returned and cannot be entered again.</summary>
+    Loopback,
+}
+
+/// <param name="Count">How often the request has been forwarded, this time included.</param>
+/// <param name="Waited">For its instance, so far.</param>
+/// <param name="HasReachedEndpoint">All middleware has run before, and not only that before routing.</param>
+sealed record Hop(InstanceId Id, HopReason Reason, int Count, TimeSpan Waited, bool HasReachedEndpoint)
+{
+    public void Write(ref MessagePackWriter writer)
+    {
+        writer.Write(Id.Set);
+        writer.Write(Id.Hash);
+        writer.Write((byte)Reason);
+        writer.Write(Count);
+        writer.Write(Waited.Ticks);
+        writer.Write(HasReachedEndpoint);
+    }
+
+    public static Hop Read(ref MessagePackReader reader) => new(
+        InstanceId.Read(ref reader), (HopReason)reader.ReadByte(), reader.ReadInt32(), new(reader.ReadInt64()), reader.ReadBoolean());
+}

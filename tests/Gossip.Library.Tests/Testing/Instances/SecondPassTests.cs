@@ -1,0 +1,121 @@
+using System.Security.Claims;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.RateLimiting;
+
+namespace Gossip.Testing.Tests.Instances;
+
+/// <summary>On which hosts the middleware runs, and what happens where it must run on two.</summary>
+public sealed class SecondPassTests
+{
+    [Fact]
+    public async Task Middleware_after_routing_runs_once_unless_the_key_needs_it()
+    {
+        await using var app = CreateApp();
+        await app.LaunchAsync(2, (web, host) => Configure(app, web, host));
+        var key = await app.StartOnAsync(1);
+        foreach (var path in (string[])[$"/by-route/{key}", $"/by-query?user={key}"])
+        {
+            Assert.Equal($"200 {key}", await app.PostAsync(0, path));
+            Assert.Equal(["early 0", "early 1 again", "late 1"], app.TakeLog());
+        }
+        Assert.Equal($"200 {key}", await app.PostAsync(0, $"/by-claim?user={key}"));
+        Assert.Equal(["early 0", "late 0", "early 1 again", "late 1 again"], app.TakeLog());
+        Assert.Equal($"200 {key}", await app.PostAsync(1, $"/by-claim?user={key}"));
+        Assert.Equal(["early 1", "late 1"], app.TakeLog());
+        Assert.StartsWith("400 The request needs a key", await app.PostAsync(0, "/by-claim"));
+    }
+
+    [Fact]
+    public async Task Requests_through_all_hosts_at_once_start_and_wake_their_instances_in_one_pass()
+    {
+        await using var app = CreateApp();
+        var cluster = await app.LaunchAsync(3, (web, host) => Configure(app, web, host));
+        for (var round = 0; round < 2; round++)
+        {
+            await cluster.AdvanceUntilAsync(() => cluster.HostsRunning(Accounts.Name).Count == 0, TimeSpan.FromMinutes(2));
+            var calls = from key in Enumerable.Range(0, 10) from host in cluster.Hosts select app.SendAsync(host.Index, $"/by-route/{key}");
+            Assert.All(await cluster.RunAsync(Task.WhenAll(calls)), response => Assert.StartsWith("200", response));
+            Assert.Equal(30, app.TakeLog().Count(entry => entry.StartsWith("late")));
+        }
+    }
+
+    [Fact]
+    public async Task A_first_pass_holds_no_permit_and_undoes_no_cookie()
+    {
+        await using var app = CreateApp();
+        var cluster = await app.LaunchAsync(2, (web, host) => Configure(app, web, host));
+        string[] keys = [await app.StartOnAsync(1), await app.StartOnAsync(0)];
+        var calls = Enumerable.Range(0, 8).Select(n => cluster.Hosts[n % 2].CreateClient().PostAsync($"/by-claim?user={keys[n % 2]}", null));
+        foreach (var response in await cluster.RunAsync(Task.WhenAll(calls)))
+            Assert.Equal(["late=first", "early=endpoint"], response.EnsureSuccessStatusCode().Headers.GetValues("Set-Cookie"));
+    }
+
+    [Fact]
+    public async Task A_gateway_runs_its_own_middleware_and_starts_the_instance()
+    {
+        await using var app = new Accounts { Declares = host => host.Index == 1, AppName = host => host.Index == 0 ? "Gateway" : null };
+        var cluster = await app.LaunchAsync(2, (web, host) =>
+        {
+            if (host.Index == 0) web.Use(GuardAsync);
+            web.MapPost("/{id}", async (Stream body, HttpContext http) => $"{await new StreamReader(body).ReadToEndAsync()} {http.IsSecondPass()}")
+                .RouteToInstance(Accounts.Name, "id", host.Index == 0 ? Accounts.Start : null);
+        });
+        for (var round = 0; round < 2; round++)
+        {
+            Assert.Equal("401", await app.PostAsync(0, "/a"));
+            using var response = await cluster.RunAsync(cluster.Hosts[0].CreateClient().PostAsync("/a?token", new StringContent("hi")));
+            Assert.Equal("hi False", await response.Content.ReadAsStringAsync());
+            Assert.Equal(["yes"], response.Headers.GetValues("Guarded"));
+        }
+
+        static Task GuardAsync(HttpContext http, RequestDelegate next)
+        {
+            http.Response.Headers["Guarded"] = "yes";
+            return http.Request.Query.ContainsKey("token") ? next(http) : Results.Unauthorized().ExecuteAsync(http);
+        }
+    }
+
+    static Accounts CreateApp() => new()
+    {
+        IdleTimeout = TimeSpan.FromSeconds(20),
+        AddServices = services => services.AddRateLimiter(limits => limits.AddConcurrencyLimiter("one", limit =>
+        {
+            limit.PermitLimit = 1;
+            limit.QueueLimit = 100;
+        })),
+    };
+
+    static void Configure(Accounts app, WebApplication web, TestHost host)
+    {
+        web.Use(Recorder("early")).UseRouting().UseRateLimiter().Use(Recorder("late")).Use(async (http, next) =>
+        {
+            // Long enough for both hosts to give out their permits.
+            await Task.Delay(TimeSpan.FromSeconds(0.1), host.Get<TimeProvider>());
+            if (http.Request.Query["user"] is [{ } user]) http.User = new(new ClaimsIdentity([new Claim("account", user)]));
+            await next(http);
+        });
+        web.MapPost("/by-route/{id}", Describe).RouteToInstance(Accounts.Name, "id", Accounts.Start);
+        web.MapPost("/by-query", Describe).RouteToInstance(Accounts.Name, http => http.Request.Query["user"]);
+        web.MapPost("/by-claim", Describe).RouteToInstance(Accounts.Name, http => http.User.FindFirstValue("account"))
+            .RequireRateLimiting("one");
+
+        Func<HttpContext, RequestDelegate, Task> Recorder(string name) => (http, next) =>
+        {
+            app.Log.Enqueue($"{name} {host.Index}{(http.IsSecondPass() ? " again" : "")}");
+            if (http.IsSecondPass()) return next(http);
+            http.Response.OnStarting(() =>
+            {
+                http.Response.Headers.Append("Set-Cookie", $"{name}=first");
+                return Task.CompletedTask;
+            });
+            return next(http);
+        };
+    }
+
+    static string Describe(HttpContext http)
+    {
+        http.Response.Headers.Append("Set-Cookie", "early=endpoint");
+        return http.GetInstance().Key;
+    }
+}
