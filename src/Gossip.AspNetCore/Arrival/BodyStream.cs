@@ -2,7 +2,7 @@ using Gossip.Node.Streams;
 
 namespace Gossip.AspNetCore;
 
-/// <summary>A stream that stands in for a server's. <see cref="Stream"/> would make these calls synchronous, which servers forbid.</summary>
+/// <summary>Stands in for a server's stream. <see cref="Stream"/> would make these calls synchronous, which servers forbid.</summary>
 abstract class BodyStream : SequentialStream
 {
     public override IAsyncResult BeginRead(byte[] buffer, int offset, int count, AsyncCallback? callback, object? state) =>

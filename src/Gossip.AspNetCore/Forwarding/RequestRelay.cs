@@ -44,7 +44,8 @@ sealed class RequestRelay(ArrivedRequest request, CancellationToken stopping, Ca
 
     public bool HasReadBody => pump is not null;
 
-    IHttpResponseTrailersFeature? Trailers => request.Response.IsMuted ? request.Trailers : http.Features.Get<IHttpResponseTrailersFeature>();
+    IHttpResponseTrailersFeature? Trailers =>
+        request.Response.IsMuted ? request.Trailers : http.Features.Get<IHttpResponseTrailersFeature>();
 
     /// <exception cref="IOException">The app has thrown. This host's server then responds as it does to its own app.</exception>
     public async ValueTask<RelayResult> SendAsync(CallLink link, Hop hop)
@@ -86,6 +87,7 @@ sealed class RequestRelay(ArrivedRequest request, CancellationToken stopping, Ca
     RequestHead CreateHead(Hop hop)
     {
         var upgrade = http.Features.Get<IHttpUpgradeFeature>();
+        var connect = HttpMethods.IsConnect(request.Original.Method) ? http.Features.Get<IHttpExtendedConnectFeature>() : null;
         var features = ServerFeatures.None;
         if (request.Body is not null) features |= ServerFeatures.Body;
         if (request.SizeLimit is not null) features |= ServerFeatures.SizeLimit;
@@ -95,7 +97,7 @@ sealed class RequestRelay(ArrivedRequest request, CancellationToken stopping, Ca
         if (upgrade is { IsUpgradableRequest: true }) features |= ServerFeatures.UpgradableRequest;
         return new RequestHead(hop, request.Original, features, http.Connection.Id, http.TraceIdentifier)
         {
-            ConnectProtocol = HttpMethods.IsConnect(request.Original.Method) ? http.Features.Get<IHttpExtendedConnectFeature>()?.Protocol : null,
+            ConnectProtocol = connect?.Protocol,
             ParentSpan = Activity.Current?.Id,
             Body = request.Body?.TryTakeSmall(request.SizeLimit?.MaxRequestBodySize),
             Tls = request.Tls is { } tls ? TlsDetails.Of(tls, http.Features.Get<ITlsHandshakeFeature>()) : null,

@@ -14,7 +14,7 @@ using Yarp.ReverseProxy.Forwarder;
 
 namespace Gossip.AspNetCore;
 
-/// <summary>Forwards requests over plain HTTP with YARP, to hosts that take none over links: those of 0.5.0, or without this package.</summary>
+/// <summary>Forwards requests over plain HTTP with YARP, to hosts of 0.5.0 and to those without this package.</summary>
 sealed partial class InstanceForwarder(
     ClusterNames names, ForwardedClient clients, HostFinder finder, RoutingErrors errors, IServiceProvider services) : IDisposable
 {
@@ -80,7 +80,11 @@ sealed partial class InstanceForwarder(
             request.SetResponse(GrpcUnavailable);
             return;
         }
-        var target = new InstanceTarget(finder.Instances, local.Node, id, key, HttpPorts.Default) { IsRouted = true, DefaultPort = OwnPort };
+        var target = new InstanceTarget(finder.Instances, local.Node, id, key, HttpPorts.Default)
+        {
+            IsRouted = true,
+            DefaultPort = OwnPort,
+        };
         using var call = names.Call(target, id.Set, HttpPorts.Default);
         using var sender = new Sender(http, request.Body?.Whole() ?? Stream.Null, handler, call, target, stopping);
         await Forwarder.SendAsync(http, $"http://{id.Set}", sender, Config, new Transformer(request, clients), finder.OutOfTime);

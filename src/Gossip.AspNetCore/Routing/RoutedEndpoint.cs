@@ -50,7 +50,8 @@ sealed class RoutedEndpoint
 
     /// <summary>An attribute comes before an endpoint's own route, and that before its group's.</summary>
     public static InstanceRouteOptions RouteOf(EndpointBuilder endpoint) =>
-        endpoint.Metadata.OfType<RouteToInstanceAttribute>().LastOrDefault()?.Route ?? endpoint.Metadata.OfType<InstanceRouteOptions>().Last();
+        endpoint.Metadata.OfType<RouteToInstanceAttribute>().LastOrDefault()?.Route
+        ?? endpoint.Metadata.OfType<InstanceRouteOptions>().Last();
 
     public static void Apply(EndpointBuilder endpoint)
     {

@@ -31,5 +31,6 @@ sealed class CheckedHeaders(KestrelServerOptions? kestrel) : HeaderDictionary, I
         return values;
     }
 
-    static InvalidOperationException Invalid(char character) => new($"Invalid non-ASCII or control character in header: 0x{(int)character:X4}");
+    static InvalidOperationException Invalid(char character) =>
+        new($"Invalid non-ASCII or control character in header: 0x{(int)character:X4}");
 }

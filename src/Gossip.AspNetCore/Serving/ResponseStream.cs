@@ -12,7 +12,8 @@ sealed class ResponseStream(ForwardedRequest request, bool isTunnel) : BodyStrea
     public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
         await request.Response.Writer.WriteAsync(buffer, cancellationToken);
 
-    public override async Task FlushAsync(CancellationToken cancellationToken) => await request.Response.Writer.FlushAsync(cancellationToken);
+    public override async Task FlushAsync(CancellationToken cancellationToken) =>
+        await request.Response.Writer.FlushAsync(cancellationToken);
 
     public override void Write(byte[] buffer, int offset, int count)
     {

@@ -34,7 +34,7 @@ sealed class InstanceLocations : IHostFeature
 
     public void OnEvent(HostEvent hostEvent)
     {
-        if (hostEvent is InstanceLocated(var request, var location)) Add(new InstanceKey(request.Set, request.Key, request.Format), location);
+        if (hostEvent is InstanceLocated(var request, var location)) Add(new(request.Set, request.Key, request.Format), location);
         else if (hostEvent is LocationChanged change) Remove(change.Id);
     }
 

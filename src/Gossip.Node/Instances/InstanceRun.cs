@@ -124,7 +124,8 @@ sealed class InstanceRun(InstanceId id, SlotKey slot, TimeSpan drainTimeout, Fea
         // Calls from other instances' requests may have come in meanwhile.
         while (!TryClose(isOutOfTime: timeout.Token.IsCancellationRequested)) await WaitAsync(Unanswered.WaitForZeroAsync());
 
-        ConfiguredTaskAwaitable WaitAsync(Task task) => task.WaitAsync(timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        ConfiguredTaskAwaitable WaitAsync(Task task) =>
+            task.WaitAsync(timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     bool TryClose(bool isOutOfTime)

@@ -13,7 +13,7 @@ namespace Gossip.Node.Links;
 /// <param name="serve">Takes each new stream on the thread pool. Null on the client's side.</param>
 sealed class CallLink(ILinkConnection connection, TimeProvider time, Action<LinkStream, LinkMessage>? serve = null)
 {
-    /// <summary>30 s without a frame, and two minutes without a stream. Ticks are counted, so a pause of this process is no silence.</summary>
+    /// <summary>30 s without a frame, and two minutes without a stream. A pause of this process counts as one tick.</summary>
     const int MaxSilentTicks = 6, MaxIdleTicks = 24;
 
     static readonly TimeSpan Tick = TimeSpan.FromSeconds(5);

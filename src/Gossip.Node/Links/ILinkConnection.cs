@@ -1,6 +1,6 @@
 namespace Gossip.Node.Links;
 
-/// <summary>Carries a link's frames in order. One thread sends, and one receives. Both get an <see cref="IOException"/> at its end.</summary>
+/// <summary>Carries a link's frames in order. Its one sender and one receiver get an <see cref="IOException"/> at its end.</summary>
 interface ILinkConnection : IDisposable
 {
     /// <summary>The keys have changed or are nearly used up, so new streams need a new connection.</summary>

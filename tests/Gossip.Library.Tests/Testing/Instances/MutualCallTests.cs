@@ -32,7 +32,7 @@ public sealed class MutualCallTests : IAsyncDisposable
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(0.5));
 
         if (cause == "new arguments")
-            await cluster.RunAsync(Task.WhenAll(app.Instances.StartAsync(Accounts.Name, a, 1), app.Instances.StartAsync(Accounts.Name, b, 1)));
+            await cluster.RunAsync(Task.WhenAll(new[] { a, b }.Select(key => app.Instances.StartAsync(Accounts.Name, key, 1))));
         else
             foreach (var host in cluster.Hosts.Skip(1).Take(cause == "two hosts" ? 2 : 1)) Stop(host);
 

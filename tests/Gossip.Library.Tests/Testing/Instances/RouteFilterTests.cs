@@ -64,7 +64,8 @@ public sealed class RouteFilterTests : IAsyncDisposable
     {
         web.MapControllers();
         web.MapPost("/guarded/{id}", (HttpContext http) => http.GetInstance<string>())
-            .AddEndpointFilter((call, next) => call.HttpContext.Request.Query.ContainsKey("token") ? next(call) : new(Results.Unauthorized()))
+            .AddEndpointFilter((call, next) =>
+                call.HttpContext.Request.Query.ContainsKey("token") ? next(call) : new(Results.Unauthorized()))
             .RouteToInstance(Accounts.Name, "id", Accounts.Start);
     }
 

@@ -12,7 +12,8 @@ public sealed class RouteKeyTests
     {
         await using var app = new Accounts();
         var cluster = await app.LaunchAsync(2, Map);
-        string[] paths = [$"/guid/{Upper}", $"/guid/{Lower}", $"/guid/{Guid.Parse(Lower):N}", "/int/007", "/int/+7", "/long/07", "/text/08"];
+        string[] paths =
+            [$"/guid/{Upper}", $"/guid/{Lower}", $"/guid/{Guid.Parse(Lower):N}", "/int/007", "/int/+7", "/long/07", "/text/08"];
         await cluster.RunAsync(Task.WhenAll(paths.Select((path, n) => app.SendAsync(n % 2, path))));
         Assert.Equal("200 8 1", await app.PostAsync(0, "/text/8"));
         Assert.Equal(["08", Lower, "7", "8"], await app.KeysAsync());

@@ -46,7 +46,8 @@ public sealed class SecondPassTests
         await using var app = CreateApp();
         var cluster = await app.LaunchAsync(2, (web, host) => Configure(app, web, host));
         string[] keys = [await app.StartOnAsync(1), await app.StartOnAsync(0)];
-        var calls = Enumerable.Range(0, 8).Select(n => cluster.Hosts[n % 2].CreateClient().PostAsync($"/by-claim?user={keys[n % 2]}", null));
+        var calls = Enumerable.Range(0, 8)
+            .Select(n => cluster.Hosts[n % 2].CreateClient().PostAsync($"/by-claim?user={keys[n % 2]}", null));
         foreach (var response in await cluster.RunAsync(Task.WhenAll(calls)))
             Assert.Equal(["late=first", "early=endpoint"], response.EnsureSuccessStatusCode().Headers.GetValues("Set-Cookie"));
     }
@@ -58,7 +59,8 @@ public sealed class SecondPassTests
         var cluster = await app.LaunchAsync(2, (web, host) =>
         {
             if (host.Index == 0) web.Use(GuardAsync);
-            web.MapPost("/{id}", async (Stream body, HttpContext http) => $"{await new StreamReader(body).ReadToEndAsync()} {http.IsSecondPass()}")
+            web.MapPost("/{id}", async (Stream body, HttpContext http) =>
+                    $"{await new StreamReader(body).ReadToEndAsync()} {http.IsSecondPass()}")
                 .RouteToInstance(Accounts.Name, "id", host.Index == 0 ? Accounts.Start : null);
         });
         for (var round = 0; round < 2; round++)
