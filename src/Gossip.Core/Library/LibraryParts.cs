@@ -10,6 +10,7 @@ using Gossip.Core.Queues;
 using Gossip.Core.Registers;
 using Gossip.Core.Replication;
 using Gossip.Core.Schedules;
+using Gossip.Core.Scheduling;
 using Gossip.Core.Shards;
 using Gossip.Core.State;
 using Gossip.Core.Survey;
@@ -109,7 +110,7 @@ sealed class LibraryParts
             new InstanceRouter(reader, writer, keys, swim.Self), idle, writer, new InstanceHealth(slots, swim, reader),
             uses, new InstanceDrainer(slots, swim, uses, outbox), // Callers hear of a change before the drain that follows from it.
             new InstanceSweeper(slots, swim, replicator, replicator), new InstanceDeleter(slots, swim, writer, State, Locks),
-            counts, new InstanceLocator(slots, reader, keys, likely),
+            counts, new InstanceLocator(slots, reader, keys, likely.Of),
         ];
     }
 

@@ -134,7 +134,8 @@ sealed class GossipInstances(GossipNode node) : IGossipInstances
     static bool AreEqual(ReadOnlySpan<byte> one, ReadOnlySpan<byte> other) =>
         JsonElement.DeepEquals(JsonElement.Parse(one), JsonElement.Parse(other));
 
-    async Task<bool> RemoveAsync(InstanceId id, string key, Func<InstanceId, Request> request, SemaphoreSlim limit, CancellationToken cancel)
+    async Task<bool> RemoveAsync(
+        InstanceId id, string key, Func<InstanceId, Request> request, SemaphoreSlim limit, CancellationToken cancel)
     {
         var resolved = await ResolveAsync(id, key, cancel).ConfigureAwait(false);
         return (await WriteAsync(request(resolved.Id), limit, cancel).ConfigureAwait(false)).HasChanged;

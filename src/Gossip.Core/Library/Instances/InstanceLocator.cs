@@ -9,7 +9,7 @@ using Gossip.Core.Turns;
 namespace Gossip.Core.Instances;
 
 /// <summary>Responds to <see cref="LocateInstance"/>, and signals <see cref="LocationChanged"/>.</summary>
-sealed class InstanceLocator(SlotTable slots, InstanceReader reader, KeyResolver keys, LikelyHosts likely)
+sealed class InstanceLocator(SlotTable slots, InstanceReader reader, KeyResolver keys, Func<InstanceId, Now, Member?> likelyHost)
     : INodePart, IRowObserver, ISlotObserver, IMemberObserver
 {
     static readonly Type[] requests = [typeof(LocateInstance)];
@@ -48,9 +48,9 @@ sealed class InstanceLocator(SlotTable slots, InstanceReader reader, KeyResolver
     {
         var key = keys.Resolve(request.Set, request.Key, request.Format);
         var id = InstanceId.Of(request.Set, key);
-        if (slots.Instances.Find(id) is not { } instance) return new(id, key, LocationKind.Unknown, likely.Of(id, now));
+        if (slots.Instances.Find(id) is not { } instance) return new(id, key, LocationKind.Unknown, likelyHost(id, now));
         if (slots.Instances.FindSet(id.Set) is null) return new(id, key, LocationKind.Starting, null);
-        if (slots.Instances.SlotOf(instance) is not { } slot) return new(id, key, LocationKind.Asleep, likely.Of(id, now));
+        if (slots.Instances.SlotOf(instance) is not { } slot) return new(id, key, LocationKind.Asleep, likelyHost(id, now));
         if (reader.RunningOn(slot) is { } host) return new(id, key, LocationKind.Running, host);
         return new(id, key, LocationKind.Starting, reader.StartingOn(slot, now.Monotonic));
     }

@@ -41,7 +41,8 @@ sealed class InstanceWriter(SlotTable slots, IRowWriter writer, WriteOrder order
 
     /// <param name="apply">Returns what the instance is to be: the same object for no change, or null for none.</param>
     /// <param name="done">Told whether anything changed, once that is on disk and in the index.</param>
-    public void Write(InstanceId id, Func<Instance?, Turn, Instance?> apply, Action<bool, Turn> done) => Enqueue(new Change(id, apply, done));
+    public void Write(InstanceId id, Func<Instance?, Turn, Instance?> apply, Action<bool, Turn> done) =>
+        Enqueue(new Change(id, apply, done));
 
     /// <param name="keepsAlias">Whether a row that has an alias stays for it, so that the alias still leads to the durable state.</param>
     public void Remove(InstanceId id, Func<InstanceId, bool> keepsAlias, Action<bool, Turn> done) =>

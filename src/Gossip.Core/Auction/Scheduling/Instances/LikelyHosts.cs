@@ -1,13 +1,12 @@
 using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
-using Gossip.Core.Scheduling;
 using Gossip.Core.Scheduling.Filters;
 using Gossip.Core.Tables;
 using Gossip.Core.Tables.Instances;
 using Gossip.Core.Templates;
 
-namespace Gossip.Core.Instances;
+namespace Gossip.Core.Scheduling;
 
 /// <summary>
 /// Chooses the host that should start or wake an instance, by weighted rendezvous hashing among those that the auction would accept.

@@ -4,7 +4,7 @@ using Gossip.Core.Replication;
 using Gossip.Core.Tables;
 using Gossip.Core.Turns;
 
-namespace Gossip.Core.Instances;
+namespace Gossip.Core.Scheduling;
 
 /// <param name="Settled">Without those of this second and the last, which other nodes may not have heard of.</param>
 /// <param name="PerSecond">Those of the latest second that is settled.</param>
