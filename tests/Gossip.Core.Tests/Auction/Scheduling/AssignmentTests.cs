@@ -34,6 +34,16 @@ public class AssignmentTests
         Assert.All(first.CountBy(award => award.Node), won => Assert.InRange(won.Value, 1, bids[won.Key.Value - 1] / 4 % 4));
     }
 
+    [Theory, InlineData(0, false, 2), InlineData(1, false, 0), InlineData(0, true, 0)]
+    public void A_preferred_host_wins_while_it_has_room_unless_another_suits_better(int otherHostScore, bool isLastResort, int won)
+    {
+        var preferred = new LotOffer(Node(1, room: 2), LotBid.Of(100) with { IsLastResort = isLastResort });
+        var other = new LotOffer(Node(2), LotBid.Of(900) with { HostScore = otherHostScore });
+        var lot = Lot(1, 3) with { Offers = [preferred, other] };
+        lot = lot with { Pods = [.. lot.Pods.Select(pod => pod with { PreferredHost = preferred.Node.Id })] };
+        Assert.Equal([.. Enumerable.Repeat(1UL, won), .. Enumerable.Repeat(2UL, 3 - won)], Winners(Assign(lot)[0]));
+    }
+
     [Fact]
     public void A_bid_loses_score_with_each_pod_that_it_wins()
     {

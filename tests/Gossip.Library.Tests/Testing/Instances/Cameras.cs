@@ -15,6 +15,8 @@ sealed class Cameras : IAsyncDisposable
 
     public Action<InstanceOptions> Options { get; set; } = _ => { };
 
+    public Action<Node.GossipOptions> Configure { get; set; } = _ => { };
+
     public Func<TestHost, bool> Declares { get; set; } = _ => true;
 
     /// <summary>Runs before the instance serves requests.</summary>
@@ -62,6 +64,7 @@ sealed class Cameras : IAsyncDisposable
         {
             gossip.DataFolder = "data";
             gossip.Resources = gossip.Resources with { Cpu = new(1100) };
+            Configure(gossip);
             if (Declares(host)) gossip.AddInstances<Camera>("camera", RunAsync, Options);
         });
         var app = builder.Build();
