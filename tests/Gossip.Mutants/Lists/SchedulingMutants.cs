@@ -32,7 +32,7 @@ internal static class SchedulingMutants
         new("pinned pods: a restarted pod waits for lower ordinals", "Pods/StartGates/PlaceGate.Ask",
             "!(slot.IsPinned && IsStranded(other))", "true", "HomeTests"),
         new("a bid is overbooked", "Scheduling/RoundLedger.Add", "node.Free - template.Requests", "node.Free"),
-        new("the first bid wins", "Scheduling/OfferRanking.ChooseAmong",
+        new("the first bid wins", "Scheduling/OfferRanking.BestOf",
             "best is null || Compare(seed, offer, best) > 0", "best is null"),
         new("a declined pod counts as accepted", "Scheduling/AwardTracker.OnResponse", "response.Pods[i] == Rejection.None", "i >= 0"),
         new("an ask of an older epoch is answered", "Scheduling/Objections.To", "run.Epoch < slot.NextEpoch", "false"),
