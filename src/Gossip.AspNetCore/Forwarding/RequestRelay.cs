@@ -36,7 +36,7 @@ sealed class RequestRelay(ArrivedRequest request, CancellationToken stopping, Ca
     BodyPump? pump;
     Stream? tunnel;
     CancellationTokenRegistration onStopping;
-    bool hasHead, needsFlush;
+    bool hasHead, needsFlush, isAutoChunked;
     int unflushed;
 
     /// <summary>A gateway's use of the instance.</summary>
@@ -59,9 +59,8 @@ sealed class RequestRelay(ArrivedRequest request, CancellationToken stopping, Ca
             {
                 if (unflushed > LinkWire.MaxBody) await FlushAsync();
                 if (stream.TryReceive(out var message)) await ApplyAsync(stream, message);
-                else if (stream.IsExhausted) break;
-                // Not earlier, so that a short response and its end leave in one packet.
                 else if (needsFlush) await FlushAsync();
+                else if (stream.IsExhausted) break;
                 else await stream.WaitAsync();
             }
         }
@@ -78,7 +77,6 @@ sealed class RequestRelay(ArrivedRequest request, CancellationToken stopping, Ca
         if (stream.State == StreamState.Refused) return RelayResult.Refused;
         if (stream.State == StreamState.Reset && !hasHead) return RelayResult.Broken;
         if (stream.State == StreamState.Reset) http.Abort();
-        else if (needsFlush && !request.Response.IsMuted) await FlushAsync();
         return RelayResult.Done;
     }
 
@@ -128,9 +126,13 @@ sealed class RequestRelay(ArrivedRequest request, CancellationToken stopping, Ca
                 break;
             case HttpMessage.Complete or HttpMessage.End:
                 foreach (var (name, values) in HttpCodec.DecodeTrailers(message.Body)) Trailers!.Trailers[name] = values;
-                if (message.Kind == HttpMessage.End) break;
-                await body.CompleteAsync();
-                needsFlush = false;
+                if (message.Kind == HttpMessage.Complete && !isAutoChunked) await FlushAsync();
+                if (message.Kind == HttpMessage.Complete) await body.CompleteAsync();
+                // The server flushes with its last chunk, so a short response leaves in one packet.
+                needsFlush &= !isAutoChunked;
+                break;
+            case HttpMessage.CloseConnection when HttpProtocol.IsHttp11(request.Original.Protocol):
+                http.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
                 break;
             case HttpMessage.Error:
                 await FlushAsync();
@@ -162,7 +164,9 @@ sealed class RequestRelay(ArrivedRequest request, CancellationToken stopping, Ca
         switch (head.Start)
         {
             case ResponseStart.WithBody:
+                var mayAutoChunk = Target is null && request.Hop is null && http.Response.Headers.TransferEncoding.Count == 0;
                 await body.StartAsync(outOfTime);
+                isAutoChunked = mayAutoChunk && http.Response.Headers.TransferEncoding.Count > 0;
                 needsFlush = true;
                 break;
             case ResponseStart.Upgrade:

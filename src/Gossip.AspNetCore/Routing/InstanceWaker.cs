@@ -42,7 +42,7 @@ sealed class InstanceWaker(ClusterNames names, HostFinder finder, LinkForwarder 
 
         local.BeginUse();
         var (id, key, _, _) = local.Location;
-        var target = new InstanceTarget(finder.Instances, local.Node, id, key, HttpPorts.Default)
+        var target = new InstanceTarget(finder.Instances, local.Node, id, local.Key.Text, HttpPorts.Default)
         {
             IsRouted = true,
             Waited = request.Waited,
@@ -53,6 +53,7 @@ sealed class InstanceWaker(ClusterNames names, HostFinder finder, LinkForwarder 
         using var cancel = CancellationTokenSource.CreateLinkedTokenSource(request.Http.RequestAborted, finder.OutOfTime);
         while (await call.NextAsync(cancel.Token) is { } destination)
         {
+            local.Follow(target.Id);
             if (destination.Node != names.Node.Id)
             {
                 if (await TryForwardAsync(local, call, target)) return false;

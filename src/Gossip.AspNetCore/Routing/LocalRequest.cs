@@ -1,4 +1,5 @@
 using Gossip.Core.Instances;
+using Gossip.Core.Tables.Instances;
 using Gossip.Node;
 using Gossip.Node.Instances;
 using Microsoft.AspNetCore.Http;
@@ -15,13 +16,23 @@ sealed class LocalRequest(ArrivedRequest request, InstanceRouteOptions route, Ru
     public InstanceRouteOptions Route => route;
     public RunningNode Node => node;
     public InstanceKey Key { get; } = request.Located!.Value.Key;
-    public InstanceLocation Location { get; } = request.Located.Value.Location;
+    public InstanceLocation Location { get; private set; } = request.Located.Value.Location;
 
     /// <summary>A run of its instance on this host has accepted it.</summary>
     public bool IsAccepted => request.Instance!.Run?.Id == Location.Id;
 
     /// <summary>From now on it counts as a use, which wakes the instance, on this host if possible.</summary>
     public InstanceRoute BeginUse() => use ??= node.Features.Get<InstanceRoutes>().AddCall(Location.Id, prefersSelf: true);
+
+    /// <summary>The instance may have been stored under another spelling since it was located.</summary>
+    public void Follow(InstanceId id)
+    {
+        if (id == Location.Id) return;
+        Location = Location with { Id = id };
+        use?.RemoveCall();
+        use = null;
+        BeginUse();
+    }
 
     /// <summary>False if the run that has accepted it was already falling asleep.</summary>
     public async ValueTask<bool> TryKeepAwakeAsync()

@@ -22,9 +22,6 @@ sealed class ForwardedBody(LinkStream stream, ForwardedRequest request) : BodySt
     public bool CanHaveBody => request.Has(ServerFeatures.Body);
     public bool IsArriving => hasStarted && !isComplete;
 
-    /// <summary>It came with the headers, so the receiving host's server does not know that it exceeds the limit.</summary>
-    public bool IsTooLarge { get; private set; }
-
     bool IHttpMaxRequestBodySizeFeature.IsReadOnly => hasStarted;
 
     bool IHttpRequestTrailersFeature.Available => isComplete;
@@ -82,11 +79,14 @@ sealed class ForwardedBody(LinkStream stream, ForwardedRequest request) : BodySt
     void Start()
     {
         hasStarted = true;
-        IsTooLarge = unread.Length > MaxRequestBodySize;
-        if (IsTooLarge)
+        if (!isComplete) stream.Send(HttpMessage.ReadBody, new BodyLimits(MaxRequestBodySize, minRate).Encode());
+        else if (unread.Length > MaxRequestBodySize)
+        {
+            // It came with the headers, before the receiving host knew the limit.
+            stream.Send(HttpMessage.CloseConnection);
             error = new BadHttpRequestException(
                 $"Request body too large. The max request body size is {MaxRequestBodySize} bytes.", StatusCodes.Status413PayloadTooLarge);
-        if (!isComplete) stream.Send(HttpMessage.ReadBody, new BodyLimits(MaxRequestBodySize, minRate).Encode());
+        }
     }
 
     void Receive()

@@ -62,14 +62,17 @@ sealed class ForwardedResponse(LinkStream stream, ForwardedRequest request)
         if (HasStarted) return;
         Writer.CheckLength(firstWrite);
         HasStarted = true;
-        if (request.Body.IsTooLarge && HttpProtocol.IsHttp11(request.Head.Request.Protocol)) Headers.Connection = "close";
-        (Headers as HeaderDictionary)?.IsReadOnly = true;
         var head = new ResponseHead(StatusCode, ReasonPhrase, Headers.ToArray(), start)
         {
             KeepsFirstPass = Arrived!.KeepsFirstPass,
             MinRate = minRate,
         };
         stream.Send(HttpMessage.Head, head.Encode());
+
+        // The receiving host's Kestrel adds this header, and response caching reads it afterwards.
+        var hasChunks = request.Kestrel is not null && HttpProtocol.IsHttp11(request.Head.Request.Protocol);
+        if (hasChunks && start == ResponseStart.WithBody && Headers.ContentLength is null) Headers.TransferEncoding = "chunked";
+        (Headers as HeaderDictionary)?.IsReadOnly = true;
     }
 
     public async Task CompleteAsync()

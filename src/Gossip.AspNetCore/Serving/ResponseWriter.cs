@@ -108,6 +108,7 @@ sealed class ResponseWriter(LinkStream stream, ForwardedRequest request) : PipeW
     public void CheckLength(int bytes)
     {
         if (request.Kestrel is null || Response.Headers.ContentLength is not { } declared || written + bytes <= declared) return;
+        stream.Send(HttpMessage.CloseConnection);
         throw new InvalidOperationException($"Response Content-Length mismatch: too many bytes written ({written + bytes} of {declared}).");
     }
 

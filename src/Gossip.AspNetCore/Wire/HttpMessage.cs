@@ -32,4 +32,7 @@ static class HttpMessage
 
     /// <summary>The app has aborted the request, perhaps with an error code of HTTP/2 or 3.</summary>
     public const byte Abort = 9;
+
+    /// <summary>A body had the wrong size, after which Kestrel does not reuse a connection of HTTP/1.1.</summary>
+    public const byte CloseConnection = 10;
 }

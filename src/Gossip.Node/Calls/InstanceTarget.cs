@@ -149,15 +149,22 @@ sealed class InstanceTarget(GossipInstances instances, RunningNode node, Instanc
     bool MayBeInCycle() =>
         node.Loop.Time.GetElapsedTime(startedAt) >= SuspectCycleAfter && node.Features.Get<LocalInstances>().DrainsOtherThan(id);
 
-    /// <returns>Null if it had to be started.</returns>
     async Task<Instance?> RequireAsync(CancellationToken cancel)
     {
-        if (await instances.FindAsync(id, cancel).ConfigureAwait(false) is { Status.Instance: var found }) return found;
+        if (await FindAsync(cancel).ConfigureAwait(false) is { } found) return found;
         if (Start is null)
             throw new HttpRequestException(HttpRequestError.NameResolutionError,
                 $"{id.Set} has no instance '{key}': start it with IGossipInstances.StartAsync", null, HttpStatusCode.NotFound);
         await Start().ConfigureAwait(false);
-        return null;
+        return await FindAsync(cancel).ConfigureAwait(false);
+    }
+
+    /// <summary>Another host may just have stored it, also under another spelling.</summary>
+    async Task<Instance?> FindAsync(CancellationToken cancel)
+    {
+        if (await instances.FindAsync(id, cancel).ConfigureAwait(false) is { Status.Instance: var found }) return found;
+        var (spelled, _) = await instances.ResolveAsync(InstanceIds.Of(id.Set, key), key, cancel).ConfigureAwait(false);
+        return spelled == id ? null : (await instances.FindAsync(spelled, cancel).ConfigureAwait(false)).Status?.Instance;
     }
 
     void EndAttempt()
