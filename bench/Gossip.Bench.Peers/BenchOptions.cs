@@ -10,7 +10,7 @@ sealed class BenchOptions
         ("--backlog", 1_000_000, 10_000, 5_000_000, "The items that wait in the large backlog"),
         ("--small-backlog", 10_000, 1_000, 5_000_000, "The items that wait in the small backlog"),
         ("--item-bytes", 1_000, 1_000, 250_000, "The size of a backlog's items"),
-        ("--instances", 10_000, 200, 50_000, "The instances in each of two batches"),
+        ("--instances", 10_000, 200, 50_000, "The instances in each of two batches, and the keys of instance-calls"),
         ("--shards", 4_096, 64, 4_096, "The shards that idle-shards compares with 4, and those of the matrix"),
         ("--sleepers", 100_000, 500, 100_000, "The instances with state in handover and matrix"),
     ];

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Runtime;
 using System.Runtime.CompilerServices;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -71,8 +72,11 @@ static class CounterHosts
     {
         await app.StartAsync();
         while (!await isReady()) await Task.Delay(100);
-        await await Task.WhenAny(app.WaitForShutdownAsync(), HostProcess.ServeAsync(_ => Task.FromResult("")));
+        await await Task.WhenAny(app.WaitForShutdownAsync(), HostProcess.ServeAsync(_ => Task.FromResult(Usage())));
     }
+
+    static string Usage() =>
+        $"{Environment.CpuUsage.TotalTime.Ticks} {JitInfo.GetCompilationTime().Ticks} {JitInfo.GetCompiledMethodCount()}";
 
     public sealed record Addition(int Amount);
 }
