@@ -5,7 +5,7 @@ using Microsoft.Extensions.ServiceDiscovery;
 namespace Gossip.ServiceDiscovery;
 
 /// <summary>Reports the endpoints of one query, and when they change. The framework makes one call at a time.</summary>
-sealed class EndpointProvider(GossipNode node, ServiceEndpointQuery query, EndpointLookup lookup)
+sealed class EndpointProvider(GossipNode node, ServiceEndpointQuery query, EndpointLookup lookup, ResolvedEndpoints resolved)
     : IServiceEndpointProvider, IHostNameFeature
 {
     CancellationTokenSource? watching;
@@ -27,6 +27,7 @@ sealed class EndpointProvider(GossipNode node, ServiceEndpointQuery query, Endpo
             endpoint.Features.Set<IServiceEndpointProvider>(this);
             endpoint.Features.Set<IHostNameFeature>(this); // for the Host header, and so for TLS
             endpoints.Endpoints.Add(endpoint);
+            resolved.Add(address);
         }
         var changed = new CancellationTokenSource();
         endpoints.AddChangeToken(new CancellationChangeToken(changed.Token));

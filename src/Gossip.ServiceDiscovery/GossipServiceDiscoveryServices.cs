@@ -2,6 +2,8 @@ using Gossip;
 using Gossip.Node.Cluster;
 using Gossip.ServiceDiscovery;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Http;
+using Microsoft.Extensions.Options;
 using Microsoft.Extensions.ServiceDiscovery;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -21,6 +23,8 @@ public static class GossipServiceDiscoveryServices
             .Validate(options => options.Ports.Values.All(port => port is > 0 and <= ushort.MaxValue), "Ports must be from 1 to 65535.");
         services.TryAddSingleton<ClusterNames>();
         services.TryAddSingleton<WakeRelays>();
+        services.TryAddSingleton<ResolvedEndpoints>();
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IPostConfigureOptions<HttpClientFactoryOptions>, SendOnceSetup>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IServiceEndpointProviderFactory, EndpointProviderFactory>());
 
         // The pass-through provider resolves every name, so it has to stay last. Its type is internal.

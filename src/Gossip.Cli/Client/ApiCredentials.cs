@@ -1,6 +1,7 @@
 using System.Net.Http.Headers;
 using System.Security.Cryptography.X509Certificates;
 using Gossip.Kubernetes.Security;
+using Gossip.Node.Calls;
 using Gossip.Node.Sealing;
 
 namespace Gossip.Cli.Client;
@@ -55,6 +56,7 @@ sealed record ApiCredentials(X509Certificate2Collection Roots, X509Certificate2?
     public SocketsHttpHandler CreateHandler()
     {
         var handler = new SocketsHttpHandler { PooledConnectionLifetime = ConnectionLife, Proxy = EnvironmentProxy.Read() };
+        handler.PlaintextStreamFilter = SendOnce.FilterAsync;
         if (Certificate is not null)
             handler.SslOptions.ClientCertificateContext = TlsIdentity.Create(Certificate, chain: null);
         if (Roots.Count == 0) return handler;

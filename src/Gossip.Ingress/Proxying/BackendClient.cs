@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text;
 using Gossip.Kubernetes.Ingresses;
+using Gossip.Node.Calls;
 
 namespace Gossip.Ingress.Proxying;
 
@@ -25,6 +26,7 @@ static class BackendClient
         ResponseHeaderEncodingSelector = (_, _) => Encoding.Latin1,
         MaxResponseHeadersLength = ProxyRules.MaxHeaderBytes >> 10,
         ConnectCallback = ConnectAsync,
+        PlaintextStreamFilter = SendOnce.FilterAsync,
         // As in ingress-nginx: a pod's certificate is self-signed, or for another name than its address.
         SslOptions = { RemoteCertificateValidationCallback = (_, certificate, _, _) => certificate is not null },
     });

@@ -37,6 +37,7 @@ sealed class UpstreamClient
         UseCookies = false,
         ActivityHeadersPropagator = null,
         ConnectCallback = ConnectAsync,
+        PlaintextStreamFilter = SendOnce.FilterAsync,
         PooledConnectionIdleTimeout = TimeSpan.FromSeconds(10),
         RequestHeaderEncodingSelector = (_, _) => Encoding.UTF8,
     }));

@@ -14,6 +14,8 @@ namespace Gossip.Adapters.Tests;
 /// <summary>Host 0 calls the mailer, which serves HTTP on hosts 1 and 2, on port 8080 and the admin port 9000.</summary>
 public abstract class DiscoveryContract() : Apps(Nodes.InTestCluster), IAsyncLifetime
 {
+    int posts;
+
     protected IConfigurationRoot Configuration { get; } = new ConfigurationBuilder().AddInMemoryCollection().Build();
 
     public virtual async ValueTask InitializeAsync() => await StartAsync(3, (host, services) =>
@@ -21,7 +23,13 @@ public abstract class DiscoveryContract() : Apps(Nodes.InTestCluster), IAsyncLif
         services.AddSingleton<IConfiguration>(Configuration).AddServiceDiscovery();
         services.ConfigureHttpClientDefaults(http => http.AddServiceDiscovery());
         AddProvider(host, services);
-    }, app => app.Run(http => http.Response.WriteAsync($"{app.Services.GetRequiredService<IGossip>().Name} {http.Request.Host}")));
+    }, app => app.Run(http =>
+    {
+        if (!HttpMethods.IsPost(http.Request.Method))
+            return http.Response.WriteAsync($"{app.Services.GetRequiredService<IGossip>().Name} {http.Request.Host}");
+        Interlocked.Increment(ref posts);
+        throw new HttpRequestException(HttpRequestError.ResponseEnded); // The in-memory server passes it to the caller.
+    }));
 
     protected abstract void AddProvider(int host, IServiceCollection services);
 
@@ -45,6 +53,16 @@ public abstract class DiscoveryContract() : Apps(Nodes.InTestCluster), IAsyncLif
         Assert.Equal(Urls(8080), await ResolveAsync("https+http://Mailer"));
         Assert.Equal(Urls(9000), await ResolveAsync("http://_admin.mailer"));
         Assert.Contains("other.invalid", Assert.Single(await ResolveAsync("http://other.invalid")));
+    }
+
+    /// <summary><c>CallContractTests</c> has the same on sockets, where .NET would resend it.</summary>
+    [Fact]
+    public async Task A_post_without_a_response_is_delivered_once_and_left_unchanged()
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Post, "http://mailer/");
+        await Assert.ThrowsAsync<HttpRequestException>(() => RunAsync(Get<IHttpClientFactory>(0).CreateClient().SendAsync(request)));
+        Assert.Equal(1, posts);
+        Assert.Null(request.Content);
     }
 
     [Fact]

@@ -25,6 +25,9 @@ sealed class DiscoveryHandler(ClusterNames names, GossipDiscoveryOptions options
     /// <summary>How many redirects it follows in place of the primary handler.</summary>
     public int MaxRedirects { get; init; }
 
+    /// <summary>Whether the primary handler has <see cref="SendOnce.FilterAsync"/> on its connections to replicas.</summary>
+    public bool PrimarySendsOnce { get; init; }
+
     protected override HttpResponseMessage Send(HttpRequestMessage request, CancellationToken cancellationToken) =>
         SendAsync(request, cancellationToken).GetAwaiter().GetResult();
 
@@ -107,6 +110,7 @@ sealed class DiscoveryHandler(ClusterNames names, GossipDiscoveryOptions options
         ServiceCall call, HttpRequestMessage request, InstanceTarget? instance, CancellationToken cancel)
     {
         var url = request.RequestUri!;
+        using var changes = PrimarySendsOnce ? default : SendOnce.Prepare(request);
         while (await call.NextAsync(cancel).ConfigureAwait(false) is { } replica)
         {
             if (await TrySendAsync(call, replica, request, url, cancel).ConfigureAwait(false) is not { } response) continue;
@@ -211,9 +215,7 @@ sealed class DiscoveryHandler(ClusterNames names, GossipDiscoveryOptions options
         error.HttpRequestError is HttpRequestError.ConnectionError or HttpRequestError.ResponseEnded or HttpRequestError.HttpProtocolError
         || error is { HttpRequestError: HttpRequestError.Unknown, InnerException: IOException };
 
-    /// <summary>Not PUT or DELETE: a paused replica could still apply its copy after later requests.</summary>
-    static bool IsSafeToRepeat(HttpRequestMessage request) =>
-        request.Method.Method is "GET" or "HEAD" or "OPTIONS" or "TRACE" or "QUERY" && CanSendTwice(request.Content);
+    static bool IsSafeToRepeat(HttpRequestMessage request) => SendOnce.IsSafeMethod(request.Method.Method) && CanSendTwice(request.Content);
 
     static bool CanSendTwice(HttpContent? content) =>
         content is null or ByteArrayContent or ReadOnlyMemoryContent or JsonContent or IRepeatableContent;

@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using Gossip;
 using Gossip.Node;
+using Gossip.Node.Calls;
 using Gossip.Node.Cluster;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Http;
@@ -39,12 +40,20 @@ public static class GossipDiscovery
         // The addresses of a test cluster are not real.
         var sockets = names.Node.App.Sandbox is null ? primary as SocketsHttpHandler : null;
         if (sockets is { ConnectCallback: null, Proxy: null }) sockets.Proxy = new ClusterProxy(names);
+        if (sockets is { ConnectCallback: null, PlaintextStreamFilter: null }) sockets.PlaintextStreamFilter = FilterAsync;
         if (sockets is { ConnectCallback: null }) sockets.ConnectCallback = new ClusterDialer(names).ConnectAsync;
         (handlers.PrimaryHandler, var maxRedirects) = Redirects.TakeOver(handlers.PrimaryHandler);
         handlers.AdditionalHandlers.Add(new DiscoveryHandler(names, options, canProbe: sockets is not null)
         {
             Proxy = sockets?.Proxy as ClusterProxy,
             MaxRedirects = earlier?.MaxRedirects ?? maxRedirects,
+            PrimarySendsOnce = sockets?.PlaintextStreamFilter == FilterAsync,
         });
     }
+
+    /// <summary>Replicas are called by address, so connections to other names stay as they are.</summary>
+    static ValueTask<Stream> FilterAsync(SocketsHttpPlaintextStreamFilterContext context, CancellationToken cancel) =>
+        context.InitialRequestMessage.RequestUri?.HostNameType == UriHostNameType.Dns
+            ? new(context.PlaintextStream)
+            : SendOnce.FilterAsync(context, cancel);
 }

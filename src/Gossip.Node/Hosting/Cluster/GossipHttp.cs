@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using Gossip.Node.Calls;
 using Gossip.Node.Cluster;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -24,6 +25,7 @@ public static class GossipHttp
         return new SocketsHttpHandler
         {
             ConnectCallback = new ClusterDialer(names).ConnectAsync,
+            PlaintextStreamFilter = SendOnce.FilterAsync,
             PooledConnectionLifetime = ConnectionLifetime,
             Proxy = new ClusterProxy(names),
         };

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Gossip.Cli.Client;
 using Gossip.Core.Membership;
 using Gossip.Node.Calls;
 using Gossip.Node.Transport;
@@ -45,6 +46,56 @@ public sealed class CallContractTests
         await using var rig = await CallRig.StartAsync("1h");
         await Assert.ThrowsAsync<HttpRequestException>(async () => (await rig.SendAsync(entrance, "crash")).EnsureSuccessStatusCode());
         Assert.InRange(rig.Servers.Sum(server => server.Crashes), 1, 2);
+    }
+
+    /// <summary>The Service proxy passes on connections, so there the caller's own client decides.</summary>
+    [Theory, InlineData("discovery"), InlineData("own-primary"), InlineData("handler"), InlineData("adapter")]
+    [InlineData("ingress"), InlineData("api"), MemberData(nameof(ByKey))]
+    public async Task A_request_that_is_unsafe_to_repeat_is_delivered_once(string entrance)
+    {
+        await using var rig = await CallRig.StartAsync();
+        var cases =
+            from isPooled in (bool[])[false, true]
+            from method in (string[])["POST", "PUT", "PATCH", "DELETE", "MOVE"]
+            from body in (string?[])[null, "", "text"]
+            from expects in (bool?[])[null, true]
+            from version in (Version[])[HttpVersion.Version11, HttpVersion.Version20] // Without TLS, the latter falls back.
+            select new { isPooled, method, body, expects, version };
+        await Assert.AllAsync(cases, async one =>
+        {
+            for (var i = 0; one.isPooled && i < rig.Servers.Length; i++) (await rig.SendAsync(entrance, "keep")).Dispose();
+            using var request = rig.Request(entrance, "drop", new HttpMethod(one.method));
+            var content = one.body is null ? null : new StringContent(one.body);
+            request.Content = content;
+            request.Version = one.version;
+            request.Headers.ExpectContinue = one.expects;
+
+            Assert.Equal(1, await CountDeliveriesAsync(request));
+            Assert.Same(content, request.Content);
+            Assert.Equal(one.expects, request.Headers.ExpectContinue);
+        });
+        Assert.Equal(1, await CountDeliveriesAsync(rig.Request(entrance, "to-drop", HttpMethod.Post)));
+
+        // The end of a connection is no error where it marks the end of a response.
+        using var response = await rig.SendAsync(entrance, "unframed", HttpMethod.Post);
+        Assert.Equal("all", await response.Content.ReadAsStringAsync());
+
+        async Task<int> CountDeliveriesAsync(HttpRequestMessage request)
+        {
+            var before = rig.Servers.Sum(server => server.Crashes);
+            await Assert.ThrowsAsync<HttpRequestException>(async () => (await rig.SendAsync(entrance, request)).EnsureSuccessStatusCode());
+            return rig.Servers.Sum(server => server.Crashes) - before;
+        }
+    }
+
+    [Theory, InlineData("POST", false), InlineData("DELETE", false), InlineData("GET", true)]
+    public async Task The_cli_resends_only_a_read(string method, bool isResent)
+    {
+        using var server = new PathServer();
+        using var client = new NodeClient($"http://127.0.0.1:{server.Port}");
+        using var request = new HttpRequestMessage(new HttpMethod(method), "drop");
+        await Assert.ThrowsAsync<CliFailure>(() => client.SendAsync(request, default));
+        Assert.InRange(server.Crashes, isResent ? 2 : 1, isResent ? int.MaxValue : 1);
     }
 
     [Theory, InlineData("discovery"), InlineData("handler"), MemberData(nameof(ByKey))]

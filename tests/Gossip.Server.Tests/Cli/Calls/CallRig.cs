@@ -45,7 +45,15 @@ sealed class CallRig : IAsyncDisposable
         return rig;
     }
 
-    public Task<HttpResponseMessage> SendAsync(string entrance, string path, HttpMethod? method = null, CancellationToken cancel = default)
+    public Task<HttpResponseMessage> SendAsync(
+        string entrance, string path, HttpMethod? method = null, CancellationToken cancel = default) =>
+        SendAsync(entrance, Request(entrance, path, method), cancel);
+
+    public Task<HttpResponseMessage> SendAsync(string entrance, HttpRequestMessage request, CancellationToken cancel = default) =>
+        clients.GetRequiredService<IHttpClientFactory>().CreateClient(entrance)
+            .SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancel);
+
+    public HttpRequestMessage Request(string entrance, string path, HttpMethod? method)
     {
         var request = new HttpRequestMessage(method ?? HttpMethod.Get, entrance switch
         {
@@ -57,8 +65,7 @@ sealed class CallRig : IAsyncDisposable
         });
         if (entrance == "shard") request.WithShardKey("key");
         if (entrance == "instance") request.WithInstanceKey("key");
-        return clients.GetRequiredService<IHttpClientFactory>().CreateClient(entrance)
-            .SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancel);
+        return request;
     }
 
     public async ValueTask DisposeAsync()
@@ -85,6 +92,8 @@ sealed class CallRig : IAsyncDisposable
         services.ConfigureHttpClientDefaults(http => http.ConfigurePrimaryHttpMessageHandler(
             () => new SocketsHttpHandler { UseProxy = false, ResponseDrainTimeout = TimeSpan.Zero }));
         foreach (var name in (string[])["discovery", "shard", "instance"]) services.AddHttpClient(name).AddGossipDiscovery();
+        services.AddHttpClient("own-primary").AddGossipDiscovery()
+            .ConfigurePrimaryHttpMessageHandler(() => new HttpClientHandler { UseProxy = false });
         services.AddHttpClient("handler").ConfigurePrimaryHttpMessageHandler(GossipHttp.CreateHandler);
         services.AddHttpClient("adapter").AddServiceDiscovery();
         clients = services.BuildServiceProvider();
