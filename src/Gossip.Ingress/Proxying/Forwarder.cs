@@ -96,6 +96,9 @@ sealed class Forwarder(IHttpForwarder yarp, HttpMessageInvoker client)
                 request.Headers.TryAddWithoutValidation("Connection", "Upgrade");
                 request.Headers.TryAddWithoutValidation("Upgrade", protocol);
             }
+            // YARP adds its own key when it turns an HTTP/2 WebSocket into an upgrade, and a pod rejects two.
+            if (context.Features.Get<IHttpExtendedConnectFeature>() is { IsExtendedConnect: true })
+                request.Headers.Remove("Sec-WebSocket-Key");
             request.Headers.Remove("Host");
             var host = rules.Host is { } own ? call.Expand(own) : call.Authority;
             if (host.Length > 0) request.Headers.TryAddWithoutValidation("Host", host);

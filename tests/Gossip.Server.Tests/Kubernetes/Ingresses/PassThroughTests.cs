@@ -86,9 +86,7 @@ public sealed class PassThroughTests : IAsyncLifetime
     public async Task A_pod_that_speaks_HTTP_2_gets_a_large_body_and_its_trailers_arrive(string protocol)
     {
         TestSystem.RequireLinux(TestSystem.LoopbackRange);
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        using var certificate = new CertificateRequest("CN=shop.test", key, HashAlgorithmName.SHA256)
-            .CreateSelfSigned(DateTimeOffset.UtcNow.AddHours(-1), DateTimeOffset.UtcNow.AddHours(1));
+        using var certificate = CreateCertificate();
         var builder = WebApplication.CreateEmptyBuilder(new());
         builder.WebHost.UseKestrel(kestrel => kestrel.Listen(IPAddress.Parse("127.1.0.1"), 0, listen =>
         {
@@ -103,6 +101,49 @@ public sealed class PassThroughTests : IAsyncLifetime
         });
         await pod.StartAsync();
         await rig.DeployAsync("web", new Uri(pod.Urls.Single()).Port);
+        using var client = await RouteHttp2Async(certificate, protocol);
+        using var body =
+            new ByteArrayContent(RandomNumberGenerator.GetBytes(40_000)) { Headers = { ContentType = new("application/grpc") } };
+
+        using var response = await client.PostAsync((await rig.UrlsAsync())[1], body);
+
+        Assert.Equal(await body.ReadAsByteArrayAsync(), await response.Content.ReadAsByteArrayAsync());
+        Assert.Equal(["0"], response.TrailingHeaders.GetValues("grpc-status"));
+    }
+
+    /// <summary>Envoy keeps the client's key when it turns an upgrade into HTTP/2.</summary>
+    [Fact]
+    public async Task A_WebSocket_over_HTTP_2_reaches_the_pod_with_one_key()
+    {
+        var builder = WebApplication.CreateEmptyBuilder(new());
+        TestSystem.RequireLinux(TestSystem.LoopbackRange);
+        builder.WebHost.UseKestrel(kestrel => kestrel.Listen(IPAddress.Parse("127.1.0.1"), 0));
+        await using var pod = builder.Build();
+        pod.UseWebSockets().Run(context => context.WebSockets.AcceptWebSocketAsync());
+        await pod.StartAsync();
+        await rig.DeployAsync("web", new Uri(pod.Urls.Single()).Port);
+        using var certificate = CreateCertificate();
+        using var client = await RouteHttp2Async(certificate, "HTTP");
+        using var request = new HttpRequestMessage(HttpMethod.Connect, (await rig.UrlsAsync())[1]) { Version = HttpVersion.Version20 };
+        request.Headers.Protocol = "websocket";
+        request.Headers.Add("Sec-WebSocket-Version", "13");
+        request.Headers.Add("Sec-WebSocket-Key", Convert.ToBase64String(new byte[16]));
+
+        using var response = await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
+    }
+
+    static X509Certificate2 CreateCertificate()
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        return new CertificateRequest("CN=shop.test", key, HashAlgorithmName.SHA256)
+            .CreateSelfSigned(DateTimeOffset.UtcNow.AddHours(-1), DateTimeOffset.UtcNow.AddHours(1));
+    }
+
+    async Task<HttpClient> RouteHttp2Async(X509Certificate2 certificate, string protocol)
+    {
+        using var key = certificate.GetECDsaPrivateKey()!;
         await rig.CreateAsync("/api/v1/namespaces/default/secrets", $$$"""
             {"metadata":{"name":"tls"},"data":{"tls.crt":"{{{Base64(certificate.ExportCertificatePem())}}}",
              "tls.key":"{{{Base64(key.ExportPkcs8PrivateKeyPem())}}}"}}
@@ -111,18 +152,11 @@ public sealed class PassThroughTests : IAsyncLifetime
             {"metadata":{"name":"grpc","annotations":{"nginx.ingress.kubernetes.io/backend-protocol":"{{{protocol}}}"}},
              "spec":{"tls":[{"secretName":"tls"}],"defaultBackend":{"service":{"name":"web","port":{"number":80} } } } }
             """);
-        using var client = new HttpClient(new SocketsHttpHandler
+        return new HttpClient(new SocketsHttpHandler
         {
             SslOptions = { RemoteCertificateValidationCallback = (_, shown, _, _) => shown?.Subject == "CN=shop.test" },
         })
         { DefaultRequestVersion = HttpVersion.Version20, DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact };
-        using var body =
-            new ByteArrayContent(RandomNumberGenerator.GetBytes(40_000)) { Headers = { ContentType = new("application/grpc") } };
-
-        using var response = await client.PostAsync((await rig.UrlsAsync())[1], body);
-
-        Assert.Equal(await body.ReadAsByteArrayAsync(), await response.Content.ReadAsByteArrayAsync());
-        Assert.Equal(["0"], response.TrailingHeaders.GetValues("grpc-status"));
 
         static string Base64(string pem) => Convert.ToBase64String(Encoding.ASCII.GetBytes(pem));
     }
