@@ -77,10 +77,8 @@ sealed class LinkForwarder(GossipNode node, HostFinder finder, RoutingErrors err
         return new Hop(next.Location.Id, reason, (request.Hop?.Count ?? 0) + 1, request.Waited, hasReachedEndpoint);
     }
 
-    /// <summary>Not PUT or DELETE: a paused host could still apply its copy after later requests.</summary>
     bool IsSafeToRepeat(ArrivedRequest request, RequestRelay relay) =>
-        request.Original.Method is "GET" or "HEAD" or "OPTIONS" or "TRACE" or "QUERY"
-        && !relay.HasReadBody && !finder.OutOfTime.IsCancellationRequested;
+        SendOnce.IsSafeMethod(request.Original.Method) && !relay.HasReadBody && !finder.OutOfTime.IsCancellationRequested;
 
     static RoutingException Broken(CallLink link) =>
         new(StatusCodes.Status502BadGateway, $"no response came from the instance's host: {link.CloseReason ?? "a host is stopping"}");

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Net;
 using System.Text;
-using System.Text.RegularExpressions;
 using Gossip.Core.Membership;
 using Gossip.Node.Calls;
 using Gossip.Node.Cluster;
@@ -15,7 +14,7 @@ using Yarp.ReverseProxy.Forwarder;
 namespace Gossip.AspNetCore;
 
 /// <summary>Forwards requests over plain HTTP with YARP, to hosts of 0.5.0 and to those without this package.</summary>
-sealed partial class InstanceForwarder(
+sealed class InstanceForwarder(
     ClusterNames names, ForwardedClient clients, HostFinder finder, RoutingErrors errors, IServiceProvider services) : IDisposable
 {
     /// <summary>No timeout, as on the instance's own host. The death of a host ends its requests.</summary>
@@ -69,7 +68,7 @@ sealed partial class InstanceForwarder(
             + "and this host listens only for HTTPS. Give that host Gossip.AspNetCore 0.6 or later, or set its HttpPort.");
     }
 
-    public async Task ForwardAsync(LocalRequest local)
+    public async Task ForwardAsync(LocalRequest local, OriginalRequest original)
     {
         var request = local.Arrived;
         var http = request.Http;
@@ -87,7 +86,7 @@ sealed partial class InstanceForwarder(
         };
         using var call = names.Call(target, id.Set, HttpPorts.Default);
         using var sender = new Sender(http, request.Body?.Whole() ?? Stream.Null, handler, call, target, stopping);
-        await Forwarder.SendAsync(http, $"http://{id.Set}", sender, Config, new Transformer(request, clients), finder.OutOfTime);
+        await Forwarder.SendAsync(http, $"http://{id.Set}", sender, Config, new Transformer(request, original, clients), finder.OutOfTime);
         if (http.GetForwarderErrorFeature()?.Exception is not { } error) return;
         var isCutShort = error is OperationCanceledException && !target.IsWaiting;
         errors.Fail(request, id.Set, isCutShort ? new IOException("this host stopped before the response came", error) : error);
@@ -115,14 +114,6 @@ sealed partial class InstanceForwarder(
         && contentType.StartsWith("application/grpc", StringComparison.OrdinalIgnoreCase)
         && !contentType.StartsWith("application/grpc-web", StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>The path and query, escaped so that the next server decodes them as this one did.</summary>
-    static string TargetOf(OriginalRequest request) => request.RawTarget is ['/', ..] raw
-        ? raw.Replace("\\", "%5C", StringComparison.Ordinal).Replace("#", "%23", StringComparison.Ordinal)
-        : new PathString(LiteralPercent().Replace(request.PathBase + request.Path, "%25")).Add(new QueryString(request.Query));
-
-    [GeneratedRegex("%(?!2[Ff])")]
-    private static partial Regex LiteralPercent();
-
     int FindOwnPort()
     {
         var urls = services.GetService<IServer>()?.Features.Get<IServerAddressesFeature>()?.Addresses ?? [];
@@ -131,14 +122,13 @@ sealed partial class InstanceForwarder(
         return names.Node.App.Sandbox is null && addresses.Exists(address => address.Scheme == "https") ? 0 : HttpPorts.Default;
     }
 
-    sealed class Transformer(ArrivedRequest request, ForwardedClient clients) : HttpTransformer
+    sealed class Transformer(ArrivedRequest request, OriginalRequest original, ForwardedClient clients) : HttpTransformer
     {
         public override async ValueTask TransformRequestAsync(
             HttpContext httpContext, HttpRequestMessage proxyRequest, string destinationPrefix, CancellationToken cancellationToken)
         {
             await base.TransformRequestAsync(httpContext, proxyRequest, destinationPrefix, cancellationToken);
-            var original = request.Original;
-            proxyRequest.RequestUri = new Uri(destinationPrefix + TargetOf(original));
+            proxyRequest.RequestUri = new Uri(destinationPrefix + LegacyUrl.TargetOf(original));
             proxyRequest.Headers.Remove("Expect");
             proxyRequest.Headers.TryAddWithoutValidation(ForwardedClient.Header, clients.Describe(original, proxyRequest.Method.Method));
         }

@@ -85,11 +85,12 @@ sealed class InstanceWaker(ClusterNames names, HostFinder finder, LinkForwarder 
         if (link is not null) forwarder.ForwardLater(request, local.Route, local.Key, first: null);
         else
         {
-            // The forwarder makes a call of its own, and this one would hold up a drain meanwhile.
             legacy.RequirePort(target.Host!);
+            var original = LegacyUrl.WithStoredKey(local);
+            // The forwarder makes a call of its own, and this one would hold up a drain meanwhile.
             call.Dispose();
-            if (isGateway) await legacy.ForwardAsync(local);
-            else request.ForwardLater(() => legacy.ForwardAsync(local));
+            if (isGateway) await legacy.ForwardAsync(local, original);
+            else request.ForwardLater(() => legacy.ForwardAsync(local, original));
         }
         return true;
     }
