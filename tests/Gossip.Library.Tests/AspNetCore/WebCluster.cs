@@ -51,6 +51,7 @@ sealed class WebCluster : IAsyncDisposable
         var builder = WebApplication.CreateEmptyBuilder(new() { EnvironmentName = Environments.Production, ContentRootPath = Root });
         builder.WebHost.UseKestrelCore().UseKestrelHttpsConfiguration();
         builder.Logging.AddProvider(new WarningLogger(name, warnings));
+        builder.Services.AddSingleton<IHostLifetime, NoSignals>();
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = TimeSpan.FromSeconds(5));
         builder.Services.AddRouting().AddGossip(gossip =>
         {
@@ -76,6 +77,14 @@ sealed class WebCluster : IAsyncDisposable
     {
         await Task.WhenAll(apps.Select(app => app.DisposeAsync().AsTask())).WaitAsync(TestTimeout.Hang);
         Directory.Delete(Root, recursive: true);
+    }
+
+    /// <summary>The default lifetime would keep SIGTERM and Ctrl+C from ending the test run.</summary>
+    sealed class NoSignals : IHostLifetime
+    {
+        public Task WaitForStartAsync(CancellationToken cancel) => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancel) => Task.CompletedTask;
     }
 
     sealed class WarningLogger(string host, ConcurrentQueue<string> lines) : ILoggerProvider, ILogger

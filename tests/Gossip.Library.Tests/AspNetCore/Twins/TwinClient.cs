@@ -7,7 +7,10 @@ namespace Gossip.AspNetCore.Tests.Twins;
 /// <summary>A client with its own connections and cookies, for one host and key. It calls every host <c>app.test</c>.</summary>
 sealed class TwinClient : DelegatingHandler
 {
-    readonly CancellationTokenSource timeout = new(WebCluster.Timeout);
+    // After one timeout the run has failed anyway, so further rows that hang get less time.
+    static volatile bool hasAnyTimedOut;
+
+    readonly CancellationTokenSource timeout = new(hasAnyTimedOut ? TimeSpan.FromSeconds(5) : WebCluster.Timeout);
     readonly TwinHost host;
     readonly string key;
     int requests;
@@ -109,6 +112,7 @@ sealed class TwinClient : DelegatingHandler
 
     protected override void Dispose(bool disposing)
     {
+        if (timeout.IsCancellationRequested) hasAnyTimedOut = true;
         timeout.Cancel();
         Journal.Dispose();
         base.Dispose(disposing);

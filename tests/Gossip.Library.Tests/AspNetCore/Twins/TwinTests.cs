@@ -78,7 +78,7 @@ public abstract class TwinTests(TwinCluster cluster)
         try
         {
             await row.SendAsync(client).WaitAsync(client.Cancel);
-            await client.UntilIdleAsync();
+            await client.UntilIdleAsync().WaitAsync(client.Cancel);
         }
         catch (Exception error)
         {
