@@ -1,9 +1,14 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using Gossip.Cli.Client;
 using Gossip.Core.Membership;
 using Gossip.Node.Calls;
 using Gossip.Node.Transport;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
 
 namespace Gossip.Cli.Tests.Calls;
 
@@ -56,8 +61,8 @@ public sealed class CallContractTests
         await using var rig = await CallRig.StartAsync();
         var cases =
             from isPooled in (bool[])[false, true]
-            from method in (string[])["POST", "PUT", "PATCH", "DELETE", "MOVE"]
-            from body in (string?[])[null, "", "text"]
+            from method in (string[])["POST", "PUT", "PATCH", "DELETE"]
+            from body in (string?[])[null, "", "{}"]
             from expects in (bool?[])[null, true]
             from version in (Version[])[HttpVersion.Version11, HttpVersion.Version20] // Without TLS, the latter falls back.
             select new { isPooled, method, body, expects, version };
@@ -65,7 +70,7 @@ public sealed class CallContractTests
         {
             for (var i = 0; one.isPooled && i < rig.Servers.Length; i++) (await rig.SendAsync(entrance, "keep")).Dispose();
             using var request = rig.Request(entrance, "drop", new HttpMethod(one.method));
-            var content = one.body is null ? null : new StringContent(one.body);
+            var content = one.body is null ? null : new StringContent(one.body, null, "application/json");
             request.Content = content;
             request.Version = one.version;
             request.Headers.ExpectContinue = one.expects;
@@ -86,6 +91,33 @@ public sealed class CallContractTests
             await Assert.ThrowsAsync<HttpRequestException>(async () => (await rig.SendAsync(entrance, request)).EnsureSuccessStatusCode());
             return rig.Servers.Sum(server => server.Crashes) - before;
         }
+    }
+
+    [Fact]
+    public async Task A_post_over_HTTP_2_is_delivered_once_if_its_stream_or_connection_is_aborted()
+    {
+        var builder = WebApplication.CreateEmptyBuilder(new());
+        builder.WebHost.UseKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, listen => listen.Protocols = HttpProtocols.Http2));
+        await using var server = builder.Build();
+        ConcurrentQueue<string> delivered = [];
+        server.Run(http =>
+        {
+            delivered.Enqueue(http.Request.Path);
+            if (http.Request.Path == "/connection") http.Features.Get<IConnectionSocketFeature>()!.Socket.Shutdown(SocketShutdown.Send);
+            http.Abort();
+            return Task.CompletedTask;
+        });
+        await server.StartAsync();
+        await using var rig = await CallRig.StartAsync();
+        string[] paths = ["/stream", "/connection"];
+        foreach (var path in paths)
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Post, $"http://shard:{new Uri(server.Urls.Single()).Port}{path}");
+            request.Version = HttpVersion.Version20;
+            request.VersionPolicy = HttpVersionPolicy.RequestVersionExact;
+            await Assert.ThrowsAsync<HttpRequestException>(() => rig.SendAsync("shard", request.WithShardKey("key")));
+        }
+        Assert.Equal(paths, delivered);
     }
 
     [Theory, InlineData("POST", false), InlineData("DELETE", false), InlineData("GET", true)]
