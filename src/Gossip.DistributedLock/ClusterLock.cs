@@ -1,3 +1,4 @@
+using Gossip.Core.Primitives;
 using Medallion.Threading;
 
 namespace Gossip.DistributedLock;
@@ -16,7 +17,7 @@ sealed class ClusterLock(IGossipLocks locks, TimeProvider time, string name) : I
     public async ValueTask<IDistributedSynchronizationHandle> AcquireAsync(
         TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
         await TryAcquireAsync(timeout ?? Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false)
-            ?? throw new TimeoutException($"Lock '{name}' was not acquired in time: it is held.");
+            ?? throw new TimeoutException($"Lock '{ShownText.Of(name)}' was not acquired in time: it is held.");
 
     public async ValueTask<IDistributedSynchronizationHandle?> TryAcquireAsync(
         TimeSpan timeout = default, CancellationToken cancellationToken = default)

@@ -1,4 +1,5 @@
 using System.Text;
+using Gossip.Core.Primitives;
 using Gossip.Core.Queues;
 using Gossip.Node;
 using Gossip.Node.Queues;
@@ -50,7 +51,8 @@ sealed class GossipOutbox(GossipNode node, IEnumerable<OutboxSource> sources) : 
         if (context.Database.CurrentTransaction is not null || CommitWatcher.AmbientOf(context) is not null)
         {
             if (job.Key is not null && HasUnsavedPredecessor(context, job))
-                throw new InvalidOperationException($"An earlier job with the key '{job.Key}' was enqueued before this transaction, and "
+                throw new InvalidOperationException(
+                $"An earlier job with the key '{ShownText.Of(job.Key)}' was enqueued before this transaction, and "
                     + "is not saved yet. Call SaveChanges first, so that they keep their order.");
             return false;
         }

@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using System.Text;
+using Gossip.Core.Primitives;
 using Gossip.Core.Queues;
 using Gossip.Node;
 using Gossip.Node.Queues;
@@ -87,7 +88,7 @@ sealed partial class JobMover(OutboxTable table, OutboxHealth health, GossipNode
         var changed = failed.Where(outcome => outcome.Error!.Message != outcome.Job.Error);
         foreach (var rows in changed.GroupBy(outcome => outcome.Error!.Message, outcome => outcome.Job.Sequence))
         {
-            LogRejected(logger, rows.Count(), queue, rows.First(), rows.Key);
+            LogRejected(logger, rows.Count(), queue, rows.First(), ShownText.Of(rows.Key));
             await table.SetErrorAsync([.. rows], rows.Key, stop);
         }
     }

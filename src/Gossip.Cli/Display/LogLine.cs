@@ -1,4 +1,5 @@
 using System.Globalization;
+using Gossip.Core.Primitives;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Logging.Console;

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Gossip.Core.Primitives;
 
 namespace Gossip.Cli.Display;
 

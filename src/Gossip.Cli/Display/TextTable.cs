@@ -1,3 +1,4 @@
+using Gossip.Core.Primitives;
 using Spectre.Console;
 using Spectre.Console.Rendering;
 

@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
+using Gossip.Core.Primitives;
 using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Cli.Services;

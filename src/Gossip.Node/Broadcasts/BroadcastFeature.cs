@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using Gossip.Core.Broadcasts;
 using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
 using Gossip.Node.Features;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -40,7 +41,7 @@ sealed partial class BroadcastFeature : IHostFeature
         dropped.Add(count, new KeyValuePair<string, object?>("reason", reason));
         if (loggedAt.TryGetValue(reason, out var last) && time.GetElapsedTime(last) < LogInterval) return;
         loggedAt[reason] = time.GetTimestamp();
-        LogDropped(cause);
+        LogDropped(ShownText.Of(cause));
     }
 
     [LoggerMessage(260, LogLevel.Warning, "broadcasts were dropped: {Cause}")]

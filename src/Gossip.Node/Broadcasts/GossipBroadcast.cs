@@ -1,6 +1,7 @@
 using System.Text;
 using Gossip.Core.Broadcasts;
 using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
 using Gossip.Node.Queues;
 
 namespace Gossip.Node.Broadcasts;
@@ -34,7 +35,7 @@ sealed class GossipBroadcast(GossipNode node, Subscriptions subscriptions) : IGo
     {
         CheckTopic(topic);
         if (message.Length > Broadcast.MaxBodyBytes)
-            throw new ArgumentException($"The message for '{topic}' takes {message.Length} bytes, and the limit is "
+            throw new ArgumentException($"The message for '{ShownText.Of(topic)}' takes {message.Length} bytes, and the limit is "
                 + $"{Broadcast.MaxBodyBytes} (1 MiB). Store it elsewhere and send a key.", nameof(message));
         cancel.ThrowIfCancellationRequested();
         var running = await node.StartedAsync(cancel).ConfigureAwait(false);

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using Gossip.Core.Instances;
 using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
 using Gossip.Node.Features;
 using Gossip.Node.Locks;
 using Gossip.Node.Queues;
@@ -56,7 +57,7 @@ sealed partial class InstanceFeature(FeatureContext context, LockFeature locks, 
         }
         catch (Exception ended) when (ended is OperationCanceledException or TimeoutException)
         {
-            if (ended is TimeoutException) LogAbandoned(context.App.Logger, workload.Name, instance.Key);
+            if (ended is TimeoutException) LogAbandoned(context.App.Logger, workload.Name, ShownText.Of(instance.Key));
             return new WorkResult(WorkOutcome.Interrupted);
         }
     }
@@ -82,13 +83,13 @@ sealed partial class InstanceFeature(FeatureContext context, LockFeature locks, 
             Code = CallAsync,
             LogEnd = end =>
             {
-                if (end.Error is not null) LogFailed(logger, name, key, end.Error);
+                if (end.Error is not null) LogFailed(logger, name, ShownText.Of(key), end.Error);
             },
         };
 
         async Task CallAsync(IServiceProvider services, CancellationToken stop)
         {
-            LogStarting(logger, name, key);
+            LogStarting(logger, name, ShownText.Of(key));
             var instance = new InstanceContext
             {
                 Name = name,
@@ -112,7 +113,7 @@ sealed partial class InstanceFeature(FeatureContext context, LockFeature locks, 
                 if (!handler.Options.WaitForReady && !code.IsCompleted) instance.SetReady();
                 await code;
                 if (stop.IsCancellationRequested) return;
-                LogReturned(logger, name, key);
+                LogReturned(logger, name, ShownText.Of(key));
                 await run.FinishAsync();
             }
             finally

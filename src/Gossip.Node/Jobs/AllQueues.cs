@@ -1,4 +1,5 @@
 using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
 using Gossip.Core.Queues;
 using Gossip.Core.Survey;
 using Gossip.Node.Queues;
@@ -34,9 +35,10 @@ sealed class AllQueues(GossipJobs jobs, QueueCaller caller, HostsSurveyed hosts)
         {
             [var only] => only,
             [] when hosts.MissingHomes.IsEmpty => null,
-            [] => throw Unavailable($"job {id} may be on {string.Join(", ", hosts.MissingHomes)}, which cannot be reached"),
+            [] => throw Unavailable($"job {ShownText.Of(id)} may be on {string.Join(", ", hosts.MissingHomes)}, which cannot be reached"),
             var several => throw new QueueException(QueueError.Ambiguous,
-                $"the queues {string.Join(", ", several.Select(job => job.Queue))} each have a job {id}. Pass the queue's name too"),
+                $"the queues {string.Join(", ", several.Select(job => job.Queue))} each have a job {ShownText.Of(id)}. "
+                + "Pass the queue's name too"),
         };
 
     /// <summary>The latest job with the id in each queue that has one.</summary>

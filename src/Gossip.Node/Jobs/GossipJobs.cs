@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Core.Kinds;
 using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
 using Gossip.Core.Queues;
 using Gossip.Core.Requests;
 using Gossip.Node.Queues;
@@ -63,7 +64,8 @@ sealed class GossipJobs : IGossipJobs
         var found = await CallJobAsync(QueueOperation.Find, queue, id, cancel).ConfigureAwait(false);
         if (found.Items is not [{ IsFinal: true, Details: var finished }]) return false;
         if (finished.Payload.IsEmpty)
-            throw new QueueException(QueueError.NoPayload, $"queue {queue}: job {id} cannot run again, because its payload was not kept. "
+            throw new QueueException(QueueError.NoPayload,
+                $"queue {queue}: job {ShownText.Of(id)} cannot run again, because its payload was not kept. "
                 + "That needs KeepPayloads in the queue's options before the job ends, and release 0.6 on all hosts. "
                 + $"A queue keeps the latest {QueueLimits.QueueBytes >> 20} MiB");
         // A final state wins over any later version, so this is a new item. As a unique job, it is added once if two callers race.

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Gossip.Core.Primitives;
 using Gossip.Core.Queues;
 using Microsoft.Extensions.Logging;
 
@@ -27,7 +28,7 @@ sealed partial class StartupSchedules(GossipNode node, ILogger logger)
         catch (TimeoutException)
         {
             pending[name] = stored;
-            LogPending(logger, name);
+            LogPending(logger, ShownText.Of(name));
             return null;
         }
     }
@@ -39,7 +40,8 @@ sealed partial class StartupSchedules(GossipNode node, ILogger logger)
         await stored.WaitAsync(QueueClient.Timeout, node.App.Time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancel.ThrowIfCancellationRequested();
         if (!stored.IsCompleted)
-            throw new QueueException(QueueError.Unavailable, $"schedule '{name}' is not stored yet. Check the hosts' network and disks");
+            throw new QueueException(QueueError.Unavailable,
+                $"schedule '{ShownText.Of(name)}' is not stored yet. Check the hosts' network and disks");
     }
 
     async Task<QueueItem> RepeatAsync(Task? earlier, Func<Task<QueueItem>> store)

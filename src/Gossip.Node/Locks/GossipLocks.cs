@@ -1,3 +1,5 @@
+using Gossip.Core.Primitives;
+
 namespace Gossip.Node.Locks;
 
 /// <summary><see cref="IGossipLocks"/> by this process's node.</summary>
@@ -19,7 +21,7 @@ sealed class GossipLocks(GossipNode node) : IGossipLocks
         TimeSpan? wait = timeout == TimeSpan.Zero ? null : timeout > MaxTimeout ? Timeout.InfiniteTimeSpan : timeout;
         var locks = await FeatureAsync(name, cancel).ConfigureAwait(false);
         return await locks.AcquireAsync(LockScope.Lock, name, wait, cancel).ConfigureAwait(false)
-            ?? throw new TimeoutException($"Lock '{name}' was not acquired in time: it is held.");
+            ?? throw new TimeoutException($"Lock '{ShownText.Of(name)}' was not acquired in time: it is held.");
     }
 
     public async Task<IGossipLock?> TryAcquireAsync(string name, CancellationToken cancel = default)

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Gossip.Core.Locks;
 using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
 using Gossip.Core.State;
 using Gossip.Node.Features;
 using Gossip.Node.Metrics;
@@ -51,7 +52,7 @@ sealed partial class LockFeature : IHostFeature
             }
             catch (GossipRefusedException error)
             {
-                LogRejected(FullName(scope, name), error);
+                LogRejected(ShownText.Of(FullName(scope, name)), error);
                 await Task.Delay(RestartDelay.Max, context.App.Time, cancel).ConfigureAwait(false);
             }
     }
@@ -80,7 +81,7 @@ sealed partial class LockFeature : IHostFeature
             var why = await ReleaseAsync(held).ConfigureAwait(false);
             if (held.Outcome.Task is { IsCompletedSuccessfully: true, Result.Why: { Length: > 0 } reported }) why = reported;
             activity?.SetStatus(ActivityStatusCode.Error, why);
-            throw new TimeoutException($"Lock '{name}' was not acquired in time{(why.Length > 0 ? $": {why}" : "")}.");
+            throw new TimeoutException($"Lock '{ShownText.Of(name)}' was not acquired in time{(why.Length > 0 ? $": {why}" : "")}.");
         }
         finally
         {
@@ -111,7 +112,7 @@ sealed partial class LockFeature : IHostFeature
         await context.Loop.AskAsync(new FindLockHolder(FullName(scope, name)), cancel).ConfigureAwait(false) switch
         {
             LockHolderIs holder => holder.Node,
-            var other => throw new TimeoutException($"The holder of '{name}' is unknown: {((Refused)other).Message}."),
+            var other => throw new TimeoutException($"The holder of '{ShownText.Of(name)}' is unknown: {((Refused)other).Message}."),
         };
 
     public void OnEvent(HostEvent hostEvent)
@@ -127,7 +128,7 @@ sealed partial class LockFeature : IHostFeature
         }
         held.Lose(context.App);
         losses.Add(1);
-        LogLost(FullName(held.Scope, held.Name), change.Why);
+        LogLost(ShownText.Of(FullName(held.Scope, held.Name)), change.Why);
     }
 
     public async Task StopAsync(CancellationToken timeout)

@@ -8,11 +8,14 @@ sealed partial class NoteLog(ILogger logger)
 {
     public void Write(in NodeNote note)
     {
+        // Either may quote a job's id or a lock's name.
+        var subject = ShownText.Of(note.Subject);
+        var detail = ShownText.Of(note.Detail);
         switch (note.Level)
         {
-            case NoteLevel.Debug: Debug(note.Event, note.Subject, note.Detail); break;
-            case NoteLevel.Information: Information(note.Event, note.Subject, note.Detail); break;
-            case NoteLevel.Warning: Warning(note.Event, note.Subject, note.Detail); break;
+            case NoteLevel.Debug: Debug(note.Event, subject, detail); break;
+            case NoteLevel.Information: Information(note.Event, subject, detail); break;
+            case NoteLevel.Warning: Warning(note.Event, subject, detail); break;
         }
     }
 

@@ -1,3 +1,4 @@
+using Gossip.Core.Primitives;
 using Gossip.Core.Queues;
 
 namespace Gossip.Node.Queues;
@@ -29,14 +30,14 @@ class GossipJob(QueueCaller caller, JobRef job, bool isDuplicate) : IGossipJob
             { Items: [{ State: ItemState.Dead } item] } => throw Error(QueueError.Failed, $"is a dead letter: {item.Error}"),
             { Items: [{ State: ItemState.Deleted }] } => throw Error(QueueError.Failed, "was a dead letter, and has been deleted"),
             { Items: [{ State: ItemState.Cancelled, Error: var why }] } =>
-                throw Error(QueueError.Cancelled, why.Length == 0 ? "was cancelled" : $"was cancelled: {why}"),
+                throw Error(QueueError.Cancelled, why.Length == 0 ? "was cancelled" : $"was cancelled: {ShownText.Of(why)}"),
             _ => throw Error(QueueError.Expired, "has finished, but its outcome is no longer kept. Ask sooner, or raise Retention"),
         };
         IsKnownToHaveSucceeded = true;
         return result;
     }
 
-    QueueException Error(QueueError error, string what) => new(error, $"queue {job.Queue}: item {job.Id} {what}");
+    QueueException Error(QueueError error, string what) => new(error, $"queue {job.Queue}: item {ShownText.Of(job.Id)} {what}");
 }
 
 sealed class GossipJob<TResult>(QueueFeature feature, JobRef job, bool isDuplicate)
@@ -45,5 +46,6 @@ sealed class GossipJob<TResult>(QueueFeature feature, JobRef job, bool isDuplica
     public async Task<TResult> ResultAsync(CancellationToken cancel = default) =>
         await WatchAsync(cancel).ConfigureAwait(false) is { IsEmpty: false } result
             ? feature.Json.Read<TResult>(result)
-            : throw new InvalidOperationException($"queue {Ref.Queue}: item {Id} has succeeded, but its handler returns no result");
+            : throw new InvalidOperationException(
+                $"queue {Ref.Queue}: item {ShownText.Of(Id)} has succeeded, but its handler returns no result");
 }

@@ -1,4 +1,5 @@
 using System.Text;
+using Gossip.Core.Primitives;
 using Gossip.Core.Queues;
 using Gossip.Core.Templates;
 
@@ -37,7 +38,8 @@ static class QueueArguments
         foreach (var (name, value) in headers)
         {
             if (string.IsNullOrEmpty(name)) throw new ArgumentException("A header needs a name", nameof(headers));
-            if (value is null) throw new ArgumentException($"The header '{name}' is null. Leave it out instead", nameof(headers));
+            if (value is null)
+                throw new ArgumentException($"The header '{ShownText.Of(name)}' is null. Leave it out instead", nameof(headers));
             bytes += (long)StrictUtf8.GetByteCount(name) + StrictUtf8.GetByteCount(value);
         }
         if (bytes > QueueLimits.HeaderBytes)

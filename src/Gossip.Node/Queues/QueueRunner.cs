@@ -145,10 +145,10 @@ sealed partial class QueueRunner(string queue, QueueHandler handler, FeatureCont
     void LogEnd(QueueItem item, int attempt, WorkResult end)
     {
         if (end.Error is not { } error || end.Outcome == WorkOutcome.Postponed) return;
-        if (end.Outcome == WorkOutcome.Interrupted) LogInterrupted(logger, queue, item.Id, error);
+        if (end.Outcome == WorkOutcome.Interrupted) LogInterrupted(logger, queue, ShownText.Of(item.Id), error);
         else if (attempt >= handler.Options.MaxAttempts || error is PermanentFailureException)
-            LogDead(logger, queue, item.Id, attempt, error);
-        else LogFailed(logger, queue, item.Id, attempt, handler.Options.MaxAttempts, error);
+            LogDead(logger, queue, ShownText.Of(item.Id), attempt, error);
+        else LogFailed(logger, queue, ShownText.Of(item.Id), attempt, handler.Options.MaxAttempts, error);
     }
 
     async Task<byte[]> HandleAsync(ReadOnlyMemory<byte> body, QueueContext given, CancellationToken stop)

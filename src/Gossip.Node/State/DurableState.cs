@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text;
 using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
 using Gossip.Core.State;
 using Gossip.Node.Queues;
 
@@ -69,7 +70,8 @@ sealed class DurableState(string group, long token, Lazy<QueueJson> json, Func<R
         {
             var change = changes[index] = new StateEntry(Checked(key), serialize(json.Value));
             if (change.Value.Length > StateLimits.ValueBytes)
-                throw Error(StateError.TooLarge, $"the value of '{key}' takes {change.Value.Length} bytes as JSON, and the limit is "
+                throw Error(StateError.TooLarge,
+                $"the value of '{ShownText.Of(key)}' takes {change.Value.Length} bytes as JSON, and the limit is "
                     + $"{StateLimits.ValueBytes >> 10} KiB. Split it over several keys");
             if ((bytes += change.Size) > StateLimits.BatchBytes)
                 throw Error(StateError.TooLarge, $"a batch may take {StateLimits.BatchBytes >> 10} KiB, counting its keys, its values and "
@@ -104,5 +106,5 @@ sealed class DurableState(string group, long token, Lazy<QueueJson> json, Func<R
             : throw Error(StateError.TooLarge, $"a key may take {StateLimits.KeyBytes} bytes of UTF-8. Use a hash of a longer one");
     }
 
-    StateException Error(StateError error, string what) => new(error, $"state of {group}: {what}");
+    StateException Error(StateError error, string what) => new(error, $"state of {ShownText.Of(group)}: {what}");
 }

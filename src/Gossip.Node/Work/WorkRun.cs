@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Diagnostics;
+using Gossip.Core.Primitives;
 using Gossip.Node.Queues;
 using Microsoft.Extensions.Logging;
 
@@ -54,11 +55,11 @@ sealed record WorkRun(WorkKind Kind, string Name, string Id, int Attempt, ILogge
     {
         yield return new("WorkKind", KindName);
         yield return new("WorkName", Name);
-        yield return new("WorkId", Id);
+        yield return new("WorkId", ShownText.Of(Id));
         yield return new("WorkAttempt", Attempt);
     }
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
-    public override string ToString() => $"{KindName} {Name} ({Id}, attempt {Attempt})";
+    public override string ToString() => $"{KindName} {Name} ({ShownText.Of(Id)}, attempt {Attempt})";
 }

@@ -1,3 +1,5 @@
+using Gossip.Core.Primitives;
+
 namespace Gossip.Core.Ports;
 
 /// <summary>A promise that is not being kept right now. Health checks, metrics and node conditions show these.</summary>
@@ -5,6 +7,9 @@ namespace Gossip.Core.Ports;
 /// <param name="Message">The cause and the remedy.</param>
 sealed record HealthProblem(string Type, string Message)
 {
+    /// <summary>Escaped, because it may quote a job's id or a lock's name.</summary>
+    public string Message { get; init; } = ShownText.Of(Message);
+
     /// <summary>Another node would serve requests better, so the readiness check fails.</summary>
     public bool FailsReadiness { get; init; }
 }

@@ -94,7 +94,8 @@ sealed class JobDependencies(QueueHost host, QueueStore store, OwnerCalls calls,
                 ItemState.Succeeded => child.To(child.State, now, Math.Max(0, entry.Due - now.UnixMilliseconds)),
                 null => child.To(ItemState.Dead, now) with
                 {
-                    Error = $"it waited for {worst}, which is lost or finished too long ago to tell how. Retry this job to run it anyway",
+                    Error = $"it waited for {ShownText.Of(worst.ToString())}, which is lost or finished too long ago to tell how. "
+                    + "Retry this job to run it anyway",
                 },
                 ItemState.Deleted => child.Finish(ItemState.Cancelled, now, retention()) with
                 {

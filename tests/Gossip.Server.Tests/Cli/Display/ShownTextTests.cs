@@ -1,4 +1,5 @@
 using Gossip.Cli.Display;
+using Gossip.Core.Primitives;
 
 namespace Gossip.Cli.Tests.Display;
 

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 
-namespace Gossip.Cli.Display;
+namespace Gossip.Core.Primitives;
 
 /// <summary>
 /// Text from outside as one line that a terminal only shows. A name or message with an escape sequence in it could move the cursor,
