@@ -119,7 +119,7 @@ public sealed class PassThroughTests : IAsyncLifetime
         TestSystem.RequireLinux(TestSystem.LoopbackRange);
         builder.WebHost.UseKestrel(kestrel => kestrel.Listen(IPAddress.Parse("127.1.0.1"), 0));
         await using var pod = builder.Build();
-        pod.UseWebSockets().Run(context => context.WebSockets.AcceptWebSocketAsync());
+        pod.UseWebSockets().Run(async context => await context.WebSockets.AcceptWebSocketAsync());
         await pod.StartAsync();
         await rig.DeployAsync("web", new Uri(pod.Urls.Single()).Port);
         using var certificate = CreateCertificate();
