@@ -23,7 +23,6 @@ static class CounterHosts
         builder.Services.AddGossip(gossip =>
         {
             GossipHosts.Configure(gossip, args);
-            gossip.HttpPort = int.Parse(args[^1]);
             gossip.AddInstances<int>("counter", (first, run, stop) =>
             {
                 run.Attach(new StrongBox<int>(first));

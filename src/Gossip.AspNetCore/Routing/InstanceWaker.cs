@@ -14,7 +14,8 @@ sealed class InstanceWaker(ClusterNames names, HostFinder finder, LinkForwarder 
     {
         try
         {
-            var isHere = (local.IsAccepted && await local.TryKeepAwakeAsync()) || await WakeAsync(local);
+            var staysAwake = local.IsAccepted && await local.TryKeepAwakeAsync();
+            var isHere = (staysAwake && local.IsAccepted) || await WakeAsync(local);
             if (isHere) local.Attach();
             return isHere;
         }

@@ -18,8 +18,8 @@ sealed class LocalRequest(ArrivedRequest request, InstanceRouteOptions route, Ru
     public InstanceKey Key { get; } = request.Located!.Value.Key;
     public InstanceLocation Location { get; private set; } = request.Located.Value.Location;
 
-    /// <summary>A run of its instance on this host has accepted it.</summary>
-    public bool IsAccepted => request.Instance!.Run?.Id == Location.Id;
+    /// <summary>A run of its instance on this host has accepted it, and has not ended while the middleware ran.</summary>
+    public bool IsAccepted => request.Instance!.Run is { IsOver: false } run && run.Id == Location.Id;
 
     /// <summary>From now on it counts as a use, which wakes the instance, on this host if possible.</summary>
     public InstanceRoute BeginUse() => use ??= node.Features.Get<InstanceRoutes>().AddCall(Location.Id, prefersSelf: true);

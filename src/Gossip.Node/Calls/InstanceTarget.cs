@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Net;
 using Gossip.Core.Instances;
 using Gossip.Core.Membership;
+using Gossip.Core.Primitives;
 using Gossip.Core.Tables.Instances;
 using Gossip.Node.Cluster;
 using Gossip.Node.Instances;
@@ -60,7 +61,8 @@ sealed class InstanceTarget(GossipInstances instances, RunningNode node, Instanc
 
     public override WaitLimits Limits => new(Timeout - Waited, Timeout);
 
-    public static string NotAvailable(InstanceId id, string key, string cause) => $"instance '{key}' of {id.Set} is not available: {cause}";
+    public static string NotAvailable(InstanceId id, string key, string cause) =>
+        $"instance '{ShownText.Of(key)}' of {id.Set} is not available: {ShownText.Of(cause)}";
 
     public override async ValueTask<ImmutableArray<Destination>> ListAsync(CancellationToken cancel)
     {
@@ -154,7 +156,8 @@ sealed class InstanceTarget(GossipInstances instances, RunningNode node, Instanc
         if (await FindAsync(cancel).ConfigureAwait(false) is { } found) return found;
         if (Start is null)
             throw new HttpRequestException(HttpRequestError.NameResolutionError,
-                $"{id.Set} has no instance '{key}': start it with IGossipInstances.StartAsync", null, HttpStatusCode.NotFound);
+                $"{id.Set} has no instance '{ShownText.Of(key)}': start it with IGossipInstances.StartAsync",
+                null, HttpStatusCode.NotFound);
         await Start().ConfigureAwait(false);
         return await FindAsync(cancel).ConfigureAwait(false);
     }

@@ -24,11 +24,12 @@ sealed class InstanceRun(InstanceId id, SlotKey slot, TimeSpan drainTimeout, Fea
     CancellationToken stop;
     Task? drain;
     TimeSpan drainingSince;
-    bool isClosed;
+    bool isClosed, hasEnded;
 
     public InstanceId Id => id;
     public SlotKey Slot => slot;
     public bool IsDraining => drain is not null;
+    public bool IsOver => Volatile.Read(ref hasEnded) || stop.IsCancellationRequested;
 
     /// <summary>The requests that wait for their response's headers.</summary>
     public PendingCount Unanswered { get; } = new();
@@ -89,6 +90,7 @@ sealed class InstanceRun(InstanceId id, SlotKey slot, TimeSpan drainTimeout, Fea
         lock (gate)
         {
             isClosed = true;
+            hasEnded = true;
             abort?.CancelAfter(AbortDelay);
         }
     }

@@ -56,6 +56,17 @@ public sealed class RouteFailureTests : IAsyncDisposable
         }
     }
 
+    [Fact]
+    public async Task A_request_whose_run_ends_during_the_middleware_is_served_by_the_next()
+    {
+        var cluster = await app.LaunchAsync(1, Map);
+        var key = await app.StartOnAsync(0);
+        var call = app.SendAsync(0, $"/{key}/argument?queued");
+        await cluster.AdvanceUntilAsync(() => !app.Log.IsEmpty);
+        await cluster.RunAsync(app.Instances.StartAsync(Accounts.Name, key, 1));
+        Assert.Equal($"200 {key}=1", await cluster.RunAsync(call));
+    }
+
     void Map(WebApplication web, TestHost host)
     {
         web.Use(async (http, next) =>
@@ -64,10 +75,12 @@ public sealed class RouteFailureTests : IAsyncDisposable
             // Between the choice of a host and the forwarding.
             if (http.Request.Query.ContainsKey("linger")) await Task.Delay(TimeSpan.FromSeconds(1), host.Get<TimeProvider>());
         });
-        web.UseRouting().Use((http, next) =>
+        web.UseRouting().Use(async (http, next) =>
         {
             app.Log.Enqueue(http.Request.Method);
-            return next(http);
+            // Longer than a drain.
+            if (http.Request.Query.ContainsKey("queued")) await Task.Delay(TimeSpan.FromSeconds(20), host.Get<TimeProvider>());
+            await next(http);
         });
         var account = web.MapGroup("/{id}").RouteToInstance(Accounts.Name, "id");
         account.Map("/argument", (HttpContext http) => http.GetInstance<string>());
