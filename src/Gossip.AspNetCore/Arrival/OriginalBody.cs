@@ -18,7 +18,7 @@ sealed class OriginalBody : BodyStream, IRequestBodyPipeFeature
     const int MaxMemoryBytes = (1 << 20) + 1;
 
     /// <summary>A body up to this size travels with the headers if it has arrived, which saves a round trip.</summary>
-    const int MaxSmallBytes = 16 << 10;
+    public const int MaxSmallBytes = 16 << 10;
 
     readonly HttpContext http;
     readonly Stream source;

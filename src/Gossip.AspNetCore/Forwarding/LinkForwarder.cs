@@ -30,7 +30,7 @@ sealed class LinkForwarder(GossipNode node, HostFinder finder, RoutingErrors err
     /// <returns>False if the request is to be sent again.</returns>
     public async Task<bool> TryForwardAsync(ArrivedRequest request, CallLink link, ServiceCall call, InstanceTarget target)
     {
-        var relay = new RequestRelay(request, stopping, finder.OutOfTime) { Target = target };
+        var relay = new RequestRelay(request, node.App.Time, stopping, finder.OutOfTime) { Target = target };
         var result = await relay.SendAsync(link, new Hop(target.Id, HopReason.Gateway, 1, request.Waited, HasReachedEndpoint: false));
         if (result == RelayResult.Done) return true;
         if (result == RelayResult.Broken && !IsSafeToRepeat(request, relay)) throw Broken(link);
@@ -45,7 +45,7 @@ sealed class LinkForwarder(GossipNode node, HostFinder finder, RoutingErrors err
             for (var hasBroken = false; ; first = null)
             {
                 var next = first ?? await finder.FindAsync(request, route, key);
-                var relay = new RequestRelay(request, stopping, finder.OutOfTime);
+                var relay = new RequestRelay(request, node.App.Time, stopping, finder.OutOfTime);
                 var link = next.Link ?? await LoopbackAsync();
                 var result = await relay.SendAsync(link, HopOf(request, next));
                 if (result == RelayResult.Done) return;

@@ -25,8 +25,10 @@ enum RelayResult : byte
 /// <summary>Sends a request over a link once, and does to this host's server what the app on the other host does to its own.</summary>
 /// <param name="stopping">Ends a response that would never end.</param>
 /// <param name="outOfTime">Ends any.</param>
-sealed class RequestRelay(ArrivedRequest request, CancellationToken stopping, CancellationToken outOfTime)
+sealed class RequestRelay(ArrivedRequest request, TimeProvider time, CancellationToken stopping, CancellationToken outOfTime)
 {
+    static readonly TimeSpan AbortCheckInterval = TimeSpan.FromSeconds(1);
+
     readonly HttpContext http = request.Http;
 
     // A gateway's middleware is still running, and gets to see the response.
@@ -36,7 +38,7 @@ sealed class RequestRelay(ArrivedRequest request, CancellationToken stopping, Ca
     BodyPump? pump;
     Stream? tunnel;
     CancellationTokenRegistration onStopping;
-    bool hasHead, needsFlush, isAutoChunked;
+    bool hasHead, needsFlush, isAutoChunked, isAborted;
     int unflushed;
 
     /// <summary>A gateway's use of the instance.</summary>
@@ -57,9 +59,9 @@ sealed class RequestRelay(ArrivedRequest request, CancellationToken stopping, Ca
             using var onOutOfTime = outOfTime.UnsafeRegister(Reset, stream);
             while (true)
             {
-                if (unflushed > LinkWire.MaxBody) await FlushAsync();
+                if (unflushed > LinkWire.MaxBody) await FlushAsync(stream);
                 if (stream.TryReceive(out var message)) await ApplyAsync(stream, message);
-                else if (needsFlush) await FlushAsync();
+                else if (needsFlush) await FlushAsync(stream);
                 else if (stream.IsExhausted) break;
                 else await stream.WaitAsync();
             }
@@ -74,6 +76,7 @@ sealed class RequestRelay(ArrivedRequest request, CancellationToken stopping, Ca
             stream.Dispose();
             if (pump is not null) await pump.StopAsync();
         }
+        if (isAborted) return RelayResult.Done;
         if (stream.State == StreamState.Refused) return RelayResult.Refused;
         if (stream.State == StreamState.Reset && !hasHead) return RelayResult.Broken;
         if (stream.State == StreamState.Reset) http.Abort();
@@ -117,7 +120,7 @@ sealed class RequestRelay(ArrivedRequest request, CancellationToken stopping, Ca
                 await StartResponseAsync(stream, ResponseHead.Decode(message.Body));
                 break;
             case HttpMessage.Data when tunnel is not null:
-                await tunnel.WriteAsync(message.Body, outOfTime);
+                await WaitForClientAsync(stream, tunnel.WriteAsync(message.Body, outOfTime).AsTask());
                 break;
             case HttpMessage.Data:
                 body.Writer.Write(message.Body);
@@ -126,7 +129,7 @@ sealed class RequestRelay(ArrivedRequest request, CancellationToken stopping, Ca
                 break;
             case HttpMessage.Complete or HttpMessage.End:
                 foreach (var (name, values) in HttpCodec.DecodeTrailers(message.Body)) Trailers!.Trailers[name] = values;
-                if (message.Kind == HttpMessage.Complete && !isAutoChunked) await FlushAsync();
+                if (message.Kind == HttpMessage.Complete && !isAutoChunked) await FlushAsync(stream);
                 if (message.Kind == HttpMessage.Complete) await body.CompleteAsync();
                 // The server flushes with its last chunk, so a short response leaves in one packet.
                 needsFlush &= !isAutoChunked;
@@ -135,10 +138,11 @@ sealed class RequestRelay(ArrivedRequest request, CancellationToken stopping, Ca
                 http.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
                 break;
             case HttpMessage.Error:
-                await FlushAsync();
+                await FlushAsync(stream);
                 throw HttpCodec.DecodeError(message.Body, "The endpoint has failed on its instance's host, which logs the details: ");
             case HttpMessage.Abort:
-                await FlushAsync();
+                isAborted = true;
+                await FlushAsync(stream);
                 if (!BinaryPrimitives.TryReadInt32LittleEndian(message.Body, out var code)) http.Abort();
                 else http.Features.GetRequiredFeature<IHttpResetFeature>().Reset(code);
                 break;
@@ -179,10 +183,22 @@ sealed class RequestRelay(ArrivedRequest request, CancellationToken stopping, Ca
         if (tunnel is not null) pump = new BodyPump(stream, PipeReader.Create(tunnel, new(leaveOpen: true, useZeroByteReads: true)));
     }
 
-    async ValueTask FlushAsync()
+    Task FlushAsync(LinkStream stream)
     {
-        if (needsFlush) await body.Writer.FlushAsync(outOfTime);
+        var flush = needsFlush ? body.Writer.FlushAsync(outOfTime).AsTask() : Task.CompletedTask;
         needsFlush = false;
         unflushed = 0;
+        return WaitForClientAsync(stream, flush);
+    }
+
+    /// <summary>A client that does not read must not outlast the app's abort, or the death of its host.</summary>
+    async Task WaitForClientAsync(LinkStream stream, Task write)
+    {
+        while (!write.IsCompleted)
+        {
+            await write.WaitAsync(AbortCheckInterval, time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!write.IsCompleted && stream.State == StreamState.Reset) http.Abort();
+        }
+        await write;
     }
 }

@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc;
+using Microsoft.AspNetCore.Mvc.Abstractions;
 using Microsoft.AspNetCore.Mvc.Filters;
 
 namespace Gossip.AspNetCore;
@@ -25,16 +26,20 @@ sealed class StartFilter : IAsyncResourceFilter, IAsyncActionFilter, IOrderedFil
 
     public int Order => int.MaxValue;
 
-    /// <summary>Follows the endpoint filters that have been added so far. ASP.NET has no way to follow later ones.</summary>
+    /// <summary>Follows binding, validation, and the endpoint filters added so far. ASP.NET has no way to follow later ones.</summary>
     public static void AddTo(EndpointBuilder endpoint, InstanceRouteOptions route)
     {
-        if (endpoint.FilterFactories.Count == 0) return;
-        endpoint.FilterFactories.Add((_, next) =>
+        var followsFilters = endpoint.FilterFactories.Count > 0;
+        endpoint.FilterFactories.Add((context, next) =>
         {
-            if (endpoint.Metadata.OfType<InstanceRouteOptions>().Last() != route) return next;
+            var isReplaced = endpoint.Metadata.OfType<InstanceRouteOptions>().Last() != route;
+            var isMvc = endpoint.Metadata.OfType<ActionDescriptor>().Any();
+            var mayReject = followsFilters || context.MethodInfo.GetParameters().Any(one => one.ParameterType != typeof(HttpContext));
+            if (isReplaced || isMvc || !mayReject) return next;
+
             // Only now is it certain that this kind of endpoint runs filters.
             endpoint.Metadata.Add(Marker);
-            return async call => await PassAsync(call.HttpContext, EndpointStage.Handler) ? await next(call) : Results.Empty;
+            return call => InvokeAsync(call, next);
         });
     }
 
@@ -48,6 +53,13 @@ sealed class StartFilter : IAsyncResourceFilter, IAsyncActionFilter, IOrderedFil
     {
         if (await PassAsync(context.HttpContext, EndpointStage.Handler)) await next();
         else context.Result = new EmptyResult();
+    }
+
+    static async ValueTask<object?> InvokeAsync(EndpointFilterInvocationContext call, EndpointFilterDelegate next)
+    {
+        // After a parameter could not be bound, ASP.NET runs the filters and skips the handler.
+        var isRejected = call.HttpContext.Response.StatusCode >= StatusCodes.Status400BadRequest;
+        return isRejected || await PassAsync(call.HttpContext, EndpointStage.Handler) ? await next(call) : Results.Empty;
     }
 
     static ValueTask<bool> PassAsync(HttpContext http, EndpointStage stage) =>

@@ -13,12 +13,33 @@ sealed class CheckedHeaders(KestrelServerOptions? kestrel) : HeaderDictionary, I
     static readonly SearchValues<char> NameCharacters =
         SearchValues.Create("!#$%&'*+-.^_`|~0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz");
 
+    List<string>? removed;
+
+    /// <summary>Then none of a first pass's headers may stay either.</summary>
+    public bool WasCleared { get; private set; }
+
     StringValues IHeaderDictionary.this[string key] { get => this[key]; set => this[key] = Checked(key, value); }
 
     void IDictionary<string, StringValues>.Add(string key, StringValues value) => Add(key, Checked(key, value));
 
+    bool IDictionary<string, StringValues>.Remove(string key)
+    {
+        (removed ??= []).Add(key);
+        return Remove(key);
+    }
+
+    void ICollection<Header>.Clear()
+    {
+        WasCleared = true;
+        Clear();
+    }
+
+    /// <summary>Those that the app has removed come first and have no value, which removes them from a first pass's headers too.</summary>
+    public Header[] WithRemoved() => [.. (removed ?? []).Select(name => new Header(name, StringValues.Empty)), .. this];
+
     StringValues Checked(string name, StringValues values)
     {
+        if (values.Count == 0) (removed ??= []).Add(name);
         if (kestrel is null) return values;
         if (name.AsSpan().IndexOfAnyExcept(NameCharacters) is >= 0 and var index) throw Invalid(name[index]);
         foreach (var value in values)

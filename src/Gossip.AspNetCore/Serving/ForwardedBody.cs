@@ -20,6 +20,7 @@ sealed class ForwardedBody(LinkStream stream, ForwardedRequest request) : BodySt
 
     public override bool CanRead => true;
     public bool CanHaveBody => request.Has(ServerFeatures.Body);
+    public long? DeclaredLength { get; init; }
     public bool IsArriving => hasStarted && !isComplete;
 
     bool IHttpMaxRequestBodySizeFeature.IsReadOnly => hasStarted;
@@ -79,14 +80,14 @@ sealed class ForwardedBody(LinkStream stream, ForwardedRequest request) : BodySt
     void Start()
     {
         hasStarted = true;
-        if (!isComplete) stream.Send(HttpMessage.ReadBody, new BodyLimits(MaxRequestBodySize, minRate).Encode());
-        else if (unread.Length > MaxRequestBodySize)
+        if (DeclaredLength <= OriginalBody.MaxSmallBytes && DeclaredLength > MaxRequestBodySize)
         {
-            // It came with the headers, before the receiving host knew the limit.
+            // The receiving host has begun to read so small a body before it knew the limit.
             stream.Send(HttpMessage.CloseConnection);
             error = new BadHttpRequestException(
                 $"Request body too large. The max request body size is {MaxRequestBodySize} bytes.", StatusCodes.Status413PayloadTooLarge);
         }
+        else if (!isComplete) stream.Send(HttpMessage.ReadBody, new BodyLimits(MaxRequestBodySize, minRate).Encode());
     }
 
     void Receive()

@@ -19,6 +19,7 @@ sealed class ForwardedRequest : IHttpRequestLifetimeFeature, IHttpRequestIdentif
     const int ExpectedFeatures = 23;
 
     readonly LinkStream stream;
+    readonly HeaderDictionary headers;
     readonly CancellationTokenSource aborted = new();
 
     /// <param name="kestrel">Null if the app uses another server.</param>
@@ -30,7 +31,8 @@ sealed class ForwardedRequest : IHttpRequestLifetimeFeature, IHttpRequestIdentif
         RequestAborted = aborted.Token;
         TraceIdentifier = head.TraceIdentifier;
         AllowSynchronousIO = head.Request.AllowsSynchronousIO;
-        Body = new ForwardedBody(stream, this);
+        headers = ToDictionary(head.Request.Headers);
+        Body = new ForwardedBody(stream, this) { DeclaredLength = headers.ContentLength };
         Response = new ForwardedResponse(stream, this);
         stream.WhenReset(this);
     }
@@ -64,7 +66,7 @@ sealed class ForwardedRequest : IHttpRequestLifetimeFeature, IHttpRequestIdentif
             Path = request.Path,
             QueryString = request.Query,
             RawTarget = request.RawTarget,
-            Headers = ToDictionary(request.Headers),
+            Headers = headers,
             Body = Body,
         });
         features.Set<IHttpConnectionFeature>(new HttpConnectionFeature
@@ -130,7 +132,9 @@ sealed class ForwardedRequest : IHttpRequestLifetimeFeature, IHttpRequestIdentif
 
     void Abort(ReadOnlySpan<byte> errorCode)
     {
-        stream.SendLast(HttpMessage.Abort, errorCode);
+        stream.Send(HttpMessage.Abort, errorCode);
+        // The message may wait behind data that the client does not read.
+        stream.Dispose();
         _ = aborted.CancelAsync();
     }
 

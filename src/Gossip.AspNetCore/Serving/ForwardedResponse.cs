@@ -62,9 +62,10 @@ sealed class ForwardedResponse(LinkStream stream, ForwardedRequest request)
         if (HasStarted) return;
         Writer.CheckLength(firstWrite);
         HasStarted = true;
-        var head = new ResponseHead(StatusCode, ReasonPhrase, Headers.ToArray(), start)
+        var merged = Arrived!.KeepsFirstPass && Headers is CheckedHeaders { WasCleared: false } own ? own.WithRemoved() : null;
+        var head = new ResponseHead(StatusCode, ReasonPhrase, merged ?? Headers.ToArray(), start)
         {
-            KeepsFirstPass = Arrived!.KeepsFirstPass,
+            KeepsFirstPass = merged is not null,
             MinRate = minRate,
         };
         stream.Send(HttpMessage.Head, head.Encode());

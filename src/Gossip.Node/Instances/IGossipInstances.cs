@@ -67,5 +67,6 @@ public sealed class InstanceInfo
     public string PodName { get; init; } = "";
 
     /// <inheritdoc/>
-    public override string ToString() => $"{Key}: {State}{(Host is null ? "" : $" on {Host}")}{(Reason is null ? "" : $": {Reason}")}";
+    public override string ToString() =>
+        Core.Primitives.ShownText.Of($"{Key}: {State}{(Host is null ? "" : $" on {Host}")}{(Reason is null ? "" : $": {Reason}")}");
 }

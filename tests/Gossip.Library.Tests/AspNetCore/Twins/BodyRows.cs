@@ -59,6 +59,14 @@ static class BodyRows
         new("body limit lowered by metadata", $"POST lowered\n{Expect}", Small, " 413 "),
         new("body limit raised by the handler", "POST limit/300000", AboveLimit, Transcript.Digest(AboveLimit)),
         new("body limit lowered by the handler", $"POST limit/10\n{Expect}", Small, " 413 "),
+        new("body limit for a small body", client => client.PostRawAsync("lowered", "Content-Length: 11", "0123456789a"), " 413 ")
+        {
+            Versions = [1],
+        },
+        new("body limit for a small body that is late", client => client.PostRawAsync("lowered", "Content-Length: 11", "0"), " 413 ")
+        {
+            Versions = [1],
+        },
         new("body limit for chunks", client => client.PostRawAsync("lowered", Chunked, "10\r\n0123456789abcdef\r\n0\r\n\r\n"), " 413 ")
         {
             Versions = [1],

@@ -45,8 +45,12 @@ public sealed class RouteFilterTests : IAsyncDisposable
         Assert.StartsWith("401", await app.PostAsync(0, "/accounts/a"));
         Assert.StartsWith("400", await app.PostAsync(0, "/accounts/a/open?token&new=b", JsonContent.Create(-1)));
         Assert.Equal("401", await app.PostAsync(0, "/guarded/a"));
+        Assert.Equal("400", await app.PostAsync(0, "/bound/a?page=1", JsonContent.Create("text")));
+        Assert.Equal("400", await app.PostAsync(0, "/bound/a?page=one", JsonContent.Create(2)));
         Assert.Empty(await app.KeysAsync());
         Assert.Equal("200 a=0", await app.PostAsync(0, "/guarded/a?token"));
+        Assert.Equal("200 3", await app.PostAsync(0, "/bound/b?page=1", JsonContent.Create(2)));
+        Assert.Equal(["a", "b"], await app.KeysAsync());
     }
 
     [Fact]
@@ -63,6 +67,8 @@ public sealed class RouteFilterTests : IAsyncDisposable
     static void Map(WebApplication web, TestHost host)
     {
         web.MapControllers();
+        web.MapGroup("/bound/{id}").RouteToInstance(Accounts.Name, "id", Accounts.Start)
+            .MapPost("/", (int page, [FromBody] int amount) => page + amount);
         web.MapPost("/guarded/{id}", (HttpContext http) => http.GetInstance<string>())
             .AddEndpointFilter((call, next) =>
                 call.HttpContext.Request.Query.ContainsKey("token") ? next(call) : new(Results.Unauthorized()))

@@ -49,7 +49,11 @@ public sealed class SecondPassTests
         var calls = Enumerable.Range(0, 8)
             .Select(n => cluster.Hosts[n % 2].CreateClient().PostAsync($"/by-claim?user={keys[n % 2]}", null));
         foreach (var response in await cluster.RunAsync(Task.WhenAll(calls)))
+        {
             Assert.Equal(["late=first", "early=endpoint"], response.EnsureSuccessStatusCode().Headers.GetValues("Set-Cookie"));
+            Assert.True(response.Headers.Contains("late"));
+            Assert.False(response.Headers.Contains("early"));
+        }
     }
 
     [Fact]
@@ -106,6 +110,7 @@ public sealed class SecondPassTests
         {
             app.Log.Enqueue($"{name} {host.Index}{(http.IsSecondPass() ? " again" : "")}");
             if (http.IsSecondPass()) return next(http);
+            http.Response.Headers[name] = "first";
             http.Response.OnStarting(() =>
             {
                 http.Response.Headers.Append("Set-Cookie", $"{name}=first");
@@ -118,6 +123,7 @@ public sealed class SecondPassTests
     static string Describe(HttpContext http)
     {
         http.Response.Headers.Append("Set-Cookie", "early=endpoint");
+        http.Response.Headers.Remove("early");
         return http.GetInstance().Key;
     }
 }
