@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using Gossip.AspNetCore;
+using Gossip.Node.Instances;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 
@@ -32,8 +33,8 @@ public static class InstanceEndpoints
         where TBuilder : IEndpointConventionBuilder => Route(endpoints, new InstanceRouteOptions(name, key), configure);
 
     /// <summary>
-    /// Whether the calling middleware has already run for this request, on a host that then forwarded it. Middleware whose effect must not
-    /// repeat, such as using up a one-time key, should then only call the next. A client cannot make this true.
+    /// Whether the calling middleware or filter has already run for this request, on a host that then forwarded it. One whose effect must
+    /// not repeat, such as using up a one-time key, checks this before it calls the next. A client cannot make it true.
     /// </summary>
     public static bool IsSecondPass(this HttpContext http) => http.Features.Get<ArrivedRequest>()?.IsSecondPass() ?? false;
 
@@ -43,8 +44,8 @@ public static class InstanceEndpoints
     {
         if (http.Features.Get<InstanceContext>() is { } instance) return instance;
         http.Features.Get<PendingStart>()?.StartNow();
-        http.Items.TryGetValue(typeof(InstanceContext), out var copied);
-        return http.Features.Get<InstanceContext>() ?? copied as InstanceContext
+        http.Items.TryGetValue(typeof(InstanceRun), out var copied);
+        return http.Features.Get<InstanceContext>() ?? (copied as InstanceRun)?.Context
             ?? throw new InvalidOperationException("This request has no instance. Call RouteToInstance on its endpoint.");
     }
 

@@ -3,6 +3,7 @@ using Gossip.Node.Cluster;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.AspNetCore.Routing;
+using Microsoft.AspNetCore.SignalR;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 
@@ -18,6 +19,7 @@ static class RoutingServices
         services.AddSingleton<InstanceDispatcher>().AddSingleton<InstanceForwarder>().AddSingleton<ForwardedClient>();
         services.AddSingleton<HostFinder>().AddSingleton<InstanceWaker>().AddSingleton<LinkForwarder>().AddSingleton<RoutingErrors>();
         services.PostConfigure<MvcOptions>(mvc => mvc.Filters.Add(new StartFilter()));
+        services.PostConfigure<HubOptions>(hubs => hubs.AddFilter(new LongPollingFilter()));
         services.AddSingleton<MatcherPolicy, InstanceMatcherPolicy>();
         // The first filter's middleware runs before all other.
         services.Insert(0, ServiceDescriptor.Singleton<IStartupFilter, ArrivalFilter>());

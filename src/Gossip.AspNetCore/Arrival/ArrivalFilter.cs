@@ -14,7 +14,7 @@ sealed class ArrivalFilter(GossipNode node, ForwardedClient clients, RoutingErro
         app.Use(pipeline =>
         {
             var server = new LinkServer(node, app.ApplicationServices, errors, request => RunAsync(request, pipeline));
-            node.App.Web = new LinkedApp(new(() => AppIdentity.Of(app.ApplicationServices)), server.ServeAsync);
+            node.App.Web = new LinkedApp(new(() => AppIdentity.Of(app.ApplicationServices, pipeline)), server.ServeAsync);
             return http => InvokeAsync(http, pipeline);
         });
         next(app);

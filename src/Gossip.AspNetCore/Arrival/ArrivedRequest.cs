@@ -51,10 +51,7 @@ sealed class ArrivedRequest
     /// <summary>For its instance, on all hosts.</summary>
     public TimeSpan Waited { get; set; }
 
-    /// <summary>It has matched a routed endpoint.</summary>
-    public bool IsRouted { get; set; }
-
-    public bool HasReachedEndpoint { get; set; }
+    public RequestStage Stage { get; private set; }
 
     public bool HasRunHandler { get; set; }
 
@@ -73,12 +70,18 @@ sealed class ArrivedRequest
     /// <inheritdoc cref="ResponseHead.KeepsFirstPass"/>
     public bool KeepsFirstPass { get; private set; }
 
+    public void Reach(RequestStage stage)
+    {
+        if (stage > Stage) Stage = stage;
+    }
+
     /// <inheritdoc cref="InstanceEndpoints.IsSecondPass"/>
     public bool IsSecondPass()
     {
-        if (Hop is null or { Reason: HopReason.Gateway }) return IsFromLegacyHost;
-        var isBeforeRouting = !IsRouted && Http.GetEndpoint() is null;
-        var hasRunBefore = isBeforeRouting || Hop.HasReachedEndpoint;
+        var reachedBefore = IsFromLegacyHost ? RequestStage.Endpoint : Hop?.Stage ?? RequestStage.Arrived;
+        // This host may not route the endpoint.
+        if (Http.GetEndpoint() is not null) Reach(RequestStage.Routed);
+        var hasRunBefore = Stage < reachedBefore;
         KeepsFirstPass |= hasRunBefore;
         return hasRunBefore;
     }

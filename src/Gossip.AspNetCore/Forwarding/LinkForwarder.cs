@@ -31,7 +31,7 @@ sealed class LinkForwarder(GossipNode node, HostFinder finder, RoutingErrors err
     public async Task<bool> TryForwardAsync(ArrivedRequest request, CallLink link, ServiceCall call, InstanceTarget target)
     {
         var relay = new RequestRelay(request, node.App.Time, stopping, finder.OutOfTime) { Target = target };
-        var result = await relay.SendAsync(link, new Hop(target.Id, HopReason.Gateway, 1, request.Waited, HasReachedEndpoint: false));
+        var result = await relay.SendAsync(link, new Hop(target.Id, HopReason.Gateway, 1, request.Waited, RequestStage.Arrived));
         if (result == RelayResult.Done) return true;
         if (result == RelayResult.Broken && !IsSafeToRepeat(request, relay)) throw Broken(link);
         call.OnFailed(null, wasSent: result == RelayResult.Broken);
@@ -73,8 +73,8 @@ sealed class LinkForwarder(GossipNode node, HostFinder finder, RoutingErrors err
         var reason = next.Link is null ? HopReason.Loopback
             : next.Location.Kind == LocationKind.Running ? HopReason.Running
             : HopReason.Starting;
-        var hasReachedEndpoint = request.HasReachedEndpoint || request.Hop is { HasReachedEndpoint: true };
-        return new Hop(next.Location.Id, reason, (request.Hop?.Count ?? 0) + 1, request.Waited, hasReachedEndpoint);
+        var stage = request.Hop?.Stage > request.Stage ? request.Hop.Stage : request.Stage;
+        return new Hop(next.Location.Id, reason, (request.Hop?.Count ?? 0) + 1, request.Waited, stage);
     }
 
     bool IsSafeToRepeat(ArrivedRequest request, RequestRelay relay) =>

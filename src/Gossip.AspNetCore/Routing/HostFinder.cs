@@ -108,7 +108,8 @@ sealed class HostFinder(GossipNode node)
     static bool StaysHere(ArrivedRequest request, InstanceRouteOptions route, InstanceLocation location, bool isHere)
     {
         // Middleware is still to rewrite the path to the key that the sender saw.
-        var isBeforeRewrite = request is { Hop: { } hop, Located: null, HasReachedEndpoint: false, Forward: null } && hop.Id != location.Id;
+        var isBeforeRewrite = request is { Hop: { } hop, Located: null, Stage: RequestStage.Routed, Forward: null }
+            && hop.Id != location.Id;
         var isLikelyHost = isHere || request.Hop is not null || location.Host is null || request.Waited > MaxWaitForLikelyHost;
         return request.IsFromLegacyHost || isBeforeRewrite || location.Kind switch
         {

@@ -27,13 +27,13 @@ sealed class InstanceDispatcher(GossipNode node, HostFinder finder, InstanceWake
         }
 
         var request = http.Features.GetRequiredFeature<ArrivedRequest>();
-        request.HasReachedEndpoint = true;
+        request.Reach(RequestStage.Endpoint);
         if (request.Located?.Key != key && !await TryLocateAsync(request, endpoint.Route, key)) return;
         var running = node.Current ?? await node.StartedAsync(http.RequestAborted);
         InstanceRequest.Current = request.Instance ??= new InstanceRequest(running.Features.Get<LocalInstances>());
 
         using var local = new LocalRequest(request, endpoint.Route, running);
-        if (!local.IsAccepted && endpoint.StartsAt != EndpointStage.Entry) await ServeWithLateStartAsync(http, endpoint, local);
+        if (!local.IsAccepted && endpoint.StartsAt != RequestStage.Endpoint) await ServeWithLateStartAsync(http, endpoint, local);
         else if (await waker.TryWakeAsync(local)) await endpoint.Handler(http);
     }
 
@@ -60,23 +60,10 @@ sealed class InstanceDispatcher(GossipNode node, HostFinder finder, InstanceWake
         }
     }
 
-    async Task ServeWithLateStartAsync(HttpContext http, RoutedEndpoint endpoint, LocalRequest local)
+    Task ServeWithLateStartAsync(HttpContext http, RoutedEndpoint endpoint, LocalRequest local)
     {
         // StartWith may read the body after model binding has.
         if (local.Location.Kind == LocationKind.Unknown && endpoint.Route.Start is not null) http.Request.EnableBuffering();
-        var start = new PendingStart(endpoint, () => waker.TryWakeAsync(local).AsTask());
-        http.Features.Set(start);
-        try
-        {
-            await endpoint.Handler(http);
-        }
-        catch (OperationCanceledException) when (start.HasEnded)
-        {
-            // See PendingStart.StartNow.
-        }
-        finally
-        {
-            http.Features.Set<PendingStart>(null);
-        }
+        return new PendingStart(local.Arrived, endpoint, () => waker.TryWakeAsync(local)).ServeAsync();
     }
 }

@@ -39,7 +39,7 @@ sealed class InstanceMatcherPolicy(HostFinder finder, LinkForwarder forwarder) :
         // Now, so that authorization sees the real key.
         if (values is not null && routed.Route.RouteKey is { } name)
             EscapedSlashes.Decode(values, name, PatternOf(endpoint), request.Original.RawTarget ?? "");
-        request.IsRouted = true;
+        request.Reach(RequestStage.Routed);
         if (routed.Route.KeyFunction is not null) request.Body?.KeepAll();
         var key = routed.PredictKey(httpContext, values);
         var isDecided = key is null || key == request.Located?.Key;

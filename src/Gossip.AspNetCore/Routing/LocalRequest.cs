@@ -61,7 +61,7 @@ sealed class LocalRequest(ArrivedRequest request, InstanceRouteOptions route, Ru
         onRunEnded = run.Aborted.UnsafeRegister(static http => ((HttpContext)http!).Abort(), http);
         http.Features.Set(run.Context);
         // For long polling, SignalR copies a GET request with its items, but without its features.
-        if (HttpMethods.IsGet(request.Original.Method)) http.Items[typeof(InstanceContext)] = run.Context;
+        if (HttpMethods.IsGet(request.Original.Method)) http.Items[typeof(InstanceRun)] = run;
     }
 
     public void Dispose()

@@ -1,20 +1,42 @@
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+
 namespace Gossip.AspNetCore;
 
 /// <summary>A request that runs its endpoint's filters while its instance is not awake yet.</summary>
 /// <param name="start">False if it has dealt with the request: by an error, or by forwarding it.</param>
-sealed class PendingStart(RoutedEndpoint endpoint, Func<Task<bool>> start)
+sealed class PendingStart(ArrivedRequest request, RoutedEndpoint endpoint, Func<ValueTask<bool>> start)
 {
-    EndpointStage reached;
+    readonly HttpContext http = request.Http;
     Task<bool>? started;
 
-    /// <summary>The handler must not run.</summary>
-    public bool HasEnded => started is { IsCompletedSuccessfully: true, Result: false };
+    /// <summary>Null unless the handler must not run.</summary>
+    ResponseHead? outcome;
 
-    public ValueTask<bool> PassAsync(EndpointStage stage)
+    /// <summary>Runs the endpoint.</summary>
+    public async Task ServeAsync()
     {
-        reached = stage;
-        return stage >= endpoint.StartsAt ? new(started ??= start()) : new(true);
+        var body = http.Features.Get<IHttpResponseBodyFeature>();
+        http.Features.Set(this);
+        try
+        {
+            await endpoint.Handler(http);
+        }
+        catch (Exception) when (outcome is not null)
+        {
+            // From StartNow, or from a filter that expected the handler's result.
+        }
+        finally
+        {
+            http.Features.Set<PendingStart>(null);
+        }
+        if (outcome is null) return;
+        http.Features.Set(body);
+        if (!http.Response.HasStarted) FirstPassHeaders.Replace(http, outcome);
     }
+
+    /// <summary>False if the handler must not run.</summary>
+    public ValueTask<bool> StartIfDueAsync() => request.Stage >= endpoint.StartsAt ? new(started ??= StartAsync()) : new(true);
 
     /// <summary>
     /// A filter, a binder or a constructor asks for the instance. That call cannot await, so it blocks. The endpoint's later requests
@@ -22,8 +44,17 @@ sealed class PendingStart(RoutedEndpoint endpoint, Func<Task<bool>> start)
     /// </summary>
     public void StartNow()
     {
-        if (reached < endpoint.StartsAt) endpoint.StartsAt = reached;
-        started ??= start();
+        if (request.Stage < endpoint.StartsAt) endpoint.StartsAt = request.Stage;
+        started ??= StartAsync();
         if (!started.GetAwaiter().GetResult()) throw new OperationCanceledException("The request's instance does not run on this host.");
+    }
+
+    async Task<bool> StartAsync()
+    {
+        if (await start()) return true;
+        // The filters that have begun still return, and must not wrap a 404 or a 503 in a success.
+        outcome = new ResponseHead(http.Response.StatusCode, null, http.Response.Headers.ToArray());
+        http.Features.Set<IHttpResponseBodyFeature>(new StreamResponseBodyFeature(Stream.Null));
+        return false;
     }
 }

@@ -28,9 +28,9 @@ sealed class RoutedEndpoint
         Handler = handler;
         StartsAt = endpoint.Metadata.OfType<ActionDescriptor>().LastOrDefault() switch
         {
-            ControllerActionDescriptor => EndpointStage.Handler,
-            not null => EndpointStage.Authorized,
-            null => endpoint.Metadata.Contains(StartFilter.Marker) ? EndpointStage.Handler : EndpointStage.Entry,
+            ControllerActionDescriptor => RequestStage.Handler,
+            not null => RequestStage.Authorized,
+            null => endpoint.Metadata.Contains(StartFilter.Marker) ? RequestStage.Handler : RequestStage.Endpoint,
         };
     }
 
@@ -38,7 +38,7 @@ sealed class RoutedEndpoint
     public RequestDelegate Handler { get; }
 
     /// <summary>As late as possible, so that a request which a filter rejects starts nothing.</summary>
-    public EndpointStage StartsAt { get; set; }
+    public RequestStage StartsAt { get; set; }
 
     /// <summary>What routing selects in its place on a host that forwards the request.</summary>
     public Endpoint? Placeholder { get; set; }

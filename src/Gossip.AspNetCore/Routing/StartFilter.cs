@@ -6,18 +6,6 @@ using Microsoft.AspNetCore.Mvc.Filters;
 
 namespace Gossip.AspNetCore;
 
-/// <summary>How far a request has come inside its endpoint.</summary>
-enum EndpointStage : byte
-{
-    Entry,
-
-    /// <summary>Past MVC's authorization and resource filters.</summary>
-    Authorized,
-
-    /// <summary>Past model binding, validation and the other filters.</summary>
-    Handler,
-}
-
 /// <summary>Starts or wakes a request's instance after the app's filters have let the request pass.</summary>
 sealed class StartFilter : IAsyncResourceFilter, IAsyncActionFilter, IOrderedFilter
 {
@@ -45,13 +33,13 @@ sealed class StartFilter : IAsyncResourceFilter, IAsyncActionFilter, IOrderedFil
 
     public async Task OnResourceExecutionAsync(ResourceExecutingContext context, ResourceExecutionDelegate next)
     {
-        if (await PassAsync(context.HttpContext, EndpointStage.Authorized)) await next();
+        if (await PassAsync(context.HttpContext, RequestStage.Authorized)) await next();
         else context.Result = new EmptyResult();
     }
 
     public async Task OnActionExecutionAsync(ActionExecutingContext context, ActionExecutionDelegate next)
     {
-        if (await PassAsync(context.HttpContext, EndpointStage.Handler)) await next();
+        if (await PassAsync(context.HttpContext, RequestStage.Handler)) await next();
         else context.Result = new EmptyResult();
     }
 
@@ -59,9 +47,12 @@ sealed class StartFilter : IAsyncResourceFilter, IAsyncActionFilter, IOrderedFil
     {
         // After a parameter could not be bound, ASP.NET runs the filters and skips the handler.
         var isRejected = call.HttpContext.Response.StatusCode >= StatusCodes.Status400BadRequest;
-        return isRejected || await PassAsync(call.HttpContext, EndpointStage.Handler) ? await next(call) : Results.Empty;
+        return isRejected || await PassAsync(call.HttpContext, RequestStage.Handler) ? await next(call) : Results.Empty;
     }
 
-    static ValueTask<bool> PassAsync(HttpContext http, EndpointStage stage) =>
-        http.Features.Get<PendingStart>()?.PassAsync(stage) ?? new(true);
+    static ValueTask<bool> PassAsync(HttpContext http, RequestStage stage)
+    {
+        http.Features.Get<ArrivedRequest>()?.Reach(stage);
+        return http.Features.Get<PendingStart>()?.StartIfDueAsync() ?? new(true);
+    }
 }

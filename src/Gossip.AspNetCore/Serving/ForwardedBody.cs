@@ -92,12 +92,7 @@ sealed class ForwardedBody(LinkStream stream, ForwardedRequest request) : BodySt
 
     void Receive()
     {
-        if (!stream.TryReceive(out var message))
-        {
-            // Apps check the token when they see this error.
-            request.Abort();
-            error = new ConnectionResetException("The request was aborted.");
-        }
+        if (!stream.TryReceive(out var message)) error = new ConnectionResetException("The request was aborted.");
         else if (message.Kind == HttpMessage.Data) unread = message.Body;
         else if (message.Kind == HttpMessage.Error) error = HttpCodec.DecodeError(message.Body);
         else if (message.Kind == HttpMessage.BodyEnd)
@@ -105,5 +100,7 @@ sealed class ForwardedBody(LinkStream stream, ForwardedRequest request) : BodySt
             trailers = HttpCodec.DecodeTrailers(message.Body);
             isComplete = true;
         }
+        // The client is gone. Apps check the token when they see such an error.
+        if (error is not (null or BadHttpRequestException)) request.Abort();
     }
 }

@@ -21,8 +21,8 @@ enum HopReason : byte
 
 /// <param name="Count">How often the request has been forwarded, this time included.</param>
 /// <param name="Waited">For its instance, so far.</param>
-/// <param name="HasReachedEndpoint">All middleware has run before, and not only that before routing.</param>
-sealed record Hop(InstanceId Id, HopReason Reason, int Count, TimeSpan Waited, bool HasReachedEndpoint)
+/// <param name="Stage">The furthest that it has reached on a host of the same app.</param>
+sealed record Hop(InstanceId Id, HopReason Reason, int Count, TimeSpan Waited, RequestStage Stage)
 {
     public void Write(ref MessagePackWriter writer)
     {
@@ -31,9 +31,10 @@ sealed record Hop(InstanceId Id, HopReason Reason, int Count, TimeSpan Waited, b
         writer.Write((byte)Reason);
         writer.Write(Count);
         writer.Write(Waited.Ticks);
-        writer.Write(HasReachedEndpoint);
+        writer.Write((byte)Stage);
     }
 
     public static Hop Read(ref MessagePackReader reader) => new(
-        InstanceId.Read(ref reader), (HopReason)reader.ReadByte(), reader.ReadInt32(), new(reader.ReadInt64()), reader.ReadBoolean());
+        InstanceId.Read(ref reader), (HopReason)reader.ReadByte(), reader.ReadInt32(), new(reader.ReadInt64()),
+        (RequestStage)reader.ReadByte());
 }

@@ -64,9 +64,21 @@ public sealed class RouteFilterTests : IAsyncDisposable
         Assert.Equal(["a", "b"], await app.KeysAsync());
     }
 
+    [Fact]
+    public async Task A_filter_cannot_turn_an_unknown_key_into_a_success()
+    {
+        await app.LaunchAsync(2, Map);
+        Assert.Equal("404", await app.PostAsync(0, "/wrapped/a"));
+        await app.PostAsync(0, "/guarded/a?token");
+        Assert.Equal("200 [done]", await app.PostAsync(0, "/wrapped/a"));
+    }
+
     static void Map(WebApplication web, TestHost host)
     {
         web.MapControllers();
+        web.MapPost("/wrapped/{id}", () => "done")
+            .AddEndpointFilter(async (call, next) => Results.Text($"[{await next(call)}]", statusCode: 200))
+            .RouteToInstance(Accounts.Name, "id");
         web.MapGroup("/bound/{id}").RouteToInstance(Accounts.Name, "id", Accounts.Start)
             .MapPost("/", (int page, [FromBody] int amount) => page + amount);
         web.MapPost("/guarded/{id}", (HttpContext http) => http.GetInstance<string>())

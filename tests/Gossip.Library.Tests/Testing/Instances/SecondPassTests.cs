@@ -2,6 +2,7 @@ using System.Security.Claims;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.RateLimiting;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Gossip.Testing.Tests.Instances;
 
@@ -56,16 +57,24 @@ public sealed class SecondPassTests
         }
     }
 
-    [Fact]
-    public async Task A_gateway_runs_its_own_middleware_and_starts_the_instance()
+    [Theory, InlineData("name"), InlineData("middleware"), InlineData("policy")]
+    public async Task A_gateway_runs_its_own_middleware_and_starts_the_instance(string difference)
     {
-        await using var app = new Accounts { Declares = host => host.Index == 1, AppName = host => host.Index == 0 ? "Gateway" : null };
+        await using var app = new Accounts
+        {
+            Declares = host => host.Index == 1,
+            AppName = host => host.Index == 0 && difference == "name" ? "Gateway" : null,
+            AddServices = services => services.AddAuthorization(),
+        };
         var cluster = await app.LaunchAsync(2, (web, host) =>
         {
+            web.UseMiddleware<TakesServices>();
             if (host.Index == 0) web.Use(GuardAsync);
+            else if (difference != "middleware") web.Use((http, next) => next(http));
             web.MapPost("/{id}", async (Stream body, HttpContext http) =>
                     $"{await new StreamReader(body).ReadToEndAsync()} {http.IsSecondPass()}")
-                .RouteToInstance(Accounts.Name, "id", host.Index == 0 ? Accounts.Start : null);
+                .RouteToInstance(Accounts.Name, "id", host.Index == 0 ? Accounts.Start : null)
+                .RequireAuthorization(policy => policy.RequireRole(difference == "policy" ? host.Name : "any")).AllowAnonymous();
         });
         for (var round = 0; round < 2; round++)
         {
@@ -124,6 +133,12 @@ public sealed class SecondPassTests
     {
         http.Response.Headers.Append("Set-Cookie", "early=endpoint");
         http.Response.Headers.Remove("early");
+        Assert.False(http.IsSecondPass());
         return http.GetInstance().Key;
+    }
+
+    sealed class TakesServices(RequestDelegate next)
+    {
+        public Task InvokeAsync(HttpContext http, TimeProvider _) => next(http);
     }
 }
