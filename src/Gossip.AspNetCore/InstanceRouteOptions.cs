@@ -22,7 +22,7 @@ public sealed class InstanceRouteOptions
     }
 
     /// <param name="spelling">The key as the client wrote it.</param>
-    internal delegate Task StartInstance(GossipInstances instances, string key, string spelling, HttpContext http);
+    internal delegate Task StoreInstance(GossipInstances instances, string spelling);
 
     internal string Name { get; }
 
@@ -30,7 +30,9 @@ public sealed class InstanceRouteOptions
     internal string? RouteKey { get; }
 
     internal KeyFunction? KeyFunction { get; }
-    internal StartInstance? Start { get; private set; }
+
+    /// <summary>Makes the argument for a key, and returns what stores it.</summary>
+    internal Func<string, HttpContext, Task<StoreInstance>>? Start { get; private set; }
 
     /// <summary>Starts an unknown key on its first request. An instance that exists keeps its argument.</summary>
     /// <param name="argument">Given the key and the request. Concurrent first requests may each call it, and one result is stored.</param>
@@ -44,17 +46,23 @@ public sealed class InstanceRouteOptions
     public void StartWith<T>(Func<string, HttpContext, Task<T>> argument)
     {
         ArgumentNullException.ThrowIfNull(argument);
-        Start = async (instances, key, spelling, http) =>
+        Start = async (key, http) =>
         {
             // The function may read the body, which the endpoint needs too.
             var unbuffered = http.Request.Body;
             http.Request.EnableBuffering();
             var body = http.Request.Body;
             body.Position = 0;
-            var value = await argument(key, http);
-            body.Position = 0;
-            if (body.Length == 0) http.Request.Body = unbuffered;
-            await instances.StartHereAsync(Name, key, spelling, value, http.RequestAborted);
+            try
+            {
+                var value = await argument(key, http);
+                return (instances, spelling) => instances.StartHereAsync(Name, key, spelling, value, http.RequestAborted);
+            }
+            finally
+            {
+                body.Position = 0;
+                if (body.Length == 0) http.Request.Body = unbuffered;
+            }
         };
     }
 }

@@ -31,6 +31,8 @@ static class AppIdentity
         return $"{services.GetService<IHostEnvironment>()?.ApplicationName} {StableHash.Of(string.Join('\n', parts)):x}";
     }
 
+    public static ReadOnlySpan<char> NameIn(string identity) => identity.AsSpan(0, identity.LastIndexOf(' '));
+
     static string? RuleOf(object metadata, AuthorizationOptions options) => metadata switch
     {
         IAuthorizeData rule => $"{rule.Policy} {rule.Roles} {rule.AuthenticationSchemes} "

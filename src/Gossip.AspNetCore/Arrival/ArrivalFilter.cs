@@ -33,6 +33,7 @@ sealed class ArrivalFilter(GossipNode node, ForwardedClient clients, RoutingErro
 
     async Task RunAsync(ArrivedRequest request, RequestDelegate pipeline)
     {
+        var aborted = request.Http.RequestAborted;
         try
         {
             await pipeline(request.Http);
@@ -45,6 +46,9 @@ sealed class ArrivalFilter(GossipNode node, ForwardedClient clients, RoutingErro
         {
             request.Instance?.Leave();
         }
-        if (request.Forward is { } forward) await forward();
+        if (request.Forward is not { } forward) return;
+        // Middleware may have left the token of a source that it has disposed.
+        request.Http.RequestAborted = aborted;
+        await forward();
     }
 }

@@ -9,7 +9,7 @@ namespace Gossip.AspNetCore;
 
 /// <summary>A request's body as the client sent it. While the request may yet be forwarded, it keeps what the app reads.</summary>
 [SuppressMessage("Usage", "CA2213", Justification = "The streams are disposed with the request.")]
-sealed class OriginalBody : BodyStream, IRequestBodyPipeFeature
+sealed class OriginalBody : BodyStream
 {
     /// <summary>
     /// What is kept of a request that will probably be served here, and of any other in memory. Above 1 MiB, ASP.NET grows its buffer
@@ -24,7 +24,6 @@ sealed class OriginalBody : BodyStream, IRequestBodyPipeFeature
     readonly Stream source;
     readonly string? encoding;
     readonly long? length;
-    readonly IRequestBodyPipeFeature? serverPipe;
     PipeReader? serverReader;
     FileBufferingReadStream? kept, adopted;
     byte[]? small;
@@ -36,10 +35,11 @@ sealed class OriginalBody : BodyStream, IRequestBodyPipeFeature
         source = http.Request.Body;
         encoding = http.Request.Headers.ContentEncoding;
         length = http.Request.ContentLength;
-        serverPipe = http.Features.Get<IRequestBodyPipeFeature>();
+        var serverPipe = http.Features.Get<IRequestBodyPipeFeature>();
         serverReader = serverPipe?.Reader;
-        http.Request.Body = this;
-        if (serverPipe is not null) http.Features.Set<IRequestBodyPipeFeature>(this);
+        var shown = new RequestBody(http, this, serverPipe);
+        http.Request.Body = shown;
+        http.Features.Set<IRequestBodyPipeFeature>(shown);
     }
 
     public override bool CanRead => true;
@@ -47,18 +47,10 @@ sealed class OriginalBody : BodyStream, IRequestBodyPipeFeature
     /// <summary>The part that the app has not read.</summary>
     public PipeReader Rest => serverReader ??= PipeReader.Create(source, new(leaveOpen: true));
 
-    /// <summary>A request that stays here gets the server's own reader, which copies less.</summary>
-    PipeReader IRequestBodyPipeFeature.Reader
-    {
-        get
-        {
-            var isUntouched = !wasRead && http.Request.Body == this;
-            if (isUntouched && !MayBeForwarded) http.Request.Body = source;
-            return serverPipe!.Reader;
-        }
-    }
+    /// <summary>The server's stream.</summary>
+    public Stream Source => source;
 
-    bool MayBeForwarded => !hasStopped && (http.GetEndpoint() is not { } endpoint || RoutedEndpoint.Of(endpoint) is not null);
+    public bool MayBeForwarded => !hasStopped && (http.GetEndpoint() is not { } endpoint || RoutedEndpoint.Of(endpoint) is not null);
 
     /// <summary>The instance is not known to run here.</summary>
     public void KeepAll()

@@ -84,8 +84,14 @@ sealed class HostFinder(GossipNode node)
     }
 
     /// <summary>See <see cref="AppIdentity"/>.</summary>
-    public bool IsGatewayTo(CallLink? link, string set) =>
-        link?.PeerApp != node.App.Web!.Identity.Value && InstanceHandler.Find(node.Options, set) is null;
+    public bool IsGatewayTo(CallLink? link, string set)
+    {
+        var own = node.App.Web!.Identity.Value;
+        if (link?.PeerApp == own) return false;
+        // Two versions of one app differ in their middleware too.
+        var hasOtherName = link is not null && !AppIdentity.NameIn(link.PeerApp).SequenceEqual(AppIdentity.NameIn(own));
+        return hasOtherName || InstanceHandler.Find(node.Options, set) is null;
+    }
 
     public static string Unreachable(Member host, IOException error) =>
         $"cannot connect to its host {host.Name} at {host.Address}: {error.Message}. Check that host's log, and the firewall";

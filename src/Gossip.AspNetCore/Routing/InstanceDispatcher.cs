@@ -33,7 +33,8 @@ sealed class InstanceDispatcher(GossipNode node, HostFinder finder, InstanceWake
         InstanceRequest.Current = request.Instance ??= new InstanceRequest(running.Features.Get<LocalInstances>());
 
         using var local = new LocalRequest(request, endpoint.Route, running);
-        if (!local.IsAccepted && endpoint.StartsAt != RequestStage.Endpoint) await ServeWithLateStartAsync(http, endpoint, local);
+        var startsAt = local.IsAccepted ? RequestStage.Endpoint : StartStageOf(endpoint, local.Location);
+        if (startsAt > RequestStage.Endpoint) await new PendingStart(local, endpoint, startsAt, waker).ServeAsync();
         else if (await waker.TryWakeAsync(local)) await endpoint.Handler(http);
     }
 
@@ -60,10 +61,11 @@ sealed class InstanceDispatcher(GossipNode node, HostFinder finder, InstanceWake
         }
     }
 
-    Task ServeWithLateStartAsync(HttpContext http, RoutedEndpoint endpoint, LocalRequest local)
+    /// <summary>If the request will be forwarded, the filters are left to the other host. This one may even lack their services.</summary>
+    RequestStage StartStageOf(RoutedEndpoint endpoint, InstanceLocation location)
     {
-        // StartWith may read the body after model binding has.
-        if (local.Location.Kind == LocationKind.Unknown && endpoint.Route.Start is not null) http.Request.EnableBuffering();
-        return new PendingStart(local.Arrived, endpoint, () => waker.TryWakeAsync(local)).ServeAsync();
+        var isPlacedElsewhere = location is { Kind: LocationKind.Running or LocationKind.Starting, Host: { } host } && host.Id != node.Id;
+        var mayRunHere = !isPlacedElsewhere && InstanceHandler.Find(node.Options, location.Id.Set) is not null;
+        return mayRunHere || endpoint.StartsAt < endpoint.IsAuthorizedAt ? endpoint.StartsAt : endpoint.IsAuthorizedAt;
     }
 }

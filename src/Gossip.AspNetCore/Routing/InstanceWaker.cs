@@ -42,12 +42,12 @@ sealed class InstanceWaker(ClusterNames names, HostFinder finder, LinkForwarder 
         }
 
         local.BeginUse();
-        var (id, key, _, _) = local.Location;
+        var id = local.Location.Id;
         var target = new InstanceTarget(finder.Instances, local.Node, id, local.Key.Text, HttpPorts.Default)
         {
             IsRouted = true,
             Waited = request.Waited,
-            Start = local.Route.Start is { } start ? () => start(finder.Instances, key, local.Key.Text, request.Http) : null,
+            Start = local.Route.Start is null ? null : () => StoreAsync(local),
         };
         using var call = names.Call(target, id.Set, HttpPorts.Default);
         // Waiting must not use up the shutdown, which the web server holds up for every open request.
@@ -63,6 +63,12 @@ sealed class InstanceWaker(ClusterNames names, HostFinder finder, LinkForwarder 
             else call.OnFailed(null);
         }
         throw new RoutingException(StatusCodes.Status503ServiceUnavailable, call.Failure, call.Error);
+    }
+
+    async Task StoreAsync(LocalRequest local)
+    {
+        var store = await local.MakeArgumentAsync();
+        await store(finder.Instances, local.Key.Text);
     }
 
     /// <returns>False if the call is to try again.</returns>

@@ -10,6 +10,7 @@ namespace Gossip.AspNetCore;
 sealed class LocalRequest(ArrivedRequest request, InstanceRouteOptions route, RunningNode node) : IDisposable
 {
     InstanceRoute? use;
+    Task<InstanceRouteOptions.StoreInstance>? argument;
     CancellationTokenRegistration onRunEnded;
 
     public ArrivedRequest Arrived => request;
@@ -20,6 +21,9 @@ sealed class LocalRequest(ArrivedRequest request, InstanceRouteOptions route, Ru
 
     /// <summary>A run of its instance on this host has accepted it, and has not ended while the middleware ran.</summary>
     public bool IsAccepted => request.Instance!.Run is { IsOver: false } run && run.Id == Location.Id;
+
+    /// <summary>Calls the route's <c>StartWith</c>, once.</summary>
+    public Task<InstanceRouteOptions.StoreInstance> MakeArgumentAsync() => argument ??= route.Start!(Location.Key, request.Http);
 
     /// <summary>From now on it counts as a use, which wakes the instance, on this host if possible.</summary>
     public InstanceRoute BeginUse() => use ??= node.Features.Get<InstanceRoutes>().AddCall(Location.Id, prefersSelf: true);

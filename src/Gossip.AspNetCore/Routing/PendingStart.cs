@@ -1,14 +1,16 @@
+using Gossip.Core.Instances;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
 namespace Gossip.AspNetCore;
 
 /// <summary>A request that runs its endpoint's filters while its instance is not awake yet.</summary>
-/// <param name="start">False if it has dealt with the request: by an error, or by forwarding it.</param>
-sealed class PendingStart(ArrivedRequest request, RoutedEndpoint endpoint, Func<ValueTask<bool>> start)
+sealed class PendingStart(LocalRequest local, RoutedEndpoint endpoint, RequestStage startsAt, InstanceWaker waker)
 {
-    readonly HttpContext http = request.Http;
+    readonly ArrivedRequest request = local.Arrived;
+    readonly HttpContext http = local.Arrived.Http;
     Task<bool>? started;
+    bool isInStartWith;
 
     /// <summary>Null unless the handler must not run.</summary>
     ResponseHead? outcome;
@@ -17,6 +19,7 @@ sealed class PendingStart(ArrivedRequest request, RoutedEndpoint endpoint, Func<
     public async Task ServeAsync()
     {
         var body = http.Features.Get<IHttpResponseBodyFeature>();
+        if (request.Stage >= endpoint.BindsAfter) await MakeArgumentAsync();
         http.Features.Set(this);
         try
         {
@@ -36,7 +39,11 @@ sealed class PendingStart(ArrivedRequest request, RoutedEndpoint endpoint, Func<
     }
 
     /// <summary>False if the handler must not run.</summary>
-    public ValueTask<bool> StartIfDueAsync() => request.Stage >= endpoint.StartsAt ? new(started ??= StartAsync()) : new(true);
+    public async ValueTask<bool> StartIfDueAsync()
+    {
+        await MakeArgumentAsync();
+        return request.Stage < startsAt || await (started ??= StartAsync());
+    }
 
     /// <summary>
     /// A filter, a binder or a constructor asks for the instance. That call cannot await, so it blocks. The endpoint's later requests
@@ -44,14 +51,26 @@ sealed class PendingStart(ArrivedRequest request, RoutedEndpoint endpoint, Func<
     /// </summary>
     public void StartNow()
     {
+        if (isInStartWith) return;
         if (request.Stage < endpoint.StartsAt) endpoint.StartsAt = request.Stage;
+        // In a scoped service's factory, this thread holds the lock that StartWith needs for a scoped service of its own.
+        BlockingContext.Run(MakeArgumentAsync);
         started ??= StartAsync();
         if (!started.GetAwaiter().GetResult()) throw new OperationCanceledException("The request's instance does not run on this host.");
     }
 
+    /// <summary>Before binding, because both may read the body. An error counts only if the filters let the request pass.</summary>
+    async Task MakeArgumentAsync()
+    {
+        if (local.Location.Kind != LocationKind.Unknown || local.Route.Start is null) return;
+        isInStartWith = true;
+        await ((Task)local.MakeArgumentAsync()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        isInStartWith = false;
+    }
+
     async Task<bool> StartAsync()
     {
-        if (await start()) return true;
+        if (await waker.TryWakeAsync(local)) return true;
         // The filters that have begun still return, and must not wrap a 404 or a 503 in a success.
         outcome = new ResponseHead(http.Response.StatusCode, null, http.Response.Headers.ToArray());
         http.Features.Set<IHttpResponseBodyFeature>(new StreamResponseBodyFeature(Stream.Null));

@@ -26,7 +26,12 @@ sealed class RoutedEndpoint
         format = parameter?.ParameterPolicies.Select(FormatOf).DefaultIfEmpty().Max() ?? KeyFormat.Text;
         Route = route;
         Handler = handler;
-        StartsAt = endpoint.Metadata.OfType<ActionDescriptor>().LastOrDefault() switch
+        var action = endpoint.Metadata.OfType<ActionDescriptor>().LastOrDefault();
+        BindsAfter = action is null ? RequestStage.Endpoint : RequestStage.Authorized;
+        IsAuthorizedAt = action is not null && MvcAuthorization.IsOnlyGuard(endpoint.Metadata)
+            ? RequestStage.Authorized
+            : RequestStage.Endpoint;
+        StartsAt = action switch
         {
             ControllerActionDescriptor => RequestStage.Handler,
             not null => RequestStage.Authorized,
@@ -36,6 +41,11 @@ sealed class RoutedEndpoint
 
     public InstanceRouteOptions Route { get; }
     public RequestDelegate Handler { get; }
+
+    /// <summary>The last stage at which binding has not read the body.</summary>
+    public RequestStage BindsAfter { get; }
+
+    public RequestStage IsAuthorizedAt { get; }
 
     /// <summary>As late as possible, so that a request which a filter rejects starts nothing.</summary>
     public RequestStage StartsAt { get; set; }

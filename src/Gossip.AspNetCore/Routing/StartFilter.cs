@@ -1,7 +1,6 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc;
-using Microsoft.AspNetCore.Mvc.Abstractions;
 using Microsoft.AspNetCore.Mvc.Filters;
 
 namespace Gossip.AspNetCore;
@@ -14,17 +13,14 @@ sealed class StartFilter : IAsyncResourceFilter, IAsyncActionFilter, IOrderedFil
 
     public int Order => int.MaxValue;
 
-    /// <summary>Follows binding, validation, and the endpoint filters added so far. ASP.NET has no way to follow later ones.</summary>
+    /// <summary>Follows the endpoint filters that have been added so far. ASP.NET has no way to follow later ones.</summary>
     public static void AddTo(EndpointBuilder endpoint, InstanceRouteOptions route)
     {
-        var followsFilters = endpoint.FilterFactories.Count > 0;
-        endpoint.FilterFactories.Add((context, next) =>
+        // A first filter would change how ASP.NET writes the handler's result, such as the type discriminator in JSON.
+        if (endpoint.FilterFactories.Count == 0) return;
+        endpoint.FilterFactories.Add((_, next) =>
         {
-            var isReplaced = endpoint.Metadata.OfType<InstanceRouteOptions>().Last() != route;
-            var isMvc = endpoint.Metadata.OfType<ActionDescriptor>().Any();
-            var mayReject = followsFilters || context.MethodInfo.GetParameters().Any(one => one.ParameterType != typeof(HttpContext));
-            if (isReplaced || isMvc || !mayReject) return next;
-
+            if (endpoint.Metadata.OfType<InstanceRouteOptions>().Last() != route) return next;
             // Only now is it certain that this kind of endpoint runs filters.
             endpoint.Metadata.Add(Marker);
             return call => InvokeAsync(call, next);

@@ -71,7 +71,8 @@ static class Rooms
     /// <summary>Middleware that reads the body, if the query has its name.</summary>
     static Func<HttpContext, RequestDelegate, Task> Reader(string name) => async (http, next) =>
     {
-        if (http.Request.Query.TryGetValue(name, out var how))
+        if (http.Request.Query[name] == "peek") http.Request.BodyReader.AdvanceTo((await http.Request.BodyReader.ReadAsync()).Buffer.Start);
+        else if (http.Request.Query.TryGetValue(name, out var how))
         {
             if (how == "buffered") http.Request.EnableBuffering();
             http.Items["read"] = await new StreamReader(http.Request.Body).ReadToEndAsync();

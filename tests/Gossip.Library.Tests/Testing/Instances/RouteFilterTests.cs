@@ -17,11 +17,7 @@ public sealed class RouteFilterTests : IAsyncDisposable
     readonly Accounts app = new()
     {
         Declares = host => host.Index > 0,
-        AddServices = services => services.AddMvcCore().AddDataAnnotations().ConfigureApplicationPartManager(parts =>
-        {
-            parts.ApplicationParts.Clear();
-            parts.FeatureProviders.Add(new Controllers());
-        }),
+        AddServices = AddServices,
     };
 
     public ValueTask DisposeAsync() => app.DisposeAsync();
@@ -73,13 +69,51 @@ public sealed class RouteFilterTests : IAsyncDisposable
         Assert.Equal("200 [done]", await app.PostAsync(0, "/wrapped/a"));
     }
 
+    [Fact]
+    public async Task A_filters_service_and_StartWith_can_both_be_scoped()
+    {
+        await app.LaunchAsync(2, Map);
+        Assert.Equal("200 a=0", await app.PostAsync(0, "/users/a/scoped"));
+    }
+
+    [Fact]
+    public async Task A_gateway_runs_only_the_filters_that_are_an_actions_only_guard()
+    {
+        await app.LaunchAsync(2, (web, host) =>
+        {
+            if (host.Index == 0) web.Use((http, next) => next(http));
+            Map(web, host);
+            web.MapPost("/counted/{id}", () => "done").AddEndpointFilter((call, next) =>
+            {
+                app.Log.Enqueue(host.Name);
+                return next(call);
+            }).RouteToInstance(Accounts.Name, "id", Accounts.Start);
+        });
+        Assert.StartsWith("401", await app.PostAsync(0, "/accounts/a"));
+        Assert.Equal("200 b=5", await app.PostAsync(0, "/accounts/b?token"));
+        Assert.Equal("200 done", await app.PostAsync(0, "/counted/c"));
+        Assert.Equal(["b", "c"], await app.KeysAsync());
+        Assert.Equal(["host-1"], app.Log);
+    }
+
+    static void AddServices(IServiceCollection services)
+    {
+        services.AddMvcCore().AddDataAnnotations().ConfigureApplicationPartManager(parts =>
+        {
+            parts.ApplicationParts.Clear();
+            parts.FeatureProviders.Add(new Controllers());
+        });
+        services.AddHttpContextAccessor().AddScoped(_ => new List<int>());
+        services.AddScoped(scope => new ScopedFilter(scope.GetRequiredService<IHttpContextAccessor>().HttpContext!.GetInstance()));
+    }
+
     static void Map(WebApplication web, TestHost host)
     {
         web.MapControllers();
         web.MapPost("/wrapped/{id}", () => "done")
             .AddEndpointFilter(async (call, next) => Results.Text($"[{await next(call)}]", statusCode: 200))
             .RouteToInstance(Accounts.Name, "id");
-        web.MapGroup("/bound/{id}").RouteToInstance(Accounts.Name, "id", Accounts.Start)
+        web.MapGroup("/bound/{id}").AddEndpointFilter((call, next) => next(call)).RouteToInstance(Accounts.Name, "id", Accounts.Start)
             .MapPost("/", (int page, [FromBody] int amount) => page + amount);
         web.MapPost("/guarded/{id}", (HttpContext http) => http.GetInstance<string>())
             .AddEndpointFilter((call, next) =>
@@ -106,6 +140,9 @@ public sealed class RouteFilterTests : IAsyncDisposable
         [HttpPost]
         public string Show(string id) => $"user {id}";
 
+        [HttpPost("scoped"), ServiceFilter<ScopedFilter>, RouteWithScopedService]
+        public string Scoped() => Account();
+
         [HttpPost("account"), RouteToInstance(Accounts.Name, "id")]
         public string Account() => HttpContext.GetInstance<string>();
 
@@ -118,6 +155,17 @@ public sealed class RouteFilterTests : IAsyncDisposable
         protected override void Configure(InstanceRouteOptions route) =>
             route.StartWith((_, http) => http.Request.ReadFromJsonAsync<int>().AsTask());
     }
+
+    sealed class RouteWithScopedServiceAttribute() : RouteToInstanceAttribute(Accounts.Name, "id")
+    {
+        protected override void Configure(InstanceRouteOptions route) => route.StartWith(async (_, http) =>
+        {
+            await Task.Yield();
+            return http.RequestServices.GetRequiredService<List<int>>().Count;
+        });
+    }
+
+    sealed record ScopedFilter(InstanceContext Run) : IFilterMetadata;
 
     sealed class TokenAttribute : Attribute, IAuthorizationFilter
     {

@@ -167,6 +167,8 @@ public sealed class RouteTests
         Assert.Equal("42", await EchoAsync("late", JsonContent.Create(42)));
         Assert.Equal("42", await EchoAsync("early=buffered", JsonContent.Create(42)));
         Assert.Equal("42", await EchoAsync("early", JsonContent.Create(42)));
+        Assert.Equal("42", await EchoAsync("early=peek", JsonContent.Create(42)));
+        Assert.Equal("42", await EchoAsync("late=peek", JsonContent.Create(42)));
         var large = new string('x', 1 << 20);
         Assert.Equal(large, await EchoAsync("early", new StringContent(large)));
         Assert.Equal(large + large, await EchoAsync("early=buffered", new StringContent(large + large)));

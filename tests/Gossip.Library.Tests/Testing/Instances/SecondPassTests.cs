@@ -62,7 +62,7 @@ public sealed class SecondPassTests
     {
         await using var app = new Accounts
         {
-            Declares = host => host.Index == 1,
+            Declares = host => host.Index == 1 || difference == "name",
             AppName = host => host.Index == 0 && difference == "name" ? "Gateway" : null,
             AddServices = services => services.AddAuthorization(),
         };
@@ -76,10 +76,10 @@ public sealed class SecondPassTests
                 .RouteToInstance(Accounts.Name, "id", host.Index == 0 ? Accounts.Start : null)
                 .RequireAuthorization(policy => policy.RequireRole(difference == "policy" ? host.Name : "any")).AllowAnonymous();
         });
-        for (var round = 0; round < 2; round++)
+        foreach (var key in (string[])[await app.StartOnAsync(1), "unknown"])
         {
-            Assert.Equal("401", await app.PostAsync(0, "/a"));
-            using var response = await cluster.RunAsync(cluster.Hosts[0].CreateClient().PostAsync("/a?token", new StringContent("hi")));
+            Assert.Equal("401", await app.PostAsync(0, $"/{key}"));
+            using var response = await cluster.RunAsync(cluster.Hosts[0].CreateClient().PostAsync($"/{key}?token", new StringContent("hi")));
             Assert.Equal("hi False", await response.Content.ReadAsStringAsync());
             Assert.Equal(["yes"], response.Headers.GetValues("Guarded"));
         }
