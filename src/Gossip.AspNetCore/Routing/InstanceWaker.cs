@@ -1,3 +1,4 @@
+using Gossip.Core.Instances;
 using Gossip.Node.Calls;
 using Gossip.Node.Cluster;
 using Gossip.Node.Instances;
@@ -14,6 +15,8 @@ sealed class InstanceWaker(ClusterNames names, HostFinder finder, LinkForwarder 
     {
         try
         {
+            // A new instance gets its alias as it is stored.
+            if (local.Location is { NeedsAlias: true, Kind: not LocationKind.Unknown }) await AliasAsync(local);
             var staysAwake = local.IsAccepted && await local.TryKeepAwakeAsync();
             var isHere = (staysAwake && local.IsAccepted) || await WakeAsync(local);
             if (isHere) local.Attach();
@@ -64,6 +67,9 @@ sealed class InstanceWaker(ClusterNames names, HostFinder finder, LinkForwarder 
         }
         throw new RoutingException(StatusCodes.Status503ServiceUnavailable, call.Failure, call.Error);
     }
+
+    Task AliasAsync(LocalRequest local) =>
+        finder.Instances.AliasAsync(local.Location.Id, local.Key.Text, local.Arrived.Http.RequestAborted);
 
     async Task StoreAsync(LocalRequest local)
     {

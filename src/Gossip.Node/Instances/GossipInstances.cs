@@ -23,6 +23,9 @@ sealed class GossipInstances(GossipNode node) : IGossipInstances
     /// <summary>These wait for runs to end, and must not hold up the other writes.</summary>
     readonly SemaphoreSlim deletions = new(InstanceWriter.MaxConcurrent);
 
+    /// <summary>Each write of a burst may look for an alias first.</summary>
+    readonly SemaphoreSlim lookups = new(InstanceWriter.MaxConcurrent);
+
     public Task StartAsync<T>(string name, string key, T argument, CancellationToken cancel = default) =>
         StartAsync(name, key, spelling: null, argument, cancel);
 
@@ -58,6 +61,9 @@ sealed class GossipInstances(GossipNode node) : IGossipInstances
         await WriteAsync(start, writes, cancel).ConfigureAwait(false);
     }
 
+    public Task AliasAsync(InstanceId id, string spelling, CancellationToken cancel) =>
+        WriteAsync(new AliasInstance(id, spelling), writes, cancel);
+
     public Task<bool> StopAsync(string name, string key, CancellationToken cancel = default) =>
         RemoveAsync(IdOf(name, key), key, id => new StopInstance(id), writes, cancel);
 
@@ -73,14 +79,14 @@ sealed class GossipInstances(GossipNode node) : IGossipInstances
     /// <summary>Follows an alias, including one that another host has stored just now. Any other key is returned as it is.</summary>
     public async ValueTask<(InstanceId Id, string Key)> ResolveAsync(InstanceId id, string key, CancellationToken cancel)
     {
-        if (!KeySpellings.OtherCanonicals(key).Any()) return (id, key);
+        if (!KeySpellings.Canonicals(key).Any()) return (id, key);
         var locate = new LocateInstance(id.Set, key, KeyFormat.Text);
-        var location = await AskAsync<InstanceLocation>(locate, cancel).ConfigureAwait(false);
-        if (location.Kind != LocationKind.Unknown) return (location.Id, location.Key);
+        var location = await AskAsync<InstanceLocation>(locate, lookups, cancel).ConfigureAwait(false);
+        if (location.Kind != LocationKind.Unknown || !KeySpellings.OtherCanonicals(key).Any()) return (location.Id, location.Key);
 
         foreach (var canonical in KeySpellings.OtherCanonicals(key))
             await AskAsync<Reply>(new RefreshObject(InstanceId.Of(id.Set, canonical).Name), writes, cancel).ConfigureAwait(false);
-        location = await AskAsync<InstanceLocation>(locate, cancel).ConfigureAwait(false);
+        location = await AskAsync<InstanceLocation>(locate, lookups, cancel).ConfigureAwait(false);
         return (location.Id, location.Key);
     }
 

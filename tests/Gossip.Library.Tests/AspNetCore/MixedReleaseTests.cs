@@ -1,5 +1,7 @@
 using System.Net;
 using Gossip.Cli.Demo;
+using Gossip.Core.Tables.Instances;
+using Gossip.Node.Instances;
 using Gossip.Node.Tests.Processes;
 using Microsoft.AspNetCore.Builder;
 
@@ -41,18 +43,30 @@ public sealed class MixedReleaseTests(ReleasedWebApp released) : IClassFixture<R
         await Task.WhenAll(AssertRoutedAsync(current, viaOld, owner: "new"), AssertRoutedAsync(current, viaNew, owner: "old"));
     }
 
-    [Theory, InlineData(false), InlineData(true)]
-    public async Task State_under_another_spelling_is_reached_by_that_and_by_the_canonical_one(bool hasOldHostLeft)
+    [Fact]
+    public async Task Both_releases_agree_on_what_a_spelling_means()
+    {
+        await PutAsync(viaOld, "/int/007", "padded");
+        var current = await StartCurrentAsync();
+        await WebCluster.UntilAsync(current, "account", "007", InstanceState.Running);
+        await PutAsync(viaNew, "/int/7", "plain");
+        foreach (var client in (HttpClient[])[viaOld, viaNew])
+            Assert.Equal(["padded", "plain"], await Task.WhenAll(client.GetStringAsync("/int/007"), client.GetStringAsync("/int/7")));
+
+        // As after a rollback, the released host runs an instance that has an alias.
+        await ((GossipInstances)WebCluster.InstancesOf(current)).AliasAsync(InstanceId.Of("account", "007"), "07", default);
+        Assert.Equal("padded", await viaNew.GetStringAsync("/int/07"));
+    }
+
+    [Fact]
+    public async Task State_under_another_spelling_is_reached_by_that_and_by_the_canonical_one()
     {
         await PutAsync(viaOld, UpperCase, "guid");
         await PutAsync(viaOld, "/int/007", "int");
         var current = await StartCurrentAsync();
         await WebCluster.UntilAsync(current, "account", "007", InstanceState.Running);
-        if (hasOldHostLeft)
-        {
-            old.Send("stop", 0);
-            await WebCluster.UntilAsync("the released host to stop", () => old.HasExited);
-        }
+        old.Send("stop", 0);
+        await WebCluster.UntilAsync("the released host to stop", () => old.HasExited);
 
         Assert.Equal("guid", await viaNew.GetStringAsync(UpperCase));
         Assert.Equal("guid", await viaNew.GetStringAsync(LowerCase));

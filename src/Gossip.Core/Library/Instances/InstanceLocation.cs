@@ -14,6 +14,9 @@ sealed record InstanceLocation(InstanceId Id, string Key, LocationKind Kind, Mem
 {
     /// <summary>Its set has an idle timeout, so requests must count as use.</summary>
     public bool MaySleep { get; init; }
+
+    /// <summary>The request spells the key differently, so it must send <see cref="AliasInstance"/> before it uses the instance.</summary>
+    public bool NeedsAlias { get; init; }
 }
 
 /// <summary>Signalled with the response for a running instance. It holds until <see cref="LocationChanged"/>.</summary>

@@ -23,7 +23,12 @@ sealed class InstanceLocator(SlotTable slots, InstanceReader reader, KeyResolver
     public void OnQuestion(RequestId id, Request question, Turn turn)
     {
         var request = (LocateInstance)question;
-        var location = Locate(request, turn.Now) with { MaySleep = slots.Instances.IdleTimeoutOf(request.Set) is not null };
+        var location = Locate(request, turn.Now);
+        location = location with
+        {
+            MaySleep = slots.Instances.IdleTimeoutOf(request.Set) is not null,
+            NeedsAlias = location.Key != request.Key && slots.Instances.Spellings.AliasOf(location.Id) is null,
+        };
         if (location.Kind != LocationKind.Unknown) awaited.Add(location.Id);
         if (location.Kind == LocationKind.Running) turn.Signal(new InstanceLocated(request, location));
         turn.Reply(id, location);
@@ -35,7 +40,12 @@ sealed class InstanceLocator(SlotTable slots, InstanceReader reader, KeyResolver
         var birth = slots.Objects.Find(change.Uid)?.Birth ?? Catalog.TryReadBirth(change.After ?? change.Before!);
         if (birth is not { Name: var name }) return;
         if (InstanceSetKind.IsOf(name)) SignalAll(turn);
-        else if (InstanceId.Of(name) is { } id) Signal(id, turn);
+        if (InstanceId.Of(name) is not { } id) return;
+        Signal(id, turn);
+        // A new key takes its spelling from the instance that it was an alias of.
+        var added = change.Before is null ? slots.Instances.Find(id) : null;
+        if (added is not null && slots.Instances.Spellings.FindAlias(id.Set, added.Key) is { } alias)
+            Signal(InstanceId.Of(id.Set, alias.Key), turn);
     }
 
     public void OnSlot(PodId pod, Turn turn)

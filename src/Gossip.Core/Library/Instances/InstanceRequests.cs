@@ -16,9 +16,12 @@ sealed record StartInstance(InstanceId Id, string Key, ReadOnlyMemory<byte> Argu
     /// <summary>The run that this starts should be on this node.</summary>
     public bool PrefersSelf { get; init; }
 
-    /// <summary>The key as the client wrote it. If <see cref="Key"/> is its canonical form, it becomes a new instance's alias.</summary>
+    /// <summary>The key as the client wrote it. If it differs from <see cref="Key"/>, it becomes a new instance's alias.</summary>
     public string? Spelling { get; init; }
 }
+
+/// <summary>Gives an instance a <see cref="KeyAlias"/>, unless it has one.</summary>
+sealed record AliasInstance(InstanceId Id, string Spelling) : Request;
 
 sealed record StopInstance(InstanceId Id) : Request;
 

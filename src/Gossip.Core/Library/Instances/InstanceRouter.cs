@@ -9,7 +9,8 @@ namespace Gossip.Core.Instances;
 /// <summary>Starts, stops and lists instances for the host app.</summary>
 sealed class InstanceRouter(InstanceReader reader, InstanceWriter writer, KeyResolver keys, NodeId self) : INodePart
 {
-    static readonly Type[] requests = [typeof(StartInstance), typeof(StopInstance), typeof(ListInstances), typeof(CountInstances)];
+    static readonly Type[] requests =
+        [typeof(StartInstance), typeof(AliasInstance), typeof(StopInstance), typeof(ListInstances), typeof(CountInstances)];
 
     static readonly Refused full = new(RefusedBecause.TooLarge,
         "the cluster has 100,000 instances, which is the limit. Stop some, or serve several keys with one instance or with shards");
@@ -22,6 +23,10 @@ sealed class InstanceRouter(InstanceReader reader, InstanceWriter writer, KeyRes
         {
             case StartInstance start:
                 Start(id, start);
+                break;
+            case AliasInstance alias:
+                writer.Write(alias.Id, (stored, _) => WithAlias(stored, alias.Spelling),
+                    (hasChanged, later) => later.Reply(id, new InstanceWritten(hasChanged)));
                 break;
             case StopInstance stop:
                 writer.Remove(stop.Id, keys.HasState, (hasChanged, later) => later.Reply(id, new InstanceWritten(hasChanged)));
@@ -52,14 +57,17 @@ sealed class InstanceRouter(InstanceReader reader, InstanceWriter writer, KeyRes
             {
                 IsIdle = start.IsRestore,
                 PreferredHost = start.PrefersSelf ? self : NodeId.None,
-                Alias = AliasOf(start),
+                Alias = AliasOf(start.Spelling, start.Key),
             };
         }
     }
 
-    static KeyAlias? AliasOf(StartInstance start)
+    static Instance? WithAlias(Instance? stored, string spelling) =>
+        stored is { Alias: null } && AliasOf(spelling, stored.Key) is { } alias ? stored with { Alias = alias } : stored;
+
+    static KeyAlias? AliasOf(string? spelling, string key)
     {
-        if (start.Spelling is not { } spelling || Encoding.UTF8.GetByteCount(spelling) > Instance.MaxKeyBytes) return null;
-        return KeySpellings.OtherCanonicals(spelling).Contains(start.Key) ? new KeyAlias(spelling, start.Key) : null;
+        if (spelling is null || spelling == key || Encoding.UTF8.GetByteCount(spelling) > Instance.MaxKeyBytes) return null;
+        return new KeyAlias(spelling, key) is { Value: not null } alias ? alias : null;
     }
 }

@@ -95,7 +95,8 @@ sealed class InstanceWriter(SlotTable slots, IRowWriter writer, WriteOrder order
             (string, ReadOnlyMemory<byte>)[] alias = after.Alias is null ? [] : [after.Alias.Cell()];
             writer.Create(RowKind.Object, [(Fields.Birth, birth.ToBytes()), after.SpecCell(), .. use, .. alias], turn, OnStored);
         }
-        else writer.Edit(rows[^1], [after.FirstSlot == before?.FirstSlot ? after.UseCell() : after.SpecCell()], turn, OnStored);
+        else if (after.FirstSlot != before?.FirstSlot) writer.Edit(rows[^1], [after.SpecCell()], turn, OnStored);
+        else writer.Edit(rows[^1], [after.Alias == before.Alias ? after.UseCell() : after.Alias!.Cell()], turn, OnStored);
 
         void OnStored(Uid row, Turn now) => stored.Enqueue(later => Finish(!ReferenceEquals(before, after), later));
 

@@ -12,15 +12,15 @@ sealed class KeyResolver(InstanceIndex instances, GroupRecords records, IMemberL
 {
     public string Resolve(string set, string key, KeyFormat format)
     {
-        var id = InstanceId.Of(set, key);
-        if (KeySpellings.Canonical(key, format) is not { } canonical) return FindAlias(id)?.Key ?? key;
-        if (Exists(id)) return key;
+        if (Exists(InstanceId.Of(set, key))) return key;
+        if (instances.Spellings.FindAlias(set, key) is { } alias) return alias.Key;
+        if (KeySpellings.Canonical(key, format) is not { } canonical || HasOlderHost()) return key;
         if (Exists(InstanceId.Of(set, canonical))) return canonical;
 
         // The state of a stopped instance is known only by the hash of its key.
         var stored = instances.Spellings.FindKey(set, canonical)
             ?? KeySpellings.Usual(canonical, format).FirstOrDefault(spelling => HasState(InstanceId.Of(set, spelling)));
-        return stored ?? (HasOlderHost() ? key : canonical);
+        return stored ?? canonical;
     }
 
     /// <summary>The same id, unless it is that of an alias.</summary>
@@ -32,7 +32,7 @@ sealed class KeyResolver(InstanceIndex instances, GroupRecords records, IMemberL
 
     bool Exists(InstanceId id) => instances.Find(id) is not null || HasState(id);
 
-    /// <summary>It would start a second instance under the client's spelling.</summary>
+    /// <summary>It would start a second instance under the client's spelling, which would then hide the first.</summary>
     bool HasOlderHost()
     {
         foreach (var member in members.Live)

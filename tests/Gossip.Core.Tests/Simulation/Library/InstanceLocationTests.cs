@@ -159,7 +159,7 @@ public sealed class InstanceLocationTests
         Nodes[1].Config = Nodes[1].Config with { Release = "0.5.0" };
         Nodes[1].Start();
         cluster.Run(3);
-        Assert.Equal("09", Locate(Nodes[0], "09", KeyFormat.Integer).Key);
+        Assert.Equal(spellings, spellings.Select(key => Locate(Nodes[0], key, KeyFormat.Integer).Key));
     }
 
     static IEnumerable<string> Keys(string prefix, int count) => Enumerable.Range(0, count).Select(number => $"{prefix}{number}");

@@ -84,7 +84,7 @@ public sealed class LocationTests : IAsyncDisposable
         await app.AdvanceAsync(3);
         Assert.Equal(Lower, Assert.Single(await app.ListAsync()).Key);
         Assert.True(await FindAsync(InstanceId.Of("camera", Upper)) is { Status.Instance.Key: Lower, IsCallable: false });
-        Assert.Null(await app.FindAsync($"{{{Lower}}}"));
+        Assert.Equal(Lower, (await app.FindAsync($"{{{Lower}}}"))?.Key);
 
         Assert.True(await app.StopAsync(Upper));
         Assert.False(await app.StopAsync(Upper));

@@ -44,6 +44,19 @@ public sealed class RouteKeyTests
         Assert.Equal($"{Lower} 3", await response.Content.ReadAsStringAsync());
     }
 
+    [Theory, InlineData(Lower, Upper), InlineData(Upper, Lower)]
+    public async Task A_spelling_that_has_reached_an_instance_never_starts_a_second(string stored, string other)
+    {
+        await using var app = new Accounts();
+        var cluster = await app.LaunchAsync(2, Map);
+        Assert.Equal($"200 {stored} 1", await app.PostAsync(0, $"/text/{stored}"));
+        Assert.Equal($"200 {stored} 2", await app.PostAsync(1, $"/guid/{other}"));
+        await cluster.RunAsync(app.Instances.StartAsync(Accounts.Name, other, 0));
+        Assert.Equal($"200 {stored} 3", await app.PostAsync(0, $"/guid/{other}"));
+        Assert.True(await cluster.RunAsync(app.Instances.DeleteAsync(Accounts.Name, other)));
+        Assert.Empty(await app.KeysAsync());
+    }
+
     static void Map(WebApplication web, TestHost host)
     {
         foreach (var pattern in (string[])["/guid/{id:guid}", "/int/{id:int}", "/long/{id:min(1)}", "/text/{id}"])

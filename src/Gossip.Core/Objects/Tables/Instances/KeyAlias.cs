@@ -6,11 +6,15 @@ using MessagePack;
 namespace Gossip.Core.Tables.Instances;
 
 /// <summary>
-/// How the request that started an instance spelled its canonical key. It has a cell of its own, which older nodes leave as it is.
+/// The first other spelling by which a typed route reached an instance. From then on, no spelling of that value starts a second one.
+/// It has a cell of its own, which older nodes leave as it is.
 /// </summary>
 sealed record KeyAlias(string Spelling, string Key)
 {
     const string Field = "gossip.alias";
+
+    /// <summary>The canonical spelling of both. Null if they are not one value.</summary>
+    public string? Value => KeySpellings.Canonicals(Spelling).Intersect(KeySpellings.Canonicals(Key)).FirstOrDefault();
 
     public (string, ReadOnlyMemory<byte>) Cell()
     {

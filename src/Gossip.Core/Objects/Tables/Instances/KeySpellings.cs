@@ -19,12 +19,15 @@ static class KeySpellings
         _ => null,
     };
 
-    /// <summary>The canonical spellings that differ from the key. There can be two, because 32 digits fit both formats.</summary>
-    public static IEnumerable<string> OtherCanonicals(string key)
+    /// <summary>None for plain text. There can be two, because 32 digits fit both formats.</summary>
+    public static IEnumerable<string> Canonicals(string key)
     {
-        if (Canonical(key, KeyFormat.Guid) is { } guid && guid != key) yield return guid;
-        if (Canonical(key, KeyFormat.Integer) is { } number && number != key) yield return number;
+        if (Canonical(key, KeyFormat.Guid) is { } guid) yield return guid;
+        if (Canonical(key, KeyFormat.Integer) is { } number) yield return number;
     }
+
+    /// <summary>Those that differ from the key.</summary>
+    public static IEnumerable<string> OtherCanonicals(string key) => Canonicals(key).Where(canonical => canonical != key);
 
     /// <summary>What programs commonly print for the value, in a fixed order.</summary>
     public static IEnumerable<string> Usual(string canonical, KeyFormat format)

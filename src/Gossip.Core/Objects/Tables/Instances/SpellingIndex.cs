@@ -5,12 +5,17 @@ sealed class SpellingIndex
 {
     readonly Dictionary<(string Set, string Canonical), List<string>> keys = []; // looked up only
     readonly Dictionary<InstanceId, KeyAlias> byInstance = [], bySpelling = []; // looked up only
+    readonly Dictionary<(string Set, string? Canonical), KeyAlias> byValue = []; // looked up only
 
     /// <summary>The first of the value's non-canonical keys, in ordinal order.</summary>
     public string? FindKey(string set, string canonical) => keys.GetValueOrDefault((set, canonical))?.Min(StringComparer.Ordinal);
 
     /// <param name="spelling">The id that the alias would have as a key.</param>
     public KeyAlias? FindAlias(InstanceId spelling) => bySpelling.GetValueOrDefault(spelling);
+
+    /// <summary>By any spelling of its value.</summary>
+    public KeyAlias? FindAlias(string set, string spelling) => KeySpellings.Canonicals(spelling)
+        .Select(canonical => byValue.GetValueOrDefault((set, canonical))).FirstOrDefault(alias => alias is not null);
 
     public KeyAlias? AliasOf(InstanceId instance) => byInstance.GetValueOrDefault(instance);
 
@@ -36,9 +41,14 @@ sealed class SpellingIndex
     public void SetAlias(InstanceId instance, KeyAlias? alias)
     {
         if (AliasOf(instance) == alias) return;
-        if (byInstance.Remove(instance, out var old)) bySpelling.Remove(InstanceId.Of(instance.Set, old.Spelling));
+        if (byInstance.Remove(instance, out var old))
+        {
+            bySpelling.Remove(InstanceId.Of(instance.Set, old.Spelling));
+            byValue.Remove((instance.Set, old.Value));
+        }
         if (alias is null) return;
         byInstance[instance] = alias;
+        byValue[(instance.Set, alias.Value)] = alias;
         bySpelling[InstanceId.Of(instance.Set, alias.Spelling)] = alias;
     }
 }
