@@ -1,6 +1,6 @@
+using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
-using System.Runtime.CompilerServices;
 using Gossip.Core.Primitives;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Http;
@@ -50,20 +50,28 @@ static class AppIdentity
     static IEnumerable<string> MiddlewareOf(RequestDelegate pipeline)
     {
         HashSet<object> seen = new(ReferenceEqualityComparer.Instance);
-        for (Queue<object?> pending = new([pipeline.Target]); pending.TryDequeue(out var middleware);)
+        for (Queue<object?> pending = new([pipeline]); pending.TryDequeue(out var part);)
         {
-            if (middleware is null || !seen.Add(middleware)) continue;
-            // A closure's name may change with each build.
-            var isClosure = middleware.GetType().IsDefined(typeof(CompilerGeneratedAttribute));
-            yield return isClosure ? "inline" : middleware.GetType().Name;
-            foreach (var field in FieldsOf(middleware.GetType()))
+            if (part is null || !seen.Add(part)) continue;
+            yield return part switch
             {
-                if (field.FieldType == typeof(RequestDelegate)) pending.Enqueue((field.GetValue(middleware) as Delegate)?.Target);
-                // UseMiddleware so wraps a class whose method takes services.
-                else if (isClosure && field.FieldType == typeof(object)) pending.Enqueue(field.GetValue(middleware));
-            }
+                Delegate code => NameOf(code),
+                Type type => type.Name,
+                _ => part.GetType().Name,
+            };
+            if (part is RequestDelegate next) pending.Enqueue(next.Target);
+            if (part is Delegate or Type) continue;
+
+            // Use and UseMiddleware keep the app's function, object or type in closures of their own.
+            var isWrapper = part.GetType().IsNested && part.GetType().Assembly == typeof(RequestDelegate).Assembly;
+            foreach (var field in FieldsOf(part.GetType()))
+                if (isWrapper || field.FieldType == typeof(RequestDelegate)) pending.Enqueue(field.GetValue(part));
         }
     }
+
+    /// <summary>A method that is compiled at run time has no type, and a number that differs between hosts.</summary>
+    static string NameOf(Delegate code) =>
+        DiagnosticMethodInfo.Create(code) is { DeclaringTypeName: { } type, Name: var name } ? $"{type}.{name}" : "";
 
     [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "Hosts of one build lack the same fields.")]
     static FieldInfo[] FieldsOf(Type? type) => type is null ? [] :

@@ -71,7 +71,7 @@ sealed class OriginalBody : BodyStream
         "Cannot forward the request to its instance: middleware has read over 1 MiB of its body. Put that middleware after UseRouting.");
 
     /// <summary>The whole body, as a stream that can be rewound.</summary>
-    public Stream Whole() => GetReadPart() ?? Keep();
+    public Stream Whole() => small is not null ? new MemoryStream(small) : GetReadPart() ?? Keep();
 
     /// <summary>Null unless the whole body is small, and has arrived.</summary>
     public byte[]? TryTakeSmall(long? maxSize)

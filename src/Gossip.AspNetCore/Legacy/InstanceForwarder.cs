@@ -82,6 +82,7 @@ sealed class InstanceForwarder(
         var target = new InstanceTarget(finder.Instances, local.Node, id, key, HttpPorts.Default)
         {
             IsRouted = true,
+            Waited = request.Waited,
             DefaultPort = OwnPort,
         };
         using var call = names.Call(target, id.Set, HttpPorts.Default);

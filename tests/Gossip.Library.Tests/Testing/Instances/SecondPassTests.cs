@@ -57,20 +57,21 @@ public sealed class SecondPassTests
         }
     }
 
-    [Theory, InlineData("name"), InlineData("middleware"), InlineData("policy")]
+    [Theory, InlineData("name"), InlineData("function"), InlineData("class"), InlineData("policy")]
     public async Task A_gateway_runs_its_own_middleware_and_starts_the_instance(string difference)
     {
         await using var app = new Accounts
         {
             Declares = host => host.Index == 1 || difference == "name",
             AppName = host => host.Index == 0 && difference == "name" ? "Gateway" : null,
-            AddServices = services => services.AddAuthorization(),
+            AddServices = services => services.AddAuthorization().AddSingleton<Front>().AddSingleton<Back>(),
         };
         var cluster = await app.LaunchAsync(2, (web, host) =>
         {
             web.UseMiddleware<TakesServices>();
-            if (host.Index == 0) web.Use(GuardAsync);
-            else if (difference != "middleware") web.Use((http, next) => next(http));
+            web.UseMiddleware(difference == "class" && host.Index == 0 ? typeof(Front) : typeof(Back));
+            if (difference == "function" && host.Index == 0) web.Use(GuardAsync);
+            else web.Use((http, next) => host.Index == 0 ? GuardAsync(http, next) : next(http));
             web.MapPost("/{id}", async (Stream body, HttpContext http) =>
                     $"{await new StreamReader(body).ReadToEndAsync()} {http.IsSecondPass()}")
                 .RouteToInstance(Accounts.Name, "id", host.Index == 0 ? Accounts.Start : null)
@@ -136,6 +137,13 @@ public sealed class SecondPassTests
         Assert.False(http.IsSecondPass());
         return http.GetInstance().Key;
     }
+
+    class Back : IMiddleware
+    {
+        public Task InvokeAsync(HttpContext context, RequestDelegate next) => next(context);
+    }
+
+    sealed class Front : Back;
 
     sealed class TakesServices(RequestDelegate next)
     {
