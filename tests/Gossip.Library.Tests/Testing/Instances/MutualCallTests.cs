@@ -6,6 +6,7 @@ using Microsoft.Extensions.Hosting;
 namespace Gossip.Testing.Tests.Instances;
 
 /// <summary>The requests of two instances call each other's instance, while both are told to end.</summary>
+[SystemTest]
 public sealed class MutualCallTests : IAsyncDisposable
 {
     /// <summary>Less than a drain may take, so no request has waited for one to time out.</summary>

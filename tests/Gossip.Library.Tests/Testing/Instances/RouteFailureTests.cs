@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Http;
 namespace Gossip.Testing.Tests.Instances;
 
 /// <summary>Forwarded requests while their instance's host fails or leaves. Deliveries are counted in the app.</summary>
+[SystemTest]
 public sealed class RouteFailureTests : IAsyncDisposable
 {
     readonly Accounts app = new();

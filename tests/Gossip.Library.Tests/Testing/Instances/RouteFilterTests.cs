@@ -12,6 +12,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Gossip.Testing.Tests.Instances;
 
 /// <summary>Controllers, their attribute, and filters. The first host forwards every routed request.</summary>
+[SystemTest]
 public sealed class RouteFilterTests : IAsyncDisposable
 {
     readonly Accounts app = new()

@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Gossip.Testing.Tests.Instances;
 
+[SystemTest]
 public sealed class RouteKeyTests
 {
     const string Lower = "6f9619ff-8b86-d011-b42d-00c04fc964ff", Upper = "6F9619FF-8B86-D011-B42D-00C04FC964FF";

@@ -7,6 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Gossip.Testing.Tests.Instances;
 
 /// <summary>On which hosts the middleware runs, and what happens where it must run on two.</summary>
+[SystemTest]
 public sealed class SecondPassTests
 {
     [Fact]
