@@ -5,11 +5,15 @@ using Gossip.Core.Turns;
 
 namespace Gossip.Core.State;
 
-/// <summary>An export is a recovery that seals nothing. An import is an owner that ends once it has opened its epoch.</summary>
-sealed class StateBackups(StateHost host)
+/// <summary>
+/// An export is a recovery that seals nothing. An import is a call to a partition, or else an owner that ends once it has opened its epoch.
+/// </summary>
+sealed class StateBackups(StateHost host, PartitionClient client, MigrationSweep migration)
 {
     /// <summary>An import may have to outwait a dead host first.</summary>
     static readonly TimeSpan Timeout = 3 * StateHost.Timeout;
+
+    static readonly StateFailed HasMoved = new(StateFailure.Unavailable, "it has just been migrated into a partition. Try again");
 
     /// <param name="Advance">Returns the outcome once there is one.</param>
     sealed record Transfer(RequestId Id, Instant Deadline, Func<Turn, Reply?> Advance, Func<string> Why, Action<Turn> End);
@@ -18,39 +22,59 @@ sealed class StateBackups(StateHost host)
 
     public bool IsIdle => transfers.Count == 0;
 
+    /// <summary>A state that moved during the backup could be in neither of its groups when that is read.</summary>
+    public void List(RequestId id, Turn turn) => Begin(id, _ =>
+    {
+        var isMigrating = (host.Layout.IsPartitioned || host.Layout.MaySwitch) && migration.Count > 0;
+        return isMigrating ? null : new StateGroups([.. host.Records.Copies().Select(record => record.Key).Order(StringComparer.Ordinal)]);
+    }, () => $"{migration.Count} states are still being migrated into partitions. Try again, and see the health check", _ => { }, turn);
+
     public void Export(RequestId id, string group, Turn turn) => host.Records.Update(group, _ => null, turn, (record, error, later) =>
     {
-        if (error is not null)
-        {
-            later.Reply(id, new StateFailed(StateFailure.Unavailable, error));
-            return;
-        }
-        var recovery = new StateRecovery(group, epoch: 0, record, host, host.FlushSoon);
-        Begin(id, now =>
-        {
-            recovery.Advance(now);
-            return recovery.Entries is { } entries ? new StateResult([.. entries])
-                : recovery.IsLost ? new StateFailed(StateFailure.Lost, recovery.Why)
-                : null;
-        }, () => recovery.Why, _ => recovery.Cancel(), later);
+        var mayHaveMoved = error is null && record.Epoch == 0 && Partitions.Includes(group);
+        if (mayHaveMoved) host.Layout.Read(later, (unknown, last) => Export(id, group, record, unknown, last));
+        else Export(id, group, record, error, later);
     });
 
     public void Import(RequestId id, ImportState import, GroupRules rules, Turn turn)
     {
-        var owner = NewOwner();
-        Begin(id, now =>
+        var restoreId = (long)(host.NewToken() >> 3) | 1;
+        StateOwner? owner = null;
+        Reply? outcome = null;
+        var isCalling = false;
+        Begin(id, Advance, () => (outcome as StateFailed)?.Message ?? owner?.Why ?? "its partition does not respond", End, turn);
+
+        Reply? Advance(Turn now)
         {
-            if (owner.Stage == OwnerStage.Closed) owner = NewOwner(now);
+            if (outcome is StateResult or StateFailed { Failure: not StateFailure.Unavailable }) return outcome;
+            if (isCalling) return null;
+            if (owner is { Stage: OwnerStage.Closed }) owner = null;
+
+            if (owner is null && host.Layout.Takes(import.Group))
+            {
+                isCalling = true;
+                client.Restore(import, restoreId, now, OnRestored);
+                return null;
+            }
+
+            if (owner is null)
+            {
+                owner = new StateOwner(import.Group, null, rules, host, (_, later) => host.FlushSoon(later)) { Imported = import.Entries };
+                owner.Open(now);
+            }
+
             owner.Flush(now);
             return owner.IsOpen ? StateResult.Empty : null;
-        }, () => owner.Why, now => owner.Close(now), turn);
-
-        StateOwner NewOwner(Turn? now = null)
-        {
-            var next = new StateOwner(import.Group, null, rules, host, (_, later) => host.FlushSoon(later)) { Imported = import.Entries };
-            next.Open(now ?? turn);
-            return next;
         }
+
+        void OnRestored(Reply reply, Turn now)
+        {
+            isCalling = false;
+            outcome = reply;
+            host.FlushSoon(now);
+        }
+
+        void End(Turn now) => owner?.Close(now);
     }
 
     public void Flush(Turn turn)
@@ -64,6 +88,25 @@ sealed class StateBackups(StateHost host)
             transfer.End(turn);
             turn.Reply(transfer.Id, outcome);
         }
+    }
+
+    void Export(RequestId id, string group, GroupRecord record, string? error, Turn turn)
+    {
+        var hasMoved = host.Layout.IsPartitioned && Partitions.Includes(group);
+        if (error is not null || hasMoved)
+        {
+            turn.Reply(id, error is null ? HasMoved : new StateFailed(StateFailure.Unavailable, error));
+            return;
+        }
+
+        var recovery = new StateRecovery(group, epoch: 0, record, host, host.FlushSoon);
+        Begin(id, now =>
+        {
+            recovery.Advance(now);
+            return recovery.Entries is { } entries ? new StateResult([.. entries])
+                : recovery.IsLost ? new StateFailed(StateFailure.Lost, recovery.Why)
+                : null;
+        }, () => recovery.Why, _ => recovery.Cancel(), turn);
     }
 
     void Begin(RequestId id, Func<Turn, Reply?> advance, Func<string> why, Action<Turn> end, Turn turn)

@@ -27,5 +27,10 @@ static class StateHealth
         }
     }
 
+    /// <param name="what">With its verb.</param>
+    /// <param name="hosts">How many could have a copy, up to two.</param>
+    public static HealthProblem LacksCopy(string what, int hosts) =>
+        new(SingleCopy, $"{what} a confirmed second copy. {(hosts > 1 ? "Stop no host until it is repaired" : "Start a second host")}");
+
     public static string Describe(string first, int count) => $"the state of {first}{(count > 1 ? $" and {count - 1} more" : "")}";
 }

@@ -1,0 +1,104 @@
+using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
+using Gossip.Core.Tables;
+using Gossip.Core.Turns;
+
+namespace Gossip.Core.State;
+
+/// <summary>Switches a cluster that has states in the per-key layout, and migrates those that no call asks for.</summary>
+sealed class MigrationSweep(StateHost host, PartitionOwners owners)
+{
+    /// <summary>At once, on one host. More would delay the calls that share the voters.</summary>
+    const int MaxMigrations = 256;
+
+    /// <summary>Before the switch, for hosts that are about to appear. After it, for all runs to hear of it, or they would restart.</summary>
+    static readonly TimeSpan Delay = TimeSpan.FromSeconds(5);
+
+    static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100), IdleInterval = TimeSpan.FromSeconds(1);
+
+    /// <summary>The states in each gossiped register that has some, by partition.</summary>
+    readonly Dictionary<ObjectName, ILookup<string, string>> left = [];
+    readonly HashSet<ObjectName> changed = [];
+    Instant nextAt;
+    Instant? maySwitchSince;
+    bool hasSoughtOrphans;
+
+    /// <summary>The states that have a record in the per-key layout.</summary>
+    public int Count
+    {
+        get
+        {
+            Refresh();
+            return left.Values.Sum(partitions => partitions.Sum(groups => groups.Count()));
+        }
+    }
+
+    /// <param name="register">Null if one was removed.</param>
+    public void OnRegister(ObjectName? register)
+    {
+        if (register is { } name) changed.Add(name);
+        else changed.UnionWith(left.Keys);
+    }
+
+    public void OnSettled(Turn turn)
+    {
+        if (turn.Monotonic < nextAt) return;
+        nextAt = turn.Monotonic + IdleInterval;
+        var layout = host.Layout;
+        maySwitchSince = layout.MaySwitch ? maySwitchSince ?? turn.Monotonic : null;
+        var isDue = turn.Monotonic >= (layout.IsPartitioned ? layout.Since : maySwitchSince) + Delay;
+        if (!isDue) return;
+
+        Refresh();
+        if (!layout.IsPartitioned && left.Count > 0) layout.Switch(turn, host.FlushSoon);
+        if (!layout.IsPartitioned) return;
+        if (!hasSoughtOrphans && maySwitchSince is not null) RecordOrphans(turn);
+        if (left.Count > 0) Sweep(turn);
+    }
+
+    public void CheckHealth(List<HealthProblem> problems)
+    {
+        if (owners.All.SelectMany(owner => owner.Migration.Missing).ToArray() is [var (group, first), ..] missing)
+            problems.Add(new HealthProblem(StateHealth.Lost, $"{StateHealth.Describe(group, missing.Length)} is missing: {first.Why}"));
+    }
+
+    void Refresh()
+    {
+        foreach (var register in changed)
+        {
+            var partitions = host.Records.CopiesIn(register).Records.Keys.Where(Partitions.Includes).ToLookup(Partitions.Of);
+            if (partitions.Count > 0) left[register] = partitions;
+            else left.Remove(register);
+        }
+
+        changed.Clear();
+    }
+
+    void Sweep(Turn turn)
+    {
+        nextAt = turn.Monotonic + Interval;
+        var room = MaxMigrations - owners.All.Sum(owner => owner.Migration.CountActive);
+        foreach (var groups in left.Values.SelectMany(partitions => partitions))
+        {
+            // A register's states begin together, so that they share its writes.
+            if (room <= 0) return;
+            if (owners.Ensure(groups.Key, turn) is { Replica.IsOpen: true } owner) room -= groups.Count(group => owner.Migration.Begin(group, turn));
+        }
+    }
+
+    /// <summary>A copy whose record was lost with the voters gets a new one, or nobody would migrate it.</summary>
+    void RecordOrphans(Turn turn)
+    {
+        hasSoughtOrphans = true;
+        foreach (var (register, copies) in host.Server.ByRegister)
+        {
+            var table = host.Records.CopiesIn(register);
+            foreach (var copy in copies.Where(copy => copy.Bytes > 0 && Partitions.Includes(copy.Group) && IsOrphan(copy, table[copy.Group])))
+                host.Records.Update(
+                    copy.Group, record => IsOrphan(copy, record) ? record with { Epoch = copy.Sealed + 1 } : null, turn,
+                    (_, error, _) => hasSoughtOrphans &= error is null);
+        }
+    }
+
+    static bool IsOrphan(StateCopy copy, GroupRecord record) => record.Epoch == 0 && !record.Deleted.Contains(copy.Point);
+}
