@@ -38,23 +38,19 @@ sealed class StateBackups(StateHost host, PartitionClient client, MigrationSweep
 
     public void Import(RequestId id, ImportState import, GroupRules rules, Turn turn)
     {
-        var restoreId = (long)(host.NewToken() >> 3) | 1;
         StateOwner? owner = null;
-        Reply? outcome = null;
-        var isCalling = false;
-        Begin(id, Advance, () => (outcome as StateFailed)?.Message ?? owner?.Why ?? "its partition does not respond", End, turn);
+        KeyRestore? restore = null;
+        Begin(id, Advance, () => restore?.Why ?? owner!.Why, now => owner?.Close(now), turn);
 
         Reply? Advance(Turn now)
         {
-            if (outcome is StateResult or StateFailed { Failure: not StateFailure.Unavailable }) return outcome;
-            if (isCalling) return null;
             if (owner is { Stage: OwnerStage.Closed }) owner = null;
-
-            if (owner is null && host.Layout.Takes(import.Group))
+            if (restore is not null || (owner is null && host.Layout.Takes(import.Group)))
             {
-                isCalling = true;
-                client.Restore(import, restoreId, now, OnRestored);
-                return null;
+                // The wire takes numbers of up to 62 bits.
+                restore ??= new KeyRestore(import.Entries, client.CallerFor(import.Group, (long)(host.NewToken() >> 3)), host.FlushSoon);
+                restore.Advance(now);
+                return restore.Outcome;
             }
 
             if (owner is null)
@@ -66,15 +62,6 @@ sealed class StateBackups(StateHost host, PartitionClient client, MigrationSweep
             owner.Flush(now);
             return owner.IsOpen ? StateResult.Empty : null;
         }
-
-        void OnRestored(Reply reply, Turn now)
-        {
-            isCalling = false;
-            outcome = reply;
-            host.FlushSoon(now);
-        }
-
-        void End(Turn now) => owner?.Close(now);
     }
 
     public void Flush(Turn turn)

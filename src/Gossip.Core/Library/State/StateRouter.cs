@@ -47,7 +47,7 @@ sealed class StateRouter : INodePart, IMemberObserver, IRowObserver
         this.isDamaged = isDamaged;
         Client = new PartitionClient(host, placement);
         Owners = new PartitionOwners(host, placement);
-        migration = new MigrationSweep(host, Owners);
+        migration = new MigrationSweep(host, Owners, new UnrecordedCopies(host, Client));
         backups = new StateBackups(host, Client, migration);
     }
 

@@ -95,7 +95,7 @@ sealed class KeyCaller(string group, long token, StateHost host, PartitionPlacem
 
         if (calls.Count == 0 || !host.Layout.IsPartitioned) return;
 
-        var owner = placement.OwnerOf(partition);
+        var owner = placement.ServerOf(partition);
         var hasMoved = owner != expected;
         expected = owner;
         if (hasMoved && (request is null || target != owner)) Send(owner, isOwnerSilent: false, turn);

@@ -12,13 +12,13 @@ enum KeyAction : byte
     List,
     Write,
 
-    /// <summary>Removes the state. The result has an entry if there was one, and so has that of <see cref="Find"/>.</summary>
+    /// <summary>Removes the state. The result has its header, if there was one.</summary>
     Delete,
 
-    /// <summary>Needs no lock.</summary>
+    /// <summary>Reads the header, and needs no lock.</summary>
     Find,
 
-    /// <summary>A page of a restore that has more pages.</summary>
+    /// <summary>A page of a restore. The first is empty, and reads the header.</summary>
     Stage,
 
     /// <summary>The last page of a restore, which replaces the state.</summary>
@@ -30,9 +30,12 @@ enum KeyAction : byte
 /// <param name="Number">Of a write, among those of its run. Of a restore's page, its offset.</param>
 sealed record KeyOperation(KeyAction Action, string Key = "", string? After = null, long Number = 0)
 {
-    const int Fields = 5;
+    const int Fields = 6;
 
     public StateEntry[] Changes { get; init; } = [];
+
+    /// <summary>Of a restore's page: the <see cref="KeyHeader.RestoreId"/> that its first has found.</summary>
+    public long Replaces { get; init; }
 
     public int Size => StateLimits.EntryBytes + (3 * (Key.Length + (After?.Length ?? 0))) + Changes.Sum(change => change.Size);
 
@@ -44,6 +47,7 @@ sealed record KeyOperation(KeyAction Action, string Key = "", string? After = nu
         writer.Write(After);
         writer.Write(Number);
         StateEntry.WriteList(ref writer, Changes);
+        writer.Write(Replaces);
     }
 
     public static KeyOperation Read(ref MessagePackReader reader)
@@ -52,7 +56,11 @@ sealed record KeyOperation(KeyAction Action, string Key = "", string? After = nu
         var action = (KeyAction)Codec.ReadUpTo(ref reader, (ulong)KeyAction.Restore, "key.action");
         var key = Codec.ReadText(ref reader, StateLimits.KeyBytes, "key.key");
         var after = reader.TryReadNil() ? null : Codec.ReadText(ref reader, StateLimits.KeyBytes, "key.after");
-        var operation = new KeyOperation(action, key, after, LogPoint.ReadNumber(ref reader)) { Changes = StateEntry.ReadList(ref reader) };
+        var operation = new KeyOperation(action, key, after, LogPoint.ReadNumber(ref reader))
+        {
+            Changes = StateEntry.ReadList(ref reader),
+            Replaces = LogPoint.ReadNumber(ref reader),
+        };
         Codec.SkipRest(ref reader, fields - Fields);
         return operation;
     }

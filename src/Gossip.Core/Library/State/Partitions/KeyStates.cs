@@ -115,18 +115,28 @@ sealed class KeyStates(StateCopy copy, Action<StateEntry[]> append, Func<long> h
     Reply Restore(KeyRequest request, KeyOperation page, KeyHeader? header)
     {
         var id = request.Token;
+        if (page is { Action: KeyAction.Stage, Changes: [] }) return Found(request.Group, header);
         if (header?.RestoreId == id) return StateResult.Empty;
         if (header is null && IsFull) return Full;
+
+        // This restore may have taken effect before the other, and must not do so again.
+        if (page.Replaces != (header?.RestoreId ?? 0))
+            return new StateFailed(StateFailure.NotOwner, "another restore or a deletion has changed it meanwhile. Run one at a time");
 
         var entries = staged.Find(one => one.Id == id).Entries ?? [];
         if (page.Number > entries.Count) return new StateFailed(StateFailure.Unavailable, "its partition has moved during the restore");
         if (page.Number == entries.Count) entries.AddRange(page.Changes);
 
         staged.RemoveAll(one => one.Id == id);
-        if (page.Action == KeyAction.Stage) staged.Add((id, entries));
-        else Replace(request.Group, new KeyHeader(header?.Token ?? 0, header?.Host ?? NodeId.None) { RestoreId = id, IsRevoked = true }, entries);
+        if (page.Action == KeyAction.Stage)
+        {
+            if (staged.Count == MaxStaged) staged.RemoveAt(0);
+            staged.Add((id, entries));
+            return StateResult.Empty;
+        }
 
-        if (staged.Count > MaxStaged) staged.RemoveAt(0);
+        var revoked = new KeyHeader(header?.Token ?? 0, header?.Host ?? NodeId.None) { RestoreId = id, IsRevoked = true };
+        Replace(request.Group, revoked, entries);
         return StateResult.Empty;
     }
 
@@ -136,5 +146,5 @@ sealed class KeyStates(StateCopy copy, Action<StateEntry[]> append, Func<long> h
     static IEnumerable<StateEntry> Wrap(string group, IEnumerable<StateEntry> entries) =>
         entries.Select(entry => entry with { Key = Partitions.KeyOf(group, entry.Key) });
 
-    static StateResult Found(string group, KeyHeader? header) => header is null ? StateResult.Empty : new([new StateEntry(group, default)]);
+    static StateResult Found(string group, KeyHeader? header) => header is null ? StateResult.Empty : new([header.ToEntry(group)]);
 }

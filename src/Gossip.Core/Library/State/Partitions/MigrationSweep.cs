@@ -6,7 +6,7 @@ using Gossip.Core.Turns;
 namespace Gossip.Core.State;
 
 /// <summary>Switches a cluster that has states in the per-key layout, and migrates those that no call asks for.</summary>
-sealed class MigrationSweep(StateHost host, PartitionOwners owners)
+sealed class MigrationSweep(StateHost host, PartitionOwners owners, UnrecordedCopies unrecorded)
 {
     /// <summary>At once, on one host. More would delay the calls that share the voters.</summary>
     const int MaxMigrations = 256;
@@ -21,7 +21,6 @@ sealed class MigrationSweep(StateHost host, PartitionOwners owners)
     readonly HashSet<ObjectName> changed = [];
     Instant nextAt;
     Instant? maySwitchSince;
-    bool hasSoughtOrphans;
 
     /// <summary>The states that have a record in the per-key layout.</summary>
     public int Count
@@ -46,13 +45,13 @@ sealed class MigrationSweep(StateHost host, PartitionOwners owners)
         nextAt = turn.Monotonic + IdleInterval;
         var layout = host.Layout;
         maySwitchSince = layout.MaySwitch ? maySwitchSince ?? turn.Monotonic : null;
+        if (maySwitchSince is not null) unrecorded.Flush(turn);
         var isDue = turn.Monotonic >= (layout.IsPartitioned ? layout.Since : maySwitchSince) + Delay;
         if (!isDue) return;
 
         Refresh();
         if (!layout.IsPartitioned && left.Count > 0) layout.Switch(turn, host.FlushSoon);
         if (!layout.IsPartitioned) return;
-        if (!hasSoughtOrphans && maySwitchSince is not null) RecordOrphans(turn);
         if (left.Count > 0) Sweep(turn);
     }
 
@@ -85,20 +84,4 @@ sealed class MigrationSweep(StateHost host, PartitionOwners owners)
             if (owners.Ensure(groups.Key, turn) is { Replica.IsOpen: true } owner) room -= groups.Count(group => owner.Migration.Begin(group, turn));
         }
     }
-
-    /// <summary>A copy whose record was lost with the voters gets a new one, or nobody would migrate it.</summary>
-    void RecordOrphans(Turn turn)
-    {
-        hasSoughtOrphans = true;
-        foreach (var (register, copies) in host.Server.ByRegister)
-        {
-            var table = host.Records.CopiesIn(register);
-            foreach (var copy in copies.Where(copy => copy.Bytes > 0 && Partitions.Includes(copy.Group) && IsOrphan(copy, table[copy.Group])))
-                host.Records.Update(
-                    copy.Group, record => IsOrphan(copy, record) ? record with { Epoch = copy.Sealed + 1 } : null, turn,
-                    (_, error, _) => hasSoughtOrphans &= error is null);
-        }
-    }
-
-    static bool IsOrphan(StateCopy copy, GroupRecord record) => record.Epoch == 0 && !record.Deleted.Contains(copy.Point);
 }

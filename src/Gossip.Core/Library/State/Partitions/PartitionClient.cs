@@ -32,11 +32,6 @@ sealed class PartitionClient(StateHost host, PartitionPlacement placement)
             });
     }
 
-    /// <summary>Replaces a state. If its partition moves between two pages, that fails and changes nothing.</summary>
-    /// <param name="id">The same for each attempt.</param>
-    public void Restore(ImportState import, long id, Turn turn, Action<Reply, Turn> done) =>
-        SendPage(CallerFor(import.Group, id), import.Entries, offset: 0, turn, done);
-
     /// <summary>A record or the layout has changed, so a partition may have another owner.</summary>
     public void WakeAll(Turn turn)
     {
@@ -62,17 +57,6 @@ sealed class PartitionClient(StateHost host, PartitionPlacement placement)
             caller.Flush(turn);
             if (caller.IsIdle) busy.Remove(caller);
         }
-    }
-
-    static void SendPage(KeyCaller caller, StateEntry[] entries, int offset, Turn turn, Action<Reply, Turn> done)
-    {
-        var page = StateEntry.Page(entries.Skip(offset));
-        var isLast = offset + page.Length == entries.Length;
-        caller.Call(new KeyOperation(isLast ? KeyAction.Restore : KeyAction.Stage, Number: offset) { Changes = page }, turn, (reply, later) =>
-        {
-            if (isLast || reply is StateFailed) done(reply, later);
-            else SendPage(caller, entries, offset + page.Length, later, done);
-        });
     }
 
     void Wake(KeyCaller caller, Turn turn)

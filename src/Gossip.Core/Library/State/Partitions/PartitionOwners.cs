@@ -193,8 +193,7 @@ sealed class PartitionOwners(StateHost host, PartitionPlacement placement)
 
         // A new epoch opens with the copy that exists, because calls would wait for a new one.
         var staysPut = !replica.IsOpen || !mayMove;
-        var holder = staysPut ? host.Members.Find(current) : null;
-        replica.SetPartners(holder is { IsLive: true } ? [holder, .. best] : best, turn);
+        replica.SetPartners(staysPut && placement.IsLive(current) ? [host.Members.Find(current)!, .. best] : best, turn);
     }
 
     void Remove(PartitionOwner owner, Turn turn)

@@ -42,6 +42,10 @@ sealed class PartitionPlacement(StateHost host, ShardController shards)
     /// <summary>Those of its homes that are not stopping.</summary>
     public Member[] StayingHomesOf(string partition) => [.. RankingOf(partition).Take(2).Where(home => IsStaying(home.Id))];
 
+    /// <summary>Where calls go. An owner serves until its successor has claimed the record, which may take the voters a while.</summary>
+    public NodeId ServerOf(string partition) =>
+        host.Records.Copy(partition)?.OwnerId is { } owner && IsLive(owner) ? owner : OwnerOf(partition);
+
     /// <summary>The owner in the record, or the host that should take over from it.</summary>
     public NodeId OwnerOf(string partition)
     {
@@ -71,9 +75,11 @@ sealed class PartitionPlacement(StateHost host, ShardController shards)
         return isNextOwner ? others.OrderBy(one => one.Id != current) : others;
     }
 
-    public bool IsLive(NodeId node) => node == host.Members.Self || host.Members.Find(node) is { IsLive: true };
+    /// <summary>A host that was rolled back has the name of one that had partitions.</summary>
+    public bool IsLive(NodeId node) =>
+        node == host.Members.Self || (host.Members.Find(node) is { IsLive: true } && !host.Layout.Excludes(node));
 
-    public bool IsStaying(NodeId node) => host.Members.Find(node) is { IsLive: true } member && !host.Holders.IsStopping(member);
+    public bool IsStaying(NodeId node) => IsLive(node) && !host.Holders.IsStopping(host.Members.Find(node)!);
 
     /// <summary>Call it now and then, because nothing signals a change of the shard reports.</summary>
     public void ReadShardBids()
