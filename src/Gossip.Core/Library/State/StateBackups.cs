@@ -15,6 +15,8 @@ sealed class StateBackups(StateHost host, PartitionClient client, MigrationSweep
 
     static readonly StateFailed HasMoved = new(StateFailure.Unavailable, "it has just been migrated into a partition. Try again");
 
+    static readonly StateFailed Overtaken = new(StateFailure.Unavailable, "another host has opened it during the restore. Try again");
+
     /// <param name="Advance">Returns the outcome once there is one.</param>
     sealed record Transfer(RequestId Id, Instant Deadline, Func<Turn, Reply?> Advance, Func<string> Why, Action<Turn> End);
 
@@ -44,6 +46,8 @@ sealed class StateBackups(StateHost host, PartitionClient client, MigrationSweep
 
         Reply? Advance(Turn now)
         {
+            // Its successor may have found the imported copy and gone on from there, so another attempt could undo later writes.
+            if (owner is { Stage: OwnerStage.Closed, HasRecovered: true }) return Overtaken;
             if (owner is { Stage: OwnerStage.Closed }) owner = null;
             if (restore is not null || (owner is null && host.Layout.Takes(import.Group)))
             {

@@ -76,6 +76,7 @@ sealed class StateOwner
 
     public bool IsOpen => copies is { IsOpen: true };
 
+    public bool HasRecovered => copies is not null;
     public bool IsSingleCopy => copies is { IsSingle: true };
 
     /// <inheritdoc cref="StateCopies.NeedsUpgrade"/>
