@@ -2,7 +2,6 @@ using System.Threading.Channels;
 using Gossip.Core;
 using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
-using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Shutdown;
 using Gossip.Core.Templates;

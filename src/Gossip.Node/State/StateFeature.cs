@@ -1,4 +1,3 @@
-using Gossip.Core.Locks;
 using Gossip.Node.Features;
 using Gossip.Node.Locks;
 using Gossip.Node.Queues;
