@@ -34,7 +34,7 @@ sealed record FolderCard(string Node, bool HasLog, ImmutableArray<string> Damage
         var path = Path.Combine(folder, FileName);
         if (!File.Exists(path) || new FileInfo(path).Length > LongestFile) return null;
         var lines = File.ReadAllText(path).Split('\n', StringSplitOptions.RemoveEmptyEntries);
-        if (lines.Length < 3 || lines[0] is not (Title or PartitionedTitle) || !lines[1].StartsWith(NodeIs, StringComparison.Ordinal)) return null;
+        if (lines is not [Title or PartitionedTitle, _, _, ..] || !lines[1].StartsWith(NodeIs, StringComparison.Ordinal)) return null;
         if (lines[^1] != SumIs + SumOf(lines[..^1])) return null;
         return new FolderCard(
             lines[1][NodeIs.Length..], lines.Contains(LogIs),

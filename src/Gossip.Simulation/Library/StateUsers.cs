@@ -13,8 +13,8 @@ using Gossip.Simulation.Registers;
 namespace Gossip.Simulation.Library;
 
 /// <summary>
-/// Singletons, shards or instances that read and write their state, change hosts often, and keep calling after they have lost it. Imports take the state
-/// without its lock, so that two owners really compete.
+/// Singletons, shards or instances that read and write their state, change hosts often, and keep calling after they have lost it. Imports
+/// take the state without its lock, so that two owners really compete.
 /// </summary>
 /// <remarks>
 /// Invariants: D1, each key is linearizable; D2, a batch is seen whole; D3, a run that has lost its lock writes nothing; D4, a write is
@@ -125,7 +125,8 @@ internal sealed class StateUsers : IHostApp
     {
         var up = Array.FindAll(world.Nodes, node => node.IsUp);
         var isPartitioned = Partitions.Includes(group) && up.Any(node => node.Machine!.Library.State.Host.Layout.IsPartitioned);
-        if (isPartitioned && up.Any(node => node.Machine!.Library.State.Host.Server.Find(group)?.Bytes > 0)) return "has an unmigrated copy";
+        if (isPartitioned && up.Any(node => node.Machine!.Library.State.Host.Server.Find(group)?.Bytes > 0))
+            return "has an unmigrated copy";
 
         var stored = isPartitioned ? Partitions.Of(group) : group;
         var points = up.Select(node => node.Machine!.Library.State.Host.Server.Find(stored)?.Point ?? default)

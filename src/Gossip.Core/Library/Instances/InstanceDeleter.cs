@@ -95,7 +95,8 @@ sealed class InstanceDeleter(SlotTable slots, IMemberList members, InstanceWrite
         void DeleteFromPartition(Turn now) => state.Delete(deletion.Group, token, now, (reply, later) =>
         {
             hadState |= reply is StateResult { Entries: not [] };
-            End(reply is not StateFailed failed ? null : failed.Failure == StateFailure.NotOwner ? startedAgain : Failed(failed.Message), later);
+            if (reply is not StateFailed failed) End(null, later);
+            else End(failed.Failure == StateFailure.NotOwner ? startedAgain : Failed(failed.Message), later);
         });
 
         void End(Refused? refusal, Turn later)

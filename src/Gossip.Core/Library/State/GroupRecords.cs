@@ -21,7 +21,7 @@ sealed class GroupRecords(TextRegisters registers, Catalog objects)
     const int MaxTextBytes = RegisterState.ValueMost - 160;
 
     const string Prefix = "gossip-state.";
-    const int ShardsPerRegister = 64, PartitionsPerRegister = 32;
+    const int ShardsPerRegister = 64, SetPartitionsPerRegister = 8;
 
     /// <summary>A quarter of a cluster's registers. Each has room for 120 to 200 records, by the length of the hosts' names.</summary>
     const ulong InstanceRegisters = 1024;
@@ -30,10 +30,7 @@ sealed class GroupRecords(TextRegisters registers, Catalog objects)
         [.. Enumerable.Range(0, (int)InstanceRegisters).Select(number => NameOf(FormattableString.Invariant($"instances.r{number}")))];
 
     static readonly ObjectName[] PartitionNames =
-    [
-        .. Enumerable.Range(0, Partitions.ForInstances / PartitionsPerRegister)
-            .Select(number => NameOf(FormattableString.Invariant($"partitions.r{number}"))),
-    ];
+        [.. Enumerable.Range(0, Partitions.ForInstances).Select(number => NameOf(FormattableString.Invariant($"partitions.r{number}")))];
 
     /// <summary>Of each register with an open update: the changes for the next.</summary>
     readonly Dictionary<ObjectName, List<RecordUpdate>> waiting = [];
@@ -134,10 +131,13 @@ sealed class GroupRecords(TextRegisters registers, Catalog objects)
     /// <summary>What ranks the hosts for a group's copies. The instances of one register go to the same ones, and move together.</summary>
     public static string PlacementKey(string group) => LockNames.IsOfInstance(group) ? RegisterOf(group).Name : group;
 
+    /// <summary>Owners on different hosts compete for a shared register, so only sets share them: there can be hundreds of sets.</summary>
     static ObjectName PartitionRegisterOf(string partition)
     {
-        var number = Partitions.NumberOf(partition) / PartitionsPerRegister;
-        return Partitions.SetOf(partition) is { } set ? NameOf(FormattableString.Invariant($"{set}.p{number}")) : PartitionNames[number % PartitionNames.Length];
+        var number = Partitions.NumberOf(partition);
+        return Partitions.SetOf(partition) is { } set
+            ? NameOf(FormattableString.Invariant($"{set}.p{number / SetPartitionsPerRegister}"))
+            : PartitionNames[number % Partitions.ForInstances];
     }
 
     /// <summary>Outside the namespaces that users edit.</summary>

@@ -52,9 +52,11 @@ sealed class StateClaim(string group, long? token, RepairTerms? repair, StateHos
             if (IsAnothers(record, isAgain) || (record.IsImporting && waitsForImport)) return null;
             // Tokens grow even when all records are lost, so an epoch is not used twice then either.
             var epoch = Math.Max(Math.Max(record.Epoch + 1, leastEpoch), token ?? 0);
-            if (record.Epoch == 0 && (LockNames.IsOfInstance(group) || owner is not null)) epoch = Math.Max(epoch, FirstEpoch(record.Deleted, now));
+            var beginsByClock = LockNames.IsOfInstance(group) || owner is not null;
+            if (record.Epoch == 0 && beginsByClock) epoch = Math.Max(epoch, FirstEpoch(record.Deleted, now));
             var isImporting = token is null && repair is null;
-            return record with { Token = token ?? record.Token, Epoch = epoch, Claimant = claimant, IsImporting = isImporting, Owner = owner };
+            var claimed = record with { Token = token ?? record.Token, Epoch = epoch, Claimant = claimant };
+            return claimed with { IsImporting = isImporting, Owner = owner };
         }, turn, (record, error, later) =>
         {
             // A partition looks for records after the switch. So either it finds this new one, or this host finds the switch.
@@ -65,7 +67,9 @@ sealed class StateClaim(string group, long? token, RepairTerms? repair, StateHos
 
         void OnClaimed(GroupRecord record, string? error, Turn later)
         {
-            (isClaiming, Error, retryAt) = (false, error, later.Monotonic + RetryAfter);
+            isClaiming = false;
+            retryAt = RetryAt(error, later);
+            Error = error;
             if (error is null && record.Claimant == claimant) (Epoch, Found, retryAt) = (record.Epoch, record, default);
             else if (error is null) IsLost = IsAnothers(record, isAgain);
             wake(later);
@@ -80,12 +84,15 @@ sealed class StateClaim(string group, long? token, RepairTerms? repair, StateHos
         Update(record => record.Epoch <= mine.Epoch && !IsAnothers(record, isAgain: true) ? mine : null, turn,
             (record, error, later) =>
             {
-                Error = error;
-                if (error is not null) retryAt = later.Monotonic + RetryAfter;
+                if (error is not null) retryAt = RetryAt(error, later);
                 else IsLost |= record.Claimant != claimant;
+                Error = error;
                 done(error is null && !IsLost, later);
             });
     }
+
+    /// <summary>A first error is mostly a conflict with another record's write, and calls may be waiting.</summary>
+    Instant RetryAt(string? error, Turn turn) => error is not null && Error is null ? turn.Monotonic : turn.Monotonic + RetryAfter;
 
     void Update(Func<GroupRecord, GroupRecord?> change, Turn turn, Action<GroupRecord, string?, Turn> done)
     {

@@ -140,7 +140,8 @@ sealed class StateCopy(string group, OwnRecords records, Action<long> onGrowth)
         saved = Point;
     }
 
-    int SizeOf(StateEntry? entry) => entry is not { Value.IsEmpty: false } stored ? 0 : isPartition ? Partitions.SizeOf(stored) : stored.Size;
+    int SizeOf(StateEntry? entry) =>
+        entry is not { Value.IsEmpty: false } stored ? 0 : isPartition ? Partitions.SizeOf(stored) : stored.Size;
 
     void Change(StateEntry change)
     {

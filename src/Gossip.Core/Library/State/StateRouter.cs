@@ -68,7 +68,8 @@ sealed class StateRouter : INodePart, IMemberObserver, IRowObserver
     /// <summary>The states whose owners are making a copy, or that lack one and are about to get an owner.</summary>
     public int CountCopying(Instant now)
     {
-        var groups = InUse.Where(owner => owner.IsCopying && host.Records.Copy(owner.Group) is { InSync: not [] }).Select(owner => owner.Group);
+        var groups = InUse.Where(owner => owner.IsCopying && host.Records.Copy(owner.Group) is { InSync: not [] })
+            .Select(owner => owner.Group);
         if (host.Holders.IsFailingOver(now) && !bids.All.IsEmpty)
             groups = groups.Union(
                 from copies in host.Server.ByRegister.Values
@@ -83,7 +84,7 @@ sealed class StateRouter : INodePart, IMemberObserver, IRowObserver
     /// <summary>Null unless a run on this host holds the group's lock.</summary>
     public StateOwner? OwnerOf(string group) => holds.GetValueOrDefault(group)?.Owner;
 
-    /// <summary>Deletes a state from its partition. If a run on this host has it, that run's earlier calls go first, and later ones fail.</summary>
+    /// <summary>Deletes a state from its partition. The earlier calls of a run on this host go first, and its later ones fail.</summary>
     public void Delete(string group, long token, Turn turn, Action<Reply, Turn> done)
     {
         var held = holds.GetValueOrDefault(group);

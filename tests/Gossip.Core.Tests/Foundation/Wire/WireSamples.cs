@@ -129,14 +129,6 @@ static class WireSamples
             Entries = [new StateEntry("a", "1"u8.ToArray())],
             Sources = [6],
         }),
-        Of(new StateRequest(StateStep.Call, "partition/tenants/7", 0, 9)
-        {
-            Call = new KeyRequest("shard/tenants/7", 5, 2, [new KeyOperation(KeyAction.Write, Number: 3) { Changes = [new("a", "1"u8.ToArray())] }]),
-        }),
-        Of(new StateResponse(9, 7, StateVerdict.Done, default)
-        {
-            Outcome = new KeyResponse([new StateResult([new("a", "1"u8.ToArray())]), new StateFailed(StateFailure.TooLarge, "why")], "", Node),
-        }),
         Of(new StateBundle(9, [new StatePage(new StateRequest(StateStep.Install, "singleton/a", 5) { To = new LogPoint(5, 3) }, [6, 7])])),
         Of(new State.ReadinessQuery(9, 7, 4)),
         Of(new State.ReadinessReport(9, true, "is copying 2 states", 7)),

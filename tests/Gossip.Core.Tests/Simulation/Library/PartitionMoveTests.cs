@@ -53,7 +53,7 @@ public sealed class PartitionMoveTests
         var second = new StateRun(cluster, newHosts[0], first.Group);
         var duringStop = second.Count();
         foreach (var node in cluster.Nodes[..3]) SimShutdown.Begin(node, leaves: true);
-        for (var i = 0; i < 40; i++) { cluster.Run(0.25); Console.WriteLine($"DBG {i} " + string.Join(" | ", cluster.Nodes[..3].Select(n => n.IsUp ? $"{(cluster.Ask(n, new CountStateLeft()) as StateLeft)?.Pending} {n.Machine?.Voters.List!.Has(n.Id)}" : "-"))+ " " + string.Join(",", newHosts.Select(n => n.State().Owners.All.Count(o => o.Replica.IsOpen) + "/" + n.State().Owners.All.Count() +" v"+ n.Machine.Voters.List.Version+"/"+n.Machine.Voters.List.Ids.Length + " " + n.State().Owners.All.FirstOrDefault(o => o.Replica.IsCopying)?.Replica.Why))); }
+        cluster.Run(7);
 
         Assert.Equal(newHosts, cluster.Up());
         second.AssertCounted(duringStop);
@@ -153,7 +153,8 @@ public sealed class PartitionMoveTests
             var group = StateRun.GroupOf(key);
             if (value is null)
             {
-                Assert.Contains(Enumerable.Range(0, 10), _ => cluster.Ask(caller, new DeleteInstance(StateRun.IdOf(key))) is InstanceWritten);
+                var delete = new DeleteInstance(StateRun.IdOf(key));
+                Assert.Contains(Enumerable.Range(0, 10), _ => cluster.Ask(caller, delete) is InstanceWritten);
                 stored.Remove(group);
                 return;
             }

@@ -137,7 +137,8 @@ public sealed class PartitionTests
 
         Assert.Equal(StateFailure.NotOwner, Assert.IsType<StateFailed>(run.TryWrite(StateRun.Entry("late"))).Failure);
         Assert.Equal([neighbour], cluster.Export().Keys);
-        Assert.All(cluster.HoldersOf(Partitions.Of(Room)), node => Assert.Equal(1, node.State().Host.Server.Find(Partitions.Of(Room))!.States));
+        var partition = Partitions.Of(Room);
+        Assert.All(cluster.HoldersOf(partition), node => Assert.Equal(1, node.State().Host.Server.Find(partition)!.States));
     }
 
     [Fact]

@@ -46,7 +46,8 @@ sealed class StateRun
 
     public Reply? TryRead() => cluster.Ask(Node, new GetState(Group, Token, "key"));
 
-    public string? Read() => Assert.IsType<StateResult>(TryRead()).Entries is [var entry] ? Encoding.UTF8.GetString(entry.Value.Span) : null;
+    public string? Read() =>
+        Assert.IsType<StateResult>(TryRead()).Entries is [var entry] ? Encoding.UTF8.GetString(entry.Value.Span) : null;
 
     /// <summary>Writes 1, 2, 3 and so on, each as soon as the one before is acknowledged.</summary>
     public Counter Count()

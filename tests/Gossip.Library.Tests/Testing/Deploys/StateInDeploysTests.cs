@@ -25,7 +25,7 @@ public sealed class StateInDeploysTests
         await hosts.KillAsync(1);
         await hosts.WaitAsync(TimeSpan.FromSeconds(40));
 
-        Assert.Contains("the state of 30 instances lacks", await hosts.CallAsync(2, "gossip"));
+        Assert.Contains("partitions of state lack a confirmed second copy", await hosts.CallAsync(2, "gossip"));
         Assert.Equal("", await hosts.CallAsync(2, "gossip-ready"));
     }
 

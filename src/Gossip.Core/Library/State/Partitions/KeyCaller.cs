@@ -25,7 +25,7 @@ sealed class KeyCaller(string group, long token, StateHost host, PartitionPlacem
     /// <summary>How many of the first calls may have reached an owner.</summary>
     int sent;
 
-    /// <summary>The host that should own the partition by this host's view, the one that is asked, and one that it has named instead.</summary>
+    /// <summary>The owner by this host's view, the host that is asked, and one that it has named instead.</summary>
     NodeId expected, target, hint;
 
     /// <summary>Since when hosts have only referred it to others.</summary>

@@ -4,7 +4,7 @@ using MessagePack;
 
 namespace Gossip.Core.State;
 
-/// <summary>Who may use one state of a partition. It is written with each change, so the next owner of the partition knows it too.</summary>
+/// <summary>Who may use one state of a partition. It is written with each change, so the partition's next owner knows it too.</summary>
 /// <param name="Token">The greatest fencing token that has used the state. Calls with a lower one fail.</param>
 /// <param name="Host">Where that token's run is.</param>
 sealed record KeyHeader(long Token, NodeId Host)

@@ -24,7 +24,8 @@ sealed class KeyRestore(StateEntry[] entries, KeyCaller caller, Action<Turn> wak
 
         var page = replaces is null ? [] : StateEntry.Page(entries.Skip(offset));
         var isLast = replaces is not null && offset + page.Length == entries.Length;
-        var operation = new KeyOperation(isLast ? KeyAction.Restore : KeyAction.Stage, Number: offset) { Changes = page, Replaces = replaces ?? 0 };
+        var action = isLast ? KeyAction.Restore : KeyAction.Stage;
+        var operation = new KeyOperation(action, Number: offset) { Changes = page, Replaces = replaces ?? 0 };
         caller.Call(operation, turn, (reply, later) =>
         {
             isCalling = false;

@@ -11,7 +11,7 @@ sealed class MigrationSweep(StateHost host, PartitionOwners owners, UnrecordedCo
     /// <summary>At once, on one host. More would delay the calls that share the voters.</summary>
     const int MaxMigrations = 256;
 
-    /// <summary>Before the switch, for hosts that are about to appear. After it, for all runs to hear of it, or they would restart.</summary>
+    /// <summary>Before the switch, for hosts about to appear. After it, for all runs to hear of it, or they would restart.</summary>
     static readonly TimeSpan Delay = TimeSpan.FromSeconds(5);
 
     static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100), IdleInterval = TimeSpan.FromSeconds(1);
@@ -81,7 +81,9 @@ sealed class MigrationSweep(StateHost host, PartitionOwners owners, UnrecordedCo
         {
             // A register's states begin together, so that they share its writes.
             if (room <= 0) return;
-            if (owners.Ensure(groups.Key, turn) is { Replica.IsOpen: true } owner) room -= groups.Count(group => owner.Migration.Begin(group, turn));
+            if (owners.Ensure(groups.Key, turn) is not { Replica.IsOpen: true } owner) continue;
+            foreach (var group in groups)
+                if (owner.Migration.Begin(group, turn)) room--;
         }
     }
 }

@@ -85,7 +85,7 @@ sealed class PartitionMigration(StateOwner partition, KeyStates states, StateHos
             return;
         }
 
-        HashSet<string> left = [.. table.Records.Keys.Where(group => Partitions.Includes(group) && Partitions.Of(group) == partition.Group)];
+        HashSet<string> left = [.. table.Records.Keys.Where(Partitions.Includes).Where(group => Partitions.Of(group) == partition.Group)];
         unmigrated[register] = left;
         if (left.Count == 0) Mark(register, later);
         wake(later);

@@ -187,8 +187,8 @@ sealed class PartitionOwners(StateHost host, PartitionPlacement placement)
     void ChoosePartner(PartitionOwner owner, bool mayMove, Turn turn)
     {
         var replica = owner.Replica;
-        var formerHolders = owner.Seen.InSync.Select(holder => holder.Id).Where(node => node != host.Members.Self && placement.IsLive(node));
-        var current = replica.IsOpen ? replica.Partner : formerHolders.FirstOrDefault();
+        var formerHolders = owner.Seen.InSync.Select(holder => holder.Id).Where(node => node != host.Members.Self);
+        var current = replica.IsOpen ? replica.Partner : formerHolders.FirstOrDefault(placement.IsLive);
         Member[] best = [.. placement.PartnersOf(replica.Group, current)];
 
         // A new epoch opens with the copy that exists, because calls would wait for a new one.

@@ -118,5 +118,6 @@ sealed class PartitionPlacement(StateHost host, ShardController shards)
     }
 
     /// <summary>0 and 1 for the homes, and 2 for any other host.</summary>
-    static int PlaceOf(NodeId node, Member[] ranking) => ranking.ElementAtOrDefault(0)?.Id == node ? 0 : ranking.ElementAtOrDefault(1)?.Id == node ? 1 : 2;
+    static int PlaceOf(NodeId node, Member[] ranking) =>
+        Array.FindIndex(ranking, one => one.Id == node) is >= 0 and < 2 and var place ? place : 2;
 }

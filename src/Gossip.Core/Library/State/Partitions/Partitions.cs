@@ -28,7 +28,8 @@ static class Partitions
     public static bool IsPartition(string group) => group.StartsWith(Prefix, StringComparison.Ordinal);
 
     /// <summary>Whether it is the state of an instance or a shard.</summary>
-    public static bool Includes(string group) => LockNames.IsOfInstance(group) || group.StartsWith(LockNames.Shard, StringComparison.Ordinal);
+    public static bool Includes(string group) =>
+        LockNames.IsOfInstance(group) || group.StartsWith(LockNames.Shard, StringComparison.Ordinal);
 
     /// <summary>An instance's hash also picks its register in the per-key layout, so a register's keys share a partition.</summary>
     public static string Of(string group)
@@ -42,7 +43,7 @@ static class Partitions
 
     /// <summary>The last part of a partition's or a shard's name.</summary>
     public static int NumberOf(string group) =>
-        int.TryParse(group.AsSpan(group.LastIndexOf('/') + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : 0;
+        ushort.TryParse(group.AsSpan(group.LastIndexOf('/') + 1), CultureInfo.InvariantCulture, out var number) ? number : 0;
 
     /// <summary>Null for a partition of instances.</summary>
     public static string? SetOf(string partition) => partition.Split('/') is [_, var set, _] ? set : null;
@@ -65,7 +66,8 @@ static class Partitions
     /// <param name="entries">In the order of their keys.</param>
     public static IEnumerable<(string Group, StateEntry[] Entries)> Split(StateEntry[] entries)
     {
-        var byGroup = entries.Where(entry => entry.Key.Contains(Separator)).ToLookup(entry => entry.Key[..entry.Key.IndexOf(Separator)], Unwrap);
+        var byGroup = entries.Where(entry => entry.Key.Contains(Separator))
+            .ToLookup(entry => entry.Key[..entry.Key.IndexOf(Separator)], Unwrap);
         return entries.Where(entry => IsHeader(entry.Key)).Select(header => (header.Key, byGroup[header.Key].ToArray()));
     }
 }

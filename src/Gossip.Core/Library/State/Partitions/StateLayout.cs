@@ -42,11 +42,12 @@ sealed class StateLayout(IMemberList members, TextRegisters registers, OwnRecord
     /// <summary>Why the voters have not switched yet.</summary>
     public string? Error { get; private set; }
 
-    /// <summary>Whether a state that has no owner on this host is used through its partition. The first such use causes the switch.</summary>
+    /// <summary>Whether a state without an owner on this host is used through its partition. That causes the switch.</summary>
     public bool Takes(string group) => Partitions.Includes(group) && (IsPartitioned || MaySwitch);
 
     /// <summary>Such a host would find no state, and must get no work.</summary>
-    public bool Excludes(NodeId node) => IsPartitioned && members.Find(node) is { } member && IsTooOld(member) && Releases.IsReported(member.Release);
+    public bool Excludes(NodeId node) =>
+        IsPartitioned && members.Find(node) is { } member && IsTooOld(member) && Releases.IsReported(member.Release);
 
     public void Start(Turn turn)
     {
@@ -101,7 +102,8 @@ sealed class StateLayout(IMemberList members, TextRegisters registers, OwnRecord
         if (!IsPartitioned) return;
         foreach (var member in members.Live)
             if (Excludes(member.Id))
-                problems.Add(new HealthProblem("HostTooOld", $"{member.Name} runs {member.Release} and gets no locks: this cluster {Unreadable}"));
+                problems.Add(new HealthProblem(
+                    "HostTooOld", $"{member.Name} runs {member.Release} and gets no locks: this cluster {Unreadable}"));
     }
 
     void Update(Func<string?, string?> change, Turn turn, Action<Turn> done) =>

@@ -17,8 +17,8 @@ sealed class UnrecordedCopies(StateHost host, PartitionClient client)
         foreach (var copy in copies.Where(LacksRecord).ToArray())
         {
             open++;
-            if (host.Layout.IsPartitioned) client.Find([copy.Group], turn, (found, error, later) => OnFound(copy, found.Count > 0, error, later));
-            else Record(copy, turn);
+            if (!host.Layout.IsPartitioned) Record(copy, turn);
+            else client.Find([copy.Group], turn, (found, error, later) => OnFound(copy, found.Count > 0, error, later));
         }
     }
 
