@@ -101,6 +101,9 @@ enum StateVerdict : byte
 
     /// <summary>The owner of a partition is still working on the call, and will respond again.</summary>
     Pending,
+
+    /// <summary>The last response to a call.</summary>
+    Finished,
 }
 
 /// <param name="Start">Names the sender's process. A restarted host may have another disk, or an older one.</param>
@@ -141,14 +144,15 @@ readonly record struct StateResponse(ulong Number, ulong Start, StateVerdict Ver
         var fields = Codec.ReadArray(ref reader, Fields, nameof(StateResponse));
         var response = new StateResponse(
             reader.ReadUInt64(), reader.ReadUInt64(),
-            (StateVerdict)Codec.ReadUpTo(ref reader, (ulong)StateVerdict.Pending, "state.verdict"), LogPoint.Read(ref reader))
+            (StateVerdict)Codec.ReadUpTo(ref reader, (ulong)StateVerdict.Finished, "state.verdict"), LogPoint.Read(ref reader))
         {
             Total = StateRequest.ReadCount(ref reader),
             Entries = StateEntry.ReadList(ref reader),
             Sources = fields > Fields ? StatePage.ReadSources(ref reader) : [],
-            Outcome = fields > Fields + 1 ? KeyResponse.Read(ref reader) : null,
         };
-        if (fields > Fields + 2) Codec.SkipRest(ref reader, fields - Fields - 2);
+        var hasOutcome = response.Verdict >= StateVerdict.Pending;
+        if (hasOutcome) response = response with { Outcome = KeyResponse.Read(ref reader) };
+        if (fields > Fields) Codec.SkipRest(ref reader, fields - Fields - (hasOutcome ? 2 : 1));
         return response;
     }
 }

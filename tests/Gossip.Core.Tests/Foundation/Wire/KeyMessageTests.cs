@@ -15,7 +15,10 @@ public sealed class KeyMessageTests
         KeyOperation[] operations = [new(KeyAction.Write, Number: 3) { Changes = Entries }, new(KeyAction.List, "a", "b") { Replaces = 4 }];
         var call = new KeyRequest("shard/set/7", 5, 2, operations) { IsOwnerSilent = true };
 
-        Assert.Equal("XX1", Render(new StateRequest(StateStep.Call, "partition/set/7", 0, 9) { Call = call }));
+        Assert.Equal(
+            """[4, "partition/set/7", 0, 9, 0, 0, 0, 0, 0, 0, [], """
+            + """["shard/set/7", 5, 2, [[2, "", nil, 3, ["a", bytes(31)], 0], [1, "a", "b", 0, [], 4]], true]]""",
+            Render(new StateRequest(StateStep.Call, "partition/set/7", 0, 9) { Call = call }));
     }
 
     [Fact]
@@ -23,13 +26,22 @@ public sealed class KeyMessageTests
     {
         var outcome = new KeyResponse([new StateResult(Entries), new StateFailed(StateFailure.TooLarge, "no")], "why", new NodeId(6));
 
-        Assert.Equal("XX2", Render(new StateResponse(9, 7, StateVerdict.Pending, default) { Outcome = outcome }));
+        Assert.Equal(
+            """[9, 7, 3, 0, 0, 0, [], [], [[false, ["a", bytes(31)], 1, "no"], "why", 6]]""",
+            Render(new StateResponse(9, 7, StateVerdict.Pending, default) { Outcome = outcome }));
     }
 
     static string Render<T>(T message) where T : IWireMessage<T>
     {
-        var body = Codec.ToBytes(message);
-        Assert.Equal(body, Codec.ToBytes(Codec.Read<T>(body)));
+        var body = BytesOf(message);
+        Assert.Equal(body, BytesOf(Codec.Read<T>(body)));
         return MessagePackText.Of(body);
+    }
+
+    static byte[] BytesOf<T>(T message) where T : IWireMessage<T>
+    {
+        var buffer = new WireBuffer();
+        Envelope.Append(buffer, message);
+        return buffer.Written[Limits.MessageHeader..].ToArray();
     }
 }

@@ -19,6 +19,7 @@ using Gossip.Simulation.Time;
 namespace Gossip.Simulation.Tests.Library;
 
 /// <summary>Partitions while hosts join, stop and crash.</summary>
+[SystemTest]
 public sealed class PartitionMoveTests
 {
     static readonly string[] Rooms = [.. Enumerable.Range(1, 40).Select(StateRun.GroupOf)];
@@ -59,6 +60,7 @@ public sealed class PartitionMoveTests
         second.AssertCounted(duringStop);
         Assert.InRange(duringJoin.LongestWait, TimeSpan.Zero, 500.Milliseconds());
         Assert.InRange(duringStop.LongestWait, TimeSpan.Zero, 1500.Milliseconds());
+        cluster.Run(6); // Until the floors have passed the copies that are no longer needed.
         cluster.AssertFilled(Rooms);
     }
 
@@ -120,7 +122,6 @@ public sealed class PartitionMoveTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    [SystemTest]
     public void Writes_and_deletions_last_through_random_stops_crashes_and_lost_disks(int seed)
     {
         var random = new Random(seed);

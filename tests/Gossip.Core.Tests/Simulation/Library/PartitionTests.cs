@@ -142,6 +142,7 @@ public sealed class PartitionTests
     }
 
     [Fact]
+    [SystemTest]
     public void A_lost_partition_is_an_error_until_its_code_accepts_the_loss()
     {
         cluster.Fill([Room]);
@@ -178,6 +179,7 @@ public sealed class PartitionTests
     }
 
     [Fact]
+    [SystemTest]
     public void One_state_may_take_its_whole_limit_and_no_more()
     {
         var run = new StateRun(cluster, cluster.Nodes[0], Room);

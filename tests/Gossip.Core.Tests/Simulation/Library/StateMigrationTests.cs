@@ -19,6 +19,7 @@ using Gossip.Simulation.Time;
 namespace Gossip.Simulation.Tests.Library;
 
 /// <summary>The switch from the per-key layout to partitions, when the last host of 0.5.0 is upgraded.</summary>
+[SystemTest]
 public sealed class StateMigrationTests
 {
     static readonly string[] Groups =
@@ -96,7 +97,6 @@ public sealed class StateMigrationTests
     }
 
     [Theory, MemberData(nameof(Faults))]
-    [SystemTest]
     public void A_fault_at_any_step_loses_nothing(int step, string fault)
     {
         cluster.Fill(Groups);

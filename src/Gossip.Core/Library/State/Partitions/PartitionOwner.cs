@@ -120,6 +120,6 @@ sealed class PartitionOwner
     void Respond(IncomingCall call, KeyResponse response, Turn turn)
     {
         Check.That(open.Remove(call));
-        host.Server.Respond(call.Sender, call.Number, StateVerdict.Done, response, turn);
+        host.Server.Respond(call.Sender, call.Number, StateVerdict.Finished, response, turn);
     }
 }

@@ -73,7 +73,7 @@ sealed class PartitionOwners(StateHost host, PartitionPlacement placement)
 
         var next = placement.OwnerOf(partition);
         var referral = new KeyResponse([], $"{host.Members.NameOf(next)} has not taken over its partition", next);
-        host.Server.Respond(sender, request.Number, StateVerdict.Done, referral, turn);
+        host.Server.Respond(sender, request.Number, StateVerdict.Finished, referral, turn);
     }
 
     /// <summary>Null unless this host owns the partition, or should and may claim it now.</summary>
