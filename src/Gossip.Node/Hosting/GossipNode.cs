@@ -7,6 +7,7 @@ using Gossip.Core.Requests;
 using Gossip.Core.View;
 using Gossip.Node.Configuration;
 using Gossip.Node.Instances;
+using Gossip.Node.Links;
 using Gossip.Node.Sealing;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -158,11 +159,20 @@ public sealed partial class GossipNode : IHostedLifecycleService, IAsyncDisposab
     }
 
     /// <summary>A web server that stops closes its idle connections, which would lose the requests that are on their way.</summary>
-    Task IHostedLifecycleService.StoppingAsync(CancellationToken cancellationToken)
+    async Task IHostedLifecycleService.StoppingAsync(CancellationToken cancellationToken)
     {
-        if (running is not { } node || node.Features.Get<LocalInstances>() is not { IsEmpty: false } instances) return Task.CompletedTask;
-        node.BeginStop();
-        return instances.StopAsync(cancellationToken);
+        if (running is not { } node) return;
+        if (node.Features.Get<LocalInstances>() is { IsEmpty: false } instances)
+        {
+            node.BeginStop();
+            await instances.StopAsync(cancellationToken).ConfigureAwait(false);
+        }
+
+        // Like direct requests, forwarded ones end before the app's hosted services stop.
+        if (node.Features.Get<IncomingLinks>() is not { HasRequests: true } links) return;
+        // They may be waiting for ApplicationStopping, which IHost.StopAsync signals only after this method.
+        host?.StopApplication();
+        await links.FinishRequestsAsync(cancellationToken).ConfigureAwait(false);
     }
 
     Task IHostedLifecycleService.StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;

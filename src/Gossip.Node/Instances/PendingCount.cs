@@ -7,6 +7,8 @@ sealed class PendingCount
     TaskCompletionSource? zero;
     int count;
 
+    public int Count => Volatile.Read(ref count);
+
     public void Increment()
     {
         lock (gate) count++;

@@ -1,17 +1,22 @@
 using System.Text;
 using Gossip.Node.Features;
 using Gossip.Node.Instances;
+using Microsoft.Extensions.Logging;
 
 namespace Gossip.Node.Links;
 
 /// <summary>Serves the links that other hosts open. Thread-safe.</summary>
-sealed class IncomingLinks(FeatureContext context, LocalInstances instances) : IHostFeature
+sealed partial class IncomingLinks(FeatureContext context, LocalInstances instances) : IHostFeature
 {
     /// <summary>For the last responses to arrive. A client that does not close its link by then is probably gone.</summary>
     static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(1);
 
     readonly HashSet<CallLink> links = [];
+    readonly PendingCount requests = new();
     bool isStopping;
+
+    /// <summary>The app still works on a request, although its response may be complete or its client gone.</summary>
+    public bool HasRequests => requests.Count > 0;
 
     public async Task ServeAsync(ILinkConnection connection)
     {
@@ -32,7 +37,20 @@ sealed class IncomingLinks(FeatureContext context, LocalInstances instances) : I
         lock (links) links.Remove(link);
     }
 
-    /// <summary>The web server does not know of these requests, and so has not waited for them.</summary>
+    /// <summary>Waits for the app's work as the web server does for its own requests. That server does not know of these.</summary>
+    /// <param name="timeout">The host's shutdown timeout.</param>
+    public async Task FinishRequestsAsync(CancellationToken timeout)
+    {
+        var finished = requests.WaitForZeroAsync();
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(timeout, instances.OutOfTime);
+        await finished.WaitAsync(deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await finished.WaitAsync(CloseTimeout, context.App.Time, timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        // A handler that runs until its request is aborted must not use up the time for the handover.
+        if (!finished.IsCompleted) CloseLinks();
+        await finished.WaitAsync(timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
     public async Task StopAsync(CancellationToken timeout)
     {
         var open = StopAccepting();
@@ -42,9 +60,13 @@ sealed class IncomingLinks(FeatureContext context, LocalInstances instances) : I
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await Task.WhenAll(open.Select(link => link.Closed)).WaitAsync(CloseTimeout, context.App.Time, timeout)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await requests.WaitForZeroAsync().WaitAsync(timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (requests.Count is > 0 and var count) LogAbandoned(context.App.Logger, count);
     }
 
-    public void OnLoopEnded()
+    public void OnLoopEnded() => CloseLinks();
+
+    void CloseLinks()
     {
         foreach (var link in StopAccepting()) link.Close("this host has stopped");
     }
@@ -60,8 +82,19 @@ sealed class IncomingLinks(FeatureContext context, LocalInstances instances) : I
 
     void Serve(LinkStream stream, LinkMessage request)
     {
-        if (request.Kind == (byte)LinkService.Http && context.App.Web is { } app) _ = app.ServeAsync(stream, request.Body);
+        if (request.Kind == (byte)LinkService.Http && context.App.Web is { } app) _ = ServeHttpAsync(app, stream, request.Body);
         else if (request.Kind == (byte)LinkService.Hold) _ = RunHold.ServeAsync(stream, request.Body, instances);
         else stream.Refuse();
     }
+
+    async Task ServeHttpAsync(LinkedApp app, LinkStream stream, byte[] head)
+    {
+        requests.Increment();
+        await app.ServeAsync(stream, head).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        requests.Decrement();
+    }
+
+    [LoggerMessage(307, LogLevel.Warning,
+        "this host stops although {Count} forwarded requests are still running. End them sooner, or raise HostOptions.ShutdownTimeout")]
+    static partial void LogAbandoned(ILogger logger, int count);
 }

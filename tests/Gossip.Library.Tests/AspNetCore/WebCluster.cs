@@ -21,6 +21,7 @@ sealed class WebCluster : IAsyncDisposable
     public Keyring Keyring { get; } = Keyring.Generate();
     public string Root { get; } = Directory.CreateTempSubdirectory("gossip-web-").FullName;
     public string? Seed { get; set; }
+    public IEnumerable<string> Warnings => warnings;
     public string Log => string.Join('\n', warnings.TakeLast(6));
 
     public static async Task UntilAsync(string what, Func<Task<bool>> condition)
