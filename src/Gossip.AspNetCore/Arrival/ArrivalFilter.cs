@@ -49,6 +49,7 @@ sealed class ArrivalFilter(GossipNode node, ForwardedClient clients, RoutingErro
         if (request.Forward is not { } forward) return;
         // Middleware may have left the token of a source that it has disposed.
         request.Http.RequestAborted = aborted;
+        if (!request.Callbacks.IsEmpty) await request.Callbacks.RunNowAsync(errors);
         await forward();
     }
 }

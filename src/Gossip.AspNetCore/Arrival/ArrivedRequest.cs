@@ -11,7 +11,8 @@ namespace Gossip.AspNetCore;
 [SuppressMessage("Design", "CA1001", Justification = "The streams own nothing.")]
 sealed class ArrivedRequest
 {
-    ResponseHead? response;
+    /// <summary>The sender has forwarded it during a routing that this pass has not come to. Each rewrite routes once more.</summary>
+    bool isBehindSender;
 
     /// <param name="head">Null unless it came over a link.</param>
     public ArrivedRequest(HttpContext http, RequestHead? head)
@@ -21,6 +22,9 @@ sealed class ArrivedRequest
         Http = http;
         Hop = head?.Hop;
         Waited = Hop?.Waited ?? TimeSpan.Zero;
+        isBehindSender = Hop?.Stage == RequestStage.Routed;
+        ConnectionId = http.Connection.Id;
+        TraceIdentifier = http.TraceIdentifier;
         SizeLimit = features.Get<IHttpMaxRequestBodySizeFeature>();
         Original = head?.Request ?? OriginalRequest.Of(http, SizeLimit?.MaxRequestBodySize);
         Tls = features.Get<ITlsConnectionFeature>();
@@ -31,13 +35,19 @@ sealed class ArrivedRequest
         features.Set(this);
 
         // The first callback runs last.
-        http.Response.OnStarting(static request => ((ArrivedRequest)request).OnResponseStarting(), this);
+        var server = features.GetRequiredFeature<IHttpResponseFeature>();
+        server.OnStarting(static request => ((ArrivedRequest)request).OnResponseStarting(), this);
+        Callbacks = new ResponseCallbacks(server, this);
+        features.Set<IHttpResponseFeature>(Callbacks);
     }
 
     public HttpContext Http { get; }
     public OriginalRequest Original { get; }
     public OriginalBody? Body { get; }
     public OriginalResponse Response { get; }
+    public ResponseCallbacks Callbacks { get; }
+    public string ConnectionId { get; }
+    public string TraceIdentifier { get; }
     public IHttpMaxRequestBodySizeFeature? SizeLimit { get; }
     public ITlsConnectionFeature? Tls { get; }
     public IHttpResponseTrailersFeature? Trailers { get; }
@@ -70,6 +80,31 @@ sealed class ArrivedRequest
     /// <inheritdoc cref="ResponseHead.KeepsFirstPass"/>
     public bool KeepsFirstPass { get; private set; }
 
+    /// <inheritdoc cref="Hop.RewrittenTo"/>
+    public string? RewrittenTo { get; private set; }
+
+    /// <summary>What a key function has returned during the last routing.</summary>
+    public (KeyFunction Function, InstanceKey Key)? Prediction { get; set; }
+
+    /// <inheritdoc cref="ResponseHead.WasMispredicted"/>
+    public bool WasMispredicted { get; private set; }
+
+    /// <inheritdoc cref="ResponseHead.IsUnmapped"/>
+    public bool IsUnmapped => Stage == RequestStage.Arrived && Http.GetEndpoint() is null;
+
+    public void OnMispredicted()
+    {
+        WasMispredicted = true;
+        Prediction?.Function.StopPredicting();
+    }
+
+    /// <summary>Routing has selected an endpoint.</summary>
+    public void OnRouted()
+    {
+        Reach(RequestStage.Routed);
+        if (isBehindSender) isBehindSender = RewrittenTarget() != Hop!.RewrittenTo;
+    }
+
     public void Reach(RequestStage stage)
     {
         if (stage > Stage) Stage = stage;
@@ -80,8 +115,8 @@ sealed class ArrivedRequest
     {
         var reachedBefore = IsFromLegacyHost ? RequestStage.Endpoint : Hop?.Stage ?? RequestStage.Arrived;
         // This host may not route the endpoint.
-        if (Http.GetEndpoint() is not null) Reach(RequestStage.Routed);
-        var hasRunBefore = Stage < reachedBefore;
+        if (Http.GetEndpoint() is not null) OnRouted();
+        var hasRunBefore = Stage < reachedBefore || (Stage == RequestStage.Routed && isBehindSender);
         KeepsFirstPass |= hasRunBefore;
         return hasRunBefore;
     }
@@ -95,6 +130,7 @@ sealed class ArrivedRequest
         RequireForwardable();
         Http.Response.StatusCode = StatusCodes.Status307TemporaryRedirect;
         Response.IsMuted = true;
+        RewrittenTo = isBehindSender ? Hop!.RewrittenTo : RewrittenTarget();
         Forward = forward;
     }
 
@@ -113,8 +149,7 @@ sealed class ArrivedRequest
     {
         KeepsFirstPass |= head.KeepsFirstPass;
         FirstPassHeaders.Replace(Http, head);
-        // The callbacks of this host's middleware are still to run, and might renew a cookie that the endpoint has deleted.
-        if (Response.IsMuted) response = head;
+        if (head.WasMispredicted) OnMispredicted();
     }
 
     /// <summary>Whether the response that has begun is a WebSocket or an event stream.</summary>
@@ -124,10 +159,16 @@ sealed class ArrivedRequest
         return InstanceRequest.IsEndless(isWebSocket, Http.Response.ContentType);
     }
 
+    string? RewrittenTarget()
+    {
+        var path = Http.Request.Path.Value;
+        var query = Http.Request.QueryString.Value;
+        return path == Original.Path && query == Original.Query ? null : path + query;
+    }
+
     Task OnResponseStarting()
     {
-        if (response is not null) FirstPassHeaders.Replace(Http, response);
-        else Instance?.OnResponse(IsEndless());
+        Instance?.OnResponse(IsEndless());
         return Task.CompletedTask;
     }
 }

@@ -1,8 +1,10 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.IO.Pipelines;
+using Gossip.Node.Links;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Microsoft.AspNetCore.WebUtilities;
 
 namespace Gossip.AspNetCore;
@@ -45,21 +47,29 @@ sealed class OriginalBody : BodyStream
     public override bool CanRead => true;
 
     /// <summary>The part that the app has not read.</summary>
-    public PipeReader Rest => serverReader ??= PipeReader.Create(source, new(leaveOpen: true));
+    public PipeReader Rest => serverReader ??= PipeReader.Create(source, new(bufferSize: LinkWire.MaxBody, leaveOpen: true));
 
     /// <summary>The server's stream.</summary>
     public Stream Source => source;
 
+    /// <summary>The server has fixed its minimum data rate.</summary>
+    public bool WasRead => wasRead;
+
+    /// <summary>The server enforces no minimum data rate, because reading began before the app could choose one.</summary>
+    public bool IsUntimed { get; private set; }
+
     public bool MayBeForwarded => !hasStopped && (http.GetEndpoint() is not { } endpoint || RoutedEndpoint.Of(endpoint) is not null);
 
     /// <summary>The instance is not known to run here.</summary>
-    public void KeepAll()
+    public void KeepAll() => keepsAll = true;
+
+    /// <summary>The app has made a buffer. That of <c>EnableBuffering</c> has a copy of a large body, whatever wraps it later.</summary>
+    public void OnBuffering(FileBufferingReadStream buffer)
     {
-        if (keepsAll) return;
-        keepsAll = true;
-        // Middleware before routing may have its own copy of a large body.
-        var isLost = wasRead && kept is null;
-        if (isLost && http.Request.Headers.ContentEncoding == encoding) adopted = http.Request.Body as FileBufferingReadStream;
+        if (wasRead || http.Request.Body != buffer) return;
+        var isDecompressed = http.Request.Headers.ContentEncoding != encoding;
+        if (!isDecompressed) adopted ??= buffer;
+        else if (adopted is null && http.GetEndpoint() is null) KeepAll();
     }
 
     /// <summary>The request is served here, so the rest of an upload needs no copy.</summary>
@@ -79,7 +89,12 @@ sealed class OriginalBody : BodyStream
         // The first read fixes the server's size limit, and responds to an Expect header.
         var isReadHarmless = length <= Math.Min(MaxSmallBytes, maxSize ?? MaxSmallBytes) && http.Request.Headers.Expect.Count == 0;
         if (small is not null || wasRead || !isReadHarmless) return small;
-        if (!Rest.TryRead(out var read)) return null;
+        if (http.Features.Get<IHttpMinRequestBodyDataRateFeature>() is { } rate)
+        {
+            rate.MinDataRate = null;
+            IsUntimed = true;
+        }
+        if (!TryRead(out var read)) return null;
         var hasTrailers = http.Features.Get<IHttpRequestTrailersFeature>() is { Available: true, Trailers.Count: > 0 };
         if (read.IsCompleted && !hasTrailers) small = read.Buffer.ToArray();
         Rest.AdvanceTo(small is null ? read.Buffer.Start : read.Buffer.End);
@@ -92,6 +107,20 @@ sealed class OriginalBody : BodyStream
     {
         var count = buffer.Length;
         return OnRead(ref count).ReadAsync(buffer[..count], cancellationToken);
+    }
+
+    bool TryRead(out ReadResult read)
+    {
+        try
+        {
+            return Rest.TryRead(out read);
+        }
+        catch (Exception error) when (error is IOException or OperationCanceledException)
+        {
+            // The client has left. The app still runs, and gets the error if it reads the body.
+            read = default;
+            return false;
+        }
     }
 
     /// <param name="count">Lowered to what can still be kept.</param>

@@ -4,25 +4,47 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace Gossip.AspNetCore;
 
-/// <summary>Sends what a client sends to the instance's host, while the response goes the other way.</summary>
-sealed class BodyPump
+/// <summary>
+/// Sends what a client sends to the instance's host, while the response goes the other way. It waits for the client only while the app
+/// does, because the time of a pending read counts against the client's minimum data rate.
+/// </summary>
+/// <param name="timer">Null if the server enforces that rate, or there is none.</param>
+sealed class BodyPump(LinkStream stream, PipeReader reader, RateTimer? timer = null)
 {
-    readonly LinkStream stream;
-    readonly PipeReader reader;
-    readonly Task sending;
+    readonly Lock gate = new();
+    Task sending = Task.CompletedTask;
+    TaskCompletionSource? demand;
+    long sent, appWaitsAt;
+    bool readsAhead;
 
     /// <param name="readPart">See <see cref="OriginalBody.GetReadPart"/>.</param>
-    public BodyPump(LinkStream stream, PipeReader reader, Stream? readPart = null, IHttpRequestTrailersFeature? trailers = null)
+    public void Start(Stream? readPart = null, IHttpRequestTrailersFeature? trailers = null) => sending = SendAsync(readPart, trailers);
+
+    /// <summary>The app has read so many bytes, and waits for more.</summary>
+    public void OnNeedData(long received)
     {
-        this.stream = stream;
-        this.reader = reader;
-        sending = SendAsync(readPart, trailers);
+        lock (gate)
+        {
+            appWaitsAt = Math.Max(appWaitsAt, received);
+            demand?.TrySetResult();
+        }
+    }
+
+    /// <summary>For when the app's demand cannot be seen.</summary>
+    public void ReadAhead(bool isOn)
+    {
+        lock (gate)
+        {
+            readsAhead = isOn;
+            demand?.TrySetResult();
+        }
     }
 
     /// <summary>Follows the end of the stream. A cancelled token would leave Kestrel unable to drain the rest of the body.</summary>
     public Task StopAsync()
     {
         if (!sending.IsCompleted) reader.CancelPendingRead();
+        OnNeedData(long.MaxValue);
         return sending;
     }
 
@@ -33,8 +55,8 @@ sealed class BodyPump
             if (readPart is not null) await ReplayAsync(readPart);
             for (var isComplete = false; !isComplete && stream.State == StreamState.Open;)
             {
-                var read = await reader.ReadAsync();
-                foreach (var segment in read.Buffer) await stream.SendDataAsync(HttpMessage.Data, segment);
+                if (!reader.TryRead(out var read)) read = await ReadOnDemandAsync();
+                foreach (var segment in read.Buffer) await SendDataAsync(segment);
                 reader.AdvanceTo(read.Buffer.End);
                 isComplete = read.IsCompleted;
             }
@@ -47,11 +69,33 @@ sealed class BodyPump
         }
     }
 
+    async ValueTask<ReadResult> ReadOnDemandAsync()
+    {
+        while (NextDemand() is { } next) await next;
+        return await (timer?.ReadAsync(reader, sent) ?? reader.ReadAsync());
+    }
+
+    /// <summary>Null if the app has read all that was sent, and waits.</summary>
+    Task? NextDemand()
+    {
+        lock (gate)
+        {
+            demand = readsAhead || appWaitsAt >= sent ? null : new(TaskCreationOptions.RunContinuationsAsynchronously);
+            return demand?.Task;
+        }
+    }
+
+    ValueTask SendDataAsync(ReadOnlyMemory<byte> data)
+    {
+        sent += data.Length;
+        return stream.SendDataAsync(HttpMessage.Data, data);
+    }
+
     async Task ReplayAsync(Stream readPart)
     {
         readPart.Position = 0;
         var buffer = new byte[Math.Min(readPart.Length, LinkWire.MaxBody)];
         while (readPart.Position < readPart.Length && stream.State == StreamState.Open)
-            await stream.SendDataAsync(HttpMessage.Data, buffer.AsMemory(0, await readPart.ReadAsync(buffer)));
+            await SendDataAsync(buffer.AsMemory(0, await readPart.ReadAsync(buffer)));
     }
 }

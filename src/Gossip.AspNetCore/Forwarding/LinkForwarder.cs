@@ -30,8 +30,10 @@ sealed class LinkForwarder(GossipNode node, HostFinder finder, RoutingErrors err
     /// <returns>False if the request is to be sent again.</returns>
     public async Task<bool> TryForwardAsync(ArrivedRequest request, CallLink link, ServiceCall call, InstanceTarget target)
     {
-        var relay = new RequestRelay(request, node.App.Time, stopping, finder.OutOfTime) { Target = target };
+        var host = target.Host!.Name;
+        var relay = new RequestRelay(request, host, node.App.Time, stopping, finder.OutOfTime) { Target = target };
         var result = await relay.SendAsync(link, new Hop(target.Id, HopReason.Gateway, 1, request.Waited, RequestStage.Arrived));
+        if (relay.IsUnmapped) errors.WarnUnmapped(request, host);
         if (result == RelayResult.Done) return true;
         if (result == RelayResult.Broken && !IsSafeToRepeat(request, relay)) throw Broken(link);
         call.OnFailed(null, wasSent: result == RelayResult.Broken);
@@ -45,9 +47,11 @@ sealed class LinkForwarder(GossipNode node, HostFinder finder, RoutingErrors err
             for (var hasBroken = false; ; first = null)
             {
                 var next = first ?? await finder.FindAsync(request, route, key);
-                var relay = new RequestRelay(request, node.App.Time, stopping, finder.OutOfTime);
+                var host = next.Link is null ? node.Name : next.Location.Host!.Name;
+                var relay = new RequestRelay(request, host, node.App.Time, stopping, finder.OutOfTime);
                 var link = next.Link ?? await LoopbackAsync();
                 var result = await relay.SendAsync(link, HopOf(request, next));
+                if (relay.IsUnmapped) errors.WarnUnmapped(request, host);
                 if (result == RelayResult.Done) return;
                 // The request may be what crashes its hosts, so it reaches at most two.
                 if (result == RelayResult.Broken && (hasBroken || !IsSafeToRepeat(request, relay))) throw Broken(link);
@@ -74,7 +78,8 @@ sealed class LinkForwarder(GossipNode node, HostFinder finder, RoutingErrors err
             : next.Location.Kind == LocationKind.Running ? HopReason.Running
             : HopReason.Starting;
         var stage = request.Hop?.Stage > request.Stage ? request.Hop.Stage : request.Stage;
-        return new Hop(next.Location.Id, reason, (request.Hop?.Count ?? 0) + 1, request.Waited, stage);
+        var count = (request.Hop?.Count ?? 0) + 1;
+        return new Hop(next.Location.Id, reason, count, request.Waited, stage) { RewrittenTo = request.RewrittenTo };
     }
 
     bool IsSafeToRepeat(ArrivedRequest request, RequestRelay relay) =>

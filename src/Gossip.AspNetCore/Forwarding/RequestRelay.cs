@@ -7,7 +7,10 @@ using Gossip.Node.Links;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 
 namespace Gossip.AspNetCore;
 
@@ -23,9 +26,10 @@ enum RelayResult : byte
 }
 
 /// <summary>Sends a request over a link once, and does to this host's server what the app on the other host does to its own.</summary>
+/// <param name="host">The other host's name.</param>
 /// <param name="stopping">Ends a response that would never end.</param>
 /// <param name="outOfTime">Ends any.</param>
-sealed class RequestRelay(ArrivedRequest request, TimeProvider time, CancellationToken stopping, CancellationToken outOfTime)
+sealed class RequestRelay(ArrivedRequest request, string host, TimeProvider time, CancellationToken stopping, CancellationToken outOfTime)
 {
     static readonly TimeSpan AbortCheckInterval = TimeSpan.FromSeconds(1);
 
@@ -45,6 +49,9 @@ sealed class RequestRelay(ArrivedRequest request, TimeProvider time, Cancellatio
     public InstanceTarget? Target { get; init; }
 
     public bool HasReadBody => pump is not null;
+
+    /// <inheritdoc cref="ResponseHead.IsUnmapped"/>
+    public bool IsUnmapped { get; private set; }
 
     IHttpResponseTrailersFeature? Trailers =>
         request.Response.IsMuted ? request.Trailers : http.Features.Get<IHttpResponseTrailersFeature>();
@@ -96,7 +103,8 @@ sealed class RequestRelay(ArrivedRequest request, TimeProvider time, Cancellatio
         if (http.Features.Get<IHttpResetFeature>() is not null) features |= ServerFeatures.Reset;
         if (upgrade is not null) features |= ServerFeatures.Upgrades;
         if (upgrade is { IsUpgradableRequest: true }) features |= ServerFeatures.UpgradableRequest;
-        return new RequestHead(hop, request.Original, features, http.Connection.Id, http.TraceIdentifier)
+        if (http.Features.Get<IHttpMetricsTagsFeature>() is not null) features |= ServerFeatures.MetricsTags;
+        return new RequestHead(hop, request.Original, features, request.ConnectionId, request.TraceIdentifier)
         {
             ConnectProtocol = connect?.Protocol,
             ParentSpan = Activity.Current?.Id,
@@ -111,6 +119,9 @@ sealed class RequestRelay(ArrivedRequest request, TimeProvider time, Cancellatio
         {
             case HttpMessage.ReadBody:
                 ReadBody(stream, BodyLimits.Decode(message.Body));
+                break;
+            case HttpMessage.NeedData:
+                pump?.OnNeedData(BinaryPrimitives.ReadInt64LittleEndian(message.Body));
                 break;
             case HttpMessage.Certificate:
                 var certificate = await request.Tls!.GetClientCertificateAsync(http.RequestAborted);
@@ -137,9 +148,15 @@ sealed class RequestRelay(ArrivedRequest request, TimeProvider time, Cancellatio
             case HttpMessage.CloseConnection when HttpProtocol.IsHttp11(request.Original.Protocol):
                 http.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
                 break;
+            case HttpMessage.RequestClose:
+                http.Connection.RequestClose();
+                break;
+            case HttpMessage.Metrics:
+                MetricsTags.Apply(message.Body, http.Features.GetRequiredFeature<IHttpMetricsTagsFeature>());
+                break;
             case HttpMessage.Error:
                 await FlushAsync(stream);
-                throw HttpCodec.DecodeError(message.Body, "The endpoint has failed on its instance's host, which logs the details: ");
+                throw HttpCodec.DecodeError(message.Body, host);
             case HttpMessage.Abort:
                 isAborted = true;
                 await FlushAsync(stream);
@@ -154,14 +171,26 @@ sealed class RequestRelay(ArrivedRequest request, TimeProvider time, Cancellatio
         // A gateway's own limit holds too.
         if (request.SizeLimit is { IsReadOnly: false } size)
             size.MaxRequestBodySize = Target is null ? limits.MaxSize : new[] { limits.MaxSize, size.MaxRequestBodySize }.Min();
-        if (limits.MinRate is { } min) http.Features.Get<IHttpMinRequestBodyDataRateFeature>()?.MinDataRate = min.Rate;
-        pump = new BodyPump(stream, request.Body!.Rest, request.Body.GetReadPart(), http.Features.Get<IHttpRequestTrailersFeature>());
+        var original = request.Body!;
+        // Once Kestrel is timing the body, it ignores a new rate, and its heartbeat throws if there is none.
+        var takesRate = !original.WasRead && !original.IsUntimed;
+        if (takesRate && limits.MinRate is { } min) http.Features.Get<IHttpMinRequestBodyDataRateFeature>()?.MinDataRate = min.Rate;
+        pump = new BodyPump(stream, original.Rest, original.IsUntimed ? CreateTimer(limits.MinRate) : null);
+        pump.Start(original.GetReadPart(), http.Features.Get<IHttpRequestTrailersFeature>());
+    }
+
+    RateTimer? CreateTimer(RateSetting? setting)
+    {
+        setting ??= new(http.RequestServices.GetService<IOptions<KestrelServerOptions>>()?.Value.Limits.MinRequestBodyDataRate);
+        return setting.Rate is { } rate ? new RateTimer(rate, time) : null;
     }
 
     async ValueTask StartResponseAsync(LinkStream stream, ResponseHead head)
     {
         hasHead = true;
         request.SetResponse(Target is null ? head : head with { KeepsFirstPass = true });
+        IsUnmapped = head.IsUnmapped;
+        if (head.IsHttpsRedirect && Target is null) HttpsRedirect.UseOwnPort(http);
         if (head.MinRate is { } min) http.Features.Get<IHttpMinResponseDataRateFeature>()?.MinDataRate = min.Rate;
         if (request.IsEndless()) onStopping = stopping.Register(http.Abort);
         Target?.OnResponse(isWebSocket: head.Start is ResponseStart.Upgrade or ResponseStart.Connect, http.Response.ContentType);
@@ -180,7 +209,11 @@ sealed class RequestRelay(ArrivedRequest request, TimeProvider time, Cancellatio
                 tunnel = await http.Features.GetRequiredFeature<IHttpExtendedConnectFeature>().AcceptAsync();
                 break;
         }
-        if (tunnel is not null) pump = new BodyPump(stream, PipeReader.Create(tunnel, new(leaveOpen: true, useZeroByteReads: true)));
+        if (tunnel is null) return;
+        pump = new BodyPump(stream, PipeReader.Create(tunnel, new(leaveOpen: true, useZeroByteReads: true)));
+        // A tunnel has no minimum data rate.
+        pump.OnNeedData(long.MaxValue);
+        pump.Start();
     }
 
     Task FlushAsync(LinkStream stream)
@@ -196,9 +229,12 @@ sealed class RequestRelay(ArrivedRequest request, TimeProvider time, Cancellatio
     {
         while (!write.IsCompleted)
         {
+            // The client may read nothing before it has sent its body, and the app's demand waits behind this write.
+            pump?.ReadAhead(isOn: true);
             await write.WaitAsync(AbortCheckInterval, time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (!write.IsCompleted && stream.State == StreamState.Reset) http.Abort();
         }
+        pump?.ReadAhead(isOn: false);
         await write;
     }
 }

@@ -13,7 +13,10 @@ sealed class InstanceDispatcher(GossipNode node, HostFinder finder, InstanceWake
 {
     public async Task DispatchAsync(HttpContext http, RoutedEndpoint endpoint)
     {
-        if (endpoint.ReadKey(http) is not { } key)
+        var request = http.Features.GetRequiredFeature<ArrivedRequest>();
+        var actual = endpoint.ReadKey(http);
+        if (request.Prediction is { } prediction && prediction.Key != actual) request.OnMispredicted();
+        if (actual is not { } key)
         {
             var what = endpoint.Route.RouteKey is { } name ? $"one '{name}'" : "a key";
             await RejectAsync(http, $"The request needs {what} of 1 to {Instance.MaxKeyBytes} bytes.");
@@ -26,7 +29,6 @@ sealed class InstanceDispatcher(GossipNode node, HostFinder finder, InstanceWake
             return;
         }
 
-        var request = http.Features.GetRequiredFeature<ArrivedRequest>();
         request.Reach(RequestStage.Endpoint);
         if (request.Located?.Key != key && !await TryLocateAsync(request, endpoint.Route, key)) return;
         var running = node.Current ?? await node.StartedAsync(http.RequestAborted);

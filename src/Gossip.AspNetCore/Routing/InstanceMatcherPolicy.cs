@@ -39,9 +39,10 @@ sealed class InstanceMatcherPolicy(HostFinder finder, LinkForwarder forwarder) :
         // Now, so that authorization sees the real key.
         if (values is not null && routed.Route.RouteKey is { } name)
             EscapedSlashes.Decode(values, name, PatternOf(endpoint), request.Original.RawTarget ?? "");
-        request.Reach(RequestStage.Routed);
+        request.OnRouted();
         if (routed.Route.KeyFunction is not null) request.Body?.KeepAll();
         var key = routed.PredictKey(httpContext, values);
+        request.Prediction = routed.Route.KeyFunction is { } function && key is { } predicted ? (function, predicted) : null;
         var isDecided = key is null || key == request.Located?.Key;
         return isDecided ? Task.CompletedTask : LocateAsync(request, routed, key!.Value, candidates, index);
     }

@@ -11,14 +11,17 @@ namespace Gossip.AspNetCore;
 /// </summary>
 sealed class KeyFunction(Func<HttpContext, string?> function)
 {
-    volatile bool failsWithoutMiddleware;
+    volatile bool needsMiddleware;
 
     public string? Read(HttpContext http) => function(http);
 
-    /// <summary>Null if the function needs the user, the items or the services.</summary>
+    /// <summary>Middleware changes what the function reads, so a prediction would only send requests on a detour.</summary>
+    public void StopPredicting() => needsMiddleware = true;
+
+    /// <summary>Null if the function needs the user, the items, the services or the form, or a prediction has been wrong.</summary>
     public string? Predict(HttpContext http, RouteValueDictionary? values)
     {
-        if (failsWithoutMiddleware) return null;
+        if (needsMiddleware) return null;
         var bare = CreateBare(http.Request, values);
         try
         {
@@ -27,7 +30,7 @@ sealed class KeyFunction(Func<HttpContext, string?> function)
         }
         catch (Exception error) when (error is not OutOfMemoryException) // If it throws for the real request too, the app sees that.
         {
-            failsWithoutMiddleware |= HasNeededMiddleware(bare);
+            if (HasNeededMiddleware(bare)) StopPredicting();
             return null;
         }
     }
@@ -52,6 +55,6 @@ sealed class KeyFunction(Func<HttpContext, string?> function)
     }
 
     /// <summary>A context creates these features when they are first used.</summary>
-    static bool HasNeededMiddleware(HttpContext bare) =>
-        bare.Features.Any(feature => feature.Value is IHttpAuthenticationFeature or IItemsFeature or IServiceProvidersFeature);
+    static bool HasNeededMiddleware(HttpContext bare) => bare.Features.Any(feature =>
+        feature.Value is IHttpAuthenticationFeature or IItemsFeature or IServiceProvidersFeature or IFormFeature);
 }

@@ -1,6 +1,8 @@
+using System.Collections.Concurrent;
 using System.Net;
 using Gossip.Node;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip.AspNetCore;
@@ -9,6 +11,7 @@ namespace Gossip.AspNetCore;
 sealed partial class RoutingErrors(GossipNode node)
 {
     readonly ILogger logger = node.App.LoggerOf("Gossip.AspNetCore");
+    readonly ConcurrentDictionary<string, bool> unmappedRoutes = [];
 
     /// <summary>The request has not reached its endpoint.</summary>
     public static RoutingException Unavailable(string cause) => new(StatusCodes.Status503ServiceUnavailable, cause);
@@ -34,6 +37,17 @@ sealed partial class RoutingErrors(GossipNode node)
         else request.Http.Response.StatusCode = status;
         if (status >= StatusCodes.Status500InternalServerError) LogFailed(name, status, error);
     }
+
+    /// <summary>Once for each route.</summary>
+    public void WarnUnmapped(ArrivedRequest request, string host)
+    {
+        var route = (request.Http.GetEndpoint() as RouteEndpoint)?.RoutePattern.RawText ?? "";
+        if (unmappedRoutes.TryAdd(route, true)) LogUnmapped(host, route);
+    }
+
+    [LoggerMessage(308, LogLevel.Warning,
+        "the instance's host {Host} has no endpoint for the route {Route}, so clients get 404. Map it on every host that runs instances")]
+    partial void LogUnmapped(string host, string route);
 
     [LoggerMessage(304, LogLevel.Warning, "a request for an instance of {Name} failed with status {Status}")]
     partial void LogFailed(string name, int status, Exception error);

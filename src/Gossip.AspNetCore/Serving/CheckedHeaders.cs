@@ -2,12 +2,13 @@ using System.Buffers;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Primitives;
+using Microsoft.Net.Http.Headers;
 
 namespace Gossip.AspNetCore;
 
 /// <summary>Throws where Kestrel does, when an invalid header is set. On the receiving host, the app could not handle the error.</summary>
 /// <param name="kestrel">Null if the app uses another server.</param>
-sealed class CheckedHeaders(KestrelServerOptions? kestrel) : HeaderDictionary, IHeaderDictionary
+sealed class CheckedHeaders(KestrelServerOptions? kestrel) : ServerHeaders, IHeaderDictionary
 {
     /// <summary>RFC 9110, section 5.6.2.</summary>
     static readonly SearchValues<char> NameCharacters =
@@ -21,6 +22,8 @@ sealed class CheckedHeaders(KestrelServerOptions? kestrel) : HeaderDictionary, I
     StringValues IHeaderDictionary.this[string key] { get => this[key]; set => this[key] = Checked(key, value); }
 
     void IDictionary<string, StringValues>.Add(string key, StringValues value) => Add(key, Checked(key, value));
+
+    void ICollection<Header>.Add(Header item) => Add(item.Key, Checked(item.Key, item.Value));
 
     bool IDictionary<string, StringValues>.Remove(string key)
     {
@@ -42,6 +45,9 @@ sealed class CheckedHeaders(KestrelServerOptions? kestrel) : HeaderDictionary, I
         if (values.Count == 0) (removed ??= []).Add(name);
         if (kestrel is null) return values;
         if (name.AsSpan().IndexOfAnyExcept(NameCharacters) is >= 0 and var index) throw Invalid(name[index]);
+        var isLength = values.Count > 0 && name.Equals(HeaderNames.ContentLength, StringComparison.OrdinalIgnoreCase);
+        if (isLength && !HeaderUtilities.TryParseNonNegativeInt64(values.ToString(), out _))
+            throw new InvalidOperationException($"Invalid Content-Length: \"{values}\". Value must be a positive integral number.");
         foreach (var value in values)
             foreach (var character in value ?? "")
             {

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Gossip.Node.Links;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
@@ -16,7 +17,8 @@ sealed class ForwardedBody(LinkStream stream, ForwardedRequest request) : BodySt
     RateSetting? minRate;
     IOException? error;
     bool isComplete = request.Head.Body is not null || !request.Has(ServerFeatures.Body);
-    bool hasStarted;
+    bool hasStarted, isTunnel;
+    long received, requestedAt;
 
     public override bool CanRead => true;
     public bool CanHaveBody => request.Has(ServerFeatures.Body);
@@ -41,17 +43,24 @@ sealed class ForwardedBody(LinkStream stream, ForwardedRequest request) : BodySt
     public MinDataRate? MinDataRate
     {
         get => minRate is null ? request.Kestrel?.Limits.MinRequestBodyDataRate : minRate.Rate;
-        set => minRate = new RateSetting(value);
+        set
+        {
+            var protocol = request.Head.Request.Protocol;
+            var isMultiplexed = HttpProtocol.IsHttp2(protocol) || HttpProtocol.IsHttp3(protocol);
+            if (isMultiplexed && value is not null) throw new NotSupportedException($"With {protocol}, the rate can only be set to null.");
+            minRate = new RateSetting(value);
+        }
     }
 
     public IHeaderDictionary Trailers => isComplete
-        ? field ??= ForwardedRequest.ToDictionary(trailers)
+        ? field ??= new ServerHeaders(trailers)
         : throw new InvalidOperationException("The trailers have not arrived yet. Read the body to its end first.");
 
     /// <summary>From now on, the receiving host sends all that the client does.</summary>
     public void OnTunnelOpened()
     {
         hasStarted = true;
+        isTunnel = true;
         isComplete = false;
     }
 
@@ -67,13 +76,16 @@ sealed class ForwardedBody(LinkStream stream, ForwardedRequest request) : BodySt
         if (!hasStarted) Start();
         while (error is null && unread.IsEmpty && !isComplete)
         {
-            await stream.WaitAsync().WaitAsync(cancellationToken);
+            var arrival = stream.WaitAsync();
+            if (!arrival.IsCompleted) RequestData();
+            await arrival.WaitAsync(cancellationToken);
             Receive();
         }
         if (error is not null) throw error;
         var length = Math.Min(unread.Length, buffer.Length);
         unread[..length].CopyTo(buffer);
         unread = unread[length..];
+        received += length;
         return length;
     }
 
@@ -88,6 +100,16 @@ sealed class ForwardedBody(LinkStream stream, ForwardedRequest request) : BodySt
                 $"Request body too large. The max request body size is {MaxRequestBodySize} bytes.", StatusCodes.Status413PayloadTooLarge);
         }
         else if (!isComplete) stream.Send(HttpMessage.ReadBody, new BodyLimits(MaxRequestBodySize, minRate).Encode());
+    }
+
+    /// <summary>The request for the body stands for its first bytes.</summary>
+    void RequestData()
+    {
+        if (isTunnel || received == requestedAt) return;
+        requestedAt = received;
+        Span<byte> count = stackalloc byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64LittleEndian(count, received);
+        stream.Send(HttpMessage.NeedData, count);
     }
 
     void Receive()

@@ -6,21 +6,21 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
-using Microsoft.Extensions.Primitives;
 
 namespace Gossip.AspNetCore;
 
 /// <summary>The receiving host's server, as the app on the instance's host sees it.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "The app may use the token after the request's end.")]
 sealed class ForwardedRequest : IHttpRequestLifetimeFeature, IHttpRequestIdentifierFeature, IHttpBodyControlFeature, IHttpResetFeature,
-    IHttpUpgradeFeature, IHttpExtendedConnectFeature, IThreadPoolWorkItem
+    IHttpUpgradeFeature, IHttpExtendedConnectFeature, IConnectionLifetimeNotificationFeature, IThreadPoolWorkItem
 {
     /// <summary>Those below, and what ASP.NET adds for a usual request.</summary>
-    const int ExpectedFeatures = 23;
+    const int ExpectedFeatures = 29;
 
     readonly LinkStream stream;
-    readonly HeaderDictionary headers;
+    readonly ServerHeaders headers;
     readonly CancellationTokenSource aborted = new();
+    CancellationTokenSource? closeRequested;
 
     /// <param name="kestrel">Null if the app uses another server.</param>
     public ForwardedRequest(LinkStream stream, RequestHead head, KestrelServerOptions? kestrel)
@@ -31,9 +31,10 @@ sealed class ForwardedRequest : IHttpRequestLifetimeFeature, IHttpRequestIdentif
         RequestAborted = aborted.Token;
         TraceIdentifier = head.TraceIdentifier;
         AllowSynchronousIO = head.Request.AllowsSynchronousIO;
-        headers = ToDictionary(head.Request.Headers);
+        headers = new ServerHeaders(head.Request.Headers);
         Body = new ForwardedBody(stream, this) { DeclaredLength = headers.ContentLength };
         Response = new ForwardedResponse(stream, this);
+        Metrics = Has(ServerFeatures.MetricsTags) ? new MetricsTags() : null;
         stream.WhenReset(this);
     }
 
@@ -50,6 +51,17 @@ sealed class ForwardedRequest : IHttpRequestLifetimeFeature, IHttpRequestIdentif
     public bool IsExtendedConnect => Protocol is not null;
 
     public string? Protocol => Head.ConnectProtocol;
+
+    /// <summary>Null if the receiving host records no metrics.</summary>
+    public MetricsTags? Metrics { get; }
+
+    public CancellationToken ConnectionClosedRequested
+    {
+        get => field.CanBeCanceled ? field : CloseRequested.Token;
+        set;
+    }
+
+    CancellationTokenSource CloseRequested => LazyInitializer.EnsureInitialized(ref closeRequested, static () => new());
 
     public bool Has(ServerFeatures feature) => (Head.Features & feature) != 0;
 
@@ -80,6 +92,7 @@ sealed class ForwardedRequest : IHttpRequestLifetimeFeature, IHttpRequestIdentif
         features.Set<IHttpRequestLifetimeFeature>(this);
         features.Set<IHttpRequestIdentifierFeature>(this);
         features.Set<IHttpBodyControlFeature>(this);
+        features.Set<IConnectionLifetimeNotificationFeature>(this);
         features.Set<IHttpRequestBodyDetectionFeature>(Body);
         features.Set<IHttpRequestTrailersFeature>(Body);
         features.Set<IHttpMinRequestBodyDataRateFeature>(Body);
@@ -91,6 +104,7 @@ sealed class ForwardedRequest : IHttpRequestLifetimeFeature, IHttpRequestIdentif
         if (Has(ServerFeatures.Reset)) features.Set<IHttpResetFeature>(this);
         if (Has(ServerFeatures.Upgrades)) features.Set<IHttpUpgradeFeature>(this);
         if (IsExtendedConnect) features.Set<IHttpExtendedConnectFeature>(this);
+        if (Metrics is not null) features.Set<IHttpMetricsTagsFeature>(Metrics);
         if (Head.Tls is { } tls)
         {
             features.Set<ITlsConnectionFeature>(new ForwardedTls(stream, Body, tls));
@@ -99,8 +113,11 @@ sealed class ForwardedRequest : IHttpRequestLifetimeFeature, IHttpRequestIdentif
         return features;
     }
 
-    public static HeaderDictionary ToDictionary(Header[] headers) =>
-        new(new Dictionary<string, StringValues>(headers, StringComparer.OrdinalIgnoreCase));
+    public void RequestClose()
+    {
+        stream.Send(HttpMessage.RequestClose);
+        CloseRequested.Cancel();
+    }
 
     public void Abort() => Abort(errorCode: []);
 

@@ -1,8 +1,8 @@
 using Gossip.Node.Links;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
-using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
+using MinDataRate = Microsoft.AspNetCore.Server.Kestrel.Core.MinDataRate;
 
 namespace Gossip.AspNetCore;
 
@@ -58,7 +58,7 @@ sealed class ForwardedResponse(LinkStream stream, ForwardedRequest request)
     /// <param name="firstWrite">Its length. If that is too long, the app can still respond with an error.</param>
     public async Task StartAsync(ResponseStart start, int firstWrite = 0)
     {
-        while (onStarting.TryPop(out var callback)) await callback.Run(callback.State);
+        await RunOnStartingAsync();
         if (HasStarted) return;
         Writer.CheckLength(firstWrite);
         HasStarted = true;
@@ -67,6 +67,9 @@ sealed class ForwardedResponse(LinkStream stream, ForwardedRequest request)
         {
             KeepsFirstPass = merged is not null,
             MinRate = minRate,
+            WasMispredicted = Arrived.WasMispredicted,
+            IsUnmapped = StatusCode == StatusCodes.Status404NotFound && Arrived.IsUnmapped,
+            IsHttpsRedirect = HttpsRedirect.IsResponseTo(Arrived),
         };
         stream.Send(HttpMessage.Head, head.Encode());
 
@@ -87,8 +90,24 @@ sealed class ForwardedResponse(LinkStream stream, ForwardedRequest request)
     /// <summary>The app has returned.</summary>
     public async Task EndAsync()
     {
+        if (!HasStarted && stream.State != StreamState.Open)
+        {
+            await RunOnStartingAsync();
+            if (!HasStarted) StatusCode = StatusCodes.Status499ClientClosedRequest;
+            return;
+        }
         await Writer.CloseAsync();
+        SendMetrics();
         stream.SendLast(HttpMessage.End, HttpCodec.EncodeTrailers(isComplete ? null : trailers));
+    }
+
+    /// <summary>The app has thrown. Its <c>OnCompleted</c> callbacks see the response that the receiving host's server makes.</summary>
+    public void Fail(Exception error)
+    {
+        if (!HasStarted) SetErrorResponse(error);
+        request.Metrics?.AddError(error);
+        SendMetrics();
+        stream.SendLast(HttpMessage.Error, HttpCodec.EncodeError(error));
     }
 
     public async Task RunOnCompletedAsync(RoutingErrors errors)
@@ -102,5 +121,30 @@ sealed class ForwardedResponse(LinkStream stream, ForwardedRequest request)
             {
                 errors.LogUnhandled(error);
             }
+    }
+
+    async Task RunOnStartingAsync()
+    {
+        while (onStarting.TryPop(out var callback)) await callback.Run(callback.State);
+    }
+
+    void SetErrorResponse(Exception error)
+    {
+        var rejection = error as BadHttpRequestException;
+        if (rejection is null && stream.State != StreamState.Open)
+        {
+            StatusCode = StatusCodes.Status499ClientClosedRequest;
+            return;
+        }
+        StatusCode = rejection?.StatusCode ?? StatusCodes.Status500InternalServerError;
+        Headers.Clear();
+        Headers.ContentLength = 0;
+        // Kestrel responds to a bad request only after the callbacks.
+        HasStarted = rejection is null;
+    }
+
+    void SendMetrics()
+    {
+        if (request.Metrics is { IsEmpty: false } metrics) stream.Send(HttpMessage.Metrics, metrics.Encode());
     }
 }

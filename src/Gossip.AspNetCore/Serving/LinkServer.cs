@@ -69,7 +69,9 @@ sealed class LinkServer(GossipNode node, IServiceProvider services, RoutingError
             var isFromAbort = stream.State != StreamState.Open && error is OperationCanceledException or IOException;
             if (!isFromAbort) errors.LogUnhandled(error);
             span?.SetStatus(ActivityStatusCode.Error);
-            stream.SendLast(HttpMessage.Error, HttpCodec.EncodeError(error));
+            span?.SetTag(MetricsTags.ErrorType, error.GetType().FullName);
+            span?.AddException(error);
+            forwarded.Response.Fail(error);
         }
         await forwarded.Response.RunOnCompletedAsync(errors);
         contexts.Dispose(http);

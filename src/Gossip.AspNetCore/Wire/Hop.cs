@@ -24,6 +24,9 @@ enum HopReason : byte
 /// <param name="Stage">The furthest that it has reached on a host of the same app.</param>
 sealed record Hop(InstanceId Id, HopReason Reason, int Count, TimeSpan Waited, RequestStage Stage)
 {
+    /// <summary>The path and query for which the sender found the route. Null if they are the client's.</summary>
+    public string? RewrittenTo { get; init; }
+
     public void Write(ref MessagePackWriter writer)
     {
         writer.Write(Id.Set);
@@ -32,9 +35,13 @@ sealed record Hop(InstanceId Id, HopReason Reason, int Count, TimeSpan Waited, R
         writer.Write(Count);
         writer.Write(Waited.Ticks);
         writer.Write((byte)Stage);
+        writer.Write(RewrittenTo);
     }
 
     public static Hop Read(ref MessagePackReader reader) => new(
         InstanceId.Read(ref reader), (HopReason)reader.ReadByte(), reader.ReadInt32(), new(reader.ReadInt64()),
-        (RequestStage)reader.ReadByte());
+        (RequestStage)reader.ReadByte())
+    {
+        RewrittenTo = reader.ReadString(),
+    };
 }

@@ -38,13 +38,17 @@ static class HttpCodec
         const int MaxLength = 4096;
         writer.Write((error as BadHttpRequestException)?.StatusCode ?? 0);
         writer.Write(error.Message.AsSpan(0, Math.Min(error.Message.Length, MaxLength)));
+        writer.Write(error.GetType().FullName);
     });
 
-    public static IOException DecodeError(byte[] message, string prefix = "")
+    /// <param name="host">Where the app has thrown. Null for an error in reading the body.</param>
+    public static IOException DecodeError(byte[] message, string? host = null)
     {
         var reader = new MessagePackReader(message);
         var status = reader.ReadInt32();
-        var text = prefix + reader.ReadString();
+        var text = reader.ReadString()!;
+        var type = reader.ReadString();
+        if (host is not null) text = $"The endpoint has thrown {type} on the host {host}, which logs the details: {text}";
         return status == 0 ? new IOException(text) : new BadHttpRequestException(text, status);
     }
 

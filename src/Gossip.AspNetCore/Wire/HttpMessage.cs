@@ -35,4 +35,13 @@ static class HttpMessage
 
     /// <summary>A body had the wrong size, after which Kestrel does not reuse a connection of HTTP/1.1.</summary>
     public const byte CloseConnection = 10;
+
+    /// <summary>The app has asked to close the client's connection, whatever its protocol.</summary>
+    public const byte RequestClose = 11;
+
+    /// <summary>To the receiving host: the app waits for more of the body. With the number of bytes that it has.</summary>
+    public const byte NeedData = 12;
+
+    /// <summary>To the receiving host, before the last message: the <see cref="MetricsTags"/>.</summary>
+    public const byte Metrics = 13;
 }

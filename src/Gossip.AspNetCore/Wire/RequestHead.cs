@@ -17,6 +17,7 @@ enum ServerFeatures
     Upgrades = 16,
 
     UpgradableRequest = 32,
+    MetricsTags = 64,
 }
 
 /// <summary>The first message of a forwarded request.</summary>

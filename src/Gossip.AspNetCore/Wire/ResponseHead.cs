@@ -12,6 +12,15 @@ sealed record ResponseHead(int Status, string? ReasonPhrase, Header[] Headers, R
 
     public RateSetting? MinRate { get; init; }
 
+    /// <summary>The key function has returned another key after the middleware than during routing.</summary>
+    public bool WasMispredicted { get; init; }
+
+    /// <summary>The instance's host has no endpoint for the request.</summary>
+    public bool IsUnmapped { get; init; }
+
+    /// <summary>See <see cref="HttpsRedirect"/>.</summary>
+    public bool IsHttpsRedirect { get; init; }
+
     public ReadOnlySpan<byte> Encode() => HttpCodec.Encode(this, static (ref writer, head) =>
     {
         writer.Write(head.Status);
@@ -20,6 +29,9 @@ sealed record ResponseHead(int Status, string? ReasonPhrase, Header[] Headers, R
         writer.Write((byte)head.Start);
         writer.Write(head.KeepsFirstPass);
         RateSetting.Write(ref writer, head.MinRate);
+        writer.Write(head.WasMispredicted);
+        writer.Write(head.IsUnmapped);
+        writer.Write(head.IsHttpsRedirect);
     });
 
     public static ResponseHead Decode(byte[] message)
@@ -29,6 +41,9 @@ sealed record ResponseHead(int Status, string? ReasonPhrase, Header[] Headers, R
         {
             KeepsFirstPass = reader.ReadBoolean(),
             MinRate = RateSetting.Read(ref reader),
+            WasMispredicted = reader.ReadBoolean(),
+            IsUnmapped = reader.ReadBoolean(),
+            IsHttpsRedirect = reader.ReadBoolean(),
         };
     }
 }

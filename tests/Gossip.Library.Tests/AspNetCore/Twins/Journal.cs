@@ -20,6 +20,7 @@ sealed class Journal : IDisposable
 
     public string Id { get; } = Guid.NewGuid().ToString("N");
     public IEnumerable<Entry> Entries => entries.OrderBy(entry => entry.Request, StringComparer.Ordinal);
+    public bool IsLocked { get; set; }
     public bool HasOpenRequests => Volatile.Read(ref openRequests) > 0;
 
     /// <summary>Set when the client has the response's headers. A reset that came sooner could discard them.</summary>

@@ -134,10 +134,13 @@ static class MiddlewareRows
 
     sealed class LogInterceptor : IHttpLoggingInterceptor
     {
-        public ValueTask OnRequestAsync(HttpLoggingInterceptorContext log) =>
-            new(Journal.AddAsync(log.HttpContext, $"logged-{log.HttpContext.Request.Method}"));
+        public ValueTask OnRequestAsync(HttpLoggingInterceptorContext log) => AddAsync(log.HttpContext, log.HttpContext.Request.Method);
 
         public ValueTask OnResponseAsync(HttpLoggingInterceptorContext log) =>
-            new(Journal.AddAsync(log.HttpContext, $"logged-{log.HttpContext.Response.StatusCode}"));
+            AddAsync(log.HttpContext, $"{log.HttpContext.Response.StatusCode}");
+
+        /// <summary>Logging before routing runs on both hosts.</summary>
+        static ValueTask AddAsync(HttpContext http, string text) =>
+            http.Request.Query.ContainsKey("early-logging") ? default : new(Journal.AddAsync(http, $"logged-{text}"));
     }
 }

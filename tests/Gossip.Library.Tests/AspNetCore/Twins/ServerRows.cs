@@ -33,6 +33,7 @@ static class ServerRows
         new("HTTP 1.0", client => client.PostRawAsync("connection", "Content-Length: 0", "", "1.0"), "[HTTP/1.0 ") { Versions = [1] },
         new("large headers", "GET large" + string.Concat(Enumerable.Range(1, 8).Select(i => $"\nlarge-{i}: {LargeValue}")),
             "200 OK", "large-8: 10000 bytes"),
+        new("headers that change while their keys are enumerated", "GET copy-headers\nOld-A: 1\nOld-B: 2", "[1 2]"),
         new("IHttpContextAccessor", "GET accessor", "[True on owner]"),
         new("trace context", $"GET trace\ntraceparent: 00-{TraceId}-0123456789abcdef-01\ntracestate: a=b\nbaggage: user=ann",
             $"[{TraceId} a=b ann]"),
@@ -63,10 +64,15 @@ static class ServerRows
         new("abort before the response", "POST abort", "body"u8.ToArray(), "failed"),
         new("abort in the response", "GET abort?started", "200 OK", "failed"),
         new("HTTP/2 reset", "GET reset?started", "200 OK", "failed 11") { Versions = [2] },
-        new("client aborts before the response", AbortWaitingAsync, "waiting aborted"),
+        new("client aborts before the response", client => AbortWaitingAsync(client, "GET wait"), "waiting aborted"),
         new("client aborts in the response", AbortEventsAsync, "text/event-stream", "data: first", "waiting aborted"),
         new("header value with a line break", "GET set-header?value=a%0D%0Ab", "[InvalidOperationException]"),
         new("header value that is not ASCII", "GET set-header?value=門", "[InvalidOperationException]"),
+        new("invalid Content-Length", "GET set-length", "200 OK", "[InvalidOperationException]"),
+        new("OnCompleted after an exception", "GET throw?report", " 500 ", "completed-500-True"),
+        new("OnCompleted after a bad request", "GET bad?report", " 422 ", "completed-422"),
+        new("OnCompleted after the client has left", client => AbortWaitingAsync(client, "GET wait?report"), "completed-499-False"),
+        new("OnCompleted after a cancellation", client => AbortWaitingAsync(client, "GET wait?report&throw"), "completed-499-False"),
         new("header after the start", "GET set-header?value=a&started", "[InvalidOperationException]"),
         new("status after the start", "GET set-status?started", "200 OK", "[InvalidOperationException]"),
     ];
@@ -112,6 +118,11 @@ static class ServerRows
         room.MapGet("/large", (HttpContext http) =>
         {
             foreach (var header in http.Request.Headers.Where(header => header.Value == LargeValue)) http.Response.Headers.Add(header);
+        });
+        room.MapGet("/copy-headers", (HttpRequest request) =>
+        {
+            foreach (var name in request.Headers.Keys) request.Headers[$"Copy-{name}"] = request.Headers[name];
+            return $"{request.Headers["Copy-Old-A"]} {request.Headers["Copy-Old-B"]}";
         });
         room.MapGet("/accessor", (HttpContext http, IHttpContextAccessor accessor) =>
             $"{accessor.HttpContext == http} on {accessor.HttpContext?.GetInstance().Node}");
@@ -160,11 +171,15 @@ static class ServerRows
     {
         var failing = room.MapGroup("").AddEndpointFilter(async (call, next) =>
         {
+            ReportStatus(call.HttpContext);
             if (call.HttpContext.Request.Query.ContainsKey("started")) await StartResponseAsync(call.HttpContext);
             return await next(call);
         });
         failing.MapGet("/throw", _ => throw new InvalidOperationException("broken"));
         failing.MapGet("/throw-on-starting", (HttpResponse response) => response.OnStarting(() => throw new InvalidOperationException()));
+        failing.MapGet("/bad", _ => throw new BadHttpRequestException("bad", StatusCodes.Status422UnprocessableEntity));
+        failing.MapGet("/set-length", (HttpResponse response) =>
+            response.WriteAsync(ErrorOf(() => response.Headers["Content-Length"] = "x")));
         failing.Map("/abort", (HttpContext http) => http.Abort());
         failing.MapGet("/reset", (HttpContext http) => http.Features.GetRequiredFeature<IHttpResetFeature>().Reset(11));
         failing.MapGet("/set-header", (string value, HttpResponse response) =>
@@ -179,17 +194,25 @@ static class ServerRows
         });
     }
 
+    static void ReportStatus(HttpContext http)
+    {
+        if (!http.Request.Query.ContainsKey("report")) return;
+        http.Response.OnCompleted(() => Journal.AddAsync(http, $"completed-{http.Response.StatusCode}-{http.Response.HasStarted}"));
+    }
+
     static async Task WaitForAbortAsync(HttpContext http)
     {
+        ReportStatus(http);
         await Journal.AddAsync(http, "waiting");
         await Task.Delay(Timeout.Infinite, http.RequestAborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await Journal.AddAsync(http, "aborted");
+        if (http.Request.Query.ContainsKey("throw")) http.RequestAborted.ThrowIfCancellationRequested();
     }
 
-    static async Task AbortWaitingAsync(TwinClient client)
+    static async Task AbortWaitingAsync(TwinClient client, string request)
     {
         using var abort = CancellationTokenSource.CreateLinkedTokenSource(client.Cancel);
-        var response = client.OpenAsync("GET wait", null, abort.Token);
+        var response = client.OpenAsync(request, null, abort.Token);
         await client.Journal.UntilAsync("waiting");
         await abort.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => response);

@@ -22,6 +22,7 @@ sealed class TwinHost
         MiddlewareRows.AddServices(builder.Services, LogDirectory);
         MvcRows.AddServices(builder.Services);
         GrpcRows.AddServices(builder.Services);
+        FirstPassRows.AddServices(builder.Services);
         builder.Services.AddHttpContextAccessor().AddSignalR();
 
         App = builder.Build();
@@ -35,6 +36,7 @@ sealed class TwinHost
         BodyRows.Map(room, Path.Combine(cluster.Root, "file.txt"));
         SocketRows.Map(room);
         GrpcRows.Map(room);
+        FirstPassRows.Map(room);
         room.MapControllers();
     }
 

@@ -65,6 +65,7 @@ sealed class TwinPipeline(WebApplication app, bool hasExplicitRouting)
         Counted("hsts").UseHsts();
         Optional("https-redirection", branch => branch.UseHttpsRedirection());
         Counted("compression").UseResponseCompression();
+        Optional("unlimited", branch => branch.Use(FirstPassRows.RaiseLimitAsync));
         Counted("decompression").UseRequestDecompression();
         Counted("method-override").UseHttpMethodOverride();
         Optional("method-field", branch => branch.UseHttpMethodOverride(new() { FormFieldName = "_method" }));
@@ -84,6 +85,10 @@ sealed class TwinPipeline(WebApplication app, bool hasExplicitRouting)
         Optional("wrap", branch => branch.Use(WrapResponseAsync));
         Optional("stamp", branch => branch.Use(StampAsync));
         Optional("peek", branch => branch.Use(PeekAsync));
+        Optional("buffer", branch => branch.Use(FirstPassRows.BufferAsync));
+        Optional("early-logging", branch => branch.UseHttpLogging());
+        Optional("prefix", branch => branch.Use(FirstPassRows.PrefixAsync));
+        Optional("lock", branch => branch.Use(FirstPassRows.LockAsync));
     }
 
     void AddLateMiddleware()

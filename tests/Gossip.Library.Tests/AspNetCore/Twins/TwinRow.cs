@@ -14,6 +14,7 @@ sealed record TwinRow(string Name, Func<TwinClient, Task> SendAsync, params stri
     public static IReadOnlyList<TwinRow> All { get; } =
     [
         .. SecurityRows.All, .. MiddlewareRows.All, .. ServerRows.All, .. BodyRows.All, .. MvcRows.All, .. SocketRows.All, .. GrpcRows.All,
+        .. FirstPassRows.All,
     ];
 
     /// <summary>The major versions of HTTP that can carry these requests.</summary>

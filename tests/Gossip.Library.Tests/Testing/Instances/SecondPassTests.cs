@@ -2,6 +2,7 @@ using System.Security.Claims;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.RateLimiting;
+using Microsoft.AspNetCore.Rewrite;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Gossip.Testing.Tests.Instances;
@@ -56,6 +57,48 @@ public sealed class SecondPassTests
             Assert.True(response.Headers.Contains("late"));
             Assert.False(response.Headers.Contains("early"));
         }
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task Middleware_before_a_rewrite_knows_its_second_pass(bool isOldPathRouted)
+    {
+        await using var app = CreateApp();
+        await app.LaunchAsync(2, (web, host) =>
+        {
+            web.Use(Logger(app, "early", host));
+            web.UseRewriter(new RewriteOptions().AddRewrite("^old/[^/]+/(.*)", "new/$1", true));
+            web.Use(Logger(app, "late", host));
+            web.MapPost("/new/{id}", Describe).RouteToInstance(Accounts.Name, "id");
+            if (isOldPathRouted) web.MapPost("/old/{id}/{other}", Describe).RouteToInstance(Accounts.Name, "id");
+            else web.MapFallback(() => "index.html");
+        });
+        var near = await app.StartOnAsync(0);
+        var far = await app.StartOnAsync(1);
+        Assert.Equal($"200 {far}", await app.PostAsync(0, $"/old/{near}/{far}"));
+        Assert.Equal(["early 0", "early 1 again", "late 1"], app.TakeLog());
+    }
+
+    [Fact]
+    public async Task A_key_that_middleware_changes_leads_to_one_detour()
+    {
+        await using var app = CreateApp();
+        await app.LaunchAsync(3, (web, host) =>
+        {
+            web.Use(Logger(app, "ran", host)).Use((http, next) =>
+            {
+                http.Request.Host = new HostString(http.Request.Query["real"].ToString());
+                return next(http);
+            });
+            web.MapPost("/", Describe).RouteToInstance(Accounts.Name, http => http.Request.Host.Host);
+        });
+        var real = await app.StartOnAsync(1);
+        var url = $"http://{await app.StartOnAsync(2)}/?real={real}";
+        Assert.Equal($"200 {real}", await app.PostAsync(0, url));
+        Assert.Equal(["ran 2", "ran 1 again"], app.TakeLog());
+        Assert.Equal($"200 {real}", await app.PostAsync(0, url));
+        Assert.Equal(["ran 0", "ran 1 again"], app.TakeLog());
+        Assert.Equal($"200 {real}", await app.PostAsync(1, url));
+        Assert.Equal(["ran 1"], app.TakeLog());
     }
 
     [Theory, InlineData("name"), InlineData("function"), InlineData("class"), InlineData("policy")]
@@ -130,6 +173,12 @@ public sealed class SecondPassTests
             return next(http);
         };
     }
+
+    static Func<HttpContext, RequestDelegate, Task> Logger(Accounts app, string name, TestHost host) => (http, next) =>
+    {
+        app.Log.Enqueue($"{name} {host.Index}{(http.IsSecondPass() ? " again" : "")}");
+        return next(http);
+    };
 
     static string Describe(HttpContext http)
     {
