@@ -101,6 +101,24 @@ public sealed class SecondPassTests
         Assert.Equal(["ran 1"], app.TakeLog());
     }
 
+    [Fact]
+    public async Task A_key_from_the_form_is_not_guessed()
+    {
+        await using var app = CreateApp();
+        var fallback = "";
+        await app.LaunchAsync(2, (web, host) =>
+        {
+            web.Use(Logger(app, "ran", host));
+            web.MapPost("/", Describe).RouteToInstance(Accounts.Name, http => (string?)http.Request.Form["key"] ?? fallback);
+        });
+        fallback = await app.StartOnAsync(1);
+        var key = await app.StartOnAsync(0);
+        Assert.Equal($"200 {key}", await app.PostAsync(0, "/", new FormUrlEncodedContent([new("key", key)])));
+        Assert.Equal(["ran 0"], app.TakeLog());
+        Assert.Equal($"200 {key}", await app.PostAsync(1, "/", new FormUrlEncodedContent([new("key", key)])));
+        Assert.Equal(["ran 1", "ran 0 again"], app.TakeLog());
+    }
+
     [Theory, InlineData("name"), InlineData("function"), InlineData("class"), InlineData("policy")]
     public async Task A_gateway_runs_its_own_middleware_and_starts_the_instance(string difference)
     {
