@@ -71,7 +71,9 @@ sealed class ForwardedResponse(LinkStream stream, ForwardedRequest request)
             IsUnmapped = StatusCode == StatusCodes.Status404NotFound && Arrived.IsUnmapped,
             IsHttpsRedirect = HttpsRedirect.IsResponseTo(Arrived),
         };
-        stream.Send(HttpMessage.Head, head.Encode());
+        // Kestrel sends the headers with the first flush too. Alone, they would cost a frame and a packet to the client.
+        stream.Buffer(HttpMessage.Head, head.Encode());
+        if (request.Kestrel is null || start is ResponseStart.Upgrade or ResponseStart.Connect) stream.Flush();
 
         // The receiving host's Kestrel adds this header, and response caching reads it afterwards.
         var hasChunks = request.Kestrel is not null && HttpProtocol.IsHttp11(request.Head.Request.Protocol);

@@ -71,6 +71,7 @@ sealed class ResponseWriter(LinkStream stream, ForwardedRequest request) : PipeW
     {
         cancellationToken.ThrowIfCancellationRequested();
         if (!Response.HasStarted) await Response.StartAsync(ResponseStart.WithBody);
+        if (unflushed == 0) stream.Flush();
         SendBuffer();
         var isCanceled = !sending.IsCompleted && !await WaitUntilSentAsync(cancellationToken);
         return new FlushResult(isCanceled, isCompleted: stream.State != StreamState.Open);

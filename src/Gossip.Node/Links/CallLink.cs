@@ -24,6 +24,10 @@ sealed class CallLink(ILinkConnection connection, TimeProvider time, Action<Link
     readonly TaskCompletionSource drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
     readonly TaskCompletionSource closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     ArrayBufferWriter<byte>? fragments;
+
+    /// <summary>Its reader is woken once for adjacent messages, so that it passes on a response's headers and body in one write.</summary>
+    LinkStream? receiving;
+
     long lastStream;
     int silentTicks, idleTicks;
     volatile bool isDraining;
@@ -129,6 +133,14 @@ sealed class CallLink(ILinkConnection connection, TimeProvider time, Action<Link
             var header = LinkWire.Read(ref frame, out var body);
             OnPacket(header, body);
         }
+        SwitchTo(null);
+    }
+
+    void SwitchTo(LinkStream? stream)
+    {
+        if (stream == receiving) return;
+        receiving?.WakeReader();
+        receiving = stream;
     }
 
     void OnPacket(PacketHeader header, ReadOnlySpan<byte> body)
@@ -169,6 +181,7 @@ sealed class CallLink(ILinkConnection connection, TimeProvider time, Action<Link
         if (serve is not null && header.Stream > lastStream) Accept(new LinkStream(this, header.Stream), message);
         else if (Find(header.Stream) is { } stream)
         {
+            SwitchTo(stream);
             stream.OnMessage(message);
             if (header.Type == PacketType.LastMessage) stream.OnEnded(StreamState.Ended);
         }

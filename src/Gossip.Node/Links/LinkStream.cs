@@ -45,10 +45,19 @@ sealed class LinkStream(CallLink link, long id) : IDisposable
     /// <summary>Never waits, and does nothing after the end. Bulk data uses <see cref="SendDataAsync"/>.</summary>
     public void Send(byte kind, ReadOnlySpan<byte> body = default)
     {
+        Buffer(kind, body);
+        Flush();
+    }
+
+    /// <summary>Like <see cref="Send"/>, but the message may wait for the next, so that both share a frame.</summary>
+    public void Buffer(byte kind, ReadOnlySpan<byte> body)
+    {
         if (state != StreamState.Open) return;
         Interlocked.Add(ref credit, -CostOf(body.Length));
-        link.Writer.Write(new(id, PacketType.Message, kind), body);
+        link.Writer.Buffer(new(id, PacketType.Message, kind), body);
     }
+
+    public void Flush() => link.Writer.Flush();
 
     /// <summary>Sends the bytes in as many messages as they need, and waits while the other side does not read.</summary>
     public async ValueTask SendDataAsync(byte kind, ReadOnlyMemory<byte> data)
@@ -92,13 +101,16 @@ sealed class LinkStream(CallLink link, long id) : IDisposable
             else onReset = callback;
     }
 
+    /// <summary><see cref="WakeReader"/> or the stream's end must follow.</summary>
     public void OnMessage(LinkMessage message)
     {
+        lock (gate) inbox.Enqueue(message);
+    }
+
+    public void WakeReader()
+    {
         lock (gate)
-        {
-            inbox.Enqueue(message);
-            Release(ref readable);
-        }
+            if (inbox.Count > 0) Release(ref readable);
     }
 
     /// <summary>Called by the stream's one reader.</summary>

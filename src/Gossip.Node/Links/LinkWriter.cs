@@ -18,13 +18,27 @@ sealed class LinkWriter(ILinkConnection connection) : IThreadPoolWorkItem
     /// <summary>Never waits. The windows of the streams bound what is queued.</summary>
     public void Write(PacketHeader header, ReadOnlySpan<byte> body = default)
     {
+        Buffer(header, body);
+        Flush();
+    }
+
+    /// <summary>The packet leaves with the next one of any stream, or with <see cref="Flush"/>.</summary>
+    public void Buffer(PacketHeader header, ReadOnlySpan<byte> body)
+    {
         Check.That(body.Length <= LinkWire.MaxMessage);
         lock (gate)
         {
             for (; body.Length > LinkWire.MaxBody; body = body[LinkWire.MaxBody..])
                 Append(header with { Type = PacketType.Fragment }, body[..LinkWire.MaxBody]);
             Append(header, body);
-            if (isSending) return;
+        }
+    }
+
+    public void Flush()
+    {
+        lock (gate)
+        {
+            if (isSending || filling is null) return;
             isSending = true;
         }
         ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);

@@ -42,6 +42,21 @@ public sealed class CallLinkTests : IDisposable
     }
 
     [Fact]
+    public async Task Buffered_messages_of_several_streams_wake_all_their_readers()
+    {
+        _ = client.RunAsync();
+        var first = client.TryOpen(LinkService.Http, [])!;
+        var (firstServed, _) = await AcceptAsync();
+        var second = client.TryOpen(LinkService.Http, [])!;
+        var (secondServed, _) = await AcceptAsync();
+        var received = Task.WhenAll(ReceiveAsync(first), ReceiveAsync(second));
+        firstServed.Buffer(Kind, [1]);
+        secondServed.Buffer(Kind, [2]);
+        secondServed.Flush();
+        Assert.Equal([[1], [2]], await received);
+    }
+
+    [Fact]
     public async Task A_stream_that_nobody_reads_stops_its_sender_and_no_other()
     {
         _ = client.RunAsync();
