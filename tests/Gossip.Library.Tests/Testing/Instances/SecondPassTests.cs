@@ -142,7 +142,8 @@ public sealed class SecondPassTests
         foreach (var key in (string[])[await app.StartOnAsync(1), "unknown"])
         {
             Assert.Equal("401", await app.PostAsync(0, $"/{key}"));
-            using var response = await cluster.RunAsync(cluster.Hosts[0].CreateClient().PostAsync($"/{key}?token", new StringContent("hi")));
+            var call = cluster.Hosts[0].CreateClient().PostAsync($"/{key}?token", new StringContent("hi"));
+            using var response = await cluster.RunAsync(call);
             Assert.Equal("hi False", await response.Content.ReadAsStringAsync());
             Assert.Equal(["yes"], response.Headers.GetValues("Guarded"));
         }
