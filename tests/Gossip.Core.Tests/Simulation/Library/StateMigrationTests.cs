@@ -1,18 +1,10 @@
 using Gossip.Core;
-using Gossip.Core.Instances;
-using Gossip.Core.Kinds;
 using Gossip.Core.Locks;
 using Gossip.Core.Membership;
 using Gossip.Core.Ports;
-using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
-using Gossip.Core.Shards;
 using Gossip.Core.State;
 using Gossip.Core.Survey;
-using Gossip.Core.Tables;
-using Gossip.Core.Tables.Instances;
-using Gossip.Core.Templates;
-using Gossip.Core.Wire;
 using Gossip.Simulation.Machines;
 using Gossip.Simulation.Time;
 

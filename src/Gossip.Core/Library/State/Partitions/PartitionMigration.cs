@@ -1,5 +1,4 @@
 using Gossip.Core.Primitives;
-using Gossip.Core.Tables;
 using Gossip.Core.Turns;
 
 namespace Gossip.Core.State;
