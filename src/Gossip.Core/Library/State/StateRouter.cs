@@ -131,18 +131,23 @@ sealed class StateRouter : INodePart, IMemberObserver, IRowObserver
         if (change.After is not null)
         {
             var name = objects.Find(change.Uid)?.Name;
-            if (name == StateLayout.Register) host.Layout.OnRegister(turn);
-            if (name == StateLayout.Register) Client.WakeAll(turn);
+            if (name == StateLayout.Register)
+            {
+                host.Layout.OnRegister(turn);
+                Client.WakeAll(turn);
+            }
+
             if (name is { } register && GroupRecords.IsRegister(register)) OnRegister(register, turn);
             return;
         }
 
         RegisterChanged?.Invoke(null);
         migration.OnRegister(null);
-        foreach (var owner in InUse.Concat(Owners.All.Select(one => one.Replica)).Where(owner => host.Records.Copy(owner.Group) is null))
+        Owners.OnRecordsLost(turn);
+        foreach (var owner in InUse.Where(owner => host.Records.Copy(owner.Group) is null))
         {
             owner.OnRecordMissing();
-            owner.Open(turn);
+            Wake(owner, turn);
         }
     }
 

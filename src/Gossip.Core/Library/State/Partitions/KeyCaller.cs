@@ -101,7 +101,7 @@ sealed class KeyCaller(string group, long token, StateHost host, PartitionPlacem
         if (hasMoved && (request is null || target != owner)) Send(owner, isOwnerSilent: false, turn);
         else if (IsStalled(now)) Send(Deputy(), isOwnerSilent: true, turn);
         else if (request is not null) return;
-        else if (hint != NodeId.None) Send(hint, isOwnerSilent: false, turn);
+        else if (placement.IsLive(hint)) Send(hint, isOwnerSilent: false, turn);
         else if (now >= retryAt) Send(owner, isOwnerSilent: false, turn);
     }
 
@@ -180,6 +180,7 @@ sealed class KeyCaller(string group, long token, StateHost host, PartitionPlacem
     void Finish(Reply reply, Turn turn)
     {
         sent = Math.Max(0, sent - 1);
+        if (calls.Count == 1) referredSince = null;
         calls.Dequeue().Done(reply, turn);
     }
 

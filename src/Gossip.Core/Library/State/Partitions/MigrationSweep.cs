@@ -40,7 +40,8 @@ sealed class MigrationSweep(StateHost host, PartitionOwners owners, UnrecordedCo
 
     public void OnSettled(Turn turn)
     {
-        if (turn.Monotonic < nextAt) return;
+        var hasNoState = host.Server.Count + left.Count + changed.Count == 0;
+        if (hasNoState || turn.Monotonic < nextAt) return;
         nextAt = turn.Monotonic + IdleInterval;
         var layout = host.Layout;
         maySwitchSince = layout.MaySwitch ? maySwitchSince ?? turn.Monotonic : null;

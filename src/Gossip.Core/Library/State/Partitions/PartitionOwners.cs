@@ -19,7 +19,9 @@ sealed class PartitionOwners(StateHost host, PartitionPlacement placement)
     readonly SortedDictionary<string, PartitionOwner> owners = new(StringComparer.Ordinal);
     readonly HashSet<PartitionOwner> dirty = [], restless = [];
     readonly List<PartitionOwner> moving = [];
-    readonly SortedSet<string> known = new(StringComparer.Ordinal);
+
+    /// <summary>The partitions that exist, each with the last record that has arrived.</summary>
+    readonly SortedDictionary<string, GroupRecord> known = new(StringComparer.Ordinal);
     readonly Dictionary<string, Instant> claimedAt = new(StringComparer.Ordinal);
     (ulong Auction, ulong Holders) seenVersions;
     Instant planAt;
@@ -44,15 +46,29 @@ sealed class PartitionOwners(StateHost host, PartitionPlacement placement)
         isSynced = true;
 
         // These may have lost their records with the voters.
-        foreach (var copies in host.Server.ByRegister.Values)
-            known.UnionWith(copies.Where(copy => copy.Point != default).Select(copy => copy.Group).Where(Partitions.IsPartition));
+        foreach (var copy in host.Server.ByRegister.Values.SelectMany(copies => copies))
+            if (copy.Point != default && Partitions.IsPartition(copy.Group)) known.TryAdd(copy.Group, GroupRecord.None);
     }
 
     public void OnRecord(string partition, GroupRecord record, Turn turn)
     {
-        known.Add(partition);
-        needsPlan = true;
+        // Most changes only raise the floor.
+        var before = known.GetValueOrDefault(partition, GroupRecord.None);
+        var hasSameEpochs = before.Epoch == record.Epoch && before.Floor.Epoch == record.Floor.Epoch;
+        needsPlan |= !hasSameEpochs || !before.InSync.SequenceEqual(record.InSync);
+        known[partition] = record;
         Find(partition)?.Replica.OnRecord(record, turn);
+    }
+
+    public void OnRecordsLost(Turn turn)
+    {
+        needsPlan = true;
+        foreach (var replica in owners.Values.Select(owner => owner.Replica).Where(replica => host.Records.Copy(replica.Group) is null))
+        {
+            known[replica.Group] = GroupRecord.None;
+            replica.OnRecordMissing();
+            replica.Open(turn);
+        }
     }
 
     /// <summary>Another host has sealed or changed this host's copy.</summary>
@@ -137,7 +153,7 @@ sealed class PartitionOwners(StateHost host, PartitionPlacement placement)
         if (isHandedOver || isTooSoon || !host.Layout.IsPartitioned) return null;
 
         claimedAt[partition] = turn.Monotonic;
-        known.Add(partition);
+        known.TryAdd(partition, GroupRecord.None);
         var owner = owners[partition] = new PartitionOwner(partition, host.Records.Copy(partition) ?? GroupRecord.None, host, Wake);
         owner.Replica.Silent = silent;
         ChoosePartner(owner, mayMove: false, turn);
@@ -154,7 +170,7 @@ sealed class PartitionOwners(StateHost host, PartitionPlacement placement)
 
         single = unplaced = 0;
         var expected = host.Auction.MissesHosts ? 2 : host.Holders.Needed;
-        foreach (var partition in known.ToArray())
+        foreach (var partition in known.Keys.ToArray())
         {
             var record = host.Records.Copy(partition) ?? GroupRecord.None;
             var running = record.InSync.Length - host.Holders.Count(record, HolderStatus.Gone);
