@@ -3,8 +3,8 @@ using Microsoft.AspNetCore.Http;
 namespace Gossip;
 
 /// <summary>
-/// Runs a controller, an action, a hub or a gRPC service on the host of the request's instance, as <c>RouteToInstance</c> does for an
-/// endpoint. An action's attribute replaces its controller's, and either replaces a call of that method.
+/// Runs a controller, an action, a page model, a hub or a gRPC service on the host of the request's instance, as <c>RouteToInstance</c>
+/// does for an endpoint. An action's attribute replaces its controller's, and either replaces a call of that method.
 /// </summary>
 [AttributeUsage(AttributeTargets.Class | AttributeTargets.Method)]
 public class RouteToInstanceAttribute : Attribute

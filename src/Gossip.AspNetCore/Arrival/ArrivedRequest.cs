@@ -14,9 +14,11 @@ sealed class ArrivedRequest
     /// <summary>The sender has forwarded it during a routing that this pass has not come to. Each rewrite routes once more.</summary>
     bool isBehindSender;
 
-    /// <param name="head">Null unless it came over a link.</param>
-    public ArrivedRequest(HttpContext http, RequestHead? head)
+    /// <param name="forwarded">Null unless it came over a link.</param>
+    public ArrivedRequest(HttpContext http, ForwardedRequest? forwarded)
     {
+        var head = forwarded?.Head;
+        Forwarded = forwarded;
         // Middleware replaces these features, and does not always put them back.
         var features = http.Features;
         Http = http;
@@ -55,6 +57,9 @@ sealed class ArrivedRequest
     /// <summary>Null unless it came over a link.</summary>
     public Hop? Hop { get; }
 
+    /// <inheritdoc cref="Hop"/>
+    public ForwardedRequest? Forwarded { get; }
+
     /// <summary>A host has forwarded it over plain HTTP, as 0.5.0 does.</summary>
     public bool IsFromLegacyHost { get; init; }
 
@@ -63,7 +68,16 @@ sealed class ArrivedRequest
 
     public RequestStage Stage { get; private set; }
 
+    /// <summary>The furthest that it has reached on a host that handed it back.</summary>
+    public RequestStage HandedBackAt { get; private set; }
+
+    /// <summary>On any host.</summary>
+    public RequestStage FurthestStage => Max(Max(Stage, HandedBackAt), Hop?.Stage ?? RequestStage.Arrived);
+
     public bool HasRunHandler { get; set; }
+
+    /// <summary>Whether the host that has sent it could send it to another.</summary>
+    public bool CanHandBack => Forwarded is { Head.Hop.IsLocal: false, Body.IsResendable: true, Response.HasStarted: false } && !HasRun;
 
     /// <summary>The last key for which this host was found to be the right one.</summary>
     public (InstanceKey Key, InstanceLocation Location)? Located { get; set; }
@@ -91,6 +105,11 @@ sealed class ArrivedRequest
 
     /// <inheritdoc cref="ResponseHead.IsUnmapped"/>
     public bool IsUnmapped => Stage == RequestStage.Arrived && Http.GetEndpoint() is null;
+
+    /// <summary>Another host would begin an error page with the client's own path, and so run its handler again.</summary>
+    bool HasRun => HasRunHandler
+        || Http.Features.Get<IExceptionHandlerFeature>() is not null
+        || Http.Features.Get<IStatusCodeReExecuteFeature>() is not null;
 
     public void OnMispredicted()
     {
@@ -128,18 +147,33 @@ sealed class ArrivedRequest
     public void ForwardLater(Func<Task> forward)
     {
         RequireForwardable();
-        Http.Response.StatusCode = StatusCodes.Status307TemporaryRedirect;
-        Response.IsMuted = true;
-        RewrittenTo = isBehindSender ? Hop!.RewrittenTo : RewrittenTarget();
-        Forward = forward;
+        EndPass(forward);
+    }
+
+    /// <summary>Returns it to its sender. If the middleware is still running, that ends first, as for <see cref="ForwardLater"/>.</summary>
+    public void HandBack()
+    {
+        if (Forward is null) EndPass(SendAsync);
+        else _ = SendAsync();
+
+        Task SendAsync()
+        {
+            Forwarded!.HandBack(FurthestStage, Waited);
+            return Task.CompletedTask;
+        }
+    }
+
+    /// <summary>The pass on the other host has become a first pass.</summary>
+    public void OnHandedBack(HandBack back)
+    {
+        HandedBackAt = Max(HandedBackAt, back.Stage);
+        Waited = back.Waited;
+        FirstPassHeaders.Replace(Http, new ResponseHead(Http.Response.StatusCode, null, back.Headers) { KeepsFirstPass = true });
     }
 
     public void RequireForwardable()
     {
-        // The other host would begin with the client's own path, and so run its handler again.
-        var isForErrorPage = Http.Features.Get<IExceptionHandlerFeature>() is not null
-            || Http.Features.Get<IStatusCodeReExecuteFeature>() is not null;
-        if (isForErrorPage || HasRunHandler)
+        if (HasRun)
             throw new InvalidOperationException("Cannot forward a request that has run already. Do not route error pages to instances.");
         Body?.GetReadPart();
     }
@@ -148,7 +182,7 @@ sealed class ArrivedRequest
     public void SetResponse(ResponseHead head)
     {
         KeepsFirstPass |= head.KeepsFirstPass;
-        FirstPassHeaders.Replace(Http, head);
+        FirstPassHeaders.Replace(Http, head, keepsCookies: Response.IsMuted);
         if (head.WasMispredicted) OnMispredicted();
     }
 
@@ -157,6 +191,16 @@ sealed class ArrivedRequest
     {
         var isWebSocket = Http.Response.StatusCode == StatusCodes.Status101SwitchingProtocols || HttpMethods.IsConnect(Original.Method);
         return InstanceRequest.IsEndless(isWebSocket, Http.Response.ContentType);
+    }
+
+    static RequestStage Max(RequestStage one, RequestStage other) => one > other ? one : other;
+
+    void EndPass(Func<Task> forward)
+    {
+        Http.Response.StatusCode = StatusCodes.Status307TemporaryRedirect;
+        Response.IsMuted = true;
+        RewrittenTo = isBehindSender ? Hop!.RewrittenTo : RewrittenTarget();
+        Forward = forward;
     }
 
     string? RewrittenTarget()

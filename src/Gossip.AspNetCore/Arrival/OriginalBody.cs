@@ -53,7 +53,10 @@ sealed class OriginalBody : BodyStream
     public Stream Source => source;
 
     /// <summary>The server has fixed its minimum data rate.</summary>
-    public bool WasRead => wasRead;
+    public bool WasRead => wasRead || Sent is not null;
+
+    /// <summary>What was taken from <see cref="Rest"/>. Null until another host reads the body.</summary>
+    public SentBody? Sent { get; set; }
 
     /// <summary>The server enforces no minimum data rate, because reading began before the app could choose one.</summary>
     public bool IsUntimed { get; private set; }
@@ -88,7 +91,7 @@ sealed class OriginalBody : BodyStream
     {
         // The first read fixes the server's size limit, and responds to an Expect header.
         var isReadHarmless = length <= Math.Min(MaxSmallBytes, maxSize ?? MaxSmallBytes) && http.Request.Headers.Expect.Count == 0;
-        if (small is not null || wasRead || !isReadHarmless) return small;
+        if (small is not null || WasRead || !isReadHarmless) return small;
         if (http.Features.Get<IHttpMinRequestBodyDataRateFeature>() is { } rate)
         {
             rate.MinDataRate = null;

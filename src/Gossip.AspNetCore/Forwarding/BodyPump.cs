@@ -9,7 +9,8 @@ namespace Gossip.AspNetCore;
 /// does, because the time of a pending read counts against the client's minimum data rate.
 /// </summary>
 /// <param name="timer">Null if the server enforces that rate, or there is none.</param>
-sealed class BodyPump(LinkStream stream, PipeReader reader, RateTimer? timer = null)
+/// <param name="taken">Null for a tunnel.</param>
+sealed class BodyPump(LinkStream stream, PipeReader reader, RateTimer? timer = null, SentBody? taken = null)
 {
     readonly Lock gate = new();
     Task sending = Task.CompletedTask;
@@ -53,10 +54,15 @@ sealed class BodyPump(LinkStream stream, PipeReader reader, RateTimer? timer = n
         try
         {
             if (readPart is not null) await ReplayAsync(readPart);
+            if (taken is not null) await SendDataAsync(taken.Kept);
             for (var isComplete = false; !isComplete && stream.State == StreamState.Open;)
             {
                 if (!reader.TryRead(out var read)) read = await ReadOnDemandAsync();
-                foreach (var segment in read.Buffer) await SendDataAsync(segment);
+                foreach (var segment in read.Buffer)
+                {
+                    taken?.Add(segment.Span);
+                    await SendDataAsync(segment);
+                }
                 reader.AdvanceTo(read.Buffer.End);
                 isComplete = read.IsCompleted;
             }

@@ -32,7 +32,7 @@ sealed class LinkForwarder(GossipNode node, HostFinder finder, RoutingErrors err
     {
         var host = target.Host!.Name;
         var relay = new RequestRelay(request, host, node.App.Time, stopping, finder.OutOfTime) { Target = target };
-        var result = await relay.SendAsync(link, new Hop(target.Id, HopReason.Gateway, 1, request.Waited, RequestStage.Arrived));
+        var result = await relay.SendAsync(link, new Hop(target.Id, HopReason.Gateway, 1, request.Waited, request.HandedBackAt));
         if (relay.IsUnmapped) errors.WarnUnmapped(request, host);
         if (result == RelayResult.Done) return true;
         if (result == RelayResult.Broken && !IsSafeToRepeat(request, relay)) throw Broken(link);
@@ -69,7 +69,7 @@ sealed class LinkForwarder(GossipNode node, HostFinder finder, RoutingErrors err
     {
         var link = node.Current?.Features.Get<OutgoingLinks>().ToSelfAsync();
         if (link is not null) await ((Task)link).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return link is { IsCompletedSuccessfully: true } ? link.Result : throw RoutingErrors.Unavailable("this host is stopping");
+        return link is { IsCompletedSuccessfully: true } ? link.Result : throw new HostStoppingException("this host is stopping");
     }
 
     static Hop HopOf(ArrivedRequest request, NextHost next)
@@ -77,9 +77,12 @@ sealed class LinkForwarder(GossipNode node, HostFinder finder, RoutingErrors err
         var reason = next.Link is null ? HopReason.Loopback
             : next.Location.Kind == LocationKind.Running ? HopReason.Running
             : HopReason.Starting;
-        var stage = request.Hop?.Stage > request.Stage ? request.Hop.Stage : request.Stage;
         var count = (request.Hop?.Count ?? 0) + 1;
-        return new Hop(next.Location.Id, reason, count, request.Waited, stage) { RewrittenTo = request.RewrittenTo };
+        return new Hop(next.Location.Id, reason, count, request.Waited, request.FurthestStage)
+        {
+            RewrittenTo = request.RewrittenTo,
+            IsLocal = next.Link is null && request.Hop is null or { IsLocal: true },
+        };
     }
 
     bool IsSafeToRepeat(ArrivedRequest request, RequestRelay relay) =>

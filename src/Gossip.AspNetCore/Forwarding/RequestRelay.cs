@@ -18,7 +18,7 @@ enum RelayResult : byte
 {
     Done,
 
-    /// <summary>The other host has not acted on the request.</summary>
+    /// <summary>The other host has not run the handler, and the request can be sent again.</summary>
     Refused,
 
     /// <summary>No response came, and the request may have taken effect.</summary>
@@ -41,8 +41,9 @@ sealed class RequestRelay(ArrivedRequest request, string host, TimeProvider time
 
     BodyPump? pump;
     Stream? tunnel;
+    GrpcMessages? grpc;
     CancellationTokenRegistration onStopping;
-    bool hasHead, needsFlush, isAutoChunked, isAborted;
+    bool hasHead, needsFlush, isAutoChunked, isAborted, isHandedBack, keepsBody;
     int unflushed;
 
     /// <summary>A gateway's use of the instance.</summary>
@@ -84,10 +85,18 @@ sealed class RequestRelay(ArrivedRequest request, string host, TimeProvider time
             if (pump is not null) await pump.StopAsync();
         }
         if (isAborted) return RelayResult.Done;
-        if (stream.State == StreamState.Refused) return RelayResult.Refused;
+        if (isHandedBack && request.Body?.Sent is { IsLost: true })
+            throw RoutingErrors.Unavailable($"its host {host} is stopping, and too much of the body was sent there to send it again");
+        if (isHandedBack || stream.State == StreamState.Refused) return RelayResult.Refused;
         if (stream.State == StreamState.Reset && !hasHead) return RelayResult.Broken;
-        if (stream.State == StreamState.Reset) http.Abort();
+        if (stream.State == StreamState.Reset) InterruptResponse();
         return RelayResult.Done;
+    }
+
+    void InterruptResponse()
+    {
+        if (grpc is { IsAtBoundary: true }) GrpcStatus.SetInterrupted(Trailers!.Trailers);
+        else http.Abort();
     }
 
     static void Reset(object? stream) => ((LinkStream)stream!).Dispose();
@@ -104,7 +113,7 @@ sealed class RequestRelay(ArrivedRequest request, string host, TimeProvider time
         if (upgrade is not null) features |= ServerFeatures.Upgrades;
         if (upgrade is { IsUpgradableRequest: true }) features |= ServerFeatures.UpgradableRequest;
         if (http.Features.Get<IHttpMetricsTagsFeature>() is not null) features |= ServerFeatures.MetricsTags;
-        return new RequestHead(hop, request.Original, features, request.ConnectionId, request.TraceIdentifier)
+        return new RequestHead(hop, FirstPassCookies.Apply(request, time), features, request.ConnectionId, request.TraceIdentifier)
         {
             ConnectProtocol = connect?.Protocol,
             ParentSpan = Activity.Current?.Id,
@@ -117,6 +126,13 @@ sealed class RequestRelay(ArrivedRequest request, string host, TimeProvider time
     {
         switch (message.Kind)
         {
+            case HttpMessage.HandBack:
+                isHandedBack = true;
+                request.OnHandedBack(HandBack.Decode(message.Body));
+                break;
+            case HttpMessage.KeepBody:
+                keepsBody = true;
+                break;
             case HttpMessage.ReadBody:
                 ReadBody(stream, BodyLimits.Decode(message.Body));
                 break;
@@ -134,11 +150,14 @@ sealed class RequestRelay(ArrivedRequest request, string host, TimeProvider time
                 await WaitForClientAsync(stream, tunnel.WriteAsync(message.Body, outOfTime).AsTask());
                 break;
             case HttpMessage.Data:
-                body.Writer.Write(message.Body);
+                if (grpc is null) body.Writer.Write(message.Body);
+                else grpc.Write(message.Body);
                 unflushed += message.Body.Length;
                 needsFlush = true;
                 break;
             case HttpMessage.Complete or HttpMessage.End:
+                grpc?.Release();
+                grpc = null;
                 foreach (var (name, values) in HttpCodec.DecodeTrailers(message.Body)) Trailers!.Trailers[name] = values;
                 if (message.Kind == HttpMessage.Complete && !isAutoChunked) await FlushAsync(stream);
                 if (message.Kind == HttpMessage.Complete) await body.CompleteAsync();
@@ -175,7 +194,9 @@ sealed class RequestRelay(ArrivedRequest request, string host, TimeProvider time
         // Once Kestrel is timing the body, it ignores a new rate, and its heartbeat throws if there is none.
         var takesRate = !original.WasRead && !original.IsUntimed;
         if (takesRate && limits.MinRate is { } min) http.Features.Get<IHttpMinRequestBodyDataRateFeature>()?.MinDataRate = min.Rate;
-        pump = new BodyPump(stream, original.Rest, original.IsUntimed ? CreateTimer(limits.MinRate) : null);
+        original.Sent ??= new SentBody();
+        if (keepsBody) original.Sent.Keep();
+        pump = new BodyPump(stream, original.Rest, original.IsUntimed ? CreateTimer(limits.MinRate) : null, original.Sent);
         pump.Start(original.GetReadPart(), http.Features.Get<IHttpRequestTrailersFeature>());
     }
 
@@ -201,6 +222,7 @@ sealed class RequestRelay(ArrivedRequest request, string host, TimeProvider time
                 await body.StartAsync(outOfTime);
                 isAutoChunked = mayAutoChunk && http.Response.Headers.TransferEncoding.Count > 0;
                 needsFlush = true;
+                if (GrpcStatus.IsGrpc(http.Response.ContentType) && Trailers is not null) grpc = new GrpcMessages(body.Writer);
                 break;
             case ResponseStart.Upgrade:
                 tunnel = await http.Features.GetRequiredFeature<IHttpUpgradeFeature>().UpgradeAsync();

@@ -73,8 +73,8 @@ sealed class InstanceForwarder(
         var request = local.Arrived;
         var http = request.Http;
         var (id, key, _, _) = local.Location;
-        Restore(request);
-        if (IsGrpc(http.Request.ContentType))
+        Restore(request, FirstPassCookies.Apply(request, names.Node.App.Time).Headers);
+        if (GrpcStatus.IsGrpc(http.Request.ContentType))
         {
             request.SetResponse(GrpcUnavailable);
             return;
@@ -89,31 +89,29 @@ sealed class InstanceForwarder(
         using var sender = new Sender(http, request.Body?.Whole() ?? Stream.Null, handler, call, target, stopping);
         await Forwarder.SendAsync(http, $"http://{id.Set}", sender, Config, new Transformer(request, original, clients), finder.OutOfTime);
         if (http.GetForwarderErrorFeature()?.Exception is not { } error) return;
-        var isCutShort = error is OperationCanceledException && !target.IsWaiting;
-        errors.Fail(request, id.Set, isCutShort ? new IOException("this host stopped before the response came", error) : error);
+        if (error is OperationCanceledException)
+            error = target.IsWaiting
+                ? RoutingErrors.Unavailable(HostFinder.StoppedWaiting().Message)
+                : new IOException("this host stopped before the response came", error);
+        errors.Fail(request, id.Set, error);
     }
 
     public void Dispose() => handler.Dispose();
 
     /// <summary>Undoes what the middleware has done, because YARP reads and writes the context.</summary>
-    static void Restore(ArrivedRequest request)
+    static void Restore(ArrivedRequest request, Header[] headers)
     {
         var http = request.Http;
         http.Request.Method = request.Original.Method;
         http.Request.Protocol = request.Original.Protocol;
         http.Request.Headers.Clear();
-        foreach (var (name, values) in request.Original.Headers) http.Request.Headers[name] = values;
+        foreach (var (name, values) in headers) http.Request.Headers[name] = values;
         // YARP adds a key of its own when it turns a WebSocket of HTTP/2 into one of HTTP/1.1.
         if (HttpMethods.IsConnect(http.Request.Method)) http.Request.Headers.SecWebSocketKey = default;
         if (!request.Response.IsMuted) return;
         http.Response.StatusCode = StatusCodes.Status200OK;
         http.Features.Set(request.Response.Server);
     }
-
-    /// <summary>Not gRPC-Web, which needs no HTTP/2.</summary>
-    static bool IsGrpc(string? contentType) => contentType is not null
-        && contentType.StartsWith("application/grpc", StringComparison.OrdinalIgnoreCase)
-        && !contentType.StartsWith("application/grpc-web", StringComparison.OrdinalIgnoreCase);
 
     int FindOwnPort()
     {

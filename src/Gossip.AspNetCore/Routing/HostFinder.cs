@@ -8,6 +8,8 @@ using Gossip.Node;
 using Gossip.Node.Calls;
 using Gossip.Node.Instances;
 using Gossip.Node.Links;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace Gossip.AspNetCore;
 
@@ -18,7 +20,7 @@ readonly record struct NextHost(InstanceLocation Location, CallLink? Link = null
 /// Finds the host that should run a request's middleware: the one where its instance runs, or will. The app has not authorized the request
 /// yet, so nothing here starts or wakes an instance.
 /// </summary>
-sealed class HostFinder(GossipNode node)
+sealed class HostFinder(GossipNode node, IServiceProvider services)
 {
     /// <summary>Hosts that disagree on where an instance starts must not pass its request back and forth.</summary>
     const int MaxHopsToStarting = 3;
@@ -28,6 +30,8 @@ sealed class HostFinder(GossipNode node)
 
     /// <summary>Nothing signals that a host can be reached again.</summary>
     static readonly TimeSpan MinRetryDelay = TimeSpan.FromMilliseconds(25), MaxRetryDelay = TimeSpan.FromMilliseconds(500);
+
+    readonly CancellationToken stopping = services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? default;
 
     public GossipInstances Instances { get; } = new(node);
 
@@ -96,11 +100,20 @@ sealed class HostFinder(GossipNode node)
     public static string Unreachable(Member host, IOException error) =>
         $"cannot connect to its host {host.Name} at {host.Address}: {error.Message}. Check that host's log, and the firewall";
 
+    public static HostStoppingException StoppedWaiting() => new("this host stopped while the request was waiting for its instance");
+
+    /// <summary>
+    /// Waiting must not use up the shutdown, which every open request holds up. A request that its sender can take back does not wait on a
+    /// stopping host at all.
+    /// </summary>
+    public CancellationTokenSource LimitWait(ArrivedRequest request) =>
+        CancellationTokenSource.CreateLinkedTokenSource(request.Http.RequestAborted, OutOfTime, request.CanHandBack ? stopping : default);
+
     /// <summary>Returns when it is worth looking again.</summary>
     /// <exception cref="RoutingException">The request has waited too long.</exception>
     public async Task WaitAsync(ArrivedRequest request, InstanceLocation location, string cause)
     {
-        if (node.Current is not { } running) throw RoutingErrors.Unavailable("this host's node has stopped");
+        if (node.Current is not { } running) throw new HostStoppingException("this host's node has stopped");
         if (request.Waited >= InstanceTarget.Timeout)
         {
             var found = await AskAsync<InstanceFound>(request, new FindInstance(location.Id));
@@ -150,16 +163,15 @@ sealed class HostFinder(GossipNode node)
             : TimeSpan.Zero;
 
     Task<TReply> AskAsync<TReply>(ArrivedRequest request, Request query) where TReply : Reply => node.Current is null
-        ? throw RoutingErrors.Unavailable("this host's node has stopped")
+        ? throw new HostStoppingException("this host's node has stopped")
         : Instances.AskAsync<TReply>(query, request.Http.RequestAborted);
 
     async Task TimeAsync(ArrivedRequest request, Func<CancellationToken, Task> wait)
     {
-        // Waiting must not use up the shutdown, which the web server holds up for every open request.
-        using var cancel = CancellationTokenSource.CreateLinkedTokenSource(request.Http.RequestAborted, OutOfTime);
+        using var cancel = LimitWait(request);
         var started = node.App.Time.GetTimestamp();
         await wait(cancel.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         request.Waited += node.App.Time.GetElapsedTime(started);
-        if (cancel.IsCancellationRequested) throw RoutingErrors.Unavailable("this host stopped while the request was waiting");
+        if (cancel.IsCancellationRequested) throw StoppedWaiting();
     }
 }

@@ -19,13 +19,13 @@ sealed class InstanceDispatcher(GossipNode node, HostFinder finder, InstanceWake
         if (actual is not { } key)
         {
             var what = endpoint.Route.RouteKey is { } name ? $"one '{name}'" : "a key";
-            await RejectAsync(http, $"The request needs {what} of 1 to {Instance.MaxKeyBytes} bytes.");
+            await RejectAsync(request, $"The request needs {what} of 1 to {Instance.MaxKeyBytes} bytes.");
             return;
         }
         // That middleware only records its verdict, and leaves the rejection to the endpoint.
         if (http.Features.Get<IAntiforgeryValidationFeature>() is { IsValid: false })
         {
-            await RejectAsync(http, "The request needs a valid antiforgery token.");
+            await RejectAsync(request, "The request needs a valid antiforgery token.");
             return;
         }
 
@@ -34,16 +34,21 @@ sealed class InstanceDispatcher(GossipNode node, HostFinder finder, InstanceWake
         var running = node.Current ?? await node.StartedAsync(http.RequestAborted);
         InstanceRequest.Current = request.Instance ??= new InstanceRequest(running.Features.Get<LocalInstances>());
 
-        using var local = new LocalRequest(request, endpoint.Route, running);
+        using var local = new LocalRequest(request, endpoint, running, node.App.Time);
         var startsAt = local.IsAccepted ? RequestStage.Endpoint : StartStageOf(endpoint, local.Location);
         if (startsAt > RequestStage.Endpoint) await new PendingStart(local, endpoint, startsAt, waker).ServeAsync();
         else if (await waker.TryWakeAsync(local)) await endpoint.Handler(http);
     }
 
-    static Task RejectAsync(HttpContext http, string message)
+    static Task RejectAsync(ArrivedRequest request, string message)
     {
-        http.Response.StatusCode = StatusCodes.Status400BadRequest;
-        return http.Response.WriteAsync(message);
+        if (GrpcStatus.ResponseFor(request.Original, StatusCodes.Status400BadRequest, message) is { } grpc)
+        {
+            request.SetResponse(grpc);
+            return Task.CompletedTask;
+        }
+        request.Http.Response.StatusCode = StatusCodes.Status400BadRequest;
+        return request.Http.Response.WriteAsync(message);
     }
 
     /// <summary>For a key that was not known during routing. False if the request has been dealt with.</summary>

@@ -19,8 +19,11 @@ sealed class InstanceMatcherPolicy(HostFinder finder, LinkForwarder forwarder) :
 
     public override int Order => int.MaxValue;
 
-    public bool AppliesToEndpoints(IReadOnlyList<Endpoint> endpoints) =>
-        endpoints.Any(RoutedEndpoint.IsRouted) || ContainsDynamicEndpoints(endpoints);
+    public bool AppliesToEndpoints(IReadOnlyList<Endpoint> endpoints)
+    {
+        foreach (var endpoint in endpoints) EndpointChecks.RequireAttributeOnClass(endpoint);
+        return endpoints.Any(RoutedEndpoint.IsRouted) || ContainsDynamicEndpoints(endpoints);
+    }
 
     public Task ApplyAsync(HttpContext httpContext, CandidateSet candidates)
     {
@@ -59,14 +62,19 @@ sealed class InstanceMatcherPolicy(HostFinder finder, LinkForwarder forwarder) :
                 return;
             }
             forwarder.ForwardLater(request, routed.Route, key, next);
-            routed.Placeholder ??= CreatePlaceholder(candidates[index].Endpoint);
-            candidates.ReplaceEndpoint(index, routed.Placeholder, candidates[index].Values);
+        }
+        catch (HostStoppingException) when (request.CanHandBack)
+        {
+            request.HandBack();
         }
         catch (Exception error) when (RoutingErrors.IsExpected(error))
         {
             // The endpoint tries once more, and responds after authorization, CORS and the rest have had their turn.
             request.Body?.KeepAll();
+            return;
         }
+        routed.Placeholder ??= CreatePlaceholder(candidates[index].Endpoint);
+        candidates.ReplaceEndpoint(index, routed.Placeholder, candidates[index].Values);
     }
 
     static Endpoint CreateRoutedCopy(Endpoint endpoint)

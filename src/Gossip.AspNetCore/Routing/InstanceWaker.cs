@@ -28,7 +28,7 @@ sealed class InstanceWaker(ClusterNames names, HostFinder finder, LinkForwarder 
         }
         catch (InvalidOperationException) when (names.Node.Current is null)
         {
-            errors.Fail(local.Arrived, local.Key.Set, RoutingErrors.Unavailable("this host's node has stopped"));
+            errors.Fail(local.Arrived, local.Key.Set, new HostStoppingException("this host's node has stopped"));
         }
         return false;
     }
@@ -53,9 +53,7 @@ sealed class InstanceWaker(ClusterNames names, HostFinder finder, LinkForwarder 
             Start = local.Route.Start is null ? null : () => StoreAsync(local),
         };
         using var call = names.Call(target, id.Set, HttpPorts.Default);
-        // Waiting must not use up the shutdown, which the web server holds up for every open request.
-        using var cancel = CancellationTokenSource.CreateLinkedTokenSource(request.Http.RequestAborted, finder.OutOfTime);
-        while (await call.NextAsync(cancel.Token) is { } destination)
+        while (await NextAsync(request, call) is { } destination)
         {
             local.Follow(target.Id);
             if (destination.Node != names.Node.Id)
@@ -66,6 +64,22 @@ sealed class InstanceWaker(ClusterNames names, HostFinder finder, LinkForwarder 
             else call.OnFailed(null);
         }
         throw new RoutingException(StatusCodes.Status503ServiceUnavailable, call.Failure, call.Error);
+    }
+
+    async Task<Destination?> NextAsync(ArrivedRequest request, ServiceCall call)
+    {
+        using var cancel = finder.LimitWait(request);
+        var time = names.Node.App.Time;
+        var started = time.GetTimestamp();
+        try
+        {
+            return await call.NextAsync(cancel.Token);
+        }
+        catch (OperationCanceledException) when (cancel.IsCancellationRequested)
+        {
+            request.Waited += time.GetElapsedTime(started);
+            throw HostFinder.StoppedWaiting();
+        }
     }
 
     Task AliasAsync(LocalRequest local) =>

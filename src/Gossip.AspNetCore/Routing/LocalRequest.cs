@@ -7,14 +7,15 @@ using Microsoft.AspNetCore.Http;
 namespace Gossip.AspNetCore;
 
 /// <summary>A request inside its endpoint on this host. Until it is disposed, it keeps its instance awake, and ends with its run.</summary>
-sealed class LocalRequest(ArrivedRequest request, InstanceRouteOptions route, RunningNode node) : IDisposable
+sealed class LocalRequest(ArrivedRequest request, RoutedEndpoint endpoint, RunningNode node, TimeProvider time) : IDisposable
 {
     InstanceRoute? use;
     Task<InstanceRouteOptions.StoreInstance>? argument;
     CancellationTokenRegistration onRunEnded;
+    DirectGrpcCall? grpc;
 
     public ArrivedRequest Arrived => request;
-    public InstanceRouteOptions Route => route;
+    public InstanceRouteOptions Route => endpoint.Route;
     public RunningNode Node => node;
     public InstanceKey Key { get; } = request.Located!.Value.Key;
     public InstanceLocation Location { get; private set; } = request.Located.Value.Location;
@@ -22,8 +23,11 @@ sealed class LocalRequest(ArrivedRequest request, InstanceRouteOptions route, Ru
     /// <summary>A run of its instance on this host has accepted it, and has not ended while the middleware ran.</summary>
     public bool IsAccepted => request.Instance!.Run is { IsOver: false } run && run.Id == Location.Id;
 
+    /// <summary>Only gRPC over HTTP/2 or 3 has trailers.</summary>
+    bool IsGrpc => endpoint.IsGrpc && request.Trailers is not null && GrpcStatus.IsGrpc(GrpcStatus.ContentTypeOf(request.Original));
+
     /// <summary>Calls the route's <c>StartWith</c>, once.</summary>
-    public Task<InstanceRouteOptions.StoreInstance> MakeArgumentAsync() => argument ??= route.Start!(Location.Key, request.Http);
+    public Task<InstanceRouteOptions.StoreInstance> MakeArgumentAsync() => argument ??= Route.Start!(Location.Key, request.Http);
 
     /// <summary>From now on it counts as a use, which wakes the instance, on this host if possible.</summary>
     public InstanceRoute BeginUse() => use ??= node.Features.Get<InstanceRoutes>().AddCall(Location.Id, prefersSelf: true);
@@ -62,7 +66,8 @@ sealed class LocalRequest(ArrivedRequest request, InstanceRouteOptions route, Ru
         var run = request.Instance!.Run!;
         request.HasRunHandler = true;
         request.Body?.StopKeeping();
-        onRunEnded = run.Aborted.UnsafeRegister(static http => ((HttpContext)http!).Abort(), http);
+        if (request.Forwarded is null && IsGrpc) grpc = new DirectGrpcCall(http, time);
+        onRunEnded = run.Aborted.UnsafeRegister(static local => ((LocalRequest)local!).OnRunEnded(), this);
         http.Features.Set(run.Context);
         // For long polling, SignalR copies a GET request with its items, but without its features.
         if (HttpMethods.IsGet(request.Original.Method)) http.Items[typeof(InstanceRun)] = run;
@@ -71,6 +76,14 @@ sealed class LocalRequest(ArrivedRequest request, InstanceRouteOptions route, Ru
     public void Dispose()
     {
         onRunEnded.Dispose();
+        grpc?.Dispose();
         use?.RemoveCall();
+    }
+
+    void OnRunEnded()
+    {
+        if (grpc is not null) grpc.Interrupt();
+        else if (request.Forwarded is { } forwarded && IsGrpc) forwarded.Interrupt();
+        else request.Http.Abort();
     }
 }

@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc.Abstractions;
 using Microsoft.AspNetCore.Mvc.Controllers;
+using Microsoft.AspNetCore.Mvc.RazorPages;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Routing.Constraints;
 using Microsoft.AspNetCore.Routing.Patterns;
@@ -23,6 +24,8 @@ sealed class RoutedEndpoint
     {
         var parameter = route.RouteKey is { } name ? (endpoint as RouteEndpointBuilder)?.RoutePattern.GetParameter(name) : null;
         isInPath = parameter is not null;
+        if (!isInPath) EndpointChecks.RequireUnreservedQueryKey(endpoint, route.RouteKey);
+        IsGrpc = endpoint.Metadata.Any(item => item.GetType().FullName == "Grpc.AspNetCore.Server.GrpcMethodMetadata");
         format = parameter?.ParameterPolicies.Select(FormatOf).DefaultIfEmpty().Max() ?? KeyFormat.Text;
         Route = route;
         Handler = handler;
@@ -33,7 +36,7 @@ sealed class RoutedEndpoint
             : RequestStage.Endpoint;
         StartsAt = action switch
         {
-            ControllerActionDescriptor => RequestStage.Handler,
+            ControllerActionDescriptor or PageActionDescriptor => RequestStage.Handler,
             not null => RequestStage.Authorized,
             null => endpoint.Metadata.Contains(StartFilter.Marker) ? RequestStage.Handler : RequestStage.Endpoint,
         };
@@ -41,6 +44,7 @@ sealed class RoutedEndpoint
 
     public InstanceRouteOptions Route { get; }
     public RequestDelegate Handler { get; }
+    public bool IsGrpc { get; }
 
     /// <summary>The last stage at which binding has not read the body.</summary>
     public RequestStage BindsAfter { get; }
@@ -66,6 +70,7 @@ sealed class RoutedEndpoint
     public static void Apply(EndpointBuilder endpoint)
     {
         if (endpoint.RequestDelegate is not { } handler || endpoint.Metadata.OfType<RoutedEndpoint>().Any()) return;
+        if (IsGrpcUnimplemented(endpoint)) return;
         var routed = new RoutedEndpoint(endpoint, RouteOf(endpoint), handler);
         endpoint.Metadata.Add(routed);
         endpoint.RequestDelegate = routed.InvokeAsync;
@@ -91,6 +96,10 @@ sealed class RoutedEndpoint
             ?? throw new InvalidOperationException("RouteToInstance needs a node: call AddGossip on the app's services.");
         return dispatcher.DispatchAsync(http, this);
     }
+
+    /// <summary>gRPC maps these catch-alls with a service, and gives them its conventions. They have no metadata of their own.</summary>
+    static bool IsGrpcUnimplemented(EndpointBuilder endpoint) =>
+        (endpoint as RouteEndpointBuilder)?.RoutePattern.GetParameter("unimplementedMethod") is not null;
 
     static KeyFormat FormatOf(RoutePatternParameterPolicyReference policy) => policy.ParameterPolicy switch
     {

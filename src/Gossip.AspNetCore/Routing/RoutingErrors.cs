@@ -23,6 +23,11 @@ sealed partial class RoutingErrors(GossipNode node)
     public void Fail(ArrivedRequest request, string name, Exception error)
     {
         if (request.Http.Response.HasStarted) return;
+        if (error is HostStoppingException && request.CanHandBack)
+        {
+            request.HandBack();
+            return;
+        }
         var status = error switch
         {
             _ when request.Http.RequestAborted.IsCancellationRequested => StatusCodes.Status499ClientClosedRequest,
@@ -33,7 +38,8 @@ sealed partial class RoutingErrors(GossipNode node)
             OperationCanceledException or GossipRefusedException => StatusCodes.Status503ServiceUnavailable,
             _ => StatusCodes.Status502BadGateway,
         };
-        if (request.Response.IsMuted) request.SetResponse(new ResponseHead(status, null, []) { KeepsFirstPass = true });
+        if (GrpcStatus.ResponseFor(request.Original, status) is { } grpc) request.SetResponse(grpc);
+        else if (request.Response.IsMuted) request.SetResponse(new ResponseHead(status, null, []) { KeepsFirstPass = true });
         else request.Http.Response.StatusCode = status;
         if (status >= StatusCodes.Status500InternalServerError) LogFailed(name, status, error);
     }
@@ -60,7 +66,10 @@ sealed partial class RoutingErrors(GossipNode node)
     public partial void LogFirstPassFailed(Exception error);
 }
 
-sealed class RoutingException(int status, string message, Exception? inner = null) : Exception(message, inner)
+class RoutingException(int status, string message, Exception? inner = null) : Exception(message, inner)
 {
     public int Status => status;
 }
+
+/// <summary>This host can no longer wait for the instance of a request, whose handler has not run.</summary>
+sealed class HostStoppingException(string cause) : RoutingException(StatusCodes.Status503ServiceUnavailable, cause);

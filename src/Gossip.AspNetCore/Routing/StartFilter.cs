@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.Mvc.Filters;
 namespace Gossip.AspNetCore;
 
 /// <summary>Starts or wakes a request's instance after the app's filters have let the request pass.</summary>
-sealed class StartFilter : IAsyncResourceFilter, IAsyncActionFilter, IOrderedFilter
+sealed class StartFilter : IAsyncResourceFilter, IAsyncActionFilter, IAsyncPageFilter, IOrderedFilter
 {
     /// <summary>In the metadata of an endpoint that has it as an endpoint filter.</summary>
     public static readonly object Marker = new();
@@ -34,6 +34,14 @@ sealed class StartFilter : IAsyncResourceFilter, IAsyncActionFilter, IOrderedFil
     }
 
     public async Task OnActionExecutionAsync(ActionExecutingContext context, ActionExecutionDelegate next)
+    {
+        if (await PassAsync(context.HttpContext, RequestStage.Handler)) await next();
+        else context.Result = new EmptyResult();
+    }
+
+    public Task OnPageHandlerSelectionAsync(PageHandlerSelectedContext context) => Task.CompletedTask;
+
+    public async Task OnPageHandlerExecutionAsync(PageHandlerExecutingContext context, PageHandlerExecutionDelegate next)
     {
         if (await PassAsync(context.HttpContext, RequestStage.Handler)) await next();
         else context.Result = new EmptyResult();

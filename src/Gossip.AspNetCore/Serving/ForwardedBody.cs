@@ -17,13 +17,16 @@ sealed class ForwardedBody(LinkStream stream, ForwardedRequest request) : BodySt
     RateSetting? minRate;
     IOException? error;
     bool isComplete = request.Head.Body is not null || !request.Has(ServerFeatures.Body);
-    bool hasStarted, isTunnel;
+    bool hasStarted, isTunnel, wasRequested, isKeptBySender;
     long received, requestedAt;
 
     public override bool CanRead => true;
     public bool CanHaveBody => request.Has(ServerFeatures.Body);
     public long? DeclaredLength { get; init; }
     public bool IsArriving => hasStarted && !isComplete;
+
+    /// <summary>Whether the sender could send it to another host.</summary>
+    public bool IsResendable => !wasRequested || (isKeptBySender && received <= HandBack.MaxReadBytes);
 
     bool IHttpMaxRequestBodySizeFeature.IsReadOnly => hasStarted;
 
@@ -99,7 +102,17 @@ sealed class ForwardedBody(LinkStream stream, ForwardedRequest request) : BodySt
             error = new BadHttpRequestException(
                 $"Request body too large. The max request body size is {MaxRequestBodySize} bytes.", StatusCodes.Status413PayloadTooLarge);
         }
-        else if (!isComplete) stream.Send(HttpMessage.ReadBody, new BodyLimits(MaxRequestBodySize, minRate).Encode());
+        else if (!isComplete) RequestBody();
+    }
+
+    void RequestBody()
+    {
+        // Only a request that still needs a run is worth a copy.
+        var needsRun = request.Response.Arrived is { Instance.Run: null, Forward: null, IsCounted: false };
+        isKeptBySender = needsRun && request.Response.Arrived!.CanHandBack;
+        wasRequested = true;
+        if (isKeptBySender) stream.Buffer(HttpMessage.KeepBody, []);
+        stream.Send(HttpMessage.ReadBody, new BodyLimits(MaxRequestBodySize, minRate).Encode());
     }
 
     /// <summary>The request for the body stands for its first bytes.</summary>

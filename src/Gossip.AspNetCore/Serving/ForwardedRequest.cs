@@ -121,6 +121,16 @@ sealed class ForwardedRequest : IHttpRequestLifetimeFeature, IHttpRequestIdentif
 
     public void Abort() => Abort(errorCode: []);
 
+    /// <summary>To the sender, this looks like the failure of this host, and not like an error of the app.</summary>
+    public void Interrupt()
+    {
+        stream.Dispose();
+        _ = aborted.CancelAsync();
+    }
+
+    public void HandBack(RequestStage stage, TimeSpan waited) =>
+        stream.SendLast(HttpMessage.HandBack, new HandBack(stage, waited, Response.Headers.ToArray()).Encode());
+
     public void Reset(int errorCode)
     {
         Span<byte> code = stackalloc byte[sizeof(int)];
@@ -151,8 +161,7 @@ sealed class ForwardedRequest : IHttpRequestLifetimeFeature, IHttpRequestIdentif
     {
         stream.Send(HttpMessage.Abort, errorCode);
         // The message may wait behind data that the client does not read.
-        stream.Dispose();
-        _ = aborted.CancelAsync();
+        Interrupt();
     }
 
     async Task<Stream> OpenTunnelAsync(ResponseStart start)

@@ -60,7 +60,8 @@ sealed class ForwardedResponse(LinkStream stream, ForwardedRequest request)
     {
         await RunOnStartingAsync();
         if (HasStarted) return;
-        Writer.CheckLength(firstWrite);
+        if (start == ResponseStart.WithoutBody) Writer.CheckEmpty();
+        else Writer.CheckLength(firstWrite);
         HasStarted = true;
         var merged = Arrived!.KeepsFirstPass && Headers is CheckedHeaders { WasCleared: false } own ? own.WithRemoved() : null;
         var head = new ResponseHead(StatusCode, ReasonPhrase, merged ?? Headers.ToArray(), start)

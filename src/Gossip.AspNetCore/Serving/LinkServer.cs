@@ -55,7 +55,7 @@ sealed class LinkServer(GossipNode node, IServiceProvider services, RoutingError
     {
         var forwarded = new ForwardedRequest(stream, head, kestrel);
         var http = contexts.Create(forwarded.CreateFeatures());
-        var request = new ArrivedRequest(http, head) { Instance = instance, IsCounted = head.Hop.Reason == HopReason.Gateway };
+        var request = new ArrivedRequest(http, forwarded) { Instance = instance, IsCounted = head.Hop.Reason == HopReason.Gateway };
         forwarded.Response.Arrived = request;
         using var span = tracing.StartSpan(http, head);
         using var scope = tracing.BeginScope(head);

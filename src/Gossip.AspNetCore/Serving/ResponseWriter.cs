@@ -113,6 +113,15 @@ sealed class ResponseWriter(LinkStream stream, ForwardedRequest request) : PipeW
         throw new InvalidOperationException($"Response Content-Length mismatch: too many bytes written ({written + bytes} of {declared}).");
     }
 
+    /// <summary>The app has written nothing. The receiving host's server checks this too, but the app would not see its 500.</summary>
+    public void CheckEmpty()
+    {
+        if (request.Kestrel is null || Response.Headers.ContentLength is not (> 0 and var declared)) return;
+        var describesOtherBody = HttpMethods.IsHead(request.Head.Request.Method) || Response.StatusCode == StatusCodes.Status304NotModified;
+        if (describesOtherBody || Response.Headers.TransferEncoding.Count > 0) return;
+        throw new InvalidOperationException($"Response Content-Length mismatch: too few bytes written (0 of {declared}).");
+    }
+
     void CheckStatus(int bytes)
     {
         var forbidsBody = Response is { HasStarted: true, StatusCode: 204 or 205 or 304 } && request.Kestrel is not null;

@@ -27,6 +27,9 @@ sealed record Hop(InstanceId Id, HopReason Reason, int Count, TimeSpan Waited, R
     /// <summary>The path and query for which the sender found the route. Null if they are the client's.</summary>
     public string? RewrittenTo { get; init; }
 
+    /// <summary>It has not left the receiving host, so there is no other to hand it back to.</summary>
+    public bool IsLocal { get; init; }
+
     public void Write(ref MessagePackWriter writer)
     {
         writer.Write(Id.Set);
@@ -36,6 +39,7 @@ sealed record Hop(InstanceId Id, HopReason Reason, int Count, TimeSpan Waited, R
         writer.Write(Waited.Ticks);
         writer.Write((byte)Stage);
         writer.Write(RewrittenTo);
+        writer.Write(IsLocal);
     }
 
     public static Hop Read(ref MessagePackReader reader) => new(
@@ -43,5 +47,6 @@ sealed record Hop(InstanceId Id, HopReason Reason, int Count, TimeSpan Waited, R
         (RequestStage)reader.ReadByte())
     {
         RewrittenTo = reader.ReadString(),
+        IsLocal = reader.ReadBoolean(),
     };
 }

@@ -44,4 +44,10 @@ static class HttpMessage
 
     /// <summary>To the receiving host, before the last message: the <see cref="MetricsTags"/>.</summary>
     public const byte Metrics = 13;
+
+    /// <summary>To the receiving host, in place of a response: a <see cref="AspNetCore.HandBack"/>.</summary>
+    public const byte HandBack = 14;
+
+    /// <summary>To the receiving host, before <see cref="ReadBody"/>: keep a copy, because the request may be handed back.</summary>
+    public const byte KeepBody = 15;
 }
