@@ -106,7 +106,11 @@ static class BodyRows
             await http.Response.Body.WriteAsync("four"u8.ToArray());
             await ServerRows.StartResponseAsync(http);
         });
-        room.MapGet("/only-length", void (HttpResponse response) => response.ContentLength = 9);
+        room.MapGet("/only-length", (HttpContext http) =>
+        {
+            ServerRows.ReportStatus(http);
+            http.Response.ContentLength = 9;
+        });
     }
 
     static void MapUploads(RouteGroupBuilder room)

@@ -70,6 +70,7 @@ static class ServerRows
         new("header value that is not ASCII", "GET set-header?value=門", "[InvalidOperationException]"),
         new("invalid Content-Length", "GET set-length", "200 OK", "[InvalidOperationException]"),
         new("OnCompleted after an exception", "GET throw?report", " 500 ", "completed-500-True"),
+        new("OnCompleted after a missing body", "GET only-length?report", " 500 ", "completed-500-True"),
         new("OnCompleted after a bad request", "GET bad?report", " 422 ", "completed-422"),
         new("OnCompleted after the client has left", client => AbortWaitingAsync(client, "GET wait?report"), "completed-499-False"),
         new("OnCompleted after a cancellation", client => AbortWaitingAsync(client, "GET wait?report&throw"), "completed-499-False"),
@@ -194,7 +195,7 @@ static class ServerRows
         });
     }
 
-    static void ReportStatus(HttpContext http)
+    public static void ReportStatus(HttpContext http)
     {
         if (!http.Request.Query.ContainsKey("report")) return;
         http.Response.OnCompleted(() => Journal.AddAsync(http, $"completed-{http.Response.StatusCode}-{http.Response.HasStarted}"));
