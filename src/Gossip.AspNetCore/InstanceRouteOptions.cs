@@ -34,6 +34,12 @@ public sealed class InstanceRouteOptions
     /// <summary>Makes the argument for a key, and returns what stores it.</summary>
     internal Func<string, HttpContext, Task<StoreInstance>>? Start { get; private set; }
 
+    /// <summary>
+    /// Runs all of this host's middleware around the forwarding. Set it on front hosts that check requests, if they differ from the hosts
+    /// of the instances only in their settings.
+    /// </summary>
+    public bool IsGateway { get; set; }
+
     /// <summary>Starts an unknown key on its first request. An instance that exists keeps its argument.</summary>
     /// <param name="argument">Given the key and the request. Concurrent first requests may each call it, and one result is stored.</param>
     public void StartWith<T>(Func<string, HttpContext, T> argument)

@@ -33,7 +33,6 @@ sealed class ArrivalFilter(GossipNode node, ForwardedClient clients, RoutingErro
 
     async Task RunAsync(ArrivedRequest request, RequestDelegate pipeline)
     {
-        var aborted = request.Http.RequestAborted;
         try
         {
             await pipeline(request.Http);
@@ -48,7 +47,7 @@ sealed class ArrivalFilter(GossipNode node, ForwardedClient clients, RoutingErro
         }
         if (request.Forward is not { } forward) return;
         // Middleware may have left the token of a source that it has disposed.
-        request.Http.RequestAborted = aborted;
+        request.Http.RequestAborted = request.ClientLeft;
         if (!request.Callbacks.IsEmpty) await request.Callbacks.RunNowAsync(errors);
         await forward();
     }

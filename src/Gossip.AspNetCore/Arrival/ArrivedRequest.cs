@@ -4,6 +4,7 @@ using Gossip.Node.Instances;
 using Microsoft.AspNetCore.Diagnostics;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.Extensions.Primitives;
 
 namespace Gossip.AspNetCore;
 
@@ -14,6 +15,9 @@ sealed class ArrivedRequest
     /// <summary>The sender has forwarded it during a routing that this pass has not come to. Each rewrite routes once more.</summary>
     bool isBehindSender;
 
+    /// <summary>On a gateway, those that the instance's host has set.</summary>
+    StringValues instanceCookies;
+
     /// <param name="forwarded">Null unless it came over a link.</param>
     public ArrivedRequest(HttpContext http, ForwardedRequest? forwarded)
     {
@@ -22,6 +26,7 @@ sealed class ArrivedRequest
         // Middleware replaces these features, and does not always put them back.
         var features = http.Features;
         Http = http;
+        ClientLeft = http.RequestAborted;
         Hop = head?.Hop;
         Waited = Hop?.Waited ?? TimeSpan.Zero;
         isBehindSender = Hop?.Stage == RequestStage.Routed;
@@ -45,6 +50,10 @@ sealed class ArrivedRequest
 
     public HttpContext Http { get; }
     public OriginalRequest Original { get; }
+
+    /// <summary>The server's own token. Middleware replaces that of the context, as for a timeout.</summary>
+    public CancellationToken ClientLeft { get; }
+
     public OriginalBody? Body { get; }
     public OriginalResponse Response { get; }
     public ResponseCallbacks Callbacks { get; }
@@ -184,6 +193,7 @@ sealed class ArrivedRequest
         KeepsFirstPass |= head.KeepsFirstPass;
         FirstPassHeaders.Replace(Http, head, keepsCookies: Response.IsMuted);
         if (head.WasMispredicted) OnMispredicted();
+        if (!Response.IsMuted) instanceCookies = FirstPassCookies.SetBy(head);
     }
 
     /// <summary>Whether the response that has begun is a WebSocket or an event stream.</summary>
@@ -212,6 +222,13 @@ sealed class ArrivedRequest
 
     Task OnResponseStarting()
     {
+        // A gateway's callbacks have just run, and may have renewed the login that the endpoint has ended.
+        if (instanceCookies.Count > 0)
+        {
+            var own = FirstPassCookies.NotReplaced(Http.Response.Headers.SetCookie, instanceCookies);
+            Http.Response.Headers.SetCookie = StringValues.Concat(own, instanceCookies);
+        }
+
         Instance?.OnResponse(IsEndless());
         return Task.CompletedTask;
     }

@@ -17,7 +17,7 @@ static class FirstPassCookies
     public static OriginalRequest Apply(ArrivedRequest request, TimeProvider time)
     {
         var original = request.Original;
-        if (!request.Response.IsMuted || request.Http.Response.Headers.SetCookie.Count == 0) return original;
+        if (request.Http.Response.Headers.SetCookie.Count == 0) return original;
         var changes = Parse(Lasting(request.Http)).Where(cookie => IsInScope(cookie, request)).ToList();
         if (changes.Count == 0) return original;
 
@@ -42,6 +42,9 @@ static class FirstPassCookies
         if (tempData is null) return lines;
         return Parse(lines).Where(cookie => cookie.Name != tempData && !cookie.IsChunkOf(tempData)).Select(cookie => cookie.Line).ToArray();
     }
+
+    public static StringValues SetBy(ResponseHead response) =>
+        Array.Find(response.Headers, header => IsNamed(header, HeaderNames.SetCookie)).Value;
 
     /// <summary>Those of the first pass that the second has not set too.</summary>
     public static StringValues NotReplaced(StringValues first, StringValues second)

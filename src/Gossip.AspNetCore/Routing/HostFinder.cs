@@ -67,7 +67,7 @@ sealed class HostFinder(GossipNode node, IServiceProvider services)
                 try
                 {
                     var link = await ConnectAsync(request, links, host);
-                    return new NextHost(location, link is null || IsGatewayTo(link, key.Set) ? null : link);
+                    return new NextHost(location, link is null || IsGatewayTo(link, route) ? null : link);
                 }
                 catch (IOException error)
                 {
@@ -88,13 +88,14 @@ sealed class HostFinder(GossipNode node, IServiceProvider services)
     }
 
     /// <summary>See <see cref="AppIdentity"/>.</summary>
-    public bool IsGatewayTo(CallLink? link, string set)
+    public bool IsGatewayTo(CallLink? link, InstanceRouteOptions route)
     {
+        if (route.IsGateway) return true;
         var own = node.App.Web!.Identity.Value;
         if (link?.PeerApp == own) return false;
         // Two versions of one app differ in their middleware too.
         var hasOtherName = link is not null && !AppIdentity.NameIn(link.PeerApp).SequenceEqual(AppIdentity.NameIn(own));
-        return hasOtherName || InstanceHandler.Find(node.Options, set) is null;
+        return hasOtherName || InstanceHandler.Find(node.Options, route.Name) is null;
     }
 
     public static string Unreachable(Member host, IOException error) =>

@@ -4,6 +4,7 @@ using Gossip.Node.Cluster;
 using Gossip.Node.Instances;
 using Gossip.Node.Links;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 
 namespace Gossip.AspNetCore;
 
@@ -24,6 +25,8 @@ sealed class InstanceWaker(ClusterNames names, HostFinder finder, LinkForwarder 
         }
         catch (Exception error) when (RoutingErrors.IsExpected(error))
         {
+            // The middleware that has cancelled it, such as for a timeout, chooses the response.
+            if (!local.Arrived.ClientLeft.IsCancellationRequested) local.Arrived.Http.RequestAborted.ThrowIfCancellationRequested();
             errors.Fail(local.Arrived, local.Key.Set, error);
         }
         catch (InvalidOperationException) when (names.Node.Current is null)
@@ -107,7 +110,10 @@ sealed class InstanceWaker(ClusterNames names, HostFinder finder, LinkForwarder 
         }
 
         request.RequireForwardable();
-        var isGateway = finder.IsGatewayTo(link, local.Key.Set);
+        var isGateway = finder.IsGatewayTo(link, local.Route);
+
+        // Otherwise the gateway would store its copy afterwards, over the endpoint's changes.
+        if (isGateway && request.Http.Features.Get<ISessionFeature>() is { } sessions) await sessions.Session.CommitAsync();
         if (link is not null && isGateway) return await forwarder.TryForwardAsync(request, link, call, target);
         if (link is not null) forwarder.ForwardLater(request, local.Route, local.Key, first: null);
         else

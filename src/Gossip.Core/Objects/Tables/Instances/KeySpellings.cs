@@ -34,7 +34,9 @@ static class KeySpellings
     {
         if (format == KeyFormat.Guid)
             return GuidFormats.Select(Guid.Parse(canonical).ToString).SelectMany(text => new[] { text, text.ToUpperInvariant() });
-        if (canonical.StartsWith('-')) return [];
-        return Enumerable.Range(1, MaxPaddedDigits).Skip(canonical.Length).Select(width => canonical.PadLeft(width, '0'));
+
+        var digits = canonical.TrimStart('-');
+        var sign = canonical[..^digits.Length];
+        return Enumerable.Range(1, MaxPaddedDigits).Skip(digits.Length).Select(width => sign + digits.PadLeft(width, '0'));
     }
 }
