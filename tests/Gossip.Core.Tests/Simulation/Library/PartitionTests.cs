@@ -216,14 +216,16 @@ public sealed class PartitionTests
         Assert.All(shards, shard => Assert.Equal(cluster.Nodes[3..], cluster.HoldersOf(Partitions.Of(shard))));
     }
 
-    [Fact]
-    public void A_stopped_instances_state_is_found_under_another_spelling()
+    [Theory]
+    [InlineData("007", "7")]
+    [InlineData("-08", "-8")]
+    public void A_stopped_instances_state_is_found_under_another_spelling(string stored, string requested)
     {
-        cluster.Fill([LockNames.Instance + InstanceId.Of("room", "007").Hash]);
+        cluster.Fill([LockNames.Instance + InstanceId.Of("room", stored).Hash]);
 
-        var location = cluster.Ask(cluster.Nodes[1], new LocateInstance("room", "7", KeyFormat.Integer));
+        var location = cluster.Ask(cluster.Nodes[1], new LocateInstance("room", requested, KeyFormat.Integer));
 
-        Assert.Equal("007", Assert.IsType<InstanceLocation>(location).Key);
+        Assert.Equal(stored, Assert.IsType<InstanceLocation>(location).Key);
     }
 
     KeyStates StatesOfOwner()
