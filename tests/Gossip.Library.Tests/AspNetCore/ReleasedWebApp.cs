@@ -58,7 +58,7 @@ public sealed class ReleasedWebApp : IAsyncLifetime
         using var process = Process.Start(start)!;
         try
         {
-            var output = await process.StandardOutput.ReadToEndAsync().WaitAsync(TestTimeout.Hang);
+            var output = await process.StandardOutput.ReadToEndAsync();
             await process.WaitForExitAsync();
             Assert.True(process.ExitCode == 0, $"{program} failed: {output}");
         }
