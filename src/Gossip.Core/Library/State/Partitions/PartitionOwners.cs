@@ -169,6 +169,7 @@ sealed class PartitionOwners(StateHost host, PartitionPlacement placement)
         seenVersions = (host.Auction.Version, host.Holders.Version);
 
         single = unplaced = 0;
+        var isStaying = placement.IsStaying(host.Members.Self);
         var expected = host.Auction.MissesHosts ? 2 : host.Holders.Needed;
         foreach (var partition in known.Keys.ToArray())
         {
@@ -176,7 +177,8 @@ sealed class PartitionOwners(StateHost host, PartitionPlacement placement)
             var running = record.InSync.Length - host.Holders.Count(record, HolderStatus.Gone);
             if (record.InSync is not [] && running < expected) single++;
 
-            var owner = Ensure(partition, turn);
+            // When all hosts stop, the last ones would guess at the partitions of those that are gone.
+            var owner = isStaying ? Ensure(partition, turn) : Find(partition);
             var isOwn = owner is not null || placement.OwnerOf(partition) == host.Members.Self;
             if (isOwn && owner?.Replica.IsStuck != true && !IsPlaced(partition, record, owner)) unplaced++;
         }
