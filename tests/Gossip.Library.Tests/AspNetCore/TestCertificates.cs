@@ -14,6 +14,8 @@ static class TestCertificates
     {
         RemoteCertificateValidationCallback = (_, certificate, _, _) => Server.Equals(certificate),
         LocalCertificateSelectionCallback = (_, _, _, _, _) => Client,
+        // TLS sessions are cached for the process. One from a server that asked for no client certificate would be resumed without it.
+        AllowTlsResume = false,
     };
 
     static X509Certificate2 Create(string subject)
