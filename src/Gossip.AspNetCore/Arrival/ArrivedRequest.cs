@@ -12,13 +12,13 @@ namespace Gossip.AspNetCore;
 [SuppressMessage("Design", "CA1001", Justification = "The streams own nothing.")]
 sealed class ArrivedRequest
 {
-    /// <summary>The sender has forwarded it during a routing that this pass has not come to. Each rewrite routes once more.</summary>
+    /// <summary>Whether this pass has yet to repeat a path rewrite that the sending host made before it forwarded the request.</summary>
     bool isBehindSender;
 
-    /// <summary>On a gateway, those that the instance's host has set.</summary>
+    /// <summary>On a gateway, the cookies that the instance's host has set.</summary>
     StringValues instanceCookies;
 
-    /// <param name="forwarded">Null unless it came over a link.</param>
+    /// <param name="forwarded">Null unless another host forwarded the request over the node connection.</param>
     public ArrivedRequest(HttpContext http, ForwardedRequest? forwarded)
     {
         var head = forwarded?.Head;
@@ -63,7 +63,7 @@ sealed class ArrivedRequest
     public ITlsConnectionFeature? Tls { get; }
     public IHttpResponseTrailersFeature? Trailers { get; }
 
-    /// <summary>Null unless it came over a link.</summary>
+    /// <summary>Null unless another host forwarded the request over the node connection.</summary>
     public Hop? Hop { get; }
 
     /// <inheritdoc cref="Hop"/>
@@ -72,15 +72,15 @@ sealed class ArrivedRequest
     /// <summary>A host has forwarded it over plain HTTP, as 0.5.0 does.</summary>
     public bool IsFromLegacyHost { get; init; }
 
-    /// <summary>For its instance, on all hosts.</summary>
+    /// <summary>How long the request has waited for its instance, summed over all hosts.</summary>
     public TimeSpan Waited { get; set; }
 
     public RequestStage Stage { get; private set; }
 
-    /// <summary>The furthest that it has reached on a host that handed it back.</summary>
+    /// <summary>The furthest stage that the request reached on a host that handed it back.</summary>
     public RequestStage HandedBackAt { get; private set; }
 
-    /// <summary>On any host.</summary>
+    /// <summary>The furthest stage that the request has reached on any host.</summary>
     public RequestStage FurthestStage => Max(Max(Stage, HandedBackAt), Hop?.Stage ?? RequestStage.Arrived);
 
     public bool HasRunHandler { get; set; }
@@ -97,7 +97,7 @@ sealed class ArrivedRequest
     /// <summary>The host that sent it keeps the instance awake, and holds up its drain.</summary>
     public bool IsCounted { get; set; }
 
-    /// <summary>Null until it is known to belong on another host.</summary>
+    /// <summary>Sends the request on. Null until it is known to belong on another host.</summary>
     public Func<Task>? Forward { get; private set; }
 
     /// <inheritdoc cref="ResponseHead.KeepsFirstPass"/>
