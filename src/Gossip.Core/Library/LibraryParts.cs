@@ -55,21 +55,25 @@ sealed class LibraryParts
         var records = new GroupRecords(registers, slots.Objects);
         var followsCrash = contents.Processes?.Crashed.Length > 0 && !replicator.IsDamaged;
         var shards = new ShardController(config, swim, voters, bids, outbox) { FollowsCrash = followsCrash };
-        var copies = new StateHost(config, swim, groups, records, new StateServer(swim, replicator.Own, outbox), replicator.Own, outbox);
+        var layout = new StateLayout(swim, registers, replicator.Own);
+        var server = new StateServer(swim, replicator.Own, outbox);
+        var copies = new StateHost(config, swim, groups, records, server, layout, replicator.Own, outbox);
+        var partitions = new PartitionPlacement(copies, shards);
         var missing = new MissingCopies(copies);
         var instanceSync = new InstanceSync(slots, outbox);
         var repair = new StateRepair(copies, missing, slots, voters);
-        State = new StateRouter(copies, Locks, bids, slots.Objects, replicator.IsDamaged) { RegisterChanged = missing.OnRegister };
+        State = new StateRouter(copies, partitions, Locks, bids, slots.Objects, replicator.IsDamaged);
+        State.RegisterChanged = missing.OnRegister;
         var hostLocks = new HostLocks(Locks, peers) { OwnerChanged = State.OnLock };
         var placements = new GroupPlacements(swim, groups, shards, Queues, records);
         crashes = new CrashGuard(swim, new WorkLedger(swim, replicator.Own, outbox), Queues.Isolation);
         All =
         [
-            .. InstanceParts(objects, auction, records, swim, replicator, outbox),
-            new LockVoter(voting.Voter, voters, swim, epochs, recovery, watch, outbox, ended, wasAlone),
+            .. InstanceParts(objects, auction, swim, replicator, outbox),
+            new LockVoter(voting.Voter, voters, swim, epochs, recovery, watch, outbox, ended, wasAlone) { Excludes = layout.Excludes },
             recovery, watch, claims, ended, Locks, lookups, hostLocks,
             scheduler,
-            Queues, shards, repair, State, new StateHandover(copies, State, shards, bids, slots, instanceSync), crashes,
+            Queues, shards, repair, State, new StateHandover(copies, State, partitions, shards, bids, slots, instanceSync), crashes,
             new ReadinessGate(config, swim, voters, voting.Registers, Queues, State, repair, instanceSync, outbox),
             new ReachabilityHealth(voters, swim), new WorkHealth(config, slots),
             new Broadcaster(swim, outbox),
@@ -93,11 +97,10 @@ sealed class LibraryParts
     /// <summary>When the next delayed item on this node becomes due, for drivers that skip time.</summary>
     public WallTime? NextQueueItem(WallTime now) => Queues.NextDue(now);
 
-    INodePart[] InstanceParts(
-        ObjectParts objects, AuctionParts auction, GroupRecords records, Swim swim, Replicator replicator, Outbox outbox)
+    INodePart[] InstanceParts(ObjectParts objects, AuctionParts auction, Swim swim, Replicator replicator, Outbox outbox)
     {
         var slots = objects.Slots;
-        var keys = new KeyResolver(slots.Instances, records, swim);
+        var keys = new KeyResolver(slots.Instances, State, swim);
         var counts = new PlacementCounts(slots);
         var likely = new LikelyHosts(slots, swim, objects.Typical, auction.Rules, auction.Auctioneer.Open.Distrust, counts);
         var writer = new InstanceWriter(slots, replicator, objects.WriteOrder, new RandomStream(outbox.StartId).For("instances"));

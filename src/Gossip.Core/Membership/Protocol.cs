@@ -41,6 +41,7 @@ static class Protocol
     public const ProtocolLevel GrantTransfer = ProtocolLevel.V2;
     public const ProtocolLevel Groups = ProtocolLevel.V3;
     public const ProtocolLevel HashedWorkloads = ProtocolLevel.V2;
+    public const ProtocolLevel HostAges = ProtocolLevel.V6;
     public const ProtocolLevel InstanceCalls = ProtocolLevel.V5;
     public const ProtocolLevel Instances = ProtocolLevel.V4;
     public const ProtocolLevel JobExtensions = ProtocolLevel.V4;
@@ -57,6 +58,7 @@ static class Protocol
     public const ProtocolLevel MachineShutdown = ProtocolLevel.V4;
     public const ProtocolLevel Nacks = ProtocolLevel.V2;
     public const ProtocolLevel OrderedWrites = ProtocolLevel.V2;
+    public const ProtocolLevel Partitions = ProtocolLevel.V6;
     public const ProtocolLevel PausedSchedules = ProtocolLevel.V3;
     public const ProtocolLevel PodOwners = ProtocolLevel.V3;
     public const ProtocolLevel PodUpdates = ProtocolLevel.V3;

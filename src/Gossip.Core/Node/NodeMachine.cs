@@ -217,6 +217,7 @@ sealed class NodeMachine
                 break;
             case NodeInputKind.StopRequested:
                 parts.Stop(turn);
+                Members.Reunion.Greet(turn); // Gossip can miss a host for seconds, and every host has data to take over.
                 break;
             case NodeInputKind.AwayRequested:
                 GoAway(turn);

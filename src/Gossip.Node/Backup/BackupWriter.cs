@@ -42,8 +42,11 @@ sealed class BackupWriter(BackupNode node)
         foreach (var group in (await node.AskAsync<StateGroups>(new ListStateGroups(), "state", cancel).ConfigureAwait(false)).Names)
         {
             var state = await node.AskAsync<StateResult>(new ExportState(group), $"state of {group}", cancel).ConfigureAwait(false);
-            yield return new StateLine(group, state.Entries.Length);
-            foreach (var (key, value) in state.Entries) yield return new EntryLine(key, value.ToArray());
+            foreach (var (name, entries) in Partitions.IsPartition(group) ? Partitions.Split(state.Entries) : [(group, state.Entries)])
+            {
+                yield return new StateLine(name, entries.Length);
+                foreach (var (key, value) in entries) yield return new EntryLine(key, value.ToArray());
+            }
         }
         // After the states, so that a restored instance finds its own.
         await foreach (var instance in ReadInstancesAsync(cancel).ConfigureAwait(false)) yield return instance;

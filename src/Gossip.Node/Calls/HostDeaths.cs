@@ -7,18 +7,41 @@ using Gossip.Node.Transport;
 namespace Gossip.Node.Calls;
 
 /// <summary>A machine that loses power closes no connection, so calls learn of it from the member list. Thread-safe.</summary>
-sealed class HostDeaths
+sealed class HostDeaths(TimeProvider time)
 {
     static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(3);
 
+    /// <summary>A caller may have a newer member list, in which a dead host is back. That list gets this long to arrive here.</summary>
+    static readonly TimeSpan RecheckDelay = TimeSpan.FromSeconds(1);
+
     readonly ConcurrentDictionary<(NodeId Node, bool OutlivesNode), CancellationTokenSource> called = [];
+    volatile IEnumerable<Member> latest = [];
 
-    public CancellationToken Of(Destination server) =>
-        server.Node is { } node ? called.GetOrAdd((node, server.OutlivesNode), _ => new CancellationTokenSource()).Token : default;
+    public CancellationToken Of(Destination server)
+    {
+        if (server.Node is not { } node) return default;
+        if (called.TryGetValue((node, server.OutlivesNode), out var known)) return known.Token;
+        var source = called.GetOrAdd((node, server.OutlivesNode), _ => new CancellationTokenSource());
+        if (FindDead(node) is not null) _ = EndLateCallsAsync(node);
+        return source.Token;
+    }
 
-    public Task FollowAsync(IEnumerable<Member> members) => called.IsEmpty
-        ? Task.CompletedTask
-        : Task.WhenAll(members.Where(member => member.State is MemberState.Dead or MemberState.Left).Select(EndCallsAsync));
+    public Task FollowAsync(IEnumerable<Member> members)
+    {
+        latest = members;
+        return called.IsEmpty
+            ? Task.CompletedTask
+            : Task.WhenAll(members.Where(member => member.State is MemberState.Dead or MemberState.Left).Select(EndCallsAsync));
+    }
+
+    Member? FindDead(NodeId node) => latest.FirstOrDefault(member => member.Id == node && member.State == MemberState.Dead);
+
+    /// <summary>A call that begins just after the death must not wait for the next change of the member list.</summary>
+    async Task EndLateCallsAsync(NodeId node)
+    {
+        await Task.Delay(RecheckDelay, time).ConfigureAwait(false);
+        if (FindDead(node) is { } host) await EndCallsAsync(host).ConfigureAwait(false);
+    }
 
     async Task EndCallsAsync(Member host)
     {

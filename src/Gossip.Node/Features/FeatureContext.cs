@@ -1,3 +1,4 @@
+using Gossip.Core.Shutdown;
 using Gossip.Node.Calls;
 using Gossip.Node.Links;
 using Gossip.Node.Loop;
@@ -10,4 +11,8 @@ namespace Gossip.Node.Features;
 /// <param name="Node">The node's name.</param>
 sealed record FeatureContext(
     string Node, GossipOptions Options, HostApp App, NodeLoop Loop, NodeMeter Meter, WorkRunner Runner, ILinkTransport Links,
-    HostDeaths Deaths);
+    HostDeaths Deaths)
+{
+    /// <summary>Read at the start, because the app's services may be disposed when the node stops.</summary>
+    public ShutdownTimeouts Shutdown { get; } = new(Options.LeaveWithin, HostTimeout.Of(App.Services), Options.Timings.GossipInterval);
+}

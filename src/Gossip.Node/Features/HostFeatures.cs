@@ -1,5 +1,5 @@
 using Gossip.Core.Ports;
-using Gossip.Core.Requests;
+using Gossip.Core.Shutdown;
 using Gossip.Node.Broadcasts;
 using Gossip.Node.Instances;
 using Gossip.Node.Links;
@@ -17,17 +17,12 @@ sealed class HostFeatures
 {
     readonly FeatureContext context;
     readonly IHostFeature[] all;
-    readonly TimeSpan shutdownTime;
-    long stoppingSince;
 
     public HostFeatures(FeatureContext context)
     {
         this.context = context;
-
-        // Now, because the app's services may be disposed when the node stops.
-        shutdownTime = ShutdownTime.ForJobs(context.Options, context.App.Services);
         var (locks, state) = (new LockFeature(context), new StateFeature(context));
-        var instances = new LocalInstances(context, shutdownTime);
+        var instances = new LocalInstances(context);
         var links = new IncomingLinks(context, instances);
         context.Links.LinkHandler = links.ServeAsync;
         all =
@@ -36,7 +31,7 @@ sealed class HostFeatures
             state,
             new SingletonFeature(context, locks, state),
             new ScheduleFeature(context),
-            new QueueFeature(context, shutdownTime),
+            new QueueFeature(context),
             new ShardFeature(context, locks, state),
             new BroadcastFeature(context),
             instances, new InstanceFeature(context, locks, state, instances), new InstanceRoutes(context), new InstanceLocations(),
@@ -45,8 +40,7 @@ sealed class HostFeatures
         context.Loop.Signalled = OnEvent;
     }
 
-    /// <summary>After <see cref="BeginStop"/>: what is left of the host's shutdown timeout, less a reserve for leaving.</summary>
-    public TimeSpan ShutdownTimeLeft => shutdownTime - context.App.Time.GetElapsedTime(stoppingSince);
+    public ShutdownTimeouts Timeouts => context.Shutdown;
 
     public T Get<T>() where T : IHostFeature => (T)Array.Find(all, feature => feature is T)!;
 
@@ -58,31 +52,14 @@ sealed class HostFeatures
 
     public void BeginStop()
     {
-        stoppingSince = context.App.Time.GetTimestamp();
         foreach (var feature in all) feature.BeginStop();
     }
 
-    /// <summary>A quarter of LeaveWithin is kept for the node to leave.</summary>
-    public async Task StopAsync(CancellationToken hurry)
+    public async Task StopAsync(ShutdownStep.StopFeatures step, CancellationToken hurry)
     {
-        using var timeout = new CancellationTokenSource(context.Options.LeaveWithin * 0.75, context.App.Time);
-        using var link = hurry.Register(timeout.Cancel);
+        using var timeout = context.App.Timeout(step.Timeout, hurry);
         await Task.WhenAll(all.Select(feature => feature.StopAsync(timeout.Token)));
     }
-
-    /// <summary>Comes last, after the app's code has made its last writes. It may use all of the host's shutdown timeout.</summary>
-    public async Task HandOverDataAsync(CancellationToken hurry)
-    {
-        var areSafe = await Task.WhenAll(Get<QueueFeature>().Handover.FinishAsync(hurry), Get<StateFeature>().HandOverAsync(hurry));
-        if (!areSafe.Contains(false) || context.Options.Legacy.HasFlag(LegacyBehaviors.ExitZeroAfterLoss)) return;
-
-        // The hosts of a test cluster share the test's process.
-        if (context.App.Sandbox is null && Environment.ExitCode == 0 && await IsClusteredAsync()) Environment.ExitCode = 1;
-    }
-
-    /// <summary>A host that runs alone on purpose, such as a tool or a developer's app, never had anywhere to put its data.</summary>
-    async Task<bool> IsClusteredAsync() => context.Options is { Seeds.Count: > 0 } or { Discover: true } or { ExpectedHosts: > 0 }
-        || await context.Loop.AskAsync(Look.WithoutPods, CancellationToken.None) is Seen { View.Nodes.Length: > 1 };
 
     void OnEvent(HostEvent hostEvent)
     {

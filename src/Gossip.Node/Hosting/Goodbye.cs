@@ -1,92 +1,123 @@
 using System.Threading.Channels;
 using Gossip.Core;
-using Gossip.Core.Floating;
 using Gossip.Core.Kinds;
-using Gossip.Core.Leases;
 using Gossip.Core.Membership;
-using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Core.Shutdown;
 using Gossip.Core.Templates;
 using Gossip.Core.View;
-using Gossip.Node.Loop;
+using Gossip.Node.Queues;
 using Gossip.Node.Runtimes;
 
 namespace Gossip.Node;
 
-/// <summary>
-/// How a node goes: first its host app's code ends and its vote moves, while the node is still a member, so that nobody starts a copy
-/// before the one here has ended; then it leaves, or says that it is away.
-/// Only the vote may exceed <see cref="GossipOptions.LeaveWithin"/>.
-/// </summary>
+/// <summary>Runs the <see cref="ShutdownPlan"/> on a real node.</summary>
 /// <param name="inProcess">Null for a node without code of its host app.</param>
-sealed class Goodbye(NodeLoop loop, GossipOptions options, InProcessRuntime? inProcess, HostApp app)
+sealed class Goodbye(RunningNode node, GossipOptions options, InProcessRuntime? inProcess, HostApp app)
 {
-    /// <summary>For an auction of the places that are free now; beyond it somebody else calls it, later.</summary>
-    static readonly TimeSpan TakenOverWithin = TimeSpan.FromSeconds(2);
+    readonly Lock gate = new();
+    HandoverLoop? handover; // Null until the stop is announced.
+    Instant announcedAt;
 
-    /// <summary>For what was given up to be told: code that ignores its token must not cost the goodbye as well.</summary>
-    static readonly TimeSpan TellWithin = TimeSpan.FromSeconds(2);
+    public void BeginStop() => Announce(ShutdownPlan.Announcement(options.LeavesOnStop));
 
-    readonly Instant end = app.Now.Monotonic + options.LeaveWithin;
-
-    TimeSpan Left => end - app.Now.Monotonic is var left && left > TimeSpan.Zero ? left : TimeSpan.Zero;
-
-    /// <summary>A vote that is not handed over can stop all locks, so it may take the host's shutdown time if that is longer.</summary>
-    public TimeSpan VoteTimeout { get; init; }
-
-    /// <summary>Hands over the node's vote, its floating addresses and its host app's workloads, at the same time.</summary>
-    public Task HandOverAsync(CancellationToken hurry)
+    /// <param name="hurry">The host's shutdown timeout.</param>
+    public Task StopAsync(bool leaves, CancellationToken hurry)
     {
-        // A quarter of the time is kept for the node's other pods to stop in.
-        var usual = Left * 0.75;
-        return Task.WhenAll(
-            HandOverAsync(new HandOverVote(options.LeavesOnStop), VoteTimeout > usual ? VoteTimeout : usual, hurry),
-            HandOverAsync(new HandOverAddresses(), usual, hurry),
-            HandOverWorkloadsAsync(hurry));
+        Instant since;
+        lock (gate) since = handover is null ? app.Now.Monotonic : announcedAt;
+        return RunAsync(new ShutdownPlan(node.Features.Timeouts, since, leaves, hurry.CanBeCanceled), hurry);
     }
 
-    async Task HandOverAsync(Request request, TimeSpan within, CancellationToken hurry)
+    async Task RunAsync(ShutdownPlan plan, CancellationToken hurry)
     {
-        using var timeout = app.Timeout(within, hurry);
-        Task handover = loop.AskAsync(request, timeout.Token);
-        await handover.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        while (plan.Next(app.Now.Monotonic, isAlone: node.Loop.LiveMembers <= 1) is { } steps)
+        {
+            await Task.WhenAll(steps.Select(step => PerformAsync(step, hurry))).ConfigureAwait(false);
+            if (plan.Stage != ShutdownStage.HandOverData || node.Loop.LiveMembers <= 1) continue;
+
+            // Once this node has left, the keys of handlers that ignore their token start elsewhere.
+            // So it stays until they or the process end, but its host need not wait.
+            if (node.Features.Get<QueueFeature>().ExclusiveRuns() is not { IsCompleted: false } runs) continue;
+            _ = runs.ContinueWith(_ => RunAsync(plan, CancellationToken.None), TaskScheduler.Default);
+            return;
+        }
+        await node.EndAsync().ConfigureAwait(false);
+    }
+
+    Task PerformAsync(ShutdownStep step, CancellationToken hurry)
+    {
+        if (step is ShutdownStep.Announce announce)
+        {
+            Announce(announce);
+            return Task.CompletedTask;
+        }
+        return step switch
+        {
+            ShutdownStep.FinishJobs jobs => node.Features.Get<QueueFeature>().DrainAsync(jobs, hurry),
+            ShutdownStep.StopBackground => node.StopBackgroundAsync(),
+            ShutdownStep.Send send => SendAsync(send, hurry),
+            ShutdownStep.StopWorkloads pods => StopWorkloadsAsync(pods, hurry),
+            ShutdownStep.StopFeatures features => node.Features.StopAsync(features, hurry),
+            ShutdownStep.HandOverData data => handover!.FinishAsync(data, hurry),
+            ShutdownStep.Leave leave => LeaveAsync(leave, hurry),
+            ShutdownStep.GoAway away => GoAwayAsync(away, hurry),
+            _ => throw new InvariantBroken($"a host can perform {step}"),
+        };
+    }
+
+    void Announce(ShutdownStep.Announce step)
+    {
+        lock (gate)
+        {
+            if (handover is not null) return;
+            announcedAt = app.Now.Monotonic;
+            handover = new HandoverLoop(node.Loop, options, app);
+            node.Loop.Leave(NodeInput.StopRequested());
+            _ = node.Loop.AskAsync(step.Vote, CancellationToken.None);
+            node.Features.BeginStop();
+        }
+    }
+
+    async Task SendAsync(ShutdownStep.Send step, CancellationToken hurry)
+    {
+        using var timeout = app.Timeout(step.Timeout, hurry);
+        Task response = node.Loop.AskAsync(step.Request, timeout.Token);
+        await response.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>Ends the host app's code, and waits until others have its places, where there are any who may.</summary>
-    async Task HandOverWorkloadsAsync(CancellationToken hurry)
+    async Task StopWorkloadsAsync(ShutdownStep.StopWorkloads step, CancellationToken hurry)
     {
         if (inProcess is null) return;
         HashSet<PodId> had = [];
-        var reserve = TellWithin < options.LeaveWithin / 4 ? TellWithin : options.LeaveWithin / 4;
-        var mayTake = Left - reserve;
-        if (!await UntilAsync(view => HasEnded(view, had), mayTake > TimeSpan.Zero ? mayTake : TimeSpan.Zero, hurry).ConfigureAwait(false))
+        if (!await UntilAsync(view => HasEnded(view, had), step.Timeout, hurry).ConfigureAwait(false))
         {
             inProcess.EndGraces();
-            await UntilAsync(view => HasEnded(view, had), TellWithin, CancellationToken.None).ConfigureAwait(false);
+            await UntilAsync(view => HasEnded(view, had), ShutdownStep.StopWorkloads.ReportTimeout, CancellationToken.None)
+                .ConfigureAwait(false);
         }
-        await UntilAsync(view => IsTakenOver(view, had), Left < TakenOverWithin ? Left : TakenOverWithin, hurry).ConfigureAwait(false);
+        await UntilAsync(view => IsTakenOver(view, had), step.TakeoverTimeout(app.Now.Monotonic), hurry).ConfigureAwait(false);
     }
 
     /// <summary>Says goodbye and waits until nothing runs here any more.</summary>
-    public async Task LeaveAsync(CancellationToken hurry)
+    async Task LeaveAsync(ShutdownStep.Leave step, CancellationToken hurry)
     {
-        loop.Leave(NodeInput.LeaveRequested());
-        var reserve = options.LeaveWithin / 4; // Pods get it even after a long handover of queues.
-        await UntilAsync(HasLeft, Left > reserve ? Left : reserve, hurry).ConfigureAwait(false);
-        await BeHeardAsync(hurry).ConfigureAwait(false);
+        await node.WithdrawConditionsAsync(hurry).ConfigureAwait(false);
+        node.Loop.Leave(NodeInput.LeaveRequested());
+        await UntilAsync(ShutdownStep.Leave.IsDone, step.Timeout, hurry).ConfigureAwait(false);
+        await LingerAsync(step.Linger, hurry).ConfigureAwait(false);
+        await node.RemovePodsAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Says that the process stops and that its pods run on, for its next life to take up.</summary>
-    public async Task GoAwayAsync(CancellationToken hurry)
+    Task GoAwayAsync(ShutdownStep.GoAway step, CancellationToken hurry)
     {
-        if (loop.LiveMembers <= 1) return;
-        loop.Leave(NodeInput.AwayRequested());
-        await BeHeardAsync(hurry).ConfigureAwait(false);
+        node.Loop.Leave(NodeInput.AwayRequested());
+        return LingerAsync(step.Linger, hurry);
     }
 
-    /// <summary>A goodbye is a datagram: were it lost, the rumour behind it still gets through in a few rounds.</summary>
-    async Task BeHeardAsync(CancellationToken hurry) =>
-        await Task.Delay(4 * options.Timings.GossipInterval, app.Time, hurry).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    async Task LingerAsync(TimeSpan time, CancellationToken hurry) =>
+        await Task.Delay(time, app.Time, hurry).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     async Task<bool> UntilAsync(Func<ClusterView, bool> isSo, TimeSpan within, CancellationToken hurry)
     {
@@ -94,7 +125,7 @@ sealed class Goodbye(NodeLoop loop, GossipOptions options, InProcessRuntime? inP
         try
         {
             for (ClusterView? view = null; view is null || !isSo(view);)
-                view = await loop.ChangesSinceAsync(view?.Version ?? 0, patience.Token).ConfigureAwait(false);
+                view = await node.Loop.ChangesSinceAsync(view?.Version ?? 0, patience.Token).ConfigureAwait(false);
             return true;
         }
         catch (Exception ended) when (ended is OperationCanceledException or ChannelClosedException)
@@ -126,8 +157,4 @@ sealed class Goodbye(NodeLoop loop, GossipOptions options, InProcessRuntime? inP
     static bool MayTake(NodeView node, NodeId self, PodView pod) =>
         node.Member.IsLive && node.Member.Id != self
         && pod.Template.Containers.All(container => HostedWorkloads.Has(node.Member.Card.Runtimes, container.Image));
-
-    static bool HasLeft(ClusterView view) =>
-        view.Nodes.All(node => node.Member.Id != view.Self || node.Member.State == MemberState.Left)
-        && view.Pods.All(pod => pod.Admissions.All(admission => admission.Node != view.Self));
 }

@@ -4,6 +4,7 @@ using System.Runtime.CompilerServices;
 using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Core.Shutdown;
 using Gossip.Core.Templates;
 using Gossip.Node.Configuration;
 using Gossip.Node.Queues;
@@ -206,9 +207,7 @@ public sealed class GossipOptions
     /// Queue items that no other host has yet are handed over beyond it, until the host's shutdown timeout. Running jobs have until 5 s
     /// before that timeout, or a quarter of this if it is below its default of 10 s.
     /// </summary>
-    public TimeSpan LeaveWithin { get; set; } = DefaultLeaveWithin;
-
-    internal static TimeSpan DefaultLeaveWithin => TimeSpan.FromSeconds(10);
+    public TimeSpan LeaveWithin { get; set; } = ShutdownTimeouts.DefaultLeaveWithin;
 
     /// <summary>
     /// How many jobs this host runs at a time, of all its queues together. Queues with waiting jobs share it evenly, each within its

@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using System.Collections.Immutable;
 using System.Security.Cryptography;
 using Gossip.Core;
-using Gossip.Core.Leases;
 using Gossip.Core.Membership;
 using Gossip.Core.Pods.Access;
 using Gossip.Core.Ports;
@@ -14,7 +13,6 @@ using Gossip.Node.Beacons;
 using Gossip.Node.Features;
 using Gossip.Node.Loop;
 using Gossip.Node.Metrics;
-using Gossip.Node.Queues;
 using Gossip.Node.Runtimes;
 using Gossip.Node.Scaling;
 using Gossip.Node.Sealing;
@@ -55,9 +53,8 @@ sealed class RunningNode
     readonly CancellationTokenSource stop = new();
     readonly List<Task> background = [];
     readonly ImmutableArray<NodeAddress> known; // where others were in an earlier life
-    readonly Lock stopGate = new();
+    readonly Goodbye goodbye;
     LanDiscovery? discovery;
-    bool isStopping;
 
     RunningNode(GossipOptions options, HostApp app, Listening? listening, ImmutableArray<Seed> seeds)
     {
@@ -123,6 +120,7 @@ sealed class RunningNode
             foreach (var part in undo) part.Dispose();
             throw;
         }
+        goodbye = new Goodbye(this, options, inProcess, app);
     }
 
     PodRequestHandler CreateHandler(NodeMetrics metrics) => new(runtimes.RuntimeOf, AddressOfAsync, network, Images)
@@ -208,7 +206,7 @@ sealed class RunningNode
         {
             if (await node.ranges.ConflictAtJoinAsync(node.Loop, cancel).ConfigureAwait(false) is { } conflict)
             {
-                await node.StopAsync(leaves: true, CancellationToken.None).ConfigureAwait(false);
+                await node.goodbye.StopAsync(leaves: true, CancellationToken.None).ConfigureAwait(false);
                 throw conflict;
             }
             node.Begin(stop => node.ranges.WatchAsync(node.Loop, node.note, stop));
@@ -276,53 +274,30 @@ sealed class RunningNode
     void Begin(Func<CancellationToken, Task> work) => background.Add(Task.Run(() => work(stop.Token), CancellationToken.None));
 
     /// <summary>Begins to hand over the vote, queue items and declared code. The node keeps serving the app's calls.</summary>
-    public void BeginStop()
-    {
-        lock (stopGate)
-        {
-            if (isStopping) return;
-            isStopping = true;
-            Loop.Leave(NodeInput.StopRequested());
-            _ = Loop.AskAsync(new HandOverVote(options.LeavesOnStop), CancellationToken.None);
-            Features.BeginStop();
-        }
-    }
+    public void BeginStop() => goodbye.BeginStop();
 
-    public Task StopAsync(CancellationToken hurry) => StopAsync(options.LeavesOnStop, hurry);
+    public Task StopAsync(CancellationToken hurry) => goodbye.StopAsync(options.LeavesOnStop, hurry);
 
-    async Task StopAsync(bool leaves, CancellationToken hurry)
+    public async Task StopBackgroundAsync()
     {
-        var queues = Features.Get<QueueFeature>();
-        if (queues.HasHandlers)
-        {
-            // Jobs end first, because they may use locks and other features.
-            BeginStop();
-            await queues.DrainAsync(hurry).ConfigureAwait(false);
-        }
         await stop.CancelAsync().ConfigureAwait(false);
         await Task.WhenAll(background).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         discovery?.Dispose();
-        BeginStop();
-        var goodbye = new Goodbye(Loop, options, inProcess, app) { VoteTimeout = Features.ShutdownTimeLeft };
-        await Task.WhenAll(goodbye.HandOverAsync(hurry), Features.StopAsync(hurry)).ConfigureAwait(false);
-        await Features.HandOverDataAsync(hurry).ConfigureAwait(false);
-        // Once this node has left, the keys of handlers that ignore their token start elsewhere. It stays until they or the process end.
-        if (Loop.LiveMembers > 1 && queues.ExclusiveRuns() is { IsCompleted: false } runs)
-            _ = runs.ContinueWith(_ => EndAsync(leaves, goodbye, CancellationToken.None), TaskScheduler.Default);
-        else await EndAsync(leaves, goodbye, hurry).ConfigureAwait(false);
     }
 
-    async Task EndAsync(bool leaves, Goodbye goodbye, CancellationToken hurry)
+    public Task WithdrawConditionsAsync(CancellationToken hurry) => conditions.WithdrawAsync(Name, Loop, hurry);
+
+    /// <summary>After the node has left: ends what still runs, and removes the pod network.</summary>
+    public async Task RemovePodsAsync()
     {
-        if (leaves)
-        {
-            await conditions.WithdrawAsync(Name, Loop, hurry).ConfigureAwait(false);
-            await goodbye.LeaveAsync(hurry).ConfigureAwait(false);
-            inProcess?.EndGraces();
-            await runtimes.StopAllAsync().ConfigureAwait(false);
-            if (network is not null) await network.RemoveAsync().ConfigureAwait(false);
-        }
-        else await goodbye.GoAwayAsync(hurry).ConfigureAwait(false);
+        inProcess?.EndGraces();
+        await runtimes.StopAllAsync().ConfigureAwait(false);
+        if (network is not null) await network.RemoveAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>After the shutdown's last stage.</summary>
+    public async Task EndAsync()
+    {
         host.Stop();
         Loop.Stop();
         await Completion.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // its fault was told when it happened

@@ -8,7 +8,7 @@ namespace Gossip.Node.Instances;
 
 /// <summary>The runs on this host that are ready for requests. Thread-safe.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "Runs and requests may use the token after the node's end.")]
-sealed class LocalInstances(FeatureContext context, TimeSpan shutdownTime) : IHostFeature
+sealed class LocalInstances(FeatureContext context) : IHostFeature
 {
     /// <summary>New requests wait during a drain, and fail after 60 s.</summary>
     static readonly TimeSpan MaxDrain = TimeSpan.FromSeconds(30);
@@ -42,8 +42,7 @@ sealed class LocalInstances(FeatureContext context, TimeSpan shutdownTime) : IHo
 
     public bool DrainsOtherThan(InstanceId id) => ready.Any(run => run.Value.IsDraining && run.Key != id);
 
-    /// <summary>The other half is for the runs to end, and for their state to be handed over.</summary>
-    public void BeginStop() => hurry.CancelAfter(shutdownTime / 2);
+    public void BeginStop() => hurry.CancelAfter(context.Shutdown.Requests);
 
     public async Task StopAsync(CancellationToken timeout)
     {

@@ -40,7 +40,7 @@ sealed class LogWriter
     LogPosition last, confirmed;
     bool ending, forgetting, isFull, compacting;
     long compactFrom; // bytes of log
-    volatile bool hasFailed;
+    volatile bool hasFailed, raisesFormat;
 
     /// <param name="hasThread">False if the owner calls <see cref="Flush"/> instead.</param>
     public LogWriter(IStore store, long compactAt, LogEvents events, NodeMeter meter, bool hasThread = true)
@@ -91,6 +91,9 @@ sealed class LogWriter
             Monitor.Pulse(gate);
         }
     }
+
+    /// <summary>Takes effect before the next record is written.</summary>
+    public void RaiseFormat() => raisesFormat = true;
 
     /// <summary>Writes what is left and closes the store cleanly. Returns when that is done.</summary>
     public void Close()
@@ -155,6 +158,7 @@ sealed class LogWriter
             store.Verify();
             return;
         }
+        if (raisesFormat) store.RaiseFormat();
         var skip = work.Snapshot is { } whole && TryCompact(whole) ? work.Covered : 0;
         AppendAll(skip);
         if (!TrySync()) return;

@@ -38,6 +38,7 @@ sealed class LoopEffects(
     public override void Cancel(NodeTimer timer) => timers.Remove(timer);
     public override int UnreadInputs => arrivals.ProbeCount;
     public override TimeSpan Waited => Now - WaitingSince;
+    public override void RaiseFormat() => log.RaiseFormat();
     public override void Persist(LogPosition position, ReadOnlySpan<byte> record) => log.Append(position, record);
     public override void WriteItems(ItemWrite write) => (ItemWriter ?? base.WriteItems)(write);
     public override void Perform(PodCommand command) => perform(command);

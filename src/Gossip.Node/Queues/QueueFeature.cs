@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Gossip.Core.Ports;
 using Gossip.Core.Queues;
+using Gossip.Core.Shutdown;
 using Gossip.Node.Features;
 using Gossip.Node.Loop;
 
@@ -11,7 +12,6 @@ sealed class QueueFeature : IHostFeature
 {
     readonly FeatureContext context;
     readonly ClusterTime time;
-    readonly TimeSpan shutdownTime;
     readonly Lazy<QueueJson> json;
     readonly Dictionary<string, QueueRunner> runners;
 
@@ -19,18 +19,13 @@ sealed class QueueFeature : IHostFeature
     readonly ConcurrentDictionary<string, Task> declared = new(StringComparer.Ordinal);
     volatile bool hasEnded;
 
-    /// <summary>Completes when the running items have had their time.</summary>
-    Task timeIsUp = Task.CompletedTask;
-
-    public QueueFeature(FeatureContext context, TimeSpan shutdownTime)
+    public QueueFeature(FeatureContext context)
     {
         this.context = context;
-        this.shutdownTime = shutdownTime;
         time = new ClusterTime(() => context.Loop);
         json = new Lazy<QueueJson>(() => new QueueJson(context.Options.Queues.Json, context.Options.Legacy));
         Metrics = new QueueMetrics(context.Meter.Meter);
         Caller = new QueueCaller(context.Loop.AskAsync);
-        Handover = new QueueHandover(context);
         runners = context.Options.Queues.Handlers.ToDictionary(
             queue => queue.Key, queue => new QueueRunner(queue.Key, queue.Value, context, Json, Metrics), StringComparer.Ordinal);
     }
@@ -41,13 +36,9 @@ sealed class QueueFeature : IHostFeature
 
     public QueueCaller Caller { get; }
 
-    public QueueHandover Handover { get; }
-
     public DateTimeOffset Now => time.GetUtcNow();
     public bool HasEnded => hasEnded;
     public bool HasHandlers => runners.Count > 0;
-
-    TimeSpan Grace => context.Options.LeaveWithin / 4;
 
     public void Start()
     {
@@ -83,38 +74,31 @@ sealed class QueueFeature : IHostFeature
     public void BeginStop()
     {
         _ = context.Loop.AskAsync(new ServeWaitingCallers(IsOn: true), CancellationToken.None);
-        if (HasHandlers) timeIsUp = Task.Delay(shutdownTime, context.App.Time);
-        _ = ReleaseRunsAsync();
-        _ = Handover.WarnWhileSlowAsync();
+        if (HasHandlers) _ = ReleaseRunsAsync();
     }
 
     /// <summary>Frees running items for other hosts, unless a request in flight may be waiting for one of them.</summary>
     async Task ReleaseRunsAsync()
     {
-        await timeIsUp.ConfigureAwait(false);
+        await Task.Delay(context.Shutdown.Jobs, context.App.Time).ConfigureAwait(false);
         if (Caller.HasWatches) return;
         foreach (var runner in runners.Values) runner.CancelRunning();
     }
 
     /// <summary>Follows <see cref="BeginStop"/>. Lets the running items finish, and cancels those that take too long.</summary>
     /// <param name="hurry">The host's shutdown timeout.</param>
-    public async Task DrainAsync(CancellationToken hurry)
+    public async Task DrainAsync(ShutdownStep.FinishJobs step, CancellationToken hurry)
     {
-        var deadline = hasEnded ? Task.CompletedTask : timeIsUp;
+        if (!HasHandlers) return;
+        var deadline = hasEnded ? Task.CompletedTask : Task.Delay(step.Timeout, context.App.Time, CancellationToken.None);
         // A running item may await another, for which this host has the only handler.
         await Task.WhenAll(runners.Values.Select(runner => runner.FinishAsync(deadline, hurry))).ConfigureAwait(false);
         await context.Loop.AskAsync(new ServeWaitingCallers(IsOn: false), CancellationToken.None).ConfigureAwait(false);
-        await Task.WhenAll(runners.Values.Select(runner => runner.StopAsync(deadline, Grace, hurry))).ConfigureAwait(false);
+        await Task.WhenAll(runners.Values.Select(runner => runner.StopAsync(deadline, step.Grace, hurry))).ConfigureAwait(false);
     }
 
     /// <summary>Completes when no item runs here that holds a key, or counts towards a limit of the whole cluster.</summary>
     public Task ExclusiveRuns() => hasEnded ? Task.CompletedTask : Task.WhenAll(runners.Values.Select(runner => runner.ExclusiveRuns()));
-
-    public async Task StopAsync(CancellationToken timeout)
-    {
-        Task handover = context.Loop.AskAsync(new HandOverQueues(), timeout);
-        await handover.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-    }
 
     public void OnLoopEnded()
     {

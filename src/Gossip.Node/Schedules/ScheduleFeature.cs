@@ -12,9 +12,6 @@ namespace Gossip.Node.Schedules;
 /// <summary>Declares the app's schedules to the node, and runs the ticks that the node has claimed.</summary>
 sealed partial class ScheduleFeature(FeatureContext context) : IHostFeature
 {
-    /// <summary>A short tick ends by itself during a shutdown, so a deployment does not make it run twice.</summary>
-    static readonly TimeSpan StopGrace = TimeSpan.FromSeconds(2);
-
     readonly ConcurrentDictionary<long, (CancellationTokenSource Stop, TaskCompletionSource Ended)> runs = [];
     readonly Histogram<double> delay = context.Meter.Meter.CreateHistogram(
         "gossip.schedule.delay", "s", "time from when a tick was due until it started", advice: NodeMeter.Seconds);
@@ -63,8 +60,7 @@ sealed partial class ScheduleFeature(FeatureContext context) : IHostFeature
         if (context.Options.Schedules.Count == 0) return;
         await context.Loop.AskAsync(new StopSchedules(), CancellationToken.None).ConfigureAwait(false);
         var ended = Task.WhenAll(runs.Values.Select(run => run.Ended.Task));
-        var grace = StopGrace < context.Options.LeaveWithin / 4 ? StopGrace : context.Options.LeaveWithin / 4;
-        await ended.WaitAsync(grace, context.App.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ended.WaitAsync(context.Shutdown.Ticks, context.App.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         CancelAll();
         await ended.ConfigureAwait(false);
     }

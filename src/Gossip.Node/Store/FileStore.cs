@@ -35,6 +35,8 @@ sealed class FileStore(string folder, string node, Keyring? keyring = null) : IS
     long written, synced;
     bool faulted, isDamaged;
 
+    FolderCard currentCard = new(node, HasLog: false, []);
+
     public long LogBytes => isDamaged ? long.MaxValue : written + unwritten.Length - StoreFormat.HeadSize;
 
     /// <summary>Where <see cref="Open"/> kept the files of an earlier format; null if it migrated nothing.</summary>
@@ -156,14 +158,21 @@ sealed class FileStore(string folder, string node, Keyring? keyring = null) : IS
     public void ForgetDamage()
     {
         Sync();
-        Guard(() =>
-        {
-            Watch?.Remove(files.Card);
-            WithReserve(() => new FolderCard(node, HasLog: true, []).Write(folder));
-            Watch?.Add(files.Card, isOpen: false);
-            return true;
-        });
+        Replace(new FolderCard(node, HasLog: true, []) { Format = currentCard.Format });
     }
+
+    public void RaiseFormat()
+    {
+        if (currentCard.Format != StoreFormat.Partitioned) Replace(currentCard with { Format = StoreFormat.Partitioned });
+    }
+
+    void Replace(FolderCard next) => currentCard = Guard(() =>
+    {
+        Watch?.Remove(files.Card);
+        WithReserve(() => next.Write(folder));
+        Watch?.Add(files.Card, isOpen: false);
+        return next;
+    });
 
     public void CloseCleanly()
     {
@@ -201,7 +210,9 @@ sealed class FileStore(string folder, string node, Keyring? keyring = null) : IS
         var next = new FolderCard(node, hasLog, [.. damage.Distinct(StringComparer.Ordinal)])
         {
             LossCode = isDamaged ? card?.LossCode ?? RandomNumberGenerator.GetHexString(8, lowercase: true) : null,
+            Format = card?.Format ?? StoreFormat.Version,
         };
+        currentCard = next with { HasLog = true };
         if (card is null || isDamaged) next.Write(folder);
         if (read.LogKeeps is not { } length) BeginLog();
         else GoOn(length, read.Salt);

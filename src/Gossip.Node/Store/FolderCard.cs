@@ -17,12 +17,14 @@ sealed record FolderCard(string Node, bool HasLog, ImmutableArray<string> Damage
     /// <summary>So many sentences say enough, at each start again.</summary>
     const int DamageMost = 16;
 
-    const string TitleStart = "gossip data folder ", Title = TitleStart + "3";
+    const string TitleStart = "gossip data folder ", Title = TitleStart + "3", PartitionedTitle = TitleStart + "4";
     const string NodeIs = "node ", LogIs = "log", DamageIs = "damage ", LossIs = "loss ", SumIs = "sum ";
     const int LongestFile = 16 * 1024;
 
     /// <inheritdoc cref="StoreContents.LossCode"/>
     public string? LossCode { get; init; }
+
+    public int Format { get; init; } = StoreFormat.Version;
 
     public StoreCard ToStoreCard() => new(NodeId.Of(Node), HasLog, Damage);
 
@@ -32,25 +34,28 @@ sealed record FolderCard(string Node, bool HasLog, ImmutableArray<string> Damage
         var path = Path.Combine(folder, FileName);
         if (!File.Exists(path) || new FileInfo(path).Length > LongestFile) return null;
         var lines = File.ReadAllText(path).Split('\n', StringSplitOptions.RemoveEmptyEntries);
-        if (lines.Length < 3 || lines[0] != Title || !lines[1].StartsWith(NodeIs, StringComparison.Ordinal)) return null;
+        if (lines is not [Title or PartitionedTitle, _, _, ..] || !lines[1].StartsWith(NodeIs, StringComparison.Ordinal)) return null;
         if (lines[^1] != SumIs + SumOf(lines[..^1])) return null;
         return new FolderCard(
             lines[1][NodeIs.Length..], lines.Contains(LogIs),
             [.. lines.Where(line => line.StartsWith(DamageIs, StringComparison.Ordinal)).Select(line => line[DamageIs.Length..])])
         {
             LossCode = Array.Find(lines, line => line.StartsWith(LossIs, StringComparison.Ordinal))?[LossIs.Length..],
+            Format = lines[0] == Title ? StoreFormat.Version : StoreFormat.Partitioned,
         };
     }
 
-    /// <summary>The format that the file names, if it is newer than today's and not just a damaged 3.</summary>
+    /// <summary>The format that the file names, if it is newer than today's and not just a damaged 3 or 4.</summary>
     public static int? NewerFormat(string folder)
     {
         var path = Path.Combine(folder, FileName);
         if (!File.Exists(path) || new FileInfo(path).Length > LongestFile) return null;
         if (File.ReadAllText(path).Split('\n', StringSplitOptions.RemoveEmptyEntries) is not [var title, .. var rest]) return null;
-        if (rest is [.. var body, var sum] && sum == SumIs + SumOf([Title, .. body])) return null;
+        if (rest is [.. var body, var sum] && (sum == SumIs + SumOf([Title, .. body]) || sum == SumIs + SumOf([PartitionedTitle, .. body])))
+            return null;
         return title.StartsWith(TitleStart, StringComparison.Ordinal)
-            && int.TryParse(title.AsSpan(TitleStart.Length), CultureInfo.InvariantCulture, out var format) && format > StoreFormat.Version
+            && int.TryParse(title.AsSpan(TitleStart.Length), CultureInfo.InvariantCulture, out var format)
+            && format > StoreFormat.Partitioned
             ? format
             : null;
     }
@@ -59,7 +64,7 @@ sealed record FolderCard(string Node, bool HasLog, ImmutableArray<string> Damage
     {
         List<string> lines =
         [
-            Title, NodeIs + Node, .. HasLog ? (string[])[LogIs] : [],
+            Format == StoreFormat.Version ? Title : PartitionedTitle, NodeIs + Node, .. HasLog ? (string[])[LogIs] : [],
             .. Damage.Take(DamageMost).Select(damage => DamageIs + damage.ReplaceLineEndings(" ")),
         ];
         if (LossCode is not null) lines.Add(LossIs + LossCode);

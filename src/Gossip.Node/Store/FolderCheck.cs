@@ -55,7 +55,8 @@ sealed record FolderCheck(
                 return Of(files, keyring, old.Contents, old.Generation, old.TornBytes) with { Format = 1 };
             var found = files.Read(out var card);
             var read = StoreReading.Of(found, OwnerOf(found, card));
-            return Of(files, keyring, read.Contents, read.Generation, read.LogKeeps is { } keeps ? found.Log!.Length - keeps : 0);
+            var check = Of(files, keyring, read.Contents, read.Generation, read.LogKeeps is { } keeps ? found.Log!.Length - keeps : 0);
+            return check with { Format = card?.Format ?? StoreFormat.Version };
         }
         catch (Exception unreadable) when (unreadable is (IOException or UnauthorizedAccessException) and not StoreFault)
         {

@@ -86,6 +86,7 @@ sealed record FolderFiles(string Folder)
 
     StoreFault Unsupported(int format) => new(
         $"the data directory {Folder} has format {format}, written by another version of Gossip. Version {Releases.Current} reads formats "
-        + $"1 and {StoreFormat.Version}. Nothing was changed. Run {(format > StoreFormat.Version ? "a newer version" : "that version")}, "
+        + $"1, {StoreFormat.Version} and {StoreFormat.Partitioned}. Nothing was changed. "
+        + $"Run {(format > StoreFormat.Version ? "a newer version" : "that version")}, "
         + "or choose another directory");
 }

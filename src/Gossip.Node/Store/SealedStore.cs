@@ -50,6 +50,7 @@ sealed class SealedStore(IStore inner, string folder, Keyring keyring) : IStore
     public void Verify() => inner.Verify();
     public bool TryReserve() => inner.TryReserve();
     public void ForgetDamage() => inner.ForgetDamage();
+    public void RaiseFormat() => inner.RaiseFormat();
     public void CloseCleanly() => inner.CloseCleanly();
 
     public void Dispose()

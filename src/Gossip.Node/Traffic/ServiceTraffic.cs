@@ -35,6 +35,7 @@ sealed class ServiceTraffic
         this.note = note;
         applied = new ServiceRoutes(routes.View, plan: null);
         Time = time;
+        Deaths = new HostDeaths(time);
         Counters = new ServiceCounters(service => routes.View.Sleepers.MaySleep(service), time);
         Held = new HeldCalls(request => loop().AskAsync(request, CancellationToken.None), time);
     }
@@ -42,7 +43,7 @@ sealed class ServiceTraffic
     public TimeProvider Time { get; }
     public ServiceCounters Counters { get; }
     public HeldCalls Held { get; }
-    public HostDeaths Deaths { get; } = new();
+    public HostDeaths Deaths { get; }
     public ServiceRoutes Routes => routes;
 
     /// <exception cref="IOException">The kernel does not list its connections.</exception>

@@ -14,7 +14,7 @@ namespace Gossip.Simulation.Checkers;
 /// </summary>
 internal sealed class StateDiskChecker(World world, string markKey) : Checker(world, "D4")
 {
-    readonly Queue<(string Group, long Mark)?>[] unsynced = [.. world.Nodes.Select(_ => new Queue<(string, long)?>())];
+    readonly Queue<List<(string, long)?>>[] unsynced = [.. world.Nodes.Select(_ => new Queue<List<(string, long)?>>())];
     readonly ulong[] synced = new ulong[world.Nodes.Length];
     readonly Dictionary<(int Node, string Group), long> marks = [];
 
@@ -34,20 +34,21 @@ internal sealed class StateDiskChecker(World world, string markKey) : Checker(wo
 
     public override void Logged(SimNode node, ReadOnlySpan<byte> record)
     {
-        (string, long)? last = null;
+        List<(string, long)?> writes = [];
         if (record is [_, (byte)JournalKind.OwnBatch, .. var batch])
         {
             var reader = new MessagePackReader(batch.ToArray());
             for (var left = reader.ReadMapHeader(); left > 0; left--)
-                last = MarkOf(reader.ReadString()!, WireBytes.Read(ref reader, int.MaxValue).Span) ?? last;
+                writes.Add(MarkOf(reader.ReadString()!, WireBytes.Read(ref reader, int.MaxValue).Span));
         }
-        unsynced[node.Index].Enqueue(last);
+        unsynced[node.Index].Enqueue(writes);
     }
 
     public override void Before(SimNode node, in NodeInput input)
     {
         if (input.Kind != NodeInputKind.Persisted) return;
-        for (; synced[node.Index] < input.Position.Value; synced[node.Index]++) Store(node, unsynced[node.Index].Dequeue());
+        for (; synced[node.Index] < input.Position.Value; synced[node.Index]++)
+            foreach (var write in unsynced[node.Index].Dequeue()) Store(node, write);
     }
 
     void Store(SimNode node, (string Group, long Mark)? write)
@@ -56,6 +57,8 @@ internal sealed class StateDiskChecker(World world, string markKey) : Checker(wo
     }
 
     (string, long)? MarkOf(string key, ReadOnlySpan<byte> value) => !value.IsEmpty && key.EndsWith(markKey, StringComparison.Ordinal)
-        ? (StateCopy.GroupOf(key)!, long.Parse(Encoding.UTF8.GetString(value), CultureInfo.InvariantCulture))
+        ? (GroupOf(key), long.Parse(Encoding.UTF8.GetString(value), CultureInfo.InvariantCulture))
         : null;
+
+    static string GroupOf(string key) => StateCopy.GroupOf(key) is var group && Partitions.IsPartition(group!) ? key.Split(':')[1] : group!;
 }

@@ -31,7 +31,8 @@ internal sealed class HostAppScenario : IScenario
     readonly IHostApp app;
     readonly int[] lives;
 
-    public HostAppScenario(ulong seed, string replay, Func<World, IHostApp> create)
+    /// <param name="isUpgrade">The hosts begin with release 0.5.0, and run this one when they are replaced or restart.</param>
+    public HostAppScenario(ulong seed, string replay, Func<World, IHostApp> create, bool isUpgrade = false)
     {
         faults = seed % 2 == 0 ? new RegisterScenario(seed / 2, replay) : new DeploymentScenario(seed / 2, replay: replay);
         app = create(World);
@@ -40,6 +41,10 @@ internal sealed class HostAppScenario : IScenario
         foreach (var promise in app.Promises) World.Health.Add(promise);
         lives = new int[World.Nodes.Length];
         foreach (var node in World.Nodes) node.Signalled = app.OnEvent;
+        if (!isUpgrade) return;
+
+        SetReleases(Releases.Current, "0.5.0");
+        World.After(TimeSpan.FromSeconds(40), () => SetReleases("0.5.0", Releases.Current));
     }
 
     public World World => faults.World;
@@ -66,6 +71,11 @@ internal sealed class HostAppScenario : IScenario
         if (World.Violations.Count > 0 || ConvergedAfter is null || hasOldNodes) return;
         app.CheckAtRest();
         World.Health.ExpectNoFalseReport();
+    }
+
+    void SetReleases(string from, string to)
+    {
+        foreach (var node in World.Nodes.Where(node => node.Config.Release == from)) node.Config = node.Config with { Release = to };
     }
 
     static bool HasLibrary(SimNode node) => Protocol.LevelOf(node.Config.Release) >= Protocol.Locks;

@@ -11,10 +11,12 @@ internal static class LibraryScenarios
     {
         ["instances"] = seed => new HostAppScenario(seed, Replay("instances", seed), world => new InstanceUsers(world)),
         ["locks"] = seed => new HostAppScenario(seed, Replay("locks", seed), world => new LockUsers(world)),
+        ["partitions"] = seed => new HostAppScenario(
+            seed, Replay("partitions", seed), world => new StateUsers(world, StateUsers.Partitioned), isUpgrade: seed % 4 >= 2),
         ["queues"] = seed => new QueueScenario(seed, Replay("queues", seed)),
         ["schedules"] = seed => new HostAppScenario(seed, Replay("schedules", seed), world => new ScheduleUsers(world)),
         ["shards"] = seed => new HostAppScenario(seed, Replay("shards", seed), world => new ShardUsers(world)),
-        ["state"] = seed => new HostAppScenario(seed, Replay("state", seed), world => new StateUsers(world)),
+        ["state"] = seed => new HostAppScenario(seed, Replay("state", seed), world => new StateUsers(world, StateUsers.Singletons)),
     };
 
     public static string Replay(string name, ulong seed) =>

@@ -5,6 +5,7 @@ using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Shards;
 using Gossip.Core.State;
+using Gossip.Core.Tables.Instances;
 using Gossip.Simulation.Checkers;
 using Gossip.Simulation.Machines;
 using Gossip.Simulation.Registers;
@@ -12,8 +13,8 @@ using Gossip.Simulation.Registers;
 namespace Gossip.Simulation.Library;
 
 /// <summary>
-/// Two singletons that read and write their state, change hosts often, and keep calling after they have lost it. Imports take the state
-/// without its lock, so that two owners really compete.
+/// Singletons, shards or instances that read and write their state, change hosts often, and keep calling after they have lost it. Imports
+/// take the state without its lock, so that two owners really compete.
 /// </summary>
 /// <remarks>
 /// Invariants: D1, each key is linearizable; D2, a batch is seen whole; D3, a run that has lost its lock writes nothing; D4, a write is
@@ -24,7 +25,11 @@ internal sealed class StateUsers : IHostApp
     const int Keys = 12, CallsPerKey = History.Most - 16;
     const string Twin = "twin/";
 
-    static readonly string[] Names = ["first", "second"];
+    public static readonly string[] Singletons = [LockNames.Singleton + "first", LockNames.Singleton + "second"];
+
+    /// <summary>The two shards share a partition.</summary>
+    public static readonly string[] Partitioned = ["shard/set/0", "shard/set/64", LockNames.Instance + InstanceId.Of("room", "1").Hash];
+
     static readonly TimeSpan Step = TimeSpan.FromMilliseconds(500), SettlesWithin = TimeSpan.FromMinutes(3);
 
     sealed record Run(SimNode Node, int Life, string Group, long Id)
@@ -36,14 +41,17 @@ internal sealed class StateUsers : IHostApp
 
     readonly World world;
     readonly RandomStream random;
+    readonly string[] groups;
     readonly SortedDictionary<long, Run> runs = [];
     readonly SortedDictionary<string, List<Call>> histories = new(StringComparer.Ordinal);
+    readonly HashSet<string> writtenPerKey = []; // looked up only
     readonly StateDiskChecker disks;
     long lastId, lastValue;
     bool isEnding;
 
-    public StateUsers(World world)
+    public StateUsers(World world, string[] groups)
     {
+        this.groups = groups;
         (this.world, random) = (world, world.RandomStream.For("state users"));
         world.Add(disks = new StateDiskChecker(world, Twin + 1));
     }
@@ -53,9 +61,10 @@ internal sealed class StateUsers : IHostApp
 
     public void OnStarted(SimNode node)
     {
-        node.Ask(new DeclareSingletons([.. Names.Select(name => (name, GroupRules.None))]), _ => { });
-        foreach (var name in Names) Contend(node, LockNames.Singleton + name);
-        Repeat(node, 60, () => Import(node, LockNames.Singleton + Names[0]));
+        var singletons = groups.Intersect(Singletons).Select(group => (group[LockNames.Singleton.Length..], GroupRules.None));
+        node.Ask(new DeclareSingletons([.. singletons]), _ => { });
+        foreach (var group in groups) Contend(node, group);
+        Repeat(node, 60, () => Import(node, groups[0]));
     }
 
     public void OnEvent(SimNode node, HostEvent hostEvent)
@@ -75,7 +84,7 @@ internal sealed class StateUsers : IHostApp
     public void CheckAtRest()
     {
         isEnding = true;
-        foreach (var group in Names.Select(name => LockNames.Singleton + name))
+        foreach (var group in groups)
         {
             var why = ReadAll(group) ?? (world.RunUntil(() => Misplaced(group) is null, SettlesWithin, Step) ? null : Misplaced(group));
             if (why is not null && MayLoseAll && IsReported()) world.Sometimes.Count("both copies of a state are lost");
@@ -115,7 +124,12 @@ internal sealed class StateUsers : IHostApp
     string? Misplaced(string group)
     {
         var up = Array.FindAll(world.Nodes, node => node.IsUp);
-        var points = up.Select(node => node.Machine!.Library.State.Host.Server.Find(group)?.Point ?? default)
+        var isPartitioned = Partitions.Includes(group) && up.Any(node => node.Machine!.Library.State.Host.Layout.IsPartitioned);
+        if (isPartitioned && up.Any(node => node.Machine!.Library.State.Host.Server.Find(group)?.Bytes > 0))
+            return "has an unmigrated copy";
+
+        var stored = isPartitioned ? Partitions.Of(group) : group;
+        var points = up.Select(node => node.Machine!.Library.State.Host.Server.Find(stored)?.Point ?? default)
             .Where(point => point != default).ToArray();
         return points.Length == Math.Min(2, up.Length) && points.Distinct().Count() == 1
             ? null : $"has copies at {string.Join(", ", points)}";
@@ -185,9 +199,18 @@ internal sealed class StateUsers : IHostApp
             world.Sometimes.Count(reply is StateFailed failed ? $"a write of state fails as {failed.Failure}" : "state is written");
             if (reply is not StateResult) return;
             call.Answer(CallEnd.Done, world.Elapsed);
+            CountLayout(run);
             if (hasEnded) world.Violate("D3", run.Node, $"writes {key} of {run.Group} after it has given up the lock");
             disks.OnAcknowledged(run.Node, run.Group, number);
         });
+    }
+
+    void CountLayout(Run run)
+    {
+        if (!Partitions.Includes(run.Group)) return;
+        var isPartitioned = run.Node.Machine!.Library.State.Host.Layout.IsPartitioned;
+        if (!isPartitioned) writtenPerKey.Add(run.Group);
+        else world.Sometimes.Count(writtenPerKey.Contains(run.Group) ? "a migrated state is written" : "a partition is written");
     }
 
     bool Import(SimNode node, string group)

@@ -1,4 +1,3 @@
-using Gossip.Core;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Queues;
@@ -11,8 +10,6 @@ namespace Gossip.Simulation.Queues;
 internal sealed class SimHandlers
 {
     public const int Concurrency = 3;
-
-    static readonly TimeSpan Grace = TimeSpan.FromSeconds(2.5), StopTimeout = TimeSpan.FromSeconds(7.5);
 
     sealed record Run(SimNode Node, int Life, SimItem Item, Dot Key);
 
@@ -41,40 +38,19 @@ internal sealed class SimHandlers
     /// <param name="losesDisk">The host has a temporary data directory, and leaves the cluster.</param>
     public void Stop(SimNode node, bool losesDisk, Action then)
     {
-        var (life, isLeaving) = (stoppingLife[node.Index] = node.Life, false);
-        var cancelAt = world.Elapsed + Grace;
-        world.Handle(node, NodeInput.StopRequested());
-        world.After(StopTimeout, Leave);
-        Drain();
-
-        void Drain()
+        stoppingLife[node.Index] = node.Life;
+        var shutdown = new SimShutdownRun(node, leaves: losesDisk)
         {
-            if (!node.IsUp || node.Life != life) return;
-            var own = RunsOn(node).ToArray();
-            if (own.Length > 0 && world.Elapsed < cancelAt)
+            HasRunningJobs = () => RunsOn(node).Any(),
+            CancelJobs = () => Array.ForEach([.. RunsOn(node)], run => End(run, RunOutcome.Released)),
+            ExitsAtGoodbye = true,
+            Exited = () =>
             {
-                world.After(TimeSpan.FromMilliseconds(10), Drain);
-                return;
-            }
-            foreach (var run in own) End(run, RunOutcome.Released);
-            node.Ask(new HandOverQueues(), _ => world.After(TimeSpan.Zero, Leave));
-        }
-
-        void Leave()
-        {
-            if (isLeaving || !node.IsUp || node.Life != life) return;
-            isLeaving = true;
-            world.Handle(node, losesDisk ? NodeInput.LeaveRequested() : NodeInput.AwayRequested());
-            // Sooner than a real host, whose goodbye would hide a handover that ended too early.
-            world.After(TimeSpan.FromMilliseconds(1), () =>
-            {
-                if (!node.IsUp) return;
-                node.Store.CloseCleanly();
-                node.LosePower();
                 if (losesDisk) node.LoseDisk();
                 then();
-            });
-        }
+            },
+        };
+        shutdown.Begin();
     }
 
     /// <summary>The last host only enqueues.</summary>

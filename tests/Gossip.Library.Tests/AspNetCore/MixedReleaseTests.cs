@@ -78,6 +78,26 @@ public sealed class MixedReleaseTests(ReleasedWebApp released) : IClassFixture<R
         Assert.Equal("changed", await viaNew.GetStringAsync("/int/007"));
     }
 
+    [Fact]
+    public async Task The_released_host_rejects_a_directory_whose_state_was_migrated()
+    {
+        await PutAsync(viaOld, "/int/7", "kept");
+        var current = await StartCurrentAsync();
+        await WebCluster.UntilAsync(current, "account", "7", InstanceState.Running);
+        old.Send("stop", 0);
+        await WebCluster.UntilAsync("the released host to stop", () => old.HasExited);
+        var card = Path.Combine(cluster.Root, "new", "node");
+        await WebCluster.UntilAsync("the switch", () => File.ReadAllText(card).StartsWith("gossip data folder 4"));
+        Assert.Equal("kept", await viaNew.GetStringAsync("/int/7"));
+        await current.StopAsync();
+
+        using var rolledBack = released.Start(
+            $"Keyring={cluster.Keyring.Reveal()}", "BindAddress=127.0.0.1", "Port=0", $"HttpPort={viaOld.BaseAddress!.Port}",
+            $"DataFolder={Path.Combine(cluster.Root, "new")}");
+
+        await WebCluster.UntilAsync("its error", () => rolledBack.HasExited && rolledBack.Log.Contains("has format 4"));
+    }
+
     static async Task AssertRoutedAsync(WebApplication observer, HttpClient client, string owner)
     {
         await Task.WhenAll(

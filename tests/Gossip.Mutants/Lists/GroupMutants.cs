@@ -4,6 +4,7 @@ namespace Gossip.Mutants.Lists;
 internal static class GroupMutants
 {
     const string Scenario = "StateScenarioTests", State = "StateTests", Backlog = "QueueBacklogTests", Placement = "QueuePlacementTests";
+    const string Keys = "Library.PartitionTests";
 
     public static readonly Mutant[] List =
     [
@@ -28,6 +29,12 @@ internal static class GroupMutants
         new("state: a copy below the floor is believed", "State/StateRecovery.MayChoose", "response.Point >= record.Floor", "true", State),
         new("state: the floor is never raised", "State/StateCopies.Flush", "turn.Monotonic >= floorAt", "false", State),
         new("state: without a record nobody is asked", "State/StateRecovery.Hosts", "!isSearching", "true", State),
+        new("partitions: a repeated write is applied", "State/KeyStates.Write", "write.Number <= header.Writes", "false", Keys),
+        new("partitions: a read shuts nobody out", "State/KeyStates.Execute", "claimed != header", "false", Keys),
+        new("partitions: nobody replaces a silent owner", "State/KeyCaller.Flush", "IsStalled(now)", "false", Keys),
+        new("partitions: a call does not wait for its migration", "State/PartitionMigration.Require",
+            "!left.Contains(group)", "true", "StateMigrationTests"),
+        new("copies ignore the hosts' ages", "Groups/HostAges.PreferOtherHalf", "isSameHalf ? 1 : 0", "0", "PartitionMoveTests"),
         new("copies ignore zones", "Groups/CopyCandidate.InOrder", "copies.GetValueOrDefault(one.Zone)", "0", Placement),
         new("groups ignore cordons", "Groups/GroupBid.Of", "BidTier.Reserved", "BidTier.Ready", Placement),
         new("an enqueue below the minimum is stored", "Queues/QueueOwner.Enqueue", "placement.IsShort", "false", Placement),

@@ -51,6 +51,11 @@ interface IStore : IDisposable
     /// </summary>
     void ForgetDamage();
 
+    /// <summary>Marks the data as of <see cref="StoreFormat.Partitioned"/>, durably, so that older releases reject it.</summary>
+    void RaiseFormat()
+    {
+    }
+
     /// <summary>Marks a clean end. Without it the next <see cref="Open"/> is not clean.</summary>
     void CloseCleanly();
 }

@@ -20,6 +20,9 @@ static class StoreFormat
     /// <summary>The last character of the magic numbers.</summary>
     public const int Version = 3;
 
+    /// <summary>The same files, from a cluster whose state is in partitions. Only the directory's card has this number.</summary>
+    public const int Partitioned = 4;
+
     public const int HeadSize = 2 * HeadCopy;
 
     /// <summary>Before each record.</summary>

@@ -44,6 +44,9 @@ abstract class NodeEffects
     /// </summary>
     public abstract void Persist(LogPosition position, ReadOnlySpan<byte> record);
 
+    /// <summary>Calls <see cref="IStore.RaiseFormat"/> before any later record is written.</summary>
+    public virtual void RaiseFormat() { }
+
     /// <summary>Write to <see cref="StoreContents.Items"/> without waiting, and then ask the node <see cref="ItemsWritten"/>.</summary>
     public virtual void WriteItems(ItemWrite write) => throw new InvariantBroken("this driver has no item store");
 

@@ -8,7 +8,7 @@ using Gossip.Core.Turns;
 
 namespace Gossip.Core.Instances;
 
-/// <summary>Stops an instance, and deletes its record once no run can write any more. Each host then drops its own copy.</summary>
+/// <summary>Stops an instance, and deletes its state once no run can write any more.</summary>
 sealed class InstanceDeleter(SlotTable slots, IMemberList members, InstanceWriter writer, StateRouter state, LockClient locks) : INodePart
 {
     static readonly Type[] requests = [typeof(DeleteInstance)];
@@ -70,17 +70,41 @@ sealed class InstanceDeleter(SlotTable slots, IMemberList members, InstanceWrite
     void Delete(Deletion deletion, long token, LockTicket? ticket, Turn turn)
     {
         var hadState = false;
-        state.Host.Records.Update(deletion.Group, record =>
+        if (state.Host.Layout.IsPartitioned) DeleteFromPartition(turn);
+        else state.Host.Records.Update(deletion.Group, Remove, turn, OnRemoved);
+
+        GroupRecord? Remove(GroupRecord record)
         {
             hadState |= record.Epoch > 0;
             return record.Epoch > 0 && record.Token <= token && slots.Instances.Find(deletion.Id) is null ? GroupRecord.None : null;
-        }, turn, (record, error, later) =>
+        }
+
+        void OnRemoved(GroupRecord record, string? error, Turn later)
+        {
+            if (error is not null || record.Epoch > 0) End(error is null ? startedAgain : Failed(error), later);
+            else state.Host.Layout.Read(later, OnLayout);
+        }
+
+        // This host may not have heard of the switch.
+        void OnLayout(string? error, Turn later)
+        {
+            if (error is null && state.Host.Layout.IsPartitioned) DeleteFromPartition(later);
+            else End(error is null ? null : Failed(error), later);
+        }
+
+        void DeleteFromPartition(Turn now) => state.Delete(deletion.Group, token, now, (reply, later) =>
+        {
+            hadState |= reply is StateResult { Entries: not [] };
+            if (reply is not StateFailed failed) End(null, later);
+            else End(failed.Failure == StateFailure.NotOwner ? startedAgain : Failed(failed.Message), later);
+        });
+
+        void End(Refused? refusal, Turn later)
         {
             if (ticket is not null) locks.Release(ticket, later);
-            if (error is not null) later.Reply(deletion.Request, Failed(error));
-            else if (record.Epoch > 0) later.Reply(deletion.Request, startedAgain);
+            if (refusal is not null) later.Reply(deletion.Request, refusal);
             else Finish(deletion, new InstanceWritten(deletion.WasStarted || hadState), later);
-        });
+        }
     }
 
     void Finish(Deletion deletion, InstanceWritten result, Turn turn)

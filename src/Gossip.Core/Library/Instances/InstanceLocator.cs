@@ -23,7 +23,17 @@ sealed class InstanceLocator(SlotTable slots, InstanceReader reader, KeyResolver
     public void OnQuestion(RequestId id, Request question, Turn turn)
     {
         var request = (LocateInstance)question;
-        var location = Locate(request, turn.Now);
+        keys.Resolve(request.Set, request.Key, request.Format, turn, (key, error, later) =>
+        {
+            // A guess could start a second instance, without the first one's state.
+            if (error is null) Respond(id, request, key, later);
+            else later.Reply(id, new Refused(RefusedBecause.Unavailable, $"cannot tell whether another spelling has state: {error}"));
+        });
+    }
+
+    void Respond(RequestId id, LocateInstance request, string key, Turn turn)
+    {
+        var location = Locate(request, key, turn.Now);
         location = location with
         {
             MaySleep = slots.Instances.IdleTimeoutOf(request.Set) is not null,
@@ -63,9 +73,8 @@ sealed class InstanceLocator(SlotTable slots, InstanceReader reader, KeyResolver
         foreach (var id in awaited.ToArray()) Signal(id, turn);
     }
 
-    InstanceLocation Locate(LocateInstance request, Now now)
+    InstanceLocation Locate(LocateInstance request, string key, Now now)
     {
-        var key = keys.Resolve(request.Set, request.Key, request.Format);
         var id = InstanceId.Of(request.Set, key);
         if (slots.Instances.Find(id) is not { } instance) return new(id, key, LocationKind.Unknown, likelyHost(id, now));
         if (slots.Instances.FindSet(id.Set) is null) return new(id, key, LocationKind.Starting, null);

@@ -29,7 +29,8 @@ sealed class InstanceRouter(InstanceReader reader, InstanceWriter writer, KeyRes
                     (hasChanged, later) => later.Reply(id, new InstanceWritten(hasChanged)));
                 break;
             case StopInstance stop:
-                writer.Remove(stop.Id, keys.HasState, (hasChanged, later) => later.Reply(id, new InstanceWritten(hasChanged)));
+                keys.NeedsAlias(stop.Id, turn, keepsAlias =>
+                    writer.Remove(stop.Id, keepsAlias, (hasChanged, later) => later.Reply(id, new InstanceWritten(hasChanged))));
                 break;
             case ListInstances list:
                 turn.Reply(id, reader.List(list, turn.Monotonic));

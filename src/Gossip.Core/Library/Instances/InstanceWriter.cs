@@ -19,7 +19,7 @@ sealed class InstanceWriter(SlotTable slots, IRowWriter writer, WriteOrder order
 
     sealed record Change(InstanceId Id, Func<Instance?, Turn, Instance?> Apply, Action<bool, Turn> Done)
     {
-        public Func<InstanceId, bool> KeepsAlias { get; init; } = _ => true;
+        public bool KeepsAlias { get; init; } = true;
     }
 
     readonly Dictionary<InstanceId, Queue<Change>> changes = []; // looked up only
@@ -45,12 +45,12 @@ sealed class InstanceWriter(SlotTable slots, IRowWriter writer, WriteOrder order
         Enqueue(new Change(id, apply, done));
 
     /// <param name="keepsAlias">Whether a row that has an alias stays for it, so that the alias still leads to the durable state.</param>
-    public void Remove(InstanceId id, Func<InstanceId, bool> keepsAlias, Action<bool, Turn> done) =>
+    public void Remove(InstanceId id, bool keepsAlias, Action<bool, Turn> done) =>
         Enqueue(new Change(id, (_, _) => null, done) { KeepsAlias = keepsAlias });
 
     /// <summary>Removes a row that stayed for its alias, unless the instance was started again.</summary>
     public void RemoveAlias(InstanceId id, Action<bool, Turn> done) =>
-        Enqueue(new Change(id, (latest, _) => latest, done) { KeepsAlias = _ => false });
+        Enqueue(new Change(id, (latest, _) => latest, done) { KeepsAlias = false });
 
     void Enqueue(Change change)
     {
@@ -80,7 +80,7 @@ sealed class InstanceWriter(SlotTable slots, IRowWriter writer, WriteOrder order
         Uid[] rows = [.. slots.Objects.Every(name).OrderBy(row => !row.NameConflict).Select(row => row.Uid)];
         var isNew = rows.Length == 0;
         var isOnlyAliasLeft = after is null && slots.Instances.Spellings.AliasOf(change.Id) is not null;
-        var dropsAlias = isOnlyAliasLeft && !change.KeepsAlias(change.Id);
+        var dropsAlias = isOnlyAliasLeft && !change.KeepsAlias;
 
         if (ReferenceEquals(before, after) && !dropsAlias) Finish(false, turn);
         else if (isOnlyAliasLeft && !dropsAlias)

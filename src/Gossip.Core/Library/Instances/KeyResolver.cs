@@ -2,35 +2,72 @@ using Gossip.Core.Locks;
 using Gossip.Core.Membership;
 using Gossip.Core.State;
 using Gossip.Core.Tables.Instances;
+using Gossip.Core.Turns;
 
 namespace Gossip.Core.Instances;
 
 /// <summary>
 /// Decides which stored key a spelling means. The exact spelling comes first, because release 0.5 made an instance for each one.
 /// </summary>
-sealed class KeyResolver(InstanceIndex instances, GroupRecords records, IMemberList members)
+sealed class KeyResolver(InstanceIndex instances, StateRouter state, IMemberList members)
 {
-    public string Resolve(string set, string key, KeyFormat format)
+    /// <param name="done">Given the stored key, or why that is unknown. Called at once unless partitions must be asked.</param>
+    public void Resolve(string set, string key, KeyFormat format, Turn turn, Action<string, string?, Turn> done)
     {
-        if (Exists(InstanceId.Of(set, key))) return key;
-        if (instances.Spellings.FindAlias(set, key) is { } alias) return alias.Key;
-        if (KeySpellings.Canonical(key, format) is not { } canonical || HasOlderHost()) return key;
-        if (Exists(InstanceId.Of(set, canonical))) return canonical;
+        // The first pass only collects the spellings that it depends on.
+        HashSet<string> unknown = [];
+        var resolved = Resolve(set, key, format, id => HasRecord(id) || Collect(id));
+        if (unknown.Count == 0) done(resolved, null, turn);
+        else
+            state.Client.Find(unknown, turn, (found, error, later) =>
+                done(Resolve(set, key, format, id => HasRecord(id) || found.Contains(GroupOf(id))), error, later));
 
-        // The state of a stopped instance is known only by the hash of its key.
-        var stored = instances.Spellings.FindKey(set, canonical)
-            ?? KeySpellings.Usual(canonical, format).FirstOrDefault(spelling => HasState(InstanceId.Of(set, spelling)));
-        return stored ?? canonical;
+        bool Collect(InstanceId id)
+        {
+            if (state.Host.Layout.IsPartitioned) unknown.Add(GroupOf(id));
+            return false;
+        }
     }
 
     /// <summary>The same id, unless it is that of an alias.</summary>
     public InstanceId Resolve(InstanceId id) => FindAlias(id) is { } alias ? InstanceId.Of(id.Set, alias.Key) : id;
 
-    public bool HasState(InstanceId id) => records.Copy(LockNames.Instance + id.Hash) is not null;
+    /// <summary>Whether a stopped instance's alias must stay, because it may lead to a state.</summary>
+    public void NeedsAlias(InstanceId id, Turn turn, Action<bool> done)
+    {
+        var mustAsk = state.Host.Layout.IsPartitioned && instances.Spellings.AliasOf(id) is not null && !HasRecord(id);
+        if (mustAsk) state.Client.Find([GroupOf(id)], turn, (found, error, _) => done(found.Count > 0 || error is not null));
+        else done(state.Host.Layout.IsPartitioned || HasRecord(id));
+    }
 
-    KeyAlias? FindAlias(InstanceId id) => instances.Spellings.FindAlias(id) is { } alias && !Exists(id) ? alias : null;
+    string Resolve(string set, string key, KeyFormat format, Func<InstanceId, bool> hasState)
+    {
+        var exact = InstanceId.Of(set, key);
+        if (instances.Find(exact) is not null) return key;
 
-    bool Exists(InstanceId id) => instances.Find(id) is not null || HasState(id);
+        var other = instances.Spellings.FindAlias(set, key)?.Key ?? FindOther(set, key, format, hasState);
+        return other == key || hasState(exact) ? key : other;
+    }
+
+    string FindOther(string set, string key, KeyFormat format, Func<InstanceId, bool> hasState)
+    {
+        if (KeySpellings.Canonical(key, format) is not { } canonical || HasOlderHost()) return key;
+        var id = InstanceId.Of(set, canonical);
+        if (instances.Find(id) is not null || hasState(id)) return canonical;
+
+        // The state of a stopped instance is known only by the hash of its key.
+        var stored = instances.Spellings.FindKey(set, canonical)
+            ?? KeySpellings.Usual(canonical, format).FirstOrDefault(spelling => hasState(InstanceId.Of(set, spelling)));
+        return stored ?? canonical;
+    }
+
+    /// <summary>In the per-key layout.</summary>
+    bool HasRecord(InstanceId id) => state.Host.Records.Copy(GroupOf(id)) is not null;
+
+    static string GroupOf(InstanceId id) => LockNames.Instance + id.Hash;
+
+    KeyAlias? FindAlias(InstanceId id) =>
+        instances.Spellings.FindAlias(id) is { } alias && instances.Find(id) is null && !HasRecord(id) ? alias : null;
 
     /// <summary>It would start a second instance under the client's spelling, which would then hide the first.</summary>
     bool HasOlderHost()

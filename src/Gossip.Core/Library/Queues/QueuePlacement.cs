@@ -56,7 +56,8 @@ sealed record QueuePlacement(QueueSpec Spec, QueuePeer[][] Shards, NodeId[] Near
         var eligible = bids.FindAll(bid => bid.Bid.Tier != BidTier.Rejected);
         if (bids.TrueForAll(bid => bid.Member.Supports(Protocol.StateHandover))) eligible = eligible.ConvertAll(SlowBeforeStopping);
         var nearby = Nearest(bids, spec.Shards > 1 ? MaxNearbyOfShards : MaxNearby).Union(Nearest(eligible, MaxNearby));
-        return new QueuePlacement(spec, Assign(spec, eligible), [.. nearby], [.. bids], hasOldHosts) { IsPaused = host.IsPaused(queue) };
+        var homes = Assign(spec, eligible, countsAges: bids.TrueForAll(bid => bid.Member.Supports(Protocol.HostAges)));
+        return new QueuePlacement(spec, homes, [.. nearby], [.. bids], hasOldHosts) { IsPaused = host.IsPaused(queue) };
 
         // A handover can make its receiver's disk slow. The queue must not then go back to the hosts that are stopping.
         CopyCandidate SlowBeforeStopping(CopyCandidate one)
@@ -73,7 +74,7 @@ sealed record QueuePlacement(QueueSpec Spec, QueuePeer[][] Shards, NodeId[] Near
     /// <summary>
     /// Rendezvous hashing with bounded loads: among equal bids, a host that has its share of shards or copies comes last.
     /// </summary>
-    static QueuePeer[][] Assign(QueueSpec spec, List<CopyCandidate> bids)
+    static QueuePeer[][] Assign(QueueSpec spec, List<CopyCandidate> bids, bool countsAges)
     {
         if (bids.Count == 0) return [[]];
         var best = bids.Min(bid => bid.Bid.Order);
@@ -83,7 +84,10 @@ sealed record QueuePlacement(QueueSpec Spec, QueuePeer[][] Shards, NodeId[] Near
         for (var shard = 0; shard < shards.Length; shard++)
         {
             var owner = CopyCandidate.InOrder(Ranked(owned, spec.Shards), []).First();
-            var others = Ranked(copied, spec.Shards * (spec.Copies - 1)).Where(bid => bid.Member.Id != owner.Member.Id);
+            CopyCandidate[] ranked = [.. Ranked(copied, spec.Shards * (spec.Copies - 1))];
+            var others = countsAges
+                ? HostAges.PreferOtherHalf(ranked, owner.Member.Id)
+                : ranked.Where(bid => bid.Member.Id != owner.Member.Id);
             CopyCandidate[] homes = [owner, .. CopyCandidate.InOrder(others, [owner.Zone]).Take(spec.Copies - 1)];
             foreach (var (index, home) in homes.Index())
             {

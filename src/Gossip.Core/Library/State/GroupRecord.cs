@@ -23,6 +23,11 @@ sealed record GroupRecord(long Token, long Epoch, ulong Claimant, LogPoint Floor
     /// <summary>Until the state is first opened: the epochs of the copies that a deleted state of this name may have left.</summary>
     public EpochRange Deleted { get; init; }
 
+    /// <summary>Of a partition: the name of the claimant's host. Other groups are found by their locks.</summary>
+    public string? Owner { get; init; }
+
+    public NodeId? OwnerId => Owner is null ? null : NodeId.Of(Owner);
+
     public bool Lists(NodeId node) => Array.Exists(InSync, holder => holder.Id == node);
 }
 

@@ -21,13 +21,16 @@ sealed class GroupRecords(TextRegisters registers, Catalog objects)
     const int MaxTextBytes = RegisterState.ValueMost - 160;
 
     const string Prefix = "gossip-state.";
-    const int ShardsPerRegister = 64;
+    const int ShardsPerRegister = 64, SetPartitionsPerRegister = 8;
 
     /// <summary>A quarter of a cluster's registers. Each has room for 120 to 200 records, by the length of the hosts' names.</summary>
     const ulong InstanceRegisters = 1024;
 
     static readonly ObjectName[] InstanceNames =
         [.. Enumerable.Range(0, (int)InstanceRegisters).Select(number => NameOf(FormattableString.Invariant($"instances.r{number}")))];
+
+    static readonly ObjectName[] PartitionNames =
+        [.. Enumerable.Range(0, Partitions.ForInstances).Select(number => NameOf(FormattableString.Invariant($"partitions.r{number}")))];
 
     /// <summary>Of each register with an open update: the changes for the next.</summary>
     readonly Dictionary<ObjectName, List<RecordUpdate>> waiting = [];
@@ -54,6 +57,11 @@ sealed class GroupRecords(TextRegisters registers, Catalog objects)
 
     public void Update(string group, Func<GroupRecord, GroupRecord?> change, Turn turn, Action<GroupRecord, string?, Turn> done) =>
         Update(RegisterOf(group), [new RecordUpdate(group, change, done)], turn);
+
+    /// <summary>As the voters have it.</summary>
+    /// <param name="done">Given the records, or why the voters did not respond.</param>
+    public void Read(ObjectName register, Turn turn, Action<RecordTable, string?, Turn> done) =>
+        registers.Update(register, (_, _) => null, turn, (result, later) => done(RecordTable.Parse(result.Text), result.Error, later));
 
     /// <summary>All in one write.</summary>
     public void Update(ObjectName register, List<RecordUpdate> batch, Turn turn)
@@ -109,6 +117,7 @@ sealed class GroupRecords(TextRegisters registers, Catalog objects)
 
     public static ObjectName RegisterOf(string group)
     {
+        if (Partitions.IsPartition(group)) return PartitionRegisterOf(group);
         if (LockNames.IsOfInstance(group) && group.AsSpan().Count('/') == 1)
             return InstanceNames[StableHash.Of(group.AsSpan(LockNames.Instance.Length)) % InstanceRegisters];
         return NameOf(group.Split('/') switch
@@ -121,6 +130,15 @@ sealed class GroupRecords(TextRegisters registers, Catalog objects)
 
     /// <summary>What ranks the hosts for a group's copies. The instances of one register go to the same ones, and move together.</summary>
     public static string PlacementKey(string group) => LockNames.IsOfInstance(group) ? RegisterOf(group).Name : group;
+
+    /// <summary>Owners on different hosts compete for a shared register, so only sets share them: there can be hundreds of sets.</summary>
+    static ObjectName PartitionRegisterOf(string partition)
+    {
+        var number = Partitions.NumberOf(partition);
+        return Partitions.SetOf(partition) is { } set
+            ? NameOf(FormattableString.Invariant($"{set}.p{number / SetPartitionsPerRegister}"))
+            : PartitionNames[number % Partitions.ForInstances];
+    }
 
     /// <summary>Outside the namespaces that users edit.</summary>
     static ObjectName NameOf(string name) => new(LeaseKind.Kind, "kube-system", Prefix + name);

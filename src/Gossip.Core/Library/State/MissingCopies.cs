@@ -4,7 +4,7 @@ using Gossip.Core.Primitives;
 
 namespace Gossip.Core.State;
 
-/// <summary>Finds the states of instances that too few staying hosts have. It reads only the gossiped records, on every node.</summary>
+/// <summary>Finds the states of instances in the per-key layout that too few staying hosts have. It reads the gossiped records.</summary>
 sealed class MissingCopies(StateHost host)
 {
     /// <param name="Groups">Those that need another copy.</param>
@@ -41,8 +41,7 @@ sealed class MissingCopies(StateHost host)
     public void CheckHealth(List<HealthProblem> problems)
     {
         if (shortages.Values.Sum(shortage => shortage.Single) is > 0 and var count)
-            problems.Add(new HealthProblem(StateHealth.SingleCopy, $"the state of {count} instances lacks a confirmed second copy. "
-                + (host.Holders.Needed > 1 ? "Stop no host until it is repaired" : "Start a second host")));
+            problems.Add(StateHealth.LacksCopy($"the state of {count} instances lacks", host.Holders.Needed));
     }
 
     void Scan(ObjectName register, int expected)

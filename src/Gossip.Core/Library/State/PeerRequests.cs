@@ -69,6 +69,13 @@ sealed class PeerRequests(Action<OpenRequest, Turn> send)
             pageBytes = Math.Max(pageBytes / 8 * 7, response.Entries.Sum(entry => entry.Size) + (2 * SmallBytes));
     }
 
+    /// <summary>The peer has the request, so its silence counts from now.</summary>
+    public void OnPending(OpenRequest request, Instant now)
+    {
+        FreeWindow(request);
+        request.LastSend = request.FirstSend = (0, now);
+    }
+
     /// <summary>Responses come in order, so the wait for one begins with the response before it.</summary>
     public Instant WaitsSince((long Place, Instant At) sent) =>
         lastResponse.Place < sent.Place && lastResponse.At > sent.At ? lastResponse.At : sent.At;
@@ -103,6 +110,10 @@ sealed class PeerRequests(Action<OpenRequest, Turn> send)
         request.Bytes = 0;
     }
 
-    int SizeOf(OpenRequest request) =>
-        request.Message.Step == StateStep.Read ? pageBytes : request.Message.Entries.Sum(entry => entry.Size);
+    int SizeOf(OpenRequest request) => request.Message switch
+    {
+        { Step: StateStep.Read } => pageBytes,
+        { Call: { } call } => call.Operations.Sum(operation => operation.Size),
+        var message => message.Entries.Sum(entry => entry.Size),
+    };
 }

@@ -8,7 +8,7 @@ namespace Gossip.Core.State;
 /// <summary>The text of one register: a line for each <see cref="GroupRecord"/>, and one for the states that were deleted.</summary>
 sealed class RecordTable
 {
-    const string DeletedWord = "deleted";
+    const string DeletedWord = "deleted", OwnerPrefix = "by:";
 
     /// <summary>The group, its five numbers, its role, and the rest of the line.</summary>
     const int MaxWords = 8;
@@ -36,7 +36,8 @@ sealed class RecordTable
     /// <param name="record">With epoch 0, it deletes the group's.</param>
     public void Set(string group, GroupRecord record, WallTime now)
     {
-        if (deleted.First == 0 && LockNames.IsOfInstance(group)) deleted = new EpochRange(FirstEpoch(record, now), 0);
+        var needsRange = LockNames.IsOfInstance(group) || record.Epoch == 0;
+        if (deleted.First == 0 && needsRange) deleted = new EpochRange(FirstEpoch(record, now), 0);
         if (record.Epoch > 0) records[group] = record;
         if (record.Epoch == 0 && records.Remove(group, out var last))
             deleted = deleted with { End = Math.Max(deleted.End, last.Epoch + 1) };
@@ -58,13 +59,14 @@ sealed class RecordTable
             if (count < MaxWords - 1) continue;
 
             var group = line[words[0]].ToString();
-            if (!LockNames.IsOfGroup(group)) continue;
+            if (!LockNames.IsOfGroup(group) && !Partitions.IsPartition(group)) continue;
             var names = count == MaxWords ? line[words[7]] : [];
             if (!known.TryGetValue(names, out var holders)) known[names] = holders = ParseHolders(names.ToString());
             var floor = new LogPoint(Number(line[words[4]]), Number(line[words[5]]));
             table.records[group] = new GroupRecord(Number(line[words[1]]), Number(line[words[2]]), Hex(line[words[3]]), floor, holders)
             {
                 IsImporting = line[words[6]] is "importing",
+                Owner = line[words[6]].StartsWith(OwnerPrefix) ? line[words[6]][OwnerPrefix.Length..].ToString() : null,
             };
         }
         return table;
@@ -79,7 +81,7 @@ sealed class RecordTable
         {
             if (text.Length > 0) text.Append('\n');
             text.Append(culture, $"{group} {record.Token} {record.Epoch} {record.Claimant:x} {record.Floor.Epoch} {record.Floor.Seq}");
-            text.Append(record.IsImporting ? " importing" : " owned");
+            text.Append(record.Owner is { } owner ? $" {OwnerPrefix}{owner}" : record.IsImporting ? " importing" : " owned");
             foreach (var holder in record.InSync) text.Append(culture, $" {holder.Name}@{holder.Start:x}");
         }
         return text.ToString();
@@ -87,7 +89,7 @@ sealed class RecordTable
 
     long FirstEpoch(GroupRecord added, WallTime now)
     {
-        // Release 0.4.0 has written these.
+        // Release 0.4.0 has written these, or they are of shards, which only a migration deletes.
         if (records.Count > 0) return records.Values.Min(one => one.Floor.Epoch > 0 ? one.Floor.Epoch : one.Epoch);
 
         // A first record that is open already was claimed through a register that is lost.

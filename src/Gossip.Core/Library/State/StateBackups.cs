@@ -5,11 +5,17 @@ using Gossip.Core.Turns;
 
 namespace Gossip.Core.State;
 
-/// <summary>An export is a recovery that seals nothing. An import is an owner that ends once it has opened its epoch.</summary>
-sealed class StateBackups(StateHost host)
+/// <summary>
+/// An export is a recovery that seals nothing. An import is a call to a partition, or else an owner that ends once it has opened its epoch.
+/// </summary>
+sealed class StateBackups(StateHost host, PartitionClient client, MigrationSweep migration)
 {
     /// <summary>An import may have to outwait a dead host first.</summary>
     static readonly TimeSpan Timeout = 3 * StateHost.Timeout;
+
+    static readonly StateFailed HasMoved = new(StateFailure.Unavailable, "it has just been migrated into a partition. Try again");
+
+    static readonly StateFailed Overtaken = new(StateFailure.Unavailable, "another host has opened it during the restore. Try again");
 
     /// <param name="Advance">Returns the outcome once there is one.</param>
     sealed record Transfer(RequestId Id, Instant Deadline, Func<Turn, Reply?> Advance, Func<string> Why, Action<Turn> End);
@@ -18,38 +24,47 @@ sealed class StateBackups(StateHost host)
 
     public bool IsIdle => transfers.Count == 0;
 
+    /// <summary>A state that moved during the backup could be in neither of its groups when that is read.</summary>
+    public void List(RequestId id, Turn turn) => Begin(id, _ =>
+    {
+        var isMigrating = (host.Layout.IsPartitioned || host.Layout.MaySwitch) && migration.Count > 0;
+        return isMigrating ? null : new StateGroups([.. host.Records.Copies().Select(record => record.Key).Order(StringComparer.Ordinal)]);
+    }, () => $"{migration.Count} states are still being migrated into partitions. Try again, and see the health check", _ => { }, turn);
+
     public void Export(RequestId id, string group, Turn turn) => host.Records.Update(group, _ => null, turn, (record, error, later) =>
     {
-        if (error is not null)
-        {
-            later.Reply(id, new StateFailed(StateFailure.Unavailable, error));
-            return;
-        }
-        var recovery = new StateRecovery(group, epoch: 0, record, host, host.FlushSoon);
-        Begin(id, now =>
-        {
-            recovery.Advance(now);
-            return recovery.Entries is { } entries ? new StateResult([.. entries])
-                : recovery.IsLost ? new StateFailed(StateFailure.Lost, recovery.Why)
-                : null;
-        }, () => recovery.Why, _ => recovery.Cancel(), later);
+        var mayHaveMoved = error is null && record.Epoch == 0 && Partitions.Includes(group);
+        if (mayHaveMoved) host.Layout.Read(later, (unknown, last) => Export(id, group, record, unknown, last));
+        else Export(id, group, record, error, later);
     });
 
     public void Import(RequestId id, ImportState import, GroupRules rules, Turn turn)
     {
-        var owner = NewOwner();
-        Begin(id, now =>
+        StateOwner? owner = null;
+        KeyRestore? restore = null;
+        Begin(id, Advance, () => restore?.Why ?? owner!.Why, now => owner?.Close(now), turn);
+
+        Reply? Advance(Turn now)
         {
-            if (owner.Stage == OwnerStage.Closed) owner = NewOwner(now);
+            // Its successor may have found the imported copy and gone on from there, so another attempt could undo later writes.
+            if (owner is { Stage: OwnerStage.Closed, HasRecovered: true }) return Overtaken;
+            if (owner is { Stage: OwnerStage.Closed }) owner = null;
+            if (restore is not null || (owner is null && host.Layout.Takes(import.Group)))
+            {
+                // The wire takes numbers of up to 62 bits.
+                restore ??= new KeyRestore(import.Entries, client.CallerFor(import.Group, (long)(host.NewToken() >> 3)), host.FlushSoon);
+                restore.Advance(now);
+                return restore.Outcome;
+            }
+
+            if (owner is null)
+            {
+                owner = new StateOwner(import.Group, null, rules, host, (_, later) => host.FlushSoon(later)) { Imported = import.Entries };
+                owner.Open(now);
+            }
+
             owner.Flush(now);
             return owner.IsOpen ? StateResult.Empty : null;
-        }, () => owner.Why, now => owner.Close(now), turn);
-
-        StateOwner NewOwner(Turn? now = null)
-        {
-            var next = new StateOwner(import.Group, null, rules, host, (_, later) => host.FlushSoon(later)) { Imported = import.Entries };
-            next.Open(now ?? turn);
-            return next;
         }
     }
 
@@ -64,6 +79,25 @@ sealed class StateBackups(StateHost host)
             transfer.End(turn);
             turn.Reply(transfer.Id, outcome);
         }
+    }
+
+    void Export(RequestId id, string group, GroupRecord record, string? error, Turn turn)
+    {
+        var hasMoved = host.Layout.IsPartitioned && Partitions.Includes(group);
+        if (error is not null || hasMoved)
+        {
+            turn.Reply(id, error is null ? HasMoved : new StateFailed(StateFailure.Unavailable, error));
+            return;
+        }
+
+        var recovery = new StateRecovery(group, epoch: 0, record, host, host.FlushSoon);
+        Begin(id, now =>
+        {
+            recovery.Advance(now);
+            return recovery.Entries is { } entries ? new StateResult([.. entries])
+                : recovery.IsLost ? new StateFailed(StateFailure.Lost, recovery.Why)
+                : null;
+        }, () => recovery.Why, _ => recovery.Cancel(), turn);
     }
 
     void Begin(RequestId id, Func<Turn, Reply?> advance, Func<string> why, Action<Turn> end, Turn turn)

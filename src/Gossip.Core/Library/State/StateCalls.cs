@@ -15,10 +15,10 @@ sealed record ListState(string Group, long Token, string Prefix, string? After) 
 /// <summary>The caller has checked the sizes of keys, values and the batch.</summary>
 sealed record WriteState(string Group, long Token, StateEntry[] Changes) : StateCall(Group, Token);
 
-/// <summary>Answered by <see cref="StateGroups"/>, from this node's gossiped copy of the records.</summary>
+/// <summary>Answered by <see cref="StateGroups"/>, from this node's gossiped copy of the records. It waits for a migration.</summary>
 sealed record ListStateGroups : DisklessRequest;
 
-/// <summary>On any node: all entries of a group, as of one moment after the request.</summary>
+/// <summary>On any node: all entries of a group that has a record, such as a partition, as of one moment after the request.</summary>
 sealed record ExportState(string Group) : DisklessRequest;
 
 /// <summary>On any node: replaces all entries of a group. Its owner gets a <see cref="StateTaken"/>.</summary>
@@ -41,6 +41,12 @@ sealed record StateGroups(string[] Names) : Reply;
 sealed record StateResult(StateEntry[] Entries, bool HasMore = false) : Reply
 {
     public static readonly StateResult Empty = new([]);
+
+    public static StateResult PageOf(IEnumerable<StateEntry> entries)
+    {
+        var page = StateEntry.Page(entries);
+        return new StateResult(page, HasMore: entries.Skip(page.Length).Any());
+    }
 }
 
 enum StateFailure : byte
@@ -57,6 +63,9 @@ enum StateFailure : byte
 }
 
 sealed record StateFailed(StateFailure Failure, string Message) : Reply;
+
+/// <summary>The call was not executed, because its state belongs in a partition now.</summary>
+sealed record StateMoved : Reply;
 
 /// <summary>Somebody else has opened the state, so the run must end and give up its lock.</summary>
 sealed record StateTaken(string Group, long Token) : HostEvent;

@@ -6,8 +6,8 @@ namespace Gossip.Core.State;
 
 /// <summary>Makes an owner without a lock give way to any other, and share its writes with the rest of its register.</summary>
 /// <param name="Epoch">The record's, when the repair was planned.</param>
-/// <param name="Batch">Takes its updates of the record.</param>
-sealed record RepairTerms(long Epoch, List<RecordUpdate> Batch);
+/// <param name="Batch">Takes its updates of the record. Null to write each at once.</param>
+sealed record RepairTerms(long Epoch, List<RecordUpdate>? Batch);
 
 /// <summary>An owner's hold on its group's record. It takes a new epoch, and writes the record only while that is the latest.</summary>
 /// <param name="token">Of the owner's lock; null for an import or a repair.</param>
@@ -16,6 +16,7 @@ sealed class StateClaim(string group, long? token, RepairTerms? repair, StateHos
     static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(250);
 
     readonly ulong claimant = host.NewToken();
+    readonly string? owner = Partitions.IsPartition(group) ? host.Self.Name : null;
     Instant? since;
     Instant retryAt;
     long leastEpoch;
@@ -51,36 +52,51 @@ sealed class StateClaim(string group, long? token, RepairTerms? repair, StateHos
             if (IsAnothers(record, isAgain) || (record.IsImporting && waitsForImport)) return null;
             // Tokens grow even when all records are lost, so an epoch is not used twice then either.
             var epoch = Math.Max(Math.Max(record.Epoch + 1, leastEpoch), token ?? 0);
-            if (record.Epoch == 0 && LockNames.IsOfInstance(group)) epoch = Math.Max(epoch, FirstEpoch(record.Deleted, now));
+            var beginsByClock = LockNames.IsOfInstance(group) || owner is not null;
+            if (record.Epoch == 0 && beginsByClock) epoch = Math.Max(epoch, FirstEpoch(record.Deleted, now));
             var isImporting = token is null && repair is null;
-            return record with { Token = token ?? record.Token, Epoch = epoch, Claimant = claimant, IsImporting = isImporting };
+            var claimed = record with { Token = token ?? record.Token, Epoch = epoch, Claimant = claimant };
+            return claimed with { IsImporting = isImporting, Owner = owner };
         }, turn, (record, error, later) =>
         {
-            (isClaiming, Error, retryAt) = (false, error, later.Monotonic + RetryAfter);
+            // A partition looks for records after the switch. So either it finds this new one, or this host finds the switch.
+            var mayBeOverlooked = error is null && record.InSync is [] && Partitions.Includes(group);
+            if (mayBeOverlooked) host.Layout.Read(later, (unknown, last) => OnClaimed(record, unknown, last));
+            else OnClaimed(record, error, later);
+        });
+
+        void OnClaimed(GroupRecord record, string? error, Turn later)
+        {
+            isClaiming = false;
+            retryAt = RetryAt(error, later);
+            Error = error;
             if (error is null && record.Claimant == claimant) (Epoch, Found, retryAt) = (record.Epoch, record, default);
             else if (error is null) IsLost = IsAnothers(record, isAgain);
             wake(later);
-        });
+        }
     }
 
     /// <param name="done">Told whether it was stored. If not, it may still be.</param>
     public void Write(LogPoint floor, CopyHolder[] inSync, Turn turn, Action<bool, Turn> done)
     {
-        var mine = new GroupRecord(Found.Token, Epoch, claimant, floor, inSync);
+        var mine = new GroupRecord(Found.Token, Epoch, claimant, floor, inSync) { Owner = owner };
         Check.That(floor.Epoch == Epoch);
         Update(record => record.Epoch <= mine.Epoch && !IsAnothers(record, isAgain: true) ? mine : null, turn,
             (record, error, later) =>
             {
-                Error = error;
-                if (error is not null) retryAt = later.Monotonic + RetryAfter;
+                if (error is not null) retryAt = RetryAt(error, later);
                 else IsLost |= record.Claimant != claimant;
+                Error = error;
                 done(error is null && !IsLost, later);
             });
     }
 
+    /// <summary>A first error is mostly a conflict with another record's write, and calls may be waiting.</summary>
+    Instant RetryAt(string? error, Turn turn) => error is not null && Error is null ? turn.Monotonic : turn.Monotonic + RetryAfter;
+
     void Update(Func<GroupRecord, GroupRecord?> change, Turn turn, Action<GroupRecord, string?, Turn> done)
     {
-        if (repair is null) host.Records.Update(group, change, turn, done);
+        if (repair?.Batch is null) host.Records.Update(group, change, turn, done);
         else repair.Batch.Add(new RecordUpdate(group, change, done));
     }
 

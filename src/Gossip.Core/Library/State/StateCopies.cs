@@ -57,25 +57,38 @@ sealed class StateCopies(string group, GroupRules rules, StateClaim claim, State
         : links.Where(link => named.Contains(link) || link.Point is not null).Select(link => link.Confirmed)
             .DefaultIfEmpty(long.MaxValue).Min();
 
+    /// <summary>Of a partition: the hosts for the copy, best first. Other groups go by their hosts' bids.</summary>
+    public Member[]? Partners
+    {
+        get;
+        set
+        {
+            field = value;
+            chosenAt = null;
+        }
+    }
+
+    /// <summary>The host whose copy is level, or is the recorded one.</summary>
+    public NodeId Partner => (wanted is { Point: not null } ? wanted : recorded)?.Peer.Id ?? NodeId.None;
+
+    /// <summary>A new copy is on its way.</summary>
+    public bool IsSending => wanted is { Point: null };
+
+    public Member? Wanted => wanted?.Peer;
+
+    public void Avoid(NodeId node, Instant now) => avoided[node] = now + AvoidFor;
+
     /// <summary>Before the first change, so that a peer with the same copy needs no snapshot.</summary>
     public void Choose(LogPoint from, Turn turn)
     {
         var maxSilence = host.Members.Timeout(wanted is { IsInstalling: true } ? MaxPageTime : MaxSilence);
         var isSilent = wanted?.WaitsSince is { } since && turn.Monotonic - since >= maxSilence;
-        if (isSilent) avoided[wanted!.Peer.Id] = turn.Monotonic + AvoidFor;
+        if (isSilent) Avoid(wanted!.Peer.Id, turn.Monotonic);
         if (chosenAt == host.Auction.Version && !isSilent && wanted?.IsBroken != true) return;
         chosenAt = host.Auction.Version;
         if (wanted is { IsTooLarge: true }) tooOld.Add(wanted.Peer.Id);
         if (NeedsUpgrade) tooOld.RemoveWhere(node => host.Members.Find(node) is not { IsLive: true, Level: < Protocol.StateHandover });
-        var candidates = host.Auction.Candidates(GroupRecords.PlacementKey(group), rules, Protocol.Groups)
-            .Where(one => one.Member.Id != host.Members.Self && !tooOld.Contains(one.Member.Id))
-            .Select(one => turn.Monotonic < avoided.GetValueOrDefault(one.Member.Id) ? Avoided(one)
-                : one with { Rank = IsCurrent(one.Member.Id) ? 0 : one.Rank | 1 });
-
-        // An older host would stop without handing an instance's state over.
-        var best = CopyCandidate.InOrder(candidates, [host.Auction.ZoneOf(host.Members.Self)])
-            .OrderBy(one => one.Bid.Tier).ThenBy(one => LockNames.IsOfInstance(group) && !one.Member.Supports(Protocol.Instances))
-            .FirstOrDefault().Member;
+        var best = Partners is null ? BestBidder(turn.Monotonic) : FirstPartner(turn.Monotonic);
         wanted = best is null ? null
             : links.Find(link => !link.IsBroken && link.Peer.Id == best.Id && link.Peer.Incarnation.Boot == best.Incarnation.Boot)
                 ?? new StateLink(group, claim.Epoch, best, from, host, wake);
@@ -134,6 +147,23 @@ sealed class StateCopies(string group, GroupRules rules, StateClaim claim, State
             links.Remove(link);
         }
     }
+
+    Member? BestBidder(Instant now)
+    {
+        var bids = host.Auction.Candidates(GroupRecords.PlacementKey(group), rules, Protocol.Groups);
+        var candidates = HostAges.PreferOtherHalf(bids, host.Members.Self).Where(one => !tooOld.Contains(one.Member.Id))
+            .Select(one => now < avoided.GetValueOrDefault(one.Member.Id) ? Avoided(one)
+                : one with { Rank = IsCurrent(one.Member.Id) ? 0 : one.Rank | 1 });
+
+        // An older host would stop without handing an instance's state over.
+        return CopyCandidate.InOrder(candidates, [host.Auction.ZoneOf(host.Members.Self)])
+            .OrderBy(one => one.Bid.Tier).ThenBy(one => LockNames.IsOfInstance(group) && !one.Member.Supports(Protocol.Instances))
+            .FirstOrDefault().Member;
+    }
+
+    Member? FirstPartner(Instant now) => Partners!
+        .OrderBy(one => avoided.TryGetValue(one.Id, out var until) && now < until ? until.Ticks : 0)
+        .Select(one => host.Members.Find(one.Id)).FirstOrDefault(one => one is { IsLive: true });
 
     /// <summary>A copy stays where it is among equal bids.</summary>
     bool IsCurrent(NodeId node) => wanted is null ? claim.Found.Lists(node) : wanted.Peer.Id == node;

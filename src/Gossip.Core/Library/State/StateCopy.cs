@@ -17,6 +17,7 @@ sealed class StateCopy(string group, OwnRecords records, Action<long> onGrowth)
     // Most copies are never listed and rarely change, and a host can have 100,000 of them.
     SortedSet<string>? sortedKeys;
     List<(string Key, ReadOnlyMemory<byte> Value)>? unsaved;
+    readonly bool isPartition = Partitions.IsPartition(group);
     LogPoint saved;
     long frozenEpoch = -1;
     (long Epoch, ulong[] Starts) sources = (0, []);
@@ -38,6 +39,12 @@ sealed class StateCopy(string group, OwnRecords records, Action<long> onGrowth)
     public long Sealed { get; private set; }
 
     public long Bytes { get; private set; }
+
+    /// <summary>How many a partition holds.</summary>
+    public int States { get; private set; }
+
+    /// <summary>The groups whose state it holds.</summary>
+    public IEnumerable<string> Groups => isPartition ? values.Keys.Where(Partitions.IsHeader) : [group];
 
     SortedSet<string> SortedKeys => sortedKeys ??= new SortedSet<string>(values.Keys, StringComparer.Ordinal);
 
@@ -73,8 +80,12 @@ sealed class StateCopy(string group, OwnRecords records, Action<long> onGrowth)
 
     public StateEntry? Find(string key) => values.TryGetValue(key, out var value) ? new StateEntry(key, value) : null;
 
+    /// <summary>See <see cref="ListState"/>.</summary>
+    public IEnumerable<StateEntry> List(string prefix, string? after) =>
+        From(after is null ? prefix : after + '\0').TakeWhile(entry => entry.Key.StartsWith(prefix, StringComparison.Ordinal));
+
     /// <summary>In order, from this key on.</summary>
-    public IEnumerable<StateEntry> From(string first) => SortedKeys.Max is { } last && string.CompareOrdinal(first, last) <= 0
+    IEnumerable<StateEntry> From(string first) => SortedKeys.Max is { } last && string.CompareOrdinal(first, last) <= 0
         ? SortedKeys.GetViewBetween(first, last).Select(key => new StateEntry(key, values[key]))
         : [];
 
@@ -89,7 +100,7 @@ sealed class StateCopy(string group, OwnRecords records, Action<long> onGrowth)
 
     /// <summary>By how many bytes the changes would grow it.</summary>
     public long Growth(StateEntry[] changes) => changes.Reverse().DistinctBy(change => change.Key)
-        .Sum(change => (long)(change.Value.IsEmpty ? 0 : change.Size) - (Find(change.Key)?.Size ?? 0));
+        .Sum(change => (long)SizeOf(change) - SizeOf(Find(change.Key)));
 
     public void Append(StateEntry[] changes, LogPoint to)
     {
@@ -129,6 +140,9 @@ sealed class StateCopy(string group, OwnRecords records, Action<long> onGrowth)
         saved = Point;
     }
 
+    int SizeOf(StateEntry? entry) =>
+        entry is not { Value.IsEmpty: false } stored ? 0 : isPartition ? Partitions.SizeOf(stored) : stored.Size;
+
     void Change(StateEntry change)
     {
         Set(change);
@@ -139,7 +153,8 @@ sealed class StateCopy(string group, OwnRecords records, Action<long> onGrowth)
     void Set(StateEntry change)
     {
         var before = Find(change.Key);
-        var growth = (change.Value.IsEmpty ? 0 : change.Size) - (before?.Size ?? 0);
+        var growth = SizeOf(change) - SizeOf(before);
+        if (isPartition && Partitions.IsHeader(change.Key)) States += (change.Value.IsEmpty ? 0 : 1) - (before is null ? 0 : 1);
         Bytes += growth;
         onGrowth(growth);
         if (change.Value.IsEmpty)

@@ -29,12 +29,12 @@ readonly record struct StateEntry(string Key, ReadOnlyMemory<byte> Value)
 
     public static StateEntry[] ReadList(ref MessagePackReader reader)
     {
-        var count = Codec.ReadCount(ref reader, 2 * StateLimits.MessageBytes / StateLimits.EntryBytes, "state.entries");
+        var count = Codec.ReadCount(ref reader, 2 * StateLimits.AppendBytes / StateLimits.EntryBytes, "state.entries");
         if (count % 2 != 0) throw Codec.Bad("state.entries", "has a key without a value");
         var entries = new StateEntry[count / 2];
         for (var i = 0; i < entries.Length; i++)
             entries[i] = new StateEntry(
-                Codec.ReadText(ref reader, StateLimits.KeyBytes, "state.key"),
+                Codec.ReadText(ref reader, StateRequest.GroupBytes + StateLimits.KeyBytes, "state.key"),
                 WireBytes.Read(ref reader, StateLimits.ValueBytes).ToArray());
         return entries;
     }

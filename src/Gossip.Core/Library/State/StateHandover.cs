@@ -13,8 +13,9 @@ namespace Gossip.Core.State;
 /// Gets a stopping host's copies to hosts that stay. It needs neither locks nor voters, which may be moving too. The records follow
 /// later, when a state is next opened or repaired.
 /// </summary>
-sealed class StateHandover(StateHost host, StateRouter state, ShardController shards, OwnBids bids, SlotTable slots, InstanceSync instances)
-    : INodePart
+sealed class StateHandover(
+    StateHost host, StateRouter state, PartitionPlacement placement, ShardController shards, OwnBids bids, SlotTable slots,
+    InstanceSync instances) : INodePart
 {
     static readonly Type[] requests = [typeof(HandOverState), typeof(CountStateLeft)];
     static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
@@ -32,6 +33,9 @@ sealed class StateHandover(StateHost host, StateRouter state, ShardController sh
     readonly HashSet<NodeId> stoppedEarlier = []; // looked up only
     HashSet<string> declared = [];
     Instant? replanAt;
+
+    /// <summary>The partitions that needed this host at the last plan, and when that number last changed.</summary>
+    (int Count, Instant Since) partitionsLeft;
     ulong plannedVersion, timers;
     bool isStopping, haveRunsEnded, isDone;
 
@@ -61,6 +65,7 @@ sealed class StateHandover(StateHost host, StateRouter state, ShardController sh
         // This host may exit before it has passed them on. The sender soon hears that it stops.
         if (isStopping) return;
         var bundle = Codec.Read<StateBundle>(message.Body);
+        if (bundle.Pages.Any(page => Partitions.IsPartition(page.Install.Group))) host.Layout.OnSwitched(turn);
         host.Server.OnBundle(message.Sender, bundle, turn);
         foreach (var register in bundle.Pages.Select(page => GroupRecords.RegisterOf(page.Install.Group)).Distinct())
             state.Collect(register, turn);
@@ -119,6 +124,7 @@ sealed class StateHandover(StateHost host, StateRouter state, ShardController sh
     {
         BeginPlan(turn.Monotonic);
         var pending = 0;
+        var partitions = 0;
         List<string> onlyHere = [];
         foreach (var (register, copies) in host.Server.ByRegister)
         {
@@ -131,15 +137,16 @@ sealed class StateHandover(StateHost host, StateRouter state, ShardController sh
                 var kept = isRecorded ? host.Holders.Count(record, HolderStatus.Staying) : 0;
                 if (kept >= Math.Max(1, host.Holders.Needed)) continue;
 
-                var homes = host.Holders.HomesOf(
-                    LockNames.IsOfInstance(copy.Group) ? register.Name : copy.Group, bids.RulesOf(OwnBids.GroupOf(copy.Group)));
+                if (Partitions.IsPartition(copy.Group)) partitions++;
+                var homes = HomesOf(copy.Group);
                 if (isRecorded) homes = OwnShare(homes, record);
                 var delivered = Send(copy, homes, RankOf(record, kept), turn.Monotonic);
                 if (homes is [] ? IsMovedByOlderHost(copy.Group, record) : delivered < homes.Length) pending++;
                 if (isRecorded) kept += host.Holders.Count(record, HolderStatus.Unsuitable);
-                if (kept + delivered == 0 && copy.Bytes > 0) onlyHere.Add(copy.Group);
+                if (kept + delivered == 0 && copy.Bytes > 0) onlyHere.AddRange(copy.Groups);
             }
         }
+        if (partitions != partitionsLeft.Count) partitionsLeft = (partitions, turn.Monotonic);
         foreach (var sender in senders) sender.Flush(turn);
         var unshared = instances.CountUnshared([.. Staying], turn);
         return new StateLeft(Staying.Any() ? pending + unshared : pending, onlyHere, unshared);
@@ -160,6 +167,10 @@ sealed class StateHandover(StateHost host, StateRouter state, ShardController sh
             senders.Remove(sender);
         }
     }
+
+    Member[] HomesOf(string group) => Partitions.IsPartition(group)
+        ? placement.StayingHomesOf(group)
+        : host.Holders.HomesOf(GroupRecords.PlacementKey(group), bids.RulesOf(OwnBids.GroupOf(group)));
 
     /// <summary>Time may run out, so every state gets one safe copy before any gets a second.</summary>
     int RankOf(GroupRecord record, int kept)
@@ -210,6 +221,9 @@ sealed class StateHandover(StateHost host, StateRouter state, ShardController sh
 
     bool WaitsForOwner(StateCopy copy, Instant now)
     {
+        // Owners move their partitions, unless the voters are gone.
+        if (Partitions.IsPartition(copy.Group)) return partitionsLeft.Count == 0 || now < partitionsLeft.Since + OwnerTimeout;
+
         // A run that is stopping can still save.
         if (state.OwnerOf(copy.Group) is not null && !haveRunsEnded) return true;
 
@@ -225,7 +239,7 @@ sealed class StateHandover(StateHost host, StateRouter state, ShardController sh
     /// <summary>An older release takes no bundle. It fetches the states of what it declares, and from 0.4.0 those of instances.</summary>
     bool IsMovedByOlderHost(string group, GroupRecord record)
     {
-        if (host.Holders.Needed == 0 || !record.Lists(host.Members.Self)) return false;
+        if (Partitions.IsPartition(group) || host.Holders.Needed == 0 || !record.Lists(host.Members.Self)) return false;
         return LockNames.IsOfInstance(group)
             ? Staying.Any(one => !one.IsWitness && one.Supports(Protocol.Instances))
             : declared.Contains(OwnBids.GroupOf(group));

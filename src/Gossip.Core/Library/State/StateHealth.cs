@@ -15,10 +15,15 @@ static class StateHealth
     public static void Check(StateOwner[] owners, GroupAuction auction, Instant now, List<HealthProblem> problems)
     {
         Report(Lost, owner => owner.IsLost, owner => $"is lost: {owner.Why}");
-        Report(Unavailable, owner => !owner.IsLost && now - owner.WaitsSince >= MaxWait, owner => $"does not respond: {owner.Why}");
+        Report(Lost, IsMissingPartition, owner => $"is missing: {owner.Why}");
+        Report(Unavailable, IsWaiting, owner => $"does not respond: {owner.Why}");
         Report(SingleCopy, owner => owner.IsSingleCopy && (auction.MissesHosts || owner.NeedsUpgrade), owner => owner.NeedsUpgrade
             ? "has only one copy, because releases before 0.5 cannot take a new copy of over 4 MiB. Upgrade another host"
             : "has only one copy. Start a second host");
+
+        bool IsWaiting(StateOwner owner) => !owner.IsLost && !IsMissingPartition(owner) && now - owner.WaitsSince >= MaxWait;
+
+        static bool IsMissingPartition(StateOwner owner) => owner.IsMissing && !owner.IsLost && Partitions.IsPartition(owner.Group);
 
         void Report(string type, Predicate<StateOwner> isAffected, Func<StateOwner, string> what)
         {
@@ -26,6 +31,11 @@ static class StateHealth
                 problems.Add(new HealthProblem(type, $"{Describe(first.Group, others.Length + 1)} {what(first)}"));
         }
     }
+
+    /// <param name="what">With its verb.</param>
+    /// <param name="hosts">How many could have a copy, up to two.</param>
+    public static HealthProblem LacksCopy(string what, int hosts) =>
+        new(SingleCopy, $"{what} a confirmed second copy. {(hosts > 1 ? "Stop no host until it is repaired" : "Start a second host")}");
 
     public static string Describe(string first, int count) => $"the state of {first}{(count > 1 ? $" and {count - 1} more" : "")}";
 }

@@ -131,5 +131,5 @@ sealed class StateHolders(StateHost host)
         };
     }
 
-    bool IsStopping(Member member) => member.Capacity.IsStopping || (isStopping && member.Id == host.Members.Self);
+    public bool IsStopping(Member member) => member.Capacity.IsStopping || (isStopping && member.Id == host.Members.Self);
 }

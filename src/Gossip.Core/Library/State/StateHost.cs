@@ -8,18 +8,20 @@ namespace Gossip.Core.State;
 
 /// <summary>What the owners of state on one node share. It repeats their requests, and wakes them.</summary>
 sealed class StateHost(
-    NodeConfig config, IMemberList members, GroupAuction auction, GroupRecords groups, StateServer server, OwnRecords log, Outbox outbox)
+    NodeConfig config, IMemberList members, GroupAuction auction, GroupRecords groups, StateServer server, StateLayout layout,
+    OwnRecords log, Outbox outbox)
 {
     /// <summary>Calls, exports and imports fail after this long.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     /// <summary>How often an owner that is not at rest looks at its deadlines.</summary>
-    static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(250);
+    public static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(250);
 
     const ulong Soon = 0, Tick = 1;
 
     readonly SortedDictionary<ulong, OpenRequest> open = [];
     readonly SortedDictionary<NodeId, PeerRequests> peers = [];
+    readonly Dictionary<NodeId, Instant> respondedAt = []; // looked up only
     readonly MessageBatch<StateRequest> requests = new(members, outbox);
     readonly RandomStream random = new RandomStream(outbox.StartId).For("state");
     ulong numbers = outbox.StartId >> 1;
@@ -30,6 +32,7 @@ sealed class StateHost(
     public GroupAuction Auction => auction;
     public GroupRecords Records => groups;
     public StateServer Server => server;
+    public StateLayout Layout => layout;
     public OwnRecords Log => log;
 
     public CopyHolder Self { get; } = new(config.Card.Name, outbox.StartId);
@@ -59,6 +62,18 @@ sealed class StateHost(
         return number;
     }
 
+    /// <summary>Sends a request that has no response, once.</summary>
+    public void Notify(NodeId peer, in StateRequest request, Turn turn) => requests.Add(peer, request, turn);
+
+    public bool HasRespondedLately(NodeId peer, Instant now) =>
+        respondedAt.TryGetValue(peer, out var at) && now - at < KeyCaller.MaxSilence / 2;
+
+    public void OnGone(NodeId peer)
+    {
+        respondedAt.Remove(peer);
+        server.OnGone(peer);
+    }
+
     /// <summary>Since when the peer has owed the response to an open request. Its time in line does not count.</summary>
     public Instant WaitsSince(ulong number) => peers[open[number].Peer].WaitsSince(open[number].FirstSend);
 
@@ -78,7 +93,9 @@ sealed class StateHost(
     public void OnResponse(NodeId sender, in StateResponse response, Turn turn)
     {
         if (open.GetValueOrDefault(response.Number) is not { } request || request.Peer != sender) return;
-        Cancel(response.Number);
+        respondedAt[sender] = turn.Monotonic;
+        if (response.Verdict == StateVerdict.Pending) peers[sender].OnPending(request, turn.Monotonic);
+        else Cancel(response.Number);
         peers[sender].OnResponse(request, response, turn.Monotonic);
         peers[sender].Flush(turn);
         request.Then(response, turn);
@@ -122,7 +139,12 @@ sealed class StateHost(
         if (request.LastSend is not { } sent) return false;
 
         // Streams lose messages only when they break. A page may need seconds on a slow link.
-        var transfer = TimeSpan.FromSeconds(request.Message.Step is StateStep.Read or StateStep.Install ? 4 : 1);
+        var transfer = TimeSpan.FromSeconds(request.Message.Step switch
+        {
+            StateStep.Read or StateStep.Install => 4,
+            StateStep.Call => 2,
+            _ => 1,
+        });
         return now >= peers[request.Peer].WaitsSince(sent) + Timeouts.For(3 * members.RoundTrip(request.Peer), transfer);
     }
 

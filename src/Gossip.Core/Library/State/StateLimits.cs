@@ -17,6 +17,24 @@ static class StateLimits
     /// <summary>A message or page takes whole batches or entries up to this size, and always one.</summary>
     public const int MessageBytes = BatchBytes;
 
+    /// <summary>One change of a partition, whose keys are longer than the app's. A larger one travels as a snapshot.</summary>
+    public const int AppendBytes = 768 << 10;
+
+    /// <summary>Each takes memory, also if it is empty. The instances' partitions together hold about two million.</summary>
+    public const int StatesInPartition = 8192;
+
     /// <summary>Counted for each entry besides its key and value. It also bounds the entries of a message.</summary>
     public const int EntryBytes = 64;
+
+    /// <summary>Null unless a write would exceed a limit.</summary>
+    public static StateFailed? Check(long growth, long stateBytes, long hostBytes)
+    {
+        if (growth <= 0) return null;
+        if (stateBytes + growth > GroupBytes)
+            return new StateFailed(StateFailure.TooLarge, $"it would exceed {GroupBytes >> 20} MiB. Delete keys, or use more shards");
+
+        return hostBytes + growth > HostBytes
+            ? new StateFailed(StateFailure.TooLarge, $"all state on its host would exceed {HostBytes >> 20} MiB. Delete keys, or add hosts")
+            : null;
+    }
 }

@@ -9,7 +9,7 @@ namespace Gossip.Core.State;
 /// <param name="from">Where the owner's copy is now.</param>
 sealed class StateLink(string group, long epoch, Member peer, LogPoint from, StateHost host, Action<Turn> wake)
 {
-    readonly Queue<(StateEntry[] Changes, LogPoint To, long Call)> unsent = [];
+    readonly Queue<(StateEntry[] Changes, int Bytes, LogPoint To, long Call)> unsent = [];
     LogPoint sent = from;
     StateEntry[]? snapshot;
     int offset;
@@ -42,7 +42,7 @@ sealed class StateLink(string group, long epoch, Member peer, LogPoint from, Sta
 
     public void Append(StateEntry[] changes, LogPoint to, long call)
     {
-        if (!IsBroken) unsent.Enqueue((changes, to, call));
+        if (!IsBroken) unsent.Enqueue((changes, changes.Sum(change => change.Size), to, call));
     }
 
     /// <param name="calls">The owner's latest call.</param>
@@ -50,6 +50,9 @@ sealed class StateLink(string group, long epoch, Member peer, LogPoint from, Sta
     {
         if (host.Members.Find(peer.Id) is not { IsLive: true } now || now.Incarnation.Boot != peer.Incarnation.Boot) Close();
         if (IsBroken || request is not null || (Confirmed >= calls && unsent.Count == 0)) return;
+
+        // Only a snapshot can take several messages, and still be applied at once.
+        if (snapshot is null && unsent.TryPeek(out var first) && first.Bytes > StateLimits.AppendBytes) TakeSnapshot();
         if (snapshot is not null)
         {
             var page = new StateRequest(StateStep.Install, group, epoch) { To = sent, Offset = offset, Total = snapshot.Length };
@@ -58,7 +61,7 @@ sealed class StateLink(string group, long epoch, Member peer, LogPoint from, Sta
         }
         var (append, bytes) = (new StateRequest(StateStep.Append, group, epoch) { After = sent }, 0);
         List<StateEntry> changes = [];
-        while (unsent.TryPeek(out var next) && (bytes += next.Changes.Sum(change => change.Size)) <= StateLimits.MessageBytes)
+        while (unsent.TryPeek(out var next) && ((bytes += next.Bytes) <= StateLimits.MessageBytes || sent == append.After))
         {
             changes.AddRange(unsent.Dequeue().Changes);
             sent = next.To;
@@ -84,6 +87,15 @@ sealed class StateLink(string group, long epoch, Member peer, LogPoint from, Sta
         });
     }
 
+    void TakeSnapshot()
+    {
+        var own = host.Server.CopyOf(group);
+        snapshot = own.Snapshot();
+        offset = 0;
+        sent = own.Point;
+        unsent.Clear();
+    }
+
     /// <summary>Release 0.4.0 logs a new copy as one record, with the group's name in each key.</summary>
     bool CanStore(StateEntry[] entries)
     {
@@ -99,10 +111,8 @@ sealed class StateLink(string group, long epoch, Member peer, LogPoint from, Sta
         if (SupersededBy > 0 || (start ??= response.Start) != response.Start) Close();
         else if (response.Verdict == StateVerdict.Mismatch)
         {
-            var own = host.Server.CopyOf(group);
-            (snapshot, offset, sent) = (own.Snapshot(), 0, own.Point);
-            unsent.Clear();
-            IsTooLarge = response.Point == default && !CanStore(snapshot);
+            TakeSnapshot();
+            IsTooLarge = response.Point == default && !CanStore(snapshot!);
             if (IsTooLarge) Close();
         }
         else if (response.Point == message.To) (snapshot, Point, Confirmed) = (null, message.To, Math.Max(Confirmed, covers));

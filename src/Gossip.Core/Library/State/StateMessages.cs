@@ -15,6 +15,12 @@ enum StateStep : byte
     /// <summary>Take a page of a snapshot, which replaces the copy once it is complete.</summary>
     Install,
     Append,
+
+    /// <summary>To the owner of a partition: execute the <see cref="StateRequest.Call"/>.</summary>
+    Call,
+
+    /// <summary>To the host of a run, whose token is in place of the epoch: a restore has replaced its state. It has no response.</summary>
+    Revoke,
 }
 
 /// <summary>To a host that keeps, or is to keep, a copy of a state. The response follows once its disk has the outcome.</summary>
@@ -39,11 +45,13 @@ readonly record struct StateRequest(StateStep Step, string Group, long Epoch, ul
 
     public StateEntry[] Entries { get; init; } = [];
 
+    public KeyRequest? Call { get; init; }
+
     public static MessageKind Kind => MessageKind.StateRequest;
 
     public static void Write(ref MessagePackWriter writer, in StateRequest message)
     {
-        writer.WriteArrayHeader(Fields);
+        writer.WriteArrayHeader(message.Call is null ? Fields : Fields + 1);
         writer.Write((byte)message.Step);
         writer.Write(message.Group);
         writer.Write(message.Epoch);
@@ -53,13 +61,14 @@ readonly record struct StateRequest(StateStep Step, string Group, long Epoch, ul
         writer.Write(message.Offset);
         writer.Write(message.Total);
         StateEntry.WriteList(ref writer, message.Entries);
+        message.Call?.Write(ref writer);
     }
 
     public static StateRequest Read(ref MessagePackReader reader)
     {
         var fields = Codec.ReadArray(ref reader, Fields, nameof(StateRequest));
         var request = new StateRequest(
-            (StateStep)Codec.ReadUpTo(ref reader, (ulong)StateStep.Append, "state.step"),
+            (StateStep)Codec.ReadUpTo(ref reader, (ulong)StateStep.Revoke, "state.step"),
             Codec.ReadText(ref reader, GroupBytes, "state.group"), LogPoint.ReadNumber(ref reader), reader.ReadUInt64())
         {
             After = LogPoint.Read(ref reader),
@@ -68,12 +77,15 @@ readonly record struct StateRequest(StateStep Step, string Group, long Epoch, ul
             Total = ReadCount(ref reader),
             Entries = StateEntry.ReadList(ref reader),
         };
-        Codec.SkipRest(ref reader, fields - Fields);
+        var hasCall = request.Step == StateStep.Call;
+        if (hasCall) request = request with { Call = KeyRequest.Read(ref reader) };
+        if (hasCall && Partitions.Of(request.Call!.Group) != request.Group) throw Codec.Bad("state.group", "is another partition");
+        Codec.SkipRest(ref reader, fields - Fields - (hasCall ? 1 : 0));
         return request;
     }
 
     public static int ReadCount(ref MessagePackReader reader) =>
-        (int)Codec.ReadUpTo(ref reader, StateLimits.GroupBytes / StateLimits.EntryBytes, "state.count");
+        (int)Codec.ReadUpTo(ref reader, int.MaxValue, "state.count");
 }
 
 /// <summary>The numbers are on the wire.</summary>
@@ -86,6 +98,12 @@ enum StateVerdict : byte
 
     /// <summary>The copy is sealed at a later epoch, which is that of the response's point.</summary>
     Superseded,
+
+    /// <summary>The owner of a partition is still working on the call, and will respond again.</summary>
+    Pending,
+
+    /// <summary>The last response to a call.</summary>
+    Finished,
 }
 
 /// <param name="Start">Names the sender's process. A restarted host may have another disk, or an older one.</param>
@@ -102,18 +120,23 @@ readonly record struct StateResponse(ulong Number, ulong Start, StateVerdict Ver
     /// <inheritdoc cref="StateCopy.Sources"/>
     public ulong[] Sources { get; init; } = [];
 
+    /// <summary>Of a <see cref="StateStep.Call"/>.</summary>
+    public KeyResponse? Outcome { get; init; }
+
     public static MessageKind Kind => MessageKind.StateResponse;
 
     public static void Write(ref MessagePackWriter writer, in StateResponse message)
     {
-        writer.WriteArrayHeader(message.Sources is [] ? Fields : Fields + 1);
+        var extra = message.Outcome is not null ? 2 : message.Sources is not [] ? 1 : 0;
+        writer.WriteArrayHeader(Fields + extra);
         writer.Write(message.Number);
         writer.Write(message.Start);
         writer.Write((byte)message.Verdict);
         message.Point.Write(ref writer);
         writer.Write(message.Total);
         StateEntry.WriteList(ref writer, message.Entries);
-        if (message.Sources is not []) StatePage.WriteSources(ref writer, message.Sources);
+        if (extra > 0) StatePage.WriteSources(ref writer, message.Sources);
+        message.Outcome?.Write(ref writer);
     }
 
     public static StateResponse Read(ref MessagePackReader reader)
@@ -121,13 +144,15 @@ readonly record struct StateResponse(ulong Number, ulong Start, StateVerdict Ver
         var fields = Codec.ReadArray(ref reader, Fields, nameof(StateResponse));
         var response = new StateResponse(
             reader.ReadUInt64(), reader.ReadUInt64(),
-            (StateVerdict)Codec.ReadUpTo(ref reader, (ulong)StateVerdict.Superseded, "state.verdict"), LogPoint.Read(ref reader))
+            (StateVerdict)Codec.ReadUpTo(ref reader, (ulong)StateVerdict.Finished, "state.verdict"), LogPoint.Read(ref reader))
         {
             Total = StateRequest.ReadCount(ref reader),
             Entries = StateEntry.ReadList(ref reader),
             Sources = fields > Fields ? StatePage.ReadSources(ref reader) : [],
         };
-        if (fields > Fields) Codec.SkipRest(ref reader, fields - Fields - 1);
+        var hasOutcome = response.Verdict >= StateVerdict.Pending;
+        if (hasOutcome) response = response with { Outcome = KeyResponse.Read(ref reader) };
+        if (fields > Fields) Codec.SkipRest(ref reader, fields - Fields - (hasOutcome ? 2 : 1));
         return response;
     }
 }

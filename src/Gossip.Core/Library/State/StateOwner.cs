@@ -1,4 +1,5 @@
 using Gossip.Core.Groups;
+using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Turns;
@@ -14,32 +15,30 @@ enum OwnerStage : byte { Unused, Claiming, Recovering, Serving, Closed }
 /// </summary>
 sealed class StateOwner
 {
-    /// <param name="Id">Null for a change that the owner makes by itself.</param>
-    sealed record Call(RequestId? Id, Instant Deadline)
+    /// <param name="Reply">Null for a change that the owner makes by itself.</param>
+    sealed record Call(Action<Reply, Turn>? Reply, Instant Deadline)
     {
         public long Number { get; init; }
         public LogPoint Point { get; init; }
         public Reply Result { get; init; } = StateResult.Empty;
-
-        public void Reply(Reply reply, Turn turn)
-        {
-            if (Id is { } id) turn.Reply(id, reply);
-        }
     }
+
+    public static readonly StateFailed LostDuringCall = new(StateFailure.Unavailable, "this run has lost it during the call");
 
     readonly StateHost host;
     readonly GroupRules rules;
     readonly StateClaim claim;
     readonly bool isRepair;
     readonly Action<Turn> wake;
-    readonly Queue<(Call Call, StateCall Request)> waiting = [];
+    readonly Queue<(Call Call, Func<Reply> Execute)> waiting = [];
     readonly Queue<Call> unconfirmed = [];
     StateRecovery? recovery;
     StateCopies? copies;
+    Member[]? partners;
     LogPoint durable, saved;
     long calls, recordedEpoch;
 
-    /// <param name="token">Of the lock; null for an import or a repair.</param>
+    /// <param name="token">Of the lock; null for an import, a repair or a partition.</param>
     public StateOwner(
         string group, long? token, GroupRules rules, StateHost host, Action<StateOwner, Turn> wake, RepairTerms? repair = null)
     {
@@ -57,8 +56,27 @@ sealed class StateOwner
 
     public OwnerStage Stage { get; private set; }
 
+    /// <summary>It has closed because its state belongs in a partition now. Its run goes on there.</summary>
+    public bool HasMoved { get; private set; }
+
+    /// <summary>Of a partition: a call waits for it to open.</summary>
+    public bool IsAwaited { get; set; }
+
+    /// <summary>Of a partition: a restore waits for it to open, and makes up for a loss.</summary>
+    public bool IsRestored { get; set; }
+
+    /// <summary>Of a partition: the silent host that it is taken over from.</summary>
+    public NodeId Silent { get; set; }
+
+    /// <inheritdoc cref="StateCopies.Partner"/>
+    public NodeId Partner => copies?.Partner ?? NodeId.None;
+
+    /// <inheritdoc cref="StateCopies.IsSending"/>
+    public bool IsSending => Stage == OwnerStage.Serving && copies!.IsSending;
+
     public bool IsOpen => copies is { IsOpen: true };
 
+    public bool HasRecovered => copies is not null;
     public bool IsSingleCopy => copies is { IsSingle: true };
 
     /// <inheritdoc cref="StateCopies.NeedsUpgrade"/>
@@ -83,7 +101,9 @@ sealed class StateOwner
 
     public bool IsAtRest => Stage is OwnerStage.Unused or OwnerStage.Closed || (copies is { IsAtRest: true } && WaitsSince is null);
 
-    StateCopy Copy => field ??= host.Server.CopyOf(Group);
+    public StateCopy Copy => field ??= host.Server.CopyOf(Group);
+
+    bool MustMove => host.Layout.IsPartitioned && Partitions.Includes(Group);
 
     /// <summary>The state exists, so its copies must be looked after even if the code does not use it.</summary>
     public void Open(Turn turn)
@@ -101,10 +121,38 @@ sealed class StateOwner
 
     public void OnRecordMissing() => copies?.OnRecordMissing();
 
-    public void OnCall(RequestId id, StateCall request, Turn turn)
+    /// <inheritdoc cref="StateCopies.Partners"/>
+    public void SetPartners(Member[] hosts, Turn turn)
     {
-        waiting.Enqueue((new Call(id, turn.Monotonic + StateHost.Timeout), request));
+        partners = hosts;
+        if (Stage != OwnerStage.Serving) return;
+
+        var before = copies!.Wanted;
+        copies.Partners = hosts;
+        copies.Choose(Copy.Point, turn);
+        if (!ReferenceEquals(copies.Wanted, before) || copies.IsSending) wake(turn);
+    }
+
+    public void OnCall(StateCall request, Turn turn, Action<Reply, Turn> reply) => Submit(() => Execute(request), turn, reply);
+
+    /// <param name="execute">Reads the <see cref="Copy"/>, and may call <see cref="Append"/>.</param>
+    /// <param name="reply">Given the result once all copies have confirmed it, or a failure.</param>
+    public void Submit(Func<Reply> execute, Turn turn, Action<Reply, Turn> reply)
+    {
+        if (Stage == OwnerStage.Closed)
+        {
+            reply(NotOwner(Group), turn);
+            return;
+        }
+
+        waiting.Enqueue((new Call(reply, turn.Monotonic + StateHost.Timeout), execute));
         Open(turn);
+    }
+
+    public void Append(StateEntry[] changes)
+    {
+        Copy.Append(changes, new LogPoint(claim.Epoch, Copy.Point.Seq + 1));
+        copies!.Append(changes, Copy.Point, calls);
     }
 
     public void Flush(Turn turn)
@@ -117,12 +165,13 @@ sealed class StateOwner
         if (claim.IsLost || Stage == OwnerStage.Closed || isHandedOver || Copy.IsRemoved)
         {
             Close(turn);
-            if (Token is { } token) turn.Signal(new StateTaken(Group, token));
+            if (Token is { } token && !HasMoved) turn.Signal(new StateTaken(Group, token));
             return;
         }
-        if (Stage == OwnerStage.Claiming) Claim(turn);
-        if (Stage == OwnerStage.Recovering) Recover(turn);
+        if (Stage == OwnerStage.Claiming && !MustMove) Claim(turn);
+        if (Stage == OwnerStage.Recovering && !MustMove) Recover(turn);
         if (Stage == OwnerStage.Serving) Serve(turn);
+        if (MustMove && unconfirmed.Count == 0) Close(turn);
         TimeOut(turn);
         WaitsSince = IsOpen && waiting.Count + unconfirmed.Count == 0 ? null : WaitsSince ?? turn.Monotonic;
     }
@@ -131,11 +180,11 @@ sealed class StateOwner
     {
         if (Stage == OwnerStage.Closed) return;
         Stage = OwnerStage.Closed;
+        HasMoved = MustMove;
         recovery?.Cancel();
         copies?.Close(turn);
-        while (waiting.TryDequeue(out var next)) next.Call.Reply(NotOwner(Group), turn);
-        while (unconfirmed.TryDequeue(out var call))
-            call.Reply(new StateFailed(StateFailure.Unavailable, "this run has lost it during the call"), turn);
+        while (waiting.TryDequeue(out var next)) next.Call.Reply!(HasMoved ? new StateMoved() : NotOwner(Group), turn);
+        while (unconfirmed.TryDequeue(out var call)) call.Reply?.Invoke(LostDuringCall, turn);
     }
 
     public static StateFailed NotOwner(string group) => new(StateFailure.NotOwner, $"this run no longer owns {group}");
@@ -157,26 +206,25 @@ sealed class StateOwner
         claim.Advance(turn);
         if (claim.Epoch == 0) return;
         Stage = OwnerStage.Recovering;
-        recovery = new StateRecovery(Group, claim.Epoch, claim.Found, host, wake)
-        {
-            // Nobody waits for a state without an owner, so a standing AcceptLoss is no reason to give it up.
-            AcceptsLoss = host.Config.AcceptsLoss && !isRepair,
-            IsLossConfirmed = Imported is not null || host.Losses.IsAccepted(claim.Found),
-            Since = isRepair ? host.Holders.ChangedAt : null,
-        };
+        recovery = new StateRecovery(Group, claim.Epoch, claim.Found, host, wake) { Since = isRepair ? host.Holders.ChangedAt : null };
     }
 
     void Recover(Turn turn)
     {
-        recovery!.Advance(turn);
+        // While nobody waits for a state, a standing AcceptLoss is no reason to give it up.
+        recovery!.AcceptsLoss = host.Config.AcceptsLoss && (!isRepair || IsAwaited);
+        recovery.IsLossConfirmed = Imported is not null || IsRestored || host.Losses.IsAccepted(claim.Found);
+        recovery.Advance(turn);
         while (recovery.IsLost && recovery.Entries is null && waiting.TryDequeue(out var next))
-            next.Call.Reply(new StateFailed(StateFailure.Lost, recovery.Why), turn);
+            next.Call.Reply!(new StateFailed(StateFailure.Lost, recovery.Why), turn);
         if (recovery.Entries is not { } entries) return;
         Check.That(Copy.Sealed == claim.Epoch && recovery.Point.Epoch < claim.Epoch);
         if (Imported is not null) Copy.Replace(Imported, LogPoint.Unknown);
         else if (Copy.Point != recovery.Point) Copy.Replace(entries, recovery.Point);
         recovery.Cancel();
         (recovery, Stage, copies) = (null, OwnerStage.Serving, new StateCopies(Group, rules, claim, host, wake));
+        copies.Partners = partners;
+        if (Silent != NodeId.None) copies.Avoid(Silent, turn.Monotonic);
         copies.Choose(Copy.Point, turn);
         Append([]);
         copies.Acknowledged = Copy.Point;
@@ -185,10 +233,10 @@ sealed class StateOwner
     void Serve(Turn turn)
     {
         copies!.Choose(Copy.Point, turn);
-        while (IsOpen && waiting.TryDequeue(out var next))
+        while (IsOpen && !MustMove && waiting.TryDequeue(out var next))
         {
             calls++;
-            var result = Execute(next.Request);
+            var result = next.Execute();
             unconfirmed.Enqueue(next.Call with { Number = calls, Point = Copy.Point, Result = result });
         }
         if (copies.HasDropped)
@@ -206,29 +254,13 @@ sealed class StateOwner
     Reply Execute(StateCall call)
     {
         if (call is GetState get) return Copy.Find(get.Key) is { } entry ? new StateResult([entry]) : StateResult.Empty;
-        if (call is ListState list)
-        {
-            var matches = Copy.From(list.After is null ? list.Prefix : list.After + '\0')
-                .TakeWhile(entry => entry.Key.StartsWith(list.Prefix, StringComparison.Ordinal));
-            var page = StateEntry.Page(matches);
-            return new StateResult(page, HasMore: matches.Skip(page.Length).Any());
-        }
+        if (call is ListState list) return StateResult.PageOf(Copy.List(list.Prefix, list.After));
+
         var changes = ((WriteState)call).Changes;
-        var growth = Copy.Growth(changes);
-        if (growth > 0 && Copy.Bytes + growth > StateLimits.GroupBytes)
-            return new StateFailed(
-                StateFailure.TooLarge, $"it would exceed {StateLimits.GroupBytes >> 20} MiB. Delete keys, or use more shards");
-        if (growth > 0 && host.Server.Bytes + growth > StateLimits.HostBytes)
-            return new StateFailed(
-                StateFailure.TooLarge, $"all state on this host would exceed {StateLimits.HostBytes >> 20} MiB. Delete keys, or add hosts");
+        if (StateLimits.Check(Copy.Growth(changes), Copy.Bytes, host.Server.Bytes) is { } tooLarge) return tooLarge;
+
         Append(changes);
         return StateResult.Empty;
-    }
-
-    void Append(StateEntry[] changes)
-    {
-        Copy.Append(changes, new LogPoint(claim.Epoch, Copy.Point.Seq + 1));
-        copies!.Append(changes, Copy.Point, calls);
     }
 
     void Save(Turn turn)
@@ -251,7 +283,7 @@ sealed class StateOwner
             Check.That(Copy.Sealed == claim.Epoch && call.Point >= copies.Acknowledged);
             unconfirmed.Dequeue();
             (copies.Acknowledged, WaitsSince) = (call.Point, null);
-            call.Reply(call.Result, turn);
+            call.Reply?.Invoke(call.Result, turn);
         }
     }
 
@@ -260,6 +292,6 @@ sealed class StateOwner
         while (waiting.TryPeek(out var next) && turn.Monotonic >= next.Call.Deadline) Fail(waiting.Dequeue().Call);
         while (unconfirmed.TryPeek(out var next) && turn.Monotonic >= next.Deadline) Fail(unconfirmed.Dequeue());
 
-        void Fail(Call call) => call.Reply(StateHost.TimedOut(Why), turn);
+        void Fail(Call call) => call.Reply?.Invoke(StateHost.TimedOut(Why), turn);
     }
 }

@@ -49,10 +49,10 @@ sealed class StateRecovery(string group, long epoch, GroupRecord record, StateHo
     public Instant? Since { get; set; }
 
     /// <summary>Whether it may go on without acknowledged writes.</summary>
-    public bool AcceptsLoss { get; init; }
+    public bool AcceptsLoss { get; set; }
 
     /// <summary>The operator has accepted this very loss, by its code or by a restore.</summary>
-    public bool IsLossConfirmed { get; init; }
+    public bool IsLossConfirmed { get; set; }
 
     public void Advance(Turn turn)
     {

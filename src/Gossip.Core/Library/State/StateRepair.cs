@@ -9,7 +9,8 @@ using Gossip.Core.Turns;
 namespace Gossip.Core.State;
 
 /// <summary>
-/// Keeps two copies of the state of instances that do not run. Each register has one host that repairs it. That host takes no locks:
+/// Keeps two copies of the state of instances that do not run, until the cluster has switched to partitions.
+/// Each register has one host that repairs it. That host takes no locks:
 /// an instance that wakes meanwhile claims a later epoch, which ends the repair.
 /// </summary>
 sealed class StateRepair(StateHost host, MissingCopies copies, SlotTable slots, VoterBook voters) : INodePart
@@ -40,11 +41,12 @@ sealed class StateRepair(StateHost host, MissingCopies copies, SlotTable slots, 
         .Where(register => host.Holders.HomesOf(register.Name, GroupRules.None) is [var first, ..] && first.Id == host.Members.Self);
 
     /// <summary>A voter's handover has a deadline, and each write in between is one more for the next voters to copy.</summary>
-    bool IsPaused => voters.List is not { } list || list.Ids.Any(HandsOver);
+    bool IsPaused => host.Layout.IsPartitioned || voters.List is not { } list || list.Ids.Any(HandsOver);
 
     /// <summary>The states that this host has yet to repair, or that new runs are about to.</summary>
     public int CountPending(Instant now)
     {
+        if (host.Layout.IsPartitioned) return 0;
         copies.Refresh(now);
         var waitsForOwners = host.Holders.IsFailingOver(now);
         return OwnRegisters.SelectMany(register => copies.Shortages[register].Groups)

@@ -11,74 +11,117 @@ using Gossip.Core.Wire;
 namespace Gossip.Core.State;
 
 /// <summary>
-/// Gives each hold of a singleton's or shard's lock a <see cref="StateOwner"/>, and routes calls and messages. At rest it sends nothing
-/// and sets no timer.
+/// Routes the calls of each hold of a group's lock: to a <see cref="StateOwner"/> on this host, or to the group's partition. It also routes
+/// the messages and timers of state. At rest it sends nothing and sets no timer.
 /// </summary>
-sealed class StateRouter(StateHost host, LockClient locks, OwnBids bids, Catalog objects, bool isDamaged)
-    : INodePart, IMemberObserver, IRowObserver
+sealed class StateRouter : INodePart, IMemberObserver, IRowObserver
 {
     static readonly Type[] requests =
     [
         typeof(GetState), typeof(ListState), typeof(WriteState), typeof(ListStateGroups), typeof(ExportState), typeof(ImportState),
     ];
 
-    readonly SortedDictionary<string, (LockTicket Ticket, StateOwner Owner)> owners = new(StringComparer.Ordinal);
+    sealed record Hold(LockTicket Ticket, StateOwner Owner)
+    {
+        public KeyCaller? Caller { get; set; }
+    }
+
+    readonly StateHost host;
+    readonly LockClient locks;
+    readonly OwnBids bids;
+    readonly Catalog objects;
+    readonly bool isDamaged;
+    readonly MigrationSweep migration;
+    readonly StateBackups backups;
+    readonly SortedDictionary<string, Hold> holds = new(StringComparer.Ordinal);
     readonly HashSet<StateOwner> dirty = [], restless = [];
-    readonly StateBackups backups = new(host);
     ulong placedAt;
+    bool isSynced;
+
+    public StateRouter(StateHost host, PartitionPlacement placement, LockClient locks, OwnBids bids, Catalog objects, bool isDamaged)
+    {
+        this.host = host;
+        this.locks = locks;
+        this.bids = bids;
+        this.objects = objects;
+        this.isDamaged = isDamaged;
+        Client = new PartitionClient(host, placement);
+        Owners = new PartitionOwners(host, placement);
+        migration = new MigrationSweep(host, Owners, new UnrecordedCopies(host, Client));
+        backups = new StateBackups(host, Client, migration);
+    }
 
     public ReadOnlySpan<MessageKind> Messages => [MessageKind.StateRequest, MessageKind.StateResponse];
-
     public ReadOnlySpan<NodeTimerKind> Timers => [NodeTimerKind.StateDue];
-
     public ReadOnlySpan<Type> Questions => requests;
 
     public StateHost Host => host;
+    public PartitionClient Client { get; }
+    public PartitionOwners Owners { get; }
 
-    IEnumerable<StateOwner> InUse => owners.Values.Select(held => held.Owner).Where(owner => owner.Stage != OwnerStage.Unused);
+    IEnumerable<StateOwner> InUse =>
+        holds.Values.Select(held => held.Owner).Where(owner => owner.Stage != OwnerStage.Unused && !owner.HasMoved);
 
     /// <summary>Told of each register whose gossiped copy has changed; null if one was removed.</summary>
     public Action<ObjectName?>? RegisterChanged { get; set; }
 
-    /// <summary>The states that lack a copy, and whose owners are making one or are about to.</summary>
+    /// <summary>The states whose owners are making a copy, or that lack one and are about to get an owner.</summary>
     public int CountCopying(Instant now)
     {
-        var groups = InUse.Where(owner => owner.IsCopying).Select(owner => owner.Group);
+        var groups = InUse.Where(owner => owner.IsCopying && host.Records.Copy(owner.Group) is { InSync: not [] })
+            .Select(owner => owner.Group);
         if (host.Holders.IsFailingOver(now) && !bids.All.IsEmpty)
             groups = groups.Union(
                 from copies in host.Server.ByRegister.Values
                 where copies is [var first, ..] && bids.All.ContainsKey(OwnBids.GroupOf(first.Group))
                 from copy in copies
-                where copy.Point != default
+                where copy.Point != default && host.Records.Copy(copy.Group) is { InSync: not [] } record
+                    && host.Holders.Count(record, HolderStatus.Staying) < host.Holders.Needed
                 select copy.Group);
-        return groups.Count(group => host.Records.Copy(group) is { InSync: not [] } record
-            && host.Holders.Count(record, HolderStatus.Staying) < host.Holders.Needed);
+        return groups.Count();
     }
 
     /// <summary>Null unless a run on this host holds the group's lock.</summary>
-    public StateOwner? OwnerOf(string group) => owners.GetValueOrDefault(group).Owner;
+    public StateOwner? OwnerOf(string group) => holds.GetValueOrDefault(group)?.Owner;
 
-    public void Start(Turn turn) => host.Server.Start(isDamaged, turn);
+    /// <summary>Deletes a state from its partition. The earlier calls of a run on this host go first, and its later ones fail.</summary>
+    public void Delete(string group, long token, Turn turn, Action<Reply, Turn> done)
+    {
+        var held = holds.GetValueOrDefault(group);
+        var caller = held?.Ticket.Token == token ? CallerOf(held) : Client.CallerFor(group, token);
+        caller.Delete(turn, done);
+    }
+
+    public void Start(Turn turn)
+    {
+        host.Layout.Start(turn);
+        host.Server.Start(isDamaged, turn);
+    }
 
     public void OnSynced(Turn turn)
     {
+        isSynced = true;
+        host.Layout.OnSynced(turn);
+        Owners.OnSynced();
         foreach (var register in host.Records.Registers) OnRegister(register, turn);
     }
 
     public void OnLock(LockTicket ticket, Turn turn)
     {
         var group = ticket.Name;
-        if (owners.TryGetValue(group, out var held) && (held.Ticket == ticket || ticket.Status == LockStatus.Held))
+        if (holds.TryGetValue(group, out var held) && (held.Ticket == ticket || ticket.Status == LockStatus.Held))
         {
-            owners.Remove(group);
+            holds.Remove(group);
             if (held.Owner.IsMissing) host.Losses.OnMissing(group, held.Owner.Why);
             held.Owner.Close(turn);
+            held.Caller?.Close(turn);
             if (host.Server.Find(group) is { } copy)
                 host.Server.Collect(copy, host.Records.CopiesIn(GroupRecords.RegisterOf(group))[group], turn);
         }
+
         if (ticket.Status != LockStatus.Held) return;
         var owner = new StateOwner(group, ticket.Token, bids.RulesOf(OwnBids.GroupOf(group)), host, Wake);
-        owners[group] = (ticket, owner);
+        holds[group] = new Hold(ticket, owner);
         if (host.Records.Copy(group) is not null) owner.Open(turn);
     }
 
@@ -87,10 +130,20 @@ sealed class StateRouter(StateHost host, LockClient locks, OwnBids bids, Catalog
         if (change.Kind != RowKind.Object || (change.After ?? change.Before)?[Fields.Strong] is null) return;
         if (change.After is not null)
         {
-            if (objects.Find(change.Uid) is { } stored && GroupRecords.IsRegister(stored.Name)) OnRegister(stored.Name, turn);
+            var name = objects.Find(change.Uid)?.Name;
+            if (name == StateLayout.Register)
+            {
+                host.Layout.OnRegister(turn);
+                Client.WakeAll(turn);
+            }
+
+            if (name is { } register && GroupRecords.IsRegister(register)) OnRegister(register, turn);
             return;
         }
+
         RegisterChanged?.Invoke(null);
+        migration.OnRegister(null);
+        Owners.OnRecordsLost(turn);
         foreach (var owner in InUse.Where(owner => host.Records.Copy(owner.Group) is null))
         {
             owner.OnRecordMissing();
@@ -100,16 +153,19 @@ sealed class StateRouter(StateHost host, LockClient locks, OwnBids bids, Catalog
 
     public void OnMember(in MemberChange change, Turn turn)
     {
-        if (change.After is not { IsLive: true }) host.Server.OnGone(change.Node);
+        if (change.After is not { IsLive: true }) host.OnGone(change.Node);
     }
 
     public void OnSettled(Turn turn)
     {
+        Client.OnSettled(turn);
+        Owners.OnSettled(turn);
+        if (isSynced) migration.OnSettled(turn);
         host.Holders.Flush(turn);
         host.SendMessages(turn);
         if (placedAt == host.Auction.Version) return;
         placedAt = host.Auction.Version;
-        if (owners.Count == 0) return;
+        if (holds.Count == 0) return;
         foreach (var owner in InUse) Wake(owner, turn);
     }
 
@@ -117,19 +173,15 @@ sealed class StateRouter(StateHost host, LockClient locks, OwnBids bids, Catalog
     {
         switch (question)
         {
-            case StateCall call when owners.TryGetValue(call.Group, out var held) && held.Ticket.Token == call.Token
-                && held.Owner.Stage != OwnerStage.Closed && locks.Holds(held.Ticket, turn.Monotonic):
-                held.Owner.OnCall(id, call, turn);
-                break;
             case StateCall call:
-                turn.Reply(id, StateOwner.NotOwner(call.Group));
+                Call(id, call, turn);
                 break;
             case ListStateGroups:
                 // Only backups and restores ask. They go on, because the seeds may name hosts that were never started.
                 if (host.Members.Authority.State == AuthorityState.Unjoined)
                     turn.Note(new NodeNote(NoteLevel.Warning, "BackupBeforeJoin", host.Self.Name,
                         "has not joined a cluster, so its backups and restores cover only its own data: check the seeds"));
-                turn.Reply(id, new StateGroups([.. host.Records.Copies().Select(record => record.Key).Order(StringComparer.Ordinal)]));
+                backups.List(id, turn);
                 break;
             case ExportState export:
                 backups.Export(id, export.Group, turn);
@@ -147,9 +199,15 @@ sealed class StateRouter(StateHost host, LockClient locks, OwnBids bids, Catalog
             host.OnResponse(message.Sender, Codec.Read<StateResponse>(message.Body), turn);
             return;
         }
+
         var request = Codec.Read<StateRequest>(message.Body);
-        host.Server.OnRequest(message.Sender, request, turn);
-        if (owners.TryGetValue(request.Group, out var held)) Wake(held.Owner, turn); // Its copy may be sealed now.
+        var isPartition = Partitions.IsPartition(request.Group);
+        if (isPartition) host.Layout.OnSwitched(turn);
+
+        var held = isPartition ? null : holds.GetValueOrDefault(request.Group);
+        if (request.Step == StateStep.Call) Owners.OnCall(message.Sender, request, turn);
+        else if (request.Step != StateStep.Revoke) OnCopyRequest(message.Sender, request, held, turn);
+        else if (held?.Ticket.Token == request.Epoch) CallerOf(held).OnTaken(turn);
     }
 
     public void OnTimer(NodeTimer timer, Turn turn)
@@ -162,13 +220,20 @@ sealed class StateRouter(StateHost host, LockClient locks, OwnBids bids, Catalog
             owner.Flush(turn);
             _ = owner.IsAtRest ? restless.Remove(owner) : restless.Add(owner);
         }
+
         backups.Flush(turn);
-        if (restless.Count > 0 || !backups.IsIdle) host.TickLater(turn);
+        Owners.Flush(isTick, turn);
+        Client.Flush(isTick, turn);
+        var isAtRest = restless.Count == 0 && backups.IsIdle && Owners.IsIdle && Client.IsIdle;
+        if (!isAtRest) host.TickLater(turn);
     }
 
     public void CheckHealth(List<HealthProblem> problems, Now now)
     {
-        if (owners.Count > 0) StateHealth.Check([.. InUse], host.Auction, now.Monotonic, problems);
+        StateHealth.Check([.. InUse, .. Owners.All.Select(owner => owner.Replica)], host.Auction, now.Monotonic, problems);
+        Owners.CheckHealth(problems);
+        migration.CheckHealth(problems);
+        host.Layout.CheckHealth(problems);
         host.Losses.CheckHealth(problems, now.Monotonic);
     }
 
@@ -177,13 +242,60 @@ sealed class StateRouter(StateHost host, LockClient locks, OwnBids bids, Catalog
     {
         if (!host.Server.ByRegister.TryGetValue(register, out var copies)) return;
         var table = host.Records.CopiesIn(register);
-        foreach (var copy in copies.FindAll(copy => !owners.ContainsKey(copy.Group))) host.Server.Collect(copy, table[copy.Group], turn);
+        foreach (var copy in copies.FindAll(copy => !IsOwned(copy.Group))) host.Server.Collect(copy, table[copy.Group], turn);
+    }
+
+    bool IsOwned(string group) => OwnerOf(group) is { HasMoved: false, Stage: not OwnerStage.Unused } || Owners.Find(group) is not null;
+
+    void Call(RequestId id, StateCall call, Turn turn)
+    {
+        var held = holds.GetValueOrDefault(call.Group);
+        if (held is null || held.Ticket.Token != call.Token || !locks.Holds(held.Ticket, turn.Monotonic))
+        {
+            turn.Reply(id, StateOwner.NotOwner(call.Group));
+            return;
+        }
+
+        var hasNoOwner = held.Owner.Stage == OwnerStage.Unused || held.Owner.HasMoved;
+        var usesPartition = held.Caller is { IsIdle: false } || (hasNoOwner && host.Layout.Takes(call.Group));
+        if (usesPartition) CallerOf(held).Call(call, turn, OnReply);
+        else held.Owner.OnCall(call, turn, OnReply);
+
+        void OnReply(Reply reply, Turn later)
+        {
+            if (reply is StateMoved) Call(id, call, later);
+            else later.Reply(id, reply);
+        }
+    }
+
+    KeyCaller CallerOf(Hold held) => held.Caller ??= Client.CallerFor(held.Ticket.Name, held.Ticket.Token);
+
+    void OnCopyRequest(NodeId sender, in StateRequest request, Hold? held, Turn turn)
+    {
+        host.Server.OnRequest(sender, request, turn);
+
+        // The copy of an owner on this host may be sealed now.
+        if (held is not null) Wake(held.Owner, turn);
+        else Owners.OnCopyChanged(request.Group, turn);
     }
 
     void OnRegister(ObjectName register, Turn turn)
     {
-        if (owners.Count > 0)
-            foreach (var (group, record) in host.Records.CopiesIn(register).Records) OwnerOf(group)?.OnRecord(record, turn);
+        var hasPartitions = false;
+        foreach (var (group, record) in host.Records.CopiesIn(register).Records)
+        {
+            hasPartitions = Partitions.IsPartition(group);
+            if (hasPartitions) Owners.OnRecord(group, record, turn);
+            else OwnerOf(group)?.OnRecord(record, turn);
+        }
+
+        if (hasPartitions)
+        {
+            host.Layout.OnSwitched(turn);
+            Client.WakeAll(turn);
+        }
+        else migration.OnRegister(register);
+
         Collect(register, turn);
         RegisterChanged?.Invoke(register);
     }

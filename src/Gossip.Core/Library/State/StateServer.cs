@@ -91,6 +91,10 @@ sealed class StateServer(IMemberList members, OwnRecords records, Outbox outbox)
         records.WhenDurable(turn, later => responses.Add(sender, response, later));
     }
 
+    /// <summary>To a call, which the owner of its partition has dealt with.</summary>
+    public void Respond(NodeId caller, ulong number, StateVerdict verdict, KeyResponse outcome, Turn turn) =>
+        responses.Add(caller, new StateResponse(number, outbox.StartId, verdict, default) { Outcome = outcome }, turn);
+
     public void Flush(Turn turn) => responses.Flush(turn);
 
     /// <summary>Drops a copy whose state was deleted, or that the record has gone past without it.</summary>

@@ -20,7 +20,7 @@ sealed class GroupPlacements(IMemberList members, GroupAuction auction, ShardCon
     public ImmutableArray<GroupInfo> List(ImmutableSortedDictionary<string, HostReport> surveyed)
     {
         var copies = records.Copies().SelectMany(record => record.Value.InSync, (record, holder) => (record.Key, holder.Name))
-            .ToLookup(copy => OwnBids.GroupOf(copy.Key), copy => copy.Name);
+            .ToLookup(copy => Partitions.DeclarationOf(copy.Key), copy => copy.Name);
         var queueNames = surveyed.Values.SelectMany(report => report.Queues).Select(queue => queue.Name).Distinct();
         return
         [

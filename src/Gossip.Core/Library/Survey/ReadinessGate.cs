@@ -82,7 +82,10 @@ sealed class ReadinessGate(
         }
         var query = Codec.Read<ReadinessQuery>(message.Body);
         var mayServe = isServing || (config.HasReadinessCheck && waitsSince is null);
-        outbox.Send(message.From, new ReadinessReport(query.Round, mayServe, OwnPending(query, turn.Monotonic), instances.Count), turn);
+
+        // That halts a rollback before it has replaced a host.
+        var pending = state.Host.Layout.Excludes(message.Sender) ? StateLayout.Unreadable : OwnPending(query, turn);
+        outbox.Send(message.From, new ReadinessReport(query.Round, mayServe, pending, instances.Count), turn);
     }
 
     public void OnQuestion(RequestId id, Request question, Turn turn)
@@ -123,7 +126,7 @@ sealed class ReadinessGate(
         return hash;
     }
 
-    string OwnPending(in ReadinessQuery query, Instant now)
+    string OwnPending(in ReadinessQuery query, Turn turn)
     {
         // Until it knows who has come and gone, it has not begun the copies.
         if (!isSynced || query.Members != HashMembers() || query.VoterList != (voters.List?.Version ?? 0))
@@ -133,6 +136,9 @@ sealed class ReadinessGate(
         // Without a majority, the rest cannot make progress.
         if (!HasMajority) return "";
         if (voters.List!.Has(members.Self) && !registers.IsSettled(voters.List)) return "is a voter, and is copying the others' data";
+        if (state.Owners.CountUnplaced(turn) is > 0 and var partitions) return $"is moving {partitions} partitions of state";
+
+        var now = turn.Monotonic;
         return repair.CountPending(now) + state.CountCopying(now) is > 0 and var count ? $"is copying {count} states" : "";
     }
 }

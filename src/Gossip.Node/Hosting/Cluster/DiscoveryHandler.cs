@@ -178,7 +178,7 @@ sealed class DiscoveryHandler(ClusterNames names, GossipDiscoveryOptions options
 
     /// <summary>
     /// Waits for the response, or for evidence that the host is gone. A slow replica is not silent: its node answers the cluster's probes,
-    /// and its port accepts connections.
+    /// and its port accepts connections. <see cref="HostDeaths"/> decides whether a dead node means a dead replica.
     /// </summary>
     /// <param name="isImpatient">Giving up costs nothing, so a suspicion is enough.</param>
     async Task<bool> GoesSilentAsync(ServiceCall call, Destination replica, Task sending, bool isImpatient, CancellationToken cancel)
@@ -187,11 +187,11 @@ sealed class DiscoveryHandler(ClusterNames names, GossipDiscoveryOptions options
         {
             await sending.WaitAsync(CheckInterval, names.Time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (sending.IsCompleted || cancel.IsCancellationRequested) return false;
-            var state = await names.StateOfAsync(replica.Node).ConfigureAwait(false);
             var waited = names.Time.GetElapsedTime(started);
             // Until then the request may still be connecting, and that failure is better: any request can be resent after it.
             if (!isImpatient && waited <= options.ConnectTimeout + CheckInterval) continue;
-            if (state == MemberState.Dead || isImpatient && state == MemberState.Suspect) return true;
+            if (call.HostDied.IsCancellationRequested) return true;
+            if (isImpatient && await names.StateOfAsync(replica.Node).ConfigureAwait(false) == MemberState.Suspect) return true;
             if (!canProbe || ProbeAsync(replica.At) is not { IsCompletedSuccessfully: true, Result: false }) continue;
             if (isImpatient) return true;
             call.AvoidDestination();

@@ -75,7 +75,7 @@ public sealed class BulkMoveTests
         var stored = 0;
         for (var shard = 0; shard < States; shard++)
             Old.Ask(
-                new ImportState($"shard/set/{shard}", [new StateEntry("key", new byte[Bytes])]),
+                new ImportState($"singleton/number-{shard}", [new StateEntry("key", new byte[Bytes])]),
                 reply => stored += reply is StateResult ? 1 : 0);
 
         cluster.Run(20);

@@ -21,6 +21,8 @@ sealed class HostCluster : Checker
 {
     public const string Queue = "mail";
 
+    long lastLockId;
+
     HostCluster(World world) : base(world, "") => world.Check([this]);
 
     public new World World => base.World;
@@ -33,7 +35,10 @@ sealed class HostCluster : Checker
     public Dictionary<int, long> LoggedBytes { get; } = [];
 
     /// <param name="zones">A letter for each host.</param>
-    public static HostCluster Start(int hosts, string zones = "", long queueMemory = 16 << 20, bool hasVoters = false)
+    /// <param name="older">How many of the last hosts run release 0.5.0.</param>
+    /// <param name="absent">How many of the last hosts are not started.</param>
+    public static HostCluster Start(
+        int hosts, string zones = "", long queueMemory = 16 << 20, bool hasVoters = false, int older = 0, int absent = 0)
     {
         var faults = WorldFaults.None with { Seeds = 1, KeepsVoters = hasVoters };
         var cluster = new HostCluster(new World(hosts, 1, NodeTimings.Lan, Card, () => "", faults));
@@ -41,7 +46,8 @@ sealed class HostCluster : Checker
         {
             node.Config = node.Config with { QueueMemory = queueMemory };
             node.CompactAt = 16 << 20;
-            node.Start();
+            if (node.Index >= hosts - older) node.Config = node.Config with { Release = "0.5.0" };
+            if (node.Index < hosts - absent) node.Start();
         }
         cluster.Run(hasVoters ? 30 : 8);
         return cluster;
@@ -66,6 +72,8 @@ sealed class HostCluster : Checker
         Assert.Empty(World.Violations);
         return reply;
     }
+
+    public long NextLockId() => ++lastLockId;
 
     public void Cordon(SimNode node) => Assert.IsType<ObjectStored>(Ask(node, new CreateObject(
         new ObjectName(NodeKind.Kind, "", node.Config.Card.Name), "v1", [new ObjectField("spec.unschedulable", "true"u8.ToArray())])));

@@ -81,7 +81,7 @@ public sealed class QueueTests
     [Fact]
     public void An_enqueue_fails_after_30_seconds_while_the_homes_cannot_reach_each_other()
     {
-        var (world, _) = Start(5);
+        var (world, _) = Start(3); // With more, the restart below could change the homes.
         Enqueue(world, world.Nodes[0], "first");
         var homes = Holders(world);
         homes[1].Kill();

@@ -12,10 +12,10 @@ using Gossip.Simulation.Time;
 
 namespace Gossip.Simulation.Tests.Library;
 
-/// <summary>The state of instances that do not run, while its hosts come and go.</summary>
+/// <summary>The state of instances that do not run, while hosts come and go. Older hosts keep it in the per-key layout.</summary>
 public sealed class StateHandoverTests
 {
-    readonly HostCluster cluster = HostCluster.Start(5, hasVoters: true);
+    readonly HostCluster cluster = HostCluster.Start(5, hasVoters: true, older: 3);
     readonly Dictionary<InstanceId, byte[]> stored = [];
 
     /// <summary>All in one register, as a hundred are in a full cluster.</summary>

@@ -6,13 +6,15 @@ namespace Gossip.Simulation.Tests.Library;
 [SystemTest]
 public sealed class StateScenarioTests
 {
-    [Fact]
-    public void State_is_linearizable_under_faults_and_deployments()
+    [Theory]
+    [InlineData("state")]
+    [InlineData("partitions", "a partition is written", "a migrated state is written")]
+    public void State_is_linearizable_under_faults_and_deployments(string name, params string[] ownPaths)
     {
         var seen = new Sometimes();
         for (var seed = 1UL; seed <= 16; seed++)
         {
-            var scenario = LibraryScenarios.ByName["state"](seed);
+            var scenario = LibraryScenarios.ByName[name](seed);
             scenario.Run();
             Assert.Empty(scenario.World.Violations);
             seen.Add(scenario.World.Sometimes);
@@ -20,7 +22,7 @@ public sealed class StateScenarioTests
         string[] paths =
         [
             "state is written", "a state is imported", "a write of state fails as NotOwner", "a write of state fails as Unavailable",
-            "a host is replaced", "a disk is lost", "a process is paused",
+            "a host is replaced", "a disk is lost", "a process is paused", .. ownPaths,
         ];
         Assert.DoesNotContain(paths, path => seen[path] == 0);
     }

@@ -168,7 +168,7 @@ public sealed class MigrationTests : IDisposable
     [InlineData("log", '4')]
     [InlineData("snapshot", '4')]
     [InlineData("log", '2')]
-    [InlineData("node", '4')]
+    [InlineData("node", '5')]
     public void An_unknown_format_is_rejected_and_no_file_is_touched(string file, char format)
     {
         using var newer = new DataFixture("format-3/node");
@@ -181,6 +181,23 @@ public sealed class MigrationTests : IDisposable
             Assert.Contains($"has format {format}, written by another version", Assert.Throws<StoreFault>(attempt).Message);
 
         Assert.Equal(before, newer.Files());
+    }
+
+    [Fact]
+    public void A_raised_format_lasts_through_a_repair_and_the_data_opens_whole()
+    {
+        using var current = new DataFixture("format-3/node");
+        var records = Open(current).Records.Count;
+
+        using (var store = new FileStore(current.Folder, DataFixture.NodeName, DataFixture.Keyring))
+        {
+            store.Open();
+            store.RaiseFormat();
+            store.ForgetDamage();
+        }
+
+        Assert.Equal(records, Open(current).Records.Count);
+        Assert.Equal(StoreFormat.Partitioned, FolderCheck.Of(current.Folder, DataFixture.Keyring).Format);
     }
 
     static StoreContents Open(DataFixture data)

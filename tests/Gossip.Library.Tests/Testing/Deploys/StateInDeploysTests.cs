@@ -25,7 +25,7 @@ public sealed class StateInDeploysTests
         await hosts.KillAsync(1);
         await hosts.WaitAsync(TimeSpan.FromSeconds(40));
 
-        Assert.Contains("the state of 30 instances lacks", await hosts.CallAsync(2, "gossip"));
+        Assert.Contains("partitions of state lack a confirmed second copy", await hosts.CallAsync(2, "gossip"));
         Assert.Equal("", await hosts.CallAsync(2, "gossip-ready"));
     }
 
@@ -65,11 +65,11 @@ public sealed class StateInDeploysTests
         await using var hosts = new VirtualHosts(VirtualHosts.Small, "exclusive-instances");
         await hosts.Run.FillAsync();
         await hosts.Run.AddAsync(2);
-        for (var host = 0; host < 3; host++) await hosts.KillAsync(host);
-        for (var host = 0; host < 3; host++) await hosts.StartAsync(host, TimeSpan.Zero);
+        for (var host = 0; host < 4; host++) await hosts.KillAsync(host);
+        for (var host = 0; host < 4; host++) await hosts.StartAsync(host, TimeSpan.Zero);
         await hosts.WaitAsync(TimeSpan.FromSeconds(60));
 
-        Assert.Matches("StateLost: .*AcceptStateLoss=", await hosts.CallAsync(4, "gossip"));
+        Assert.Matches("StateLost: .*AcceptStateLoss=", await HealthOfAllAsync(hosts));
     }
 
     [Fact]
@@ -78,7 +78,8 @@ public sealed class StateInDeploysTests
     {
         await using var hosts = await FillAsync();
         await hosts.Run.AddAsync(2);
-        var code = await LoseAsync(0, 1);
+        // The older three and the newer two each have a copy of everything.
+        var code = await LoseAsync(0, 3);
 
         hosts.Configure = gossip => gossip.AcceptStateLoss = code;
         foreach (var host in (int[])[0, 1, 2, 3, 4])
@@ -88,15 +89,16 @@ public sealed class StateInDeploysTests
         }
         await hosts.Run.UntilHealthyAsync();
 
-        Assert.NotEqual(code, await LoseAsync(1, 2));
+        Assert.NotEqual(code, await LoseAsync(1, 3));
 
         async Task<string> LoseAsync(int first, int second)
         {
             await hosts.KillAsync(first);
             await hosts.KillAsync(second);
             await hosts.WaitAsync(TimeSpan.FromSeconds(60));
-            var match = Regex.Match(await hosts.CallAsync(4, "gossip"), @"StateLost: .*?AcceptStateLoss=(\S+)");
-            Assert.True(match.Success);
+            var health = await HealthOfAllAsync(hosts);
+            var match = Regex.Match(health, @"StateLost: .*?AcceptStateLoss=(\S+)");
+            Assert.True(match.Success, health);
             return match.Groups[1].Value;
         }
     }
@@ -110,12 +112,12 @@ public sealed class StateInDeploysTests
         Assert.True(hosts.Log.Has("Warning", "AcceptLoss is on"));
         await hosts.Run.AddAsync(2);
         await hosts.KillAsync(0);
-        await hosts.KillAsync(1);
+        await hosts.KillAsync(3);
         await hosts.WaitAsync(TimeSpan.FromSeconds(30));
         await hosts.CallAsync(4, "verify");
         await hosts.WaitAsync(TimeSpan.FromSeconds(30));
 
-        Assert.Contains("because AcceptLoss is on", await hosts.CallAsync(4, "gossip"));
+        Assert.Contains("because AcceptLoss is on", await HealthOfAllAsync(hosts));
     }
 
     [Fact]
@@ -155,6 +157,15 @@ public sealed class StateInDeploysTests
     {
         await hosts.WaitAsync(TimeSpan.FromSeconds(6));
         return (await hosts.Cluster.RunAsync(hosts.Cluster.Hosts[1].Get<IGossipBackup>().WriteAsync(Stream.Null))).States;
+    }
+
+    /// <summary>A lost partition is reported by its owner.</summary>
+    static async Task<string> HealthOfAllAsync(VirtualHosts hosts)
+    {
+        List<string> reports = [];
+        foreach (var host in hosts.Cluster.Hosts.Where(host => host.State == TestHostState.Running))
+            reports.Add(await hosts.CallAsync(host.Index, "gossip"));
+        return string.Join('\n', reports);
     }
 
     static async Task<VirtualHosts> FillAsync(bool haveDisks = false)

@@ -1,0 +1,89 @@
+using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
+using Gossip.Core.Turns;
+
+namespace Gossip.Core.State;
+
+/// <summary>Switches a cluster that has states in the per-key layout, and migrates those that no call asks for.</summary>
+sealed class MigrationSweep(StateHost host, PartitionOwners owners, UnrecordedCopies unrecorded)
+{
+    /// <summary>At once, on one host. More would delay the calls that share the voters.</summary>
+    const int MaxMigrations = 256;
+
+    /// <summary>Before the switch, for hosts about to appear. After it, for all runs to hear of it, or they would restart.</summary>
+    static readonly TimeSpan Delay = TimeSpan.FromSeconds(5);
+
+    static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100), IdleInterval = TimeSpan.FromSeconds(1);
+
+    /// <summary>The states in each gossiped register that has some, by partition.</summary>
+    readonly Dictionary<ObjectName, ILookup<string, string>> left = [];
+    readonly HashSet<ObjectName> changed = [];
+    Instant nextAt;
+    Instant? maySwitchSince;
+
+    /// <summary>The states that have a record in the per-key layout.</summary>
+    public int Count
+    {
+        get
+        {
+            Refresh();
+            return left.Values.Sum(partitions => partitions.Sum(groups => groups.Count()));
+        }
+    }
+
+    /// <param name="register">Null if one was removed.</param>
+    public void OnRegister(ObjectName? register)
+    {
+        if (register is { } name) changed.Add(name);
+        else changed.UnionWith(left.Keys);
+    }
+
+    public void OnSettled(Turn turn)
+    {
+        var hasNoState = host.Server.Count + left.Count + changed.Count == 0;
+        if (hasNoState || turn.Monotonic < nextAt) return;
+        nextAt = turn.Monotonic + IdleInterval;
+        var layout = host.Layout;
+        maySwitchSince = layout.MaySwitch ? maySwitchSince ?? turn.Monotonic : null;
+        if (maySwitchSince is not null) unrecorded.Flush(turn);
+        var isDue = turn.Monotonic >= (layout.IsPartitioned ? layout.Since : maySwitchSince) + Delay;
+        if (!isDue) return;
+
+        Refresh();
+        if (!layout.IsPartitioned && left.Count > 0) layout.Switch(turn, host.FlushSoon);
+        if (!layout.IsPartitioned) return;
+        if (left.Count > 0) Sweep(turn);
+    }
+
+    public void CheckHealth(List<HealthProblem> problems)
+    {
+        if (owners.All.SelectMany(owner => owner.Migration.Missing).ToArray() is [var (group, first), ..] missing)
+            problems.Add(new HealthProblem(StateHealth.Lost, $"{StateHealth.Describe(group, missing.Length)} is missing: {first.Why}"));
+    }
+
+    void Refresh()
+    {
+        foreach (var register in changed)
+        {
+            var partitions = host.Records.CopiesIn(register).Records.Keys.Where(Partitions.Includes).ToLookup(Partitions.Of);
+            if (partitions.Count > 0) left[register] = partitions;
+            else left.Remove(register);
+        }
+
+        changed.Clear();
+    }
+
+    void Sweep(Turn turn)
+    {
+        nextAt = turn.Monotonic + Interval;
+        var room = MaxMigrations - owners.All.Sum(owner => owner.Migration.CountActive);
+        foreach (var groups in left.Values.SelectMany(partitions => partitions))
+        {
+            // A register's states begin together, so that they share its writes.
+            if (room <= 0) return;
+            if (owners.Ensure(groups.Key, turn) is not { Replica.IsOpen: true } owner) continue;
+            foreach (var group in groups)
+                if (owner.Migration.Begin(group, turn)) room--;
+        }
+    }
+}

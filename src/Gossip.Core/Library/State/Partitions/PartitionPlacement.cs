@@ -1,0 +1,123 @@
+using Gossip.Core.Groups;
+using Gossip.Core.Locks;
+using Gossip.Core.Membership;
+using Gossip.Core.Primitives;
+using Gossip.Core.Shards;
+
+namespace Gossip.Core.State;
+
+/// <summary>
+/// Where each partition should be, and who should own it now. Every host computes that from gossiped facts. Hosts that disagree only cost
+/// time, because the record and the seals decide who owns a partition.
+/// </summary>
+sealed class PartitionPlacement(StateHost host, ShardController shards)
+{
+    /// <summary>Two homes, and two more in case those are silent.</summary>
+    const int Ranked = 4;
+
+    readonly Dictionary<string, Member[]> rankings = new(StringComparer.Ordinal);
+    Dictionary<(string Set, NodeId Host), bool> allowed = [];
+    List<CopyCandidate> candidates = [];
+    ulong? seenVersion;
+
+    /// <summary>Grows whenever a ranking may have changed.</summary>
+    public ulong Version { get; private set; }
+
+    /// <summary>The best hosts for a partition. The first two are its homes.</summary>
+    public Member[] RankingOf(string partition)
+    {
+        if (seenVersion != host.Auction.Version) Refresh();
+        if (rankings.TryGetValue(partition, out var known)) return known;
+
+        var seed = StableHash.Of(partition);
+        var set = Partitions.SetOf(partition);
+        var bids = candidates.ConvertAll(one => one with { Bid = BidOf(one, set), Rank = CopyCandidate.RankOf(seed, one.Member.Id) });
+        if (bids.Count == 0) return rankings[partition] = [];
+
+        var first = CopyCandidate.InOrder(bids, []).First();
+        var others = CopyCandidate.InOrder(HostAges.PreferOtherHalf(bids, first.Member.Id), [first.Zone]);
+        return rankings[partition] = [first.Member, .. others.Take(Ranked - 1).Select(one => one.Member)];
+    }
+
+    /// <summary>Those of its homes that are not stopping.</summary>
+    public Member[] StayingHomesOf(string partition) => [.. RankingOf(partition).Take(2).Where(home => IsStaying(home.Id))];
+
+    /// <summary>Where calls go. An owner serves until its successor has claimed the record, which may take the voters a while.</summary>
+    public NodeId ServerOf(string partition) =>
+        host.Records.Copy(partition)?.OwnerId is { } owner && IsLive(owner) ? owner : OwnerOf(partition);
+
+    /// <summary>The owner in the record, or the host that should take over from it.</summary>
+    public NodeId OwnerOf(string partition)
+    {
+        var record = host.Records.Copy(partition) ?? GroupRecord.None;
+        var ranking = RankingOf(partition);
+        if (record.OwnerId is not { } owner || !IsLive(owner))
+        {
+            // A host with a copy can serve without fetching one.
+            var holder = Array.Find(record.InSync, one => IsStaying(one.Id));
+            return holder.Name is not null ? holder.Id : ranking.FirstOrDefault()?.Id ?? host.Members.Self;
+        }
+
+        if (record.Floor.Epoch != record.Epoch || record.InSync is not [_, { Id: var partner }] || !IsStaying(partner)) return owner;
+        var isBetterHome = PlaceOf(partner, ranking) < PlaceOf(owner, ranking);
+        return isBetterHome || !IsStaying(owner) ? partner : owner;
+    }
+
+    /// <summary>The hosts for the second copy of a partition that this host owns, best first.</summary>
+    /// <param name="current">The host that has that copy.</param>
+    public IEnumerable<Member> PartnersOf(string partition, NodeId current)
+    {
+        var ranking = RankingOf(partition);
+        var others = ranking.Where(one => one.Id != host.Members.Self);
+
+        // It is about to take over, and will then copy to the other home.
+        var isNextOwner = PlaceOf(current, ranking) < PlaceOf(host.Members.Self, ranking);
+        return isNextOwner ? others.OrderBy(one => one.Id != current) : others;
+    }
+
+    /// <summary>A host that was rolled back has the name of one that had partitions.</summary>
+    public bool IsLive(NodeId node) =>
+        node == host.Members.Self || (host.Members.Find(node) is { IsLive: true } && !host.Layout.Excludes(node));
+
+    public bool IsStaying(NodeId node) => IsLive(node) && !host.Holders.IsStopping(host.Members.Find(node)!);
+
+    /// <summary>Call it now and then, because nothing signals a change of the shard reports.</summary>
+    public void ReadShardBids()
+    {
+        Dictionary<(string Set, NodeId Host), bool> current = [];
+        foreach (var (member, report) in shards.Reports())
+            foreach (var (group, bid) in report.Bids)
+                if (group.StartsWith(LockNames.Shard, StringComparison.Ordinal))
+                    current[(group[LockNames.Shard.Length..], member.Id)] = bid.Tier != BidTier.Rejected;
+
+        if (current.Count == allowed.Count && !current.Except(allowed).Any()) return;
+        allowed = current;
+        Refresh();
+    }
+
+    public void Refresh()
+    {
+        seenVersion = host.Auction.Version;
+        candidates = host.Auction.Candidates("", GroupRules.None, Protocol.Partitions).FindAll(one => !one.Member.IsWitness);
+        rankings.Clear();
+        Version++;
+    }
+
+    GroupBid BidOf(CopyCandidate one, string? set)
+    {
+        var member = one.Member;
+        if (host.Holders.IsStopping(member)) return GroupBid.Best with { Tier = BidTier.Rejected, Penalty = 2 };
+
+        // Only a host that declares a set knows whether it meets the set's placement options.
+        if (set is not null && !allowed.GetValueOrDefault((set, member.Id)))
+            return GroupBid.Best with { Tier = BidTier.Rejected, Penalty = one.Bid.Tier == BidTier.BadDisk ? 1 : 0 };
+
+        // A disk is slow for moments, above all while it receives partitions.
+        var isOnlySlow = one.Bid.Tier == BidTier.Leaving && !host.Auction.KeepsRestarting(member.Id);
+        return isOnlySlow ? GroupBid.Best : one.Bid;
+    }
+
+    /// <summary>0 and 1 for the homes, and 2 for any other host.</summary>
+    static int PlaceOf(NodeId node, Member[] ranking) =>
+        Array.FindIndex(ranking, one => one.Id == node) is >= 0 and < 2 and var place ? place : 2;
+}
