@@ -5,31 +5,34 @@ using Gossip.Matrix;
 
 namespace Gossip.Bench.Peers.Deploys;
 
-/// <summary>Fills a cluster with sleeping instances from backups, which is many times faster than running each once.</summary>
+/// <summary>Fills a cluster with sleeping instances from a backup, which is many times faster than running each once.</summary>
 static class SleeperRestore
 {
-    const int Registers = 1024;
-
-    public static Task FillAsync(RowContext row, int count)
+    public static async Task FillAsync(RowContext row, int count)
     {
-        // Concurrent restores of one register's keys share its writes.
-        var batches = Enumerable.Range(0, count).GroupBy(key => Core.Primitives.StableHash.Of(HashOf(row, key)) % Registers);
-        return Parallel.ForEachAsync(batches, new ParallelOptions { MaxDegreeOfParallelism = 3 }, async (keys, _) =>
-            await Task.WhenAll(keys.Select(key => RestoreAsync(row, key))));
+        using var backup = new MemoryStream();
+        foreach (var line in LinesOf(row, count)) backup.Write(Encoding.UTF8.GetBytes(line + "\n"));
+        backup.Position = 0;
+        await row.Get<IGossipBackup>().RestoreAsync(backup);
+        for (var key = 0; key < count; key++)
+        {
+            row.Once($"{key}=1");
+            row.Ran(key);
+        }
     }
 
-    static async Task RestoreAsync(RowContext row, int key)
+    static IEnumerable<string> LinesOf(RowContext row, int count)
     {
-        using var backup = new MemoryStream(Encoding.UTF8.GetBytes($$"""
-            {"type":"gossip-backup","format":1}
-            {"type":"state","group":"instance/{{HashOf(row, key)}}","entries":1}
-            {"type":"entry","key":"count","value":"{{Encode("1".PadRight(MatrixRows.SleeperBytes))}}"}
-            {"type":"instance","name":"{{row.Name}}","key":"{{key}}","argument":"{{Encode(Guid.Empty)}}"}
-            {"type":"end","lines":4}
-            """));
-        await row.Get<IGossipBackup>().RestoreAsync(backup);
-        row.Once($"{key}=1");
-        row.Ran(key);
+        yield return """{"type":"gossip-backup","format":1}""";
+        for (var key = 0; key < count; key++)
+        {
+            yield return $$"""{"type":"state","group":"instance/{{HashOf(row, key)}}","entries":1}""";
+            yield return $$"""{"type":"entry","key":"count","value":"{{Encode("1".PadRight(MatrixRows.SleeperBytes))}}"}""";
+        }
+
+        for (var key = 0; key < count; key++)
+            yield return $$"""{"type":"instance","name":"{{row.Name}}","key":"{{key}}","argument":"{{Encode(Guid.Empty)}}"}""";
+        yield return $$"""{"type":"end","lines":{{(3 * count) + 1}}}""";
     }
 
     static string HashOf(RowContext row, int key) =>

@@ -41,20 +41,23 @@ sealed class BackupRestorer(BackupNode node)
             source.Position = start;
         }
         var (summary, open) = (new BackupSummary(0, 0, 0), new Queue<Task>());
+        var states = new StateRestorer(node, cancel);
         await foreach (var line in ReadAsync(source, cancel).ConfigureAwait(false))
         {
             summary = Count(summary, line);
+
+            // An instance or a job that is restored must find its state.
+            if (line is not StateContent) await states.FinishAsync().ConfigureAwait(false);
             if (line is QueueLine item) open.Enqueue(RestoreAsync(item, cancel));
             else if (line is InstanceLine instance) open.Enqueue(RestoreAsync(instance, cancel));
             else if (line is PausedQueueLine paused) await PauseAsync(paused.Queue, cancel).ConfigureAwait(false);
-            else if (line is StateContent state)
-                await node.AskAsync<StateResult>(new ImportState(state.Group, state.Entries), $"state of {state.Group}", cancel)
-                    .ConfigureAwait(false);
+            else if (line is StateContent state) await states.AddAsync(state.Group, state.Entries).ConfigureAwait(false);
             else if (line is ScheduleLine { Name: var name } schedule)
                 await node.AskAsync<ScheduleAccepted>(
                     new RestoreSchedule(name, ScheduleJson.Read(schedule.Progress)!), $"schedule {name}", cancel).ConfigureAwait(false);
             if (open.Count == MaxOpenItems) await open.Dequeue().ConfigureAwait(false);
         }
+        await states.FinishAsync().ConfigureAwait(false);
         await Task.WhenAll(open).ConfigureAwait(false);
         return summary;
     }

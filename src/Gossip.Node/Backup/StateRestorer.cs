@@ -1,0 +1,38 @@
+using Gossip.Core.State;
+
+namespace Gossip.Node.Backup;
+
+/// <summary>Restores many states at once, so that they share messages and disk writes.</summary>
+sealed class StateRestorer(BackupNode node, CancellationToken cancel)
+{
+    const int MaxOpen = 256, MaxOpenBytes = 4 << 20;
+
+    readonly Queue<(string Group, long Bytes, Task Done)> open = [];
+    readonly HashSet<string> openGroups = [];
+    long openBytes;
+
+    /// <summary>Returns when the restore has begun.</summary>
+    public async Task AddAsync(string group, StateEntry[] entries)
+    {
+        var bytes = entries.Sum(entry => (long)entry.Size);
+        while (open.Count > 0 && (open.Count == MaxOpen || openBytes + bytes > MaxOpenBytes || openGroups.Contains(group)))
+            await FinishOldestAsync().ConfigureAwait(false);
+
+        open.Enqueue((group, bytes, node.AskAsync<StateResult>(new ImportState(group, entries), $"state of {group}", cancel)));
+        openGroups.Add(group);
+        openBytes += bytes;
+    }
+
+    public async Task FinishAsync()
+    {
+        while (open.Count > 0) await FinishOldestAsync().ConfigureAwait(false);
+    }
+
+    Task FinishOldestAsync()
+    {
+        var (group, bytes, done) = open.Dequeue();
+        openGroups.Remove(group);
+        openBytes -= bytes;
+        return done;
+    }
+}
