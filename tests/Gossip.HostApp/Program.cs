@@ -12,8 +12,19 @@ var values = Channel.CreateUnbounded<long>();
 var builder = Host.CreateEmptyApplicationBuilder(null);
 builder.Configuration.AddCommandLine(args);
 builder.Logging.AddConsole(console => console.LogToStandardErrorThreshold = LogLevel.Trace);
+#if !RELEASE_0_4
+var writesState = builder.Configuration["Gossip:Name"]!.StartsWith("state-", StringComparison.Ordinal);
+if (writesState) StateWriters.AddReadiness(builder.Services);
+#endif
 builder.Services.AddGossip(builder.Configuration.GetSection("Gossip"), gossip =>
 {
+#if !RELEASE_0_4
+    if (writesState)
+    {
+        StateWriters.Declare(gossip);
+        return;
+    }
+#endif
     if (builder.Configuration["Gossip:Name"] is ("crashing-shard" or "crashing-item") and var name)
     {
         CrashingWork.Declare(gossip, name);
@@ -77,6 +88,10 @@ void ReadCommands()
         else if (command == "park") _ = ParkedItems.AddAsync(queues, number);
         else if (command == "count") _ = ParkedItems.CountAsync(queues, number);
         else if (command == "dead") _ = CrashingWork.ListDeadAsync(queues);
+#if !RELEASE_0_4
+        else if (command == "wake") _ = StateWriters.WakeAsync(host.Services, number);
+        else if (command == "ready") _ = StateWriters.ReportReadinessAsync(host.Services);
+#endif
         else if (command == "stop") host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
         else _ = EnqueueAsync(queues, number);
     }

@@ -29,5 +29,7 @@ sealed class RowContext(string row, MatrixApp app)
 
     public void CallFailed(string why) => app.Report($"failed {row} {why.ReplaceLineEndings(" ").Replace(' ', '_')}");
 
+    public void Waited(TimeSpan time) => app.Report($"waited {row} {time.TotalMilliseconds:F0}");
+
     public void Lost(string what) => app.Report($"lost {row} {what}");
 }

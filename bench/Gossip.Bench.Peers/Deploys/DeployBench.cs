@@ -43,8 +43,8 @@ static class DeployBench
             run.Options.Sleepers - OtherInstances, Jobs: run.Count(100_000, 1_000), run.Options.Shards, ShardBytes: run.Count(50_000, 100),
             SingletonBytes: run.Count(33_500_000, 1_000_000), Interval: run.Count(30, 2));
 
-        // A backup reads one state after another, which takes minutes at these sizes. So it runs once, at the end.
-        var rows = Array.FindAll(MatrixRows.Of(sizes), row => row.Name != "backup");
+        // The backup runs once, at the end.
+        MatrixRow[] rows = [.. MatrixRows.Of(sizes).Where(row => row.Name != "backup"), .. StallProbes.Rows];
         List<Row> results = [];
         List<string> failed = [];
         (ProcessHosts Hosts, MatrixRun Matrix)? cluster = null;

@@ -31,7 +31,7 @@ sealed class ProcessHosts(BenchRun run, MatrixSizes sizes, string[] rows, Matrix
     public static async Task RunHostAsync(string[] args)
     {
         var settings = JsonSerializer.Deserialize<Settings>(args[0])!;
-        var chosen = MatrixRows.Of(settings.Sizes).Where(row => settings.Rows.Contains(row.Name))
+        var chosen = MatrixRows.Of(settings.Sizes).Concat(StallProbes.Rows).Where(row => settings.Rows.Contains(row.Name))
             .Select(row => row.Name == "sleepers" ? row with { Fill = its => SleeperRestore.FillAsync(its, settings.Sizes.Sleepers) } : row)
             .ToArray();
         var app = new MatrixApp(settings.Name, settings.Sizes, chosen, Console.WriteLine) { StartDelay = settings.Delay };
@@ -65,6 +65,7 @@ sealed class ProcessHosts(BenchRun run, MatrixSizes sizes, string[] rows, Matrix
     {
         var settings = all.GetValueOrDefault(host)?.Settings
             ?? new($"host-{host}", FreePorts.Take(), [], key, HaveDisks ? run.NewDirectory() : null, default, sizes, rows);
+        Console.Error.WriteLine($"{DateTime.Now:HH:mm:ss} starting host {host}; {StallProbes.TakeWaits(ledger)}");
         var seeds = all.Values.Where(one => !one.Process.HasExited).Select(one => one.Settings.Port);
         var process = run.Start(Kind, JsonSerializer.Serialize(settings with { Seeds = [.. seeds], Delay = startDelay })).Process;
         var responses = Channel.CreateUnbounded<string>();
@@ -82,10 +83,11 @@ sealed class ProcessHosts(BenchRun run, MatrixSizes sizes, string[] rows, Matrix
     public async Task<bool> StopAsync(params int[] hosts)
     {
         var processes = Array.ConvertAll(hosts, host => all[host].Process);
-        Console.Error.WriteLine($"{DateTime.Now:HH:mm:ss} stopping hosts {string.Join(", ", hosts)}");
+        Console.Error.WriteLine($"{DateTime.Now:HH:mm:ss} stopping hosts {string.Join(", ", hosts)}; {StallProbes.TakeWaits(ledger)}");
+        var clock = Stopwatch.StartNew();
         using var kill = Process.Start("kill", ["-TERM", .. processes.Select(process => $"{process.Id}")]);
         await Task.WhenAll(processes.Select(process => process.WaitForExitAsync()));
-        Console.Error.WriteLine($"{DateTime.Now:HH:mm:ss} they have exited");
+        Console.Error.WriteLine($"{DateTime.Now:HH:mm:ss} they have exited after {clock.Elapsed.TotalSeconds:F1} s");
         return processes.Any(process => process.ExitCode != 0);
     }
 

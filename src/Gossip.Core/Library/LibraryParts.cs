@@ -58,7 +58,7 @@ sealed class LibraryParts
         var layout = new StateLayout(swim, registers, replicator.Own);
         var server = new StateServer(swim, replicator.Own, outbox);
         var copies = new StateHost(config, swim, groups, records, server, layout, replicator.Own, outbox);
-        var partitions = new PartitionPlacement(copies, shards);
+        var partitions = new PartitionPlacement(copies, shards, new VoteHandover(voters, swim));
         var missing = new MissingCopies(copies);
         var instanceSync = new InstanceSync(slots, outbox);
         var repair = new StateRepair(copies, missing, slots, voters);

@@ -20,7 +20,7 @@ namespace Gossip.Node.Loop;
 /// </summary>
 sealed class NodeLoop : IArrivals, IPodReports
 {
-    const int TurnsBetweenTimers = 64;
+    const int TurnsBetweenTimers = 256;
     static readonly TimeSpan TimeBetweenTimers = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Between two countings of members and pods, for gauges: a quiet node wakes each second anyway, to probe.</summary>

@@ -37,9 +37,9 @@ sealed class GroupAuction(IMemberList members, SlotTable slots) : INodePart, IMe
     {
         if (change.Before is not { } before || change.After is not { } after || Facts(before) != Facts(after)) changes++;
 
-        static (bool, bool, bool, ulong, string, BidTier) Facts(Member member) => (
-            member.IsLive, member.Capacity.IsStopping, member.Capacity.IsNetworkSlow, member.Incarnation.Boot, member.Release,
-            GroupBid.Best.ForCopy(member.Capacity).Tier);
+        static (bool, bool, bool, bool, ulong, string, BidTier) Facts(Member member) => (
+            member.IsLive, member.Capacity.HasStarted, member.Capacity.IsStopping, member.Capacity.IsNetworkSlow, member.Incarnation.Boot,
+            member.Release, GroupBid.Best.ForCopy(member.Capacity).Tier);
     }
 
     public void OnSlots(List<PodId> pods, Turn turn)

@@ -108,7 +108,7 @@ sealed class WorkloadKeeper : INodePart, IMemberObserver, IRowObserver, ISlotObs
 
     void TouchAll(Turn turn)
     {
-        foreach (var held in slots.Objects.All) Touch(held, turn);
+        foreach (var held in slots.Objects.WithoutInstances) Touch(held, turn);
     }
 
     void Touch(CatalogObject? changed, Turn turn)

@@ -24,8 +24,8 @@ sealed class CrashGuard(IMemberList members, WorkLedger ledger, Isolation isolat
 
     const ulong SoonTimer = 1;
 
-    /// <summary>A pass visits all work, so a host with much of it makes fewer: with 50,000, two a second, after a short burst.</summary>
-    static readonly TimeSpan DelayPerWork = TimeSpan.FromMicroseconds(10), MaxBurst = TimeSpan.FromMilliseconds(200);
+    /// <summary>A pass visits all work, so a host with much of it makes fewer: with 50,000, one a second, after a short burst.</summary>
+    static readonly TimeSpan DelayPerWork = TimeSpan.FromMicroseconds(20), MaxBurst = TimeSpan.FromMilliseconds(200);
 
     readonly Dictionary<string, GuardedWork> works = new(StringComparer.Ordinal);
     long startedAt;

@@ -27,6 +27,9 @@ sealed class LockAttempt(LockClaim claim, long token, VoterList list, Lease gran
     /// <summary>The start of the latest term that a majority has granted.</summary>
     public Instant HeldFrom { get; set; }
 
+    /// <summary>When voters that lack its grant may next be asked for it.</summary>
+    public Instant RenewCopiesAt { get; set; }
+
     /// <summary>Of the rejections that name a holder, one that names the most frequent.</summary>
     public LockResponse? LikelyHolder => Rejections.Select(one => one.Response).Where(one => one.Verdict == LockVerdict.Held)
         .GroupBy(one => one.HolderAttempt).MaxBy(same => same.Count())?.First();

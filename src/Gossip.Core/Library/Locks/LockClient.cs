@@ -34,6 +34,7 @@ sealed class LockClient(
     readonly Dictionary<ulong, LockLine> lines = []; // looked up, or sorted
     readonly Dictionary<ulong, LockAttempt> attempts = claims.Attempts;
     readonly LockTimers timers = new();
+    readonly AttemptWindow window = new();
     readonly TokenProposals tokens = new(epochs);
     readonly TicketFailures failures = new(peers);
     readonly VoterContact contact = new(leases.Term, voters, peers, new Lease(default, default, new Inquiry(members, outbox, default)));
@@ -91,6 +92,12 @@ sealed class LockClient(
         timers.Cancel(line);
         Advance(line, later);
     }, turn);
+
+    public void OnSettled(Turn turn)
+    {
+        while (window.Next() is { } line)
+            if (line.Attempt is null && lines.GetValueOrDefault(line.Hash) == line) Retry(line, turn);
+    }
 
     public void OnMessage(in Message message, Turn turn)
     {
@@ -189,7 +196,7 @@ sealed class LockClient(
         var now = turn.Monotonic;
         if (line.Attempt is { Holder: null }) line.Failures++;
         var resend = line.Attempt?.Holder is null ? Doubled(FirstResend, line.Failures, term / 10) : leases.Term.RetryAfter;
-        line.Due = now + Timeouts.For(peers.RoundTrip, resend) + timers.ExtraWait(line);
+        line.Due = now + Timeouts.For(peers.RoundTrip, resend) + timers.CrowdWait;
         line.IsQueued = false;
         if (voters.List is not { } list)
         {
@@ -204,6 +211,7 @@ sealed class LockClient(
         }
         if (line.Attempt is null)
         {
+            if (!window.HasRoomFor(line)) return;
             if (tokens.Next(line) is not { } token)
             {
                 tokens.AwaitEpoch(line, Retry, turn);
@@ -214,6 +222,7 @@ sealed class LockClient(
             var grants = new Lease(claim.Run, now, new Inquiry(members, outbox, term));
             line.Attempt = new LockAttempt(claim, token, list, grants) { FastFailover = line.WantsFastFailover };
             attempts.Add(claim.Attempt, line.Attempt);
+            window.OnBegun(line.Attempt);
         }
         var attempt = line.Attempt;
         attempt.Grants.Asked(++attempt.Requests, now, list.Version);
@@ -266,9 +275,7 @@ sealed class LockClient(
             attempt.Grants.Review ??= later =>
             {
                 OnGranted(line, attempt, later);
-                // A voter that has only a copy of the grant would keep it after a crash of this process.
-                if (attempt.FastFailover && peers.LacksGrant(attempt.Grants, later.Monotonic - leases.Term.OverdueAfter))
-                    Request(line, later);
+                if (attempt.FastFailover) peers.RenewCopies(attempt, leases.Term, later);
                 Advance(line, later);
             };
             leases.Shared.Add(attempt.Grants, turn);
@@ -280,6 +287,7 @@ sealed class LockClient(
         (attempt.Holder, attempt.HeldFrom, first.Attempt, first.Token) = (first, from, attempt.Claim.Attempt, attempt.Token);
         (line.Due, line.Failures, line.Blocker) = (from + leases.Term.RenewAfter, 0, null);
         line.StaleTokens = line.TurnRetries = 0;
+        window.OnDecided(attempt);
         failures.Reject(line, LockStatus.Busy, turn);
         first.Become(LockStatus.Held, turn);
     }
@@ -326,6 +334,7 @@ sealed class LockClient(
     void End(LockAttempt attempt, Turn turn)
     {
         attempts.Remove(attempt.Claim.Attempt);
+        window.OnDecided(attempt);
         leases.Shared.Remove(attempt.Grants);
         peers.SendToVoters(new LockRelease(attempt.Claim), turn);
     }

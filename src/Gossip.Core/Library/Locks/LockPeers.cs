@@ -10,6 +10,8 @@ namespace Gossip.Core.Locks;
 /// <summary>The nodes that lock messages go to. Release 0.1.0 does not know them.</summary>
 sealed class LockPeers(VoterBook voters, IMemberList members, Outbox outbox)
 {
+    static readonly TimeSpan MaxLag = TimeSpan.FromSeconds(2);
+
     public int LiveVoters
     {
         get
@@ -38,15 +40,32 @@ sealed class LockPeers(VoterBook voters, IMemberList members, Outbox outbox)
         foreach (var voter in voters.List?.Ids ?? []) Send(voter, message, turn);
     }
 
-    /// <summary>A voter of an older release gets a plain request, and keeps its grant for the whole term.</summary>
     public void Request(in LockRequest request, bool fastFailover, Turn turn)
     {
-        foreach (var voter in voters.List?.Ids ?? [])
-            Send(voter, request with { FastFailover = fastFailover && members.Find(voter) is { Level: >= Protocol.FastFailover } }, turn);
+        foreach (var voter in voters.List?.Ids ?? []) Request(voter, request, fastFailover, turn);
     }
 
-    /// <summary>Whether a live voter has not granted the lease since that time.</summary>
-    public bool LacksGrant(Lease lease, Instant since) => voters.List is { } list && lease.GrantsOf(list, since) < LiveVoters;
+    /// <summary>
+    /// For fast failover: a voter that has only a copy of a grant would keep it after a crash of this process. Voters that lag are left
+    /// out, because their grants may only be late, and thousands of requests would delay those further.
+    /// </summary>
+    public void RenewCopies(LockAttempt hold, LeaseTerm term, Turn turn)
+    {
+        var now = turn.Monotonic;
+        var since = now - term.OverdueAfter;
+        if (now < hold.RenewCopiesAt || voters.List is not { } list || hold.Grants.GrantsOf(list, since) >= LiveVoters) return;
+
+        hold.RenewCopiesAt = now + term.RenewAfter;
+        hold.Grants.Asked(++hold.Requests, now, list.Version);
+        var request = new LockRequest(hold.Claim, LockStep.Renew, hold.Requests, list.Version, hold.Token);
+        foreach (var voter in list.Ids)
+            if (!hold.Grants.HasGrantOf(voter, list, since) && CanRespond(voter) && members.LagWith(voter) < MaxLag)
+                Request(voter, request, fastFailover: true, turn);
+    }
+
+    /// <summary>A voter of an older release gets a plain request, and keeps its grant for the whole term.</summary>
+    void Request(NodeId voter, in LockRequest request, bool fastFailover, Turn turn) =>
+        Send(voter, request with { FastFailover = fastFailover && members.Find(voter) is { Level: >= Protocol.FastFailover } }, turn);
 
     public bool CanRespond(NodeId node) => members.Find(node) is { IsLive: true, Level: >= Protocol.Locks };
 

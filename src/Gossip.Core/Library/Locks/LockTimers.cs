@@ -18,8 +18,10 @@ sealed class LockTimers
     Instant? wakeAt;
 
     /// <summary>Added to the wait of a lock that keeps failing, so that all of them make about 500 attempts a second.</summary>
-    public TimeSpan ExtraWait(LockLine line) =>
-        line.Failures < 2 || due.Count < ManyLocks ? TimeSpan.Zero : TimeSpan.FromMilliseconds(Math.Min(2 * due.Count, 2000));
+    public TimeSpan ExtraWait(LockLine line) => line.Failures < 2 ? TimeSpan.Zero : CrowdWait;
+
+    /// <summary>Added to the wait for a response. With so many open requests, it is more likely to be in line than lost.</summary>
+    public TimeSpan CrowdWait => due.Count < ManyLocks ? TimeSpan.Zero : TimeSpan.FromMilliseconds(Math.Min(2 * due.Count, 2000));
 
     /// <summary>An earlier time that is already set stays.</summary>
     public void Set(LockLine line, Instant at, Turn turn)

@@ -25,6 +25,9 @@ sealed class ShardController(NodeConfig config, IMemberList members, VoterBook v
     /// <summary>Handlers end in bursts; one plan and one report cover them.</summary>
     static readonly TimeSpan BatchDelay = TimeSpan.FromMilliseconds(5);
 
+    /// <summary>A plan visits every shard, so a cluster with thousands makes fewer.</summary>
+    static readonly TimeSpan DelayPerShard = TimeSpan.FromMicroseconds(30);
+
     /// <summary>Longer than a handover takes.</summary>
     static readonly TimeSpan ReportAfter = TimeSpan.FromSeconds(15);
 
@@ -36,11 +39,12 @@ sealed class ShardController(NodeConfig config, IMemberList members, VoterBook v
     readonly SortedDictionary<string, ShardOwners> published = new(StringComparer.Ordinal);
     readonly Dictionary<string, ShardLayout> overruledBy = new(StringComparer.Ordinal); // looked up only
     readonly SingletonPlacement singletons = new();
+    readonly VoteHandover votes = new(voters, members);
     VoterList? plannedVoters;
     Instant? waitsSince;
     long? expiryCheckedAt; // null without failures
     ulong version, declaredIn, timer;
-    bool isSynced, mayStart, knowsBids, isLeaving, isDirty, isPlanDue;
+    bool isSynced, mayStart, knowsBids, isLeaving, isDirty, isPlanDue, waitsForVotes;
 
     public ReadOnlySpan<MessageKind> Messages => [MessageKind.ShardReport, MessageKind.ShardAck];
     public ReadOnlySpan<NodeTimerKind> Timers => [NodeTimerKind.ShardsDue];
@@ -176,7 +180,8 @@ sealed class ShardController(NodeConfig config, IMemberList members, VoterBook v
         if (bids.Update(turn.Monotonic)) MarkChanged();
         if (isPlanDue || !isDirty && ReferenceEquals(plannedVoters, voters.List)) return;
         isDirty = isPlanDue = true;
-        turn.Wake(new NodeTimer(NodeTimerKind.ShardsDue, Epoch: ++timer), BatchDelay);
+        var shardCount = published.Values.Sum(set => set.Count);
+        turn.Wake(new NodeTimer(NodeTimerKind.ShardsDue, Epoch: ++timer), BatchDelay + (DelayPerShard * shardCount));
     }
 
     public void OnTimer(NodeTimer due, Turn turn)
@@ -189,9 +194,9 @@ sealed class ShardController(NodeConfig config, IMemberList members, VoterBook v
             isDirty |= mayStart = reports.AreExchanged(declaredIn) || turn.Monotonic - waitsSince.Value >= ExchangeTimeout;
             knowsBids |= mayStart;
         }
-        if (isDirty) Plan(turn);
+        if (isDirty || (waitsForVotes && !votes.IsUnderWay(turn.Monotonic))) Plan(turn);
         isDirty = isPlanDue = false;
-        if (DeclaresAny && reports.Send(OwnReport(), turn) || isWaiting && !mayStart)
+        if (DeclaresAny && reports.Send(OwnReport(), turn) || isWaiting && !mayStart || waitsForVotes)
             turn.Wake(new NodeTimer(NodeTimerKind.ShardsDue, Epoch: ++timer), members.Timeout(config.Timings.GossipInterval));
     }
 
@@ -220,6 +225,7 @@ sealed class ShardController(NodeConfig config, IMemberList members, VoterBook v
     void Plan(Turn turn)
     {
         plannedVoters = voters.List;
+        waitsForVotes = own.Count > 0 && votes.IsUnderWay(turn.Monotonic);
         if (isSynced)
             singletons.Plan(bids, [.. Reports().Select(one => one.Report).Where(report => !report.IsLeaving)], knowsBids, turn);
         foreach (var (name, hosts) in HostsByName()) PlanSet(name, hosts, turn);
@@ -257,6 +263,7 @@ sealed class ShardController(NodeConfig config, IMemberList members, VoterBook v
 
         // Under another count the same keys belong to other shards, so all of those must end first.
         var isClear = mayStart && !hosts.Exists(host => host.Set.Layout != layout && host.Set.RunsAny);
+        isClear &= !(waitsForVotes && set.Layout.IsExclusive);
         for (var shard = 0; shard < set.Shards.Length; shard++)
         {
             var isOwner = shard < owners.Length && owners[shard] == members.Self;

@@ -24,11 +24,24 @@ sealed record GroupRecord(long Token, long Epoch, ulong Claimant, LogPoint Floor
     public EpochRange Deleted { get; init; }
 
     /// <summary>Of a partition: the name of the claimant's host. Other groups are found by their locks.</summary>
-    public string? Owner { get; init; }
+    public string? Owner
+    {
+        get;
+        init
+        {
+            field = value;
+            OwnerId = value is null ? null : NodeId.Of(value);
+        }
+    }
 
-    public NodeId? OwnerId => Owner is null ? null : NodeId.Of(Owner);
+    public NodeId? OwnerId { get; private init; }
 
-    public bool Lists(NodeId node) => Array.Exists(InSync, holder => holder.Id == node);
+    public bool Lists(NodeId node)
+    {
+        foreach (var holder in InSync)
+            if (holder.Id == node) return true;
+        return false;
+    }
 }
 
 /// <param name="End">The first epoch after it.</param>

@@ -21,7 +21,7 @@ sealed class GroupRecords(TextRegisters registers, Catalog objects)
     const int MaxTextBytes = RegisterState.ValueMost - 160;
 
     const string Prefix = "gossip-state.";
-    const int ShardsPerRegister = 64, SetPartitionsPerRegister = 8;
+    const int ShardsPerRegister = 64;
 
     /// <summary>A quarter of a cluster's registers. Each has room for 120 to 200 records, by the length of the hosts' names.</summary>
     const ulong InstanceRegisters = 1024;
@@ -36,6 +36,9 @@ sealed class GroupRecords(TextRegisters registers, Catalog objects)
     readonly Dictionary<ObjectName, List<RecordUpdate>> waiting = [];
     readonly Dictionary<ObjectName, (Uid Row, uint Version, RecordTable Table)> parsed = [];
 
+    /// <summary>Each call to a partition looks up its record.</summary>
+    readonly Dictionary<string, ObjectName> partitionRegisters = new(StringComparer.Ordinal);
+
     public IEnumerable<ObjectName> Registers => objects.Between(NameOf(""), NameOf("~")).Select(held => held.Name).Distinct();
 
     /// <summary>The groups that have been opened, and not deleted.</summary>
@@ -47,13 +50,18 @@ sealed class GroupRecords(TextRegisters registers, Catalog objects)
     /// <summary>From this node's gossiped copy, which can lag.</summary>
     public RecordTable CopiesIn(ObjectName register)
     {
-        var (row, version) = (objects.Find(register)?.Uid ?? Uid.None, registers.CopyVersion(register));
+        var (row, version) = objects.Find(register) is { } copy ? (copy.Uid, copy.Count) : (Uid.None, 0);
         if (!parsed.TryGetValue(register, out var known) || (known.Row, known.Version) != (row, version))
             parsed[register] = known = (row, version, RecordTable.Parse(registers.Copy(register).Text));
         return known.Table;
     }
 
-    public GroupRecord? Copy(string group) => CopiesIn(RegisterOf(group)).Records.GetValueOrDefault(group);
+    public GroupRecord? Copy(string group)
+    {
+        if (!Partitions.IsPartition(group)) return CopiesIn(RegisterOf(group)).Records.GetValueOrDefault(group);
+        if (!partitionRegisters.TryGetValue(group, out var register)) partitionRegisters[group] = register = RegisterOf(group);
+        return CopiesIn(register).Records.GetValueOrDefault(group);
+    }
 
     public void Update(string group, Func<GroupRecord, GroupRecord?> change, Turn turn, Action<GroupRecord, string?, Turn> done) =>
         Update(RegisterOf(group), [new RecordUpdate(group, change, done)], turn);
@@ -131,12 +139,12 @@ sealed class GroupRecords(TextRegisters registers, Catalog objects)
     /// <summary>What ranks the hosts for a group's copies. The instances of one register go to the same ones, and move together.</summary>
     public static string PlacementKey(string group) => LockNames.IsOfInstance(group) ? RegisterOf(group).Name : group;
 
-    /// <summary>Owners on different hosts compete for a shared register, so only sets share them: there can be hundreds of sets.</summary>
+    /// <summary>Each has its own, because a busy owner would lose every race for a shared one.</summary>
     static ObjectName PartitionRegisterOf(string partition)
     {
         var number = Partitions.NumberOf(partition);
         return Partitions.SetOf(partition) is { } set
-            ? NameOf(FormattableString.Invariant($"{set}.p{number / SetPartitionsPerRegister}"))
+            ? NameOf(FormattableString.Invariant($"{set}.p{number}"))
             : PartitionNames[number % Partitions.ForInstances];
     }
 

@@ -29,6 +29,9 @@ sealed class StateCopies(string group, GroupRules rules, StateClaim claim, State
     LogPoint floor;
     Instant floorAt;
 
+    /// <summary>When to choose again, because a better host is only passed over for now.</summary>
+    Instant? chooseAt;
+
     /// <summary>A record of this epoch names the copies.</summary>
     public bool IsOpen { get; private set; }
 
@@ -45,7 +48,10 @@ sealed class StateCopies(string group, GroupRules rules, StateClaim claim, State
 
     public long SupersededBy => links.Select(link => link.SupersededBy).DefaultIfEmpty().Max();
 
-    public bool IsAtRest => IsSettled && floor == Acknowledged && links.TrueForAll(link => link.WaitsSince is null);
+    /// <summary>The copy will move to a host that is still starting, or was silent.</summary>
+    public bool WaitsForHost => chooseAt is not null;
+
+    public bool IsAtRest => IsSettled && !WaitsForHost && floor == Acknowledged && links.TrueForAll(link => link.WaitsSince is null);
 
     /// <summary>For people: what it waits for.</summary>
     public string Why => claim.Error ?? (wanted is null ? "this host's disk is slow" : $"{wanted.Peer.Name} has not stored its copy");
@@ -82,18 +88,22 @@ sealed class StateCopies(string group, GroupRules rules, StateClaim claim, State
     public void Choose(LogPoint from, Turn turn)
     {
         var maxSilence = host.Members.Timeout(wanted is { IsInstalling: true } ? MaxPageTime : MaxSilence);
-        var isSilent = wanted?.WaitsSince is { } since && turn.Monotonic - since >= maxSilence;
+        var isSilent = wanted?.WaitsSince is { } since && turn.Monotonic - since >= maxSilence + host.Members.LagWith(wanted.Peer.Id);
         if (isSilent) Avoid(wanted!.Peer.Id, turn.Monotonic);
-        if (chosenAt == host.Auction.Version && !isSilent && wanted?.IsBroken != true) return;
+        var isDue = chosenAt != host.Auction.Version || turn.Monotonic >= chooseAt;
+        if (!isDue && !isSilent && wanted?.IsBroken != true) return;
         chosenAt = host.Auction.Version;
         if (wanted is { IsTooLarge: true }) tooOld.Add(wanted.Peer.Id);
         if (NeedsUpgrade) tooOld.RemoveWhere(node => host.Members.Find(node) is not { IsLive: true, Level: < Protocol.StateHandover });
-        var best = Partners is null ? BestBidder(turn.Monotonic) : FirstPartner(turn.Monotonic);
+        var best = Partners is null ? BestBidder(one => IsUnfit(one, turn.Monotonic)) : FirstPartner(turn.Monotonic);
         wanted = best is null ? null
             : links.Find(link => !link.IsBroken && link.Peer.Id == best.Id && link.Peer.Incarnation.Boot == best.Incarnation.Boot)
                 ?? new StateLink(group, claim.Epoch, best, from, host, wake);
         if (wanted is not null && !links.Contains(wanted)) links.Add(wanted);
         CloseUnused();
+
+        var isSecondChoice = Partners is null && BestBidder(_ => false)?.Id != best?.Id;
+        chooseAt = isSecondChoice ? turn.Monotonic + MaxSilence : null;
     }
 
     public void Append(StateEntry[] changes, LogPoint to, long call)
@@ -148,12 +158,15 @@ sealed class StateCopies(string group, GroupRules rules, StateClaim claim, State
         }
     }
 
-    Member? BestBidder(Instant now)
+    /// <summary>A host is too busy to respond quickly until its first sync has ended.</summary>
+    bool IsUnfit(Member one, Instant now) =>
+        now < avoided.GetValueOrDefault(one.Id) || (!one.Capacity.HasStarted && !IsCurrent(one.Id));
+
+    Member? BestBidder(Predicate<Member> isUnfit)
     {
         var bids = host.Auction.Candidates(GroupRecords.PlacementKey(group), rules, Protocol.Groups);
         var candidates = HostAges.PreferOtherHalf(bids, host.Members.Self).Where(one => !tooOld.Contains(one.Member.Id))
-            .Select(one => now < avoided.GetValueOrDefault(one.Member.Id) ? Avoided(one)
-                : one with { Rank = IsCurrent(one.Member.Id) ? 0 : one.Rank | 1 });
+            .Select(one => isUnfit(one.Member) ? Avoided(one) : one with { Rank = IsCurrent(one.Member.Id) ? 0 : one.Rank | 1 });
 
         // An older host would stop without handing an instance's state over.
         return CopyCandidate.InOrder(candidates, [host.Auction.ZoneOf(host.Members.Self)])
@@ -170,5 +183,6 @@ sealed class StateCopies(string group, GroupRules rules, StateClaim claim, State
 
     /// <summary>Last of all, and the one that failed longest ago first.</summary>
     CopyCandidate Avoided(CopyCandidate one) =>
-        new(one.Member, new GroupBid(BidTier.Rejected, int.MaxValue, ""), one.Zone, (ulong)avoided[one.Member.Id].Ticks);
+        new(one.Member, new GroupBid(BidTier.Rejected, int.MaxValue, ""), one.Zone,
+            (ulong)avoided.GetValueOrDefault(one.Member.Id).Ticks);
 }

@@ -33,6 +33,9 @@ sealed class StateCopy(string group, OwnRecords records, Action<long> onGrowth)
     /// <summary>The processes whose frozen copies of this epoch it includes. It can stand in for them in a recovery.</summary>
     public ulong[] Sources => sources.Epoch == Point.Epoch ? sources.Starts : [];
 
+    /// <summary>The host that has sent its last change. That has the state too, also while no record says so.</summary>
+    public (NodeId Id, ulong Boot) Sender { get; set; }
+
     public LogPoint Point { get; private set; }
 
     /// <summary>It rejects earlier epochs. A restart may lower it, but a restarted host is no longer in any record.</summary>

@@ -17,6 +17,9 @@ sealed class StateHandover(
     StateHost host, StateRouter state, PartitionPlacement placement, ShardController shards, OwnBids bids, SlotTable slots,
     InstanceSync instances) : INodePart
 {
+    /// <summary>Of a copy that a staying host has too.</summary>
+    const int KeptRank = 2;
+
     static readonly Type[] requests = [typeof(HandOverState), typeof(CountStateLeft)];
     static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
 
@@ -140,10 +143,11 @@ sealed class StateHandover(
                 if (Partitions.IsPartition(copy.Group)) partitions++;
                 var homes = HomesOf(copy.Group);
                 if (isRecorded) homes = OwnShare(homes, record);
-                var delivered = Send(copy, homes, RankOf(record, kept), turn.Monotonic);
+                var isOnOwner = !isRecorded && IsFromStayingHost(copy);
+                var delivered = Send(copy, homes, isOnOwner ? KeptRank : RankOf(record, kept), turn.Monotonic);
                 if (homes is [] ? IsMovedByOlderHost(copy.Group, record) : delivered < homes.Length) pending++;
                 if (isRecorded) kept += host.Holders.Count(record, HolderStatus.Unsuitable);
-                if (kept + delivered == 0 && copy.Bytes > 0) onlyHere.AddRange(copy.Groups);
+                if (kept + delivered == 0 && !isOnOwner && copy.Bytes > 0) onlyHere.AddRange(copy.Groups);
             }
         }
         if (partitions != partitionsLeft.Count) partitionsLeft = (partitions, turn.Monotonic);
@@ -151,6 +155,10 @@ sealed class StateHandover(
         var unshared = instances.CountUnshared([.. Staying], turn);
         return new StateLeft(Staying.Any() ? pending + unshared : pending, onlyHere, unshared);
     }
+
+    bool IsFromStayingHost(StateCopy copy) =>
+        state.OwnerOf(copy.Group) is null && state.Owners.Find(copy.Group) is null
+        && Staying.Any(one => (one.Id, one.Incarnation.Boot) == copy.Sender);
 
     void BeginPlan(Instant now)
     {
@@ -175,7 +183,7 @@ sealed class StateHandover(
     /// <summary>Time may run out, so every state gets one safe copy before any gets a second.</summary>
     int RankOf(GroupRecord record, int kept)
     {
-        if (kept > 0) return 2;
+        if (kept > 0) return KeptRank;
         return record.InSync is [var first, _] && first != host.Self && StopsToo(first) ? 1 : 0;
     }
 
@@ -202,7 +210,7 @@ sealed class StateHandover(
     int Send(StateCopy copy, Member[] homes, int rank, Instant now)
     {
         if (homes is []) return 0;
-        if (!copy.IsFrozen && WaitsForOwner(copy, now))
+        if (!copy.IsFrozen && WaitsForOwner(copy, isKept: rank == KeptRank, now))
         {
             replanAt = now + (PlanDelayPerCopy * host.Server.Count);
             return 0;
@@ -219,10 +227,11 @@ sealed class StateHandover(
         return delivered;
     }
 
-    bool WaitsForOwner(StateCopy copy, Instant now)
+    bool WaitsForOwner(StateCopy copy, bool isKept, Instant now)
     {
-        // Owners move their partitions, unless the voters are gone.
-        if (Partitions.IsPartition(copy.Group)) return partitionsLeft.Count == 0 || now < partitionsLeft.Since + OwnerTimeout;
+        // Owners move their partitions, unless the voters are gone. They get longer if a staying host has a copy already.
+        if (Partitions.IsPartition(copy.Group))
+            return partitionsLeft.Count == 0 || now < partitionsLeft.Since + (isKept ? 3 * OwnerTimeout : OwnerTimeout);
 
         // A run that is stopping can still save.
         if (state.OwnerOf(copy.Group) is not null && !haveRunsEnded) return true;

@@ -91,7 +91,8 @@ sealed class StateOwner
     public bool IsStuck => IsMissing || claim.Error == GroupRecords.Full;
 
     /// <summary>It is on its way to a record that names the copies that it wants.</summary>
-    public bool IsCopying => Stage is not (OwnerStage.Unused or OwnerStage.Closed) && !IsStuck && copies is not { IsSettled: true };
+    public bool IsCopying =>
+        Stage is not (OwnerStage.Unused or OwnerStage.Closed) && !IsStuck && copies is not { IsSettled: true, WaitsForHost: false };
 
     /// <summary>Since when it has been unable to answer.</summary>
     public Instant? WaitsSince { get; private set; }

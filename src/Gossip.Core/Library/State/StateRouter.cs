@@ -240,6 +240,8 @@ sealed class StateRouter : INodePart, IMemberObserver, IRowObserver
     /// <summary>Drops the copies that the records of a register no longer need.</summary>
     public void Collect(ObjectName register, Turn turn)
     {
+        // Deleting takes as long as copying, and a host that returns does it then.
+        if (host.Holders.IsStopping(host.Members.Find(host.Members.Self)!)) return;
         if (!host.Server.ByRegister.TryGetValue(register, out var copies)) return;
         var table = host.Records.CopiesIn(register);
         foreach (var copy in copies.FindAll(copy => !IsOwned(copy.Group))) host.Server.Collect(copy, table[copy.Group], turn);
@@ -285,15 +287,11 @@ sealed class StateRouter : INodePart, IMemberObserver, IRowObserver
         foreach (var (group, record) in host.Records.CopiesIn(register).Records)
         {
             hasPartitions = Partitions.IsPartition(group);
-            if (hasPartitions) Owners.OnRecord(group, record, turn);
-            else OwnerOf(group)?.OnRecord(record, turn);
+            if (!hasPartitions) OwnerOf(group)?.OnRecord(record, turn);
+            else if (Owners.OnRecord(group, record, turn)) Client.OnNewOwner(group, turn);
         }
 
-        if (hasPartitions)
-        {
-            host.Layout.OnSwitched(turn);
-            Client.WakeAll(turn);
-        }
+        if (hasPartitions) host.Layout.OnSwitched(turn);
         else migration.OnRegister(register);
 
         Collect(register, turn);

@@ -67,6 +67,7 @@ sealed class StateServer(IMemberList members, OwnRecords records, Outbox outbox)
         {
             var isDone = request.To.Epoch == request.Epoch
                 && (request.Step == StateStep.Append ? TryAppend(request, copy) : TryInstall(sender, request, copy));
+            if (isDone && members.Find(sender) is { } owner) copy.Sender = (sender, owner.Incarnation.Boot);
             response = response with { Verdict = isDone ? StateVerdict.Done : StateVerdict.Mismatch, Point = copy.Point };
         }
         copy.Save(turn);

@@ -2,6 +2,7 @@ using Gossip.Core.Kinds;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Tables.Claims;
+using Gossip.Core.Tables.Instances;
 using Gossip.Core.Wire;
 
 namespace Gossip.Core.Tables;
@@ -14,7 +15,7 @@ namespace Gossip.Core.Tables;
 sealed class Catalog
 {
     readonly Dictionary<Uid, CatalogObject> byUid = []; // looked up only, several times for each change of a pod
-    readonly SortedSet<Uid> all = [];
+    readonly SortedSet<Uid> instances = [], others = [];
     readonly Dictionary<ObjectName, SortedSet<Uid>> byName = []; // looked up only
     readonly SortedSet<ObjectName> names = [];
     readonly Dictionary<KindRole, SortedSet<Uid>> byRole = []; // looked up only
@@ -29,8 +30,11 @@ sealed class Catalog
     /// <summary>Provisional objects that lost their name.</summary>
     public IEnumerable<CatalogObject> Overruled => overruled.Select(uid => byUid[uid]);
 
-    /// <summary>In order of uid.</summary>
-    public IEnumerable<CatalogObject> All => all.Select(uid => byUid[uid]);
+    /// <summary>In order of uid, the instances last.</summary>
+    public IEnumerable<CatalogObject> All => others.Concat(instances).Select(uid => byUid[uid]);
+
+    /// <summary>In order of uid. Visiting 100,000 instances would hold up a node for a noticeable time.</summary>
+    public IEnumerable<CatalogObject> WithoutInstances => others.Select(uid => byUid[uid]);
 
     /// <summary>In order of kind, namespace and name.</summary>
     public IEnumerable<CatalogObject> ByName
@@ -77,9 +81,9 @@ sealed class Catalog
     /// <summary>The one that counts under a name; null when all are being deleted, or there is none.</summary>
     public CatalogObject? Find(ObjectName name)
     {
-        foreach (var found in Every(name))
-            if (!found.IsDeleting && !found.NameConflict) return found;
-        return null;
+        if (!byName.TryGetValue(name, out var uids)) return null;
+        if (uids.Count == 1) return byUid[uids.Min] is { IsDeleting: false, NameConflict: false } only ? only : null;
+        return Every(name).FirstOrDefault(found => !found.IsDeleting && !found.NameConflict);
     }
 
     /// <summary>Like <see cref="Find(ObjectName)"/>, or else one that a finalizer keeps from being deleted.</summary>
@@ -98,7 +102,7 @@ sealed class Catalog
         if (change.After is not { } row)
         {
             if (!byUid.Remove(change.Uid, out var gone)) return null;
-            all.Remove(gone.Uid);
+            SetOf(gone.Name).Remove(gone.Uid);
             copies.Remove(gone.Uid);
             overruled.Remove(gone.Uid);
             var left = byName[gone.Name];
@@ -114,7 +118,7 @@ sealed class Catalog
             if (TryReadBirth(row) is not { } birth) return null;
             held = new CatalogObject { Uid = row.Uid, Birth = birth };
             byUid.Add(row.Uid, held);
-            all.Add(row.Uid);
+            SetOf(birth.Name).Add(row.Uid);
             if (birth.IsCopy) copies.Add(row.Uid);
             if (names.Add(birth.Name)) byName.Add(birth.Name, []);
             byName[birth.Name].Add(row.Uid);
@@ -125,6 +129,8 @@ sealed class Catalog
         held.Take(row);
         return held;
     }
+
+    SortedSet<Uid> SetOf(ObjectName name) => name.Kind == InstanceId.Kind ? instances : others;
 
     /// <summary>Decides anew which object of a name counts; returns those for which that changed.</summary>
     internal List<CatalogObject> Judge(ObjectName name)

@@ -48,7 +48,7 @@ sealed class Lease(PodRun run, Instant since, Inquiry inquiry)
     /// <summary>Its place in the <see cref="NodeLease"/>; null while that does not renew it.</summary>
     public LinkedListNode<Lease>? Shared { get; set; }
 
-    /// <summary>The shared renewal whose grants count for it.</summary>
+    /// <summary>The first shared renewal whose grants count for it.</summary>
     public ulong? SharedRound { get; set; }
 
     /// <summary>Called whenever a shared renewal begins or succeeds, so that its user needs no timer while it is held.</summary>
@@ -93,9 +93,11 @@ sealed class Lease(PodRun run, Instant since, Inquiry inquiry)
     {
         var count = 0;
         foreach (var voter in list.Ids)
-            if (GrantedAt(voter, list) is { } from && from > after) count++;
+            if (HasGrantOf(voter, list, after)) count++;
         return count;
     }
+
+    public bool HasGrantOf(NodeId voter, VoterList list, Instant after) => GrantedAt(voter, list) > after;
 
     /// <summary>From when its term counts: the latest moment since which a majority has granted it; null without a majority.</summary>
     public Instant? From(VoterList? list)

@@ -60,8 +60,11 @@ sealed class NodeLease(LeaseTerm term, VoterBook voters, IMemberList members, Ou
 {
     sealed record Round(ulong Number, Instant Sent, VoterList List, Lease[] Leases, HashSet<NodeId> Renewed);
 
+    /// <summary>A busy node gets its responses after it has asked again. Ignoring those would make it renew each lease by itself.</summary>
+    const int MaxOpenRounds = 4;
+
     readonly LinkedList<Lease> leases = [];
-    Round? round;
+    readonly List<Round> rounds = [];
     ulong numbers = outbox.StartId, timer;
     bool isArmed;
 
@@ -89,11 +92,15 @@ sealed class NodeLease(LeaseTerm term, VoterBook voters, IMemberList members, Ou
         if (leases.Count == 0) return;
         Wake(Timeouts.For(members.MaxRoundTrip((voters.List?.Ids ?? []).AsSpan()), term.RetryAfter), turn);
         if (voters.List is not { } list) return;
-        round = new Round(++numbers, turn.Monotonic, list, [.. leases], []);
+        var round = new Round(++numbers, turn.Monotonic, list, [.. leases], []);
+        rounds.RemoveAll(one => one.Renewed.Count >= one.List.Majority);
+        if (rounds.Count == MaxOpenRounds) rounds.RemoveAt(0);
+        rounds.Add(round);
+
         var digest = 0UL;
         foreach (var lease in round.Leases)
         {
-            lease.SharedRound = round.Number;
+            lease.SharedRound ??= round.Number;
             digest += LeaseRenewal.DigestOf(lease.Run);
         }
         foreach (var id in list.Ids)
@@ -104,10 +111,13 @@ sealed class NodeLease(LeaseTerm term, VoterBook voters, IMemberList members, Ou
     public void OnMessage(in Message message, Turn turn)
     {
         var number = Codec.Read<LeaseRenewed>(message.Body).Number;
-        if (round?.Number != number || !round.List.Has(message.Sender) || !round.Renewed.Add(message.Sender)) return;
+        var round = rounds.Find(one => one.Number == number);
+        if (round is null || !round.List.Has(message.Sender) || !round.Renewed.Add(message.Sender)) return;
         foreach (var lease in round.Leases)
-            if (lease.SharedRound == number) lease.Grant(message.Sender, round.Sent, round.List.Version);
+            if (lease.SharedRound <= number) lease.Grant(message.Sender, round.Sent, round.List.Version);
         if (round.Renewed.Count != round.List.Majority) return;
+
+        rounds.RemoveAll(one => one.Number < number);
         var next = round.Sent + term.RenewAfter;
         Wake(next > turn.Monotonic ? next - turn.Monotonic : TimeSpan.Zero, turn);
         Notify(round.Leases, turn);

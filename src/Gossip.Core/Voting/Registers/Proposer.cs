@@ -170,8 +170,8 @@ sealed class Proposer(VoterBook voters, IMemberList members, Catalog objects, IR
     static bool HasExpired(RegisterTry asked, Turn turn) => asked.IsSlow && turn.Monotonic >= asked.ExpiresAt;
 
     /// <summary>A large value goes by stream, where it may wait in line but is not lost. Early repeats would lengthen that line.</summary>
-    bool MayBeSlow(RegisterTry asked) =>
-        asked.HasTimedOut || objects.Find(asked.Name)?.Strong?.Fields.Sum(one => one.Json.Length) > Limits.DatagramMessage;
+    bool MayBeSlow(RegisterTry asked) => asked.HasTimedOut || members.LagWith(members.Self) >= SaysMost * SayAgain
+        || objects.Find(asked.Name)?.Strong?.Fields.Sum(one => one.Json.Length) > Limits.DatagramMessage;
 
     /// <summary>What answers an earlier number comes too late, and so does a timer of it.</summary>
     void Number(RegisterTry asked)

@@ -20,6 +20,7 @@ sealed class AppProcess : IDisposable
         Func<ProcessStartInfo, ProcessStartInfo>? around = null)
     {
         Name = name;
+        Build = directory;
         directory ??= AppContext.BaseDirectory.Replace("Gossip.Library.Tests", "Gossip.HostApp", StringComparison.Ordinal);
         var arguments = settings.Append($"Name={name}").Select(setting => $"--Gossip:{setting}");
         var start = new ProcessStartInfo("dotnet", [Path.Combine(directory, "Gossip.HostApp.dll"), .. arguments])
@@ -43,6 +44,10 @@ sealed class AppProcess : IDisposable
     }
 
     public string Name { get; }
+
+    /// <summary>The directory of an earlier release's app; null for this build.</summary>
+    public string? Build { get; }
+
     public Task<long> Port => listening.Task;
     public Task Joined => joined.Task;
     public bool HasExited => process.HasExited;

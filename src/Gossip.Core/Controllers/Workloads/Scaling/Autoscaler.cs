@@ -31,7 +31,7 @@ sealed class Autoscaler(NodeConfig config, SlotTable slots, IMemberList members,
     public void Start(Turn turn)
     {
         keepership.Start(turn);
-        foreach (var held in slots.Objects.All.Where(IsAutoscaler)) Schedule(held.Uid, Soon, turn);
+        foreach (var held in slots.Objects.WithoutInstances.Where(IsAutoscaler)) Schedule(held.Uid, Soon, turn);
     }
 
     public void OnSynced(Turn turn) => keepership.OnSynced(turn);

@@ -34,6 +34,8 @@ sealed class KeyCaller(string group, long token, StateHost host, PartitionPlacem
     string why = "no host has responded";
     bool isClosed;
 
+    public string Partition => partition;
+
     public bool IsIdle => calls.Count == 0;
 
     public void Call(StateCall call, Turn turn, Action<Reply, Turn> done) => Call(call switch

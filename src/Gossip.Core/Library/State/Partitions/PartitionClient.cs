@@ -31,7 +31,13 @@ sealed class PartitionClient(StateHost host, PartitionPlacement placement)
             });
     }
 
-    /// <summary>A record or the layout has changed, so a partition may have another owner.</summary>
+    public void OnNewOwner(string partition, Turn turn)
+    {
+        foreach (var caller in busy)
+            if (caller.Partition == partition) Wake(caller, turn);
+    }
+
+    /// <summary>The hosts or the layout have changed, so any partition may have another owner.</summary>
     public void WakeAll(Turn turn)
     {
         foreach (var caller in busy) Wake(caller, turn);

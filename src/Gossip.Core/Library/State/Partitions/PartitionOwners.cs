@@ -14,7 +14,10 @@ sealed class PartitionOwners(StateHost host, PartitionPlacement placement)
     /// <summary>Moves that nothing waits for. So many pages fill a stream's window, and more would only delay calls.</summary>
     const int MaxMoves = 8;
 
-    static readonly TimeSpan PlanInterval = TimeSpan.FromSeconds(1), ClaimInterval = TimeSpan.FromMilliseconds(500);
+    /// <summary>While a stopping host waits for them.</summary>
+    const int MaxUrgentMoves = 24;
+
+    static readonly TimeSpan BidsInterval = TimeSpan.FromSeconds(1), ClaimInterval = TimeSpan.FromMilliseconds(500);
 
     readonly SortedDictionary<string, PartitionOwner> owners = new(StringComparer.Ordinal);
     readonly HashSet<PartitionOwner> dirty = [], restless = [];
@@ -23,22 +26,35 @@ sealed class PartitionOwners(StateHost host, PartitionPlacement placement)
     /// <summary>The partitions that exist, each with the last record that has arrived.</summary>
     readonly SortedDictionary<string, GroupRecord> known = new(StringComparer.Ordinal);
     readonly Dictionary<string, Instant> claimedAt = new(StringComparer.Ordinal);
-    (ulong Auction, ulong Holders) seenVersions;
-    Instant planAt;
-    int single, unplaced;
-    bool isSynced, needsPlan;
 
-    public bool IsIdle => restless.Count == 0 && unplaced == 0;
+    /// <summary>The partitions that the next plan looks at.</summary>
+    readonly SortedSet<string> changed = new(StringComparer.Ordinal);
+
+    /// <summary>Those that this host has yet to bring to their homes, and those that lack a copy. Their order never matters.</summary>
+    readonly HashSet<string> unplaced = [], single = [];
+
+    (ulong Auction, ulong Holders, ulong Placement) seenVersions;
+    Instant readBidsAt;
+    bool isSynced;
+
+    public bool IsIdle => restless.Count == 0 && unplaced.Count == 0;
+
+    (ulong, ulong, ulong) Versions => (host.Auction.Version, host.Holders.Version, placement.Version);
 
     public IEnumerable<PartitionOwner> All => owners.Values;
 
     public PartitionOwner? Find(string partition) => owners.GetValueOrDefault(partition);
 
-    /// <summary>The partitions that this host is still bringing to their homes.</summary>
+    /// <summary>
+    /// The partitions that are still moving from this host or to it. Both ends count a move, so that it is not missed if they report at
+    /// different times.
+    /// </summary>
     public int CountUnplaced(Turn turn)
     {
-        if (host.Layout.IsPartitioned) Plan(turn);
-        return unplaced;
+        if (!host.Layout.IsPartitioned) return 0;
+        Plan(turn);
+        if (unplaced.Count > 0) return unplaced.Count;
+        return known.Keys.Count(partition => Find(partition) is null && IsMovingHereOrAway(partition));
     }
 
     public void OnSynced()
@@ -48,21 +64,24 @@ sealed class PartitionOwners(StateHost host, PartitionPlacement placement)
         // These may have lost their records with the voters.
         foreach (var copy in host.Server.ByRegister.Values.SelectMany(copies => copies))
             if (copy.Point != default && Partitions.IsPartition(copy.Group)) known.TryAdd(copy.Group, GroupRecord.None);
+        changed.UnionWith(known.Keys);
     }
 
-    public void OnRecord(string partition, GroupRecord record, Turn turn)
+    /// <returns>Whether it has another owner.</returns>
+    public bool OnRecord(string partition, GroupRecord record, Turn turn)
     {
         // Most changes only raise the floor.
         var before = known.GetValueOrDefault(partition, GroupRecord.None);
         var hasSameEpochs = before.Epoch == record.Epoch && before.Floor.Epoch == record.Floor.Epoch;
-        needsPlan |= !hasSameEpochs || !before.InSync.SequenceEqual(record.InSync);
+        if (!hasSameEpochs || !before.InSync.SequenceEqual(record.InSync)) changed.Add(partition);
         known[partition] = record;
         Find(partition)?.Replica.OnRecord(record, turn);
+        return before.OwnerId != record.OwnerId;
     }
 
     public void OnRecordsLost(Turn turn)
     {
-        needsPlan = true;
+        changed.UnionWith(known.Keys);
         foreach (var replica in owners.Values.Select(owner => owner.Replica).Where(replica => host.Records.Copy(replica.Group) is null))
         {
             known[replica.Group] = GroupRecord.None;
@@ -99,14 +118,13 @@ sealed class PartitionOwners(StateHost host, PartitionPlacement placement)
     public void OnSettled(Turn turn)
     {
         if (known.Count == 0 || !isSynced) return;
-        needsPlan |= seenVersions != (host.Auction.Version, host.Holders.Version);
-        if (needsPlan) host.FlushSoon(turn);
-        if (turn.Monotonic < planAt) return;
+        if (turn.Monotonic >= readBidsAt)
+        {
+            readBidsAt = turn.Monotonic + BidsInterval;
+            placement.ReadShardBids();
+        }
 
-        planAt = turn.Monotonic + PlanInterval;
-        var before = placement.Version;
-        placement.ReadShardBids();
-        needsPlan |= placement.Version != before;
+        if (changed.Count > 0 || seenVersions != Versions) host.FlushSoon(turn);
     }
 
     public void Flush(bool isTick, Turn turn)
@@ -118,20 +136,21 @@ sealed class PartitionOwners(StateHost host, PartitionPlacement placement)
         dirty.Clear();
         foreach (var owner in due)
         {
-            var wasOpen = owner.Replica.IsOpen;
             owner.Flush(turn);
-            needsPlan |= owner.IsClosed || owner.Replica.IsOpen != wasOpen;
+            var isNowIdle = unplaced.Contains(owner.Replica.Group) && !owner.Replica.IsCopying;
+            if (owner.IsClosed || isNowIdle) changed.Add(owner.Replica.Group);
             _ = owner.IsAtRest ? restless.Remove(owner) : restless.Add(owner);
             if (owner.IsClosed) Remove(owner, turn);
         }
 
-        needsPlan |= moving.Exists(owner => !owner.Replica.IsSending) || (isTick && unplaced > 0);
-        if (needsPlan && isSynced) Plan(turn);
+        var hasFreedSlot = moving.RemoveAll(owner => !owner.Replica.IsSending) > 0;
+        if (isTick || hasFreedSlot) changed.UnionWith(unplaced);
+        if (isSynced && known.Count > 0 && (changed.Count > 0 || seenVersions != Versions)) Plan(turn);
     }
 
     public void CheckHealth(List<HealthProblem> problems)
     {
-        if (single > 0) problems.Add(StateHealth.LacksCopy($"{single} partitions of state lack", host.Holders.Needed));
+        if (single.Count > 0) problems.Add(StateHealth.LacksCopy($"{single.Count} partitions of state lack", host.Holders.Needed));
     }
 
     /// <summary>The caller's view may be more recent than this host's.</summary>
@@ -158,48 +177,90 @@ sealed class PartitionOwners(StateHost host, PartitionPlacement placement)
         owner.Replica.Silent = silent;
         ChoosePartner(owner, mayMove: false, turn);
         owner.Replica.Open(turn);
-        needsPlan = true;
+        changed.Add(partition);
         return owner;
     }
 
     void Plan(Turn turn)
     {
         host.Holders.Refresh(turn.Monotonic);
-        if (seenVersions.Holders != host.Holders.Version) placement.Refresh();
-        seenVersions = (host.Auction.Version, host.Holders.Version);
+        var isSamePlacement = seenVersions == Versions;
+        if (!isSamePlacement)
+        {
+            placement.Refresh();
+            seenVersions = Versions;
+            changed.UnionWith(known.Keys);
+        }
 
-        single = unplaced = 0;
+        string[] partitions = [.. changed];
+        var waitsForVotes = placement.Votes.IsUnderWay(turn.Monotonic);
+        TakeOver(partitions, waitsForVotes, turn);
+        changed.Clear();
+
+        // Time may run out, so every partition gets one staying copy before any gets a second.
+        var maxMoves = placement.IsAnyStopping ? MaxUrgentMoves : MaxMoves;
         var isStaying = placement.IsStaying(host.Members.Self);
+        foreach (var owner in partitions.Select(Find).OfType<PartitionOwner>().OrderBy(one => placement.IsStaying(one.Replica.Partner)))
+        {
+            var hasSlot = moving.Contains(owner);
+            var mayWait = waitsForVotes && (isStaying || placement.IsStaying(owner.Replica.Partner));
+            var mayMove = hasSlot || (moving.Count < maxMoves && !mayWait);
+            if (isSamePlacement && !mayMove && owner.Replica.IsOpen && !owner.Replica.IsSending) continue;
+
+            ChoosePartner(owner, mayMove, turn);
+            if (!hasSlot && owner.Replica.IsSending) moving.Add(owner);
+        }
+    }
+
+    /// <summary>Claims the partitions that this host should own, and notes those that are not yet as they should be.</summary>
+    void TakeOver(string[] partitions, bool waitsForVotes, Turn turn)
+    {
         var expected = host.Auction.MissesHosts ? 2 : host.Holders.Needed;
-        foreach (var partition in known.Keys.ToArray())
+        int? opening = null;
+
+        // When all hosts stop, the last ones would guess at the partitions of those that are gone.
+        var isStaying = placement.IsStaying(host.Members.Self);
+        foreach (var partition in partitions)
         {
             var record = host.Records.Copy(partition) ?? GroupRecord.None;
             var running = record.InSync.Length - host.Holders.Count(record, HolderStatus.Gone);
-            if (record.InSync is not [] && running < expected) single++;
+            _ = record.InSync is not [] && running < expected ? single.Add(partition) : single.Remove(partition);
 
-            // When all hosts stop, the last ones would guess at the partitions of those that are gone.
-            var owner = isStaying ? Ensure(partition, turn) : Find(partition);
-            var isOwn = owner is not null || placement.OwnerOf(partition) == host.Members.Self;
-            if (isOwn && owner?.Replica.IsStuck != true && !IsPlaced(partition, record, owner)) unplaced++;
+            var owner = Find(partition);
+            var isOwn = owner is not null || placement.OwnerOf(partition, record) == host.Members.Self;
+            if (isOwn && owner is null && isStaying && MayTakeFrom(record.OwnerId)) owner = TryClaim(partition, NodeId.None, turn);
+
+            var isPlaced = owner is { Replica.IsStuck: true } || (owner is { Replica.IsCopying: false } && IsAtHomes(partition, record));
+            _ = isOwn && !isPlaced ? unplaced.Add(partition) : unplaced.Remove(partition);
         }
 
-        moving.RemoveAll(owner => !owner.Replica.IsSending);
-
-        // Time may run out, so every partition gets one staying copy before any gets a second.
-        foreach (var owner in owners.Values.OrderBy(owner => placement.IsStaying(owner.Replica.Partner)))
+        // Calls wait during a takeover, so those from an owner that still serves are made a few at a time.
+        bool MayTakeFrom(NodeId? owner)
         {
-            var hasSlot = moving.Contains(owner);
-            ChoosePartner(owner, mayMove: hasSlot || moving.Count < MaxMoves, turn);
-            if (!hasSlot && owner.Replica.IsSending) moving.Add(owner);
-        }
+            if (owner is not { } current || current == host.Members.Self || !placement.IsLive(current)) return true;
+            var isUrgent = !placement.IsStaying(current);
+            if (waitsForVotes || (placement.IsAnyStarting && !isUrgent)) return false;
 
-        needsPlan = false;
+            opening ??= owners.Values.Count(one => !one.Replica.IsOpen && !one.Replica.IsStuck);
+            return opening++ < (isUrgent ? MaxUrgentMoves : MaxMoves);
+        }
     }
 
-    bool IsPlaced(string partition, GroupRecord record, PartitionOwner? owner)
+    bool IsAtHomes(string partition, GroupRecord record)
     {
-        if (owner is not { Replica.IsCopying: false }) return false;
-        return placement.RankingOf(partition).Take(2).All(home => record.Lists(home.Id));
+        foreach (var home in placement.HomesOf(partition))
+            if (!record.Lists(home.Id)) return false;
+        return true;
+    }
+
+    bool IsMovingHereOrAway(string partition)
+    {
+        var record = host.Records.Copy(partition) ?? GroupRecord.None;
+
+        // Without a running copy it may be lost for good, which only its owner knows.
+        if (host.Holders.Count(record, HolderStatus.Gone) == record.InSync.Length) return false;
+        var isHome = placement.RankingOf(partition).Take(2).Any(home => home.Id == host.Members.Self);
+        return (isHome || record.Lists(host.Members.Self)) && !IsAtHomes(partition, record);
     }
 
     void ChoosePartner(PartitionOwner owner, bool mayMove, Turn turn)
@@ -208,10 +269,15 @@ sealed class PartitionOwners(StateHost host, PartitionPlacement placement)
         var formerHolders = owner.Seen.InSync.Select(holder => holder.Id).Where(node => node != host.Members.Self);
         var current = replica.IsOpen ? replica.Partner : formerHolders.FirstOrDefault(placement.IsLive);
         Member[] best = [.. placement.PartnersOf(replica.Group, current)];
+        var waitsForHosts = placement.IsAnyStarting && placement.IsStaying(current) && !replica.IsSending;
 
         // A new epoch opens with the copy that exists, because calls would wait for a new one.
-        var staysPut = !replica.IsOpen || !mayMove;
-        replica.SetPartners(staysPut && placement.IsLive(current) ? [host.Members.Find(current)!, .. best] : best, turn);
+        var staysPut = !replica.IsOpen || !mayMove || waitsForHosts;
+        var staying = best.Where(one => placement.IsStaying(one.Id)).OrderBy(one => one.Id != current && !placement.HasStarted(one.Id));
+
+        // If those are silent, the copy must not go from one stopping host to the next.
+        Member[] present = placement.IsLive(current) ? [host.Members.Find(current)!] : [];
+        replica.SetPartners([.. staysPut ? present : [], .. staying, .. present, .. best], turn);
     }
 
     void Remove(PartitionOwner owner, Turn turn)

@@ -10,7 +10,7 @@ namespace Gossip.Core.State;
 /// Where each partition should be, and who should own it now. Every host computes that from gossiped facts. Hosts that disagree only cost
 /// time, because the record and the seals decide who owns a partition.
 /// </summary>
-sealed class PartitionPlacement(StateHost host, ShardController shards)
+sealed class PartitionPlacement(StateHost host, ShardController shards, VoteHandover votes)
 {
     /// <summary>Two homes, and two more in case those are silent.</summary>
     const int Ranked = 4;
@@ -39,6 +39,12 @@ sealed class PartitionPlacement(StateHost host, ShardController shards)
         return rankings[partition] = [first.Member, .. others.Take(Ranked - 1).Select(one => one.Member)];
     }
 
+    public ReadOnlySpan<Member> HomesOf(string partition)
+    {
+        var ranking = RankingOf(partition);
+        return ranking.AsSpan(0, Math.Min(2, ranking.Length));
+    }
+
     /// <summary>Those of its homes that are not stopping.</summary>
     public Member[] StayingHomesOf(string partition) => [.. RankingOf(partition).Take(2).Where(home => IsStaying(home.Id))];
 
@@ -47,20 +53,22 @@ sealed class PartitionPlacement(StateHost host, ShardController shards)
         host.Records.Copy(partition)?.OwnerId is { } owner && IsLive(owner) ? owner : OwnerOf(partition);
 
     /// <summary>The owner in the record, or the host that should take over from it.</summary>
-    public NodeId OwnerOf(string partition)
+    public NodeId OwnerOf(string partition) => OwnerOf(partition, host.Records.Copy(partition) ?? GroupRecord.None);
+
+    /// <inheritdoc cref="OwnerOf(string)"/>
+    public NodeId OwnerOf(string partition, GroupRecord record)
     {
-        var record = host.Records.Copy(partition) ?? GroupRecord.None;
         var ranking = RankingOf(partition);
         if (record.OwnerId is not { } owner || !IsLive(owner))
         {
             // A host with a copy can serve without fetching one.
-            var holder = Array.Find(record.InSync, one => IsStaying(one.Id));
-            return holder.Name is not null ? holder.Id : ranking.FirstOrDefault()?.Id ?? host.Members.Self;
+            NodeId[] able = [.. record.InSync.Select(one => one.Id).Where(IsStaying), .. ranking.Select(one => one.Id)];
+            return able.FirstOrDefault(HasStarted, able.FirstOrDefault(host.Members.Self));
         }
 
         if (record.Floor.Epoch != record.Epoch || record.InSync is not [_, { Id: var partner }] || !IsStaying(partner)) return owner;
         var isBetterHome = PlaceOf(partner, ranking) < PlaceOf(owner, ranking);
-        return isBetterHome || !IsStaying(owner) ? partner : owner;
+        return HasStarted(partner) && (isBetterHome || !IsStaying(owner)) ? partner : owner;
     }
 
     /// <summary>The hosts for the second copy of a partition that this host owns, best first.</summary>
@@ -80,6 +88,16 @@ sealed class PartitionPlacement(StateHost host, ShardController shards)
         node == host.Members.Self || (host.Members.Find(node) is { IsLive: true } && !host.Layout.Excludes(node));
 
     public bool IsStaying(NodeId node) => IsLive(node) && !host.Holders.IsStopping(host.Members.Find(node)!);
+
+    /// <summary>Until its first sync has ended, a host is too busy to respond quickly.</summary>
+    public bool HasStarted(NodeId node) => host.Members.Find(node) is { Capacity.HasStarted: true };
+
+    /// <summary>Whether a host is starting. More may be about to, so moves that nothing waits for would be made in vain.</summary>
+    public bool IsAnyStarting => candidates.Exists(one => !one.Member.Capacity.HasStarted);
+
+    public bool IsAnyStopping => candidates.Exists(one => host.Holders.IsStopping(one.Member));
+
+    public VoteHandover Votes => votes;
 
     /// <summary>Call it now and then, because nothing signals a change of the shard reports.</summary>
     public void ReadShardBids()

@@ -46,7 +46,9 @@ static class Partitions
         ushort.TryParse(group.AsSpan(group.LastIndexOf('/') + 1), CultureInfo.InvariantCulture, out var number) ? number : 0;
 
     /// <summary>Null for a partition of instances.</summary>
-    public static string? SetOf(string partition) => partition.Split('/') is [_, var set, _] ? set : null;
+    public static string? SetOf(string partition) => partition.LastIndexOf('/') is var last && last >= Prefix.Length
+        ? partition[Prefix.Length..last]
+        : null;
 
     /// <summary>The singleton or shard set that a group belongs to, as <see cref="OwnBids"/> names it.</summary>
     public static string DeclarationOf(string group) =>
