@@ -1,5 +1,6 @@
 #if !RELEASE_0_4
 using System.Globalization;
+using Gossip.Node;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
@@ -40,7 +41,7 @@ static class StateWriters
     public static void AddReadiness(IServiceCollection services) => services.AddHealthChecks().AddGossipReadiness();
 
     /// <summary>A new argument makes the instance run again.</summary>
-    public static Task WakeAsync(IServiceProvider services, int key) => services.GetRequiredService<IGossipInstances>()
+    public static async Task WakeAsync(IServiceProvider services, int key) => await services.GetRequiredService<IGossipInstances>()
         .StartAsync(Accounts, key.ToString(CultureInfo.InvariantCulture), DateTime.UtcNow.Ticks);
 
     public static async Task ReportReadinessAsync(IServiceProvider services)

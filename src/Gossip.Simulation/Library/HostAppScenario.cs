@@ -27,24 +27,25 @@ internal interface IHostApp
 /// </summary>
 internal sealed class HostAppScenario : IScenario
 {
+    const string PerKeyRelease = "0.5.0";
+
     readonly IScenario faults;
     readonly IHostApp app;
     readonly int[] lives;
 
-    /// <param name="isUpgrade">The hosts begin with release 0.5.0, and run this one when they are replaced or restart.</param>
+    /// <param name="isUpgrade">The hosts begin with release 0.5.0, and are upgraded or replaced under the faults.</param>
     public HostAppScenario(ulong seed, string replay, Func<World, IHostApp> create, bool isUpgrade = false)
     {
-        faults = seed % 2 == 0 ? new RegisterScenario(seed / 2, replay) : new DeploymentScenario(seed / 2, replay: replay);
+        faults = seed % 2 == 0
+            ? new RegisterScenario(seed / 2, replay)
+            : new DeploymentScenario(seed / 2, replay: replay) { FirstRelease = isUpgrade ? PerKeyRelease : Releases.Current };
         app = create(World);
         (app as StateUsers)?.MayLoseAll = faults is DeploymentScenario { HasFaults: true };
         (app as InstanceUsers)?.IsCalm = faults is DeploymentScenario { HasFaults: false };
         foreach (var promise in app.Promises) World.Health.Add(promise);
         lives = new int[World.Nodes.Length];
         foreach (var node in World.Nodes) node.Signalled = app.OnEvent;
-        if (!isUpgrade) return;
-
-        SetReleases(Releases.Current, "0.5.0");
-        World.After(TimeSpan.FromSeconds(40), () => SetReleases("0.5.0", Releases.Current));
+        if (isUpgrade && faults is RegisterScenario) PlanUpgrade();
     }
 
     public World World => faults.World;
@@ -73,9 +74,21 @@ internal sealed class HostAppScenario : IScenario
         World.Health.ExpectNoFalseReport();
     }
 
-    void SetReleases(string from, string to)
+    /// <summary>It ends early enough for the migration to meet the faults.</summary>
+    void PlanUpgrade()
     {
-        foreach (var node in World.Nodes.Where(node => node.Config.Release == from)) node.Config = node.Config with { Release = to };
+        foreach (var node in World.Nodes)
+        {
+            node.Config = node.Config with { Release = PerKeyRelease };
+            World.After(TimeSpan.FromSeconds(35 + (4 * node.Index)), () =>
+            {
+                node.Config = node.Config with { Release = Releases.Current };
+                if (!node.IsUp) return;
+                node.Resume();
+                node.Kill();
+                node.Start();
+            });
+        }
     }
 
     static bool HasLibrary(SimNode node) => Protocol.LevelOf(node.Config.Release) >= Protocol.Locks;

@@ -77,6 +77,9 @@ internal sealed class DeploymentScenario : IScenario
 
     public bool HasFaults => plan.HasFaults;
 
+    /// <summary>Of the hosts that the first deployment replaces.</summary>
+    public string FirstRelease { get; init; } = Releases.Current;
+
     public TimeSpan? ConvergedAfter { get; private set; }
 
     public void Run()
@@ -125,7 +128,7 @@ internal sealed class DeploymentScenario : IScenario
         {
             HasUnresolvedSeeds = hasSeeds,
             ExpectedHosts = plan.ExpectsHosts && plan.Hosts > 1 ? plan.Hosts / 2 + 1 : 0,
-            Release = plan.HasFaults && random.Chance(0.1) ? "" : Releases.Current,
+            Release = plan.HasFaults && random.Chance(0.1) ? "" : host.Index < plan.Hosts ? FirstRelease : Releases.Current,
         };
         hosts.Add(host);
         if (hasSeeds && resolvesAfter == TimeSpan.Zero) host.Config = host.Config with { Seeds = [.. Dns()], HasUnresolvedSeeds = false };

@@ -72,7 +72,7 @@ public sealed class StateUpgradeTests(StateUpgradeTests.ReleasedBuild released) 
         if (signal == "TERM") Assert.True(old.ExitCode == 0, old.Log);
     }
 
-    async Task StartAsync(string name, string build, bool hasDisk)
+    async Task StartAsync(string name, string? build, bool hasDisk)
     {
         List<string> settings =
         [
