@@ -63,6 +63,7 @@ Dictionary<string, Func<BenchRun, Task<Row[]>>> benchmarks = new()
     ["instance-calls"] = CallRateBench.RunAsync,
     ["instance-deploy"] = run => new DeployCallsBench(run).RunAsync(),
     ["handover"] = DeployBench.HandoverAsync,
+    ["docker-stop"] = DeployBench.DockerStopAsync,
     ["matrix"] = DeployBench.MatrixAsync,
     ["lock"] = LockBench.RunAsync,
     ["singleton"] = SingletonBench.RunAsync,

@@ -39,12 +39,8 @@ static class DeployBench
     {
         if (run.Options.Columns.Except(Columns).FirstOrDefault() is { } unknown)
             throw new IOException($"there is no column {unknown}. Choose from {string.Join(", ", Columns)}");
-        var sizes = new MatrixSizes(
-            run.Options.Sleepers - OtherInstances, Jobs: run.Count(100_000, 1_000), run.Options.Shards, ShardBytes: run.Count(50_000, 100),
-            SingletonBytes: run.Count(33_500_000, 1_000_000), Interval: run.Count(30, 2));
-
-        // The backup runs once, at the end.
-        MatrixRow[] rows = [.. MatrixRows.Of(sizes).Where(row => row.Name != "backup"), .. StallProbes.Rows];
+        var sizes = LimitsOf(run);
+        var rows = RowsOf(sizes);
         List<Row> results = [];
         List<string> failed = [];
         (ProcessHosts Hosts, MatrixRun Matrix)? cluster = null;
@@ -73,6 +69,27 @@ static class DeployBench
             }
         }
     }
+
+    /// <summary>At the limits, three new hosts become ready. The old ones get SIGTERM together, and SIGKILL after Docker's 10 s.</summary>
+    public static async Task<Row[]> DockerStopAsync(BenchRun run)
+    {
+        var sizes = LimitsOf(run);
+        var (hosts, matrix) = Create(run, sizes, RowsOf(sizes));
+        hosts.Grace = TimeSpan.FromSeconds(10);
+        await TimeAsync("filled", matrix.FillAsync);
+        var join = await TimeAsync("three more hosts are ready", () => matrix.AddAsync(3));
+        await matrix.StopAsync(0, 1, 2);
+        var repair = await TimeAsync("healthy", matrix.UntilHealthyAsync);
+        await TimeAsync("nothing is lost", matrix.VerifyAsync);
+        return [new("Until three new hosts are ready", "s", join), new("From the kill until all hosts are healthy", "s", repair)];
+    }
+
+    static MatrixSizes LimitsOf(BenchRun run) => new(
+        run.Options.Sleepers - OtherInstances, Jobs: run.Count(100_000, 1_000), run.Options.Shards, ShardBytes: run.Count(50_000, 100),
+        SingletonBytes: run.Count(33_500_000, 1_000_000), Interval: run.Count(30, 2));
+
+    /// <summary>The backup is a column, so that it runs only once.</summary>
+    static MatrixRow[] RowsOf(MatrixSizes sizes) => [.. MatrixRows.Of(sizes).Where(row => row.Name != "backup"), .. StallProbes.Rows];
 
     static async Task<(double Exit, double Repair)> ReplaceAllAsync(BenchRun run, MatrixSizes sizes, string row)
     {

@@ -26,6 +26,9 @@ sealed class ProcessHosts(BenchRun run, MatrixSizes sizes, string[] rows, Matrix
 
     public bool HaveDisks { get; init; }
 
+    /// <summary>After this, a stopping host is killed, as by a supervisor.</summary>
+    public TimeSpan Grace { get; set; } = Timeout.InfiniteTimeSpan;
+
     public DateTimeOffset Now => DateTimeOffset.UtcNow;
 
     public static async Task RunHostAsync(string[] args)
@@ -86,9 +89,13 @@ sealed class ProcessHosts(BenchRun run, MatrixSizes sizes, string[] rows, Matrix
         Console.Error.WriteLine($"{DateTime.Now:HH:mm:ss} stopping hosts {string.Join(", ", hosts)}; {StallProbes.TakeWaits(ledger)}");
         var clock = Stopwatch.StartNew();
         using var kill = Process.Start("kill", ["-TERM", .. processes.Select(process => $"{process.Id}")]);
-        await Task.WhenAll(processes.Select(process => process.WaitForExitAsync()));
+        var exits = Task.WhenAll(processes.Select(process => process.WaitForExitAsync()));
+        await exits.WaitAsync(Grace).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var killed = Array.FindAll(processes, process => !process.HasExited);
+        foreach (var process in killed) process.Kill();
+        await exits;
         Console.Error.WriteLine($"{DateTime.Now:HH:mm:ss} they have exited after {clock.Elapsed.TotalSeconds:F1} s");
-        return processes.Any(process => process.ExitCode != 0);
+        return processes.Except(killed).Any(process => process.ExitCode != 0);
     }
 
     public Task KillAsync(int host)

@@ -28,6 +28,9 @@ static class StallProbes
             }),
             Repeat = async (row, stop) =>
             {
+                // The first call waits for the host's first sync, before which it is not ready.
+                await row.Get<IGossipQueues>().EnqueueAsync(row.Name, long.MaxValue, stop);
+
                 // The hosts share one machine, and so one monotonic clock.
                 for (; ; await Task.Delay(Interval, stop))
                     await row.Get<IGossipQueues>().EnqueueAsync(row.Name, Stopwatch.GetTimestamp(), stop);

@@ -217,7 +217,7 @@ sealed class NodeMachine
                 break;
             case NodeInputKind.StopRequested:
                 parts.Stop(turn);
-                Members.Reunion.Greet(turn); // Gossip can miss a host for seconds, and every host has data to take over.
+                TellAllOfStop(turn);
                 break;
             case NodeInputKind.AwayRequested:
                 GoAway(turn);
@@ -245,6 +245,14 @@ sealed class NodeMachine
         }
         membership.Outbox.Flush(turn);
         parts.Sent(turn);
+    }
+
+    /// <summary>Gossip can miss a host for seconds, and every host has data to take over.</summary>
+    void TellAllOfStop(Turn turn)
+    {
+        var news = new CapacityNews(Members.Self, Members.OwnCapacity);
+        foreach (var member in Members.Live)
+            if (member.Id != Members.Self) membership.Outbox.Send(member.Address, news, turn);
     }
 
     void GoAway(Turn turn)

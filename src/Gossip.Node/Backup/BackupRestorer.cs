@@ -58,6 +58,7 @@ sealed class BackupRestorer(BackupNode node)
             if (open.Count == MaxOpenItems) await open.Dequeue().ConfigureAwait(false);
         }
         await states.FinishAsync().ConfigureAwait(false);
+        await states.ReopenLostAsync().ConfigureAwait(false);
         await Task.WhenAll(open).ConfigureAwait(false);
         return summary;
     }

@@ -9,6 +9,10 @@ sealed class StateRestorer(BackupNode node, CancellationToken cancel)
 
     readonly Queue<(string Group, long Bytes, Task Done)> open = [];
     readonly HashSet<string> openGroups = [];
+
+    /// <summary>One restored state of the instances, and one of each set of shards.</summary>
+    readonly Dictionary<string, string> examples = [];
+
     long openBytes;
 
     /// <summary>Returns when the restore has begun.</summary>
@@ -20,12 +24,20 @@ sealed class StateRestorer(BackupNode node, CancellationToken cancel)
 
         open.Enqueue((group, bytes, node.AskAsync<StateResult>(new ImportState(group, entries), $"state of {group}", cancel)));
         openGroups.Add(group);
+        if (Partitions.Includes(group)) examples.TryAdd(Partitions.SetOf(Partitions.Of(group)) ?? "", group);
         openBytes += bytes;
     }
 
     public async Task FinishAsync()
     {
         while (open.Count > 0) await FinishOldestAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>Otherwise a lost partition would stay lost if none of its states is in the backup.</summary>
+    public async Task ReopenLostAsync()
+    {
+        foreach (var group in examples.Values)
+            await node.AskAsync<StateResult>(new ReopenPartitions(group), "state", cancel).ConfigureAwait(false);
     }
 
     Task FinishOldestAsync()

@@ -13,7 +13,7 @@ internal sealed class SimCpu(SimNode node)
     const long TurnTicks = 20 * TimeSpan.TicksPerMicrosecond, RowTicks = 20 * TimeSpan.TicksPerMicrosecond, BytesPerTick = 20;
 
     /// <summary>As in the real loop.</summary>
-    const int InputsBetweenTimers = 64, MaxWaitingForDatagrams = 6144;
+    const int InputsBetweenTimers = 256, MaxWaitingForDatagrams = 6144;
 
     readonly Queue<SimEvent> probes = [], timers = [], others = [];
     long turnBegan, busyUntil;

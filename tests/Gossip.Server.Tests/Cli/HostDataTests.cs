@@ -30,6 +30,23 @@ public sealed class HostDataTests
         if (release != "0.3.0") await AssertInstancesAsync(node, release, isAsleep: true);
     }
 
+    [Theory, InlineData("0.4.0"), InlineData("0.5.0")]
+    public async Task State_that_nothing_uses_is_migrated_and_opens_whole_afterwards(string release)
+    {
+        using var data = new DataFixture($"release-{release}/library.tar.gz");
+        await using (var idle = await ServedNode.StartAsync(data))
+        {
+            // A backup waits for the end of the migration.
+            var summary = await new Node.Backup.GossipBackup(idle.Node).WriteAsync(Stream.Null);
+            Assert.Equal(release == "0.4.0" ? 5 : 6, summary.States);
+        }
+
+        Assert.StartsWith("gossip data folder 4", await File.ReadAllTextAsync(data["node"]));
+        await using var node = await ServedNode.StartAsync(data, Declare);
+        await AssertContentsAsync(new GossipJobs(node.Node));
+        await AssertInstancesAsync(node, release, isAsleep: true);
+    }
+
     [Theory]
     [InlineData("0.3.0", "backup-2.json"), InlineData("0.3.0", "backup.jsonl")]
     [InlineData("0.4.0", "backup-2.json"), InlineData("0.4.0", "backup.jsonl")]

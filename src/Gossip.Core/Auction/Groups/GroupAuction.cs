@@ -1,7 +1,9 @@
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Scheduling;
+using Gossip.Core.Scheduling.Filters;
 using Gossip.Core.Tables;
+using Gossip.Core.Tables.Instances;
 using Gossip.Core.Tables.Topology;
 using Gossip.Core.Templates;
 using Gossip.Core.Turns;
@@ -14,6 +16,8 @@ namespace Gossip.Core.Groups;
 /// </summary>
 sealed class GroupAuction(IMemberList members, SlotTable slots) : INodePart, IMemberObserver, ISlotObserver
 {
+    static readonly IFilter[] CodeAndLabels = [new RuntimeFilter(), new NodeAffinityFilter()];
+
     readonly HashSet<NodeId> restarting = [];
     ulong changes;
     bool watchesPods;
@@ -70,6 +74,16 @@ sealed class GroupAuction(IMemberList members, SlotTable slots) : INodePart, IMe
         return neighbours.RequiredAnti.FirstOrDefault(term => Runs(member, term)) is { } shunned
             ? new GroupBid(BidTier.Rejected, 0, $"runs a pod {shunned.Pods}")
             : bid;
+    }
+
+    /// <summary>The live hosts that have the code of some exclusive instances, and meet their placement options.</summary>
+    public IEnumerable<NodeId> FindStatefulHosts()
+    {
+        var templates = InstanceIndex.FindStatefulTemplates(slots.Objects);
+        return from member in members.Live.ToArray()
+               let facts = Hearsay.Facts(member, slots.SettingsOf(member.Id), default)
+               where templates.Any(template => Array.TrueForAll(CodeAndLabels, filter => filter.Check(template, facts).Reason is null))
+               select member.Id;
     }
 
     /// <summary>The bids for storing the group's data, of this host and of the live ones that understand the protocol.</summary>

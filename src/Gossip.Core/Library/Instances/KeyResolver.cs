@@ -24,7 +24,7 @@ sealed class KeyResolver(InstanceIndex instances, StateRouter state, IMemberList
 
         bool Collect(InstanceId id)
         {
-            if (state.Host.Layout.IsPartitioned) unknown.Add(GroupOf(id));
+            if (IsInPartitions(set)) unknown.Add(GroupOf(id));
             return false;
         }
     }
@@ -35,9 +35,9 @@ sealed class KeyResolver(InstanceIndex instances, StateRouter state, IMemberList
     /// <summary>Whether a stopped instance's alias must stay, because it may lead to a state.</summary>
     public void NeedsAlias(InstanceId id, Turn turn, Action<bool> done)
     {
-        var mustAsk = state.Host.Layout.IsPartitioned && instances.Spellings.AliasOf(id) is not null && !HasRecord(id);
+        var mustAsk = IsInPartitions(id.Set) && instances.Spellings.AliasOf(id) is not null && !HasRecord(id);
         if (mustAsk) state.Client.Find([GroupOf(id)], turn, (found, error, _) => done(found.Count > 0 || error is not null));
-        else done(state.Host.Layout.IsPartitioned || HasRecord(id));
+        else done(IsInPartitions(id.Set) || HasRecord(id));
     }
 
     string Resolve(string set, string key, KeyFormat format, Func<InstanceId, bool> hasState)
@@ -60,6 +60,10 @@ sealed class KeyResolver(InstanceIndex instances, StateRouter state, IMemberList
             ?? KeySpellings.Usual(canonical, format).FirstOrDefault(spelling => hasState(InstanceId.Of(set, spelling)));
         return stored ?? canonical;
     }
+
+    /// <summary>Instances that are not exclusive have no state, and must not depend on the hosts that have the others'.</summary>
+    bool IsInPartitions(string set) =>
+        state.Host.Layout.IsPartitioned && (instances.FindSet(set) is not { } stored || InstanceIndex.MayHaveState(stored));
 
     /// <summary>In the per-key layout.</summary>
     bool HasRecord(InstanceId id) => state.Host.Records.Copy(GroupOf(id)) is not null;

@@ -82,9 +82,13 @@ sealed class LockPeers(VoterBook voters, IMemberList members, Outbox outbox)
 
     /// <summary>For people: why the voters decide nothing, and the remedy.</summary>
     public string WhyNoDecision() => voters.List is not { } list
-        ? "the cluster has no voters yet: if every host has Seeds or Discover, set ExpectedHosts to their number, and start that many"
+        ? WhyNoVoters()
         : list.WhyNoMajority(voter => members.Find(voter) is { IsLive: true })
             ?? (list.Ids.Count(CanRespond) < list.Majority
                 ? $"too many of the voters {string.Join(", ", list.Names)} run release 0.1.0: upgrade them"
                 : $"no majority of the voters {string.Join(", ", list.Names)} has granted it; a restarted voter waits for one lease term");
+
+    string WhyNoVoters() => members.Live.Length > 1 && members.Find(members.Self)!.Capacity.Unready == Capacity.Starting
+        ? "this host is still copying the cluster's data"
+        : "the cluster has no voters yet: if every host has Seeds or Discover, set ExpectedHosts to their number, and start that many";
 }

@@ -1,6 +1,7 @@
 using Gossip.Core.Groups;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Core.Shards;
 using Gossip.Core.Turns;
 
 namespace Gossip.Core.State;
@@ -8,7 +9,7 @@ namespace Gossip.Core.State;
 /// <summary>
 /// An export is a recovery that seals nothing. An import is a call to a partition, or else an owner that ends once it has opened its epoch.
 /// </summary>
-sealed class StateBackups(StateHost host, PartitionClient client, MigrationSweep migration)
+sealed class StateBackups(StateHost host, PartitionClient client, MigrationSweep migration, ShardController shards)
 {
     /// <summary>An import may have to outwait a dead host first.</summary>
     static readonly TimeSpan Timeout = 3 * StateHost.Timeout;
@@ -24,12 +25,39 @@ sealed class StateBackups(StateHost host, PartitionClient client, MigrationSweep
 
     public bool IsIdle => transfers.Count == 0;
 
-    /// <summary>A state that moved during the backup could be in neither of its groups when that is read.</summary>
-    public void List(RequestId id, Turn turn) => Begin(id, _ =>
+    /// <summary>It waits for a migration: a state that moved during the backup could be missing from both of its groups.</summary>
+    public void List(RequestId id, Turn turn)
     {
-        var isMigrating = (host.Layout.IsPartitioned || host.Layout.MaySwitch) && migration.Count > 0;
-        return isMigrating ? null : new StateGroups([.. host.Records.Copies().Select(record => record.Key).Order(StringComparer.Ordinal)]);
-    }, () => $"{migration.Count} states are still being migrated into partitions. Try again, and see the health check", _ => { }, turn);
+        var listing = new GroupListing(host, shards);
+        Begin(id, now => IsMigrating() ? null : listing.Advance(now), Why, _ => { }, turn);
+
+        bool IsMigrating() => (host.Layout.IsPartitioned || host.Layout.MaySwitch) && migration.Count > 0;
+
+        string Why() => $"{migration.Count} states are still being migrated into partitions. Try again, and see the health check";
+    }
+
+    /// <summary>A call that only begins a restore makes the partition's owner accept the loss, and changes no state.</summary>
+    public void Reopen(RequestId id, string restored, Turn turn)
+    {
+        var set = Partitions.SetOf(Partitions.Of(restored));
+        host.Holders.Refresh(turn.Monotonic);
+        string[] lost =
+        [
+            .. from record in host.Records.Copies()
+               where Partitions.IsPartition(record.Key) && Partitions.SetOf(record.Key) == set
+               where host.Holders.Count(record.Value, HolderStatus.Gone) == record.Value.InSync.Length
+               select record.Key,
+        ];
+        List<Reply> replies = [];
+        foreach (var partition in lost)
+            client.CallerFor(Partitions.AnyGroupOf(partition), token: 0).Call(new KeyOperation(KeyAction.Stage), turn, (reply, later) =>
+            {
+                replies.Add(reply);
+                host.FlushSoon(later);
+            });
+        Begin(id, _ => replies.Count < lost.Length ? null : replies.Find(reply => reply is StateFailed) ?? StateResult.Empty,
+            () => "its lost partitions do not respond", _ => { }, turn);
+    }
 
     public void Export(RequestId id, string group, Turn turn) => host.Records.Update(group, _ => null, turn, (record, error, later) =>
     {

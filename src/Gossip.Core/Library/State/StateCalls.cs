@@ -15,7 +15,7 @@ sealed record ListState(string Group, long Token, string Prefix, string? After) 
 /// <summary>The caller has checked the sizes of keys, values and the batch.</summary>
 sealed record WriteState(string Group, long Token, StateEntry[] Changes) : StateCall(Group, Token);
 
-/// <summary>Answered by <see cref="StateGroups"/>, from this node's gossiped copy of the records. It waits for a migration.</summary>
+/// <summary>Answered by <see cref="StateGroups"/>. It waits for a migration.</summary>
 sealed record ListStateGroups : DisklessRequest;
 
 /// <summary>On any node: all entries of a group that has a record, such as a partition, as of one moment after the request.</summary>
@@ -23,6 +23,9 @@ sealed record ExportState(string Group) : DisklessRequest;
 
 /// <summary>On any node: replaces all entries of a group. Its owner gets a <see cref="StateTaken"/>.</summary>
 sealed record ImportState(string Group, StateEntry[] Entries) : Request;
+
+/// <summary>Ends a restore: opens the lost partitions that it has not written to, of that state's set or of all instances.</summary>
+sealed record ReopenPartitions(string Group) : Request;
 
 /// <summary>Answered when no state depends on this stopping host any more, or nobody could take it.</summary>
 sealed record HandOverState : DisklessRequest;

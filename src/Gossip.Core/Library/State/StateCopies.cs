@@ -140,7 +140,6 @@ sealed class StateCopies(string group, GroupRules rules, StateClaim claim, State
             (isWriting, isRecordKnown) = (false, isStored);
             if (isStored)
             {
-                HasDropped |= recorded is not null && recorded != partner;
                 (IsOpen, recorded, floor, floorAt) = (true, partner, point, later.Monotonic + FloorInterval);
                 named.RemoveWhere(link => link != partner);
                 CloseUnused();
@@ -153,6 +152,7 @@ sealed class StateCopies(string group, GroupRules rules, StateClaim claim, State
     {
         foreach (var link in links.FindAll(link => link != wanted && !named.Contains(link)))
         {
+            HasDropped |= link.Point is not null;
             link.Close();
             links.Remove(link);
         }

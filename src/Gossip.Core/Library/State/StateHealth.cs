@@ -14,8 +14,7 @@ static class StateHealth
 
     public static void Check(StateOwner[] owners, GroupAuction auction, Instant now, List<HealthProblem> problems)
     {
-        Report(Lost, owner => owner.IsLost, owner => $"is lost: {owner.Why}");
-        Report(Lost, IsMissingPartition, owner => $"is missing: {owner.Why}");
+        Report(Lost, owner => owner.IsLost || IsMissingPartition(owner), owner => $"is {(owner.IsLost ? "lost" : "missing")}: {owner.Why}");
         Report(Unavailable, IsWaiting, owner => $"does not respond: {owner.Why}");
         Report(SingleCopy, owner => owner.IsSingleCopy && (auction.MissesHosts || owner.NeedsUpgrade), owner => owner.NeedsUpgrade
             ? "has only one copy, because releases before 0.5 cannot take a new copy of over 4 MiB. Upgrade another host"
@@ -37,5 +36,6 @@ static class StateHealth
     public static HealthProblem LacksCopy(string what, int hosts) =>
         new(SingleCopy, $"{what} a confirmed second copy. {(hosts > 1 ? "Stop no host until it is repaired" : "Start a second host")}");
 
-    public static string Describe(string first, int count) => $"the state of {first}{(count > 1 ? $" and {count - 1} more" : "")}";
+    public static string Describe(string first, int count) =>
+        $"the state of {(Partitions.IsPartition(first) ? Partitions.Describe(first) : first)}{(count > 1 ? $" and {count - 1} more" : "")}";
 }

@@ -76,6 +76,9 @@ sealed class StateOwner
 
     public bool IsOpen => copies is { IsOpen: true };
 
+    /// <summary>It has gone on without some acknowledged writes.</summary>
+    public bool FollowsLoss { get; private set; }
+
     public bool HasRecovered => copies is not null;
     public bool IsSingleCopy => copies is { IsSingle: true };
 
@@ -220,6 +223,7 @@ sealed class StateOwner
             next.Call.Reply!(new StateFailed(StateFailure.Lost, recovery.Why), turn);
         if (recovery.Entries is not { } entries) return;
         Check.That(Copy.Sealed == claim.Epoch && recovery.Point.Epoch < claim.Epoch);
+        FollowsLoss = recovery.Point < claim.Found.Floor;
         if (Imported is not null) Copy.Replace(Imported, LogPoint.Unknown);
         else if (Copy.Point != recovery.Point) Copy.Replace(entries, recovery.Point);
         recovery.Cancel();

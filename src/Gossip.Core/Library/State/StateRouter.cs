@@ -19,6 +19,7 @@ sealed class StateRouter : INodePart, IMemberObserver, IRowObserver
     static readonly Type[] requests =
     [
         typeof(GetState), typeof(ListState), typeof(WriteState), typeof(ListStateGroups), typeof(ExportState), typeof(ImportState),
+        typeof(ReopenPartitions),
     ];
 
     sealed record Hold(LockTicket Ticket, StateOwner Owner)
@@ -48,7 +49,7 @@ sealed class StateRouter : INodePart, IMemberObserver, IRowObserver
         Client = new PartitionClient(host, placement);
         Owners = new PartitionOwners(host, placement);
         migration = new MigrationSweep(host, Owners, new UnrecordedCopies(host, Client));
-        backups = new StateBackups(host, Client, migration);
+        backups = new StateBackups(host, Client, migration, placement.Shards);
     }
 
     public ReadOnlySpan<MessageKind> Messages => [MessageKind.StateRequest, MessageKind.StateResponse];
@@ -186,6 +187,9 @@ sealed class StateRouter : INodePart, IMemberObserver, IRowObserver
             case ExportState export:
                 backups.Export(id, export.Group, turn);
                 break;
+            case ReopenPartitions reopen:
+                backups.Reopen(id, reopen.Group, turn);
+                break;
             case ImportState import:
                 backups.Import(id, import, bids.RulesOf(OwnBids.GroupOf(import.Group)), turn);
                 break;
@@ -208,6 +212,7 @@ sealed class StateRouter : INodePart, IMemberObserver, IRowObserver
         if (request.Step == StateStep.Call) Owners.OnCall(message.Sender, request, turn);
         else if (request.Step != StateStep.Revoke) OnCopyRequest(message.Sender, request, held, turn);
         else if (held?.Ticket.Token == request.Epoch) CallerOf(held).OnTaken(turn);
+        else if (request.Epoch == 0) held?.Caller?.Verify(turn);
     }
 
     public void OnTimer(NodeTimer timer, Turn turn)

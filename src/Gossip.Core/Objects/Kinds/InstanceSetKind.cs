@@ -11,6 +11,9 @@ sealed class InstanceSetKind : ReplicatedKind
 
     public const string Namespace = "default", ApiVersion = "gossip.dev/v1", IdleField = "spec.idleSeconds";
 
+    /// <summary>1 if the instances are not exclusive. Releases before 0.6 do not say.</summary>
+    public const string StatelessField = "spec.stateless";
+
     /// <summary>The same for every template, so that a deployment does not replace all instances at once.</summary>
     public const ulong TemplateHash = 1;
 

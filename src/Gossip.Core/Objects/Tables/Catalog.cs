@@ -130,7 +130,7 @@ sealed class Catalog
         return held;
     }
 
-    SortedSet<Uid> SetOf(ObjectName name) => name.Kind == InstanceId.Kind ? instances : others;
+    SortedSet<Uid> SetOf(ObjectName name) => InstanceId.Of(name) is null ? others : instances;
 
     /// <summary>Decides anew which object of a name counts; returns those for which that changed.</summary>
     internal List<CatalogObject> Judge(ObjectName name)

@@ -36,6 +36,7 @@ sealed class Declaration
         if (workload.IsOnEveryHost) text["copies"] = "every host";
         if (options.Placement.Requests.ToJson() is { } requests) text["requests"] = requests;
         if (options.Placement.ToAffinity() is { } affinity) text["affinity"] = affinity;
+        if (IsStateless) text["stateless"] = true;
         if (IdleSeconds > 0) text["idleTimeout"] = IdleSeconds;
         if (Rebalances) text["rebalance"] = true;
         // A hash, because the text is logged and the environment may hold secrets.
@@ -52,6 +53,8 @@ sealed class Declaration
     public Workload Workload => workload;
 
     public string ApiVersion => workload.Instances is null ? "apps/v1" : InstanceSetKind.ApiVersion;
+
+    bool IsStateless => workload.Instances is { Options.Exclusive: false };
 
     long IdleSeconds => Seconds(workload.Instances?.Options.IdleTimeout ?? TimeSpan.Zero);
     bool Rebalances => workload.Instances is { Options.Rebalance: true };
@@ -106,7 +109,10 @@ sealed class Declaration
             Field(Fields.Template, Template(labels)),
         ];
         if (workload.IsOnEveryHost) own = own.RemoveAll(field => field.Path == Fields.Replicas);
-        if (workload.Instances is not null) own = own.Add(Field(InstanceSetKind.IdleField, JsonValue.Create(IdleSeconds)));
+        if (workload.Instances is not null)
+            own = own.AddRange(
+                Field(InstanceSetKind.IdleField, JsonValue.Create(IdleSeconds)),
+                Field(InstanceSetKind.StatelessField, JsonValue.Create(IsStateless ? 1 : 0)));
         return held is null ? own : [.. own, .. held.Fields.Where(field => own.All(mine => mine.Path != field.Path))];
     }
 

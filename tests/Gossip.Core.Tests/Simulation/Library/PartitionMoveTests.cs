@@ -55,6 +55,42 @@ public sealed class PartitionMoveTests
         cluster.AssertFilled(Rooms);
     }
 
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void Old_hosts_that_are_killed_during_their_stop_lose_nothing(double seconds)
+    {
+        var cluster = HostCluster.Start(6, hasVoters: true, absent: 3);
+        cluster.Fill(Rooms, bytes: 50_000);
+        Join(cluster);
+        cluster.World.Network.StreamBytesPerSecond = 100_000;
+
+        foreach (var node in cluster.Nodes[..3]) SimShutdown.Begin(node, leaves: true);
+        cluster.Run(seconds);
+        Assert.All(cluster.Nodes[..3], node => Assert.Empty(((StateLeft)cluster.Ask(node, new CountStateLeft())!).OnlyHere));
+        foreach (var node in cluster.Nodes[..3]) node.LosePower();
+        cluster.Run(40);
+
+        cluster.AssertFilled(Rooms);
+    }
+
+    [Fact]
+    public void A_host_gets_no_copy_before_its_first_sync_has_ended()
+    {
+        var cluster = HostCluster.Start(4, hasVoters: true, absent: 1);
+        cluster.Fill(Rooms);
+        cluster.World.Network.StreamBytesPerSecond = 10_000;
+        var added = cluster.Nodes[3];
+
+        added.Start();
+        cluster.Run(1);
+
+        Assert.False(added.Machine!.HasSynced);
+        Assert.Equal(0, added.State().Host.Server.Count);
+        cluster.Run(30);
+        Assert.NotEqual(0, added.State().Host.Server.Bytes);
+    }
+
     [Fact]
     public void The_last_holder_hands_over_without_the_voters()
     {

@@ -6,7 +6,8 @@ namespace Gossip.Node.Tests.Processes;
 
 /// <summary>Three processes of 0.5.0 are upgraded one by one, while shards and instances write their state.</summary>
 [SystemTest]
-public sealed class StateUpgradeTests(StateUpgradeTests.ReleasedBuild released) : IClassFixture<StateUpgradeTests.ReleasedBuild>, IDisposable
+public sealed class StateUpgradeTests(StateUpgradeTests.ReleasedBuild released)
+    : IClassFixture<StateUpgradeTests.ReleasedBuild>, IDisposable
 {
     const int Shards = 8, BusyAccounts = 10, Accounts = 60;
 

@@ -57,6 +57,9 @@ sealed class KeyCaller(string group, long token, StateHost host, PartitionPlacem
         wake(this, turn);
     }
 
+    /// <summary>Finds out, by a read, whether the state is still as the run has left it.</summary>
+    public void Verify(Turn turn) => Call(new KeyOperation(KeyAction.Get, "-"), turn, (_, _) => { });
+
     /// <summary>It is the caller's last operation. That goes on when the run ends, which the deletion causes.</summary>
     public void Delete(Turn turn, Action<Reply, Turn> done)
     {
@@ -113,13 +116,11 @@ sealed class KeyCaller(string group, long token, StateHost host, PartitionPlacem
         return now - since >= host.Members.Timeout(target, MaxSilence) + host.Members.LagWith(target);
     }
 
-    /// <summary>The other host with a copy, or else this one.</summary>
     NodeId Deputy()
     {
         if (request is not null) why = $"{host.Members.NameOf(target)} does not respond";
         referredSince = null;
-        var holders = host.Records.Copy(partition)?.InSync.Select(holder => holder.Id) ?? [];
-        return holders.FirstOrDefault(node => node != target && node != expected && placement.IsLive(node), host.Members.Self);
+        return placement.StandInFor(partition, [.. new[] { target, expected }.Where(node => node != host.Members.Self)]);
     }
 
     void Send(NodeId to, bool isOwnerSilent, Turn turn)

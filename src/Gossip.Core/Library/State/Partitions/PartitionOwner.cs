@@ -1,4 +1,5 @@
 using Gossip.Core.Groups;
+using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Turns;
@@ -105,11 +106,20 @@ sealed class PartitionOwner
             return;
         }
 
-        // A run that is not calling would otherwise go on with what it has read before the restore.
-        var group = call.Request.Group;
-        if (call.IsRestore && states.HeaderOf(group) is { IsRevoked: true, Token: > 0 } header)
-            host.Notify(header.Host, new StateRequest(StateStep.Revoke, group, header.Token), turn);
+        if (call.IsRestore) Revoke(call.Request.Group, turn);
         Respond(call, response, turn);
+    }
+
+    /// <summary>A run that is not calling would otherwise go on with what it has read before the restore.</summary>
+    void Revoke(string group, Turn turn)
+    {
+        if (states.HeaderOf(group) is not { IsRevoked: true } header) return;
+        if (header.Token > 0) host.Notify(header.Host, new StateRequest(StateStep.Revoke, group, header.Token), turn);
+        if (!Replica.FollowsLoss) return;
+
+        // Which host runs it was lost too.
+        foreach (var member in host.Members.Live)
+            if (member.Supports(Protocol.Partitions)) host.Notify(member.Id, new StateRequest(StateStep.Revoke, group, Epoch: 0), turn);
     }
 
     void Fail(IncomingCall call, string why, Turn turn) => Respond(call, new KeyResponse([new StateFailed(StateFailure.Lost, why)]), turn);

@@ -17,7 +17,7 @@ sealed class PartitionOwners(StateHost host, PartitionPlacement placement)
     /// <summary>While a stopping host waits for them.</summary>
     const int MaxUrgentMoves = 24;
 
-    static readonly TimeSpan BidsInterval = TimeSpan.FromSeconds(1), ClaimInterval = TimeSpan.FromMilliseconds(500);
+    static readonly TimeSpan ReadInterval = TimeSpan.FromSeconds(1), ClaimInterval = TimeSpan.FromMilliseconds(500);
 
     readonly SortedDictionary<string, PartitionOwner> owners = new(StringComparer.Ordinal);
     readonly HashSet<PartitionOwner> dirty = [], restless = [];
@@ -34,7 +34,7 @@ sealed class PartitionOwners(StateHost host, PartitionPlacement placement)
     readonly HashSet<string> unplaced = [], single = [];
 
     (ulong Auction, ulong Holders, ulong Placement) seenVersions;
-    Instant readBidsAt;
+    Instant readAt;
     bool isSynced;
 
     public bool IsIdle => restless.Count == 0 && unplaced.Count == 0;
@@ -52,6 +52,7 @@ sealed class PartitionOwners(StateHost host, PartitionPlacement placement)
     public int CountUnplaced(Turn turn)
     {
         if (!host.Layout.IsPartitioned) return 0;
+        placement.ReadDeclarations();
         Plan(turn);
         if (unplaced.Count > 0) return unplaced.Count;
         return known.Keys.Count(partition => Find(partition) is null && IsMovingHereOrAway(partition));
@@ -118,10 +119,10 @@ sealed class PartitionOwners(StateHost host, PartitionPlacement placement)
     public void OnSettled(Turn turn)
     {
         if (known.Count == 0 || !isSynced) return;
-        if (turn.Monotonic >= readBidsAt)
+        if (turn.Monotonic >= readAt)
         {
-            readBidsAt = turn.Monotonic + BidsInterval;
-            placement.ReadShardBids();
+            readAt = turn.Monotonic + ReadInterval;
+            placement.ReadDeclarations();
         }
 
         if (changed.Count > 0 || seenVersions != Versions) host.FlushSoon(turn);
@@ -161,7 +162,8 @@ sealed class PartitionOwners(StateHost host, PartitionPlacement placement)
 
         // An owner that responds to this host is only busy, or the caller's own network is at fault.
         var isSilent = call.IsOwnerSilent && current != host.Members.Self && !host.HasRespondedLately(current, turn.Monotonic);
-        return isSilent ? TryClaim(partition, current, turn) : Ensure(partition, turn);
+        var mayStandIn = placement.IsStaying(host.Members.Self) || placement.StandInFor(partition, current) == host.Members.Self;
+        return isSilent && mayStandIn ? TryClaim(partition, current, turn) : Ensure(partition, turn);
     }
 
     /// <param name="silent">The former owner, if it is not to get the second copy for now.</param>
@@ -224,7 +226,7 @@ sealed class PartitionOwners(StateHost host, PartitionPlacement placement)
         {
             var record = host.Records.Copy(partition) ?? GroupRecord.None;
             var running = record.InSync.Length - host.Holders.Count(record, HolderStatus.Gone);
-            _ = record.InSync is not [] && running < expected ? single.Add(partition) : single.Remove(partition);
+            _ = running > 0 && running < expected ? single.Add(partition) : single.Remove(partition);
 
             var owner = Find(partition);
             var isOwn = owner is not null || placement.OwnerOf(partition, record) == host.Members.Self;
@@ -273,11 +275,12 @@ sealed class PartitionOwners(StateHost host, PartitionPlacement placement)
 
         // A new epoch opens with the copy that exists, because calls would wait for a new one.
         var staysPut = !replica.IsOpen || !mayMove || waitsForHosts;
-        var staying = best.Where(one => placement.IsStaying(one.Id)).OrderBy(one => one.Id != current && !placement.HasStarted(one.Id));
+        Member[] staying =
+            [.. best.Where(one => placement.IsStaying(one.Id)).OrderBy(one => one.Id != current && !placement.HasStarted(one.Id))];
 
-        // If those are silent, the copy must not go from one stopping host to the next.
+        // Even if those are silent, the copy must not go to a stopping host, which may be killed at any moment.
         Member[] present = placement.IsLive(current) ? [host.Members.Find(current)!] : [];
-        replica.SetPartners([.. staysPut ? present : [], .. staying, .. present, .. best], turn);
+        replica.SetPartners([.. staysPut ? present : [], .. staying, .. present, .. staying is [] ? best : []], turn);
     }
 
     void Remove(PartitionOwner owner, Turn turn)

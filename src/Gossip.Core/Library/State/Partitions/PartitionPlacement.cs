@@ -16,7 +16,7 @@ sealed class PartitionPlacement(StateHost host, ShardController shards, VoteHand
     const int Ranked = 4;
 
     readonly Dictionary<string, Member[]> rankings = new(StringComparer.Ordinal);
-    Dictionary<(string Set, NodeId Host), bool> allowed = [];
+    HashSet<(string? Set, NodeId Host)> declaring = []; // looked up only
     List<CopyCandidate> candidates = [];
     ulong? seenVersion;
 
@@ -71,6 +71,14 @@ sealed class PartitionPlacement(StateHost host, ShardController shards, VoteHand
         return HasStarted(partner) && (isBetterHome || !IsStaying(owner)) ? partner : owner;
     }
 
+    /// <summary>Who takes over from silent hosts: the other one with a copy, or else this one. One that stays comes first.</summary>
+    public NodeId StandInFor(string partition, params NodeId[] silent)
+    {
+        var holders = host.Records.Copy(partition)?.InSync.Select(holder => holder.Id) ?? [];
+        NodeId[] able = [.. holders.Append(host.Members.Self).Concat(RankingOf(partition).Select(one => one.Id)).Except(silent)];
+        return able.FirstOrDefault(IsStaying, able.FirstOrDefault(IsLive, host.Members.Self));
+    }
+
     /// <summary>The hosts for the second copy of a partition that this host owns, best first.</summary>
     /// <param name="current">The host that has that copy.</param>
     public IEnumerable<Member> PartnersOf(string partition, NodeId current)
@@ -99,26 +107,33 @@ sealed class PartitionPlacement(StateHost host, ShardController shards, VoteHand
 
     public VoteHandover Votes => votes;
 
-    /// <summary>Call it now and then, because nothing signals a change of the shard reports.</summary>
-    public void ReadShardBids()
-    {
-        Dictionary<(string Set, NodeId Host), bool> current = [];
-        foreach (var (member, report) in shards.Reports())
-            foreach (var (group, bid) in report.Bids)
-                if (group.StartsWith(LockNames.Shard, StringComparison.Ordinal))
-                    current[(group[LockNames.Shard.Length..], member.Id)] = bid.Tier != BidTier.Rejected;
+    public ShardController Shards => shards;
 
-        if (current.Count == allowed.Count && !current.Except(allowed).Any()) return;
-        allowed = current;
-        Refresh();
+    /// <summary>Call it now and then, because nothing signals a change of what the hosts declare.</summary>
+    public void ReadDeclarations()
+    {
+        var current = FindDeclaring();
+        if (!current.SetEquals(declaring)) Refresh();
     }
 
     public void Refresh()
     {
         seenVersion = host.Auction.Version;
         candidates = host.Auction.Candidates("", GroupRules.None, Protocol.Partitions).FindAll(one => !one.Member.IsWitness);
+        declaring = FindDeclaring();
         rankings.Clear();
         Version++;
+    }
+
+    /// <summary>The hosts that may run each set's shards. The null set stands for all exclusive instances.</summary>
+    HashSet<(string? Set, NodeId Host)> FindDeclaring()
+    {
+        HashSet<(string? Set, NodeId Host)> found = [.. host.Auction.FindStatefulHosts().Select(node => ((string?)null, node))];
+        foreach (var (member, report) in shards.Reports())
+            foreach (var (group, bid) in report.Bids)
+                if (group.StartsWith(LockNames.Shard, StringComparison.Ordinal) && bid.Tier != BidTier.Rejected)
+                    found.Add((group[LockNames.Shard.Length..], member.Id));
+        return found;
     }
 
     GroupBid BidOf(CopyCandidate one, string? set)
@@ -126,8 +141,8 @@ sealed class PartitionPlacement(StateHost host, ShardController shards, VoteHand
         var member = one.Member;
         if (host.Holders.IsStopping(member)) return GroupBid.Best with { Tier = BidTier.Rejected, Penalty = 2 };
 
-        // Only a host that declares a set knows whether it meets the set's placement options.
-        if (set is not null && !allowed.GetValueOrDefault((set, member.Id)))
+        // Other hosts may have no disks, or be where the data must not. While no host declares the code, all are equal.
+        if (!declaring.Contains((set, member.Id)) && candidates.Exists(other => declaring.Contains((set, other.Member.Id))))
             return GroupBid.Best with { Tier = BidTier.Rejected, Penalty = one.Bid.Tier == BidTier.BadDisk ? 1 : 0 };
 
         // A disk is slow for moments, above all while it receives partitions.

@@ -22,7 +22,7 @@ static class Partitions
 
     const char Separator = ':';
 
-    static readonly string[] InstanceNames =
+    public static readonly string[] OfInstances =
         [.. Enumerable.Range(0, ForInstances).Select(number => FormattableString.Invariant($"{Prefix}{number}"))];
 
     public static bool IsPartition(string group) => group.StartsWith(Prefix, StringComparison.Ordinal);
@@ -35,11 +35,25 @@ static class Partitions
     public static string Of(string group)
     {
         Check.That(Includes(group));
-        if (LockNames.IsOfInstance(group)) return InstanceNames[StableHash.Of(group.AsSpan(LockNames.Instance.Length)) % ForInstances];
+        if (LockNames.IsOfInstance(group)) return OfInstances[StableHash.Of(group.AsSpan(LockNames.Instance.Length)) % ForInstances];
 
         var slash = group.LastIndexOf('/');
         return FormattableString.Invariant($"{Prefix}{group[LockNames.Shard.Length..(slash + 1)]}{NumberOf(group) % ForEachSet}");
     }
+
+    /// <summary>The name of some state that would be in the partition.</summary>
+    public static string AnyGroupOf(string partition) => SetOf(partition) is null
+        ? Enumerable.InfiniteSequence(0, 1).Select(number => FormattableString.Invariant($"{LockNames.Instance}{number:x24}"))
+            .First(group => Of(group) == partition)
+        : LockNames.Shard + partition[Prefix.Length..];
+
+    /// <summary>For people.</summary>
+    public static string Describe(string partition) =>
+        $"{(SetOf(partition) is { } set ? $"some shards of {set}" : "some instances")} (partition {NumberOf(partition)})";
+
+    /// <summary>All that a set of that many shards can have.</summary>
+    public static IEnumerable<string> OfSet(string set, int shards) => Enumerable.Range(0, Math.Min(shards, ForEachSet))
+        .Select(shard => Of(FormattableString.Invariant($"{LockNames.Shard}{set}/{shard}")));
 
     /// <summary>The last part of a partition's or a shard's name.</summary>
     public static int NumberOf(string group) =>

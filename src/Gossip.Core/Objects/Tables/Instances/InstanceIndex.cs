@@ -112,6 +112,14 @@ sealed class InstanceIndex(
         if (slots.Find(pod) is { } slot) end(slot, now);
     }
 
+    public static bool MayHaveState(CatalogObject set) => WorkloadSpec.ReadNumber(set.Json(InstanceSetKind.StatelessField), 0) == 0;
+
+    public static PodTemplate[] FindStatefulTemplates(Catalog objects) =>
+    [
+        .. objects.OfKind(InstanceSetKind.Kind, InstanceSetKind.Namespace).Where(MayHaveState)
+            .Select(set => set.Spec?.Template).OfType<PodTemplate>(),
+    ];
+
     static PodId PodOf(CatalogObject set, Instance instance) => new(set.Uid, instance.Slot, InstanceSetKind.TemplateHash);
 
     static TimeSpan? IdleTimeoutOf(CatalogObject set) =>
