@@ -1,4 +1,5 @@
 using Gossip.Core.Primitives;
+using Gossip.Core.Scheduling;
 
 namespace Gossip.Core.Groups;
 
@@ -10,6 +11,23 @@ static class HostAges
 {
     /// <summary>With fewer, one host would hold a copy of everything.</summary>
     const int MinHosts = 4;
+
+    /// <summary>Hosts whose starts are closer than this count as having started together.</summary>
+    const ulong TogetherSeconds = 10;
+
+    /// <summary>
+    /// A host that joins loses to others until its first sync has ended, because it is slow to respond until then. Among hosts that start
+    /// together, as after a power cut, that would only move data back and forth.
+    /// </summary>
+    public static List<CopyCandidate> PreferStarted(List<CopyCandidate> bids)
+    {
+        var firstStart = bids.Where(one => one.Member.Capacity.HasStarted).Min(one => (ulong?)one.Member.Incarnation.Boot);
+        return bids.ConvertAll(one =>
+        {
+            var isJoining = !one.Member.Capacity.HasStarted && one.Member.Incarnation.Boot >= firstStart + TogetherSeconds;
+            return isJoining ? one with { Bid = one.Bid with { Penalty = one.Bid.Penalty + Scoring.Greatest + 1 } } : one;
+        });
+    }
 
     /// <summary>The bids of all hosts but the holder. Those from its half lose to otherwise equal ones.</summary>
     public static IEnumerable<CopyCandidate> PreferOtherHalf(IReadOnlyCollection<CopyCandidate> bids, NodeId holder)

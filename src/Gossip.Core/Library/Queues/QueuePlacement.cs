@@ -56,7 +56,8 @@ sealed record QueuePlacement(QueueSpec Spec, QueuePeer[][] Shards, NodeId[] Near
         var eligible = bids.FindAll(bid => bid.Bid.Tier != BidTier.Rejected);
         if (bids.TrueForAll(bid => bid.Member.Supports(Protocol.StateHandover))) eligible = eligible.ConvertAll(SlowBeforeStopping);
         var nearby = Nearest(bids, spec.Shards > 1 ? MaxNearbyOfShards : MaxNearby).Union(Nearest(eligible, MaxNearby));
-        var homes = Assign(spec, eligible, countsAges: bids.TrueForAll(bid => bid.Member.Supports(Protocol.HostAges)));
+        var countsAges = bids.TrueForAll(bid => bid.Member.Supports(Protocol.HostAges));
+        var homes = Assign(spec, countsAges ? HostAges.PreferStarted(eligible) : eligible, countsAges);
         return new QueuePlacement(spec, homes, [.. nearby], [.. bids], hasOldHosts) { IsPaused = host.IsPaused(queue) };
 
         // A handover can make its receiver's disk slow. The queue must not then go back to the hosts that are stopping.

@@ -139,7 +139,10 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
         if (change is not { Before: { } before, After: { } after } || change.Node != host.Members.Self) return;
         // This node has refuted a suspicion or its death.
         if (before.Incarnation != after.Incarnation) RestartTakeovers(turn);
-        if (after.Capacity.IsStopping && !before.Capacity.IsStopping) host.Announce(after.Capacity, turn);
+
+        var hasBegunToStop = after.Capacity.IsStopping && !before.Capacity.IsStopping;
+        var hasJustStarted = after.Capacity.HasStarted && !before.Capacity.HasStarted;
+        if (hasBegunToStop || hasJustStarted) host.Announce(after.Capacity, turn);
     }
 
     public void OnConfig(ObjectName config, Turn turn) =>
@@ -247,6 +250,7 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
                 break;
             case MessageKind.QueuePushAck:
                 var ack = Codec.Read<QueuePushAck>(message.Body);
+                if (ack.Tenure == 0 && host.Members.Find(sender) is { Capacity.HasStarted: false }) SendOptions(ack.Queue, sender, turn);
                 queues.GetValueOrDefault(ack.Queue)?.Replica.OnAck(sender, ack, turn);
                 break;
             case MessageKind.QueueProbe:
@@ -283,11 +287,11 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
 
     static QueueResult NotOwner(QueueCall call) => QueueResult.Of(call.Ticket, QueueStatus.NotOwner);
 
-    /// <summary>A new owner may be in the middle of its first sync.</summary>
-    void SendOptions(string queue, NodeId owner, Turn turn)
+    /// <summary>A new home may be in the middle of its first sync.</summary>
+    void SendOptions(string queue, NodeId home, Turn turn)
     {
         foreach (var name in (ReadOnlySpan<ObjectName>)[QueueSpec.NameOf(queue), QueuePause.NameOf(queue)])
-            if (objects.Find(name) is { } stored && replicator.Find(stored.Uid) is { } row) host.Send(owner, new RowDelta(row), turn);
+            if (objects.Find(name) is { } stored && replicator.Find(stored.Uid) is { } row) host.Send(home, new RowDelta(row), turn);
     }
 
     LocalQueue Open(string name, Turn turn)

@@ -84,7 +84,7 @@ sealed class ReadinessGate(
         var mayServe = isServing || (config.HasReadinessCheck && waitsSince is null);
 
         // That halts a rollback before it has replaced a host.
-        var pending = state.Host.Layout.Excludes(message.Sender) ? StateLayout.Unreadable : OwnPending(query, turn);
+        var pending = state.Host.Layout.Excludes(message.Sender) ? StateLayout.Unreadable : OwnPending(message.Sender, query, turn);
         outbox.Send(message.From, new ReadinessReport(query.Round, mayServe, pending, instances.Count), turn);
     }
 
@@ -126,11 +126,12 @@ sealed class ReadinessGate(
         return hash;
     }
 
-    string OwnPending(in ReadinessQuery query, Turn turn)
+    string OwnPending(NodeId sender, in ReadinessQuery query, Turn turn)
     {
         // Until it knows who has come and gone, it has not begun the copies.
         if (!isSynced || query.Members != HashMembers() || query.VoterList != (voters.List?.Version ?? 0))
             return "does not see the same hosts and voters";
+        if (members.Find(sender) is not { Capacity.HasStarted: true }) return "has not heard that this host has started";
         if (queues.FindCopying() is { } queue) return $"is copying queue {queue}";
 
         // Without a majority, the rest cannot make progress.

@@ -186,6 +186,24 @@ public sealed class BulkMoveTests
     }
 
     [Fact]
+    public void Jobs_start_during_the_slow_first_sync_of_their_queues_next_owner()
+    {
+        var queue = Enumerable.Range(0, 100).Select(number => $"q{number}").First(IsOwnedByNew);
+        cluster.Ask(Old, new ServeQueue(queue, 1, QueuePolicy.Default));
+        JoinSlowly(isSeedLate: false);
+        var runs = 0;
+        Old.Signalled += (_, change) => runs += change is RunItem ? 1 : 0;
+
+        Old.Ask(new CallQueue(queue, HostCluster.Item("job", delay: 0)), _ => { });
+        cluster.Run(2);
+
+        Assert.False(New.Machine!.HasSynced);
+        Assert.Equal(1, runs);
+        cluster.Run(30);
+        Assert.True(IsOwnedByNew(queue));
+    }
+
+    [Fact]
     public void A_host_that_began_alone_makes_no_decisions_during_its_first_sync()
     {
         JoinSlowly(isSeedLate: true);
