@@ -21,11 +21,11 @@ sealed class StateCopies(string group, GroupRules rules, StateClaim claim, State
 
     /// <summary>The links that a record names, or may name because its write had no clear outcome.</summary>
     readonly HashSet<StateLink> named = [];
-    readonly Dictionary<NodeId, Instant> avoided = [];
+    readonly Dictionary<NodeId, (ulong Boot, Instant Until)> avoided = [];
     readonly HashSet<NodeId> tooOld = []; // looked up only
     StateLink? wanted, recorded;
     ulong? chosenAt;
-    bool isRecordKnown, isWriting;
+    bool isRecordKnown, isWriting, isFloorAwaited;
     LogPoint floor;
     Instant floorAt;
 
@@ -40,6 +40,12 @@ sealed class StateCopies(string group, GroupRules rules, StateClaim claim, State
 
     /// <summary>A copy was dropped. Only a change that it lacks shows it that it may be deleted.</summary>
     public bool HasDropped { get; set; }
+
+    /// <summary>The first change that all dropped copies lack.</summary>
+    public LogPoint AfterDrop { get; set; }
+
+    /// <summary>A recovery would take a dropped copy for a current one, so it must miss no acknowledged write.</summary>
+    public bool MustRaiseFloor => floor < AfterDrop;
 
     public bool IsSingle => IsOpen && recorded is null;
 
@@ -82,14 +88,24 @@ sealed class StateCopies(string group, GroupRules rules, StateClaim claim, State
 
     public Member? Wanted => wanted?.Peer;
 
-    public void Avoid(NodeId node, Instant now) => avoided[node] = now + AvoidFor;
+    public void Avoid(NodeId node, Instant now)
+    {
+        if (host.Members.Find(node) is { } member) Avoid(member, now);
+    }
+
+    /// <summary>A call waits for it, so the next record is written at once.</summary>
+    public void RaiseFloor(LogPoint stored)
+    {
+        if (stored > Acknowledged) Acknowledged = stored;
+        isFloorAwaited = stored >= AfterDrop;
+    }
 
     /// <summary>Before the first change, so that a peer with the same copy needs no snapshot.</summary>
     public void Choose(LogPoint from, Turn turn)
     {
         var maxSilence = host.Members.Timeout(wanted is { IsInstalling: true } ? MaxPageTime : MaxSilence);
         var isSilent = wanted?.WaitsSince is { } since && turn.Monotonic - since >= maxSilence + host.Members.LagWith(wanted.Peer.Id);
-        if (isSilent) Avoid(wanted!.Peer.Id, turn.Monotonic);
+        if (isSilent) Avoid(wanted!.Peer, turn.Monotonic);
         var isDue = chosenAt != host.Auction.Version || turn.Monotonic >= chooseAt;
         if (!isDue && !isSilent && wanted?.IsBroken != true) return;
         chosenAt = host.Auction.Version;
@@ -118,6 +134,7 @@ sealed class StateCopies(string group, GroupRules rules, StateClaim claim, State
         if (isWriting || durable < Acknowledged || !claim.MayWrite(turn)) return;
         var isLevel = wanted is null || (!wanted.IsBroken && wanted.Point >= Acknowledged);
         if (isLevel && (!IsSettled || (floor < Acknowledged && turn.Monotonic >= floorAt))) Record(wanted, turn);
+        else if (isFloorAwaited && MustRaiseFloor && isRecordKnown) Record(recorded, turn);
     }
 
     /// <summary>The record was deleted, and must be written again.</summary>
@@ -152,7 +169,8 @@ sealed class StateCopies(string group, GroupRules rules, StateClaim claim, State
     {
         foreach (var link in links.FindAll(link => link != wanted && !named.Contains(link)))
         {
-            HasDropped |= link.Point is not null;
+            HasDropped = true;
+            isFloorAwaited = false;
             link.Close();
             links.Remove(link);
         }
@@ -160,7 +178,13 @@ sealed class StateCopies(string group, GroupRules rules, StateClaim claim, State
 
     /// <summary>A host is too busy to respond quickly until its first sync has ended.</summary>
     bool IsUnfit(Member one, Instant now) =>
-        now < avoided.GetValueOrDefault(one.Id) || (!one.Capacity.HasStarted && !IsCurrent(one.Id));
+        now < AvoidedUntil(one) || (!one.Capacity.HasStarted && !IsCurrent(one.Id));
+
+    void Avoid(Member member, Instant now) => avoided[member.Id] = (member.Incarnation.Boot, now + AvoidFor);
+
+    /// <summary>A restarted host is not blamed for its last process.</summary>
+    Instant AvoidedUntil(Member member) =>
+        avoided.TryGetValue(member.Id, out var last) && last.Boot == member.Incarnation.Boot ? last.Until : default;
 
     Member? BestBidder(Predicate<Member> isUnfit)
     {
@@ -175,14 +199,13 @@ sealed class StateCopies(string group, GroupRules rules, StateClaim claim, State
     }
 
     Member? FirstPartner(Instant now) => Partners!
-        .OrderBy(one => avoided.TryGetValue(one.Id, out var until) && now < until ? until.Ticks : 0)
-        .Select(one => host.Members.Find(one.Id)).FirstOrDefault(one => one is { IsLive: true });
+        .Select(one => host.Members.Find(one.Id)).OfType<Member>().Where(one => one.IsLive)
+        .MinBy(one => now < AvoidedUntil(one) ? AvoidedUntil(one).Ticks : 0);
 
     /// <summary>A copy stays where it is among equal bids.</summary>
     bool IsCurrent(NodeId node) => wanted is null ? claim.Found.Lists(node) : wanted.Peer.Id == node;
 
     /// <summary>Last of all, and the one that failed longest ago first.</summary>
     CopyCandidate Avoided(CopyCandidate one) =>
-        new(one.Member, new GroupBid(BidTier.Rejected, int.MaxValue, ""), one.Zone,
-            (ulong)avoided.GetValueOrDefault(one.Member.Id).Ticks);
+        new(one.Member, new GroupBid(BidTier.Rejected, int.MaxValue, ""), one.Zone, (ulong)AvoidedUntil(one.Member).Ticks);
 }

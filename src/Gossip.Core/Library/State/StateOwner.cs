@@ -35,7 +35,7 @@ sealed class StateOwner
     StateRecovery? recovery;
     StateCopies? copies;
     Member[]? partners;
-    LogPoint durable, saved;
+    LogPoint durable, saved, responded;
     long calls, recordedEpoch;
 
     /// <param name="token">Of the lock; null for an import, a repair or a partition.</param>
@@ -249,6 +249,7 @@ sealed class StateOwner
             copies.HasDropped = false;
             calls++;
             Append([]);
+            copies.AfterDrop = Copy.Point;
             unconfirmed.Enqueue(new Call(null, turn.Monotonic + StateHost.Timeout) { Number = calls, Point = Copy.Point });
         }
         Save(turn);
@@ -283,13 +284,22 @@ sealed class StateOwner
     void Respond(Turn turn)
     {
         var confirmed = copies!.Confirmed;
-        while (unconfirmed.TryPeek(out var call) && call.Number <= confirmed && call.Point <= durable)
+        while (unconfirmed.TryPeek(out var call) && IsStored(call))
         {
-            Check.That(Copy.Sealed == claim.Epoch && call.Point >= copies.Acknowledged);
+            if (call.Reply is not null && copies.MustRaiseFloor)
+            {
+                copies.RaiseFloor(unconfirmed.Last(IsStored).Point);
+                return;
+            }
+
+            Check.That(Copy.Sealed == claim.Epoch && call.Point >= responded);
             unconfirmed.Dequeue();
-            (copies.Acknowledged, WaitsSince) = (call.Point, null);
+            (responded, WaitsSince) = (call.Point, null);
+            if (call.Point > copies.Acknowledged) copies.Acknowledged = call.Point;
             call.Reply?.Invoke(call.Result, turn);
         }
+
+        bool IsStored(Call call) => call.Number <= confirmed && call.Point <= durable;
     }
 
     void TimeOut(Turn turn)

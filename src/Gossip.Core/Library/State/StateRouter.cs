@@ -82,6 +82,8 @@ sealed class StateRouter : INodePart, IMemberObserver, IRowObserver
         return groups.Count();
     }
 
+    public int CountUnmigrated() => migration.CountOwn();
+
     /// <summary>Null unless a run on this host holds the group's lock.</summary>
     public StateOwner? OwnerOf(string group) => holds.GetValueOrDefault(group)?.Owner;
 

@@ -138,6 +138,7 @@ sealed class ReadinessGate(
         if (!HasMajority) return "";
         if (voters.List!.Has(members.Self) && !registers.IsSettled(voters.List)) return "is a voter, and is copying the others' data";
         if (state.Owners.CountUnplaced(turn) is > 0 and var partitions) return $"is moving {partitions} partitions of state";
+        if (state.CountUnmigrated() is > 0 and var unmigrated) return $"is migrating {unmigrated} states";
 
         var now = turn.Monotonic;
         return repair.CountPending(now) + state.CountCopying(now) is > 0 and var count ? $"is copying {count} states" : "";

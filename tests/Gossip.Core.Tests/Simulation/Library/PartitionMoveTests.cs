@@ -132,6 +132,84 @@ public sealed class PartitionMoveTests
         cluster.AssertFilled(Rooms);
     }
 
+    [Theory]
+    [InlineData("singleton/importer")]
+    [InlineData("instance/0123456789abcdef01234567")]
+    public void A_dropped_copy_is_not_recovered_without_the_later_writes(string group)
+    {
+        var cluster = HostCluster.Start(5, hasVoters: true);
+        var stored = Partitions.Includes(group) ? Partitions.Of(group) : group;
+        var run = new StateRun(cluster, cluster.Nodes[0], group);
+        run.Write("old");
+        cluster.Run(6);
+        var owner = Partitions.Includes(group) ? cluster.OwnerOf(group) : run.Node;
+        var dropped = cluster.HoldersOf(stored).Single(node => node != owner);
+        if (dropped == run.Node)
+        {
+            run.End();
+            run = new StateRun(cluster, owner, group);
+        }
+
+        SimShutdown.Begin(dropped, leaves: false);
+        Assert.True(cluster.World.RunUntil(() => !dropped.IsUp, 30.Seconds(), 10.Milliseconds()));
+        run.Write("new");
+        var holders = cluster.HoldersOf(stored);
+        foreach (var node in holders) node.LosePower();
+        cluster.Restart(dropped);
+        cluster.Run(60);
+        foreach (var node in holders) cluster.Restart(node);
+        cluster.Run(30);
+
+        Assert.Equal("new", cluster.Export()[group]);
+    }
+
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(0, true)]
+    [InlineData(2, false)]
+    [InlineData(2, true)]
+    public void Hosts_that_stop_in_turn_and_start_in_that_order_lose_nothing(int pause, bool leaves)
+    {
+        var cluster = HostCluster.Start(3, hasVoters: true);
+        cluster.Fill(Rooms);
+        StateRun[] runs = [.. Rooms[..12].Select(room => new StateRun(cluster, cluster.Nodes[2], room))];
+        var counters = Array.ConvertAll(runs, run => run.Count());
+        cluster.Run(6);
+
+        foreach (var node in cluster.Nodes)
+        {
+            foreach (var counter in counters) counter.IsEnding = node == cluster.Nodes[2];
+            SimShutdown.Begin(node, leaves);
+            Assert.True(cluster.World.RunUntil(() => !node.IsUp, 40.Seconds(), 10.Milliseconds()));
+            cluster.Run(pause);
+        }
+
+        foreach (var node in cluster.Nodes[..2]) cluster.Restart(node);
+        cluster.Run(40);
+        cluster.Restart(cluster.Nodes[2]);
+        cluster.Run(30);
+
+        var stored = cluster.Export();
+        Assert.All(runs.Zip(counters), one => Assert.InRange(int.Parse(stored[one.First.Group]) - one.Second.Last, 0, 1));
+    }
+
+    [Fact]
+    public void A_host_that_was_silent_gets_its_copies_back_as_soon_as_it_has_restarted()
+    {
+        var cluster = HostCluster.Start(3, hasVoters: true);
+        var run = new StateRun(cluster, cluster.Nodes[0], Rooms[0]);
+        run.Write("1");
+        var silent = cluster.HoldersOf(Partitions.Of(Rooms[0])).First(node => node != run.Node);
+        silent.LosePower();
+        run.Write("2");
+
+        silent.Config = silent.Config with { HasReadinessCheck = true };
+        cluster.Restart(silent);
+        cluster.Run(10);
+
+        Assert.Null(Assert.IsType<Readiness>(cluster.Ask(silent, new CheckReadiness())).WaitsFor);
+    }
+
     [Fact]
     public void Partitions_at_rest_send_nothing()
     {

@@ -164,6 +164,27 @@ public sealed class StateMigrationTests
         cluster.AssertFilled(Groups);
     }
 
+    [Fact]
+    public void A_host_that_starts_after_the_switch_is_ready_when_every_state_is_migrated()
+    {
+        string[] groups = [.. Enumerable.Range(1, 600).Select(StateRun.GroupOf)];
+        cluster.Fill(groups);
+        Upgrade();
+        Assert.True(cluster.World.RunUntil(() => cluster.Up().All(node => node.State().Host.Layout.IsPartitioned), 30.Seconds(),
+            10.Milliseconds()));
+
+        Older.Config = Older.Config with { HasReadinessCheck = true };
+        cluster.Restart(Older);
+        Assert.True(cluster.World.RunUntil(() => Older.Machine!.HasSynced, 20.Seconds(), 10.Milliseconds()));
+        Assert.Contains(Enumerable.Range(0, 600), _ =>
+        {
+            cluster.Run(0.1);
+            return cluster.Ask(Older, new CheckReadiness()) is Readiness { WaitsFor: null };
+        });
+
+        Assert.All(cluster.Nodes[0].State().Host.Records.Copies(), record => Assert.True(Partitions.IsPartition(record.Key)));
+    }
+
     void Upgrade()
     {
         SimShutdown.Begin(Older, leaves: false);

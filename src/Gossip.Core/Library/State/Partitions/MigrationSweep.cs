@@ -31,6 +31,15 @@ sealed class MigrationSweep(StateHost host, PartitionOwners owners, UnrecordedCo
         }
     }
 
+    /// <summary>Those that this host has yet to migrate, and can.</summary>
+    public int CountOwn()
+    {
+        if (!host.Layout.IsPartitioned) return 0;
+        Refresh();
+        var own = left.Values.SelectMany(partitions => partitions).Where(groups => owners.MayServe(groups.Key));
+        return own.Sum(groups => groups.Count(group => owners.Find(groups.Key)?.Migration.IsMissing(group) != true));
+    }
+
     /// <param name="register">Null if one was removed.</param>
     public void OnRegister(ObjectName? register)
     {

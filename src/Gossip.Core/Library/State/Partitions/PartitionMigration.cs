@@ -23,6 +23,8 @@ sealed class PartitionMigration(StateOwner partition, KeyStates states, StateHos
 
     public IEnumerable<KeyValuePair<string, KeyMigration>> Missing => running.Where(one => one.Value.IsMissing);
 
+    public bool IsMissing(string group) => running.GetValueOrDefault(group) is { IsMissing: true };
+
     public bool IsLost(string group) => running.GetValueOrDefault(group) is { IsLost: true };
 
     /// <summary>Null unless a call for that state waits for its migration.</summary>

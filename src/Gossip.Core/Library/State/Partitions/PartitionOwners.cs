@@ -45,6 +45,10 @@ sealed class PartitionOwners(StateHost host, PartitionPlacement placement)
 
     public PartitionOwner? Find(string partition) => owners.GetValueOrDefault(partition);
 
+    /// <summary>This host owns it or is about to, and it is not missing.</summary>
+    public bool MayServe(string partition) =>
+        Find(partition) is { } owner ? !owner.Replica.IsStuck : placement.OwnerOf(partition) == host.Members.Self;
+
     /// <summary>
     /// The partitions that are still moving from this host or to it. Both ends count a move, so that it is not missed if they report at
     /// different times.
