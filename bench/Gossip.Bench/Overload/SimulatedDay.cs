@@ -12,7 +12,7 @@ using Gossip.Simulation.Scenarios;
 
 namespace Gossip.Bench.Overload;
 
-/// <summary>Replays a day on real <see cref="Core.NodeMachine"/>s. No pod has requests, and a moving pod uses both its nodes.</summary>
+/// <summary>Replays a day on real <see cref="Core.NodeMachine"/>s. No pod has requests.</summary>
 sealed class SimulatedDay
 {
     const int LooksPerMinute = 4;
@@ -38,11 +38,11 @@ sealed class SimulatedDay
             Allocatable = new Resources(new MilliCpu(day.Sizes[index].Cpu), new Bytes(day.Sizes[index].Memory), default, 110, []),
         };
         world = new World(day.Sizes.Length, seed, Timings, Card, () => "", WorldFaults.None);
-        var pods = day.Pods.ToDictionary(pod => pod.Name);
-        use = new SimUse(world, pod => pods[pod.Template.Labels["app"]!].Use[step]);
+        var workloads = day.Workloads.ToDictionary(workload => workload.Name);
+        use = new SimUse(world, pod => workloads[pod.Template.Labels["app"]!].Use[step]);
     }
 
-    public (double Minutes, int Moves) Run(string policy)
+    public DayResult Run(string policy)
     {
         foreach (var node in world.Nodes) node.Start();
         use.Begin();
@@ -58,10 +58,11 @@ sealed class SimulatedDay
                 overloaded += world.Nodes.Select(use.Measure).Count(node => node.Used.Above(node.Size) != default);
             }
             if (world.Violations.Count > 0) throw new ScenarioFailed(world.Violations);
-            if (world.Nodes.Sum(node => use.Measure(node).Pods.Length) < day.Pods.Count(pod => pod.Born <= step))
+            var desired = day.Workloads.Where(workload => workload.Born <= step).Sum(workload => workload.Replicas);
+            if (world.Nodes.Sum(node => use.Measure(node).Pods.Length) < desired)
                 throw new InvalidOperationException($"a pod does not run at step {step}, which would hide its load");
         }
-        return ((double)overloaded / LooksPerMinute, moves + world.Nodes.Sum(MovesOf));
+        return new DayResult((double)overloaded / LooksPerMinute, moves + world.Nodes.Sum(MovesOf));
     }
 
     static int MovesOf(SimNode node) => node.Machine!.Moves.Made.Values.Sum();
@@ -78,11 +79,11 @@ sealed class SimulatedDay
             moves += MovesOf(world.Nodes[down]);
             SimShutdown.BeginOfMachine(world.Nodes[down]);
         }
-        foreach (var pod in day.Pods)
+        foreach (var workload in day.Workloads)
         {
-            var name = new ObjectName(DeploymentKind.Kind, "default", pod.Name);
-            if (pod.Born == step) Ask(new CreateObject(name, "apps/v1", FieldsOf(pod)));
-            if (pod.Redeployed == step) Ask(new ReplaceObject(name, 0, FieldsOf(pod)));
+            var name = new ObjectName(DeploymentKind.Kind, "default", workload.Name);
+            if (workload.Born == step) Ask(new CreateObject(name, "apps/v1", FieldsOf(workload)));
+            if (workload.Redeployed == step) Ask(new ReplaceObject(name, 0, FieldsOf(workload)));
         }
     }
 
@@ -92,12 +93,15 @@ sealed class SimulatedDay
             if (reply is Refused) throw new InvalidOperationException(reply.ToString());
         });
 
-    ImmutableArray<ObjectField> FieldsOf(TracePod pod) =>
+    ImmutableArray<ObjectField> FieldsOf(TraceWorkload workload) =>
     [
-        new(Fields.Selector, Encoding.UTF8.GetBytes($$"""{"matchLabels":{"app":"{{pod.Name}}"} }""")),
-        new(Fields.Replicas, "1"u8.ToArray()),
+        new(Fields.Selector, Encoding.UTF8.GetBytes($$"""{"matchLabels":{"app":"{{workload.Name}}"} }""")),
+        new(Fields.Replicas, Encoding.UTF8.GetBytes($"{workload.Replicas}")),
+
+        // The cost of a move or a rollout: for this long, the pod loads both its nodes.
+        new("spec.minReadySeconds", "60"u8.ToArray()),
         new(Fields.Template, Encoding.UTF8.GetBytes($$"""
-            {"metadata":{"labels":{"app":"{{pod.Name}}","version":"v{{step}}"} },
+            {"metadata":{"labels":{"app":"{{workload.Name}}","version":"v{{step}}"} },
             "spec":{"runtimeClassName":"process","containers":[{"name":"main","command":["server"]}]} }
             """)),
     ];

@@ -4,10 +4,12 @@ using Gossip.Core.Primitives;
 
 namespace Gossip.Bench.Overload;
 
-/// <summary>A pod of the trace.</summary>
-/// <param name="Use">For each step of the day.</param>
+/// <param name="Use">Of each replica, for each step of the day.</param>
 /// <param name="Guess">Its mean use, wrong by up to a factor of two.</param>
-sealed record TracePod(string Name, Load[] Use, Load Guess, int Born, int Redeployed);
+sealed record TraceWorkload(string Name, int Replicas, Load[] Use, Load Mean, Load Guess, int Born, int Redeployed);
+
+/// <param name="Minutes">In which a node's pods used more than it has, summed over the nodes.</param>
+readonly record struct DayResult(double Minutes, double Moves);
 
 /// <summary>80 pods on eight unequal nodes. They arrive in two hours, each is deployed once more, and the nodes reboot in turn.</summary>
 sealed class TraceDay
@@ -16,28 +18,35 @@ sealed class TraceDay
 
     const int ArrivalSteps = 24, FirstReboot = 96;
 
-    static readonly int[] Shape = [1, 1, 2, 2, 2, 4, 4, 4];
+    static readonly int[] Shape = [1, 1, 2, 2, 2, 4, 4, 4], ReplicaCounts = [1, 2, 3, 2];
 
     readonly int[] rebootOrder = [.. Enumerable.Range(0, Shape.Length)];
 
-    public TraceDay(Load[][] series, int percentFull, ulong seed)
+    public TraceDay(Load[][] series, int percentFull, ulong seed, bool hasReplicas)
     {
         var random = new RandomStream(StableHash.Mix(seed));
         Load[][] drawn = [.. series];
         random.Shuffle(drawn.AsSpan());
         random.Shuffle(rebootOrder.AsSpan());
-        long Guess(double mean) => (long)(mean * Math.Pow(2, 2 * random.Unit() - 1));
-        Pods =
-        [
-            .. drawn.Take(PodCount).Select((use, index) => new TracePod(
-                $"job{index}", use, new Load(Guess(use.Average(one => one.Cpu)), Guess(use.Average(one => one.Memory))),
-                random.Below(ArrivalSteps), ArrivalSteps + random.Below(Steps - ArrivalSteps))),
-        ];
-        long Unit(Func<Load, long> part) => (long)(Pods.Sum(pod => pod.Use.Average(part)) * 100 / percentFull / Shape.Sum());
+        var counts = hasReplicas ? ReplicaCounts : [1];
+        Workloads = [.. drawn.Take(PodCount * counts.Length / counts.Sum()).Select(Draw)];
         Sizes = [.. Shape.Select(units => new Load(units * Unit(use => use.Cpu), units * Unit(use => use.Memory)))];
+
+        TraceWorkload Draw(Load[] use, int index)
+        {
+            var mean = new Load((long)use.Average(one => one.Cpu), (long)use.Average(one => one.Memory));
+            return new TraceWorkload(
+                $"job{index}", counts[index % counts.Length], use, mean, new Load(Guess(mean.Cpu), Guess(mean.Memory)),
+                random.Below(ArrivalSteps), ArrivalSteps + random.Below(Steps - ArrivalSteps));
+        }
+
+        long Guess(double mean) => (long)(mean * Math.Pow(2, (2 * random.Unit()) - 1));
+
+        long Unit(Func<Load, long> part) =>
+            (long)(Workloads.Sum(one => one.Replicas * one.Use.Average(part)) * 100 / percentFull / Shape.Sum());
     }
 
-    public TracePod[] Pods { get; }
+    public TraceWorkload[] Workloads { get; }
 
     public Load[] Sizes { get; }
 
@@ -58,22 +67,4 @@ sealed class TraceDay
     /// <summary>The node that is off during a step; null for none.</summary>
     public int? DownAt(int step) =>
         step >= FirstReboot && step % 2 == 0 && (step - FirstReboot) / 2 < Shape.Length ? rebootOrder[(step - FirstReboot) / 2] : null;
-
-    /// <summary>Overloaded node-minutes under kube-scheduler's default scores, whose sum ranks by the scarcer resource.</summary>
-    public double ByGuessedRequests()
-    {
-        var nodes = Sizes.Select(_ => new List<TracePod>()).ToArray();
-        var minutes = 0;
-        for (var step = 0; step < Steps; step++)
-        {
-            var up = Enumerable.Range(0, nodes.Length).Where(node => node != DownAt(step)).ToArray();
-            if (DownAt(step) is { } down) nodes[down].Clear();
-            foreach (var node in nodes) node.RemoveAll(pod => pod.Redeployed == step);
-            foreach (var pod in Pods.Where(pod => pod.Born <= step).Except(nodes.SelectMany(node => node)).ToArray())
-                nodes[up.MinBy(node => nodes[node].Aggregate(pod.Guess, (sum, one) => sum + one.Guess).SharesOf(Sizes[node]).Max)].Add(pod);
-            minutes += StepMinutes
-                * up.Count(node => nodes[node].Aggregate(default(Load), (sum, pod) => sum + pod.Use[step]).Above(Sizes[node]) != default);
-        }
-        return minutes;
-    }
 }
