@@ -66,8 +66,14 @@ sealed class ContainerAccess(Engine engine)
         await JoinAsync(stream, console, endsInput ? stream.CloseWrite : () => { }, Resize, cancel).ConfigureAwait(false);
     }
 
-    public async Task<ContainerUsage> UsageAsync(string id, string name, CancellationToken cancel) =>
-        UsageOf(name, await StatsAsync(id, cancel).ConfigureAwait(false));
+    /// <summary>Podman reports no details, and its total means something else in each release. Its cgroup tells, if it is here.</summary>
+    public async Task<MemoryStat> MemoryOfAsync(DockerContainer container, ContainerStatsResponse? stats, CancellationToken cancel)
+    {
+        if (stats?.MemoryStats?.Stats is { Count: > 0 } parts)
+            return new MemoryStat(name => parts.TryGetValue(name, out var bytes) ? (long)bytes : null);
+        container.Cgroup ??= LocalCgroup.Find(container.Id, (await engine.InspectAsync(container.Id, cancel).ConfigureAwait(false)).Pid);
+        return container.Cgroup.ReadMemory();
+    }
 
     public async Task<ContainerStatsResponse?> StatsAsync(string id, CancellationToken cancel)
     {
@@ -81,17 +87,12 @@ sealed class ContainerAccess(Engine engine)
         return last.Stats;
     }
 
-    public static ContainerUsage UsageOf(string name, ContainerStatsResponse? stats)
-    {
-        var memory = stats?.MemoryStats;
-        var cached = memory?.Stats is { } parts // cgroup v1, v2
-            && (parts.TryGetValue("total_inactive_file", out var bytes) || parts.TryGetValue("inactive_file", out bytes)) ? bytes : 0;
-        var used = memory?.Usage ?? 0;
-        return new ContainerUsage(
-            name, TimeSpan.FromTicks((long)((stats?.CPUStats?.CPUUsage?.TotalUsage ?? 0) / 100)),
-            new Bytes((long)(used - Math.Min(used, cached))),
-            (int)(stats?.PidsStats?.Current ?? 0));
-    }
+    public static ContainerUsage UsageOf(string name, ContainerStatsResponse? stats, MemoryStat memory) => new(
+        name, TimeSpan.FromTicks((long)((stats?.CPUStats?.CPUUsage?.TotalUsage ?? 0) / 100)),
+        new Bytes(memory.Unreclaimable ?? WorkingSetOf(stats, memory)), (int)(stats?.PidsStats?.Current ?? 0));
+
+    public static long WorkingSetOf(ContainerStatsResponse? stats, MemoryStat memory) =>
+        Math.Max(0, (long)(stats?.MemoryStats?.Usage ?? 0) - (memory.InactiveFiles ?? 0));
 
     public async Task CopyOutAsync(string id, string path, Stream tar, CancellationToken cancel)
     {

@@ -22,6 +22,9 @@ sealed class DockerContainer(string name, int attempt, string id)
     /// <summary>The id of its image.</summary>
     public string Image { get; set; } = "";
 
+    /// <summary>Null until it is needed.</summary>
+    public LocalCgroup? Cgroup { get; set; }
+
     /// <summary>Null while it runs. Set before <see cref="Ended"/> completes.</summary>
     public ContainerEnd? End => Volatile.Read(ref end);
 

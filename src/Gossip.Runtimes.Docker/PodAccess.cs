@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Runtimes.Pods;
 
 namespace Gossip.Runtimes.Docker;
 
@@ -31,13 +32,22 @@ sealed class PodAccess(ConcurrentDictionary<PodRun, DockerPod> pods, ContainerAc
 
     public async Task<ImmutableArray<ContainerUsage>> UsageAsync(PodRun pod, CancellationToken cancel)
     {
-        ImmutableArray<ContainerUsage> usage = [];
-        await AnswerAsync(async () => usage =
-        [
-            .. await Task.WhenAll(FindPod(pod).Containers().Where(container => container.End is null)
-                .Select(container => access.UsageAsync(container.Id, container.Name, cancel))).ConfigureAwait(false),
-        ]).ConfigureAwait(false);
-        return usage;
+        var found = FindPod(pod);
+        (ContainerUsage Usage, long Anonymous)[] running = [];
+        var measuring = found.Containers().Where(container => container.End is null).Select(MeasureAsync);
+        await AnswerAsync(async () => running = await Task.WhenAll(measuring).ConfigureAwait(false)).ConfigureAwait(false);
+
+        // An engine has no cgroup for the pod. The containers' shared memory is left out, because it may be in these volumes.
+        var inVolumes = found.Volumes.MeasureMemory();
+        var ofPod = inVolumes + running.Sum(container => Math.Min(container.Anonymous, container.Usage.Memory.Value));
+        return PodMemoryUse.WithRemainder([.. running.Select(container => container.Usage)], ofPod, found.Launch.Template);
+
+        async Task<(ContainerUsage, long)> MeasureAsync(DockerContainer container)
+        {
+            var stats = await access.StatsAsync(container.Id, cancel).ConfigureAwait(false);
+            var memory = await access.MemoryOfAsync(container, stats, cancel).ConfigureAwait(false);
+            return (ContainerAccess.UsageOf(container.Name, stats, memory), memory.Anonymous ?? 0);
+        }
     }
 
     public Task CopyOutAsync(PodRun pod, string container, string path, Stream tar, CancellationToken cancel) =>

@@ -25,14 +25,26 @@ sealed class PodStatisticsReader(ConcurrentDictionary<PodRun, DockerPod> pods, C
     {
         var containers = ImmutableArray.CreateBuilder<ContainerStatistics>();
         foreach (var container in pod.Containers().Where(container => container.End is null))
-            if (await TryReadAsync(container.Id, cancel).ConfigureAwait(false) is { CPUStats.CPUUsage.TotalUsage: > 0 } stats)
-                containers.Add(Of(container, stats));
+            if (await TryMeasureAsync(container, cancel).ConfigureAwait(false) is { } measured) containers.Add(measured);
         var pause = pod.Launch.Template.HostNetwork || pod.Pause.Length == 0
             ? null
             : await TryReadAsync(pod.Pause, cancel).ConfigureAwait(false);
         return new PodStatistics(
             pod.Launch, containers.DrainToImmutable(), [.. pause?.Networks?.Select(one => Of(one.Key, one.Value)) ?? []],
             pod.Volumes.MeasureClaims());
+    }
+
+    async Task<ContainerStatistics?> TryMeasureAsync(DockerContainer container, CancellationToken cancel)
+    {
+        if (await TryReadAsync(container.Id, cancel).ConfigureAwait(false) is not { CPUStats.CPUUsage.TotalUsage: > 0 } stats) return null;
+        try
+        {
+            return Of(container, stats, await access.MemoryOfAsync(container, stats, cancel).ConfigureAwait(false));
+        }
+        catch (EngineFault)
+        {
+            return null;
+        }
     }
 
     async Task<ContainerStatsResponse?> TryReadAsync(string id, CancellationToken cancel)
@@ -48,20 +60,19 @@ sealed class PodStatisticsReader(ConcurrentDictionary<PodRun, DockerPod> pods, C
     }
 
     /// <summary>The engine counts no kills inside a container. The node adds those that ended one.</summary>
-    static ContainerStatistics Of(DockerContainer container, ContainerStatsResponse stats)
+    static ContainerStatistics Of(DockerContainer container, ContainerStatsResponse stats, MemoryStat memory)
     {
-        return new ContainerStatistics(ContainerAccess.UsageOf(container.Name, stats), container.StartedAt)
+        return new ContainerStatistics(ContainerAccess.UsageOf(container.Name, stats, memory), container.StartedAt)
         {
             Memory = (long?)stats.MemoryStats?.Usage,
-            Anonymous = Part("total_rss") ?? Part("anon"), // cgroup v1, v2
-            Cache = Part("total_cache") ?? Part("file"),
+            WorkingSet = ContainerAccess.WorkingSetOf(stats, memory),
+            Anonymous = memory.Anonymous,
+            Cache = memory.Cache,
             OomKills = 0,
             Throttling = stats.CPUStats?.ThrottlingData is { Periods: > 0 } limit
                 ? new CpuThrottling((long)limit.Periods, (long)limit.ThrottledPeriods, TimeSpan.FromTicks((long)limit.ThrottledTime / 100))
                 : null,
         };
-
-        long? Part(string name) => stats.MemoryStats?.Stats is { } parts && parts.TryGetValue(name, out var bytes) ? (long)bytes : null;
     }
 
     /// <summary>Podman 4 counts only bytes, and reports 0 for the rest.</summary>

@@ -64,12 +64,22 @@ sealed class PodAccess(ProcessContext context, IContainerDriver driver)
     public Task<ImmutableArray<ContainerUsage>> UsageAsync(PodRun run, CancellationToken cancel)
     {
         var usage = ImmutableArray.CreateBuilder<ContainerUsage>();
-        foreach (var container in PodOf(run).Containers())
+        var pod = PodOf(run);
+        foreach (var container in pod.Containers())
         {
             if (container.First is null) continue;
             usage.Add(container.Group is { } group ? UsageOf(container.Name, group) : UsageOf(container.Name, container.Family()));
         }
-        return Task.FromResult(usage.DrainToImmutable());
+        return Task.FromResult(PodMemoryUse.WithRemainder(usage.DrainToImmutable(), MemoryOf(pod), pod.Launch.Template));
+    }
+
+    /// <summary>Without a cgroup and without volumes in memory, it has only what its processes have, and this is 0.</summary>
+    long MemoryOf(ProcessPod pod)
+    {
+        if (pod.Sandbox is not null && context.Groups?.Group(Path.GetFileName(pod.Folder.Path)).Memory is { } counted) return counted.Value;
+        if (pod.Volumes.MeasureMemory() is not (> 0 and var inVolumes)) return 0;
+        var processes = pod.Containers().Where(container => container.First is not null).SelectMany(container => container.Family());
+        return inVolumes + processes.Sum(process => ProcessTable.MemoryOf(process.Pid).Anonymous);
     }
 
     public Task<RuntimeUse?> MeasureAsync(bool countsProcesses, CancellationToken cancel)
@@ -111,7 +121,7 @@ sealed class PodAccess(ProcessContext context, IContainerDriver driver)
     public static ContainerUsage UsageOf(string container, List<ProcessStat> family) => new(
         container,
         TimeSpan.FromSeconds(family.Sum(process => (double)process.CpuTicks) / TicksPerSecond),
-        new Bytes(family.Sum(process => ProcessTable.OwnMemory(process.Pid))),
+        new Bytes(family.Select(process => ProcessTable.MemoryOf(process.Pid)).Sum(memory => memory.Anonymous + memory.Shared)),
         family.Count);
 
     static async Task TypeAsync(Stream input, ContainerFolder folder, CancellationToken cancel)

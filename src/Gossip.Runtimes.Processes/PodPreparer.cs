@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Core.Templates;
 using Gossip.Runtimes.Pods;
 using Gossip.Runtimes.Processes.Isolation;
 using Gossip.Runtimes.Processes.Network;
@@ -99,6 +100,7 @@ sealed class PodPreparer(ProcessContext context, PodRemover remover, IContainerD
         var group = context.Groups!.Group(Path.GetFileName(folder.Path));
         group.Create();
         group.LimitProcesses(launch.Template.PidsLimit);
+        if (launch.Template.MemoryLimit is { } limit) group.LimitMemory(limit + PodTemplate.HelperMemory);
         group.SetWeight(launch.Template.Requests.Cpu);
         context.Groups.UpdateWeight();
         new PodMemory(folder).Mount();

@@ -107,6 +107,29 @@ public abstract class PodVolumesContract : PodProcessContract
     }
 
     [Fact]
+    public async Task Memory_use_has_what_an_ended_container_left_in_a_volume_and_no_file_cache()
+    {
+        const long MiB = 1 << 20;
+        var fill = $"head -c {40 * MiB} /dev/zero > {At("/memory")}/file";
+        var cache = $"cd {At("/disk")}; head -c {40 * MiB} /dev/zero > file; cat file file file > /dev/null; echo ready; exec sleep 1000";
+        var launch = With(
+            Launch(
+                Shell("main", cache) with { Mounts = [new("disk", "/disk", "", false)] },
+                Shell("loader", fill) with { Mounts = [new("memory", "/memory", "", false)] }),
+            new EmptyDirVolume("memory", true, null), new EmptyDirVolume("disk", false, null));
+        await PrepareAsync(launch);
+        await StartAsync(launch);
+        await Reports.Await<ContainerExited>(report => report.Container == "loader");
+        await UntilSaidAsync(launch.Pod, "main", "ready");
+
+        var used = (await Runtime.UsageAsync(launch.Pod, default)).Sum(container => container.Memory.Value);
+
+        // Without root, a memory volume is on the disk.
+        var inVolume = Environment.IsPrivilegedProcess ? 40 * MiB : 0;
+        Assert.InRange(used, inVolume, inVolume + (8 * MiB));
+    }
+
+    [Fact]
     public async Task A_pod_that_rests_has_nothing_mounted_and_keeps_its_log_over_a_restart()
     {
         var volume = $"v{Guid.NewGuid():N}";

@@ -1,4 +1,5 @@
 using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
 
 namespace Gossip.Node.Metrics;
@@ -17,7 +18,8 @@ static class ContainerMetrics
     public static readonly MetricFamily<Container>[] Summary =
     [
         Of("container_cpu_usage_seconds_total", "CPU time.", one => one.Statistics?.Usage.Cpu.TotalSeconds),
-        Of("container_memory_working_set_bytes", "Memory without inactive files.", one => one.Statistics?.Usage.Memory.Value),
+        Of("container_memory_working_set_bytes", "Memory without inactive files.",
+            one => one.Statistics?.WorkingSet ?? one.Statistics?.Usage.Memory.Value),
         Of("container_start_time_seconds", "When this attempt started.", one => one.Statistics?.StartedAt?.UnixMilliseconds / 1000),
     ];
 
@@ -68,7 +70,7 @@ static class ContainerMetrics
         List<Container> containers = [.. pods.SelectMany(pod => ContainersOf(pod, node, kills))];
         if (machine is not null)
         {
-            var whole = new ContainerStatistics(new ContainerUsage("", machine.Cpu, machine.Usage.Memory, 0), null);
+            var whole = new ContainerStatistics(new ContainerUsage("", machine.Cpu, new Bytes(machine.WorkingSet), 0), null);
             containers.Add(new Container(MetricsText.Encode(("id", "/"), ("node", node)), whole));
             await text.WriteAsync(Machine, [(MetricsText.Encode(("node", node)), machine)], cancel).ConfigureAwait(false);
         }

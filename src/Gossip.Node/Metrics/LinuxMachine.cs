@@ -1,4 +1,5 @@
 using System.Globalization;
+using Gossip.Core.Ports;
 
 namespace Gossip.Node.Metrics;
 
@@ -11,7 +12,7 @@ namespace Gossip.Node.Metrics;
 sealed class LinuxMachine(Func<string, string?> file, bool includesOwnGroup = false)
 {
     /// <param name="Available">Free, or file cache that the kernel can drop.</param>
-    sealed record Memory(long WorkingSet, long Total, long? Available)
+    sealed record Memory(long WorkingSet, long Unreclaimable, long Total, long? Available)
     {
         /// <summary>The kubelet's default threshold, but at most 5 %, or a small container would always be low.</summary>
         public bool IsLow => Available < Math.Min(100 << 20, Total / 20);
@@ -31,7 +32,11 @@ sealed class LinuxMachine(Func<string, string?> file, bool includesOwnGroup = fa
         if (cpu is null || WholeMemory() is not { } whole) return null;
         Memory[] levels = [whole, .. Groups("memory").Select(group => LimitedMemory(group, whole.Total)).OfType<Memory>()];
         var memory = levels.MinBy(level => level.Total)!;
-        return new MachineSample(cpu.Busy, memory.WorkingSet, cpu.Cores, memory.Total) { IsMemoryLow = levels.Any(level => level.IsLow) };
+        return new MachineSample(cpu.Busy, memory.WorkingSet, cpu.Cores, memory.Total)
+        {
+            Unreclaimable = memory.Unreclaimable,
+            IsMemoryLow = levels.Any(level => level.IsLow),
+        };
     }
 
     /// <summary>The paths of the cgroups whose limits count, from the root down. Version 2 names no controller (cgroups(7)).</summary>
@@ -50,15 +55,19 @@ sealed class LinuxMachine(Func<string, string?> file, bool includesOwnGroup = fa
     Cpu? WholeCpu()
     {
         var allowed = Words(file("/proc/self/status"), "Cpus_allowed_list:") is [_, var list] ? list : null;
-        var (ticks, cores) = (0L, 0);
+        List<(long Core, long Ticks)> all = [];
         foreach (var line in (file("/proc/stat") ?? "").Split('\n').TakeWhile(line => line.StartsWith("cpu", StringComparison.Ordinal)))
         {
             if (line.Split(' ') is not [var name, var user, var nice, var system, _, _, var irq, var softIrq, ..]) continue;
-            if (Number(name[3..]) is not { } core || allowed is not null && !Contains(allowed, core)) continue;
-            ticks += Number(user) + Number(nice) + Number(system) + Number(irq) + Number(softIrq) ?? 0;
-            cores++;
+            if (Number(name[3..]) is not { } core) continue;
+            all.Add((core, Number(user) + Number(nice) + Number(system) + Number(irq) + Number(softIrq) ?? 0));
         }
-        return cores == 0 ? null : new Cpu(TimeSpan.FromSeconds(ticks / TicksPerSecond), cores);
+
+        // In LXC, the file has only the container's cores, numbered from 0, while the list has the machine's numbers.
+        var own = allowed is null ? all : all.FindAll(one => Contains(allowed, one.Core));
+        var isRenumbered = allowed is not null && (own.Count == 0 || CountOf(allowed) >= all.Count);
+        var cores = isRenumbered ? all : own;
+        return cores.Count == 0 ? null : new Cpu(TimeSpan.FromSeconds(cores.Sum(one => one.Ticks) / TicksPerSecond), cores.Count);
     }
 
     Cpu? LimitedCpu(string group)
@@ -72,34 +81,49 @@ sealed class LinuxMachine(Func<string, string?> file, bool includesOwnGroup = fa
         return new Cpu(nanoseconds is null ? Environment.CpuUsage.TotalTime : TimeSpan.FromMicroseconds(nanoseconds.Value / 1000), share);
     }
 
-    /// <summary>As the kubelet has it: anonymous memory and files, but for the inactive files.</summary>
+    /// <summary>The working set is the kubelet's: anonymous memory and files, but for the inactive files.</summary>
     Memory? WholeMemory()
     {
         var info = file("/proc/meminfo");
-        return Field(info, "Active:") + Field(info, "Inactive(anon):") + (Field(info, "Unevictable:") ?? 0) is { } used
-            && Field(info, "MemTotal:") is { } total
-            ? new Memory(used << 10, total << 10, Field(info, "MemAvailable:") << 10)
-            : null;
+        var workingSet = (Field(info, "Active:") + Field(info, "Inactive(anon):") + (Field(info, "Unevictable:") ?? 0)) << 10;
+        if (workingSet is null || Field(info, "MemTotal:") << 10 is not { } total) return null;
+        var available = (Field(info, "MemAvailable:") << 10) + ZfsCache(total);
+        return new Memory(workingSet.Value, Math.Max(0, total - available ?? workingSet.Value), total, available);
+    }
+
+    /// <summary>What ZFS would give back. The kernel does not count it as available.</summary>
+    long ZfsCache(long total)
+    {
+        var stats = file("/proc/spl/kstat/zfs/arcstats");
+
+        // In LXC, these figures are the machine's, and none of it is in the container's memory.
+        var isOfThisMachine = Value("memory_all_bytes") is not { } all || all <= total + (total / 10);
+        return isOfThisMachine ? Math.Max(0, Value("size") - Value("c_min") ?? 0) : 0;
+
+        long? Value(string name) => Words(stats, name) is [_, _, var value] ? Number(value) : null;
     }
 
     Memory? LimitedMemory(string group, long machine)
     {
-        return Read($"{Root}{group}", "memory.max", "memory.current", "")
-            ?? Read($"{Root}/memory{group}", "memory.limit_in_bytes", "memory.usage_in_bytes", "total_");
+        return Read($"{Root}{group}", "memory.max", "memory.current")
+            ?? Read($"{Root}/memory{group}", "memory.limit_in_bytes", "memory.usage_in_bytes");
 
-        Memory? Read(string directory, string max, string usage, string prefix)
+        Memory? Read(string directory, string max, string usage)
         {
             if (Number(file($"{directory}/{max}")) is not { } limit || limit >= machine) return null;
-            var stat = file($"{directory}/memory.stat");
-            return Number(file($"{directory}/{usage}")) - Field(stat, $"{prefix}inactive_file") is { } used
-                ? new Memory(Math.Max(0, used), limit, limit - used + (Field(stat, $"{prefix}active_file") ?? 0))
-                : null;
+            var stat = MemoryStat.Parse(file($"{directory}/memory.stat") ?? "");
+            if (Number(file($"{directory}/{usage}")) - stat.InactiveFiles is not { } used) return null;
+            var withoutFiles = Math.Max(0, used - (stat.ActiveFiles ?? 0));
+            return new Memory(Math.Max(0, used), stat.Unreclaimable ?? withoutFiles, limit, limit - withoutFiles);
         }
     }
 
     /// <param name="list">Such as <c>0-3,8</c>.</param>
     static bool Contains(string list, long core) =>
         list.Split(',').Select(range => range.Split('-')).Any(range => Number(range[0]) <= core && core <= Number(range[^1]));
+
+    static long CountOf(string list) =>
+        list.Split(',').Select(range => range.Split('-')).Sum(range => Number(range[^1]) - Number(range[0]) + 1 ?? 0);
 
     static long? Field(string? text, string name) => Words(text, name) is [_, var value, ..] ? Number(value) : null;
 

@@ -10,7 +10,12 @@ namespace Gossip.Node.Metrics;
 /// <param name="Memory">Bytes that it has.</param>
 sealed record MachineSample(TimeSpan Cpu, long WorkingSet, double Cores, long Memory)
 {
-    public MachineUsage Usage { get; } = new(Cpu, new Bytes(WorkingSet), Stopwatch.GetElapsedTime(0));
+    readonly TimeSpan at = Stopwatch.GetElapsedTime(0);
+
+    /// <summary>Bytes that the kernel cannot reclaim.</summary>
+    public long Unreclaimable { get; init; } = WorkingSet;
+
+    public MachineUsage Usage => new(Cpu, new Bytes(Unreclaimable), at);
 
     public Load Size => new((long)Math.Round(Cores * 1000), Memory);
 

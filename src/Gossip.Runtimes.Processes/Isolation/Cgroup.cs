@@ -53,14 +53,20 @@ sealed class Cgroup(CgroupTree tree, string name)
         if (tree.Has("pids")) Write("pids", "pids.max", most);
     }
 
+    public void LimitMemory(long bytes)
+    {
+        if (!tree.Has("memory")) return;
+        Write("memory", tree.IsUnified ? "memory.max" : "memory.limit_in_bytes", bytes);
+        // Without swap: a limit is a limit. Not every kernel counts it.
+        var (swap, most) = tree.IsUnified ? ("memory.swap.max", 0L) : ("memory.memsw.limit_in_bytes", bytes);
+        if (File.Exists(At("memory", swap))) Write("memory", swap, most);
+    }
+
     public void Limit(Resources requests, Resources limits)
     {
         if (limits.Memory.Value > 0 && tree.Has("memory"))
         {
-            Write("memory", tree.IsUnified ? "memory.max" : "memory.limit_in_bytes", limits.Memory.Value);
-            // Without swap: a limit is a limit. Not every kernel counts it.
-            var (swap, most) = tree.IsUnified ? ("memory.swap.max", 0L) : ("memory.memsw.limit_in_bytes", limits.Memory.Value);
-            if (File.Exists(At("memory", swap))) Write("memory", swap, most);
+            LimitMemory(limits.Memory.Value);
             if (tree.IsUnified) Write("memory", "memory.oom.group", 1);
         }
         if (!tree.Has("cpu")) return;
@@ -104,10 +110,10 @@ sealed class Cgroup(CgroupTree tree, string name)
         : tree.Has("cpuacct") ? TimeSpan.FromMicroseconds(Number("cpuacct", "cpuacct.usage") / 1000)
         : null;
 
-    /// <summary>What is used but for files that the kernel may drop at any time; null without the memory controller.</summary>
-    public Bytes? Memory => !tree.Has("memory") ? null
-        : new Bytes(Math.Max(0, Number("memory", tree.IsUnified ? "memory.current" : "memory.usage_in_bytes")
-            - Field(At("memory", "memory.stat"), tree.IsUnified ? "inactive_file" : "total_inactive_file")));
+    /// <summary>What the kernel cannot reclaim, also of groups below that were removed. Null without the memory controller.</summary>
+    public Bytes? Memory => tree.Has("memory") ? new Bytes(ReadMemoryStat().Unreclaimable ?? 0) : null;
+
+    MemoryStat ReadMemoryStat() => MemoryStat.Parse(Read(At("memory", "memory.stat")));
 
     /// <summary>Adds what the group's controllers count.</summary>
     public ContainerStatistics AddTo(ContainerStatistics known)
@@ -118,12 +124,14 @@ sealed class Cgroup(CgroupTree tree, string name)
             known = known with { Throttling = new CpuThrottling(periods, FieldOf(cpu, "nr_throttled") ?? 0, throttled) };
         }
         if (!tree.Has("memory")) return known;
-        var memory = Read(At("memory", "memory.stat"));
+        var memory = ReadMemoryStat();
+        var all = Number("memory", tree.IsUnified ? "memory.current" : "memory.usage_in_bytes");
         return known with
         {
-            Memory = Number("memory", tree.IsUnified ? "memory.current" : "memory.usage_in_bytes"),
-            Anonymous = FieldOf(memory, tree.IsUnified ? "anon" : "total_rss"),
-            Cache = FieldOf(memory, tree.IsUnified ? "file" : "total_cache"),
+            Memory = all,
+            WorkingSet = Math.Max(0, all - (memory.InactiveFiles ?? 0)),
+            Anonymous = memory.Anonymous,
+            Cache = memory.Cache,
             OomKills = OutOfMemoryKills,
         };
     }

@@ -61,10 +61,21 @@ static class ProcessTable
     public static ProcessStat? Oldest(IEnumerable<ProcessStat> processes) =>
         processes.OrderBy(process => process.StartTime).ThenBy(process => process.Pid).Cast<ProcessStat?>().FirstOrDefault();
 
-    /// <summary>
-    /// What a process has for itself in memory, in bytes: without the files that it shares with others. 0 when it is gone.
-    /// </summary>
-    public static long OwnMemory(int pid) =>
+    /// <summary>In bytes, without files. A page that several processes have counts for each in part. 0 when it is gone.</summary>
+    public static (long Anonymous, long Shared) MemoryOf(int pid)
+    {
+        var lines = ReadText(string.Create(CultureInfo.InvariantCulture, $"/proc/{pid}/smaps_rollup"))?.Split('\n') ?? [];
+
+        // The file is closed to a process that has changed its user, and lacks these lines before Linux 5.3.
+        return Field("Pss_Anon:") is { } anonymous ? (anonymous, Field("Pss_Shmem:") ?? 0) : (OwnMemory(pid), 0);
+
+        long? Field(string name) =>
+            Array.Find(lines, line => line.StartsWith(name, StringComparison.Ordinal))?[name.Length..^" kB".Length] is { } kibibytes
+                ? long.Parse(kibibytes, CultureInfo.InvariantCulture) << 10
+                : null;
+    }
+
+    static long OwnMemory(int pid) =>
         ReadText(string.Create(CultureInfo.InvariantCulture, $"/proc/{pid}/statm"))?.Split(' ') is [_, var resident, var shared, ..]
             ? (long.Parse(resident, CultureInfo.InvariantCulture) - long.Parse(
                 shared, CultureInfo.InvariantCulture)) * Environment.SystemPageSize

@@ -1,3 +1,5 @@
+using Gossip.Core.Templates;
+
 namespace Gossip.Runtimes.Volumes;
 
 /// <summary>
@@ -14,6 +16,24 @@ static class MemoryMounts
         if (!Possible) return;
         var bound = size is { } most ? FormattableString.Invariant($",size={most}") : "";
         VolumeCalls.MountMemory(folder, $"mode={Convert.ToString(mode, 8)}{bound}");
+    }
+
+    /// <summary>No more than the pod's memory limit, as in Kubernetes. Null if nothing limits it.</summary>
+    public static long? SizeOf(EmptyDirVolume volume, PodTemplate pod) =>
+        volume.SizeLimit?.Value is > 0 and var size ? Math.Min(size, pod.MemoryLimit ?? size) : pod.MemoryLimit;
+
+    /// <summary>0 if the folder is no tmpfs of its own, or is gone.</summary>
+    public static long UsedIn(string folder)
+    {
+        try
+        {
+            if (!Possible || new DriveInfo(folder) is not { DriveType: DriveType.Ram } drive) return 0;
+            return drive.TotalSize - drive.TotalFreeSpace;
+        }
+        catch (Exception gone) when (gone is IOException or UnauthorizedAccessException)
+        {
+            return 0;
+        }
     }
 
     /// <summary>Takes away every mount below a folder, so that the folder can be removed.</summary>

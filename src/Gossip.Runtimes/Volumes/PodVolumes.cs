@@ -173,6 +173,10 @@ sealed class PodVolumes(PodFolder folder, PodTemplate template, PodPolicy policy
         return measured.DrainToImmutable();
     }
 
+    /// <summary>The bytes in its emptyDirs in memory.</summary>
+    public long MeasureMemory() => template.Volumes.OfType<EmptyDirVolume>().Where(volume => volume.InMemory)
+        .Sum(volume => MemoryMounts.UsedIn(folder.VolumePath(volume.Name)));
+
     void Create(Volume volume)
     {
         if (volume is HostPathVolume host)
@@ -202,7 +206,7 @@ sealed class PodVolumes(PodFolder folder, PodTemplate template, PodPolicy policy
             return;
         }
         var mode = ModeOf(volume);
-        if (volume is EmptyDirVolume { InMemory: true } memory) MemoryMounts.Mount(path, mode, memory.SizeLimit?.Value);
+        if (volume is EmptyDirVolume { InMemory: true } memory) MemoryMounts.Mount(path, mode, MemoryMounts.SizeOf(memory, template));
         if (volume is FilesVolume { InMemory: true }) MemoryMounts.Mount(path, mode, size: null);
         if (template.FsGroup is { } group)
         {

@@ -42,6 +42,27 @@ public sealed class KubeletComparisonTests
         var ours = await new ReplacementWatch(words => gossip.KubectlAsync(0, words), $"{gossip.Folder}/ours").RunAsync(image);
         Assert.Equal(["terminating DELETED", "ADDED ready terminating DELETED", "ADDED ready"], await theirs);
         Assert.Equal(await theirs, ours);
+
+        await CompareMemoryAsync(words => gossip.KubectlAsync(0, words), kubernetes.KubectlAsync, gossip.Folder, image);
+    }
+
+    /// <summary>They differ on purpose only in the file cache, which the kubelet counts once it is read twice.</summary>
+    static async Task CompareMemoryAsync(
+        Func<string[], Task<string>> gossip, Func<string[], Task<string>> kubernetes, string folder, string image)
+    {
+        const long Slack = 6 << 20;
+        var theirSize = MemoryTwin.StartAsync(kubernetes, $"{folder}/theirs", image);
+        var ourSize = await MemoryTwin.StartAsync(gossip, $"{folder}/ours", image);
+        Assert.Equal(await theirSize, ourSize);
+
+        foreach (var pod in MemoryTwin.Names)
+        {
+            await LocalCluster.UntilAsync($"the kubelet counts what {pod} holds", async () =>
+                Math.Abs(await MemoryTwin.OfKubeletAsync(kubernetes, pod) - MemoryTwin.Held) <= Slack);
+            var expected = pod == "cache" ? 0 : MemoryTwin.Held;
+            await LocalCluster.UntilAsync($"Gossip counts about {expected} bytes for {pod}", async () =>
+                Math.Abs(await MemoryTwin.OfGossipAsync(gossip, pod) - expected) <= Slack);
+        }
     }
 
     /// <returns>The lines that the pods printed, each after its pod's name.</returns>

@@ -33,7 +33,7 @@ public sealed record PodConsole(Stream? Input, Stream Output, Stream Error, Chan
 public readonly record struct TerminalSize(ushort Columns, ushort Rows);
 
 /// <param name="Cpu">Used since the container's start, over all cores.</param>
-/// <param name="Memory">The working set: what cannot be dropped.</param>
+/// <param name="Memory">What the kernel cannot reclaim. A pod's first container also has what ended ones have left in memory.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ContainerUsage(string Container, TimeSpan Cpu, Bytes Memory, int Processes);
 

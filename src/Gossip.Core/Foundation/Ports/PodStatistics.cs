@@ -21,6 +21,10 @@ sealed record ContainerStatistics(ContainerUsage Usage, WallTime? StartedAt)
 {
     /// <summary>With all of its file cache.</summary>
     public long? Memory { get; init; }
+
+    /// <summary>As the kubelet has it: without the inactive files.</summary>
+    public long? WorkingSet { get; init; }
+
     public long? Anonymous { get; init; }
     public long? Cache { get; init; }
 

@@ -244,6 +244,14 @@ public sealed record PodTemplate(
     internal bool IsBestEffort => InitContainers.Concat(Containers).All(container =>
         container is { Requests: { Cpu.Value: 0, Memory.Value: 0 }, Limits: { Cpu.Value: 0, Memory.Value: 0 } });
 
+    /// <summary>What a pod may use beyond <see cref="MemoryLimit"/>, for the processes that start and watch its containers.</summary>
+    internal const long HelperMemory = 16 << 20;
+
+    /// <summary>In bytes, of the containers that run at once. Null if one has no limit.</summary>
+    internal long? MemoryLimit => InitContainers.Concat(Containers).Any(container => container.Limits.Memory.Value == 0)
+        ? null
+        : ResourceReader.AtOnce(InitContainers, Containers, container => container.Limits).Memory.Value;
+
     /// <summary>As in Kubernetes, such a pod ignores cordons, NoSchedule taints and rules between pods.</summary>
     internal bool NamesNode => NodeName.Length > 0;
 

@@ -24,21 +24,25 @@ sealed class ResourceReader(TemplateFaults faults)
     /// <summary>What the pod itself costs beside its containers.</summary>
     public Resources ReadOverhead(JsonElement spec) => ToResources(ReadAmounts(spec, "overhead", "spec"));
 
+    public static Resources OfPod(ImmutableArray<ContainerSpec> init, ImmutableArray<ContainerSpec> main, Resources overhead) =>
+        AtOnce(init, main, container => container.Requests) + overhead with { Pods = 1 };
+
     /// <summary>
     /// The most that ever runs at once: an init container runs alone, but for the sidecars that started before it; what
     /// stays are the main containers with all sidecars. (Source: KEP-753, Sidecar containers.)
     /// </summary>
-    public static Resources OfPod(ImmutableArray<ContainerSpec> init, ImmutableArray<ContainerSpec> main, Resources overhead)
+    public static Resources AtOnce(
+        ImmutableArray<ContainerSpec> init, ImmutableArray<ContainerSpec> main, Func<ContainerSpec, Resources> amount)
     {
         var sidecars = Resources.Zero;
         var starting = Resources.Zero;
         foreach (var container in init)
         {
-            starting = Resources.Max(starting, sidecars + container.Requests);
-            if (container.Role == ContainerRole.Sidecar) sidecars += container.Requests;
+            starting = Resources.Max(starting, sidecars + amount(container));
+            if (container.Role == ContainerRole.Sidecar) sidecars += amount(container);
         }
-        foreach (var container in main) sidecars += container.Requests;
-        return Resources.Max(starting, sidecars) + overhead with { Pods = 1 };
+        foreach (var container in main) sidecars += amount(container);
+        return Resources.Max(starting, sidecars);
     }
 
     public static bool Fits(in Resources all)

@@ -102,6 +102,42 @@ public sealed class LinuxMachineTests
         Assert.Equal(isLow, Sample().IsMemoryLow);
     }
 
+    [Theory]
+    [InlineData("1,5")]
+    [InlineData("4,5")]
+    [InlineData("0-1")]
+    public void The_renumbered_cores_of_LXC_all_count(string allowed)
+    {
+        files["/proc/self/status"] = $"Cpus_allowed_list:\t{allowed}\n";
+
+        Assert.Equal((9, 2, 2560 << 10, 8000 << 10), Read());
+    }
+
+    [Theory]
+    [InlineData("", 3000)]
+    [InlineData("size 4 2048000\nc_min 4 1024000\nmemory_all_bytes 4 8192000", 2000)]
+    [InlineData("size 4 2048000\nc_min 4 1024000\nmemory_all_bytes 4 99000000", 3000)]
+    public void Cache_that_the_kernel_or_ZFS_would_give_back_is_not_use(string zfs, long kibibytes)
+    {
+        files["/proc/meminfo"] = "MemTotal: 8000 kB\nMemAvailable: 5000 kB\nActive: 7000 kB\nInactive(anon): 0 kB";
+        files["/proc/spl/kstat/zfs/arcstats"] = zfs;
+
+        Assert.Equal(kibibytes << 10, Sample().Usage.Memory.Value);
+    }
+
+    [Theory]
+    [InlineData("", "memory.max", "memory.current", "")]
+    [InlineData("/memory", "memory.limit_in_bytes", "memory.usage_in_bytes", "total_")]
+    public void A_container_uses_the_same_memory_on_cgroup_v1_and_v2(string controller, string limit, string usage, string prefix)
+    {
+        files[$"{Group}{controller}/{limit}"] = "4096";
+        files[$"{Group}{controller}/{usage}"] = "4000";
+        string[] lines = ["active_anon 600", "inactive_anon 300", "unevictable 50", "active_file 2000", "inactive_file 1000"];
+        files[$"{Group}{controller}/memory.stat"] = string.Join('\n', lines.Select(line => prefix + line));
+
+        Assert.Equal(950, Sample().Usage.Memory.Value);
+    }
+
     [Fact]
     public void Without_proc_nothing_is_made_up() => Assert.Null(new LinuxMachine(_ => null).Read());
 
