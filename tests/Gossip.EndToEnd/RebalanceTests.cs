@@ -55,7 +55,7 @@ public sealed class RebalanceTests
         var why = await OkAsync(node, "why", name);
         Assert.Contains($"moved from node-1 (reason to move: {Reason})", why);
         Assert.Contains("requested: cpu 10m, memory 8Mi", why);
-        Assert.Matches($"{name}-[a-z0-9]{{5}} .* 10m +8Mi +moved from node-1", await OkAsync(node, "top"));
+        Assert.Matches($"{name}-[a-z0-9]{{5}} .* 10m +8Mi +node-2 +moved from node-1", await OkAsync(node, "top"));
 
         Assert.All(await EventsAsync(node, deployments, $"{Deployments}/web"), one => Assert.True(IsWhole(one["object"]!), $"{one}"));
         var next = (await node.GetAsync($"gossip/v1/why/default/{name}"))["pod"]!.ToString().Split('/')[1];
@@ -89,6 +89,8 @@ public sealed class RebalanceTests
         await kubectl.OkAsync("uncordon node-1");
         await LocalCluster.UntilAsync("the overload is measured", async () =>
             $"{await cluster[0].GetAsync("gossip/v1/moves/plan?pods=replicas")}".Contains("node-1 is overloaded"));
+        var members = JsonNode.Parse(await OkAsync(cluster[1], "members", "--json"))!.AsArray();
+        Assert.True((long)members[0]!["used"]!["memory"]! > 180 << 20, $"{members}");
 
         using var stop = new CancellationTokenSource();
         var client = RolloutTests.AskAllTheTimeAsync(cluster[1].Api, stop.Token);

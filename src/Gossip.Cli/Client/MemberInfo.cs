@@ -15,6 +15,9 @@ sealed record MemberInfo(
 
     /// <summary>It only votes.</summary>
     public bool Witness { get; set; }
+
+    /// <summary>What pods and other programs use of the node now. Null until that is measured.</summary>
+    public LoadInfo? Used { get; set; }
 }
 
 /// <summary>The explanation that <c>/gossip/v1/why/NAMESPACE/POD</c> gives; <paramref name="Lines"/> tell all of it to people.</summary>
@@ -28,7 +31,10 @@ sealed record WhyInfo(
     /// <summary>Null if it cannot be measured now.</summary>
     public LoadInfo? Used { get; init; }
 
-    /// <summary>The recent peak use, by which auctions count it. Null for a small or new pod.</summary>
+    /// <summary>The use by which auctions count it. Null for a small or new pod.</summary>
+    public LoadInfo? Forecast { get; init; }
+
+    /// <summary>The name of <see cref="Forecast"/> in 0.5.0.</summary>
     public LoadInfo? Peak { get; init; }
 
     public MoveInfo? Move { get; init; }

@@ -10,6 +10,9 @@ namespace Gossip.Cli.Client;
 /// <param name="Colocated">A sentence for each workload whose replicas needlessly share one node.</param>
 sealed record MoveStatus(string Setting, IReadOnlyList<string> Colocated, string? OlderNode = null)
 {
+    /// <summary>A message for each node that stays overloaded. Null if the node runs 0.5.0.</summary>
+    public IReadOnlyList<string>? Overloaded { get; init; }
+
     public string? Warning() => OlderNode is null ? null : $"pods are not rebalanced until node {OlderNode} is upgraded";
 }
 

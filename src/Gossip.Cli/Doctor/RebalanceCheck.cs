@@ -4,7 +4,7 @@ using Gossip.Kubernetes.Plans;
 
 namespace Gossip.Cli.Doctor;
 
-/// <summary>Which pods the cluster moves, and replicas that share one node.</summary>
+/// <summary>Which pods the cluster moves, overloaded nodes, and replicas that share one node.</summary>
 static class RebalanceCheck
 {
     const string Check = "rebalance";
@@ -18,6 +18,10 @@ static class RebalanceCheck
                 Check, $"the setting \"{status.Setting}\" is unknown, and counts as none", "Run 'gossip rebalance --set replicas'.")
             : Finding.Ok(Check, $"pods that move by themselves: {status.Setting}. To change that: {change}");
         if (status.Warning() is { } warning) yield return Finding.Warning(Check, warning, "Finish the upgrade.");
+        foreach (var message in status.Overloaded?.Take(MaxListed) ?? [])
+            yield return Finding.Warning("load", $"overloaded: {message}", "See 'gossip top -A' and 'gossip members'.");
+        if (status.Overloaded?.Count - MaxListed is > 0 and var others)
+            yield return Finding.Warning("load", $"more nodes that are overloaded: {others}", "See 'gossip members'.");
         foreach (var workload in status.Colocated.Take(MaxListed))
             yield return Finding.Warning("replicas", workload, ColocatedReplicas.Remedy);
         if (status.Colocated.Count - MaxListed is > 0 and var more)

@@ -15,6 +15,9 @@ static class MembersVerb
         var command = new Command("members", """
             List the nodes of the cluster, with their state and version.
 
+            FREE is what no pod has requested. USED is what pods and other programs use
+            of the node now. It shows as - for about 45 s after the node has started.
+
             Examples:
               gossip members
               gossip members --server https://127.0.0.1:8081 --json
@@ -33,13 +36,16 @@ static class MembersVerb
     internal static TextTable Table(IReadOnlyList<MemberInfo> members)
     {
         var table = new TextTable(
-            "NAME", "STATE", "ADDRESS", "INCARNATION", "PODS", "FREE CPU", "FREE MEMORY", "RUNTIMES", "VERSION", "CONDITIONS");
+            "NAME", "STATE", "ADDRESS", "INCARNATION", "PODS", "FREE CPU", "FREE MEMORY", "USED CPU", "USED MEMORY", "RUNTIMES", "VERSION",
+            "CONDITIONS");
         foreach (var member in members)
             table.Add(
                 member.Name + (member.Self ? " *" : ""),
                 new Cell(member.State, member.State switch { "Alive" => Tone.Good, "Suspect" => Tone.Waiting, _ => Tone.Bad }),
                 member.Address, member.Incarnation, member.Pods.ToString(CultureInfo.InvariantCulture),
-                $"{member.FreeMilliCpu}m", $"{member.FreeMemory >> 20}Mi", string.Join(',', member.Runtimes),
+                $"{member.FreeMilliCpu}m", $"{member.FreeMemory >> 20}Mi",
+                member.Used is null ? "-" : $"{member.Used.MilliCpu}m", member.Used is null ? "-" : $"{member.Used.Memory >> 20}Mi",
+                string.Join(',', member.Runtimes),
                 member.Version.Length > 0 ? member.Version : "unknown",
                 new Cell(string.Join("; ", member.Conditions), Tone.Bad));
         return table;

@@ -9,7 +9,7 @@ namespace Gossip.Cli.Verbs;
 static class RebalanceVerb
 {
     const string Help = """
-        Move pods to better nodes, once.
+        Move pods to better nodes and even out the load, once.
 
         Prints the moves with their reasons, makes them and waits. A new pod is ready
         before the old one ends, unless it must never run twice. Disruption budgets hold.

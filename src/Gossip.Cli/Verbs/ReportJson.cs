@@ -26,6 +26,9 @@ sealed record PodUse(string Namespace, string Name, long MilliCpu, long Memory)
     /// <summary>Null if the node does not report it.</summary>
     public LoadInfo? Requested { get; init; }
 
+    /// <inheritdoc cref="Requested"/>
+    public string? Node { get; init; }
+
     public MoveInfo? Move { get; init; }
 }
 

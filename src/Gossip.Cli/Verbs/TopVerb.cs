@@ -21,8 +21,8 @@ static class TopVerb
         var command = new Command("top", """
             Show the CPU and memory use of running pods.
 
-            The runtimes measure it over one second. It also shows what each pod requests,
-            and why it moved.
+            The runtimes measure it over one second. Memory is what the kernel cannot
+            reclaim. It also shows what each pod requests, its node, and why it moved.
 
             Examples:
               gossip top
@@ -40,7 +40,7 @@ static class TopVerb
             var placements = await Placements.FindAsync(node, everywhere ? "" : parsed.GetValue(ns)!, cancel);
             for (var i = 0; i < used.Length; i++)
                 if (placements?[(used[i].Namespace, used[i].Name)].FirstOrDefault() is { } placed)
-                    used[i] = used[i] with { Requested = placed.Requested, Move = placed.Move };
+                    used[i] = used[i] with { Node = placed.Node, Requested = placed.Requested, Move = placed.Move };
             if (parsed.GetValue(json)) Output.Json(used, ReportJson.Default.PodUseArray);
             else
             {
@@ -83,12 +83,13 @@ static class TopVerb
     internal static TextTable Table(IEnumerable<PodUse> used, bool everywhere)
     {
         var table = new TextTable(
-            [.. everywhere ? ["NAMESPACE"] : Array.Empty<string>(), "NAME", "CPU", "MEMORY", "CPU-REQ", "MEMORY-REQ", "MOVE"]);
+            [.. everywhere ? ["NAMESPACE"] : Array.Empty<string>(), "NAME", "CPU", "MEMORY", "CPU-REQ", "MEMORY-REQ", "NODE", "MOVE"]);
         foreach (var pod in used)
             table.Add(
             [
                 .. everywhere ? [pod.Namespace] : Array.Empty<Cell>(), pod.Name, $"{pod.MilliCpu}m", $"{pod.Memory >> 20}Mi",
                 pod.Requested is null ? "?" : $"{pod.Requested.MilliCpu}m", pod.Requested is null ? "?" : $"{pod.Requested.Memory >> 20}Mi",
+                pod.Node ?? "?",
                 pod.Move is { } move ? $"{move.State} {(move.State == PodMove.Stayed ? "on" : "from")} {move.From}" : "",
             ]);
         return table;

@@ -76,8 +76,8 @@ static class WhyVerb
         if (why.Requested is null) return why;
         var used = why.Phase == "Running" ? await MeasureAsync(node, ns, pod, cancel) : null;
         var line = $"  requested: {why.Requested}";
-        if (used is not null) line += $"; used: {used}";
-        if (why.Peak is not null) line += $"; recent peak: {why.Peak}";
+        if (used is not null) line += $"; used now: {used}";
+        if (why.Forecast is not null) line += $"; forecast: {why.Forecast}";
         return why with { Used = used, Lines = [.. why.Lines, line] };
     }
 

@@ -101,13 +101,15 @@ sealed class ControllerParts
         var moveAuction = new MoveAuction(
             timings, slots, swim, outbox, auction.Auctioneer, auction.Rules, criteria, targets, evictor, reasons, Moves);
         MoveBoard NewBoard(Now now) => new(timings, slots, objects.Placed, hearsay, swim, room, criteria, now);
+        var mover = new Mover(
+            timings, slots, objects.Placed, swim, room, auction.Auctioneer.Open, objects.Quotas, NewBoard, pacer, moveAuction);
 
         // A drain has somebody waiting for it, so its moves come first.
         return
         [
             limits, new SurgeController(timings, swim, limits, outbox), Moves, moveAuction,
             new DrainMover(slots, swim, outbox, NewBoard, moveAuction),
-            new Mover(timings, slots, objects.Placed, swim, room, auction.Auctioneer.Open, objects.Quotas, NewBoard, pacer, moveAuction),
+            mover, new OverloadWatch(slots, room, NewBoard, mover),
         ];
     }
 

@@ -5,8 +5,8 @@ using MessagePack;
 namespace Gossip.Core.Membership;
 
 /// <summary>What a node carries beside its pods' requests. The default value leaves the requests to decide.</summary>
-/// <param name="Unrequested">What its pods use beyond their requests, and what other programs take of its offer.</param>
-/// <param name="Used">What pods and other programs use, whatever was requested. Null if the node does not measure.</param>
+/// <param name="Unrequested">What its pods are expected to use beyond their requests, and what other programs take of its offer.</param>
+/// <param name="Used">What pods and other programs use now, whatever was requested. Null if the node does not measure.</param>
 readonly record struct NodeLoad(Load Unrequested, Load? Used)
 {
     const int Fields = 2, MeasuredFields = 4, KiB = 10;

@@ -16,13 +16,13 @@ namespace Gossip.Kubernetes.Api;
 static class GossipDocuments
 {
     /// <summary><c>GET /gossip/v1/members</c>: every member this node knows, dead ones too, in order of name. Memory in bytes.</summary>
-    public static JsonObject Members(ClusterView view) => new()
+    public static JsonObject Members(ClusterView view, Load? ownUse) => new()
     {
         ["members"] = new JsonArray(
-            [.. view.Nodes.OrderBy(node => node.Member.Name, StringComparer.Ordinal).Select(node => Member(node, view))]),
+            [.. view.Nodes.OrderBy(node => node.Member.Name, StringComparer.Ordinal).Select(node => Member(node, view, ownUse))]),
     };
 
-    static JsonNode Member(NodeView node, ClusterView view) => new JsonObject
+    static JsonNode Member(NodeView node, ClusterView view, Load? ownUse) => new JsonObject
     {
         ["name"] = node.Member.Name,
         ["state"] = node.Member.State.ToString(),
@@ -35,6 +35,7 @@ static class GossipDocuments
         ["pods"] = view.PodIndex.Placed.Count(pod => pod.Standing is { } standing && standing.Node == node.Member.Id),
         ["freeMilliCpu"] = node.Member.Capacity.Free.Cpu.Value,
         ["freeMemory"] = node.Member.Capacity.Free.Memory.Value,
+        ["used"] = MoveDocuments.Amount(node.Member.Id == view.Self ? ownUse : node.Member.IsLive ? node.Member.Capacity.Load.Used : null),
         ["conditions"] = new JsonArray([.. NodeConditions.Troubles(node, view).Select(trouble => (JsonNode)trouble)]),
         ["runtimes"] = new JsonArray([.. node.Member.Card.Runtimes.Select(runtime => (JsonNode)runtime)]),
     };
@@ -103,6 +104,7 @@ static class GossipDocuments
                 ["why"] = answer.Why,
             })]),
             ["requested"] = MoveDocuments.Amount(Load.Of(pod.Template.Requests)),
+            ["forecast"] = MoveDocuments.Amount(pod.Standing?.Status.Use),
             ["peak"] = MoveDocuments.Amount(pod.Standing?.Status.Use),
             ["move"] = MoveDocuments.Move(pod, cluster.View),
             ["notRebalancedBecause"] = mobility?.WhyNot,

@@ -22,7 +22,7 @@ sealed class GossipEndpoints(ClusterAccess node)
 
     public void Map(Routes routes)
     {
-        Show("members", (_, cluster) => new ApiAnswer(200, GossipDocuments.Members(cluster.View)));
+        routes.Get(Root + "members", async context => await MembersAsync(context.RequestAborted));
         Show("network", (_, cluster) => new ApiAnswer(200, NetworkDocuments.Network(cluster.View)));
         Find("names/{namespace}/{name}", ServiceKind.Instance, (cluster, ns, name) => NetworkDocuments.Find(cluster.View, ns, name));
         routes.Get(Root + "why/{namespace}/{name}", async context => await ExplainAsync(context));
@@ -50,6 +50,13 @@ sealed class GossipEndpoints(ClusterAccess node)
             Show(pattern, (context, cluster) => find(cluster, context.Routed("namespace"), context.Routed("name")) is { } found
                 ? new ApiAnswer(200, found)
                 : Statuses.NotFound(kind, context.Routed("name")));
+    }
+
+    async Task<ApiAnswer> MembersAsync(CancellationToken cancel)
+    {
+        var cluster = await node.LookAsync(cancel);
+        var own = await node.AskAsync(new ReadOwnUse(), cancel) as OwnUse;
+        return new ApiAnswer(200, GossipDocuments.Members(cluster.View, own?.Used));
     }
 
     /// <summary>Whoever may list a namespace's pods may ask, so only workloads and Services are looked up.</summary>

@@ -22,6 +22,14 @@ static class MoveDocuments
             : "none",
         ["olderNode"] = cluster.View.Nodes.Select(node => node.Member)
             .FirstOrDefault(member => member.HasPods && !member.Supports(Protocol.RunNames))?.Name,
+        ["overloaded"] = new JsonArray(
+        [
+            .. from node in cluster.View.Nodes
+               where node.Member.IsLive
+               from condition in ReportedConditions.Of(node.Member.Name, cluster.View)
+               where condition.Type == NodeCondition.Overloaded
+               select (JsonNode)$"{node.Member.Name}: {condition.Message}",
+        ]),
         ["colocated"] = new JsonArray([.. ColocatedReplicas.In(cluster.View).Select(one => (JsonNode)$"{one.Workload}: {one.Message}")]),
     };
 

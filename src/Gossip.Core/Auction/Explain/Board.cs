@@ -36,6 +36,7 @@ sealed class Board
             if (!node.Member.IsLive || node.Member.IsWitness) continue;
             var settings = new NodeSettings(node.Labels, node.Taints, node.Unschedulable);
             byId.Add(node.Member.Id, new BoardNode(node.Member, settings));
+            typical.Use.LargestNode = Load.Max(typical.Use.LargestNode, LargestNode.SizeOf(node.Member));
             placed.OnNode(node.Member.Id, new PlacedNode(node.Member.Name, settings), []);
         }
         Nodes = [.. byId.Values];

@@ -22,6 +22,7 @@ sealed class Books(Resources allocatable, PlacedPods? placed = null, NodeId node
     readonly List<Claim> waiting = [];
     Resources inUse = Resources.Zero;
     Devices devices = allocatable.Devices;
+    NodeLoad forecast, present = new(default, default(Load));
 
     public Resources Allocatable => allocatable;
     public Resources Free => (allocatable - inUse) with { Devices = devices };
@@ -39,16 +40,20 @@ sealed class Books(Resources allocatable, PlacedPods? placed = null, NodeId node
 
     public int Count => claims.Count;
 
-    /// <summary>Of the pods alone.</summary>
-    public NodeLoad Load { get; private set; } = new(default, default(Load));
+    /// <summary>Of the pods alone. They weigh the sum of their forecasts, or what they use now if that is more.</summary>
+    public NodeLoad Load => present with { Unrequested = Primitives.Load.Max(forecast.Unrequested, present.Unrequested) };
 
     /// <summary>How many claims were ever made.</summary>
     public long Admitted { get; private set; }
 
-    public void SetUse(Claim claim, Load use)
+    /// <param name="now">Null if it is not measured.</param>
+    public void SetUse(Claim claim, Load expected, Load? now = null)
     {
-        Load = Load.Without(claim.Use, claim.Template.Requests).With(use, claim.Template.Requests);
-        claim.Use = use;
+        var requests = claim.Template.Requests;
+        forecast = forecast.Without(claim.Use, requests).With(expected, requests);
+        present = present.Without(claim.PresentUse, requests).With(now ?? expected, requests);
+        claim.Use = expected;
+        claim.PresentUse = now ?? expected;
     }
 
     /// <summary>How many claims wait for others to be gone.</summary>

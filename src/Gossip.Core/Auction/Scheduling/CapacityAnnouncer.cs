@@ -114,7 +114,7 @@ sealed class CapacityAnnouncer(string node, Swim members, Books books, OwnLoad l
         if (load.Now == default || members.Live.Length <= 1) return default;
         foreach (var member in members.All)
             if (member.State != MemberState.Left && !member.Supports(Protocol.LoadBids)) return default;
-        return load.Now;
+        return load.WithoutEstimates;
     }
 
     /// <summary>What the node has met from another version and cannot act on. It does not keep the node from bidding.</summary>

@@ -13,11 +13,14 @@ sealed class Claim
     /// <summary>Which devices it has; null when it asked for none, or runs although there was no room.</summary>
     public DeviceGrant? Devices { get; internal set; }
 
-    /// <summary>What it uses, or is expected to. <see cref="Books.SetUse"/> keeps the sums.</summary>
+    /// <summary>What it is expected to use. <see cref="Books.SetUse"/> keeps the sums.</summary>
     public Load Use { get; internal set; }
 
+    /// <summary>What it uses now. Until that is known, it equals <see cref="Use"/>.</summary>
+    public Load PresentUse { get; internal set; }
+
     /// <summary>Null until it is measured.</summary>
-    public PeakUse? Measured { get; set; }
+    public MeasuredUse? Measured { get; set; }
 
     /// <summary>How often the machine was measured since its admission.</summary>
     public int Samples { get; set; }

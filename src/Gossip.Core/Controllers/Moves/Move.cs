@@ -28,7 +28,7 @@ enum MoveCause : byte
 
     Overload,
 
-    /// <summary>Another node is much emptier. Only for pods that ask to be rebalanced.</summary>
+    /// <summary>Another node is much emptier. Only on request, and for pods that ask to be rebalanced.</summary>
     Uneven,
 
     /// <summary>A pending pod would fit in its place.</summary>
@@ -54,9 +54,13 @@ static class MoveCauses
 sealed record Site(NodeId Node, NodeFacts Facts, int InZone);
 
 /// <summary>A placed pod that some cause may move.</summary>
+/// <param name="Use">What it uses now. Of another node's pod, only the published figure is known.</param>
 sealed record HeldPod(Slot Slot, Admission Placement, Mobility Mobility, Replicas Replicas, Load Use)
 {
     public PodRun Run => Placement.Run;
+
+    /// <summary>The plan is for <c>gossip rebalance</c>, which also evens out smaller differences.</summary>
+    public bool IsRequested { get; init; }
 
     public bool HasBudgetLeft => BudgetBook.Of(Slot).All(budget => budget.Status.DisruptionsAllowed > 0);
 
@@ -77,6 +81,12 @@ sealed record PlanMoves(MovePolicy Policy) : DisklessRequest;
 /// <param name="Obstacle">Why no pod moves at the moment; null if pods may.</param>
 /// <param name="MaxWait">How long a requested pod may have to wait for its holder's turn.</param>
 sealed record MovesPlanned(ImmutableArray<PlannedMove> Moves, string? Obstacle, TimeSpan MaxWait) : Reply;
+
+/// <summary>Asks what this node uses now. A node that is alone does not announce that. The response is <see cref="OwnUse"/>.</summary>
+sealed record ReadOwnUse : DisklessRequest;
+
+/// <param name="Used">Null until it is measured.</param>
+sealed record OwnUse(Load? Used) : Reply;
 
 /// <summary>Asks whether the mover may take a pod to another node. The response is <see cref="MoveExplained"/>.</summary>
 sealed record ExplainMove(PodRun Run) : DisklessRequest;

@@ -22,6 +22,9 @@ sealed class MoveBoard(
 
     public List<Move> Moves { get; } = [];
 
+    /// <inheritdoc cref="HeldPod.IsRequested"/>
+    public bool IsRequested { get; set; }
+
     public bool IsPlanned(HeldPod pod) => planned.Contains(pod.Run);
 
     /// <summary>Null unless this is the slot's only run.</summary>
@@ -31,7 +34,7 @@ sealed class MoveBoard(
         if (slots.Objects.Find(slot.Id.Workload) is not { } workload) return null;
         if (!workloads.TryGetValue(workload.Uid, out var replicas))
             workloads[workload.Uid] = replicas = new(workload, slots, members, now.Wall);
-        return new HeldPod(slot, placement, new Mobility(slot, workload), replicas, UseOf(placement));
+        return new HeldPod(slot, placement, new Mobility(slot, workload), replicas, UseOf(placement)) { IsRequested = IsRequested };
     }
 
     public NodeFacts FactsOf(NodeId node, Slot slot) => FactsOf(node) with { Around = placed.Around(slot) };
@@ -100,7 +103,7 @@ sealed class MoveBoard(
 
         // Without the typical pods, scores leave devices out: which of them a moving pod frees is not counted here.
         var facts = hearsay.Of(members.Find(node)!, default) with { Typical = null };
-        return nodes[node] = node == members.Self ? facts with { Free = room.Books.Free, Load = room.Load.Now } : facts;
+        return nodes[node] = node == members.Self ? facts with { Free = room.Books.Free, Load = room.Load.WithoutEstimates } : facts;
     }
 
     NodeFacts Without(in NodeFacts node, Slot slot, Admission placement) => node with
@@ -109,5 +112,12 @@ sealed class MoveBoard(
         Load = node.Load.Without(UseOf(placement), slot.Template.Requests),
     };
 
-    Load UseOf(Admission placement) => room.Books.Find(placement.Run)?.Use ?? placement.Status.Use ?? default;
+    Load UseOf(Admission placement)
+    {
+        if (room.Books.Find(placement.Run) is { } claim) return claim.Measured?.Present ?? claim.Use;
+
+        // The published figure is a forecast, which may be more than the whole node uses now.
+        var published = placement.Status.Use ?? default;
+        return members.Find(placement.Node)?.Capacity.Load.Used is { } ofNode ? Load.Min(published, ofNode) : published;
+    }
 }

@@ -21,6 +21,12 @@ sealed class MoveCriteria(SchedulingRules rules, OwnLoad load)
     /// <summary>For <see cref="MoveCause.Uneven"/>: the least gap before the move, and the least gain.</summary>
     const int MinGap = 250, MinGain = 50;
 
+    /// <summary>The same on request. Nothing repeats a request, so these need not keep pods from moving back and forth.</summary>
+    const int MinRequestedGap = 100, MinRequestedGain = 20;
+
+    /// <summary>A pod is not restarted for a node's load if that would hardly fall.</summary>
+    const int MinEffect = 5;
+
     static readonly TopologySpreadFilter HardSpread = new();
 
     /// <summary>Whether the holder alone gives grounds to look at other nodes.</summary>
@@ -33,9 +39,9 @@ sealed class MoveCriteria(SchedulingRules rules, OwnLoad load)
             MoveCause.Spread when template.SpreadsFirst => Constrained(pod, holder) > 0,
             MoveCause.Spread => holder.Facts.OfWorkload > 0 && rules.SpreadsByDefault(pod.Slot),
             MoveCause.Preference => !template.NodeAffinity.Preferred.IsEmpty || !holder.Facts.Taints.IsDefaultOrEmpty,
-            MoveCause.Overload => holder.Facts.UseWithPod()?.Max > Shares.Overloaded,
-            MoveCause.Uneven => pod.Mobility.Choice == true && holder.Facts.WeightWith(template).Max >= MinGap
-                && Load.Max(pod.Use, Load.Of(template.Requests)) != default,
+            MoveCause.Overload => holder.Facts.UseWithPod() is { Max: > Shares.Overloaded } use && Relieves(pod, holder, use),
+            MoveCause.Uneven => (pod.IsRequested || pod.Mobility.Choice == true) && LevelWith(pod, holder) is var level
+                && level.Max >= GapOf(pod) && level.Max - Level(holder).Max >= (pod.IsRequested ? MinEffect : 1),
             _ => true,
         };
     }
@@ -58,8 +64,8 @@ sealed class MoveCriteria(SchedulingRules rules, OwnLoad load)
                 && rules.Score(template, other.Facts) > rules.Score(template, holder.Facts),
             MoveCause.Overload => UseOf(pod, holder).IsOverloadedBeside(UseOf(pod, other), MinRelief)
                 && (pod.Replicas.Count == 1 || other.Facts.OfWorkload < pod.Replicas.Count - 1),
-            MoveCause.Uneven => holder.Facts.WeightWith(template).Max is var own && own - other.Facts.Weight().Max >= MinGap
-                && own - other.Facts.WeightWith(template).Max > MinGain && KeepsSpread(pod, holder, other),
+            MoveCause.Uneven => LevelWith(pod, holder).Max is var own && own - Level(other).Max >= GapOf(pod)
+                && own - LevelWith(pod, other).Max > (pod.IsRequested ? MinRequestedGain : MinGain) && KeepsSpread(pod, holder, other),
             _ => KeepsSpread(pod, holder, other),
         };
     }
@@ -79,10 +85,17 @@ sealed class MoveCriteria(SchedulingRules rules, OwnLoad load)
     /// <summary>Requests stand in for the use of a node that does not measure.</summary>
     public static Shares UseOf(HeldPod pod, Site site) => site.Facts.UseWithPod() ?? site.Facts.WeightWith(pod.Slot.Template);
 
+    /// <summary>How full a node is by what its pods request or use now. A forecast is no reason to restart one.</summary>
+    public static Shares Level(Site site) => LevelOf(site.Facts, default, default);
+
+    /// <inheritdoc cref="Level"/>
+    public static Shares LevelWith(HeldPod pod, Site site) => LevelOf(site.Facts, Load.Of(pod.Slot.Template.Requests), pod.Use);
+
     public static string Explain(MoveCause cause, HeldPod pod, Site holder)
     {
         var node = holder.Facts.Name;
         var use = UseOf(pod, holder);
+        var level = LevelWith(pod, holder);
         return cause switch
         {
             MoveCause.NeverReady => $"it does not get ready on {node}",
@@ -91,12 +104,31 @@ sealed class MoveCriteria(SchedulingRules rules, OwnLoad load)
             MoveCause.Spread => string.Create(
                 CultureInfo.InvariantCulture, $"{node} has {holder.Facts.OfWorkload + 1} of its {pod.Replicas.Count} replicas"),
             MoveCause.Preference => $"it prefers another node to {node}",
-            MoveCause.Overload => string.Create(
-                CultureInfo.InvariantCulture, $"{node} is overloaded: {use.Cpu / 10}% of its CPU and {use.Memory / 10}% of its memory"),
-            MoveCause.Uneven => $"{node} is much fuller than another node",
+            MoveCause.Overload => $"{node} is overloaded: it uses {use}",
+            MoveCause.Uneven when holder.Facts.UseWithPod()?.Max == level.Max => $"{node} is fuller than another node: it uses {use}",
+            MoveCause.Uneven => $"{node} is fuller than another node: its pods request {RequestedWith(pod, holder)}",
             MoveCause.Drain => $"{node} is being drained",
             _ => $"a pending pod needs its room on {node}",
         };
+    }
+
+    static int GapOf(HeldPod pod) => pod.IsRequested ? MinRequestedGap : MinGap;
+
+    static Shares LevelOf(in NodeFacts node, Load requests, Load use)
+    {
+        var size = Load.Of(node.Allocatable);
+        return Load.Max(size - Load.Of(node.Free) + requests, node.Load.Used + use ?? default).SharesOf(size);
+    }
+
+    static Shares RequestedWith(HeldPod pod, Site site) =>
+        LevelOf(site.Facts with { Load = default }, Load.Of(pod.Slot.Template.Requests), default);
+
+    /// <summary>The pods of a host app are not measured one by one, so any may help.</summary>
+    static bool Relieves(HeldPod pod, Site holder, Shares use)
+    {
+        var own = pod.Use.SharesOf(Load.Of(holder.Facts.Allocatable));
+        return pod.Slot.Template.RuntimeClass == RuntimeNames.InProcess
+            || (use.Cpu > Shares.Overloaded && own.Cpu >= MinEffect) || (use.Memory > Shares.Overloaded && own.Memory >= MinEffect);
     }
 
     /// <summary>Where all nodes are busy, one that is about as busy as the holder will do. Memory must still suffice.</summary>

@@ -18,6 +18,9 @@ sealed class MovePlanner(
     /// <summary>Pods that leave one node for its load, or for one pending pod.</summary>
     const int MaxOfNode = 4;
 
+    /// <summary>Pods that leave one node to even out. <c>gossip rebalance</c> plans again when they have moved.</summary>
+    const int MaxRequestedOfNode = 16;
+
     /// <summary>Bounds on the search: pods of one node, and pending lots.</summary>
     const int MaxPodsTried = 32, MaxPendingTried = 8;
 
@@ -34,7 +37,7 @@ sealed class MovePlanner(
         foreach (var pods in held)
         {
             PlanForLoad(MoveCause.Overload, pods, MaxOfNode);
-            PlanForLoad(MoveCause.Uneven, pods, 1);
+            PlanForLoad(MoveCause.Uneven, pods, board.IsRequested ? MaxRequestedOfNode : 1);
         }
 
         // The other moves may make the room, or take it.
@@ -79,16 +82,16 @@ sealed class MovePlanner(
             var size = Load.Of(members.Find(pods[0].Placement.Node)!.Card.Allocatable);
             var best = pods.Where(pod => mayMove(cause, pod) && !board.IsPlanned(pod))
                 .OrderByDescending(pod => pod.Use.SharesOf(size).Max).Take(MaxPodsTried)
-                .Select(pod => board.Find(cause, pod)).OfType<Move>().MinBy(PeakAfter);
+                .Select(pod => board.Find(cause, pod)).OfType<Move>().MinBy(LevelAfter);
             if (best is null) return;
             board.Add(best);
         }
     }
 
-    static (int Max, int Mean) PeakAfter(Move move)
+    static (int Max, int Mean) LevelAfter(Move move)
     {
-        var left = move.Holder.Facts.Weight();
-        return (Math.Max(left.Max, move.Targets[0].Facts.WeightWith(move.Pod.Slot.Template).Max), left.Mean);
+        var left = MoveCriteria.Level(move.Holder);
+        return (Math.Max(left.Max, MoveCriteria.LevelWith(move.Pod, move.Targets[0]).Max), left.Mean);
     }
 
     /// <summary>Every node looks in the same order, so only one makes room for a pod.</summary>

@@ -34,7 +34,7 @@ sealed class Mover(
 
     public ReadOnlySpan<Type> Questions => new[] { typeof(PlanMoves), typeof(ExplainMove) };
 
-    MovePolicy Policy =>
+    public MovePolicy Policy =>
         MoveSettings.Parse(MoveSettings.TextOf(slots.Objects.Find(MoveSettings.Policy)?.Json(MoveSettings.Field) ?? default))
         ?? MovePolicy.None;
 
@@ -90,10 +90,19 @@ sealed class Mover(
     public void OnQuestion(RequestId id, Request question, Turn turn) =>
         turn.Reply(id, question is ExplainMove explain ? Explain(explain.Run, turn) : PlanAll(((PlanMoves)question).Policy, turn));
 
+    /// <summary>Null if the pod moves once another node is better.</summary>
+    public string? WhyNot(MoveCause cause, HeldPod pod, MovePolicy policy)
+    {
+        var why = MoveRules.WhyNot(cause, pod, policy) ?? Obstacle();
+        if (!pod.HasBudgetLeft) why ??= "its disruption budget allows no disruption";
+        if (!pod.StopsFirst) why ??= OlderNode(Protocol.RunNames, "0.6.0") ?? quotas.WhyNoRoom(pod.Slot, []);
+        return why;
+    }
+
     MovesPlanned PlanAll(MovePolicy policy, Turn turn)
     {
         var moves = Plan(
-            [.. members.Live.ToArray().Select(member => member.Id)], policy, turn,
+            [.. members.Live.ToArray().Select(member => member.Id)], policy, isRequested: true, turn,
             (cause, pod) => !cause.IsFailure() && (pod.Replicas.Planned == 0 || !MovePacer.DependsOnTallies(pod)));
         var planned =
             from move in moves
@@ -116,10 +125,7 @@ sealed class Mover(
         if (slots.Find(run.Pod) is not { } slot || slot.Admissions.FirstOrDefault(one => one.Run == run) is not { } placement)
             return new MoveExplained("it has no node");
         if (newBoard(turn.Now).Hold(slot, placement) is not { } pod) return new MoveExplained("it has a second run");
-        var why = MoveRules.WhyNot(MoveCause.Spread, pod, Policy) ?? Obstacle();
-        if (!pod.HasBudgetLeft) why ??= "its disruption budget allows no disruption";
-        if (!pod.StopsFirst) why ??= OlderNode(Protocol.RunNames, "0.6.0") ?? quotas.WhyNoRoom(slot, []);
-        return new MoveExplained(why);
+        return new MoveExplained(WhyNot(MoveCause.Spread, pod, Policy));
     }
 
     void Check(Turn turn)
@@ -130,22 +136,26 @@ sealed class Mover(
 
         // A requested pod gets one attempt.
         if (Requested(turn) is var (uids, at))
-            due.AddRange(Plan([members.Self], MovePolicy.All, turn, (cause, pod) => uids.Contains(pod.Placement.Identity.Uid)
-                && IsFree(cause, pod) && !(pod.Slot.Facts?.Greatest(Fields.Moved)?.Stamp.Value > at.Value)));
+            due.AddRange(Plan([members.Self], MovePolicy.All, isRequested: true, turn, (cause, pod) =>
+                uids.Contains(pod.Placement.Identity.Uid) && IsFree(cause, pod)
+                && !(pod.Slot.Facts?.Greatest(Fields.Moved)?.Stamp.Value > at.Value)));
         if (due.Count > 0)
         {
             Hurry(turn);
             return;
         }
-        var plan = Plan([members.Self], Policy, turn, (cause, pod) => IsFree(cause, pod) && pacer.Allows(cause, pod, turn));
+        var plan = Plan(
+            [members.Self], Policy, isRequested: false, turn, (cause, pod) => IsFree(cause, pod) && pacer.Allows(cause, pod, turn));
         due.AddRange(pacer.Due(plan, now));
         if (plan.Count > 0) Hurry(turn);
     }
 
-    List<Move> Plan(NodeId[] holders, MovePolicy policy, Turn turn, Func<MoveCause, HeldPod, bool> isAllowed)
+    List<Move> Plan(NodeId[] holders, MovePolicy policy, bool isRequested, Turn turn, Func<MoveCause, HeldPod, bool> isAllowed)
     {
+        var board = newBoard(turn.Now);
+        board.IsRequested = isRequested;
         var planner = new MovePlanner(
-            slots, members, open, newBoard(turn.Now), IsCandidate,
+            slots, members, open, board, IsCandidate,
             (cause, pod) => HasCause(cause, pod, turn.Wall) && MoveRules.WhyNot(cause, pod, policy) is null && isAllowed(cause, pod));
         return planner.Plan(holders, pacer.TurnAt(turn.Wall, periods: 15));
 

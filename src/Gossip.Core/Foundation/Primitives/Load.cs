@@ -13,6 +13,8 @@ readonly record struct Load(long Cpu, long Memory)
 
     public static Load Max(Load one, Load other) => new(Math.Max(one.Cpu, other.Cpu), Math.Max(one.Memory, other.Memory));
 
+    public static Load Min(Load one, Load other) => new(Math.Min(one.Cpu, other.Cpu), Math.Min(one.Memory, other.Memory));
+
     public static Load operator +(Load one, Load other) => new(one.Cpu + other.Cpu, one.Memory + other.Memory);
 
     public static Load operator -(Load one, Load other) => new(one.Cpu - other.Cpu, one.Memory - other.Memory);
@@ -37,6 +39,9 @@ readonly record struct Shares(int Cpu, int Memory)
     public int Max => Math.Max(Cpu, Memory);
 
     public int Mean => (Cpu + Memory) / 2;
+
+    public override string ToString() =>
+        string.Create(CultureInfo.InvariantCulture, $"{Cpu / 10}% of its CPU and {Memory / 10}% of its memory");
 
     /// <summary>A resource is overloaded here, and the other node uses at least <paramref name="margin"/> less of it.</summary>
     public bool IsOverloadedBeside(Shares other, int margin, int limit = Overloaded) =>

@@ -15,13 +15,33 @@ sealed class UseEstimates
 
     const int MaxWorkloads = 16_384;
 
+    /// <summary>On a node for so many typical pods, their bursts even out.</summary>
+    const int PodsThatEvenOut = 32;
+
     readonly Dictionary<Uid, Load> byWorkload = [];
     Load? median;
+
+    /// <summary>The most CPU and the most memory that any node offers.</summary>
+    public Load LargestNode { get; set; }
+
+    /// <summary>
+    /// A burst takes cores and bytes, not a share, so it overloads a small node first. Free capacity therefore counts as a share of at
+    /// least this size. It is zero while pods use next to nothing.
+    /// </summary>
+    public Load MinScale
+    {
+        get
+        {
+            var typical = median ??= Median();
+            return Load.Min(LargestNode, new Load(PodsThatEvenOut * typical.Cpu, PodsThatEvenOut * typical.Memory));
+        }
+    }
 
     /// <summary>For a pod of which only the template is known.</summary>
     public static Load Guess(PodTemplate pod) => Guess(pod, MinGuess);
 
-    public Load Of(Slot slot) => byWorkload.TryGetValue(slot.Id.Workload, out var use) ? use : Guess(slot.Template, median ??= Median());
+    public Load Of(Slot slot) =>
+        byWorkload.TryGetValue(slot.Id.Workload, out var use) ? use : Guess(slot.Template, Load.Max(MinGuess, median ??= Median()));
 
     public void Learn(Slot slot)
     {
@@ -40,7 +60,7 @@ sealed class UseEstimates
 
     Load Median()
     {
-        return Load.Max(MinGuess, new Load(Middle(use => use.Cpu), Middle(use => use.Memory)));
+        return new Load(Middle(use => use.Cpu), Middle(use => use.Memory));
 
         long Middle(Func<Load, long> part) =>
             byWorkload.Values.Select(part).Order(Comparer<long>.Default).ElementAtOrDefault(byWorkload.Count / 2);

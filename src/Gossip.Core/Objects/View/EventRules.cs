@@ -59,6 +59,7 @@ static class EventRules
                         "another node created an object with this name, which takes precedence", at);
                 if (change.Before is { } before && WriteConflict.Of(changed.Row) is { } conflict && conflict != WriteConflict.Of(before))
                     events.Note(changed.Name, changed.Uid.ToString(), true, WriteConflict.Reason, conflict.Message, at);
+                NoteOverload(changed, events, at);
                 if (change.Before is null) NoteWhatCameBefore(changed, slots, nodeName, events, at);
                 break;
             case RowKind.Slot:
@@ -74,6 +75,14 @@ static class EventRules
                     NoteFailed(round.Run with { Pod = pod }, reason, slots, events, at);
                 break;
         }
+    }
+
+    static void NoteOverload(CatalogObject changed, EventLog events, WallTime at)
+    {
+        if (ReportedConditions.In(changed).FirstOrDefault(one => one.Type == NodeCondition.Overloaded) is not { } overload) return;
+        var node = changed.Name.Name;
+        var uid = StableHash.GuidText(0, NodeId.Of(node).Value);
+        events.Note(new ObjectName(NodeKind.Kind, "", node), uid, true, overload.Reason, overload.Message, at);
     }
 
     static void NoteFailed(PodRun run, string reason, SlotTable slots, EventLog events, WallTime at)

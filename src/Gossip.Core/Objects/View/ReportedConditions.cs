@@ -5,6 +5,7 @@ using System.Text.Json.Nodes;
 using Gossip.Core.Kinds;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Core.Tables;
 
 namespace Gossip.Core.View;
 
@@ -23,6 +24,10 @@ static class ReportedConditions
 
     public static IEnumerable<NodeCondition> Of(string node, ClusterView view) =>
         view.ObjectIndex.Find(NameOf(node))?[Field] is { } json ? Read(json) : [];
+
+    /// <summary>Empty for any other object.</summary>
+    public static IEnumerable<NodeCondition> In(CatalogObject stored) =>
+        stored.Name == NameOf(stored.Name.Name) && stored.Json(Field) is { IsEmpty: false } json ? Read(json) : [];
 
     public static MachineInfo? MachineOf(string node, ClusterView view) =>
         JsonTexts.TryParse(view.ObjectIndex.Find(NameOf(node))?[MachineField] ?? default) is { } json

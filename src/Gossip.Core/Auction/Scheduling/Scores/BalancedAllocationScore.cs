@@ -12,7 +12,7 @@ sealed class BalancedAllocationScore : IScore
 
     public int Score(PodTemplate pod, in NodeFacts node)
     {
-        var (cpu, memory) = LeastAllocatedScore.SharesLeft(node.LeftWith(pod), node);
+        var (cpu, memory) = LeastAllocatedScore.SharesLeft(pod, node);
         return Scoring.Greatest - Math.Abs(cpu - memory) / 2;
     }
 }

@@ -11,10 +11,19 @@ sealed class LeastAllocatedScore : IScore
 {
     public string Name => "least-allocated";
 
-    public int Score(PodTemplate pod, in NodeFacts node) => SharesLeft(node.LeftWith(pod), node).Mean;
+    public int Score(PodTemplate pod, in NodeFacts node) => SharesLeft(pod, node).Mean;
 
-    internal static Shares SharesLeft(Load left, in NodeFacts node) =>
-        new(Share(left.Cpu, node.Allocatable.Cpu.Value), Share(left.Memory, node.Allocatable.Memory.Value));
+    internal static Shares SharesLeft(PodTemplate pod, in NodeFacts node)
+    {
+        var scale = Load.Of(node.Allocatable);
+
+        // Pods with requests are placed as in Kubernetes.
+        var isPlacedByUse = pod.Requests is { Cpu.Value: 0, Memory.Value: 0 } && node.PodUse != default;
+        if (isPlacedByUse && node.Typical is { } typical) scale = Load.Max(scale, typical.Use.MinScale);
+        return SharesOf(node.LeftWith(pod), scale);
+    }
+
+    internal static Shares SharesOf(Load left, Load whole) => new(Share(left.Cpu, whole.Cpu), Share(left.Memory, whole.Memory));
 
     /// <summary>Thousandths; 2^53 (the greatest resource) times 1,000 still fits a long.</summary>
     static int Share(long left, long whole) =>

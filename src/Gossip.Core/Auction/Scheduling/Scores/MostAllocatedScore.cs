@@ -13,5 +13,5 @@ sealed class MostAllocatedScore : IScore
 
     /// <summary>By requests, since only they tell when a node is full.</summary>
     public int Score(PodTemplate pod, in NodeFacts node) =>
-        Scoring.Greatest - LeastAllocatedScore.SharesLeft(Load.Of(node.Free) - Load.Of(pod.Requests), node).Mean;
+        Scoring.Greatest - LeastAllocatedScore.SharesOf(Load.Of(node.Free) - Load.Of(pod.Requests), Load.Of(node.Allocatable)).Mean;
 }

@@ -20,13 +20,24 @@ sealed class OwnLoad(Books books)
     public NodeLoad Now => new(
         books.Load.Unrequested + extra.Above(inProcessRequests), samples < MinSamples ? null : books.Load.Used + extra);
 
-    /// <summary>What was really used in the last minute, without peaks and estimates.</summary>
+    /// <summary>The estimates of new pods keep others away, but are no reason to move any.</summary>
+    public NodeLoad WithoutEstimates => Now is { Used: { } used } now ? now with { Used = Load.Min(used, recentTotal) } : Now;
+
+    /// <summary>What was really used in the last minute, without forecasts and estimates.</summary>
     public Shares RecentWithout(Load part) => recentTotal.Above(part).SharesOf(Load.Of(books.Allocatable));
+
+    /// <summary>The part of that which is not the pods'.</summary>
+    public Shares OfOthers => extra.SharesOf(Load.Of(books.Allocatable));
+
+    public bool IsOverloaded => RecentWithout(default).Max > Shares.Overloaded;
 
     /// <summary>False where nothing measures the machine.</summary>
     public bool IsMeasured => samples > 0;
 
     public bool IsMemoryLow { get; private set; }
+
+    /// <summary>Other nodes plan this one's moves for <c>gossip rebalance</c>, so they must know what causes an overload.</summary>
+    public Load UseToPublish(Claim claim) => IsOverloaded ? Load.Max(claim.Use, claim.PresentUse) : claim.Use;
 
     public void Take(LoadMeasured measured, Instant now)
     {
@@ -36,9 +47,11 @@ sealed class OwnLoad(Books books)
         {
             ofPods += used;
             if (books.Find(run) is not { } claim) continue;
-            claim.Measured ??= new PeakUse(claim.Use, now);
-            claim.Measured.Add(used, now);
-            books.SetUse(claim, Load.Max(claim.Measured.Peak, MinUse));
+            var use = claim.Measured ??= new MeasuredUse(claim.Use, now);
+            use.Add(used, now);
+
+            // A pod that is warming up still keeps room for its estimate.
+            books.SetUse(claim, Load.Max(use.Forecast, MinUse), use.IsWarm ? use.Present : use.Forecast);
         }
         TakeOthers(measured.Used.Above(ofPods));
 
@@ -46,7 +59,7 @@ sealed class OwnLoad(Books books)
         inProcessRequests = default;
         foreach (var claim in books.Claims)
         {
-            recent += claim.Measured?.Recent ?? default;
+            recent += claim.Measured?.Present ?? default;
             if (claim.Template.RuntimeClass != RuntimeNames.InProcess) continue;
 
             // Its use is part of the host app's, so it must not count twice.
@@ -64,7 +77,7 @@ sealed class OwnLoad(Books books)
     void TakeOthers(Load sample)
     {
         var lasting = new Load(Math.Min(sample.Cpu, lastOthers.Cpu), Math.Min(sample.Memory, lastOthers.Memory));
-        others = samples < MinSamples ? lasting : PeakUse.Smooth(others, lasting);
+        others = samples < MinSamples ? lasting : MeasuredUse.Smooth(others, lasting);
         lastOthers = samples == 0 ? sample with { Cpu = 0 } : sample;
         samples = Math.Min(samples + 1, MinSamples);
     }

@@ -1,0 +1,114 @@
+using Gossip.Core.Moves;
+using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
+using Gossip.Core.Requests;
+
+namespace Gossip.Simulation.Tests;
+
+/// <summary>What a node makes of the use that it measures: moves, reports and evictions.</summary>
+public sealed class MeasuredLoadTests
+{
+    const int SecondsToReport = 170;
+
+    [Fact]
+    public void A_burst_that_is_over_is_no_overload_on_any_node()
+    {
+        var cluster = new LoadedCluster([4, 16]).Uses("report", 3.8);
+        cluster.OnlyOn(0, () => cluster.Deploy("report")).Run(90);
+        Assert.All([0, 1], node => Assert.Contains("n00 is overloaded: it uses", Assert.Single(Plan(cluster, node)).Why));
+
+        cluster.Uses("report", 0.1).Run(20);
+
+        Assert.All([0, 1], node => Assert.Empty(Plan(cluster, node)));
+    }
+
+    [Fact]
+    public void The_estimates_of_new_pods_are_no_overload_on_any_node()
+    {
+        var cluster = new LoadedCluster([1, 16]).Run(LoadedCluster.SecondsToMeasure);
+        cluster.OnlyOn(0, () => Deploy(cluster, 12, gibibytes: 0.001));
+
+        Assert.All([0, 1], node => Assert.DoesNotContain(Plan(cluster, node), move => move.Why.Contains("overloaded")));
+    }
+
+    [Fact]
+    public void A_pod_that_uses_next_to_nothing_is_not_restarted_for_an_overload()
+    {
+        var cluster = new LoadedCluster([4, 4], "all").Uses("idle", 0.001);
+        cluster.Use.Others[0] = new Load(0, (long)(3.9 * LoadedCluster.GiB));
+
+        Assert.Equal(0, cluster.OnlyOn(0, () => cluster.Deploy("idle")).Run(180).Moves);
+    }
+
+    [Fact]
+    public void A_request_gives_a_new_node_its_share_and_a_second_one_moves_nothing()
+    {
+        var cluster = new LoadedCluster([4, 4], "all");
+        cluster.OnlyOn(0, () => Deploy(cluster, 8, gibibytes: 0.3)).Run(120);
+        Assert.Equal(0, cluster.Moves);
+
+        var uids = string.Join(',', Plan(cluster, node: 1).Select(move => move.Uid));
+        cluster.Ask(new CreateObject(MoveSettings.Request, "v1", [PlanTests.Field(MoveSettings.Field, $"\"{uids}\"")]));
+
+        Assert.Equal([4, 4], cluster.Run(90, () => cluster.AreReady(8)).Counts());
+        Assert.Empty(Plan(cluster, node: 0));
+    }
+
+    [Theory]
+    [InlineData("Deployment", "Run 'gossip rebalance --pods all'", "its workload has no other ready replica")]
+    [InlineData("StatefulSet", "run 'kubectl annotate pod -n default large-0 gossip.dev/rebalance=true'", "StatefulSet")]
+    public void A_lasting_overload_is_reported_with_its_pods_their_reasons_and_a_command(string kind, string command, string reason)
+    {
+        var cluster = new LoadedCluster([4, 4], "replicas").Uses("large", 2.5).Uses("small", 1.3);
+        cluster.OnlyOn(0, () => cluster.Deploy("large", kind: kind).Deploy("small", kind: kind)).Run(60);
+        Assert.Null(OverloadOf(cluster));
+
+        var message = OverloadOf(cluster.Run(SecondsToReport - 60));
+
+        Assert.StartsWith("the node uses 0% of its CPU and 9", message);
+        Assert.Contains(command, message);
+        Assert.Matches($"default/large-[^ ]+ uses 62% and stays: [^.]*{reason}.*default/small-[^ ]+ uses 32%", message);
+        Assert.Null(OverloadOf(cluster.Uses("large", 1).Run(20)));
+    }
+
+    [Fact]
+    public void An_overload_that_no_move_can_end_names_other_programs_and_asks_for_a_machine()
+    {
+        var cluster = new LoadedCluster([4], "all").Uses("web", 1);
+        cluster.Use.Others[0] = new Load(0, 3 * LoadedCluster.GiB);
+
+        var message = OverloadOf(cluster.Deploy("web").Run(SecondsToReport + 30));
+
+        Assert.Contains("add a machine with 'gossip join'. Other programs use 75%", message);
+        Assert.EndsWith("no other node has room for it", message);
+    }
+
+    [Fact]
+    public void A_node_that_is_alone_knows_its_use()
+    {
+        var cluster = new LoadedCluster([4]).Uses("web", 1).Deploy("web").Run(LoadedCluster.SecondsToMeasure);
+        Reply? reply = null;
+
+        cluster.World.Nodes[0].Ask(new ReadOwnUse(), answer => reply = answer);
+
+        Assert.Equal(new OwnUse(new Load(0, LoadedCluster.GiB)), reply);
+    }
+
+    static void Deploy(LoadedCluster cluster, int workloads, double gibibytes)
+    {
+        for (var i = 0; i < workloads; i++) cluster.Uses($"web{i}", gibibytes).Deploy($"web{i}");
+    }
+
+    static PlannedMove[] Plan(LoadedCluster cluster, int node)
+    {
+        Reply? reply = null;
+        cluster.World.Nodes[node].Ask(new PlanMoves(MovePolicy.All), plan => reply = plan);
+        return [.. Assert.IsType<MovesPlanned>(reply).Moves];
+    }
+
+    static string? OverloadOf(LoadedCluster cluster)
+    {
+        var node = cluster.World.Nodes[0];
+        return node.Machine!.CheckHealth(node.Now).SingleOrDefault(problem => problem.Type == NodeCondition.Overloaded)?.Message;
+    }
+}
