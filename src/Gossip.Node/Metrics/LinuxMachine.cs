@@ -65,7 +65,7 @@ sealed class LinuxMachine(Func<string, string?> file, bool includesOwnGroup = fa
 
         // In LXC, the file has only the container's cores, numbered from 0, while the list has the machine's numbers.
         var own = allowed is null ? all : all.FindAll(one => Contains(allowed, one.Core));
-        var isRenumbered = allowed is not null && (own.Count == 0 || CountOf(allowed) >= all.Count);
+        var isRenumbered = allowed is not null && (own.Count == 0 || CountOf(allowed) == all.Count);
         var cores = isRenumbered ? all : own;
         return cores.Count == 0 ? null : new Cpu(TimeSpan.FromSeconds(cores.Sum(one => one.Ticks) / TicksPerSecond), cores.Count);
     }
