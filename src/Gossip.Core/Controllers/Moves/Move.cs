@@ -51,7 +51,11 @@ static class MoveCauses
 /// <summary>A node as a place for one pod. The holder is shown without that pod, so that it competes like any other.</summary>
 /// <param name="Facts">Its <see cref="NodeFacts.OfWorkload"/> is the number of the pod's siblings.</param>
 /// <param name="InZone">The siblings in its zone.</param>
-sealed record Site(NodeId Node, NodeFacts Facts, int InZone);
+sealed record Site(NodeId Node, NodeFacts Facts, int InZone)
+{
+    /// <summary>What all its pods use. It is set only for the holder in a move for overload.</summary>
+    public Load UseOfPods { get; init; }
+}
 
 /// <summary>A placed pod that some cause may move.</summary>
 /// <param name="Use">What it uses now. Of another node's pod, only the published figure is known.</param>

@@ -19,6 +19,7 @@ sealed class MoveBoard(
     readonly Dictionary<NodeId, NodeFacts> nodes = [];
     readonly Dictionary<Uid, Replicas> workloads = [];
     readonly HashSet<PodRun> planned = [];
+    readonly Dictionary<NodeId, Load> useOfPods = []; // looked up only
 
     public List<Move> Moves { get; } = [];
 
@@ -49,6 +50,7 @@ sealed class MoveBoard(
         var from = pod.Placement.Node;
         var own = Without(FactsOf(from, pod.Slot), pod.Slot, pod.Placement);
         var holder = new Site(from, own with { OfWorkload = pod.Replicas.On(from) - 1, PodUse = pod.Use }, 0);
+        if (cause == MoveCause.Overload) holder = holder with { UseOfPods = UseOfPodsOn(from) };
         if (!criteria.Applies(cause, pod, holder)) return null;
 
         var zones = pod.Replicas.ByZone();
@@ -111,6 +113,14 @@ sealed class MoveBoard(
         Free = node.Free.GivenBack(slot.Template.Requests),
         Load = node.Load.Without(UseOf(placement), slot.Template.Requests),
     };
+
+    Load UseOfPodsOn(NodeId node)
+    {
+        if (useOfPods.TryGetValue(node, out var sum)) return sum;
+        foreach (var placement in slots.AdmissionsOf(node))
+            if (!placement.Status.HasEnded) sum += UseOf(placement);
+        return useOfPods[node] = sum;
+    }
 
     Load UseOf(Admission placement)
     {

@@ -39,7 +39,7 @@ sealed class MoveCriteria(SchedulingRules rules, OwnLoad load)
             MoveCause.Spread when template.SpreadsFirst => Constrained(pod, holder) > 0,
             MoveCause.Spread => holder.Facts.OfWorkload > 0 && rules.SpreadsByDefault(pod.Slot),
             MoveCause.Preference => !template.NodeAffinity.Preferred.IsEmpty || !holder.Facts.Taints.IsDefaultOrEmpty,
-            MoveCause.Overload => holder.Facts.UseWithPod() is { Max: > Shares.Overloaded } use && Relieves(pod, holder, use),
+            MoveCause.Overload => holder.Facts.UseWithPod() is { Max: > Shares.Overloaded } use && IsWorthMoving(pod, holder, use),
             MoveCause.Uneven => (pod.IsRequested || pod.Mobility.Choice == true) && LevelWith(pod, holder) is var level
                 && level.Max >= GapOf(pod) && level.Max - Level(holder).Max >= (pod.IsRequested ? MinEffect : 1),
             _ => true,
@@ -123,12 +123,18 @@ sealed class MoveCriteria(SchedulingRules rules, OwnLoad load)
     static Shares RequestedWith(HeldPod pod, Site site) =>
         LevelOf(site.Facts with { Load = default }, Load.Of(pod.Slot.Template.Requests), default);
 
-    /// <summary>The pods of a host app are not measured one by one, so any may help.</summary>
-    static bool Relieves(HeldPod pod, Site holder, Shares use)
+    static bool IsWorthMoving(HeldPod pod, Site holder, Shares use)
     {
-        var own = pod.Use.SharesOf(Load.Of(holder.Facts.Allocatable));
-        return pod.Slot.Template.RuntimeClass == RuntimeNames.InProcess
-            || (use.Cpu > Shares.Overloaded && own.Cpu >= MinEffect) || (use.Memory > Shares.Overloaded && own.Memory >= MinEffect);
+        // The pods of a host app are not measured one by one, so any may help.
+        if (pod.Slot.Template.RuntimeClass == RuntimeNames.InProcess) return true;
+
+        var size = Load.Of(holder.Facts.Allocatable);
+        var own = pod.Use.SharesOf(size);
+        var all = holder.UseOfPods.SharesOf(size);
+        return Helps(use.Cpu, all.Cpu, own.Cpu) || Helps(use.Memory, all.Memory, own.Memory);
+
+        // If other programs cause most of it, no move ends the overload, and even a small pod is better off elsewhere.
+        static bool Helps(int ofNode, int ofPods, int ofPod) => ofNode > Shares.Overloaded && (ofPod >= MinEffect || ofPods < ofNode / 2);
     }
 
     /// <summary>Where all nodes are busy, one that is about as busy as the holder will do. Memory must still suffice.</summary>

@@ -32,12 +32,20 @@ public sealed class MeasuredLoadTests
     }
 
     [Fact]
-    public void A_pod_that_uses_next_to_nothing_is_not_restarted_for_an_overload()
+    public void A_pod_that_uses_next_to_nothing_is_not_restarted_for_its_neighbour()
+    {
+        var cluster = new LoadedCluster([4, 4], "all").Uses("idle", 0.001).Uses("large", 3.9);
+
+        Assert.Equal(0, cluster.OnlyOn(0, () => cluster.Deploy("idle").Deploy("large", kind: "StatefulSet")).Run(180).Moves);
+    }
+
+    [Fact]
+    public void It_does_leave_a_node_that_other_programs_overload()
     {
         var cluster = new LoadedCluster([4, 4], "all").Uses("idle", 0.001);
         cluster.Use.Others[0] = new Load(0, (long)(3.9 * LoadedCluster.GiB));
 
-        Assert.Equal(0, cluster.OnlyOn(0, () => cluster.Deploy("idle")).Run(180).Moves);
+        Assert.Equal(1, cluster.OnlyOn(0, () => cluster.Deploy("idle")).Run(180).Moves);
     }
 
     [Fact]
