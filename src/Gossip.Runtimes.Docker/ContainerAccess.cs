@@ -75,6 +75,18 @@ sealed class ContainerAccess(Engine engine)
         return container.Cgroup.ReadMemory();
     }
 
+    /// <summary>The bytes in the <c>/dev/shm</c> that a pod's containers share.</summary>
+    public async Task<long> MeasureShmAsync(DockerPod pod, CancellationToken cancel)
+    {
+        if (pod.Pause is not { Length: > 0 } pause) return 0;
+        if (pod.PauseCgroup is { } known && known.Id == pause) return known.Group.MeasureShm();
+
+        var pid = (await engine.InspectAsync(pause, cancel).ConfigureAwait(false)).Pid;
+        var group = LocalCgroup.Find(pause, pid);
+        if (pid > 0) pod.PauseCgroup = (pause, group);
+        return group.MeasureShm();
+    }
+
     public async Task<ContainerStatsResponse?> StatsAsync(string id, CancellationToken cancel)
     {
         var last = new Last();

@@ -28,6 +28,9 @@ sealed class DockerPod(PodLaunch launch, string run, PodFolder folder, PodPolicy
     /// <summary>The pause container's id; empty until there is one.</summary>
     public string Pause { get; set; } = "";
 
+    /// <summary>Of the pause container with that id. Null until it is needed.</summary>
+    public (string Id, LocalCgroup Group)? PauseCgroup { get; set; }
+
     /// <summary>See <see cref="ContainerFacts.IsLabelled"/>; null until the pause container was inspected.</summary>
     public bool? IsLabelled { get; set; }
 

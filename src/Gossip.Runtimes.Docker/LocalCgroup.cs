@@ -1,14 +1,16 @@
 using Gossip.Core.Ports;
+using Gossip.Runtimes.Volumes;
 
 namespace Gossip.Runtimes.Docker;
 
 /// <summary>The memory cgroup of an engine's container, if that runs on this machine.</summary>
 /// <param name="directory">Null if it does not.</param>
-sealed class LocalCgroup(string? directory)
+/// <param name="pid">Of its first process.</param>
+sealed class LocalCgroup(string? directory, int pid)
 {
     /// <param name="pid">Of its first process. If the engine is on another machine, it means another process here.</param>
     public static LocalCgroup Find(string container, int pid) =>
-        new(DirectoryOf(container, Read(FormattableString.Invariant($"/proc/{pid}/cgroup"))));
+        new(DirectoryOf(container, Read(FormattableString.Invariant($"/proc/{pid}/cgroup"))), pid);
 
     /// <summary>The group that is named after the container. The process may be in one below it.</summary>
     /// <param name="groups">The process's file <c>cgroup</c>.</param>
@@ -24,6 +26,9 @@ sealed class LocalCgroup(string? directory)
     }
 
     public MemoryStat ReadMemory() => MemoryStat.Parse(directory is null ? "" : Read($"{directory}/memory.stat"));
+
+    /// <summary>The bytes in the container's <c>/dev/shm</c>; 0 if this process cannot see it.</summary>
+    public long MeasureShm() => directory is null ? 0 : MemoryMounts.UsedIn(FormattableString.Invariant($"/proc/{pid}/root/dev/shm"));
 
     static string Read(string path)
     {

@@ -35,11 +35,15 @@ sealed class PodAccess(ConcurrentDictionary<PodRun, DockerPod> pods, ContainerAc
         var found = FindPod(pod);
         (ContainerUsage Usage, long Anonymous)[] running = [];
         var measuring = found.Containers().Where(container => container.End is null).Select(MeasureAsync);
-        await AnswerAsync(async () => running = await Task.WhenAll(measuring).ConfigureAwait(false)).ConfigureAwait(false);
+        var inFiles = found.Volumes.MeasureMemory();
+        await AnswerAsync(async () =>
+        {
+            running = await Task.WhenAll(measuring).ConfigureAwait(false);
+            inFiles += await access.MeasureShmAsync(found, cancel).ConfigureAwait(false);
+        }).ConfigureAwait(false);
 
-        // An engine has no cgroup for the pod. The containers' shared memory is left out, because it may be in these volumes.
-        var inVolumes = found.Volumes.MeasureMemory();
-        var ofPod = inVolumes + running.Sum(container => Math.Min(container.Anonymous, container.Usage.Memory.Value));
+        // An engine has no cgroup for the pod. The containers' shared memory is left out, because it may be in these files.
+        var ofPod = inFiles + running.Sum(container => Math.Min(container.Anonymous, container.Usage.Memory.Value));
         return PodMemoryUse.WithRemainder([.. running.Select(container => container.Usage)], ofPod, found.Launch.Template);
 
         async Task<(ContainerUsage, long)> MeasureAsync(DockerContainer container)
