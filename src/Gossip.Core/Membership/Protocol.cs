@@ -59,6 +59,7 @@ static class Protocol
     public const ProtocolLevel Nacks = ProtocolLevel.V2;
     public const ProtocolLevel OrderedWrites = ProtocolLevel.V2;
     public const ProtocolLevel Partitions = ProtocolLevel.V6;
+    public const ProtocolLevel PresentUse = ProtocolLevel.V6;
     public const ProtocolLevel PausedSchedules = ProtocolLevel.V3;
     public const ProtocolLevel PodOwners = ProtocolLevel.V3;
     public const ProtocolLevel PodUpdates = ProtocolLevel.V3;

@@ -66,6 +66,8 @@ sealed class ClusterAccess
     /// <exception cref="NodeAway">The node lets nobody look.</exception>
     public PodAccess Pods => pods?.Invoke() ?? throw new NodeAway("pod access is not available on this node, or the node is starting");
 
+    public bool HasPodAccess => pods?.Invoke() is not null;
+
     public async Task<Reply> AskAsync(Request request, CancellationToken ct)
     {
         await BacklogGuard.CheckAsync(request, this, ct);

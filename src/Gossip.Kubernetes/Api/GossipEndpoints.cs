@@ -55,8 +55,8 @@ sealed class GossipEndpoints(ClusterAccess node)
     async Task<ApiAnswer> MembersAsync(CancellationToken cancel)
     {
         var cluster = await node.LookAsync(cancel);
-        var own = await node.AskAsync(new ReadOwnUse(), cancel) as OwnUse;
-        return new ApiAnswer(200, GossipDocuments.Members(cluster.View, own?.Used));
+        var own = await node.AskAsync(new ReadPresentUse(), cancel) as PresentUse;
+        return new ApiAnswer(200, GossipDocuments.Members(cluster.View, own?.Node.Used));
     }
 
     /// <summary>Whoever may list a namespace's pods may ask, so only workloads and Services are looked up.</summary>

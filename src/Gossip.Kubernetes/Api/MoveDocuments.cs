@@ -37,7 +37,8 @@ static class MoveDocuments
     public static async Task<ApiAnswer> PlanAsync(string word, ClusterAccess node, CancellationToken ct)
     {
         if (MoveSettings.Parse(word) is not { } policy) return Statuses.BadRequest("pods must be none, replicas or all");
-        var reply = await node.AskAsync(new PlanMoves(policy), ct);
+        var uses = node.HasPodAccess ? await node.Pods.PresentUseAsync(ct) : null;
+        var reply = await node.AskAsync(new PlanMoves(policy) { Uses = uses }, ct);
         if (reply is not MovesPlanned plan) throw new NodeAway((reply as Refused)?.Message ?? "unexpected response from the node");
         return new ApiAnswer(200, new JsonObject
         {

@@ -126,6 +126,7 @@ sealed class RunningNode
     PodRequestHandler CreateHandler(NodeMetrics metrics) => new(runtimes.RuntimeOf, AddressOfAsync, network, Images)
     {
         Metrics = metrics, History = usage, Readings = Readings, Volumes = Volumes,
+        Ask = (request, cancel) => Loop!.AskAsync(request, cancel),
     };
 
     WorkRunner CreateRunner() => new(Name, app, meter)

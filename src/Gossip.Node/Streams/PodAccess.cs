@@ -1,7 +1,9 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.ComponentModel;
 using System.Diagnostics;
 using Gossip.Core.Membership;
+using Gossip.Core.Moves;
 using Gossip.Core.Pods.Access;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
@@ -140,6 +142,33 @@ public sealed class PodAccess
         {
             cancel.ThrowIfCancellationRequested();
             return null;
+        }
+    }
+
+    /// <summary>Of the other nodes, but for those that run an older release or are silent for 2 s.</summary>
+    internal async Task<IReadOnlyDictionary<NodeId, PresentUse>> PresentUseAsync(CancellationToken cancel)
+    {
+        var view = await look(cancel).ConfigureAwait(false);
+        var others = view.Nodes.Select(node => node.Member)
+            .Where(node => node is { IsLive: true, IsWitness: false } && node.Id != self && node.Supports(Protocol.PresentUse));
+        ConcurrentDictionary<NodeId, PresentUse> found = [];
+        var options = new ParallelOptions { MaxDegreeOfParallelism = NodesAtOnce, CancellationToken = cancel };
+        await Parallel.ForEachAsync(others, options, AddAsync).ConfigureAwait(false);
+        return found;
+
+        async ValueTask AddAsync(Member node, CancellationToken stop)
+        {
+            using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
+            timeout.CancelAfter(MachineTimeout);
+            try
+            {
+                var bytes = await MetricsOfAsync(node, new PresentUseQuestion(), PresentUse.MaxBytes, timeout.Token).ConfigureAwait(false);
+                found[node.Id] = PresentUse.Read(bytes);
+            }
+            catch (Exception failed) when (failed is PodAccessException or MessagePackSerializationException or OperationCanceledException)
+            {
+                stop.ThrowIfCancellationRequested();
+            }
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Gossip.Core.Moves;
 using Gossip.Core.Pods.Access;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
@@ -38,6 +39,9 @@ sealed class PodRequestHandler(
 
     /// <inheritdoc cref="Metrics"/>
     public MetricReader? Readings { get; init; }
+
+    /// <summary>Asks the node. Null where there is none.</summary>
+    public Func<Request, CancellationToken, Task<Reply>>? Ask { get; init; }
 
     /// <summary>Null on a node without one.</summary>
     public IVolumeService? Volumes { get; init; }
@@ -133,6 +137,11 @@ sealed class PodRequestHandler(
             case MachineQuestion:
                 var machine = MachineMeter.Read() ?? throw new PodAccessException("the node cannot measure its machine");
                 await console.Output.WriteAsync(machine.Usage.Write(), cancel).ConfigureAwait(false);
+                return 0;
+            case PresentUseQuestion:
+                var reply = Ask is null ? null : await Ask(new ReadPresentUse(), cancel).ConfigureAwait(false);
+                if (reply is not PresentUse use) throw new PodAccessException("the node is starting or stopping");
+                await console.Output.WriteAsync(use.Write(), cancel).ConfigureAwait(false);
                 return 0;
             case HistoryQuestion history:
                 var points = History is null ? [] : await History.ReadAsync(history.At, cancel).ConfigureAwait(false);

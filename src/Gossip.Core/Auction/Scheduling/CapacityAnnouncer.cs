@@ -18,7 +18,7 @@ sealed class CapacityAnnouncer(string node, Swim members, Books books, OwnLoad l
     static readonly TimeSpan HostFaultShown = TimeSpan.FromSeconds(10);
 
     /// <summary>A measurement is news if it moves the load by so many thousandths.</summary>
-    const int LoadStep = 50;
+    public const int LoadStep = 50;
 
     Instant announcedAt;
     bool isDue, isImpaired, isSlow, isShuttingDown, isLastResort;

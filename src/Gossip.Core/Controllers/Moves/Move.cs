@@ -55,16 +55,29 @@ sealed record Site(NodeId Node, NodeFacts Facts, int InZone)
 {
     /// <summary>What all its pods use. It is set only for the holder in a move for overload.</summary>
     public Load UseOfPods { get; init; }
+
+    /// <summary>Its figures are from its bid, and so are exact.</summary>
+    public bool HasBid { get; init; }
+}
+
+enum PlanKind : byte
+{
+    Automatic,
+
+    /// <summary>For <c>gossip rebalance</c>, which also evens out smaller differences.</summary>
+    Requested,
+
+    /// <summary>A holder's own plan for the pods that such a plan has chosen.</summary>
+    Approved,
 }
 
 /// <summary>A placed pod that some cause may move.</summary>
-/// <param name="Use">What it uses now. Of another node's pod, only the published figure is known.</param>
+/// <param name="Use">What it uses now, or its forecast if only that is known.</param>
 sealed record HeldPod(Slot Slot, Admission Placement, Mobility Mobility, Replicas Replicas, Load Use)
 {
     public PodRun Run => Placement.Run;
 
-    /// <summary>The plan is for <c>gossip rebalance</c>, which also evens out smaller differences.</summary>
-    public bool IsRequested { get; init; }
+    public PlanKind PlanKind { get; init; }
 
     public bool HasBudgetLeft => BudgetBook.Of(Slot).All(budget => budget.Status.DisruptionsAllowed > 0);
 
@@ -80,17 +93,15 @@ sealed record Move(HeldPod Pod, MoveCause Cause, Site Holder, ImmutableArray<Sit
 }
 
 /// <summary>Asks which pods of the cluster would move now under a policy. The response is <see cref="MovesPlanned"/>.</summary>
-sealed record PlanMoves(MovePolicy Policy) : DisklessRequest;
+sealed record PlanMoves(MovePolicy Policy) : DisklessRequest
+{
+    /// <inheritdoc cref="MoveBoard.Uses"/>
+    public IReadOnlyDictionary<NodeId, PresentUse>? Uses { get; init; }
+}
 
 /// <param name="Obstacle">Why no pod moves at the moment; null if pods may.</param>
 /// <param name="MaxWait">How long a requested pod may have to wait for its holder's turn.</param>
 sealed record MovesPlanned(ImmutableArray<PlannedMove> Moves, string? Obstacle, TimeSpan MaxWait) : Reply;
-
-/// <summary>Asks what this node uses now. A node that is alone does not announce that. The response is <see cref="OwnUse"/>.</summary>
-sealed record ReadOwnUse : DisklessRequest;
-
-/// <param name="Used">Null until it is measured.</param>
-sealed record OwnUse(Load? Used) : Reply;
 
 /// <summary>Asks whether the mover may take a pod to another node. The response is <see cref="MoveExplained"/>.</summary>
 sealed record ExplainMove(PodRun Run) : DisklessRequest;

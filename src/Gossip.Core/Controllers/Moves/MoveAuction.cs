@@ -203,7 +203,8 @@ sealed class MoveAuction(
             where round.Bids.ContainsKey(site.Node)
             let bid = round.Bids[site.Node]
             where bid.Lots[0] is { IsOffer: true } offer && offer.HostScore >= minHostScore
-            let exact = site with { Facts = site.Facts with { Free = bid.Free, Load = bid.Load, OfWorkload = bid.Lots[0].OfWorkload } }
+            let facts = site.Facts with { Free = bid.Free, Load = bid.Load, OfWorkload = bid.Lots[0].OfWorkload }
+            let exact = site with { Facts = facts, HasBid = true }
             where !criteria.LacksFigures(move.Cause, move.Pod, exact) && criteria.IsBetter(move.Cause, move.Pod, move.Holder, exact)
             select exact).ToLookup(site => round.Bids[site.Node].Lots[0].IsLastResort);
         var lastResorts = move.Cause == MoveCause.Drain ? better[true] : [];

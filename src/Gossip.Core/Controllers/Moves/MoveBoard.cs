@@ -1,6 +1,7 @@
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Scheduling;
+using Gossip.Core.Scheduling.Filters;
 using Gossip.Core.Tables;
 using Gossip.Core.Tables.Topology;
 
@@ -23,8 +24,10 @@ sealed class MoveBoard(
 
     public List<Move> Moves { get; } = [];
 
-    /// <inheritdoc cref="HeldPod.IsRequested"/>
-    public bool IsRequested { get; set; }
+    public PlanKind Kind { get; set; }
+
+    /// <summary>What other nodes have reported for this plan. Gossip stands in for the rest.</summary>
+    public IReadOnlyDictionary<NodeId, PresentUse>? Uses { get; set; }
 
     public bool IsPlanned(HeldPod pod) => planned.Contains(pod.Run);
 
@@ -35,7 +38,7 @@ sealed class MoveBoard(
         if (slots.Objects.Find(slot.Id.Workload) is not { } workload) return null;
         if (!workloads.TryGetValue(workload.Uid, out var replicas))
             workloads[workload.Uid] = replicas = new(workload, slots, members, now.Wall);
-        return new HeldPod(slot, placement, new Mobility(slot, workload), replicas, UseOf(placement)) { IsRequested = IsRequested };
+        return new HeldPod(slot, placement, new Mobility(slot, workload), replicas, UseOf(placement)) { PlanKind = Kind };
     }
 
     public NodeFacts FactsOf(NodeId node, Slot slot) => FactsOf(node) with { Around = placed.Around(slot) };
@@ -75,6 +78,21 @@ sealed class MoveBoard(
             };
     }
 
+    /// <summary>What keeps a pod off the other nodes, apart from their load. Null if nothing keeps it off one of them.</summary>
+    public string? WhyNoNodeAccepts(HeldPod pod)
+    {
+        string? first = null;
+        foreach (var member in members.Live)
+        {
+            if (member.Id == pod.Placement.Node || member.IsWitness) continue;
+            var objection = Filtering.Object(pod.Slot.Template, FactsOf(member.Id, pod.Slot))?.Verdict.Reason;
+            if (MoveCriteria.HasAllOtherReplicas(pod, pod.Replicas.On(member.Id))) objection ??= "it has all other replicas";
+            if (objection is null) return null;
+            first ??= $"no other node accepts it ({member.Name}: {objection})";
+        }
+        return first;
+    }
+
     public void Add(Move move)
     {
         var (slot, placement, _, replicas, use) = move.Pod;
@@ -105,6 +123,7 @@ sealed class MoveBoard(
 
         // Without the typical pods, scores leave devices out: which of them a moving pod frees is not counted here.
         var facts = hearsay.Of(members.Find(node)!, default) with { Typical = null };
+        if (Uses?.GetValueOrDefault(node) is { } use) facts = facts with { Load = use.Node };
         return nodes[node] = node == members.Self ? facts with { Free = room.Books.Free, Load = room.Load.WithoutEstimates } : facts;
     }
 
@@ -125,6 +144,7 @@ sealed class MoveBoard(
     Load UseOf(Admission placement)
     {
         if (room.Books.Find(placement.Run) is { } claim) return claim.Measured?.Present ?? claim.Use;
+        if (Uses?.GetValueOrDefault(placement.Node) is { } use && use.Pods.TryGetValue(placement.Run, out var present)) return present;
 
         // The published figure is a forecast, which may be more than the whole node uses now.
         var published = placement.Status.Use ?? default;

@@ -40,8 +40,7 @@ sealed class MoveCriteria(SchedulingRules rules, OwnLoad load)
             MoveCause.Spread => holder.Facts.OfWorkload > 0 && rules.SpreadsByDefault(pod.Slot),
             MoveCause.Preference => !template.NodeAffinity.Preferred.IsEmpty || !holder.Facts.Taints.IsDefaultOrEmpty,
             MoveCause.Overload => holder.Facts.UseWithPod() is { Max: > Shares.Overloaded } use && IsWorthMoving(pod, holder, use),
-            MoveCause.Uneven => (pod.IsRequested || pod.Mobility.Choice == true) && LevelWith(pod, holder) is var level
-                && level.Max >= GapOf(pod) && level.Max - Level(holder).Max >= (pod.IsRequested ? MinEffect : 1),
+            MoveCause.Uneven => MayEvenOut(pod, holder),
             _ => true,
         };
     }
@@ -63,9 +62,8 @@ sealed class MoveCriteria(SchedulingRules rules, OwnLoad load)
             MoveCause.Preference => NodePreference(pod, other) > NodePreference(pod, holder) && Affinity(pod, other) > Affinity(pod, holder)
                 && rules.Score(template, other.Facts) > rules.Score(template, holder.Facts),
             MoveCause.Overload => UseOf(pod, holder).IsOverloadedBeside(UseOf(pod, other), MinRelief)
-                && (pod.Replicas.Count == 1 || other.Facts.OfWorkload < pod.Replicas.Count - 1),
-            MoveCause.Uneven => LevelWith(pod, holder).Max is var own && own - Level(other).Max >= GapOf(pod)
-                && own - LevelWith(pod, other).Max > (pod.IsRequested ? MinRequestedGain : MinGain) && KeepsSpread(pod, holder, other),
+                && !HasAllOtherReplicas(pod, other.Facts.OfWorkload),
+            MoveCause.Uneven => EvensOut(pod, holder, other) && KeepsSpread(pod, holder, other),
             _ => KeepsSpread(pod, holder, other),
         };
     }
@@ -112,7 +110,35 @@ sealed class MoveCriteria(SchedulingRules rules, OwnLoad load)
         };
     }
 
-    static int GapOf(HeldPod pod) => pod.IsRequested ? MinRequestedGap : MinGap;
+    /// <param name="replicas">Of the pod's workload on another node.</param>
+    public static bool HasAllOtherReplicas(HeldPod pod, int replicas) => pod.Replicas.Count != 1 && replicas >= pod.Replicas.Count - 1;
+
+    static bool MayEvenOut(HeldPod pod, Site holder)
+    {
+        var level = LevelWith(pod, holder).Max;
+        var effect = level - Level(holder).Max;
+        return pod.PlanKind switch
+        {
+            PlanKind.Automatic => pod.Mobility.Choice == true && level >= MinGap && effect > 0,
+            PlanKind.Requested => level >= MinRequestedGap && effect >= MinEffect,
+            _ => effect > 0,
+        };
+    }
+
+    static bool EvensOut(HeldPod pod, Site holder, Site other)
+    {
+        var level = LevelWith(pod, holder).Max;
+        var gap = level - Level(other).Max;
+        var gain = level - LevelWith(pod, other).Max;
+        return pod.PlanKind switch
+        {
+            PlanKind.Automatic => gap >= MinGap && gain > MinGain,
+            PlanKind.Requested => gap >= MinRequestedGap && gain > MinRequestedGain,
+
+            // The request had better figures than gossip has, so only the bid can show that it was wrong.
+            _ => gain > (other.HasBid ? 0 : -CapacityAnnouncer.LoadStep),
+        };
+    }
 
     static Shares LevelOf(in NodeFacts node, Load requests, Load use)
     {

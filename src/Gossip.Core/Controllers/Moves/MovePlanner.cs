@@ -37,7 +37,7 @@ sealed class MovePlanner(
         foreach (var pods in held)
         {
             PlanForLoad(MoveCause.Overload, pods, MaxOfNode);
-            PlanForLoad(MoveCause.Uneven, pods, board.IsRequested ? MaxRequestedOfNode : 1);
+            PlanForLoad(MoveCause.Uneven, pods, board.Kind == PlanKind.Automatic ? 1 : MaxRequestedOfNode);
         }
 
         // The other moves may make the room, or take it.

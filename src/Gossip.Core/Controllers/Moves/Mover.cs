@@ -88,21 +88,26 @@ sealed class Mover(
     }
 
     public void OnQuestion(RequestId id, Request question, Turn turn) =>
-        turn.Reply(id, question is ExplainMove explain ? Explain(explain.Run, turn) : PlanAll(((PlanMoves)question).Policy, turn));
+        turn.Reply(id, question is ExplainMove explain ? Explain(explain.Run, turn) : PlanAll((PlanMoves)question, turn));
 
     /// <summary>Null if the pod moves once another node is better.</summary>
-    public string? WhyNot(MoveCause cause, HeldPod pod, MovePolicy policy)
+    public string? WhyNot(MoveCause cause, HeldPod pod, MovePolicy policy) => MoveRules.WhyNot(cause, pod, policy) ?? WhyBlocked(pod);
+
+    /// <summary>What stops even a pod that may move; null if nothing does.</summary>
+    public string? WhyBlocked(HeldPod pod)
     {
-        var why = MoveRules.WhyNot(cause, pod, policy) ?? Obstacle();
+        var why = Obstacle();
         if (!pod.HasBudgetLeft) why ??= "its disruption budget allows no disruption";
         if (!pod.StopsFirst) why ??= OlderNode(Protocol.RunNames, "0.6.0") ?? quotas.WhyNoRoom(pod.Slot, []);
         return why;
     }
 
-    MovesPlanned PlanAll(MovePolicy policy, Turn turn)
+    MovesPlanned PlanAll(PlanMoves request, Turn turn)
     {
+        var board = NewBoard(PlanKind.Requested, turn);
+        board.Uses = request.Uses;
         var moves = Plan(
-            [.. members.Live.ToArray().Select(member => member.Id)], policy, isRequested: true, turn,
+            [.. members.Live.ToArray().Select(member => member.Id)], request.Policy, board, turn,
             (cause, pod) => !cause.IsFailure() && (pod.Replicas.Planned == 0 || !MovePacer.DependsOnTallies(pod)));
         var planned =
             from move in moves
@@ -136,7 +141,7 @@ sealed class Mover(
 
         // A requested pod gets one attempt.
         if (Requested(turn) is var (uids, at))
-            due.AddRange(Plan([members.Self], MovePolicy.All, isRequested: true, turn, (cause, pod) =>
+            due.AddRange(Plan([members.Self], MovePolicy.All, NewBoard(PlanKind.Approved, turn), turn, (cause, pod) =>
                 uids.Contains(pod.Placement.Identity.Uid) && IsFree(cause, pod)
                 && !(pod.Slot.Facts?.Greatest(Fields.Moved)?.Stamp.Value > at.Value)));
         if (due.Count > 0)
@@ -145,15 +150,20 @@ sealed class Mover(
             return;
         }
         var plan = Plan(
-            [members.Self], Policy, isRequested: false, turn, (cause, pod) => IsFree(cause, pod) && pacer.Allows(cause, pod, turn));
+            [members.Self], Policy, newBoard(turn.Now), turn, (cause, pod) => IsFree(cause, pod) && pacer.Allows(cause, pod, turn));
         due.AddRange(pacer.Due(plan, now));
         if (plan.Count > 0) Hurry(turn);
     }
 
-    List<Move> Plan(NodeId[] holders, MovePolicy policy, bool isRequested, Turn turn, Func<MoveCause, HeldPod, bool> isAllowed)
+    MoveBoard NewBoard(PlanKind kind, Turn turn)
     {
         var board = newBoard(turn.Now);
-        board.IsRequested = isRequested;
+        board.Kind = kind;
+        return board;
+    }
+
+    List<Move> Plan(NodeId[] holders, MovePolicy policy, MoveBoard board, Turn turn, Func<MoveCause, HeldPod, bool> isAllowed)
+    {
         var planner = new MovePlanner(
             slots, members, open, board, IsCandidate,
             (cause, pod) => HasCause(cause, pod, turn.Wall) && MoveRules.WhyNot(cause, pod, policy) is null && isAllowed(cause, pod));

@@ -16,7 +16,7 @@ sealed class OverloadWatch(SlotTable slots, OwnRoom room, Func<Now, MoveBoard> n
     const int Relieved = 870;
 
     /// <summary>A pod that uses less of the node is not worth naming.</summary>
-    const int MinShare = 20;
+    const int MinShare = 10;
 
     /// <summary>The mover needs about half of this to relieve a node.</summary>
     static readonly TimeSpan Delay = TimeSpan.FromMinutes(2);
@@ -27,9 +27,13 @@ sealed class OverloadWatch(SlotTable slots, OwnRoom room, Func<Now, MoveBoard> n
     Instant? reportAt;
     HealthProblem? problem;
 
-    public ReadOnlySpan<Type> Questions => new[] { typeof(ReadOwnUse) };
+    public ReadOnlySpan<Type> Questions => new[] { typeof(ReadPresentUse) };
 
-    public void OnQuestion(RequestId id, Request question, Turn turn) => turn.Reply(id, new OwnUse(room.Load.WithoutEstimates.Used));
+    public void OnQuestion(RequestId id, Request question, Turn turn)
+    {
+        var measured = room.Books.Claims.Where(claim => claim.Measured is not null).Take(PresentUse.MaxPods);
+        turn.Reply(id, new PresentUse(room.Load.WithoutEstimates, measured.ToDictionary(one => one.Run, one => one.Measured!.Present)));
+    }
 
     public void OnReport(PodReport report, Turn turn)
     {
@@ -45,7 +49,7 @@ sealed class OverloadWatch(SlotTable slots, OwnRoom room, Func<Now, MoveBoard> n
         }
 
         reportAt ??= turn.Monotonic + Delay;
-        if (turn.Monotonic < reportAt || use.Max <= Shares.Overloaded) return;
+        if (turn.Monotonic < reportAt) return;
         reportAt = turn.Monotonic + RefreshInterval;
         problem = new HealthProblem(NodeCondition.Overloaded, Describe(use, newBoard(turn.Now)));
     }
@@ -58,20 +62,25 @@ sealed class OverloadWatch(SlotTable slots, OwnRoom room, Func<Now, MoveBoard> n
     string Describe(Shares use, MoveBoard board)
     {
         var isCpu = use.Cpu > use.Memory;
-        HeldPod[] pods = [.. PodsOf(board).Where(pod => ShareOf(pod) >= MinShare).OrderByDescending(ShareOf).Take(MaxPodsTried)];
+        var size = Load.Of(room.Books.Allocatable);
+        HeldPod[] all = [.. PodsOf(board).OrderByDescending(ShareOf)];
+        HeldPod[] named = [.. all.Take(MaxPodsNamed).Where(pod => ShareOf(pod) >= MinShare)];
         List<string> sentences = [$"the node uses {use}"];
         if (Scarce(room.Load.OfOthers) is >= MinShare and var others)
             sentences.Add(FormattableString.Invariant($"Other programs use {others / 10}%"));
-        foreach (var pod in pods.Take(MaxPodsNamed))
+        foreach (var pod in named)
             sentences.Add(FormattableString.Invariant($"{NameOf(pod)} uses {ShareOf(pod) / 10}% and stays: {WhyItStays(pod, board)}"));
+        var rest = all.Skip(named.Length).Aggregate(default(Load), (sum, pod) => sum + pod.Use).SharesOf(size);
+        if (Scarce(rest) >= MinShare)
+            sentences.Add(FormattableString.Invariant($"{all.Length - named.Length} smaller pods use {Scarce(rest) / 10}%"));
 
         // Before the pods, because a long message is cut.
-        sentences.Insert(1, Remedy([.. pods.Where(pod => board.Find(MoveCause.Overload, pod) is not null)]));
+        sentences.Insert(1, Remedy([.. all.Take(MaxPodsTried)], board));
         return string.Join(". ", sentences);
 
         int Scarce(Shares shares) => isCpu ? shares.Cpu : shares.Memory;
 
-        int ShareOf(HeldPod pod) => Scarce(pod.Use.SharesOf(Load.Of(room.Books.Allocatable)));
+        int ShareOf(HeldPod pod) => Scarce(pod.Use.SharesOf(size));
     }
 
     IEnumerable<HeldPod> PodsOf(MoveBoard board) =>
@@ -87,24 +96,34 @@ sealed class OverloadWatch(SlotTable slots, OwnRoom room, Func<Now, MoveBoard> n
 
     string WhyItStays(HeldPod pod, MoveBoard board)
     {
-        if (mover.WhyNot(MoveCause.Overload, pod, mover.Policy) is { } why) return why.Split(". ")[0]; // without its remedy
-        return board.Find(MoveCause.Overload, pod) is null ? "no other node has room for it" : "it or this node has just had a move";
+        if (pod.Mobility.WhyFixed is null && board.Find(MoveCause.Overload, pod) is null)
+            return board.WhyNoNodeAccepts(pod) ?? "no other node would be much less loaded with it";
+        var why = pod.Mobility.WhyFixed ?? mover.WhyBlocked(pod) ?? MoveRules.WhyNot(MoveCause.Overload, pod, mover.Policy);
+        why ??= "it or this node has just had a move";
+        return why.Split(". ")[0]; // without its remedy
     }
 
-    /// <param name="wanted">The pods for which another node has room.</param>
-    string Remedy(HeldPod[] wanted)
+    /// <param name="pods">The largest first.</param>
+    string Remedy(HeldPod[] pods, MoveBoard board)
     {
+        var wanted = Array.FindAll(pods, pod => board.Find(MoveCause.Overload, pod) is not null);
         if (wanted.Any(pod => mover.WhyNot(MoveCause.Overload, pod, MovePolicy.All) is null)) return "Run 'gossip rebalance --pods all'";
         if (wanted.FirstOrDefault(MovesIfAnnotated) is { } pod)
-            return $"If {NameOf(pod)} may be restarted, run 'kubectl annotate pod -n {pod.Slot.Workload.Namespace} "
-                + $"{pod.Slot.NameOf(pod.Placement)} {AnnotationReader.Rebalance}=true'";
-        return wanted is [var first, ..]
-            ? $"Stop some of its programs, or see 'gossip why -n {first.Slot.Workload.Namespace} {first.Slot.NameOf(first.Placement)}'"
-            : "Stop some of its programs, or add a machine with 'gossip join'";
+        {
+            var cost = pod.Mobility.WhyFilesStay is null ? "be restarted" : "be restarted without its files";
+            return $"If {NameOf(pod)} may {cost}, run 'kubectl annotate pod {ArgumentsOf(pod)} {AnnotationReader.Rebalance}=true'";
+        }
+
+        if (wanted is [var first, ..]) return $"Stop some of its programs, or see 'gossip why {ArgumentsOf(first)}'";
+        return pods is [var largest, ..] && board.WhyNoNodeAccepts(largest) is not null
+            ? $"Stop some of its programs, or provide another node that accepts {NameOf(largest)}"
+            : "Stop some of its programs, or add a machine that is large enough with 'gossip join'";
     }
 
-    static bool MovesIfAnnotated(HeldPod pod) => pod is { Mobility: { Choice: null, WhyFixed: null }, Placement.Status.Ready: true }
-        && !pod.Replicas.IsRollingOut && pod.HasBudgetLeft && MoveRules.WhyNot(MoveCause.Overload, pod, MovePolicy.All) is not null;
+    bool MovesIfAnnotated(HeldPod pod) => pod is { Mobility: { Choice: null, WhyFixed: null }, Placement.Status.Ready: true }
+        && !pod.Replicas.IsRollingOut && mover.WhyBlocked(pod) is null;
+
+    static string ArgumentsOf(HeldPod pod) => $"-n {pod.Slot.Workload.Namespace} {pod.Slot.NameOf(pod.Placement)}";
 
     static string NameOf(HeldPod pod) => $"{pod.Slot.Workload.Namespace}/{pod.Slot.NameOf(pod.Placement)}";
 }

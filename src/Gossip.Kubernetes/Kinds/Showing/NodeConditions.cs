@@ -72,6 +72,7 @@ static class NodeConditions
             conditions.Add(Condition("NetworkUnavailable", "True", "NetworkIncomplete", JsonNode.Parse(trouble.Span).AsText()));
         foreach (var reported in ReportedConditions.Of(node.Member.Name, cluster.View))
         {
+            if (reported.Type == NodeCondition.Overloaded && !node.Member.IsLive) continue;
             conditions.RemoveAll(other => other.Type == reported.Type);
             conditions.Add(reported);
         }

@@ -2,6 +2,7 @@ using Gossip.Core.Moves;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
+using Gossip.Simulation.Machines;
 
 namespace Gossip.Simulation.Tests;
 
@@ -87,19 +88,68 @@ public sealed class MeasuredLoadTests
 
         var message = OverloadOf(cluster.Deploy("web").Run(SecondsToReport + 30));
 
-        Assert.Contains("add a machine with 'gossip join'. Other programs use 75%", message);
-        Assert.EndsWith("no other node has room for it", message);
+        Assert.Contains("add a machine that is large enough with 'gossip join'. Other programs use 75%", message);
+        Assert.EndsWith("no other node would be much less loaded with it", message);
     }
 
     [Fact]
     public void A_node_that_is_alone_knows_its_use()
     {
         var cluster = new LoadedCluster([4]).Uses("web", 1).Deploy("web").Run(LoadedCluster.SecondsToMeasure);
+
+        Assert.Equal(new Load(0, LoadedCluster.GiB), UseOf(cluster.World.Nodes[0]).Node.Used);
+    }
+
+    [Theory]
+    [InlineData(0.001, 0.5, 6, 3)]
+    [InlineData(0.03125, 0.03125, 40, 14)]
+    public void Every_node_plans_the_same_moves_for_pods_that_are_small_or_have_grown(double before, double now, int pods, int moves)
+    {
+        var cluster = new LoadedCluster([4, 4]);
+        cluster.OnlyOn(0, () => Deploy(cluster, pods, before)).Run(300);
+        for (var i = 0; i < pods; i++) cluster.Uses($"web{i}", now);
+        cluster.Run(20);
+
+        var ofHolder = Plan(cluster, node: 0);
+
+        Assert.Equal(moves, ofHolder.Length);
+        Assert.Equal(ofHolder.Select(move => move.Pod), Plan(cluster, node: 1).Select(move => move.Pod));
+    }
+
+    [Fact]
+    public void An_overload_by_many_small_pods_names_the_command_that_moves_them()
+    {
+        var cluster = new LoadedCluster([4, 4], "replicas");
+        cluster.OnlyOn(0, () => Deploy(cluster, 100, gibibytes: 0.0382)).Run(SecondsToReport);
+
+        Assert.EndsWith("Run 'gossip rebalance --pods all'. 100 smaller pods use 95%", OverloadOf(cluster));
+    }
+
+    [Fact]
+    public void The_report_follows_a_use_that_falls_just_below_the_limit()
+    {
+        var cluster = new LoadedCluster([4]).Uses("web", 3.85).Deploy("web").Run(SecondsToReport);
+
+        Assert.Contains("88% of its memory", OverloadOf(cluster.Uses("web", 3.54).Run(80)));
+    }
+
+    [Fact]
+    public void The_report_names_the_rule_that_keeps_a_pod_off_an_empty_node()
+    {
+        var cluster = new LoadedCluster([4, 16], "all").Uses("web", 3.8);
+        string? message = null;
+
+        cluster.OnlyOn(0, () => message = OverloadOf(cluster.Deploy("web").Run(SecondsToReport)));
+
+        Assert.Matches("provide another node that accepts default/web.* stays: no other node accepts it .n01: .*cordon", message);
+    }
+
+    /// <summary>As another node receives it.</summary>
+    static PresentUse UseOf(SimNode node)
+    {
         Reply? reply = null;
-
-        cluster.World.Nodes[0].Ask(new ReadOwnUse(), answer => reply = answer);
-
-        Assert.Equal(new OwnUse(new Load(0, LoadedCluster.GiB)), reply);
+        node.Ask(new ReadPresentUse(), use => reply = use);
+        return PresentUse.Read(Assert.IsType<PresentUse>(reply).Write());
     }
 
     static void Deploy(LoadedCluster cluster, int workloads, double gibibytes)
@@ -110,7 +160,8 @@ public sealed class MeasuredLoadTests
     static PlannedMove[] Plan(LoadedCluster cluster, int node)
     {
         Reply? reply = null;
-        cluster.World.Nodes[node].Ask(new PlanMoves(MovePolicy.All), plan => reply = plan);
+        var uses = cluster.World.Nodes.ToDictionary(one => one.Machine!.Members.Self, UseOf);
+        cluster.World.Nodes[node].Ask(new PlanMoves(MovePolicy.All) { Uses = uses }, plan => reply = plan);
         return [.. Assert.IsType<MovesPlanned>(reply).Moves];
     }
 

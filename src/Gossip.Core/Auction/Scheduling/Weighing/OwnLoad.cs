@@ -29,15 +29,14 @@ sealed class OwnLoad(Books books)
     /// <summary>The part of that which is not the pods'.</summary>
     public Shares OfOthers => extra.SharesOf(Load.Of(books.Allocatable));
 
-    public bool IsOverloaded => RecentWithout(default).Max > Shares.Overloaded;
-
     /// <summary>False where nothing measures the machine.</summary>
     public bool IsMeasured => samples > 0;
 
     public bool IsMemoryLow { get; private set; }
 
-    /// <summary>Other nodes plan this one's moves for <c>gossip rebalance</c>, so they must know what causes an overload.</summary>
-    public Load UseToPublish(Claim claim) => IsOverloaded ? Load.Max(claim.Use, claim.PresentUse) : claim.Use;
+    /// <summary>A pod that is moved for an overload takes its burst along, so its next node must expect that.</summary>
+    public Load UseToPublish(Claim claim) =>
+        RecentWithout(default).Max > Shares.Overloaded ? Load.Max(claim.Use, claim.PresentUse) : claim.Use;
 
     public void Take(LoadMeasured measured, Instant now)
     {
