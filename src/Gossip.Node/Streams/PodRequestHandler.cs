@@ -27,6 +27,9 @@ sealed class PodRequestHandler(
     /// <summary>Of those, connections to ports of pods: the callers of a service leave room for who reads a log.</summary>
     const int ConnectionsMax = 48;
 
+    /// <summary>Docker can take a second to report a container's use.</summary>
+    const int PodsAtOnce = 32;
+
     static readonly TimeSpan AskWithin = TimeSpan.FromSeconds(2);
 
     int sessions, connections;
@@ -165,16 +168,21 @@ sealed class PodRequestHandler(
     public async Task<ImmutableArray<ImmutableArray<ContainerUsage>>> UsageAsync(UsageQuestion question, CancellationToken cancel)
     {
         var used = ImmutableArray.CreateBuilder<ImmutableArray<ContainerUsage>>(question.At.Length);
-        foreach (var place in question.At)
+        foreach (var places in question.At.Chunk(PodsAtOnce))
+            used.AddRange(await Task.WhenAll(places.Select(UsageOfAsync)).ConfigureAwait(false));
+        return used.MoveToImmutable();
+
+        async Task<ImmutableArray<ContainerUsage>> UsageOfAsync(PodPlace place)
+        {
             try
             {
-                used.Add(await Of(place).UsageAsync(place.Pod, cancel).ConfigureAwait(false));
+                return await Of(place).UsageAsync(place.Pod, cancel).ConfigureAwait(false);
             }
             catch (PodAccessException)
             {
-                used.Add([]);
+                return [];
             }
-        return used.MoveToImmutable();
+        }
     }
 
     async Task AnswerAsync(PodQuestion question, PodSession session, CancellationToken cancel)
