@@ -67,6 +67,19 @@ public abstract class EngineContract(EngineFixture fixture) : PodPolicyContract
     }
 
     [Fact]
+    public async Task Memory_use_has_what_an_ended_container_left_in_dev_shm()
+    {
+        const long Size = 40 << 20;
+        var loader = Shell("loader", $"head -c {Size} /dev/zero >/dev/shm/file");
+        var launch = await RunAsync(Container("main", Behaviour.RunsUntilAsked), loader);
+        await Reports.Await<ContainerExited>();
+
+        var used = (await Runtime.UsageAsync(launch.Pod, default)).Sum(container => container.Memory.Value);
+
+        Assert.InRange(used, Size, Size + (8 << 20));
+    }
+
+    [Fact]
     public async Task A_container_that_outgrows_its_memory_ends_as_OOMKilled_and_its_neighbour_runs_on()
     {
         var launch = await RunAsync(
