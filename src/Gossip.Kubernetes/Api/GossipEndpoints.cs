@@ -55,7 +55,7 @@ sealed class GossipEndpoints(ClusterAccess node)
     async Task<ApiAnswer> MembersAsync(CancellationToken cancel)
     {
         var cluster = await node.LookAsync(cancel);
-        var own = await node.AskAsync(new ReadPresentUse(), cancel) as PresentUse;
+        var own = node.HasPodAccess ? await node.AskAsync(new ReadPresentUse(), cancel) as PresentUse : null;
         return new ApiAnswer(200, GossipDocuments.Members(cluster.View, own?.Node.Used));
     }
 
