@@ -33,8 +33,8 @@ sealed class MoveClient(NodeClient node)
     public async Task<MoveStatus> StatusAsync(CancellationToken cancel) =>
         (await GetAsync("gossip/v1/moves", cancel)).As(ResponseJson.Default.MoveStatus);
 
-    public async Task<MovePlan> PlanAsync(string pods, CancellationToken cancel) =>
-        (await GetAsync($"gossip/v1/moves/plan?pods={pods}", cancel)).As(ResponseJson.Default.MovePlan);
+    public async Task<MovePlan> PlanAsync(string pods, bool evensOut, CancellationToken cancel) =>
+        (await GetAsync($"gossip/v1/moves/plan?pods={pods}{(evensOut ? "" : "&evenOut=false")}", cancel)).As(ResponseJson.Default.MovePlan);
 
     public async Task SetAsync(string pods, CancellationToken cancel)
     {

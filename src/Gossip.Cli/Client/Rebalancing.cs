@@ -48,7 +48,8 @@ sealed class Rebalancing(NodeClient node, TimeProvider time, Action<PodMove> rep
     {
         for (var began = time.GetTimestamp(); ; await Task.Delay(2 * PollInterval, time, cancel))
         {
-            var plan = await client.PlanAsync(pods, cancel);
+            // Pods that have just moved may not use what they will, so only the first plan evens out.
+            var plan = await client.PlanAsync(pods, evensOut: moves.Count == 0, cancel);
             if (!isDryRun && Obstacle is null && plan.Obstacle is not null) Output.Note($"waiting, because {plan.Obstacle}");
             Obstacle = plan.Obstacle;
             maxWaitForTurn = TimeSpan.FromSeconds(plan.MaxWaitSeconds);

@@ -68,7 +68,7 @@ static class RebalanceVerb
             {
                 hasTimedOut = true;
             }
-            if (run.Moves.Count == 0 && policy != "all" && (await client.PlanAsync("all", cancel)).Moves is [var other, ..])
+            if (run.Moves.Count == 0 && policy != "all" && (await client.PlanAsync("all", evensOut: true, cancel)).Moves is [var other, ..])
                 Output.Note($"with '--pods all', {other}");
             return Report(new RebalanceReport(setting, policy, isDryRun, hasTimedOut, run.Obstacle, run.Moves), asJson);
         });

@@ -32,7 +32,8 @@ sealed class GossipEndpoints(ClusterAccess node)
             new ApiAnswer(200, MoveDocuments.Placements(cluster.View, context.Routed("namespace"))));
         Show("moves", (_, cluster) => new ApiAnswer(200, MoveDocuments.Status(cluster)));
         routes.Get(Root + "moves/plan", async context =>
-            await MoveDocuments.PlanAsync(context.Request.Query["pods"].ToString(), node, context.RequestAborted));
+            await MoveDocuments.PlanAsync(
+                context.Request.Query["pods"].ToString(), context.Request.Query["evenOut"] != "false", node, context.RequestAborted));
         routes.Get(Root + "network/check", async context =>
             new ApiAnswer(200, NetworkDocuments.Check(await node.Pods.CheckNetworkAsync(context.RequestAborted))));
         routes.Get(Root + "pods/{namespace}/{name}/copy", context =>

@@ -34,11 +34,11 @@ static class MoveDocuments
     };
 
     /// <summary><c>GET /gossip/v1/moves/plan?pods=WORD</c></summary>
-    public static async Task<ApiAnswer> PlanAsync(string word, ClusterAccess node, CancellationToken ct)
+    public static async Task<ApiAnswer> PlanAsync(string word, bool evensOut, ClusterAccess node, CancellationToken ct)
     {
         if (MoveSettings.Parse(word) is not { } policy) return Statuses.BadRequest("pods must be none, replicas or all");
         var uses = node.HasPodAccess ? await node.Pods.PresentUseAsync(ct) : null;
-        var reply = await node.AskAsync(new PlanMoves(policy) { Uses = uses }, ct);
+        var reply = await node.AskAsync(new PlanMoves(policy) { Uses = uses, EvensOut = evensOut }, ct);
         if (reply is not MovesPlanned plan) throw new NodeAway((reply as Refused)?.Message ?? "unexpected response from the node");
         return new ApiAnswer(200, new JsonObject
         {

@@ -97,6 +97,9 @@ sealed record PlanMoves(MovePolicy Policy) : DisklessRequest
 {
     /// <inheritdoc cref="MoveBoard.Uses"/>
     public IReadOnlyDictionary<NodeId, PresentUse>? Uses { get; init; }
+
+    /// <summary>False leaves out the moves that only <see cref="PlanKind.Requested"/> has.</summary>
+    public bool EvensOut { get; init; } = true;
 }
 
 /// <param name="Obstacle">Why no pod moves at the moment; null if pods may.</param>

@@ -66,6 +66,9 @@ sealed class MoveBoard(
             if (member.Id == from || !pod.Slot.MayGoTo(member.Id) || excluded?.Contains(member.Id) == true) continue;
             if (member.State != MemberState.Alive || cause != MoveCause.Drain && HasJustCome(member)) continue;
             var facts = FactsOf(member.Id, pod.Slot) with { OfWorkload = pod.Replicas.On(member.Id), PodUse = pod.Use };
+
+            // Pods that have just arrived will soon use more, and its bid will count that.
+            facts = facts with { Load = facts.Load with { Used = facts.Load.Used + EstimatedOn(member.Id) } };
             var site = new Site(member.Id, facts, zones.GetValueOrDefault(Siblings.ZoneOf(facts.Labels)));
             var staysUnmeasured = criteria.LacksFigures(cause, pod, site) && now.Monotonic >= member.LiveSince + MaxMeasuring;
             if (!staysUnmeasured && criteria.IsBetter(cause, pod, holder, site)) better.Add(site);
@@ -132,6 +135,8 @@ sealed class MoveBoard(
         Free = node.Free.GivenBack(slot.Template.Requests),
         Load = node.Load.Without(UseOf(placement), slot.Template.Requests),
     };
+
+    Load EstimatedOn(NodeId node) => node == members.Self ? room.Load.Estimated : Uses?.GetValueOrDefault(node)?.Estimated ?? default;
 
     Load UseOfPodsOn(NodeId node)
     {

@@ -18,9 +18,6 @@ sealed class MovePlanner(
     /// <summary>Pods that leave one node for its load, or for one pending pod.</summary>
     const int MaxOfNode = 4;
 
-    /// <summary>Pods that leave one node to even out. <c>gossip rebalance</c> plans again when they have moved.</summary>
-    const int MaxRequestedOfNode = 16;
-
     /// <summary>Bounds on the search: pods of one node, and pending lots.</summary>
     const int MaxPodsTried = 32, MaxPendingTried = 8;
 
@@ -37,7 +34,7 @@ sealed class MovePlanner(
         foreach (var pods in held)
         {
             PlanForLoad(MoveCause.Overload, pods, MaxOfNode);
-            PlanForLoad(MoveCause.Uneven, pods, board.Kind == PlanKind.Automatic ? 1 : MaxRequestedOfNode);
+            PlanForLoad(MoveCause.Uneven, pods, board.Kind == PlanKind.Automatic ? 1 : MaxMoves);
         }
 
         // The other moves may make the room, or take it.

@@ -104,7 +104,7 @@ sealed class Mover(
 
     MovesPlanned PlanAll(PlanMoves request, Turn turn)
     {
-        var board = NewBoard(PlanKind.Requested, turn);
+        var board = NewBoard(request.EvensOut ? PlanKind.Requested : PlanKind.Automatic, turn);
         board.Uses = request.Uses;
         var moves = Plan(
             [.. members.Live.ToArray().Select(member => member.Id)], request.Policy, board, turn,

@@ -12,11 +12,12 @@ namespace Gossip.Core.Moves;
 sealed record ReadPresentUse : DisklessRequest;
 
 /// <summary>What a node and its pods use now. Gossip has the first only to within 5 %, and of pods only their forecasts.</summary>
-sealed record PresentUse(NodeLoad Node, IReadOnlyDictionary<PodRun, Load> Pods) : Reply
+/// <param name="Estimated">What its new pods are expected to use beyond that.</param>
+sealed record PresentUse(NodeLoad Node, Load Estimated, IReadOnlyDictionary<PodRun, Load> Pods) : Reply
 {
     public const int MaxPods = 16_384, MaxBytes = 2 << 20;
 
-    const int Fields = 2, PodFields = 3;
+    const int Fields = 4, PodFields = 3;
 
     public byte[] Write()
     {
@@ -24,6 +25,7 @@ sealed record PresentUse(NodeLoad Node, IReadOnlyDictionary<PodRun, Load> Pods) 
         var writer = new MessagePackWriter(buffer);
         writer.WriteArrayHeader(Fields);
         Node.Write(ref writer);
+        NodeLoad.WriteLoad(ref writer, Estimated);
         writer.WriteArrayHeader(Pods.Count);
         foreach (var (run, use) in Pods)
         {
@@ -44,6 +46,7 @@ sealed record PresentUse(NodeLoad Node, IReadOnlyDictionary<PodRun, Load> Pods) 
         {
             Codec.ReadArray(ref reader, Fields, "use");
             var node = NodeLoad.Read(ref reader);
+            var estimated = NodeLoad.ReadLoad(ref reader);
             Dictionary<PodRun, Load> pods = [];
             for (var left = Codec.ReadCount(ref reader, MaxPods, "use.pods"); left > 0; left--)
             {
@@ -53,7 +56,7 @@ sealed record PresentUse(NodeLoad Node, IReadOnlyDictionary<PodRun, Load> Pods) 
                 Codec.SkipRest(ref reader, fields - PodFields);
             }
 
-            return new PresentUse(node, pods);
+            return new PresentUse(node, estimated, pods);
         }
         catch (Exception failed) when (failed is EndOfStreamException or OverflowException)
         {

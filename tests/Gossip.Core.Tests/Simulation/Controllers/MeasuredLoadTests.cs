@@ -59,8 +59,12 @@ public sealed class MeasuredLoadTests
         var uids = string.Join(',', Plan(cluster, node: 1).Select(move => move.Uid));
         cluster.Ask(new CreateObject(MoveSettings.Request, "v1", [PlanTests.Field(MoveSettings.Field, $"\"{uids}\"")]));
 
-        Assert.Equal([4, 4], cluster.Run(90, () => cluster.AreReady(8)).Counts());
-        Assert.Empty(Plan(cluster, node: 0));
+        for (var second = 0; second < 90 && cluster.Counts() is not [4, 4]; second++) cluster.Run(1, () => cluster.AreReady(8));
+
+        // At once, while the last pod that has moved is not measured yet.
+        Assert.Equal([4, 4], cluster.Counts());
+        Assert.All([0, 1], node => Assert.Empty(Plan(cluster, node)));
+        Assert.Equal([4, 4], cluster.Run(60).Counts());
     }
 
     [Theory]
@@ -128,9 +132,39 @@ public sealed class MeasuredLoadTests
     [Fact]
     public void The_report_follows_a_use_that_falls_just_below_the_limit()
     {
-        var cluster = new LoadedCluster([4]).Uses("web", 3.85).Deploy("web").Run(SecondsToReport);
+        var cluster = new LoadedCluster([4, 4]).Uses("large", 2.4).Uses("small", 1.4);
+        cluster.OnlyOn(0, () => cluster.Deploy("large").Deploy("small")).Run(SecondsToReport);
 
-        Assert.Contains("88% of its memory", OverloadOf(cluster.Uses("web", 3.54).Run(80)));
+        Assert.Contains("88% of its memory. Run 'gossip rebalance --pods all'", OverloadOf(cluster.Uses("small", 1.14).Run(80)));
+    }
+
+    [Fact]
+    public void The_report_does_not_advise_a_move_that_frees_too_little()
+    {
+        var cluster = new LoadedCluster([4, 16]).Uses("large", 3.9).Uses("tiny", 0.04);
+        cluster.OnlyOn(0, () => cluster.Deploy("large", kind: "StatefulSet").Deploy("tiny")).Run(SecondsToReport);
+
+        Assert.Contains("kubectl annotate pod -n default large-0", OverloadOf(cluster));
+    }
+
+    [Fact]
+    public void The_report_advises_no_other_node_for_a_pod_that_names_its_own()
+    {
+        var cluster = new LoadedCluster([4, 16]).Uses("web", 3.8).Deploy("web", spec: """ "nodeName":"n00", """);
+
+        Assert.Matches("or make the machine larger.*it names its node", OverloadOf(cluster.Run(SecondsToReport)));
+    }
+
+    [Fact]
+    public void The_report_advises_to_wait_for_a_move_that_is_under_way()
+    {
+        const string StartsSlowly = """ "readinessProbe":{"exec":{"command":["true"]},"initialDelaySeconds":200}, """;
+        var cluster = new LoadedCluster([4, 4], "all").Uses("db", 1.8);
+        cluster.OnlyOn(0, () => cluster.Deploy("web", container: StartsSlowly).Deploy("db", kind: "StatefulSet")).Run(220);
+
+        var message = OverloadOf(cluster.Uses("web", 2).Run(SecondsToReport));
+
+        Assert.Contains("Wait for the pods that are leaving. Pods that are being moved, replaced or stopped use 50%", message);
     }
 
     [Fact]

@@ -23,6 +23,9 @@ sealed class OwnLoad(Books books)
     /// <summary>The estimates of new pods keep others away, but are no reason to move any.</summary>
     public NodeLoad WithoutEstimates => Now is { Used: { } used } now ? now with { Used = Load.Min(used, recentTotal) } : Now;
 
+    /// <summary>What new pods are expected to use beyond that.</summary>
+    public Load Estimated => Now.Used?.Above(recentTotal) ?? default;
+
     /// <summary>What was really used in the last minute, without forecasts and estimates.</summary>
     public Shares RecentWithout(Load part) => recentTotal.Above(part).SharesOf(Load.Of(books.Allocatable));
 
