@@ -93,6 +93,7 @@ sealed class BackupEndpoints(ClusterAccess node, Authorizer authorizer)
         if (context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } size) size.MaxRequestBodySize = null;
         if (context.Features.Get<IHttpMinRequestBodyDataRateFeature>() is { } rate) rate.MinDataRate = null;
         var kept = 0;
+        var used = new UsedStates(node, context.RequestAborted);
         try
         {
             var restorer = new BackupRestorer(new BackupNode(AskAsync, node.Clock));
@@ -110,9 +111,9 @@ sealed class BackupEndpoints(ClusterAccess node, Authorizer authorizer)
 
         async Task<Reply> AskAsync(Request request, CancellationToken cancel)
         {
-            if (request is not ImportState import || existing == "replace" || !await HasDataAsync(import.Group, cancel))
+            if (request is not ImportState import || existing == "replace" || !await used.HasDataAsync(import.Group))
                 return await node.AskAsync(request, cancel);
-            kept++;
+            Interlocked.Increment(ref kept);
             return StateResult.Empty;
         }
     }
@@ -122,22 +123,25 @@ sealed class BackupEndpoints(ClusterAccess node, Authorizer authorizer)
     {
         var reply = await node.AskAsync(new ListStateGroups(), context.RequestAborted);
         if (reply is not StateGroups groups) return Statuses.Unavailable(((Refused)reply).Message);
-        ConcurrentBag<string> used = [];
+        ConcurrentBag<string> used = [], unread = [];
+        var states = new UsedStates(node, context.RequestAborted);
         var parallel = new ParallelOptions { MaxDegreeOfParallelism = 8, CancellationToken = context.RequestAborted };
-        await Parallel.ForEachAsync(groups.Names, parallel, async (group, cancel) =>
+        await Parallel.ForEachAsync(groups.Names, parallel, async (group, _) =>
         {
-            if (await HasDataAsync(group, cancel)) used.Add(group);
+            var found = await states.ReadAsync(group);
+            if (found is null && Partitions.IsPartition(group)) unread.Add(group);
+
+            // A state that cannot be read at the moment may have data.
+            foreach (var state in found ?? [group]) used.Add(state);
         });
+        if (unread.TryPeek(out var partition))
+            return Statuses.Unavailable($"the state of {Partitions.Describe(partition)} does not respond. Start its hosts, and try again");
         return new ApiAnswer(200, new JsonObject
         {
             ["states"] = Json.Texts(used.Order(StringComparer.Ordinal)),
             ["oldHosts"] = Json.Texts(await OldHostsAsync(context.RequestAborted)),
         });
     }
-
-    /// <summary>A state that cannot be read at the moment may have some.</summary>
-    async Task<bool> HasDataAsync(string group, CancellationToken cancel) =>
-        await node.AskAsync(new ExportState(group), cancel) is not (StateResult { Entries.Length: 0 } or StateFailed(StateFailure.Lost, _));
 
     async Task<string[]> OldHostsAsync(CancellationToken cancel) =>
     [

@@ -24,7 +24,7 @@ sealed class StateRecovery(string group, long epoch, GroupRecord record, StateHo
     readonly Dictionary<NodeId, ulong> requests = [];
     readonly SortedDictionary<NodeId, StateResponse> responses = [];
     readonly List<StateEntry> fetched = [];
-    Instant? retryAt;
+    Instant? retryAt, startedAt;
     (NodeId Node, LogPoint Point)? source;
     bool isSearching = record.InSync.Length == 0;
 
@@ -57,6 +57,7 @@ sealed class StateRecovery(string group, long epoch, GroupRecord record, StateHo
     public void Advance(Turn turn)
     {
         Since ??= turn.Monotonic;
+        startedAt ??= turn.Monotonic;
         if (Entries is not null || SupersededBy > 0) return;
         if (source is { } from ? !IsLive(from.Node) : turn.Monotonic >= retryAt) Restart();
         if (source is not null) return;
@@ -107,7 +108,10 @@ sealed class StateRecovery(string group, long epoch, GroupRecord record, StateHo
         // An owner that never opened its epoch has recovered the state before.
         if (responses.Values.Any(response => response.Point.Epoch > record.Floor.Epoch)) return true;
 
-        var hasWaited = turn.Monotonic >= Since + Grace;
+        // If no holder has responded, it may be this host that was cut off, and is about to see them again.
+        var mayBeCutOff = hasRecent && !record.InSync.Any(holder => responses.ContainsKey(holder.Id));
+        if (mayBeCutOff && !host.Members.Authority.MayProceed) startedAt = turn.Monotonic;
+        var hasWaited = turn.Monotonic >= (mayBeCutOff ? startedAt : Since) + Grace;
         if (missing != "" && !hasWaited && record.InSync.Any(holder => !responses.ContainsKey(holder.Id) && MayReturn(holder.Id)))
             return Wait($"it waits for {missing}, which may have the latest writes");
         IsMissing = !hasRecent && !AcceptsLoss && !IsLossConfirmed;

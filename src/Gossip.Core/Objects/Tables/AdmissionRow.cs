@@ -145,7 +145,7 @@ public sealed record AdmissionStatus(
     /// <summary>Whether its account opted out of tokens when it was prepared. Null before that, and on nodes up to 0.4.0.</summary>
     internal bool? AccountOptedOut { get; init; }
 
-    /// <summary>The forecast of its use, to within a quarter. Null while that is unknown, and for a pod that has always used little.</summary>
+    /// <summary>The forecast of its use, to within a quarter. Null while unknown, and for a pod that has always used little.</summary>
     internal Load? Use { get; init; }
 
     /// <summary>Says the same, whenever it was told; records compare arrays by reference.</summary>
