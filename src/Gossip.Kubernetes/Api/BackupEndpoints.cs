@@ -122,6 +122,7 @@ sealed class BackupEndpoints(ClusterAccess node, Authorizer authorizer)
     async Task<ApiAnswer?> DescribeTargetAsync(HttpContext context)
     {
         var reply = await node.AskAsync(new ListStateGroups(), context.RequestAborted);
+        if (reply is StateFailed migrating) return Statuses.Unavailable(migrating.Message);
         if (reply is not StateGroups groups) return Statuses.Unavailable(((Refused)reply).Message);
         ConcurrentBag<string> used = [], unread = [];
         var states = new UsedStates(node, context.RequestAborted);

@@ -72,6 +72,29 @@ public sealed class HostAppBackupTests : IDisposable
 
     [Fact]
     [SystemTest]
+    public async Task A_live_state_in_a_partition_is_rolled_back_only_on_request()
+    {
+        await using var node = await ServedNode.StartAsync(configure: options => options.AddShards("orders", 1, async (context, stop) =>
+        {
+            started.Writer.TryWrite(context.State);
+            await Task.Delay(Timeout.Infinite, stop);
+        }, set => set.Exclusive = true));
+        var state = await started.Reader.ReadAsync().AsTask().WaitAsync(TestTimeout.Hang);
+        await state.SetAsync("cursor", 7);
+        await BackUpAsync(node);
+        await state.SetAsync("cursor", 8);
+
+        Assert.Contains("already has state for shard/orders/0. Nothing was changed", (await RestoreAsync(node)).Error);
+        Assert.Contains("keeps its own state for 1 ", (await RestoreAsync(node, "--state", "keep")).Output);
+        Assert.Equal(8, await state.GetAsync<int>("cursor"));
+
+        await state.DeleteAsync("cursor");
+        Assert.Equal(0, (await RestoreAsync(node, "--state", "keep")).ExitCode);
+        Assert.Contains("\"key\":\"cursor\",\"value\":\"Nw==\"", await ExportAsync(node));
+    }
+
+    [Fact]
+    [SystemTest]
     public async Task A_cut_or_edited_backup_changes_nothing()
     {
         await using var source = await StartFilledAsync();
