@@ -13,7 +13,8 @@ sealed record MoveStatus(string Setting, IReadOnlyList<string> Colocated, string
     /// <summary>A message for each node that stays overloaded. Null if the node runs 0.5.0.</summary>
     public IReadOnlyList<string>? Overloaded { get; init; }
 
-    public string? Warning() => OlderNode is null ? null : $"pods are not rebalanced until node {OlderNode} is upgraded";
+    public string? Warning() =>
+        OlderNode is null ? null : $"until node {OlderNode} is upgraded, most pods stay where they are, but that node may move its own";
 }
 
 /// <param name="Obstacle">Why no pod moves at the moment; null if pods may.</param>

@@ -130,6 +130,9 @@ sealed class MoveCriteria(SchedulingRules rules, OwnLoad load)
         var level = LevelWith(pod, holder).Max;
         var gap = level - Level(other).Max;
         var gain = level - LevelWith(pod, other).Max;
+
+        // Evening out must not turn one overloaded node into two.
+        if (pod.PlanKind != PlanKind.Automatic && other.Facts.UseWithPod()?.Max > Shares.Overloaded) return false;
         return pod.PlanKind switch
         {
             PlanKind.Automatic => gap >= MinGap && gain > MinGain,

@@ -32,7 +32,7 @@ sealed class OverloadReport(SlotTable slots, OwnRoom room, MoveBoard board, Move
         if (Scarce(room.Load.OfOthers) is >= MinShare and var others) sentences.Add(Invariant($"Other programs use {others / 10}%"));
         foreach (var pod in named) sentences.Add(Invariant($"{NameOf(pod)} uses {ShareOf(pod.Use) / 10}% and stays: {WhyItStays(pod)}"));
         if (ShareOf(staying.Skip(named.Length)) is >= MinShare and var rest)
-            sentences.Add(Invariant($"{staying.Length - named.Length} smaller pods use {rest / 10}%"));
+            sentences.Add(Invariant($"{(named is [] ? "Small" : "Other")} pods use {rest / 10}%"));
         return string.Join(". ", sentences);
     }
 
@@ -69,16 +69,20 @@ sealed class OverloadReport(SlotTable slots, OwnRoom room, MoveBoard board, Move
         HeldPod[] unfixed = [.. pods.Where(pod => pod.Mobility.WhyFixed is null)];
         HeldPod[] wanted = [.. unfixed.Take(MaxPodsTried).Where(HasBetterNode)];
         HeldPod[] movable = [.. wanted.Where(pod => mover.WhyNot(MoveCause.Overload, pod, MovePolicy.All) is null)];
-        var isEnough = movable is not [] && Scarce(use) - leaving - ShareOf(movable) <= Shares.Overloaded;
-        if (isEnough) return "Run 'gossip rebalance --pods all'";
+        var excess = Scarce(use) - leaving - ShareOf(movable) - Shares.Overloaded;
+        if (movable is not [] && excess <= 0) return "Run 'gossip rebalance --pods all'";
 
-        if (wanted.Except(movable).FirstOrDefault(MovesIfAnnotated) is { } pod)
+        // A restart is advised only if such restarts can end the overload, and one that loses files comes last.
+        HeldPod[] held = [.. wanted.Except(movable).Where(one => ShareOf(one.Use) >= MinShare)];
+        HeldPod[] restartable = [.. held.Where(MovesIfAnnotated).OrderBy(one => one.Mobility.WhyFilesStay is not null)];
+        if (restartable is [var first, ..] && ShareOf(restartable) >= excess)
         {
+            var pod = restartable.FirstOrDefault(one => ShareOf(one.Use) >= excess, first);
             var cost = pod.Mobility.WhyFilesStay is null ? "be restarted" : "be restarted without its files";
             return $"If {NameOf(pod)} may {cost}, run 'kubectl annotate pod {ArgumentsOf(pod)} {AnnotationReader.Rebalance}=true'";
         }
 
-        if (wanted.Except(movable).FirstOrDefault() is { } blocked) return $"{StopSome}, or see 'gossip why {ArgumentsOf(blocked)}'";
+        if (held.Except(restartable).FirstOrDefault() is { } blocked) return $"{StopSome}, or remove what keeps {NameOf(blocked)} here";
         return movable is [] ? RemedyWithoutMoves(pods, unfixed) : $"{StopSome}. 'gossip rebalance --pods all' frees only a part";
     }
 

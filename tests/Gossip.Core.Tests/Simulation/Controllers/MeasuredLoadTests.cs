@@ -126,7 +126,7 @@ public sealed class MeasuredLoadTests
         var cluster = new LoadedCluster([4, 4], "replicas");
         cluster.OnlyOn(0, () => Deploy(cluster, 100, gibibytes: 0.0382)).Run(SecondsToReport);
 
-        Assert.EndsWith("Run 'gossip rebalance --pods all'. 100 smaller pods use 95%", OverloadOf(cluster));
+        Assert.EndsWith("Run 'gossip rebalance --pods all'. Small pods use 95%", OverloadOf(cluster));
     }
 
     [Fact]
@@ -145,6 +145,24 @@ public sealed class MeasuredLoadTests
         cluster.OnlyOn(0, () => cluster.Deploy("large", kind: "StatefulSet").Deploy("tiny")).Run(SecondsToReport);
 
         Assert.Contains("kubectl annotate pod -n default large-0", OverloadOf(cluster));
+    }
+
+    [Fact]
+    public void The_report_advises_no_restart_that_cannot_end_the_overload()
+    {
+        var cluster = new LoadedCluster([4, 16]).Uses("web", 3.75).Uses("db", 0.08);
+        cluster.OnlyOn(0, () => cluster.Deploy("web", spec: """ "nodeName":"n00", """).Deploy("db", kind: "StatefulSet"));
+
+        Assert.DoesNotContain("annotate", Assert.IsType<string>(OverloadOf(cluster.Run(SecondsToReport))));
+    }
+
+    [Fact]
+    public void A_request_overloads_no_other_node()
+    {
+        var cluster = new LoadedCluster([4, 4]).Uses("db", 3.04).Deploy("db", spec: """ "nodeName":"n01", """);
+        cluster.OnlyOn(0, () => Deploy(cluster, 10, gibibytes: 0.48)).Run(90);
+
+        Assert.Single(Plan(cluster, node: 0));
     }
 
     [Fact]
