@@ -92,7 +92,7 @@ sealed class OverloadReport(SlotTable slots, OwnRoom room, MoveBoard board, Move
             return $"{StopSome}, or provide another node that accepts {NameOf(largest)}";
         if (ShareOf(unfixed) >= MinShare) return $"{StopSome}, or add a machine that is large enough with 'gossip join'";
         return pods.FirstOrDefault(pod => pod.Slot.IsPinned && ShareOf(pod.Use) >= MinShare) is { } pinned
-            ? $"{StopSome}, or move the volumes of {NameOf(pinned)} with 'gossip volume move'"
+            ? $"{StopSome}, or move the volumes of {NameOf(pinned)} with 'gossip volume move CLAIM NODE'"
             : $"{StopSome}, or make the machine larger";
     }
 
