@@ -18,15 +18,6 @@ sealed class MoveCriteria(SchedulingRules rules, OwnLoad load)
     /// <summary>Other causes fill a node only so far, so that a little growth does not drive the pod out again.</summary>
     const int Comfortable = 850;
 
-    /// <summary>For <see cref="MoveCause.Uneven"/>: the least gap before the move, and the least gain.</summary>
-    const int MinGap = 250, MinGain = 50;
-
-    /// <summary>The same on request. Nothing repeats a request, so these need not keep pods from moving back and forth.</summary>
-    const int MinRequestedGap = 100, MinRequestedGain = 20;
-
-    /// <summary>A pod is not restarted for a node's load if that would hardly fall.</summary>
-    const int MinEffect = 5;
-
     static readonly TopologySpreadFilter HardSpread = new();
 
     /// <summary>Whether the holder alone gives grounds to look at other nodes.</summary>
@@ -39,8 +30,8 @@ sealed class MoveCriteria(SchedulingRules rules, OwnLoad load)
             MoveCause.Spread when template.SpreadsFirst => Constrained(pod, holder) > 0,
             MoveCause.Spread => holder.Facts.OfWorkload > 0 && rules.SpreadsByDefault(pod.Slot),
             MoveCause.Preference => !template.NodeAffinity.Preferred.IsEmpty || !holder.Facts.Taints.IsDefaultOrEmpty,
-            MoveCause.Overload => holder.Facts.UseWithPod() is { Max: > Shares.Overloaded } use && IsWorthMoving(pod, holder, use),
-            MoveCause.Uneven => MayEvenOut(pod, holder),
+            MoveCause.Overload => LoadCriteria.IsWorthMoving(pod, holder),
+            MoveCause.Uneven => LoadCriteria.MayEvenOut(pod, holder),
             _ => true,
         };
     }
@@ -63,7 +54,7 @@ sealed class MoveCriteria(SchedulingRules rules, OwnLoad load)
                 && rules.Score(template, other.Facts) > rules.Score(template, holder.Facts),
             MoveCause.Overload => UseOf(pod, holder).IsOverloadedBeside(UseOf(pod, other), MinRelief)
                 && !HasAllOtherReplicas(pod, other.Facts.OfWorkload),
-            MoveCause.Uneven => EvensOut(pod, holder, other) && KeepsSpread(pod, holder, other),
+            MoveCause.Uneven => LoadCriteria.EvensOut(pod, holder, other) && KeepsSpread(pod, holder, other),
             _ => KeepsSpread(pod, holder, other),
         };
     }
@@ -83,17 +74,11 @@ sealed class MoveCriteria(SchedulingRules rules, OwnLoad load)
     /// <summary>Requests stand in for the use of a node that does not measure.</summary>
     public static Shares UseOf(HeldPod pod, Site site) => site.Facts.UseWithPod() ?? site.Facts.WeightWith(pod.Slot.Template);
 
-    /// <summary>How full a node is by what its pods request or use now. A forecast is no reason to restart one.</summary>
-    public static Shares Level(Site site) => LevelOf(site.Facts, default, default);
-
-    /// <inheritdoc cref="Level"/>
-    public static Shares LevelWith(HeldPod pod, Site site) => LevelOf(site.Facts, Load.Of(pod.Slot.Template.Requests), pod.Use);
-
     public static string Explain(MoveCause cause, HeldPod pod, Site holder)
     {
         var node = holder.Facts.Name;
         var use = UseOf(pod, holder);
-        var level = LevelWith(pod, holder);
+        var level = LoadCriteria.LevelWith(pod, holder);
         return cause switch
         {
             MoveCause.NeverReady => $"it does not get ready on {node}",
@@ -104,7 +89,7 @@ sealed class MoveCriteria(SchedulingRules rules, OwnLoad load)
             MoveCause.Preference => $"it prefers another node to {node}",
             MoveCause.Overload => $"{node} is overloaded: it uses {use}",
             MoveCause.Uneven when holder.Facts.UseWithPod()?.Max == level.Max => $"{node} is fuller than another node: it uses {use}",
-            MoveCause.Uneven => $"{node} is fuller than another node: its pods request {RequestedWith(pod, holder)}",
+            MoveCause.Uneven => $"{node} is fuller than another node: its pods request {LoadCriteria.RequestedWith(pod, holder)}",
             MoveCause.Drain => $"{node} is being drained",
             _ => $"a pending pod needs its room on {node}",
         };
@@ -112,59 +97,6 @@ sealed class MoveCriteria(SchedulingRules rules, OwnLoad load)
 
     /// <param name="replicas">Of the pod's workload on another node.</param>
     public static bool HasAllOtherReplicas(HeldPod pod, int replicas) => pod.Replicas.Count != 1 && replicas >= pod.Replicas.Count - 1;
-
-    static bool MayEvenOut(HeldPod pod, Site holder)
-    {
-        var level = LevelWith(pod, holder).Max;
-        var effect = level - Level(holder).Max;
-        return pod.PlanKind switch
-        {
-            PlanKind.Automatic => pod.Mobility.Choice == true && level >= MinGap && effect > 0,
-            PlanKind.Requested => level >= MinRequestedGap && effect >= MinEffect,
-            _ => effect > 0,
-        };
-    }
-
-    static bool EvensOut(HeldPod pod, Site holder, Site other)
-    {
-        var level = LevelWith(pod, holder).Max;
-        var gap = level - Level(other).Max;
-        var gain = level - LevelWith(pod, other).Max;
-
-        // Evening out must not turn one overloaded node into two.
-        if (pod.PlanKind != PlanKind.Automatic && other.Facts.UseWithPod()?.Max > Shares.Overloaded) return false;
-        return pod.PlanKind switch
-        {
-            PlanKind.Automatic => gap >= MinGap && gain > MinGain,
-            PlanKind.Requested => gap >= MinRequestedGap && gain > MinRequestedGain,
-
-            // The request had better figures than gossip has, so only the bid can show that it was wrong.
-            _ => gain > (other.HasBid ? 0 : -CapacityAnnouncer.LoadStep),
-        };
-    }
-
-    static Shares LevelOf(in NodeFacts node, Load requests, Load use)
-    {
-        var size = Load.Of(node.Allocatable);
-        return Load.Max(size - Load.Of(node.Free) + requests, node.Load.Used + use ?? default).SharesOf(size);
-    }
-
-    static Shares RequestedWith(HeldPod pod, Site site) =>
-        LevelOf(site.Facts with { Load = default }, Load.Of(pod.Slot.Template.Requests), default);
-
-    static bool IsWorthMoving(HeldPod pod, Site holder, Shares use)
-    {
-        // The pods of a host app are not measured one by one, so any may help.
-        if (pod.Slot.Template.RuntimeClass == RuntimeNames.InProcess) return true;
-
-        var size = Load.Of(holder.Facts.Allocatable);
-        var own = pod.Use.SharesOf(size);
-        var all = holder.UseOfPods.SharesOf(size);
-        return Helps(use.Cpu, all.Cpu, own.Cpu) || Helps(use.Memory, all.Memory, own.Memory);
-
-        // If other programs cause most of it, no move ends the overload, and even a small pod is better off elsewhere.
-        static bool Helps(int ofNode, int ofPods, int ofPod) => ofNode > Shares.Overloaded && (ofPod >= MinEffect || ofPods < ofNode / 2);
-    }
 
     /// <summary>Where all nodes are busy, one that is about as busy as the holder will do. Memory must still suffice.</summary>
     static bool WouldOverload(Site holder, Site other, int limit) =>

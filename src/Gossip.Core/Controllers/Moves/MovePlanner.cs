@@ -87,8 +87,8 @@ sealed class MovePlanner(
 
     static (int Max, int Mean) LevelAfter(Move move)
     {
-        var left = MoveCriteria.Level(move.Holder);
-        return (Math.Max(left.Max, MoveCriteria.LevelWith(move.Pod, move.Targets[0]).Max), left.Mean);
+        var left = LoadCriteria.Level(move.Holder);
+        return (Math.Max(left.Max, LoadCriteria.LevelWith(move.Pod, move.Targets[0]).Max), left.Mean);
     }
 
     /// <summary>Every node looks in the same order, so only one makes room for a pod.</summary>

@@ -294,7 +294,8 @@ sealed class StateOwner
 
             Check.That(Copy.Sealed == claim.Epoch && call.Point >= responded);
             unconfirmed.Dequeue();
-            (responded, WaitsSince) = (call.Point, null);
+            responded = call.Point;
+            WaitsSince = null;
             if (call.Point > copies.Acknowledged) copies.Acknowledged = call.Point;
             call.Reply?.Invoke(call.Result, turn);
         }
