@@ -57,6 +57,7 @@ static class Protocol
     public const ProtocolLevel Lots = ProtocolLevel.V4;
     public const ProtocolLevel MachineShutdown = ProtocolLevel.V4;
     public const ProtocolLevel Nacks = ProtocolLevel.V2;
+    public const ProtocolLevel ObjectForms = ProtocolLevel.V6;
     public const ProtocolLevel OrderedWrites = ProtocolLevel.V2;
     public const ProtocolLevel Partitions = ProtocolLevel.V6;
     public const ProtocolLevel PresentUse = ProtocolLevel.V6;
@@ -68,6 +69,7 @@ static class Protocol
     public const ProtocolLevel Queues = ProtocolLevel.V2;
     public const ProtocolLevel ReadinessReports = ProtocolLevel.V5;
     public const ProtocolLevel RegisterDigests = ProtocolLevel.V5;
+    public const ProtocolLevel RelayedReads = ProtocolLevel.V6;
     public const ProtocolLevel RestartNotices = ProtocolLevel.V6;
     public const ProtocolLevel Roster = ProtocolLevel.V5;
     public const ProtocolLevel RowPush = ProtocolLevel.V2;

@@ -75,6 +75,8 @@ sealed class LocalWrites(Replica replica) : IRowWriter
             var (field, value) = cells[i];
             // An element has the generation of its map or set, so that all cells of the winning write win.
             var generation = (before?[Fields.FieldOfElement(field) ?? field]?.Generation ?? 0) + 1;
+            // So has a packed value, unless its field was forgotten and counts anew.
+            if (Fields.FieldOfPacked(field) is { } packed) generation = Math.Max(generation, (before?[packed]?.Generation ?? 0) + 1);
             if (ForgottenKeys.IsCell(field)) generation = ForgottenKeys.Read(value)!.Generation;
             minted[i] = new Cell(field, dot, generation, stamp, value);
         }

@@ -190,6 +190,13 @@ static class Fields
             ? cell[ElementPrefix.Length..^17]
             : null;
 
+    /// <summary>Of an object, followed by a field: that field's value as plain bytes. See <c>PackedData</c>.</summary>
+    public const string PackedPrefix = "gossip.packed.";
+
+    /// <summary>The field whose value a cell holds as plain bytes; null for any other cell.</summary>
+    public static string? FieldOfPacked(string cell) =>
+        cell.StartsWith(PackedPrefix, StringComparison.Ordinal) ? cell[PackedPrefix.Length..] : null;
+
     /// <summary>Whether a cell of an object is Gossip's own bookkeeping.</summary>
     public static bool IsInternal(string cell) =>
         cell.StartsWith("gossip.", StringComparison.Ordinal) || cell.StartsWith(VoterPrefix, StringComparison.Ordinal);

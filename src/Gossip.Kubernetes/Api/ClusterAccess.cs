@@ -68,6 +68,12 @@ sealed class ClusterAccess
 
     public bool HasPodAccess => pods?.Invoke() is not null;
 
+    /// <summary>None for an API that cannot reach other nodes.</summary>
+    public NodeId Self => pods?.Invoke()?.Self ?? NodeId.None;
+
+    /// <summary>Null for an API that no client uses.</summary>
+    public ReadRelay? Relay { get; set; }
+
     public async Task<Reply> AskAsync(Request request, CancellationToken ct)
     {
         await BacklogGuard.CheckAsync(request, this, ct);
@@ -209,6 +215,9 @@ sealed class ClusterAccess
     {
         var called = kind.Name(@namespace, name);
         var cluster = await (kind.IsStrong || mayBeStale ? LookAsync(ct) : RefreshAsync(called, ct));
+        // A namespace brings objects with it, such as its default account.
+        if (!mayBeStale && !cluster.HasNamespace(called.Namespace))
+            cluster = await RefreshAsync(NamespaceKind.Instance.Name("", called.Namespace), ct);
         if (!mayBeStale && kind.StoredApart(called, cluster) is { } apart) cluster = await RefreshAsync(apart, ct);
         var copy = cluster.Find(called);
         if (!kind.IsStrong && copy is not { Count: > 0 })

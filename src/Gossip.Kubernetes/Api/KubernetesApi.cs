@@ -70,6 +70,7 @@ sealed class KubernetesApi
             PodSecurity = podSecurity,
             Credentials = (security ?? keys) is { } known ? () => known.Now : null,
         };
+        cluster.Relay = new ReadRelay(cluster, RouteAsync);
         authorizer = cluster.Authorizer;
         admission = cluster.Admission;
         aggregator = new Aggregator(cluster);

@@ -79,6 +79,9 @@ sealed class ObjectEndpoints(ClusterAccess cluster)
                 : Statuses.NotFoundPath($"{path.Kind.Plural}/{path.Subresource} is not supported");
         if (!subresource.Methods.Contains(call.Request.Method))
             return Statuses.NotAllowed($"{call.Request.Method} is not allowed on {path.Kind.Plural}/{path.Subresource}");
+        // These three fetch the object themselves. The others look at this node's copy, which must have what a get would find.
+        if (subresource.Name is not (ManifestMapper.Status or "scale" or ProxySubresource.Name))
+            await call.Cluster.RefreshAsync(path.Kind.Name(path.Namespace, path.Name), call.Gone);
         if (subresource.Discovered?.Kind is { } options && options.EndsWith("Options", StringComparison.Ordinal))
             await SubresourceAdmission.ConnectAsync(call, options);
         return await subresource.AnswerAsync(call);

@@ -41,7 +41,7 @@ sealed record ReadOptions(ulong Version, bool Exact, int Limit, int From)
 
     /// <summary>Versions of lists are of one node and of its present start: see docs/reference/api.md.</summary>
     public static ApiAnswer Foreign(string version) =>
-        Statuses.Expired($"too old resource version: {version} is too old, or from another node or kind: list again");
+        Statuses.Expired($"too old resource version: {version} is too old, of another kind, or of a node that is gone: list again");
 
     public static ApiAnswer TooOld(string version) => Statuses.Expired($"too old resource version: {version}: list again");
 
@@ -57,7 +57,7 @@ sealed record ReadOptions(ulong Version, bool Exact, int Limit, int From)
             return (null, Statuses.BadRequest("continue key is not valid: use the one from the previous page"));
         return version is > 0
             ? (new ReadOptions(version.Value, true, limit, from), null)
-            : (null, Statuses.Expired("the provided continue parameter is from another node, or from before a restart: "
+            : (null, Statuses.Expired("the provided continue parameter is of a node that has stopped or restarted: "
                 + "start a new list without the continue parameter"));
     }
 

@@ -22,13 +22,19 @@ static class Reads
         if (choice is null) return refused;
         var history = call.Cluster.Histories.Of(path.Kind);
         var isWatch = QueryValues.IsTrue(query["watch"]);
-        if (isWatch || path.Name.Length == 0) await call.Cluster.CatchUpAsync(path.Kind, call.Gone);
+        if (isWatch || path.Name.Length == 0)
+        {
+            if (call.Cluster.Relay is { } relay && await relay.TryRelayAsync(call, history.Life)) return null;
+            await call.Cluster.CatchUpAsync(path.Kind, call.Gone);
+        }
         var number = await NumberOfAsync(call, history, choice, isWatch);
         if (isWatch)
         {
             (var asked, refused) = WatchOptions.Read(query, history.Life, path.Kind.IsStrong || await HasStrongAsync(call), number);
             return asked is null ? refused : await new Watch(call, history, choice, form, asked).AnswerAsync();
         }
+        // A get has every acknowledged write, so it is not older than any list, whichever node that was from.
+        if (path.Name.Length > 0) number ??= 0;
         (var options, refused) = ReadOptions.Read(query, history.Life, number);
         if (options is null) return refused;
         if (path.Name.Length == 0) return await ListAsync(call, history, choice, form, options);

@@ -146,7 +146,7 @@ sealed class Writer(ClusterAccess node)
         await WriteAdmission.ValidateAsync(submission, Result, present, node, cluster, ct);
         var (fields, template) = submission.OfStatus ? (ManifestMapper.ToFields(wanted, kind), null)
             : ContentOf(submission, cluster, isCompleted);
-        if (held is not null && Respelled(held, kind, fields) is { } same) (fields, template) = (same, null);
+        if (held is not null && UnchangedFields.KeepSpelling(held, kind, fields) is { } same) (fields, template) = (same, null);
         var update = BarePodUpdate.Of(submission, held, fields, cluster);
         if (update.Rejection is { } rejection) return rejection;
         submission = submission with { Warnings = [.. submission.Warnings, .. update.Warnings] };
@@ -155,12 +155,15 @@ sealed class Writer(ClusterAccess node)
             .. ManifestMapper.ManagedToFields(managers)];
         if (submission.DryRun) return await CheckAsync(submission, fields, ct) ?? submission.Answer(200, Result());
         fields = await node.Conversions.StoreAsync(kind, name, fields, ct);
+        if (held is not null) fields = UnchangedFields.KeepRest(held, fields);
         // The version shown may be that of the pod or node; the object's own, as of the same view, is what must not have moved.
         Request request = held is null
             ? new CreateObject(name, kind.StoredApiVersion, fields) { Template = template }
             : new ReplaceObject(name, version.Length > 0 || madeOf is not null ? held.Version : 0, fields)
-            { Template = template, KeepsPod = update.KeepsPod };
-        return await ShowAsync(await node.AskAsync(request, ct), 200, submission, ct);
+            { Template = template, KeepsPod = update.KeepsPod, RaisesGeneration = KindGenerations.IsRaised(kind, held, fields) };
+        var reply = await node.AskAsync(request, ct);
+        var isFinalized = reply is ObjectStored && held is { Deleting: true } && !Terminating.FinalizersOf(wanted).Any();
+        return isFinalized ? submission.Answer(200, Result()) : await ShowAsync(reply, 200, submission, ct);
     }
 
     /// <summary>The rejection that the node would give the write; null if it would take it.</summary>
@@ -190,30 +193,6 @@ sealed class Writer(ClusterAccess node)
         return reply is Refused { Because: RefusedBecause.AlreadyExists }
             ? Statuses.Conflict(kind, name.Name)
             : await ShowAsync(reply, 200, submission, ct);
-    }
-
-    /// <summary>
-    /// A field of the spec that means what it meant keeps its bytes, because other bytes would be another template and replace its pods.
-    /// Clients write back what was shown, which is spelled as Kubernetes would. Null when no field is so.
-    /// </summary>
-    static ImmutableArray<ObjectField>? Respelled(ObjectView held, ServedKind kind, ImmutableArray<ObjectField> fields)
-    {
-        const string Spec = "spec.";
-        var stored = ManifestMapper.ToJson(held);
-        if (kind.PodOf(stored) is null) return null;
-        var wanted = Show(fields);
-        bool IsSameIn(JsonObject shown, ObjectField field) => field.Path.StartsWith(Spec, StringComparison.Ordinal)
-            && JsonNode.DeepEquals(shown.Below("spec", field.Path[Spec.Length..]), wanted.Below("spec", field.Path[Spec.Length..]));
-        JsonObject Show(ImmutableArray<ObjectField> some) => kind.AsShown(ManifestMapper.ToJson(held.Name, held.ApiVersion, some));
-
-        var before = kind.AsShown(stored);
-        ImmutableArray<ObjectField> kept =
-            [.. fields.Where(one => !IsSameIn(before, one)), .. held.Fields.Where(one => !one.Json.IsEmpty && IsSameIn(before, one))];
-        // A value that was a default must be stored once another field changes that default, as parallelism does to completions.
-        var after = Show(kept);
-        kept = [.. kept.Concat(fields.Where(one => !IsSameIn(after, one))).DistinctBy(one => one.Path)
-            .OrderBy(one => one.Path, StringComparer.Ordinal)];
-        return ManifestMapper.Same(kept, fields) ? null : kept;
     }
 
     /// <summary>
@@ -286,6 +265,7 @@ sealed class Writer(ClusterAccess node)
         var root = kind.AsShown(OriginalTemplate.Restore(kind, ManifestMapper.ToJson(submission.Name, kind.ApiVersion, fields)));
         var metadata = (JsonObject)root["metadata"]!;
         metadata["uid"] = Guid.NewGuid().ToString();
+        if (KindGenerations.HasOne(kind)) metadata["generation"] = 1;
         metadata["creationTimestamp"] = ShownTime.Of(node.Clock.GetUtcNow().ToUnixTimeMilliseconds());
         kind.AddDerived(root);
         return root;

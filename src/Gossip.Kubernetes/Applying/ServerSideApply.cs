@@ -32,6 +32,9 @@ static class ServerSideApply
                 return (applied, applied is null ? Statuses.ApplyConflict(kind, path.Name, conflicts) : null);
             });
             if (answer.Code != 404 || path.Subresource.Length > 0) return answer;
+            if (metadata["uid"].AsText() is { Length: > 0 } uid)
+                return Statuses.Conflict(
+                    kind, path.Name, $"uid mismatch: the provided object specified UID {uid}, and no existing object was found");
             var (made, _) = Ownership.Apply(null, config, by, force, kind, call.Cluster.Clock.GetUtcNow());
             var (submission, refused) = await Submission.ReadAsync(JsonBytes.Of(made), call.Write, call.Cluster, call.Gone, creates: true);
             if (submission is null) return refused!;

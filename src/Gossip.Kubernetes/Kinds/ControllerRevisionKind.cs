@@ -66,7 +66,7 @@ sealed class ControllerRevisionKind() : StoredKind(typeof(V1ControllerRevision))
         if (Revisions.CauseOf(workload, revision) is { Length: > 0 } cause)
             metadata["annotations"] = new JsonObject { [Revisions.CauseAnnotation] = cause };
         metadata["ownerReferences"] = new JsonArray(
-            ShownObject.OwnerReference(kind.ApiVersion, kind.Kind, workload.Name.Name, workload.Uid.ToString()));
+            ShownObject.OwnerReference(kind.ApiVersion, kind.Kind, workload.Name.Name, workload.ShownUid));
         if (kind is DaemonSetKind) template = AsClientsWrite(template);
         template["$patch"] = "replace"; // going back to it is to send this as a patch
         root["data"] = new JsonObject { ["spec"] = new JsonObject { ["template"] = Sorted(template) } };

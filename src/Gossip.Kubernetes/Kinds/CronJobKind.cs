@@ -64,7 +64,7 @@ sealed class CronJobKind : ServedKind
             ["active"] = new JsonArray([.. ActiveOf(held, cluster).Select(job => (JsonNode)new JsonObject
             {
                 ["apiVersion"] = job.ApiVersion, ["kind"] = job.Name.Kind, ["namespace"] = job.Name.Namespace, ["name"] = job.Name.Name,
-                ["uid"] = job.Uid.ToString(),
+                ["uid"] = job.ShownUid,
             })]),
         };
         if (held.LastTick is { } last) status["lastScheduleTime"] = ShownTime.Of(last.UnixMilliseconds);
@@ -74,5 +74,5 @@ sealed class CronJobKind : ServedKind
         return root;
     }
 
-    static IEnumerable<ObjectView> ActiveOf(ObjectView cron, ClusterIndex cluster) => cluster.ActiveJobsOf(cron.Uid.ToString());
+    static IEnumerable<ObjectView> ActiveOf(ObjectView cron, ClusterIndex cluster) => cluster.ActiveJobsOf(cron.ShownUid);
 }

@@ -126,7 +126,7 @@ sealed class EndpointSliceKind() : StoredKind(typeof(V1EndpointSlice))
         var labels = metadata["labels"] = EndpointsKind.LabelsFrom(owner);
         labels[GivenEndpoints.ManagedBy] = manager;
         metadata["ownerReferences"] =
-            new JsonArray(ShownObject.OwnerReference("v1", owner.Name.Kind, owner.Name.Name, owner.Uid.ToString()));
+            new JsonArray(ShownObject.OwnerReference("v1", owner.Name.Kind, owner.Name.Name, owner.ShownUid));
         return root;
     }
 }

@@ -136,7 +136,7 @@ sealed class PersistentVolumeClaimKind : ServedKind
         var volume = held.Volume.Length == 0 ? null : cluster.Find(PersistentVolumeKind.Instance.Name("", held.Volume)) is { } found
             ? ManifestMapper.ToJson(found)["spec"] as JsonObject : null;
         var phase = held.Volume.Length == 0 ? node.Length > 0 ? "Bound" : "Pending"
-            : volume.Below("claimRef", "uid").AsText() == held.Uid.ToString() ? "Bound" : "Lost";
+            : Uid.TryParse(volume.Below("claimRef", "uid").AsText()) == held.Uid ? "Bound" : "Lost";
         if (WhyFilesAreLost(held, node, cluster) is not null) phase = "Lost";
         var status = new JsonObject { ["phase"] = phase };
         var report = ClaimReport.Of(held, cluster.NodeStates);

@@ -73,9 +73,20 @@ sealed class PersistentVolumeKind() : StoredKind(typeof(V1PersistentVolume), "pv
     {
         var root = base.Show(held, cluster);
         var claim = root.Below("spec", "claimRef", "uid").AsText();
-        var phase = claim.Length == 0 ? "Available"
-            : Uid.TryParse(claim) is { } uid && cluster.Object(uid) is not null ? "Bound" : "Released";
-        root["status"] = new JsonObject { ["phase"] = phase };
+        var bound = BoundClaim(root, cluster);
+        if (bound is not null) root["spec"]!["claimRef"]!["uid"] = bound.ShownUid;
+        root["status"] = new JsonObject { ["phase"] = claim.Length == 0 ? "Available" : bound is null ? "Released" : "Bound" };
         return root;
     }
+
+    /// <summary>The claim's uid is stored unscrambled, so that the binding holds after a rollback.</summary>
+    public override bool TakeOutShown(JsonObject root, ClusterIndex cluster)
+    {
+        if (BoundClaim(root, cluster) is not { IsSinceV6: true } bound) return false;
+        root["spec"]!["claimRef"]!["uid"] = bound.Uid.ToString();
+        return true;
+    }
+
+    static ObjectView? BoundClaim(JsonObject volume, ClusterIndex cluster) =>
+        Uid.TryParse(volume.Below("spec", "claimRef", "uid").AsText()) is { } uid ? cluster.Object(uid) : null;
 }

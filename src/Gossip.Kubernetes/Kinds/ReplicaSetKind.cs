@@ -126,7 +126,7 @@ sealed class ReplicaSetKind : WorkloadKind
         metadata["labels"] = labels.DeepClone();
         metadata["annotations"] = AnnotationsOf(deployment, revision, sent);
         metadata["ownerReferences"] = new JsonArray(
-            ShownObject.OwnerReference(deployment.ApiVersion, deployment.Name.Kind, deployment.Name.Name, deployment.Uid.ToString()));
+            ShownObject.OwnerReference(deployment.ApiVersion, deployment.Name.Kind, deployment.Name.Name, deployment.ShownUid));
         var selector = sent.Below("spec", "selector")?.DeepClone() as JsonObject ?? [];
         if (selector["matchLabels"] is not JsonObject match) selector["matchLabels"] = match = [];
         match[Revisions.HashLabel] = hash;

@@ -116,7 +116,7 @@ abstract class WorkloadKind : ServedKind
 
     /// <summary>Whom a pod of it names as its owner.</summary>
     public virtual JsonObject OwnerOf(PodView pod) =>
-        ShownObject.OwnerReference(ApiVersion, Kind, pod.Owner.Name, pod.OwnerUid.ToString());
+        ShownObject.OwnerReference(ApiVersion, Kind, pod.Owner.Name, pod.ShownOwnerUid);
 
     /// <summary>Adds what Kubernetes sets for pods of this kind, besides labels.</summary>
     public virtual void CompletePod(JsonObject metadata, JsonObject spec, PodView pod) { }

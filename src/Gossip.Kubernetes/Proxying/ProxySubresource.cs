@@ -33,7 +33,9 @@ static class ProxySubresource
             _ => ("", "", ""),
         };
         if (name.Length == 0) return Statuses.BadRequest($"'{path.Name}' must be NAME, NAME:PORT or https:NAME:PORT");
-        var (cluster, target) = (await call.Cluster.LookAsync(call.Gone), path.Kind.Name(path.Namespace, name));
+        var target = path.Kind.Name(path.Namespace, name);
+        var cluster = await call.Cluster.LookAsync(call.Gone);
+        if (path.Kind.Find(target, cluster) is null) cluster = await call.Cluster.RefreshAsync(target, call.Gone);
         if (path.Kind.Find(target, cluster)?.Render() is not { } shown) return Statuses.NotFound(path.Kind, name);
         var (backends, refused) = path.Kind is PodKind ? OfPod(target, shown, port) : OfService(cluster, target, port);
         if (backends is not [var backend, ..]) return refused;

@@ -1,6 +1,7 @@
 using Gossip.Core.Primitives;
 using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Api.Http;
+using Gossip.Kubernetes.Kinds;
 
 namespace Gossip.Kubernetes.Watching;
 
@@ -21,6 +22,9 @@ sealed class Change(ObjectState? before, ObjectState after, bool isEnd)
 
     /// <summary>May render the object, so read it once.</summary>
     public Shown After => after.Show();
+
+    /// <summary>As in Kubernetes, an object that leaves a selection is reported as it last was in it, at the new version.</summary>
+    public Shown LeftSelection(ServedKind kind) => before!.Show().At(kind, Version);
 
     /// <summary>The time in its version, in milliseconds, but no later than this node saw it: the writer's clock may be ahead.</summary>
     public long WrittenAt { get; init; }

@@ -32,7 +32,7 @@ sealed class Histories(ClusterAccess node)
             if (!all.TryGetValue(place, out var history) || history.Kind != kind)
             {
                 history?.Retire();
-                all[place] = history = new KindHistory(kind);
+                all[place] = history = new KindHistory(kind, node.Self);
             }
             if (!isSweeping) _ = Task.Run(SweepAsync);
             isSweeping = true;

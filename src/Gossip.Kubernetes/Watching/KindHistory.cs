@@ -11,7 +11,7 @@ namespace Gossip.Kubernetes.Watching;
 /// changed is rendered, and only what a reader would see is a change. Watchers read the changes by their numbers and have no queues of
 /// their own; who is too slow finds its place gone. Thread-safe.
 /// </summary>
-sealed class KindHistory(ServedKind kind)
+sealed class KindHistory(ServedKind kind, NodeId node = default)
 {
     /// <summary>What a client that lost its connection can catch up with: 2,048 changes, of 16 MiB of JSON at most.</summary>
     internal const int ChangesMax = 2048, BytesMax = 16 << 20;
@@ -45,7 +45,7 @@ sealed class KindHistory(ServedKind kind)
 
     public ServedKind Kind => kind;
 
-    public KindLife Life { get; } = new();
+    public KindLife Life { get; } = new(node);
 
     public int Watchers;
 

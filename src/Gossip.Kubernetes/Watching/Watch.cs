@@ -100,10 +100,12 @@ sealed class Watch(ApiCall call, KindHistory history, Choice choice, ShownForm f
             {
                 told++;
                 if (change.TypeFor(choice) is not { } type) continue;
-                var stored = change.After;
+                var hasLeft = type == "DELETED" && !change.IsEnd;
+                var stored = hasLeft ? change.LeftSelection(history.Kind) : change.After;
                 var shown = await call.Cluster.ShowAsync(form.Kind, stored, ct);
                 var now = call.Cluster.Clock.GetUtcNow();
-                await WriteAsync(type, ReferenceEquals(shown, stored) ? change.In(form, stored, now) : form.Alone(shown, now), ct);
+                var isShared = !hasLeft && ReferenceEquals(shown, stored);
+                await WriteAsync(type, isShared ? change.In(form, stored, now) : form.Alone(shown, now), ct);
                 hasSent = true;
             }
             // Another node knows an object's version too, but may have seen the changes in another order. It rejects a bookmark's.

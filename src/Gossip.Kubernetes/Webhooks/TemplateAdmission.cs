@@ -64,7 +64,7 @@ static class TemplateAdmission
         metadata.AsObject().Remove("name");
         (metadata["generateName"], metadata["namespace"]) = ($"{workload.Name.Name}-", workload.Name.Namespace);
         metadata["ownerReferences"] = new JsonArray(ShownObject.OwnerReference(
-            workload.Kind.ApiVersion, workload.Kind.Kind, workload.Name.Name, held?.Uid.ToString() ?? Guid.Empty.ToString()));
+            workload.Kind.ApiVersion, workload.Kind.Kind, workload.Name.Name, held?.ShownUid ?? Guid.Empty.ToString()));
         return PodKind.Instance.AsShown(pod);
     }
 }

@@ -58,6 +58,15 @@ public sealed class PodAccess
 
     internal ServiceTraffic? Traffic { get; init; }
 
+    internal NodeId Self => self;
+
+    /// <inheritdoc cref="PodRequestHandler.Api"/>
+    internal Func<Stream, Stream, CancellationToken, Task>? Api { get => handler.Api; set => handler.Api = value; }
+
+    /// <summary>Begins a session with another node's <see cref="Api"/>. The caller disposes it.</summary>
+    /// <exception cref="ConnectionLost">The node cannot be reached.</exception>
+    internal Task<PodSession> OpenApiAsync(Member node, CancellationToken cancel) => calls.OpenAsync(node.Address, new ApiQuestion(), cancel);
+
     /// <summary>Writes a container's output as it was. Followed, it ends with the container.</summary>
     /// <param name="container">Null for the only one.</param>
     public Task ReadLogsAsync(

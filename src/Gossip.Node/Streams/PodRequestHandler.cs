@@ -49,6 +49,9 @@ sealed class PodRequestHandler(
     /// <summary>Null on a node without one.</summary>
     public IVolumeService? Volumes { get; init; }
 
+    /// <summary>Serves an <see cref="ApiQuestion"/> over its input and output. Null while the node has no API server.</summary>
+    public Func<Stream, Stream, CancellationToken, Task>? Api { get; set; }
+
     /// <summary>Serves one session to its end.</summary>
     /// <param name="stop">This node stops.</param>
     /// <returns>What the asker did wrong, if anything.</returns>
@@ -64,6 +67,7 @@ sealed class PodRequestHandler(
             {
                 ImagesQuestion => ServeImagesAsync(session, end.Token),
                 VolumesQuestion => ServeVolumesAsync(session, end.Token),
+                ApiQuestion => ServeApiAsync(session, end.Token),
                 _ => ServePodAsync(question, session, end.Token),
             }).ConfigureAwait(false);
             await session.LingerAsync().ConfigureAwait(false);
@@ -89,6 +93,12 @@ sealed class PodRequestHandler(
     async Task ServeVolumesAsync(PodSession session, CancellationToken cancel)
     {
         if (Volumes is not null) await Volumes.ServeAsync(session.Input, session.Output, cancel).ConfigureAwait(false);
+        await session.DoneAsync(0).ConfigureAwait(false);
+    }
+
+    async Task ServeApiAsync(PodSession session, CancellationToken cancel)
+    {
+        if (Api is { } serve) await serve(session.Input, session.Output, cancel).ConfigureAwait(false);
         await session.DoneAsync(0).ConfigureAwait(false);
     }
 

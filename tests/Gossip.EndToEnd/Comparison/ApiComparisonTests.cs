@@ -1,4 +1,3 @@
-using System.IO.Enumeration;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
@@ -13,13 +12,6 @@ namespace Gossip.EndToEnd.Comparison;
 [SystemTest]
 public sealed class ApiComparisonTests
 {
-    /// <summary>One subject of a row of the page. It may have wildcards.</summary>
-    sealed record Listed(string[] Kinds, string Subject, string Outcome)
-    {
-        public bool Covers(Difference found) => Outcome == found.Outcome && (Kinds is ["All"] || Kinds.Contains(found.Kind))
-            && FileSystemName.MatchesSimpleExpression(Subject, found.Subject, ignoreCase: false);
-    }
-
     [Fact]
     public async Task The_conformance_page_lists_exactly_where_the_responses_differ()
     {
@@ -40,25 +32,13 @@ public sealed class ApiComparisonTests
 
         foreach (var valid in objects) await comparison.CompareAsync(valid);
 
-        var (found, listed) = (comparison.Differences, ReadPage());
+        var (found, listed) = (comparison.Differences, ListedDifference.Read("| Kind | Field or request |"));
         TestContext.Current.TestOutputHelper?.WriteLine($"{comparison.Requests} requests, {found.Count} differences");
-        string[] wrong =
-        [
-            .. found.Where(one => !listed.Any(row => row.Covers(one)))
-                .Select(one => $"not listed: {one.Kind} | {one.Subject} | {one.Outcome} | {one.Detail}"),
-            .. listed.Where(row => !found.Any(row.Covers))
-                .Select(row => $"no longer differs: {string.Join(", ", row.Kinds)} | {row.Subject} | {row.Outcome}"),
-            .. from row in listed
-               from kind in row.Kinds
-               where kind != "All"
-                   && !found.Any(one => one.Kind == kind && listed.Any(other => other.Kinds == row.Kinds && other.Covers(one)))
-               group row by (kind, row.Kinds) into unused
-               select $"no longer differs: {unused.Key.kind} | {unused.First().Subject} | {unused.First().Outcome}",
-        ];
+        string[] wrong = [.. ListedDifference.Missing(found, listed), .. ListedDifference.Outdated(found, listed)];
         Assert.True(wrong.Length == 0, $"Responses are given as Kubernetes / Gossip.\n{string.Join('\n', wrong)}");
     }
 
-    static JsonObject[] ReadObjects()
+    internal static JsonObject[] ReadObjects()
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest("CN=a", key, HashAlgorithmName.SHA256).CreateSigningRequestPem();
@@ -67,19 +47,5 @@ public sealed class ApiComparisonTests
         var set = ManifestReader.Read("objects.yaml", Encoding.UTF8.GetBytes(text));
         Assert.Empty(set.Faults);
         return [.. set.Manifests.Select(manifest => JsonNode.Parse(manifest.Root.ToJsonString())!.AsObject())];
-    }
-
-    static Listed[] ReadPage()
-    {
-        var folder = AppContext.BaseDirectory;
-        while (!File.Exists(Path.Combine(folder, "Gossip.sln"))) folder = Path.GetDirectoryName(folder)!;
-        var rows = File.ReadLines(Path.Combine(folder, "docs", "reference", "conformance.md"))
-            .SkipWhile(line => !line.StartsWith("| Kind | Field or request |", StringComparison.Ordinal)).Skip(2)
-            .TakeWhile(line => line.StartsWith('|')).Select(line => line.Split('|', StringSplitOptions.TrimEntries));
-        return [..
-            from row in rows
-            let kinds = row[1].Split(", ")
-            from subject in row[2].Split(", ")
-            select new Listed(kinds, subject.Trim('`'), row[3])];
     }
 }

@@ -109,7 +109,7 @@ sealed class CronDuty(SlotTable slots, IMemberList members, IRowWriter writer, W
             ["apiVersion"] = cron.Birth.ApiVersion,
             ["kind"] = cron.Name.Kind,
             ["name"] = cron.Name.Name,
-            ["uid"] = cron.Uid.ToString(),
+            ["uid"] = cron.ShownUid,
             ["controller"] = true,
             ["blockOwnerDeletion"] = true,
         });
@@ -120,6 +120,7 @@ sealed class CronDuty(SlotTable slots, IMemberList members, IRowWriter writer, W
             IsProvisional = !members.Authority.HasMajority,
             IsSinceV3 = slots.Ownership.AreAllUpgraded,
         };
+        birth = slots.Forms.Complete(birth, fields.Select(field => field.Path));
         writer.Create(
             RowKind.Object,
             [

@@ -79,11 +79,17 @@ public readonly record struct Uid(Dot Birth) : IComparable<Uid>
     /// <inheritdoc/>
     public int CompareTo(Uid other) => Birth.CompareTo(other.Birth);
 
-    /// <summary>The uid as Kubernetes shows it: 128 bits in the form of a GUID.</summary>
+    /// <summary>Its 128 bits in the form of a GUID. The API scrambles them for objects that were created by release 0.6 or later.</summary>
     public override string ToString() => StableHash.GuidText(Birth.Writer.Value, Birth.Seq);
 
-    /// <summary>What <see cref="ToString"/> wrote; null for any other text.</summary>
-    internal static Uid? TryParse(string text)
+    /// <summary>As <c>metadata.uid</c> has it. Files and messages between nodes use <see cref="ToString"/>, as earlier releases do.</summary>
+    internal string Shown(bool isScrambled) => (isScrambled ? UidScrambler.Scramble(this) : this).ToString();
+
+    /// <summary>Reads an object's uid, scrambled or not. Null for a text that is no GUID.</summary>
+    internal static Uid? TryParse(string text) => TryParseBits(text) is { } bits ? UidScrambler.Unscramble(bits) : null;
+
+    /// <summary>The two halves of a GUID as they are. A pod's uid is read so, because it is no row's.</summary>
+    internal static Uid? TryParseBits(string text)
     {
         Span<byte> bytes = stackalloc byte[16];
         if (!Guid.TryParse(text, out var guid) || !guid.TryWriteBytes(bytes, bigEndian: true, out _)) return null;

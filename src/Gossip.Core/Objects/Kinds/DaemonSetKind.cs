@@ -30,7 +30,7 @@ sealed class DaemonSetKind : ReplicatedKind
     public override string NameOf(ObjectName workload, PodId pod) => NameGrammar.WithSuffix(
         workload.Name, string.Create(CultureInfo.InvariantCulture, $"-{StableHash.Mix(pod.Key.Value, pod.Template) >> 24:x10}"));
 
-    public override Labels SharedLabelsOf(ObjectName workload, PodId pod) =>
+    public override Labels SharedLabelsOf(ObjectName workload, string uid, PodId pod) =>
         Labels.Of(("controller-revision-hash", RevisionOf(pod.Template)));
 
     protected override TemplateProblem? CountProblem(Func<string, ReadOnlyMemory<byte>> json) => null;

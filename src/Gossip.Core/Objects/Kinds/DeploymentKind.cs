@@ -9,5 +9,6 @@ sealed class DeploymentKind : ReplicatedKind
 
     public override bool IsRolledOut => true;
 
-    public override Labels SharedLabelsOf(ObjectName workload, PodId pod) => Labels.Of((HashLabel, RevisionOf(pod.Template)));
+    public override Labels SharedLabelsOf(ObjectName workload, string uid, PodId pod) =>
+        Labels.Of((HashLabel, RevisionOf(pod.Template)));
 }

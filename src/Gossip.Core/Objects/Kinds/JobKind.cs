@@ -22,9 +22,9 @@ sealed class JobKind : ReplicatedKind
     public static string? HostnameOf(ObjectName workload, PodId pod, PodTemplate template) =>
         template.IsIndexed ? string.Create(CultureInfo.InvariantCulture, $"{workload.Name}-{pod.Ordinal}") : null;
 
-    public override Labels SharedLabelsOf(ObjectName workload, PodId pod) => Labels.Of(
-        (UidLabel, pod.Workload.ToString()), ("batch.kubernetes.io/job-name", workload.Name),
-        ("controller-uid", pod.Workload.ToString()), ("job-name", workload.Name));
+    public override Labels SharedLabelsOf(ObjectName workload, string uid, PodId pod) => Labels.Of(
+        (UidLabel, uid), ("batch.kubernetes.io/job-name", workload.Name),
+        ("controller-uid", uid), ("job-name", workload.Name));
 
     public override Labels OwnLabelsOf(ObjectName workload, PodId pod, PodTemplate template) =>
         template.IsIndexed ? Labels.Of((IndexAnnotation, pod.Key.ToString())) : Labels.Empty;

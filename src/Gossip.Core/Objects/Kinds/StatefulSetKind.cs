@@ -28,7 +28,7 @@ sealed class StatefulSetKind : ReplicatedKind
     public override string NameOf(ObjectName workload, PodId pod) =>
         string.Create(CultureInfo.InvariantCulture, $"{workload.Name}-{pod.Ordinal}");
 
-    public override Labels SharedLabelsOf(ObjectName workload, PodId pod) =>
+    public override Labels SharedLabelsOf(ObjectName workload, string uid, PodId pod) =>
         Labels.Of(("controller-revision-hash", $"{workload.Name}-{RevisionOf(pod.Template)}"));
 
     public override Labels OwnLabelsOf(ObjectName workload, PodId pod, PodTemplate template) =>

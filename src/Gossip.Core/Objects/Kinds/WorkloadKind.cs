@@ -45,7 +45,7 @@ abstract class WorkloadKind : ObjectKind
     public virtual PodTemplate Complete(PodTemplate template, Func<string, ReadOnlyMemory<byte>> json) => template;
 
     /// <summary>The labels that Kubernetes adds to all pods of one template.</summary>
-    public virtual Labels SharedLabelsOf(ObjectName workload, PodId pod) => Labels.Empty;
+    public virtual Labels SharedLabelsOf(ObjectName workload, string uid, PodId pod) => Labels.Empty;
 
     /// <summary>And those that tell its pods apart.</summary>
     public virtual Labels OwnLabelsOf(ObjectName workload, PodId pod, PodTemplate template) => Labels.Empty;

@@ -34,6 +34,9 @@ public sealed record ReplaceObject(ObjectName Name, ulong IfVersion, ImmutableAr
 
     /// <summary>Of a bare Pod: only fields change that its node can follow, so it is not replaced.</summary>
     internal bool KeepsPod { get; init; }
+
+    /// <summary>Kubernetes would count this write in the generation, also if it changes no field of the spec.</summary>
+    internal bool RaisesGeneration { get; init; }
 }
 
 /// <summary>

@@ -9,6 +9,7 @@ using Gossip.Core.Tables.Rollouts;
 using Gossip.Core.Templates;
 using Gossip.Core.Turns;
 using Gossip.Core.View;
+using Gossip.Core.Wire;
 
 namespace Gossip.Core.Requests;
 
@@ -24,7 +25,8 @@ sealed class RequestHandler(
     /// <summary>Writes that may wait for others of the same name.</summary>
     const int QueueMax = 256;
 
-    readonly record struct Finished(RequestId Id, ObjectName Name, Uid Stored);
+    /// <param name="Last">Of an object that an update has ended: what the update made of it.</param>
+    readonly record struct Finished(RequestId Id, ObjectName Name, Uid Stored, ObjectView? Last = null);
 
     /// <summary>The write to a name that is in progress, and those behind it.</summary>
     sealed class NameQueue
@@ -74,8 +76,11 @@ sealed class RequestHandler(
         finished.Clear();
         workloads.Expect(null); // it is in the slots by now
         // The row may be gone again by now: somebody elsewhere deleted it. The write itself held.
-        foreach (var (id, name, row) in stored)
-            Respond(id, name, slots.Objects.Find(row) is { } now ? new ObjectStored(ViewBuilder.View(now)) : new Deleted(name), turn);
+        foreach (var (id, name, row, last) in stored)
+        {
+            var view = slots.Objects.Find(row) is { } now ? ViewBuilder.View(now) : last;
+            Respond(id, name, view is null ? new Deleted(name) : new ObjectStored(view), turn);
+        }
     }
 
     void Lock(RequestId id, Request request, Turn turn)
@@ -146,9 +151,10 @@ sealed class RequestHandler(
         // A node that has not joined does not know the releases of the others.
         if (ObjectKinds.WorkloadOf(create.Name) is not null && !birth.IsProvisional)
             birth = birth with { IsSinceV3 = slots.Ownership.AreAllUpgraded };
-        List<(string, ReadOnlyMemory<byte>)> cells = [(Fields.Birth, birth.ToBytes())];
-        foreach (var field in fields)
-            if (!ObjectRules.IsNull(field)) cells.Add((field.Path, field.Json));
+        var given = fields.RemoveAll(field => ObjectRules.IsNull(field));
+        if (!birth.IsProvisional) birth = slots.Forms.Complete(birth, given.Select(field => field.Path));
+        List<(string, ReadOnlyMemory<byte>)> cells = [(Fields.Birth, birth.ToBytes()), .. given.Select(field => (field.Path, field.Json))];
+        PackedData.Pack(create.Name.Kind, fields, before: null, cells);
         if (owners.Complete(create, cells) is { } inTheWay) return inTheWay;
         workloads.Expect(create.Template);
         writer.Create(RowKind.Object, [.. cells], turn, Finish(id, create.Name));
@@ -165,12 +171,21 @@ sealed class RequestHandler(
         if (held is null) return NotFound(replace.Name);
         if (replace.IfVersion != 0 && replace.IfVersion != held.Version) return Changed(replace.Name, replace.IfVersion);
         if (Check(replace.Name, replace.Fields, held, replace.Template, out var fields) is { } refused) return refused;
+        if (continued is null && IsFinalized(held, fields))
+        {
+            var last = ViewBuilder.View(held) with { Fields = fields.Sort((one, other) => string.CompareOrdinal(one.Path, other.Path)) };
+            writer.Remove(held.Uid, turn, (_, _) => finished.Add(new Finished(id, replace.Name, Uid.None, last)));
+            return null;
+        }
         var cells = Differences(held, fields);
         if (kind is WorkloadKind { IsRolledOut: true }) KeepOldTemplate(held, replace, cells);
         var replicas = WorkloadSpec.ReadReplicas(ObjectRules.Json(replace.Fields, Fields.Replicas));
         cells.AddRange(ScaleChoice.CellsFor(held, replicas, slots, turn.Monotonic));
         if (continued is not null) owners.Continue(continued, fields, cells);
         if (cells.Count == 0) return new ObjectStored(ViewBuilder.View(held));
+        var changesDesiredState = cells.Exists(cell => Generations.IsDesiredState(held.Name, cell.Item1));
+        if (replace.RaisesGeneration && !changesDesiredState && slots.Forms.AreCurrent) cells.Add(Generations.RaisingCell);
+        PackedData.Pack(held.Name.Kind, fields, held.Row, cells);
         if (replace.KeepsPod && held.Spec?.Template is { } pod && WorkloadSpec.ReadTemplate(PodKind.Kind, fields)?.Template is { } next)
             cells.Add((Fields.Identity, PodKind.IdentityOf(pod.Hash, next.Hash)));
         if (tables.CellToForget(held.Uid, path => ObjectRules.MayForget(held.Name, path), ElementMerge.NamesIn(held)) is { } forgotten)
@@ -178,6 +193,14 @@ sealed class RequestHandler(
         workloads.Expect(replace.Template);
         writer.Edit(held.Uid, [.. cells], turn, Finish(id, replace.Name));
         return null;
+    }
+
+    /// <summary>The write removes the last finalizer of a deleted object, and no pod keeps the object either.</summary>
+    bool IsFinalized(CatalogObject held, ImmutableArray<ObjectField> fields)
+    {
+        var left = ObjectRules.Json(fields, Fields.Finalizers).Span;
+        var removesLast = held is { IsDeleting: true, HasFinalizers: true } && (left.IsEmpty || left.SequenceEqual("[]"u8));
+        return removesLast && !slots.Garbage.IsKeptByPods(held);
     }
 
     Reply? EditOwners(RequestId id, ObjectName name, Uid workload, List<(string, ReadOnlyMemory<byte>)> cells, Turn turn)
@@ -197,6 +220,10 @@ sealed class RequestHandler(
     {
         completed = fields;
         if ((ObjectRules.Check(name, fields, gangs, parsed) ?? SecondDefault(name, fields)) is { } refused) return refused;
+        if (PackedData.IsOversized(fields) && slots.Forms.OlderNode is { } older)
+            return new Refused(
+                RefusedBecause.TooLarge,
+                $"{name} has over {Limits.ObjectBytes} bytes as JSON, which node {older.Name} cannot read: upgrade that node to 0.6");
         foreach (var fixedField in ObjectKinds.Of(name).FixedFields)
             if (held is not null && !held.Json(fixedField).Span.SequenceEqual(ObjectRules.Json(fields, fixedField).Span))
                 return new Refused(

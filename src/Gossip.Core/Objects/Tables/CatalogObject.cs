@@ -18,6 +18,10 @@ sealed class CatalogObject
     public required ObjectBirth Birth { get; init; }
     public Row Row { get; private set; } = null!;
     public ObjectName Name => Birth.Name;
+
+    /// <summary>Its <c>metadata.uid</c>.</summary>
+    public string ShownUid => Strong?.Uid.ToString() ?? Uid.Shown(Birth.IsSinceV6);
+
     public Stamp CreatedAt => Row[Fields.Birth]!.Value.Stamp;
     public bool IsDeleting => Row[Fields.Deleting] is { IsNull: false };
     public Deletion? Deletion => Tables.Deletion.Of(Row[Fields.Deleting]);
@@ -107,6 +111,7 @@ sealed class CatalogObject
     {
         Row = row;
         merged = ElementMerge.Resolve(Name.Kind, row);
+        foreach (var (path, json) in PackedData.Unpack(Name.Kind, row)) (merged ??= [])[path] = json;
         if (!Birth.IsCopy || row[Fields.Strong] is not { } copy || copy.Generation == Count) return;
         (Strong, Count) = (StrongObject.Read(copy.Value), copy.Generation);
     }

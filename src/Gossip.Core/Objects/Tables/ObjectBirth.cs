@@ -7,12 +7,12 @@ namespace Gossip.Core.Tables;
 
 /// <summary>
 /// The birth cell of an object row: what it is, for ever. MessagePack [kind, namespace, name, apiVersion], and where its namespace has a
-/// row, the writer and seq of that row's uid; then whether it is a register's copy; then whether it is provisional; then true, where it
-/// has the mark of release 0.3. Older releases ignore what they do not know.
+/// row, the writer and seq of that row's uid; then whether it is a register's copy; then whether it is provisional; then whether it
+/// has the mark of release 0.3; then <see cref="InitialFields"/>. Older releases ignore what they do not know.
 /// </summary>
 readonly record struct ObjectBirth(ObjectName Name, string ApiVersion)
 {
-    const int Fields = 4, FieldsWithParent = 6, FieldsOfCopy = 7, FieldsOfProvisional = 8, FieldsOfMarked = 9;
+    const int Fields = 4, FieldsWithParent = 6, FieldsOfCopy = 7, FieldsOfProvisional = 8, FieldsOfMarked = 9, FieldsSinceV6 = 10;
 
     /// <summary>The very namespace that it was made in: it goes with that one, and is no part of a later one of the same name.</summary>
     public Uid Parent { get; init; }
@@ -28,12 +28,21 @@ readonly record struct ObjectBirth(ObjectName Name, string ApiVersion)
     /// </summary>
     public bool IsSinceV3 { get; init; }
 
+    /// <summary>
+    /// How many fields of its desired state it was created with. Null unless all nodes ran release 0.6 or later then, because an older one
+    /// shows another generation and uid.
+    /// </summary>
+    public uint? InitialFields { get; init; }
+
+    /// <summary>Its generation starts at 1, and its uid is shown scrambled.</summary>
+    public bool IsSinceV6 => InitialFields is not null;
+
     public byte[] ToBytes()
     {
         var buffer = new ArrayBufferWriter<byte>(64);
         var writer = new MessagePackWriter(buffer);
         var regular = IsCopy ? FieldsOfCopy : Parent == Uid.None ? Fields : FieldsWithParent;
-        var fields = IsSinceV3 ? FieldsOfMarked : IsProvisional ? FieldsOfProvisional : regular;
+        var fields = IsSinceV6 ? FieldsSinceV6 : IsSinceV3 ? FieldsOfMarked : IsProvisional ? FieldsOfProvisional : regular;
         writer.WriteArrayHeader(fields);
         writer.Write(Name.Kind);
         writer.Write(Name.Namespace);
@@ -46,7 +55,8 @@ readonly record struct ObjectBirth(ObjectName Name, string ApiVersion)
         }
         if (fields >= FieldsOfCopy) writer.Write(IsCopy);
         if (fields >= FieldsOfProvisional) writer.Write(IsProvisional);
-        if (fields >= FieldsOfMarked) writer.Write(true);
+        if (fields >= FieldsOfMarked) writer.Write(IsSinceV3);
+        if (InitialFields is { } initial) writer.Write(initial);
         writer.Flush();
         return buffer.WrittenSpan.ToArray();
     }
@@ -64,6 +74,7 @@ readonly record struct ObjectBirth(ObjectName Name, string ApiVersion)
             IsCopy = fields >= FieldsOfCopy && Flag(ref reader),
             IsProvisional = fields >= FieldsOfProvisional && Flag(ref reader),
             IsSinceV3 = fields >= FieldsOfMarked && Flag(ref reader),
+            InitialFields = fields >= FieldsSinceV6 && reader.NextMessagePackType == MessagePackType.Integer ? reader.ReadUInt32() : null,
         };
     }
 

@@ -20,7 +20,6 @@ static class ObjectRules
         if (name.Namespace.Length > Limits.Label) return Invalid("metadata.namespace", $"is longer than {Limits.Label}");
         if (fields.Length > Limits.Cells)
             return new Refused(RefusedBecause.TooLarge, $"{name} has {fields.Length} fields, at most {Limits.Cells}");
-        var bytes = 0L;
         var paths = new HashSet<string>(StringComparer.Ordinal);
         foreach (var field in fields)
         {
@@ -29,10 +28,9 @@ static class ObjectRules
                 return Invalid($"{field.Path[..Limits.Label]}…",
                     $"has a name of {field.Path.Length} characters, at most {RowCodec.FieldMost}");
             if (!paths.Add(field.Path)) return Invalid(field.Path, "appears twice");
-            bytes += field.Weight;
         }
-        if (bytes > Limits.ObjectBytes)
-            return new Refused(RefusedBecause.TooLarge, $"{name} takes {bytes} bytes, at most {Limits.ObjectBytes}");
+        var (bytes, maxBytes) = PackedData.SizeOf(name.Kind, fields);
+        if (bytes > maxBytes) return new Refused(RefusedBecause.TooLarge, $"{name} takes {bytes} bytes, at most {maxBytes}");
         ReadOnlyMemory<byte> Read(string path) => Json(fields, path);
         var kind = ObjectKinds.Of(name);
         if (kind.Validate(name, Read) is { } problem) return Invalid(problem.Field, problem.Message);

@@ -17,9 +17,10 @@ readonly record struct OwnerReference(Uid Uid, string? PodName, bool Blocks)
         var found = ImmutableArray.CreateBuilder<OwnerReference>();
         foreach (var one in references.EnumerateArray())
         {
-            if (JsonTexts.Text(one, "uid") is not { } text || Uid.TryParse(text) is not { } uid) continue;
-            if (found.Any(other => other.Uid == uid)) continue;
             var isPod = JsonTexts.Text(one, "kind") == PodKind.Kind && JsonTexts.Text(one, "apiVersion") == "v1";
+            var text = JsonTexts.Text(one, "uid") ?? "";
+            if ((isPod ? Uid.TryParseBits(text) : Uid.TryParse(text)) is not { } uid) continue;
+            if (found.Any(other => other.Uid == uid)) continue;
             found.Add(new(uid, isPod ? JsonTexts.Text(one, "name") ?? "" : null, JsonTexts.IsTrue(one, "blockOwnerDeletion")));
         }
         return found.ToImmutable();

@@ -16,7 +16,7 @@ sealed class PodLabels(SlotSet<PodId> slots) : ITableObserver
         if (after is null || ObjectKinds.WorkloadOf(after.Workload) is not { } kind) return;
         var given = after.Template.Labels;
         if (last is not { } known || !known.Pod.IsLike(after.Id) || !ReferenceEquals(known.OfTemplate, given))
-            last = known = (after.Id, given, given.With(kind.SharedLabelsOf(after.Workload, after.Id)));
+            last = known = (after.Id, given, given.With(kind.SharedLabelsOf(after.Workload, after.ShownOwnerUid, after.Id)));
         after.InitialLabels = known.Shared.With(kind.OwnLabelsOf(after.Workload, after.Id, after.Template));
         after.Edits = edits.GetValueOrDefault(after.Id);
     }

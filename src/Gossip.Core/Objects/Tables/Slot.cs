@@ -29,6 +29,12 @@ sealed class Slot
     /// <inheritdoc cref="ObjectBirth.IsSinceV3"/>
     internal bool IsSinceV3 { get; init; }
 
+    /// <summary>Of its workload: <see cref="ObjectBirth.IsSinceV6"/>.</summary>
+    internal bool IsSinceV6 { get; init; }
+
+    /// <summary>Its workload's <c>metadata.uid</c>.</summary>
+    internal string ShownOwnerUid => Id.Workload.Shown(IsSinceV6);
+
     public required PodTemplate Template { get; init; }
 
     /// <summary>Of an instance's pod: its key and argument, which never change for one pod. Null for others.</summary>

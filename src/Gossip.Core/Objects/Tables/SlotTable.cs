@@ -47,6 +47,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
         Runs = new SlotRuns(this, members);
         priorities = new PriorityBook(catalog);
         facts = new FactsBook(slots);
+        Forms = new ObjectForms(members);
         Ownership = new OwnershipBook(tables, catalog, slots, facts, members, new PodOwners(slots, byName, nodes, members));
         garbage = new Garbage(tables, catalog, facts, new PodOwners(slots, byName, nodes, members), Ownership);
     }
@@ -119,6 +120,8 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     public IEnumerable<Uid> Removable(Instant now) => garbage.IsEmpty ? [] : Unneeded(now); // a turn without garbage allocates nothing
     internal Garbage Garbage => garbage;
     internal OwnershipBook Ownership { get; }
+
+    internal ObjectForms Forms { get; }
 
     internal InstanceIndex Instances => field ??= new(catalog, slots, Add, (slot, now) => SetDesired(slot, false, now));
 
@@ -325,8 +328,16 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     internal void Add(CatalogObject workload, PodId pod, PodTemplate template, Now now, Instance? instance = null)
     {
         var home = ObjectKinds.WorkloadOf(workload.Name) is { IsOnEveryNode: true } ? pod.Key.Node : default(NodeId?);
-        var (name, isSinceV3) = (workload.Name, workload.Birth.IsSinceV3);
-        var slot = new Slot { Id = pod, Workload = name, IsSinceV3 = isSinceV3, Template = template, IsDesired = true, Home = home };
+        var slot = new Slot
+        {
+            Id = pod,
+            Workload = workload.Name,
+            IsSinceV3 = workload.Birth.IsSinceV3,
+            IsSinceV6 = workload.Birth.IsSinceV6,
+            Template = template,
+            IsDesired = true,
+            Home = home,
+        };
         var replaced = Find(slot.Id);
         slot.Instance = instance ?? replaced?.Instance;
         if (replaced is not null)

@@ -19,6 +19,9 @@ sealed record StrongObject(Uid Uid, Stamp CreatedAt, string ApiVersion, Uid Pare
 {
     const int Head = 7;
 
+    /// <summary>0 if it was last written by a release before 0.6, which shows 1 for ever.</summary>
+    public uint Generation { get; init; }
+
     public ReadOnlyMemory<byte> Json(string path) => ObjectRules.Json(Fields, path);
 
     public byte[] ToBytes()
@@ -32,7 +35,7 @@ sealed record StrongObject(Uid Uid, Stamp CreatedAt, string ApiVersion, Uid Pare
         writer.Write(ApiVersion);
         writer.Write(Parent.Birth.Writer.Value);
         writer.Write(Parent.Birth.Seq);
-        writer.Write(0); // for what may come
+        writer.Write(Generation);
         writer.WriteArrayHeader(Fields.Length * 2);
         foreach (var field in Fields)
         {
@@ -53,12 +56,12 @@ sealed record StrongObject(Uid Uid, Stamp CreatedAt, string ApiVersion, Uid Pare
             var (uid, createdAt) = (new Uid(reader.ReadUInt64(), reader.ReadUInt64()), new Stamp(reader.ReadUInt64()));
             var (apiVersion, parent) = (
                 Codec.ReadText(ref reader, Limits.Name, "strong.apiVersion"), new Uid(reader.ReadUInt64(), reader.ReadUInt64()));
-            Unknown.Skip(ref reader);
+            var generation = reader.ReadUInt32();
             var fields = ImmutableArray.CreateBuilder<ObjectField>();
             for (var left = Codec.ReadCount(ref reader, Limits.Cells * 2, "strong.fields") / 2; left > 0; left--)
                 fields.Add(new ObjectField(
                     Codec.ReadText(ref reader, RowCodec.FieldMost, "strong.field"), WireBytes.Read(ref reader, Limits.ObjectBytes)));
-            return new StrongObject(uid, createdAt, apiVersion, parent, fields.DrainToImmutable());
+            return new StrongObject(uid, createdAt, apiVersion, parent, fields.DrainToImmutable()) { Generation = generation };
         }
         catch (Exception foreign) when (Codec.IsMalformed(foreign))
         {

@@ -17,8 +17,8 @@ static class ClaimEvents
         var wasLost = change.Before is { } before && ClaimFiles.StateIn(before, NodeId.Of(binding.Node)) == FilesState.Lost;
         var why = ClaimFiles.WhyLost(claim);
         if (wasLost == why is not null) return;
-        if (why is not null) events.Note(claim.Name, claim.Uid.ToString(), true, PodReasons.VolumeLost, why, at);
-        else events.Note(claim.Name, claim.Uid.ToString(), false, "VolumeFound", $"its files are on node {binding.Node} again", at);
+        if (why is not null) events.Note(claim.Name, claim.ShownUid, true, PodReasons.VolumeLost, why, at);
+        else events.Note(claim.Name, claim.ShownUid, false, "VolumeFound", $"its files are on node {binding.Node} again", at);
     }
 
     static void NoteSubstitute(CatalogObject claim, Catalog objects, EventLog events, WallTime at)
@@ -27,6 +27,6 @@ static class ClaimEvents
         var terms = ClaimTerms.Read(claim.Json).OrDefault(ClaimBook.DefaultClassIn(objects));
         var its = terms.Class is { } named ? objects.Find(StorageClassKind.NameOf(named)) : null;
         if (LocalClaims.WhySubstitute(terms, its is null ? null : StorageClassKind.ProvisionerOf(its.Json)) is { } why)
-            events.Note(claim.Name, claim.Uid.ToString(), true, "LocalVolume", why, at);
+            events.Note(claim.Name, claim.ShownUid, true, "LocalVolume", why, at);
     }
 }

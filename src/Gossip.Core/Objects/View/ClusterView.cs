@@ -88,7 +88,7 @@ public sealed record NodeView(
 }
 
 /// <summary>A desired object with its cells as the user sent them.</summary>
-/// <param name="Generation">Sum over the spec cells.</param>
+/// <param name="Generation">Rises with each change of its desired state.</param>
 /// <param name="Fields">In ordinal order of path; null cells left out.</param>
 /// <param name="Deletion">Null while nobody deletes it.</param>
 /// <param name="NameConflict">An object of the same name, made in another partition, counts instead.</param>
@@ -102,6 +102,12 @@ public sealed record ObjectView(
 
     /// <summary>Of an object that the voters decide on: the version of its register, the same on every node. 0 for others.</summary>
     internal uint Count { get; init; }
+
+    /// <inheritdoc cref="Tables.ObjectBirth.IsSinceV6"/>
+    internal bool IsSinceV6 { get; init; }
+
+    /// <summary>Its <c>metadata.uid</c>. That of a strong object is random as it is.</summary>
+    internal string ShownUid => Uid.Shown(IsSinceV6 && Count == 0);
 
     /// <summary>The same on every node, unlike <see cref="Version"/>: <see cref="View.SharedVersion"/>. 0 for a strong object.</summary>
     internal ulong SharedVersion { get; init; }
@@ -168,9 +174,9 @@ public sealed record ObjectView(
 }
 
 /// <summary>A workload that controls what it did not create.</summary>
-sealed record Adopter(ObjectName Name, Uid Uid)
+sealed record Adopter(ObjectName Name, Uid Uid, string ShownUid)
 {
-    public static Adopter? Of(CatalogObject? workload) => workload is null ? null : new(workload.Name, workload.Uid);
+    public static Adopter? Of(CatalogObject? workload) => workload is null ? null : new(workload.Name, workload.Uid, workload.ShownUid);
 }
 
 /// <summary>How a Job does, beside what its pods show.</summary>
@@ -229,6 +235,12 @@ public sealed record PodView(
 {
     /// <summary>The name without the suffix of its run. It stays when the pod is replaced.</summary>
     internal string SlotName { get => field ?? Name; init; }
+
+    /// <inheritdoc cref="Slot.IsSinceV6"/>
+    internal bool IsOwnerSinceV6 { get; init; }
+
+    /// <inheritdoc cref="Slot.ShownOwnerUid"/>
+    internal string ShownOwnerUid => OwnerUid.Shown(IsOwnerSinceV6);
 
     /// <summary>The slot's other runs that have not ended. Clients see each as a pod of its own.</summary>
     internal ImmutableArray<OtherRun> Others { get; init; } = [];

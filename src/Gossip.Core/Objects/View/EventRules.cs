@@ -52,13 +52,13 @@ static class EventRules
             case RowKind.Object:
                 if (slots.Objects.Find(change.Uid) is not { } changed) break;
                 if (changed.Spec is { Problem.Length: > 0 } spec)
-                    events.Note(changed.Name, changed.Uid.ToString(), true, "InvalidTemplate", $"{spec.Field}: {spec.Problem}", at);
+                    events.Note(changed.Name, changed.ShownUid, true, "InvalidTemplate", $"{spec.Field}: {spec.Problem}", at);
                 if (changed.NameConflict)
                     events.Note(
-                        changed.Name, changed.Uid.ToString(), true, "NameConflict",
+                        changed.Name, changed.ShownUid, true, "NameConflict",
                         "another node created an object with this name, which takes precedence", at);
                 if (change.Before is { } before && WriteConflict.Of(changed.Row) is { } conflict && conflict != WriteConflict.Of(before))
-                    events.Note(changed.Name, changed.Uid.ToString(), true, WriteConflict.Reason, conflict.Message, at);
+                    events.Note(changed.Name, changed.ShownUid, true, WriteConflict.Reason, conflict.Message, at);
                 NoteOverload(changed, events, at);
                 if (change.Before is null) NoteWhatCameBefore(changed, slots, nodeName, events, at);
                 break;
@@ -112,7 +112,7 @@ static class EventRules
         var node = nodeName(admission.Node);
         var hasMoveFailed = after?.Status.Reason == PodReasons.MoveFailed && before?.Status.Reason != PodReasons.MoveFailed;
         if (hasMoveFailed && slots.Objects.Find(admission.Run.Pod.Workload) is { } workload) // the pod itself is gone in a moment
-            events.Note(workload.Name, workload.Uid.ToString(), true, PodReasons.MoveFailed, $"On {node}: {after!.Status.Message}", at);
+            events.Note(workload.Name, workload.ShownUid, true, PodReasons.MoveFailed, $"On {node}: {after!.Status.Message}", at);
         // A placement is an event, and so is the first note or start of a run.
         var isNew = before is null
             || (before.Status.Containers.IsEmpty && after?.Status is { Notes.IsEmpty: false } or { Phase: PodPhase.Running });

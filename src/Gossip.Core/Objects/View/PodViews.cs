@@ -157,6 +157,7 @@ sealed class PodViews(SlotTable slots, IMemberList members, Func<Slot, bool>? in
             standing is null && !slot.Succeeded ? Shared(Pending(slot, gang)) : "", slot.Summary, slot.Admissions)
         {
             SlotName = name,
+            IsOwnerSinceV6 = slot.IsSinceV6,
             Others = slots.Runs.Beside(slot, standing),
             Gang = gang?.ToString() ?? "",
             Priority = standing?.Priority ?? slots.PriorityOf(slot),

@@ -15,7 +15,7 @@ static class RolloutEvents
         if (Rollout.Read(cell) is not { } now || PodFacts.ReadPod(row) is not { } whole) return;
         if (slots.Objects.Find(whole.Workload) is not { } workload) return;
         var before = Rollout.Read(change.Before?[Fields.Rollout]);
-        var uid = workload.Uid.ToString();
+        var uid = workload.ShownUid;
         foreach (var (template, keys) in now.Steps)
         {
             var was = before?.Steps.FirstOrDefault(step => step.Template == template).Keys is { IsDefault: false } known ? known.Length : 0;

@@ -139,7 +139,11 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
     /// <summary>What a register has.</summary>
     /// <param name="version">To a reader who compares it with others of one source.</param>
     public static ObjectView View(ObjectName name, StrongObject strong, uint count, ulong version) =>
-        new(strong.Uid, name, strong.ApiVersion, strong.CreatedAt, 1, version, null, false, strong.Fields) { Count = count };
+        new(strong.Uid, name, strong.ApiVersion, strong.CreatedAt, Math.Max(1, strong.Generation), version, null, false, strong.Fields)
+        {
+            Count = count,
+            IsSinceV6 = strong.Generation > 0,
+        };
 
     /// <summary>What pods show of an object, although its change touches none of their slots.</summary>
     void NoteObject(in RowChange change)
@@ -178,25 +182,15 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
             },
         };
 
-    /// <summary>A custom resource need not have a spec. Its controller skips changes that leave the generation as it is.</summary>
-    static bool IsDesiredState(ObjectName name, string field) => field.StartsWith("spec.", StringComparison.Ordinal)
-        || name.Kind.Contains('.') && !ObjectRules.IsReserved(field) && field.Split('.')[0] is not ("metadata" or "managed" or "status");
-
     /// <summary>An object as readers see it: without the cells that are Gossip's own.</summary>
     /// <param name="slots">Null to leave out a Job's counts.</param>
     public static ObjectView View(CatalogObject held, SlotTable? slots = null)
     {
         if (held.Strong is { } strong) return View(held.Name, strong, held.Count, held.Version) with { NameConflict = held.NameConflict };
         var fields = ImmutableArray.CreateBuilder<ObjectField>(held.Row.Count);
-        var generation = held.IsDeleting ? 1UL : 0UL; // controllers that skip other changes must see a deletion
-        var forgotten = 0U;
         foreach (var cell in held.Row)
-        {
-            if (IsDesiredState(held.Name, cell.Field)) generation += cell.Generation;
-            else if (held.Name.Kind.Contains('.') && ForgottenKeys.IsCell(cell.Field)) forgotten = Math.Max(forgotten, cell.Generation);
             if (!ObjectRules.IsReserved(cell.Field) && held.ValueOf(cell) is { IsEmpty: false } json)
                 fields.Add(new ObjectField(cell.Field, json));
-        }
         if (ClaimBinding.Of(held) is { } binding)
         {
             fields.RemoveAll(field => field.Path == Fields.Annotations);
@@ -204,10 +198,11 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
             fields.Sort((one, other) => string.CompareOrdinal(one.Path, other.Path));
         }
         return new ObjectView(
-            held.Uid, held.Name, held.Birth.ApiVersion, held.CreatedAt, generation + forgotten, held.Version, held.Deletion,
+            held.Uid, held.Name, held.Birth.ApiVersion, held.CreatedAt, Generations.Of(held), held.Version, held.Deletion,
             held.NameConflict, fields.DrainToImmutable())
         {
             SharedVersion = SharedVersion.Of(held.Row),
+            IsSinceV6 = held.Birth.IsSinceV6,
             Revisions = held.Revisions.IsEmpty
                 ? []
                 : [.. held.Revisions.Select(one =>

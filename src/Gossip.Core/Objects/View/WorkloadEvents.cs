@@ -19,17 +19,17 @@ sealed class WorkloadEvents(SlotTable slots, EventLog events)
         if (change.Kind != RowKind.Slot || PodFacts.ReadPod(row) is not { } pod || pod.Key != SlotKey.Whole) return;
         if (slots.Objects.Find(pod.Workload) is not { } about) return;
         if (ControllerEvent.Read(Changed(change, Fields.Event)) is { } reported)
-            events.Note(about.Name, about.Uid.ToString(), reported.IsWarning, reported.Reason, reported.Message, at);
+            events.Note(about.Name, about.ShownUid, reported.IsWarning, reported.Reason, reported.Message, at);
         if (Changed(change, SleepState.Field) is { } sleep) NoteSleep(about, change.Before?[SleepState.Field], sleep, at);
         if (JobEnd.Read(Changed(change, Fields.Ended)) is not { } end) return;
         var (reason, message) = end.Failure.Length > 0 ? (end.Failure, end.Message) : ("Completed", "Job completed");
-        events.Note(about.Name, about.Uid.ToString(), end.Failure.Length > 0, reason, message, end.At);
+        events.Note(about.Name, about.ShownUid, end.Failure.Length > 0, reason, message, end.At);
     }
 
     void NoteSleep(CatalogObject workload, Cell? before, Cell after, WallTime at)
     {
         var state = SleepState.Read(after);
-        var uid = workload.Uid.ToString();
+        var uid = workload.ShownUid;
         if (state.Obstacle.Length > 0) events.Note(workload.Name, uid, true, "StaysAwake", $"Stays awake: {state.Obstacle}", at);
         else if (state.Phase == SleepPhase.Asleep) events.Note(workload.Name, uid, false, "Asleep", "Stopped its idle pods", at);
         else if (SleepState.Read(before).Phase == SleepPhase.Asleep) events.Note(workload.Name, uid, false, "Woke", "Starts its pods", at);
@@ -41,7 +41,7 @@ sealed class WorkloadEvents(SlotTable slots, EventLog events)
         if (slots.Find(pod) is not { Forbidden: { } why } slot || ReferenceEquals(why, lastForbidden)) return;
         lastForbidden = why;
         var message = $"Error creating: pods \"{slot.Name}\" {PendingReason.Forbidden}{why}";
-        events.Note(slot.Workload, pod.Workload.ToString(), true, "FailedCreate", message, at);
+        events.Note(slot.Workload, slot.ShownOwnerUid, true, "FailedCreate", message, at);
         if (ObjectKinds.Of(slot.Workload) is not DeploymentKind) return;
         var name = string.Create(CultureInfo.InvariantCulture, $"{slot.Workload.Name}-{(uint)(pod.Template >> 32):x8}");
         var uid = StableHash.GuidText(Keepership.PointOf(pod.Workload), pod.Template);
@@ -52,8 +52,8 @@ sealed class WorkloadEvents(SlotTable slots, EventLog events)
     {
         if (Changed(change, JobTerms.SuspendField) is null || slots.Objects.Find(change.Uid) is not { } job) return;
         if (ObjectKinds.Of(job.Name) is not JobKind) return;
-        if (JobPods.StartOf(job) is null) events.Note(job.Name, job.Uid.ToString(), false, "Suspended", "Job suspended", at);
-        else if (change.Before is not null) events.Note(job.Name, job.Uid.ToString(), false, "Resumed", "Job resumed", at);
+        if (JobPods.StartOf(job) is null) events.Note(job.Name, job.ShownUid, false, "Suspended", "Job suspended", at);
+        else if (change.Before is not null) events.Note(job.Name, job.ShownUid, false, "Resumed", "Job resumed", at);
     }
 
     static Cell? Changed(in RowChange change, string field) =>

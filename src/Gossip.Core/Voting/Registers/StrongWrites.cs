@@ -100,13 +100,14 @@ static class StrongWrites
             case DeleteObject { IfVersion: not 0 } delete when delete.IfVersion != now.Version:
                 return (now, Changed(name, delete.IfVersion, now));
             case CreateObject create:
-                var made = new StrongObject(new Uid(change, now.Version + 1), at, create.ApiVersion, parent, Whole(create.Fields));
+                var uid = new Uid(change, StableHash.Mix(change, now.Version) % CausalContext.SeqMost);
+                var made = new StrongObject(uid, at, create.ApiVersion, parent, Whole(create.Fields)) { Generation = 1 };
                 return Store(name, made, now, change);
             case ReplaceObject replace:
                 var next = held! with { Fields = Whole(replace.Fields) };
-                return next.ToBytes().AsSpan().SequenceEqual(now.Value.Span)
-                    ? (now, Shown(name, held!, now))
-                    : Store(name, next, now, change);
+                if (next.ToBytes().AsSpan().SequenceEqual(now.Value.Span)) return (now, Shown(name, held!, now));
+                if (replace.RaisesGeneration) next = next with { Generation = Math.Max(1, next.Generation) + 1 };
+                return Store(name, next, now, change);
             case DeleteObject:
                 return (new RegisterState(now.Version + 1, change, default), new Deleted(name));
             default:

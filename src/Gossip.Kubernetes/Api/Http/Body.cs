@@ -9,8 +9,8 @@ namespace Gossip.Kubernetes.Api.Http;
 /// <summary>Takes a request's body, bounded before it is read.</summary>
 static class Body
 {
-    /// <summary>An object of the greatest size, and what a client sends around it (status, managed fields, spaces).</summary>
-    public const int Max = Limits.ObjectBytes + (64 << 10);
+    /// <summary>As in Kubernetes. The 1 MiB of a Secret or ConfigMap takes more as base64, or with escapes.</summary>
+    public const int Max = 3 << 20;
 
     /// <summary>The body; or an answer that refuses it.</summary>
     public static async Task<(ReadOnlyMemory<byte> Bytes, ApiAnswer? Refused)> ReadAsync(HttpRequest request)

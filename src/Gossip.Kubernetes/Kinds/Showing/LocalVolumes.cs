@@ -15,7 +15,7 @@ static class LocalVolumes
 {
     public const string Prefix = "pvc-", ProvisionedBy = "pv.kubernetes.io/provisioned-by";
 
-    public static string NameOf(ObjectView claim) => Prefix + claim.Uid;
+    public static string NameOf(ObjectView claim) => Prefix + claim.ShownUid;
 
     public static bool HasOne(ObjectView claim) =>
         claim is { Name.Kind: Core.Kinds.PersistentVolumeClaimKind.Kind, NameConflict: false, Volume: "" }
@@ -24,7 +24,7 @@ static class LocalVolumes
     /// <summary>Null if no claim has a local volume of that name.</summary>
     public static ObjectView? ClaimOf(string volume, ClusterIndex cluster) =>
         volume.StartsWith(Prefix, StringComparison.Ordinal) && Uid.TryParse(volume[Prefix.Length..]) is { } uid
-        && cluster.Object(uid) is { } claim && HasOne(claim) ? claim : null;
+        && cluster.Object(uid) is { } claim && HasOne(claim) && NameOf(claim) == volume ? claim : null;
 
     /// <param name="root">The volume's kind and name.</param>
     public static JsonObject Show(JsonObject root, ObjectView claim, ClusterIndex cluster)
@@ -46,7 +46,7 @@ static class LocalVolumes
                 ["kind"] = claim.Name.Kind,
                 ["namespace"] = claim.Name.Namespace,
                 ["name"] = claim.Name.Name,
-                ["uid"] = claim.Uid.ToString(),
+                ["uid"] = claim.ShownUid,
             },
             // Not `local`, which needs an absolute path: only its own node knows where the data directory is.
             ["csi"] = new JsonObject

@@ -17,7 +17,7 @@ static class OwnerReferences
             ? workload.OwnerOf(pod)
             // kubectl drains no pod that lacks a controller.
             : pod.Owner.Kind == Core.Kinds.InstanceSetKind.Kind
-            ? ShownObject.OwnerReference(Core.Kinds.InstanceSetKind.ApiVersion, "InstanceSet", pod.Owner.Name, $"{pod.OwnerUid}")
+            ? ShownObject.OwnerReference(Core.Kinds.InstanceSetKind.ApiVersion, "InstanceSet", pod.Owner.Name, pod.ShownOwnerUid)
             : Of(pod.Adopter);
 
     public static void Show(JsonObject metadata, PodView pod)
@@ -33,7 +33,7 @@ static class OwnerReferences
     public static bool TakeOut(JsonObject root, Adopter? adopter)
     {
         if (adopter is null || root["metadata"] is not JsonObject metadata || metadata[Field] is not JsonArray owners) return false;
-        var isChanged = owners.RemoveAll(owner => owner.Below("uid").AsText() == adopter.Uid.ToString()) > 0;
+        var isChanged = owners.RemoveAll(owner => owner.Below("uid").AsText() == adopter.ShownUid) > 0;
         if (owners.Count == 0) metadata.Remove(Field);
         return isChanged;
     }
@@ -65,7 +65,7 @@ static class OwnerReferences
             : default(ReadOnlyMemory<byte>);
 
     static JsonObject? Of(Adopter? adopter) => adopter is null ? null
-        : ShownObject.OwnerReference(ServedKinds.Of(adopter.Name.Kind)!.ApiVersion, adopter.Name.Kind, adopter.Name.Name, $"{adopter.Uid}");
+        : ShownObject.OwnerReference(ServedKinds.Of(adopter.Name.Kind)!.ApiVersion, adopter.Name.Kind, adopter.Name.Name, adopter.ShownUid);
 
     static void Add(JsonObject metadata, JsonObject? controller)
     {

@@ -30,9 +30,9 @@ static class ShownObject
     {
         var root = ManifestMapper.ToJson(held);
         var metadata = (JsonObject)root["metadata"]!;
-        metadata["uid"] = held.Uid.ToString();
+        metadata["uid"] = held.ShownUid;
         metadata["resourceVersion"] = Text(held.Version);
-        metadata["generation"] = held.Generation;
+        if (KindGenerations.IsShown(held)) metadata["generation"] = held.Generation;
         metadata["creationTimestamp"] = ShownTime.Of(held.CreatedAt.UnixMilliseconds);
         if (held.Deletion is { } deletion) Tell(deletion, metadata);
         return root;

@@ -23,13 +23,13 @@ static class ShownToken
         if (AccountOf(secret) is not { } account || cluster.Credentials is not { } credentials) return root;
         var held = cluster.Find(new ObjectName(Accounts.Kind, secret.Name.Namespace, account));
         if ((held is null && account != Accounts.Default) || root.Below("data", TokenSecret.TokenKey).AsText().Length > 0) return root;
-        var token = credentials.SignForSecret(secret.Name, secret.Uid, account, held?.Uid.ToString() ?? "");
+        var token = credentials.SignForSecret(secret.Name, secret.Uid, account, held?.ShownUid ?? "");
         var (data, annotations) = (root["data"] ??= new JsonObject(), root["metadata"]!["annotations"]!);
         data[ApiAccess.AuthorityKey] = Convert.ToBase64String(credentials.Authority.Span);
         data[TokenSecret.NamespaceKey] = Convert.ToBase64String(Encoding.UTF8.GetBytes(secret.Name.Namespace));
         data[TokenSecret.TokenKey] = Convert.ToBase64String(Encoding.UTF8.GetBytes(token));
         annotations[Marker] = "true";
-        if (held is not null) annotations[TokenSecret.UidAnnotation] = held.Uid.ToString();
+        if (held is not null) annotations[TokenSecret.UidAnnotation] = held.ShownUid;
         return root;
     }
 

@@ -1,4 +1,7 @@
 using System.Globalization;
+using System.Text;
+using System.Text.Json.Nodes;
+using Gossip.Core.Tables;
 using Gossip.Core.Wire;
 using Gossip.Kubernetes.Kinds;
 
@@ -10,12 +13,24 @@ sealed class ObjectSizeRule : ManifestRule
     public override void Check(Manifest manifest, ServedKind kind, Findings findings)
     {
         var fields = manifest.Fields;
-        var size = fields.Sum(field => field.Weight);
-        if (size > Limits.ObjectBytes)
+        var (size, maxSize) = PackedData.SizeOf(kind.TableKind, fields);
+        if (size > maxSize)
             findings.Fault("", manifest.Root, FaultReason.TooLarge, string.Create(CultureInfo.InvariantCulture,
-                $"is {size} bytes, more than {Limits.ObjectBytes}: make it smaller, or split it"));
+                $"is {size} bytes, more than {maxSize}: make it smaller, or split it"));
+        else if (kind is SecretKind or ConfigMapKind && DataBytes(manifest.Root, kind) is > Limits.ObjectBytes and var data)
+            findings.Fault("data", manifest.Root, FaultReason.TooLarge, string.Create(CultureInfo.InvariantCulture,
+                $"has {data} bytes, more than {Limits.ObjectBytes}: make it smaller, or split it"));
         if (fields.Length > Limits.Cells)
             findings.Fault("", manifest.Root, FaultReason.TooLarge, string.Create(CultureInfo.InvariantCulture,
                 $"has {fields.Length} first-level fields, more than {Limits.Cells}: split it into several objects"));
+    }
+
+    /// <summary>Kubernetes counts the values, before base64.</summary>
+    static long DataBytes(JsonObject root, ServedKind kind)
+    {
+        var stored = kind.Normalize(root);
+        long BytesOf(string part, bool isBase64) => (stored[part] as JsonObject ?? []).Select(pair => pair.Value.AsText())
+            .Sum(text => isBase64 ? Base64.TryRead(text)?.Length ?? 0L : Encoding.UTF8.GetByteCount(text));
+        return BytesOf("data", isBase64: kind is SecretKind) + BytesOf("binaryData", isBase64: true);
     }
 }

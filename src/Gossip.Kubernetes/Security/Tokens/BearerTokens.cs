@@ -43,7 +43,7 @@ sealed class BearerTokens(ApiSecurity security, ClusterAccess cluster)
         if (now < read.IssuedAt - Authorities.Skew) return (null, $"the token is not accepted: it is not valid before {read.IssuedAt:u}");
         if (!read.IsFor(audience))
             return (null, $"the token is not accepted: it is for {string.Join(", ", read.Audiences)}, not for {audience}");
-        if (WhyGone(read, await cluster.LookAsync(ct)) is { } why) return (null, $"the token is not accepted: {why}");
+        if (await WhyGoneAsync(read, ct) is { } why) return (null, $"the token is not accepted: {why}");
         var name = Caller.ServiceAccountName(read.Namespace, read.Account);
         var who = Caller.Known(name, Caller.GroupsOfServiceAccount(name)) with { Uid = read.AccountUid };
         if (read.Pod.Length > 0) who = who with { Extra = who.Extra.Add(PodName, read.Pod).Add(PodUid, read.PodUid) };
@@ -54,12 +54,22 @@ sealed class BearerTokens(ApiSecurity security, ClusterAccess cluster)
         return (who, "");
     }
 
+    /// <summary>The token may be for objects that were created through another node a moment ago.</summary>
+    async Task<string?> WhyGoneAsync(AccountToken token, CancellationToken ct)
+    {
+        if (WhyGone(token, await cluster.LookAsync(ct)) is null) return null;
+        await cluster.RefreshAsync(NamespaceKind.Instance.Name("", token.Namespace), ct);
+        if (token.Secret.Length > 0) await cluster.RefreshAsync(SecretKind.Instance.Name(token.Namespace, token.Secret), ct);
+        if (token.Pod.Length > 0) await cluster.RefreshAsync(PodKind.Instance.Name(token.Namespace, token.Pod), ct);
+        return WhyGone(token, await cluster.RefreshAsync(ServiceAccountKind.Instance.Name(token.Namespace, token.Account), ct));
+    }
+
     static string? WhyGone(AccountToken token, ClusterIndex cluster)
     {
         if (!ServiceAccountKind.IsThere(token.Namespace, token.Account, cluster) || !cluster.HasNamespace(token.Namespace))
             return $"there is no service account {token.Namespace}/{token.Account}";
         var account = cluster.Find(ServiceAccountKind.Instance.Name(token.Namespace, token.Account));
-        if (token.AccountUid.Length > 0 && account?.Uid.ToString() != token.AccountUid)
+        if (token.AccountUid.Length > 0 && account?.ShownUid != token.AccountUid)
             return $"the service account {token.Namespace}/{token.Account} was deleted and recreated";
         var secret = token.Secret.Length > 0 ? cluster.Find(SecretKind.Instance.Name(token.Namespace, token.Secret)) : null;
         if (token.Secret.Length > 0 && (secret is not { Deleting: false } || secret.Uid.ToString() != token.SecretUid))

@@ -26,6 +26,8 @@ static class TokenRequests
         if (set.Manifests is not [{ Root: var request }]) return Statuses.BadRequest("the body must be one TokenRequest");
         request = await SubresourceAdmission.CreateAsync(call, request, dryRun: false);
         var cluster = await call.Cluster.LookAsync(call.Gone);
+        if (!cluster.HasNamespace(path.Namespace))
+            cluster = await call.Cluster.RefreshAsync(NamespaceKind.Instance.Name("", path.Namespace), call.Gone);
         if (!ServiceAccountKind.IsThere(path.Namespace, path.Name, cluster)) return Statuses.NotFound(kind, path.Name);
         var bound = request.Below("spec", "boundObjectRef");
         var pod = bound is null ? null : Find(cluster.View, path.Namespace, bound);
@@ -37,7 +39,7 @@ static class TokenRequests
         string[] audiences = [.. (request.Below("spec", "audiences") as JsonArray ?? []).Select(one => one.AsText())];
         var now = call.Cluster.Clock.GetUtcNow();
         var token = new AccountToken(
-            path.Namespace, path.Name, cluster.Find(path.Kind.Name(path.Namespace, path.Name))?.Uid.ToString() ?? "", pod?.Name ?? "",
+            path.Namespace, path.Name, cluster.Find(path.Kind.Name(path.Namespace, path.Name))?.ShownUid ?? "", pod?.Name ?? "",
             pod?.Uid ?? "", audiences.Length > 0 ? audiences : [AccountToken.Api], now, now + life);
         request["status"] = new JsonObject
         {

@@ -97,7 +97,7 @@ static class DeclaredServices
             ["apiVersion"] = deployment.ApiVersion,
             ["kind"] = deployment.Name.Kind,
             ["name"] = deployment.Name.Name,
-            ["uid"] = deployment.Uid.ToString(),
+            ["uid"] = deployment.ShownUid,
         })),
         Field(Fields.Selector, new JsonObject { ["app"] = deployment.Name.Name }),
         Field(ServiceSpec.PortsField, ports),

@@ -221,7 +221,8 @@ sealed class FakeCluster
             NextEpoch = epoch,
             Others = [.. lingering.Select(run => new OtherRun(run, $"{name}-run1", run.Run.Uid, node!.Member.Name, true, false))],
             InitialLabels = Core.Kinds.ObjectKinds.WorkloadOf(owner.Name) is { } kind
-                ? template.Labels.With(kind.SharedLabelsOf(owner.Name, id)).With(kind.OwnLabelsOf(owner.Name, id, template))
+                ? template.Labels.With(kind.SharedLabelsOf(owner.Name, owner.ShownUid, id))
+                    .With(kind.OwnLabelsOf(owner.Name, id, template))
                 : template.Labels,
         };
     }

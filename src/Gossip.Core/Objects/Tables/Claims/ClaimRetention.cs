@@ -60,11 +60,11 @@ readonly record struct ClaimRetention(Uid Set, bool GoesWithSet, bool GoesWithOr
         List<string> owners = [];
         if (claim is not null && JsonTexts.TryParse(claim.Json(Fields.OwnerReferences)) is { ValueKind: JsonValueKind.Array } named)
             foreach (var owner in named.EnumerateArray())
-                if (JsonTexts.Text(owner, "uid") != Set.ToString()) owners.Add(owner.GetRawText());
+                if (Uid.TryParse(JsonTexts.Text(owner, "uid") ?? "") != Set) owners.Add(owner.GetRawText());
         if (GoesWithSet)
             owners.Add(new JsonObject
             {
-                ["apiVersion"] = set.Birth.ApiVersion, ["kind"] = set.Name.Kind, ["name"] = set.Name.Name, ["uid"] = Set.ToString(),
+                ["apiVersion"] = set.Birth.ApiVersion, ["kind"] = set.Name.Kind, ["name"] = set.Name.Name, ["uid"] = set.ShownUid,
             }.ToJsonString());
         return Encoding.UTF8.GetBytes($"[{string.Join(',', owners)}]");
     }

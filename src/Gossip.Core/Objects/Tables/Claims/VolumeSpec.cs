@@ -22,7 +22,7 @@ sealed record VolumeSpec(
     /// <summary>Its files are on the machine that mounts it: a claim stays where its first pod ran.</summary>
     public bool IsOfMachine => Source is HostPathVolume;
 
-    public bool IsOf(Uid claim) => ClaimUid == claim.ToString();
+    public bool IsOf(Uid claim) => Uid.TryParse(ClaimUid) == claim;
 
     /// <param name="json">The value of a field; empty when the object does not have it.</param>
     /// <param name="faults">Gets what is wrong with it.</param>

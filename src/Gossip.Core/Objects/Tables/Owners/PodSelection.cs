@@ -19,10 +19,10 @@ static class PodSelection
     public static bool Keeps(CatalogObject workload, Slot slot, Labels labels)
     {
         var kind = ObjectKinds.WorkloadOf(workload.Name)!;
-        var added = kind.SharedLabelsOf(workload.Name, slot.Id);
+        var added = kind.SharedLabelsOf(workload.Name, workload.ShownUid, slot.Id);
         if (kind is DeploymentKind && !labels.Contains(added)) return false;
         var selector = kind.RunsToEnd && workload.Json(Fields.Selector).IsEmpty
-            ? new Selector(Labels.Of((JobKind.UidLabel, workload.Uid.ToString())), [])
+            ? new Selector(Labels.Of((JobKind.UidLabel, workload.ShownUid)), [])
             : Of(workload.Json, slot.Template);
         // A selector that never matched the pod says nothing about it.
         return selector is null || !selector.Matches(slot.Template.Labels.With(added)) || selector.Matches(labels);

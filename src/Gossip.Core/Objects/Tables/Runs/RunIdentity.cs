@@ -20,11 +20,11 @@ readonly record struct RunIdentity(PodRun Run, uint Tag)
     public string Uid => StableHash.GuidText(Run.Pod.Hash(), (ulong)Tag << 32 | Run.Epoch.Value);
 
     /// <summary>Zero also for a text that is no uid.</summary>
-    public static uint TagOf(string uid) => (uint)((Primitives.Uid.TryParse(uid)?.Birth.Seq ?? 0) >> 32);
+    public static uint TagOf(string uid) => (uint)((Primitives.Uid.TryParseBits(uid)?.Birth.Seq ?? 0) >> 32);
 
     /// <summary>Whether two uids are of runs of one slot, whose hash is their first half.</summary>
     public static bool AreOfOneSlot(string one, string other) =>
-        Primitives.Uid.TryParse(one) is { } first && first.Birth.Writer == Primitives.Uid.TryParse(other)?.Birth.Writer;
+        Primitives.Uid.TryParseBits(one) is { } first && first.Birth.Writer == Primitives.Uid.TryParseBits(other)?.Birth.Writer;
 
     public string NameIn(string slotName)
     {

@@ -1,0 +1,19 @@
+using Gossip.Core.Membership;
+
+namespace Gossip.Core.Tables;
+
+/// <summary>Whether objects may be written in the forms of release 0.6, which an older node would show differently.</summary>
+sealed class ObjectForms(IMemberList members)
+{
+    /// <summary>A member of an older release, also one that is down or that this node has not met since it started. Null for none.</summary>
+    public Member? OlderNode => members.All.ToArray().Concat(members.Former?.All ?? [])
+        .FirstOrDefault(node => node.State != MemberState.Left && !node.Supports(Protocol.ObjectForms));
+
+    /// <summary>A node that has not joined does not know the releases of the others.</summary>
+    public bool AreCurrent => OlderNode is null && members.Authority.State != AuthorityState.Unjoined;
+
+    /// <summary>Gives a new object <see cref="ObjectBirth.InitialFields"/>, if it may have them.</summary>
+    /// <param name="paths">Of the fields that it is created with.</param>
+    public ObjectBirth Complete(ObjectBirth birth, IEnumerable<string> paths) =>
+        AreCurrent ? birth with { InitialFields = (uint)paths.Count(path => Generations.IsDesiredState(birth.Name, path)) } : birth;
+}

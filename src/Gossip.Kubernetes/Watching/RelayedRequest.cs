@@ -1,0 +1,93 @@
+using System.Buffers.Binary;
+using System.Text.Json.Nodes;
+using Gossip.Kubernetes.Manifests;
+using Gossip.Kubernetes.Security;
+using Gossip.Node.Streams;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace Gossip.Kubernetes.Watching;
+
+/// <summary>
+/// A GET that another node has authenticated and authorized. On the stream between the nodes, the request and the head of the response are
+/// each a length and a JSON object. The response's body follows to the end of the stream.
+/// </summary>
+sealed record RelayedRequest(string Path, string Query, string Accept, Caller Caller)
+{
+    /// <summary>Kestrel takes 8 kB of request line and 32 kB of headers.</summary>
+    const int MaxHeadBytes = 256 << 10;
+
+    public static RelayedRequest Of(HttpContext context) => new(
+        context.Request.Path.Value!, context.Request.QueryString.Value ?? "", context.Request.Headers.Accept.ToString(),
+        context.Features.GetRequiredFeature<Caller>());
+
+    public Task WriteAsync(Stream to, CancellationToken ct) => WriteHeadAsync(to, new JsonObject
+    {
+        ["path"] = Path,
+        ["query"] = Query,
+        ["accept"] = Accept,
+        ["user"] = Caller.ToUserInfo(),
+    }, ct);
+
+    public static async Task<RelayedRequest> ReadAsync(Stream from, CancellationToken ct)
+    {
+        var head = await ReadHeadAsync(from, ct);
+        var groups = (head.Below("user", "groups") as JsonArray ?? []).Select(group => group.AsText());
+        var caller = new Caller(head.Below("user", "username").AsText(), [.. groups]);
+        return new RelayedRequest(head["path"].AsText(), head["query"].AsText(), head["accept"].AsText(), caller);
+    }
+
+    /// <summary>A request to this node's API, whose response goes to the stream.</summary>
+    public HttpContext ToContext(Stream output, CancellationToken ct)
+    {
+        var context = new DefaultHttpContext { RequestAborted = ct };
+        context.Request.Method = HttpMethods.Get;
+        context.Request.Path = new PathString(Path);
+        context.Request.QueryString = new QueryString(Query);
+        context.Request.Headers.Accept = Accept;
+        context.Features.Set(this);
+        context.Features.Set(new HostedCaller(Caller, IsReadOnly: true));
+        context.Features.Set<IHttpResponseBodyFeature>(new StreamResponseBodyFeature(new ResponseBody(context.Response, output)));
+        return context;
+    }
+
+    /// <exception cref="IOException">The stream has ended, or holds something else.</exception>
+    public static async Task<JsonNode> ReadHeadAsync(Stream from, CancellationToken ct)
+    {
+        var prefix = new byte[sizeof(int)];
+        await from.ReadExactlyAsync(prefix, ct);
+        var length = BinaryPrimitives.ReadInt32BigEndian(prefix);
+        if (length is <= 0 or > MaxHeadBytes) throw new IOException($"a relayed request or response has a head of {length} bytes");
+        var json = new byte[length];
+        await from.ReadExactlyAsync(json, ct);
+        return JsonNode.Parse(json)!;
+    }
+
+    static async Task WriteHeadAsync(Stream to, JsonObject head, CancellationToken ct)
+    {
+        var json = JsonBytes.Plain(head);
+        var bytes = new byte[sizeof(int) + json.Length];
+        BinaryPrimitives.WriteInt32BigEndian(bytes, json.Length);
+        json.CopyTo(bytes, sizeof(int));
+        await to.WriteAsync(bytes, ct);
+    }
+
+    /// <summary>Puts the response's head before its first bytes.</summary>
+    sealed class ResponseBody(HttpResponse response, Stream output) : OutputStream
+    {
+        bool hasStarted;
+
+        public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+        {
+            await FlushAsync(cancellationToken);
+            await output.WriteAsync(buffer, cancellationToken);
+        }
+
+        public override async Task FlushAsync(CancellationToken cancellationToken)
+        {
+            if (hasStarted) return;
+            hasStarted = true;
+            await WriteHeadAsync(output, new JsonObject { ["code"] = response.StatusCode, ["type"] = response.ContentType }, cancellationToken);
+        }
+    }
+}

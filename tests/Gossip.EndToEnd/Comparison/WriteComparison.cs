@@ -1,0 +1,144 @@
+using System.Text.Json.Nodes;
+
+namespace Gossip.EndToEnd.Comparison;
+
+/// <summary>An object and where it is written.</summary>
+sealed record ComparedObject(string Collection, JsonObject Manifest)
+{
+    public string Kind => $"{Manifest["kind"]}";
+
+    public string Name => $"{Manifest["metadata"]!["name"]}";
+
+    public string Path => $"{Collection}/{Name}";
+}
+
+/// <summary>
+/// Takes objects through <see cref="WriteSteps"/> on Kubernetes and on Gossip. It compares which writes move the version and the
+/// generation, how the objects read back, and what watchers see.
+/// </summary>
+sealed class WriteComparison(ComparedServer kubernetes, ComparedServer gossip)
+{
+    /// <summary>Each server chooses these itself. Kubernetes runs no controllers here, so it has no status.</summary>
+    static readonly string[] Chosen =
+    [
+        "metadata.uid", "metadata.resourceVersion", "metadata.creationTimestamp", "metadata.managedFields", "status", "spec.clusterIP",
+        "spec.clusterIPs", "spec.ports.nodePort", "spec.healthCheckNodePort", "spec.username", "spec.uid", "spec.groups",
+    ];
+
+    sealed record Outcome(int Code, string Message, bool MovesVersion, bool MovesGeneration, bool Exists);
+
+    readonly Dictionary<(ComparedServer, string), JsonObject> last = [];
+
+    public List<Difference> Differences { get; } = [];
+
+    public int Writes { get; private set; }
+
+    public async Task CompareAsync(ComparedObject[] objects)
+    {
+        foreach (var collection in objects.Select(one => one.Collection).Distinct())
+            foreach (var server in (ComparedServer[])[kubernetes, gossip])
+            {
+                await server.WatchAsync($"watch {collection}", collection, "");
+                await server.WatchAsync($"selected {collection}", collection, $"labelSelector={WriteSteps.SelectedLabel}");
+            }
+        foreach (var one in objects) await CreateAsync(one);
+        await UntilWatchersAreQuietAsync();
+        foreach (var step in WriteSteps.All)
+        {
+            // The times of managed fields have whole seconds, so only a later second shows one that was written again.
+            if (step.Name == "same apply") await Task.Delay(TimeSpan.FromSeconds(1.1));
+            foreach (var one in objects) await CompareAsync(one, step);
+            await UntilWatchersAreQuietAsync();
+        }
+        foreach (var one in objects)
+            foreach (var watch in (string[])["watch", "selected"])
+                Note(one, watch, "sends other events", EventsOf(kubernetes, one, watch), EventsOf(gossip, one, watch));
+    }
+
+    async Task CreateAsync(ComparedObject one)
+    {
+        var (code, theirs) = await kubernetes.SendAsync("POST", one.Collection, one.Manifest);
+        Assert.True(code == 201, $"Kubernetes rejects {one.Path}: {theirs["message"]}");
+        (code, var ours) = await gossip.SendAsync("POST", one.Collection, one.Manifest);
+        Assert.True(code == 201, $"Gossip rejects {one.Path}: {ours["message"]}");
+        var elsewhere = (await gossip.SendAsync("GET", one.Path)).Body["metadata"]!;
+        Note(one, "create", "has another version on each node", $"{ours["metadata"]!["resourceVersion"]}", $"{elsewhere["resourceVersion"]}");
+        var ourText = ours.ToJsonString().Replace($"{ours["metadata"]!["uid"]}", $"{theirs["metadata"]!["uid"]}", StringComparison.Ordinal);
+        foreach (var (field, detail) in Compare(theirs, JsonNode.Parse(ourText), "").DistinctBy(found => found.Field))
+            Differences.Add(new(one.Kind, field, "shows another value", $"{one.Name}: {detail}"));
+    }
+
+    async Task CompareAsync(ComparedObject one, WriteStep step)
+    {
+        var asked = WriteAsync(kubernetes, one, step);
+        var ours = await WriteAsync(gossip, one, step);
+        if (await asked is not { } theirs || ours is null) return;
+        Writes++;
+        if (theirs.Code != ours.Code)
+        {
+            Note(one, step.Name, "gives another code", $"{theirs.Code} {theirs.Message}", $"{ours.Code} {ours.Message}");
+            return;
+        }
+        Note(one, step.Name, ours.Exists ? "keeps the object" : "removes the object", theirs.Exists, ours.Exists);
+        if (!theirs.Exists || !ours.Exists) return;
+        Note(one, step.Name, ours.MovesVersion ? "moves the version" : "keeps the version", theirs.MovesVersion, ours.MovesVersion);
+        var outcome = ours.MovesGeneration ? "moves the generation" : "keeps the generation";
+        Note(one, step.Name, outcome, theirs.MovesGeneration, ours.MovesGeneration);
+    }
+
+    /// <summary>Each write goes to another node than the one before.</summary>
+    async Task<Outcome?> WriteAsync(ComparedServer server, ComparedObject one, WriteStep step)
+    {
+        var (code, read) = await server.SendAsync("GET", one.Path);
+        var before = code == 200 ? last[(server, one.Path)] = read : last[(server, one.Path)];
+        if (step.Body(new WriteInput(one.Manifest, before)) is not { } body) return null;
+        var (written, response) = await server.SendAsync(step.Method, one.Path + step.Below, body, step.Type, isSameServer: true);
+        (code, var after) = await server.SendAsync("GET", one.Path, isSameServer: true);
+        bool Moves(string field) => !JsonNode.DeepEquals(before["metadata"]![field], after["metadata"]?[field]);
+        return new Outcome(written, $"{response["message"]}", Moves("resourceVersion"), Moves("generation"), code == 200);
+    }
+
+    /// <summary>Gossip may make one event of two quick changes. So the next step waits, but not for events that never come.</summary>
+    async Task UntilWatchersAreQuietAsync()
+    {
+        for (var seen = -1; seen != (seen = kubernetes.Events.Length + gossip.Events.Length);) await Task.Delay(150);
+    }
+
+    /// <summary>Without those in which only a status has changed.</summary>
+    static string EventsOf(ComparedServer server, ComparedObject one, string watch)
+    {
+        List<string> lines = [];
+        JsonNode? previous = null;
+        foreach (var (name, type, seen) in server.Events)
+        {
+            if (name != $"{watch} {one.Collection}") continue;
+            if (type == "ERROR") lines.Add($"{seen["message"]}");
+            if ($"{seen["metadata"]?["name"]}" != one.Name) continue;
+            var (content, metadata) = (seen.DeepClone().AsObject(), seen["metadata"]!);
+            if (!one.Collection.Contains("example.com", StringComparison.Ordinal)) content.Remove("status");
+            content["metadata"]!.AsObject().Remove("resourceVersion");
+            if (type == "MODIFIED" && JsonNode.DeepEquals(content, previous) && !JsonNode.DeepEquals(seen["status"], null)) continue;
+            previous = content;
+            var finalizes = metadata["finalizers"]?.ToJsonString().Contains(WriteSteps.Finalizer, StringComparison.Ordinal) == true;
+            lines.Add($"{type[0]}{(metadata["labels"]?[WriteSteps.SelectedLabel] is null ? "" : "+label")}{(finalizes ? "+finalizer" : "")}"
+                + (metadata["deletionTimestamp"] is null ? "" : "+deleting"));
+        }
+        return string.Join(' ', lines);
+    }
+
+    void Note<T>(ComparedObject one, string subject, string outcome, T theirs, T ours)
+    {
+        if (!Equals(theirs, ours)) Differences.Add(new(one.Kind, subject, outcome, $"{one.Name}: {theirs} / {ours}"));
+    }
+
+    static IEnumerable<(string Field, string Detail)> Compare(JsonNode? theirs, JsonNode? ours, string field)
+    {
+        if (Chosen.Contains(field) || JsonNode.DeepEquals(theirs, ours)) return [];
+        if (theirs is JsonObject mine && ours is JsonObject others)
+            return mine.Concat(others).Select(pair => pair.Key).Distinct()
+                .SelectMany(key => Compare(mine[key], others[key], field.Length == 0 ? key : $"{field}.{key}"));
+        return theirs is JsonArray some && ours is JsonArray more && some.Count == more.Count
+            ? some.Zip(more).SelectMany(pair => Compare(pair.First, pair.Second, field))
+            : [(field, $"{theirs?.ToJsonString()} / {ours?.ToJsonString()}")];
+    }
+}
