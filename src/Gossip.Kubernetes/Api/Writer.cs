@@ -262,7 +262,7 @@ sealed class Writer(ClusterAccess node)
     JsonObject WouldBe(Submission submission, ImmutableArray<ObjectField> fields)
     {
         var kind = submission.Kind;
-        var root = kind.AsShown(OriginalTemplate.Restore(kind, ManifestMapper.ToJson(submission.Name, kind.ApiVersion, fields)));
+        var root = kind.AsShown(kind.AsWritten(ManifestMapper.ToJson(submission.Name, kind.ApiVersion, fields)));
         var metadata = (JsonObject)root["metadata"]!;
         metadata["uid"] = Guid.NewGuid().ToString();
         if (KindGenerations.HasOne(kind)) metadata["generation"] = 1;

@@ -28,7 +28,9 @@ static class Ownership
     {
         var all = ManagedFields.AllOf(before);
         if (all.Count == 0) return [];
-        var (changed, gone) = OwnedFields.Compare(UsersOf(before, by.Subresource), UsersOf(after, by.Subresource), Shape.Of(kind));
+        // The document after is in the spelling of a write, which lacks what is only shown.
+        var shown = by.Subresource == ManifestMapper.Status ? before : TokenVolume.AsIn(before, kind.AsShown(before));
+        var (changed, gone) = OwnedFields.Compare(UsersOf(shown, by.Subresource), UsersOf(after, by.Subresource), Shape.Of(kind));
         if (changed.IsEmpty && gone.IsEmpty) return ManagedFields.ToJson(all);
         var lost = changed.Or(gone);
         var mine = all.FirstOrDefault(one => one.Manager == by)?.Fields ?? new FieldSet();
@@ -47,13 +49,15 @@ static class Ownership
     {
         var shape = Shape.Of(kind);
         var wanted = OwnedFields.Of(UsersOf(config, by.Subresource), shape);
-        var all = live is null ? [] : EntriesOf(live, by, kind, now);
+        wanted.IsIn = false; // nobody owns the object itself
+        // An apply that owns nothing is no reason to begin tracking.
+        var all = live is null || wanted.IsEmpty && ManagedFields.AllOf(live).Count == 0 ? [] : EntriesOf(live, by, kind, now);
         if (wanted.CountSteps() + all.Where(one => one.Manager != by).Sum(one => one.Fields.CountSteps()) > MaxOwnedFields)
             throw new BadPatch($"the object would have more than {MaxOwnedFields} managed fields: use a merge patch", isMalformed: false);
         var merged = live is null ? (JsonObject)config.DeepClone() : (JsonObject)OwnedFields.Merge(live, config, shape);
         if (live is not null)
         {
-            var (changed, _) = OwnedFields.Compare(UsersOf(live, by.Subresource), UsersOf(merged, by.Subresource), shape);
+            var changed = ChangedBy(live, merged, by.Subresource, kind);
             var others = all.Where(one => one.Manager != by).Select(one => (Owner: one, Contested: one.Fields.And(changed))).ToArray();
             var conflicts = others.Where(one => !one.Contested.IsEmpty).SelectMany(
                 one => one.Contested.Paths().Select(path =>
@@ -73,11 +77,21 @@ static class Ownership
         var mine = all.FirstOrDefault(one => one.Manager == by);
         // An apply that changes nothing leaves no trace: not even a time.
         var isSame = mine is not null && mine.Fields.Without(wanted).IsEmpty && wanted.Without(mine.Fields).IsEmpty
-            && JsonNode.DeepEquals(UsersOf(live!, by.Subresource), UsersOf(merged, by.Subresource));
+            && JsonNode.DeepEquals(UsersOf(live!, by.Subresource), UsersOf(kind.AsShown(merged), by.Subresource));
         metadata["managedFields"] = ManagedFields.ToJson([
             .. all.Where(one => one.Manager != by), isSame ? mine! : new ManagedFields(by, kind.ApiVersion, TimeOf(now), wanted),
         ]);
         return (merged, []);
+    }
+
+    /// <summary>The fields that an apply sets to other values. One that only lacks a default, or is spelled otherwise, is not.</summary>
+    static FieldSet ChangedBy(JsonObject live, JsonObject merged, string subresource, ServedKind kind)
+    {
+        var (shape, before) = (Shape.Of(kind), UsersOf(live, subresource));
+        var (written, _) = OwnedFields.Compare(before, UsersOf(merged, subresource), shape);
+        if (written.IsEmpty) return written;
+        var (changed, gone) = OwnedFields.Compare(before, UsersOf(kind.AsShown(merged), subresource), shape);
+        return written.And(changed.Or(gone));
     }
 
     /// <summary>What managers may own: without what names the object, and what a server sets.</summary>

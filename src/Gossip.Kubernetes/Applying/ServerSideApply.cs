@@ -21,7 +21,7 @@ static class ServerSideApply
         if (config["metadata"] is not JsonObject metadata) return Statuses.BadRequest("metadata: must be an object");
         if (metadata["managedFields"] is not null) return Statuses.BadRequest("metadata.managedFields must be nil");
         metadata["name"] ??= path.Name;
-        Spelling.RewriteAll(config, kind.Model); // Otherwise 0.5 would conflict with another manager's 500m.
+        Spelling.RewriteAll(config, kind.Model, isApplied: true); // Otherwise 0.5 would conflict with another manager's 500m.
         var (by, force) = (FieldManager.Of(call.Request, path.Subresource), QueryValues.IsTrue(call.Query["force"]));
         for (var tries = 1; ; tries++)
         {

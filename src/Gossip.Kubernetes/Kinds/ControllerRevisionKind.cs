@@ -68,6 +68,7 @@ sealed class ControllerRevisionKind() : StoredKind(typeof(V1ControllerRevision))
         metadata["ownerReferences"] = new JsonArray(
             ShownObject.OwnerReference(kind.ApiVersion, kind.Kind, workload.Name.Name, workload.ShownUid));
         if (kind is DaemonSetKind) template = AsClientsWrite(template);
+        else ClaimTemplateVolumes.RemoveFrom(template, ManifestMapper.ToJson(workload));
         template["$patch"] = "replace"; // going back to it is to send this as a patch
         root["data"] = new JsonObject { ["spec"] = new JsonObject { ["template"] = Sorted(template) } };
         root["revision"] = revision.Number;

@@ -101,15 +101,21 @@ abstract class ServedKind
     public virtual JsonObject Normalize(JsonObject root) => root;
 
     /// <summary>A copy of the document as it would be shown: in that spelling, with its defaults.</summary>
-    public JsonObject AsShown(JsonObject root) => Defaults.FillIn(Denormalize((JsonObject)Normalize(root).DeepClone()), Model);
+    public JsonObject AsShown(JsonObject root) => Defaults.FillIn(Respelled(root), Model);
 
     /// <summary>A copy in that spelling, without adding defaults.</summary>
     public JsonObject AsSpelled(JsonObject root)
     {
-        var spelled = Denormalize((JsonObject)Normalize(root).DeepClone());
+        var spelled = Respelled(root);
         Spelling.RewriteAll(spelled, Model);
         return spelled;
     }
+
+    /// <summary>A copy of a document, as it comes back once it has been stored.</summary>
+    protected virtual JsonObject Respelled(JsonObject root) => Denormalize((JsonObject)Normalize(root).DeepClone());
+
+    /// <summary>Takes out of a stored document, in place, what only the nodes need. Returns the document.</summary>
+    public virtual JsonObject AsWritten(JsonObject stored) => OriginalTemplate.Restore(this, stored);
 
     /// <summary>Rewrites a stored document in place, for a version whose fields have other names than the stored ones.</summary>
     protected virtual JsonObject Denormalize(JsonObject stored) => stored;
@@ -194,7 +200,7 @@ abstract class ServedKind
     protected virtual ulong? StampOf(ObjectView held, ClusterIndex cluster) => ShownObject.StampOf(held);
 
     /// <summary>An object that somebody sent, as it is shown.</summary>
-    protected virtual JsonObject Show(ObjectView held, ClusterIndex cluster) => OriginalTemplate.Restore(this, ShownObject.Of(held));
+    protected virtual JsonObject Show(ObjectView held, ClusterIndex cluster) => AsWritten(ShownObject.Of(held));
 
     // How it is written.
 

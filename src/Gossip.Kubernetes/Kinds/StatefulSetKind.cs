@@ -36,6 +36,13 @@ sealed class StatefulSetKind : WorkloadKind
 
     public override JsonObject Normalize(JsonObject root) => NormalForms.OfStatefulSet(root);
 
+    protected override JsonObject Respelled(JsonObject root) => (JsonObject)root.DeepClone();
+
+    public override JsonObject AsWritten(JsonObject stored) => ClaimTemplateVolumes.Remove(base.AsWritten(stored));
+
+    public override bool TakeOutShown(JsonObject root, ClusterIndex cluster) => ClaimTemplateVolumes.Add(
+        root, cluster.Find(Name(root.Below("metadata", "namespace").AsText(), root.Below("metadata", "name").AsText())));
+
     public override PodPart? PodOf(JsonObject root) => base.PodOf(Normalize(root));
 
     /// <summary>Its claims are created later, when nobody reads a response.</summary>

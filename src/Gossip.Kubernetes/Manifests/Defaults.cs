@@ -80,6 +80,8 @@ static class Defaults
             new("parallelism", 1), new("completionMode", "NonIndexed"), new("suspend", false),
             new("completions", job =>
                 job["parallelism"].AsInteger() is null or 1 && job["completionMode"].AsText() != "Indexed" ? 1 : null),
+            new("manualSelector", false),
+            new("podReplacementPolicy", job => job["podFailurePolicy"] is null ? "TerminatingOrFailed" : "Failed"),
             new("backoffLimit", job => job["backoffLimitPerIndex"] is null ? 6 : int.MaxValue),
         ],
         [typeof(V1CronJobSpec)] =
@@ -112,6 +114,11 @@ static class Defaults
         [typeof(V1ServicePort)] = [Tcp, new("targetPort", port => port["port"]?.DeepClone())],
         [typeof(V1NetworkPolicyPort)] = [Tcp],
         [typeof(V1Secret)] = [new("type", "Opaque")],
+        [typeof(V1PersistentVolumeClaim)] =
+        [
+            OfClaimTemplate("apiVersion", "v1"), OfClaimTemplate("kind", "PersistentVolumeClaim"),
+            OfClaimTemplate("status", new JsonObject { ["phase"] = "Pending" }),
+        ],
         [typeof(V1PersistentVolumeClaimSpec)] = [new("volumeMode", "Filesystem")],
         [typeof(V1PersistentVolumeSpec)] = [new("volumeMode", "Filesystem"), new("persistentVolumeReclaimPolicy", "Retain")],
         [typeof(V1StorageClass)] = [new("reclaimPolicy", "Delete"), new("volumeBindingMode", "Immediate")],
@@ -120,6 +127,14 @@ static class Defaults
             new("minReplicas", 1),
             new("metrics", _ => JsonNode.Parse(
                 """[{"type":"Resource","resource":{"name":"cpu","target":{"type":"Utilization","averageUtilization":80}}}]""")),
+        ],
+        [typeof(V2HorizontalPodAutoscalerBehavior)] = [Empty("scaleUp"), Empty("scaleDown")],
+        [typeof(V2HPAScalingRules)] =
+        [
+            new("selectPolicy", "Max"), new("stabilizationWindowSeconds", rules => ScalesUp(rules) ? 0 : null),
+            new("policies", rules => JsonNode.Parse(ScalesUp(rules)
+                ? """[{"type":"Pods","value":4,"periodSeconds":15},{"type":"Percent","value":100,"periodSeconds":15}]"""
+                : """[{"type":"Percent","value":100,"periodSeconds":15}]""")),
         ],
         [typeof(V1HorizontalPodAutoscalerSpec)] = [new("minReplicas", 1)],
         [typeof(V1ResourceFieldSelector)] = [new("divisor", "0")],
@@ -172,9 +187,7 @@ static class Defaults
     public static JsonObject FillIn(JsonObject document, Type model)
     {
         Spelling.Rewrite(document, model);
-        // Only a template's. kubectl reports a change for ever if an object's own empty annotations are not shown.
-        if ((model == typeof(V1PodTemplateSpec) || document.Parent is JsonArray) && document["metadata"] is JsonObject metadata)
-            Spelling.Rewrite(metadata, typeof(V1ObjectMeta));
+        if (document["metadata"] is JsonObject metadata) Spelling.Rewrite(metadata, typeof(V1ObjectMeta));
         foreach (var (field, of) in ByModel.GetValueOrDefault(model, []))
             if (document[field] is null && of(document) is { } value) document[field] = value;
         if (model == typeof(V1Pod) && document["spec"] is JsonObject pod) FillInPod(pod);
@@ -254,6 +267,10 @@ static class Defaults
             else foreach (var item in ((JsonArray)value).OfType<JsonObject>()) yield return (item, inner);
         }
     }
+
+    static bool ScalesUp(JsonObject rules) => rules.Parent is JsonObject && rules.GetPropertyName() == "scaleUp";
+
+    static Default OfClaimTemplate(string field, JsonNode value) => new(field, claim => claim.Parent is JsonArray ? value.DeepClone() : null);
 
     static Default Empty(string field) => new(field, _ => new JsonObject());
 }

@@ -22,8 +22,12 @@ static class ManifestMapper
     public static ImmutableArray<ObjectField> ToFields(JsonObject root, ServedKind? kind = null)
     {
         kind ??= ServedKinds.Find(root["apiVersion"].AsText(), root["kind"].AsText());
-        return DocumentFields.Of(kind is null ? root : Defaults.Without(kind.Normalize(root), kind.Model));
+        var fields = DocumentFields.Of(kind is null ? root : Defaults.Without(kind.Normalize(root), kind.Model));
+        return fields.RemoveAll(IsEmptyMetadata);
     }
+
+    static bool IsEmptyMetadata(ObjectField field) => field.Path.StartsWith("metadata.", StringComparison.Ordinal)
+        && (field.Json.Span.SequenceEqual("{}"u8) || field.Json.Span.SequenceEqual("[]"u8));
 
     /// <summary>The cell of a document's status, if it has one.</summary>
     public static IEnumerable<ObjectField> StatusToFields(JsonObject root) =>

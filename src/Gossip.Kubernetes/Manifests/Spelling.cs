@@ -27,21 +27,24 @@ static partial class Spelling
         ["hostNetwork", "hostPID", "hostIPC", "stdin", "stdinOnce", "tty", "hostPort", "initialDelaySeconds", "readOnly"];
 
     /// <summary>Rewrites a document in place.</summary>
-    public static void RewriteAll(JsonObject document, Type model)
+    /// <param name="isApplied">It keeps its <see cref="OmittedValues"/>, because an applied empty value clears a field.</param>
+    public static void RewriteAll(JsonObject document, Type model, bool isApplied = false)
     {
-        Rewrite(document, model);
-        foreach (var (part, itsModel) in ModelFields.PartsOf(document, model)) RewriteAll(part, itsModel);
+        Rewrite(document, model, isApplied);
+        foreach (var (part, itsModel) in ModelFields.PartsOf(document, model)) RewriteAll(part, itsModel, isApplied);
     }
 
     /// <summary>The same of its own fields only.</summary>
-    public static void Rewrite(JsonObject document, Type model)
+    public static void Rewrite(JsonObject document, Type model, bool isApplied = false)
     {
         var known = ModelFields.Of(model);
         for (var i = document.Count - 1; i >= 0; i--)
         {
             var (name, value) = document.GetAt(i);
             if (!known.TryGetValue(name, out var property)) continue;
-            if (value is null || IsOmitted(model, name, value, property.PropertyType)) document.RemoveAt(i);
+            var isOmitted = value is null || IsOmitted(model, name, value, property.PropertyType)
+                || !isApplied && OmittedValues.Includes(model, name, value, property.PropertyType);
+            if (isOmitted) document.RemoveAt(i);
             else if (property.PropertyType == typeof(ResourceQuantity)) RewriteQuantity(document, name);
             else if (value is JsonObject pairs && property.PropertyType == typeof(IDictionary<string, ResourceQuantity>))
                 foreach (var key in pairs.Select(pair => pair.Key).ToArray()) RewriteQuantity(pairs, key);

@@ -92,7 +92,7 @@ static class PlanReport
     })]);
 
     static JsonObject? Find(ClusterView view, ObjectName name) => view.ObjectIndex.Find(name) is { Deleting: false } held
-        ? OriginalTemplate.Restore(ServedKinds.Of(name.Kind)!, ManifestMapper.ToJson(held))
+        ? ServedKinds.Of(name.Kind)!.AsWritten(ManifestMapper.ToJson(held))
         : null;
 
     /// <summary>A claim's request can be lowered to the capacity in its status.</summary>

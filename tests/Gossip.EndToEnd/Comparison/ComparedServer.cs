@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using System.Text;
 using System.Text.Json.Nodes;
 
@@ -8,7 +10,7 @@ sealed class ComparedServer(params HttpClient[] servers) : IAsyncDisposable
 {
     readonly CancellationTokenSource stop = new();
     readonly List<Task> watches = [];
-    readonly List<(string Watch, string Type, JsonObject Object)> events = [];
+    readonly ConcurrentDictionary<(string Watch, string Name), ImmutableList<(string Type, JsonObject Object)>> events = [];
     int next;
 
     /// <param name="isSameServer">It goes where the last request went.</param>
@@ -35,18 +37,17 @@ sealed class ComparedServer(params HttpClient[] servers) : IAsyncDisposable
             while (await lines.ReadLineAsync(stop.Token) is { } line)
             {
                 var seen = JsonNode.Parse(line)!;
-                lock (events) events.Add((name, $"{seen["type"]}", seen["object"]!.AsObject()));
+                var (type, content) = ($"{seen["type"]}", seen["object"]!.AsObject());
+                if (type == "ERROR") throw new InvalidOperationException($"{path}: {content["message"]}");
+                var key = (name, $"{content["metadata"]!["name"]}");
+                events[key] = events.GetValueOrDefault(key, []).Add((type, content));
             }
         }));
     }
 
-    public (string Watch, string Type, JsonObject Object)[] Events
-    {
-        get
-        {
-            lock (events) return [.. events];
-        }
-    }
+    /// <summary>What a watch has seen of one object. Throws if any watch has failed.</summary>
+    public ImmutableList<(string Type, JsonObject Object)> EventsOf(string watch, string name) =>
+        watches.Find(one => one.IsFaulted) is { } failed ? throw failed.Exception! : events.GetValueOrDefault((watch, name), []);
 
     public async ValueTask DisposeAsync()
     {

@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Text.Json.Nodes;
 
 namespace Gossip.EndToEnd.Comparison;
@@ -8,6 +10,8 @@ sealed record ComparedObject(string Collection, JsonObject Manifest)
     public string Kind => $"{Manifest["kind"]}";
 
     public string Name => $"{Manifest["metadata"]!["name"]}";
+
+    public bool IsCustom => Collection.Contains("example.com/", StringComparison.Ordinal);
 
     public string Path => $"{Collection}/{Name}";
 }
@@ -27,7 +31,10 @@ sealed class WriteComparison(ComparedServer kubernetes, ComparedServer gossip)
 
     sealed record Outcome(int Code, string Message, bool MovesVersion, bool MovesGeneration, bool Exists);
 
-    readonly Dictionary<(ComparedServer, string), JsonObject> last = [];
+    readonly ConcurrentDictionary<(ComparedServer, string), (JsonObject State, bool Exists)> last = [];
+
+    /// <summary>Kubernetes' versions of the writes that Gossip does not make.</summary>
+    readonly HashSet<string> unmatched = [];
 
     public List<Difference> Differences { get; } = [];
 
@@ -42,17 +49,18 @@ sealed class WriteComparison(ComparedServer kubernetes, ComparedServer gossip)
                 await server.WatchAsync($"selected {collection}", collection, $"labelSelector={WriteSteps.SelectedLabel}");
             }
         foreach (var one in objects) await CreateAsync(one);
-        await UntilWatchersAreQuietAsync();
         foreach (var step in WriteSteps.All)
         {
             // The times of managed fields have whole seconds, so only a later second shows one that was written again.
             if (step.Name == "same apply") await Task.Delay(TimeSpan.FromSeconds(1.1));
             foreach (var one in objects) await CompareAsync(one, step);
-            await UntilWatchersAreQuietAsync();
         }
         foreach (var one in objects)
+        {
+            foreach (var server in (ComparedServer[])[kubernetes, gossip]) await UntilWatchedAsync(server, one);
             foreach (var watch in (string[])["watch", "selected"])
                 Note(one, watch, "sends other events", EventsOf(kubernetes, one, watch), EventsOf(gossip, one, watch));
+        }
     }
 
     async Task CreateAsync(ComparedObject one)
@@ -61,7 +69,9 @@ sealed class WriteComparison(ComparedServer kubernetes, ComparedServer gossip)
         Assert.True(code == 201, $"Kubernetes rejects {one.Path}: {theirs["message"]}");
         (code, var ours) = await gossip.SendAsync("POST", one.Collection, one.Manifest);
         Assert.True(code == 201, $"Gossip rejects {one.Path}: {ours["message"]}");
-        var elsewhere = (await gossip.SendAsync("GET", one.Path)).Body["metadata"]!;
+        last[(kubernetes, one.Path)] = (theirs, true);
+        last[(gossip, one.Path)] = ((await gossip.SendAsync("GET", one.Path)).Body, true);
+        var elsewhere = last[(gossip, one.Path)].State["metadata"]!;
         Note(one, "create", "has another version on each node", $"{ours["metadata"]!["resourceVersion"]}", $"{elsewhere["resourceVersion"]}");
         var ourText = ours.ToJsonString().Replace($"{ours["metadata"]!["uid"]}", $"{theirs["metadata"]!["uid"]}", StringComparison.Ordinal);
         foreach (var (field, detail) in Compare(theirs, JsonNode.Parse(ourText), "").DistinctBy(found => found.Field))
@@ -70,10 +80,13 @@ sealed class WriteComparison(ComparedServer kubernetes, ComparedServer gossip)
 
     async Task CompareAsync(ComparedObject one, WriteStep step)
     {
+        await UntilWatchedAsync(gossip, one);
         var asked = WriteAsync(kubernetes, one, step);
         var ours = await WriteAsync(gossip, one, step);
         if (await asked is not { } theirs || ours is null) return;
         Writes++;
+        if (theirs.MovesVersion && !ours.MovesVersion)
+            unmatched.Add($"{last[(kubernetes, one.Path)].State["metadata"]!["resourceVersion"]}");
         if (theirs.Code != ours.Code)
         {
             Note(one, step.Name, "gives another code", $"{theirs.Code} {theirs.Message}", $"{ours.Code} {ours.Message}");
@@ -89,36 +102,56 @@ sealed class WriteComparison(ComparedServer kubernetes, ComparedServer gossip)
     /// <summary>Each write goes to another node than the one before.</summary>
     async Task<Outcome?> WriteAsync(ComparedServer server, ComparedObject one, WriteStep step)
     {
+        if (step.Body(new WriteInput(one.Manifest, last[(server, one.Path)].State)) is null) return null;
         var (code, read) = await server.SendAsync("GET", one.Path);
-        var before = code == 200 ? last[(server, one.Path)] = read : last[(server, one.Path)];
-        if (step.Body(new WriteInput(one.Manifest, before)) is not { } body) return null;
+        var before = code == 200 ? read : last[(server, one.Path)].State;
+        var body = step.Body(new WriteInput(one.Manifest, before));
         var (written, response) = await server.SendAsync(step.Method, one.Path + step.Below, body, step.Type, isSameServer: true);
         (code, var after) = await server.SendAsync("GET", one.Path, isSameServer: true);
+        last[(server, one.Path)] = code == 200 ? (after, true) : (before, false);
         bool Moves(string field) => !JsonNode.DeepEquals(before["metadata"]![field], after["metadata"]?[field]);
         return new Outcome(written, $"{response["message"]}", Moves("resourceVersion"), Moves("generation"), code == 200);
     }
 
-    /// <summary>Gossip may make one event of two quick changes. So the next step waits, but not for events that never come.</summary>
-    async Task UntilWatchersAreQuietAsync()
+    /// <summary>Gossip may make one event of two quick changes, so the next write waits until the watchers have this one.</summary>
+    async Task UntilWatchedAsync(ComparedServer server, ComparedObject one)
     {
-        for (var seen = -1; seen != (seen = kubernetes.Events.Length + gossip.Events.Length);) await Task.Delay(150);
+        var (state, exists) = last[(server, one.Path)];
+        var isSelected = exists && state["metadata"]!["labels"]?[WriteSteps.SelectedLabel] is not null;
+        bool HasSeen(string watch, bool isListed) => server.EventsOf($"{watch} {one.Collection}", one.Name).LastOrDefault() switch
+        {
+            (null or "DELETED", _) => !isListed,
+            var (_, seen) => isListed && JsonNode.DeepEquals(Stored(seen, one), Stored(state, one)),
+        };
+        var patience = Stopwatch.StartNew();
+        while (!HasSeen("watch", exists) || !HasSeen("selected", isSelected))
+        {
+            Assert.True(patience.Elapsed < TimeSpan.FromSeconds(30), $"No watch has shown {one.Path} as it is: {state.ToJsonString()}");
+            await Task.Delay(10);
+        }
     }
 
-    /// <summary>Without those in which only a status has changed.</summary>
-    static string EventsOf(ComparedServer server, ComparedObject one, string watch)
+    /// <summary>Without what a node computes.</summary>
+    static JsonObject Stored(JsonObject shown, ComparedObject one)
+    {
+        var content = shown.DeepClone().AsObject();
+        if (!one.IsCustom) content.Remove("status");
+        content["metadata"]!.AsObject().Remove("resourceVersion");
+        return content;
+    }
+
+    /// <summary>Without those in which only a status has changed, and those of writes that are known to differ.</summary>
+    string EventsOf(ComparedServer server, ComparedObject one, string watch)
     {
         List<string> lines = [];
-        JsonNode? previous = null;
-        foreach (var (name, type, seen) in server.Events)
+        JsonObject? previous = null;
+        foreach (var (type, seen) in server.EventsOf($"{watch} {one.Collection}", one.Name))
         {
-            if (name != $"{watch} {one.Collection}") continue;
-            if (type == "ERROR") lines.Add($"{seen["message"]}");
-            if ($"{seen["metadata"]?["name"]}" != one.Name) continue;
-            var (content, metadata) = (seen.DeepClone().AsObject(), seen["metadata"]!);
-            if (!one.Collection.Contains("example.com", StringComparison.Ordinal)) content.Remove("status");
-            content["metadata"]!.AsObject().Remove("resourceVersion");
-            if (type == "MODIFIED" && JsonNode.DeepEquals(content, previous) && !JsonNode.DeepEquals(seen["status"], null)) continue;
-            previous = content;
+            var changesOnlyStatus = type == "MODIFIED" && !JsonNode.DeepEquals(seen["status"], previous!["status"])
+                && JsonNode.DeepEquals(Stored(seen, one), Stored(previous, one));
+            previous = seen;
+            var metadata = seen["metadata"]!;
+            if (changesOnlyStatus || server == kubernetes && unmatched.Contains($"{metadata["resourceVersion"]}")) continue;
             var finalizes = metadata["finalizers"]?.ToJsonString().Contains(WriteSteps.Finalizer, StringComparison.Ordinal) == true;
             lines.Add($"{type[0]}{(metadata["labels"]?[WriteSteps.SelectedLabel] is null ? "" : "+label")}{(finalizes ? "+finalizer" : "")}"
                 + (metadata["deletionTimestamp"] is null ? "" : "+deleting"));

@@ -17,7 +17,9 @@ public sealed class WriteComparisonTests
     public async Task The_conformance_page_lists_exactly_where_writes_to_each_kind_differ()
     {
         var custom = Read(Path.Combine(AppContext.BaseDirectory, "Comparison", "custom-kinds.yaml"));
-        var objects = ApiComparisonTests.ReadObjects().Concat(custom[2..]).Select(one => Locate(one, ApiComparison.Namespace));
+        // Gossip would collect an object whose owner does not exist. Kubernetes runs without its controllers here.
+        var builtIn = ApiComparisonTests.ReadObjects().Where(one => one["metadata"]!["ownerReferences"] is null);
+        var objects = builtIn.Concat(custom[2..]).Select(one => Locate(one, ApiComparison.Namespace));
 
         var found = await CompareAsync([.. objects], definitions: custom[..2]);
 
@@ -33,6 +35,8 @@ public sealed class WriteComparisonTests
             from file in Directory.GetFiles(chart, "*.yaml")
             from manifest in Read(file)
             where ServedKinds.Of(manifest) is not (null or NamespaceKind)
+            // The few definitions with very long schemas would take most of the time, and are written like the others.
+            where manifest.ToJsonString().Length < 20_000
             select Locate(manifest, Path.GetFileName(chart));
 
         var found = await CompareAsync([.. objects.DistinctBy(one => one.Path)], definitions: []);

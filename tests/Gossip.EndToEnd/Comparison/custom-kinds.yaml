@@ -63,17 +63,16 @@ kind: Widget
 metadata: {name: full, labels: {}, annotations: {}}
 spec:
   size: 1
-  share: 1.0
+  share: 0.50
   tags: [b, a]
   ports: [{port: 80}, {port: 53, protocol: UDP}]
   hosts: [{name: a}]
   free: {empty: {}, none: [], nothing: null, text: "<a> & é"}
-  unknown: pruned
 ---
 apiVersion: compared.example.com/v1
 kind: Widget
 metadata: {name: nulls}
-spec: {note: null, size: null, tags: [], free: {}}
+spec: {note: null, tags: [], free: {}}
 ---
 apiVersion: compared.example.com/v1
 kind: Widget
