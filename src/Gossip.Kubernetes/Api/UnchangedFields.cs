@@ -20,6 +20,8 @@ static class UnchangedFields
         if (kind.Schema is not null) return null;
         ImmutableArray<ObjectField> stored = [.. held.Fields.Where(field => field.Path != ManifestMapper.Status && !IsManager(field))];
         if (HaveSameBytes(stored, fields)) return null;
+        // Another version of the kind may show the fields under other names.
+        kind = ServedKinds.Of(kind.TableKind) ?? kind;
         var wanted = Show(fields);
         var before = Show(stored);
         ImmutableArray<ObjectField> kept =

@@ -22,8 +22,8 @@ static class ManifestMapper
     public static ImmutableArray<ObjectField> ToFields(JsonObject root, ServedKind? kind = null)
     {
         kind ??= ServedKinds.Find(root["apiVersion"].AsText(), root["kind"].AsText());
-        var fields = DocumentFields.Of(kind is null ? root : Defaults.Without(kind.Normalize(root), kind.Model));
-        return fields.RemoveAll(IsEmptyMetadata);
+        if (kind is null) return DocumentFields.Of(root);
+        return DocumentFields.Of(Defaults.Without(kind.Normalize(root), kind.Model)).RemoveAll(IsEmptyMetadata);
     }
 
     static bool IsEmptyMetadata(ObjectField field) => field.Path.StartsWith("metadata.", StringComparison.Ordinal)

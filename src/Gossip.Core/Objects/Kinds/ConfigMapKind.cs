@@ -6,4 +6,8 @@ sealed class ConfigMapKind : ObjectKind
     public const string Kind = "ConfigMap";
 
     public override KindRole Role => KindRole.Configuration;
+
+    public override bool HasData => true;
+
+    public override bool IsBase64(string path) => path.StartsWith("binaryData.", StringComparison.Ordinal);
 }

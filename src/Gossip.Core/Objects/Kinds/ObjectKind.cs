@@ -85,6 +85,12 @@ class ObjectKind
     /// <summary>An object of it may ask for a register. Kinds that pods and addresses derive from must work in every partition.</summary>
     public bool MayBeStrong => Role is KindRole.Kept or KindRole.Configuration;
 
+    /// <summary>It has <c>data</c>, of which Kubernetes allows 1 MiB.</summary>
+    public virtual bool HasData => false;
+
+    /// <summary>Whether a field of its data is in base64, and not text.</summary>
+    public virtual bool IsBase64(string path) => false;
+
     /// <summary>The finalizer that keeps a deleted object while it is in use or has contents; null for none.</summary>
     public virtual string? Finalizer => null;
 

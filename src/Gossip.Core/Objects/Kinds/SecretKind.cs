@@ -6,4 +6,8 @@ sealed class SecretKind : ObjectKind
     public const string Kind = "Secret";
 
     public override KindRole Role => KindRole.Configuration;
+
+    public override bool HasData => true;
+
+    public override bool IsBase64(string path) => true;
 }

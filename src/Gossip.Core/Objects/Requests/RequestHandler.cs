@@ -154,7 +154,7 @@ sealed class RequestHandler(
         var given = fields.RemoveAll(field => ObjectRules.IsNull(field));
         if (!birth.IsProvisional) birth = slots.Forms.Complete(birth, given.Select(field => field.Path));
         List<(string, ReadOnlyMemory<byte>)> cells = [(Fields.Birth, birth.ToBytes()), .. given.Select(field => (field.Path, field.Json))];
-        PackedData.Pack(create.Name.Kind, fields, before: null, cells);
+        PackedData.Pack(ObjectKinds.Of(create.Name), fields, before: null, cells);
         if (owners.Complete(create, cells) is { } inTheWay) return inTheWay;
         workloads.Expect(create.Template);
         writer.Create(RowKind.Object, [.. cells], turn, Finish(id, create.Name));
@@ -185,7 +185,7 @@ sealed class RequestHandler(
         if (cells.Count == 0) return new ObjectStored(ViewBuilder.View(held));
         var changesDesiredState = cells.Exists(cell => Generations.IsDesiredState(held.Name, cell.Item1));
         if (replace.RaisesGeneration && !changesDesiredState && slots.Forms.AreCurrent) cells.Add(Generations.RaisingCell);
-        PackedData.Pack(held.Name.Kind, fields, held.Row, cells);
+        PackedData.Pack(kind, fields, held.Row, cells);
         if (replace.KeepsPod && held.Spec?.Template is { } pod && WorkloadSpec.ReadTemplate(PodKind.Kind, fields)?.Template is { } next)
             cells.Add((Fields.Identity, PodKind.IdentityOf(pod.Hash, next.Hash)));
         if (tables.CellToForget(held.Uid, path => ObjectRules.MayForget(held.Name, path), ElementMerge.NamesIn(held)) is { } forgotten)

@@ -111,7 +111,7 @@ sealed class CatalogObject
     {
         Row = row;
         merged = ElementMerge.Resolve(Name.Kind, row);
-        foreach (var (path, json) in PackedData.Unpack(Name.Kind, row)) (merged ??= [])[path] = json;
+        foreach (var (path, json) in PackedData.Unpack(ObjectKinds.Of(Name), row)) (merged ??= [])[path] = json;
         if (!Birth.IsCopy || row[Fields.Strong] is not { } copy || copy.Generation == Count) return;
         (Strong, Count) = (StrongObject.Read(copy.Value), copy.Generation);
     }

@@ -29,7 +29,7 @@ static class ObjectRules
                     $"has a name of {field.Path.Length} characters, at most {RowCodec.FieldMost}");
             if (!paths.Add(field.Path)) return Invalid(field.Path, "appears twice");
         }
-        var (bytes, maxBytes) = PackedData.SizeOf(name.Kind, fields);
+        var (bytes, maxBytes) = PackedData.SizeOf(ObjectKinds.Of(name), fields);
         if (bytes > maxBytes) return new Refused(RefusedBecause.TooLarge, $"{name} takes {bytes} bytes, at most {maxBytes}");
         ReadOnlyMemory<byte> Read(string path) => Json(fields, path);
         var kind = ObjectKinds.Of(name);

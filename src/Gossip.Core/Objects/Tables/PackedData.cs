@@ -29,15 +29,15 @@ static class PackedData
     public static bool IsOversized(ImmutableArray<ObjectField> fields) => fields.Sum(field => field.Weight) > Limits.ObjectBytes;
 
     /// <summary>The bytes that an object takes in its row, and how many it may take.</summary>
-    public static (long Bytes, int Max) SizeOf(string kind, ImmutableArray<ObjectField> fields) => HasData(kind) && IsOversized(fields)
+    public static (long Bytes, int Max) SizeOf(ObjectKind kind, ImmutableArray<ObjectField> fields) => kind.HasData && IsOversized(fields)
         ? (fields.SelectMany(field => StoredAs(kind, field)).Sum(field => field.Weight), MaxObjectBytes)
         : (fields.Sum(field => field.Weight), Limits.ObjectBytes);
 
     /// <summary>Rewrites the cells of a write, so that the row holds the object's fields packed if they are oversized.</summary>
     /// <param name="before">Null for a new object.</param>
-    public static void Pack(string kind, ImmutableArray<ObjectField> fields, Row? before, Cells cells)
+    public static void Pack(ObjectKind kind, ImmutableArray<ObjectField> fields, Row? before, Cells cells)
     {
-        if (!HasData(kind)) return;
+        if (!kind.HasData) return;
         var written = cells.Select(cell => cell.Field).ToHashSet(StringComparer.Ordinal);
         var wasPacked = (before?.Cells ?? []).Where(cell => !cell.IsNull).Select(cell => Fields.FieldOfPacked(cell.Field))
             .OfType<string>().ToHashSet(StringComparer.Ordinal);
@@ -54,22 +54,18 @@ static class PackedData
     }
 
     /// <summary>The JSON of each field that is packed in a row.</summary>
-    public static IEnumerable<ObjectField> Unpack(string kind, Row row) => !HasData(kind) ? [] :
+    public static IEnumerable<ObjectField> Unpack(ObjectKind kind, Row row) => !kind.HasData ? [] :
         from cell in row.Cells
         let path = Fields.FieldOfPacked(cell.Field)
         where path is not null && !cell.IsNull && row[path]?.Value.Span.SequenceEqual("null"u8) == true
-        select new ObjectField(path, ToJson(cell.Value.Span, IsBase64(kind, path)));
-
-    static bool HasData(string kind) => kind is "Secret" or "ConfigMap";
-
-    static bool IsBase64(string kind, string path) => kind == "Secret" || path.StartsWith("binaryData.", StringComparison.Ordinal);
+        select new ObjectField(path, ToJson(cell.Value.Span, kind.IsBase64(path)));
 
     /// <summary>Its two cells, or the field itself if it cannot be packed.</summary>
-    static ObjectField[] StoredAs(string kind, ObjectField field)
+    static ObjectField[] StoredAs(ObjectKind kind, ObjectField field)
     {
-        var isData = field.Path.StartsWith("data.", StringComparison.Ordinal) || field.Path.StartsWith("binaryData.", StringComparison.Ordinal);
+        var isData = field.Path.Split('.', 2) is ["data" or "binaryData", _];
         if (!isData || field.Json.Length < MinLength) return [field];
-        if (ToBytes(field.Json.Span, IsBase64(kind, field.Path)) is not { Length: > 0 and <= Limits.ObjectBytes } bytes) return [field];
+        if (ToBytes(field.Json.Span, kind.IsBase64(field.Path)) is not { Length: > 0 and <= Limits.ObjectBytes } bytes) return [field];
         return [field with { Json = "null"u8.ToArray() }, new ObjectField(Fields.PackedPrefix + field.Path, bytes)];
     }
 

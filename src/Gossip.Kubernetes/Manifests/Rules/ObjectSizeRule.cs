@@ -13,7 +13,7 @@ sealed class ObjectSizeRule : ManifestRule
     public override void Check(Manifest manifest, ServedKind kind, Findings findings)
     {
         var fields = manifest.Fields;
-        var (size, maxSize) = PackedData.SizeOf(kind.TableKind, fields);
+        var (size, maxSize) = PackedData.SizeOf(Core.Kinds.ObjectKinds.Of(kind.Name("", "")), fields);
         if (size > maxSize)
             findings.Fault("", manifest.Root, FaultReason.TooLarge, string.Create(CultureInfo.InvariantCulture,
                 $"is {size} bytes, more than {maxSize}: make it smaller, or split it"));

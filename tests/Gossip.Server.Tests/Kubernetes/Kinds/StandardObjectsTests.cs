@@ -65,7 +65,7 @@ public sealed class StandardObjectsTests(TwoNodes nodes)
         Assert.Contains((await nodes.OkAsync("GET", $"{space.Core}/pods/db-0"))["spec", "nodeName"], volume["spec", "nodeAffinity"]);
         Assert.Contains(volume["metadata", "name"], (await nodes.OkAsync("GET", "/api/v1/persistentvolumes"))["items"]);
         await nodes.OkAsync("PATCH", path, """{"metadata":{"labels":{"a":"b"}}}""");
-        var stored = (await nodes.Cluster[0].LookAsync()).Objects.Single(held => held.Uid.ToString() == claim["metadata", "uid"]);
+        var stored = (await nodes.Cluster[0].LookAsync()).Objects.Single(held => held.ShownUid == claim["metadata", "uid"]);
         Assert.True(stored["spec.volumeName"] is null && stored["spec.storageClassName"] is null);
     }
 

@@ -1,0 +1,145 @@
+using System.Text;
+using FsCheck.Xunit;
+using Gossip.Core.Kinds;
+using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
+using Gossip.Core.Requests;
+using Gossip.Core.Tables;
+using Gossip.Core.View;
+using Gossip.Core.Wire;
+using Gossip.Simulation.Scenarios;
+using Gossip.Simulation.Time;
+
+namespace Gossip.Simulation.Tests;
+
+/// <summary>Generations, uids, finalizers and large data, on three simulated nodes.</summary>
+public class ObjectFormTests
+{
+    static readonly ObjectName Thing = new("Thing.example.com", "default", "thing"), Secret = new("Secret", "default", "large");
+
+    static Cluster Formed() => Cluster.Of(3).Seed(1).ExpectAllMembersAgree().For(2.Seconds());
+
+    static ObjectField Field(string path, string json) => new(path, Encoding.UTF8.GetBytes(json));
+
+    static ObjectField Data(string key, int bytes, byte fill) =>
+        Field($"data.{key}", $"\"{Convert.ToBase64String([.. Enumerable.Repeat(fill, bytes)])}\"");
+
+    static Reply Do(Cluster cluster, int node, Request request)
+    {
+        Reply? response = null;
+        cluster.World.Nodes[node].Ask(request, reply => response = reply);
+        Assert.True(cluster.World.RunUntil(() => response is not null, 10.Seconds(), 1.Milliseconds()));
+        return response!;
+    }
+
+    static ObjectView Store(Cluster cluster, int node, Request request) => Assert.IsType<ObjectStored>(Do(cluster, node, request)).Object;
+
+    static ObjectView[] OnEachNode(Cluster cluster, ObjectName name) =>
+        [.. cluster.World.Nodes.Select(node => ViewBuilder.View(node.Machine!.Slots.Objects.Find(name)!))];
+
+    static string Text(IEnumerable<ObjectField> fields) =>
+        string.Join(' ', fields.Select(field => $"{field.Path}={StableHash.Of(field.Json.Span)}"));
+
+    [Theory, InlineData(0), InlineData(1), InlineData(3)]
+    public void A_generation_starts_at_one_and_rises_only_with_the_desired_state(int fields)
+    {
+        var cluster = Formed();
+        ObjectField[] spec = [.. Enumerable.Range(0, fields).Select(one => Field($"spec.f{one}", "1"))];
+        var (added, label) = (Field("spec.added", "1"), Field("metadata.labels", """{"a":"b"}"""));
+
+        ulong[] generations =
+        [
+            Store(cluster, 0, new CreateObject(Thing, "example.com/v1", [.. spec])).Generation,
+            Store(cluster, 1, new ReplaceObject(Thing, 0, [.. spec, label])).Generation,
+            Store(cluster, 2, new ReplaceObject(Thing, 0, [.. spec, label, added]) { RaisesGeneration = true }).Generation,
+            Store(cluster, 0, new ReplaceObject(Thing, 0, [.. spec, added]) { RaisesGeneration = true }).Generation,
+            Store(cluster, 1, new ReplaceObject(Thing, 0, [.. spec, added]) { RaisesGeneration = true }).Generation,
+        ];
+
+        Assert.Equal([1, 1, 2, 3, 3], generations);
+    }
+
+    [Property]
+    public void A_scrambled_uid_leads_back_to_its_row(ulong writer, uint seq)
+    {
+        var uid = new Uid(writer, seq);
+        Assert.NotEqual(uid.Shown(isScrambled: false), uid.Shown(isScrambled: true));
+        Assert.Equal(uid, Uid.TryParse(uid.Shown(isScrambled: true)));
+        Assert.Equal(uid, Uid.TryParse(uid.Shown(isScrambled: false)));
+    }
+
+    [Fact]
+    public void No_group_of_digits_is_shared_by_consecutive_uids()
+    {
+        var uids = Enumerable.Range(1, 30).Select(seq => new Uid(7, (ulong)seq).Shown(isScrambled: true).Split('-')).ToArray();
+        Assert.All(Enumerable.Range(0, 5), group => Assert.Equal(30, uids.DistinctBy(uid => uid[group]).Count()));
+    }
+
+    [Fact]
+    public void What_names_its_owner_by_a_scrambled_uid_is_collected_with_it()
+    {
+        var cluster = Formed();
+        var owner = Store(cluster, 0, new CreateObject(Thing, "example.com/v1", []));
+        Assert.NotEqual(owner.Uid.ToString(), owner.ShownUid);
+        Store(cluster, 1, new CreateObject(Secret, "v1", [Field("metadata.ownerReferences", $$"""[{"uid":"{{owner.ShownUid}}"}]""")]));
+        Assert.Equal(3, OnEachNode(cluster.For(5.Seconds()), Secret).Length);
+
+        Do(cluster, 2, new DeleteObject(Thing, null));
+
+        Assert.All(cluster.For(5.Seconds()).World.Nodes, node => Assert.Null(node.Machine!.Slots.Objects.Find(Secret)));
+    }
+
+    [Fact]
+    public void The_name_is_free_on_every_node_when_the_last_finalizer_is_removed()
+    {
+        var cluster = Formed();
+        for (var turn = 0; turn < 6; turn++)
+        {
+            Store(cluster, turn % 3, new CreateObject(Thing, "example.com/v1", [Field("metadata.finalizers", """["a/b"]""")]));
+            Do(cluster, (turn + 1) % 3, new DeleteObject(Thing, null));
+            Assert.Empty(Store(cluster, (turn + 2) % 3, new ReplaceObject(Thing, 0, [])).Fields);
+        }
+    }
+
+    [Fact]
+    public void A_secret_of_one_mebibyte_reaches_every_node_and_can_change_shrink_and_grow()
+    {
+        var cluster = Formed();
+        ObjectField[][] states =
+        [
+            [Data("a", Limits.ObjectBytes, 1)],
+            [Data("a", Limits.ObjectBytes, 2)],
+            [Data("a", 10, 3)],
+            [Data("a", 600_000, 4)],
+            [Data("a", 600_000, 4), Data("b", 400_000, 5)],
+            [Data("b", 400_000, 5)],
+        ];
+        Store(cluster, 0, new CreateObject(Secret, "v1", [.. states[^2]]));
+
+        foreach (var (turn, fields) in states.Index())
+        {
+            var written = Store(cluster, turn % 3, new ReplaceObject(Secret, 0, [.. fields]));
+            Assert.Equal(written.SharedVersion, Store(cluster, (turn + 1) % 3, new ReplaceObject(Secret, 0, [.. fields])).SharedVersion);
+            Assert.All(OnEachNode(cluster.For(1.Seconds()), Secret), shown => Assert.Equal(Text(fields), Text(shown.Fields)));
+            var row = cluster.World.Nodes[0].Machine!.Slots.Objects.Find(Secret)!.Row;
+            Assert.InRange(row.Cells.Sum(cell => cell.Value.Length), 0, PackedData.MaxObjectBytes);
+        }
+    }
+
+    [Fact]
+    public void Large_data_that_both_sides_of_a_partition_wrote_is_merged_whole()
+    {
+        var cluster = Formed();
+        Store(cluster, 0, new CreateObject(Secret, "v1", [Data("a", 900_000, 1)]));
+        cluster.For(1.Seconds()).Partition(..1);
+
+        Store(cluster, 0, new ReplaceObject(Secret, 0, [Data("a", 1, 2)]));
+        Store(cluster, 0, new ReplaceObject(Secret, 0, [Data("a", 2, 2)]));
+        Store(cluster, 0, new ReplaceObject(Secret, 0, [Data("a", 900_000, 3)]));
+        Store(cluster, 1, new ReplaceObject(Secret, 0, [Data("a", 900_000, 4)]));
+        Store(cluster, 1, new ReplaceObject(Secret, 0, [Data("a", 900_000, 5)]));
+
+        cluster.Heal().For(60.Seconds());
+        Assert.All(OnEachNode(cluster, Secret), shown => Assert.Equal(Text([Data("a", 900_000, 3)]), Text(shown.Fields)));
+    }
+}

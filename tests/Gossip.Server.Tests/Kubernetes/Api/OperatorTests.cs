@@ -1,0 +1,142 @@
+using System.Net;
+using System.Text;
+using System.Text.Json.Nodes;
+using Gossip.Kubernetes.Manifests;
+
+namespace Gossip.Kubernetes.Tests.Api;
+
+/// <summary>What operators rely on, on two real nodes. WriteComparisonTests compares much more with a real API server.</summary>
+[Collection(nameof(TwoNodes))]
+public sealed class OperatorTests(TwoNodes nodes)
+{
+    static string Named(string name, string rest = "") => $$"""{"metadata":{"name":"{{name}}"}{{rest}} }""";
+
+    static string Base64(int bytes) => Convert.ToBase64String(new byte[bytes]);
+
+    static string Set(string volumes) => $$$$$"""
+        {"metadata":{"name":"db"},"spec":{"replicas":0,"selector":{"matchLabels":{"app":"db"}},
+        "template":{"metadata":{"labels":{"app":"db"}},"spec":{"volumes":[{{{{{volumes}}}}}],
+        "containers":[{"name":"main","image":"db","volumeMounts":[{"name":"data","mountPath":"/data"}]}]}},
+        "volumeClaimTemplates":[{"metadata":{"name":"data"},"spec":{"resources":{"requests":{"storage":"1Mi"}}}}]}}
+        """;
+
+    [Theory]
+    [InlineData("configmaps", """{"data":{"b":"1","a":"2"}}""", """{"binaryData":{},"data":{"a":"2","b":"1"}}""")]
+    [InlineData("secrets", """{"stringData":{"a":"b"}}""", """{"type":"Opaque","data":{"a":"Yg=="}}""")]
+    [InlineData("serviceaccounts", """{"secrets":[]}""", """{"imagePullSecrets":[]}""")]
+    [InlineData("services", """{"spec":{"type":"NodePort","ports":[{"port":80,"name":"a"}]}}""",
+        """{"spec":{"ports":[{"targetPort":80,"name":"a","protocol":"TCP","port":80}],"publishNotReadyAddresses":false,"type":"NodePort"}}""")]
+    [InlineData("limitranges", """{"spec":{"limits":[{"type":"Pod","max":{"cpu":0.5}}]}}""",
+        """{"spec":{"limits":[{"max":{"cpu":"500m"},"type":"Pod"}]}}""")]
+    public async Task Another_spelling_through_another_node_is_no_write(string plural, string created, string written)
+    {
+        var path = $"{(await nodes.NamespaceAsync()).Core}/{plural}";
+        var before = await nodes.OkAsync("POST", path, Named("one", "," + created[1..^1]));
+
+        var after = await nodes.OkAsync("PUT", $"{path}/one", Named("one", "," + written[1..^1]), node: 1);
+
+        Assert.Equal(before.Body.ToJsonString(), after.Body.ToJsonString());
+    }
+
+    [Fact]
+    public async Task A_set_shows_the_volume_of_a_claim_template_only_if_it_was_written()
+    {
+        const string Scratch = """{"name":"scratch","emptyDir":{}}""", Data = """{"name":"data","persistentVolumeClaim":{"claimName":"data"}}""";
+        var sets = $"{(await nodes.NamespaceAsync()).Apps}/statefulsets";
+        var created = await nodes.OkAsync("POST", sets, Set(Scratch));
+        var written = await nodes.OkAsync("PUT", $"{sets}/db", Set($"{Data},{Scratch}"));
+        var omitted = await nodes.OkAsync("PUT", $"{sets}/db", Set(Scratch));
+
+        TwoNodes.Response[] all = [created, written, omitted, await nodes.OkAsync("POST", $"{sets}?dryRun=All", Set("").Replace("db", "x"))];
+        Assert.Equal(["scratch", "data scratch", "scratch", ""], all.Select(VolumesOf));
+        Assert.Single(all[..3].DistinctBy(set => set["status", "updateRevision"]));
+        Assert.All(all, set => Assert.DoesNotContain("written", set.Body.ToJsonString()));
+
+        static string VolumesOf(TwoNodes.Response set) => string.Join(
+            ' ', (set.Body.Below("spec", "template", "spec", "volumes") as JsonArray ?? []).Select(one => $"{one!["name"]}").Order());
+    }
+
+    [Theory]
+    [InlineData("secrets", "data")]
+    [InlineData("configmaps", "binaryData")]
+    public async Task An_object_holds_one_mebibyte_of_data_and_no_more(string plural, string part)
+    {
+        var path = $"{(await nodes.NamespaceAsync()).Core}/{plural}";
+        await nodes.OkAsync("POST", path, Named("full", $$""","{{part}}":{"a":"{{Base64(1 << 20)}}"}"""));
+        var over = await nodes.SendAsync("PATCH", $"{path}/full", $$$"""{"{{{part}}}":{"b":"{{{Base64(1)}}}"}}""");
+
+        Assert.Equal(Base64(1 << 20), (await nodes.OkAsync("GET", $"{path}/full", node: 1))[part, "a"]);
+        Assert.Contains("has 1048577 bytes, more than 1048576", over["message"]);
+    }
+
+    [Fact]
+    public async Task A_config_map_holds_one_mebibyte_of_text_that_needs_escapes()
+    {
+        var path = $"{(await nodes.NamespaceAsync()).Core}/configmaps";
+        var text = string.Concat(Enumerable.Repeat("\"<é>\"\n\\", 1 << 17));
+        await nodes.OkAsync("POST", path, Named("full", $$""","data":{"a":{{Encoding.UTF8.GetString(JsonBytes.Plain(JsonValue.Create(text)))}} }"""));
+
+        Assert.Equal(text, (await nodes.OkAsync("GET", $"{path}/full", node: 1))["data", "a"]);
+    }
+
+    [Fact]
+    public async Task A_watch_and_the_next_page_go_on_from_another_nodes_list()
+    {
+        var maps = $"{(await nodes.NamespaceAsync()).Core}/configmaps";
+        foreach (var name in (string[])["a", "b"])
+            await nodes.OkAsync("POST", maps, $$$"""{"metadata":{"name":"{{{name}}}","labels":{"in":"yes"}} }""", node: 1);
+        var first = await nodes.OkAsync("GET", $"{maps}?labelSelector=in&limit=1", node: 1);
+        await nodes.OkAsync("PATCH", $"{maps}/a", """{"metadata":{"labels":null}}""", node: 1);
+
+        var second = await nodes.OkAsync("GET", $"{maps}?labelSelector=in&limit=1&continue={first["metadata", "continue"]}");
+        using var watch = await nodes.WatchAsync($"{maps}?labelSelector=in&watch=1&resourceVersion={first["metadata", "resourceVersion"]}");
+        var left = await watch.NextAsync();
+        await nodes.OkAsync("DELETE", $"{maps}/b");
+
+        Assert.Equal("b", second.Body["items"]![0].Below("metadata", "name").AsText());
+        Assert.Equal(("DELETED", "yes"), ($"{left!["type"]}", left.Below("object", "metadata", "labels", "in").AsText()));
+        Assert.Equal("DELETED b", await watch.TellAsync());
+    }
+
+    [Fact]
+    public async Task A_list_version_that_no_node_knows_is_too_old()
+    {
+        var space = (await nodes.NamespaceAsync()).Core;
+        var ofSecrets = (await nodes.OkAsync("GET", $"{space}/secrets", node: 1))["metadata", "resourceVersion"];
+
+        using var watch = await nodes.WatchAsync($"{space}/configmaps?watch=1&resourceVersion={ofSecrets}");
+
+        Assert.Equal(410, (await watch.NextAsync()).Below("object", "code").AsInteger());
+        Assert.Equal(HttpStatusCode.Gone, (await nodes.SendAsync("GET", $"{space}/configmaps?resourceVersion={ofSecrets}")).Code);
+    }
+
+    [Fact]
+    public async Task A_subresource_finds_a_pod_that_another_node_has_just_created()
+    {
+        var pods = $"{(await nodes.NamespaceAsync()).Core}/pods";
+        for (var turn = 0; turn < 10; turn++)
+        {
+            var spec = ""","spec":{"nodeSelector":{"no":"node"},"containers":[{"name":"c","image":"i"}]}""";
+            await nodes.OkAsync("POST", pods, Named($"p{turn}", spec), turn % 2);
+            var evicted = await nodes.SendAsync("POST", $"{pods}/p{turn}/eviction?dryRun=All", Named($"p{turn}"), (turn + 1) % 2);
+            Assert.NotEqual(HttpStatusCode.NotFound, evicted.Code);
+        }
+    }
+
+    [Fact]
+    public async Task A_jobs_pods_and_events_carry_the_uid_that_it_shows()
+    {
+        var space = (await nodes.NamespaceAsync()).Core;
+        var jobs = space.Replace("/api/v1", "/apis/batch/v1") + "/jobs";
+        var job = await nodes.OkAsync("POST", jobs, Named("job", """
+            ,"spec":{"template":{"spec":{"restartPolicy":"Never","containers":[{"name":"c","image":"i"}]}}}
+            """));
+        var uid = job["metadata", "uid"];
+
+        var pods = await nodes.UntilAsync($"{space}/pods?labelSelector=controller-uid={uid}", list => list["items"] != "[]", node: 1);
+        await nodes.UntilAsync($"{space}/events?fieldSelector=involvedObject.uid={uid}", list => list["items"] != "[]");
+
+        Assert.Equal(uid, pods.Body["items"]![0].Below("metadata", "ownerReferences")![0].Below("uid").AsText());
+        Assert.Equal("1", job["metadata", "generation"]);
+    }
+}
