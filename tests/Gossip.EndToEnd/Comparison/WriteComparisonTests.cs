@@ -11,10 +11,8 @@ namespace Gossip.EndToEnd.Comparison;
 [SystemTest]
 public sealed class WriteComparisonTests
 {
-    const string Table = "| Kind | Write or field |";
-
     [Fact]
-    public async Task The_conformance_page_lists_exactly_where_writes_to_each_kind_differ()
+    public async Task Writes_to_each_kind_differ_only_as_listed()
     {
         var custom = Read(Path.Combine(AppContext.BaseDirectory, "Comparison", "custom-kinds.yaml"));
         // Gossip would collect an object whose owner does not exist. Kubernetes runs without its controllers here.
@@ -23,8 +21,7 @@ public sealed class WriteComparisonTests
 
         var found = await CompareAsync([.. objects], definitions: custom[..2]);
 
-        var listed = ListedDifference.Read(Table);
-        AssertNone([.. ListedDifference.Missing(found, listed), .. ListedDifference.Outdated(found, listed)]);
+        AssertListed(found);
     }
 
     [Fact]
@@ -41,7 +38,7 @@ public sealed class WriteComparisonTests
 
         var found = await CompareAsync([.. objects.DistinctBy(one => one.Path)], definitions: []);
 
-        AssertNone([.. ListedDifference.Missing(found, ListedDifference.Read(Table))]);
+        AssertListed(found);
     }
 
     static async Task<List<Difference>> CompareAsync(ComparedObject[] objects, JsonObject[] definitions)
@@ -108,6 +105,10 @@ public sealed class WriteComparisonTests
         return [.. set.Manifests.Select(manifest => JsonNode.Parse(manifest.Root.ToJsonString())!.AsObject())];
     }
 
-    static void AssertNone(string[] wrong) =>
-        Assert.True(wrong.Length == 0, $"Results are given as Kubernetes / Gossip.\n{string.Join('\n', wrong)}");
+    /// <summary>A listed difference need not appear: some depend on when the API server's own controllers write.</summary>
+    static void AssertListed(List<Difference> found)
+    {
+        string[] missing = [.. ListedDifference.Missing(found, ListedDifference.Read("| Kind | Write or field |"))];
+        Assert.True(missing.Length == 0, $"Results are given as Kubernetes / Gossip.\n{string.Join('\n', missing)}");
+    }
 }

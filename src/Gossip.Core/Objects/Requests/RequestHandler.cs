@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Json;
 using Gossip.Core.Kinds;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
@@ -177,6 +178,7 @@ sealed class RequestHandler(
             writer.Remove(held.Uid, turn, (_, _) => finished.Add(new Finished(id, replace.Name, Uid.None, last)));
             return null;
         }
+        if (kind.Role == KindRole.Service) fields = [.. fields.Select(field => KeepIfEqual(held, field))];
         var cells = Differences(held, fields);
         if (kind is WorkloadKind { IsRolledOut: true }) KeepOldTemplate(held, replace, cells);
         var replicas = WorkloadSpec.ReadReplicas(ObjectRules.Json(replace.Fields, Fields.Replicas));
@@ -194,6 +196,11 @@ sealed class RequestHandler(
         writer.Edit(held.Uid, [.. cells], turn, Finish(id, replace.Name));
         return null;
     }
+
+    /// <summary>A Service's ports get their node ports back only now, so the API could not tell that they are as before.</summary>
+    static ObjectField KeepIfEqual(CatalogObject held, ObjectField field) =>
+        (JsonTexts.TryParse(held.Json(field.Path)), JsonTexts.TryParse(field.Json)) is ({ } stored, { } written)
+        && JsonElement.DeepEquals(stored, written) ? field with { Json = held.Json(field.Path) } : field;
 
     /// <summary>The write removes the last finalizer of a deleted object, and no pod keeps the object either.</summary>
     bool IsFinalized(CatalogObject held, ImmutableArray<ObjectField> fields)
