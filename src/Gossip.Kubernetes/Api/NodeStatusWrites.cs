@@ -37,7 +37,7 @@ sealed class NodeStatusWrites : ComputedStatusWrites
         if (capacity.Count > 0 && !node.Member.Supports(Protocol.StatusWrites))
             throw Invalid(call, "status.capacity", $"node {call.Path.Name} would ignore extended resources: upgrade it first");
         var name = WrittenNodeStatus.NameOf(call.Path.Name);
-        Request? write = StoredOf(found) is { } stored ? new ReplaceObject(name, stored.Version, fields)
+        Request? write = StoredOf(found) is { } stored ? new ReplaceObject(name, stored.Version, UnchangedFields.KeepRest(stored, fields))
             : capacity.Count + conditions.Count > 0 ? new CreateObject(name, "gossip.dev/v1", fields) : null;
         return new(write, overwritten);
     }

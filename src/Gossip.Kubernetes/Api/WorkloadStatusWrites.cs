@@ -26,7 +26,8 @@ static class WorkloadStatusWrites
         if (kind.OthersConditions(status).ToArray() is [_, ..] conditions)
             stored[ManifestMapper.Status] = new JsonObject { ["conditions"] = new JsonArray(conditions) };
         var fields = held.Fields.Where(field => field.Path != ManifestMapper.Status).Concat(ManifestMapper.StatusToFields(stored));
-        if (await node.AskAsync(new ReplaceObject(name, held.Version, [.. fields]), ct) is Refused refused)
+        var write = new ReplaceObject(name, held.Version, UnchangedFields.KeepRest(held, [.. fields]));
+        if (await node.AskAsync(write, ct) is Refused refused)
             return Statuses.From(refused, kind, name.Name);
         var written = node.Histories.Of(kind).Interpose(name, status, await node.LookAsync(ct));
         return submission.Answer(200, written?.Parse() ?? result);

@@ -144,6 +144,8 @@ sealed class Writer(ClusterAccess node)
         var managers = ManagersAfter(submission, present, wanted);
         JsonObject Result() => WouldBecome((JsonObject)wanted.DeepClone(), present, managers, submission);
         await WriteAdmission.ValidateAsync(submission, Result, present, node, cluster, ct);
+        // Storing a built-in object would give it another uid.
+        if (held is null && JsonNode.DeepEquals(Result(), present)) return submission.Answer(200, present);
         var (fields, template) = submission.OfStatus ? (ManifestMapper.ToFields(wanted, kind), null)
             : ContentOf(submission, cluster, isCompleted);
         if (held is not null && UnchangedFields.KeepSpelling(held, kind, fields) is { } same) (fields, template) = (same, null);
@@ -162,7 +164,7 @@ sealed class Writer(ClusterAccess node)
             : new ReplaceObject(name, version.Length > 0 || madeOf is not null ? held.Version : 0, fields)
             { Template = template, KeepsPod = update.KeepsPod, RaisesGeneration = KindGenerations.IsRaised(kind, held, fields) };
         var reply = await node.AskAsync(request, ct);
-        var isFinalized = reply is ObjectStored && held is { Deleting: true } && !Terminating.FinalizersOf(wanted).Any();
+        var isFinalized = reply is ObjectStored && held is { Deleting: true } && (await node.LookAsync(ct)).Object(held.Uid) is null;
         return isFinalized ? submission.Answer(200, Result()) : await ShowAsync(reply, 200, submission, ct);
     }
 
@@ -187,7 +189,7 @@ sealed class Writer(ClusterAccess node)
         var managers = ManagersAfter(submission, present, wanted);
         JsonObject Result() => WouldBecome((JsonObject)wanted.DeepClone(), present, managers, submission);
         await WriteAdmission.ValidateAsync(submission, Result, present, node, found.Cluster, ct);
-        if (submission.DryRun) return submission.Answer(200, Result());
+        if (submission.DryRun || JsonNode.DeepEquals(Result(), present)) return submission.Answer(200, Result());
         var reply = await node.AskAsync(PodMetadataWrites.Of(apart, found, wanted, managers), ct);
         if (reply is ObjectStored stored) reply = await PodMetadataWrites.SetOwnersAsync(node, found, wanted, stored, ct);
         return reply is Refused { Because: RefusedBecause.AlreadyExists }

@@ -117,17 +117,20 @@ sealed class WriteComparison(ComparedServer kubernetes, ComparedServer gossip)
     async Task UntilWatchedAsync(ComparedServer server, ComparedObject one)
     {
         var (state, exists) = last[(server, one.Path)];
-        var isSelected = exists && state["metadata"]!["labels"]?[WriteSteps.SelectedLabel] is not null;
+        bool IsSelected() => exists && state["metadata"]!["labels"]?[WriteSteps.SelectedLabel] is not null;
         bool HasSeen(string watch, bool isListed) => server.EventsOf($"{watch} {one.Collection}", one.Name).LastOrDefault() switch
         {
             (null or "DELETED", _) => !isListed,
             var (_, seen) => isListed && JsonNode.DeepEquals(Stored(seen, one), Stored(state, one)),
         };
-        var patience = Stopwatch.StartNew();
-        while (!HasSeen("watch", exists) || !HasSeen("selected", isSelected))
+        var waited = Stopwatch.StartNew();
+        while (!HasSeen("watch", exists) || !HasSeen("selected", IsSelected()))
         {
-            Assert.True(patience.Elapsed < TimeSpan.FromSeconds(30), $"No watch has shown {one.Path} as it is: {state.ToJsonString()}");
+            Assert.True(waited.Elapsed < TimeSpan.FromSeconds(30), $"No watch has shown {one.Path} as it is: {state.ToJsonString()}");
             await Task.Delay(10);
+            // The server itself may have changed or removed it since.
+            (var code, state) = await server.SendAsync("GET", one.Path);
+            exists = code == 200;
         }
     }
 

@@ -58,6 +58,8 @@ static class WriteSteps
         new("delete again", "DELETE", "", Json, _ => new JsonObject()),
         Metadata("remove the finalizer", """{"finalizers": null}"""),
         Apply("apply with the uid", "one", input => With(input.Manifest, "uid", input.Current)),
+        Apply("apply anew", "one", input => input.Manifest),
+        new("delete at once", "DELETE", "", Json, _ => new JsonObject()),
     ];
 
     static WriteStep Apply(string name, string manager, Func<WriteInput, JsonNode?> body) =>

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text;
 using System.Text.Json.Nodes;
+using Gossip.Core.View;
 using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Kubernetes.Tests.Api;
@@ -36,6 +37,26 @@ public sealed class OperatorTests(TwoNodes nodes)
         var after = await nodes.OkAsync("PUT", $"{path}/one", Named("one", "," + written[1..^1]), node: 1);
 
         Assert.Equal(before.Body.ToJsonString(), after.Body.ToJsonString());
+    }
+
+    [Fact]
+    public async Task Writing_back_what_has_no_stored_object_stores_none()
+    {
+        var space = await nodes.NamespaceAsync();
+        await nodes.StartSetAsync(space);
+        string[] paths = [$"{space.Core}/pods/db-0", $"{space.Core}/serviceaccounts/default", "/api/v1/namespaces/kube-public"];
+        foreach (var path in paths)
+        {
+            var read = await nodes.OkAsync("GET", path);
+            read.Body["metadata"]!.AsObject().Remove("resourceVersion", out var version);
+
+            await nodes.OkAsync("PATCH", path, "{}", node: 1);
+            await nodes.OkAsync("PUT", path, read.Body.ToJsonString());
+
+            // The rest of a version is the time at which the node last saw the status change.
+            var after = (await nodes.OkAsync("GET", path))["metadata", "resourceVersion"];
+            Assert.Equal(SharedVersion.TagOf(ulong.Parse($"{version}")), SharedVersion.TagOf(ulong.Parse(after)));
+        }
     }
 
     [Fact]
