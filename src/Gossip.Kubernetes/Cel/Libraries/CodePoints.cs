@@ -1,0 +1,30 @@
+namespace Gossip.Kubernetes.Cel.Libraries;
+
+/// <summary>CEL counts and orders code points, where .NET has UTF-16 units.</summary>
+static class CodePoints
+{
+    public static int Count(ReadOnlySpan<char> text)
+    {
+        var count = text.Length;
+        if (!text.ContainsAnyInRange('\uDC00', '\uDFFF')) return count;
+        foreach (var unit in text)
+            if (char.IsLowSurrogate(unit)) count--;
+        return count;
+    }
+
+    /// <summary>The offset of a code point, which may be the end of the text; null if it is outside.</summary>
+    public static int? Offset(string text, long index)
+    {
+        var offset = 0;
+        for (; index > 0 && offset < text.Length; index--) offset += char.IsSurrogatePair(text, offset) ? 2 : 1;
+        return index == 0 ? offset : null;
+    }
+
+    public static int Compare(string left, string right)
+    {
+        var same = left.AsSpan().CommonPrefixLength(right);
+        return Rank(left).CompareTo(Rank(right));
+
+        int Rank(string text) => same == text.Length ? -1 : char.IsSurrogate(text[same]) ? text[same] + 0x10000 : text[same];
+    }
+}

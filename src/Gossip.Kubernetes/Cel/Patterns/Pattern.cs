@@ -1,0 +1,141 @@
+using System.Text;
+using Gossip.Kubernetes.Cel.Values;
+
+namespace Gossip.Kubernetes.Cel.Patterns;
+
+/// <summary>
+/// A regular expression as a Thompson automaton. A search advances all its possible states together, in order of preference, so it takes
+/// time linear in the text and finds the match that backtracking would (Pike's algorithm). Immutable.
+/// </summary>
+sealed class Pattern
+{
+    /// <summary>Of instructions and of the nodes that they come from. Nested counted repetitions multiply.</summary>
+    const int MaxSize = 100_000;
+
+    const int Matched = 0;
+
+    /// <summary>Tests a letter or a boundary and goes on to Next. Without a test it goes on to both, and prefers Next.</summary>
+    readonly record struct Instruction(PatternNode? Test, int Next, int Other = 0);
+
+    readonly record struct Thread(int Instruction, int Start);
+
+    readonly List<Instruction> program = [default];
+    readonly int entry;
+
+    public Pattern(PatternNode root, CostBudget budget) => entry = Emit(root, Matched, budget);
+
+    public int Size { get; private set; }
+
+    /// <summary>The leftmost matches that do not overlap.</summary>
+    public IEnumerable<string> FindAll(string text, CostBudget budget)
+    {
+        budget.Scan(program.Count);
+        var search = new Search(this, text, budget);
+        for (int from = 0, lastEnd = -1; from <= text.Length && search.Find(from) is var (start, end); lastEnd = end)
+        {
+            budget.Spend(1);
+            if (end > lastEnd) yield return text[start..end]; // not an empty match right after another
+            from = end > start ? end : end + Width(LetterAt(text, end));
+        }
+    }
+
+    /// <returns>The first instruction of the node, which ends by going to <paramref name="next"/>.</returns>
+    int Emit(PatternNode node, int next, CostBudget budget)
+    {
+        budget.Visit(1);
+        if (++Size > MaxSize) throw new CelException("error parsing regexp: expression too large");
+        return node switch
+        {
+            PatternNode.Sequence sequence => Enumerable.Reverse(sequence.Parts).Aggregate(next, (after, part) => Emit(part, after, budget)),
+            PatternNode.Choice choice =>
+                choice.Alternatives.ConvertAll(one => Emit(one, next, budget)).Aggregate((first, second) => Add(new(null, first, second))),
+            PatternNode.Repeat repeat => EmitRepeat(repeat, next, budget),
+            _ => Add(new(node, next)),
+        };
+    }
+
+    int EmitRepeat(PatternNode.Repeat repeat, int exit, CostBudget budget)
+    {
+        var first = exit;
+        if (repeat.Max is null)
+        {
+            var loop = Add(default);
+            var body = Emit(repeat.Body, loop, budget);
+            program[loop] = Fork(body);
+            first = repeat.Min > 0 ? body : Add(Fork(body));
+        }
+        for (var optional = repeat.Min; optional < repeat.Max; optional++) first = Add(Fork(Emit(repeat.Body, first, budget)));
+        for (var required = repeat.Max is null ? 1 : 0; required < repeat.Min; required++) first = Emit(repeat.Body, first, budget);
+        return first;
+
+        Instruction Fork(int body) => repeat.IsGreedy ? new(null, body, exit) : new(null, exit, body);
+    }
+
+    int Add(Instruction instruction)
+    {
+        program.Add(instruction);
+        return program.Count - 1;
+    }
+
+    static int LetterAt(string text, int at) =>
+        at >= text.Length ? -1 : Rune.TryGetRuneAt(text, at, out var rune) ? rune.Value : Rune.ReplacementChar.Value;
+
+    static int Width(int letter) => letter > char.MaxValue ? 2 : 1;
+
+    sealed class Search(Pattern pattern, string text, CostBudget budget)
+    {
+        /// <summary>For each instruction, the last step that reached it.</summary>
+        readonly int[] reached = new int[pattern.program.Count];
+        readonly Stack<int> pending = new();
+        readonly List<Thread> waiting = [], advanced = [];
+        int step;
+
+        public (int Start, int End)? Find(int from)
+        {
+            (int, int)? match = null;
+            advanced.Clear();
+            for (var at = from; at <= text.Length && (match is null || advanced.Count > 0); at += Width(LetterAt(text, at)))
+            {
+                var letter = LetterAt(text, at);
+                if (match is null) advanced.Add(new(pattern.entry, at));
+                Expand(at == 0 ? -1 : text[at - 1], letter);
+                foreach (var thread in waiting)
+                {
+                    if (thread.Instruction == Matched)
+                    {
+                        match = (thread.Start, at);
+                        break; // the remaining threads are less preferred
+                    }
+                    var instruction = pattern.program[thread.Instruction];
+                    var test = (PatternNode.Letter)instruction.Test!;
+                    budget.Scan(test.Cost);
+                    if (letter >= 0 && test.Matches(letter)) advanced.Add(thread with { Instruction = instruction.Next });
+                }
+            }
+            return match;
+        }
+
+        /// <summary>Follows forks and boundaries, until each thread waits for a letter or has matched.</summary>
+        void Expand(int before, int after)
+        {
+            step++;
+            waiting.Clear();
+            foreach (var thread in advanced)
+                for (pending.Push(thread.Instruction); pending.TryPop(out var at);)
+                {
+                    if (reached[at] == step) continue;
+                    reached[at] = step;
+                    budget.Scan(2);
+                    var (test, next, other) = pattern.program[at];
+                    if (at == Matched || test is PatternNode.Letter)
+                    {
+                        waiting.Add(thread with { Instruction = at });
+                        continue;
+                    }
+                    if (test is null) pending.Push(other);
+                    if (test is not PatternNode.Boundary boundary || boundary.Holds(before, after)) pending.Push(next);
+                }
+            advanced.Clear();
+        }
+    }
+}

@@ -1,0 +1,78 @@
+using System.Runtime.CompilerServices;
+
+namespace Gossip.Kubernetes.Cel.Values;
+
+/// <summary>CEL's <c>==</c>. Numbers of different types may be equal.</summary>
+static class Equality
+{
+    public static bool Holds(object left, object right, CostBudget budget)
+    {
+        budget.Visit(1);
+        RuntimeHelpers.EnsureSufficientExecutionStack();
+        switch (left, right)
+        {
+            case (string one, string other):
+                budget.Scan(Math.Min(one.Length, other.Length));
+                return one == other;
+            case (byte[] one, byte[] other):
+                budget.Scan(Math.Min(one.Length, other.Length));
+                return one.AsSpan().SequenceEqual(other);
+            case (long or ulong or double, long or ulong or double):
+                return CompareNumbers(left, right) == 0;
+            case (CelList one, CelList other):
+                return one.Count == other.Count && HaveSameItems(one, other, budget);
+            case (CelMap one, CelMap other):
+                return one.Count == other.Count
+                    && one.Keys.All(key => other.Find(key) is { } value && Holds(one.Find(key)!, value, budget));
+            case (CelOptional { Value: { } one }, CelOptional { Value: { } other }):
+                return Holds(one, other, budget);
+            default:
+                return (left as CelError ?? right as CelError) is { } error ? throw new CelException(error.Message) : left.Equals(right);
+        }
+    }
+
+    /// <summary>Null if one is NaN.</summary>
+    public static int? CompareNumbers(object left, object right)
+    {
+        if (left is not double && right is not double) return Whole(left).CompareTo(Whole(right));
+        return double.IsNaN(Real(left)) || double.IsNaN(Real(right)) ? null : Real(left).CompareTo(Real(right));
+
+        static Int128 Whole(object number) => number is long signed ? signed : (Int128)(ulong)number;
+    }
+
+    public static double Real(object number) => number switch { long signed => signed, ulong unsigned => unsigned, _ => (double)number };
+
+    /// <summary>One form for all numbers that are equal, for hashing.</summary>
+    public static object Normalize(object value) => value switch
+    {
+        ulong unsigned and <= long.MaxValue => (long)unsigned,
+        double real and >= long.MinValue and < long.MaxValue when double.IsInteger(real) => (long)real,
+        double real and > 0 and < ulong.MaxValue when double.IsInteger(real) => (ulong)real,
+        _ => value,
+    };
+
+    /// <summary>Compares the items of a set by value, and those of a list of type map by their keys.</summary>
+    public static EqualityComparer<object> Identity(string[] mapKeys, CostBudget budget)
+    {
+        return EqualityComparer<object>.Create(
+            (one, other) => Parts(one!).Zip(Parts(other!)).All(pair => Holds(pair.First, pair.Second, budget)),
+            item => Parts(item).Aggregate(0, (hash, part) => HashCode.Combine(hash, Hash(part))));
+
+        IEnumerable<object> Parts(object item) =>
+            mapKeys.Length == 0 ? [item] : mapKeys.Select(key => (item as CelMap)?.Find(key) ?? CelNull.Value);
+
+        int Hash(object part)
+        {
+            budget.Scan((part as string)?.Length ?? 0);
+            budget.Visit(1);
+            return part is string or long or ulong or double ? Normalize(part).GetHashCode() : 0;
+        }
+    }
+
+    static bool HaveSameItems(CelList one, CelList other, CostBudget budget)
+    {
+        if (one.MapKeys is null) return Enumerable.Range(0, one.Count).All(at => Holds(one[at], other[at], budget));
+        var items = one.Items.ToHashSet(Identity(one.MapKeys, budget));
+        return other.Items.All(item => items.TryGetValue(item, out var same) && Holds(same, item, budget));
+    }
+}

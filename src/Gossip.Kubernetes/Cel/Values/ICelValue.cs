@@ -1,0 +1,31 @@
+namespace Gossip.Kubernetes.Cel.Values;
+
+/// <summary>A value that is not a bool, long, ulong, double, string or byte array. Those stand for themselves.</summary>
+interface ICelValue
+{
+    CelType Type { get; }
+}
+
+sealed class CelNull : ICelValue
+{
+    public static readonly CelNull Value = new();
+
+    public CelType Type => CelType.Null;
+}
+
+/// <param name="Value">Null if there is none.</param>
+sealed record CelOptional(object? Value) : ICelValue
+{
+    public static readonly CelOptional None = new(Value: null);
+
+    public CelType Type => CelType.Optional;
+}
+
+/// <summary>A result and not an exception, because <c>true || error</c> is true.</summary>
+sealed record CelError(string Message)
+{
+    public static readonly CelError NoOverload = new("no such overload");
+}
+
+/// <summary>How a function fails. The evaluator turns it into a <see cref="CelError"/>.</summary>
+sealed class CelException(string message) : Exception(message);
