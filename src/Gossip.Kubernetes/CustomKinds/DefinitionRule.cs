@@ -46,9 +46,9 @@ sealed class DefinitionRule : ManifestRule
             findings.FaultIf(Names.Label(versions[i]["name"].AsText()), $"spec.versions[{i}].name", versions[i]);
             if (versions[i].Below("schema", "openAPIV3Schema") is not JsonObject schema)
                 findings.Fault($"spec.versions[{i}].schema.openAPIV3Schema", versions[i], FaultReason.Missing, "schemas are required");
-            else if (schema.ToJsonString().Contains("x-kubernetes-validations", StringComparison.Ordinal))
+            else if (Validations.SchemaRules.HasMisplaced(schema))
                 findings.Warn($"spec.versions[{i}].schema", schema, FaultReason.Unsupported,
-                    "has CEL rules, which are not enforced");
+                    "has CEL rules under allOf, anyOf, oneOf or not, which are not enforced: move them to the field itself");
         }
     }
 }

@@ -7,7 +7,7 @@ namespace Gossip.Kubernetes.CustomKinds;
 
 /// <summary>
 /// The schema of a custom kind, <c>openAPIV3Schema</c> of its definition: what documents are pruned to, what is filled in, and what is
-/// wrong with them. Rules in CEL (<c>x-kubernetes-validations</c>) are not evaluated.
+/// wrong with them. For its rules in CEL, see <see cref="Validations.RuleCheck"/>.
 /// </summary>
 static class StructuralSchema
 {

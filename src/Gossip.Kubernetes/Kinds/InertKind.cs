@@ -13,14 +13,11 @@ sealed class InertKind(Type model, string consequence, string shortName = "", bo
     : StoredKind(model, shortName, namespaced)
 {
     const string NoCsi = "CSI drivers are not called, so pods cannot mount CSI volumes",
-        NoFairness = "it is NOT ENFORCED: API priority and fairness is not supported",
-        NoPolicy = "it is NOT ENFORCED: CEL is not evaluated, so it rejects nothing. Use a validating webhook";
+        NoFairness = "it is NOT ENFORCED: API priority and fairness is not supported";
 
     public static IReadOnlyList<InertKind> All { get; } =
     [
         new(typeof(V1PodTemplate), "", namespaced: true), // as in Kubernetes
-        new(typeof(V1ValidatingAdmissionPolicy), NoPolicy),
-        new(typeof(V1ValidatingAdmissionPolicyBinding), NoPolicy),
         new(typeof(V1CertificateSigningRequest), "there is no built-in signer, so only a signer that you run issues certificates", "csr")
         {
             HasApproval = true,

@@ -49,6 +49,8 @@ static class ServedKinds
         RoleBindingKind.Instance,
         WebhookConfigurationKind.Mutating,
         WebhookConfigurationKind.Validating,
+        AdmissionPolicyKind.Policy,
+        AdmissionPolicyKind.Binding,
         ApiServiceKind.Instance,
         EventsApiKind.Instance,
         .. InertKind.All,

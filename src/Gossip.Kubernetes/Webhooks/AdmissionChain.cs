@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Gossip.Kubernetes.Api;
@@ -6,28 +5,19 @@ using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Kubernetes.Patching;
+using Gossip.Kubernetes.Policies;
 using Gossip.Kubernetes.Proxying;
-using Gossip.Kubernetes.Security;
 
 namespace Gossip.Kubernetes.Webhooks;
 
-/// <summary>Who sent the request that is being served, and the webhooks' warnings for them.</summary>
-sealed record Requester(Caller Caller)
-{
-    public ConcurrentQueue<string> Warnings { get; } = new();
-}
-
 /// <summary>
-/// Calls admission webhooks for API requests. What nodes and host apps write never comes here, so no webhook can stop a failover.
-/// A denial is thrown as <see cref="RequestRejected"/>. Thread-safe.
+/// Calls admission webhooks and evaluates admission policies for API requests. What nodes and host apps write never comes here, so
+/// neither can stop a failover. A denial is thrown as <see cref="RequestRejected"/>. Thread-safe.
 /// </summary>
 sealed class AdmissionChain(ClusterAccess node)
 {
     /// <summary>The group of webhook configurations is never intercepted, so that a broken webhook can be removed.</summary>
     const string Exempt = "admissionregistration.k8s.io";
-
-    /// <summary>Clients fail on a response whose headers are too long.</summary>
-    const int MaxWarnings = 16, MaxWarningLength = 1024;
 
     readonly AsyncLocal<Requester?> requester = new();
 
@@ -38,9 +28,10 @@ sealed class AdmissionChain(ClusterAccess node)
         set => requester.Value = value;
     }
 
-    /// <summary>Whether any webhook's rules name a request. Its objects are not looked at, and need not be built otherwise.</summary>
+    /// <summary>Whether a webhook's or a policy's rules name a request. Its objects are not looked at.</summary>
     public bool Intercepts(AdmissionRequest request) =>
-        Matching(WebhookConfigurationKind.Mutating, request).Any() || Matching(WebhookConfigurationKind.Validating, request).Any();
+        Matching(WebhookConfigurationKind.Mutating, request).Any() || Matching(WebhookConfigurationKind.Validating, request).Any()
+        || Requester is not null && PolicyAdmission.Matching(request, node).Any();
 
     /// <summary>Both phases, for a request whose object is not stored.</summary>
     /// <returns>The object after mutation.</returns>
@@ -60,9 +51,10 @@ sealed class AdmissionChain(ClusterAccess node)
             for (var i = 0; i < hooks.Length; i++)
             {
                 var (hook, kind) = hooks[i];
-                if (isAgain && (!hook.IsReinvoked || lastSeen[i] is null || lastSeen[i] == request.Object) || !hook.Selects(request))
+                if (isAgain && (!hook.IsReinvoked || lastSeen[i] is null || lastSeen[i] == request.Object) || !hook.Match.Selects(request))
                     continue;
-                var converted = await ConvertAsync(request, kind, ct);
+                var converted = await request.ConvertAsync(kind, node, ct);
+                if (!MeetsConditions(hook, converted, request)) continue;
                 if (await CallAsync(hook, converted, request, ct) is { } patch && Apply(patch, converted.Object, hook) is { } patched)
                     request = request with { Object = await node.Conversions.ConvertAsync(patched, kind, request.Kind, ct) };
                 lastSeen[i] = request.Object;
@@ -70,12 +62,17 @@ sealed class AdmissionChain(ClusterAccess node)
         return request.Object;
     }
 
-    /// <summary>Calls the validating webhooks all at once. Of several denials, the first webhook's is reported.</summary>
+    /// <summary>Evaluates the policies, then calls the validating webhooks all at once. The first denial is reported.</summary>
     public async Task ValidateAsync(AdmissionRequest request, CancellationToken ct)
     {
+        if (Requester is { } sender) await new PolicyAdmission(request, sender, node).ValidateAsync(ct);
         var calls = new List<(AdmissionWebhook Hook, AdmissionRequest Converted)>();
         foreach (var (hook, kind) in Matching(WebhookConfigurationKind.Validating, request))
-            if (hook.Selects(request)) calls.Add((hook, await ConvertAsync(request, kind, ct)));
+        {
+            if (!hook.Match.Selects(request)) continue;
+            var converted = await request.ConvertAsync(kind, node, ct);
+            if (MeetsConditions(hook, converted, request)) calls.Add((hook, converted));
+        }
         await Task.WhenAll(calls.Select(call => CallAsync(call.Hook, call.Converted, request, ct)));
     }
 
@@ -83,32 +80,33 @@ sealed class AdmissionChain(ClusterAccess node)
     IEnumerable<(AdmissionWebhook Hook, ServedKind Kind)> Matching(WebhookConfigurationKind phase, AdmissionRequest request)
     {
         if (Requester is null || request.Kind.Group == Exempt) yield break;
-        ServedKind[]? equivalents = null;
+        var versions = request.Versions(node);
         foreach (var hook in AdmissionWebhook.All(phase, request.Cluster))
-        {
-            equivalents ??= [request.Kind, .. node.KindsOf(request.Cluster).All.Where(kind => kind.IsVersionOf(request.Kind))];
-            if (equivalents.Take(hook.IsExact ? 1 : equivalents.Length).FirstOrDefault(kind => hook.HasRuleFor(request, kind)) is { } named)
-                yield return (hook, named);
-        }
+            if (hook.Match.VersionFor(request, versions) is { } named) yield return (hook, named);
     }
 
-    async Task<AdmissionRequest> ConvertAsync(AdmissionRequest request, ServedKind to, CancellationToken ct) => request with
+    /// <summary>A stored condition that does not compile counts as true, so the webhook is still called.</summary>
+    bool MeetsConditions(AdmissionWebhook hook, AdmissionRequest converted, AdmissionRequest original)
     {
-        Kind = to,
-        Object = request.Object is { } sent ? await node.Conversions.ConvertAsync(sent, request.Kind, to, ct) : null,
-        OldObject = request.OldObject is { } old ? await node.Conversions.ConvertAsync(old, request.Kind, to, ct) : null,
-    };
+        if (hook.Conditions.Length == 0) return true;
+        foreach (var broken in hook.Conditions.Where(condition => condition.Error is not null))
+            Requester!.WarnSkipped($"a match condition of webhook \"{hook.Name}\"", broken);
+        var variables = new AdmissionVariables(converted, original, Requester!.Caller);
+        var (isMet, error) = MatchConditions.Evaluate(hook.Conditions.Where(condition => condition.Error is null), variables.Find);
+        return error is null || hook.IgnoresFailure
+            ? isMet
+            : throw new RequestRejected(Statuses.Forbidden(original.Kind, original.Name.Name, error));
+    }
 
     /// <returns>The webhook's patch, if it sent one.</returns>
     async Task<JsonArray?> CallAsync(AdmissionWebhook hook, AdmissionRequest request, AdmissionRequest original, CancellationToken ct)
     {
-        var (caller, warnings) = (Requester!.Caller, Requester.Warnings);
+        var sender = Requester!;
         try
         {
             var response = await hook.NewClient().ReviewAsync(
-                "admission.k8s.io", "AdmissionReview", request.ToJson(original, caller), node, request.Cluster, ct);
-            foreach (var warning in (response["warnings"] as JsonArray ?? []).Select(one => one.AsText()))
-                if (warnings.Count < MaxWarnings) warnings.Enqueue(warning[..Math.Min(warning.Length, MaxWarningLength)]);
+                "admission.k8s.io", "AdmissionReview", request.ToJson(original, sender.Caller), node, request.Cluster, ct);
+            foreach (var warning in response["warnings"] as JsonArray ?? []) sender.Warn(warning.AsText());
             return response["allowed"]?.GetValueKind() == JsonValueKind.True
                 ? PatchOf(response)
                 : throw new RequestRejected(Statuses.Denied(hook.Name, response["status"]));

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
+using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
@@ -9,7 +10,7 @@ namespace Gossip.Kubernetes.Webhooks;
 
 enum Operation : byte { Create, Update, Delete, Connect }
 
-/// <summary>What admission webhooks decide on.</summary>
+/// <summary>What admission webhooks and policies decide on.</summary>
 /// <param name="Subresource">Empty for the object itself.</param>
 sealed record AdmissionRequest(ClusterIndex Cluster, Operation Operation, ServedKind Kind, ObjectName Name, string Subresource = "")
 {
@@ -32,6 +33,17 @@ sealed record AdmissionRequest(ClusterIndex Cluster, Operation Operation, Served
             : NamespaceKind.Instance.Find(NamespaceKind.Instance.Name("", name), Cluster)?.Render();
         return LabelsOf(shown).With(Labels.Of(("kubernetes.io/metadata.name", name)));
     }
+
+    /// <summary>Its kind, and then the other versions of that.</summary>
+    public Lazy<ServedKind[]> Versions(ClusterAccess node) =>
+        new(() => [Kind, .. node.KindsOf(Cluster).All.Where(kind => kind.IsVersionOf(Kind))]);
+
+    public async Task<AdmissionRequest> ConvertAsync(ServedKind to, ClusterAccess node, CancellationToken ct) => this with
+    {
+        Kind = to,
+        Object = Object is { } sent ? await node.Conversions.ConvertAsync(sent, Kind, to, ct) : null,
+        OldObject = OldObject is { } old ? await node.Conversions.ConvertAsync(old, Kind, to, ct) : null,
+    };
 
     public static Labels LabelsOf(JsonObject? root) => Labels.Of(root.Below("metadata", "labels").AsTexts());
 

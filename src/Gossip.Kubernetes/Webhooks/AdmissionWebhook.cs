@@ -1,8 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json.Nodes;
-using Gossip.Core.Primitives;
-using Gossip.Core.Templates;
 using Gossip.Core.View;
+using Gossip.Kubernetes.Cel;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
@@ -14,22 +13,15 @@ sealed class AdmissionWebhook
 {
     static readonly ConditionalWeakTable<ObjectView, AdmissionWebhook[]> Parsed = [];
 
-    readonly Rule[] rules;
-    readonly Selector namespaces, objects;
     readonly byte[] clientJson;
-
-    sealed record Rule(string[] Operations, string[] Groups, string[] Versions, string[] Resources, string Scope);
 
     AdmissionWebhook(JsonObject hook)
     {
         Name = hook["name"].AsText();
         IgnoresFailure = hook["failurePolicy"].AsText() == "Ignore";
-        IsExact = hook["matchPolicy"].AsText() == "Exact";
         IsReinvoked = hook["reinvocationPolicy"].AsText() == "IfNeeded";
-        (namespaces, objects) = (SelectorOf(hook["namespaceSelector"]), SelectorOf(hook["objectSelector"]));
-        rules = [.. (hook["rules"] as JsonArray ?? []).Select(rule => new Rule(
-            Texts(rule, "operations"), Texts(rule, "apiGroups"), Texts(rule, "apiVersions"), Texts(rule, "resources"),
-            rule.Below("scope").AsText()))];
+        Match = new RequestMatch(hook, "rules");
+        Conditions = MatchConditions.Compile(hook, AdmissionVariables.Types);
         clientJson = JsonBytes.Plain(hook);
     }
 
@@ -37,8 +29,9 @@ sealed class AdmissionWebhook
 
     public bool IgnoresFailure { get; }
 
-    /// <summary>It is not called for other versions of the resources that it names.</summary>
-    public bool IsExact { get; }
+    public RequestMatch Match { get; }
+
+    public CelProgram[] Conditions { get; }
 
     public bool IsReinvoked { get; }
 
@@ -53,26 +46,6 @@ sealed class AdmissionWebhook
     public static IEnumerable<AdmissionWebhook> All(WebhookConfigurationKind kind, ClusterIndex cluster) =>
         cluster.ObjectsOf(kind.Kind).SelectMany(held => Parsed.GetValue(held, Read));
 
-    /// <summary>Whether a rule names the request, if it were made in that kind's version.</summary>
-    public bool HasRuleFor(AdmissionRequest request, ServedKind kind) => rules.Any(rule =>
-        Has(rule.Operations, request.Verb) && Has(rule.Groups, kind.Group) && Has(rule.Versions, kind.Version)
-        && rule.Scope != (kind.Namespaced ? "Cluster" : "Namespaced")
-        && rule.Resources.Select(resource => resource.Split('/', 2))
-            .Any(parts => Has([parts[0]], kind.Plural) && Has([parts.ElementAtOrDefault(1) ?? ""], request.Subresource)));
-
-    /// <summary>The object selector may match the old object or the new, so that removing a label does not escape the webhook.</summary>
-    public bool Selects(AdmissionRequest request) =>
-        (namespaces.IsEmpty || request.NamespaceLabels() is not { } labels || namespaces.Matches(labels))
-        && (objects.IsEmpty || Selects(request.Object) || Selects(request.OldObject));
-
-    bool Selects(JsonObject? root) => root?["metadata"] is not null && objects.Matches(AdmissionRequest.LabelsOf(root));
-
     static AdmissionWebhook[] Read(ObjectView held) =>
         [.. (ManifestMapper.ToJson(held)["webhooks"] as JsonArray ?? []).OfType<JsonObject>().Select(hook => new AdmissionWebhook(hook))];
-
-    static bool Has(ReadOnlySpan<string> listed, string value) => listed.Contains("*") || listed.Contains(value);
-
-    static string[] Texts(JsonNode? rule, string field) => [.. (rule.Below(field) as JsonArray ?? []).Select(one => one.AsText())];
-
-    static Selector SelectorOf(JsonNode? json) => Selector.TryRead(JsonBytes.Of(json), out _) ?? new Selector(Labels.Empty, []);
 }

@@ -10,8 +10,8 @@ using k8s.Models;
 namespace Gossip.Kubernetes.Webhooks;
 
 /// <summary>
-/// Pod webhooks for derived pods. Nodes create those pods without the API, so the webhooks see one pod for each new template, when the
-/// workload is written. What they make of it is stored as the template: see <see cref="OriginalTemplate"/>.
+/// Webhooks and policies for derived pods. Nodes create those pods without the API, so both see one pod for each new template, when the
+/// workload is written. What webhooks make of it is stored as the template: see <see cref="OriginalTemplate"/>.
 /// </summary>
 static class TemplateAdmission
 {

@@ -26,11 +26,12 @@ static class WriteAdmission
         return scaled ?? throw new RequestRejected(refused!);
     }
 
-    /// <param name="result">Makes the object as it would be stored, if a webhook needs it.</param>
+    /// <param name="result">Makes the object as it would be stored, if a rule, a policy or a webhook needs it.</param>
     /// <param name="old">Null for a create.</param>
     public static async Task ValidateAsync(
         Submission submission, Func<JsonObject> result, JsonObject? old, ClusterAccess node, ClusterIndex cluster, CancellationToken ct)
     {
+        ExpressionChecks.Check(submission, result, old, node, cluster);
         var request = new AdmissionRequest(
             cluster, old is null ? Operation.Create : Operation.Update, submission.Kind, submission.Name, submission.Manager.Subresource);
         if (node.Admission.Intercepts(request))

@@ -69,11 +69,6 @@ sealed class NotActedOnRule : ManifestRule
                     $"{pod.Field}.ephemeralContainers", added, FaultReason.Unsupported,
                     "has no effect: add them to a running pod with kubectl debug");
         }
-        foreach (var (i, hook) in (kind is WebhookConfigurationKind ? manifest.Root["webhooks"] as JsonArray ?? [] : []).Index())
-            if (hook.Below("matchConditions") is JsonArray { Count: > 0 } conditions)
-                findings.Warn(
-                    $"webhooks[{i}].matchConditions", conditions, FaultReason.Unsupported,
-                    "are not evaluated: the webhook is called for every request that its rules and selectors match");
         if (kind.Schema is null) Walk(manifest.Root, kind.Model, "", findings);
     }
 

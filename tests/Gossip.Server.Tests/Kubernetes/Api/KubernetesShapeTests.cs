@@ -97,10 +97,11 @@ public sealed class KubernetesShapeTests : ServedTest
     }
 
     [Fact]
-    public async Task A_policy_that_is_only_stored_says_so()
+    public async Task A_kind_that_is_only_stored_says_so()
     {
-        using var body = new StringContent("{metadata: {name: p}, spec: {validations: [{expression: 'false'}]}}", null, "application/yaml");
-        using var response = await Served.Http.PostAsync("/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicies", body);
+        using var body = new StringContent(
+            "{metadata: {name: p}, spec: {priorityLevelConfiguration: {name: a}}}", null, "application/yaml");
+        using var response = await Served.Http.PostAsync("/apis/flowcontrol.apiserver.k8s.io/v1/flowschemas", body);
         Assert.Single(response.Headers.Warning, warning => warning.Text.Contains("NOT ENFORCED", StringComparison.Ordinal));
     }
 

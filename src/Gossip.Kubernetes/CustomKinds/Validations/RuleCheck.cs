@@ -1,0 +1,96 @@
+using System.Text.Json.Nodes;
+using Gossip.Kubernetes.Api.Http;
+using Gossip.Kubernetes.Cel;
+using Gossip.Kubernetes.Cel.Values;
+using Gossip.Kubernetes.Manifests;
+
+namespace Gossip.Kubernetes.CustomKinds.Validations;
+
+/// <summary>
+/// Evaluates a kind's rules for one write. A rule that fails for a value which the write leaves unchanged gives only a warning
+/// (ratcheting), so an object that is older than a rule can still be updated and deleted.
+/// </summary>
+sealed class RuleCheck
+{
+    readonly CostBudget budget = new(CostBudget.PerObject);
+    readonly JsonObject root;
+    readonly JsonObject? oldRoot;
+    bool hasStopped;
+
+    /// <param name="old">Null for a create.</param>
+    public RuleCheck(SchemaRules rules, JsonObject root, JsonObject? old)
+    {
+        this.root = root;
+        oldRoot = old;
+        Visit(rules, root, old, "", new(false));
+    }
+
+    public List<FieldError> Errors { get; } = [];
+
+    public List<FieldError> Warnings { get; } = [];
+
+    /// <summary>The top-level fields that differ, except for the metadata, of which rules see only the name.</summary>
+    string[] ChangedFields => field ??= [.. root.Concat(oldRoot ?? []).Select(one => one.Key).Distinct()
+        .Where(name => name != "metadata" && !JsonNode.DeepEquals(root[name], oldRoot?[name]))];
+
+    bool ChangesOnlyMetadata => oldRoot is not null && ChangedFields.Length == 0;
+
+    bool RemovesFinalizer => Finalizers(oldRoot).Except(Finalizers(root)).Any();
+
+    /// <param name="isUnchanged">Of the nearest parent that has an old value.</param>
+    void Visit(SchemaRules rules, JsonNode? value, JsonNode? old, string path, Lazy<bool> isUnchanged)
+    {
+        if (value is null || hasStopped) return;
+        if (old is not null) isUnchanged = new(() => JsonNode.DeepEquals(value, old));
+        if (rules.Rules.Length > 0) Evaluate(rules, value, old, path, isUnchanged);
+        if (value is JsonObject fields)
+            foreach (var (name, field) in fields)
+            {
+                if (rules.Properties.TryGetValue(name, out var inner))
+                    Visit(inner, field, old.Below(name), path.Length == 0 ? name : $"{path}.{name}", isUnchanged);
+                else if (rules.Element is { } element) Visit(element, field, old.Below(name), $"{path}[{name}]", isUnchanged);
+            }
+        if (value is not JsonArray items || rules.Element is null) return;
+        var keys = rules.Schema.MapKeys ?? [];
+        var oldItems = keys.Length == 0 ? null : (old as JsonArray)?.ToLookup(KeyOf);
+        foreach (var (at, item) in items.Index())
+            Visit(rules.Element, item, oldItems?[KeyOf(item)].FirstOrDefault(), $"{path}[{at}]", isUnchanged);
+
+        string KeyOf(JsonNode? item) => string.Join(',', keys.Select(key => item.Below(key)?.ToJsonString()));
+    }
+
+    void Evaluate(SchemaRules rules, JsonNode value, JsonNode? old, string path, Lazy<bool> isUnchanged)
+    {
+        var self = JsonValues.Of(value, rules.Schema);
+        var oldSelf = old is null ? null : JsonValues.Of(old, rules.Schema);
+        foreach (var rule in rules.Rules)
+        {
+            var needsOldSelf = rule.IsTransition && !rule.HasOptionalOldSelf;
+            if (hasStopped || rule.Program.Error is not null || needsOldSelf && old is null) continue;
+            var before = rule.HasOptionalOldSelf ? new CelOptional(oldSelf) : oldSelf;
+            var result = rule.Program.Evaluate(Variables, budget);
+            if (result is true) continue;
+            if (budget.IsSpent)
+            {
+                (ChangesOnlyMetadata ? Warnings : Errors).Add(rule.Invalid(path, CostBudget.SpentMessage));
+                hasStopped = true;
+                return;
+            }
+            var isRatcheted = (value == root ? ReadsNoChange(rule, rules.Schema) : isUnchanged.Value)
+                // A transition rule may demand a change, but never of a write that releases the object.
+                && (!rule.IsTransition || result is CelError || RemovesFinalizer);
+            if (!isRatcheted) Errors.Add(rule.Explain(result, path, Variables, budget));
+            else if (Warnings.Count < StructuralSchema.MaxFindings) Warnings.Add(rule.Explain(result, path, Variables, budget));
+            hasStopped = Errors.Count == StructuralSchema.MaxFindings || !isRatcheted && CelProgram.TooCostly.Equals(result);
+
+            object? Variables(string name) => name switch { "self" => self, "oldSelf" => before, _ => null };
+        }
+    }
+
+    /// <summary>Every write changes the root, so a rule there is judged by the top-level fields that it reads.</summary>
+    bool ReadsNoChange(ValidationRule rule, CelSchema schema) => ChangesOnlyMetadata
+        || oldRoot is not null && rule.Program.FieldsRead is { } read && !read.Select(schema.Unescape).Intersect(ChangedFields).Any();
+
+    static IEnumerable<string> Finalizers(JsonObject? of) =>
+        (of.Below("metadata", "finalizers") as JsonArray ?? []).Select(one => one.AsText());
+}

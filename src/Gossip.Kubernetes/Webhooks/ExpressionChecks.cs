@@ -1,0 +1,74 @@
+using System.Text.Json.Nodes;
+using Gossip.Kubernetes.Api;
+using Gossip.Kubernetes.Api.Http;
+using Gossip.Kubernetes.CustomKinds;
+using Gossip.Kubernetes.CustomKinds.Validations;
+using Gossip.Kubernetes.Kinds;
+using Gossip.Kubernetes.Kinds.Showing;
+using Gossip.Kubernetes.Manifests;
+using Gossip.Kubernetes.Policies;
+
+namespace Gossip.Kubernetes.Webhooks;
+
+/// <summary>
+/// The part of a write's validation that needs CEL: a custom object meets its rules, and new expressions compile. These are not manifest
+/// rules, because they depend on the stored object, and must not reject what an earlier release stored.
+/// </summary>
+static class ExpressionChecks
+{
+    /// <param name="result">Makes the object as an update would store it.</param>
+    /// <param name="old">Null for a create.</param>
+    /// <exception cref="RequestRejected"/>
+    public static void Check(Submission submission, Func<JsonObject> result, JsonObject? old, ClusterAccess node, ClusterIndex cluster)
+    {
+        var requester = node.Admission.Requester;
+        if (submission.Kind is CustomKind kind)
+        {
+            if (SchemaRules.Of(kind) is not { } rules) return;
+            var root = kind.Normalize(old is null ? submission.Root : result());
+            if (old is null && kind.StatusIs == StatusRole.WrittenApart) root.Remove(ManifestMapper.Status); // its default
+            var check = new RuleCheck(rules, root, old is null ? null : kind.Normalize(old));
+            foreach (var rule in rules.Skipped) requester?.WarnSkipped($"a rule of {kind.Resource}", rule.Program);
+            foreach (var warning in check.Warnings) requester?.Warn($"{warning}");
+            // Who may remove the rules gains nothing by skipping them.
+            var isWaived = requester is { IsRestoring: true }
+                && requester.May("update", CustomResourceDefinitionKind.Instance, kind.Resource, cluster);
+            Report(check.Errors, isWaived, submission, requester);
+        }
+        else if (!submission.OfStatus) CheckExpressions(submission, old, node, cluster);
+    }
+
+    static void CheckExpressions(Submission submission, JsonObject? old, ClusterAccess node, ClusterIndex cluster)
+    {
+        var requester = node.Admission.Requester;
+        if (submission.Kind is AdmissionPolicyKind && requester is not null)
+            Report([.. ParamAccess.Problems(submission, old, requester.Caller, node, cluster)], isWaived: false, submission, requester);
+        var problems = Problems(submission.Kind, submission.Root, requester);
+        if (problems.Count == 0) return;
+        var known = (old is null ? [] : Problems(submission.Kind, old, null)).Select(problem => problem.Message).ToHashSet();
+        Report(problems.FindAll(problem => known.Contains(problem.Message)), isWaived: true, submission, requester);
+        Report(problems.FindAll(problem => !known.Contains(problem.Message)), requester is { IsRestoring: true }, submission, requester);
+    }
+
+    /// <param name="requester">Is warned of rules with missing functions.</param>
+    static List<FieldError> Problems(ServedKind kind, JsonObject root, Requester? requester)
+    {
+        if (kind == AdmissionPolicyKind.Policy) return [.. PolicyProblems.OfPolicy(root["spec"])];
+        if (kind == AdmissionPolicyKind.Binding) return [.. PolicyProblems.OfBinding(root["spec"])];
+        if (kind is WebhookConfigurationKind)
+            return [.. (root["webhooks"] as JsonArray ?? [])
+                .SelectMany((hook, i) => MatchConditions.Problems(hook, $"webhooks[{i}]", AdmissionVariables.Types))];
+        if (kind is not CustomResourceDefinitionKind) return [];
+        var rules = SchemaRules.OfDefinition(root).SelectMany(version => version.All).ToArray();
+        foreach (var rule in rules.Where(rule => rule.Program.MissingFunction is not null))
+            requester?.WarnSkipped(rule.Field, rule.Program);
+        return [.. rules.SelectMany(rule => rule.Problems).Take(StructuralSchema.MaxFindings)];
+    }
+
+    static void Report(List<FieldError> errors, bool isWaived, Submission submission, Requester? requester)
+    {
+        if (errors.Count > 0 && !isWaived) throw FieldError.Reject(submission.Kind, submission.Name.Name, errors);
+        foreach (var error in errors)
+            requester?.Warn($"{Requester.NotEnforced}{submission.Kind.Kind} {submission.Name.Name} is invalid: {error}");
+    }
+}
