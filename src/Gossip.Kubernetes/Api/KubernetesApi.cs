@@ -134,7 +134,7 @@ sealed class KubernetesApi
             }
             else if (answer is null)
             {
-                admission.Requester = new Requester(context.Features.GetRequiredFeature<Caller>());
+                admission.Requester = Requester.Attach(context);
                 answer = await aggregator.FindAsync(context.Request) is { } service
                     ? await aggregator.ForwardAsync(context, service, admission.Requester.Caller)
                     : await route.Value(context);

@@ -20,7 +20,8 @@ static class StatusWrites
     };
 
     /// <summary>In Kubernetes, a status write to most built-in kinds also sets its labels and annotations.</summary>
-    public static bool TakesMetadata(ServedKind kind) => kind.Schema is null && kind is not InertKind { HasApproval: false };
+    public static bool TakesMetadata(ServedKind kind) =>
+        kind.Schema is null && kind is not (InertKind { HasApproval: false } or AdmissionPolicyKind);
 
     /// <summary>A PUT of a status leaves labels or annotations alone if it omits them, so a client may send only the status.</summary>
     public static JsonObject KeepOmitted(JsonObject sent, JsonObject present)

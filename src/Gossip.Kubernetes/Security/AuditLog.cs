@@ -71,6 +71,7 @@ sealed class AuditLog : IAsyncDisposable
             json.WriteNumber("code", context.Response.StatusCode);
             json.WriteString("from", context.Connection.RemoteIpAddress?.ToString());
             if (context.Features.Get<ApiAnswer>() is { } answer) json.WriteString("podSecurity", answer.Note);
+            context.Features.Get<Webhooks.Requester>()?.WriteAnnotations(json);
             if (left > 0) json.WriteNumber("leftOutBefore", left);
             json.WriteEndObject();
         }
