@@ -6,6 +6,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Security;
+using Gossip.Kubernetes.Webhooks;
 using Gossip.Node;
 
 namespace Gossip.Cli.Client;
@@ -106,6 +107,9 @@ sealed class NodeClient : IDisposable
         return response.StatusCode == HttpStatusCode.NotFound ? null : await ReadAsync(response, cancel);
     }
 
+    /// <summary>From now on, CEL rules and policies that the user could remove only warn.</summary>
+    public void BeginRestore() => http.DefaultRequestHeaders.Add(Requester.RestoreHeader, "true");
+
     public async Task<JsonNode> PostAsync(string path, JsonNode body, CancellationToken cancel)
     {
         using var response = await SendAsync(HttpMethod.Post, path, body, cancel);
@@ -154,7 +158,8 @@ sealed class NodeClient : IDisposable
         // Only the cluster knows whether a node acts on these kinds, and what selects a sleeper. The files gave the other warnings.
         var showsAll = body?["kind"]?.ToString() is "Ingress" or "NetworkPolicy" || body?["spec"]?["loadBalancerIP"] is not null;
         foreach (var text in response.Headers.Warning.Select(warning => warning.Text.Trim('"')))
-            if (showsAll || WarnsAboutSleep && text.StartsWith(SleepWarnings.Prefix, StringComparison.Ordinal))
+            if (showsAll || Requester.IsAboutExpression(text)
+                || WarnsAboutSleep && text.StartsWith(SleepWarnings.Prefix, StringComparison.Ordinal))
                 Display.Output.Note($"warning: {text}");
         return (response.StatusCode, expected.Contains(response.StatusCode) ? null : await ReadAsync(response, cancel));
     }

@@ -20,7 +20,10 @@ sealed class RestorePlan
     const int MaxProblems = 20;
 
     /// <summary>Written last: they would otherwise change or reject objects that existed before them.</summary>
-    static readonly string[] Limits = ["LimitRange", "ResourceQuota", "MutatingWebhookConfiguration", "ValidatingWebhookConfiguration"];
+    static readonly string[] Limits =
+    [
+        "LimitRange", "ResourceQuota", "MutatingWebhookConfiguration", "ValidatingWebhookConfiguration", "ValidatingAdmissionPolicyBinding",
+    ];
 
     /// <param name="Namespace">Empty for a kind without namespaces.</param>
     sealed record Step(BackupItem Item, string Root, string Plural, string Namespace)
@@ -78,6 +81,7 @@ sealed class RestorePlan
         ClusterBackup backup, NodeClient node, CancellationToken cancel, IReadOnlySet<JsonObject>? ifMissing = null)
     {
         var plan = new RestorePlan(node);
+        node.BeginRestore();
         backup.ForgetClaimUids();
         var items = backup.Documents.Select((document, index) => new BackupItem(index + 1, document))
             .OrderBy(item => ClusterBackup.NeededFirst.Contains(item.Kind) ? 0 : Limits.Contains(item.Kind) ? 2 : 1);

@@ -65,6 +65,35 @@ public sealed class RestoreVerbTests : IDisposable
     }
 
     [Fact]
+    public async Task Objects_that_break_the_rules_and_policies_of_their_backup_are_restored_with_warnings()
+    {
+        const string Items = """
+            {"apiVersion": "v1", "kind": "List", "items": [
+             {"apiVersion": "admissionregistration.k8s.io/v1", "kind": "ValidatingAdmissionPolicyBinding", "metadata": {"name": "b"},
+              "spec": {"policyName": "p", "validationActions": ["Deny"]}},
+             {"apiVersion": "admissionregistration.k8s.io/v1", "kind": "ValidatingAdmissionPolicy", "metadata": {"name": "p"}, "spec": {
+              "matchConstraints": {"resourceRules": [
+               {"apiGroups": ["*"], "apiVersions": ["*"], "operations": ["CREATE"], "resources": ["*"]}]},
+              "validations": [{"expression": "false"}, {"expression": "1 +"}]}},
+             {"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition", "metadata": {"name": "things.example.com"},
+              "spec": {"group": "example.com", "scope": "Cluster", "names": {"kind": "Thing", "plural": "things"}, "versions": [
+               {"name": "v1", "served": true, "storage": true, "schema": {"openAPIV3Schema": {"type": "object",
+                "x-kubernetes-validations": [{"rule": "false"}, {"rule": "self.nope"}]}}}]}},
+             {"apiVersion": "example.com/v1", "kind": "Thing", "metadata": {"name": "first"}}]}
+            """;
+        await using var node = await ServedNode.StartAsync();
+
+        var intoEmpty = await RestoreAsync(node, Items);
+        var underPolicy = await RestoreAsync(node, Items.Replace("first", "second", StringComparison.Ordinal));
+
+        Assert.True(intoEmpty.ExitCode == 0, intoEmpty.Error);
+        Assert.Contains("not enforced: Thing first is invalid", intoEmpty.Error, StringComparison.Ordinal);
+        Assert.True(underPolicy.ExitCode == 0, underPolicy.Error);
+        Assert.Contains("with binding 'b': failed expression: false", underPolicy.Error, StringComparison.Ordinal);
+        Assert.Equal(2, (await node.GetAsync("apis/example.com/v1/things"))["items"]!.AsArray().Count);
+    }
+
+    [Fact]
     public async Task A_restored_volume_is_bound_to_its_claim_again_and_a_released_one_stays_released()
     {
         const string OldUid = "00000000-0000-0001-0000-000000000002";
