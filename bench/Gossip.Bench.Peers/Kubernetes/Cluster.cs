@@ -113,10 +113,10 @@ sealed class Cluster : IAsyncDisposable
             if (clock.Elapsed > MaxWait) throw new TimeoutException($"timed out waiting until {what}");
     }
 
-    public async Task<JsonNode> SendAsync(HttpMethod method, string path, string? json = null)
+    public async Task<JsonNode> SendAsync(HttpMethod method, string path, string? json = null, string? type = null)
     {
         using var request = new HttpRequestMessage(method, path);
-        var type = method == HttpMethod.Patch ? "application/merge-patch+json" : "application/json";
+        type ??= method == HttpMethod.Patch ? "application/merge-patch+json" : "application/json";
         if (json is not null) request.Content = new StringContent(json, Encoding.UTF8, type);
         using var response = await http.SendAsync(request).WaitAsync(MaxWait);
         var body = await response.Content.ReadAsStringAsync();

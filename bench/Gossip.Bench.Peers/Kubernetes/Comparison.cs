@@ -10,9 +10,11 @@ sealed class Comparison(Dictionary<string, RunSettings> systems, int runs)
     const string Spread = "spread", AntiAffinity = "anti-affinity", Mixed = "mixed", Latency = "latency";
     const string Pods = "pods", OneReplica = "failover-1", TwoReplicas = "failover-2", Drain = "drain";
     const string Wake = "wake", Awake = "awake", Asleep = "asleep";
+    public const string Routes = "routes";
+    const string Empty = "empty";
 
     public static readonly string[] Rows =
-        [Plain, Spread, AntiAffinity, Mixed, Latency, Scale, Pods, OneReplica, TwoReplicas, Drain, Wake, Awake, Asleep];
+        [Plain, Spread, AntiAffinity, Mixed, Latency, Scale, Pods, OneReplica, TwoReplicas, Drain, Wake, Awake, Asleep, Routes, Empty];
 
     readonly List<(string What, string Unit, string System, double Value)> samples = [];
 
@@ -22,6 +24,7 @@ sealed class Comparison(Dictionary<string, RunSettings> systems, int runs)
     {
         if (row is Pods or OneReplica or TwoReplicas or Drain) await MeasureMachinesAsync(row);
         else if (row is Wake or Awake or Asleep) await MeasureSleepAsync(row);
+        else if (row is Routes or Empty) await MeasureApiAsync(row);
         else if (row == Scale) foreach (var nodes in sizes) await MeasureScaleAsync(nodes, pods);
         else foreach (var nodes in sizes) await MeasurePlacementAsync(WorkloadOf(row, nodes, pods));
     }
@@ -73,6 +76,14 @@ sealed class Comparison(Dictionary<string, RunSettings> systems, int runs)
                     var measurements = new SleepMeasurements(settings, record, peer => RecorderOf(peer, prefix: ""));
                     return row == Wake ? measurements.WakeAsync() : row == Awake ? measurements.AwakeAsync() : measurements.AsleepAsync();
                 });
+    }
+
+    async Task MeasureApiAsync(string row)
+    {
+        for (var run = 0; run < runs; run++)
+            foreach (var (system, settings) in systems)
+                await TryAsync(row, system, prefix: "", record =>
+                    row == Routes ? ApiMeasurements.RoutesAsync(settings, record) : ApiMeasurements.EmptyAsync(settings, record));
     }
 
     async Task MeasurePlacementAsync(Workload workload)

@@ -42,6 +42,8 @@ sealed class KubernetesOptions
         foreach (var count in parsed.GetValue(nodes) ?? [])
             if (count is < 1 or > 250 || count > Workload.MaxZones && count % Workload.MaxZones != 0)
                 return "--nodes must be from 1 to 5, or a multiple of 5 up to 250";
+        if (parsed.GetValue(Rows)!.Contains(Comparison.Routes) && !File.Exists(ApiMeasurements.RouteDefinition))
+            return "the row routes needs GOSSIP_CEL, the directory with Gateway API's definitions. Set it, or choose other --rows";
         if (parsed.GetValue(pods) is < 250 or > 50_000) return "--pods must be from 250 to 50000";
         return parsed.GetValue(Runs) < 1 || parsed.GetValue(timeout) < 1 ? "--runs and --timeout must be at least 1" : null;
     }
