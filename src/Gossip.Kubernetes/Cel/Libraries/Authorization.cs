@@ -28,7 +28,13 @@ sealed record AccessCheck(AccessTable Table, Caller Caller) : ICelValue
 
     public bool Allows(string verb) => Table.Allows(Caller, new AccessRequest
     {
-        Verb = verb, Path = Path, Group = Group, Resource = Resource, Subresource = Subresource, Namespace = Namespace, Name = Name,
+        Verb = verb,
+        Path = Path,
+        Group = Group,
+        Resource = Resource,
+        Subresource = Subresource,
+        Namespace = Namespace,
+        Name = Name,
     });
 }
 

@@ -17,7 +17,8 @@ public class StoredKindTests
         foreach (var kind in ServedKinds.All.OfType<StoredKind>().Where(kind => kind.Rules.Count == 0))
         {
             var collection = "/" + kind.CollectionPath("default");
-            var (code, made) = await served.PostAsync(collection, """{"metadata":{"name":"x"}}""");
+            var spec = kind == AdmissionPolicyKind.Policy ? ""","spec":{"validations":[{"expression":"true"}]}""" : "";
+            var (code, made) = await served.PostAsync(collection, $$"""{"metadata":{"name":"x"}{{spec}} }""");
             Assert.True(code == HttpStatusCode.Created, $"{kind.Kind}: {made}");
             var (_, table) = await served.GetAsync(collection, "application/json;as=Table;v=v1;g=meta.k8s.io");
             Assert.Equal("x", (string)table["rows"]![0]!["cells"]![kind.Columns.ToList().FindIndex(column => column.Name == "Name")]!);
