@@ -22,6 +22,8 @@ sealed record ComparedObject(string Collection, JsonObject Manifest)
 /// </summary>
 sealed class WriteComparison(ComparedServer kubernetes, ComparedServer gossip)
 {
+    const string OtherEvents = "sends other events";
+
     /// <summary>Each server chooses these itself. Kubernetes runs no controllers here, so it has no status.</summary>
     static readonly string[] Chosen =
     [
@@ -58,8 +60,11 @@ sealed class WriteComparison(ComparedServer kubernetes, ComparedServer gossip)
         foreach (var one in objects)
         {
             foreach (var server in (ComparedServer[])[kubernetes, gossip]) await UntilWatchedAsync(server, one);
-            foreach (var watch in (string[])["watch", "selected"])
-                Note(one, watch, "sends other events", EventsOf(kubernetes, one, watch), EventsOf(gossip, one, watch));
+            Note(one, "selected", OtherEvents, EventsOf(kubernetes, one, "selected"), EventsOf(gossip, one, "selected"));
+            // The second part is of the object that "apply anew" creates.
+            var (theirs, ours) = (EventsOf(kubernetes, one, "watch").Split(" A"), EventsOf(gossip, one, "watch").Split(" A"));
+            Note(one, "watch", OtherEvents, theirs[0], ours[0]);
+            Note(one, "delete at once", OtherEvents, theirs.ElementAtOrDefault(1), ours.ElementAtOrDefault(1));
         }
     }
 
