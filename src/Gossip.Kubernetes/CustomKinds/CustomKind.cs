@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Nodes;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Api;
+using Gossip.Kubernetes.CustomKinds.Printing;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
@@ -45,7 +46,7 @@ sealed class CustomKind : ServedKind
         var stored = (spec["versions"] as JsonArray ?? []).OfType<JsonObject>().FirstOrDefault(one => $"{one["storage"]}" == "true");
         storage = new(() => stored is null || stored == version ? this : new CustomKind(spec, stored));
         Schema = version.Below("schema", "openAPIV3Schema") as JsonObject ?? [];
-        Columns = [.. ColumnsOf(version)];
+        Columns = PrinterColumns.Of(version);
         SelectableFields = [.. (version["selectableFields"] as JsonArray
             ?? []).Select(field => SimplePath.Plain(field.Below("jsonPath").AsText()))
             .OfType<string[]>().Select(steps => new SelectableField(string.Join('.', steps)))];
@@ -134,26 +135,5 @@ sealed class CustomKind : ServedKind
             root[name] = value;
         }
         return pruned;
-    }
-
-    static IEnumerable<Column> ColumnsOf(JsonObject version)
-    {
-        yield return Column.OfName;
-        if (version["additionalPrinterColumns"] is not JsonArray columns)
-        {
-            yield return Column.OfAge;
-            yield break;
-        }
-        foreach (var column in columns)
-        {
-            var (path, type) = (column.Below("jsonPath").AsText(), column.Below("type").AsText());
-            yield return new Column(
-                column.Below("name").AsText(),
-                (shown, now) => SimplePath.Find(shown, path) is not { } found ? null
-                    : type == "date" ? Ages.Since(found, now)
-                    : type == "string" && found is JsonValue ? found.ToString()
-                    : found.DeepClone(),
-                column.Below("priority").AsInteger() > 0, type.Length == 0 ? "string" : type);
-        }
     }
 }

@@ -6,9 +6,8 @@ using Gossip.Kubernetes.Manifests;
 namespace Gossip.Kubernetes.CustomKinds;
 
 /// <summary>
-/// The part of JSONPath that definitions use for columns and fields: <c>.spec.replicas</c>, <c>.items[0]</c>,
-/// <c>.metadata.labels['a.b/c']</c>,
-/// <c>.status.conditions[?(@.type=="Ready")].status</c>.
+/// Paths to one field, as in scale subresources, selectable fields and validation errors: <c>.spec.replicas</c>, <c>.items[0]</c>,
+/// <c>.metadata.labels['a.b/c']</c>.
 /// </summary>
 static partial class SimplePath
 {
@@ -22,8 +21,6 @@ static partial class SimplePath
             else if (step.Groups["at"] is { Success: true, Value: var at })
                 from = from is JsonArray items && int.Parse(at, CultureInfo.InvariantCulture) is var number && number < items.Count
                     ? items[number] : null;
-            else from = (from as JsonArray)?.FirstOrDefault(item =>
-                item.Below(step.Groups["key"].Value).AsText() == step.Groups["value"].Value);
         }
         return from;
     }
@@ -33,8 +30,7 @@ static partial class SimplePath
         path.StartsWith('.') && path.IndexOfAny(['[', '\\']) < 0 ? path[1..].Split('.') : null;
 
     [GeneratedRegex(
-        @"\.(?<field>(?:[^.\[\\]|\\.)+)|\[(?<at>[0-9]{1,6})\]|\['(?<field>[^']+)'\]"
-        + @"|\[\?\(@\.(?<key>\w+)\s*==\s*[""'](?<value>[^""']*)[""']\)\]",
+        @"\.(?<field>(?:[^.\[\\]|\\.)+)|\[(?<at>[0-9]{1,6})\]|\['(?<field>[^']+)'\]",
         RegexOptions.CultureInvariant)]
     private static partial Regex Steps();
 }

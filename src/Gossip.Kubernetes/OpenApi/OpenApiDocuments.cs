@@ -19,8 +19,8 @@ static class OpenApiDocuments
     /// <param name="accept">JSON is served unless it asks for protobuf first.</param>
     public static ApiAnswer Version2(IReadOnlyList<ServedKind> all, string accept) =>
         accept.Split(',')[0].Contains("protobuf", StringComparison.Ordinal)
-            ? new(200, []) { ContentType = OpenApiV2.ContentType, Raw = All.GetValue(all, WriteV2) }
-            : new(200, []) { Raw = AllAsJson.GetValue(all, kinds => JsonBytes.Of(OpenApiV2.ToJson(Documents(kinds)))) };
+            ? new(200, []) { ContentType = OpenApiProtobuf.ContentType, Raw = All.GetValue(all, AsProtobuf) }
+            : new(200, []) { Raw = AllAsJson.GetValue(all, kinds => JsonBytes.Of(DocumentV2(kinds))) };
 
     /// <summary>Null for a group and version that is not served.</summary>
     /// <param name="root">Such as <c>apis/apps/v1</c>; empty for the list of all.</param>
@@ -37,55 +37,39 @@ static class OpenApiDocuments
         return new JsonObject { ["paths"] = paths };
     }
 
-    static byte[] WriteV2(IReadOnlyList<ServedKind> all) => OpenApiV2.Write(Documents(all));
+    static byte[] AsProtobuf(IReadOnlyList<ServedKind> all) => OpenApiProtobuf.Write(DocumentV2(all));
 
-    static IEnumerable<JsonObject> Documents(IReadOnlyList<ServedKind> all) =>
-        all.GroupBy(kind => kind.Root).Select(group => Document([.. group], isV2: true));
+    static JsonObject DocumentV2(IReadOnlyList<ServedKind> all) => OpenApiV2.From(Document(all, isV2: true));
 
     static byte[]? Find(string root, IReadOnlyList<ServedKind> all)
     {
         var kinds = all.Where(kind => kind.Root == root).ToArray();
-        return kinds.Length == 0 ? null : Made.GetValue(kinds[0], _ => JsonBytes.Of(Document(kinds)));
+        return kinds.Length == 0 ? null : Made.GetValue(kinds[0], _ => JsonBytes.Of(Document(kinds, isV2: false)));
     }
 
-    static JsonObject Document(IReadOnlyList<ServedKind> kinds, bool isV2 = false)
+    static JsonObject Document(IReadOnlyList<ServedKind> kinds, bool isV2)
     {
-        var (paths, schemas) = (new JsonObject(), new JsonObject());
+        var (paths, schemas) = (new JsonObject(), new ModelSchemas());
         foreach (var kind in kinds)
         {
-            var collection = $"/{kind.CollectionPath("{namespace}")}";
-            if (kind.Namespaced) paths[$"/{kind.Root}/{kind.Plural}"] = new JsonObject { ["get"] = Operation(kind, "list") };
-            paths[collection] = new JsonObject { ["get"] = Operation(kind, "list"), ["post"] = Operation(kind, "post") };
-            // kubectl looks at PATCH alone to learn whether the server validates fields, for every verb.
-            paths[$"{collection}/{{name}}"] = new JsonObject
-            {
-                ["get"] = Operation(kind, "get"),
-                ["put"] = Operation(kind, "put"),
-                ["patch"] = Operation(kind, "patch"),
-            };
-            var schema = kind.Schema is null ? ModelSchemas.Add(kind.Model, schemas) : ModelSchemas.Add(kind, schemas, isV2);
-            schema["x-kubernetes-group-version-kind"] = new JsonArray(GroupVersionKind(kind));
+            var (model, listModel) = kind.Schema is null ? AddBuiltIn(kind, schemas) : CustomSchemas.Add(kind, schemas, isV2);
+            OpenApiPaths.Add(paths, kind, model, listModel);
         }
+        schemas.AddReferenced(paths);
+        // Version 2 also has the models of subresources and reviews.
+        foreach (var name in isV2 ? ModelCatalog.Names : []) schemas.AddFromCatalog(name);
         return new JsonObject
         {
             ["openapi"] = "3.0.0",
             ["info"] = new JsonObject { ["title"] = "Gossip", ["version"] = Api.Discovery.Version },
             ["paths"] = paths,
-            ["components"] = new JsonObject { ["schemas"] = schemas },
+            ["components"] = new JsonObject { ["schemas"] = schemas.Complete() },
         };
     }
 
-    static JsonObject Operation(ServedKind kind, string action) => new()
+    static (string Name, string ListName) AddBuiltIn(ServedKind kind, ModelSchemas schemas)
     {
-        ["x-kubernetes-action"] = action,
-        ["x-kubernetes-group-version-kind"] = GroupVersionKind(kind),
-        ["parameters"] = new JsonArray(Parameter("dryRun"), Parameter("fieldManager"), Parameter("fieldValidation")),
-        ["responses"] = new JsonObject { ["200"] = new JsonObject { ["description"] = "OK" } },
-    };
-
-    static JsonNode Parameter(string name) =>
-        new JsonObject { ["name"] = name, ["in"] = "query", ["schema"] = new JsonObject { ["type"] = "string" } };
-
-    static JsonObject GroupVersionKind(ServedKind kind) =>
-        new() { ["group"] = kind.Group, ["version"] = kind.Version, ["kind"] = kind.Kind };
+        var name = schemas.Add(kind.Model);
+        return (name, $"{name}List");
+    }
 }
