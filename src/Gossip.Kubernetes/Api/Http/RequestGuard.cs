@@ -78,7 +78,7 @@ sealed class RequestGuard(IReadOnlyList<HostString> told)
             if ((other.Port ?? usual) == port && string.Equals(other.Host, host.Host, StringComparison.OrdinalIgnoreCase)) return true;
         // Pods call the Service kubernetes. No page can have one of its names, or an address, lead here with our certificate.
         if (context.Request.IsHttps && (ServiceNames.Contains(host.Host.TrimEnd('.'), StringComparer.OrdinalIgnoreCase)
-            || port == HttpsPort && IPAddress.TryParse(host.Host, out _))) return true;
+            || IPAddress.TryParse(host.Host, out _))) return true;
         if (port != context.Connection.LocalPort) return false;
         if (string.Equals(host.Host, "localhost", StringComparison.OrdinalIgnoreCase)) return true;
         return IPAddress.TryParse(host.Host, out var address)
