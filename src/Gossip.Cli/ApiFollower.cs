@@ -4,6 +4,7 @@ using Gossip.Cli.Display;
 using Gossip.Core.Network;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Api;
+using Gossip.Kubernetes.Security;
 using Gossip.Node;
 using Gossip.Node.Transport;
 
@@ -40,7 +41,7 @@ sealed class ApiFollower : IAsyncDisposable
         {
             var view = await node.ChangesSinceAsync(version, ViewScope.NoPods, stop.Token);
             version = view.Version;
-            if (api.Certificates is { } certificates) certificates.ServiceAddress = RangesRecord.RangesOf(view).Api;
+            if (api.Certificates is { } certificates) Follow(view, certificates);
             foreach (var at in listening)
             {
                 var now = at.Address.Equals(home) ? node.Address.ToIPAddress()
@@ -49,6 +50,20 @@ sealed class ApiFollower : IAsyncDisposable
                 if (!now.Equals(at.Address)) await ListenAsync(api, new IPEndPoint(now, at.Port));
             }
         }
+    }
+
+    static void Follow(ClusterView view, ServerCertificates certificates)
+    {
+        var ranges = RangesRecord.RangesOf(view);
+        var cards = view.Nodes.Where(node => node.Member.Id != view.Self).Select(node => node.Member.Card);
+        certificates.ServiceAddress = ranges.Api;
+        certificates.PodApiOf = remote =>
+        {
+            var host = remote.ToString();
+            var inUrl = $"//{host}:";
+            var card = cards.FirstOrDefault(one => one.Address.Host == host || one.ApiUrl.Contains(inUrl, StringComparison.Ordinal));
+            return card is null ? null : IPAddress.Parse((SystemServices.SharedApiOf(card)?.Address ?? ranges.Resolver).ToString());
+        };
     }
 
     async Task ListenAsync(KubernetesApi api, IPEndPoint at)

@@ -60,7 +60,7 @@ public sealed class MachineNetwork : IPodNetwork, IProxyingNetwork
     volatile Order? wanted;
     volatile NetworkPlan applied = Nothing;
     RuleSet? rules; // null while the machine's may be others
-    string ipv6Rules = "";
+    string ipv6Rules = "", fallbackProblem = "";
     NameServer? names;
     UnansweredConnections? unanswered;
     volatile Action<PodsUnanswered>? onUnanswered;
@@ -171,6 +171,7 @@ public sealed class MachineNetwork : IPodNetwork, IProxyingNetwork
         await nft.RunAsync(["delete", "table", "ip", "gossip"]).ConfigureAwait(false);
         await nft.RunAsync(["-f", "-"], Ipv6HostPorts.Script(Nothing)).ConfigureAwait(false);
         await nft.RunAsync(["-f", "-"], UnansweredConnections.RemoveScript).ConfigureAwait(false);
+        await nft.RunAsync(["-f", "-"], FallbackRules.RemoveScript).ConfigureAwait(false);
         await forwarding.RemoveAsync().ConfigureAwait(false);
         await routes.RemoveAsync().ConfigureAwait(false);
         await links.RemoveAsync().ConfigureAwait(false);
@@ -250,6 +251,9 @@ public sealed class MachineNetwork : IPodNetwork, IProxyingNetwork
         if (await WriteAsync(RuleSet.Of(plan, rules, dnsServers), isCheck).ConfigureAwait(false) is { Length: > 0 } refused)
             return Tell("rules", refused);
         if (!plan.Routes.IsEmpty && (isFresh || isCheck || applied.Routes.IsEmpty)) await WatchConnectionsAsync(plan).ConfigureAwait(false);
+        var mayRulesDiffer = isCheck || plan.Home != applied.Home || plan.DockerPeers != applied.DockerPeers;
+        if (isFresh || plan.Fallbacks != applied.Fallbacks || mayRulesDiffer && !plan.Fallbacks.IsEmpty)
+            await WriteFallbacksAsync(plan).ConfigureAwait(false);
         if (Ipv6HostPorts.Script(plan) is var script && (script != ipv6Rules || isCheck && !plan.HostPorts.IsEmpty))
             await generation.WriteOtherTableAsync(ipv6Rules = script).ConfigureAwait(false); // fails on a kernel without IPv6
         if (conntrack is not null)
@@ -261,6 +265,16 @@ public sealed class MachineNetwork : IPodNetwork, IProxyingNetwork
         applied = plan;
         if (isWorthALook) looks.Release();
         return Tell("links", unopened);
+    }
+
+    /// <summary>A failure is only reported, because the network works without these rules while the node runs.</summary>
+    async Task WriteFallbacksAsync(NetworkPlan plan)
+    {
+        var problem = await generation.WriteOtherTableAsync(FallbackRules.Script(plan)).ConfigureAwait(false);
+        if (problem.Length > 0 && fallbackProblem.Length == 0)
+            note(new NodeNote(NoteLevel.Warning, "NoFallback", "nftables",
+                $"pods will have no API and no DNS while this node is stopped; update nftables or the kernel. {problem}"));
+        fallbackProblem = problem;
     }
 
     /// <summary>Failures are ignored: the failure detector finds a dead machine anyway, a second or two later.</summary>

@@ -144,7 +144,8 @@ sealed class ApiServer : IAsyncDisposable
     static TlsHandshakeCallbackOptions Tls(ServerCertificates certificates) => new()
     {
         HandshakeTimeout = HandshakeTimeout,
-        OnConnection = hello => ValueTask.FromResult(certificates.For(((IPEndPoint)hello.Connection.LocalEndPoint!).Address)),
+        OnConnection = hello => ValueTask.FromResult(certificates.For(
+            ((IPEndPoint)hello.Connection.LocalEndPoint!).Address, (hello.Connection.RemoteEndPoint as IPEndPoint)?.Address)),
     };
 
     sealed class Application(KubernetesApi api) : IHttpApplication<HttpContext>

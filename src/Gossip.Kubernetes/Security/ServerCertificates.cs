@@ -20,7 +20,7 @@ sealed class ServerCertificates(ApiSecurity security, IReadOnlyList<string> name
     /// <summary>Every pod and service has these names for the API.</summary>
     public static readonly IReadOnlyList<string> InCluster = ["localhost", .. RequestGuard.ServiceNames];
 
-    readonly ConcurrentDictionary<IPAddress, Shown> shown = new();
+    readonly ConcurrentDictionary<(IPAddress Local, IPAddress? Called), Shown> shown = new();
 
     /// <param name="Options">Shared by all connections to one address, so that clients can resume sessions.</param>
     sealed record Shown(SslServerAuthenticationOptions Options, Authorities By, DateTimeOffset RenewAt);
@@ -37,19 +37,26 @@ sealed class ServerCertificates(ApiSecurity security, IReadOnlyList<string> name
         }
     } = ClusterRanges.Default.Api;
 
+    /// <summary>For the address of another node's machine, the address at which its pods call their API; else null.</summary>
+    public Func<IPAddress, IPAddress?> PodApiOf { get; set; } = _ => null;
+
     /// <param name="local">The address that a client reached.</param>
-    public SslServerAuthenticationOptions For(IPAddress local)
+    /// <param name="remote">The client's. Pods of a stopped node are sent here, and verify the address of that node.</param>
+    public SslServerAuthenticationOptions For(IPAddress local, IPAddress? remote = null)
     {
         if (local.IsIPv4MappedToIPv6) local = local.MapToIPv4();
+        var called = remote is null ? null : PodApiOf(remote.IsIPv4MappedToIPv6 ? remote.MapToIPv4() : remote);
         var (by, now) = (security.Authorities, clock.GetUtcNow());
-        if (shown.TryGetValue(local, out var known) && ReferenceEquals(known.By, by) && now < known.RenewAt) return known.Options;
-        return (shown[local] = new Shown(Make(local, by, now), by, now + Life - RenewBefore)).Options;
+        var key = (local, called);
+        if (shown.TryGetValue(key, out var known) && ReferenceEquals(known.By, by) && now < known.RenewAt) return known.Options;
+        return (shown[key] = new Shown(Make(local, called, by, now), by, now + Life - RenewBefore)).Options;
     }
 
-    SslServerAuthenticationOptions Make(IPAddress local, Authorities by, DateTimeOffset now)
+    SslServerAuthenticationOptions Make(IPAddress local, IPAddress? called, Authorities by, DateTimeOffset now)
     {
         var all = new SubjectAlternativeNameBuilder();
         all.AddIpAddress(local);
+        if (called is not null && !called.Equals(local)) all.AddIpAddress(called);
         foreach (var name in InCluster.Concat(names).Append(ServiceAddress.ToString()).Distinct(StringComparer.OrdinalIgnoreCase))
             if (!IPAddress.TryParse(name, out var address)) all.AddDnsName(name);
             else if (!address.Equals(local)) all.AddIpAddress(address);

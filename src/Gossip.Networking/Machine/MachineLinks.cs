@@ -35,16 +35,22 @@ sealed class MachineLinks(SystemTool ip, SystemTool? iptables)
             link set {Peer} up
 
             """).ConfigureAwait(false);
+        // Without the route, hostNetwork pods of a machine that has no default route could not call the API's Service.
         var (_, problem) = await ip.RunAsync(["-batch", "-"], $"""
             address replace {ranges.Resolver}/32 dev {Device}
             link set {Device} up
+            route replace {ranges.Api}/32 dev {Device}
 
             """).ConfigureAwait(false);
         return problem;
     }
 
-    /// <summary>Removes the DNS address of ranges that the cluster no longer has.</summary>
-    public Task ForgetAsync(ClusterRanges ranges) => ip.RunAsync(["address", "delete", $"{ranges.Resolver}/32", "dev", Device]);
+    /// <summary>Removes the DNS address and the API's route of ranges that the cluster no longer has.</summary>
+    public async Task ForgetAsync(ClusterRanges ranges)
+    {
+        await ip.RunAsync(["route", "delete", $"{ranges.Api}/32", "dev", Device]).ConfigureAwait(false);
+        await ip.RunAsync(["address", "delete", $"{ranges.Resolver}/32", "dev", Device]).ConfigureAwait(false);
+    }
 
     /// <summary>
     /// Docker drops forwarded packets, and ufw incoming ones too. Rules in front of theirs accept pod traffic, and the incoming packets

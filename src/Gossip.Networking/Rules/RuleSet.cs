@@ -102,6 +102,7 @@ sealed class RuleSet
         foreach (var range in plan.Claimed) Add("ranges", range.First.ToString());
         foreach (var machine in plan.Gossip.Select(node => node.Address ?? plan.Self).OfType<Ipv4>()) Add("machines", machine.ToString());
         if (plan.ApiPort is { } api) Add("apiports", string.Create(CultureInfo.InvariantCulture, $"tcp . {api}"));
+        foreach (var call in FallbackRules.Admitted(plan)) Add("fallbacks", call);
         foreach (var alike in plan.Isolated)
         {
             var pods = alike.Pods.Select(pod => pod.ToString());
@@ -266,11 +267,13 @@ sealed class RuleSet
           set machines { type ipv4_addr; }
           set dnsservers { type ipv4_addr; }
           set floating { type ipv4_addr; }
+          set fallbacks { type ipv4_addr . ipv4_addr . inet_service; }
           map ingress { type ipv4_addr : verdict; }
           map egress { type ipv4_addr : verdict; }
         {{NodeTraffic(ranges)}}
         {{Refusals(ranges)}}
         {{WakeRules.Fixed(ranges)}}
+        {{RelayedQueries(ranges)}}
           chain balance {
             ip daddr . meta l4proto . th dport vmap @services
             ip daddr vmap @addresses
@@ -285,6 +288,7 @@ sealed class RuleSet
             meta mark and 0x{{Masqueraded:x}} != 0 masquerade
             ip saddr . ip daddr @loops masquerade
             oifname "{{WireGuard.Device}}" ip saddr {{Mask}} != @ranges masquerade
+            ip saddr {{ranges.Resolver}} ct original ip daddr {{ranges.Api}} oifname != "lo" masquerade
             ip saddr != {{ranges.Pods}} accept
             fib saddr type local accept
             ip daddr {{Mask}} != @ranges ip daddr != {{ranges.Services}} oifname != "gsp*" masquerade
@@ -296,6 +300,7 @@ sealed class RuleSet
             ip saddr {{Mask}} @ranges udp dport {{PodRoutes.TunnelPort}} drop
             ct state established,related accept
             ip saddr . ip daddr @loops accept
+            ct original ip daddr . ip daddr . th dport @fallbacks accept
             ip saddr vmap @egress
           }
           chain pods-are-called {
@@ -318,6 +323,15 @@ sealed class RuleSet
 
         """;
 
+    /// <summary>Takes the DNS queries that another machine's <see cref="FallbackRules"/> send to the first address of a range.</summary>
+    static string RelayedQueries(ClusterRanges ranges) => $$"""
+          chain relayed-queries {
+            type nat hook prerouting priority -99; policy accept;
+            ip daddr @ranges meta l4proto { tcp, udp } th dport 53 ip saddr @machines dnat to {{ranges.Resolver}}
+            ip daddr @ranges meta l4proto { tcp, udp } th dport 53 ip saddr {{Mask}} @ranges dnat to {{ranges.Resolver}}
+          }
+        """;
+
     /// <summary>
     /// Policies for what the machine's programs relay. Callers of a host port are checked before its proxy accepts them. The first source
     /// address that a connection gets is final, so the Ingress's comes before the chain <c>leave</c>.
@@ -338,7 +352,10 @@ sealed class RuleSet
           }
         """;
 
-    /// <summary>Rejects connections to a Service without endpoints, and keeps other machines from the DNS server.</summary>
+    /// <summary>
+    /// Rejects connections to a Service without endpoints, and keeps other machines from the DNS server. Egress policies judge a query
+    /// here too, before <see cref="FallbackRules"/> may send it to another node.
+    /// </summary>
     static string Refusals(ClusterRanges ranges) => $$"""
           chain refuse {
             ip daddr . meta l4proto . th dport @unserved goto refused
@@ -352,6 +369,7 @@ sealed class RuleSet
             type filter hook prerouting priority -110; policy accept;
             iifname != "lo" ip daddr {{ranges.Resolver}} ip saddr != {{ranges.Pods}} drop
             jump refuse
+            ip daddr {{ranges.Resolver}} th dport 53 ct state new ip saddr vmap @egress
           }
           chain refuse-own { type filter hook output priority -110; policy accept; jump refuse; }
         """;
@@ -366,6 +384,7 @@ sealed class RuleSet
           chain pods-need {
             type filter hook input priority -1; policy accept;
             ip saddr @machines udp dport { {{PodRoutes.TunnelPort}}, {{WireGuard.Port}} } goto allow
+            ip saddr @machines ip daddr {{ranges.Resolver}} th dport 53 goto allow
             {{WakeRules.Match(ranges)}} goto allow
             ip saddr != {{ranges.Pods}} accept
             ip daddr {{ranges.Resolver}} meta l4proto { tcp, udp } th dport 53 goto allow

@@ -99,6 +99,7 @@ sealed class NetworkPlanner
             Floating = floating!.Pool,
             Self = Ipv4.TryParse(view.Nodes.FirstOrDefault(node => node.Member.Id == view.Self)?.Member.Address.Host),
             ApiPort = PodApiPort,
+            Fallbacks = FallbackPlanner.Plan(view, routes, PodApiPort is { } port ? new Backend(ranges.Resolver, port) : null),
             HasPolicies = view.ObjectIndex.OfRole(KindRole.NetworkPolicy).Any(),
             Isolated = isolated,
             DockerPeers = dockerPods.Peers,

@@ -24,11 +24,15 @@ static class SystemServices
     [
         .. from node in view.Nodes
            where node.Member.State == MemberState.Alive
-           let at = ApiOf(node.Member.Card)
-           where at is { Address.Value: not 0 } && at.Value.Address.Value >> 24 != 127
+           let at = SharedApiOf(node.Member.Card)
+           where at is not null
            orderby at!.Value.Address
            select (node.Member.Id, at.Value),
     ];
+
+    /// <summary>Null unless other machines can reach it.</summary>
+    public static Backend? SharedApiOf(NodeCard card) =>
+        ApiOf(card) is { Address.Value: not 0 } at && at.Address.Value >> 24 != 127 ? at : null;
 
     /// <summary>Null without TLS or an IPv4 address.</summary>
     public static Backend? ApiOf(NodeCard card) =>

@@ -81,6 +81,23 @@ sealed record NetworkTerms(Ipv4Range Services, Ipv4? Resolver)
 /// <param name="Problem">Empty when it went well.</param>
 readonly record struct NetworkFinding(string About, TimeSpan Took, string Problem);
 
+/// <summary>Where the calls of a machine's pods go while its node's process is not running. Both lists are in order of preference.</summary>
+/// <param name="OwnApi">Where pods reach this node's API; null if they do not, and then <paramref name="Apis"/> is empty.</param>
+/// <param name="NameServers">The first addresses of other nodes' pod ranges, which lead to their DNS servers.</param>
+sealed record Fallbacks(Backend? OwnApi, ImmutableArray<Backend> Apis, ImmutableArray<Backend> NameServers)
+{
+    public static readonly Fallbacks None = new(null, [], []);
+
+    public bool IsEmpty => Apis.IsEmpty && NameServers.IsEmpty;
+
+    /// <inheritdoc/>
+    public bool Equals(Fallbacks? other) => other is not null && OwnApi == other.OwnApi && Apis.SequenceEqual(other.Apis)
+        && NameServers.SequenceEqual(other.NameServers);
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => Apis.Length;
+}
+
 /// <summary>All that a machine is to do for the network.</summary>
 /// <param name="Balancers">In order of service and port.</param>
 /// <param name="Names">In order of namespace and name.</param>
@@ -110,6 +127,8 @@ sealed record NetworkPlan(
     /// <summary>The port of the API at the DNS server's address; null if it is not served there.</summary>
     public ushort? ApiPort { get; init; }
 
+    public Fallbacks Fallbacks { get; init; } = Fallbacks.None;
+
     /// <summary>There are NetworkPolicies, so that the next pod of this machine may be isolated.</summary>
     public bool HasPolicies { get; init; }
 
@@ -134,7 +153,7 @@ sealed record NetworkPlan(
 
     /// <inheritdoc/>
     public bool Equals(NetworkPlan? other) => other is not null && Balancers.AsSpan().SequenceEqual(other.Balancers.AsSpan())
-        && (Home, Ranges, Self, ApiPort) == (other.Home, other.Ranges, other.Self, other.ApiPort)
+        && (Home, Ranges, Self, ApiPort) == (other.Home, other.Ranges, other.Self, other.ApiPort) && Fallbacks == other.Fallbacks
         && Claimed.AsSpan().SequenceEqual(other.Claimed.AsSpan())
         && Names.AsSpan().SequenceEqual(other.Names.AsSpan()) && Routes.AsSpan().SequenceEqual(other.Routes.AsSpan())
         && Running.AsSpan().SequenceEqual(other.Running.AsSpan()) && Gossip.AsSpan().SequenceEqual(other.Gossip.AsSpan())
