@@ -1,10 +1,12 @@
+using Gossip.Tests.Engines;
+
 namespace Gossip.EndToEnd.Machines;
 
 /// <summary>Pods reach an API and DNS while their own node's process is not running.</summary>
 [SystemTest]
 public sealed class ApiFallbackTests
 {
-    const string Own = "$KUBERNETES_SERVICE_HOST:$KUBERNETES_SERVICE_PORT", Service = "10.96.0.1", Name = "kubernetes.default.svc";
+    const string Own = ApiCaller.Own, Service = "10.96.0.1", Name = "kubernetes.default.svc";
 
     const string Policies = """
         apiVersion: networking.k8s.io/v1
@@ -21,60 +23,9 @@ public sealed class ApiFallbackTests
           egress: [{to: [{namespaceSelector: {}, podSelector: {matchLabels: {k8s-app: kube-dns}}}], ports: [{protocol: UDP, port: 53}]}]
         """;
 
-    /// <summary>A pod of node-1. It takes its commands from files, because <c>kubectl exec</c> needs its node.</summary>
-    sealed record Caller(string Directory)
-    {
-        public static async Task<Caller> StartAsync(MachineCluster cluster, string name, string spec = "")
-        {
-            var caller = new Caller(System.IO.Directory.CreateDirectory(Path.Combine(cluster.Folder, name)).FullName);
-            await cluster.CreateAsync($$"""
-                apiVersion: v1
-                kind: Pod
-                metadata: {name: {{name}}, labels: {pod: {{name}} } }
-                spec:
-                  {{spec}}
-                  runtimeClassName: process
-                  nodeName: node-1
-                  volumes: [{name: box, hostPath: {path: {{caller.Directory}} } }]
-                  containers:
-                  - name: main
-                    image: none
-                    command: [sh, -c, "cd /box; while sleep 0.1; do [ -e in ] || continue; sh in >part 2>&1; rm in; mv part out; done"]
-                    volumeMounts: [{name: box, mountPath: /box}]
-                """);
-            await caller.UntilReachesAsync(Own);
-            return caller;
-        }
-
-        /// <summary>Calls with the pod's token, and verifies the server with its ca.crt. A token that is not accepted gives 401.</summary>
-        /// <returns>The status code, or curl's error.</returns>
-        public Task<string> CallAsync(string server) => RunAsync($$"""
-            account=/var/run/secrets/kubernetes.io/serviceaccount
-            curl -sS --noproxy '*' --connect-timeout 8 --cacert $account/ca.crt -H "Authorization: Bearer $(cat $account/token)" \
-              -o /dev/null -w '%{http_code}' https://{{server}}/api
-            """);
-
-        public Task UntilReachesAsync(string server) => LocalCluster.UntilAsync($"{Directory} reaches {server}", async () =>
-            await CallAsync(server) is var result && (result == "200" ? true : throw new CommandFailed(result)));
-
-        public async Task AssertReachesAsync(params string[] servers)
-        {
-            foreach (var server in servers) Assert.Equal($"{Directory} {server} 200", $"{Directory} {server} {await CallAsync(server)}");
-        }
-
-        public async Task<string> RunAsync(string script)
-        {
-            var output = Path.Combine(Directory, "out");
-            File.Delete(output);
-            await File.WriteAllTextAsync(Path.Combine(Directory, "next"), script);
-            File.Move(Path.Combine(Directory, "next"), Path.Combine(Directory, "in"));
-            await LocalCluster.UntilAsync($"{Directory} responds", () => Task.FromResult(File.Exists(output)));
-            return await File.ReadAllTextAsync(output);
-        }
-    }
-
-    static Task<MachineCluster> StartAsync(Link link, Func<NodeSetup, NodeSetup>? earlier = null) =>
-        MachineCluster.StartAsync(link, _ => ["--docker", "none", "--api", "0.0.0.0:8080"], earlier: earlier, hasUsers: true);
+    static Task<MachineCluster> StartAsync(Link link, Func<NodeSetup, NodeSetup>? earlier = null, Func<int, string[]>? more = null) =>
+        MachineCluster.StartAsync(
+            link, node => ["--api", "0.0.0.0:8080", .. more?.Invoke(node) ?? ["--docker", "none"]], earlier: earlier, hasUsers: true);
 
     static Task UntilFallbacksAsync(NetworkNamespace machine, params string[] chains) =>
         LocalCluster.UntilAsync("the fallback rules are written", async () =>
@@ -89,17 +40,18 @@ public sealed class ApiFallbackTests
         var machine = link.Machines[0];
         await machine.RunAsync("ip", "route", "delete", "default");
         await using var cluster = await StartAsync(link, setup => setup.Name == "node-1" ? setup with { Release = release } : setup);
-        var adopted = await Caller.StartAsync(cluster, "adopted");
+        var adopted = await ApiCaller.StartAsync(cluster, "adopted");
         await cluster.UpgradeAsync(0);
         await cluster.CreateAsync(Policies);
-        var isolated = await Caller.StartAsync(cluster, "isolated");
-        var onlyDns = await Caller.StartAsync(cluster, "only-dns");
-        var onHost = await Caller.StartAsync(cluster, "on-host", "hostNetwork: true\n  dnsPolicy: ClusterFirstWithHostNet");
+        var isolated = await ApiCaller.StartAsync(cluster, "isolated");
+        var onlyDns = await ApiCaller.StartAsync(cluster, "only-dns");
+        var onHost = await ApiCaller.StartAsync(cluster, "on-host", spec: "hostNetwork: true\n  dnsPolicy: ClusterFirstWithHostNet");
         await UntilFallbacksAsync(machine, "to-api-0", "to-dns-0");
 
         await cluster.Nodes[0].StopAsync();
 
-        foreach (var caller in (Caller[])[adopted, onlyDns, onHost]) await caller.AssertReachesAsync(Name, Own, Service);
+        Assert.Equal("200", await adopted.CallAsync(Own, ApiCaller.PodToken));
+        foreach (var caller in (ApiCaller[])[adopted, onlyDns, onHost]) await caller.AssertReachesAsync(Name, Own, Service);
         await isolated.AssertReachesAsync(Own, Service);
         Assert.Contains("Could not resolve", await isolated.CallAsync(Name), StringComparison.Ordinal);
         Assert.Contains("Failed to connect", await isolated.CallAsync($"{link.Machines[1].Address}:8080"), StringComparison.Ordinal);
@@ -110,7 +62,7 @@ public sealed class ApiFallbackTests
         await LocalCluster.UntilAsync("the node takes the calls again", async () =>
             !(await machine.RunAsync("nft", "list", "set", "ip", "gossip-fallback", "down")).Contains("elements", StringComparison.Ordinal));
         await link.PlugAsync(1, isIn: false);
-        foreach (var caller in (Caller[])[adopted, onHost]) await caller.AssertReachesAsync(Own, Service, Name);
+        foreach (var caller in (ApiCaller[])[adopted, onHost]) await caller.AssertReachesAsync(Own, Service, Name);
     }
 
     [Fact]
@@ -119,7 +71,7 @@ public sealed class ApiFallbackTests
         Assert.SkipWhen(WebPods.Obstacle is not null, WebPods.Obstacle ?? "");
         await using var link = await Link.CreateAsync(3);
         await using var cluster = await StartAsync(link);
-        var caller = await Caller.StartAsync(cluster, "caller");
+        var caller = await ApiCaller.StartAsync(cluster, "caller");
         await UntilFallbacksAsync(link.Machines[0], "to-api-1", "to-dns-1");
 
         await cluster.Nodes[0].KillAsync();
@@ -127,6 +79,8 @@ public sealed class ApiFallbackTests
         await LocalCluster.UntilAsync("the others take the node for dead", () =>
             Task.FromResult(cluster.Nodes.Skip(1).All(node => node.Said().Contains("node-1: Dead", StringComparison.Ordinal))));
         await caller.AssertReachesAsync(Own, Service, Name);
+        await LocalCluster.UntilAsync("the token of the lost pod is rejected", async () =>
+            await caller.CallAsync(Own, ApiCaller.PodToken) == "401");
 
         await cluster.Nodes[1].StopAsync();
         await caller.AssertReachesAsync(Own, Service);
@@ -140,13 +94,47 @@ public sealed class ApiFallbackTests
         await caller.AssertReachesAsync(Own, Service, Name, Own, Service, Name);
     }
 
+    /// <summary>The OCI runtime's machine has only VXLAN, and the two with engines have WireGuard between them.</summary>
+    [Fact]
+    public async Task Containers_of_every_runtime_reach_another_API_through_tunnels()
+    {
+        var obstacle = WebPods.Obstacle ?? DockerEngine.Obstacle ?? PodmanEngine.CurrentObstacle ?? TunnelsTests.NoWireGuard;
+        Assert.SkipWhen(obstacle is not null, obstacle ?? "");
+        await using var link = await Link.CreateAsync(3);
+        foreach (var machine in link.Machines)
+        {
+            await machine.SeparateRunAsync();
+            await machine.MoveAsync(machine.Address, isAlone: true);
+        }
+        await using var docker = new DockerEngine(link.Machines[1].Enter);
+        await using var podman = new PodmanEngine(link.Machines[2].Enter) { IsCurrent = true };
+        await Task.WhenAll(docker.StartAsync(), podman.StartAsync());
+        string[][] runtimes =
+        [
+            ["--docker", "none"],
+            ["--encrypt", "--docker", $"{docker.Endpoint}"],
+            ["--encrypt", "--docker", "none", "--podman", $"{podman.Endpoint}"],
+        ];
+        await using var cluster = await StartAsync(link, more: node => runtimes[node]);
+        await ApiCaller.PushImageAsync(cluster);
+        var callers = await Task.WhenAll(runtimes.Select((_, node) => ApiCaller.StartAsync(cluster, $"c{node}", node, isContainer: true)));
+
+        for (var node = 0; node < callers.Length; node++)
+        {
+            await UntilFallbacksAsync(link.Machines[node], "to-api-1", "to-dns-1");
+            await cluster.Nodes[node].StopAsync();
+            await callers[node].AssertReachesAsync(Name, Own, Service);
+            await cluster.RestartAsync(node);
+        }
+    }
+
     [Fact]
     public async Task Without_another_node_a_call_is_refused()
     {
         Assert.SkipWhen(WebPods.Obstacle is not null, WebPods.Obstacle ?? "");
         await using var link = await Link.CreateAsync(1);
         await using var cluster = await StartAsync(link);
-        var caller = await Caller.StartAsync(cluster, "caller");
+        var caller = await ApiCaller.StartAsync(cluster, "caller");
 
         await cluster.Nodes[0].StopAsync();
 
