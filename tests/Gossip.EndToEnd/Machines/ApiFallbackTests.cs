@@ -94,25 +94,22 @@ public sealed class ApiFallbackTests
         await caller.AssertReachesAsync(Own, Service, Name, Own, Service, Name);
     }
 
-    /// <summary>The OCI runtime's machine has only VXLAN, and the two with engines have WireGuard between them.</summary>
+    /// <summary>Docker's machine has only VXLAN, and those of the OCI runtime and Podman have WireGuard between them.</summary>
     [Fact]
     public async Task Containers_of_every_runtime_reach_another_API_through_tunnels()
     {
         var obstacle = WebPods.Obstacle ?? DockerEngine.Obstacle ?? PodmanEngine.CurrentObstacle ?? TunnelsTests.NoWireGuard;
         Assert.SkipWhen(obstacle is not null, obstacle ?? "");
         await using var link = await Link.CreateAsync(3);
-        foreach (var machine in link.Machines)
-        {
-            await machine.SeparateRunAsync();
-            await machine.MoveAsync(machine.Address, isAlone: true);
-        }
+        foreach (var machine in link.Machines) await machine.MoveAsync(machine.Address, isAlone: true);
+        await Task.WhenAll(link.Machines[0].SeparateRunAsync(), link.Machines[2].SeparateRunAsync()); // for their WireGuard keys
         await using var docker = new DockerEngine(link.Machines[1].Enter);
         await using var podman = new PodmanEngine(link.Machines[2].Enter) { IsCurrent = true };
         await Task.WhenAll(docker.StartAsync(), podman.StartAsync());
         string[][] runtimes =
         [
-            ["--docker", "none"],
-            ["--encrypt", "--docker", $"{docker.Endpoint}"],
+            ["--encrypt", "--docker", "none"],
+            ["--docker", $"{docker.Endpoint}"],
             ["--encrypt", "--docker", "none", "--podman", $"{podman.Endpoint}"],
         ];
         await using var cluster = await StartAsync(link, more: node => runtimes[node]);

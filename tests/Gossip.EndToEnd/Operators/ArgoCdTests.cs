@@ -132,7 +132,8 @@ public sealed class ArgoCdTests
             var status = application["status"];
             var state = $"{status.Below("sync", "revision")} {status.Below("sync", "status")} {status.Below("health", "status")} "
                 + $"{status.Below("operationState", "phase")}{application["operation"]}{status.Below("conditions")}";
-            return state == $"{revision} Synced Healthy Succeeded" ? true : throw new CommandFailed($"{status?.ToJsonString()}");
+            if (state == $"{revision} Synced Healthy Succeeded") return true;
+            throw new CommandFailed($"{status?.ToJsonString()}\n{await cluster.RunAsync("kubectl", "get", "deployments,pods")}");
         });
         return application;
     }

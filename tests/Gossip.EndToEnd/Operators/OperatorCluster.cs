@@ -21,7 +21,7 @@ sealed class OperatorCluster : IAsyncDisposable
     /// <summary>The programs' home and working directory.</summary>
     public string Home => directory.FullName;
 
-    /// <summary>An image whose container sleeps.</summary>
+    /// <summary>An image whose container listens on port 8000. Gossip waits for that in a rollout.</summary>
     public string Image { get; private set; } = "";
 
     public static void SkipUnlessInstalled(string program)
@@ -38,8 +38,8 @@ sealed class OperatorCluster : IAsyncDisposable
         var registry = Keep(await FakeRegistry.StartAsync());
         machine = link.Machines[0];
         forward = machine.Forward(registry.Url.Port);
-        var layer = BuiltLayer.Of(new TarBuilder().File("sleep", await File.ReadAllBytesAsync("/bin/busybox"), "755"));
-        Image = registry.Add("sleep", "1", BuiltImage.Of([layer], """{"Entrypoint": ["/sleep", "inf"]}"""));
+        var layer = BuiltLayer.Of(new TarBuilder().File("busybox", await File.ReadAllBytesAsync("/bin/busybox"), "755"));
+        Image = registry.Add("web", "1", BuiltImage.Of([layer], """{"Entrypoint": ["/busybox", "httpd", "-f", "-p", "8000"]}"""));
         string[] view = ["config", "view", "--raw", "--flatten"];
         string kubeconfig;
         if (server == "Gossip") kubeconfig = await Keep(await MachineCluster.StartAsync(link, hasUsers: true)).KubectlAsync(0, view);
@@ -80,7 +80,7 @@ sealed class OperatorCluster : IAsyncDisposable
             server.Dispose();
         }
         foreach (var log in directory.GetFiles("*.log"))
-            TestContext.Current.TestOutputHelper?.WriteLine(string.Join('\n', File.ReadLines(log.FullName).TakeLast(20).Prepend(log.Name)));
+            TestContext.Current.TestOutputHelper?.WriteLine(string.Join('\n', File.ReadLines(log.FullName).TakeLast(10).Prepend(log.Name)));
         forward?.Dispose();
         while (started.TryPop(out var last)) await last.DisposeAsync();
         directory.Delete(recursive: true);

@@ -134,7 +134,7 @@ resource "kubernetes_deployment_v1" "typed" {
             name  = "RELEASE"
             value = var.release
           }
-          port { container_port = 80 }
+          port { container_port = 8000 }
           resources { requests = { cpu = "0.01", memory = "16Mi" } }
           volume_mount {
             name       = "password"
@@ -216,7 +216,7 @@ resource "kubernetes_job_v1" "typed" {
         container {
           name  = "main"
           image = var.image
-          command = ["/sleep", "0"]
+          command = ["/busybox", "true"]
         }
       }
     }

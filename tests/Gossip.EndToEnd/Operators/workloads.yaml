@@ -77,7 +77,7 @@ spec:
   jobTemplate:
     spec:
       template:
-        spec: {restartPolicy: Never, containers: [{name: report, image: "$IMAGE", command: [/sleep, "0"]}]}
+        spec: {restartPolicy: Never, containers: [{name: report, image: "$IMAGE", command: [/busybox, "true"]}]}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
