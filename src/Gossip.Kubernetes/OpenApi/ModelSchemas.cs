@@ -55,7 +55,8 @@ sealed partial class ModelSchemas
     {
         foreach (var item in part as JsonArray ?? []) AddReferenced(item);
         foreach (var (key, value) in part as JsonObject ?? [])
-            if (key == "$ref" && value.AsText().StartsWith(Prefix, StringComparison.Ordinal)) AddFromCatalog(value.AsText()[Prefix.Length..]);
+            if (key == "$ref" && value.AsText().StartsWith(Prefix, StringComparison.Ordinal))
+                AddFromCatalog(value.AsText()[Prefix.Length..]);
             else AddReferenced(value);
     }
 

@@ -170,7 +170,8 @@ public sealed class OpenApiComparisonTests
             ["properties"] = new JsonObject((message.Below("properties", "additionalProperties") as JsonArray ?? [])
                 .Select(one => KeyValuePair.Create($"{one!["name"]}", SchemaOf(one["value"])))),
         };
-        foreach (var extension in message["vendorExtension"] as JsonArray ?? []) schema[$"{extension!["name"]}"] = ValueOf(extension["value"]);
+        foreach (var extension in message["vendorExtension"] as JsonArray ?? [])
+            schema[$"{extension!["name"]}"] = ValueOf(extension["value"]);
         return schema;
     }
 

@@ -60,7 +60,7 @@ public sealed class ApiFallbackTests
 
         await cluster.RestartAsync(0);
         await LocalCluster.UntilAsync("the node takes the calls again", async () =>
-            !(await machine.RunAsync("nft", "list", "set", "ip", "gossip-fallback", "down")).Contains("elements", StringComparison.Ordinal));
+            !(await machine.RunAsync("nft", "list set ip gossip-fallback down")).Contains("elements", StringComparison.Ordinal));
         await link.PlugAsync(1, isIn: false);
         foreach (var caller in (ApiCaller[])[adopted, onHost]) await caller.AssertReachesAsync(Own, Service, Name);
     }

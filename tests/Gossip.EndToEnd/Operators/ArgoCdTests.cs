@@ -43,7 +43,8 @@ public sealed class ArgoCdTests
         await LocalCluster.UntilAsync("the application is compared again", async () =>
             (await ApplicationAsync(cluster)).Below("metadata", "annotations", "argocd.argoproj.io/refresh") is null);
         Assert.Equal($"{operation}", $"{(await UntilSyncedAsync(cluster, revision)).Below("status", "operationState")}");
-        await PatchApplicationAsync(cluster, $$"""{"operation": {"sync": {"syncOptions": ["ServerSideApply={{Text(isServerSide)}}"]} } }""");
+        await PatchApplicationAsync(
+            cluster, $$"""{"operation": {"sync": {"syncOptions": ["ServerSideApply={{Text(isServerSide)}}"]} } }""");
         await UntilSyncedAsync(cluster, revision);
         Assert.Equal(before, await VersionsAsync(cluster));
 

@@ -81,7 +81,7 @@ sealed record NetworkTerms(Ipv4Range Services, Ipv4? Resolver)
 /// <param name="Problem">Empty when it went well.</param>
 readonly record struct NetworkFinding(string About, TimeSpan Took, string Problem);
 
-/// <summary>Where the calls of a machine's pods go while its node's process is not running. Both lists are in order of preference.</summary>
+/// <summary>Where the calls of a machine's pods go while its node is not running. Both lists are in order of preference.</summary>
 /// <param name="OwnApi">Where pods reach this node's API; null if they do not, and then <paramref name="Apis"/> is empty.</param>
 /// <param name="NameServers">The first addresses of other nodes' pod ranges, which lead to their DNS servers.</param>
 sealed record Fallbacks(Backend? OwnApi, ImmutableArray<Backend> Apis, ImmutableArray<Backend> NameServers)

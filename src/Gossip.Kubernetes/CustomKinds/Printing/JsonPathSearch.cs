@@ -84,8 +84,12 @@ sealed class JsonPathSearch
     static IEnumerable<JsonNode?> DescendantsOf(JsonNode? value) =>
         ChildrenOf(value).Any() || value.AsText().Length > 0 ? ChildrenOf(value).SelectMany(DescendantsOf).Prepend(value) : [];
 
-    static (long Start, long End) BoundsOf(JsonArray items, PathStep.Slice slice) =>
-        (slice.Start < 0 ? slice.Start + items.Count : slice.Start, slice.End < 0 ? slice.End.Value + items.Count : slice.End ?? items.Count);
+    static (long Start, long End) BoundsOf(JsonArray items, PathStep.Slice slice)
+    {
+        return (FromStart(slice.Start), FromStart(slice.End ?? items.Count));
+
+        long FromStart(long bound) => bound < 0 ? bound + items.Count : bound;
+    }
 
     /// <summary>client-go looks at no list after one of which it takes nothing.</summary>
     static bool IsEmptyRange(JsonNode? value, PathStep.Slice slice) =>

@@ -88,6 +88,17 @@ public sealed class KubernetesShapeTests : ServedTest
         Assert.NotNull(definitions[target["#/definitions/".Length..]]!["properties"]!["containers"]);
     }
 
+    [Theory, InlineData("/openapi/v2"), InlineData("/openapi/v3/api/v1")]
+    public async Task A_model_has_the_name_that_Kubernetes_gives_it_and_its_former_name_claims_no_kind(string path)
+    {
+        var document = await OkAsync(Served.GetAsync(path, "application/json"));
+        var models = document["definitions"] ?? document["components"]!["schemas"]!;
+        var current = models["io.k8s.api.core.v1.Event"]!.AsObject();
+
+        Assert.True(current.Remove("x-kubernetes-group-version-kind"));
+        Assert.Equal(current.ToJsonString(), models["io.k8s.corev1.Event"]!.ToJsonString());
+    }
+
     [Fact]
     public async Task The_deprecated_watch_path_is_a_watch()
     {
