@@ -74,6 +74,23 @@ static class FallbackRules
     }
 
     /// <summary>
+    /// The part of the table <c>gossip</c>. It takes the DNS queries that other machines send to the first address of a range. The route
+    /// to the API's Service gives this machine's calls a source that other machines do not know, so those that leave are masqueraded.
+    /// </summary>
+    public static string Fixed(ClusterRanges ranges) => $$"""
+          set fallbacks { type ipv4_addr . ipv4_addr . inet_service; }
+          chain relayed-queries {
+            type nat hook prerouting priority -99; policy accept;
+            ip daddr @ranges meta l4proto { tcp, udp } th dport 53 ip saddr @machines dnat to {{ranges.Resolver}}
+            ip daddr @ranges meta l4proto { tcp, udp } th dport 53 ip saddr {{RuleSet.Mask}} @ranges dnat to {{ranges.Resolver}}
+          }
+          chain api-calls {
+            type nat hook postrouting priority 96; policy accept;
+            ip saddr {{ranges.Resolver}} ct original ip daddr {{ranges.Api}} oifname != "lo" masquerade
+          }
+        """;
+
+    /// <summary>
     /// The calls that egress policies let pass because the pod may make them to its own node, as original address, new address and port.
     /// A policy does judge calls to an API at the DNS server's address, so those are left out.
     /// </summary>

@@ -24,7 +24,7 @@ sealed class RuleSet
     public const int Allowed = 0x1000;
 
     /// <summary>Reduces an address to the start of its node's range. What no node holds may belong to machines.</summary>
-    static readonly string Mask = $"and {Ipv4Range.Around(new Ipv4(uint.MaxValue), AddressPlan.PodRangeBits).First}";
+    public static readonly string Mask = $"and {Ipv4Range.Around(new Ipv4(uint.MaxValue), AddressPlan.PodRangeBits).First}";
 
     /// <summary>A LoadBalancer's port at the nodes' addresses must not shadow, or reject, another's at a floating address.</summary>
     static readonly string OnlyNodePortsFloat = FormattableString.Invariant(
@@ -267,13 +267,12 @@ sealed class RuleSet
           set machines { type ipv4_addr; }
           set dnsservers { type ipv4_addr; }
           set floating { type ipv4_addr; }
-          set fallbacks { type ipv4_addr . ipv4_addr . inet_service; }
           map ingress { type ipv4_addr : verdict; }
           map egress { type ipv4_addr : verdict; }
         {{NodeTraffic(ranges)}}
         {{Refusals(ranges)}}
         {{WakeRules.Fixed(ranges)}}
-        {{RelayedQueries(ranges)}}
+        {{FallbackRules.Fixed(ranges)}}
           chain balance {
             ip daddr . meta l4proto . th dport vmap @services
             ip daddr vmap @addresses
@@ -288,7 +287,6 @@ sealed class RuleSet
             meta mark and 0x{{Masqueraded:x}} != 0 masquerade
             ip saddr . ip daddr @loops masquerade
             oifname "{{WireGuard.Device}}" ip saddr {{Mask}} != @ranges masquerade
-            ip saddr {{ranges.Resolver}} ct original ip daddr {{ranges.Api}} oifname != "lo" masquerade
             ip saddr != {{ranges.Pods}} accept
             fib saddr type local accept
             ip daddr {{Mask}} != @ranges ip daddr != {{ranges.Services}} oifname != "gsp*" masquerade
@@ -321,15 +319,6 @@ sealed class RuleSet
         {{FirewallMarks(ranges)}}
         }
 
-        """;
-
-    /// <summary>Takes the DNS queries that another machine's <see cref="FallbackRules"/> send to the first address of a range.</summary>
-    static string RelayedQueries(ClusterRanges ranges) => $$"""
-          chain relayed-queries {
-            type nat hook prerouting priority -99; policy accept;
-            ip daddr @ranges meta l4proto { tcp, udp } th dport 53 ip saddr @machines dnat to {{ranges.Resolver}}
-            ip daddr @ranges meta l4proto { tcp, udp } th dport 53 ip saddr {{Mask}} @ranges dnat to {{ranges.Resolver}}
-          }
         """;
 
     /// <summary>
