@@ -24,7 +24,7 @@ sealed class RuleSet
     public const int Allowed = 0x1000;
 
     /// <summary>Reduces an address to the start of its node's range. What no node holds may belong to machines.</summary>
-    static readonly string Mask = $"and {Ipv4Range.Around(new Ipv4(uint.MaxValue), AddressPlan.PodRangeBits).First}";
+    public static readonly string Mask = $"and {Ipv4Range.Around(new Ipv4(uint.MaxValue), AddressPlan.PodRangeBits).First}";
 
     /// <summary>A LoadBalancer's port at the nodes' addresses must not shadow, or reject, another's at a floating address.</summary>
     static readonly string OnlyNodePortsFloat = FormattableString.Invariant(
@@ -102,6 +102,7 @@ sealed class RuleSet
         foreach (var range in plan.Claimed) Add("ranges", range.First.ToString());
         foreach (var machine in plan.Gossip.Select(node => node.Address ?? plan.Self).OfType<Ipv4>()) Add("machines", machine.ToString());
         if (plan.ApiPort is { } api) Add("apiports", string.Create(CultureInfo.InvariantCulture, $"tcp . {api}"));
+        foreach (var call in FallbackRules.Admitted(plan)) Add("fallbacks", call);
         foreach (var alike in plan.Isolated)
         {
             var pods = alike.Pods.Select(pod => pod.ToString());
@@ -271,6 +272,7 @@ sealed class RuleSet
         {{NodeTraffic(ranges)}}
         {{Refusals(ranges)}}
         {{WakeRules.Fixed(ranges)}}
+        {{FallbackRules.Fixed(ranges)}}
           chain balance {
             ip daddr . meta l4proto . th dport vmap @services
             ip daddr vmap @addresses
@@ -296,6 +298,7 @@ sealed class RuleSet
             ip saddr {{Mask}} @ranges udp dport {{PodRoutes.TunnelPort}} drop
             ct state established,related accept
             ip saddr . ip daddr @loops accept
+            ct original ip daddr . ip daddr . th dport @fallbacks accept
             ip saddr vmap @egress
           }
           chain pods-are-called {
@@ -338,7 +341,10 @@ sealed class RuleSet
           }
         """;
 
-    /// <summary>Rejects connections to a Service without endpoints, and keeps other machines from the DNS server.</summary>
+    /// <summary>
+    /// Rejects connections to a Service without endpoints, and keeps other machines from the DNS server. Egress policies judge a query
+    /// here too, before <see cref="FallbackRules"/> may send it to another node.
+    /// </summary>
     static string Refusals(ClusterRanges ranges) => $$"""
           chain refuse {
             ip daddr . meta l4proto . th dport @unserved goto refused
@@ -352,6 +358,7 @@ sealed class RuleSet
             type filter hook prerouting priority -110; policy accept;
             iifname != "lo" ip daddr {{ranges.Resolver}} ip saddr != {{ranges.Pods}} drop
             jump refuse
+            ip daddr {{ranges.Resolver}} th dport 53 ct state new ip saddr vmap @egress
           }
           chain refuse-own { type filter hook output priority -110; policy accept; jump refuse; }
         """;
@@ -366,6 +373,7 @@ sealed class RuleSet
           chain pods-need {
             type filter hook input priority -1; policy accept;
             ip saddr @machines udp dport { {{PodRoutes.TunnelPort}}, {{WireGuard.Port}} } goto allow
+            ip saddr @machines ip daddr {{ranges.Resolver}} th dport 53 goto allow
             {{WakeRules.Match(ranges)}} goto allow
             ip saddr != {{ranges.Pods}} accept
             ip daddr {{ranges.Resolver}} meta l4proto { tcp, udp } th dport 53 goto allow
