@@ -165,7 +165,9 @@ sealed class Writer(ClusterAccess node)
             { Template = template, KeepsPod = update.KeepsPod, RaisesGeneration = KindGenerations.IsRaised(kind, held, fields) };
         var reply = await node.AskAsync(request, ct);
         var isFinalized = reply is ObjectStored && held is { Deleting: true } && (await node.LookAsync(ct)).Object(held.Uid) is null;
-        return isFinalized ? submission.Answer(200, Result()) : await ShowAsync(reply, 200, submission, ct);
+        var answer = isFinalized ? submission.Answer(200, Result()) : await ShowAsync(reply, 200, submission, ct);
+        kind.AsUpdated(answer.Body, present);
+        return answer;
     }
 
     /// <summary>The rejection that the node would give the write; null if it would take it.</summary>

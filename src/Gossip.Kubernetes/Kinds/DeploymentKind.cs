@@ -42,6 +42,13 @@ sealed class DeploymentKind : WorkloadKind
         return root;
     }
 
+    /// <summary>Kubernetes' controller raises the revision after the response. Terraform fails if it has changed in it.</summary>
+    public override void AsUpdated(JsonObject shown, JsonObject before)
+    {
+        if (shown.Below("metadata", "annotations") is JsonObject annotations)
+            annotations[Revisions.Annotation] = before.Below("metadata", "annotations", Revisions.Annotation)?.DeepClone();
+    }
+
     /// <summary>The number of its revision is said by this server; and a template that was read and is put back is the same one.</summary>
     public override bool TakeOutShown(JsonObject root, ClusterIndex cluster)
     {

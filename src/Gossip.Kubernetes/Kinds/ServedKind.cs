@@ -247,6 +247,10 @@ abstract class ServedKind
     /// <summary>The response to the object's creation.</summary>
     public virtual JsonObject AsCreated(JsonObject shown) => shown;
 
+    /// <summary>Rewrites the response to an update, in place.</summary>
+    /// <param name="before">As it was shown.</param>
+    public virtual void AsUpdated(JsonObject shown, JsonObject before) { }
+
     /// <summary>Takes out of a document what this server put into it when it was read, and no user wants to set.</summary>
     /// <returns>Whether there was anything.</returns>
     public virtual bool TakeOutShown(JsonObject root, ClusterIndex cluster) => false;

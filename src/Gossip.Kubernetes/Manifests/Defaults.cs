@@ -270,7 +270,8 @@ static class Defaults
 
     static bool ScalesUp(JsonObject rules) => rules.Parent is JsonObject && rules.GetPropertyName() == "scaleUp";
 
-    static Default OfClaimTemplate(string field, JsonNode value) => new(field, claim => claim.Parent is JsonArray ? value.DeepClone() : null);
+    static Default OfClaimTemplate(string field, JsonNode value) =>
+        new(field, claim => claim.Parent is JsonArray ? value.DeepClone() : null);
 
     static Default Empty(string field) => new(field, _ => new JsonObject());
 }

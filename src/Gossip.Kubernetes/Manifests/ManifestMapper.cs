@@ -17,14 +17,25 @@ static class ManifestMapper
     /// <summary>Written apart from the rest, by <see cref="StatusToFields"/>.</summary>
     public const string Status = DocumentFields.Status;
 
-    /// <summary>In ordinal order of path. Nulls and defaults mean absence and are left out.</summary>
+    /// <summary>In ordinal order of path. Defaults and most nulls mean absence and are left out.</summary>
     /// <param name="kind">Whose spelling counts; null for the kind that the document names.</param>
     public static ImmutableArray<ObjectField> ToFields(JsonObject root, ServedKind? kind = null)
     {
         kind ??= ServedKinds.Find(root["apiVersion"].AsText(), root["kind"].AsText());
         if (kind is null) return DocumentFields.Of(root);
-        return DocumentFields.Of(Defaults.Without(kind.Normalize(root), kind.Model)).RemoveAll(IsEmptyMetadata);
+        var stored = Defaults.Without(kind.Normalize(root), kind.Model);
+        var fields = DocumentFields.Of(stored).RemoveAll(IsEmptyMetadata);
+        return kind.Schema is null ? fields : [.. fields.Concat(NullsOf(stored)).OrderBy(field => field.Path, StringComparer.Ordinal)];
     }
+
+    /// <summary>
+    /// In a custom resource, a null that its schema allows is a value: it keeps a default away. The tables take a bare <c>null</c> for no
+    /// value, so it is stored with a space.
+    /// </summary>
+    static IEnumerable<ObjectField> NullsOf(JsonObject root) =>
+        from field in root["spec"] as JsonObject ?? []
+        where field.Value is null
+        select new ObjectField($"spec.{field.Key}", " null"u8.ToArray());
 
     static bool IsEmptyMetadata(ObjectField field) => field.Path.StartsWith("metadata.", StringComparison.Ordinal)
         && (field.Json.Span.SequenceEqual("{}"u8) || field.Json.Span.SequenceEqual("[]"u8));

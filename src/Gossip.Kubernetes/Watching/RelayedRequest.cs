@@ -87,7 +87,8 @@ sealed record RelayedRequest(string Path, string Query, string Accept, Caller Ca
         {
             if (hasStarted) return;
             hasStarted = true;
-            await WriteHeadAsync(output, new JsonObject { ["code"] = response.StatusCode, ["type"] = response.ContentType }, cancellationToken);
+            var head = new JsonObject { ["code"] = response.StatusCode, ["type"] = response.ContentType };
+            await WriteHeadAsync(output, head, cancellationToken);
         }
     }
 }

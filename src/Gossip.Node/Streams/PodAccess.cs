@@ -65,7 +65,8 @@ public sealed class PodAccess
 
     /// <summary>Begins a session with another node's <see cref="Api"/>. The caller disposes it.</summary>
     /// <exception cref="ConnectionLost">The node cannot be reached.</exception>
-    internal Task<PodSession> OpenApiAsync(Member node, CancellationToken cancel) => calls.OpenAsync(node.Address, new ApiQuestion(), cancel);
+    internal Task<PodSession> OpenApiAsync(Member node, CancellationToken cancel) =>
+        calls.OpenAsync(node.Address, new ApiQuestion(), cancel);
 
     /// <summary>Writes a container's output as it was. Followed, it ends with the container.</summary>
     /// <param name="container">Null for the only one.</param>

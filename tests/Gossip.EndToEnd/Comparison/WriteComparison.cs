@@ -76,8 +76,8 @@ sealed class WriteComparison(ComparedServer kubernetes, ComparedServer gossip)
         Assert.True(code == 201, $"Gossip rejects {one.Path}: {ours["message"]}");
         last[(kubernetes, one.Path)] = (theirs, true);
         last[(gossip, one.Path)] = ((await gossip.SendAsync("GET", one.Path)).Body, true);
-        var elsewhere = last[(gossip, one.Path)].State["metadata"]!;
-        Note(one, "create", "has another version on each node", $"{ours["metadata"]!["resourceVersion"]}", $"{elsewhere["resourceVersion"]}");
+        var elsewhere = last[(gossip, one.Path)].State["metadata"]!["resourceVersion"];
+        Note(one, "create", "has another version on each node", $"{ours["metadata"]!["resourceVersion"]}", $"{elsewhere}");
         var ourText = ours.ToJsonString().Replace($"{ours["metadata"]!["uid"]}", $"{theirs["metadata"]!["uid"]}", StringComparison.Ordinal);
         foreach (var (field, detail) in Compare(theirs, JsonNode.Parse(ourText), "").DistinctBy(found => found.Field))
             Differences.Add(new(one.Kind, field, "shows another value", $"{one.Name}: {detail}"));

@@ -95,7 +95,8 @@ static class WriteSteps
         public static JsonNode? Of(JsonObject manifest) => JsonNode.Parse($"{manifest["kind"]}" switch
         {
             "ConfigMap" or "Secret" => """{"data": {"compared": "YQ=="}}""",
-            "Deployment" or "StatefulSet" or "DaemonSet" or "ReplicaSet" or "ReplicationController" => """{"spec": {"minReadySeconds": 7}}""",
+            "Deployment" or "StatefulSet" or "DaemonSet" or "ReplicaSet" or "ReplicationController" =>
+                """{"spec": {"minReadySeconds": 7}}""",
             "Job" => """{"spec": {"ttlSecondsAfterFinished": 7777}}""",
             "CronJob" => """{"spec": {"startingDeadlineSeconds": 7777}}""",
             "Service" => """{"spec": {"publishNotReadyAddresses": true}}""",

@@ -63,7 +63,8 @@ public sealed class ObjectUpgradeTests : IDisposable
 
     static string Secret(string name, string data, JsonNode? owner = null)
     {
-        var owners = owner is null ? "" : $$"""{"apiVersion":"apps/v1","kind":"StatefulSet","name":"current","uid":"{{owner["metadata"]!["uid"]}}"}""";
+        var owners = owner is null ? ""
+            : $$"""{"apiVersion":"apps/v1","kind":"StatefulSet","name":"current","uid":"{{owner["metadata"]!["uid"]}}"}""";
         return $$$"""{"metadata":{"name":"{{{name}}}","ownerReferences":[{{{owners}}}]},"data":{"a":"{{{data}}}"}}""";
     }
 

@@ -82,7 +82,7 @@ public readonly record struct Uid(Dot Birth) : IComparable<Uid>
     /// <summary>Its 128 bits in the form of a GUID. The API scrambles them for objects that were created by release 0.6 or later.</summary>
     public override string ToString() => StableHash.GuidText(Birth.Writer.Value, Birth.Seq);
 
-    /// <summary>As <c>metadata.uid</c> has it. Files and messages between nodes use <see cref="ToString"/>, as earlier releases do.</summary>
+    /// <summary>As <c>metadata.uid</c> has it. Files and messages use <see cref="ToString"/>, as earlier releases do.</summary>
     internal string Shown(bool isScrambled) => (isScrambled ? UidScrambler.Scramble(this) : this).ToString();
 
     /// <summary>Reads an object's uid, scrambled or not. Null for a text that is no GUID.</summary>

@@ -81,7 +81,8 @@ sealed class Garbage(ITables tables, Catalog catalog, FactsBook facts, PodOwners
     }
 
     /// <summary>Whether a deleted object must stay for its pods, wherever they run.</summary>
-    public bool IsKeptByPods(CatalogObject held) => ownership.Needs(held) || PodsOf(held.Uid, held).Any(pod => !pod.Facts.Admissions.IsEmpty);
+    public bool IsKeptByPods(CatalogObject held) =>
+        ownership.Needs(held) || PodsOf(held.Uid, held).Any(pod => !pod.Facts.Admissions.IsEmpty);
 
     public IEnumerable<Uid> Find(Func<Admission, bool> answers)
     {

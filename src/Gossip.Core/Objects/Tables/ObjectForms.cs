@@ -5,7 +5,7 @@ namespace Gossip.Core.Tables;
 /// <summary>Whether objects may be written in the forms of release 0.6, which an older node would show differently.</summary>
 sealed class ObjectForms(IMemberList members)
 {
-    /// <summary>A member of an older release, also one that is down or that this node has not met since it started. Null for none.</summary>
+    /// <summary>A member of an older release, also one that is down or was not met since this node's start. Null for none.</summary>
     public Member? OlderNode => members.All.ToArray().Concat(members.Former?.All ?? [])
         .FirstOrDefault(node => node.State != MemberState.Left && !node.Supports(Protocol.ObjectForms));
 

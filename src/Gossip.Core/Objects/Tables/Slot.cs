@@ -18,6 +18,17 @@ sealed class Slot
     public required PodId Id { get; init; }
     public required ObjectName Workload { get; init; }
 
+    internal static Slot Desired(CatalogObject workload, PodId pod, PodTemplate template) => new()
+    {
+        Id = pod,
+        Workload = workload.Name,
+        IsSinceV3 = workload.Birth.IsSinceV3,
+        IsSinceV6 = workload.Birth.IsSinceV6,
+        Template = template,
+        IsDesired = true,
+        Home = Kinds.ObjectKinds.WorkloadOf(workload.Name) is { IsOnEveryNode: true } ? pod.Key.Node : default(NodeId?),
+    };
+
     /// <summary>Of a bare Pod the object's, else <c>WORKLOAD-HASH-ORDINAL</c>. Later runs add to it: see <see cref="RunTags"/>.</summary>
     public string Name => PodName.Of(this).ToString();
 

@@ -120,7 +120,6 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     public IEnumerable<Uid> Removable(Instant now) => garbage.IsEmpty ? [] : Unneeded(now); // a turn without garbage allocates nothing
     internal Garbage Garbage => garbage;
     internal OwnershipBook Ownership { get; }
-
     internal ObjectForms Forms { get; }
 
     internal InstanceIndex Instances => field ??= new(catalog, slots, Add, (slot, now) => SetDesired(slot, false, now));
@@ -327,17 +326,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     /// <summary>Puts a desired pod into the table, in the place of one with another form of its template.</summary>
     internal void Add(CatalogObject workload, PodId pod, PodTemplate template, Now now, Instance? instance = null)
     {
-        var home = ObjectKinds.WorkloadOf(workload.Name) is { IsOnEveryNode: true } ? pod.Key.Node : default(NodeId?);
-        var slot = new Slot
-        {
-            Id = pod,
-            Workload = workload.Name,
-            IsSinceV3 = workload.Birth.IsSinceV3,
-            IsSinceV6 = workload.Birth.IsSinceV6,
-            Template = template,
-            IsDesired = true,
-            Home = home,
-        };
+        var slot = Slot.Desired(workload, pod, template);
         var replaced = Find(slot.Id);
         slot.Instance = instance ?? replaced?.Instance;
         if (replaced is not null)

@@ -22,7 +22,8 @@ static class ClaimTemplateVolumes
         if (claims.Length == 0 || set.Below("spec", "template") is not JsonObject sent || set["metadata"] is not JsonObject metadata)
             return false;
         if (metadata.ContainsKey(Written)) return true;
-        metadata[Written] = new JsonArray([.. VolumesOf(sent).Where(volume => IsOf(claims, volume)).Select(one => one!["name"]!.DeepClone())]);
+        var written = VolumesOf(sent).Where(volume => IsOf(claims, volume));
+        metadata[Written] = new JsonArray([.. written.Select(volume => volume!["name"]!.DeepClone())]);
         var template = NormalForms.OfStatefulSet(set).Below("spec", "template")!.DeepClone();
         // The same volumes in another order would be another template, and replace the pods.
         var stored = held?[Fields.Template] is { } json ? JsonNode.Parse(json.Span) : null;
@@ -63,5 +64,6 @@ static class ClaimTemplateVolumes
     static JsonArray VolumesOf(JsonNode? template) => template.Below("spec", "volumes") as JsonArray ?? [];
 
     static bool IsOf(string[] claims, JsonNode? volume) => volume is JsonObject { Count: 2 } && volume["name"].AsText() is var name
-        && volume["persistentVolumeClaim"] is JsonObject { Count: 1 } source && source["claimName"].AsText() == name && claims.Contains(name);
+        && claims.Contains(name) && volume["persistentVolumeClaim"] is JsonObject { Count: 1 } source
+        && source["claimName"].AsText() == name;
 }

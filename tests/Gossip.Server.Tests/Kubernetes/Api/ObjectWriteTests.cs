@@ -8,7 +8,7 @@ namespace Gossip.Kubernetes.Tests.Api;
 
 /// <summary>What operators rely on, on two real nodes. WriteComparisonTests compares much more with a real API server.</summary>
 [Collection(nameof(TwoNodes))]
-public sealed class OperatorTests(TwoNodes nodes)
+public sealed class ObjectWriteTests(TwoNodes nodes)
 {
     static string Named(string name, string rest = "") => $$"""{"metadata":{"name":"{{name}}"}{{rest}} }""";
 
@@ -26,7 +26,7 @@ public sealed class OperatorTests(TwoNodes nodes)
     [InlineData("secrets", """{"stringData":{"a":"b"}}""", """{"type":"Opaque","data":{"a":"Yg=="}}""")]
     [InlineData("serviceaccounts", """{"secrets":[]}""", """{"imagePullSecrets":[]}""")]
     [InlineData("services", """{"spec":{"type":"NodePort","ports":[{"port":80,"name":"a"}]}}""",
-        """{"spec":{"ports":[{"targetPort":80,"name":"a","protocol":"TCP","port":80}],"publishNotReadyAddresses":false,"type":"NodePort"}}""")]
+        """{"spec":{"ports":[{"targetPort":80,"name":"a","protocol":"TCP","port":80}],"externalIPs":[],"type":"NodePort"}}""")]
     [InlineData("limitranges", """{"spec":{"limits":[{"type":"Pod","max":{"cpu":0.5}}]}}""",
         """{"spec":{"limits":[{"max":{"cpu":"500m"},"type":"Pod"}]}}""")]
     public async Task Another_spelling_through_another_node_is_no_write(string plural, string created, string written)
@@ -62,13 +62,15 @@ public sealed class OperatorTests(TwoNodes nodes)
     [Fact]
     public async Task A_set_shows_the_volume_of_a_claim_template_only_if_it_was_written()
     {
-        const string Scratch = """{"name":"scratch","emptyDir":{}}""", Data = """{"name":"data","persistentVolumeClaim":{"claimName":"data"}}""";
+        const string Scratch = """{"name":"scratch","emptyDir":{}}""";
+        const string Data = """{"name":"data","persistentVolumeClaim":{"claimName":"data"}}""";
         var sets = $"{(await nodes.NamespaceAsync()).Apps}/statefulsets";
         var created = await nodes.OkAsync("POST", sets, Set(Scratch));
         var written = await nodes.OkAsync("PUT", $"{sets}/db", Set($"{Data},{Scratch}"));
         var omitted = await nodes.OkAsync("PUT", $"{sets}/db", Set(Scratch));
+        var tried = await nodes.OkAsync("POST", $"{sets}?dryRun=All", Set("").Replace("db", "x"));
 
-        TwoNodes.Response[] all = [created, written, omitted, await nodes.OkAsync("POST", $"{sets}?dryRun=All", Set("").Replace("db", "x"))];
+        TwoNodes.Response[] all = [created, written, omitted, tried];
         Assert.Equal(["scratch", "data scratch", "scratch", ""], all.Select(VolumesOf));
         Assert.Single(all[..3].DistinctBy(set => set["status", "updateRevision"]));
         Assert.All(all, set => Assert.DoesNotContain("written", set.Body.ToJsonString()));
@@ -95,7 +97,8 @@ public sealed class OperatorTests(TwoNodes nodes)
     {
         var path = $"{(await nodes.NamespaceAsync()).Core}/configmaps";
         var text = string.Concat(Enumerable.Repeat("\"<é>\"\n\\", 1 << 17));
-        await nodes.OkAsync("POST", path, Named("full", $$""","data":{"a":{{Encoding.UTF8.GetString(JsonBytes.Plain(JsonValue.Create(text)))}} }"""));
+        var json = Encoding.UTF8.GetString(JsonBytes.Plain(JsonValue.Create(text)));
+        await nodes.OkAsync("POST", path, Named("full", $$""","data":{"a":{{json}} }"""));
 
         Assert.Equal(text, (await nodes.OkAsync("GET", $"{path}/full", node: 1))["data", "a"]);
     }
