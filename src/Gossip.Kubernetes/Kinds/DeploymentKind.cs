@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Kinds.Showing;
+using Gossip.Kubernetes.Manifests;
 using k8s.Models;
 using RolloutRules = Gossip.Core.Tables.Rollouts.RolloutRules;
 
