@@ -89,7 +89,7 @@ sealed class Deleter(ClusterAccess node)
     /// <summary>The core collects what rows and pods own. The uid of a node or of a strong object is neither's.</summary>
     static IEnumerable<ObjectName> UncollectedDependents(Found owner, string uid) =>
         owner.Held is { Count: > 0 } || owner.Shown.Name.Kind == NodeKind.Instance.Kind
-            ? owner.Cluster.DependentsOf(uid).Where(held => ClusterIndex.OwnersOf(held).All(other => other == uid))
+            ? owner.Cluster.DependentsOf(uid).Where(held => ClusterIndex.OwnersOf(held).Distinct().Count() == 1)
                 .Select(held => held.Name)
             : [];
 
@@ -100,7 +100,7 @@ sealed class Deleter(ClusterAccess node)
         {
             if (held.Name.Kind == Core.Kinds.ImageKinds.Pin) continue; // it goes with the last pod
             if (held[Fields.OwnerReferences] is not { } json || JsonNode.Parse(json.Span) is not JsonArray owners) continue;
-            if (owners.RemoveAll(owner => owner.Below("uid").AsText() == uid) == 0) continue;
+            if (owners.RemoveAll(owner => ClusterIndex.KeyOf(owner.Below("uid").AsText()) == ClusterIndex.KeyOf(uid)) == 0) continue;
             var others = held.Fields.Where(field => field.Path != Fields.OwnerReferences);
             if (owners.Count > 0)
                 others = others.Append(new ObjectField(Fields.OwnerReferences, JsonBytes.Of(owners)));

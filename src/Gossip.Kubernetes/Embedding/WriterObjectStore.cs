@@ -30,8 +30,14 @@ sealed class WriterObjectStore(GossipNode node) : NodeObjectStore(node)
     public override bool Matches(JsonObject present, JsonObject document) => MatchesShown(present, document);
 
     /// <summary>For an object as the API shows it.</summary>
-    public static bool MatchesShown(JsonObject present, JsonObject document) =>
-        ObjectUpdate.Contains(TokenVolume.Without(present), TokenVolume.Without(ServedKinds.Of(document)?.AsSpelled(document) ?? document));
+    public static bool MatchesShown(JsonObject present, JsonObject document)
+    {
+        var kind = ServedKinds.Of(document);
+        bool Shows(JsonObject form) =>
+            ObjectUpdate.Contains(TokenVolume.Without(present), TokenVolume.Without(kind?.AsSpelled(form) ?? form));
+        // Release 0.5.0 shows the volumes of a StatefulSet's claim templates.
+        return Shows(document) || kind is StatefulSetKind && Shows(NormalForms.OfStatefulSet(document));
+    }
 
     public override async Task<JsonObject?> FindAsync(ObjectName name, CancellationToken cancel)
     {

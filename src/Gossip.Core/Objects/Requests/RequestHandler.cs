@@ -227,10 +227,8 @@ sealed class RequestHandler(
     {
         completed = fields;
         if ((ObjectRules.Check(name, fields, gangs, parsed) ?? SecondDefault(name, fields)) is { } refused) return refused;
-        if (PackedData.IsOversized(fields) && slots.Forms.OlderNode is { } older)
-            return new Refused(
-                RefusedBecause.TooLarge,
-                $"{name} has over {Limits.ObjectBytes} bytes as JSON, which node {older.Name} cannot read: upgrade that node to 0.6");
+        if (PackedData.IsOversized(fields) && slots.Forms.WhyNotCurrent is { } why)
+            return new Refused(RefusedBecause.TooLarge, $"{name} has over {Limits.ObjectBytes} bytes as JSON, but {why}");
         foreach (var fixedField in ObjectKinds.Of(name).FixedFields)
             if (held is not null && !held.Json(fixedField).Span.SequenceEqual(ObjectRules.Json(fields, fixedField).Span))
                 return new Refused(

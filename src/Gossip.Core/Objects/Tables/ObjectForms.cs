@@ -6,11 +6,15 @@ namespace Gossip.Core.Tables;
 sealed class ObjectForms(IMemberList members)
 {
     /// <summary>A member of an older release, also one that is down or was not met since this node's start. Null for none.</summary>
-    public Member? OlderNode => members.All.ToArray().Concat(members.Former?.All ?? [])
+    Member? OlderNode => members.All.ToArray().Concat(members.Former?.All ?? [])
         .FirstOrDefault(node => node.State != MemberState.Left && !node.Supports(Protocol.ObjectForms));
 
-    /// <summary>A node that has not joined does not know the releases of the others.</summary>
-    public bool AreCurrent => OlderNode is null && members.Authority.State != AuthorityState.Unjoined;
+    /// <summary>With the remedy. Null if they may.</summary>
+    public string? WhyNotCurrent => OlderNode is { } older ? $"node {older.Name} runs a release before 0.6: upgrade that node"
+        : members.Authority.State == AuthorityState.Unjoined ? "the others' releases are unknown: wait until this node has joined"
+        : null;
+
+    public bool AreCurrent => WhyNotCurrent is null;
 
     /// <summary>Gives a new object <see cref="ObjectBirth.InitialFields"/>, if it may have them.</summary>
     /// <param name="paths">Of the fields that it is created with.</param>

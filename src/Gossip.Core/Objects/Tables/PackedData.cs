@@ -42,10 +42,12 @@ static class PackedData
         var wasPacked = (before?.Cells ?? []).Where(cell => !cell.IsNull).Select(cell => Fields.FieldOfPacked(cell.Field))
             .OfType<string>().ToHashSet(StringComparer.Ordinal);
         var packed = new SortedDictionary<string, ObjectField[]>(StringComparer.Ordinal);
-        foreach (var field in IsOversized(fields) ? fields : [])
+        var isOversized = IsOversized(fields);
+        foreach (var field in fields)
         {
-            var staysPacked = wasPacked.Contains(field.Path) && !written.Contains(field.Path);
-            if (!staysPacked && StoredAs(kind, field) is [_, _] pair) packed[field.Path] = pair;
+            var isPacked = wasPacked.Contains(field.Path) && !written.Contains(field.Path);
+            if (isPacked && !isOversized) cells.Add((field.Path, field.Json));
+            else if (!isPacked && isOversized && StoredAs(kind, field) is [_, _] pair) packed[field.Path] = pair;
         }
         var unpacked = cells.Select(cell => cell.Field).Where(path => wasPacked.Contains(path) && !packed.ContainsKey(path)).ToArray();
         cells.RemoveAll(cell => packed.ContainsKey(cell.Field));

@@ -85,7 +85,9 @@ static class StrongWrites
     /// <summary>The state after the request, and its answer if that state comes to be. Who is refused leaves all as it is.</summary>
     /// <param name="change">Which no other change has.</param>
     /// <param name="parent">The namespace of what is created.</param>
-    public static (RegisterState Next, Reply Reply) Decide(Request request, in RegisterState now, ulong change, Stamp at, Uid parent)
+    /// <param name="countsGenerations">No node is older than 0.6, whose writes would reset the generation.</param>
+    public static (RegisterState Next, Reply Reply) Decide(
+        Request request, in RegisterState now, ulong change, Stamp at, Uid parent, bool countsGenerations)
     {
         var name = NameOf(request);
         var held = now.IsEmpty ? null : StrongObject.Read(now.Value);
@@ -101,12 +103,12 @@ static class StrongWrites
                 return (now, Changed(name, delete.IfVersion, now));
             case CreateObject create:
                 var uid = new Uid(change, StableHash.Mix(change, now.Version) % CausalContext.SeqMost);
-                var made = new StrongObject(uid, at, create.ApiVersion, parent, Whole(create.Fields)) { Generation = 1 };
-                return Store(name, made, now, change);
+                var made = new StrongObject(uid, at, create.ApiVersion, parent, Whole(create.Fields));
+                return Store(name, countsGenerations ? made with { Generation = 1 } : made, now, change);
             case ReplaceObject replace:
                 var next = held! with { Fields = Whole(replace.Fields) };
                 if (next.ToBytes().AsSpan().SequenceEqual(now.Value.Span)) return (now, Shown(name, held!, now));
-                if (replace.RaisesGeneration) next = next with { Generation = Math.Max(1, next.Generation) + 1 };
+                if (replace.RaisesGeneration && countsGenerations) next = next with { Generation = Math.Max(1, next.Generation) + 1 };
                 return Store(name, next, now, change);
             case DeleteObject:
                 return (new RegisterState(now.Version + 1, change, default), new Deleted(name));

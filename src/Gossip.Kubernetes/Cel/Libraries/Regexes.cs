@@ -27,8 +27,8 @@ static class Regexes
     {
         try
         {
-            Compile(pattern, new CostBudget(CostBudget.PerExpression));
-            return true;
+            // Not compiled: a short pattern can have a long program, which only an evaluation's budget may pay for.
+            return Pattern.Fits(PatternParser.Parse(pattern));
         }
         catch (CelException)
         {

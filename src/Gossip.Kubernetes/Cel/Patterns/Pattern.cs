@@ -26,6 +26,17 @@ sealed class Pattern
 
     public int Size { get; private set; }
 
+    /// <summary>Whether its program would be short enough.</summary>
+    public static bool Fits(PatternNode root) => SizeOf(root) <= MaxSize;
+
+    static double SizeOf(PatternNode node) => 1 + node switch
+    {
+        PatternNode.Sequence sequence => sequence.Parts.Sum(SizeOf),
+        PatternNode.Choice choice => choice.Alternatives.Sum(SizeOf),
+        PatternNode.Repeat repeat => Math.Max(1, repeat.Max ?? repeat.Min) * SizeOf(repeat.Body),
+        _ => 0,
+    };
+
     /// <summary>The leftmost matches that do not overlap.</summary>
     public IEnumerable<string> FindAll(string text, CostBudget budget)
     {

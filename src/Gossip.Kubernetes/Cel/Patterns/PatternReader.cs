@@ -90,7 +90,8 @@ sealed class PatternReader(string source)
 
     Func<int, bool>? Posix(bool ignoresCase)
     {
-        if (!Rest.StartsWith("[:") || Rest[2..].IndexOf(":]") < 0) return null;
+        const int MaxLength = 32; // a search of the whole rest at each bracket would take quadratic time
+        if (!Rest.StartsWith("[:") || Rest[2..Math.Min(Rest.Length, MaxLength)].IndexOf(":]") < 0) return null;
         At += 2;
         var isNegated = Accept("^");
         return Class(LetterClasses.Posix(Until(":]")), isNegated, ignoresCase);

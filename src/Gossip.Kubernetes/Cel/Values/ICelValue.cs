@@ -16,6 +16,11 @@ sealed class CelNull : ICelValue
 /// <param name="Value">Null if there is none.</param>
 sealed record CelOptional(object? Value) : ICelValue
 {
+    /// <summary>Hashing and unwrapping recurse through nested optionals.</summary>
+    const int MaxDepth = 250;
+
+    readonly int depth = Value is not CelOptional inner ? 0 : inner.depth < MaxDepth ? inner.depth + 1 : throw new CostExceededException();
+
     public static readonly CelOptional None = new(Value: null);
 
     public CelType Type => CelType.Optional;

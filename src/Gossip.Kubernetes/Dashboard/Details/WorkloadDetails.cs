@@ -84,7 +84,7 @@ static class WorkloadDetails
         page.With("schedule", Json.Field(cronJob, "spec.schedule")).With("lastRun", cronJob.LastTick?.UnixMilliseconds);
         if (!visitor.MayList(JobKind.Instance, cronJob.Name.Namespace)) return;
         page["jobs"] = Json.Texts(cluster.View.ObjectIndex.OfKind(JobKind.Instance.Kind, cronJob.Name.Namespace)
-            .Where(job => ClusterIndex.OwnersOf(job).Contains(cronJob.ShownUid))
+            .Where(job => ClusterIndex.OwnersOf(job).Contains(cronJob.Uid.ToString()))
             .OrderByDescending(job => job.CreatedAt).Take(MaxJobs).Select(job => job.Name.ToString()));
     }
 

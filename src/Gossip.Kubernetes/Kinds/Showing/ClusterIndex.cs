@@ -106,15 +106,19 @@ sealed class ClusterIndex(ClusterView view)
     public bool HasStrong(string kind) => view.ObjectIndex.Get(Strong).Find(kind, ObjectIndex.CompareKind) is not null;
 
     /// <summary>Those that name a uid among their owners.</summary>
-    public IEnumerable<ObjectView> DependentsOf(string uid) =>
-        view.ObjectIndex.Get(ByOwner).Range(uid, static (one, key) => string.CompareOrdinal(one.Owner, key)).Select(one => one.Object);
+    public IEnumerable<ObjectView> DependentsOf(string uid) => view.ObjectIndex.Get(ByOwner)
+        .Range(KeyOf(uid), static (one, key) => string.CompareOrdinal(one.Owner, key)).Select(one => one.Object);
 
     /// <summary>The Jobs among them that have not ended.</summary>
     public IEnumerable<ObjectView> ActiveJobsOf(string uid) =>
         DependentsOf(uid).Where(held => held is { NameConflict: false, Job.EndedAt: null });
 
+    /// <summary>As <see cref="KeyOf"/> spells them.</summary>
     public static IEnumerable<string> OwnersOf(ObjectView held) =>
-        held[Fields.OwnerReferences] is { } json ? Cells.Texts(JsonNode.Parse(json.Span), "uid") : [];
+        held[Fields.OwnerReferences] is { } json ? Cells.Texts(JsonNode.Parse(json.Span), "uid").Select(KeyOf) : [];
+
+    /// <summary>One spelling of an owner's uid. Release 0.5.0 writes it unscrambled, and the collector takes both.</summary>
+    public static string KeyOf(string uid) => Uid.TryParse(uid)?.ToString() ?? uid;
 
     public ObjectView? Find(ObjectName name) => view.ObjectIndex.Find(name);
 

@@ -59,8 +59,9 @@ static class OwnerReferences
 
     /// <summary>The owners in a list except some, as they are stored for a derived pod.</summary>
     public static ReadOnlyMemory<byte> Without(JsonNode? owners, params string[] uids) =>
-        (owners as JsonArray ?? []).Where(owner => !uids.Contains(owner.Below("uid").AsText())).Select(owner => owner?.DeepClone())
-            .ToArray() is [_, ..] others
+        (owners as JsonArray ?? [])
+            .Where(owner => !uids.Select(ClusterIndex.KeyOf).Contains(ClusterIndex.KeyOf(owner.Below("uid").AsText())))
+            .Select(owner => owner?.DeepClone()).ToArray() is [_, ..] others
             ? JsonBytes.Plain(new JsonArray(others))
             : default(ReadOnlyMemory<byte>);
 

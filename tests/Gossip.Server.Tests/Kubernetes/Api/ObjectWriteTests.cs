@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text;
 using System.Text.Json.Nodes;
+using Gossip.Core.Primitives;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Manifests;
 
@@ -145,6 +146,21 @@ public sealed class ObjectWriteTests(TwoNodes nodes)
             var evicted = await nodes.SendAsync("POST", $"{pods}/p{turn}/eviction?dryRun=All", Named($"p{turn}"), (turn + 1) % 2);
             Assert.NotEqual(HttpStatusCode.NotFound, evicted.Code);
         }
+    }
+
+    [Fact]
+    public async Task Orphaning_keeps_what_names_its_owner_as_the_last_release_does()
+    {
+        var maps = $"{(await nodes.NamespaceAsync()).Core}/configmaps";
+        var unscrambled = Uid.TryParse((await nodes.OkAsync("POST", maps, Named("owner")))["metadata", "uid"]);
+        await nodes.OkAsync("POST", maps, $$$"""
+            {"metadata":{"name":"owned","ownerReferences":[{"apiVersion":"v1","kind":"ConfigMap","name":"owner",
+            "uid":"{{{unscrambled}}}"}]}}
+            """);
+
+        await nodes.OkAsync("DELETE", $"{maps}/owner?propagationPolicy=Orphan");
+
+        Assert.Equal("", (await nodes.OkAsync("GET", $"{maps}/owned"))["metadata", "ownerReferences"]);
     }
 
     [Fact]

@@ -41,6 +41,16 @@ public sealed class CelProgramTests
     public void It_is_stopped_by_its_cost(string source) => Assert.Equal(CelProgram.TooCostly, Evaluate(source));
 
     [Fact]
+    public void Optionals_cannot_be_nested_without_end()
+    {
+        object nested = 1L;
+        Assert.Throws<CostExceededException>(() =>
+        {
+            for (var depth = 0; depth < 1_000; depth++) nested = new CelOptional(nested);
+        });
+    }
+
+    [Fact]
     public void Comparing_a_value_that_doubles_at_each_step_is_stopped()
     {
         var doubled = "[1]" + string.Concat(Enumerable.Repeat(".map(x, [x, x])", 60));
