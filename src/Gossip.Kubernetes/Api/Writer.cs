@@ -269,7 +269,7 @@ sealed class Writer(ClusterAccess node)
         var root = kind.AsShown(kind.AsWritten(ManifestMapper.ToJson(submission.Name, kind.ApiVersion, fields)));
         var metadata = (JsonObject)root["metadata"]!;
         metadata["uid"] = Guid.NewGuid().ToString();
-        if (KindGenerations.HasOne(kind)) metadata["generation"] = 1;
+        metadata["generation"] = 1;
         metadata["creationTimestamp"] = ShownTime.Of(node.Clock.GetUtcNow().ToUnixTimeMilliseconds());
         kind.AddDerived(root);
         return root;

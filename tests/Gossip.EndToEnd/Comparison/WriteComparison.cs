@@ -78,6 +78,8 @@ sealed class WriteComparison(ComparedServer kubernetes, ComparedServer gossip)
         last[(gossip, one.Path)] = ((await gossip.SendAsync("GET", one.Path)).Body, true);
         var elsewhere = last[(gossip, one.Path)].State["metadata"]!["resourceVersion"];
         Note(one, "create", "has another version on each node", $"{ours["metadata"]!["resourceVersion"]}", $"{elsewhere}");
+        theirs = theirs.DeepClone().AsObject();
+        theirs["metadata"]!["generation"] ??= 1; // Gossip has one for every kind.
         var ourText = ours.ToJsonString().Replace($"{ours["metadata"]!["uid"]}", $"{theirs["metadata"]!["uid"]}", StringComparison.Ordinal);
         foreach (var (field, detail) in Compare(theirs, JsonNode.Parse(ourText), "").DistinctBy(found => found.Field))
             Differences.Add(new(one.Kind, field, "shows another value", $"{one.Name}: {detail}"));
@@ -100,6 +102,7 @@ sealed class WriteComparison(ComparedServer kubernetes, ComparedServer gossip)
         Note(one, step.Name, ours.Exists ? "keeps the object" : "removes the object", theirs.Exists, ours.Exists);
         if (!theirs.Exists || !ours.Exists) return;
         Note(one, step.Name, ours.MovesVersion ? "moves the version" : "keeps the version", theirs.MovesVersion, ours.MovesVersion);
+        if (last[(kubernetes, one.Path)].State["metadata"]!["generation"] is null) return;
         var outcome = ours.MovesGeneration ? "moves the generation" : "keeps the generation";
         Note(one, step.Name, outcome, theirs.MovesGeneration, ours.MovesGeneration);
     }

@@ -106,8 +106,8 @@ public sealed record ObjectView(
     /// <inheritdoc cref="Tables.ObjectBirth.IsSinceV6"/>
     internal bool IsSinceV6 { get; init; }
 
-    /// <summary>Its <c>metadata.uid</c>. That of a strong object is random as it is.</summary>
-    internal string ShownUid => Uid.Shown(IsSinceV6 && Count == 0);
+    /// <summary>Its <c>metadata.uid</c>.</summary>
+    internal string ShownUid => Uid.Shown(IsSinceV6);
 
     /// <summary>The same on every node, unlike <see cref="Version"/>: <see cref="View.SharedVersion"/>. 0 for a strong object.</summary>
     internal ulong SharedVersion { get; init; }

@@ -142,7 +142,6 @@ sealed class ViewBuilder(SlotTable slots, BudgetBook budgets, IMemberList member
         new(strong.Uid, name, strong.ApiVersion, strong.CreatedAt, Math.Max(1, strong.Generation), version, null, false, strong.Fields)
         {
             Count = count,
-            IsSinceV6 = strong.Generation > 0,
         };
 
     /// <summary>What pods show of an object, although its change touches none of their slots.</summary>

@@ -32,7 +32,7 @@ static class ShownObject
         var metadata = (JsonObject)root["metadata"]!;
         metadata["uid"] = held.ShownUid;
         metadata["resourceVersion"] = Text(held.Version);
-        if (KindGenerations.IsShown(held)) metadata["generation"] = held.Generation;
+        metadata["generation"] = held.Generation;
         metadata["creationTimestamp"] = ShownTime.Of(held.CreatedAt.UnixMilliseconds);
         if (held.Deletion is { } deletion) Tell(deletion, metadata);
         return root;
