@@ -79,7 +79,7 @@ sealed class WriteComparison(ComparedServer kubernetes, ComparedServer gossip)
         var elsewhere = last[(gossip, one.Path)].State["metadata"]!["resourceVersion"];
         Note(one, "create", "has another version on each node", $"{ours["metadata"]!["resourceVersion"]}", $"{elsewhere}");
         theirs = theirs.DeepClone().AsObject();
-        theirs["metadata"]!["generation"] ??= 1; // Gossip has one for every kind.
+        if (ours["metadata"]!["generation"] is not null) theirs["metadata"]!["generation"] ??= 1; // Gossip has one for more kinds.
         var ourText = ours.ToJsonString().Replace($"{ours["metadata"]!["uid"]}", $"{theirs["metadata"]!["uid"]}", StringComparison.Ordinal);
         foreach (var (field, detail) in Compare(theirs, JsonNode.Parse(ourText), "").DistinctBy(found => found.Field))
             Differences.Add(new(one.Kind, field, "shows another value", $"{one.Name}: {detail}"));
