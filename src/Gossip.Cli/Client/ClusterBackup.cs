@@ -79,18 +79,35 @@ sealed record ClusterBackup(IReadOnlyList<JsonObject> Documents)
             (claim.Below("namespace").AsText(), claim.Below("name").AsText(), volume.AsText());
     }
 
+    /// <summary>A Job was saved with the selector and labels that were generated from its uid. A restored one gets its own.</summary>
+    public void ForgetJobUids()
+    {
+        foreach (var job in Documents.Where(one => one["kind"].AsText() == JobKind.Kind && one["apiVersion"].AsText() == "batch/v1"))
+        {
+            var uid = job.Below("spec", "selector", "matchLabels", JobKind.UidLabel);
+            if (uid is null || job["metadata"] is not JsonObject metadata || job.Below("spec", "manualSelector")?.ToJsonString() == "true")
+                continue;
+            metadata["uid"] = uid.DeepClone();
+            JobLabels.Remove(job);
+            metadata.Remove("uid");
+            job["spec"]!.AsObject().Remove("selector");
+        }
+    }
+
     static bool IsSecret(JsonObject document) => document.Text("kind") == "Secret";
 
     /// <param name="hasOwnedClaims">Also the claims that a StatefulSet or an operator owns, for a backup that has their files.</param>
     public static async Task<ClusterBackup> OfAsync(NodeClient node, CancellationToken cancel, bool hasOwnedClaims = false)
     {
         List<JsonObject> documents = [];
+        HashSet<(string Group, string Plural)> saved = [];
         foreach (var (apiVersion, root) in await RootsAsync(node, cancel))
             foreach (var resource in (await node.GetAsync(root, cancel)).Items("resources"))
             {
                 var (kind, plural) = (resource.Text("kind"), resource.Text("name"));
                 if (NotWanted.Contains(kind) || plural.Contains('/')) continue;
                 if (!resource.Texts("verbs").Contains("create") || !resource.Texts("verbs").Contains("list")) continue;
+                if (!saved.Add((apiVersion[..(apiVersion.IndexOf('/') + 1)], plural))) continue; // in a more preferred version
                 foreach (var item in (await node.GetAsync($"{root}/{plural}", cancel)).Items("items"))
                     if (Wanted(item.Fields(), apiVersion, kind, hasOwnedClaims) is { } document) documents.Add(document);
             }
@@ -107,7 +124,9 @@ sealed record ClusterBackup(IReadOnlyList<JsonObject> Documents)
         [
             ("v1", "api/v1"),
             .. groups.Where(group => !remote.Contains(group.Text("name")))
-                .Select(group => group.Part("preferredVersion").Text("groupVersion")).Select(version => (version, $"apis/{version}")),
+                // Not every kind of a group is served in its preferred version.
+                .SelectMany(group => group.Items("versions").Prepend(group.Part("preferredVersion")))
+                .Select(version => version.Text("groupVersion")).Distinct().Select(version => (version, $"apis/{version}")),
         ];
     }
 

@@ -5,6 +5,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Gossip.Kubernetes.Api;
+using Gossip.Kubernetes.Manifests;
 using Gossip.Kubernetes.Security;
 using Gossip.Kubernetes.Webhooks;
 using Gossip.Node;
@@ -221,7 +222,7 @@ sealed class NodeClient : IDisposable
     {
         using var request = new HttpRequestMessage(method, path);
         request.Options.Set(Idempotent, isIdempotent);
-        if (body is not null) request.Content = new StringContent(body.ToJsonString(), Encoding.UTF8, type);
+        if (body is not null) request.Content = new StringContent(body.ToJsonString(JsonBytes.PlainOptions), Encoding.UTF8, type);
         return await SendAsync(request, cancel, until);
     }
 

@@ -83,6 +83,7 @@ sealed class RestorePlan
         var plan = new RestorePlan(node);
         node.BeginRestore();
         backup.ForgetClaimUids();
+        backup.ForgetJobUids();
         var items = backup.Documents.Select((document, index) => new BackupItem(index + 1, document))
             .OrderBy(item => ClusterBackup.NeededFirst.Contains(item.Kind) ? 0 : Limits.Contains(item.Kind) ? 2 : 1);
         foreach (var item in items.TakeWhile(_ => plan.problems.Count < MaxProblems)) await plan.AddAsync(item, cancel);

@@ -63,8 +63,11 @@ sealed class Writer(ClusterAccess node)
             fields = [.. fields, .. ManifestMapper.StatusToFields(kind.Normalize(submission.Root))];
         if (submission.Manager.Applies)
             fields = [.. fields, .. ManifestMapper.ManagedToFields(submission.Root.Below("metadata", "managedFields") as JsonArray)];
-        await WriteAdmission.ValidateAsync(submission, () => WouldBe(submission, fields), null, node, cluster, ct);
-        if (submission.DryRun) return await CheckAsync(submission, fields, ct) ?? submission.Answer(201, WouldBe(submission, fields));
+        // As in Kubernetes, policies and dry runs see a Service with the address and ports that it would get.
+        var tried = kind is ServiceKind ? await node.AskAsync(new CheckWrite(name, fields), ct) as WriteChecked : null;
+        var allocated = tried is { Fields.IsDefault: false } ? tried.Fields : fields;
+        await WriteAdmission.ValidateAsync(submission, () => WouldBe(submission, allocated), null, node, cluster, ct);
+        if (submission.DryRun) return await CheckAsync(submission, fields, ct) ?? submission.Answer(201, WouldBe(submission, allocated));
         fields = await node.Conversions.StoreAsync(kind, name, fields, ct);
         var parent = cluster.Find(NamespaceKind.Instance.Name("", name.Namespace))?.Uid ?? default;
         var request = new CreateObject(name, kind.StoredApiVersion, fields) { Template = template, Parent = parent };
@@ -232,6 +235,7 @@ sealed class Writer(ClusterAccess node)
     JsonArray ManagersAfter(Submission submission, JsonObject present, JsonObject wanted)
     {
         var (sent, before) = (submission.Root.Below("metadata", "managedFields") as JsonArray, present.Below("metadata", "managedFields"));
+        if (sent is [JsonObject { Count: 0 }]) return []; // Kubernetes' way to clear them
         return sent is not null && (submission.Manager.Applies || !JsonNode.DeepEquals(sent, before))
             ? sent
             : Ownership.AfterUpdate(present, wanted, submission.Manager, submission.Kind, node.Clock.GetUtcNow());

@@ -30,6 +30,7 @@ static class OwnedFields
             var merged = (JsonObject)live.DeepClone();
             foreach (var (name, value) in fields)
                 if (value is not null) merged[name] = Merge(merged[name], value, shape.Of(name));
+                else if (shape.Of(name).IsNullable) merged[name] = null;
             return merged;
         }
         return live is JsonArray held && config is JsonArray items && shape.Keys is not null ? MergeItems(held, items, shape)
@@ -69,7 +70,7 @@ static class OwnedFields
         {
             case JsonObject { Count: > 0 } fields when !shape.IsWhole:
                 foreach (var (name, inner) in fields)
-                    if (inner is not null) Add(set.At(FieldSet.StepTo(name)), inner, shape.Of(name));
+                    if (inner is not null || shape.Of(name).IsNullable) Add(set.At(FieldSet.StepTo(name)), inner, shape.Of(name));
                 break;
             case JsonArray { Count: > 0 } items when shape.Keys is not null:
                 foreach (var item in items)

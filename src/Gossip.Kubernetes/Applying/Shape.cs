@@ -60,6 +60,9 @@ readonly record struct Shape(Type? Model, ImmutableArray<string>? Keys = null, b
     /// <summary>A custom kind's schema of the value, or of a list's items.</summary>
     JsonObject? Schema { get; init; }
 
+    /// <summary>Null is a value of it, and not its absence.</summary>
+    public bool IsNullable { get; init; }
+
     public static Shape Of(ServedKind kind) => new(kind.Model) { Schema = kind.Schema };
 
     public Shape Of(string field)
@@ -84,7 +87,11 @@ readonly record struct Shape(Type? Model, ImmutableArray<string>? Keys = null, b
             "map" => [.. StructuralSchema.MapKeys(schema!)],
             _ => null,
         };
-        return new Shape(null, keys, value.Below("x-kubernetes-map-type").AsText() == "atomic") { Schema = value };
+        return new Shape(null, keys, value.Below("x-kubernetes-map-type").AsText() == "atomic")
+        {
+            Schema = value,
+            IsNullable = schema.Below("nullable")?.ToJsonString() == "true",
+        };
     }
 
     /// <summary>Whether a field has a type with fixed fields. Metadata, <c>spec</c> and <c>status</c> do not count.</summary>

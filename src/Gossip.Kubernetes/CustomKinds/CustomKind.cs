@@ -1,4 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Api;
@@ -119,7 +121,28 @@ sealed class CustomKind : ServedKind
         var normal = (JsonObject)root.DeepClone();
         StructuralSchema.TryComplete(normal, Schema, new(ExpansionBudget.RequestBytes)); // CustomSchemaRule reports a failure
         Prune(normal);
+        RewriteWholeNumbers(normal);
         return normal;
+    }
+
+    /// <summary>Python clients send 2.0 for an integer, and Kubernetes stores 2.</summary>
+    static void RewriteWholeNumbers(JsonNode node)
+    {
+        const double MaxExact = 1L << 53;
+        if (node is JsonObject fields)
+            for (var i = 0; i < fields.Count; i++)
+                if (Rewritten(fields.GetAt(i).Value) is { } whole) fields.SetAt(i, whole);
+        if (node is JsonArray items)
+            for (var i = 0; i < items.Count; i++)
+                if (Rewritten(items[i]) is { } whole) items[i] = whole;
+
+        static JsonNode? Rewritten(JsonNode? part)
+        {
+            if (part is JsonObject or JsonArray) RewriteWholeNumbers(part);
+            if (part?.GetValueKind() != JsonValueKind.Number || part.AsInteger() is not null) return null;
+            var number = double.Parse(part.ToJsonString(), CultureInfo.InvariantCulture);
+            return double.IsInteger(number) && Math.Abs(number) <= MaxExact ? (long)number : null;
+        }
     }
 
     /// <summary>Takes out what the schema does not know; what every object has stays.</summary>

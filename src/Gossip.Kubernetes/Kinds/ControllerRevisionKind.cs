@@ -67,8 +67,8 @@ sealed class ControllerRevisionKind() : StoredKind(typeof(V1ControllerRevision))
             metadata["annotations"] = new JsonObject { [Revisions.CauseAnnotation] = cause };
         metadata["ownerReferences"] = new JsonArray(
             ShownObject.OwnerReference(kind.ApiVersion, kind.Kind, workload.Name.Name, workload.ShownUid));
-        if (kind is DaemonSetKind) template = AsClientsWrite(template);
-        else ClaimTemplateVolumes.RemoveFrom(template, ManifestMapper.ToJson(workload));
+        ClaimTemplateVolumes.RemoveFrom(template, ManifestMapper.ToJson(workload));
+        template = AsClientsWrite(template);
         template["$patch"] = "replace"; // going back to it is to send this as a patch
         root["data"] = new JsonObject { ["spec"] = new JsonObject { ["template"] = Sorted(template) } };
         root["revision"] = revision.Number;

@@ -24,7 +24,7 @@ spec:
               size: {type: integer}
               share: {type: number}
               replicas: {type: integer, default: 1}
-              note: {type: string, nullable: true}
+              note: {type: string, nullable: true, default: none}
               tags: {type: array, items: {type: string}, x-kubernetes-list-type: set}
               ports:
                 type: array
@@ -62,7 +62,7 @@ apiVersion: compared.example.com/v1
 kind: Widget
 metadata: {name: full, labels: {}, annotations: {}}
 spec:
-  size: 1
+  size: 1.0
   share: 0.50
   tags: [b, a]
   ports: [{port: 80}, {port: 53, protocol: UDP}]

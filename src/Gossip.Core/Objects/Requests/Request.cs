@@ -73,7 +73,8 @@ sealed record ReadObject(ObjectName Name) : Request;
 /// <summary>A dry run of a create or replace. The response is <see cref="WriteChecked"/>, or the write's rejection.</summary>
 sealed record CheckWrite(ObjectName Name, ImmutableArray<ObjectField> Fields) : Request;
 
-sealed record WriteChecked : Reply;
+/// <param name="Fields">Of a <see cref="CheckWrite"/>: its fields with what the node would allocate now.</param>
+sealed record WriteChecked(ImmutableArray<ObjectField> Fields = default) : Reply;
 
 /// <summary>Fetches writes to an object that other nodes have acknowledged and gossip has not delivered yet.</summary>
 /// <remarks>The response is <see cref="Refreshed"/>.</remarks>

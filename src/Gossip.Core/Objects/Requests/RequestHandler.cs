@@ -53,7 +53,8 @@ sealed class RequestHandler(
         }
         if (request is CheckWrite check)
         {
-            turn.Reply(id, Check(check.Name, check.Fields, slots.Objects.Find(check.Name), null, out _) ?? (Reply)new WriteChecked());
+            var refused = Check(check.Name, check.Fields, slots.Objects.Find(check.Name), null, out var completed);
+            turn.Reply(id, refused ?? (Reply)new WriteChecked(completed));
             return;
         }
         if (request is SetPodOwners set && owners.CellsFor(set) is [])

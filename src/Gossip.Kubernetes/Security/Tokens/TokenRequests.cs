@@ -31,8 +31,9 @@ static class TokenRequests
         if (!ServiceAccountKind.IsThere(path.Namespace, path.Name, cluster)) return Statuses.NotFound(kind, path.Name);
         var bound = request.Below("spec", "boundObjectRef");
         var pod = bound is null ? null : Find(cluster.View, path.Namespace, bound);
-        if (bound is not null && pod is null)
-            return Statuses.BadRequest("spec.boundObjectRef: a token can only be bound to an existing pod");
+        var secret = await FindSecretAsync(call, bound);
+        if (bound is not null && pod is null && secret is null)
+            return Statuses.BadRequest("spec.boundObjectRef: a token can only be bound to an existing pod or Secret");
         var seconds = request.Below("spec", "expirationSeconds").AsInteger();
         var life = seconds is { } asked ? TimeSpan.FromSeconds(Math.Clamp(asked, 0, (long)Longest.TotalSeconds)) : Usual;
         if (life < Shortest) return Statuses.BadRequest($"spec.expirationSeconds: at least {Shortest.TotalSeconds:0}");
@@ -40,13 +41,25 @@ static class TokenRequests
         var now = call.Cluster.Clock.GetUtcNow();
         var token = new AccountToken(
             path.Namespace, path.Name, cluster.Find(path.Kind.Name(path.Namespace, path.Name))?.ShownUid ?? "", pod?.Name ?? "",
-            pod?.Uid ?? "", audiences.Length > 0 ? audiences : [AccountToken.Api], now, now + life);
+            pod?.Uid ?? "", audiences.Length > 0 ? audiences : [AccountToken.Api], now, now + life)
+        {
+            Secret = secret?.Name.Name ?? "",
+            SecretUid = secret?.Uid.ToString() ?? "",
+        };
         request["status"] = new JsonObject
         {
             ["token"] = security.Seal.Sign(token),
             ["expirationTimestamp"] = token.Expires.ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture),
         };
         return new ApiAnswer(201, request);
+    }
+
+    static async Task<ObjectView?> FindSecretAsync(ApiCall call, JsonNode? reference)
+    {
+        if (reference.Below("kind").AsText() != SecretKind.Instance.Kind) return null;
+        var name = SecretKind.Instance.Name(call.Path.Namespace, reference.Below("name").AsText());
+        var held = (await call.Cluster.RefreshAsync(name, call.Gone)).Find(name);
+        return reference.Below("uid").AsText() is { Length: > 0 } uid && uid != held?.ShownUid ? null : held;
     }
 
     static PodView? Find(ClusterView view, string @namespace, JsonNode reference)

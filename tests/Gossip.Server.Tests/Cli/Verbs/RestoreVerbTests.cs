@@ -65,6 +65,32 @@ public sealed class RestoreVerbTests : IDisposable
     }
 
     [Fact]
+    public async Task A_clusters_own_backup_restores_with_jobs_long_text_and_kinds_of_older_versions()
+    {
+        static string Definition(string kind, string version) => $$$$"""
+            {"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition", "metadata": {"name": "{{{{kind}}}}s.example.com"},
+             "spec": {"group": "example.com", "scope": "Cluster", "names": {"kind": "X{{{{kind}}}}", "plural": "{{{{kind}}}}s"}, "versions": [
+              {"name": "{{{{version}}}}", "served": true, "storage": true, "schema": {"openAPIV3Schema": {"type": "object"}} }]} },
+            {"apiVersion": "example.com/{{{{version}}}}", "kind": "X{{{{kind}}}}", "metadata": {"name": "a-{{{{kind}}}}"} }
+            """;
+        var items = $$$$"""
+            {"apiVersion": "v1", "kind": "List", "items": [{{{{Definition("grant", "v1beta1")}}}}, {{{{Definition("route", "v1")}}}},
+             {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "xml"}, "data": {"a": "{{{{new string('<', 1_000_000)}}}}"}},
+             {"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": "job"}, "spec": {"suspend": true,
+              "template": {"spec": {"restartPolicy": "Never", "containers": [{"name": "c", "image": "i"}]} } } }]}
+            """;
+        await using var node = await ServedNode.StartAsync();
+        Assert.Equal(0, (await RestoreAsync(node, items)).ExitCode);
+        var file = Path.Combine(folder.FullName, "own.json");
+
+        await node.RunAsync("backup", "--to", file, "--key-file", KeyFile);
+        var again = await RestoreAsync(node, File.ReadAllText(file));
+
+        Assert.True(again.ExitCode == 0, again.Error);
+        Assert.All((string[])["a-grant", "a-route", "xml", "job"], name => Assert.Contains(name, again.Output, StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task Objects_that_break_the_rules_and_policies_of_their_backup_are_restored_with_warnings()
     {
         const string Items = """

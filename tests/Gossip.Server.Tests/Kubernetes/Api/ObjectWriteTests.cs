@@ -80,6 +80,32 @@ public sealed class ObjectWriteTests(TwoNodes nodes)
             ' ', (set.Body.Below("spec", "template", "spec", "volumes") as JsonArray ?? []).Select(one => $"{one!["name"]}").Order());
     }
 
+    [Fact]
+    public async Task A_claim_template_takes_the_place_of_a_volume_of_its_name()
+    {
+        var space = await nodes.NamespaceAsync();
+        var written = Set("""{"name":"data","emptyDir":{}}""").Replace("\"replicas\":0", "\"replicas\":1");
+        var created = await nodes.OkAsync("POST", $"{space.Apps}/statefulsets", written);
+        var again = await nodes.OkAsync("PUT", $"{space.Apps}/statefulsets/db", written);
+
+        await nodes.UntilAsync($"{space.Core}/persistentvolumeclaims/data-db-0", claim => claim.Code == HttpStatusCode.OK);
+        Assert.Contains("emptyDir", again["spec", "template", "spec", "volumes"]);
+        Assert.Equal(created["metadata", "generation"], again["metadata", "generation"]);
+    }
+
+    [Fact]
+    public async Task A_dry_run_shows_a_services_address_and_an_empty_entry_clears_the_managers()
+    {
+        var services = $"{(await nodes.NamespaceAsync()).Core}/services";
+        var service = Named("one", ""","spec":{"ports":[{"port":80}]}""");
+        Assert.NotEmpty((await nodes.OkAsync("POST", $"{services}?dryRun=All", service))["spec", "clusterIP"]);
+        await nodes.OkAsync("POST", services, service);
+
+        var cleared = await nodes.OkAsync("PATCH", $"{services}/one", """{"metadata":{"managedFields":[{}]}}""");
+
+        Assert.Equal("", cleared["metadata", "managedFields"]);
+    }
+
     [Theory]
     [InlineData("secrets", "data")]
     [InlineData("configmaps", "binaryData")]
