@@ -69,8 +69,9 @@ public sealed class RestoreVerbTests : IDisposable
     {
         static string Definition(string kind, string version) => $$$$"""
             {"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition", "metadata": {"name": "{{{{kind}}}}s.example.com"},
-             "spec": {"group": "example.com", "scope": "Cluster", "names": {"kind": "X{{{{kind}}}}", "plural": "{{{{kind}}}}s"}, "versions": [
-              {"name": "{{{{version}}}}", "served": true, "storage": true, "schema": {"openAPIV3Schema": {"type": "object"}} }]} },
+             "spec": {"group": "example.com", "scope": "Cluster", "names": {"kind": "X{{{{kind}}}}", "plural": "{{{{kind}}}}s"},
+              "versions": [{"name": "{{{{version}}}}", "served": true, "storage": true,
+               "schema": {"openAPIV3Schema": {"type": "object"}} }]} },
             {"apiVersion": "example.com/{{{{version}}}}", "kind": "X{{{{kind}}}}", "metadata": {"name": "a-{{{{kind}}}}"} }
             """;
         var items = $$$$"""
