@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json.Nodes;
+using Gossip.Core.Tables;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Manifests;
@@ -45,6 +46,20 @@ static class UnchangedFields
         bool IsUnchanged(ObjectField field) => stored.TryGetValue(field.Path, out var old)
             && (IsManager(field) ? JsonNode.DeepEquals(WithoutTime(old), WithoutTime(field)) : IsSame(old, field));
         return fields.Length == stored.Count && fields.All(IsUnchanged) ? held.Fields : [.. fields.Select(Keep)];
+    }
+
+    /// <summary>
+    /// For a custom resource whose definition has got other defaults. A write of only its status or metadata must not store those, because
+    /// that would raise its generation. Null if the write changes more.
+    /// </summary>
+    /// <param name="written">The document as it was sent, before anything was filled in or pruned.</param>
+    public static ImmutableArray<ObjectField>? KeepDesiredState(
+        ObjectView held, JsonObject present, JsonObject written, ImmutableArray<ObjectField> fields)
+    {
+        var names = present.Concat(written).Select(part => part.Key).Except(["metadata", ManifestMapper.Status]);
+        if (!names.All(name => JsonNode.DeepEquals(present[name], written[name]))) return null;
+        bool IsDesired(ObjectField field) => Generations.IsDesiredState(held.Name, field.Path);
+        return Sorted(fields.Where(field => !IsDesired(field)).Concat(held.Fields.Where(IsDesired)));
     }
 
     public static bool IsSame(ObjectField one, ObjectField other) =>

@@ -11,6 +11,7 @@ using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Api.Pods;
 using Gossip.Kubernetes.Applying;
 using Gossip.Kubernetes.Bounds;
+using Gossip.Kubernetes.CustomKinds;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
@@ -152,6 +153,8 @@ sealed class Writer(ClusterAccess node)
         var (fields, template) = submission.OfStatus ? (ManifestMapper.ToFields(wanted, kind), null)
             : ContentOf(submission, cluster, isCompleted);
         if (held is not null && UnchangedFields.KeepSpelling(held, kind, fields) is { } same) (fields, template) = (same, null);
+        if (held is not null && kind is CustomKind { HasConversionWebhook: false })
+            fields = UnchangedFields.KeepDesiredState(held, present, submission.OfStatus ? wanted : submission.Root, fields) ?? fields;
         var update = BarePodUpdate.Of(submission, held, fields, cluster);
         if (update.Rejection is { } rejection) return rejection;
         submission = submission with { Warnings = [.. submission.Warnings, .. update.Warnings] };

@@ -52,7 +52,8 @@ static class OwnedFields
                 // As in Kubernetes, a structure goes with its last owned field. Otherwise its defaults would keep half of a probe.
                 isGone |= owned is null && document[name] is JsonObject && shape.HasStructureAt(name);
                 if (!isGone) Remove(document[name], below, owned ?? new FieldSet(), shape.Of(name));
-                if (isGone || document[name] is JsonObject { Count: 0 } or JsonArray { Count: 0 }) gone.Add(name);
+                var isLeftEmpty = owned is not { IsIn: true } && document[name] is JsonObject { Count: 0 } or JsonArray { Count: 0 };
+                if (isGone || isLeftEmpty) gone.Add(name);
             }
             else if (listed[step].FirstOrDefault() is { } found)
             {
@@ -116,18 +117,20 @@ static class OwnedFields
     {
         var merged = new JsonArray();
         var wanted = ByStep(items, shape);
-        var (steps, isTaken, next) = (held.Select(shape.StepTo).ToArray(), new bool[held.Count], 0);
+        var (steps, next) = (held.Select(shape.StepTo).ToArray(), 0);
         var places = steps.Index().DistinctBy(each => each.Item).ToDictionary(each => each.Item, each => each.Index);
+        var shared = new Queue<int>(wanted.Keys.Where(places.ContainsKey).Select(step => places[step]));
         foreach (var (step, item) in wanted)
         {
+            // A new item comes after the document's own, as far as the next item that both have.
+            for (var until = shared.TryPeek(out var place) ? place : held.Count; next < until; next++)
+                if (!wanted.ContainsKey(steps[next])) merged.Add(held[next]?.DeepClone());
             var at = places.GetValueOrDefault(step, -1);
-            for (; next < at && (isTaken[next] || !wanted.ContainsKey(steps[next])); next++)
-                if (!isTaken[next]) merged.Add(held[next]?.DeepClone());
+            if (at >= 0) shared.Dequeue();
             merged.Add(Merge(at < 0 ? null : held[at], item!, shape.Item));
-            if (at >= 0) isTaken[at] = true;
         }
         for (; next < held.Count; next++)
-            if (!isTaken[next]) merged.Add(held[next]?.DeepClone());
+            if (!wanted.ContainsKey(steps[next])) merged.Add(held[next]?.DeepClone());
         return merged;
     }
 

@@ -179,6 +179,9 @@ sealed class RequestHandler(
             writer.Remove(held.Uid, turn, (_, _) => finished.Add(new Finished(id, replace.Name, Uid.None, last)));
             return null;
         }
+        // A bound claim is shown with annotations that its row lacks, so writing it back would store them.
+        if (kind.Role == KindRole.Claim && ViewBuilder.View(held) is var shown && AreSame(shown.Fields, fields))
+            return new ObjectStored(shown);
         if (kind.Role == KindRole.Service) fields = [.. fields.Select(field => KeepIfEqual(held, field))];
         var cells = Differences(held, fields);
         if (kind is WorkloadKind { IsRolledOut: true }) KeepOldTemplate(held, replace, cells);
@@ -197,6 +200,9 @@ sealed class RequestHandler(
         writer.Edit(held.Uid, [.. cells], turn, Finish(id, replace.Name));
         return null;
     }
+
+    static bool AreSame(ImmutableArray<ObjectField> some, ImmutableArray<ObjectField> others) =>
+        some.Length == others.Length && some.All(field => ObjectRules.Json(others, field.Path).Span.SequenceEqual(field.Json.Span));
 
     /// <summary>A Service's ports get their node ports back only now, so the API could not tell that they are as before.</summary>
     static ObjectField KeepIfEqual(CatalogObject held, ObjectField field) =>

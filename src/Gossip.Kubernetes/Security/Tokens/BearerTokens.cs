@@ -72,7 +72,7 @@ sealed class BearerTokens(ApiSecurity security, ClusterAccess cluster)
         if (token.AccountUid.Length > 0 && account?.ShownUid != token.AccountUid)
             return $"the service account {token.Namespace}/{token.Account} was deleted and recreated";
         var secret = token.Secret.Length > 0 ? cluster.Find(SecretKind.Instance.Name(token.Namespace, token.Secret)) : null;
-        if (token.Secret.Length > 0 && (secret is not { Deleting: false } || secret.Uid.ToString() != token.SecretUid))
+        if (token.Secret.Length > 0 && (secret is not { Deleting: false } || secret.Uid != Core.Primitives.Uid.TryParse(token.SecretUid)))
             return $"its Secret {token.Secret} was deleted";
         if (token.Pod.Length == 0) return null;
 

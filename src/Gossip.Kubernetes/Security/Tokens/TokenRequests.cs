@@ -24,6 +24,9 @@ static class TokenRequests
         var set = ManifestReader.Read("request body", body.Span);
         if (!set.Faults.IsEmpty) return Statuses.Invalid(null, "", set.Faults);
         if (set.Manifests is not [{ Root: var request }]) return Statuses.BadRequest("the body must be one TokenRequest");
+        if ((request["spec"] ??= new JsonObject()) is not JsonObject spec) return Statuses.BadRequest("spec: must be an object");
+        spec["expirationSeconds"] ??= JsonNode.Parse($"{Usual.TotalSeconds:0}");
+        if (spec["audiences"] is not JsonArray { Count: > 0 }) spec["audiences"] = new JsonArray(AccountToken.Api);
         request = await SubresourceAdmission.CreateAsync(call, request, dryRun: false);
         var cluster = await call.Cluster.LookAsync(call.Gone);
         if (!cluster.HasNamespace(path.Namespace))
@@ -44,7 +47,7 @@ static class TokenRequests
             pod?.Uid ?? "", audiences.Length > 0 ? audiences : [AccountToken.Api], now, now + life)
         {
             Secret = secret?.Name.Name ?? "",
-            SecretUid = secret?.Uid.ToString() ?? "",
+            SecretUid = secret?.ShownUid ?? "",
         };
         request["status"] = new JsonObject
         {

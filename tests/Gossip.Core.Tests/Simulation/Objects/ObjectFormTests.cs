@@ -5,6 +5,7 @@ using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
 using Gossip.Core.Tables;
+using Gossip.Core.Tables.Claims;
 using Gossip.Core.View;
 using Gossip.Core.Wire;
 using Gossip.Simulation.Scenarios;
@@ -57,6 +58,23 @@ public class ObjectFormTests
         ];
 
         Assert.Equal([1, 1, 2, 3, 3], generations);
+    }
+
+    [Fact]
+    public void Writing_back_a_bound_claim_as_it_is_shown_is_no_write()
+    {
+        var tables = new Core.Tests.Tables.TestCluster();
+        var name = new ObjectName("PersistentVolumeClaim", "default", "data");
+        var claim = tables.Create(name, Field("spec.accessModes", """["ReadWriteOnce"]"""));
+        var binding = new ClaimBinding(new Stamp(1), "n0", "Delete").ToCell();
+        tables.Tables.Edit(claim.Uid, [binding], new Core.Turns.Turn(tables.Now, tables.Effects));
+        tables.Settle();
+        var shown = tables.View.ObjectIndex.Find(name)!;
+        Assert.NotNull(shown["metadata.annotations"]);
+
+        var written = Assert.IsType<ObjectStored>(tables.Do(new ReplaceObject(name, 0, shown.Fields))).Object;
+
+        Assert.Equal(shown.Version, written.Version);
     }
 
     [Property]

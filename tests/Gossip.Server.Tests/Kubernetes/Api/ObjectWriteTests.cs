@@ -61,6 +61,27 @@ public sealed class ObjectWriteTests(TwoNodes nodes)
     }
 
     [Fact]
+    public async Task A_new_default_of_its_definition_does_not_raise_an_objects_generation()
+    {
+        const string Definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", Things = "/apis/written.example/v1/things";
+        static string Definition(string size) => $$$$"""
+            {"metadata":{"name":"things.written.example"},"spec":{"group":"written.example","scope":"Cluster",
+            "names":{"plural":"things","kind":"Thing"},"versions":[{"name":"v1","served":true,"storage":true,"schema":{"openAPIV3Schema":
+            {"type":"object","properties":{"spec":{"type":"object","properties":{"size":{"type":"integer"{{{{size}}}} } } } } } } }]} }
+            """;
+        await nodes.OkAsync("POST", Definitions, Definition(""));
+        await nodes.OkAsync("POST", Things, Named("one", ""","spec":{}"""));
+        await nodes.OkAsync("PUT", $"{Definitions}/things.written.example", Definition(""","default":3"""));
+
+        var labelled = await nodes.OkAsync("PATCH", $"{Things}/one", """{"metadata":{"labels":{"a":"b"}}}""");
+        var resized = await nodes.OkAsync("PATCH", $"{Things}/one", """{"spec":{"size":4.0}}""");
+
+        Assert.Equal(("3", "1"), (labelled["spec", "size"], labelled["metadata", "generation"]));
+        Assert.Equal("4", resized["spec", "size"]);
+        Assert.NotEqual("1", resized["metadata", "generation"]);
+    }
+
+    [Fact]
     public async Task A_set_shows_the_volume_of_a_claim_template_only_if_it_was_written()
     {
         const string Scratch = """{"name":"scratch","emptyDir":{}}""";

@@ -23,6 +23,29 @@ public class OwnedFieldsTests
         Assert.Equal(set.ToJson().ToJsonString(), FieldSet.Read(set.ToJson()).ToJson().ToJsonString());
     }
 
+    [Theory]
+    [InlineData("a b", "new", "a b new")]
+    [InlineData("a b c", "new b", "a new b c")]
+    [InlineData("a b c", "b new", "a b c new")]
+    public void A_new_item_follows_those_of_other_managers(string live, string applied, string expected)
+    {
+        static JsonNode Spec(string names) =>
+            Json($$"""{"containers":[{{string.Join(',', names.Split(' ').Select(name => $"{{\"name\":\"{name}\"}}"))}}]}""");
+        Assert.Equal(Spec(expected).ToJsonString(), OwnedFields.Merge(Spec(live), Spec(applied), Pod).ToJsonString());
+    }
+
+    [Fact]
+    public void A_map_that_is_applied_empty_stays_when_its_last_field_goes()
+    {
+        var live = Json("""{"volumes":[{"name":"v","emptyDir":{"sizeLimit":"1Gi"}}]}""");
+        var applied = Json("""{"volumes":[{"name":"v","emptyDir":{}}]}""");
+        var wanted = OwnedFields.Of(applied, Pod);
+
+        OwnedFields.Remove(live, OwnedFields.Of(live, Pod).Without(wanted), wanted, Pod);
+
+        Assert.Equal(applied.ToJsonString(), live.ToJsonString());
+    }
+
     [Fact]
     public void Items_are_merged_by_their_keys_in_the_order_of_who_applies()
     {
