@@ -102,15 +102,25 @@ sealed record ClusterBackup(IReadOnlyList<JsonObject> Documents)
         List<JsonObject> documents = [];
         HashSet<(string Group, string Plural)> saved = [];
         foreach (var (apiVersion, root) in await RootsAsync(node, cancel))
-            foreach (var resource in (await node.GetAsync(root, cancel)).Items("resources"))
+        {
+            var resources = (await node.GetAsync(root, cancel)).Items("resources").ToArray();
+            foreach (var resource in resources)
             {
                 var (kind, plural) = (resource.Text("kind"), resource.Text("name"));
                 if (NotWanted.Contains(kind) || plural.Contains('/')) continue;
                 if (!resource.Texts("verbs").Contains("create") || !resource.Texts("verbs").Contains("list")) continue;
                 if (!saved.Add((apiVersion[..(apiVersion.IndexOf('/') + 1)], plural))) continue; // in a more preferred version
+                // In a custom kind without that subresource, the status is a field like others.
+                var isStatusData = Kubernetes.Kinds.ServedKinds.Find(apiVersion, kind) is null
+                    && resources.All(other => other.Text("name") != $"{plural}/status");
                 foreach (var item in (await node.GetAsync($"{root}/{plural}", cancel)).Items("items"))
-                    if (Wanted(item.Fields(), apiVersion, kind, hasOwnedClaims) is { } document) documents.Add(document);
+                {
+                    if (Wanted(item.Fields(), apiVersion, kind, hasOwnedClaims) is not { } document) continue;
+                    if (isStatusData && item.Below("status") is { } status) document["status"] = status.DeepClone();
+                    documents.Add(document);
+                }
             }
+        }
         return new ClusterBackup([.. documents.OrderByDescending(document => NeededFirst.Contains(document.Text("kind")))]);
     }
 

@@ -49,15 +49,10 @@ static class UnchangedFields
     }
 
     /// <summary>
-    /// For a custom resource whose definition has got other defaults. A write of only its status or metadata must not store those, because
-    /// that would raise its generation. Null if the write changes more.
+    /// For a status write to a custom resource. If its definition has got other defaults, storing them would raise its generation.
     /// </summary>
-    /// <param name="written">The document as it was sent, before anything was filled in or pruned.</param>
-    public static ImmutableArray<ObjectField>? KeepDesiredState(
-        ObjectView held, JsonObject present, JsonObject written, ImmutableArray<ObjectField> fields)
+    public static ImmutableArray<ObjectField> KeepDesiredState(ObjectView held, ImmutableArray<ObjectField> fields)
     {
-        var names = present.Concat(written).Select(part => part.Key).Except(["metadata", ManifestMapper.Status]);
-        if (!names.All(name => JsonNode.DeepEquals(present[name], written[name]))) return null;
         bool IsDesired(ObjectField field) => Generations.IsDesiredState(held.Name, field.Path);
         return Sorted(fields.Where(field => !IsDesired(field)).Concat(held.Fields.Where(IsDesired)));
     }

@@ -153,8 +153,8 @@ sealed class Writer(ClusterAccess node)
         var (fields, template) = submission.OfStatus ? (ManifestMapper.ToFields(wanted, kind), null)
             : ContentOf(submission, cluster, isCompleted);
         if (held is not null && UnchangedFields.KeepSpelling(held, kind, fields) is { } same) (fields, template) = (same, null);
-        if (held is not null && kind is CustomKind { HasConversionWebhook: false })
-            fields = UnchangedFields.KeepDesiredState(held, present, submission.OfStatus ? wanted : submission.Root, fields) ?? fields;
+        if (held is not null && submission.OfStatus && kind is CustomKind { HasConversionWebhook: false })
+            fields = UnchangedFields.KeepDesiredState(held, fields);
         var update = BarePodUpdate.Of(submission, held, fields, cluster);
         if (update.Rejection is { } rejection) return rejection;
         submission = submission with { Warnings = [.. submission.Warnings, .. update.Warnings] };

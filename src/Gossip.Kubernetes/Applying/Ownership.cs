@@ -116,7 +116,11 @@ static class Ownership
         if (ManagedFields.AllOf(live) is { Count: > 0 } all) return all;
         var (shape, time) = (Shape.Of(kind), TimeOf(now));
         var own = by.Name == Kubectl && LastAppliedOf(live) is { } config ? OwnedFields.Of(UsersOf(config, ""), shape) : new FieldSet();
-        var others = OwnedFields.Of(UsersOf(live, ""), shape).Without(own);
+        // What this server filled in must go with the item that kubectl drops, so nobody else owns it.
+        var written = own.IsEmpty ? live : Defaults.Without(live, kind.Model);
+        if (!own.IsEmpty && kind is ServiceKind)
+            foreach (var port in (written.Below("spec", "ports") as JsonArray ?? []).OfType<JsonObject>()) port.Remove("nodePort");
+        var others = OwnedFields.Of(UsersOf(written, ""), shape).Without(own);
         return [
             new ManagedFields(by, kind.ApiVersion, time, own),
             new ManagedFields(new FieldManager(BeforeFirstApply, false, ""), kind.ApiVersion, time, others),

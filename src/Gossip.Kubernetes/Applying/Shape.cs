@@ -63,12 +63,20 @@ readonly record struct Shape(Type? Model, ImmutableArray<string>? Keys = null, b
     /// <summary>Null is a value of it, and not its absence.</summary>
     public bool IsNullable { get; init; }
 
+    /// <summary>It is an unknown field that its schema preserves, with all that is in it.</summary>
+    bool IsFree { get; init; }
+
     public static Shape Of(ServedKind kind) => new(kind.Model) { Schema = kind.Schema };
 
     public Shape Of(string field)
     {
+        if (IsFree) return this;
         if (Schema is not null && !(Model is not null && field == "metadata"))
-            return Of((Schema.Below("properties", field) ?? Schema["additionalProperties"]) as JsonObject);
+        {
+            var known = (Schema.Below("properties", field) ?? Schema["additionalProperties"]) as JsonObject;
+            var isPreserved = known is null && Schema["x-kubernetes-preserve-unknown-fields"]?.ToJsonString() == "true";
+            return isPreserved ? new Shape(null) { IsFree = true, IsNullable = true } : Of(known);
+        }
         var model = FieldTypesRule.ModelOf(Model, field);
         if (Model is null) return default;
         var isWhole = (model is not null && Whole.Contains(model)) || WholeFields.Contains((Model, field));

@@ -71,8 +71,8 @@ public sealed class RestoreVerbTests : IDisposable
             {"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition", "metadata": {"name": "{{{{kind}}}}s.example.com"},
              "spec": {"group": "example.com", "scope": "Cluster", "names": {"kind": "X{{{{kind}}}}", "plural": "{{{{kind}}}}s"},
               "versions": [{"name": "{{{{version}}}}", "served": true, "storage": true,
-               "schema": {"openAPIV3Schema": {"type": "object"}} }]} },
-            {"apiVersion": "example.com/{{{{version}}}}", "kind": "X{{{{kind}}}}", "metadata": {"name": "a-{{{{kind}}}}"} }
+               "schema": {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": true}} }]} },
+            {"apiVersion": "example.com/{{{{version}}}}", "kind": "X{{{{kind}}}}", "metadata": {"name": "a-{{{{kind}}}}"}, "status": 7}
             """;
         var items = $$$$"""
             {"apiVersion": "v1", "kind": "List", "items": [{{{{Definition("grant", "v1beta1")}}}}, {{{{Definition("route", "v1")}}}},
@@ -88,6 +88,7 @@ public sealed class RestoreVerbTests : IDisposable
         var again = await RestoreAsync(node, File.ReadAllText(file));
 
         Assert.True(again.ExitCode == 0, again.Error);
+        Assert.Equal(7, (int)(await node.GetAsync("apis/example.com/v1/routes/a-route"))["status"]!);
         Assert.All((string[])["a-grant", "a-route", "xml", "job"], name => Assert.Contains(name, again.Output, StringComparison.Ordinal));
     }
 

@@ -61,22 +61,23 @@ public sealed class ObjectWriteTests(TwoNodes nodes)
     }
 
     [Fact]
-    public async Task A_new_default_of_its_definition_does_not_raise_an_objects_generation()
+    public async Task A_status_write_does_not_raise_the_generation_for_a_new_default()
     {
         const string Definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", Things = "/apis/written.example/v1/things";
         static string Definition(string size) => $$$$"""
             {"metadata":{"name":"things.written.example"},"spec":{"group":"written.example","scope":"Cluster",
-            "names":{"plural":"things","kind":"Thing"},"versions":[{"name":"v1","served":true,"storage":true,"schema":{"openAPIV3Schema":
+            "names":{"plural":"things","kind":"Thing"},"versions":[{"name":"v1","served":true,"storage":true,
+            "subresources":{"status":{} },"schema":{"openAPIV3Schema":
             {"type":"object","properties":{"spec":{"type":"object","properties":{"size":{"type":"integer"{{{{size}}}} } } } } } } }]} }
             """;
         await nodes.OkAsync("POST", Definitions, Definition(""));
         await nodes.OkAsync("POST", Things, Named("one", ""","spec":{}"""));
         await nodes.OkAsync("PUT", $"{Definitions}/things.written.example", Definition(""","default":3"""));
 
-        var labelled = await nodes.OkAsync("PATCH", $"{Things}/one", """{"metadata":{"labels":{"a":"b"}}}""");
+        var reported = await nodes.OkAsync("PATCH", $"{Things}/one/status", """{"status":{}}""");
         var resized = await nodes.OkAsync("PATCH", $"{Things}/one", """{"spec":{"size":4.0}}""");
 
-        Assert.Equal(("3", "1"), (labelled["spec", "size"], labelled["metadata", "generation"]));
+        Assert.Equal(("3", "1"), (reported["spec", "size"], reported["metadata", "generation"]));
         Assert.Equal("4", resized["spec", "size"]);
         Assert.NotEqual("1", resized["metadata", "generation"]);
     }
