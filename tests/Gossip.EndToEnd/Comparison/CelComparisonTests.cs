@@ -83,7 +83,9 @@ public sealed partial class CelComparisonTests
         var type = method == "PATCH" ? "application/merge-patch+json" : "application/json";
         if (body is not null) request.Content = new StringContent(body.ToJsonString(), null, type);
         using var response = await client.SendAsync(request);
-        var status = response.IsSuccessStatusCode ? null : JsonNode.Parse(await response.Content.ReadAsStringAsync());
+        // Until it serves a new kind, Kubernetes responds with a 404 in plain text.
+        var hasStatus = !response.IsSuccessStatusCode && response.Content.Headers.ContentType?.MediaType == "application/json";
+        var status = hasStatus ? JsonNode.Parse(await response.Content.ReadAsStringAsync()) : null;
         if (response.StatusCode == HttpStatusCode.InternalServerError) return ["500"]; // a failed connection, in Go's words
         var causes = status.Below("details", "causes") as JsonArray ?? [];
         var hasFixedMessage = status is not null && causes.Count < 2; // several causes come in no fixed order
