@@ -52,10 +52,10 @@ static class Equality
     };
 
     /// <summary>Compares the items of a set by value, and those of a list of type map by their keys.</summary>
-    public static EqualityComparer<object> Identity(string[] mapKeys, CostBudget budget)
+    public static IEqualityComparer<object> Identity(string[] mapKeys, CostBudget budget)
     {
-        return EqualityComparer<object>.Create(
-            (one, other) => Parts(one!).Zip(Parts(other!)).All(pair => Holds(pair.First, pair.Second, budget)),
+        return new ItemComparer(
+            (one, other) => Parts(one).Zip(Parts(other)).All(pair => Holds(pair.First, pair.Second, budget)),
             item => Parts(item).Aggregate(0, (hash, part) => HashCode.Combine(hash, Hash(part))));
 
         IEnumerable<object> Parts(object item) =>
@@ -74,5 +74,13 @@ static class Equality
         if (one.MapKeys is null) return Enumerable.Range(0, one.Count).All(at => Holds(one[at], other[at], budget));
         var items = one.Items.ToHashSet(Identity(one.MapKeys, budget));
         return other.Items.All(item => items.TryGetValue(item, out var same) && Holds(same, item, budget));
+    }
+
+    /// <summary><c>EqualityComparer.Create</c> would add over 1 MB of type tables to every native node.</summary>
+    sealed class ItemComparer(Func<object, object, bool> equals, Func<object, int> hash) : IEqualityComparer<object>
+    {
+        public new bool Equals(object? x, object? y) => equals(x!, y!);
+
+        public int GetHashCode(object obj) => hash(obj);
     }
 }
