@@ -55,6 +55,9 @@ public sealed record NodeCard(
     /// By which its machine encrypts what it says to pods elsewhere (WireGuard): 32 bytes as Base64. Empty where it does not.
     /// </summary>
     internal string TunnelKey { get; init; } = "";
+
+    /// <summary>It is not gossiped, so only a node's own card has it.</summary>
+    internal CardOverflow Overflow { get; init; } = CardOverflow.None;
 }
 
 /// <summary>

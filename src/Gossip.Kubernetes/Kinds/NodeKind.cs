@@ -125,7 +125,7 @@ sealed class NodeKind : ServedKind
         if (root["spec"] is not JsonObject spec) return true;
         if (spec["taints"] is JsonArray taints)
         {
-            var own = node.Member.Card.Taints.Select(ToJson).ToArray();
+            var own = node.Member.Card.Taints.Select(TaintReader.ToJson).ToArray();
             for (var i = taints.Count - 1; i >= 0; i--)
                 if (own.Any(taint => JsonNode.DeepEquals(taint, taints[i]))) taints.RemoveAt(i);
             if (taints.Count == 0) spec.Remove("taints");
@@ -156,7 +156,7 @@ sealed class NodeKind : ServedKind
         if (CreatedAt(node, cluster) is { } boot) metadata["creationTimestamp"] = ShownTime.Of(boot);
         metadata["labels"] = new JsonObject(node.Labels.Select(pair => KeyValuePair.Create(pair.Key, (JsonNode?)pair.Value)));
         if (root["spec"] is not JsonObject spec) root["spec"] = spec = [];
-        if (node.Taints.Length > 0) spec["taints"] = new JsonArray([.. node.Taints.Select(ToJson)]);
+        if (node.Taints.Length > 0) spec["taints"] = new JsonArray([.. node.Taints.Select(TaintReader.ToJson)]);
         if (node.Unschedulable) spec["unschedulable"] = true;
         var machine = ReportedConditions.MachineOf(card.Name, cluster.View);
         root["status"] = new JsonObject
@@ -185,14 +185,6 @@ sealed class NodeKind : ServedKind
         if (Uri.TryCreate(card.ApiUrl, UriKind.Absolute, out var api) && api.IdnHost == IpOf(node))
             root["status"]!["daemonEndpoints"] = new JsonObject { ["kubeletEndpoint"] = new JsonObject { ["Port"] = api.Port } };
         return root;
-    }
-
-    static JsonNode ToJson(Taint taint)
-    {
-        var json = new JsonObject { ["key"] = taint.Key };
-        if (taint.Value.Length > 0) json["value"] = taint.Value;
-        json["effect"] = taint.Effect.ToString();
-        return json;
     }
 
     public static JsonObject AmountsOf(in Resources resources)

@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Text;
 using Gossip.Core.Kinds;
+using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
 using Gossip.Core.Wire;
@@ -20,6 +21,20 @@ public sealed class GossipOptionsCheck : IValidateOptions<GossipOptions>
     {
         var faults = Faults(options).ToList();
         return faults.Count == 0 ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(faults);
+    }
+
+    static IEnumerable<string> LabelErrors(GossipOptions options)
+    {
+        if (options.Labels.Count > CardOverflow.MaxCount)
+            yield return $"Labels: {options.Labels.Count}; the limit is {CardOverflow.MaxCount}. Add the rest with 'kubectl label node'";
+        if (options.Taints.Count > CardOverflow.MaxCount)
+            yield return $"Taints: {options.Taints.Count}; the limit is {CardOverflow.MaxCount}. Add the rest with 'kubectl taint node'";
+        foreach (var (key, value) in options.Labels)
+            if (!NameGrammar.IsLabelKey(key) || !NameGrammar.IsLabelValue(value))
+                yield return $"Labels: '{key}={value}' is not a label, such as disk=ssd or example.com/disk=ssd";
+        foreach (var taint in options.Taints)
+            if (!NameGrammar.IsLabelKey(taint.Key) || !NameGrammar.IsLabelValue(taint.Value))
+                yield return $"Taints: '{taint.Key}={taint.Value}' needs a key and a value that are valid for a label";
     }
 
     static IEnumerable<string> Faults(GossipOptions options)
@@ -48,12 +63,7 @@ public sealed class GossipOptionsCheck : IValidateOptions<GossipOptions>
         foreach (var seed in options.Seeds)
             if (!AddressReader.TryReadSeed(seed, out _, out var unreadable))
                 yield return $"Seeds: {unreadable}";
-        foreach (var (key, value) in options.Labels)
-            if (!NameGrammar.IsLabelKey(key) || !NameGrammar.IsLabelValue(value))
-                yield return $"Labels: '{key}={value}' is not a label, such as disk=ssd or example.com/disk=ssd";
-        foreach (var taint in options.Taints)
-            if (!NameGrammar.IsLabelKey(taint.Key) || !NameGrammar.IsLabelValue(taint.Value))
-                yield return $"Taints: '{taint.Key}={taint.Value}' needs a key and a value that are valid for a label";
+        foreach (var error in LabelErrors(options)) yield return error;
         if (!options.Resources.IsWhole)
             yield return $"Resources: must not be negative: {options.Resources}";
         if (options.Resources.Devices.Groups is { Length: > Devices.GroupsMost } groups)

@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
 
@@ -20,15 +19,5 @@ static class PlatformLabels
         var other => other.ToString().ToLowerInvariant(),
     };
 
-    /// <summary>A node whose own labels fill its card still starts, without these.</summary>
-    public static NodeCard AddTo(NodeCard card, Action<NodeNote> note)
-    {
-        var platform = Labels.Of((NodeBook.ArchLabel, Arch), (NodeBook.OsLabel, Os));
-        var labelled = card with { Labels = platform.With(card.Labels) };
-        if (HostedWorkloads.Fit(labelled) is not null) return labelled;
-        note(new NodeNote(NoteLevel.Warning, "LabelsOmitted", card.Name,
-            $"its metadata has no room for the standard labels. Add them with: kubectl label node {card.Name} {string.Join(
-                ' ', platform.Select(label => $"{label.Key}={label.Value}"))}"));
-        return card;
-    }
+    public static Labels All => Labels.Of((NodeBook.ArchLabel, Arch), (NodeBook.OsLabel, Os));
 }

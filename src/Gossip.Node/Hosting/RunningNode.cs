@@ -75,7 +75,8 @@ sealed class RunningNode
             note = one => notes.Write(one);
             if (files?.MigrationCopy is { } copy) notes.Write(MigrationNote.Of(Folder, copy));
             var facts = new RuntimeFacts(
-                Folder, NodeId.Of(Name), Address, [Folder, .. options.HiddenFromPods], note) { Legacy = options.Legacy };
+                Folder, NodeId.Of(Name), Address, [Folder, .. options.HiddenFromPods], note)
+            { Legacy = options.Legacy };
             var runner = CreateRunner();
             var code = new WorkloadHost(workloads, Name, app, meter) { Runner = runner, Loop = () => Loop, Features = () => Features };
             if (workloads.All.Count > 0) inProcess = new InProcessRuntime(code, $"{Address.ToIPAddress()}");
@@ -125,7 +126,10 @@ sealed class RunningNode
 
     PodRequestHandler CreateHandler(NodeMetrics metrics) => new(runtimes.RuntimeOf, AddressOfAsync, network, Images)
     {
-        Metrics = metrics, History = usage, Readings = Readings, Volumes = Volumes,
+        Metrics = metrics,
+        History = usage,
+        Readings = Readings,
+        Volumes = Volumes,
         Ask = (request, cancel) => Loop!.AskAsync(request, cancel),
     };
 
@@ -341,7 +345,7 @@ sealed class RunningNode
         Span<byte> randomSeed = stackalloc byte[8];
         RandomNumberGenerator.Fill(randomSeed);
         return new NodeConfig(
-            WorkloadCheck.Fit(options.IsWitness ? Witness.CardOf(card) : card, options), seeds, options.Timings,
+            WorkloadCheck.Fit(card, options), seeds, options.Timings,
             app.Sandbox?.RandomSeed ?? BinaryPrimitives.ReadUInt64LittleEndian(randomSeed),
             (ulong)app.Time.GetUtcNow().ToUnixTimeSeconds())
         {

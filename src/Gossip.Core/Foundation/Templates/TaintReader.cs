@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
 
 namespace Gossip.Core.Templates;
@@ -26,6 +27,14 @@ static class TaintReader
         taint = equals > 0 && equals < colon ? new Taint(text[..equals], text[(equals + 1)..colon], effect)
             : new Taint(text[..colon], "", effect);
         return true;
+    }
+
+    public static JsonNode ToJson(Taint taint)
+    {
+        var json = new JsonObject { ["key"] = taint.Key };
+        if (taint.Value.Length > 0) json["value"] = taint.Value;
+        json["effect"] = taint.Effect.ToString();
+        return json;
     }
 
     public static ImmutableArray<Taint> Read(ReadOnlyMemory<byte> json)

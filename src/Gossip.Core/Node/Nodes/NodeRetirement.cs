@@ -89,6 +89,11 @@ sealed class NodeRetirement(
         }
         foreach (var (node, conditions) in OfKind(NodeKind.ConditionsKind))
             if (StageOf(node, now.Monotonic) == Stage.Gone) yield return conditions.Uid;
+        foreach (var (node, settings) in OfKind(NodeKind.Kind))
+        {
+            var isForgotten = members.FindListed(node) is null && StageOf(node, now.Monotonic) == Stage.Gone;
+            if (isForgotten && AgeOf(settings, now) >= timings.PartitionGrace && HasOnlyOverflow(settings)) yield return settings.Uid;
+        }
         foreach (var (node, deletion) in OfKind(DeletedNodeKind.Kind))
             if (AgeOf(deletion, now) >= timings.DeadRecord && !IsNamed(node)) yield return deletion.Uid;
 
@@ -104,10 +109,16 @@ sealed class NodeRetirement(
 
     /// <summary>What a drain leaves behind. An operator's labels and taints stay, for the next node of that name.</summary>
     CatalogObject? CordonOf(string name) => slots.Objects.Find(NodeBook.NameOf(name)) is { } settings
-        && settings.Values().All(field => field.Path is Fields.Birth or "spec.unschedulable" || Fields.IsInternal(field.Path)
-            || IsEmpty(field.Json.Span) || field.Path.StartsWith("managed.", StringComparison.Ordinal))
+        && settings.Values().All(IsDisposable)
         ? settings
         : null;
+
+    /// <summary>The node wrote its own labels or taints there, and an operator added at most a cordon.</summary>
+    static bool HasOnlyOverflow(CatalogObject settings) => StoredOverflow.Changes(settings, CardOverflow.None) is { Count: > 0 } removals
+        && settings.Values().All(field => IsDisposable(field) || removals.Exists(one => one.Path == field.Path && one.Json.IsEmpty));
+
+    static bool IsDisposable(ObjectField field) => field.Path is Fields.Birth or "spec.unschedulable" || Fields.IsInternal(field.Path)
+        || IsEmpty(field.Json.Span) || field.Path.StartsWith("managed.", StringComparison.Ordinal);
 
     static bool IsEmpty(ReadOnlySpan<byte> json) => json.IsEmpty || json.SequenceEqual("{}"u8) || json.SequenceEqual("[]"u8);
 

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
-using Gossip.Core.Replication;
 using Gossip.Core.Templates;
 
 namespace Gossip.Core.Tables;
@@ -64,16 +63,24 @@ sealed class NodeBook(Catalog catalog, IMemberList members, NodeTimings timings)
     /// <summary>Not cached, so it also serves for a node that is no member.</summary>
     public NodeSettings Read(Member member)
     {
+        var operators = catalog.Find(NameOf(member.Name));
+        var stored = operators is null ? CardOverflow.None : StoredOverflow.Read(operators);
+        // This node's own are in effect before it has stored them.
+        var overflow = member.Id == members.Self ? member.Card.Overflow : stored;
         var (labels, taints, unschedulable) = (member.Card.Labels, member.Card.Taints, false);
+        if (!overflow.IsEmpty)
+        {
+            labels = overflow.Labels.With(labels);
+            taints = [.. taints.Union(overflow.Taints)];
+        }
         if (labels[HostnameLabel] is null) labels = labels.With(Labels.Of((HostnameLabel, member.Name)));
         // Older charts select by the deprecated names, which would not fit in the card as well.
         if (labels[OsLabel] is { } os && labels[ArchLabel] is { } arch)
             labels = Labels.Of(("beta." + ArchLabel, arch), ("beta." + OsLabel, os)).With(labels);
-        if (catalog.Find(NameOf(member.Name)) is { } operators)
+        if (operators is not null)
         {
-            if (!operators.Json(Fields.Labels).IsEmpty) labels = labels.With(ReadLabels(operators.Json(Fields.Labels)));
-            if (!operators.Json("spec.taints").IsEmpty)
-                taints = [.. taints.Concat(TaintReader.Read(operators.Json("spec.taints"))).Distinct()];
+            labels = labels.With(StoredOverflow.OperatorLabels(operators, stored));
+            taints = [.. taints.Union(StoredOverflow.OperatorTaints(operators, stored))];
             unschedulable = operators.Json("spec.unschedulable").Span.SequenceEqual("true"u8);
         }
         return new NodeSettings(labels, taints.IsDefault ? [] : taints, unschedulable)

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.View;
 
@@ -8,13 +7,12 @@ namespace Gossip.Node.Cluster;
 /// <summary>Tells other hosts a host's <see cref="GossipOptions.HttpPort"/>, in a node label.</summary>
 static class HttpPorts
 {
-    const string Label = "gossip.dev/http-port";
+    public const string Label = "gossip.dev/http-port";
 
     /// <summary>What a URL without a port asks for.</summary>
     public const int Default = 80;
 
-    public static NodeCard AddTo(NodeCard card, int? port) =>
-        port is null ? card : card with { Labels = card.Labels.With(Labels.Of((Label, $"{port}"))) };
+    public static Labels LabelOf(int? port) => port is null ? Labels.Empty : Labels.Of((Label, $"{port}"));
 
     /// <summary>The port on which a host takes the calls for a URL's port.</summary>
     public static int Of(ClusterView view, NodeId host, int port) =>

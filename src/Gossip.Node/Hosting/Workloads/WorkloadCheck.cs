@@ -25,10 +25,10 @@ static class WorkloadCheck
     public static NodeCard Fit(NodeCard card, GossipOptions options)
     {
         if (HostedWorkloads.Fit(card) is { } fitting) return fitting;
-        var isLabels = !CardCodec.Fits(card with { Runtimes = [] }) || options.Workloads.Count == 0;
-        throw new GossipStartException(isLabels ? nameof(GossipOptions.Labels) : "Workloads",
-            $"this host's name, labels, taints and {options.Workloads.Count} workloads exceed the {NodeCard.EncodedMax} bytes of node "
-            + "metadata. A workload takes 4 bytes, and a label or taint the length of its text. Use fewer or shorter labels, "
+        var isResources = !CardCodec.Fits(card with { Runtimes = [] }) || options.Workloads.Count == 0;
+        throw new GossipStartException(isResources ? nameof(GossipOptions.Resources) : "Workloads",
+            $"this host's name, resources and {options.Workloads.Count} workloads exceed the {NodeCard.EncodedMax} bytes of node "
+            + "metadata. A workload takes 4 bytes, and a resource or device model the length of its name. Use fewer or shorter names, "
             + "or register fewer workloads on this host");
     }
 
