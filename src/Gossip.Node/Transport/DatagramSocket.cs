@@ -7,6 +7,8 @@ using Gossip.Node.Sealing;
 
 namespace Gossip.Node.Transport;
 
+delegate void RoutedArrived(NodeAddress endpoint, ReadOnlySpan<byte> packet);
+
 /// <summary>
 /// Sealed datagrams over one UDP socket. A send costs no allocation and neither does a receive; one buffer of each is
 /// enough, since a datagram is opened and handed on before the next is read.
@@ -17,6 +19,7 @@ sealed class DatagramSocket : IDisposable
 
     readonly Socket socket;
     readonly SealContext context, otherContext;
+    readonly SealContext? routedContext; // null where all datagrams are routed
     readonly Action<NodeAddress> otherTransportSeen;
     readonly int longest;
     readonly Lock sending = new();
@@ -25,6 +28,7 @@ sealed class DatagramSocket : IDisposable
     readonly byte[] outgoing = new byte[MaxSealed];
     readonly PortErrors errors;
     Sealer sealer;
+    Sealer? routedSealer;
     Keyring sealingWith;
     volatile Keyring keyring;
     volatile bool disposed;
@@ -35,6 +39,7 @@ sealed class DatagramSocket : IDisposable
     {
         (this.replays, this.otherTransportSeen) = (replays, otherTransportSeen);
         (context, otherContext) = (kind.ForDatagrams(cluster), kind.Other().ForDatagrams(cluster));
+        routedContext = kind == TransportKind.Sockets ? SealContext.ForDatagrams(cluster + "\0routed") : null;
         longest = kind == TransportKind.Sockets ? Limits.Datagram : MaxSealed;
         this.keyring = sealingWith = keyring;
         sealer = new Sealer(keyring, context);
@@ -60,6 +65,9 @@ sealed class DatagramSocket : IDisposable
 
     public int Port { get; }
 
+    /// <summary>Takes the routed packets of the sockets transport. They are sealed under their own label, apart from plain ones.</summary>
+    public RoutedArrived? OnRouted { private get; set; }
+
     /// <summary>Seals with the new primary and opens with every key of the ring from the next datagram on.</summary>
     public void Use(Keyring next) => keyring = next;
 
@@ -80,6 +88,7 @@ sealed class DatagramSocket : IDisposable
         var openingWith = keyring;
         var opener = new Opener(openingWith, context, replays, longest);
         var otherOpener = new Opener(openingWith, otherContext, replays, MaxSealed);
+        Opener? routedOpener = null;
         try
         {
             while (!disposed)
@@ -98,12 +107,17 @@ sealed class DatagramSocket : IDisposable
                 {
                     opener.Dispose();
                     otherOpener.Dispose();
+                    routedOpener?.Dispose();
+                    routedOpener = null;
                     opener = new Opener(openingWith = keyring, context, replays, longest);
                     otherOpener = new Opener(openingWith, otherContext, replays, MaxSealed);
                 }
                 var from = Addresses.Read(sender);
-                var reject = opener.Open(incoming.AsSpan(0, length), text, out var opened);
-                if (reject == Reject.None) into.DatagramArrived(from, text.AsSpan(0, opened));
+                var isRouted = length >= SealHeader.Length && SealHeader.Read(incoming).Cluster == routedContext?.Tag;
+                var fitting = isRouted ? routedOpener ??= new Opener(openingWith, routedContext!, replays, MaxSealed) : opener;
+                var reject = fitting.Open(incoming.AsSpan(0, length), text, out var opened);
+                if (reject == Reject.None && isRouted) OnRouted?.Invoke(from, text.AsSpan(0, opened));
+                else if (reject == Reject.None) into.DatagramArrived(from, text.AsSpan(0, opened));
                 else if (reject is Reject.WrongCluster or Reject.TooLarge
                     && otherOpener.Open(incoming.AsSpan(0, length), text, out opened) == Reject.None)
                     OnOtherTransport(from, isNotice: opened == 0, into);
@@ -117,6 +131,7 @@ sealed class DatagramSocket : IDisposable
         {
             opener.Dispose();
             otherOpener.Dispose();
+            routedOpener?.Dispose();
         }
     }
 
@@ -129,13 +144,18 @@ sealed class DatagramSocket : IDisposable
     }
 
     /// <summary>Seals and sends; what the network does to it is not known here. Thread-safe.</summary>
-    public void Send(NodeAddress to, ReadOnlySpan<byte> text)
+    public void Send(NodeAddress to, ReadOnlySpan<byte> text) => Send(to, text, isRouted: false);
+
+    /// <summary>Like <see cref="Send(NodeAddress, ReadOnlySpan{byte})"/>, for a packet that begins with a router's header.</summary>
+    public void SendRouted(NodeAddress to, ReadOnlySpan<byte> packet) => Send(to, packet, isRouted: routedContext is not null);
+
+    void Send(NodeAddress to, ReadOnlySpan<byte> text, bool isRouted)
     {
-        Check.That(text.Length + Limits.SealOverhead <= longest);
+        Check.That(text.Length + Limits.SealOverhead <= (isRouted ? MaxSealed : longest));
         for (var tries = 0; tries < 2; tries++)
             try
             {
-                lock (sending) SealAndSend(to, text);
+                lock (sending) SealAndSend(to, text, isRouted);
                 return;
             }
             catch (SocketException error)
@@ -149,15 +169,16 @@ sealed class DatagramSocket : IDisposable
             }
     }
 
-    void SealAndSend(NodeAddress to, ReadOnlySpan<byte> text)
+    void SealAndSend(NodeAddress to, ReadOnlySpan<byte> text, bool isRouted)
     {
         if (disposed || !Addresses.TryWrite(to, target)) return;
         if (sealingWith != keyring)
         {
-            sealer.Dispose();
+            DisposeSealers();
             sealer = new Sealer(sealingWith = keyring, context);
         }
-        socket.SendTo(outgoing.AsSpan(0, sealer.Seal(text, outgoing)), SocketFlags.None, target);
+        var fitting = isRouted ? routedSealer ??= new Sealer(sealingWith, routedContext!) : sealer;
+        socket.SendTo(outgoing.AsSpan(0, fitting.Seal(text, outgoing)), SocketFlags.None, target);
     }
 
     public void Close()
@@ -169,6 +190,13 @@ sealed class DatagramSocket : IDisposable
     public void Dispose()
     {
         Close();
-        lock (sending) sealer.Dispose();
+        lock (sending) DisposeSealers();
+    }
+
+    void DisposeSealers()
+    {
+        sealer.Dispose();
+        routedSealer?.Dispose();
+        routedSealer = null;
     }
 }

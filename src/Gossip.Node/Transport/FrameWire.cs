@@ -18,6 +18,7 @@ static class FrameWire
     public const int Hello = 18; // address 16, port 2
     public const int SessionHello = Hello + SealContext.ChallengeLength;
     public const int LinkHello = SessionHello + 1; // a session that carries a link; see CallLink
+    public const int BridgeHello = Hello + 1 + 8 + Hello; // a connection that carries another; see Bridge
     public const int WatchHello = SessionHello + Hello; // with the address of the sender's socket; see PeerWatch
     public const int LongestHelloSealed = WatchHello + Limits.SealOverhead;
 

@@ -42,7 +42,7 @@ abstract class NetworkTransport(TransportKind kind, string cluster, Keyring keyr
     public NodeAddress Address
     {
         get => address.Value;
-        protected set => address = new(value);
+        set => address = new(value);
     }
 
     public bool IsOnAllAddresses { get; private set; }
@@ -59,9 +59,20 @@ abstract class NetworkTransport(TransportKind kind, string cluster, Keyring keyr
     public Func<ILinkConnection, Task>? LinkHandler { private get; set; }
 
     /// <summary>Set before <see cref="Start"/>. Null for a transport that only probes a seed.</summary>
-    public TransportOwner? Owner { protected get; set; }
+    public TransportOwner? Owner { get; set; }
 
-    protected DatagramSocket Datagrams => datagrams;
+    public DatagramSocket Datagrams => datagrams;
+
+    /// <summary>Ends all that uses the current address.</summary>
+    protected CancellationToken Stopping => stop.Token;
+
+    protected SealContext Context => context;
+
+    /// <summary>Serves the connections to the current address. Set by <see cref="Start"/>.</summary>
+    protected StreamListener Listener { get; private set; } = null!;
+
+    /// <inheritdoc cref="StreamListener.Bridges"/>
+    protected virtual ServeBridge? Bridges => null;
 
     /// <summary>Takes another address, with the same port, and ends the connections of the old one. Not during disposal.</summary>
     /// <exception cref="SocketException">It cannot listen there; nothing has changed.</exception>
@@ -122,8 +133,8 @@ abstract class NetworkTransport(TransportKind kind, string cluster, Keyring keyr
     public void Start(IArrivals into)
     {
         (arrivals, datagramArrivals) = (into, OnStart(into));
-        receiving = datagrams.ReceiveAsync(datagramArrivals);
         Accept();
+        receiving = datagrams.ReceiveAsync(datagramArrivals);
     }
 
     /// <remarks>Thread-safe.</remarks>
@@ -136,7 +147,7 @@ abstract class NetworkTransport(TransportKind kind, string cluster, Keyring keyr
         {
             if (!streams.TryGetValue(to, out var stream))
             {
-                stream = streams[to] = new StreamToPeer(ConnectAsync, to, Address, context, () => keyring, arrivals!);
+                stream = streams[to] = new StreamToPeer(ConnectAsync, to, () => Address, context, () => keyring, arrivals!);
                 var mine = stream;
                 _ = Task.Run(async () =>
                 {
@@ -162,7 +173,8 @@ abstract class NetworkTransport(TransportKind kind, string cluster, Keyring keyr
         if (watches.TryRemove(peer, out var earlier)) _ = earlier.CancelAsync();
         if (!isWatched || kind != TransportKind.Sockets) return;
         var ended = watches[peer] = new CancellationTokenSource();
-        _ = Task.Run(() => new PeerWatch(peer, () => Address, context, () => keyring, arrivals!).RunAsync(ended.Token));
+        var watch = new PeerWatch(peer, () => Address, context, () => keyring, arrivals!) { IsAtItsAddress = () => IsAtItsAddress(peer) };
+        _ = Task.Run(() => watch.RunAsync(ended.Token));
     }
 
     public async ValueTask DisposeAsync()
@@ -191,6 +203,9 @@ abstract class NetworkTransport(TransportKind kind, string cluster, Keyring keyr
     protected virtual DatagramSocket Bind(IPEndPoint bind) =>
         new(bind, kind, cluster, keyring, replays, from => OtherTransportSeen?.Invoke(from));
 
+    /// <inheritdoc cref="Routing.PlainFirstRouter.IsAtItsAddress"/>
+    protected abstract bool IsAtItsAddress(NodeAddress peer);
+
     /// <returns>The receiver of what arrives at the UDP socket.</returns>
     protected abstract IArrivals OnStart(IArrivals node);
 
@@ -205,7 +220,12 @@ abstract class NetworkTransport(TransportKind kind, string cluster, Keyring keyr
     void Accept()
     {
         var cancel = stop.Token;
-        var listener = new StreamListener(AcceptAsync, context, () => keyring, arrivals!, SessionHandler) { Links = LinkHandler };
+        var listener = new StreamListener(AcceptAsync, context, () => keyring, arrivals!, SessionHandler)
+        {
+            Links = LinkHandler,
+            Bridges = Bridges,
+        };
+        Listener = listener;
         accepting = Task.Run(() => listener.AcceptAsync(cancel));
     }
 }

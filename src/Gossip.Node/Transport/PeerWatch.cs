@@ -21,12 +21,15 @@ sealed class PeerWatch(NodeAddress peer, Func<NodeAddress> self, SealContext con
 
     static readonly TimeSpan Retry = TimeSpan.FromSeconds(1), QuickRetry = TimeSpan.FromMilliseconds(5);
 
+    /// <summary>False while the peer is behind NAT: what happens at its private address then says nothing about it.</summary>
+    public Func<bool> IsAtItsAddress { private get; init; } = () => true;
+
     public async Task RunAsync(CancellationToken stop)
     {
         var triesAfterClose = 0;
         while (!stop.IsCancellationRequested)
         {
-            var outcome = await WatchOnceAsync(stop).ConfigureAwait(false);
+            var outcome = IsAtItsAddress() ? await WatchOnceAsync(stop).ConfigureAwait(false) : Outcome.Unproven;
             if (outcome == Outcome.Refused && triesAfterClose > 0) arrivals.StreamFailed(peer, StreamFailure.ClosedAndRefused);
             var delay = outcome switch
             {

@@ -10,6 +10,9 @@ using Gossip.Node.Streams;
 
 namespace Gossip.Node.Transport;
 
+/// <summary>Takes a connection whose hello is a <see cref="Nat.Bridge"/>. The connection is closed when the task ends.</summary>
+delegate Task ServeBridge(IConnection socket, ReadOnlyMemory<byte> hello, CancellationToken cancel);
+
 /// <summary>
 /// Accepts streams and reads their frames. Until a stream has proved by its hello that it knows the key it may hold 97
 /// bytes for ten seconds; after that a member is trusted with frames, but not with all our memory: of great frames only a
@@ -35,14 +38,16 @@ sealed class StreamListener(
     /// <inheritdoc cref="ILinkTransport.LinkHandler"/>
     public Func<ILinkConnection, Task>? Links { get; init; }
 
+    /// <summary>Null refuses connections that carry another.</summary>
+    public ServeBridge? Bridges { get; init; }
+
     public async Task AcceptAsync(CancellationToken cancel)
     {
         while (!cancel.IsCancellationRequested)
             try
             {
                 var socket = await accept(cancel).ConfigureAwait(false);
-                if (Volatile.Read(ref streams) >= MostStreams + MostStrangers) socket.Dispose();
-                else _ = ServeAsync(socket, cancel);
+                _ = ServeAsync(socket, cancel);
             }
             catch (SocketException)
             {
@@ -55,7 +60,24 @@ sealed class StreamListener(
             }
     }
 
-    async Task ServeAsync(IConnection socket, CancellationToken cancel)
+    /// <summary>Serves a connection until it ends, whichever side opened it.</summary>
+    public Task ServeAsync(IConnection socket, CancellationToken cancel)
+    {
+        if (Volatile.Read(ref streams) < MostStreams + MostStrangers) return ReadAsync(socket, cancel);
+        socket.Dispose();
+        return Task.CompletedTask;
+    }
+
+    bool IsKnownHello(int length) => length switch
+    {
+        FrameWire.Hello or FrameWire.WatchHello => true,
+        FrameWire.SessionHello => sessions is not null,
+        FrameWire.LinkHello => Links is not null,
+        FrameWire.BridgeHello => Bridges is not null,
+        _ => false,
+    };
+
+    async Task ReadAsync(IConnection socket, CancellationToken cancel)
     {
         Interlocked.Increment(ref streams);
         LinkedListNode<(IDisposable, IPAddress)>? stranger = null;
@@ -74,9 +96,8 @@ sealed class StreamListener(
             await socket.SendAsync(challenge, cancel).ConfigureAwait(false);
             var (hello, why) = await reader.ReadAsync(FrameWire.LongestHelloSealed, FrameWire.Handshake).ConfigureAwait(false);
             var isSession = hello.Length == FrameWire.SessionHello;
-            var isPlain = hello.Length is FrameWire.Hello or FrameWire.WatchHello;
-            var isLink = hello.Length == FrameWire.LinkHello && Links is not null;
-            if (why == Reject.None && !isPlain && !isLink && !(isSession && sessions is not null)) why = Reject.Malformed;
+            var isLink = hello.Length == FrameWire.LinkHello;
+            if (why == Reject.None && !IsKnownHello(hello.Length)) why = Reject.Malformed;
             if (why == Reject.None)
             {
                 if (!strangers.Leave(stranger)) return; // pushed out a moment before
@@ -100,6 +121,11 @@ sealed class StreamListener(
             {
                 using var sealer = new Sealer(keys, context.ForReply(challenge, FrameWire.ReadSessionHello(hello.Span)));
                 await WatchedPeer.ServeAsync(socket, hello, sealer, arrivals, cancel).ConfigureAwait(false);
+                return;
+            }
+            if (why == Reject.None && hello.Length == FrameWire.BridgeHello)
+            {
+                await Bridges!(socket, hello, cancel).ConfigureAwait(false);
                 return;
             }
 

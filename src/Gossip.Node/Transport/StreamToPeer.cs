@@ -12,10 +12,13 @@ namespace Gossip.Node.Transport;
 /// fails too, all that wait are lost and the peer's address is told why.
 /// </summary>
 sealed class StreamToPeer(
-    Connect connect, NodeAddress to, NodeAddress self, SealContext context, Func<Keyring> keyring, IArrivals arrivals)
+    Connect connect, NodeAddress to, Func<NodeAddress> self, SealContext context, Func<Keyring> keyring, IArrivals arrivals)
 {
     /// <summary>Waiting for one peer: sixteen of the greatest frames. More means that it does not keep up.</summary>
     public const int MostQueuedBytes = 16 * FrameWire.SealedMax;
+
+    /// <summary>A NAT that has forgotten a connection drops its packets silently, and only a new connection helps.</summary>
+    static readonly TimeSpan StallBehindNat = TimeSpan.FromSeconds(4);
 
     public enum Queued { Yes, Full, Closed }
 
@@ -23,6 +26,7 @@ sealed class StreamToPeer(
     readonly SemaphoreSlim waiting = new(0);
     long bytes;
     bool closed;
+    NodeAddress greetedAs;
     IConnection? socket;
     Sealer? sealer;
 
@@ -82,6 +86,7 @@ sealed class StreamToPeer(
             try
             {
                 if (kept && socket!.IsReadable) Disconnect(); // the peer never speaks: it closed
+                if (greetedAs != self()) Disconnect(); // the peer would take the frames for another node's
                 if (socket is null)
                 {
                     kept = false;
@@ -108,13 +113,14 @@ sealed class StreamToPeer(
         deadline.CancelAfter(FrameWire.Connect);
         socket = await connect(to, deadline.Token).ConfigureAwait(false);
         deadline.CancelAfter(FrameWire.Handshake);
-        (socket as TcpConnection)?.LimitRetransmission(2 * FrameWire.WholeFrame);
+        if (socket is TcpConnection tcp) tcp.LimitRetransmission(tcp.CrossesNat ? StallBehindNat : 2 * FrameWire.WholeFrame);
         var challenge = new byte[SealContext.ChallengeLength];
         if (!await FrameWire.TryFillAsync(socket, challenge, deadline.Token).ConfigureAwait(false))
             throw new IOException("the stream ended before its challenge");
         sealer = new Sealer(keyring(), context.ForStream(challenge));
         var hello = new byte[FrameWire.Hello];
-        FrameWire.WriteHello(self, hello);
+        greetedAs = self();
+        FrameWire.WriteHello(greetedAs, hello);
         await WriteAsync(hello, FrameWire.Handshake, cancel).ConfigureAwait(false);
     }
 

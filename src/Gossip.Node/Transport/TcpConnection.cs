@@ -6,6 +6,12 @@ namespace Gossip.Node.Transport;
 
 sealed class TcpConnection(Socket socket) : IConnection
 {
+    readonly TaskCompletionSource disposed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    public Task Disposed => disposed.Task;
+
+    public bool CrossesNat { get; set; }
+
     public IPEndPoint Remote => (IPEndPoint)socket.RemoteEndPoint!;
 
     public IPEndPoint Local => (IPEndPoint)socket.LocalEndPoint!;
@@ -17,6 +23,10 @@ sealed class TcpConnection(Socket socket) : IConnection
         var point = to.ToEndPoint();
         return PrepareAsync(new Socket(point.AddressFamily, SocketType.Stream, ProtocolType.Tcp), point, cancel);
     }
+
+    /// <summary>Connects from a socket that is bound already, and owns it.</summary>
+    public static ValueTask<IConnection> OpenAsync(Socket bound, NodeAddress to, CancellationToken cancel) =>
+        PrepareAsync(bound, to.ToEndPoint(), cancel);
 
     public static async ValueTask<IConnection> AcceptAsync(Socket listener, CancellationToken cancel) =>
         await PrepareAsync(await listener.AcceptAsync(cancel).ConfigureAwait(false), null, cancel).ConfigureAwait(false);
@@ -47,7 +57,24 @@ sealed class TcpConnection(Socket socket) : IConnection
     /// <summary>The peer then gets a reset instead of an orderly close, also when this process is killed.</summary>
     public void ResetOnClose() => socket.LingerState = new LingerOption(enable: true, seconds: 0);
 
-    public void Dispose() => socket.Dispose();
+    /// <summary>Ends one direction or both. Unlike a disposal, it looks to the connection's user like the peer's doing.</summary>
+    public void Shutdown(SocketShutdown directions)
+    {
+        try
+        {
+            socket.Shutdown(directions);
+        }
+        catch (Exception ended) when (ended is SocketException or ObjectDisposedException)
+        {
+            // It has ended already.
+        }
+    }
+
+    public void Dispose()
+    {
+        socket.Dispose();
+        disposed.TrySetResult();
+    }
 
     static async ValueTask<IConnection> PrepareAsync(Socket socket, IPEndPoint? connectTo, CancellationToken cancel)
     {

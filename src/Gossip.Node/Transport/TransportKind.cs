@@ -7,7 +7,7 @@ enum TransportKind : byte { Sockets = 1, Lidgren = 2 }
 
 static class TransportKinds
 {
-    /// <summary>The largest packet header of the Lidgren transport: kind 1, node 4, and two IPv6 addresses of 19.</summary>
+    /// <summary>The largest packet header of a router: kind 1, node 4, and two IPv6 addresses of 19.</summary>
     public const int MaxHeader = 43;
 
     public const string MismatchRemedy = "use the same transport on every node: --transport, or UseLidgren() in a host app";

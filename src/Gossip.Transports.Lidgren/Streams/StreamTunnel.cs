@@ -5,7 +5,7 @@ using System.Net.Sockets;
 using System.Threading.Channels;
 using Gossip.Core.Primitives;
 using Gossip.Node.Transport;
-using Gossip.Transports.Lidgren.Routing;
+using Gossip.Node.Transport.Routing;
 using Lidgren.Network;
 
 namespace Gossip.Transports.Lidgren.Streams;

@@ -1,5 +1,5 @@
 using Gossip.Core.Primitives;
-using Gossip.Transports.Lidgren.Routing;
+using Gossip.Node.Transport.Routing;
 
 namespace Gossip.Node.Tests.Lidgren;
 
@@ -71,6 +71,8 @@ sealed class NatNetwork
         public void ScheduleTick() => TickAt = network.Now + Router.TickMs;
 
         public void NatDetected(NodeAddress seenAs) => IsBehindNat = true;
+
+        public void MappingChanged(NodeAddress peer) { }
 
         public void AddressTaken(NodeAddress replacement) => Assert.Equal(replacement, Router.Address);
     }

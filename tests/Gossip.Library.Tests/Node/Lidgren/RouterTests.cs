@@ -1,6 +1,6 @@
 using Gossip.Core.Primitives;
 using Gossip.Node.Transport;
-using Gossip.Transports.Lidgren.Routing;
+using Gossip.Node.Transport.Routing;
 using Host = Gossip.Node.Tests.Lidgren.NatNetwork.Host;
 
 namespace Gossip.Node.Tests.Lidgren;

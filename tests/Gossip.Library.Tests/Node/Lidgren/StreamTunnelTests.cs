@@ -3,7 +3,7 @@ using System.Diagnostics;
 using System.Threading.Channels;
 using Gossip.Core.Primitives;
 using Gossip.Node.Transport;
-using Gossip.Transports.Lidgren.Routing;
+using Gossip.Node.Transport.Routing;
 using Gossip.Transports.Lidgren.Streams;
 
 namespace Gossip.Node.Tests.Lidgren;

@@ -1,6 +1,6 @@
 using Gossip.Core.Primitives;
 
-namespace Gossip.Transports.Lidgren.Routing;
+namespace Gossip.Node.Transport.Routing;
 
 /// <summary>The routes by address. Only the node's own sends and authentic packets add one.</summary>
 sealed class RouteTable
@@ -9,6 +9,8 @@ sealed class RouteTable
     const int MaxRoutes = 8192;
 
     readonly Dictionary<NodeAddress, Route> routes = [];
+
+    public IEnumerable<Route> All => routes.Values;
 
     public Route? Find(NodeAddress address) => routes.GetValueOrDefault(address);
 
@@ -20,15 +22,16 @@ sealed class RouteTable
     }
 
     /// <summary>
-    /// Up to three members to try as relays. Two are at their own address if possible, since those are likely reachable by all. Every
-    /// call picks anew, so repeated calls get past a relay that has died or cannot reach the target.
+    /// Up to three members to try as relays. Two are on another network and at their own address if possible, since those are likely
+    /// reachable by all. Every call picks anew, so repeated calls get past a relay that has died or cannot reach the target.
     /// </summary>
-    public IEnumerable<NetworkPath> PickRelays(Route target)
+    public IEnumerable<Route> PickRelays(Route target, NodeAddress self)
     {
         Route[] all =
             [.. routes.Values.Where(one => one != target && one is { Node: not null, Path.IsRelayed: false, UnansweredRounds: < 2 })];
         Random.Shared.Shuffle(all);
-        return all.Where(one => one.IsPlain).Take(2).Union(all).Take(3).Select(one => one.Path with { IsRelayed = true });
+        var outside = all.Where(one => !self.SharesNetworkWith(one.Address) || !one.IsPlain);
+        return outside.Where(one => one.IsPlain).Take(2).Union(outside.Take(2)).Union(all).Take(3);
     }
 
     /// <summary>It travels sealed, so it need only be unique.</summary>

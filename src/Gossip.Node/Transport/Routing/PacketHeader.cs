@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using Gossip.Core.Primitives;
 
-namespace Gossip.Transports.Lidgren.Routing;
+namespace Gossip.Node.Transport.Routing;
 
 /// <summary>The values are the wire format. An unknown kind is ignored.</summary>
 enum PacketKind : byte
@@ -23,6 +23,15 @@ enum PacketKind : byte
 
     /// <summary>A node and an address: another node has that address, so this one must take a different one.</summary>
     AddressTaken = 7,
+
+    /// <summary>The response to a <see cref="Hello"/>; its header says it all. One byte: 1 if it responds to another of its kind.</summary>
+    Seen = 8,
+
+    /// <summary>A <see cref="CallRequest"/>: the receiver opens a TCP connection to the sender.</summary>
+    Call = 9,
+
+    /// <summary>A <see cref="CallRequest"/> with the port from which the receiver of a call is connecting.</summary>
+    Calling = 10,
 }
 
 enum Hop : byte { Direct = 0, ToRelay = 1, FromRelay = 2 }

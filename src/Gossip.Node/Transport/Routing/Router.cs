@@ -2,9 +2,8 @@ using System.Buffers.Binary;
 using System.Net;
 using Gossip.Core.Primitives;
 using Gossip.Core.Wire;
-using Gossip.Node.Transport;
 
-namespace Gossip.Transports.Lidgren.Routing;
+namespace Gossip.Node.Transport.Routing;
 
 /// <summary>What a <see cref="Router"/> does to the world. Called within the router's calls.</summary>
 interface IRouterEffects
@@ -18,6 +17,9 @@ interface IRouterEffects
     void NatDetected(NodeAddress seenAs);
 
     void AddressTaken(NodeAddress replacement);
+
+    /// <summary>A NAT between this node and the peer has a new mapping, so TCP connections between the two are dead.</summary>
+    void MappingChanged(NodeAddress peer);
 }
 
 /// <summary>
@@ -52,8 +54,22 @@ sealed class Router(uint node, uint nameHash, NodeAddress address, IRouterEffect
     readonly HashSet<Route> waiting = []; // sent to, and not heard from since
     readonly byte[] buffer = new byte[TransportKinds.MaxHeader + Limits.DatagramPayload];
     bool isBehindNat;
+    long announcedAt = Route.Never;
 
     public NodeAddress Address { get; set; } = address;
+
+    public uint Node => node;
+
+    public RouteTable Routes => routes;
+
+    /// <summary>Others cannot reach this node first: it is behind NAT, or behind a firewall that lets in only responses.</summary>
+    public bool IsBehindNat => isBehindNat;
+
+    /// <summary>Whether it takes a NAT for a peer to see this node at that endpoint, which is not its address.</summary>
+    public Func<NodeAddress, bool> IsTranslated { get; set; } = seenAs => !IPAddress.IsLoopback(seenAs.ToIPAddress());
+
+    /// <summary>If set, it is called in place of a packet to a peer that was never heard from, which may not understand one.</summary>
+    public Action<Route, long>? Introduce { get; set; }
 
     /// <summary>The current path to a node; null if it was never heard from.</summary>
     public NetworkPath? PathTo(NodeAddress peer) => routes.Find(peer) is { Node: not null } route ? route.Path : null;
@@ -65,9 +81,41 @@ sealed class Router(uint node, uint nameHash, NodeAddress address, IRouterEffect
     public void Send(NodeAddress to, PacketKind kind, ReadOnlySpan<byte> body, long now)
     {
         var route = routes.Get(to);
-        route.UsedAt = now;
         Send(route.Path, to, kind, body);
+        OnUsed(route, now);
+    }
+
+    /// <summary>Something was sent to the peer. If it stays silent, other paths are tried.</summary>
+    public void OnUsed(Route route, long now)
+    {
+        route.UsedAt = now;
         if (now - route.HeardAt > FreshMs) AwaitResponse(route, now);
+    }
+
+    /// <summary>Makes sure that the peer has a path back to this node, without sending it anything else.</summary>
+    public void Refresh(Route route, long now)
+    {
+        if (now - route.HeardAt > FreshMs) PingPath(route, now);
+        OnUsed(route, now);
+    }
+
+    public void OnHeard(Route route, long now)
+    {
+        (route.HeardAt, route.UnansweredRounds) = (now, 0);
+        waiting.Remove(route);
+    }
+
+    /// <summary>Takes the endpoint at which a peer sees this node.</summary>
+    public void OnSeenAs(NodeAddress seenAs)
+    {
+        if (seenAs != Address && !isBehindNat && IsTranslated(seenAs)) AssumeNat(seenAs);
+    }
+
+    public void AssumeNat(NodeAddress seenAs)
+    {
+        if (isBehindNat) return;
+        isBehindNat = true;
+        effects.NatDetected(seenAs);
     }
 
     /// <param name="endpoint">Where the packet came from.</param>
@@ -90,11 +138,11 @@ sealed class Router(uint node, uint nameHash, NodeAddress address, IRouterEffect
         }
         var route = routes.Get(header.From);
         if (!Admit(route, path, header, now)) return false;
-        if (header.Hop == Hop.Direct && header.Other != Address && !isBehindNat) DetectNat(header.Other);
+        if (header.Hop == Hop.Direct) TrackOwnMapping(route, path, header.Other, now);
         var isProof = isForMe && header.Kind == PacketKind.Pong && body.Length == 8
             && BinaryPrimitives.ReadUInt64LittleEndian(body) == route.Nonce;
         Learn(route, path, isProof, now);
-        if (!isForMe) Forward(header, endpoint, body);
+        if (!isForMe) Forward(header, endpoint, body, now);
         else if (header.Kind == PacketKind.Ping && body.Length == 8) Send(path, header.From, PacketKind.Pong, body);
         // The introduction: each side gets here, one by the ping and the other by the pong.
         if (path.IsRelayed && !isPayload) PingDirectly(route, header.Other);
@@ -109,11 +157,11 @@ sealed class Router(uint node, uint nameHash, NodeAddress address, IRouterEffect
         {
             if (now - route.PingedAt < (route.UnansweredRounds < QuickRounds ? TickMs / 2 : SlowRoundMs)) continue;
             route.PingedAt = now;
-            Ping(route, route.Path);
+            PingPath(route, now);
             if (!route.IsPlain) Ping(route, new NetworkPath(route.Address, IsRelayed: false));
             // Most datagrams need no response, so on a plain network one direct ping usually settles it.
             if (route.UnansweredRounds++ == 0 && route.IsPlain && !isBehindNat) continue;
-            foreach (var relay in routes.PickRelays(route)) Ping(route, relay);
+            foreach (var relay in routes.PickRelays(route, Address)) Ping(route, relay.Path with { IsRelayed = true });
         }
         if (waiting.Count > 0) effects.ScheduleTick();
     }
@@ -129,7 +177,7 @@ sealed class Router(uint node, uint nameHash, NodeAddress address, IRouterEffect
             else if (now - Math.Min(route.HeardAt, route.Path.IsRelayed ? route.PingedAt : route.UsedAt) >= KeepAliveMs)
             {
                 (route.UsedAt, route.PingedAt) = (now, now);
-                Ping(route, route.Path);
+                PingPath(route, now);
                 AwaitResponse(route, now);
             }
         }
@@ -161,8 +209,39 @@ sealed class Router(uint node, uint nameHash, NodeAddress address, IRouterEffect
                 return false;
             }
         }
-        (route.Node, route.Path) = (header.Node, path);
+        // A connection to the address of a peer that turns out to be elsewhere has reached somebody else.
+        if (route.Node is null && path != route.Path) effects.MappingChanged(route.Address);
+        route.Node = header.Node;
+        route.SeenAs = null;
+        Use(route, path);
         return true;
+    }
+
+    void Use(Route route, NetworkPath path)
+    {
+        route.Path = path;
+        if (path.IsRelayed || route.IsPlain) return;
+        if (route.Mapping is { } before && before != path.Endpoint) effects.MappingChanged(route.Address);
+        route.Mapping = path.Endpoint;
+    }
+
+    /// <summary>When one peer sees this node at a new endpoint, all others still send to the old one. So each is pinged at once.</summary>
+    void TrackOwnMapping(Route route, NetworkPath path, NodeAddress seenAs, long now)
+    {
+        OnSeenAs(seenAs);
+        if (!isBehindNat || path != route.Path || seenAs == Address || seenAs == route.SeenAs) return;
+        var hasChanged = route.SeenAs is not null;
+        route.SeenAs = seenAs;
+        if (!hasChanged) return;
+        effects.MappingChanged(route.Address);
+        if (now - announcedAt < FreshMs) return;
+        announcedAt = now;
+        foreach (var other in routes.All.Where(one => one.Node is not null && now - one.HeardAt < 3 * KeepAliveMs))
+        {
+            other.UsedAt = now;
+            Ping(other, other.Path);
+            AwaitResponse(other, now);
+        }
     }
 
     /// <summary>A new path is used once a ping has come back by it. A relay replaces only a path that is silent.</summary>
@@ -178,14 +257,19 @@ sealed class Router(uint node, uint nameHash, NodeAddress address, IRouterEffect
                 Ping(route, path);
                 return;
             }
-            (route.Path, route.Nonce) = (path, RouteTable.NewNonce());
+            route.Nonce = RouteTable.NewNonce();
+            Use(route, path);
         }
-        (route.HeardAt, route.UnansweredRounds) = (now, 0);
-        waiting.Remove(route);
+        OnHeard(route, now);
     }
 
-    void Forward(in PacketHeader header, NodeAddress origin, ReadOnlySpan<byte> body)
+    void Forward(in PacketHeader header, NodeAddress origin, ReadOnlySpan<byte> body, long now)
     {
+        if (Introduce is not null && routes.Get(header.Other) is { Node: null } unknown)
+        {
+            Introduce(unknown, now);
+            return;
+        }
         var path = routes.Find(header.Other)?.Path ?? new NetworkPath(header.Other, IsRelayed: false);
         if (!path.IsRelayed) Write(path.Endpoint, header with { Hop = Hop.FromRelay, Other = origin }, body);
     }
@@ -195,13 +279,6 @@ sealed class Router(uint node, uint nameHash, NodeAddress address, IRouterEffect
     {
         Ping(route, new NetworkPath(endpoint, IsRelayed: false));
         if (endpoint != route.Address) Ping(route, new NetworkPath(route.Address, IsRelayed: false));
-    }
-
-    void DetectNat(NodeAddress seenAs)
-    {
-        if (IPAddress.IsLoopback(seenAs.ToIPAddress())) return;
-        isBehindNat = true;
-        effects.NatDetected(seenAs);
     }
 
     /// <summary>The new port only names the node. It follows from the name, so it is the same after a restart.</summary>
@@ -221,14 +298,20 @@ sealed class Router(uint node, uint nameHash, NodeAddress address, IRouterEffect
         Send(path, rival.From, PacketKind.AddressTaken, body[..(4 + PacketHeader.WriteAddress(rival.From, body[4..]))]);
     }
 
-    void Ping(Route route, NetworkPath path)
+    void PingPath(Route route, long now)
+    {
+        if (route.Node is null && Introduce is not null) Introduce(route, now);
+        else Ping(route, route.Path);
+    }
+
+    public void Ping(Route route, NetworkPath path)
     {
         Span<byte> nonce = stackalloc byte[8];
         BinaryPrimitives.WriteUInt64LittleEndian(nonce, route.Nonce);
         Send(path, route.Address, PacketKind.Ping, nonce);
     }
 
-    void Send(NetworkPath path, NodeAddress to, PacketKind kind, ReadOnlySpan<byte> body) => Write(
+    public void Send(NetworkPath path, NodeAddress to, PacketKind kind, ReadOnlySpan<byte> body) => Write(
         path.Endpoint,
         new PacketHeader(kind, path.IsRelayed ? Hop.ToRelay : Hop.Direct, node, Address, path.IsRelayed ? to : path.Endpoint), body);
 

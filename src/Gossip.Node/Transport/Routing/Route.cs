@@ -1,6 +1,6 @@
 using Gossip.Core.Primitives;
 
-namespace Gossip.Transports.Lidgren.Routing;
+namespace Gossip.Node.Transport.Routing;
 
 /// <summary>Where to send a packet: to the peer's own endpoint, or to a relay's.</summary>
 readonly record struct NetworkPath(NodeAddress Endpoint, bool IsRelayed);
@@ -8,7 +8,7 @@ readonly record struct NetworkPath(NodeAddress Endpoint, bool IsRelayed);
 /// <summary>How to reach the node that has one address. Times are monotonic milliseconds.</summary>
 sealed class Route(NodeAddress address)
 {
-    const long Never = long.MinValue / 2;
+    public const long Never = long.MinValue / 2;
 
     public NodeAddress Address => address;
 
@@ -34,6 +34,14 @@ sealed class Route(NodeAddress address)
 
     /// <summary>Since when another node claims the address, and when it last did.</summary>
     public (long Since, long Last) Rival { get; set; } = (Never, Never);
+
+    /// <summary>The endpoint at which the peer last saw this node.</summary>
+    public NodeAddress? SeenAs { get; set; }
+
+    /// <summary>The peer's last endpoint on a NAT. It outlasts a detour through a relay.</summary>
+    public NodeAddress? Mapping { get; set; }
+
+    public HelloState Hello { get; } = new();
 
     /// <summary>Reached at its own address, with no NAT or relay in between.</summary>
     public bool IsPlain => Path == new NetworkPath(address, IsRelayed: false);

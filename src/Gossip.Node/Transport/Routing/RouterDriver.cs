@@ -1,0 +1,84 @@
+using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
+
+namespace Gossip.Node.Transport.Routing;
+
+/// <summary>Runs a transport's <see cref="Router"/>: its lock, its timer, and the keep-alives of a node behind NAT.</summary>
+sealed class RouterDriver : IRouterEffects, IAsyncDisposable
+{
+    static readonly TimeSpan MemberPoll = TimeSpan.FromSeconds(1);
+
+    readonly NetworkTransport transport;
+    readonly Timer tick;
+    readonly CancellationTokenSource stop = new();
+    Router? router;
+
+    public RouterDriver(NetworkTransport transport)
+    {
+        this.transport = transport;
+        tick = new Timer(_ =>
+        {
+            lock (Gate) Router.Tick(Environment.TickCount64);
+        });
+    }
+
+    /// <inheritdoc cref="IRouterEffects.MappingChanged"/>
+    public Action<NodeAddress>? OnMappingChanged { private get; init; }
+
+    public Lock Gate { get; } = new();
+
+    /// <summary>Use it within the <see cref="Gate"/>. It is created on first use, when the transport's owner is known.</summary>
+    public Router Router
+    {
+        get
+        {
+            router ??= new Router((uint)Random.Shared.NextInt64(), (uint)(transport.Owner?.Node.Value ?? 0), transport.Address, this);
+            router.Address = transport.Address; // the machine may have a new one
+            return router;
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await stop.CancelAsync().ConfigureAwait(false);
+        await tick.DisposeAsync().ConfigureAwait(false);
+    }
+
+    void IRouterEffects.Send(NodeAddress endpoint, ReadOnlySpan<byte> packet) => transport.Datagrams.SendRouted(endpoint, packet);
+
+    void IRouterEffects.ScheduleTick() => tick.Change(Router.TickMs, Timeout.Infinite);
+
+    void IRouterEffects.MappingChanged(NodeAddress peer) => OnMappingChanged?.Invoke(peer);
+
+    void IRouterEffects.NatDetected(NodeAddress seenAs)
+    {
+        if (transport.Owner is not { } owner) return;
+        var evidence = seenAs == transport.Address ? "another node cannot connect to this one" : $"another node sees this one as {seenAs}";
+        owner.Note(new NodeNote(NoteLevel.Information, "BehindNat", $"{transport.Address}", $"{evidence}; keeping paths open"));
+        _ = Task.Run(() => KeepAliveAsync(owner));
+    }
+
+    void IRouterEffects.AddressTaken(NodeAddress replacement)
+    {
+        transport.Owner?.Note(new NodeNote(NoteLevel.Information, "AddressTaken", $"{transport.Address}",
+            $"a node on another network has the same address, so the cluster knows this one as {replacement}"));
+        transport.Address = replacement;
+        transport.Owner?.Moved(replacement);
+    }
+
+    async Task KeepAliveAsync(TransportOwner owner)
+    {
+        try
+        {
+            while (true)
+            {
+                var members = await owner.Members(stop.Token).ConfigureAwait(false);
+                lock (Gate) Router.KeepAlive(members, Environment.TickCount64);
+                await Task.Delay(MemberPoll, stop.Token).ConfigureAwait(false);
+            }
+        }
+        catch (OperationCanceledException)
+        {
+        }
+    }
+}
