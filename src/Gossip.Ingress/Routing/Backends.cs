@@ -127,7 +127,7 @@ sealed class Backends(ClusterView view, TargetGuard guard)
             return protocol.Length > 0 ? aliased with { AppProtocol = protocol } : aliased;
         }
         var endpoints = ServiceEndpoint.Awake(name, view, ServiceEndpoint.Of(name, spec, view, GivenEndpoints.Of(name, view)));
-        var backend = OfEndpoints(wanted, port, protocol, endpoints.Where(one => hostname is null || one.Hostname == hostname));
+        var backend = OfEndpoints(wanted, spec, port, protocol, endpoints.Where(one => hostname is null || one.Hostname == hostname));
         if (!view.Sleepers.MaySleep(name)) return backend with { Service = name };
         if (backend.Servers.IsEmpty && guard.ObjectionToWaking(name, port.Number) is { } objection) return Backend.None(objection);
         return backend with
@@ -138,11 +138,11 @@ sealed class Backends(ClusterView view, TargetGuard guard)
         };
     }
 
-    Backend OfEndpoints(ServiceRef wanted, ServicePort port, string protocol, IEnumerable<ServiceEndpoint> endpoints)
+    Backend OfEndpoints(ServiceRef wanted, ServiceSpec spec, ServicePort port, string protocol, IEnumerable<ServiceEndpoint> endpoints)
     {
         var usable = ServiceEndpoint.Usable(endpoints.Where(one => one.On(port) != 0));
         if (usable.Length == 0) return Backend.None($"no pod behind the service {wanted} is ready") with { AppProtocol = protocol };
-        var servers = Destination.Of(usable, port, view);
+        var servers = Destination.Of(usable, spec, port, view);
         return new Backend(servers.RemoveAll(server => server.IsSuspect) is [_, ..] sure ? sure : servers, protocol);
     }
 

@@ -30,7 +30,7 @@ static class Balancing
     public static Affinity AffinityOf(Call call, ProxyRules rules)
     {
         if (rules is { HashBy: { } text, Cookie: null } && StableHash.Of(call.Expand(text)) is var key)
-            return new(Choose: servers => servers.MinBy(server => StableHash.Mix(key, server.Key)));
+            return new(Choose: servers => Destination.Nearest(servers).MinBy(server => StableHash.Mix(key, server.Key)));
         return KeptServer(call, rules.Cookie) is { } kept ? new(Choose: all => all.FirstOrDefault(one => one.Key == kept)) : default;
     }
 

@@ -12,8 +12,11 @@ sealed record Backend(string Host, int Port, ObjectName? Pod = null)
     /// <summary>Set for a Service that may sleep. Its pod is chosen when a connection is opened.</summary>
     public WakeTarget? Wakes { get; init; }
 
+    /// <inheritdoc cref="Destination.Distance"/>
+    public int Distance { get; init; }
+
     public Destination ToDestination() => IPAddress.TryParse(Host, out var address)
-        ? new(new IPEndPoint(address, Port)) { Pod = Pod is { } pod ? new(pod.Namespace, pod.Name) : null }
+        ? new(new IPEndPoint(address, Port)) { Pod = Pod is { } pod ? new(pod.Namespace, pod.Name) : null, Distance = Distance }
         : new(new DnsEndPoint(Host, Port));
 }
 

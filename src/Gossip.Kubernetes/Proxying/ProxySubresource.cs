@@ -90,7 +90,7 @@ static class ProxySubresource
     {
         var (backends, problem) = ServiceBackends.Of(cluster, service, port);
         return backends.Where(backend => backend.Pod is not null || backend.Wakes is not null).ToArray() is { Length: > 0 } pods
-            ? ([.. pods.Prepend(pods[Random.Shared.Next(pods.Length)]).Distinct()], null)
+            ? ([.. pods.Shuffle().OrderBy(pod => pod.Distance)], null)
             : (null, Statuses.Unavailable(problem?.Message ?? $"no endpoints available for service \"{service.Name}\": none is a pod"));
     }
 }

@@ -28,17 +28,24 @@ static class ServiceBackends
         if (SpecOf(cluster, service) is not { } spec) return ([], new("ServiceNotFound", $"service \"{service.Name}\" not found"));
         if (TcpPorts(spec).FirstOrDefault(one => one["name"].AsText() == port || $"{one["port"]}" == port) is not { } served)
             return ([], new("ServicePortError", $"service \"{service.Name}\" has no TCP port \"{port}\""));
-        if (cluster.View.Sleepers.MaySleep(service) && cluster.Find(service) is { } stored)
+        var parsed = cluster.Find(service) is { } stored ? ServiceSpec.Of(stored) : null;
+        if (cluster.View.Sleepers.MaySleep(service) && parsed is not null)
         {
-            var listed = ServiceSpec.Of(stored).Ports.FirstOrDefault(one => one.Name == served["name"].AsText());
+            var listed = parsed.Ports.FirstOrDefault(one => one.Name == served["name"].AsText());
             return ([new Backend($"{service.Name}.{service.Namespace}.svc", listed.Number) { Wakes = new(service, listed) }], null);
         }
+        var distribution = new TrafficDistribution(cluster.View);
         Backend[] found =
         [
             .. from endpoint in Endpoints(cluster, service)
                from target in TcpPorts(endpoint.Ports)
                where target["name"].AsText() == served["name"].AsText() && target["port"].AsInteger() is > 0 and <= ushort.MaxValue
-               select new Backend(endpoint.Ip, (int)target["port"].AsInteger()!, PodAt(cluster, service, endpoint.Ip, endpoint.Target)),
+               let pod = PodAt(cluster, service, endpoint.Ip, endpoint.Target)
+               let node = pod is { } name ? cluster.Pod(name)!.NodeName : ""
+               select new Backend(endpoint.Ip, (int)target["port"].AsInteger()!, pod)
+               {
+                   Distance = parsed is null ? 0 : distribution.DistanceTo(node, parsed),
+               },
         ];
         return found.Length > 0 ? (found, null) : ([], new("MissingEndpoints", $"no endpoints available for service \"{service.Name}\""));
     }

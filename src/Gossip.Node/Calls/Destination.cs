@@ -24,8 +24,20 @@ sealed record Destination(EndPoint At, NodeId? Node = null)
     /// <summary>Identifies it in cookies and hashes, alike on every node. A pod's does not give away its address.</summary>
     public ulong Key { get; init; }
 
-    public static ImmutableArray<Destination> Of(IEnumerable<ServiceEndpoint> endpoints, ServicePort port, ClusterView view)
+    /// <inheritdoc cref="TrafficDistribution.DistanceTo"/>
+    public int Distance { get; init; }
+
+    public static ImmutableArray<Destination> Nearest(ImmutableArray<Destination> destinations)
     {
+        var min = int.MaxValue;
+        foreach (var one in destinations) min = Math.Min(min, one.Distance);
+        return destinations.RemoveAll(one => one.Distance > min);
+    }
+
+    public static ImmutableArray<Destination> Of(
+        IEnumerable<ServiceEndpoint> endpoints, ServiceSpec spec, ServicePort port, ClusterView view)
+    {
+        var distribution = new TrafficDistribution(view);
         var suspects = view.Nodes.Where(node => !node.Member.IsReachable).Select(node => node.Member.Name).ToHashSet();
         return
         [
@@ -37,6 +49,7 @@ sealed record Destination(EndPoint At, NodeId? Node = null)
                    OutlivesNode = one.Pod?.Template.RuntimeClass != RuntimeNames.InProcess,
                    IsSuspect = suspects.Contains(one.NodeName),
                    Key = StableHash.Of(one.PodUid + one.Ip),
+                   Distance = distribution.DistanceTo(one.NodeName, spec),
                },
         ];
     }

@@ -49,7 +49,7 @@ sealed class DestinationPicker(int firstTurn)
     Destination NextInTurn(ImmutableArray<Destination> candidates, TimeSpan now)
     {
         var healthy = candidates.RemoveAll(one => one.IsSuspect || avoidedUntil.TryGetValue(one.At, out var until) && now < until);
-        var choice = healthy.IsEmpty ? candidates : healthy;
+        var choice = Destination.Nearest(healthy.IsEmpty ? candidates : healthy);
         return choice[(int)(turn++ % choice.Length)];
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Net.Sockets;
 using Gossip.Core.Network;
 using Gossip.Core.Primitives;
@@ -35,7 +36,7 @@ sealed record WakeTarget(ObjectName Service, ServicePort Port)
 
     /// <summary>Counts a call until the result is disposed.</summary>
     public ServiceTarget Begin(ServiceTraffic traffic, ServiceLoad load, Socket? caller = null) =>
-        new(traffic, Service, load, routes => Destination.Of(PodsIn(routes.View), Port, routes.View))
+        new(traffic, Service, load, routes => PodsIn(routes.View))
         {
             Caller = caller,
             Port = Workload is null ? Port.Number : default,
@@ -43,10 +44,12 @@ sealed record WakeTarget(ObjectName Service, ServicePort Port)
 
     static ServicePort Unchanged(int port) => new("", PortProtocol.Tcp, (ushort)port, Target: "", NodePort: 0);
 
-    ServiceEndpoint[] PodsIn(ClusterView view)
+    ImmutableArray<Destination> PodsIn(ClusterView view)
     {
         if (view.ObjectIndex.Find(Service) is not { } stored) return [];
-        var awake = ServiceEndpoint.Awake(Service, view, ServiceEndpoint.Of(Service, ServiceSpec.Of(stored), view, given: []));
-        return Array.FindAll(awake, one => one.IsServing && one.On(Port) != 0 && (Workload is null || one.Pod!.Owner == Workload));
+        var spec = ServiceSpec.Of(stored);
+        var awake = ServiceEndpoint.Awake(Service, view, ServiceEndpoint.Of(Service, spec, view, given: []));
+        var pods = Array.FindAll(awake, one => one.IsServing && one.On(Port) != 0 && (Workload is null || one.Pod!.Owner == Workload));
+        return Destination.Of(pods, spec, Port, view);
     }
 }

@@ -17,6 +17,7 @@ sealed class BalancerPlanner
     readonly NodeView? self;
     readonly ClusterRanges ranges;
     readonly SleeperIndex sleepers;
+    readonly TrafficDistribution distribution;
 
     public BalancerPlanner(ClusterView view)
     {
@@ -24,6 +25,7 @@ sealed class BalancerPlanner
         self = view.Nodes.FirstOrDefault(node => node.Member.Id == view.Self);
         ranges = RangesRecord.RangesOf(view);
         sleepers = view.Sleepers;
+        distribution = new TrafficDistribution(view);
     }
 
     /// <param name="isAtNodes">It is a LoadBalancer that got its ports.</param>
@@ -39,8 +41,8 @@ sealed class BalancerPlanner
         if (floating is not null) fronts.Add(floating);
         if (StableAddressOf(spec) is { } stable)
             yield return new Balancer(
-                $"{name.Namespace}/{name.Name}", PortProtocol.Tcp, [new Frontend(stable, 0)], Healthiest(endpoints), KeepsClients: false,
-                ShowsCaller: true)
+                $"{name.Namespace}/{name.Name}", PortProtocol.Tcp, [new Frontend(stable, 0)], Healthiest(spec, endpoints),
+                KeepsClients: false, ShowsCaller: true)
             {
                 KeepsPort = true,
                 Service = name,
@@ -92,8 +94,9 @@ sealed class BalancerPlanner
     public IEnumerable<Balancer> OnLoopback(ObjectName name, ServiceSpec spec, ServiceEndpoint[] endpoints) =>
         from port in spec.Ports
         where port.Protocol == PortProtocol.Tcp
+        let usable = Prefer(ServiceEndpoint.Usable(endpoints.Where(one => one.Pod is not null && one.On(port) != 0)), IsReachable)
         let backends =
-            from one in Prefer(ServiceEndpoint.Usable(endpoints.Where(one => one.Pod is not null && one.On(port) != 0)), IsReachable)
+            from one in distribution.Nearest(usable, spec)
             let address = Ipv4.TryParse(one.Ip)
             where address is not null
             select new Backend(address.Value, one.On(port)) { Far = IsOnThisMachine(one) ? null : new FarPod(name.Namespace, one.PodName) }
@@ -134,12 +137,12 @@ sealed class BalancerPlanner
         spec.StableAddress is { } address && ServiceBook.IsForServices(address, ranges) ? address : null;
 
     /// <summary>Docker connects to a container whatever its health. Preferring the healthy ones lets a rollout lose no request.</summary>
-    ImmutableArray<Backend> Healthiest(ServiceEndpoint[] endpoints)
+    ImmutableArray<Backend> Healthiest(ServiceSpec spec, ServiceEndpoint[] endpoints)
     {
         var best = Prefer(Prefer(Prefer(endpoints, one => one.IsServing), one => !one.IsTerminating), IsReachable);
         return
         [
-            .. from one in best
+            .. from one in distribution.Nearest(best, spec)
                let address = Ipv4.TryParse(one.Ip)
                where address is not null
                orderby address.Value
@@ -151,11 +154,8 @@ sealed class BalancerPlanner
     {
         var usable = Prefer(
             ServiceEndpoint.Usable(endpoints.Where(one => (!isLocal || IsHere(one)) && one.On(port) != 0)), IsReachable);
-        if (spec.PrefersNode) usable = Prefer(usable, IsHere);
-        if (spec.PrefersZone && self?.Labels[ZoneLabel] is { } zone)
-            usable = Prefer(usable, one => nodes.GetValueOrDefault(one.NodeName)?.Labels[ZoneLabel] == zone);
         var backends =
-            from one in usable
+            from one in distribution.Nearest(usable, spec)
             let address = Ipv4.TryParse(one.Ip)
             where address is not null
             orderby address.Value

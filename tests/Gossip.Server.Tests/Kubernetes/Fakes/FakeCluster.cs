@@ -40,6 +40,9 @@ sealed class FakeCluster
     /// <summary>Runs that were deleted go on, as within their grace.</summary>
     public bool RunsLinger { get; set; }
 
+    /// <summary>Replica n runs on node n, and not on the first.</summary>
+    public bool SpreadsReplicas { get; init; }
+
     /// <summary>Every request but looks, in order.</summary>
     public List<Request> Asked { get; } = [];
 
@@ -198,7 +201,7 @@ sealed class FakeCluster
     {
         var id = new PodId(owner.Uid, ordinal, template.Hash);
         var runtime = template.RuntimeClass;
-        var node = nodes.FirstOrDefault(one => one.Member.Card.Runtimes.Contains(runtime));
+        var node = nodes.Where(one => one.Member.Card.Runtimes.Contains(runtime)).ElementAtOrDefault(SpreadsReplicas ? ordinal : 0);
         var epoch = new Epoch(epochs.GetValueOrDefault((owner.Uid, ordinal), 1u));
         var states = template.Containers
             .Select(one => new ContainerState(one.Name, ContainerStage.Running, 2, Start, 0, "", "") { Ready = true, Started = true });

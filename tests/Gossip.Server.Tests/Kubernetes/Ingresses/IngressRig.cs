@@ -19,7 +19,7 @@ sealed class IngressRig(ServedCluster served) : IAsyncDisposable
 
     public ServedCluster Served => served;
 
-    public static async Task<IngressRig> StartAsync() => new(await ServedCluster.StartAsync());
+    public static async Task<IngressRig> StartAsync(FakeCluster? cluster = null) => new(await ServedCluster.StartAsync(cluster));
 
     /// <returns>The API's warnings.</returns>
     public async Task<string> CreateAsync(string path, string json)
@@ -50,6 +50,9 @@ sealed class IngressRig(ServedCluster served) : IAsyncDisposable
             var head = await ReadAsync(stream);
             await (respond?.Invoke(head, stream) ?? RespondAsync(stream, "200 OK", body: $"{pod}\n{head}"));
         });
+
+    /// <summary>The pod, counted from 1, refuses connections from now on. It stays ready.</summary>
+    public void Close(int pod) => pods[pod - 1].Dispose();
 
     public Task ServeRawAsync(string name, Func<Stream, Task> serve) => ListenAsync(name, 1, (_, stream) => serve(stream));
 
