@@ -48,7 +48,8 @@ sealed class ImageService : IImageService
         var origins = new BlobOrigins(Blobs, cache);
         var copier = new BlobCopier(cluster, Blobs, origins.Has, facts.Note);
         var tracker = new TrackerServer();
-        var fetcher = new BlobFetcher(cluster, copier, origins, tracker);
+        var fetcher = new BlobFetcher(cluster, copier, origins, tracker, (view, blob) =>
+            blob.Registry == ImageName.ClusterRegistry ? new ImageCatalog(view).HoldersOf(blob.Digest) : []);
 
         var content = new PushedBlobs(Blobs, records, fetcher, copier, MakeRoomAsync);
         var second = new SecondCopy(cluster, Blobs, records, content);

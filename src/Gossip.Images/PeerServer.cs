@@ -9,7 +9,7 @@ sealed class PeerServer(BlobCopier copier, TrackerServer tracker, SecondCopy sec
     /// <summary>Apart, so that nodes which wait at a tracker never keep out the transfers that they wait for.</summary>
     const int MaxTracked = 128, MaxOthers = 32;
 
-    int tracked, others;
+    int tracked, trackedInZone, others;
 
     public async Task ServeAsync(PeerChannel channel, CancellationToken cancel)
     {
@@ -19,7 +19,7 @@ sealed class PeerServer(BlobCopier copier, TrackerServer tracker, SecondCopy sec
             var isTrack = request.Verb == PeerVerb.Track;
             try
             {
-                var hasRoom = Interlocked.Increment(ref isTrack ? ref tracked : ref others) <= (isTrack ? MaxTracked : MaxOthers);
+                var hasRoom = Interlocked.Increment(ref SessionsLike(request)) <= (isTrack ? MaxTracked : MaxOthers);
                 await (hasRoom ? ServeAsync(request, channel, cancel) : channel.SendAsync(new PeerMessage(PeerVerb.Busy), cancel))
                     .ConfigureAwait(false);
             }
@@ -29,13 +29,21 @@ sealed class PeerServer(BlobCopier copier, TrackerServer tracker, SecondCopy sec
             }
             finally
             {
-                Interlocked.Decrement(ref isTrack ? ref tracked : ref others);
+                Interlocked.Decrement(ref SessionsLike(request));
             }
         }
         catch (PeerException)
         {
             // The other node went away.
         }
+    }
+
+    ref int SessionsLike(PeerMessage request)
+    {
+        if (request.Verb != PeerVerb.Track) return ref others;
+
+        // A zone's nodes wait for one of them, which may need this node as the cluster's tracker.
+        return ref request.Zone is null ? ref tracked : ref trackedInZone;
     }
 
     async Task ServeAsync(PeerMessage request, PeerChannel channel, CancellationToken cancel)
@@ -50,7 +58,7 @@ sealed class PeerServer(BlobCopier copier, TrackerServer tracker, SecondCopy sec
                 await copier.VerifyAsync(BlobRequest.Of(request).Digest).ConfigureAwait(false);
                 break;
             case PeerVerb.Track when request.Node is { Length: > 0 } node:
-                await tracker.ServeAsync(BlobRequest.Of(request), node, channel, cancel).ConfigureAwait(false);
+                await tracker.ServeAsync(BlobRequest.Of(request), node, request.Zone, channel, cancel).ConfigureAwait(false);
                 break;
             case PeerVerb.Hold:
                 await second.ServeAsync(request, channel, cancel).ConfigureAwait(false);

@@ -92,6 +92,7 @@ static class Protocol
     public const ProtocolLevel VoteCounts = ProtocolLevel.V3;
     public const ProtocolLevel VoterLeaving = ProtocolLevel.V3;
     public const ProtocolLevel WorkRecords = ProtocolLevel.V3;
+    public const ProtocolLevel ZoneTrackers = ProtocolLevel.V6;
 
     /// <summary>The level follows from the release, because older nodes pass that on and would drop a new field.</summary>
     public static ProtocolLevel LevelOf(string release) =>

@@ -29,6 +29,7 @@ sealed class BlobCopier(ClusterLink cluster, BlobStore blobs, Func<BlobRequest, 
             try
             {
                 await CopyAsync(node, blob, progress, cancel).ConfigureAwait(false);
+                note(new NodeNote(NoteLevel.Debug, "BlobCopied", blob.Digest.ToString(), $"from node {node.Member.Name}"));
                 return null;
             }
             catch (PeerException failed)

@@ -40,6 +40,9 @@ sealed record PeerMessage(PeerVerb Verb)
     /// <summary>The sender of a request; in <see cref="PeerVerb.Source"/>, the node to copy from.</summary>
     public string? Node { get; init; }
 
+    /// <summary>In <see cref="PeerVerb.Track"/>: the request is to the tracker of this zone, and not to the cluster's.</summary>
+    public string? Zone { get; init; }
+
     public string? Registry { get; init; }
     public string? Repository { get; init; }
     public string? Digest { get; init; }

@@ -12,9 +12,11 @@ sealed class TrackerServer
 
     public TrackerServer() => tracker = new BlobTracker(transfer => sources[transfer].TryWrite(transfer.Source!));
 
-    public async Task ServeAsync(BlobRequest blob, string node, PeerChannel channel, CancellationToken cancel)
+    /// <param name="zone">Null to track the blob for the whole cluster.</param>
+    public async Task ServeAsync(BlobRequest blob, string node, string? zone, PeerChannel channel, CancellationToken cancel)
     {
-        var (transfer, assigned, hasBlob) = (new BlobTransfer(blob.Key, node), Channel.CreateUnbounded<string>(), false);
+        var key = zone is null ? blob.Key : $"{blob.Key} {zone}";
+        var (transfer, assigned, hasBlob) = (new BlobTransfer(key, node), Channel.CreateUnbounded<string>(), false);
         lock (gate)
         {
             sources.Add(transfer, assigned.Writer);

@@ -54,10 +54,12 @@ sealed class ImageCatalog(ClusterView view)
     public IEnumerable<NodeView> SourcesOf(string repository, Digest blob)
     {
         const int MaxUnlisted = 16;
-        var listed = Records.Where(manifest => manifest.Content.Any(part => part.Digest == blob))
-            .SelectMany(manifest => CopiesOf(manifest).Live);
-        return listed.Concat(ImageNodes.Ranked(view.Nodes, repository).Take(MaxUnlisted));
+        return HoldersOf(blob).Concat(ImageNodes.Ranked(view.Nodes, repository).Take(MaxUnlisted));
     }
+
+    /// <summary>The live holders of the images that have the blob, each once.</summary>
+    public IEnumerable<NodeView> HoldersOf(Digest blob) => Records.Where(manifest => manifest.Content.Any(part => part.Digest == blob))
+        .SelectMany(manifest => CopiesOf(manifest).Live).DistinctBy(node => node.Member.Name);
 
     static PushedManifest? Read(ObjectView stored) => Parsed.GetValue(stored, ImageRecords.ReadManifest);
 }

@@ -27,8 +27,13 @@ sealed class PushedBlobs(
         if (blobs.SizeOf(blob.Digest) is not null) return;
         await makeRoom(blob.Size, cancel).ConfigureAwait(false);
         var request = new BlobRequest(ImageName.ClusterRegistry, blob.Digest, blob.Size);
-        if (await copier.TryCopyAsync(sender, request, null, cancel).ConfigureAwait(false) is { } error)
-            throw new PushException(PushError.Unavailable, $"cannot copy {blob.Digest}: {error}");
+        await fetcher.FetchInZoneAsync(request, FromSenderAsync, null, cancel).ConfigureAwait(false);
+
+        async Task FromSenderAsync()
+        {
+            if (await copier.TryCopyAsync(sender, request, null, cancel).ConfigureAwait(false) is { } error)
+                throw new PushException(PushError.Unavailable, $"cannot copy {blob.Digest}: {error}");
+        }
     }
 
     public async Task FromHoldersAsync(string repository, BlobRequest blob, Action<long>? progress, CancellationToken cancel)
