@@ -13,7 +13,8 @@ namespace Gossip.Simulation.Checkers;
 /// A2: the awards follow from the bids, and not from their order. Each pod goes to a node that offered to take it, within the capacity of
 /// that bid. The round's first pod goes to the best bid: the least cost to others, then the greatest score, then the emptier node, then
 /// the hash of pod, epoch and node; or to a node with fewer siblings. Without preferences, the siblings end up even. Overloaded nodes and
-/// last resorts may be passed over, and so may a node with fewer siblings for a preferred one.
+/// last resorts may be passed over, and so may a node with fewer siblings for a preferred one. A lost pod may pass over the nodes
+/// outside its zone.
 /// </summary>
 internal sealed class WinnerChecker(World world) : Checker(world, "A2")
 {
@@ -65,7 +66,9 @@ internal sealed class WinnerChecker(World world) : Checker(world, "A2")
         var lot = round.Plan.Lots[0];
         var run = lot.Request.First;
         if (Array.Find(offers, one => one.Node == winner) is not { Bid: not null } won) return;
-        foreach (var other in offers)
+        var lostZone = lot.LostZones?.GetValueOrDefault(run.Pod);
+        var staysInZone = won.Bid.Evicts is null && ZoneOf(auctioneer, winner) == lostZone;
+        foreach (var other in offers.Where(other => !staysInZone || ZoneOf(auctioneer, other.Node) == lostZone))
             if (Beats(run, other, won, Fullness) && !MayBePassedOver(round, other.Node, other.Bid, won: 0)
                 && (won.Bid.Evicts is not null || CrowdingOf(other.Node) <= CrowdingOf(winner) && !YieldsToPreference(other)))
                 Violated(auctioneer, $"awards {run} to {NameOf(winner)}, and {NameOf(other.Node)} bid more");
@@ -81,17 +84,21 @@ internal sealed class WinnerChecker(World world) : Checker(world, "A2")
             return auctioneer.Machine.Typical.HaveDevices ? 0 : taken.SharesOf(size).Mean;
         }
 
-        Crowding CrowdingOf(NodeId node) =>
-            lot.Siblings?.CrowdingOf(run.Pod, node, Siblings.ZoneOf(auctioneer.Machine!.Slots.SettingsOf(node).Labels), 0) ?? default;
+        Crowding CrowdingOf(NodeId node) => lot.Siblings?.CrowdingOf(run.Pod, node, ZoneOf(auctioneer, node), 0) ?? default;
     }
+
+    static string ZoneOf(SimNode auctioneer, NodeId node) => Siblings.ZoneOf(auctioneer.Machine!.Slots.SettingsOf(node).Labels);
 
     void CheckEven(SimNode auctioneer, Round round, (NodeId Node, LotBid Bid)[] offers, Slot slot)
     {
         if (round.Plan.Lots[0].Siblings is not { } siblings || !slot.Template.HostPorts.IsDefaultOrEmpty) return;
         int Won(NodeId node) => round.Awards.TryGetValue(node, out var award) ? award.Pods.Length : 0;
-        var most = round.Awards.Keys.Max(node => siblings.On(node) + Won(node));
+        bool StaysInZone(NodeId winner) => round.Awards[winner].Pods
+            .Any(pod => round.Plan.Lots[0].LostZones?.GetValueOrDefault(pod.Run.Pod) == ZoneOf(auctioneer, winner));
         foreach (var (node, bid) in offers)
         {
+            var rivals = round.Awards.Keys.Where(winner => !StaysInZone(winner) || ZoneOf(auctioneer, winner) == ZoneOf(auctioneer, node));
+            var most = rivals.Select(winner => siblings.On(winner) + Won(winner)).DefaultIfEmpty().Max();
             var left = Enumerable.Range(0, Won(node)).Aggregate(round.Bids[node].Free, (free, _) => free - slot.Template.Requests);
             if (bid is { Evicts: null, Except.IsEmpty: true } && siblings.On(node) + Won(node) + 1 < most
                 && ResourceFilter.Fits(slot.Template, left) && !MayBePassedOver(round, node, bid, Won(node)))

@@ -55,6 +55,6 @@ sealed record Invitation(ImmutableArray<NodeId> Nodes, ImmutableArray<NodeRefusa
     /// <summary>Those of them that meet a preference of the pod which other nodes miss. The round waits for their bids.</summary>
     public ImmutableArray<NodeId> Preferred { get; init; } = [];
 
-    /// <summary>Those of them that are the <see cref="LotPod.PreferredHost"/> of some pod. The round waits for each.</summary>
+    /// <summary>Those of them that are the preferred host of some pod, or in its lost zone. The round waits for each.</summary>
     public ImmutableArray<NodeId> PreferredHosts { get; init; } = [];
 }

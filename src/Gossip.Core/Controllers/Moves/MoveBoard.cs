@@ -60,12 +60,14 @@ sealed class MoveBoard(
         var zone = Siblings.ZoneOf(own.Labels);
         zones[zone] = zones.GetValueOrDefault(zone) - 1;
         holder = holder with { InZone = zones[zone] };
+        var staysInZone = cause == MoveCause.Spread && StandsInForLostNode(pod, zone);
         List<Site> better = [];
         foreach (var member in members.Live)
         {
             if (member.Id == from || !pod.Slot.MayGoTo(member.Id) || excluded?.Contains(member.Id) == true) continue;
             if (member.State != MemberState.Alive || cause != MoveCause.Drain && HasJustCome(member)) continue;
             var facts = FactsOf(member.Id, pod.Slot) with { OfWorkload = pod.Replicas.On(member.Id), PodUse = pod.Use };
+            if (staysInZone && Siblings.ZoneOf(facts.Labels) != zone) continue;
 
             // Pods that have just arrived will soon use more, and its bid will count that.
             facts = facts with { Load = facts.Load with { Used = facts.Load.Used + EstimatedOn(member.Id) } };
@@ -115,6 +117,17 @@ sealed class MoveBoard(
         Moves.Clear();
         planned.Clear();
         nodes.Clear();
+    }
+
+    /// <summary>The auction keeps a lost node's pods in its zone. The default spread must not undo that while the node is down.</summary>
+    bool StandsInForLostNode(HeldPod pod, string zone)
+    {
+        var isReplacement = pod.Run.Epoch > Epoch.First && pod.Slot.Instance is null;
+        if (!isReplacement || zone.Length == 0 || Kind != PlanKind.Automatic || pod.Slot.Template.SpreadsFirst) return false;
+        foreach (var member in members.All)
+            if (member.State is MemberState.Dead or MemberState.Away && Siblings.ZoneOf(slots.SettingsOf(member.Id).Labels) == zone)
+                return true;
+        return false;
     }
 
     /// <summary>What gossip shows of it may be from before it went.</summary>

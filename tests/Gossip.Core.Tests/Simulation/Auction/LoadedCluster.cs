@@ -21,11 +21,12 @@ sealed class LoadedCluster
 
     readonly Dictionary<string, Load> uses = [];
 
-    public LoadedCluster(int[] cores, string policy = "none", ulong seed = 1)
+    /// <param name="zones">A letter for each node.</param>
+    public LoadedCluster(int[] cores, string policy = "none", ulong seed = 1, string? zones = null)
     {
         NodeCard Card(int index) => Manifests.Node(index, 1) with
         {
-            Labels = Labels.Empty,
+            Labels = zones is null ? Labels.Empty : Labels.Of((EvenSpreadChecker.ZoneLabel, $"{zones[index]}")),
             Allocatable = new Resources(new MilliCpu(1000 * cores[index]), new Bytes(GiB * cores[index]), default, 110, []),
         };
         World = new World(cores.Length, seed, NodeTimings.Lan, Card, () => "", WorldFaults.None);

@@ -14,7 +14,8 @@ sealed record BiddingNode(NodeId Id, NodeFacts Facts, bool TakesOnePod = false);
 readonly record struct LotOffer(BiddingNode Node, LotBid Bid, Departures? Evictable = null);
 
 /// <param name="PreferredHost">It wins whatever the default spread says, if it suits the pod as well as any other.</param>
-readonly record struct LotPod(PodRun Run, Surroundings Around = default, NodeId PreferredHost = default);
+/// <param name="LostZone">The zone of the node that it was lost with. Its nodes win in the same way. Null for none.</param>
+readonly record struct LotPod(PodRun Run, Surroundings Around = default, NodeId PreferredHost = default, string? LostZone = null);
 
 /// <summary>How many more pods a gang needs at once. Its lots share one instance, and follow each other.</summary>
 sealed class GangNeed(int pods)

@@ -51,6 +51,9 @@ sealed class OfferRanking(LotBids lot, RoundLedger ledger, SchedulingRules rules
     /// <inheritdoc cref="SpreadReason"/>
     const string PreferredHostReason = "chosen because a request waits there";
 
+    /// <inheritdoc cref="SpreadReason"/>
+    const string LostZoneReason = "chosen to stay in the zone of the pod's lost node";
+
     /// <summary>The default spread passes over an overloaded node only for one that uses so many thousandths less.</summary>
     public const int OverloadMargin = 250;
 
@@ -65,6 +68,7 @@ sealed class OfferRanking(LotBids lot, RoundLedger ledger, SchedulingRules rules
     readonly bool isHard = lot.Pods[0].Around.Rules is { IsHard: true };
     readonly bool isSoft = lot.Pods[0].Around.Rules is { IsSoft: true };
     readonly bool evensLoad = lot.Offers is [var any, ..] && rules.EvensLoad(any.Node.Facts.Typical);
+    readonly bool hasLostZones = lot.Pods.Any(pod => pod.LostZone is not null);
 
     /// <summary>Instances without requests have no weight, so the least loaded host would get them all.</summary>
     readonly bool isByCount =
@@ -104,10 +108,30 @@ sealed class OfferRanking(LotBids lot, RoundLedger ledger, SchedulingRules rules
 
     RankedOffer? ChooseAmong(RankedOffer[] candidates, in LotPod pod, bool mayEvict)
     {
+        if (pod.LostZone is not null) return BestInLostZone(candidates, pod, mayEvict);
         if (pod.PreferredHost == NodeId.None || OfferOf(pod.PreferredHost) is not { } preferred) return BestOf(candidates, pod, mayEvict);
         var best = BestOf(candidates.Contains(preferred) ? candidates : [.. candidates, preferred], pod, mayEvict);
         return best is not null && MayReplace(preferred, best) ? preferred : best;
     }
+
+    /// <summary>The zone outranks the default spread and load, but nothing that the manifest or the host app prefers.</summary>
+    RankedOffer? BestInLostZone(RankedOffer[] candidates, LotPod pod, bool mayEvict)
+    {
+        var best = BestOf(candidates, pod, mayEvict);
+        if (best is not { Bid.Evicts: null } || best.Node.Zone == pod.LostZone) return best;
+        var near = Array.FindAll(candidates, offer => offer.Node.Zone == pod.LostZone && SuitsAsWell(offer, best)
+            && offer.Constrained <= best.Constrained && !IsOverloadedBeside(offer, best));
+        var wasInDoubt = isOverloadInDoubt;
+        var chosen = BestOf(near, pod, mayEvict) ?? best;
+
+        // The shortlist and the explanation need all that were compared.
+        offers = candidates;
+        isOverloadInDoubt |= wasInDoubt;
+        return chosen;
+    }
+
+    static bool IsOverloadedBeside(RankedOffer offer, RankedOffer other) =>
+        other.Use is { } use && offer.Use?.IsOverloadedBeside(use, OverloadMargin) == true;
 
     RankedOffer? OfferOf(NodeId node) => Array.Find(all, offer => offer.Node.Bidder.Id == node);
 
@@ -115,8 +139,7 @@ sealed class OfferRanking(LotBids lot, RoundLedger ledger, SchedulingRules rules
     bool MayReplace(RankedOffer preferred, RankedOffer best)
     {
         if (!SuitsAsWell(preferred, best)) return false;
-        var isOverloaded = best.Use is { } use && preferred.Use?.IsOverloadedBeside(use, OverloadMargin) == true;
-        return rules.PacksPods ? preferred.Score >= best.Score : !isOverloaded;
+        return rules.PacksPods ? preferred.Score >= best.Score : !IsOverloadedBeside(preferred, best);
     }
 
     RankedOffer? BestOf(RankedOffer[] candidates, in LotPod pod, bool mayEvict)
@@ -142,8 +165,10 @@ sealed class OfferRanking(LotBids lot, RoundLedger ledger, SchedulingRules rules
         if (!evensLoad || lot.Pods.Length > MaxPodsWithLead || lot.Gang is not null || siblings is { AreOrdered: true }) return null;
         if (winner.Node.Bidder.Id == pod.PreferredHost) return null;
         int? next = null;
+        var isInLostZone = winner.Node.Zone == pod.LostZone;
         foreach (var offer in offers)
             if (offer != winner && SuitsAsWell(offer, winner) && !(next <= offer.Fullness)
+                && (!isInLostZone || offer.Node.Zone == pod.LostZone)
                 && CrowdingOf(offer, pod) <= CrowdingOf(winner, pod)) next = offer.Fullness;
         return next is null ? null : Math.Max(0, next.Value - winner.Fullness);
     }
@@ -167,7 +192,9 @@ sealed class OfferRanking(LotBids lot, RoundLedger ledger, SchedulingRules rules
         var bids = eligible.Select(offer =>
         {
             var wonBySpread = offer == winner && Array.Exists(eligible, other => CompareBids(seed, other, offer) > 0);
-            var reason = offer.Node.Bidder.Id == pod.PreferredHost ? PreferredHostReason : SpreadReason;
+            var reason = offer.Node.Bidder.Id == pod.PreferredHost ? PreferredHostReason
+                : offer.Node.Zone == pod.LostZone ? LostZoneReason
+                : SpreadReason;
             var says = !wonBySpread ? offer.Bid.Says : offer.Bid.Says.Length == 0 ? reason : $"{offer.Bid.Says}, {reason}";
             return new RoundAnswer(offer.Node.Bidder.Id, offer.Score, says) { Parts = offer.Bid.Parts, Evicts = offer.Bid.Evicts };
         });
@@ -198,7 +225,7 @@ sealed class OfferRanking(LotBids lot, RoundLedger ledger, SchedulingRules rules
         offer.Version = version;
         offer.HasRoom = Filtering.PassesCapacity(template, facts);
         if (!offer.HasRoom) return;
-        if (siblings is not null || evensLoad) offer.Preference = rules.Preference(template, facts);
+        if (siblings is not null || evensLoad || hasLostZones) offer.Preference = rules.Preference(template, facts);
         if (evensLoad)
         {
             offer.Fullness = facts.WeightWith(template).Mean;

@@ -131,7 +131,7 @@ sealed class RoundCloser(
         var offers = round.BidsFor(lot.Index)
             .Where(one => IsValid(one.Bid) && nodes.ContainsKey(one.Node) && !planned.Consulted.Contains(one.Node))
             .Select(one => new LotOffer(nodes[one.Node], one.Bid, one.Bid.Evicts is null ? null : hearsay.Evictable(lot.Sample, one.Node)));
-        var pods = lot.Pods.Select(ToLotPod);
+        var pods = lot.Pods.Select(pod => ToLotPod(pod, planned));
         return new LotBids(lot.Sample.Template, slots.PriorityOf(lot.Sample), [.. pods], [.. offers])
         {
             Siblings = planned.Siblings,
@@ -144,10 +144,10 @@ sealed class RoundCloser(
         };
     }
 
-    LotPod ToLotPod(OpenPod pod)
+    LotPod ToLotPod(OpenPod pod, PlannedLot lot)
     {
         var slot = slots.Find(pod.Run.Pod)!;
-        return new LotPod(pod.Run, placed.Around(slot), pod.PreferredHostIn(slot));
+        return new LotPod(pod.Run, placed.Around(slot), pod.PreferredHostIn(slot), lot.LostZones?.GetValueOrDefault(pod.Run.Pod));
     }
 
     /// <summary>No honest score is higher, unless its node has heard of pods with devices before this one.</summary>

@@ -17,6 +17,9 @@ sealed record PlannedLot(RequestedLot Request, Invitation Invitation, ulong Poin
     /// <summary>Where the workload's other replicas are; null if it is not spread by default.</summary>
     public Siblings? Siblings { get; init; }
 
+    /// <summary>The <see cref="LotPod.LostZone"/> of each pod that has one; null if none has.</summary>
+    public Dictionary<PodId, string>? LostZones { get; init; }
+
     /// <summary>An earlier round found no node for it.</summary>
     public bool IsRetry { get; init; }
 

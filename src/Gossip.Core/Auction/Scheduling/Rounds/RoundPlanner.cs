@@ -77,6 +77,8 @@ sealed class RoundPlanner(
                 [.. invitation.Nodes.Union([last.Id])], invitation.PassedOver.RemoveAll(other => other.Node == last.Id), true, true);
         }
         if (slot.Instance is not null && invitation.LooksFeasible) invitation = WithPreferredHosts(invitation, pods, now);
+        var lostZones = invitation.LooksFeasible && search.Home is null ? LostZonesOf(pods) : null;
+        if (lostZones is not null) invitation = WithNodesOf(lostZones, invitation, search);
         foreach (var node in invitation.LooksFeasible ? invitation.Nodes.Take(pods.Count) : [])
             planned[node] = planned.GetValueOrDefault(node) + search.Weight;
 
@@ -89,6 +91,7 @@ sealed class RoundPlanner(
         {
             Consulted = consulted.Any() ? [.. consulted.Except(invitation.Nodes)] : [],
             Siblings = siblings,
+            LostZones = lostZones,
             IsRetry = lot.IsRetry,
             HasHome = slot.Home is not null,
         };
@@ -107,6 +110,40 @@ sealed class RoundPlanner(
         bool MayBid(NodeId node) =>
             members.Find(node) is { State: MemberState.Alive, Capacity.Unready: "" } && distrust.WhyNot(node, now) is null;
     }
+
+    /// <inheritdoc cref="PlannedLot.LostZones"/>
+    Dictionary<PodId, string>? LostZonesOf(List<OpenPod> pods)
+    {
+        Dictionary<PodId, string>? zones = null;
+        foreach (var pod in pods)
+        {
+            // An instance goes where it is called or where there is capacity. A lost host's thousands would swamp its neighbour.
+            if (slots.Find(pod.Run.Pod) is not { Instance: null, Facts.LastNode: var last }) continue;
+            var isLost = members.Find(last) is { State: not MemberState.Alive } or { IsShuttingDown: true };
+            if (isLost && ZoneOf(last) is { Length: > 0 } zone) (zones ??= [])[pod.Run.Pod] = zone;
+        }
+        return zones;
+    }
+
+    /// <summary>The best nodes of the whole cluster may include none of a zone, so each zone gets a search of its own.</summary>
+    Invitation WithNodesOf(Dictionary<PodId, string> lostZones, Invitation invitation, Search search)
+    {
+        List<NodeId> near = [];
+        foreach (var zone in lostZones.Values.Distinct().Order(StringComparer.Ordinal))
+        {
+            string? WhyNotNear(NodeId node) => ZoneOf(node) == zone ? WhySuspect(node) : "is in another zone";
+            var inZone = candidates.Choose(search with { WhyNot = Both(WhyNotNear, search.WhyNot) });
+            if (inZone.LooksFeasible) near.AddRange(inZone.Nodes);
+        }
+        return invitation with
+        {
+            Nodes = [.. near.Union(invitation.Nodes)],
+            PassedOver = invitation.PassedOver.RemoveAll(other => near.Contains(other.Node)),
+            PreferredHosts = [.. near],
+        };
+    }
+
+    string ZoneOf(NodeId node) => Siblings.ZoneOf(slots.SettingsOf(node).Labels);
 
     /// <summary>
     /// Others are evicted only where the pod fits nowhere: after a failed round, if no node looks feasible. Nodes that do may still reject
