@@ -43,7 +43,7 @@ sealed class DataPath : IDisposable
 
     public long? Writer => writer is { IsRunning: true } ? QemuArguments.SessionsOf(writer).FirstOrDefault() : null;
     public long SecondWriter => writer is { IsRunning: true } ? QemuArguments.SessionsOf(writer).ElementAtOrDefault(1) : CopyState.None;
-    public ReplicaEndpoint? Endpoint => replica is { IsRunning: true } ? QemuArguments.EndpointOf(replica, replicaKey) : null;
+    public ReplicaEndpoint? Endpoint => replica is { IsRunning: true } daemon ? QemuArguments.EndpointOf(daemon, replicaKey) : null;
     public bool HasClient => replica?.Sockets().Length > Listeners;
 
     public MountState State => front is null && writer is null && !Mount.Exists ? MountState.Unmounted
@@ -138,14 +138,27 @@ sealed class DataPath : IDisposable
         await Ports.WaitAsync();
         try
         {
-            // At random, because a Service may forward a port that looks free. The next session then gets another.
-            var port = Enumerable.Range(FirstPort, LastPort - FirstPort + 1).Shuffle()
-                .FirstOrDefault(port => IsFree(new IPEndPoint(address, port)));
-            if (port == 0) throw new VolumeException($"none of the ports {FirstPort} to {LastPort} is free at {address}");
-            var arguments = QemuArguments.OfReplica(session, new IPEndPoint(address, port));
+            var free = TryListen(address)
+                ?? throw new VolumeException($"none of the ports {FirstPort} to {LastPort} is free at {address}");
+            var arguments = QemuArguments.OfReplica(session, (IPEndPoint)free.LocalEndPoint!);
+            free.Dispose();
             (replica, var hasTrap) = await ErrorTrap.StartAsync(trap => StartAsync([.. trap, .. arguments]));
             DaemonTuning.ProbeClients(replica);
             return hasTrap;
+        }
+        finally
+        {
+            Ports.Release();
+        }
+    }
+
+    /// <summary>Listens at a port of the range that no daemon is about to take. Null if there is none, or no such address.</summary>
+    public static async Task<Socket?> TryListenAsync(IPAddress address)
+    {
+        await Ports.WaitAsync();
+        try
+        {
+            return TryListen(address);
         }
         finally
         {
@@ -216,17 +229,23 @@ sealed class DataPath : IDisposable
         link.CreateAsSymbolicLink(image);
     }
 
-    static bool IsFree(IPEndPoint endPoint)
+    static Socket? TryListen(IPAddress address)
     {
-        try
+        // At random, because a Service may forward a port that looks free. The next session then gets another.
+        foreach (var port in Enumerable.Range(FirstPort, LastPort - FirstPort + 1).Shuffle())
         {
-            using var socket = new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-            socket.Bind(endPoint);
-            return true;
+            var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+            try
+            {
+                socket.Bind(new IPEndPoint(address, port));
+                socket.Listen();
+                return socket;
+            }
+            catch (SocketException)
+            {
+                socket.Dispose();
+            }
         }
-        catch (SocketException)
-        {
-            return false;
-        }
+        return null;
     }
 }

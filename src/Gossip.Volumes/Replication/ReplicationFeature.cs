@@ -1,10 +1,13 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using System.Net;
 using System.Text.Json.Nodes;
+using Gossip.Core.Network;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables.Claims;
 using Gossip.Core.Volumes;
+using Gossip.Node.Transport;
 using Gossip.Volumes.Peers;
 using Gossip.Volumes.Storage;
 
@@ -76,6 +79,8 @@ sealed class ReplicationFeature(VolumeContext context) : IVolumeFeature
         {
             var call = ReplicaWire.ReadRequest(operation, request)
                 ?? throw new VolumeException($"{operation} is not supported: upgrade this node");
+            if ((bool?)request[PathProbe.Requested] == true && !driver.IsServing(call.Session))
+                call = call with { ListenAt = await ProbeAsync(channel, cancel) };
             var response = await AskAsync<ReplicaResponse>(call, cancel);
             var json = operation == Promote ? new JsonObject { ["node"] = context.Cluster.Node } : ReplicaWire.Write(response);
             await channel.WriteAsync(json, cancel);
@@ -150,6 +155,16 @@ sealed class ReplicationFeature(VolumeContext context) : IVolumeFeature
         await entry.Value.Task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await entry.Value.Driver.DisposeAsync();
         entry.Value.End.Dispose();
+    }
+
+    /// <inheritdoc cref="ReplicaRequest.ListenAt"/>
+    async Task<NodeAddress?> ProbeAsync(VolumeChannel owner, CancellationToken cancel)
+    {
+        var view = await context.Cluster.LookAsync(cancel);
+        if (new NetworkPlanner().Plan(view).Home is not { } home) return null;
+        var own = view.Nodes.First(node => node.Member.Id == view.Self).Member.Address.ToIPAddress();
+        var chosen = await PathProbe.OfferAsync(own, IPAddress.Parse(home.ToString()), owner, cancel);
+        return chosen is null ? null : Addresses.ToNodeAddress(chosen, 0);
     }
 
     async Task MoveAsync(MoveVolume move, VolumeChannel channel, CancellationToken cancel)

@@ -54,7 +54,15 @@ sealed class SessionTasks(VolumeContext context, Uid claim, DataPath path, strin
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         limit.CancelAfter(call.Timeout);
         var operation = ReplicaWire.NameOf(call.Request.Operation);
-        var json = await context.Peers.CallAsync(call.Node, operation, ReplicaWire.Write(call.Request), limit.Token);
+        var request = ReplicaWire.Write(call.Request);
+        if (call.Request.Operation is ReplicaOperation.Serve or ReplicaOperation.Resume) request[PathProbe.Requested] = true;
+        await using var channel = await context.Peers.OpenAsync(call.Node, operation, request, limit.Token);
+        var json = await channel.ReadAsync(limit.Token);
+        if (json.ContainsKey(PathProbe.Offers))
+        {
+            await PathProbe.ChooseAsync(json, channel, limit.Token);
+            json = await channel.ReadAsync(limit.Token);
+        }
         var response = ReplicaWire.ReadResponse(json, call.Session);
         if (response.Endpoint is { } endpoint && call.Request.Operation == ReplicaOperation.Serve) await ProbeAsync(endpoint, cancel);
         return response;

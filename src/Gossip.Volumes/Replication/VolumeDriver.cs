@@ -31,6 +31,8 @@ sealed class VolumeDriver : IAsyncDisposable
 
     public string Image => copy.Image;
 
+    public bool IsServing(long session) => path.Endpoint?.Session == session;
+
     public async Task RunAsync(CancellationToken stop)
     {
         var error = await TryAsync(Adopt, stop);

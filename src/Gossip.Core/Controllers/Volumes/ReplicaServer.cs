@@ -76,7 +76,7 @@ sealed class ReplicaServer(IMemberList members, VolumeRegister register)
             response = Reject("it is not this volume's replica any more");
         else
         {
-            yield return new(new StartReplica(request.Session, Self.Address, request.Size));
+            yield return new(new StartReplica(request.Session, request.ListenAt ?? Self.Address, request.Size));
             response = Served(request);
         }
     }
@@ -87,7 +87,7 @@ sealed class ReplicaServer(IMemberList members, VolumeRegister register)
         {
             yield return ReadRecord;
             if (VolumeRules.MayServeAsItIs(Self.Name, register.Record, copy, request.Session))
-                yield return new(new StartReplica(request.Session, Self.Address, Size: null));
+                yield return new(new StartReplica(request.Session, request.ListenAt ?? Self.Address, Size: null));
         }
 
         // A write of the last writer could otherwise land after a later one of the next.

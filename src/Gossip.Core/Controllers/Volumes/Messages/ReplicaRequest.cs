@@ -29,6 +29,9 @@ sealed record ReplicaRequest(Uid Claim, ReplicaOperation Operation, long Session
 
     /// <summary>For <see cref="ReplicaOperation.Confirm"/>.</summary>
     public long Version { get; init; }
+
+    /// <summary>Where the owner can reach a new daemon; null for the node's own address. It is not on the wire.</summary>
+    public NodeAddress? ListenAt { get; init; }
 }
 
 /// <param name="IsServing">The daemon of the request's session runs.</param>
