@@ -133,7 +133,8 @@ sealed class KeyRotation(string file, Action<string> tell)
         }
         catch (Exception away) when (away is HttpRequestException or TaskCanceledException && !cancel.IsCancellationRequested)
         {
-            throw new CliFailure($"cannot reach {name} at {url}: {away.Message}. When it is back, run this again to resume");
+            throw new CliFailure($"cannot reach {name} at {url}: {away.Message}. When it is back, run this again to resume. "
+                + "If it is behind NAT, run this on a machine that reaches every node's API, such as one in its network");
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
 using Gossip.Core.Network;
 using Gossip.Core.Ports;
@@ -28,6 +29,7 @@ sealed class TargetGuard
     readonly ConcurrentDictionary<(IPAddress, int), bool> callers = [];
     readonly Lazy<ILookup<string, (Party Pod, string Machine)>> pods;
     readonly Lazy<ILookup<int, string>> machinesByPort;
+    readonly Lazy<ILookup<string, string?>> podSideAddresses;
     readonly Lazy<NetworkPlan> plan;
     readonly Lazy<Ipv4[]> sources, floating;
 
@@ -43,6 +45,7 @@ sealed class TargetGuard
         floating = new(() => [.. FloatingPool.Of(view)]);
         machinesByPort = new(() => Nodes.SelectMany(PortsOf, (node, port) => (node.Address.Host, Port: port))
             .ToLookup(one => one.Port, one => one.Host));
+        podSideAddresses = new(PodSideAddresses);
         plan = new(() =>
         {
             lock (planner) return planner.Plan(view);
@@ -80,8 +83,14 @@ sealed class TargetGuard
 
     /// <summary>Any machine may have a floating address next.</summary>
     bool IsAddressOf(string machine, IPAddress address) => machine == address.ToString()
+        || podSideAddresses.Value[machine].Contains(address.ToString())
         || Ipv4.TryParse(address.ToString()) is { } v4 && floating.Value.Contains(v4)
         || machine == here && MachineFacts.CanSendFrom(address);
+
+    /// <summary>By machine. Each also has the first address of its nodes' pod ranges, at which others reach it behind NAT.</summary>
+    ILookup<string, string?> PodSideAddresses() => Nodes.ToLookup(
+        card => card.Address.Host,
+        card => RangeBook.Read(view.ObjectIndex.Find(RangeBook.NameOf(card.Name))?[PodRangeKind.RangeField] ?? default)?.First.ToString());
 
     /// <summary>Follows the address as the kernel and the proxies of host ports would: every pod that it may lead to must agree.</summary>
     bool IsAdmitted(IPEndPoint at)

@@ -1,7 +1,9 @@
 using System.Net;
+using Gossip.Core.Kinds;
 using Gossip.Core.Network;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Core.Requests;
 using Gossip.Ingress.Routing;
 
 namespace Gossip.Kubernetes.Tests.Ingresses;
@@ -62,6 +64,18 @@ public sealed class TargetTests : IAsyncLifetime
         Assert.Equal(isAllowed, guard.Objection(new IPEndPoint(IPAddress.Loopback, port)) is null);
         Assert.Equal(legacy != LegacyBehaviors.None, guard.Objection(IPEndPoint.Parse("10.96.0.1:443")) is null);
         Assert.Null(guard.Objection(new IPEndPoint(IPAddress.Parse("203.0.113.5"), port)));
+    }
+
+    [Fact]
+    public async Task A_nodes_ports_are_no_backend_at_its_address_in_the_pod_network_either()
+    {
+        var range = new ObjectField(PodRangeKind.RangeField, "\"10.244.7.0/24\""u8.ToArray());
+        await rig.Served.Cluster.AskAsync(new CreateObject(RangeBook.NameOf("n1"), "v1", [range]), default);
+
+        var guard = new TargetGuard(rig.Served.Cluster.View(), null, new NetworkPlanner());
+
+        Assert.NotNull(guard.Objection(IPEndPoint.Parse("10.244.7.0:7000")));
+        Assert.Null(guard.Objection(IPEndPoint.Parse("10.244.7.0:3000")));
     }
 
     [Theory, InlineData(LegacyBehaviors.None, null), InlineData(LegacyBehaviors.UncheckedTargets, "mine")]
