@@ -22,20 +22,25 @@ static class PathProbe
     /// <summary>Several full-size packets, which a path with a broken MTU drops.</summary>
     const int PayloadBytes = 8192;
 
+    const string NeedsPodNetwork = "A node behind NAT needs the pod network: test it with 'gossip net check'";
+
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(4);
 
     /// <summary>How much slower the first address may be. It covers one lost SYN, which is sent again after 1 s.</summary>
     static readonly TimeSpan HeadStart = TimeSpan.FromSeconds(1.5);
 
     /// <summary>The replica's side.</summary>
-    /// <returns>The address that the owner has chosen. Null, without a probe, if the machine has no address in the pod network.</returns>
-    public static async Task<IPAddress?> OfferAsync(IPAddress own, IPAddress pods, VolumeChannel owner, CancellationToken cancel)
+    /// <param name="pods">Null if the node has no pod range.</param>
+    /// <returns>The address that the owner has chosen.</returns>
+    public static async Task<IPAddress> OfferAsync(IPAddress own, IPAddress? pods, VolumeChannel owner, CancellationToken cancel)
     {
-        using var overPods = await DataPath.TryListenAsync(pods);
-        if (overPods is null) return null;
         using var direct = await DataPath.TryListenAsync(own);
+        using var overPods = pods is null ? null : await DataPath.TryListenAsync(pods);
+        Socket[] listeners = [.. ((Socket?[])[direct, overPods]).OfType<Socket>()];
+        if (listeners.Length == 0)
+            throw new VolumeException($"it cannot listen at {own} on any of the ports {DataPath.FirstPort} to {DataPath.LastPort}. "
+                + $"Free one, if the machine has that address. {NeedsPodNetwork}");
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        Socket[] listeners = direct is null ? [overPods] : [direct, overPods];
         var token = RandomNumberGenerator.GetBytes(TokenBytes);
         var accepting = Task.WhenAll(listeners.Select(listener => AcceptAsync(listener, token, end.Token)));
         try
@@ -72,7 +77,7 @@ static class PathProbe
         cancel.ThrowIfCancellationRequested();
         if (chosen < 0)
             throw new VolumeException($"cannot connect to {string.Join(" or ", offers.AsEnumerable())}: allow the TCP ports "
-                + $"{DataPath.FirstPort} to {DataPath.LastPort}. For a node behind NAT, test the pod network with 'gossip net check'");
+                + $"{DataPath.FirstPort} to {DataPath.LastPort}. {NeedsPodNetwork}");
         await replica.WriteAsync(new() { ["chosen"] = $"{offers[chosen]}" }, cancel);
     }
 

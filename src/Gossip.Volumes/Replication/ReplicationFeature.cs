@@ -158,13 +158,12 @@ sealed class ReplicationFeature(VolumeContext context) : IVolumeFeature
     }
 
     /// <inheritdoc cref="ReplicaRequest.ListenAt"/>
-    async Task<NodeAddress?> ProbeAsync(VolumeChannel owner, CancellationToken cancel)
+    async Task<NodeAddress> ProbeAsync(VolumeChannel owner, CancellationToken cancel)
     {
         var view = await context.Cluster.LookAsync(cancel);
-        if (new NetworkPlanner().Plan(view).Home is not { } home) return null;
         var own = view.Nodes.First(node => node.Member.Id == view.Self).Member.Address.ToIPAddress();
-        var chosen = await PathProbe.OfferAsync(own, IPAddress.Parse(home.ToString()), owner, cancel);
-        return chosen is null ? null : Addresses.ToNodeAddress(chosen, 0);
+        var pods = new NetworkPlanner().Plan(view).Home is { } home ? IPAddress.Parse(home.ToString()) : null;
+        return Addresses.ToNodeAddress(await PathProbe.OfferAsync(own, pods, owner, cancel), 0);
     }
 
     async Task MoveAsync(MoveVolume move, VolumeChannel channel, CancellationToken cancel)

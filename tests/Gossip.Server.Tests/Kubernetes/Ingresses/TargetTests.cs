@@ -69,13 +69,13 @@ public sealed class TargetTests : IAsyncLifetime
     [Fact]
     public async Task A_nodes_ports_are_no_backend_at_its_address_in_the_pod_network_either()
     {
-        var range = new ObjectField(PodRangeKind.RangeField, "\"10.244.7.0/24\""u8.ToArray());
+        var range = new ObjectField(PodRangeKind.RangeField, "\"10.244.6.0/23\""u8.ToArray());
         await rig.Served.Cluster.AskAsync(new CreateObject(RangeBook.NameOf("n1"), "v1", [range]), default);
 
         var guard = new TargetGuard(rig.Served.Cluster.View(), null, new NetworkPlanner());
 
-        Assert.NotNull(guard.Objection(IPEndPoint.Parse("10.244.7.0:7000")));
-        Assert.Null(guard.Objection(IPEndPoint.Parse("10.244.7.0:3000")));
+        Assert.NotNull(guard.Objection(IPEndPoint.Parse("10.244.6.0:7000")));
+        Assert.Null(guard.Objection(IPEndPoint.Parse("10.244.6.0:3000")));
     }
 
     [Theory, InlineData(LegacyBehaviors.None, null), InlineData(LegacyBehaviors.UncheckedTargets, "mine")]

@@ -11,6 +11,8 @@ namespace Gossip.Volumes.Tests.Replication;
 public sealed class PathProbeTests : IDisposable
 {
     static readonly IPAddress Own = IPAddress.Parse("127.3.0.1"), Pods = IPAddress.Parse("127.3.0.2");
+
+    /// <summary>For documentation (RFC 5737). It is only ever bound, which fails.</summary>
     static readonly IPAddress NotLocal = IPAddress.Parse("192.0.2.1");
 
     readonly TcpListener stranger = new(IPAddress.Loopback, 0);
@@ -27,7 +29,7 @@ public sealed class PathProbeTests : IDisposable
 
     public void Dispose() => stranger.Dispose();
 
-    async Task<IPAddress?> ProbeAsync(IPAddress own, params int[] redirected)
+    async Task<IPAddress> ProbeAsync(IPAddress own, params int[] redirected)
     {
         using var end = new CancellationTokenSource();
         var offering = PathProbe.OfferAsync(own, Pods, replica, end.Token);
@@ -59,6 +61,7 @@ public sealed class PathProbeTests : IDisposable
     [Fact]
     public async Task A_silent_address_gives_way_to_the_pod_network() => Assert.Equal(Pods, await ProbeAsync(Own, 0));
 
+    [SystemTest] // tries to bind an address beyond loopback
     [Fact]
     public async Task An_address_that_a_cloud_maps_to_the_machine_is_not_offered() => Assert.Equal(Pods, await ProbeAsync(NotLocal));
 
@@ -83,6 +86,21 @@ public sealed class PathProbeTests : IDisposable
     }
 
     [Fact]
-    public async Task A_machine_without_a_pod_network_responds_as_before() =>
-        Assert.Null(await PathProbe.OfferAsync(Own, NotLocal, replica, default));
+    public async Task A_machine_without_a_pod_network_offers_its_own_address()
+    {
+        var offering = PathProbe.OfferAsync(Own, null, replica, default);
+
+        await PathProbe.ChooseAsync(await owner.ReadAsync(default), owner, default);
+
+        Assert.Equal(Own, await offering);
+    }
+
+    [SystemTest] // tries to bind an address beyond loopback
+    [Fact]
+    public async Task A_machine_with_neither_address_says_so()
+    {
+        var error = await Assert.ThrowsAsync<VolumeException>(() => PathProbe.OfferAsync(NotLocal, null, replica, default));
+
+        Assert.Matches($"cannot listen at {NotLocal}.*gossip net check", error.Message);
+    }
 }
