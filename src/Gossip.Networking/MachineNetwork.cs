@@ -9,6 +9,7 @@ using Gossip.Core.Templates;
 using Gossip.Networking.Floating;
 using Gossip.Networking.Machine;
 using Gossip.Networking.Names;
+using Gossip.Networking.Paths;
 using Gossip.Networking.Proxies;
 using Gossip.Networking.Rules;
 using Gossip.Networking.Tracking;
@@ -43,7 +44,7 @@ public sealed class MachineNetwork : IPodNetwork, IProxyingNetwork
     readonly Connections connections = new();
     readonly SystemTool? conntrack;
     readonly MachineLinks links;
-    readonly PodRoutes routes;
+    readonly PathMonitor paths;
     readonly Forwarding forwarding;
     readonly FirewallWatch firewall;
     readonly Hairpins hairpins;
@@ -82,7 +83,8 @@ public sealed class MachineNetwork : IPodNetwork, IProxyingNetwork
         conntrack = SystemTool.Find("conntrack");
         firstAddress = Ipv4.TryParse(facts.Address.Host) ?? default;
         links = new MachineLinks(ip, SystemTool.Find("iptables"));
-        routes = new PodRoutes(ip, SystemTool.Find("bridge"), encrypted);
+        paths = new PathMonitor(ip, encrypted, facts);
+        paths.Changed += () => news.Release(); // the rules open WireGuard's port
         forwarding = new Forwarding(ip, nft, generation);
         firewall = new FirewallWatch(ip, links);
         hairpins = new Hairpins(ip);
@@ -93,7 +95,7 @@ public sealed class MachineNetwork : IPodNetwork, IProxyingNetwork
         if (conntrack is null)
             note(new NodeNote(NoteLevel.Warning, "ConnectionsNotCut", "conntrack",
                 "it is not installed, so connections to deleted pods hang until the client times out"));
-        running = Task.WhenAll(Task.Run(RunAsync), Task.Run(WatchAsync));
+        running = Task.WhenAll(Task.Run(RunAsync), Task.Run(WatchAsync), Task.Run(() => paths.RunAsync(stop.Token)));
     }
 
     /// <summary>
@@ -102,7 +104,7 @@ public sealed class MachineNetwork : IPodNetwork, IProxyingNetwork
     /// </summary>
     /// <param name="encrypted">
     /// What pods say to those of other machines is encrypted, with machines that do so too (WireGuard). Needs the program <c>wg</c>, and
-    /// the kernel's WireGuard or <c>wireguard-go</c>.
+    /// the kernel's WireGuard or <c>wireguard-go</c>. Without this, only traffic that leaves a private network is encrypted.
     /// </param>
     public static Func<RuntimeFacts, IPodNetwork?> OnThisMachine(bool encrypted = false) => facts =>
     {
@@ -123,6 +125,10 @@ public sealed class MachineNetwork : IPodNetwork, IProxyingNetwork
     NetworkTerms IPodNetwork.Terms => terms;
 
     string IPodNetwork.Trouble => told.Length > 0 ? told : firewall.Problem;
+
+    NetworkStatus? IPodNetwork.Status => paths.Status;
+
+    void IPodNetwork.WatchStatus(Action changed) => paths.Changed += changed;
 
     IReadOnlyList<Ipv4Range> IPodNetwork.Routes() => MachineRoutes.Destinations();
 
@@ -147,20 +153,22 @@ public sealed class MachineNetwork : IPodNetwork, IProxyingNetwork
     {
         var plan = wanted?.Plan ?? Nothing;
         var fromPod = firewall.LookAsync(plan, isFullCheck: true, repairs: names is not null, cancel);
-        var tried = (await NetworkCheck.RunAsync(plan, cancel).ConfigureAwait(false)).AddRange(await fromPod.ConfigureAwait(false));
+        var probed = paths.CheckAsync(cancel);
+        var tried = (await NetworkCheck.RunAsync(plan, cancel).ConfigureAwait(false)).AddRange(await fromPod.ConfigureAwait(false))
+            .InsertRange(0, await probed.ConfigureAwait(false));
         if (names is null) return tried; // another node of this machine sees to the rest
         var began = Stopwatch.GetTimestamp();
         var (json, _) = await nft.RunAsync(["-j", "list", "table", "ip", "gossip"]).ConfigureAwait(false);
-        var areSame = ReadRules.Match(json, RuleSet.Of(plan, dnsServers: dnsServers));
+        var areSame = ReadRules.Match(json, RuleSet.Of(plan, null, dnsServers, paths.TunnelPort));
         var found = new NetworkFinding(
             "rules", Stopwatch.GetElapsedTime(began), areSame ? "" : $"differ from the cluster's state; {Mended}");
         began = Stopwatch.GetTimestamp();
-        var others = await routes.DifferAsync(plan.Routes).ConfigureAwait(false);
+        var others = await paths.DifferencesAsync().ConfigureAwait(false);
         return
         [
             .. tried, found, new NetworkFinding(
                 "routes", Stopwatch.GetElapsedTime(began),
-                others.IsEmpty ? "" : $"differ from the cluster's state for {string.Join(", ", others)}; {Mended}"),
+                others.Count == 0 ? "" : $"differ from the cluster's state for {string.Join(", ", others)}; {Mended}"),
         ];
     }
 
@@ -173,7 +181,7 @@ public sealed class MachineNetwork : IPodNetwork, IProxyingNetwork
         await nft.RunAsync(["-f", "-"], UnansweredConnections.RemoveScript).ConfigureAwait(false);
         await nft.RunAsync(["-f", "-"], FallbackRules.RemoveScript).ConfigureAwait(false);
         await forwarding.RemoveAsync().ConfigureAwait(false);
-        await routes.RemoveAsync().ConfigureAwait(false);
+        await paths.RemoveAsync().ConfigureAwait(false);
         await links.RemoveAsync().ConfigureAwait(false);
     }
 
@@ -183,6 +191,7 @@ public sealed class MachineNetwork : IPodNetwork, IProxyingNetwork
         if (stop.IsCancellationRequested) return;
         await stop.CancelAsync().ConfigureAwait(false);
         await running.ConfigureAwait(false);
+        paths.Close();
         floating.Dispose();
         names?.Dispose();
         unanswered?.Dispose();
@@ -234,10 +243,9 @@ public sealed class MachineNetwork : IPodNetwork, IProxyingNetwork
         var unopened = !isCheck && !isFresh && told.Length == 0 ? ""
             : await forwarding.EnableAsync(plan.Ranges, self).ConfigureAwait(false)
                 + await links.OpenAsync(plan.Ranges).ConfigureAwait(false);
-        if ((isCheck || isFresh || plan.Home != applied.Home || !plan.Routes.AsSpan().SequenceEqual(applied.Routes.AsSpan())
-                || !plan.Claimed.AsSpan().SequenceEqual(applied.Claimed.AsSpan()))
-            && await routes.ReplaceAsync(plan, self).ConfigureAwait(false) is { Length: > 0 } unrouted)
-            return Tell("routes", unrouted);
+        var havePathsChanged = plan.Home != applied.Home || plan.Paths != applied.Paths || !plan.Claimed.SequenceEqual(applied.Claimed);
+        if (isCheck || isFresh || havePathsChanged || told.Length > 0) await paths.ApplyAsync(plan, isCheck).ConfigureAwait(false);
+        if (paths.RouteProblem is { Length: > 0 } unrouted) return Tell("routes", unrouted);
         if (plan.HasPolicies && (isCheck || !applied.HasPolicies)) await MachineLinks.JudgeBridgesAsync().ConfigureAwait(false);
         if (isFresh || plan.Names != applied.Names || plan.DockerPeers != applied.DockerPeers)
         {
@@ -246,10 +254,10 @@ public sealed class MachineNetwork : IPodNetwork, IProxyingNetwork
         }
         if (isCheck || plan.Running != applied.Running) await hairpins.EnableAsync(plan, isCheck).ConfigureAwait(false);
         loopback.Serve(LoopbackPortsOf(plan));
-        unopened += wakes.Use(plan);
+        unopened += wakes.Use(plan) + paths.PortProblem;
         FindDnsServers(plan);
-        if (await WriteAsync(RuleSet.Of(plan, rules, dnsServers), isCheck).ConfigureAwait(false) is { Length: > 0 } refused)
-            return Tell("rules", refused);
+        var next = RuleSet.Of(plan, rules, dnsServers, paths.TunnelPort);
+        if (await WriteAsync(next, isCheck).ConfigureAwait(false) is { Length: > 0 } refused) return Tell("rules", refused);
         if (!plan.Routes.IsEmpty && (isFresh || isCheck || applied.Routes.IsEmpty)) await WatchConnectionsAsync(plan).ConfigureAwait(false);
         var mayRulesDiffer = isCheck || plan.Home != applied.Home || plan.DockerPeers != applied.DockerPeers;
         if (isFresh || plan.Fallbacks != applied.Fallbacks || mayRulesDiffer && !plan.Fallbacks.IsEmpty)
@@ -283,7 +291,8 @@ public sealed class MachineNetwork : IPodNetwork, IProxyingNetwork
         unanswered ??= UnansweredConnections.Listen(pod =>
         {
             foreach (var route in applied.Routes.Where(route => route.To.Contains(pod))) onUnanswered?.Invoke(new(route.Via));
-        });
+            paths.OnTraffic(pod);
+        }, paths.OnTraffic);
         if (unanswered is not null)
             await generation.WriteOtherTableAsync(UnansweredConnections.Script(plan.Ranges.Pods)).ConfigureAwait(false);
     }
@@ -347,7 +356,9 @@ public sealed class MachineNetwork : IPodNetwork, IProxyingNetwork
         }
         catch (SocketException taken)
         {
-            return taken.SocketErrorCode != SocketError.AddressAlreadyInUse && Tell("names", taken.Message);
+            if (taken.SocketErrorCode != SocketError.AddressAlreadyInUse) return Tell("names", taken.Message);
+            paths.StandBy();
+            return false;
         }
     }
 

@@ -47,6 +47,8 @@ sealed class LidgrenTransport : NetworkTransport, IArrivals
         Send(to, PacketKind.Datagram, datagram);
     }
 
+    public override NodeAddress? EndpointAcrossNat(NodeAddress peer) => routing.EndpointAcrossNat(peer);
+
     protected override IArrivals OnStart(IArrivals node)
     {
         this.node = node;

@@ -124,8 +124,14 @@ static class ThroughputPart
                 Routes = [new PodRoute(there, Ipv4.TryParse(peer)!.Value, key)], Home = here.First, Claimed = [here, there],
             };
             await Rules.ReplaceAsync(plan);
-            if (problem.Length == 0)
-                problem = await new PodRoutes(ip, SystemTool.Find("bridge"), tunnel).ReplaceAsync(plan, Ipv4.TryParse(self)!.Value);
+            var underlay = await Underlay.ReadAsync(ip);
+            var (address, other) = (NodeAddress.V4(Ipv4.TryParse(self)!.Value.Value, 0), NodeAddress.V4(plan.Routes[0].Via.Value, 0));
+            var selector = new PathSelector();
+            selector.Update(
+                new LocalMachine("here", address, new NetworkStatus("here"), underlay.MtuAt(address)),
+                new PathPlan("here", address, null, [new PodPeer("there", other, [there]) { RequiredKey = key }]), underlay.Locate, now: 0);
+            var layout = new RouteLayout(address, here.First, plan.Claimed, selector.Routes());
+            if (problem.Length == 0) problem = await new PodRoutes(ip, SystemTool.Find("bridge")).ReplaceAsync(layout, underlay, tunnel);
             Console.WriteLine(problem);
             return problem.Length == 0 ? 0 : 1;
         });

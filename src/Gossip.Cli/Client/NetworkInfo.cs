@@ -8,10 +8,23 @@ sealed record NetworkInfo(IReadOnlyList<RangeInfo> Ranges, IReadOnlyList<Service
 
     /// <inheritdoc cref="PodRange"/>
     public string? ServiceRange { get; init; }
+
+    /// <summary>Null from a node before 0.6.0.</summary>
+    public IReadOnlyList<PathProblemInfo>? Problems { get; init; }
 }
 
 /// <summary>Which addresses a node gives to its pods, and its own.</summary>
-sealed record RangeInfo(string Node, string Range, string Address, bool Encrypted, string State);
+sealed record RangeInfo(string Node, string Range, string Address, bool Encrypted, string State)
+{
+    /// <summary>Null if the path works as expected, or is not tested.</summary>
+    public PathInfo? Path { get; init; }
+}
+
+/// <param name="Mtu">0 unless it had to be lowered.</param>
+sealed record PathInfo(string Kind, string Endpoint, string Relay, int Mtu, bool Down);
+
+/// <param name="Down">Otherwise the traffic passes, but unencrypted.</param>
+sealed record PathProblemInfo(string Node, string Peer, bool Down, string Problem, string Remedy);
 
 sealed record ServiceInfo(
     string Namespace, string Name, string Type, string Address, IReadOnlyList<string> Ports, IReadOnlyList<EndpointInfo> Endpoints)

@@ -1,3 +1,4 @@
+using Gossip.Cli.Client;
 using Gossip.Cli.Setup;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
@@ -8,7 +9,20 @@ namespace Gossip.Cli.Doctor;
 /// <summary>Whether the machine's firewall and routes leave room for a node and its pods.</summary>
 static class NetworkCheck
 {
-    const int VxlanPort = 4789, WireGuardPort = 51820;
+    const int VxlanPort = 4789, WireGuardPort = 51820, MaxListed = 5;
+
+    /// <summary>What the nodes' own tests of the pod network have found. Both ends report a failure, so one of them is shown.</summary>
+    public static IEnumerable<Finding> OfPaths(IReadOnlyList<PathProblemInfo> problems)
+    {
+        const string Check = "pod paths";
+        var pairs = problems.OrderBy(one => !one.Down)
+            .DistinctBy(one => string.CompareOrdinal(one.Node, one.Peer) < 0 ? $"{one.Node} {one.Peer}" : $"{one.Peer} {one.Node}").ToList();
+        if (pairs.Count == 0) yield return Finding.Ok(Check, "no node reports a failure");
+        foreach (var one in pairs.Take(MaxListed))
+            yield return new Finding(Check, one.Down ? Severity.Error : Severity.Warning, one.Problem, $"{one.Remedy}.");
+        if (pairs.Count > MaxListed)
+            yield return Finding.Warning(Check, $"more pairs of nodes with such a problem: {pairs.Count - MaxListed}", "See 'gossip net'.");
+    }
 
     public static async Task<IReadOnlyList<Finding>> RunAsync(RunFlags flags, NodeHost.Settings node)
     {

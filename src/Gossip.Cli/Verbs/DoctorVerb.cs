@@ -33,7 +33,8 @@ static class DoctorVerb
             for each problem. It uses the options of the installed node, or else the
             defaults of 'gossip init'. Exit code: 1 if there is an error, else 0.
             It also shows the version of .NET that this executable runs on, which pods
-            the cluster moves by itself, and replicas that needlessly share one node.
+            the cluster moves by itself, replicas that needlessly share one node, and
+            nodes whose pods cannot reach each other.
 
             With --data it verifies the directory's format, its checksums and that its
             files belong together, and shows what the next start will do.
@@ -65,8 +66,9 @@ static class DoctorVerb
         var installed = InstalledNode.Load(paths) is { HasLeft: false } found ? found : null;
         var node = installed ?? new InstalledNode(RunFlags.None.With("--bind", "0.0.0.0"), ServiceKind.None, OwnsData: false);
         var isRunning = installed is not null && new NodeService(paths, installed).IsRunning;
-        var flags = isRunning && !node.IsWitness ? await WithClusterRangesAsync(node, paths, cancel) : node.AllFlags;
-        var findings = await MachineCheck.RunAsync(flags, checksPorts: !isRunning, cancel);
+        var network = isRunning && !node.IsWitness ? await ReadNetworkAsync(node, paths, cancel) : null;
+        var findings = await MachineCheck.RunAsync(WithClusterRanges(node.AllFlags, network), checksPorts: !isRunning, cancel);
+        if (network?.Problems is { } problems) findings = [.. findings, .. NetworkCheck.OfPaths(problems)];
         if (!node.IsWitness) findings = [.. findings, await ResticCheck.RunAsync()];
         findings = [.. findings, DotnetCheck.Run()];
         if (isRunning && !node.IsWitness) findings = [.. findings, .. await CheckMovesAsync(node, paths, cancel)];
@@ -98,23 +100,25 @@ static class DoctorVerb
         }
     }
 
-    /// <summary>The ranges are the cluster's, and may be in no option of this node.</summary>
-    static async Task<RunFlags> WithClusterRangesAsync(InstalledNode node, NodePaths paths, CancellationToken cancel)
+    static async Task<NetworkInfo?> ReadNetworkAsync(InstalledNode node, NodePaths paths, CancellationToken cancel)
     {
         try
         {
             using var client = Connect(node, paths);
-            var network = (await client.GetAsync("gossip/v1/network", cancel)).As(ResponseJson.Default.NetworkInfo);
-            var legacy = ClusterRanges.Legacy;
-            return node.AllFlags.With("--pod-range", network.PodRange ?? legacy.Pods.ToString())
-                .With("--service-range", network.ServiceRange ?? legacy.Services.ToString());
+            return (await client.GetAsync("gossip/v1/network", cancel)).As(ResponseJson.Default.NetworkInfo);
         }
         catch (CliFailure failure)
         {
             Output.Note($"warning: assuming default address ranges, because the node does not respond: {failure.Message}");
-            return node.AllFlags;
+            return null;
         }
     }
+
+    /// <summary>The ranges are the cluster's, and may be in no option of this node.</summary>
+    static RunFlags WithClusterRanges(RunFlags flags, NetworkInfo? network) => network is null
+        ? flags
+        : flags.With("--pod-range", network.PodRange ?? ClusterRanges.Legacy.Pods.ToString())
+            .With("--service-range", network.ServiceRange ?? ClusterRanges.Legacy.Services.ToString());
 
     static FolderCheck Look(string folder, Keyring? keyring)
     {

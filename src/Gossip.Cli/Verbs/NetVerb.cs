@@ -36,6 +36,7 @@ static class NetVerb
                 Screen.Draw(Ranges(network).Draw());
                 Output.Line("");
                 Screen.Draw(Services(network).Draw());
+                foreach (var one in network.Problems ?? []) Output.Note($"warning: {one.Problem}. {one.Remedy}");
             }
             return 0;
         });
@@ -47,7 +48,8 @@ static class NetVerb
         var command = new Command("check", """
             Test the network from every node.
 
-            Each node tries every other machine, a pod on each, and every Service name.
+            Each node sends a full-size packet through the pod network to every other
+            machine, and tries a pod on each, and every Service name.
             It also tries DNS and other pods from inside a pod's network namespace.
             Exits with 1 if a test fails.
             """);
@@ -74,10 +76,21 @@ static class NetVerb
     {
         var table = new TextTable("NODE", "PODS HAVE", "BY WAY OF", "STATE");
         foreach (var range in network.Ranges)
-            table.Add(
-                range.Node, range.Range, range.Encrypted ? $"{range.Address}, encrypted" : range.Address,
-                new Cell(range.State, range.State == "Alive" ? Tone.Good : Tone.Bad));
+            table.Add(range.Node, range.Range, PathOf(range), new Cell(range.State, range.State == "Alive" ? Tone.Good : Tone.Bad));
         return table;
+    }
+
+    static Cell PathOf(RangeInfo range)
+    {
+        var text = range.Path switch
+        {
+            { Relay: { Length: > 0 } relay } => $"node {relay}",
+            { Endpoint: { Length: > 0 } endpoint } => endpoint,
+            _ => range.Address,
+        };
+        if (range.Encrypted) text += ", encrypted";
+        if (range.Path is { Mtu: > 0 and var mtu }) text += string.Create(CultureInfo.InvariantCulture, $", MTU {mtu}");
+        return range.Path is { Down: true } ? new Cell($"{text}, unreachable", Tone.Bad) : text;
     }
 
     static TextTable Services(NetworkInfo network)

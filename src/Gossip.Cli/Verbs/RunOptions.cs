@@ -130,7 +130,7 @@ sealed class RunOptions
 
     readonly Option<bool> encrypt = new("--encrypt")
     {
-        Description = "Encrypt pod traffic to other nodes that have this option, with WireGuard",
+        Description = "Encrypt pod traffic to other nodes that have this option, even within a private network",
     };
 
     readonly Option<string?> takeover = new("--takeover-command")

@@ -133,6 +133,7 @@ sealed class ControllerParts
     [
         new RangesRecorder(config, addresses.Ranges, addresses.Ranges.Stored(rows.Own, rows.IsDamaged), objects.KnowsOthers, swim, rows),
         new RangeKeeper(config, addresses.Ranges, slots.Objects, swim, rows),
+        new PathHealth(config, slots.Objects, swim),
         new ServiceKeeper(addresses.Services, slots.Objects, swim, rows),
         new AddressElection(swim, slots, objects.Voters, objects.Views, rows, outbox),
     ];

@@ -63,6 +63,7 @@ static class Protocol
     public const ProtocolLevel PresentUse = ProtocolLevel.V6;
     public const ProtocolLevel PausedSchedules = ProtocolLevel.V3;
     public const ProtocolLevel PodOwners = ProtocolLevel.V3;
+    public const ProtocolLevel PodPaths = ProtocolLevel.V6;
     public const ProtocolLevel PodUpdates = ProtocolLevel.V3;
     public const ProtocolLevel ProvisionalObjects = ProtocolLevel.V3;
     public const ProtocolLevel QueueOffers = ProtocolLevel.V3;

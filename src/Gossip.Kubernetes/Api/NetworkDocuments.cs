@@ -22,6 +22,22 @@ static class NetworkDocuments
             {
                 ["node"] = range.Node, ["range"] = range.Range, ["address"] = range.Via, ["encrypted"] = range.IsEncrypted,
                 ["state"] = range.State,
+                ["path"] = range.Path is not { } path ? null : new JsonObject
+                {
+                    ["kind"] = NetworkStatusJson.NameOf(path.Kind),
+                    ["endpoint"] = path.Endpoint,
+                    ["relay"] = path.Relay,
+                    ["mtu"] = path.Mtu,
+                    ["down"] = path.IsDown,
+                },
+            })]),
+            ["problems"] = new JsonArray([.. NetworkReport.PathProblems(view).Select(one => (JsonNode)new JsonObject
+            {
+                ["node"] = one.Node,
+                ["peer"] = one.Path.Peer,
+                ["down"] = one.Path.IsDown,
+                ["problem"] = one.Path.Problem,
+                ["remedy"] = one.Path.Remedy,
             })]),
             ["services"] = new JsonArray([.. report.Services.Select(service => (JsonNode)new JsonObject
             {

@@ -1,4 +1,6 @@
+using Gossip.Core.Network;
 using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
 using Gossip.Networking.Rules;
 
 namespace Gossip.Networking.Machine;
@@ -18,6 +20,37 @@ sealed class MachineLinks(SystemTool ip, SystemTool? iptables)
 
     /// <summary>Whether Gossip made the device: for a pod, an engine's bridge, a tunnel or DNS.</summary>
     public static bool IsOurs(string device) => device == Device || device.StartsWith("gsp", StringComparison.Ordinal);
+
+    public static bool Exists(string device) => Directory.Exists($"/proc/sys/net/ipv4/conf/{device}");
+
+    /// <summary>Lets a tunnel forward, and take a peer's packets while the route back is still another path.</summary>
+    public static async Task OpenTunnelAsync(string device)
+    {
+        await File.WriteAllTextAsync($"/proc/sys/net/ipv4/conf/{device}/forwarding", "1").ConfigureAwait(false);
+        await File.WriteAllTextAsync($"/proc/sys/net/ipv4/conf/{device}/rp_filter", "2").ConfigureAwait(false);
+    }
+
+    /// <summary>The commands of <c>ip</c> that give a device these IPv4 addresses. The first is the source of the machine's calls.</summary>
+    /// <param name="present">Null if the device is new.</param>
+    public static string SetAddresses(NetworkDevice? present, string device, Ipv4[] wanted)
+    {
+        var held = Ipv4AddressesOf(present);
+        var isPrefix = held.SequenceEqual(wanted.Take(held.Count));
+        var missing = isPrefix ? wanted.Skip(held.Count) : wanted;
+        return (isPrefix ? "" : string.Concat(held.Select(address => $"address delete {address}/32 dev {device}\n")))
+            + string.Concat(missing.Select(address => $"address replace {address}/32 dev {device}\n"));
+    }
+
+    /// <summary>The commands that give the machine the first address of its pod range, and take away that of an earlier range.</summary>
+    public static string SetPodAddress(Underlay underlay, Ipv4? home)
+    {
+        var held = Ipv4AddressesOf(underlay.Find(Device)).FindAll(address => address.Value % (1u << (32 - AddressPlan.PodRangeBits)) == 0);
+        return string.Concat(held.Where(address => address != home).Select(address => $"address delete {address}/32 dev {Device}\n"))
+            + (home is { } own && !held.Contains(own) ? $"address replace {own}/32 dev {Device}\n" : "");
+    }
+
+    static List<Ipv4> Ipv4AddressesOf(NetworkDevice? device) =>
+        [.. (device?.Addresses ?? []).Select(own => Ipv4.TryParse(own.Address.ToString())).OfType<Ipv4>()];
 
     /// <returns>What went wrong; empty when nothing did.</returns>
     public async Task<string> RaiseAsync(ClusterRanges ranges)
@@ -39,7 +72,7 @@ sealed class MachineLinks(SystemTool ip, SystemTool? iptables)
         var (_, problem) = await ip.RunAsync(["-batch", "-"], $"""
             address replace {ranges.Resolver}/32 dev {Device}
             link set {Device} up
-            route replace {ranges.Api}/32 dev {Device}
+            route replace {ranges.Api}/32 dev {Device} src {ranges.Resolver}
 
             """).ConfigureAwait(false);
         return problem;

@@ -38,7 +38,7 @@ static class MachineRoutes
         foreach (var route in JsonNode.Parse(json)!.AsArray())
         {
             if (((string?)route!["dst"], (string?)route["dev"]) is not ({ } to, { } device)) continue;
-            if (MachineLinks.IsOurs(device) || (string?)route["protocol"] == PodRoutes.Ours) continue;
+            if (MachineLinks.IsOurs(device) || (string?)route["protocol"] is PodRoutes.Ours or PodRoutes.ForProbes) continue;
 
             // A device that is deleted during the listing, as a pod's often is, has only its index for a name.
             if (device is ['i', 'f', .. var index] && uint.TryParse(index, out _) && !to.Contains('/')) continue;

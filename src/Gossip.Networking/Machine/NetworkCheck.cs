@@ -21,13 +21,22 @@ static class NetworkCheck
 
     public static async Task<ImmutableArray<NetworkFinding>> RunAsync(NetworkPlan plan, CancellationToken cancel)
     {
+        var addressable = plan.Routes.Where(route => HasUsableAddress(route, plan.Paths));
+
         // Ping cannot tell a policy's rejection from a routing loop. The probe from a pod can, and takes the same route.
-        var pings = plan.Routes.Select(route => PingAsync("machine", route.Via, cancel)).Concat(
+        var pings = addressable.Select(route => PingAsync("machine", route.Via, cancel)).Concat(
             from route in plan.HasPolicies ? [] : plan.Routes
             let pod = plan.Running.Where(route.To.Contains).Cast<Ipv4?>().FirstOrDefault()
             where pod is not null
             select PingAsync("pod", pod.Value, cancel));
         return [.. await Task.WhenAll(pings).ConfigureAwait(false), .. await ResolveAsync(plan, cancel).ConfigureAwait(false)];
+    }
+
+    /// <summary>The address of a machine behind NAT leads nowhere, or to a stranger on this machine's own network.</summary>
+    static bool HasUsableAddress(PodRoute route, PathPlan paths)
+    {
+        if (paths.Peers.FirstOrDefault(peer => peer.Ranges.Contains(route.To)) is not { } peer) return true;
+        return peer.Address.IsV4 && paths.Stored?.PathTo(peer.Name) is not ({ CrossesNat: true } or { IsDown: true });
     }
 
     static async Task<NetworkFinding> PingAsync(string what, Ipv4 address, CancellationToken cancel)

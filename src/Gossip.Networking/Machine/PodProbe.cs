@@ -52,7 +52,8 @@ static class PodProbe
             var far = await Task.WhenAll(
                 from route in callsRemote ? plan.Routes : []
                 from pod in plan.Running.Where(route.To.Contains).Take(1)
-                select TryAsync($"pod to pod {pod}", limit => CallAsync(caller, pod, plan.HasPolicies, limit), cancel, HintFor(route)))
+                let hint = HintFor(route, plan)
+                select TryAsync($"pod to pod {pod}", limit => CallAsync(caller, pod, plan.HasPolicies, limit), cancel, hint))
                 .ConfigureAwait(false);
             return new ProbeResult(await dns.ConfigureAwait(false), near is null ? null : await near.ConfigureAwait(false), [.. far]);
         }
@@ -62,9 +63,14 @@ static class PodProbe
         }
     }
 
-    static string HintFor(PodRoute route) => route.Key.Length > 0
-        ? $"; UDP port {WireGuard.Port} must be open to and from {route.Via}"
-        : FormattableString.Invariant($"; pod addresses, or UDP port {PodRoutes.TunnelPort}, must pass to and from {route.Via}");
+    static string HintFor(PodRoute route, NetworkPlan plan)
+    {
+        if (plan.Paths.Peers.FirstOrDefault(peer => peer.IsTested && peer.Ranges.Contains(route.To)) is { } tested)
+            return $"; if the path to {tested.Name} passes, a firewall there drops forwarded packets";
+        return route.Key.Length > 0
+            ? FormattableString.Invariant($"; UDP port {NetworkStatus.DefaultPort} must be open to and from {route.Via}")
+            : FormattableString.Invariant($"; pod addresses, or UDP port {VxlanTunnel.Port}, must pass to and from {route.Via}");
+    }
 
     static async Task<NetworkFinding> TryAsync(string about, Func<CancellationToken, Task> call, CancellationToken cancel, string hint = "")
     {

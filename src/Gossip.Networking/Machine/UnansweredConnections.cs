@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Net.Sockets;
 using Gossip.Core.Network;
 using Gossip.Core.Primitives;
+using Gossip.Networking.Paths;
 using static Gossip.Networking.Tracking.Netlink;
 using static Gossip.SocketCalls;
 
@@ -9,7 +10,8 @@ namespace Gossip.Networking.Machine;
 
 /// <summary>
 /// Notices that the pods of a node have stopped answering new TCP connections. The kernel samples one SYN to each node's range every
-/// 40 ms, and logs it (NFLOG) if no pod of that range has answered since the previous sample. So healthy traffic never wakes the node.
+/// 40 ms, and logs it (NFLOG) if no pod of that range has answered since the previous sample. It also logs one packet to each range
+/// every 5 s, so that the paths in use can be tested.
 /// </summary>
 /// <remarks>The rules have their own table, so that a kernel without these features loses only the early warning.</remarks>
 sealed class UnansweredConnections : IDisposable
@@ -36,9 +38,16 @@ sealed class UnansweredConnections : IDisposable
                 ip daddr {{mask}} @waiting limit rate 100/second log group {{Group}}
                 update @waiting { ip daddr {{mask}} }
               }
+              set used { type ipv4_addr; flags dynamic,timeout; timeout 5s; size 65535; }
+              chain traffic {
+                udp dport {{ProbeSocket.Port}} return
+                udp sport {{ProbeSocket.Port}} return
+                add @used { ip daddr {{mask}} } log prefix "used" group {{Group}}
+              }
               chain opening {
                 type filter hook postrouting priority 0; policy accept;
                 tcp flags and (syn | ack) == syn ip daddr {{pods}} jump sample
+                ip daddr {{pods}} ip daddr {{mask}} != @used jump traffic
               }
               chain answered {
                 type filter hook prerouting priority -300; policy accept;
@@ -50,7 +59,8 @@ sealed class UnansweredConnections : IDisposable
     }
 
     /// <summary>Calls back with the address of a pod that did not answer. Null if the kernel has no such log.</summary>
-    public static UnansweredConnections? Listen(Action<Ipv4> report)
+    /// <param name="onTraffic">Gets the address of a pod whose range is in use.</param>
+    public static UnansweredConnections? Listen(Action<Ipv4> report, Action<Ipv4>? onTraffic = null)
     {
         if (socket(Netlink, RawAndCloseOnExec, Netfilter) is not (>= 0 and var descriptor)) return null;
         var handle = new SafeSocketHandle(descriptor, ownsHandle: true);
@@ -58,7 +68,7 @@ sealed class UnansweredConnections : IDisposable
         {
             var listener = new UnansweredConnections(new Socket(handle));
             listener.log.Send(BindRequest());
-            _ = listener.ReadAsync(report);
+            _ = listener.ReadAsync(report, onTraffic);
             return listener;
         }
         catch (SocketException)
@@ -84,14 +94,16 @@ sealed class UnansweredConnections : IDisposable
         return message;
     }
 
-    async Task ReadAsync(Action<Ipv4> report)
+    async Task ReadAsync(Action<Ipv4> report, Action<Ipv4>? onTraffic)
     {
         var buffer = new byte[4096];
         while (true)
             try
             {
                 var length = await log.ReceiveAsync(buffer, SocketFlags.None).ConfigureAwait(false);
-                if (DestinationOf(buffer.AsSpan(0, length)) is { } pod) report(pod);
+                if (DestinationOf(buffer.AsSpan(0, length)) is not { } pod) continue;
+                var isTraffic = buffer.AsSpan(0, length).IndexOf("used\0"u8) >= 0;
+                (isTraffic ? onTraffic : report)?.Invoke(pod);
             }
             catch (SocketException full) when (full.SocketErrorCode == SocketError.NoBufferSpaceAvailable)
             {

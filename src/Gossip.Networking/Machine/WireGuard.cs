@@ -1,5 +1,7 @@
-using System.Collections.Immutable;
 using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
+using Gossip.Core.Network;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 
@@ -13,11 +15,13 @@ sealed class WireGuard
 {
     public const string Device = "gsp-wg";
 
-    /// <summary>What a packet grows by: 20 bytes of IPv4, 8 of UDP, 16 of WireGuard's header and 16 of its seal.</summary>
-    public const int Overhead = 60;
+    /// <summary>See <see cref="ProbeAddress"/>. It is part of a block that is reserved, and used on no network.</summary>
+    public static readonly Ipv4Range ProbeAddresses = new(new Ipv4(0xF000_0000), 9);
 
-    /// <summary>WireGuard's usual one, and its usual pause between two packets that keep a NAT from forgetting, seconds.</summary>
-    public const string Port = "51820", KeepAlive = "25";
+    /// <summary>The machine's own VPN may have the usual port.</summary>
+    const int PortsTried = 10;
+
+    const int KeyBytes = 32, DefaultMtu = 1440;
 
     /// <summary>As long as the device: until the machine starts again. All nodes of it share the device, and so the key.</summary>
     const string KeyFile = "/run/gossip/wireguard.key";
@@ -25,33 +29,64 @@ sealed class WireGuard
     readonly SystemTool ip;
     readonly SystemTool wg;
     readonly string secret;
-    readonly Dictionary<string, Ipv4> told = new(StringComparer.Ordinal); // where each key was said to be
-    Ipv4? home;
+    readonly Dictionary<string, string> told = new(StringComparer.Ordinal); // where each key was said to be
 
     WireGuard(SystemTool ip, SystemTool wg, string secret, string key) => (this.ip, this.wg, this.secret, Key) = (ip, wg, secret, key);
 
     /// <summary>This machine's public key.</summary>
     public string Key { get; }
 
-    static bool IsThere => Directory.Exists($"/proc/sys/net/ipv4/conf/{Device}");
+    public ushort Port { get; private set; } = NetworkStatus.DefaultPort;
+
+    /// <summary>The node has <c>--encrypt</c>.</summary>
+    public bool IsRequired { get; private set; }
+
+    /// <summary>Why the device could not be made when it was last tried; empty if it could.</summary>
+    public string Problem { get; private set; } = "";
+
+    public static bool IsThere => MachineLinks.Exists(Device);
+
+    /// <summary>
+    /// While a relay carries a peer's range, WireGuard takes that range's packets from the relay only. So the direct path is tested
+    /// between two other addresses, which follow from the ranges.
+    /// </summary>
+    public static Ipv4 ProbeAddress(Ipv4 podAddress) => ProbeAddresses[podAddress.Value >> (32 - AddressPlan.PodRangeBits)];
+
+    public static Ipv4 PodAddress(Ipv4 probeAddress) =>
+        new((probeAddress.Value - ProbeAddresses.First.Value) << (32 - AddressPlan.PodRangeBits));
 
     /// <summary>Makes the device, so that a node only promises what its machine can do.</summary>
     /// <returns>What is missing; empty when nothing is.</returns>
     public static async Task<(WireGuard? Tunnel, string Problem)> OpenAsync(SystemTool ip)
     {
-        if (SystemTool.Find("wg") is not { } wg) return (null, "'wg' is not installed (package wireguard-tools)");
-        if (!File.Exists(KeyFile))
-        {
-            var (made, unmade) = await wg.RunAsync(["genkey"]).ConfigureAwait(false);
-            if (unmade.Length > 0) return (null, unmade);
-            Keep(made.Trim());
-        }
-        var secret = await File.ReadAllTextAsync(KeyFile).ConfigureAwait(false);
-        var (key, problem) = await wg.RunAsync(["pubkey"], secret).ConfigureAwait(false);
-        if (problem.Length > 0) return (null, $"{KeyFile}: {problem}");
-        var tunnel = new WireGuard(ip, wg, secret, key.Trim());
+        var (tunnel, problem) = await LoadAsync(ip).ConfigureAwait(false);
+        if (tunnel is null) return (null, problem);
+        tunnel.IsRequired = true;
         problem = await tunnel.MakeAsync().ConfigureAwait(false);
         return problem.Length > 0 ? (null, problem) : (tunnel, "");
+    }
+
+    /// <summary>Reads or generates the key. The device is made when a peer needs it.</summary>
+    /// <returns>What is missing; empty when nothing is.</returns>
+    public static async Task<(WireGuard? Tunnel, string Problem)> LoadAsync(SystemTool ip)
+    {
+        if (SystemTool.Find("wg") is not { } wg) return (null, "'wg' is not installed (package wireguard-tools)");
+        try
+        {
+            if (!File.Exists(KeyFile))
+            {
+                var (made, unmade) = await wg.RunAsync(["genkey"]).ConfigureAwait(false);
+                if (unmade.Length > 0) return (null, unmade);
+                Keep(made.Trim());
+            }
+            var secret = await File.ReadAllTextAsync(KeyFile).ConfigureAwait(false);
+            var (key, problem) = await wg.RunAsync(["pubkey"], secret).ConfigureAwait(false);
+            return problem.Length > 0 ? (null, $"{KeyFile}: {problem}") : (new WireGuard(ip, wg, secret, key.Trim()), "");
+        }
+        catch (Exception failed) when (failed is IOException or UnauthorizedAccessException)
+        {
+            return (null, failed.Message);
+        }
     }
 
     /// <summary>Of two nodes that start at once, the second takes the key of the first.</summary>
@@ -74,61 +109,109 @@ sealed class WireGuard
         }
     }
 
-    async Task<string> MakeAsync()
+    public async Task<string> MakeAsync()
     {
-        if (IsThere) return "";
+        if (IsThere) return Problem = "";
         var (_, refused) = await ip.RunAsync(["link", "add", Device, "type", "wireguard"]).ConfigureAwait(false);
-        if (refused.Length == 0 || refused.Contains("File exists", StringComparison.Ordinal)) return "";
+        if (refused.Length == 0 || refused.Contains("File exists", StringComparison.Ordinal)) return Problem = "";
         if (SystemTool.Find("wireguard-go") is not { } program)
-            return $"the kernel has no WireGuard ({refused}), and 'wireguard-go' is not installed";
-        return (await program.RunAsync([Device]).ConfigureAwait(false)).Problem;
+            return Problem = $"the kernel has no WireGuard ({refused}), and 'wireguard-go' is not installed";
+        return Problem = (await program.RunAsync([Device]).ConfigureAwait(false)).Problem;
     }
 
     /// <summary>Makes the other ends these, whatever they were. Who is there already keeps its open session.</summary>
-    /// <param name="from">The address by which this machine itself calls.</param>
-    /// <param name="mtu">Bytes of a packet inside.</param>
     /// <returns>What went wrong; empty when nothing did.</returns>
-    public async Task<string> ReplaceAsync(ImmutableArray<PodRoute> routes, Ipv4? from, int mtu)
+    public async Task<string> ReplaceAsync(RouteLayout layout, Underlay underlay)
     {
+        var present = IsThere ? underlay.Find(Device) : null;
         if (await MakeAsync().ConfigureAwait(false) is { Length: > 0 } missing) return missing;
         var (dump, problem) = await wg.RunAsync(["show", Device, "dump"]).ConfigureAwait(false);
         if (problem.Length > 0) return problem;
-        var words = Since(dump, routes);
+        List<PeerRoute> peers = [.. layout.Peers.Where(peer => IsKey(peer.Key))];
+        var words = Since(dump, peers);
         if (words.Count > 0)
             (_, problem) = await wg.RunAsync(["set", Device, .. words], secret).ConfigureAwait(false);
         if (problem.Length > 0) return problem;
-        var flush = home == from ? "" : $"address flush dev {Device}\n"; // from a range that another node has now
-        var address = from is { } own ? $"address replace {own}/32 dev {Device}\n" : "";
+        var addresses = MachineLinks.SetAddresses(present, Device, layout.Home is { } home ? [home, ProbeAddress(home)] : []);
+        var mtu = peers.Select(peer => peer.TunnelMtu).DefaultIfEmpty(DefaultMtu).Max();
         (_, problem) = await ip.RunAsync(
-            ["-batch", "-"], FormattableString.Invariant($"{flush}{address}link set {Device} mtu {mtu} up\n")).ConfigureAwait(false);
+            ["-batch", "-"], FormattableString.Invariant($"{addresses}link set {Device} mtu {mtu} up\n")).ConfigureAwait(false);
         if (problem.Length > 0) return problem;
-        home = from;
-        await File.WriteAllTextAsync($"/proc/sys/net/ipv4/conf/{Device}/forwarding", "1").ConfigureAwait(false);
+        await MachineLinks.OpenTunnelAsync(Device).ConfigureAwait(false);
         return "";
+    }
+
+    /// <summary>By key, where each peer's packets came from last, or where they were told to go.</summary>
+    public async Task<Dictionary<string, IPEndPoint>> EndpointsAsync()
+    {
+        var (list, _) = await wg.RunAsync(["show", Device, "endpoints"]).ConfigureAwait(false);
+        var endpoints = new Dictionary<string, IPEndPoint>(StringComparer.Ordinal);
+        foreach (var line in Lines(list))
+            if (line is [var key, var text] && IPEndPoint.TryParse(text, out var endpoint)) endpoints[key] = endpoint;
+        return endpoints;
     }
 
     /// <summary>What <c>wg set</c> is to be told.</summary>
     /// <param name="dump">Of <c>wg show … dump</c>: a line for the device, then one for each other end.</param>
-    List<string> Since(string dump, ImmutableArray<PodRoute> routes)
+    List<string> Since(string dump, List<PeerRoute> peers)
     {
-        string[][] lines = [.. dump.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => line.Split('\t'))];
+        var lines = Lines(dump);
         var words = new List<string>();
-        if (lines is not [[var has, _, Port, ..], ..] || has != secret) words.AddRange(["listen-port", Port, "private-key", "/dev/stdin"]);
-        var present = lines.Skip(1).ToDictionary(line => line[0], line => Sorted(line[3].Split(',')), StringComparer.Ordinal);
-        foreach (var peer in routes.GroupBy(route => route.Key, StringComparer.Ordinal))
+        if (lines is [[var has, _, var port, ..], ..] && has == secret) Port = ushort.Parse(port, CultureInfo.InvariantCulture);
+        else
         {
-            var (via, ranges) = (peer.First().Via, Sorted(peer.Select(route => route.To.ToString())));
-            var isThere = present.Remove(peer.Key, out var known);
-            // Where it was heard last is better than what its card says, until the card says something else.
-            var isElsewhere = !isThere || (told.TryGetValue(peer.Key, out var before) && before != via);
-            told[peer.Key] = via;
-            if (!isElsewhere && known == ranges) continue;
-            words.AddRange(["peer", peer.Key, "persistent-keepalive", KeepAlive, "allowed-ips", ranges]);
-            if (isElsewhere) words.AddRange(["endpoint", string.Create(CultureInfo.InvariantCulture, $"{via}:{Port}")]);
+            Port = FreePort(lines is [[_, _, var held, ..], ..] ? held : "");
+            words.AddRange(["listen-port", Port.ToString(CultureInfo.InvariantCulture), "private-key", "/dev/stdin"]);
         }
-        foreach (var gone in present.Keys) words.AddRange(["peer", gone, "remove"]);
+        var present = lines.Skip(1).ToDictionary(line => line[0], StringComparer.Ordinal);
+        var relayed = peers.Where(peer => peer.Kind == PathKind.Relay).ToLookup(peer => peer.Relay, StringComparer.Ordinal);
+        foreach (var machine in peers.GroupBy(peer => peer.Key, StringComparer.Ordinal))
+        {
+            var first = machine.First();
+            var ranges = Sorted(machine.SelectMany(peer => AllowedAddresses(peer, relayed[peer.Name])));
+            var keepAlive = first.KeepAliveSeconds.ToString(CultureInfo.InvariantCulture);
+            var isThere = present.Remove(machine.Key, out var known);
+            // Where it was heard last is better than what its card says, until the card says something else.
+            var isElsewhere = !isThere || (told.TryGetValue(machine.Key, out var before) && before != first.Endpoint);
+            told[machine.Key] = first.Endpoint;
+            if (!isElsewhere && Sorted(known![3].Split(',')) == ranges && known[7] == keepAlive) continue;
+            words.AddRange(["peer", machine.Key, "persistent-keepalive", keepAlive, "allowed-ips", ranges]);
+            if (isElsewhere && IPEndPoint.TryParse(first.Endpoint, out var endpoint)) words.AddRange(["endpoint", endpoint.ToString()]);
+        }
+        foreach (var gone in present.Keys)
+        {
+            told.Remove(gone);
+            words.AddRange(["peer", gone, "remove"]);
+        }
         return words;
     }
+
+    static IEnumerable<string> AllowedAddresses(PeerRoute peer, IEnumerable<PeerRoute> behindIt) =>
+        (peer.Kind == PathKind.Relay ? [] : peer.Ranges).Concat(behindIt.SelectMany(other => other.Ranges))
+            .Select(range => range.ToString()).Append($"{ProbeAddress(peer.Ranges[0].First)}/32");
+
+    /// <param name="held">The port that the device has now.</param>
+    static ushort FreePort(string held)
+    {
+        for (var port = NetworkStatus.DefaultPort; port < NetworkStatus.DefaultPort + PortsTried; port++)
+            try
+            {
+                if (held == port.ToString(CultureInfo.InvariantCulture)) return port;
+                using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
+                socket.Bind(new IPEndPoint(IPAddress.Any, port));
+                return port;
+            }
+            catch (SocketException)
+            {
+                // Try the next. If all are taken, wg reports that.
+            }
+        return NetworkStatus.DefaultPort;
+    }
+
+    /// <summary>One malformed key in a peer's row must not make <c>wg</c> reject all peers.</summary>
+    static bool IsKey(string text) => Convert.TryFromBase64String(text, stackalloc byte[KeyBytes], out var length) && length == KeyBytes;
+
+    static string[][] Lines(string text) => [.. text.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => line.Split('\t'))];
 
     static string Sorted(IEnumerable<string> ranges) => string.Join(',', ranges.Order(StringComparer.Ordinal));
 

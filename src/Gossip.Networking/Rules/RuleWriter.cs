@@ -33,7 +33,7 @@ sealed class RuleWriter(SystemTool nft) : IDisposable
     /// <returns>What went wrong; empty when nothing did.</returns>
     public async Task<string> ReplaceAsync(RuleSet rules)
     {
-        var script = RuleSet.Fixed(rules.Ranges) + rules.Since(new RuleSet());
+        var script = FixedRules.Script(rules.Ranges) + rules.Since(new RuleSet());
         if (rules.Clients.Count == 0) return await RunAsync(script).ConfigureAwait(false);
         var (json, _) = await nft.RunAsync(["-j", "list", "table", "ip", "gossip"]).ConfigureAwait(false);
         // Lost affinity is no reason to go without rules.

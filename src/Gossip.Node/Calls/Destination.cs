@@ -38,11 +38,12 @@ sealed record Destination(EndPoint At, NodeId? Node = null)
         IEnumerable<ServiceEndpoint> endpoints, ServiceSpec spec, ServicePort port, ClusterView view)
     {
         var distribution = new TrafficDistribution(view);
-        var suspects = view.Nodes.Where(node => !node.Member.IsReachable).Select(node => node.Member.Name).ToHashSet();
+        var reach = new PodReach(view);
+        var suspects = view.Nodes.Where(node => !reach.Reaches(node)).Select(node => node.Member.Name).ToHashSet();
         return
         [
             .. from one in endpoints
-               let address = new IPEndPoint(IPAddress.Parse(one.Ip), one.On(port))
+               let address = new IPEndPoint(IPAddress.Parse(reach.AddressOf(one)), one.On(port))
                select new Destination(address, one.Pod is null ? null : NodeId.Of(one.NodeName))
                {
                    Pod = one.Pod is null ? null : new FarPod(one.Pod.Namespace, one.PodName),

@@ -76,7 +76,7 @@ sealed class RunningNode
             if (files?.MigrationCopy is { } copy) notes.Write(MigrationNote.Of(Folder, copy));
             var facts = new RuntimeFacts(
                 Folder, NodeId.Of(Name), Address, [Folder, .. options.HiddenFromPods], note)
-            { Legacy = options.Legacy };
+            { Legacy = options.Legacy, EndpointAcrossNat = peer => Sockets?.EndpointAcrossNat(peer) };
             var runner = CreateRunner();
             var code = new WorkloadHost(workloads, Name, app, meter) { Runner = runner, Loop = () => Loop, Features = () => Features };
             if (workloads.All.Count > 0) inProcess = new InProcessRuntime(code, $"{Address.ToIPAddress()}");
@@ -218,7 +218,7 @@ sealed class RunningNode
         }
         if (node.Sockets is { } sockets) node.WatchMachine(sockets, seeds);
         if (node.driver is { } driver)
-            node.Begin(stop => Task.WhenAll(driver.RunAsync(stop), driver.TellTroubleAsync(node.Name, stop)));
+            node.Begin(stop => Task.WhenAll(driver.RunAsync(stop), driver.PublishAsync(node.Name, stop)));
         node.Begin(stop => node.Traffic.RunAsync(node.network, stop));
         if (node.Images is { } images) node.Begin(images.RunAsync);
         if (node.Volumes is { } volumes) node.Begin(volumes.RunAsync);

@@ -102,20 +102,28 @@ sealed class NetworkDriver(NodeLoop loop, IPodNetwork network, ServiceTraffic tr
         }
     }
 
-    /// <summary>Keeps the network's trouble in the row of the node's range, where every node finds it.</summary>
-    public async Task TellTroubleAsync(string node, CancellationToken stop)
+    /// <summary>Keeps the network's trouble and status in the row of the node's range, where every node finds them.</summary>
+    public async Task PublishAsync(string node, CancellationToken stop)
     {
         const int Longest = 1024;
-        using var timer = new PeriodicTimer(TimeSpan.FromSeconds(2));
-        for (string? told = null; await timer.WaitForNextTickAsync(stop).ConfigureAwait(false);)
+        var changed = new SemaphoreSlim(0);
+        network.WatchStatus(() => changed.Release());
+        string? told = null;
+        while (true)
         {
+            await changed.WaitAsync(TimeSpan.FromSeconds(2), stop).ConfigureAwait(false);
+            while (changed.Wait(0, CancellationToken.None)) { }
             var trouble = Codec.Cut(network.Trouble, Longest);
-            if (trouble == told) continue;
+            var status = network.Status;
+            if (trouble == told && (status is null || status == last?.Paths.Stored)) continue;
             var view = await loop.ChangesSinceAsync(0, stop, ViewScope.NoPods).ConfigureAwait(false);
             if (view.ObjectIndex.Find(RangeBook.NameOf(node)) is not { } range) continue;
             var fields = range.Fields.RemoveAll(field => field.Path == PodRangeKind.TroubleField);
             if (trouble.Length > 0)
                 fields = fields.Add(new(PodRangeKind.TroubleField, Encoding.UTF8.GetBytes($"\"{JsonEncodedText.Encode(trouble)}\"")));
+            if (status is not null)
+                fields = fields.RemoveAll(field => field.Path == PodRangeKind.NetworkField)
+                    .Add(new(PodRangeKind.NetworkField, NetworkStatusJson.Write(status)));
             if (await loop.AskAsync(new ReplaceObject(range.Name, range.Version, fields), stop).ConfigureAwait(false) is ObjectStored)
                 told = trouble;
         }

@@ -110,6 +110,8 @@ sealed class SocketTransport : NetworkTransport, IArrivals
     /// <summary>Serves a connection as if it had been accepted.</summary>
     public Task ServeAsync(TcpConnection connection) => Listener.ServeAsync(connection, Stopping);
 
+    public override NodeAddress? EndpointAcrossNat(NodeAddress peer) => routing.EndpointAcrossNat(peer);
+
     protected override IArrivals OnStart(IArrivals node)
     {
         this.node = node;

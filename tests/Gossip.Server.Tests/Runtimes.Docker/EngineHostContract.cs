@@ -146,6 +146,6 @@ public abstract class EngineHostContract(EngineFixture fixture) : EngineLeaseCon
         return (launch, ip);
     }
 
-    static string NodeRules => Gossip.Networking.Rules.RuleSet.Fixed(ClusterRanges.Legacy)
+    static string NodeRules => Gossip.Networking.Rules.FixedRules.Script(ClusterRanges.Legacy)
         + "add element ip gossip ranges { 100.64.0.0, 100.64.2.0 }";
 }

@@ -18,6 +18,7 @@ sealed class BalancerPlanner
     readonly ClusterRanges ranges;
     readonly SleeperIndex sleepers;
     readonly TrafficDistribution distribution;
+    readonly PodReach reach;
 
     public BalancerPlanner(ClusterView view)
     {
@@ -26,6 +27,7 @@ sealed class BalancerPlanner
         ranges = RangesRecord.RangesOf(view);
         sleepers = view.Sleepers;
         distribution = new TrafficDistribution(view);
+        reach = new PodReach(view);
     }
 
     /// <param name="isAtNodes">It is a LoadBalancer that got its ports.</param>
@@ -114,7 +116,7 @@ sealed class BalancerPlanner
     {
         var hosts =
             from one in Prefer([.. endpoints.Where(one => one.IsReady)], IsUnsuspected)
-            let address = Ipv4.TryParse(one.Ip)
+            let address = Ipv4.TryParse(reach.AddressOf(one))
             where address is not null
             orderby address.Value
             let isNamed = one.Hostname.Length is > 0 and <= Wire.Limits.Label // A long set's name with an ordinal is no DNS label.
@@ -143,7 +145,7 @@ sealed class BalancerPlanner
         return
         [
             .. from one in distribution.Nearest(best, spec)
-               let address = Ipv4.TryParse(one.Ip)
+               let address = Ipv4.TryParse(reach.AddressOf(one))
                where address is not null
                orderby address.Value
                select new Backend(address.Value, 0) { Far = FarOf(one, address.Value) },
@@ -156,7 +158,7 @@ sealed class BalancerPlanner
             ServiceEndpoint.Usable(endpoints.Where(one => (!isLocal || IsHere(one)) && one.On(port) != 0)), IsReachable);
         var backends =
             from one in distribution.Nearest(usable, spec)
-            let address = Ipv4.TryParse(one.Ip)
+            let address = Ipv4.TryParse(reach.AddressOf(one))
             where address is not null
             orderby address.Value
             select new Backend(address.Value, one.On(port))
@@ -173,13 +175,13 @@ sealed class BalancerPlanner
 
     bool IsHere(ServiceEndpoint one) => one.NodeName == self?.Member.Name;
 
-    bool IsOnThisMachine(ServiceEndpoint one) =>
-        self is not null && nodes.GetValueOrDefault(one.NodeName)?.Member.Address.Host == self.Member.Address.Host;
+    bool IsOnThisMachine(ServiceEndpoint one) => reach.Local.Contains(one.NodeName);
 
     bool IsUnsuspected(ServiceEndpoint one) =>
         one.Pod is null || nodes.GetValueOrDefault(one.NodeName)?.Member.State != MemberState.Suspect;
 
-    bool IsReachable(ServiceEndpoint one) => one.Pod is null || nodes.GetValueOrDefault(one.NodeName)?.Member.IsReachable != false;
+    bool IsReachable(ServiceEndpoint one) =>
+        one.Pod is null || !nodes.TryGetValue(one.NodeName, out var node) || reach.Reaches(node);
 
     FarPod? FarOf(ServiceEndpoint one, Ipv4 address) =>
         address.Value >> 24 == 127 && one.Pod is { } pod && self is not null

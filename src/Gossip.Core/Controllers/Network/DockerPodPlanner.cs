@@ -17,12 +17,12 @@ sealed class DockerPodPlanner
     /// <summary>In order of address.</summary>
     public ImmutableArray<DockerPeer> Peers { get; private set; } = [];
 
-    public void Plan(ClusterView view, ClusterRanges ranges, ImmutableArray<IsolatedPods> isolated, bool havePodsMoved)
+    public void Plan(
+        ClusterView view, ClusterRanges ranges, ImmutableArray<IsolatedPods> isolated, HashSet<string> localNodes, bool havePodsMoved)
     {
         if (!havePodsMoved && isolated == lastIsolated) return;
         lastIsolated = isolated;
         var nodes = view.Nodes.ToDictionary(node => node.Member.Id, node => node.Member);
-        var here = nodes.GetValueOrDefault(view.Self)?.Card.Address.Host;
         var restricted = isolated.Where(one => one.Way == Traffic.Egress).SelectMany(one => one.Pods).ToHashSet();
         List<DockerPeer> peers = [];
         hostPorts = [];
@@ -36,7 +36,7 @@ sealed class DockerPodPlanner
                     && !ClusterRanges.IsSpecial(server) && !ranges.Pods.Contains(server) && !ranges.Services.Contains(server));
                 var networks = pod.Template.Annotations[DockerNetwork.SharedNetworks] ?? "";
                 peers.Add(new DockerPeer(address, pod.Namespace, pod.Name, networks, string.Join(',', servers)));
-                if (node.Card.Address.Host == here) hostPorts.AddRange(HostPortsOf(pod, address));
+                if (localNodes.Contains(node.Name)) hostPorts.AddRange(HostPortsOf(pod, address));
             }
         hostPorts = [.. hostPorts.OrderBy(port => port.Name, StringComparer.Ordinal)];
         var sorted = peers.OrderBy(peer => peer.Address).ThenBy(peer => peer.Name, StringComparer.Ordinal).ToImmutableArray();

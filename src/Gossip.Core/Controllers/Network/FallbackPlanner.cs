@@ -1,7 +1,5 @@
-using System.Collections.Immutable;
 using Gossip.Core.Membership;
 using Gossip.Core.Ports;
-using Gossip.Core.Primitives;
 using Gossip.Core.View;
 
 namespace Gossip.Core.Network;
@@ -13,24 +11,26 @@ static class FallbackPlanner
     public const int MaxNodes = 3;
 
     /// <param name="atResolver">The node's own API, if pods reach it at the DNS server's address.</param>
-    public static Fallbacks Plan(ClusterView view, ImmutableArray<PodRoute> routes, Backend? atResolver)
+    public static Fallbacks Plan(ClusterView view, PathPlan paths, PodReach reach, Backend? atResolver)
     {
         if (view.Nodes.FirstOrDefault(node => node.Member.Id == view.Self) is not { } self) return Fallbacks.None;
         // Each node prefers those after it by name, which spreads the load. One that is away now may be back when it is needed.
         var others = view.Nodes.Where(node => node.Member.Id != view.Self && (IsUp(node) || node.Member.HasPods))
-            .OrderBy(node => !IsUp(node))
+            .OrderBy(node => !IsUp(node) || reach.IsDown(node.Member.Name))
             .ThenBy(node => string.CompareOrdinal(node.Member.Name, self.Member.Name) < 0)
             .ThenBy(node => node.Member.Name, StringComparer.Ordinal)
             .ToList();
         var ownApi = atResolver ?? SystemServices.SharedApiOf(self.Member.Card);
-        var apis = others.Select(node => SystemServices.SharedApiOf(node.Member.Card)).OfType<Backend>().Where(api => api != ownApi);
+        // The address of a node behind NAT may be a stranger's here.
+        var apis = others.Where(node => reach.PathTo(node.Member.Name) is not { CrossesNat: true })
+            .Select(node => SystemServices.SharedApiOf(node.Member.Card)).OfType<Backend>().Where(api => api != ownApi);
         var nameServers =
             from node in others
             where node.Labels[NetworkTerms.PoliciesLabel] == "true" // it has the kernel's network
-            let machine = Ipv4.TryParse(node.Member.Card.Address.Host)
-            from route in routes
-            where route.Via == machine
-            select new Backend(route.To.First, 53);
+            from peer in paths.Peers
+            where peer.Address.Host == node.Member.Address.Host
+            from range in peer.Ranges
+            select new Backend(range.First, 53);
         return new(ownApi, ownApi is null ? [] : [.. apis.Distinct().Take(MaxNodes)], [.. nameServers.Distinct().Take(MaxNodes)]);
     }
 

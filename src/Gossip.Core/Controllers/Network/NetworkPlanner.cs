@@ -19,6 +19,8 @@ sealed class NetworkPlanner
 {
     readonly PolicyPlanner policies = new();
     readonly DockerPodPlanner dockerPods = new();
+    readonly PeerPlanner peers = new();
+    PodReach? reach;
     SortedChunks<Planned> planned = new((one, other) => one.Service.CompareTo(other.Service));
     ClusterView last = new(0, default, default, [], [], [], [], []);
     Dictionary<ObjectName, string> balanced = [];
@@ -44,6 +46,7 @@ sealed class NetworkPlanner
     {
         var nodesMoved = view.Self != last.Self
             || (view.Nodes != last.Nodes && !view.Nodes.Select(WhereIs).SequenceEqual(last.Nodes.Select(WhereIs)));
+        nodesMoved |= UpdateReach(view, nodesMoved);
         var haveDockerPodsMoved = nodesMoved
             || view.PodIndex.Placed.Since(last.PodIndex.Placed).Any(pod => DockerNetwork.IsOn((pod.After ?? pod.Before)!.Template));
         var mayIsolateOthers = lastPlan is { HasPolicies: true } && PolicyPlanner.HavePodsChanged(last, view);
@@ -54,11 +57,26 @@ sealed class NetworkPlanner
         return lastPlan;
     }
 
+    /// <returns>Whether it has changed.</returns>
+    bool UpdateReach(ClusterView view, bool nodesMoved)
+    {
+        var before = reach;
+        var isCurrent = before is not null && !nodesMoved && !view.ObjectIndex.All.ChangedSince(last.ObjectIndex.All)
+            .Any(stored => ObjectKinds.RoleOf(stored.Name) == KindRole.PodRange);
+        if (isCurrent) return false;
+        reach = new PodReach(view);
+        return before is null || !reach.IsSameAs(before);
+    }
+
     /// <summary>As in a burst of pods that no Service selects, when every node plans many times a second.</summary>
     bool DiffersOnlyInPods(ClusterView view) => view.EndpointIndex == last.EndpointIndex && view.Sleepers == last.Sleepers
-        && HasSameCards(view) && !view.ObjectIndex.All.ChangedSince(last.ObjectIndex.All).Any(IsInput);
+        && HasSameCards(view) && HasSameResponders(view)
+        && !view.ObjectIndex.All.ChangedSince(last.ObjectIndex.All).Any(IsInput);
 
     bool HasSameCards(ClusterView view) => view.Nodes == last.Nodes || view.Nodes.Select(CardOf).SequenceEqual(last.Nodes.Select(CardOf));
+
+    bool HasSameResponders(ClusterView view) =>
+        view.Nodes == last.Nodes || view.Nodes.Select(PeerPlanner.IsResponsive).SequenceEqual(last.Nodes.Select(PeerPlanner.IsResponsive));
 
     static bool IsInput(ObjectView stored) => PolicyPlanner.IsInput(stored)
         || ObjectKinds.RoleOf(stored.Name) is KindRole.Service or KindRole.GivenEndpoints or KindRole.FloatingPool;
@@ -74,7 +92,7 @@ sealed class NetworkPlanner
         mayIsolateOthers |= nodesMoved || !HasSameCards(view)
             || view.ObjectIndex.All.ChangedSince(last.ObjectIndex.All).Any(PolicyPlanner.IsInput);
         var isolated = lastPlan is null || mayIsolateOthers ? policies.Plan(view) : lastPlan.Isolated;
-        dockerPods.Plan(view, ranges, isolated, haveDockerPodsMoved || ranges != lastPlan?.Ranges);
+        dockerPods.Plan(view, ranges, isolated, reach!.Local, haveDockerPodsMoved || ranges != lastPlan?.Ranges);
         var balancers = ImmutableArray.CreateBuilder<Balancer>(planned.Count + 1);
         var names = ImmutableArray.CreateBuilder<ServiceName>(planned.Count);
         if (ApisOf(view, ranges) is { IsEmpty: false } apis)
@@ -89,17 +107,20 @@ sealed class NetworkPlanner
             names.Add(service.Name);
         }
         balancers.AddRange(dockerPods.HostPortsBeside(balancers));
-        var (routes, home, claimed) = RoutesOf(view, ranges.Pods);
+        var (held, claimed) = ClaimsOf(view, ranges.Pods);
+        var paths = peers.Plan(view, held, reach.Local);
+        var routes = RoutesOf(paths);
         return new NetworkPlan(balancers.DrainToImmutable(), names.DrainToImmutable(), routes, view.PodAddresses)
         {
             Gossip = GossipOf(view),
-            Home = home,
+            Home = held.TryGetValue(paths.Name, out var own) ? own.First : null,
+            Paths = paths,
             Ranges = ranges,
             Claimed = claimed,
             Floating = floating!.Pool,
             Self = Ipv4.TryParse(view.Nodes.FirstOrDefault(node => node.Member.Id == view.Self)?.Member.Address.Host),
             ApiPort = PodApiPort,
-            Fallbacks = FallbackPlanner.Plan(view, routes, PodApiPort is { } port ? new Backend(ranges.Resolver, port) : null),
+            Fallbacks = FallbackPlanner.Plan(view, paths, reach, PodApiPort is { } port ? new Backend(ranges.Resolver, port) : null),
             HasPolicies = view.ObjectIndex.OfRole(KindRole.NetworkPolicy).Any(),
             Isolated = isolated,
             DockerPeers = dockerPods.Peers,
@@ -210,26 +231,25 @@ sealed class NetworkPlanner
         ];
     }
 
-    /// <summary>Of two claims to a range the older one counts. Nodes that share this machine need no route.
-    /// One whose process is away for a moment is still reached: its pods run.</summary>
-    static (ImmutableArray<PodRoute> Routes, Ipv4? Home, ImmutableArray<Ipv4Range> Claimed) RoutesOf(ClusterView view, Ipv4Range pods)
+    /// <summary>By node, the range that it holds. Of two claims to a range the older one counts.</summary>
+    static (Dictionary<string, Ipv4Range> Held, ImmutableArray<Ipv4Range> Claimed) ClaimsOf(ClusterView view, Ipv4Range pods)
     {
-        var self = view.Nodes.FirstOrDefault(node => node.Member.Id == view.Self)?.Member.Card;
-        Ipv4? home = null;
-        var nodes = view.Nodes.Where(node => node.Member.HasPods).ToDictionary(node => node.Member.Name, StringComparer.Ordinal);
-        var routes = ImmutableArray.CreateBuilder<PodRoute>();
+        var held = new Dictionary<string, Ipv4Range>(StringComparer.Ordinal);
         var claims = view.ObjectIndex.OfRole(KindRole.PodRange)
             .Where(one => !one.NameConflict && !one.Deleting)
             .Select(one => (one.Name, one.CreatedAt, Range: RangeBook.Read(one[PodRangeKind.RangeField] ?? default)))
             .Where(claim => claim.Range is { } range && pods.Contains(range.First)).ToList();
-        foreach (var range in claims.GroupBy(claim => claim.Range!.Value).OrderBy(range => range.Key))
-        {
-            var holder = range.OrderBy(claim => claim.CreatedAt).ThenBy(claim => claim.Name).First().Name.Name;
-            if (holder == self?.Name) home = range.Key.First;
-            if (nodes.TryGetValue(holder, out var node) && node.Member.Card is var card && card.Address.Host != self?.Address.Host
-                && Ipv4.TryParse(card.Address.Host) is { } via)
-                routes.Add(new PodRoute(range.Key, via, self?.TunnelKey is { Length: > 0 } ? card.TunnelKey : ""));
-        }
-        return (routes.DrainToImmutable(), home, [.. claims.Select(claim => claim.Range!.Value).Distinct().OrderBy(range => range)]);
+        foreach (var range in claims.GroupBy(claim => claim.Range!.Value))
+            held[range.OrderBy(claim => claim.CreatedAt).ThenBy(claim => claim.Name).First().Name.Name] = range.Key;
+        return (held, [.. claims.Select(claim => claim.Range!.Value).Distinct().OrderBy(range => range)]);
     }
+
+    /// <summary>Nodes that share this machine need no route. One whose process is away for a moment has one: its pods run.</summary>
+    static ImmutableArray<PodRoute> RoutesOf(PathPlan paths) =>
+    [
+        .. from peer in paths.Peers
+           from range in peer.Ranges
+           orderby range
+           select new PodRoute(range, new Ipv4(peer.Address.IsV4 ? (uint)peer.Address.Low : 0), peer.RequiredKey),
+    ];
 }

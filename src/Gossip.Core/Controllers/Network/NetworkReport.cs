@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
+using Gossip.Core.Ports;
 using Gossip.Core.View;
 
 namespace Gossip.Core.Network;
@@ -15,26 +16,41 @@ sealed record NetworkReport(ImmutableArray<RangeReport> Ranges, ImmutableArray<S
         var states = view.Nodes.ToDictionary(node => node.Member.Name, node => node.Member, StringComparer.Ordinal);
         var self = view.Nodes.FirstOrDefault(node => node.Member.Id == view.Self)?.Member.Card;
         var endpoints = view.Endpoints.ToDictionary(one => one.Service);
+        var reach = new PodReach(view);
         return new NetworkReport(
             [
                 .. view.Objects.Where(one => ObjectKinds.RoleOf(one.Name) == KindRole.PodRange)
                     .Select(one => new RangeReport(
                         one.Name.Name, RangeBook.Read(one[PodRangeKind.RangeField] ?? default)?.ToString() ?? "",
                         states.TryGetValue(one.Name.Name, out var node) ? node.Address.Host : "",
-                        self?.TunnelKey is { Length: > 0 } && node?.Card.TunnelKey is { Length: > 0 } && node.Id != view.Self,
-                        node?.State.ToString() ?? "unknown")),
+                        (self?.TunnelKey is { Length: > 0 } && node?.Card.TunnelKey is { Length: > 0 } && node.Id != view.Self)
+                            || reach.PathTo(one.Name.Name) is { Kind: PathKind.WireGuard or PathKind.Relay, WasEncrypted: true },
+                        node?.State.ToString() ?? "unknown")
+                    {
+                        Path = reach.PathTo(one.Name.Name),
+                    }),
             ],
             [
                 .. view.Objects.Where(one => ObjectKinds.RoleOf(one.Name) == KindRole.Service && !one.NameConflict && !one.Deleting)
-                    .Select(one => Of(one, endpoints.GetValueOrDefault(one.Name), GivenEndpoints.Of(one.Name, view), states)),
+                    .Select(one => Of(one, endpoints.GetValueOrDefault(one.Name), GivenEndpoints.Of(one.Name, view), states, reach)),
             ]);
     }
 
+    /// <summary>What the live nodes report about their paths to each other, in order of node.</summary>
+    public static IEnumerable<(string Node, PathStatus Path)> PathProblems(ClusterView view)
+    {
+        var live = view.Nodes.Where(node => node.Member.IsLive).ToDictionary(node => node.Member.Name, StringComparer.Ordinal);
+        return from node in live.Values.OrderBy(node => node.Member.Name, StringComparer.Ordinal)
+               from path in NetworkStatusJson.Of(node, view)?.Paths ?? []
+               where path.Problem.Length > 0 && live.ContainsKey(path.Peer)
+               select (node.Member.Name, path);
+    }
+
     static ServiceReport Of(
-        ObjectView service, EndpointsView? endpoints, ImmutableArray<GivenEndpoint> given, Dictionary<string, Member> nodes)
+        ObjectView service, EndpointsView? endpoints, ImmutableArray<GivenEndpoint> given, Dictionary<string, Member> nodes, PodReach reach)
     {
         var spec = ServiceSpec.Read(path => service[path] ?? default);
-        bool IsSuspected(EndpointView one) => nodes.GetValueOrDefault(one.NodeName)?.IsReachable == false;
+        bool IsSuspected(EndpointView one) => nodes.GetValueOrDefault(one.NodeName)?.IsReachable == false || reach.IsDown(one.NodeName);
         string Why(EndpointView one) => $"its node is {(nodes[one.NodeName].State == MemberState.Suspect ? "suspected" : "unreachable")}";
         var isAnySure = endpoints?.Ready.Any(one => !IsSuspected(one)) == true;
         var isAnyServing = endpoints is not null && (!endpoints.Ready.IsEmpty || endpoints.Terminating.Any(one => one.IsServing));
@@ -65,7 +81,11 @@ sealed record NetworkReport(ImmutableArray<RangeReport> Ranges, ImmutableArray<S
 
 /// <summary>Which addresses a node gives to its pods.</summary>
 /// <param name="IsEncrypted">What pods here and there say to each other is.</param>
-sealed record RangeReport(string Node, string Range, string Via, bool IsEncrypted, string State);
+sealed record RangeReport(string Node, string Range, string Via, bool IsEncrypted, string State)
+{
+    /// <summary>Null if the path from this machine works as expected, or is not tested.</summary>
+    public PathStatus? Path { get; init; }
+}
 
 /// <param name="Ports">As kubectl writes them: <c>80:30080/tcp</c>.</param>
 sealed record ServiceReport(

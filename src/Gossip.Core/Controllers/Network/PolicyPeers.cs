@@ -41,6 +41,9 @@ readonly record struct Party(string Namespace, Labels Labels, Ipv4 Address, PodT
 /// <summary>Finds for the rules of NetworkPolicies who it is that they speak of.</summary>
 sealed class PolicyPeers(IEnumerable<Party> parties, NamespaceBook namespaces)
 {
+    /// <summary>An <c>ipBlock</c> that admits such a machine also admits the address that it has in a tunnel.</summary>
+    public IReadOnlyList<TunnelledMachine> Tunnelled { get; init; } = [];
+
     readonly IGrouping<string, Party>[] byNamespace = [.. parties.GroupBy(party => party.Namespace, StringComparer.Ordinal)];
     readonly Dictionary<PolicyRule, Party[]> found = new(ReferenceEqualityComparer.Instance); // looked up only
 
@@ -50,9 +53,12 @@ sealed class PolicyPeers(IEnumerable<Party> parties, NamespaceBook namespaces)
     public IEnumerable<Passage> Passages(PolicyRule rule, string own, Party? called)
     {
         var pods = Pods(rule, own);
+        var blocks = rule.Peers.SelectMany(peer => peer.Addresses).ToList();
+        var machines = Tunnelled.Where(machine => blocks.Exists(block => block.Contains(machine.Address.Value)));
+        var others = pods.Select(pod => pod.Address).Concat(machines.Select(machine => machine.PodAddress));
         ImmutableArray<Interval> addresses = rule.Peers.IsEmpty
             ? [Interval.All]
-            : Interval.Union(rule.Peers.SelectMany(peer => peer.Addresses).Concat(pods.Select(pod => Interval.Of(pod.Address.Value))));
+            : Interval.Union(blocks.Concat(others.Select(address => Interval.Of(address.Value))));
         if (addresses.IsEmpty) yield break;
         if (rule.Ports.IsEmpty)
         {

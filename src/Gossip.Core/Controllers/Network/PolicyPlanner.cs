@@ -21,7 +21,10 @@ sealed class PolicyPlanner
     Made last = Nothing;
 
     /// <summary>A plan, and what it was made of.</summary>
-    sealed record Made(List<Party> Parties, PolicyIndex? Policies, (Ipv4, Ipv4)? Sources, ImmutableArray<IsolatedPods> Plan);
+    sealed record Made(List<Party> Parties, PolicyIndex? Policies, (Ipv4, Ipv4)? Sources, ImmutableArray<IsolatedPods> Plan)
+    {
+        public List<TunnelledMachine> Tunnelled { get; init; } = [];
+    }
 
     sealed record AddressedRun(NodeId Node, string Ip, Labels Labels, PodTemplate Template);
 
@@ -69,9 +72,11 @@ sealed class PolicyPlanner
         var (parties, ingresses) = (PartiesOf(view), NodeTraffic.IngressRanges(view));
         parties.AddRange(ingresses.Select(one => Party.Ingress(NodeTraffic.IngressAddress(one.Range))));
         var sources = SourcesOf(view, ingresses);
+        var tunnelled = TunnelledMachine.Of(view);
         // Most of what a node hears moves none of this.
-        if (index.IsSameAs(last.Policies) && parties.SequenceEqual(last.Parties) && sources == last.Sources) return last.Plan;
-        last = new Made(parties, index, sources, Plan(parties, index));
+        var hasSameAddresses = parties.SequenceEqual(last.Parties) && sources == last.Sources && tunnelled.SequenceEqual(last.Tunnelled);
+        if (index.IsSameAs(last.Policies) && hasSameAddresses) return last.Plan;
+        last = new Made(parties, index, sources, Plan(parties, index, tunnelled)) { Tunnelled = tunnelled };
         HostPorts = NodeTraffic.HostPorts(parties, last.Plan);
         IngressCalls = sources is var (ingress, usual) ? NodeTraffic.CallsOfIngress(parties, index, ingress, usual) : [];
         return last.Plan;
@@ -96,7 +101,7 @@ sealed class PolicyPlanner
         return (NodeTraffic.IngressAddress(range), self.TunnelKey is { Length: > 0 } ? range.First : Ipv4.TryParse(machine) ?? default);
     }
 
-    static ImmutableArray<IsolatedPods> Plan(List<Party> parties, PolicyIndex policies)
+    static ImmutableArray<IsolatedPods> Plan(List<Party> parties, PolicyIndex policies, List<TunnelledMachine> tunnelled)
     {
         var isolated =
             from way in (Traffic[])[Traffic.Ingress, Traffic.Egress]
@@ -105,7 +110,7 @@ sealed class PolicyPlanner
             let selecting = policies.Selecting(pod, way)
             where !selecting.IsEmpty
             select new Isolated(way, selecting, pod);
-        var peers = new PolicyPeers(parties, policies.Namespaces);
+        var peers = new PolicyPeers(parties, policies.Namespaces) { Tunnelled = tunnelled };
         return [.. isolated.GroupBy(one => one.Key, StringComparer.Ordinal).Select(alike => Isolate([.. alike], peers))];
     }
 
@@ -125,7 +130,7 @@ sealed class PolicyPlanner
     public static List<Party> PartiesOf(ClusterView view)
     {
         var nodes = view.Nodes.ToDictionary(node => node.Member.Id, node => node.Member);
-        var here = nodes.TryGetValue(view.Self, out var self) ? self.Card.Address.Host : "";
+        var here = new PodReach(view).Local;
         var ranges = RangesRecord.RangesOf(view);
         var parties = new List<Party> { Party.NameServer(ranges.Resolver) };
         foreach (var pod in view.PodIndex.Placed)
@@ -136,7 +141,7 @@ sealed class PolicyPlanner
                 if (run.Status.Phase is not (PodPhase.Pending or PodPhase.Running) || !nodes.TryGetValue(run.Node, out var node)) continue;
                 if (Ipv4.TryParse(run.Status.Ip) is not { } address || !ranges.Pods.Contains(address)) continue;
                 if (run.Status.Ip == node.Address.Host) continue; // runs in a host app, on a machine inside the pod range
-                var isHere = node.Card.Address.Host == here;
+                var isHere = here.Contains(node.Name);
                 if (isHere || node.HasPods)
                     parties.Add(new Party(pod.Namespace, pod.LabelsOf(run.Run.Epoch), address, pod.Template, isHere));
             }

@@ -21,6 +21,12 @@ public interface IPodNetwork : IAsyncDisposable
     /// <summary>What keeps the machine from being as planned, for people; empty when nothing does.</summary>
     internal string Trouble => "";
 
+    /// <summary>What the node is to publish about its machine and its paths to others; null while there is nothing.</summary>
+    internal NetworkStatus? Status => null;
+
+    /// <summary>Has <paramref name="changed"/> called, from any thread, when <see cref="Status"/> has changed.</summary>
+    internal void WatchStatus(Action changed) { }
+
     /// <summary>
     /// From now on the machine is to be as this plan says. It returns at once; what cannot be done is told by notes, and tried again.
     /// Until it is called, and after the network is disposed, the machine stays as the node's earlier life left it.
@@ -129,6 +135,8 @@ sealed record NetworkPlan(
 
     public Fallbacks Fallbacks { get; init; } = Fallbacks.None;
 
+    public PathPlan Paths { get; init; } = PathPlan.None;
+
     /// <summary>There are NetworkPolicies, so that the next pod of this machine may be isolated.</summary>
     public bool HasPolicies { get; init; }
 
@@ -154,7 +162,7 @@ sealed record NetworkPlan(
     /// <inheritdoc/>
     public bool Equals(NetworkPlan? other) => other is not null && Balancers.AsSpan().SequenceEqual(other.Balancers.AsSpan())
         && (Home, Ranges, Self, ApiPort) == (other.Home, other.Ranges, other.Self, other.ApiPort) && Fallbacks == other.Fallbacks
-        && Claimed.AsSpan().SequenceEqual(other.Claimed.AsSpan())
+        && Claimed.AsSpan().SequenceEqual(other.Claimed.AsSpan()) && Paths == other.Paths
         && Names.AsSpan().SequenceEqual(other.Names.AsSpan()) && Routes.AsSpan().SequenceEqual(other.Routes.AsSpan())
         && Running.AsSpan().SequenceEqual(other.Running.AsSpan()) && Gossip.AsSpan().SequenceEqual(other.Gossip.AsSpan())
         && HostPorts.AsSpan().SequenceEqual(other.HostPorts.AsSpan()) && IngressCalls.AsSpan().SequenceEqual(other.IngressCalls.AsSpan())
@@ -173,6 +181,7 @@ sealed record NetworkPlan(
 sealed record DockerPeer(Ipv4 Address, string Namespace, string Name, string Networks, string Servers);
 
 /// <summary>The pods of a node have their addresses in a range, and are reached by way of the node's machine.</summary>
+/// <param name="Via">The machine's address; 0.0.0.0 if that is IPv6.</param>
 /// <param name="Key">The machine's public key, where both machines encrypt; else empty.</param>
 readonly record struct PodRoute(Ipv4Range To, Ipv4 Via, string Key);
 

@@ -23,6 +23,9 @@ public sealed record RuntimeFacts(
     /// <summary>The program that the network runs when it takes a floating address; null for none.</summary>
     internal string? TakeoverCommand { get; init; }
 
+    /// <summary>Gives the endpoint that a peer's gossip comes from, if there is a NAT between the two nodes; else null.</summary>
+    internal Func<NodeAddress, NodeAddress?> EndpointAcrossNat { get; init; } = _ => null;
+
     /// <summary>Sets or clears a condition of the node, from any thread.</summary>
     internal Action<NodeCondition> SetCondition { get; init; } = _ => { };
 }

@@ -18,4 +18,7 @@ sealed class PodRangeKind : ObjectKind
 
     /// <summary>A text: why the range is not reached as it should be. Its node writes it, and takes it out.</summary>
     public const string TroubleField = "trouble";
+
+    /// <summary>An object: the machine's WireGuard key, and its paths to other machines. Its node writes it.</summary>
+    public const string NetworkField = "network";
 }

@@ -38,6 +38,17 @@ sealed class RouterDriver : IRouterEffects, IAsyncDisposable
         }
     }
 
+    /// <summary>Where the peer's packets come from, if either node sees the other at a translated address; else null.</summary>
+    public NodeAddress? EndpointAcrossNat(NodeAddress peer)
+    {
+        lock (Gate)
+        {
+            if (router?.Routes.Find(peer) is not { Node: not null } route) return null;
+            var isSelfTranslated = route.SeenAs is { } seen && seen.Host != router.Address.Host;
+            return route.Path.IsRelayed ? route.Mapping : !route.IsPlain || isSelfTranslated ? route.Path.Endpoint : null;
+        }
+    }
+
     public async ValueTask DisposeAsync()
     {
         await stop.CancelAsync().ConfigureAwait(false);

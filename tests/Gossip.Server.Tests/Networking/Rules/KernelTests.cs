@@ -18,7 +18,7 @@ public class KernelTests
     {
         Assert.SkipWhen(Obstacle is not null, Obstacle ?? "");
         var (before, now) = (RuleSet.Of(RuleSetTests.Plan(1, 2, 0)), RuleSet.Of(RuleSetTests.Plan(0, 2, 1, 3)));
-        var script = RuleSet.Fixed(before.Ranges) + before.Since(new RuleSet());
+        var script = FixedRules.Script(before.Ranges) + before.Since(new RuleSet());
         Assert.True(ReadRules.Match(await ListAsync(script), before));
         Assert.True(ReadRules.Match(await ListAsync(script + now.Since(before)), now));
         Assert.False(ReadRules.Match(await ListAsync(script + now.Since(before)), before));
@@ -42,7 +42,7 @@ public class KernelTests
             IngressCalls = [new([pod], new Interval(80, 90), new Ipv4(0x6440_0300))],
         };
         var (with, without) = (RuleSet.Of(plan), RuleSet.Of(open));
-        var script = Ipv6HostPorts.Script(plan) + RuleSet.Fixed(with.Ranges) + with.Since(new RuleSet());
+        var script = Ipv6HostPorts.Script(plan) + FixedRules.Script(with.Ranges) + with.Since(new RuleSet());
         Assert.Contains("ip6 daddr 2001:db8::1 ip6 saddr fe80::/10 udp dport 53 reject", script, StringComparison.Ordinal);
         Assert.True(ReadRules.Match(await ListAsync(script), with));
         Assert.True(ReadRules.Match(await ListAsync(script + without.Since(with)), without));
@@ -58,7 +58,7 @@ public class KernelTests
         var range = mixed with { Name = "range", At = [new(null, 7001), new(null, 7002)], KeepsPort = true };
         var served = RuleSet.Of(new([whole, mixed, range], [], [], []));
         var unserved = RuleSet.Of(new([whole with { To = [] }, range with { To = [] }], [], [], []));
-        var script = RuleSet.Fixed(served.Ranges) + served.Since(new RuleSet());
+        var script = FixedRules.Script(served.Ranges) + served.Since(new RuleSet());
         Assert.True(ReadRules.Match(await ListAsync(script), served));
         Assert.True(ReadRules.Match(await ListAsync(script + unserved.Since(served)), unserved));
         Assert.Equal(["unservedaddresses"], unserved.Elements.Keys);
@@ -92,12 +92,12 @@ public class KernelTests
             return RuleSet.Of(plan with { Balancers = [balancer] }, dnsServers: [plan.Ranges.Resolver]);
         }
         var (one, three, none) = (Sticky(1), Sticky(3), Sticky(0));
-        var script = RuleSet.Fixed(one.Ranges) + one.Since(new RuleSet())
+        var script = FixedRules.Script(one.Ranges) + one.Since(new RuleSet())
             + $"add element ip gossip {one.Clients.Keys.Single()} {{ 192.0.2.77 }}\n" + three.Since(one);
         var scaled = await ListAsync(script);
         Assert.True(ReadRules.Match(scaled, three));
 
-        var restarted = await ListAsync(RuleSet.Fixed(one.Ranges) + three.Since(new RuleSet()) + Affinity.Restore(scaled, three.Clients));
+        var restarted = await ListAsync(FixedRules.Script(one.Ranges) + three.Since(new RuleSet()) + Affinity.Restore(scaled, three.Clients));
         Assert.Contains("192.0.2.77", restarted, StringComparison.Ordinal);
         Assert.DoesNotContain("clients-", await ListAsync(script + none.Since(three)), StringComparison.Ordinal);
     }
