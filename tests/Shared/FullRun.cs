@@ -9,6 +9,7 @@ static class FullRun
     public const string NativeArm64 = "the other architecture's native executable";
     public const string NativeHostApp = "the Native AOT host app";
     public const string Operators = "OpenTofu and Argo CD";
+    public const string Layouts = "the other network layouts";
     public const string Wine = "Wine";
     public const string LargeSimulation = "a simulation at its full size";
     public const string OldRelease = "a build of a release before the last";

@@ -1,0 +1,239 @@
+#nullable disable
+
+using Gossip.Core.Membership;
+using Gossip.Core.Network;
+using Gossip.Core.Ports;
+
+namespace Gossip.Core.Tests.Network;
+
+public sealed class PathSelectorTests
+{
+    readonly PathWorld world = new();
+
+    [Theory]
+    [InlineData("10.0.0.2", "Route"), InlineData("10.0.1.2", "Vxlan")]
+    public void One_network_keeps_its_path_publishes_once_and_is_nearly_silent(string address, string kind)
+    {
+        var (a, b) = (world.Add("a", "10.0.0.1"), world.Add("b", address));
+        world.Run(5);
+        var before = a.ProbeBytes;
+
+        world.Run(240, each: () => Assert.Equal((kind, ""), ($"{a.RouteTo(b).Kind}", a.RouteTo(b).Key)));
+
+        Assert.True(world.Works(a, b));
+        Assert.Equal(1, a.Writes);
+        Assert.InRange((a.ProbeBytes - before) / 240, 10, 20);
+    }
+
+    [Fact]
+    public void A_home_and_a_public_server_never_use_plain_text()
+    {
+        var (server, home) = (world.Add("server", "203.0.113.5"), world.Add("home", "192.168.1.2", nat: "198.51.100.1"));
+
+        world.Run(5, each: () => Assert.DoesNotContain(server.Routes.Concat(home.Routes), route => route.Kind < PathKind.WireGuard));
+
+        Assert.True(world.Works(server, home));
+        Assert.Equal("198.51.100.1:51820", server.Published.PathTo("home").Endpoint);
+        Assert.False(server.RouteTo(home).NeedsVxlan);
+    }
+
+    [Theory]
+    [InlineData("192.168.2.2", false, "WireGuard"), InlineData("192.168.1.3", false, "WireGuard")]
+    [InlineData("192.168.1.2", false, "WireGuard"), InlineData("192.168.1.2", true, "Relay")]
+    public void Two_homes_connect_directly_if_their_NATs_allow_it_and_else_through_a_member(string address, bool isSymmetric, string kind)
+    {
+        var (_, a, b) = TwoHomes(address, isSymmetric);
+
+        world.Run(60, inUse: true, each: () => Assert.True(world.Works(a, b)));
+
+        Assert.Equal([kind, kind], [$"{a.RouteTo(b).Kind}", $"{b.RouteTo(a).Kind}"]);
+        Assert.All(a.Published.Paths, path => Assert.Equal("", path.Problem));
+    }
+
+    [Fact]
+    public void A_new_public_address_is_bridged_by_the_relay_until_the_direct_path_is_back()
+    {
+        var (_, a, b) = TwoHomes("192.168.2.2", isSymmetric: false);
+        a.Nat = "198.51.100.99";
+
+        world.Run(10, inUse: true);
+        Assert.True(world.Works(a, b));
+
+        world.Run(20, inUse: true);
+        Assert.Equal((PathKind.WireGuard, "198.51.100.99:51820"), (b.RouteTo(a).Kind, b.Published.PathTo("a").Endpoint));
+    }
+
+    [Fact]
+    public void A_relay_outlasts_a_restart_of_its_node_and_another_takes_over_when_it_dies()
+    {
+        var second = world.Add("second", "203.0.114.5");
+        var (server, a, b) = TwoHomes("192.168.2.2", isSymmetric: true);
+        var relay = a.RouteTo(b).Relay == "second" ? second : server;
+
+        Become(relay, MemberState.Away);
+        world.Run(20, inUse: true, each: () => Assert.True(world.Works(a, b)));
+        Become(relay, MemberState.Dead);
+        world.Run(2);
+
+        Assert.True(world.Works(a, b));
+        Assert.NotEqual(relay.Name, a.RouteTo(b).Relay);
+    }
+
+    [Fact]
+    public void A_restart_keeps_every_path()
+    {
+        var (server, a, b) = TwoHomes("192.168.1.3", isSymmetric: true);
+
+        a.Selector = new PathSelector();
+        world.Refresh();
+
+        world.Run(20, inUse: true, each: () => Assert.True(world.Works(a, b) && world.Works(a, server)));
+    }
+
+    [Fact]
+    public void A_node_that_hangs_changes_no_path()
+    {
+        var (_, a, _) = TwoHomes("192.168.2.2", isSymmetric: false);
+        var neighbour = world.Add("neighbour", "192.168.1.9", a.Nat);
+        world.Run(20);
+
+        neighbour.IsPaused = true;
+        world.Run(20, inUse: true, each: () => Assert.Equal(PathKind.Route, a.RouteTo(neighbour).Kind));
+        neighbour.IsPaused = false;
+        world.Run(10, inUse: true, each: () => Assert.Equal(PathKind.Route, a.RouteTo(neighbour).Kind));
+
+        Assert.Null(a.Published.PathTo("neighbour"));
+    }
+
+    [Fact]
+    public void A_link_that_drops_pod_addresses_is_tunnelled_until_it_passes_them_again()
+    {
+        var (a, b) = (world.Add("a", "10.0.0.1"), world.Add("b", "10.0.0.2"));
+        world.Run(5);
+
+        world.Allows = (kind, _, _) => kind == PathKind.Route ? 0 : 1500;
+        world.Run(10, inUse: true);
+        Assert.Equal((true, PathKind.Vxlan), (world.Works(a, b), a.RouteTo(b).Kind));
+
+        world.Allows = (_, _, _) => 1500;
+        world.Run(16, each: () => Assert.True(world.Works(a, b)));
+        Assert.Equal(PathKind.Route, a.RouteTo(b).Kind);
+        Assert.Empty(a.Published.Paths);
+    }
+
+    [Theory]
+    [InlineData("10.0.0.2", 1300, 1280), InlineData("10.0.1.2", 1400, 1320), InlineData("203.0.113.5", 1280, 1220)]
+    public void A_path_that_drops_large_packets_gets_a_lower_MTU_until_they_pass(string address, int allowed, int mtu)
+    {
+        world.Allows = (_, _, _) => allowed;
+        var (a, b) = (world.Add("a", "10.0.0.1"), world.Add("b", address));
+
+        world.Run(5);
+        Assert.Equal((true, mtu), (world.Works(a, b), a.RouteTo(b).Mtu));
+
+        world.Allows = (_, _, _) => 1500;
+        world.Run(16);
+        Assert.InRange(a.RouteTo(b).Mtu, 1440, 1500);
+    }
+
+    [Theory]
+    [InlineData(true, "Open UDP port 51820 of server or home"), InlineData(false, "Install wireguard-tools on home")]
+    public void A_path_that_cannot_work_is_avoided_and_reported_with_its_remedy(bool hasWireGuard, string remedy)
+    {
+        world.Allows = (_, _, _) => hasWireGuard ? 0 : 1500;
+        var (server, home) = (world.Add("server", "203.0.113.5"), world.Add("home", "192.168.1.2", nat: "198.51.100.1"));
+        home.HasWireGuard = hasWireGuard;
+
+        world.Run(10);
+
+        Assert.True(new PodReach(world.ViewOf(server)).IsDown("home"));
+        var (node, path) = NetworkReport.PathProblems(world.ViewOf(home)).Last();
+        Assert.Equal("server", node);
+        Assert.StartsWith("pod traffic does not pass between server and home: ", path.Problem, StringComparison.Ordinal);
+        Assert.StartsWith(remedy, path.Remedy, StringComparison.Ordinal);
+
+        (world.Allows, home.HasWireGuard) = ((_, _, _) => 1500, true);
+        world.Refresh();
+        world.Run(6);
+        Assert.True(world.Works(server, home));
+        Assert.Empty(NetworkReport.PathProblems(world.ViewOf(home)));
+    }
+
+    [Theory]
+    [InlineData(true), InlineData(false)]
+    public void Upgraded_public_servers_keep_VXLAN_until_WireGuard_works_and_say_so_if_it_does_not(bool isOpen)
+    {
+        world.Allows = (kind, _, _) => kind == PathKind.WireGuard && !isOpen ? 0 : 1500;
+        var (a, b) = (world.Add("a", "203.0.113.5"), world.Add("b", "198.51.100.7"));
+        a.HasVxlanRoutes = b.HasVxlanRoutes = true;
+        b.Release = "0.5.0";
+        world.Run(5);
+        Assert.Equal((PathKind.Vxlan, 0), (a.RouteTo(b).Kind, a.ProbeBytes));
+
+        b.Release = "0.6.0";
+        world.Refresh();
+        world.Run(40, each: () => Assert.True(world.Works(a, b)));
+
+        Assert.Equal(isOpen ? PathKind.WireGuard : PathKind.Vxlan, a.RouteTo(b).Kind);
+        Assert.Equal(!isOpen, a.Published.PathTo("b").Problem.Contains("unencrypted", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Blocking_WireGuard_does_not_turn_an_encrypted_path_into_plain_text_even_after_an_absence()
+    {
+        var (a, b) = (world.Add("a", "203.0.113.5"), world.Add("b", "198.51.100.7"));
+        world.Run(5);
+        Become(b, MemberState.Dead);
+        world.Run(5);
+
+        world.Allows = (kind, _, _) => kind == PathKind.WireGuard ? 0 : 1500;
+        b.Selector = new PathSelector();
+        b.Published = null;
+        Become(b, MemberState.Alive);
+        world.Run(60, inUse: true, each: () => Assert.NotEqual(PathKind.Vxlan, a.RouteTo(b)?.Kind));
+
+        Assert.True(a.Published.PathTo("b").IsDown);
+    }
+
+    [Theory]
+    [InlineData(true), InlineData(false)]
+    public void A_machine_calls_from_its_pod_range_only_if_responses_to_its_own_address_are_dropped(bool areDropped)
+    {
+        world.DropsMachineResponses = areDropped;
+        var (a, b) = (world.Add("a", "10.0.0.1"), world.Add("b", "10.0.1.1"));
+
+        world.Run(30, inUse: true);
+
+        Assert.Equal(areDropped, a.Published.UsesPodAddress);
+        Assert.Equal(areDropped ? [a.Range.First] : [], TunnelledMachine.Of(world.ViewOf(b)).Take(1).Select(one => one.PodAddress));
+    }
+
+    [Theory]
+    [InlineData(1, 0.05, 0), InlineData(2, 0.05, 100), InlineData(3, 0, 1500)]
+    public void Loss_and_delay_raise_no_alarm_and_leave_the_path_as_it_is(int seed, double loss, int roundTrip)
+    {
+        var lossy = new PathWorld(seed) { Loss = loss, RoundTripMs = roundTrip };
+        var (a, b) = (lossy.Add("a", "10.0.0.1"), lossy.Add("b", "10.0.0.2"));
+        lossy.Run(10);
+
+        lossy.Run(300, inUse: true, each: () => Assert.Empty(a.Published.Paths));
+
+        Assert.True(lossy.Works(a, b));
+    }
+
+    (PathMachine Server, PathMachine A, PathMachine B) TwoHomes(string address, bool isSymmetric)
+    {
+        var server = world.Add("server", "203.0.113.5");
+        var (a, b) = (world.Add("a", "192.168.1.2", nat: "198.51.100.1"), world.Add("b", address, nat: "198.51.100.2"));
+        b.IsSymmetric = isSymmetric;
+        world.Run(15);
+        Assert.True(world.Works(a, b));
+        return (server, a, b);
+    }
+
+    void Become(PathMachine machine, MemberState state)
+    {
+        machine.State = state;
+        world.Refresh();
+    }
+}
