@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using Gossip.EndToEnd.Machines;
-using Gossip.Volumes;
 using Gossip.Volumes.Replication;
 
 namespace Gossip.EndToEnd.Sites;

@@ -12,6 +12,7 @@ sealed class EndpointSearch
     const long TryForMs = 6_000;
 
     List<string> known = [];
+    string lastAdvertised = "";
     long chosenAt;
     string? untried;
 
@@ -19,13 +20,15 @@ sealed class EndpointSearch
 
     /// <param name="advertised">The peer's own address and port.</param>
     /// <param name="seen">Where others see it.</param>
-    public void Update(string advertised, ImmutableArray<string> seen, bool startsWithSeen, long now)
+    /// <param name="isBehindNat">Its gossip does not come from its own address, so that is not worth a try.</param>
+    public void Update(string advertised, ImmutableArray<string> seen, bool isBehindNat, long now)
     {
-        List<string> all = [.. seen.Append(advertised).Distinct()];
-        var hasMoved = known.Count == 0 || !known.Contains(advertised);
+        List<string> all = [.. (isBehindNat ? seen : seen.Add(advertised)).Distinct()];
+        var hasMoved = advertised != lastAdvertised;
+        lastAdvertised = advertised;
         untried = all.Except(known).FirstOrDefault() ?? (all.Contains(untried ?? "") ? untried : null);
         known = all;
-        if (hasMoved) Choose(startsWithSeen ? all[0] : advertised, now);
+        if (hasMoved) Choose(isBehindNat ? all[0] : advertised, now);
     }
 
     public void OnFailure(long now)

@@ -213,7 +213,7 @@ sealed class PodPath
     void UpdateEndpoints(long now)
     {
         var seen = location.SeenAt is { } gossip ? Peer.Endpoints.Add((gossip with { Port = Peer.Port }).ToString()) : Peer.Endpoints;
-        endpoints.Update(Advertised, seen, startsWithSeen: location.SeenAt is not null, now);
+        endpoints.Update(Advertised, seen, isBehindNat: location.SeenAt is not null, now);
     }
 
     bool IsBetter(PathKind kind) => Kind is { } current && Options.Allows(kind) && Options.RankOf(kind) < Options.RankOf(current);

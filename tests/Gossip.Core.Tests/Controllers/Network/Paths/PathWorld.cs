@@ -50,6 +50,7 @@ sealed class PathWorld(int seed = 1)
     readonly Random random = new(seed);
     readonly List<PathMachine> machines = [];
     readonly List<(long At, Action Deliver)> inFlight = [];
+    readonly Dictionary<string, long> sentAt = [];
     bool isStale = true;
 
     public long Now { get; private set; } = 1_000;
@@ -112,6 +113,7 @@ sealed class PathWorld(int seed = 1)
         foreach (var path in selector.Paths.Where(path => path.NeedsEndpoint))
             path.OnEndpoint(EndpointOf(machines.Single(other => other.Name == path.Peer.Name), machine));
         machine.Routes = selector.Routes();
+        foreach (var route in machine.Routes) sentAt[$"{machine.Endpoint} {route.Endpoint}"] = Now;
         foreach (var probe in selector.StartRounds(Now)) Send(machine, probe);
         var status = selector.Status(Now);
         if (status == machine.Published) return;
@@ -168,13 +170,14 @@ sealed class PathWorld(int seed = 1)
         }
     }
 
-    /// <summary>A NAT lets in only what comes from where its machine sends to.</summary>
-    static bool HasTunnel(PathMachine one, PathMachine other)
+    /// <summary>A NAT lets in only what comes from where its machine has sent to in the last 30 s.</summary>
+    bool HasTunnel(PathMachine one, PathMachine other)
     {
         var (there, back) = (one.RouteTo(other), other.RouteTo(one));
         if (there.Key.Length == 0 || back.Key.Length == 0) return false;
         if (one.Nat == other.Nat || one.Nat is null || other.Nat is null) return true;
-        return !one.IsSymmetric && !other.IsSymmetric && there.Endpoint == other.Endpoint && back.Endpoint == one.Endpoint;
+        bool IsOpen(PathMachine from, PathMachine to) => Now - sentAt.GetValueOrDefault($"{from.Endpoint} {to.Endpoint}", -30_000) < 30_000;
+        return !one.IsSymmetric && !other.IsSymmetric && IsOpen(one, other) && IsOpen(other, one);
     }
 
     static NodeAddress EndpointOf(PathMachine peer, PathMachine seenBy)
