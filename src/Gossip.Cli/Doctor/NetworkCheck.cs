@@ -16,7 +16,8 @@ static class NetworkCheck
     {
         const string Check = "pod paths";
         var pairs = problems.OrderBy(one => !one.Down)
-            .DistinctBy(one => string.CompareOrdinal(one.Node, one.Peer) < 0 ? $"{one.Node} {one.Peer}" : $"{one.Peer} {one.Node}").ToList();
+            .DistinctBy(one => string.CompareOrdinal(one.Node, one.Peer) < 0 ? $"{one.Node} {one.Peer}" : $"{one.Peer} {one.Node}")
+            .ToList();
         if (pairs.Count == 0) yield return Finding.Ok(Check, "no node reports a failure");
         foreach (var one in pairs.Take(MaxListed))
             yield return new Finding(Check, one.Down ? Severity.Error : Severity.Warning, one.Problem, $"{one.Remedy}.");

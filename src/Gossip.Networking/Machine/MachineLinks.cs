@@ -30,7 +30,7 @@ sealed class MachineLinks(SystemTool ip, SystemTool? iptables)
         await File.WriteAllTextAsync($"/proc/sys/net/ipv4/conf/{device}/rp_filter", "2").ConfigureAwait(false);
     }
 
-    /// <summary>The commands of <c>ip</c> that give a device these IPv4 addresses. The first is the source of the machine's calls.</summary>
+    /// <summary>The commands of <c>ip</c> that give a device these IPv4 addresses. The first is the usual source.</summary>
     /// <param name="present">Null if the device is new.</param>
     public static string SetAddresses(NetworkDevice? present, string device, Ipv4[] wanted)
     {

@@ -94,7 +94,8 @@ sealed class PodRoutes(SystemTool ip, SystemTool? bridge)
         // A call to a pod that is gone fails at once, and goes to no router outside. Other machines may have the rest of the pod range.
         var unreachable = layout.Claimed.Except(routed).Select(range => range.ToString()).ToList();
         var blocked = underlay.RoutesOf(Unreachable).Select(route => route.To).ToList();
-        foreach (var range in unreachable.Except(blocked)) script.Append($"route replace unreachable {range} proto {Unreachable} metric 1\n");
+        foreach (var range in unreachable.Except(blocked))
+            script.Append($"route replace unreachable {range} proto {Unreachable} metric 1\n");
 
         List<string> forProbes = [];
         foreach (var peer in peers)

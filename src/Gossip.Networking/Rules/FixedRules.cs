@@ -20,9 +20,7 @@ static class FixedRules
     /// address are decided once, at their first packet: those that are open go on. Names are answered to pods and to this machine only.
     /// What a pod may reach is judged by where a service has led it. Pods do not get to where nodes gossip, nor into the tunnels between
     /// machines, which believe what comes. Policies let through what belongs to an open connection, and of a pod's calls to its own
-    /// machine they judge only those for names. What this machine
-    /// itself sends by an encrypted way has the address of that way, so that the answer takes it as well. Traffic between pods is bound to
-    /// its own source address before an engine's rules run, so that Podman does not masquerade it.
+    /// machine they judge only those for names.
     /// </summary>
     public static string Script(ClusterRanges ranges) => $$"""
         add table ip gossip
@@ -57,18 +55,7 @@ static class FixedRules
           }
           chain balance-others { type nat hook prerouting priority -100; policy accept; jump balance; }
           chain balance-own { type nat hook output priority -100; policy accept; jump balance; }
-          chain leave {
-            type nat hook postrouting priority 99; policy accept;
-            meta mark and 0x{{Masqueraded:x}} != 0 masquerade
-            ip saddr . ip daddr @loops masquerade
-            oifname "{{WireGuard.Device}}" ip saddr {{WireGuard.ProbeAddresses}} accept
-            oifname "{{WireGuard.Device}}" ip saddr {{Mask}} != @ranges masquerade
-            oifgroup {{VxlanTunnel.AddressedGroup}} ip saddr {{Mask}} != @ranges masquerade
-            ip saddr != {{ranges.Pods}} accept
-            fib saddr type local accept
-            ip daddr {{Mask}} != @ranges ip daddr != {{ranges.Services}} oifname != "gsp*" masquerade
-            ip saddr {{Mask}} @ranges ct original ip daddr { {{ranges.Pods}}, {{ranges.Services}} } snat to ip saddr
-          }
+        {{SourceAddresses(ranges)}}
           chain pods-call {
             type filter hook forward priority 0; policy accept;
             ip saddr {{Mask}} @ranges ip daddr . meta l4proto . th dport @nodes drop
@@ -96,6 +83,25 @@ static class FixedRules
         {{FirewallMarks(ranges)}}
         }
 
+        """;
+
+    /// <summary>
+    /// What this machine itself sends through a tunnel with an address gets that address, so that the response takes the tunnel too.
+    /// Traffic between pods is bound to its own source address before an engine's rules run, so that Podman does not masquerade it.
+    /// </summary>
+    static string SourceAddresses(ClusterRanges ranges) => $$"""
+          chain leave {
+            type nat hook postrouting priority 99; policy accept;
+            meta mark and 0x{{Masqueraded:x}} != 0 masquerade
+            ip saddr . ip daddr @loops masquerade
+            oifname "{{WireGuard.Device}}" ip saddr {{WireGuard.ProbeAddresses}} accept
+            oifname "{{WireGuard.Device}}" ip saddr {{Mask}} != @ranges masquerade
+            oifgroup {{VxlanTunnel.AddressedGroup}} ip saddr {{Mask}} != @ranges masquerade
+            ip saddr != {{ranges.Pods}} accept
+            fib saddr type local accept
+            ip daddr {{Mask}} != @ranges ip daddr != {{ranges.Services}} oifname != "gsp*" masquerade
+            ip saddr {{Mask}} @ranges ct original ip daddr { {{ranges.Pods}}, {{ranges.Services}} } snat to ip saddr
+          }
         """;
 
     /// <summary>

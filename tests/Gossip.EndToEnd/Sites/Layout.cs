@@ -118,11 +118,12 @@ sealed class Layout(Link link) : IAsyncDisposable
         await Command.OkAsync(
             "ip", "-n", Uplink(router).Name, "link", "add", port, "up", "master", "lan", "type", "veth", "peer", "name", "eth0", "netns",
             machine.Name);
-        await machine.RunAsync("sh", "-ec", $"ip address add {address}/24 dev eth0; ip link set eth0 up; ip route add default via 192.168.1.1");
+        await machine.RunAsync(
+            "sh", "-ec", $"ip address add {address}/24 dev eth0; ip link set eth0 up; ip route add default via 192.168.1.1");
         return machine;
     }
 
-    /// <summary>The operator's own WireGuard, on its usual port. It carries only the machines' addresses, and nothing else passes.</summary>
+    /// <summary>The operator's own WireGuard, on its usual port. It carries only the machines' addresses. Nothing else passes.</summary>
     async Task StartVpnAsync()
     {
         Seed = "10.9.0.1";

@@ -4,7 +4,7 @@ using Gossip.Volumes.Replication;
 
 namespace Gossip.EndToEnd.Sites;
 
-/// <summary>A cluster that <c>gossip init</c> and <c>gossip join</c> have made on a <see cref="Layout"/>, and the calls of a user.</summary>
+/// <summary>A cluster that <c>gossip init</c> and <c>gossip join</c> have made on a <see cref="Layout"/>, and a user's calls.</summary>
 sealed class SiteCluster(Layout layout)
 {
     /// <summary>Many full-size packets.</summary>
@@ -24,7 +24,8 @@ sealed class SiteCluster(Layout layout)
             $"--name {Names[machine]} --data /var/lib/{layout.Machines[machine].Network.Name} {layout.Options[machine]}";
         await Server.OkAsync($"gossip init {Flags(0)} --ingress 0.0.0.0:80");
         var key = (await Server.OkAsync("cat /etc/gossip/cluster.key")).TrimEnd().Split('\n')[^1];
-        await Task.WhenAll(((int[])[1, 2]).Select(one => layout.Machines[one].OkAsync($"echo {key} | gossip join {layout.Seed} {Flags(one)}")));
+        Task JoinAsync(int machine) => layout.Machines[machine].OkAsync($"echo {key} | gossip join {layout.Seed} {Flags(machine)}");
+        await Task.WhenAll(JoinAsync(1), JoinAsync(2));
     }
 
     /// <summary>Pushes an image at the last machine. Each node runs it behind a Service of its name, and all behind "all".</summary>
@@ -60,7 +61,7 @@ sealed class SiteCluster(Layout layout)
         foreach (var (index, from) in Names.Index())
         {
             // The machine is another than the pod's, so exec crosses the network too.
-            var calls = $"for to in {string.Join(' ', Names)}; do /bin/busybox timeout 5 /bin/busybox wget -qO- $to/page | /bin/busybox wc -c; done";
+            var calls = $"b=/bin/busybox; for to in {string.Join(' ', Names)}; do $b timeout 5 $b wget -qO- $to/page | $b wc -c; done";
             await layout.Machines[(index + 1) % 3].UntilAsync($"kubectl exec {from} -- /bin/busybox sh -c '{calls}'", pages);
         }
         foreach (var name in Names) await Server.UntilAsync(Visit(name), $"{PageBytes}");

@@ -97,7 +97,8 @@ public class KernelTests
         var scaled = await ListAsync(script);
         Assert.True(ReadRules.Match(scaled, three));
 
-        var restarted = await ListAsync(FixedRules.Script(one.Ranges) + three.Since(new RuleSet()) + Affinity.Restore(scaled, three.Clients));
+        var restarted = await ListAsync(
+            FixedRules.Script(one.Ranges) + three.Since(new RuleSet()) + Affinity.Restore(scaled, three.Clients));
         Assert.Contains("192.0.2.77", restarted, StringComparison.Ordinal);
         Assert.DoesNotContain("clients-", await ListAsync(script + none.Since(three)), StringComparison.Ordinal);
     }

@@ -6,8 +6,6 @@ namespace Gossip.Core.Network;
 /// <summary>Says what is wrong with a path, and what to do about it.</summary>
 static class PathDiagnosis
 {
-    const string Install = "Install wireguard-tools on {0}, and wireguard-go if its kernel has no WireGuard";
-
     /// <summary>Null if nothing is wrong.</summary>
     public static (string Problem, string Remedy)? Of(LocalMachine local, PodPath path)
     {
@@ -39,14 +37,16 @@ static class PathDiagnosis
     static string RemedyOfWireGuard(LocalMachine local, PodPath path)
     {
         var peer = path.Peer;
-        if (local.Status.Key.Length == 0) return Install.Replace("{0}", peer.Key.Length == 0 ? "each" : local.Name, StringComparison.Ordinal);
-        if (peer.Key.Length == 0) return Install.Replace("{0}", peer.Name, StringComparison.Ordinal);
+        if (local.Status.Key.Length == 0) return Install(peer.Key.Length == 0 ? "both" : local.Name);
+        if (peer.Key.Length == 0) return Install(peer.Name);
         if (!path.Options.CanEncrypt) return "Give each machine a directory /run of its own";
         var ports = local.Status.Port == peer.Port
             ? Invariant($"UDP port {peer.Port} of {local.Name} or {peer.Name}")
             : Invariant($"UDP port {local.Status.Port} of {local.Name}, or {peer.Port} of {peer.Name},");
         return $"Open {ports} in the firewalls, or that of a member which both can reach";
     }
+
+    static string Install(string where) => $"Install wireguard-tools on {where}, and wireguard-go where the kernel has no WireGuard";
 
     static string WithoutKey(LocalMachine local, PodPeer peer) =>
         local.Status.Key.Length == 0 ? $"{local.Name} has no WireGuard ({local.Status.KeyProblem})"

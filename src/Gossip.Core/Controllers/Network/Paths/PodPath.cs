@@ -39,7 +39,9 @@ sealed class PodPath
     /// <param name="stored">What this node knew before its restart.</param>
     public PodPath(LocalMachine local, PodPeer peer, PeerLocation location, PathStatus? stored, long now)
     {
-        (this.local, this.location, Peer) = (local, location, peer);
+        this.local = local;
+        this.location = location;
+        Peer = peer;
         Endpoint = stored?.Endpoint ?? "";
         WasEncrypted = stored is { WasEncrypted: true } || peer.Reverse is { WasEncrypted: true };
         Options = CurrentOptions();
@@ -116,7 +118,9 @@ sealed class PodPath
     {
         var hasMoved = machine.Address != local.Address || peer.Address != Peer.Address;
         var hasChanged = hasMoved || peer != Peer || machine != local || at.LinkMtu != location.LinkMtu;
-        (local, location, Peer) = (machine, at, peer);
+        local = machine;
+        location = at;
+        Peer = peer;
         if (hasMoved) Endpoint = "";
         Options = CurrentOptions();
         UpdateEndpoints(now);
@@ -185,7 +189,7 @@ sealed class PodPath
         var kind = Kind!.Value;
         var wasDown = IsDown;
         var triedAllSizes = lastPassed > 0;
-        (isOpen, isIdleRound) = (false, false);
+        CloseRound();
         lastPassed = passed[(int)kind];
         foreach (var other in Options.Kinds) passesInRow[(int)other] = passed[(int)other] > 0 ? passesInRow[(int)other] + 1 : 0;
         Misses++;
@@ -209,7 +213,7 @@ sealed class PodPath
 
     PathOptions CurrentOptions() => new(local, Peer, location, CrossesNat, WasEncrypted);
 
-    /// <summary>Most NATs keep a port that is free, so the address of the peer's gossip is a good guess until a member knows better.</summary>
+    /// <summary>Most NATs keep a port that is free, so the source of the peer's gossip is a good first guess.</summary>
     void UpdateEndpoints(long now)
     {
         var seen = location.SeenAt is { } gossip ? Peer.Endpoints.Add((gossip with { Port = Peer.Port }).ToString()) : Peer.Endpoints;
@@ -256,14 +260,17 @@ sealed class PodPath
         Kind = kind;
         Relay = kind == PathKind.Relay ? Peer.Relay : "";
         if (kind != PathKind.WireGuard && kind != PathKind.Relay) Endpoint = "";
-        (LoweredMtu, lastPassed, recheckMs, machineMisses) = (0, 0, 0, 0);
-        (isOpen, isIdleRound) = (false, false);
+        LoweredMtu = lastPassed = machineMisses = 0;
+        recheckMs = 0;
+        CloseRound();
         Array.Clear(passesInRow);
         Misses = isVerified ? 0 : MissesUntilDown;
         if (isVerified) Since = now;
         changedAt = now;
         DueAt = IsTestable ? now : Never;
     }
+
+    void CloseRound() => isOpen = isIdleRound = false;
 
     void Lower(int mtu, long now)
     {
@@ -289,7 +296,8 @@ sealed class PodPath
         // The response to the machine's probe may still be on its way. It then resets the count, and ends the repetition.
         var awaitsMachine = Kind == PathKind.Vxlan && !isIdleRound && !local.Status.UsesPodAddress && !hasMachineResponse;
         if (awaitsMachine) machineMisses++;
-        (isOpen, isIdleRound, Misses, lastPassed) = (false, false, 0, 0);
+        CloseRound();
+        Misses = lastPassed = 0;
         Array.Clear(passesInRow);
         DueAt = awaitsMachine ? now + MinPauseMs + 2 * roundTrip : NextRecheck(now);
     }
@@ -309,10 +317,10 @@ sealed class PodPath
         return now + recheckMs;
     }
 
-    /// <summary>While the peer's node does not run, its kernel still forwards. So the path stays as it is, and nothing is concluded.</summary>
+    /// <summary>While the peer's node does not run, its kernel still forwards. So the path stays as it is.</summary>
     void Suspend()
     {
-        (isOpen, isIdleRound) = (false, false);
+        CloseRound();
         if (!IsDown || !Peer.IsTested) Misses = 0;
         DueAt = Never;
     }

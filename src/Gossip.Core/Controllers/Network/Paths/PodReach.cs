@@ -16,7 +16,8 @@ sealed class PodReach
         if (view.Nodes.FirstOrDefault(node => node.Member.Id == view.Self) is not { } self) return;
         var local = NodesOnMachineOf(self, view).ToList();
         Local.UnionWith(local.Select(node => node.Member.Name));
-        var managers = local.Where(node => node.Member.IsLive).OrderBy(node => node != self).Select(node => NetworkStatusJson.Of(node, view));
+        var managers = local.Where(node => node.Member.IsLive).OrderBy(node => node != self)
+            .Select(node => NetworkStatusJson.Of(node, view));
         if (managers.FirstOrDefault(status => status is { HasResponder: true }) is not { Paths.IsEmpty: false } published) return;
         var nodes = view.Nodes.ToDictionary(node => node.Member.Name, StringComparer.Ordinal);
         foreach (var path in published.Paths)
@@ -60,7 +61,7 @@ sealed class PodReach
         }
     }
 
-    /// <summary>Machines behind different NATs may have the same address, so the machine's id decides where both have published one.</summary>
+    /// <summary>Machines behind different NATs may have the same address, so their ids decide if both have published one.</summary>
     static IEnumerable<NodeView> NodesOnMachineOf(NodeView node, ClusterView view)
     {
         var address = node.Member.Address with { Port = 0 };

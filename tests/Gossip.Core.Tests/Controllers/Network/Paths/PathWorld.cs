@@ -190,7 +190,8 @@ sealed class PathWorld(int seed = 1)
     {
         var labels = Labels.Of((NetworkTerms.PoliciesLabel, "true"));
         var card = new NodeCard(machine.Name, machine.Address, labels, [], Resources.Zero, [], "");
-        var member = new Member(card, default, machine.State, default, new Capacity(1, 2, Resources.Zero, "")) { Release = machine.Release };
+        var capacity = new Capacity(1, 2, Resources.Zero, "");
+        var member = new Member(card, default, machine.State, default, capacity) { Release = machine.Release };
         return new NodeView(member, labels, [], false, null, 1);
     }
 
@@ -199,7 +200,7 @@ sealed class PathWorld(int seed = 1)
         List<ObjectField> fields = [new(PodRangeKind.RangeField, Encoding.UTF8.GetBytes($"\"{machine.Range}\""))];
         if (machine.Published is { } status) fields.Insert(0, new(PodRangeKind.NetworkField, NetworkStatusJson.Write(status)));
         return new ObjectView(
-            new Uid(1, (ulong)index + 1), RangeBook.NameOf(machine.Name), "gossip.dev/v1", default, 1, (ulong)machine.Writes + 1, null, false,
-            [.. fields]);
+            new Uid(1, (ulong)index + 1), RangeBook.NameOf(machine.Name), "gossip.dev/v1", default, 1, (ulong)machine.Writes + 1, null,
+            false, [.. fields]);
     }
 }
