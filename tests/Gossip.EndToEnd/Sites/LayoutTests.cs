@@ -56,7 +56,7 @@ public sealed class LayoutTests
         await cluster.Server.UntilAsync(SiteCluster.Visit("a"), "200000");
         Assert.Equal("200000\n", await cluster.Server.OkAsync($"for call in $(seq 12); do {SiteCluster.Visit("all")}; done | sort -u"));
         const string Calls = "for call in 1 2 3 4 5 6 7 8 9 10 11 12; do /bin/busybox timeout 5 /bin/busybox wget -qO /dev/null all; done";
-        await cluster.Server.OkAsync($"kubectl exec server -- /bin/busybox sh -ec '{Calls}'");
+        await cluster.Server.OkAsync($"kubectl exec web-server -- /bin/busybox sh -ec '{Calls}'");
 
         await layout.Uplink(2).RunAsync("nft", "flush chain ip home wall");
         await cluster.UntilAllCallsWorkAsync();

@@ -50,7 +50,7 @@ sealed class SiteCluster(Layout layout)
               - host: {{name}}.example
                 http: {paths: [{path: /, pathType: Prefix, backend: {service: {name: {{name}}, port: {number: 80} } } }]}
             """);
-        await ApplyAsync([.. services, .. Names.Select(name => Pod(name, name, $"{{app: web, at: {name}}}"))]);
+        await ApplyAsync([.. services, .. Names.Select(name => Pod($"web-{name}", name, $"{{app: web, at: {name}}}"))]);
         await Server.UntilAsync("kubectl get pods --no-headers | grep -c '1/1 *Running'", "3");
     }
 
@@ -62,7 +62,7 @@ sealed class SiteCluster(Layout layout)
         {
             // The machine is another than the pod's, so exec crosses the network too.
             var calls = $"b=/bin/busybox; for to in {string.Join(' ', Names)}; do $b timeout 5 $b wget -qO- $to/page | $b wc -c; done";
-            await layout.Machines[(index + 1) % 3].UntilAsync($"kubectl exec {from} -- /bin/busybox sh -c '{calls}'", pages);
+            await layout.Machines[(index + 1) % 3].UntilAsync($"kubectl exec web-{from} -- /bin/busybox sh -c '{calls}'", pages);
         }
         foreach (var name in Names) await Server.UntilAsync(Visit(name), $"{PageBytes}");
     }
@@ -72,7 +72,7 @@ sealed class SiteCluster(Layout layout)
     public async Task AssertLogsAsync()
     {
         foreach (var (index, pod) in Names.Index())
-            Assert.Equal($"started on {pod}\n", await layout.Machines[(index + 2) % 3].OkAsync($"kubectl logs {pod}"));
+            Assert.Equal($"started on {pod}\n", await layout.Machines[(index + 2) % 3].OkAsync($"kubectl logs web-{pod}"));
     }
 
     /// <summary>One volume is made on the server and one at home. Each must get its copy on another machine.</summary>
