@@ -38,16 +38,19 @@ readonly record struct Authority(AuthorityState State, int Live, int Known, Wall
     public bool IsConnected => State == AuthorityState.Connected;
 
     /// <summary>
-    /// Whether it may fail, delete or shrink anything. After the grace, half of a cluster may: no other side can have a majority.
+    /// Whether it may delete data, or give something away. After the grace, half of a cluster may: no other side can have a majority.
     /// </summary>
     public bool MayDecide => IsConnected || (State == AuthorityState.Unjoined && Known == 1 && Live == 1)
         || (State == AuthorityState.Surviving && !IsOutnumbered);
 
-    /// <summary>Whether it may take steps that the other side can repair after a heal, such as moving a pod.</summary>
+    /// <summary>Whether it may keep workloads going: move a pod, retry or end a Job, autoscale. The others may be lost.</summary>
     public bool MayProceed => MayDecide || State == AuthorityState.Surviving;
 
     /// <summary>Whether it may decide about what was written at that time.</summary>
     public bool MayDecideOn(Stamp written) => MayDecide || IsUnshared(written);
+
+    /// <summary>Whether it may proceed with what was written at that time.</summary>
+    public bool MayProceedOn(Stamp written) => MayProceed || IsUnshared(written);
 
     /// <summary>It was written on this side after the others were lost, so they cannot depend on it.</summary>
     public bool IsUnshared(Stamp written) =>

@@ -77,9 +77,13 @@ sealed class AuthorityWatch(
         }
         else if (!Current.MayDecide && !Current.HasMajority)
         {
+            var grace = config.Timings.PartitionGrace.TotalSeconds;
+            var waiting = Current.MayProceed
+                ? "run-once replicas, rollbacks, and assigning or deleting volumes wait"
+                : string.Create(CultureInfo.InvariantCulture, $"Job failures, cleanup and autoscaling wait for up to {grace:0} s");
             problems.Add(new HealthProblem("Minority", string.Create(CultureInfo.InvariantCulture,
-                $"this node sees {Current.Live} of {Current.Known} nodes, so Job failures, cleanup and autoscaling wait: "
-                + $"restore the network, or remove lost nodes with 'kubectl delete node', or in a host app recover the voters")));
+                $"this node sees {Current.Live} of {Current.Known} nodes, so {waiting}: {members.Remedy()}, "
+                + $"or in a host app recover the voters")));
         }
     }
 

@@ -79,7 +79,8 @@ sealed class Objections(SlotTable slots, IMemberList members, OwnRoom room, Auct
         if (slot.IsGated) return new(Rejection.Behind, "is held by its scheduling gates");
         if (slots.LacksClass(slot)) return new(Rejection.Behind, PendingReason.LacksClass(slot.Template));
         if (slot.LacksVoters) return new(Rejection.Behind, PendingReason.LacksVoters);
-        if (slot.Template.StopsAlone && members.Authority is { HasMajority: false } alone) return new(Rejection.NotReady, alone.ToString());
+        if (slot.Template.StopsAlone && members.Authority is { HasMajority: false } alone)
+            return new(Rejection.NotReady, $"{alone}: {members.Remedy()}");
         if (mover is not null && !slot.Admissions.Any(offered => offered.Node == mover && slots.Runs.IsOnly(slot, offered)))
             return new(Rejection.Behind, "does not see it on the node that offers it");
         if (IsDrained(slot)) return new(Rejection.DoesNotFit, "it was evicted from here, and the node is cordoned");

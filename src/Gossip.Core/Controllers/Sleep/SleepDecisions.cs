@@ -71,6 +71,6 @@ sealed class SleepDecisions(IMemberList members, UseReports reports, SleepObstac
     {
         foreach (var member in members.All)
             if (member.HasPods && (member.State != MemberState.Alive || member.Capacity.CannotWrite)) return false;
-        return members.Authority.MayDecide;
+        return members.Authority.MayProceed;
     }
 }

@@ -140,7 +140,7 @@ sealed class CronDuty(SlotTable slots, IMemberList members, IRowWriter writer, W
                     .ThenByDescending(job => job.CreatedAt).Skip(Math.Max(0, kept)).Where(MayDelete), turn);
     }
 
-    bool MayDelete(CatalogObject job) => members.Authority.MayDecideOn(job.CreatedAt);
+    bool MayDelete(CatalogObject job) => members.Authority.MayProceedOn(job.CreatedAt);
 
     void Delete(IEnumerable<CatalogObject> jobs, Turn turn)
     {

@@ -37,7 +37,7 @@ sealed class JobDuty(SlotTable slots, IMemberList members, ITables tables, IRowW
         var due = terms.Deadline is { } deadline && start is { } from ? Wait(job, from.UnixMilliseconds, deadline, turn) : null;
         var isLate = terms.Deadline is not null && start is not null && due is null;
         if (JobRules.EndOf(terms, JobPods.ProgressOf(job, slots, members), isLate) is not var (failure, message)) return due;
-        if (failure.Length > 0 && !members.Authority.MayDecideOn(job.CreatedAt)) return null;
+        if (failure.Length > 0 && !members.Authority.MayProceedOn(job.CreatedAt)) return null;
         writing.Add(job.Uid);
         var ended = new JobEnd(turn.Wall, failure, message);
         facts.Raise(job.Uid, Fields.Ended, RankOf(ended), ended.ToBytes(), turn, (_, _) => writing.Remove(job.Uid));
@@ -61,7 +61,7 @@ sealed class JobDuty(SlotTable slots, IMemberList members, ITables tables, IRowW
 
     Instant? Delete(CatalogObject job, Turn turn)
     {
-        if (!members.Authority.MayDecideOn(job.CreatedAt)) return null;
+        if (!members.Authority.MayProceedOn(job.CreatedAt)) return null;
         writing.Add(job.Uid);
         var staying = slots.Ownership.CellsAtDeletion(job);
         ObjectEnd.Begin(job, TimeSpan.Zero, writer, turn, (_, _) => writing.Remove(job.Uid), staying: staying);

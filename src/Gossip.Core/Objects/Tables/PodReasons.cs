@@ -17,6 +17,7 @@ static class PodReasons
         WaitingForDependencies = "WaitingForDependencies", FailedMount = "FailedMount";
 
     // What happened to it, or to a container of it
+    public const string WaitingForMajority = "WaitingForMajority";
     public const string RuntimeLost = "RuntimeLost", DeadlineExceeded = "DeadlineExceeded", BackoffLimitExceeded = "BackoffLimitExceeded",
         DependencyLost = "DependencyLost",
         ContainerCreating = "ContainerCreating", PodInitializing = "PodInitializing", ContainerConfigError = "CreateContainerConfigError",

@@ -55,10 +55,10 @@ public class AuthorityTests
     }
 
     [Fact]
-    public void A_cut_off_node_does_not_enforce_a_deadline_that_the_others_have_extended()
+    public void Within_the_grace_a_cut_off_node_does_not_enforce_a_deadline_that_the_others_have_extended()
     {
         var cluster = Start(3).Apply("Job/j", Workloads.Job("server", "\"activeDeadlineSeconds\":60")).For(5.Seconds());
-        cluster.Partition(2..3).For(10.Seconds()).Apply("Job/j", """{"activeDeadlineSeconds":6000}""").For(300.Seconds());
+        cluster.Partition(2..3).For(10.Seconds()).Apply("Job/j", """{"activeDeadlineSeconds":6000}""").For(160.Seconds());
         Assert.Equal("", cluster.Heal().For(60.Seconds()).Object("Job/j").Job!.Failure);
     }
 

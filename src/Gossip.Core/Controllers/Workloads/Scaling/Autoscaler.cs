@@ -130,7 +130,7 @@ sealed class Autoscaler(NodeConfig config, SlotTable slots, IMemberList members,
     static int ReplicasOf(CatalogObject target) => WorkloadSpec.ReadReplicas(target.Json(Fields.Replicas));
 
     /// <summary>A cut-off side sees only its own load. Even a count that it raises may be less than the other side's.</summary>
-    bool MayScale(CatalogObject autoscaler) => members.Authority.MayDecideOn((TargetOf(Read(autoscaler)) ?? autoscaler).CreatedAt);
+    bool MayScale(CatalogObject autoscaler) => members.Authority.MayProceedOn((TargetOf(Read(autoscaler)) ?? autoscaler).CreatedAt);
 
     void Scale(CatalogObject target, int replicas, Turn turn)
     {

@@ -97,7 +97,7 @@ sealed class ClaimBook(Catalog objects, IMemberList members) : ITableObserver
     /// <summary>Why the node cannot begin a replicated volume; null if it can.</summary>
     public string? WhyNoReplication(NodeId node) => ReplicaNodes.WhyNone(members.All.ToArray())
         // A minority could not mount it, but its empty claim could still win over one that the majority has written to.
-        ?? (members.Authority.HasMajority ? null : "a replicated volume can be created only while most nodes are reachable")
+        ?? (members.Authority.HasMajority ? null : $"a replicated volume needs most nodes to be reachable: {members.Remedy()}")
         ?? (members.Find(node) is { } member && !ReplicaNodes.IsAble(member)
             ? $"the node lacks programs for replicated volumes: {ReplicaNodes.Remedy}"
             : null);

@@ -36,7 +36,7 @@ sealed class OwnershipBook(ITables tables, Catalog catalog, SlotSet<PodId> slots
     public string? WhyNotChanged(Stamp createdAt) => WhyNotSupported(members.All.ToArray())
         ?? (HasMajority || members.Authority.IsUnshared(createdAt) ? null
             : IsCatchingUp ? "this node is catching up with its peers: try again in a few seconds"
-            : $"this node {members.Authority}: use a node that reaches the majority");
+            : $"this node {members.Authority}: use a node that reaches the majority, {members.Remedy()}");
 
     /// <summary>Nothing else keeps this node from changing owners.</summary>
     public bool IsCatchingUp => members.Authority.State == AuthorityState.Returning && AreAllUpgraded;

@@ -1,0 +1,24 @@
+using System.Globalization;
+
+namespace Gossip.Core.Membership;
+
+/// <summary>Tells an operator how a node without a majority gets one again.</summary>
+static class MajorityAdvice
+{
+    /// <summary>A pod's status has room for about three long names.</summary>
+    const int MaxNames = 3;
+
+    /// <summary>The cause and the remedy, for the status of an object that waits.</summary>
+    public static string WhyWaiting(this IMemberList members) => members.Authority is { HasMajority: false } authority
+        ? string.Create(CultureInfo.InvariantCulture, $"the node sees {authority.Live} of {authority.Known} nodes: {members.Remedy()}")
+        : "the node is catching up with its peers";
+
+    public static string Remedy(this IMemberList members)
+    {
+        var lost = members.All.ToArray().Concat(members.Former?.Listed ?? [])
+            .Where(member => !member.IsLive && member.State != MemberState.Left && members.Roster?.HasLeft(member.Id) != true)
+            .Select(member => member.Name).Order(StringComparer.Ordinal).ToArray();
+        var names = lost.Length is 0 or > MaxNames ? "NAME" : string.Join(' ', lost);
+        return $"restore the network, or remove lost nodes with 'kubectl delete node {names}'";
+    }
+}
