@@ -16,6 +16,9 @@ sealed record MemberInfo(
     /// <summary>It only votes.</summary>
     public bool Witness { get; set; }
 
+    /// <summary>It never votes, and counts in no majority.</summary>
+    public bool Guest { get; set; }
+
     /// <summary>What pods and other programs use of the node now. Null until that is measured.</summary>
     public LoadInfo? Used { get; set; }
 }

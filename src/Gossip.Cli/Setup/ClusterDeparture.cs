@@ -17,6 +17,7 @@ sealed class ClusterDeparture(NodeClient client, ApiCredentials credentials, str
     static readonly TimeSpan ReplicationTimeout = TimeSpan.FromSeconds(5);
 
     bool isWitness;
+    string[] guests = [];
 
     /// <summary>The user's answer replaces <see cref="VolumeChoice.Ask"/>.</summary>
     public VolumeChoice Volumes { get; set; }
@@ -78,6 +79,7 @@ sealed class ClusterDeparture(NodeClient client, ApiCredentials credentials, str
         var all = await client.MembersAsync(cancel);
         var members = all.Where(member => !member.Self).ToList();
         isWitness = all.Any(member => member is { Self: true, Witness: true });
+        guests = [.. members.Where(member => member.Guest).Select(member => member.Name)];
         Voters = (await client.GetAsync(VotersPath, cancel)).Texts("voters");
         var alive = members.Where(member => member.State is "Alive" or "Suspect").ToList();
         var known = members.Select(member => member.Name).Union(Voters)
@@ -92,7 +94,10 @@ sealed class ClusterDeparture(NodeClient client, ApiCredentials credentials, str
 
     async Task<List<VoterStep>> PlanAsync(CancellationToken cancel)
     {
-        var others = await CheckAsync(cancel);
+        string[] others = [.. (await CheckAsync(cancel)).Where(other => !guests.Contains(other) || Voters.Contains(other))];
+        if (others.Length == 0 && Voters.Contains(name) && guests.Length > 0)
+            throw new CliFailure($"only guests would be left ({string.Join(", ", guests)}), and they never vote. "
+                + "Let them leave first, or restart one with --guest=false");
         return VoterHandover.Plan(Voters, others, name) ?? throw new CliFailure(
             $"without {name} the voters would have no majority, and Leases and singletons would stop. "
             + $"Voters that are down: {string.Join(", ", Voters.Except(others.Append(name)))}. "

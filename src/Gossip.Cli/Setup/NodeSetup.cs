@@ -78,7 +78,7 @@ sealed class NodeSetup(NodePaths paths, SetupPlan plan, string[] floating)
     {
         if (members.FirstOrDefault(one => one.State == "Alive" && Protocol.LevelOf(one.Version) < ProtocolLevel.V3) is { } old)
             Output.Note($"warning: {old.Name} runs release {old.Version}, which may put copies of queues on a witness. Upgrade it");
-        var hasThree = members.Count(member => member.State == "Alive") >= 3;
+        var hasThree = members.Count(member => member is { State: "Alive", Guest: false }) >= 3;
         for (var clock = Stopwatch.StartNew(); ; await Task.Delay(200, cancel))
         {
             var voters = (await client.GetAsync("gossip/v1/voters", cancel)).Texts("voters");

@@ -32,6 +32,7 @@ sealed class SetupOptions
             ["--key-file"] = $"A file with the cluster key, or - for standard input; default: ${ClusterKey.Variable}, else {key}",
         };
         if (command.Name == "join") shown["--witness"] = "Join as a witness: a third voter for two machines, with no pods, API or data";
+        if (command.Name == "join") shown["--guest"] = "Join as a guest: a machine that is often off or cut off, and never votes";
         foreach (var option in options)
         {
             option.Hidden = !shown.TryGetValue(option.Name, out var description);

@@ -36,8 +36,12 @@ static class VotersVerb
             return 0;
         });
         command.Subcommands.Add(Change("add", server, json, "Add voters: any number at first, then one at a time."));
-        command.Subcommands.Add(Change("remove", server, json,
-            "Remove a voter. Do this for one that lost its disk, before you add it again."));
+        command.Subcommands.Add(Change("remove", server, json, """
+            Remove a voter. Do this for one that lost its disk, before you add it again.
+
+            A node that keeps running may get its vote back after 15 s. To keep it from
+            voting, restart it with --guest.
+            """));
         command.Subcommands.Add(Change("found", server, json, """
             Replace the voters without their consent.
 
@@ -56,6 +60,8 @@ static class VotersVerb
             using var node = server.Connect(parsed);
             var body = new JsonObject { [verb] = new JsonArray([.. parsed.GetValue(names)!.Select(name => (JsonNode)name)]) };
             Print(await node.PostAsync(Path, body, cancel), parsed.GetValue(json));
+            if (verb == "remove" && !parsed.GetValue(json))
+                Output.Note("a node that keeps running may get its vote back after 15 s. To prevent that, restart it with --guest");
             return 0;
         });
         return command;

@@ -25,10 +25,13 @@ enum AuthorityState : byte
 /// The one answer to "may this node decide?". Keeping replicas running is always allowed. What cannot be undone asks here first.
 /// docs/reference/partitions.md lists every such decision.
 /// </summary>
-/// <param name="Known">The nodes of the <see cref="Roster"/> that have not left. Without one, the members of the last 24 hours.</param>
+/// <param name="Known">The nodes of the <see cref="Roster"/> that have not left. Without one, the regular members of the last day.</param>
 /// <param name="Since">When the node was last connected, or started.</param>
 readonly record struct Authority(AuthorityState State, int Live, int Known, WallTime Since)
 {
+    /// <summary>This node is a guest that reaches no regular node. It never takes the others for lost.</summary>
+    public bool IsCutOffGuest { get; init; }
+
     /// <summary>Neither half of an even split has one.</summary>
     public bool HasMajority => 2 * Live > Known;
 
@@ -61,9 +64,14 @@ readonly record struct Authority(AuthorityState State, int Live, int Known, Wall
     public static Authority Count(IMemberList members, bool ignoresStopped = false)
     {
         var known = members.Missed;
+        var live = 0;
         foreach (var member in members.All)
+        {
+            if (member.IsGuest) continue;
             if (member.State != MemberState.Left && !(ignoresStopped && member.HasStopped)) known++;
-        return Of(members.ReachesNobody ? 1 : members.Live.Length, known);
+            if (member.IsLive && (!members.ReachesNobody || member.Id == members.Self)) live++;
+        }
+        return Of(live, known);
     }
 
     /// <summary>The count that is further from a majority.</summary>

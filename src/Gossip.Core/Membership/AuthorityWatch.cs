@@ -17,6 +17,7 @@ sealed class AuthorityWatch(
     /// <summary>A node with peers takes a turn in every probe period, so one that missed this many was paused.</summary>
     const int PauseProbes = 5;
 
+    readonly bool isGuest = GuestRole.Is(config.Card);
     bool hasSeeds = config.Seeds.Any(seed => seed != config.Card.Address);
     bool hasUnresolvedSeeds = config.HasUnresolvedSeeds;
     bool hasJoined;
@@ -30,6 +31,9 @@ sealed class AuthorityWatch(
 
     /// <summary>A first sync of large tables takes longer than the comeback time.</summary>
     public required Func<bool> IsCatchingUp { get; init; }
+
+    /// <summary>When this guest last got a message from a regular node. Null on other nodes.</summary>
+    public Instant? RegularHeardAt { get; private set; }
 
     bool SeeksSeeds => (hasSeeds || hasUnresolvedSeeds) && !hasMetOthers && voters().IsEmpty;
 
@@ -48,10 +52,16 @@ sealed class AuthorityWatch(
         hasSeeds |= report.Addresses.Any(seed => seed != config.Card.Address);
     }
 
+    public void OnHeard(NodeId sender, Instant now)
+    {
+        if (isGuest && members.Find(sender) is { IsGuest: false }) RegularHeardAt = now;
+    }
+
     public void OnMember(in MemberChange change, Turn turn)
     {
         // Most changes are of capacity. A change whose two sides are the same signals ReachesNobody.
-        if (change.Before?.State == change.After?.State && !ReferenceEquals(change.Before, change.After)) return;
+        var countsAlike = change.Before?.State == change.After?.State && change.Before?.IsGuest == change.After?.IsGuest;
+        if (countsAlike && !ReferenceEquals(change.Before, change.After)) return;
         Recount();
         Update(turn);
     }
@@ -74,6 +84,10 @@ sealed class AuthorityWatch(
             var whom = Current.Known > 1 ? "peers" : "seeds";
             var cause = $"this node has reached none of its {whom} since it started: start them, or check the network";
             problems.Add(new HealthProblem(Current.Known > 1 ? "NotRejoined" : "NotJoined", cause) { FailsReadiness = true });
+        }
+        else if (Current.IsCutOffGuest)
+        {
+            problems.Add(new HealthProblem("Minority", $"this node keeps its own pods and starts no others, as {members.WhyWaiting()}"));
         }
         else if (!Current.MayDecide && !Current.HasMajority)
         {
@@ -99,7 +113,7 @@ sealed class AuthorityWatch(
         {
             var present = 0;
             foreach (var member in members.Live)
-                if (isPresent(member)) present++;
+                if (!member.IsGuest && isPresent(member)) present++;
             count = Authority.Weaker(count, Authority.Of(present, Authority.Count(members, ignoresStopped).Known));
         }
         if (roster.NeedsVoters && count is { IsOutnumbered: false })
@@ -112,6 +126,8 @@ sealed class AuthorityWatch(
         rosterChanges = members.Roster.Changes;
         reachable = members.ReachesNobody ? 1 : members.Live.Length;
         counted = Count(member => reachable == members.Live.Length || member.Id == members.Self);
+        if (!isGuest || counted.HasMajority) return;
+        counted = counted with { IsCutOffGuest = members.ReachesNobody || members.LiveRegular().All(member => member.IsWitness) };
     }
 
     void Update(Turn turn)
@@ -137,6 +153,11 @@ sealed class AuthorityWatch(
 
     AuthorityState StateAt(Instant now)
     {
+        if (counted.IsCutOffGuest)
+        {
+            lostAt = now;
+            return !hasJoined && SeeksSeeds ? AuthorityState.Unjoined : AuthorityState.Minority;
+        }
         if (counted.IsConnected) return !hasJoined && SeeksSeeds ? AuthorityState.Unjoined : AuthorityState.Connected;
         if (Current.State is AuthorityState.Connected or AuthorityState.Returning) lostAt = now;
         if (now - lostAt >= config.Timings.PartitionGrace) return AuthorityState.Surviving;

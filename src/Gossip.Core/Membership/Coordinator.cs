@@ -8,6 +8,9 @@ namespace Gossip.Core.Membership;
 /// </summary>
 sealed class Coordinator(IMemberList members) : INodePart, IMemberObserver
 {
+    /// <summary>Greater than any boot, so guests come last.</summary>
+    const ulong GuestRank = 1UL << 63;
+
     bool isStale = true;
     Member? chosen;
 
@@ -34,6 +37,6 @@ sealed class Coordinator(IMemberList members) : INodePart, IMemberObserver
     }
 
     static ulong RankOf(Member? member) => member is { IsLive: true, Capacity.CannotWrite: false, Level: >= Protocol.Roster }
-        ? member.Incarnation.Boot
+        ? member.Incarnation.Boot + (member.IsGuest ? GuestRank : 0)
         : ulong.MaxValue;
 }

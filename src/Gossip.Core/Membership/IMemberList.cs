@@ -19,11 +19,14 @@ interface IMemberList
     /// <summary>What this node may decide now.</summary>
     Authority Authority => Authority.Count(this);
 
-    /// <summary>How many members of an earlier life of this node have not been heard of in this one.</summary>
+    /// <summary>How many regular members of an earlier life of this node have not been heard of in this one.</summary>
     int Missed => 0;
 
     /// <summary>Whether a node ran pods when this one was migrated from data format 1. It is probably being upgraded as well.</summary>
     bool IsExpected(NodeId node) => false;
+
+    /// <inheritdoc cref="AuthorityWatch.RegularHeardAt"/>
+    Instant? RegularHeardAt => null;
 
     /// <summary>When a direct probe last got no response in time: a sign that the network loses datagrams.</summary>
     Instant? LastMissedAck => null;

@@ -8,7 +8,7 @@ enum PeerStanding : byte
     /// <summary>It left: nobody looks for it.</summary>
     Left = 0,
 
-    /// <summary>Dead for so long that its record is forgotten; only its address is kept.</summary>
+    /// <summary>Dead for so long that its record is forgotten, or a guest; only its address is kept.</summary>
     Forgotten = 1,
 
     /// <summary>Dead for longer than the grace of a partition: what it ran is elsewhere.</summary>

@@ -9,14 +9,19 @@ static class MajorityAdvice
     const int MaxNames = 3;
 
     /// <summary>The cause and the remedy, for the status of an object that waits.</summary>
-    public static string WhyWaiting(this IMemberList members) => members.Authority is { HasMajority: false } authority
-        ? string.Create(CultureInfo.InvariantCulture, $"the node sees {authority.Live} of {authority.Known} nodes: {members.Remedy()}")
-        : "the node is catching up with its peers";
+    public static string WhyWaiting(this IMemberList members) => members.Authority switch
+    {
+        { IsCutOffGuest: true } => $"the node is a guest that is cut off: {members.Remedy()}",
+        { HasMajority: false, Live: var live, Known: var known } =>
+            string.Create(CultureInfo.InvariantCulture, $"the node sees {live} of {known} nodes: {members.Remedy()}"),
+        _ => "the node is catching up with its peers",
+    };
 
     public static string Remedy(this IMemberList members)
     {
+        if (members.Authority.IsCutOffGuest) return "restore the network, or restart it with --guest=false";
         var lost = members.All.ToArray().Concat(members.Former?.Listed ?? [])
-            .Where(member => !member.IsLive && member.State != MemberState.Left && members.Roster?.HasLeft(member.Id) != true)
+            .Where(member => member is { IsLive: false, IsGuest: false, State: not MemberState.Left } && !members.IsDeleted(member.Id))
             .Select(member => member.Name).Order(StringComparer.Ordinal).ToArray();
         var names = lost.Length is 0 or > MaxNames ? "NAME" : string.Join(' ', lost);
         return $"restore the network, or remove lost nodes with 'kubectl delete node {names}'";

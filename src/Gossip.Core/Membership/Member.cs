@@ -220,6 +220,9 @@ public sealed record Member(NodeCard Card, Incarnation Incarnation, MemberState 
     /// <inheritdoc cref="Witness"/>
     internal bool IsWitness => Witness.Is(Card);
 
+    /// <inheritdoc cref="GuestRole"/>
+    internal bool IsGuest => GuestRole.Is(Card);
+
     /// <summary>The card's name.</summary>
     public string Name => Card.Name;
 

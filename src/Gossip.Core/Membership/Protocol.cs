@@ -40,6 +40,7 @@ static class Protocol
     public const ProtocolLevel ForgottenKeys = ProtocolLevel.V3;
     public const ProtocolLevel GrantTransfer = ProtocolLevel.V2;
     public const ProtocolLevel Groups = ProtocolLevel.V3;
+    public const ProtocolLevel Guests = ProtocolLevel.V6;
     public const ProtocolLevel HashedWorkloads = ProtocolLevel.V2;
     public const ProtocolLevel HostAges = ProtocolLevel.V6;
     public const ProtocolLevel InstanceCalls = ProtocolLevel.V5;

@@ -34,8 +34,10 @@ sealed class Roster(IMemberList members)
 
     public bool Has(NodeId node) => Committed.Has(node) || Proposed.Any(version => version.Has(node));
 
-    public bool HasLeft(NodeId node) =>
-        members.Find(node) is { } member ? member.State == MemberState.Left : Left.Contains(node) || members.IsDeleted(node);
+    /// <summary>A node that has become a guest has left the roster too.</summary>
+    public bool HasLeft(NodeId node) => members.Find(node) is { } member
+        ? member.State == MemberState.Left || member.IsGuest
+        : Left.Contains(node) || members.IsDeleted(node) || members.Former?.Find(node) is { IsGuest: true };
 
     /// <summary>The node is missing from a majority. It stays listed, so that an operator can delete it.</summary>
     public bool Awaits(NodeId node) => Has(node) && !members.Authority.HasMajority;
@@ -56,7 +58,8 @@ sealed class Roster(IMemberList members)
 
     public void OnMember(Member member)
     {
-        var hasChanged = member.State == MemberState.Left ? Has(member.Id) && Left.Add(member.Id) : Left.Remove(member.Id);
+        var hasLeft = member.State == MemberState.Left || member.IsGuest;
+        var hasChanged = hasLeft ? Has(member.Id) && Left.Add(member.Id) : Left.Remove(member.Id);
         if (hasChanged) Changes++;
     }
 
@@ -69,8 +72,8 @@ sealed class Roster(IMemberList members)
     /// <summary>An operator has declared that the nodes which are out of reach are lost for good.</summary>
     public void Recover()
     {
-        if (!Exists || members.Authority.HasMajority) return;
-        Merge(new RosterVersion(Committed.Number + RecoveryStep, members.Live.ToArray().Take(MaxNodes).Select(member => member.Id)));
+        if (!Exists || members.Authority.HasMajority || members.LiveRegular() is not [_, ..] regular) return;
+        Merge(new RosterVersion(Committed.Number + RecoveryStep, regular.Take(MaxNodes).Select(member => member.Id)));
     }
 
     /// <summary>The count in the version where it is weakest; null if no version has a node that counts.</summary>

@@ -89,6 +89,7 @@ sealed class Swim : INodePart, IMemberList, IPiggyback, IReportObserver, ISendOb
     public TimeSpan LagWith(NodeId node) => Health.LagWith(node);
     public AuthorityWatch? AuthorityWatch { get; set; }
     public Authority Authority => AuthorityWatch?.Current ?? Authority.Count(this);
+    public Instant? RegularHeardAt => AuthorityWatch?.RegularHeardAt;
     public int Missed => beliefs.Missed;
     public Instant? LastMissedAck => probe.LastMissedAck;
     public bool ReachesNobody { get; private set; }

@@ -34,6 +34,7 @@ sealed class Inbox(
         var verdict = swim.Admit(sender, boot, from, turn);
         if (verdict != Reject.None) turn.Rejected(from, verdict);
         if (verdict is not (Reject.None or Reject.StaleBoot)) return;
+        swim.AuthorityWatch?.OnHeard(sender, turn.Monotonic);
         ReadMessages(payload[Limits.EnvelopeHeader..], sender, from, verdict == Reject.StaleBoot, turn);
     }
 

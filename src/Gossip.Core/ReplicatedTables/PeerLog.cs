@@ -28,6 +28,7 @@ sealed class PeerLog(NodeConfig config, Replica replica, IMemberList members)
         var standing = member.State switch
         {
             MemberState.Left => PeerStanding.Left,
+            _ when member.IsGuest => PeerStanding.Forgotten, // nobody waits for it after a restart
             MemberState.Dead => known.StandingOf(member.Id) ?? PeerStanding.Lost, // for how long is seen in a review
             _ => PeerStanding.MayRunPods,
         };

@@ -89,6 +89,12 @@ public sealed class GossipOptions
     public int ExpectedHosts { get; set; }
 
     /// <summary>
+    /// Marks a host that is often off or cut off, such as a desktop or a shop. It never votes, and its absence costs nobody a majority.
+    /// While it is cut off, it keeps its own pods and starts no others. It needs <see cref="Seeds"/> or <see cref="Discover"/> to join.
+    /// </summary>
+    public bool Guest { get; set; }
+
+    /// <summary>
     /// The code from the health check's message about a lost majority, such as <c>v3-1a2b3c4d</c>. The host then does what
     /// <see cref="GossipNode.RecoverVotersAsync"/> does, once <see cref="ExpectedHosts"/> hosts are connected, or without that option
     /// as many as the lost majority. A code works only once, so it may be set on every host and stay in place.

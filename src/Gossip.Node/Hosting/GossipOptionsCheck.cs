@@ -23,6 +23,21 @@ public sealed class GossipOptionsCheck : IValidateOptions<GossipOptions>
         return faults.Count == 0 ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(faults);
     }
 
+    /// <summary>A cluster's first node has no seeds, and may still become a guest later.</summary>
+    internal static bool WouldCreateCluster(GossipOptions options) => options is { Seeds.Count: 0, Discover: false }
+        && !(Directory.Exists(options.DataFolder) && Directory.EnumerateFiles(options.DataFolder).Any());
+
+    static IEnumerable<string> GuestErrors(GossipOptions options)
+    {
+        if (options.Labels.ContainsKey(GuestRole.Label))
+            yield return $"Labels: {GuestRole.Label} is reserved; set Guest, or pass --guest";
+        if (!options.Guest) yield break;
+        if (options.ExpectedHosts > 0)
+            yield return "Guest: a guest never votes, so it cannot create the voter list; set ExpectedHosts to 0 on this host";
+        else if (WouldCreateCluster(options))
+            yield return "Guest: a guest cannot create a cluster; set Seeds or Discover";
+    }
+
     static IEnumerable<string> LabelErrors(GossipOptions options)
     {
         if (options.Labels.Count > CardOverflow.MaxCount)
@@ -63,7 +78,7 @@ public sealed class GossipOptionsCheck : IValidateOptions<GossipOptions>
         foreach (var seed in options.Seeds)
             if (!AddressReader.TryReadSeed(seed, out _, out var unreadable))
                 yield return $"Seeds: {unreadable}";
-        foreach (var error in LabelErrors(options)) yield return error;
+        foreach (var error in LabelErrors(options).Concat(GuestErrors(options))) yield return error;
         if (!options.Resources.IsWhole)
             yield return $"Resources: must not be negative: {options.Resources}";
         if (options.Resources.Devices.Groups is { Length: > Devices.GroupsMost } groups)

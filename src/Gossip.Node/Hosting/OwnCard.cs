@@ -30,6 +30,7 @@ static class OwnCard
         {
             TunnelKey = network?.Terms.TunnelKey ?? "",
         };
+        if (options.Guest) card = GuestRole.CardOf(card);
         card = OptionalClasses.AddTo(card, oci.SelectMany(runtime => runtime.Classes), note);
 
         var flags = Queues.ItemWriter.LabelsOf(options).ToList();

@@ -27,6 +27,8 @@ sealed class Objections(SlotTable slots, IMemberList members, OwnRoom room, Auct
 
     static readonly Func<PodRun, NodeId?> NoRivals = static _ => null;
 
+    readonly GuestBids guest = new(slots.Objects, members);
+
     /// <summary>
     /// Whether a large lot of new pods can be bid for without a look at each. What only this node knows is checked for all of them: its
     /// own pods, and other auctioneers. The tables are asked about the first and the last, and about the others only if they are awarded.
@@ -86,6 +88,7 @@ sealed class Objections(SlotTable slots, IMemberList members, OwnRoom room, Auct
         if (IsDrained(slot)) return new(Rejection.DoesNotFit, "it was evicted from here, and the node is cordoned");
         if (mover is null && slots.Holders.Holding(slot, now) is { } standing && members.Find(standing.Node) is { HasPods: true } owner)
             return new(Rejection.PlacedElsewhere, owner.Name + HasIt);
+        if (guest.ObjectionTo(slot) is { IsNone: false } asGuest) return asGuest;
         return room.HeldBackFor(run.Pod, now) is null ? default : new(Rejection.HeldBack, "it was evicted from here a moment ago");
     }
 

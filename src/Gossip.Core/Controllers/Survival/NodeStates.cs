@@ -40,7 +40,7 @@ sealed class NodeStates(ClusterView view)
         if (voters.Names.Count(name => name != lost && IsLive(name)) >= voters.Majority) return null;
         var down = voters.Names.Where(name => !IsLive(name)).ToList();
         var cause = voters.Has(NodeId.Of(lost)) ? $"the voters have no majority without node {lost}" : "the voters have no majority";
-        return view.Nodes.Count(node => node.Member.State != MemberState.Left) < MachinesForMajority
+        return view.Nodes.Count(node => node.Member is { State: not MemberState.Left, IsGuest: false }) < MachinesForMajority
             ? $"{cause}, and a witness is missing: run 'gossip join ADDRESS --witness' on a third machine"
             : down.Count > 0 ? $"{cause}: start or replace {string.Join(", ", down)}"
             : $"{cause}: see 'gossip voters'";

@@ -35,6 +35,7 @@ sealed class CronDuty(SlotTable slots, IMemberList members, IRowWriter writer, W
     public Instant? Look(CatalogObject cron, Turn turn)
     {
         if (writing.Contains(cron.Uid) || CronTerms.Read(cron.Json, out _) is not { } terms) return null;
+        if (members.IsGuestApart() && !members.Authority.IsUnshared(cron.CreatedAt)) return null; // Regular nodes make these ticks.
         var created = futureCreations.Correct(cron.Uid, new WallTime(cron.CreatedAt.UnixMilliseconds), turn.Now);
         terms = terms with { Created = DateTimeOffset.FromUnixTimeSeconds(created.UnixMilliseconds / 1000) };
         var now = turn.Wall.ToDateTimeOffset();

@@ -24,7 +24,8 @@ sealed class ReachabilityHealth(VoterBook voters, IMemberList members) : INodePa
     bool HasDeadPeer()
     {
         foreach (var member in members.All)
-            if (member.State == MemberState.Dead && member.Id != members.Self && !members.IsDeleted(member.Id)) return true;
+            if (member is { State: MemberState.Dead, IsGuest: false } && member.Id != members.Self && !members.IsDeleted(member.Id))
+                return true;
         return false;
     }
 }

@@ -18,6 +18,7 @@ sealed class RosterController(
     /// <summary>In one step, so that the responses fit the socket's buffer.</summary>
     const int MaxRequests = 128;
 
+    readonly bool isGuest = GuestRole.Is(config.Card);
     readonly Roster roster = members.Roster;
     readonly RosterPlan plan = new(config.Timings, members);
     readonly Dictionary<NodeId, (ulong Hash, Instant At)> received = [], sent = []; // of live members; looked up only
@@ -116,13 +117,16 @@ sealed class RosterController(
     void Send(Member peer, bool wantsResponse, Turn turn)
     {
         Check.That(store.IsDurable); // What a peer receives counts as this node's acknowledgement.
+        // An older coordinator would put any node on the roster that has acknowledged it.
+        if (isGuest && !peer.Supports(Protocol.Guests) && !roster.Has(members.Self)) return;
         if (wantsResponse) sent[peer.Id] = (hash, turn.Monotonic);
         outbox.Send(peer.Address, roster.ToMessage() with { WantsResponse = wantsResponse }, turn);
     }
 
     /// <summary>The newcomer must show that it still runs: its failure may not have been detected yet.</summary>
     bool IsProbationOver(Member peer, Instant respondedAt, Instant now) =>
-        respondedAt < plan.ProbationEnd(peer) && plan.ProbationEnd(peer) <= now && coordinator.IsSelf && !roster.Has(peer.Id);
+        respondedAt < plan.ProbationEnd(peer) && plan.ProbationEnd(peer) <= now && coordinator.IsSelf && !roster.Has(peer.Id)
+        && !peer.IsGuest;
 
     /// <summary>An older release cannot respond. While one is listed, a majority of all listed nodes is needed as well.</summary>
     Instant? RespondedAt(Member member, Instant now) => member.Id == members.Self || !member.Supports(Protocol.Roster) ? now
@@ -167,7 +171,7 @@ sealed class RosterController(
 
     void UpdateNeedsVoters(bool peerNeeds)
     {
-        var isStopping = members.Find(members.Self) is { State: MemberState.Away } or { Capacity.IsStopping: true };
+        var isStopping = !isGuest && members.Find(members.Self) is { State: MemberState.Away } or { Capacity.IsStopping: true };
         if (!isStopping && !peerNeeds && !roster.NeedsVoters) return;
         var count = roster.Exists && voters.List is { Ids: { Length: > 1 } ids }
             ? roster.Count(ids, _ => true, ignoresStopped: false)

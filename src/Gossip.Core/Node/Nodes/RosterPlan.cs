@@ -27,7 +27,7 @@ sealed class RosterPlan(NodeTimings timings, Swim members)
 
         var staying = next.Count;
         foreach (var member in roster.Exists ? members.Live : [])
-            if (!current.Has(member.Id) && member is { State: MemberState.Alive, Capacity.IsStopping: false }
+            if (!current.Has(member.Id) && member is { State: MemberState.Alive, Capacity.IsStopping: false, IsGuest: false }
                 && respondedAt(member) is { } at && (next.Count < SmallRoster || at >= ProbationEnd(member))) next.Add(member.Id);
 
         var hasNewcomer = next.Count > staying;

@@ -118,7 +118,7 @@ sealed class WriteOrder(IMemberList members, HomeClient client) : INodePart
         var (count, first) = (members.Missed, "");
         foreach (var member in members.All)
         {
-            if (member.State != MemberState.Dead) continue;
+            if (member.State != MemberState.Dead || member.IsGuest) continue;
             count++;
             first = member.Name;
         }

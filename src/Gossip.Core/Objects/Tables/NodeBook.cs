@@ -74,6 +74,7 @@ sealed class NodeBook(Catalog catalog, IMemberList members, NodeTimings timings)
             taints = [.. taints.Union(overflow.Taints)];
         }
         if (labels[HostnameLabel] is null) labels = labels.With(Labels.Of((HostnameLabel, member.Name)));
+        if (member.IsGuest) labels = labels.With(Labels.Of((GuestRole.RoleLabel, "")));
         // Older charts select by the deprecated names, which would not fit in the card as well.
         if (labels[OsLabel] is { } os && labels[ArchLabel] is { } arch)
             labels = Labels.Of(("beta." + ArchLabel, arch), ("beta." + OsLabel, os)).With(labels);

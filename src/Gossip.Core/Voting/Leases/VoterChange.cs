@@ -81,11 +81,14 @@ sealed class VoterChange(Voter voter, VoterBook voters, IMemberList members, IRo
             return true;
         }
         foreach (var name in added)
-            if (members.Find(NodeId.Of(name)) is not { IsLive: true })
-            {
-                Reply(id, new Refused(RefusedBecause.NotFound, $"there is no live node {name}"), turn);
-                return true;
-            }
+        {
+            var member = members.Find(NodeId.Of(name));
+            if (member is { IsLive: true, IsGuest: false }) continue;
+            Reply(id, member is { IsLive: true }
+                ? new Refused(RefusedBecause.Invalid, $"{name} is a guest, which never votes: restart it with --guest=false first")
+                : new Refused(RefusedBecause.NotFound, $"there is no live node {name}"), turn);
+            return true;
+        }
         return false;
     }
 

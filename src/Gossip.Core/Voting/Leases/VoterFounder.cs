@@ -28,8 +28,8 @@ sealed class VoterFounder(
 
     /// <summary>Of the expected nodes, only the first on the ring founds. A seed that does not resolve yet may be another node.</summary>
     bool IsEligible => config.ExpectedHosts > 0
-        ? members.Live.Length >= config.ExpectedHosts && members.Live[0].Id == members.Self
-        : !knowsOthers && !hasUnresolvedSeeds;
+        ? members.LiveRegular() is var regular && regular.Length >= config.ExpectedHosts && regular[0].Id == members.Self
+        : !knowsOthers && !hasUnresolvedSeeds && !GuestRole.Is(config.Card);
 
     public void OnSeeds(SeedReport report)
     {
@@ -52,8 +52,9 @@ sealed class VoterFounder(
         hasFounded = true;
 
         // With several voters, a founder that is cut off before anyone hears of the list has no majority by itself.
+        var regular = members.LiveRegular();
         var first = config.ExpectedHosts > 0
-            ? members.Live[..VoterList.SizeFor(members.Live.Length)].ToArray().Select(member => member.Name)
+            ? regular[..VoterList.SizeFor(regular.Length)].Select(member => member.Name)
             : [config.Card.Name];
         changes.Change(new ChangeVoters([.. first], []), null, turn);
 

@@ -19,7 +19,7 @@ sealed class VoterHealth(VoterBook voters, IMemberList members) : INodePart
     {
         if (turn.Monotonic < next) return;
         next = turn.Monotonic + Interval;
-        var isAtRisk = members.Live.Length >= 3 && voters.List is { } list && LiveVoters(list).Count() == list.Majority;
+        var isAtRisk = voters.List is { } list && LiveVoters(list).Count() == list.Majority && members.LiveRegular().Length >= 3;
         atRiskSince = isAtRisk ? atRiskSince ?? turn.Monotonic : null;
     }
 

@@ -98,6 +98,8 @@ sealed class VoterKeeper(NodeConfig config, VoterBook voters, IMemberList member
         var rank = addsItself
             ? Array.FindIndex(plan.Candidates, member => member.Id == members.Self)
             : Array.IndexOf(plan.Staying, members.Self);
+        // Voters of an older release do not remove a guest.
+        if (move.Remove == config.Card.Name && GuestRole.Is(config.Card)) rank = plan.Staying.Length;
         if (rank < 0 || addsItself && rank >= move.Eligible || now < pendingSince + rank * Stagger) return;
         var change = move.Remove is { } name
             ? new ChangeVoters([], [name])
@@ -116,7 +118,7 @@ sealed class VoterKeeper(NodeConfig config, VoterBook voters, IMemberList member
     {
         if (hasWarned || voters.List is not { Ids: [var only] } list || only != members.Self) return;
         var othersMayRun = members.All.ToArray().Any(member =>
-            member.Id != only && member is { State: not MemberState.Left, HasStopped: false, Capacity.IsStopping: false });
+            member.Id != only && member is { State: not MemberState.Left, IsGuest: false, HasStopped: false, Capacity.IsStopping: false });
         if (!othersMayRun) return;
         hasWarned = true;
         turn.Note(new NodeNote(NoteLevel.Warning, "VoteNotHandedOver", config.Card.Name,

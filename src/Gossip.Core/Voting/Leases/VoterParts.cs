@@ -39,7 +39,7 @@ sealed class VoterParts
             changes, Founder,
             new VoterKeeper(config, voters, members, slots.Nodes, changes, outbox),
             new VoterRecovery(config, voters, members, rows, Proposer, changes),
-            new VoterHealth(voters, members),
+            new VoterHealth(voters, members), new GuestHealth(voters, members),
         ];
     }
 

@@ -49,7 +49,7 @@ sealed class VoterPlan(
             .ThenBy(member => member.Incarnation.Boot),
     ];
 
-    /// <summary>The voters that are alive and not stopping.</summary>
+    /// <summary>The voters that are alive, and neither stopping nor guests.</summary>
     public NodeId[] Staying { get; } = [.. list.Ids.Where(id => Stays(members.Find(id)))];
 
     VoterZones Zones => field ??= new(Staying, nodes);
@@ -77,7 +77,8 @@ sealed class VoterPlan(
         if (Staying.Length == 0) return CanAdd && Candidates[0].Supports(Protocol.GrantTransfer) ? VoterMove.Add : null;
 
         // Removing an absent voter never costs a failure that the list could survive before.
-        if (First(id => HasLeft(id) || IsAbsent(id) && (isAtRisk || LosesVote(id))) is { } absent) return absent;
+        if (First(id => HasLeft(id) || IsAbsent(id) && (isAtRisk || IsGuest(id) || LosesVote(id))) is { } absent) return absent;
+        if (First(IsGuest) is { } guest) return CanAdd && !IsEven ? VoterMove.Add : guest;
         if ((changesQuickly || isAtRisk) && First(id => members.Find(id) is { IsLive: true, Capacity.IsStopping: true }) is { } stopping)
         {
             var isSpare = IsEven && MayShrink;
@@ -91,14 +92,14 @@ sealed class VoterPlan(
         // An even list survives no more failures than the odd one below it. One that an operator made is left alone.
         if (!IsEven || removed is not { } last || Stays(members.Find(last))) return null;
         if (CanAdd) return VoterMove.Add;
-        var shrinks = (HasLeft(last) || list.Names.Length > SafeSize) && list.Names.Length > desired;
+        var shrinks = (HasLeft(last) || IsGuest(last) || list.Names.Length > SafeSize) && list.Names.Length > desired;
         // A witness as the only voter would be a second machine that must not fail.
         return !shrinks ? null
             : First(IsAbsent) ?? First(id => list.Names.Length == 2 && members.Find(id)!.IsWitness) ?? First(id => id == Oldest());
     }
 
     public static bool CanVote(Member member) =>
-        member is { State: MemberState.Alive, Capacity: { IsStopping: false, Disk: DiskState.Healthy } };
+        member is { State: MemberState.Alive, IsGuest: false, Capacity: { IsStopping: false, Disk: DiskState.Healthy } };
 
     /// <summary>Moves a vote out of a crowded zone: it adds first, so the list survives as many losses throughout.</summary>
     VoterMove? Spread(int desired)
@@ -117,9 +118,11 @@ sealed class VoterPlan(
         : list.Names.Length > SafeSize && (Staying.Length <= list.Majority ? IsLost(absent) : IsGone(absent));
 
     bool GoesForGood(NodeId id) =>
-        HasLeft(id) || members.Find(id) is { IsLive: true, Capacity.IsStopping: true } member && isLeaving(member);
+        HasLeft(id) || IsGuest(id) || members.Find(id) is { IsLive: true, Capacity.IsStopping: true } member && isLeaving(member);
 
-    static bool Stays(Member? member) => member is { IsLive: true, Capacity.IsStopping: false };
+    static bool Stays(Member? member) => member is { IsLive: true, IsGuest: false, Capacity.IsStopping: false };
+
+    bool IsGuest(NodeId id) => members.FindListed(id) is { IsGuest: true };
 
     bool IsAbsent(NodeId id) => members.Find(id) is not { IsLive: true };
 

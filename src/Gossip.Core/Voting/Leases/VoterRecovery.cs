@@ -19,8 +19,8 @@ sealed record RecoverVoters : Request;
 sealed class VoterRecovery(
     NodeConfig config, VoterBook voters, IMemberList members, IRowWriter writer, Proposer proposer, VoterChange changes) : INodePart
 {
-    public const string NoHostCanVote = "the voters cannot be replaced, because every live host is stopping, is suspected or has an "
-        + "unhealthy disk: free disk space or start another host";
+    public const string NoHostCanVote = "the voters cannot be replaced, because every live host is a guest, is stopping, is suspected "
+        + "or has an unhealthy disk: free disk space or start another host";
 
     /// <summary>Hosts that were all asked at once take turns, so that one founds and the others see its list.</summary>
     static readonly TimeSpan Stagger = TimeSpan.FromSeconds(1);
@@ -55,7 +55,7 @@ sealed class VoterRecovery(
             isFounding = false;
             isConfigured = config.RecoverVoters == list.RecoveryCode;
         }
-        if (!hasSynced || isFounding || waiting.Count == 0 && !(isConfigured && members.Live.Length >= MinHosts(list)))
+        if (!hasSynced || isFounding || waiting.Count == 0 && !(isConfigured && members.LiveRegular().Length >= MinHosts(list)))
         {
             failures = 0;
             return;
@@ -71,7 +71,7 @@ sealed class VoterRecovery(
     public void CheckHealth(List<HealthProblem> problems, Now now)
     {
         if (!isConfigured || seen is not { } list) return;
-        if (members.Live.Length < MinHosts(list))
+        if (members.LiveRegular().Length < MinHosts(list))
             problems.Add(new HealthProblem("VoterRecoveryWaiting", FormattableString.Invariant(
                 $"RecoverVoters waits for {MinHosts(list)} connected hosts: start more, or set ExpectedHosts to the number that is left")));
         else if (!members.Live.ToArray().Any(VoterPlan.CanVote)) problems.Add(new HealthProblem("VoterRecoveryWaiting", NoHostCanVote));

@@ -33,6 +33,7 @@ static class OptionsReader
         [nameof(GossipOptions.Discover)] = Switch((options, isOn) => options.Discover = isOn),
         [nameof(GossipOptions.ExpectedHosts)] =
             Whole((options, number) => options.ExpectedHosts = (int)Math.Clamp(number, int.MinValue, int.MaxValue)),
+        [nameof(GossipOptions.Guest)] = Switch((options, isOn) => options.Guest = isOn),
         [nameof(GossipOptions.RecoverVoters)] = Text((options, text) => options.RecoverVoters = text),
         [nameof(GossipOptions.AcceptStateLoss)] = Text((options, text) => options.AcceptStateLoss = text),
         [nameof(GossipOptions.PodRange)] = Text((options, text) => options.PodRange = text),

@@ -52,5 +52,6 @@ sealed class TestIsolation(IServiceCollection registered, IServiceProvider servi
         if (inCode.Advertise is null && !test.Sets(options.Advertise)) options.Advertise = null;
         // Alone, it would never have voters, and so no locks, singletons or schedules.
         if (inCode.ExpectedHosts == 0 && !test.SetsKey(nameof(options.ExpectedHosts))) options.ExpectedHosts = 0;
+        if (!inCode.Guest && !test.SetsKey(nameof(options.Guest))) options.Guest = false;
     }
 }

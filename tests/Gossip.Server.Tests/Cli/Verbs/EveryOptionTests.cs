@@ -152,7 +152,7 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
         ("init", "--floating-address", "FloatingAddressTests"), ("join", "--floating-address", "FloatingAddressTests"),
         ("drain", "--allow-degraded", "OnlyCopyTests"), ("backup", "--ignore-exclude-label", "ExcludeLabelTests"),
         ("drain", "--stop-first", "DrainTests"), ("join", "--witness", "WitnessTests"), ("rebalance", "--dry-run", "RebalanceTests"),
-        ("logs", "--no-prefix", "EverydayTests"),
+        ("logs", "--no-prefix", "EverydayTests"), ("join", "--guest", "GuestTests"),
         ("restore", "--dry-run", "RestoreVerbTests"), ("restore", "--existing-volumes", "BackupTests"),
         .. ((string[])["--state", "--objects-only", "--json"]).Select(option => ("restore", option, "HostAppBackupTests")),
         ("demo", "--port", "DemoTests.A_port_in_use_is_told_in_words"),

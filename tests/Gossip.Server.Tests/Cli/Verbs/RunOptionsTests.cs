@@ -123,6 +123,7 @@ public sealed class RunOptionsTests : IDisposable
             ["--legacy"] = (["shared-images"], settings => settings.Options.Legacy.ToString()),
             ["--takeover-command"] = (["/take"], settings => settings.Options.TakeoverCommand ?? ""),
             ["--witness"] = (["--join", "[::1]:7373"], settings => $"{settings.Options.IsWitness} {settings.Options.Runtimes.Count}"),
+            ["--guest"] = (["--join", "[::1]:7373"], settings => settings.Options.Guest.ToString()),
             ["--until-input-ends"] = ([], settings => settings.UntilInputEnds.ToString()),
         };
         var declared = new RunOptions().All.Select(option => option.Name);
