@@ -23,7 +23,7 @@ sealed class AuthorityWatch(
     bool hasJoined;
     Authority counted;
     int reachable = 1, wasReachable = 1, rosterChanges;
-    Instant lostAt;
+    Instant lostAt, cutOffAt;
     Instant caughtUpAt;
     Instant lastTurn;
 
@@ -32,7 +32,10 @@ sealed class AuthorityWatch(
     /// <summary>A first sync of large tables takes longer than the comeback time.</summary>
     public required Func<bool> IsCatchingUp { get; init; }
 
-    /// <summary>When this guest last got a message from a regular node. Null on other nodes.</summary>
+    /// <summary>
+    /// When this guest last got a message from a regular node. Null on other nodes, and after a cut until every peer that it wrongly
+    /// holds dead has had time to refute that.
+    /// </summary>
     public Instant? RegularHeardAt { get; private set; }
 
     bool SeeksSeeds => (hasSeeds || hasUnresolvedSeeds) && !hasMetOthers && voters().IsEmpty;
@@ -54,7 +57,8 @@ sealed class AuthorityWatch(
 
     public void OnHeard(NodeId sender, Instant now)
     {
-        if (isGuest && members.Find(sender) is { IsGuest: false }) RegularHeardAt = now;
+        if (!isGuest || members.Find(sender) is not { IsGuest: false }) return;
+        if (now >= cutOffAt + config.Timings.DeadRetry) RegularHeardAt = now;
     }
 
     public void OnMember(in MemberChange change, Turn turn)
@@ -155,7 +159,8 @@ sealed class AuthorityWatch(
     {
         if (counted.IsCutOffGuest)
         {
-            lostAt = now;
+            lostAt = cutOffAt = now;
+            RegularHeardAt = null;
             return !hasJoined && SeeksSeeds ? AuthorityState.Unjoined : AuthorityState.Minority;
         }
         if (counted.IsConnected) return !hasJoined && SeeksSeeds ? AuthorityState.Unjoined : AuthorityState.Connected;

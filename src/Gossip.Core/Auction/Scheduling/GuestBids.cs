@@ -24,18 +24,24 @@ sealed class GuestBids(Catalog objects, IMemberList members)
     }
 
     /// <summary>A guest finds its peers dead one by one, so it takes the word of a regular node that it is not cut off itself.</summary>
-    bool MayBeBehindPartition(NodeId node) => members.Find(node) is { State: MemberState.Suspect or MemberState.Dead } silent
-        && !(members.RegularHeardAt > (silent.SilentSince ?? silent.Since));
+    bool MayBeBehindPartition(NodeId node) => members.Find(node) switch
+    {
+        null => members.RegularHeardAt is null,
+        { State: MemberState.Suspect or MemberState.Dead } silent => !(members.RegularHeardAt > (silent.SilentSince ?? silent.Since)),
+        _ => false,
+    };
 
     bool IsOwn(Slot slot, Member self)
     {
         if (slot.Home == self.Id || slot.Template.NodeName == self.Name || IsWrittenHere(slot)) return true;
         if (ObjectKinds.WorkloadOf(slot.Workload) is DaemonSetKind) return slot.Id.Key == SlotKey.Of(self.Id);
         if (slot.Wake is { } wake) return wake.Node == self.Name;
+        if (slot.Admissions.Any(placement => placement.Node == self.Id && IsLatest(placement))) return true;
         // A node that is out of reach cannot withdraw its placement. So a last run that left none was on this side.
         var hasRun = slot.NextEpoch > Epoch.First;
-        var latest = slot.Admissions.Where(placement => placement.Run.Epoch.Next >= slot.NextEpoch).ToArray();
-        return hasRun && (latest.Length == 0 || latest.Any(placement => placement.Node == self.Id));
+        return hasRun && !slot.Admissions.Any(placement => placement.Node != self.Id && (IsLatest(placement) || slot.Counts(placement)));
+
+        bool IsLatest(Admission placement) => placement.Run.Epoch.Next >= slot.NextEpoch;
     }
 
     /// <summary>Somebody applied it on this side of the partition.</summary>

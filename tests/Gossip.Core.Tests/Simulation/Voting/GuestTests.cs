@@ -152,7 +152,7 @@ public sealed class GuestTests
     {
         var site = new Site(3, isOneCluster: false).Configure(..1, Full).Configure(1.., AsGuest).Start(..2);
         Apply(site, "Deployment/d", Spec(2));
-        Assert.Equal(2, PodsOn(site.Run(5).Start(2..), 1..2).Length);
+        Assert.Equal(2, PodsOn(site.Run(5).Start(2.., seconds: 35), 1..2).Length);
         Assert.Equal(2, PodsOn(site.Unplug(1..2, seconds: 20), 2..).Length);
 
         static NodeConfig Full(NodeConfig config) =>
