@@ -144,10 +144,7 @@ sealed class RunOptions
         Arity = ArgumentArity.Zero,
     };
 
-    readonly Option<bool> guest = new("--guest")
-    {
-        Description = "Often off or cut off: never vote, and start no other node's pods while cut off; --guest=false undoes it",
-    };
+    readonly Option<bool> guest = GuestOption.Create();
 
     readonly Option<string[]> legacy = new("--legacy")
     {
@@ -215,7 +212,7 @@ sealed class RunOptions
         registries.Read(parsed, options);
         options.IsWitness = parsed.GetValue(witness);
         options.Guest = parsed.GetValue(guest);
-        if (options.Guest) CheckGuest(options);
+        if (options.Guest) GuestOption.Check(options);
         var engines = options.IsWitness ? [] : ReadRuntimes(parsed, options);
         var usesOci = !options.IsWitness && ReadOci(parsed, options, hasEngine: engines.Length > 0);
         var hasContainers = engines.Length > 0 || (usesOci && OciRuntime.MayRun);
@@ -246,15 +243,6 @@ sealed class RunOptions
             KeyArguments = parsed.GetValue(keyFile) is { } named ? $" --key-file {Display.ShellWord.Quote(Path.GetFullPath(named))}"
                 : found.File is not null && options.Cluster != "gossip" ? $" --cluster {options.Cluster}" : "",
         };
-    }
-
-    static void CheckGuest(GossipOptions options)
-    {
-        if (options.IsWitness) throw Wrong("--guest", "cannot be used with --witness: a witness only votes, and a guest never does");
-        if (options.ExpectedHosts > 0)
-            throw Wrong("--guest", "cannot be used with --expect: a guest never votes, so it cannot create the voter list. Use --expect 0");
-        if (GossipOptionsCheck.WouldCreateCluster(options))
-            throw Wrong("--guest", "cannot create a cluster. Run 'gossip init' elsewhere, then 'gossip join SEED --guest' here");
     }
 
     void CheckWitness(ParseResult parsed, IPEndPoint at, GossipOptions options)

@@ -131,7 +131,7 @@ sealed class AuthorityWatch(
         reachable = members.ReachesNobody ? 1 : members.Live.Length;
         counted = Count(member => reachable == members.Live.Length || member.Id == members.Self);
         if (!isGuest || counted.HasMajority) return;
-        counted = counted with { IsCutOffGuest = members.ReachesNobody || members.LiveRegular().All(member => member.IsWitness) };
+        counted = counted with { IsCutOffGuest = reachable == 1 || members.LiveRegular().All(member => member.IsWitness) };
     }
 
     void Update(Turn turn)

@@ -37,7 +37,7 @@ internal static class IdentityMutants
         new("identity: a recovery code works for any list", "Leases/VoterRecovery.OnSettled",
             "config.RecoverVoters == list.RecoveryCode", "config.RecoverVoters.Length > 0", "VoterRecoveryTests"),
         new("identity: a lone host recovers by its setting", "Leases/VoterRecovery.OnSettled",
-            "members.Live.Length >= MinHosts(list)", "true", "VoterRecoveryTests"),
+            "members.LiveRegular().Length >= MinHosts(list)", "true", "VoterRecoveryTests"),
         new("identity: a recovery code is never withdrawn", "Leases/VoterRecovery.OnMajority",
             "list.WithdrawnCodes + 1", "list.WithdrawnCodes", "VoterRecoveryTests"),
         new("identity: recovery does not try the old voters", "Leases/VoterRecovery.OnSettled",

@@ -11,6 +11,6 @@ internal static class SleepMutants
         new("a draining workload gets connections", "Network/ServiceEndpoint.Awake",
             "sleeper.State.Phase != Tables.SleepPhase.Awake", "sleeper.State.Phase == Tables.SleepPhase.Asleep", "SleepTests"),
         new("a minority puts a workload to sleep", "Sleep/SleepDecisions.CanAllReport",
-            "members.Authority.MayDecide", "true", "SleepTests"),
+            "members.Authority.MayProceed", "true", "SleepTests"),
     ];
 }

@@ -7,9 +7,9 @@ internal static class VoterMutants
     [
         new("a node founds while its seed does not resolve", "Leases/VoterFounder.IsEligible",
             "!hasUnresolvedSeeds", "true", "FoundingTests"),
-        new("every expected host founds", "Leases/VoterFounder.IsEligible", "members.Live[0].Id == members.Self", "true", "FoundingTests"),
+        new("every expected host founds", "Leases/VoterFounder.IsEligible", "regular[0].Id == members.Self", "true", "FoundingTests"),
         new("too few hosts found", "Leases/VoterFounder.IsEligible",
-            "members.Live.Length >= config.ExpectedHosts", "true", "FoundingTests"),
+            "regular.Length >= config.ExpectedHosts", "regular.Length > 0", "FoundingTests"),
         new("a lost seed is not retried", "Membership/Reunion.RetryLostSeeds", "!config.KeepsVoters", "true", "FoundingTests"),
         new("a new voter ignores the grants that it copied", "Leases/InheritedGrants.Conflict",
             "now < grant.Until", "false", "VoterChangeTests"),

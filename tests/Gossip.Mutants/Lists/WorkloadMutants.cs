@@ -6,9 +6,9 @@ internal static class WorkloadMutants
     public static readonly Mutant[] List =
     [
         new("a cut-off node fails a Job", "Workloads/JobDuty.Look",
-            "!members.Authority.MayDecideOn(job.CreatedAt)", "members is null", "AuthorityTests"),
+            "!members.Authority.MayProceedOn(job.CreatedAt)", "members is null", "AuthorityTests"),
         new("a cut-off node deletes a Job", "Workloads/JobDuty.Delete",
-            "!members.Authority.MayDecideOn(job.CreatedAt)", "members is null", "AuthorityTests"),
+            "!members.Authority.MayProceedOn(job.CreatedAt)", "members is null", "AuthorityTests"),
         new("a cut-off node fails a rollout", "Workloads/RolloutDuty.Look",
             "!authority.MayDecideOn(changedAt)", "members is null", "AuthorityTests"),
         new("the Job of a cut-off node replaces the majority's", "Workloads/CronDuty.Create",

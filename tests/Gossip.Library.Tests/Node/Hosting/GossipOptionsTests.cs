@@ -21,6 +21,22 @@ public sealed class GossipOptionsTests
     }
 
     [Theory]
+    [InlineData(true, 0, ""), InlineData(false, 0, "Guest: a guest cannot create"), InlineData(true, 2, "Guest: a guest never votes")]
+    public void A_guest_needs_a_cluster_that_others_create(bool discovers, int expectedHosts, string error)
+    {
+        var found = Faults(options => (options.Guest, options.Discover, options.ExpectedHosts) = (true, discovers, expectedHosts));
+        Assert.StartsWith(error, found, StringComparison.Ordinal);
+        Assert.Equal(error.Length == 0, found.Length == 0);
+    }
+
+    [Theory, InlineData(256, false), InlineData(257, true)]
+    public void Labels_have_a_limit(int count, bool isRejected)
+    {
+        var found = Faults(options => Enumerable.Range(0, count).ToList().ForEach(at => options.Labels[$"l{at}"] = ""));
+        Assert.Equal(isRejected, found.Contains("the limit is 256", StringComparison.Ordinal));
+    }
+
+    [Theory]
     [InlineData("")]
     [InlineData("Node")]
     [InlineData("-a")]
