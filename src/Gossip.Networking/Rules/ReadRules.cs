@@ -6,7 +6,7 @@ namespace Gossip.Networking.Rules;
 static class ReadRules
 {
     /// <summary>The fixed part has so many rules.</summary>
-    const int FixedRules = 59;
+    const int FixedRules = 66;
 
     /// <summary>Whether the machine has these rules and no others of ours.</summary>
     /// <param name="json">Of <c>nft -j list table ip gossip</c>; empty when there is no such table.</param>
@@ -67,8 +67,8 @@ static class ReadRules
     {
         var isPair = element.ValueKind == JsonValueKind.Array;
         var key = isPair ? element[0] : element;
-        var text = key.ValueKind == JsonValueKind.String
-            ? key.GetString()!
+        var text = key.ValueKind is JsonValueKind.String or JsonValueKind.Number
+            ? key.ToString()
             : string.Join(" . ", key.GetProperty("concat").EnumerateArray().Select(part => part.ToString()));
         return (text, isPair ? element[1].GetProperty("goto").GetProperty("target").GetString()! : "");
     }

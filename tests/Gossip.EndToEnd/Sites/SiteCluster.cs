@@ -91,6 +91,7 @@ sealed class SiteCluster(Layout layout)
         ]));
         await Server.UntilAsync(
             """kubectl get pvc -o jsonpath='{.items[*].status.conditions[?(@.type=="Replicated")].status}'""", "True True");
+        Assert.Equal("server b", await Server.OkAsync("kubectl get pods data-server data-b -o jsonpath='{.items[*].spec.nodeName}'"));
     }
 
     /// <summary>The kind of each node's path to each other, as <c>gossip net check</c> finds it. It must find no problem.</summary>
@@ -119,7 +120,12 @@ sealed class SiteCluster(Layout layout)
         kind: Pod
         metadata: {name: {{name}}, labels: {{labels}} }
         spec:
-          nodeSelector: {kubernetes.io/hostname: {{node}} }
+          affinity:
+            nodeAffinity:
+              # Only preferred, because a volume's copy goes to a node where its pod could run.
+              preferredDuringSchedulingIgnoredDuringExecution:
+              - {weight: 100, preference: {matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [{{node}}]}]} }
+          nodeName: "{{(volume.Length > 0 ? "" : node)}}"
           volumes: [{{volume}}]
           containers:
           - name: main

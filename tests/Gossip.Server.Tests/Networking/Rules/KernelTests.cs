@@ -41,7 +41,7 @@ public class KernelTests
             ],
             IngressCalls = [new([pod], new Interval(80, 90), new Ipv4(0x6440_0300))],
         };
-        var (with, without) = (RuleSet.Of(plan), RuleSet.Of(open));
+        var (with, without) = (RuleSet.Of(plan, tunnelPort: 51820), RuleSet.Of(open));
         var script = Ipv6HostPorts.Script(plan) + FixedRules.Script(with.Ranges) + with.Since(new RuleSet());
         Assert.Contains("ip6 daddr 2001:db8::1 ip6 saddr fe80::/10 udp dport 53 reject", script, StringComparison.Ordinal);
         Assert.True(ReadRules.Match(await ListAsync(script), with));
