@@ -25,7 +25,7 @@ internal static class NodeMutants
             "members.Find(voter) is { IsLive: true }", "true", Health),
         new("a node with a live peer is isolated", "Survey/ReachabilityHealth.CheckHealth", "members.Live.Length <= 1", "true", Health),
         new("a peer that left isolates a node", "Survey/ReachabilityHealth.HasDeadPeer",
-            "State: MemberState.Dead", "IsLive: false", Health),
+            "member is { State: MemberState.Dead, IsGuest: false }", "!member.IsLive", Health),
         new("a long run is overdue", "Schedules/ScheduleHealth.IsOverdue",
             "isRunning && !record.Spec.AllowsOverlap", "isRunning && now < 0", Health),
         new("missed ticks hide a stalled schedule", "Schedules/ScheduleHealth.IsOverdue",
