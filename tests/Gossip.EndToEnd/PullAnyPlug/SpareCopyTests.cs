@@ -42,6 +42,12 @@ public sealed class SpareCopyTests
         var refused = await Assert.ThrowsAsync<Machines.CommandFailed>(() => shop.GossipAsync("drain", owner.Name));
         Assert.Contains("no pod was evicted", refused.Message);
         await client.UntilCommittingAsync();
+
+        // As if the others were behind NAT: only the pod network leads to their ports.
+        await owner.FilterAsync($"ip daddr {{ {string.Join(", ", shop.Machines.Select(one => one.Address))} }} tcp dport 7400-7499 drop");
+        await Shop.UntilAsync("there are two copies again", async () => (await shop.CopiesAsync(owner)).IsInSync);
+        await client.UntilCommittingAsync();
+        await client.CheckRowsAsync();
     }
 
     /// <summary>The daemon that lives as long as the mount, and ext4's counts of errors and warnings.</summary>
