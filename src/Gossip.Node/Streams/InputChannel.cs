@@ -12,7 +12,18 @@ sealed class InputChannel(Func<int, ValueTask> grant) : SequentialStream
     /// <summary>At 1 ms between nodes this is 250 MB/s.</summary>
     public const int Window = 256 * 1024;
 
+    /// <summary>160 MB/s at a round trip of 50 ms. Linux lets a TCP connection have no more in flight by default.</summary>
+    public const int MaxWindow = 8 * 1024 * 1024;
+
+    /// <summary>What all widened windows of a process add up to at most. It is memory only while their readers stall.</summary>
+    const int MaxWidened = 256 * 1024 * 1024;
+
+    const int Growth = 8;
+
+    static int widenedInProcess;
+
     readonly Pipe pipe = new(new PipeOptions(pauseWriterThreshold: 0, useSynchronizationContext: false));
+    int window = Window;
     int pending; // received, and not granted again
     int read; // of those, not granted again yet
     volatile bool completed;
@@ -22,7 +33,7 @@ sealed class InputChannel(Func<int, ValueTask> grant) : SequentialStream
     /// <summary>Takes what arrived. False when it is more than was granted.</summary>
     public bool TryTake(ReadOnlySpan<byte> data)
     {
-        if (Interlocked.Add(ref pending, data.Length) > Window) return false;
+        if (Interlocked.Add(ref pending, data.Length) > window) return false;
         if (completed) return true; // its reader had enough
         data.CopyTo(pipe.Writer.GetSpan(data.Length));
         pipe.Writer.Advance(data.Length);
@@ -30,11 +41,31 @@ sealed class InputChannel(Func<int, ValueTask> grant) : SequentialStream
         return true;
     }
 
+    /// <summary>
+    /// The peer has used up the window. If the reader has kept up, it is the round trip that limits the speed, and the window grows.
+    /// Called by the one who receives.
+    /// </summary>
+    /// <returns>The bytes that were added.</returns>
+    public int Widen()
+    {
+        var unread = Volatile.Read(ref pending) - Volatile.Read(ref read);
+        if (completed || unread > window / 2) return 0;
+        var added = Math.Min(window * Growth, MaxWindow) - window;
+        if (Interlocked.Add(ref widenedInProcess, added) > MaxWidened)
+        {
+            Interlocked.Add(ref widenedInProcess, -added);
+            return 0;
+        }
+        window += added;
+        return added;
+    }
+
     /// <summary>Nothing more comes. Called by the one who receives.</summary>
     public void End(Exception? why = null)
     {
         if (completed) return;
         completed = true;
+        Interlocked.Add(ref widenedInProcess, Window - window);
         pipe.Writer.Complete(why);
     }
 

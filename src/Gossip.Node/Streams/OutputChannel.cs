@@ -6,11 +6,23 @@ sealed class OutputChannel(Func<ReadOnlyMemory<byte>, ValueTask> send, Cancellat
 {
     readonly SemaphoreSlim granted = new(0);
     int credit = InputChannel.Window;
+    volatile int window = InputChannel.Window;
+
+    /// <summary>Tells the peer that the window is used up, so that it may widen it.</summary>
+    public Func<ValueTask>? OnBlocked { private get; init; }
+
+    /// <summary>False when the window would exceed the limit.</summary>
+    public bool TryWiden(int bytes)
+    {
+        if (bytes <= 0 || bytes > InputChannel.MaxWindow - window) return false;
+        window += bytes;
+        return TryGrant(bytes);
+    }
 
     /// <summary>The peer read so much. False when that is more than it got.</summary>
     public bool TryGrant(int bytes)
     {
-        if (bytes is <= 0 or > InputChannel.Window || Interlocked.Add(ref credit, bytes) > InputChannel.Window) return false;
+        if (bytes <= 0 || bytes > window || Interlocked.Add(ref credit, bytes) > window) return false;
         granted.Release();
         return true;
     }
@@ -28,6 +40,8 @@ sealed class OutputChannel(Func<ReadOnlyMemory<byte>, ValueTask> send, Cancellat
             }
             Interlocked.Add(ref credit, -taken);
             await send(buffer[..taken]).ConfigureAwait(false);
+            var mayWiden = Volatile.Read(ref credit) == 0 && window < InputChannel.MaxWindow;
+            if (mayWiden && OnBlocked is { } report) await report().ConfigureAwait(false);
             buffer = buffer[taken..];
         }
     }

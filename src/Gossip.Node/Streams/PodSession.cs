@@ -16,12 +16,17 @@ namespace Gossip.Node.Streams;
 sealed class PodSession : IAsyncDisposable
 {
     /// <summary>What a frame is; its second byte is the channel.</summary>
-    enum Frame : byte { Question = 1, Data, End, Granted, Size, Done, Refused, Alive }
+    enum Frame : byte { Question = 1, Data, End, Granted, Size, Done, Refused, Alive, Widened }
 
     const byte InputId = 0, OutputId = 1, ErrorsId = 2;
 
     /// <summary>As the channel of a heartbeat, which older nodes ignore: the pod has accepted the forwarded connection.</summary>
     const byte ConnectedId = 1;
+
+    /// <summary>
+    /// Plus a channel, likewise: the sender has used up that channel's window. Only a node that says so gets a <see cref="Frame.Widened"/>.
+    /// </summary>
+    const byte BlockedId = 2;
 
     const int MessageMax = 4096;
 
@@ -46,8 +51,7 @@ sealed class PodSession : IAsyncDisposable
         this.asks = asks;
         inputs = [.. ((byte[])[InputId, OutputId, ErrorsId]).Select(
             channel => new InputChannel(bytes => SendNumberAsync(Frame.Granted, channel, bytes)))];
-        outputs = [.. ((byte[])[InputId, OutputId, ErrorsId]).Select(
-            channel => new OutputChannel(data => connection.SendAsync((byte)Frame.Data, channel, data), gone.Token))];
+        outputs = [.. ((byte[])[InputId, OutputId, ErrorsId]).Select(CreateOutput)];
         Gone = gone.Token;
         Result.ContinueWith(static lost => lost.Exception, TaskScheduler.Default); // who does not ask how it ended need not know
     }
@@ -164,6 +168,11 @@ sealed class PodSession : IAsyncDisposable
                 return true;
             case Frame.Granted when channel <= ErrorsId && !Comes(channel) && body.Length == 4:
                 return outputs[channel].TryGrant(BinaryPrimitives.ReadInt32LittleEndian(body));
+            case Frame.Widened when channel <= ErrorsId && !Comes(channel) && body.Length == 4:
+                return outputs[channel].TryWiden(BinaryPrimitives.ReadInt32LittleEndian(body));
+            case Frame.Alive when channel >= BlockedId && Comes((byte)(channel - BlockedId)):
+                _ = WidenAsync((byte)(channel - BlockedId));
+                return true;
             case Frame.Size when !asks && body.Length == 4:
                 return sizes.Writer.TryWrite(
                     new TerminalSize(BinaryPrimitives.ReadUInt16LittleEndian(body), BinaryPrimitives.ReadUInt16LittleEndian(body[2..])));
@@ -179,6 +188,17 @@ sealed class PodSession : IAsyncDisposable
             default:
                 return frame == Frame.Alive; // a later build may know more, but then it says so in its hello
         }
+    }
+
+    OutputChannel CreateOutput(byte channel) => new(data => connection.SendAsync((byte)Frame.Data, channel, data), gone.Token)
+    {
+        OnBlocked = () => connection.IsLoopback ? default : connection.SendAsync((byte)Frame.Alive, (byte)(BlockedId + channel), default),
+    };
+
+    async Task WidenAsync(byte channel)
+    {
+        if (inputs[channel].Widen() is > 0 and var added)
+            await SendNumberAsync(Frame.Widened, channel, added).AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     bool Comes(byte channel) => asks ? channel is OutputId or ErrorsId : channel == InputId;

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using Gossip.Core.Primitives;
@@ -26,6 +27,8 @@ sealed class SealedConnection(IConnection socket, FrameReader reader, Sealer sea
 
     /// <summary>When it last sent, in milliseconds of <see cref="Environment.TickCount64"/>.</summary>
     public long LastSent { get; private set; }
+
+    public bool IsLoopback { get; } = IPAddress.IsLoopback(socket.Remote.Address);
 
     /// <summary>Opens a session. The caller owns all three parts.</summary>
     /// <param name="helloLength">Tells the other node what the session carries.</param>

@@ -12,7 +12,8 @@ sealed class TcpConnection(Socket socket) : IConnection
 
     public bool CrossesNat { get; set; }
 
-    public IPEndPoint Remote => (IPEndPoint)socket.RemoteEndPoint!;
+    /// <summary>Read at once, because the system no longer tells it after a reset.</summary>
+    public IPEndPoint Remote { get; } = (IPEndPoint)socket.RemoteEndPoint!;
 
     public IPEndPoint Local => (IPEndPoint)socket.LocalEndPoint!;
 
