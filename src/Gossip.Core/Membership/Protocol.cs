@@ -58,6 +58,7 @@ static class Protocol
     public const ProtocolLevel Lots = ProtocolLevel.V4;
     public const ProtocolLevel MachineShutdown = ProtocolLevel.V4;
     public const ProtocolLevel Nacks = ProtocolLevel.V2;
+    public const ProtocolLevel NatTraversal = ProtocolLevel.V6;
     public const ProtocolLevel ObjectForms = ProtocolLevel.V6;
     public const ProtocolLevel OrderedWrites = ProtocolLevel.V2;
     public const ProtocolLevel Partitions = ProtocolLevel.V6;

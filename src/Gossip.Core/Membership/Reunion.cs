@@ -29,6 +29,7 @@ sealed class Reunion(
     static readonly TimeSpan StreamTimeout = TimeSpan.FromSeconds(5);
 
     readonly List<(NodeId Node, Incarnation Of, Instant At)> loneRequests = [];
+    readonly HashSet<NodeId> challenged = []; // looked up only
     Instant joiningSince;
     double retryShare = FirstRetry;
     bool hasHurried, awaitsList;
@@ -153,21 +154,50 @@ sealed class Reunion(
             if (sync is { Asks: true, Origin: not null }) outbox.SendFrame(sync.ReplyTo, rejection, turn);
             return;
         }
+        var isNewcomer = IsNewcomer(sender, sync);
+        if (isNewcomer && sync is { Asks: true, Origin.Reason: SyncReason.Join or SyncReason.Seed or SyncReason.Repair })
+        {
+            Challenge(sender, sync, response, turn);
+            return;
+        }
         foreach (ref readonly var record in sync.Members.Span) beliefs.Learn(record, hearsay: true, turn);
 
         // The wait for this turn is known. Those for the sender's turn, the connection and the read are not.
         if (sync.Clock is { } reading) clock.OnReading(reading, turn.Now, turn.Effects.Waited + (4 * health.LagWith(sender)));
         beliefs.RememberedAddresses.AddOldest(sync.RememberedAddresses.ToArray().DistinctBy(one => one.Node).Where(one =>
             beliefs.Table.Find(one.Node) is null && !beliefs.RememberedAddresses.Has(one.Node) && !beliefs.Deleted.Contains(one.Node)));
-        if (sync.Asks) Exchange(sync.ReplyTo, asks: false, turn, response);
-        if (sync.Asks && IsStillAlone(sender, sync, turn.Monotonic))
-        {
-            SendOwnRecord(sync.ReplyTo, asks: false, response, turn);
-            foreach (var member in beliefs.Table.Live[..Math.Min(MaxGreeted, beliefs.Table.Live.Length)])
-                outbox.Send(sync.ReplyTo, MemberRecord.Of(member, turn.Now), turn);
-        }
+        if (sync.Asks || (isNewcomer && challenged.Remove(sender))) Exchange(sync.ReplyTo, asks: false, turn, response);
+        if (sync.Asks && IsStillAlone(sender, sync, turn.Monotonic)) SendListByDatagram(sync.ReplyTo, response, turn);
+        if (sync.Members.IsEmpty) return; // a challenge: the list is still to come
         if (awaitsList && beliefs.Table.Live.Length <= MaxGreeted) Greet(turn);
         awaitsList = false;
+    }
+
+    /// <summary>The sender knows only itself, and is no member, not even one from before a restart.</summary>
+    bool IsNewcomer(NodeId sender, in MemberSync sync)
+    {
+        if (sync.Members.Span is not [var only] || only.Id != sender) return false;
+        return beliefs.Table.Find(sender) is { } known ? known.State == MemberState.Left : !beliefs.RememberedAddresses.Has(sender);
+    }
+
+    /// <summary>
+    /// A newcomer that this node cannot reach would count against every majority. So it is first asked for its list, which every release
+    /// responds to, and only that response lists it. Without streams it gets the list by datagram, and is listed when it greets.
+    /// </summary>
+    void Challenge(NodeId sender, in MemberSync request, SyncReason response, Turn turn)
+    {
+        if (challenged.Count >= RememberedAddresses.Most) challenged.Clear(); // those that still wait ask again
+        challenged.Add(sender);
+        var challenge = new MemberSync(Address, Asks: true, default, default) { Origin = new SyncOrigin(gate.Cluster, response) };
+        outbox.SendFrame(request.ReplyTo, challenge, turn);
+        if (IsStillAlone(sender, request, turn.Monotonic)) SendListByDatagram(request.ReplyTo, response, turn);
+    }
+
+    void SendListByDatagram(NodeAddress to, SyncReason response, Turn turn)
+    {
+        SendOwnRecord(to, asks: false, response, turn);
+        foreach (var member in beliefs.Table.Live[..Math.Min(MaxGreeted, beliefs.Table.Live.Length)])
+            outbox.Send(to, MemberRecord.Of(member, turn.Now), turn);
     }
 
     /// <summary>Sends this node's record to every live member.</summary>
@@ -185,7 +215,7 @@ sealed class Reunion(
     /// <summary>The sender was sent the list a moment ago, and asks again by itself: the stream has not delivered it.</summary>
     bool IsStillAlone(NodeId sender, in MemberSync sync, Instant now)
     {
-        if (sync.Members.Span is not [var only] || beliefs.Table.Find(sender)?.Supports(Protocol.Links) != true) return false;
+        if (sync.Members.Span is not [var only] || Protocol.LevelOf(only.Release) < Protocol.Links) return false;
         loneRequests.RemoveAll(request => now - request.At > 2 * StreamTimeout);
         var at = loneRequests.FindIndex(request => request.Node == sender && request.Of == only.Incarnation);
         if (at < 0) loneRequests.Add((sender, only.Incarnation, now));

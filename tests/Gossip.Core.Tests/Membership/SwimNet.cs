@@ -41,6 +41,9 @@ sealed class SwimNet(ulong seed)
     /// <summary>Whether one may speak to another; both ways are asked for a stream.</summary>
     public Func<SwimNode, SwimNode, bool> Reaches { get; set; } = (_, _) => true;
 
+    /// <summary>Whether a node gets what is sent to its address. Unlike <see cref="Reaches"/>, it leaves its own streams working.</summary>
+    public Func<SwimNode, bool> IsAtItsAddress { get; set; } = _ => true;
+
     public Now Clock => new(Now, new WallTime(Now.Ticks / TimeSpan.TicksPerMillisecond));
 
     public static NodeAddress AddressOf(int index) => NodeAddress.V4(0x7F000001, (ushort)(7000 + index));
@@ -126,7 +129,7 @@ sealed class SwimNet(ulong seed)
         foreach (var node in Nodes)
         {
             if (node.Address != to) continue;
-            isReached = Reaches(from, node) && (!isFrame || Reaches(node, from));
+            isReached = IsAtItsAddress(node) && Reaches(from, node) && (!isFrame || Reaches(node, from));
             if (node.IsRunning) target = node;
         }
         if (target is null || !isReached)
