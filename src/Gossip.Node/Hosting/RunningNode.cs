@@ -322,9 +322,9 @@ sealed class RunningNode
             ? seen.View
             : throw new PodAccessException("the node has stopped");
 
-    async Task<NodeAddress[]> PeersAsync(CancellationToken cancel) =>
+    async Task<Member[]> PeersAsync(CancellationToken cancel) =>
         await Loop.AskAsync(Look.WithoutPods, cancel).ConfigureAwait(false) is Seen { View: var view }
-        ? [.. view.Nodes.Where(node => node.Member.IsLive && node.Member.Id != view.Self).Select(node => node.Member.Address)]
+        ? [.. view.Nodes.Where(node => node.Member.IsLive && node.Member.Id != view.Self).Select(node => node.Member)]
         : [];
 
     /// <inheritdoc cref="ImageLookup.DescribeAsync"/>

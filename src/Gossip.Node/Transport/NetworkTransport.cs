@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
+using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Wire;
@@ -12,10 +13,10 @@ using Gossip.Node.Streams;
 namespace Gossip.Node.Transport;
 
 /// <summary>What a transport needs from its node to traverse NAT.</summary>
-/// <param name="Members">The addresses of the other live members.</param>
+/// <param name="Members">The other live members.</param>
 /// <param name="Moved">The transport has taken another address.</param>
 sealed record TransportOwner(
-    NodeId Node, Func<CancellationToken, Task<NodeAddress[]>> Members, Action<NodeAddress> Moved, Action<NodeNote> Note);
+    NodeId Node, Func<CancellationToken, Task<Member[]>> Members, Action<NodeAddress> Moved, Action<NodeNote> Note);
 
 /// <summary>
 /// What the transports on a real network share: a sealed UDP socket, and sealed frames and sessions over the connections that a

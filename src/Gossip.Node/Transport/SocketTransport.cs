@@ -86,6 +86,12 @@ sealed class SocketTransport : NetworkTransport, IArrivals
         }
     }
 
+    /// <summary>Whether a peer on another network has not responded to any hello, as a node of 0.5.0 does not.</summary>
+    public bool IgnoresHellos(NodeAddress peer)
+    {
+        lock (routing.Gate) return routing.Router.Routes.Find(peer)?.Hello is { SentAt: not Route.Never, AnsweredFor: null };
+    }
+
     /// <summary>Members that may relay a stream to the peer. The one that relays its datagrams comes first.</summary>
     public List<NodeAddress> RelaysTo(NodeAddress peer)
     {

@@ -4,17 +4,22 @@ using static Gossip.EndToEnd.Machines.LinkedNodes;
 
 namespace Gossip.EndToEnd.Machines;
 
-/// <summary>The Lidgren transport, on machines whose firewalls drop everything but UDP port 7373.</summary>
+/// <summary>Nodes behind NAT. With Lidgren, their firewalls drop everything but UDP port 7373.</summary>
 [SystemTest]
 public sealed class NatTests
 {
     const string Pods = "api/v1/namespaces/default/pods";
 
+    string? transport = "lidgren";
+
     public NatTests() => Assert.SkipWhen(Link.Obstacle is not null, Link.Obstacle ?? "");
 
-    [Fact]
-    public async Task Membership_writes_pods_logs_and_exec_work_through_a_symmetric_NAT_between_equal_private_addresses()
+    [Theory]
+    [InlineData("lidgren")]
+    [InlineData(null)]
+    public async Task Membership_writes_pods_logs_and_exec_work_through_a_symmetric_NAT_between_equal_private_addresses(string? chosen)
     {
+        transport = chosen;
         await using var link = await Link.CreateAsync(3);
         await using var nodes = await CreateAsync(link);
         var (home, office) = (await nodes.AddBehindNatAsync(1, isSymmetric: false), await nodes.AddBehindNatAsync(2, isSymmetric: true));
@@ -68,6 +73,27 @@ public sealed class NatTests
     }
 
     [Fact]
+    public async Task By_default_two_homes_outlast_a_new_public_address_and_need_no_member_for_their_streams()
+    {
+        transport = null;
+        await using var link = await Link.CreateAsync(3);
+        await using var nodes = await CreateAsync(link);
+        var (a, b) = (await nodes.AddBehindNatAsync(1, isSymmetric: false), await nodes.AddBehindNatAsync(2, isSymmetric: false));
+        var seed = await StartAsync(nodes, "seed", link.Machines[0]);
+        await Task.WhenAll(StartAsync(nodes, "a", a), StartAsync(nodes, "b", b));
+        await UntilAliveAsync(3, link.Machines[0], a, b);
+        await PlaceAsync(a, "b");
+
+        await link.Machines[2].MoveAsync("192.0.2.99", isAlone: false);
+        await UntilExecWorksAsync(link.Machines[0], "b", "true");
+        await UntilExecWorksAsync(a, "b", "true");
+
+        await seed.KillAsync();
+        await UntilAliveAsync(2, a, b);
+        await AssertLogsAndExecAsync(a, "b");
+    }
+
+    [Fact]
     public async Task A_node_whose_seed_has_the_other_transport_says_so_and_so_does_the_seed()
     {
         await using var link = await Link.CreateAsync(2);
@@ -82,9 +108,12 @@ public sealed class NatTests
         Assert.All(both, node => Assert.Contains("OtherTransport: that node uses another", node.Said(), StringComparison.Ordinal));
     }
 
-    [Fact]
-    public async Task A_clone_with_the_same_name_and_address_behind_another_NAT_does_not_start()
+    [Theory]
+    [InlineData("lidgren")]
+    [InlineData(null)]
+    public async Task A_clone_with_the_same_name_and_address_behind_another_NAT_does_not_start(string? chosen)
     {
+        transport = chosen;
         await using var link = await Link.CreateAsync(3);
         await using var nodes = await CreateAsync(link);
         var (home, office) = (await nodes.AddBehindNatAsync(1, isSymmetric: false), await nodes.AddBehindNatAsync(2, isSymmetric: false));
@@ -92,8 +121,10 @@ public sealed class NatTests
         await UntilAliveAsync(2, link.Machines[0], home);
 
         var clone = await GossipProgram.RunAsync(office.Around(GossipProgram.With(
-            "run", "--name", "pi", "--transport", "lidgren", "--bind", office.Address, "--join", "192.0.2.1", "--key-file", nodes.KeyFile,
-            "--network", "none", "--docker", "none")));
+        [
+            "run", "--name", "pi", .. TransportFlags, "--bind", office.Address, "--join", "192.0.2.1", "--key-file", nodes.KeyFile,
+            "--network", "none", "--docker", "none",
+        ])));
 
         Assert.Contains("a node named 'pi' is already running at 192.168.1.2:7373", clone.Error, StringComparison.Ordinal);
     }
@@ -114,16 +145,19 @@ public sealed class NatTests
 
     static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    static async Task<NodeProcess> StartAsync(LinkedNodes nodes, string name, NetworkNamespace machine)
+    string[] TransportFlags => transport is null ? [] : ["--transport", transport];
+
+    async Task<NodeProcess> StartAsync(LinkedNodes nodes, string name, NetworkNamespace machine)
     {
-        await machine.RunAsync("nft", """
-            add table ip wall
-            add chain ip wall in { type filter hook input priority 0; policy drop; }
-            add rule ip wall in iifname lo accept
-            add rule ip wall in udp dport 7373 accept
-            """);
+        if (transport is not null)
+            await machine.RunAsync("nft", """
+                add table ip wall
+                add chain ip wall in { type filter hook input priority 0; policy drop; }
+                add rule ip wall in iifname lo accept
+                add rule ip wall in udp dport 7373 accept
+                """);
         return await nodes.StartAsync(
-            name, machine, "--transport", "lidgren", "--bind", machine.Address, "--join", "192.0.2.1", "--label", $"site={name}");
+            name, machine, [.. TransportFlags, "--bind", machine.Address, "--join", "192.0.2.1", "--label", $"site={name}"]);
     }
 
     /// <summary>Writes a pod at one node that an auction must place on another.</summary>

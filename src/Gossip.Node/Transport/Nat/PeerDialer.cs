@@ -24,7 +24,7 @@ sealed class PeerDialer(SocketTransport transport, CallBacks calls, OpenConnecti
     /// <summary>As many as the router has routes.</summary>
     const int MaxRemembered = 8192;
 
-    sealed record Success(DialWay Way, long Since);
+    sealed record Success(DialWay Way, uint? Node, long Since);
 
     readonly Dictionary<NodeAddress, Success> successes = [];
 
@@ -65,13 +65,14 @@ sealed class PeerDialer(SocketTransport transport, CallBacks calls, OpenConnecti
     async Task<TcpConnection> RaceAsync(PeerPath peer, bool mayRelay, CancellationToken cancel)
     {
         var ways = WaysTo(peer, mayRelay);
-        var expectsPlain = ways is [{ Kind: DialKind.Plain }, ..];
+        // Beyond this node's own NAT, a refusal is as likely a firewall's, and a closed UDP port still shows a death.
+        var expectsPlain = ways is [{ Kind: DialKind.Plain }, ..] && !peer.CrossesNat(transport.Address);
         try
         {
             var (way, connection) = await DialRace.RunAsync(
                 ways, (way, ended) => DialAsync(peer, way, ended),
                 isFinal: (way, error) => expectsPlain && way.Kind == DialKind.Plain && IsRefusal(error), cancel).ConfigureAwait(false);
-            Remember(peer.Address, way);
+            Remember(peer, way);
             return connection;
         }
         catch (SocketException error) when (IsRefusal(error))
@@ -92,7 +93,7 @@ sealed class PeerDialer(SocketTransport transport, CallBacks calls, OpenConnecti
         if (!peer.IsAtItsAddress && !peer.Path.IsRelayed) ways.Add(new DialWay(DialKind.Checked, peer.Address, HeadStartMs: 0));
         if (mayRelay)
             ways.AddRange(transport.RelaysTo(peer.Address).Select(relay => new DialWay(DialKind.Relayed, relay, HeadStartMs)));
-        if (Recall(peer.Address) is not { Kind: not DialKind.Plain } last) return ways;
+        if (Recall(peer) is not { Kind: not DialKind.Plain } last) return ways;
         var isPossible = ways.RemoveAll(last.IsSameAs) > 0 || (mayRelay && last.Kind == DialKind.Relayed);
         if (!isPossible) return ways;
         return [last with { HeadStartMs = HeadStartMs }, .. ways.Select(way => way with { HeadStartMs = way.HeadStartMs / 3 })];
@@ -125,7 +126,7 @@ sealed class PeerDialer(SocketTransport transport, CallBacks calls, OpenConnecti
         try
         {
             using var connection = await calls.CallAsync(peer, deadline.Token).ConfigureAwait(false);
-            Remember(peer.Address, new DialWay(DialKind.Call, peer.Address, HeadStartMs));
+            Remember(peer, new DialWay(DialKind.Call, peer.Address, HeadStartMs));
         }
         catch (Exception failed) when (failed is SocketException or OperationCanceledException)
         {
@@ -133,24 +134,25 @@ sealed class PeerDialer(SocketTransport transport, CallBacks calls, OpenConnecti
         }
     }
 
-    DialWay? Recall(NodeAddress peer)
+    DialWay? Recall(PeerPath peer)
     {
         lock (successes)
         {
-            if (!successes.TryGetValue(peer, out var last)) return null;
-            if (last.Way.Kind != DialKind.Relayed || Environment.TickCount64 - last.Since < RelayKeptMs) return last.Way;
-            successes.Remove(peer);
+            if (!successes.TryGetValue(peer.Address, out var last)) return null;
+            var hasExpired = last.Way.Kind == DialKind.Relayed && Environment.TickCount64 - last.Since >= RelayKeptMs;
+            if (last.Node == peer.Node && !hasExpired) return last.Way;
+            successes.Remove(peer.Address);
             return null;
         }
     }
 
-    void Remember(NodeAddress peer, DialWay way)
+    void Remember(PeerPath peer, DialWay way)
     {
         lock (successes)
         {
-            if (successes.TryGetValue(peer, out var last) && last.Way.IsSameAs(way)) return;
+            if (successes.TryGetValue(peer.Address, out var last) && last.Way.IsSameAs(way)) return;
             if (successes.Count >= MaxRemembered) successes.Clear();
-            successes[peer] = new Success(way, Environment.TickCount64);
+            successes[peer.Address] = new Success(way, peer.Node, Environment.TickCount64);
         }
     }
 

@@ -37,7 +37,7 @@ sealed class PlainFirstRouter
             return;
         }
         if (route is not null) Explore(route, now);
-        sendPlain(to, datagram);
+        if (to != router.TakenAddress) sendPlain(to, datagram);
     }
 
     /// <summary>Like <see cref="Send"/> without a datagram, for a stream that is about to be opened.</summary>
@@ -68,6 +68,8 @@ sealed class PlainFirstRouter
             return false;
         }
         if (router.Routes.Find(endpoint) is not { } route) return true;
+        // The peer may not have accepted this node's address yet, and the node must not begin under one that it will lose.
+        if (router.IsBehindNat && route is { Node: not null, HeardAt: Route.Never, UnansweredRounds: < RoundsUntilPlain }) return false;
         route.Hello.IsPresent = true;
         if (route.Node is not null && route.UnansweredRounds >= RoundsUntilPlain) Forget(route);
         if (route.Node is null) router.OnHeard(route, now);
@@ -108,6 +110,7 @@ sealed class PlainFirstRouter
     void SendHello(Route route, long now)
     {
         var state = route.Hello;
+        if (route.Address == router.TakenAddress) return;
         if (now - state.SentAt < (state.Ignored < MaxIgnored ? HelloMs : RareHelloMs)) return;
         state.SentAt = now;
         if (state.IsPresent) state.Ignored++;
@@ -118,8 +121,9 @@ sealed class PlainFirstRouter
 
     void OnSeen(NodeAddress endpoint, in PacketHeader header, bool isSecond, long now)
     {
-        // A seed may be known by another address than its own, such as its public one.
-        if (router.Routes.Find(endpoint) is { } asked)
+        // A seed may be known by another address than its own, such as its public one. But a node that was renamed has given this one up.
+        var wasRenamed = header.From != endpoint && header.From with { Port = endpoint.Port } == endpoint;
+        if (!wasRenamed && router.Routes.Find(endpoint) is { } asked)
         {
             OnAnswered(asked.Hello);
             asked.Hello.IsPresent = true;
@@ -129,14 +133,21 @@ sealed class PlainFirstRouter
         var route = router.Routes.Get(header.From);
         OnAnswered(route.Hello);
         route.Hello.Node = header.Node;
-        if (router.IsBehindNat || route.Hello.IsWanted || route.Node is not null)
-        {
-            // If the peer has this node's address, the ping makes it say so. The one who asked is the newcomer, and gives way.
-            if (header.From != router.Address) router.Receive(endpoint, header, [], now);
-            router.Ping(route, new NetworkPath(endpoint, IsRelayed: false));
-        }
+        if (router.IsBehindNat || route.Hello.IsWanted || route.Node is not null) BeginRouting(route, endpoint, header, now);
         // The peer may be the one behind NAT, as a cloud server with a mapped address is. Only it can tell.
         else if (header.From != endpoint && !isSecond) SendSeen(endpoint, isSecond: true);
+    }
+
+    void BeginRouting(Route route, NodeAddress endpoint, in PacketHeader seen, long now)
+    {
+        var isNew = route.Node is null;
+        // If the peer has this node's address, the ping makes it say so. The one who asked is the newcomer, and gives way.
+        if (seen.From != router.Address) router.Receive(endpoint, seen, [], now);
+        router.Ping(route, new NetworkPath(endpoint, IsRelayed: false));
+        if (!isNew || route.Node is null) return;
+        // A hello leaves no route at the peer. So the pings go on until one has come back.
+        route.HeardAt = Route.Never;
+        router.OnUsed(route, now);
     }
 
     void OnAnswered(HelloState state)

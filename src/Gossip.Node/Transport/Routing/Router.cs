@@ -60,6 +60,9 @@ sealed class Router(uint node, uint nameHash, NodeAddress address, IRouterEffect
 
     public uint Node => node;
 
+    /// <summary>Where this node listens, if a member elsewhere has that address. What is sent there comes back to this node.</summary>
+    public NodeAddress? TakenAddress { get; private set; }
+
     public RouteTable Routes => routes;
 
     /// <summary>Others cannot reach this node first: it is behind NAT, or behind a firewall that lets in only responses.</summary>
@@ -287,6 +290,7 @@ sealed class Router(uint node, uint nameHash, NodeAddress address, IRouterEffect
         if (body.Length < 4 || BinaryPrimitives.ReadUInt32LittleEndian(body) != node) return;
         body = body[4..];
         if (!PacketHeader.TryReadAddress(ref body, out var taken) || taken != Address) return;
+        TakenAddress ??= taken;
         var port = FirstDynamicPort + ((nameHash | 1) + Address.Port) % (ushort.MaxValue + 1 - FirstDynamicPort);
         effects.AddressTaken(Address = Address with { Port = (ushort)port });
     }

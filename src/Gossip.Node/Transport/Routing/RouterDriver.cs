@@ -1,3 +1,4 @@
+using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 
@@ -12,6 +13,7 @@ sealed class RouterDriver : IRouterEffects, IAsyncDisposable
     readonly Timer tick;
     readonly CancellationTokenSource stop = new();
     Router? router;
+    bool hasOlderMember;
 
     public RouterDriver(NetworkTransport transport)
     {
@@ -77,6 +79,15 @@ sealed class RouterDriver : IRouterEffects, IAsyncDisposable
         transport.Owner?.Moved(replacement);
     }
 
+    void WarnOfOlderMember(TransportOwner owner, Member[] members)
+    {
+        var older = Array.Find(members, member => Releases.IsReported(member.Release) && !member.Supports(Protocol.NatTraversal));
+        if (older is not null && !hasOlderMember)
+            owner.Note(new NodeNote(NoteLevel.Warning, "OlderMember", older.Name,
+                $"runs release {older.Release}, which cannot connect to this node through its NAT: {TransportKinds.UpgradeRemedy}"));
+        hasOlderMember = older is not null;
+    }
+
     async Task KeepAliveAsync(TransportOwner owner)
     {
         try
@@ -84,7 +95,8 @@ sealed class RouterDriver : IRouterEffects, IAsyncDisposable
             while (true)
             {
                 var members = await owner.Members(stop.Token).ConfigureAwait(false);
-                lock (Gate) Router.KeepAlive(members, Environment.TickCount64);
+                lock (Gate) Router.KeepAlive(members.Select(member => member.Address), Environment.TickCount64);
+                if (transport.Kind == TransportKind.Sockets) WarnOfOlderMember(owner, members);
                 await Task.Delay(MemberPoll, stop.Token).ConfigureAwait(false);
             }
         }

@@ -18,16 +18,24 @@ public abstract class TransportContract : IAsyncLifetime
     /// <summary>A transport on the loopback; port 0 takes any.</summary>
     private protected abstract ITransport Create(Keyring keyring, ushort port = 0, string cluster = "home");
 
-    public ValueTask InitializeAsync()
+    private protected virtual StreamFailure FailureToNobody => StreamFailure.Refused;
+
+    /// <summary>A node that strangers can reach.</summary>
+    private protected virtual (NodeAddress Address, Arrivals Arrivals) Exposed => (B.Address, AtB);
+
+    /// <summary>Whatever must happen before A and B can reach each other.</summary>
+    private protected virtual Task MeetAsync() => Task.CompletedTask;
+
+    public async ValueTask InitializeAsync()
     {
         A = Create(Keyring);
         B = Create(Keyring);
         A.Start(AtA);
         B.Start(AtB);
-        return ValueTask.CompletedTask;
+        await MeetAsync();
     }
 
-    public async ValueTask DisposeAsync()
+    public virtual async ValueTask DisposeAsync()
     {
         await A.DisposeAsync();
         await B.DisposeAsync();
@@ -111,7 +119,7 @@ public abstract class TransportContract : IAsyncLifetime
         TestSystem.RequireLinux("prompt reports of closed ports");
         var nobody = await NobodyAsync();
         A.SendFrame(nobody, Bytes(10));
-        Assert.Equal((nobody, StreamFailure.Refused), await AtA.FailureAsync());
+        Assert.Equal((nobody, FailureToNobody), await AtA.FailureAsync());
     }
 
     [Fact]
@@ -123,6 +131,7 @@ public abstract class TransportContract : IAsyncLifetime
         await B.DisposeAsync();
         B = Create(Keyring, address.Port);
         B.Start(AtB);
+        await MeetAsync();
 
         A.SendFrame(address, Bytes(10, 2));
         Assert.Equal(Bytes(10, 2), (await AtB.FrameAsync()).Bytes);
@@ -133,12 +142,12 @@ public abstract class TransportContract : IAsyncLifetime
     {
         await using var stranger = Create(Keyring, cluster: "abroad");
         stranger.Start(new Arrivals());
-        stranger.Send(B.Address, Bytes(10));
-        Assert.Equal(Reject.WrongCluster, await AtB.RejectAsync());
+        stranger.Send(Exposed.Address, Bytes(10));
+        Assert.Equal(Reject.WrongCluster, await Exposed.Arrivals.RejectAsync());
 
-        stranger.SendFrame(B.Address, Bytes(10));
-        Assert.Equal(Reject.WrongCluster, await AtB.RejectAsync());
-        Assert.False(AtB.HasMore);
+        stranger.SendFrame(Exposed.Address, Bytes(10));
+        Assert.Equal(Reject.WrongCluster, await Exposed.Arrivals.RejectAsync());
+        Assert.False(Exposed.Arrivals.HasMore);
     }
 
     [Fact]
@@ -146,12 +155,12 @@ public abstract class TransportContract : IAsyncLifetime
     {
         await using var stranger = Create(Keyring.Generate());
         stranger.Start(new Arrivals());
-        stranger.Send(B.Address, Bytes(10));
-        Assert.Equal(Reject.UnknownKey, await AtB.RejectAsync());
+        stranger.Send(Exposed.Address, Bytes(10));
+        Assert.Equal(Reject.UnknownKey, await Exposed.Arrivals.RejectAsync());
 
-        stranger.SendFrame(B.Address, Bytes(10));
-        Assert.Equal(Reject.UnknownKey, await AtB.RejectAsync());
-        Assert.False(AtB.HasMore);
+        stranger.SendFrame(Exposed.Address, Bytes(10));
+        Assert.Equal(Reject.UnknownKey, await Exposed.Arrivals.RejectAsync());
+        Assert.False(Exposed.Arrivals.HasMore);
     }
 }
 

@@ -1,16 +1,19 @@
 using Gossip.Core.Primitives;
 using Gossip.Node.Transport.Routing;
 
-namespace Gossip.Node.Tests.Lidgren;
+namespace Gossip.Node.Tests.Transport;
 
 /// <summary>Routers on a simulated network with NATs, in virtual time. A packet takes one step.</summary>
-sealed class NatNetwork
+/// <param name="isPlainFirst">As in the sockets transport; otherwise every packet is routed, as with Lidgren.</param>
+sealed class NatNetwork(bool isPlainFirst)
 {
     const int StepMs = 10, MappingLifetimeMs = 30_000;
 
     readonly List<Host> hosts = [];
     List<Action> inFlight = [];
     uint nats;
+
+    public bool IsPlainFirst => isPlainFirst;
 
     public long Now { get; private set; }
 
@@ -28,6 +31,12 @@ sealed class NatNetwork
             open.Clear();
         }
 
+        public void MoveTo(uint address)
+        {
+            ip = address;
+            Restart();
+        }
+
         public NodeAddress Out(Host host, NodeAddress to, long now)
         {
             var key = (host, isSymmetric ? to : NodeAddress.None);
@@ -40,46 +49,87 @@ sealed class NatNetwork
             open.TryGetValue((to, from), out var entry) && now - entry.At < MappingLifetimeMs ? entry.Host : null;
     }
 
+    public sealed record Packet(NodeAddress To, byte[] Bytes, bool IsRouted);
+
     public sealed class Host : IRouterEffects
     {
         readonly NatNetwork network;
 
-        public Host(NatNetwork network, uint node, NodeAddress endpoint, Nat? nat) =>
-            (this.network, Endpoint, Nat, Router) = (network, endpoint, nat, new Router(node, nameHash: node, endpoint, this));
+        public Host(NatNetwork network, uint node, NodeAddress endpoint, Nat? nat)
+        {
+            this.network = network;
+            Endpoint = endpoint;
+            Nat = nat;
+            Router = new Router(node, nameHash: node, endpoint, this);
+            if (network.IsPlainFirst) PlainFirst = new PlainFirstRouter(Router, (to, bytes) => Emit(new(to, bytes.ToArray(), false)));
+        }
 
         public Router Router { get; }
+        public PlainFirstRouter? PlainFirst { get; }
         public NodeAddress Endpoint { get; }
         public Nat? Nat { get; }
+
+        /// <summary>A public address that leads to this host, as a cloud's does.</summary>
+        public NodeAddress? MappedAs { get; set; }
+
+        /// <summary>It runs 0.5.0: it sends only plain datagrams, ignores hellos, and would log a routed packet.</summary>
+        public bool IsOld { get; set; }
+
         public bool IsDown { get; set; }
         public bool IsBehindNat { get; private set; }
         public long? TickAt { get; set; }
         public int Received { get; private set; }
-        public List<byte[]> Sent { get; } = [];
+        public int NotUnderstood { get; private set; }
+        public List<Packet> Sent { get; } = [];
 
-        public void Deliver(NodeAddress from, ReadOnlySpan<byte> packet)
+        /// <summary>The peers whose streams it would have ended.</summary>
+        public List<NodeAddress> Remapped { get; } = [];
+
+        public void SendDatagram(NodeAddress to)
         {
-            Assert.True(PacketHeader.TryRead(ref packet, out var header));
-            if (!IsDown && Router.Receive(from, header, packet, network.Now)) Received++;
+            if (IsOld) Emit(new Packet(to, [1], IsRouted: false));
+            else if (PlainFirst is not null) PlainFirst.Send(to, [1], network.Now);
+            else Router.Send(to, PacketKind.Datagram, [1], network.Now);
         }
 
-        public void Send(NodeAddress endpoint, ReadOnlySpan<byte> packet)
+        public void Deliver(NodeAddress from, Packet packet)
         {
-            Sent.Add(packet.ToArray());
-            network.Carry(this, endpoint, Sent[^1]);
+            if (IsDown) return;
+            if (IsOld && packet.IsRouted) NotUnderstood++;
+            else if (IsOld ? !Hello.Is(packet.Bytes) : IsDatagram(from, packet)) Received++;
         }
+
+        public void Send(NodeAddress endpoint, ReadOnlySpan<byte> packet) => Emit(new Packet(endpoint, packet.ToArray(), IsRouted: true));
 
         public void ScheduleTick() => TickAt = network.Now + Router.TickMs;
 
         public void NatDetected(NodeAddress seenAs) => IsBehindNat = true;
 
-        public void MappingChanged(NodeAddress peer) { }
+        public void MappingChanged(NodeAddress peer) => Remapped.Add(peer);
 
         public void AddressTaken(NodeAddress replacement) => Assert.Equal(replacement, Router.Address);
+
+        bool IsDatagram(NodeAddress from, Packet packet)
+        {
+            ReadOnlySpan<byte> body = packet.Bytes;
+            if (!packet.IsRouted) return PlainFirst!.ReceivePlain(from, body, network.Now);
+            Assert.True(PacketHeader.TryRead(ref body, out var header));
+            return PlainFirst?.ReceiveRouted(from, header, body, network.Now) ?? Router.Receive(from, header, body, network.Now);
+        }
+
+        void Emit(Packet packet)
+        {
+            Sent.Add(packet);
+            network.Carry(this, packet);
+        }
     }
 
     public Nat AddNat(bool isSymmetric = false) => new(0xC633_6400 + ++nats, isSymmetric);
 
     public Host AddPublic() => Add(0xCB00_7101 + (uint)hosts.Count, null);
+
+    /// <summary>A public host on a network of its own.</summary>
+    public Host AddDistant() => Add(0xC612_0001 + ((uint)hosts.Count << 8), null);
 
     /// <param name="number">The last byte of its private address.</param>
     public Host AddBehind(Nat nat, uint number) => Add(0xC0A8_0100 + number, nat);
@@ -91,7 +141,7 @@ sealed class NatNetwork
         for (var end = Now + withinMs; to.Received == before; Run(200))
         {
             Assert.True(Now < end, $"{from.Router.Address} did not reach {to.Router.Address}");
-            from.Router.Send(to.Router.Address, PacketKind.Datagram, [1], Now);
+            from.SendDatagram(to.Router.Address);
         }
     }
 
@@ -102,7 +152,7 @@ sealed class NatNetwork
             Now += StepMs;
             (var due, inFlight) = (inFlight, []);
             foreach (var deliver in due) deliver();
-            foreach (var host in hosts.Where(host => !host.IsDown))
+            foreach (var host in hosts.Where(host => !host.IsDown && !host.IsOld))
             {
                 if (host.TickAt <= Now)
                 {
@@ -120,16 +170,17 @@ sealed class NatNetwork
         return hosts[^1];
     }
 
-    void Carry(Host sender, NodeAddress to, byte[] packet)
+    void Carry(Host sender, Packet packet)
     {
+        var to = packet.To;
         if (hosts.Find(host => host.Nat == sender.Nat && host.Endpoint == to) is { } neighbour)
         {
             inFlight.Add(() => neighbour.Deliver(sender.Endpoint, packet));
             return;
         }
-        var from = sender.Nat?.Out(sender, to, Now) ?? sender.Endpoint;
-        inFlight.Add(() => hosts
-            .Find(host => host.Nat is null ? host.Endpoint == to : host.Nat != sender.Nat && host.Nat.In(from, to, Now) == host)
-            ?.Deliver(from, packet));
+        var from = sender.MappedAs ?? sender.Nat?.Out(sender, to, Now) ?? sender.Endpoint;
+        inFlight.Add(() => hosts.Find(host => host.MappedAs == to || IsAt(host))?.Deliver(from, packet));
+
+        bool IsAt(Host host) => host.Nat is null ? host.Endpoint == to : host.Nat != sender.Nat && host.Nat.In(from, to, Now) == host;
     }
 }

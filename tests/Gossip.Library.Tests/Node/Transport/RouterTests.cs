@@ -1,16 +1,23 @@
 using Gossip.Core.Primitives;
 using Gossip.Node.Transport;
 using Gossip.Node.Transport.Routing;
-using Host = Gossip.Node.Tests.Lidgren.NatNetwork.Host;
+using Host = Gossip.Node.Tests.Transport.NatNetwork.Host;
 
-namespace Gossip.Node.Tests.Lidgren;
+namespace Gossip.Node.Tests.Transport;
 
-public sealed class RouterTests
+public sealed class RouterTests() : RouterContract(isPlainFirst: false);
+
+/// <summary>What holds with either transport.</summary>
+public abstract class RouterContract
 {
-    readonly NatNetwork network = new();
-    readonly Host seed;
+    private protected readonly NatNetwork network;
+    private protected readonly Host seed;
 
-    public RouterTests() => seed = network.AddPublic();
+    protected RouterContract(bool isPlainFirst)
+    {
+        network = new NatNetwork(isPlainFirst);
+        seed = network.AddPublic();
+    }
 
     [Fact]
     public void Nodes_behind_two_NATs_are_introduced_and_then_need_no_relay()
@@ -82,6 +89,26 @@ public sealed class RouterTests
     }
 
     [Fact]
+    public void One_datagram_after_a_new_public_address_repairs_every_path_and_ends_the_dead_streams()
+    {
+        var (a, b, other) = (Join(network.AddNat(), 2), Join(network.AddNat(), 3), network.AddDistant());
+        network.Run(3000);
+        Host[] peers = [seed, b, other];
+        foreach (var host in peers.Append(a)) host.Remapped.Clear();
+
+        a.Nat!.MoveTo(0xC633_6499);
+        a.SendDatagram(seed.Endpoint);
+        network.Run(1000);
+
+        foreach (var peer in peers)
+        {
+            AssertFirstDatagramsArrive(peer, a);
+            Assert.Equal([a.Router.Address], peer.Remapped.Distinct());
+            Assert.Contains(peer.Router.Address, a.Remapped);
+        }
+    }
+
+    [Fact]
     public void Packets_replayed_from_another_endpoint_do_not_divert_a_path()
     {
         var a = Join(network.AddNat(), 2);
@@ -99,9 +126,9 @@ public sealed class RouterTests
         var other = network.AddPublic();
         for (var i = 0; i < 10; i++)
         {
-            seed.Router.Send(other.Endpoint, PacketKind.Datagram, [1], network.Now);
+            seed.SendDatagram(other.Endpoint);
             network.Run(10);
-            other.Router.Send(seed.Endpoint, PacketKind.Datagram, [2], network.Now);
+            other.SendDatagram(seed.Endpoint);
             network.Run(5000);
         }
 
@@ -122,7 +149,7 @@ public sealed class RouterTests
         }
     }
 
-    Host Join(NatNetwork.Nat nat, uint number)
+    private protected Host Join(NatNetwork.Nat nat, uint number)
     {
         var host = network.AddBehind(nat, number);
         network.AssertReaches(host, seed);
@@ -130,7 +157,7 @@ public sealed class RouterTests
         return host;
     }
 
-    void AssertFirstDatagramsArrive(Host a, Host b)
+    private protected void AssertFirstDatagramsArrive(Host a, Host b)
     {
         network.AssertReaches(a, b, withinMs: 1);
         network.AssertReaches(b, a, withinMs: 1);
