@@ -12,6 +12,12 @@ sealed class NodeReadiness(NodeService service, NodeClient client, string name)
     /// <summary>Over the first several attempts to reach a seed.</summary>
     static readonly TimeSpan ReadyTimeout = TimeSpan.FromSeconds(20);
 
+    /// <summary>The node had to join, and did.</summary>
+    public bool HasPeer { get; private set; }
+
+    /// <summary>Why it was last not ready, after a colon; empty if it did not say.</summary>
+    public string Reason { get; private set; } = "";
+
     /// <summary>Waits until the node's API responds.</summary>
     /// <exception cref="CliFailure">The node ended, or did not respond in time.</exception>
     public async Task UntilUpAsync(CancellationToken cancel)
@@ -24,8 +30,11 @@ sealed class NodeReadiness(NodeService service, NodeClient client, string name)
     public Task<bool> UntilReadyAsync(bool needsPeer, CancellationToken cancel) => UntilAsync(async () =>
     {
         if (needsPeer && !(await client.MembersAsync(cancel)).Any(one => one is { Self: false, State: "Alive" })) return false;
-        return (await client.GetAsync($"api/v1/nodes/{name}", cancel)).Part("status").Items("conditions")
-            .Any(condition => condition.Text("type") == "Ready" && condition.Text("status") == "True");
+        HasPeer = needsPeer;
+        var ready = (await client.GetAsync($"api/v1/nodes/{name}", cancel)).Part("status").Items("conditions")
+            .FirstOrDefault(condition => condition.Text("type") == "Ready");
+        Reason = ready.Text("message") is { Length: > 0 } message ? $": {message}" : "";
+        return ready.Text("status") == "True";
     }, ReadyTimeout, cancel);
 
     async Task<bool> UntilAsync(Func<Task<bool>> condition, TimeSpan timeout, CancellationToken cancel)

@@ -33,6 +33,9 @@ sealed class NodeSetup(NodePaths paths, SetupPlan plan, string[] floating)
 
     bool CreatesCluster => plan.IsNew && !hadData && !node.Flags.Has("--join");
 
+    /// <summary>Data that no installed node has left behind may be that of a member, which must stay one.</summary>
+    bool IsNewMember => plan is { IsNew: true, Seed: not null } && (!hadData || plan.Before is { HasLeft: true });
+
     bool IsUpdate => !plan.IsNew && !plan.Before!.Words(paths).SequenceEqual(node.Words(paths));
 
     public async Task<SetupReport> RunAsync(CancellationToken cancel)
@@ -53,10 +56,13 @@ sealed class NodeSetup(NodePaths paths, SetupPlan plan, string[] floating)
         catch (Exception error)
         {
             var log = await service.RecentLogAsync();
-            await UndoAsync();
+            var leftover = "";
+            if (IsNewMember) leftover = await new JoinRollback(plan, service, client).RunAsync(UndoAsync);
+            else await UndoAsync();
+            var outcome = $"{(plan.IsNew ? "Nothing was installed" : "The node's settings are unchanged")}.{leftover}";
+            if (cancel.IsCancellationRequested) throw new CliFailure($"interrupted. {outcome}", 130);
             if (error is not (CliFailure or IOException or UnauthorizedAccessException)) throw;
-            var outcome = plan.IsNew ? "Nothing was installed" : "The node's settings are unchanged";
-            throw new CliFailure($"{error.Message.TrimEnd('.')}. {outcome}.", 1, [.. (error as CliFailure)?.Details ?? [], .. log]);
+            throw new CliFailure($"{error.Message.TrimEnd('.')}. {outcome}", 1, [.. (error as CliFailure)?.Details ?? [], .. log]);
         }
         var current = node with { FloatingAddress = first };
         if (!plan.IsNew) await AdminKubeconfig.MoveAsync(plan.Before!, current.KubeconfigUrl);
@@ -130,8 +136,8 @@ sealed class NodeSetup(NodePaths paths, SetupPlan plan, string[] floating)
         await readiness.UntilUpAsync(cancel);
         if (!plan.IsNew && plan.Seed is null) return;
         if (!await readiness.UntilReadyAsync(needsPeer: plan.Seed is not null, cancel))
-            throw new CliFailure(plan.Seed is null
-                ? "the node did not become ready"
+            throw new CliFailure(plan.Seed is null || readiness.HasPeer
+                ? $"the node did not become ready{readiness.Reason}"
                 : $"seed {plan.Seed.Seed} accepts the key, but the node did not join. "
                     + $"Open the gossip port of both machines for {node.Flags.Transport.Protocols()}, "
                     + $"and check that the seed can reach {node.Bind}");
@@ -151,16 +157,13 @@ sealed class NodeSetup(NodePaths paths, SetupPlan plan, string[] floating)
             return;
         }
         // A data directory from before may have running pods, or belong to a node that is running.
-        if (hadData)
+        if (hadData && !IsNewMember)
         {
             await service.StopAsync();
             await service.UninstallAsync();
         }
-        else
-        {
-            await NodeTeardown.RunAsync(node, service);
-            DataDirectory.Delete(node.Data);
-        }
+        else await NodeTeardown.RunAsync(node, service);
+        if (!hadData) DataDirectory.Delete(node.Data);
         if (plan.Before is { } kept) kept.Save(paths);
         else File.Delete(paths.SettingsFile);
         if (!hadKey) File.Delete(paths.KeyFile);

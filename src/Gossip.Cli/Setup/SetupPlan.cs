@@ -4,6 +4,7 @@ using Gossip.Cli.Doctor;
 using Gossip.Cli.Verbs;
 using Gossip.Node;
 using Gossip.Node.Sealing;
+using Gossip.Node.Transport;
 
 namespace Gossip.Cli.Setup;
 
@@ -16,6 +17,9 @@ sealed record SetupPlan(InstalledNode Node, KeyInput Key, InstalledNode? Before,
     static readonly string[] Fixed = ["--name", "--data", "--cluster"];
 
     public bool IsNew => Before is null or { HasLeft: true };
+
+    /// <summary>The seed is known to have no record of a node of this name.</summary>
+    public bool HasNewName { get; private init; }
 
     /// <param name="given">The user's options. With <c>--join</c> the node joins a cluster; without, it founds one.</param>
     public static async Task<SetupPlan> MakeAsync(RunFlags given, NodePaths paths, CancellationToken cancel)
@@ -53,7 +57,10 @@ sealed record SetupPlan(InstalledNode Node, KeyInput Key, InstalledNode? Before,
         if (plan.IsNew) CheckPorts(plan.Node);
         if (seed is not null && !IPAddress.IsLoopback(seed.Source) && IPAddress.IsLoopback(plan.Node.Bind.Address))
             throw new CliFailure($"--bind {flags["--bind"]} is loopback, which the seed cannot reach. Use --bind {seed.Source}", 2);
-        return plan;
+        // With Lidgren, the seed's response came through the only port that there is.
+        if (seed is not { Transport: TransportKind.Sockets } || !plan.IsNew) return plan;
+        var members = await new ReturnCheck(seed).RunAsync(plan.Node, cancel);
+        return plan with { HasNewName = !Array.Exists(members, member => member.Card.Name == plan.Node.Name) };
     }
 
     /// <summary>Those of the installed node, with a new address wherever they name the old one.</summary>

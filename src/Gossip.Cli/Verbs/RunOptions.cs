@@ -42,7 +42,7 @@ sealed class RunOptions
         Description = "Find nodes with the same key on the local network. --bind then defaults to 0.0.0.0; see also --expect",
     };
     readonly Option<string> transport = Text("--transport",
-        "How nodes talk, the same on all: sockets (UDP and TCP), or lidgren (UDP only, and through NAT)", "sockets");
+        "How nodes talk, the same on all: sockets (UDP and TCP), or lidgren (UDP only)", "sockets");
     readonly Option<string> api = Text("--api", "The address of the Kubernetes API, as ip:port", "127.0.0.1:8080");
     readonly Option<string[]> apiName = new("--api-name")
     {

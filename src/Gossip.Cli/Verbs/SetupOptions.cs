@@ -1,7 +1,10 @@
 using System.CommandLine;
+using System.Net;
 using Gossip.Cli.Display;
 using Gossip.Cli.Setup;
 using Gossip.Core.Network;
+using Gossip.Networking.Machine;
+using Gossip.Node.Transport;
 
 namespace Gossip.Cli.Verbs;
 
@@ -57,11 +60,11 @@ sealed class SetupOptions
         var report = await SetupLock.RunAsync(
             paths, async () => await new NodeSetup(paths, await SetupPlan.MakeAsync(flags, paths, cancel), pool).RunAsync(cancel));
         if (parsed.GetValue(json)) Output.Json(report, ReportJson.Default.SetupReport);
-        else Print(report, joined: seeds.Length > 0);
+        else Print(report, joined: seeds.Length > 0, flags.Transport.Protocols());
         return 0;
     }
 
-    static void Print(SetupReport report, bool joined)
+    static void Print(SetupReport report, bool joined, string protocols)
     {
         var sudo = AdminKubeconfig.SudoUser is null ? "" : "sudo ";
         Output.Line($"Node {report.Node} " + report.Status switch
@@ -89,5 +92,14 @@ sealed class SetupOptions
         Output.Line();
         Output.Line($"It asks for the cluster key. Show the key here with: {sudo}cat {report.KeyFile}");
         Output.Line("In a script, pass the key on standard input or with --key-file.");
+        var own = IPEndPoint.Parse(report.Address);
+        if (IPAddress.IsLoopback(own.Address)) return;
+        Output.Line($"A firewall here must let in port {own.Port} for {protocols}, and UDP port {WireGuard.Port} for pod traffic.");
+        Output.Line("A machine behind NAT needs no open port.");
+        if (IsPrivate(own.Address))
+            Output.Line($"{own.Address} is a private address. On a machine in another network, give this one's public address instead.");
     }
+
+    static bool IsPrivate(IPAddress address) => address.IsIPv6UniqueLocal || address.GetAddressBytes()
+        is [10, _, _, _] or [172, >= 16 and < 32, _, _] or [192, 168, _, _] or [100, >= 64 and < 128, _, _];
 }

@@ -1,0 +1,62 @@
+namespace Gossip.EndToEnd.Machines;
+
+/// <summary>A server, and a machine behind NAT whose <c>gossip join</c> fails.</summary>
+[SystemTest]
+public sealed class FailedJoinTests
+{
+    const string Nodes = "kubectl get nodes -o name";
+
+    public FailedJoinTests() => Assert.SkipWhen(Link.Obstacle is not null, Link.Obstacle ?? "");
+
+    [Fact]
+    public async Task A_join_that_fails_before_or_after_first_contact_leaves_nothing_and_the_next_one_works()
+    {
+        await using var link = await Link.CreateAsync(2);
+        await using var network = await LinkedNodes.CreateAsync(link);
+        await using var server = await FreshMachine.StartAsync(link.Machines[0]);
+        await using var home = await FreshMachine.StartAsync(await network.AddBehindNatAsync(1, isSymmetric: false));
+        var join = await InitAsync(server, "first");
+
+        await server.OkAsync("nft 'add table ip wall; add chain ip wall in { type filter hook input priority 0; }; "
+            + "add rule ip wall in udp dport 7373 drop'");
+        await AssertFailsAsync(server, home, join, "does not respond over UDP. Open UDP port 7373");
+        await server.OkAsync("nft delete table ip wall");
+
+        // This is found out only when the node is a member.
+        await AssertFailsAsync(server, home, $"{join} --floating-address 198.51.100.9", "198.51.100.9");
+
+        Assert.Contains("has 2 nodes", await home.OkAsync(join), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_join_behind_NAT_asks_to_finish_the_upgrade()
+    {
+        await using var link = await Link.CreateAsync(2);
+        await using var network = await LinkedNodes.CreateAsync(link);
+        await using var server = await FreshMachine.StartAsync(link.Machines[0], release: await Releases.DirectoryAsync(Releases.Latest));
+        await using var home = await FreshMachine.StartAsync(await network.AddBehindNatAsync(1, isSymmetric: false));
+
+        await AssertFailsAsync(server, home, await InitAsync(server, "second"), "finish the upgrade");
+
+        Assert.DoesNotContain("dropped a message", await server.OkAsync("cat /var/log/gossip.log"), StringComparison.Ordinal);
+    }
+
+    /// <param name="test">Machines share the control groups, which are named after the data directory.</param>
+    /// <returns>The command that joins.</returns>
+    static async Task<string> InitAsync(FreshMachine server, string test)
+    {
+        await server.OkAsync($"gossip init --name server --docker none --data /var/lib/{test}-server");
+        var key = (await server.OkAsync("cat /etc/gossip/cluster.key")).Trim();
+        return $"echo {key} | gossip join 192.0.2.1 --name home --docker none --data /var/lib/{test}-home";
+    }
+
+    static async Task AssertFailsAsync(FreshMachine server, FreshMachine home, string join, string cause)
+    {
+        var (code, _, error) = await home.RunAsync(join);
+
+        Assert.True(code == 1 && error.Contains(cause, StringComparison.Ordinal), $"{code}: {error}");
+        Assert.Equal("", await home.TracesAsync() + await home.OkAsync("find /var/lib -maxdepth 1 -name '*-home'"));
+        await LocalCluster.UntilAsync("the server is the only node", async () => await server.OkAsync(Nodes) == "node/server\n");
+        Assert.DoesNotContain("home", await server.OkAsync("gossip voters"), StringComparison.Ordinal);
+    }
+}
