@@ -7,8 +7,8 @@ namespace Gossip.Node;
 public static class LidgrenExtensions
 {
     /// <summary>
-    /// Sends all traffic between nodes over one UDP port, in place of UDP and TCP, and lets nodes behind NAT join. Every node of the
-    /// cluster must use it. It has no effect in a test cluster.
+    /// Sends all traffic between nodes over one UDP port, in place of UDP and TCP. Every node of the cluster must use it.
+    /// It has no effect in a test cluster.
     /// </summary>
     public static GossipOptions UseLidgren(this GossipOptions options)
     {
