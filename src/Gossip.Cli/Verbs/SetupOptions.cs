@@ -3,7 +3,7 @@ using System.Net;
 using Gossip.Cli.Display;
 using Gossip.Cli.Setup;
 using Gossip.Core.Network;
-using Gossip.Networking.Machine;
+using Gossip.Core.Ports;
 using Gossip.Node.Transport;
 
 namespace Gossip.Cli.Verbs;
@@ -94,7 +94,8 @@ sealed class SetupOptions
         Output.Line("In a script, pass the key on standard input or with --key-file.");
         var own = IPEndPoint.Parse(report.Address);
         if (IPAddress.IsLoopback(own.Address)) return;
-        Output.Line($"A firewall here must let in port {own.Port} for {protocols}, and UDP port {WireGuard.Port} for pod traffic.");
+        Output.Line($"A firewall here must let in port {own.Port} for {protocols}, "
+            + $"and UDP port {NetworkStatus.DefaultPort} for pod traffic.");
         Output.Line("A machine behind NAT needs no open port.");
         if (IsPrivate(own.Address))
             Output.Line($"{own.Address} is a private address. On a machine in another network, give this one's public address instead.");
