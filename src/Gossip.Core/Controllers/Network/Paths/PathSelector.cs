@@ -193,7 +193,9 @@ sealed class PathSelector
     PathStatus StatusOf(PodPath path, long now)
     {
         var hasLasted = now - path.Since >= (path.IsDown ? ReportAfterMs : ReportPlainTextAfterMs);
-        var diagnosis = hasLasted ? Diagnose(path) : null;
+
+        // A machine that is switched off has no problem with its path.
+        var diagnosis = hasLasted && path.Peer.IsResponsive ? Diagnose(path) : null;
         return new PathStatus(path.Peer.Name, path.Kind ?? PathKind.WireGuard)
         {
             Mtu = path.LoweredMtu,

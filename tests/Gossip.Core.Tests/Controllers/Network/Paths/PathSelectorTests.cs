@@ -106,6 +106,19 @@ public sealed class PathSelectorTests
     }
 
     [Fact]
+    public void A_machine_that_is_switched_off_is_no_problem_of_its_path()
+    {
+        var (a, b) = (world.Add("a", "10.0.0.1"), world.Add("b", "10.0.0.2"));
+        world.Run(5);
+
+        b.IsPaused = true;
+        world.Run(8, inUse: true);
+        Become(b, MemberState.Suspect);
+
+        world.Run(20, each: () => Assert.Empty(NetworkReport.PathProblems(world.ViewOf(a))));
+    }
+
+    [Fact]
     public void A_link_that_drops_pod_addresses_is_tunnelled_until_it_passes_them_again()
     {
         var (a, b) = (world.Add("a", "10.0.0.1"), world.Add("b", "10.0.0.2"));
