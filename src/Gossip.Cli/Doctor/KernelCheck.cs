@@ -77,5 +77,8 @@ static class KernelCheck
             yield return Finding.Warning("programs", "conntrack is missing, so connections to deleted pods hang", "Install conntrack.");
         if (isEncrypted && SystemTool.Find("wg") is null)
             yield return Finding.Error("programs", "wg is missing, so --encrypt does not work", "Install wireguard-tools.");
+        else if (SystemTool.Find("wg") is null)
+            yield return Finding.Warning(
+                "programs", "wg is missing, so pod traffic can neither cross NAT nor be encrypted", "Install wireguard-tools.");
     }
 }

@@ -133,7 +133,7 @@ sealed class TargetGuard
     Ipv4[] SourceAddresses() =>
     [
         Ipv4.TryParse(here) ?? default,
-        .. NodeTraffic.IngressRanges(view).Where(one => one.Machine == here)
+        .. NodeTraffic.IngressRanges(view).Where(one => one.IsHere)
             .SelectMany(one => (Ipv4[])[one.Range.First, NodeTraffic.IngressAddress(one.Range)]),
     ];
 

@@ -44,8 +44,8 @@ sealed class Underlay(List<NetworkDevice> devices, List<KernelRoute> routes)
            select range.Value,
     ];
 
-    readonly HashSet<string> viaVxlan =
-        [.. routes.Where(route => route is { Protocol: PodRoutes.Ours, Device: VxlanTunnel.Device }).Select(route => route.To)];
+    readonly ILookup<string, string> podRoutes =
+        routes.Where(route => route.Protocol == PodRoutes.Ours).ToLookup(route => route.To, route => route.Device, StringComparer.Ordinal);
 
     /// <exception cref="IOException">The kernel cannot be asked.</exception>
     public static async Task<Underlay> ReadAsync(SystemTool ip)
@@ -73,7 +73,12 @@ sealed class Underlay(List<NetworkDevice> devices, List<KernelRoute> routes)
     public PeerLocation Locate(PodPeer peer) => new(Has(peer.Address) ? 0 : Math.Min(LinkTo(peer.Address)?.Mtu ?? 0, ProbeSizes.Max))
     {
         IsAdjacent = peer.Address.IsV4 && adjacent.Exists(range => range.Contains(new Ipv4((uint)peer.Address.Low))),
-        HasVxlanRoute = viaVxlan.Contains(peer.Ranges[0].ToString()),
+        RoutedBy = podRoutes[peer.Ranges[0].ToString()].FirstOrDefault() switch
+        {
+            null or WireGuard.Device => null,
+            VxlanTunnel.Device => PathKind.Vxlan,
+            _ => PathKind.Route,
+        },
     };
 
     NetworkDevice? DeviceWith(NodeAddress address)

@@ -19,7 +19,7 @@ sealed class VxlanTunnel(SystemTool ip, SystemTool? bridge)
     /// <summary>The device is in this group while it has an address of the pod range, so that a firewall rule can tell.</summary>
     public const int AddressedGroup = 7373;
 
-    const int Id = 7373;
+    public const int Id = 7373;
 
     /// <param name="source">The source address of the machine's own calls; null for the machine's usual one.</param>
     /// <returns>What went wrong; empty when nothing did.</returns>

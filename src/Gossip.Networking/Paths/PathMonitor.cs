@@ -16,6 +16,9 @@ sealed class PathMonitor(SystemTool ip, WireGuard? wireGuard, RuntimeFacts facts
     /// <summary>Reading where WireGuard hears its peers costs a process.</summary>
     const long EndpointsEveryMs = 1_000;
 
+    /// <summary>The transport does not tell when it has learnt more about a NAT.</summary>
+    const long LocateEveryMs = 1_000;
+
     /// <summary>Long enough for a path to be found down.</summary>
     const long CheckTimeoutMs = 2_500;
 
@@ -29,7 +32,7 @@ sealed class PathMonitor(SystemTool ip, WireGuard? wireGuard, RuntimeFacts facts
     Underlay? underlay;
     Prober? prober;
     string keyProblem = "", routeProblem = "", portProblem = "";
-    long endpointsReadAt;
+    long endpointsReadAt, updatedAt;
     volatile RouteLayout? layout;
     volatile NetworkStatus? status;
 
@@ -150,6 +153,7 @@ sealed class PathMonitor(SystemTool ip, WireGuard? wireGuard, RuntimeFacts facts
 
     async Task StepAsync()
     {
+        if (Now - updatedAt >= LocateEveryMs) UpdateSelector();
         lock (gate) selector.EndRounds(Now);
         await ReadEndpointsAsync().ConfigureAwait(false);
         await WriteRoutesAsync(isForced: false, isUnderlayFresh: false).ConfigureAwait(false);
@@ -189,11 +193,13 @@ sealed class PathMonitor(SystemTool ip, WireGuard? wireGuard, RuntimeFacts facts
 
     void UpdateSelector()
     {
+        updatedAt = Now;
         var paths = plan!.Paths;
         var problem = wireGuard?.Problem ?? keyProblem;
         var own = new NetworkStatus(MachineId.Value)
         {
             HasResponder = true,
+            IsPortTaken = portProblem.Length > 0,
             Key = problem.Length == 0 ? wireGuard!.Key : "",
             KeyProblem = problem,
             Port = wireGuard?.Port ?? NetworkStatus.DefaultPort,

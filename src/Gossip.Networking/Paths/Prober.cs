@@ -96,7 +96,7 @@ sealed class Prober : IDisposable
         lock (gate)
         {
             peer = byAddress.GetValueOrDefault(socket == tunnel ? WireGuard.PodAddress(source) : source);
-            var isForThisNode = !packet.IsResponse && packet.Target == self;
+            var isForThisNode = !packet.IsResponse && packet.Target == self && socket != machine;
             if (isForThisNode && (peer is not null || packet.IsFromMachine))
             {
                 var takesPodsRoute = peer is null || (peer.Kind == packet.Kind && socket != tunnel);

@@ -19,8 +19,8 @@ static class FixedRules
     /// The table without any service, in place of whatever there was. Connections that are refused, sent to a pod or given this machine's
     /// address are decided once, at their first packet: those that are open go on. Names are answered to pods and to this machine only.
     /// What a pod may reach is judged by where a service has led it. Pods do not get to where nodes gossip, nor into the tunnels between
-    /// machines, which believe what comes. Policies let through what belongs to an open connection, and of a pod's calls to its own
-    /// machine they judge only those for names.
+    /// machines, which believe what comes. Nor do other hosts get into VXLAN. Policies let through what belongs to an open connection,
+    /// and of a pod's calls to its own machine they judge only those for names.
     /// </summary>
     public static string Script(ClusterRanges ranges) => $$"""
         add table ip gossip
@@ -74,6 +74,7 @@ static class FixedRules
           chain pods-ask {
             type filter hook input priority 0; policy accept;
             ip saddr @machines accept
+            udp dport {{VxlanTunnel.Port}} @th,96,24 {{VxlanTunnel.Id}} drop
             ip saddr {{Mask}} @ranges meta l4proto . th dport @nodeports drop
             ip saddr {{Mask}} @ranges udp dport {{VxlanTunnel.Port}} drop
             ct state established,related accept

@@ -19,20 +19,20 @@ static class NodeTraffic
     /// </summary>
     public static Ipv4 IngressAddress(Ipv4Range ofNode) => ofNode[ofNode.Size / 2];
 
-    /// <summary>The pod ranges of the machines that serve Ingresses, each with the machine's address.</summary>
-    public static List<(string Machine, Ipv4Range Range)> IngressRanges(ClusterView view)
+    /// <summary>The pod ranges of the machines that serve Ingresses, each with whether that is this machine.</summary>
+    public static List<(bool IsHere, Ipv4Range Range)> IngressRanges(ClusterView view)
     {
-        var cards = view.Nodes.Select(node => node.Member.Card).ToArray();
-        var machines = cards.Where(card => card.Labels[LoadBalancers.IngressLabel] is not null).Select(card => card.Address.Host)
-            .ToHashSet(StringComparer.Ordinal);
+        var local = new PodReach(view).Local;
+        var serving = view.Nodes.Where(node => node.Member.Card.Labels[LoadBalancers.IngressLabel] is not null)
+            .SelectMany(node => PodReach.NodesOnMachineOf(node, view)).Select(node => node.Member.Name).ToHashSet(StringComparer.Ordinal);
         return
         [
-            .. from card in cards
-               where machines.Contains(card.Address.Host)
-               let claim = view.ObjectIndex.Find(RangeBook.NameOf(card.Name))
+            .. from node in view.Nodes
+               where serving.Contains(node.Member.Name)
+               let claim = view.ObjectIndex.Find(RangeBook.NameOf(node.Member.Name))
                let range = claim is null ? null : RangeBook.Read(claim[PodRangeKind.RangeField] ?? default)
                where range is not null
-               select (card.Address.Host, range.Value),
+               select (local.Contains(node.Member.Name), range.Value),
         ];
     }
 

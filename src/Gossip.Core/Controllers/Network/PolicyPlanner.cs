@@ -94,11 +94,12 @@ sealed class PolicyPlanner
         .Select(run => new AddressedRun(run.Node, run.Status.Ip, pod.LabelsOf(run.Run.Epoch), pod.Template));
 
     /// <summary>The addresses by which this machine calls others' pods. Null if it serves no Ingress.</summary>
-    static (Ipv4 Ingress, Ipv4 Usual)? SourcesOf(ClusterView view, List<(string Machine, Ipv4Range Range)> ingresses)
+    static (Ipv4 Ingress, Ipv4 Usual)? SourcesOf(ClusterView view, List<(bool IsHere, Ipv4Range Range)> ingresses)
     {
         if (view.Nodes.FirstOrDefault(node => node.Member.Id == view.Self)?.Member.Card is not { } self) return null;
-        if (ingresses.Find(one => one.Machine == self.Address.Host) is not ({ } machine, var range)) return null;
-        return (NodeTraffic.IngressAddress(range), self.TunnelKey is { Length: > 0 } ? range.First : Ipv4.TryParse(machine) ?? default);
+        if (ingresses.Find(one => one.IsHere) is not (true, var range)) return null;
+        var usual = self.TunnelKey is { Length: > 0 } ? null : Ipv4.TryParse(self.Address.Host);
+        return (NodeTraffic.IngressAddress(range), usual ?? range.First);
     }
 
     static ImmutableArray<IsolatedPods> Plan(List<Party> parties, PolicyIndex policies, List<TunnelledMachine> tunnelled)

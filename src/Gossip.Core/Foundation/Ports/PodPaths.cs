@@ -50,6 +50,9 @@ sealed record NetworkStatus(string Machine)
     /// <summary>This node manages its machine's network, and responds to probes.</summary>
     public bool HasResponder { get; init; }
 
+    /// <summary>Another program has the port for probes, so their loss says nothing.</summary>
+    public bool IsPortTaken { get; init; }
+
     /// <summary>The machine's public WireGuard key; empty if it has no WireGuard.</summary>
     public string Key { get; init; } = "";
 
@@ -72,7 +75,7 @@ sealed record NetworkStatus(string Machine)
     /// <inheritdoc/>
     public bool Equals(NetworkStatus? other) => other is not null && Machine == other.Machine && HasResponder == other.HasResponder
         && Key == other.Key && Port == other.Port && KeyProblem == other.KeyProblem && IsMapped == other.IsMapped
-        && UsesPodAddress == other.UsesPodAddress && Paths.SequenceEqual(other.Paths);
+        && UsesPodAddress == other.UsesPodAddress && IsPortTaken == other.IsPortTaken && Paths.SequenceEqual(other.Paths);
 
     /// <inheritdoc/>
     public override int GetHashCode() => Paths.Length;

@@ -31,7 +31,7 @@ sealed class DeadLetterExpiry(QueueHost host, QueueStore store)
         var cutoff = turn.Wall.UnixMilliseconds - maxAge;
         if (position is null && oldest > cutoff) return;
         // The other side of a partition may have retried one, and a deletion would win.
-        var mayBeCutOff = host.Members.Authority is { HasMajority: false, State: not AuthorityState.Surviving };
+        var mayBeCutOff = host.Members.Authority is { HasMajority: false, MayDecide: false };
         if (mayBeCutOff && (host.Members.Missed > 0 || !Authority.AmongRunning(host.Members).HasMajority)) return;
         if (turn.Monotonic >= stepAt) Step(cutoff, retention, turn);
         host.FlushAt(stepAt, turn);

@@ -40,14 +40,20 @@ sealed class RouterDriver : IRouterEffects, IAsyncDisposable
         }
     }
 
-    /// <summary>Where the peer's packets come from, if either node sees the other at a translated address; else null.</summary>
+    /// <summary>If a NAT may be between the two: where the peer's packets come from, or else its address. Otherwise null.</summary>
     public NodeAddress? EndpointAcrossNat(NodeAddress peer)
     {
         lock (Gate)
         {
-            if (router?.Routes.Find(peer) is not { Node: not null } route) return null;
+            if (router is null) return null;
+            if (router.Routes.Find(peer) is not { Node: not null } route)
+            {
+                // Behind NAT, only a peer that has been heard at its address is known to be in the same network.
+                var isKnownNear = !router.IsBehindNat || router.Routes.Find(peer) is { Hello.IsPresent: true };
+                return isKnownNear ? null : peer;
+            }
             var isSelfTranslated = route.SeenAs is { } seen && seen.Host != router.Address.Host;
-            return route.Path.IsRelayed ? route.Mapping : !route.IsPlain || isSelfTranslated ? route.Path.Endpoint : null;
+            return route.Path.IsRelayed ? route.Mapping ?? peer : !route.IsPlain || isSelfTranslated ? route.Path.Endpoint : null;
         }
     }
 

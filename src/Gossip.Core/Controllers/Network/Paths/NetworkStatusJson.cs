@@ -31,6 +31,7 @@ static class NetworkStatusJson
         return new NetworkStatus(Text(status, "machine"))
         {
             HasResponder = JsonTexts.IsTrue(status, "responder"),
+            IsPortTaken = JsonTexts.IsTrue(status, "portTaken"),
             Key = Text(status, "key"),
             Port = Number(status, "port") is > 0 and var port ? port : NetworkStatus.DefaultPort,
             KeyProblem = Text(status, "keyProblem"),
@@ -44,6 +45,7 @@ static class NetworkStatusJson
     {
         var json = new JsonObject { ["machine"] = status.Machine };
         if (status.HasResponder) json["responder"] = true;
+        if (status.IsPortTaken) json["portTaken"] = true;
         Add(json, "key", status.Key);
         if (status.Port != NetworkStatus.DefaultPort) json["port"] = (int)status.Port;
         Add(json, "keyProblem", status.KeyProblem);

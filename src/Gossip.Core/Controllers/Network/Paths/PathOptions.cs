@@ -21,11 +21,11 @@ sealed record PeerLocation(int LinkMtu)
     /// <summary>A route without a gateway leads to its address.</summary>
     public bool IsAdjacent { get; init; }
 
-    /// <summary>Where its gossip comes from, if there seems to be a NAT between the two; else null.</summary>
+    /// <summary>Where its gossip comes from, or else its address, if there seems to be a NAT between the two. Otherwise null.</summary>
     public NodeAddress? SeenAt { get; init; }
 
-    /// <summary>Its pods are routed through VXLAN at present, perhaps by an earlier release.</summary>
-    public bool HasVxlanRoute { get; init; }
+    /// <summary>How the kernel routes its pods at present, perhaps since an earlier release; null unless that is in plain text.</summary>
+    public PathKind? RoutedBy { get; init; }
 }
 
 /// <summary>The kinds of path that may lead to one peer, and their sizes.</summary>
@@ -61,13 +61,19 @@ sealed class PathOptions
         LeavesPrivateNetwork = (isPublic || isMapped) && !isOnOwnNetwork;
 
         List<PathKind> kinds = [];
-        var allowsPlainText = HasIpv4 && !isRequired && !(crossesNat && CanEncrypt);
-        if (allowsPlainText && location.IsOnLink) kinds.Add(PathKind.Route);
-        if (allowsPlainText && !LeavesPrivateNetwork) kinds.Add(PathKind.Vxlan);
+
+        // Across NAT, a private address is nobody's or a stranger's. But gossip only hints at a NAT, so a path that is in use stays.
+        var allowsPlainText = HasIpv4 && !isRequired && !crossesNat;
+        var isNear = location.SeenAt is null;
+        var isLastResort = !CanEncrypt && !LeavesPrivateNetwork && !wasEncrypted;
+        var allowsVxlan = allowsPlainText && (isNear || location.RoutedBy == PathKind.Vxlan || isLastResort);
+        if (allowsPlainText && location.IsOnLink && (isNear || location.RoutedBy == PathKind.Route)) kinds.Add(PathKind.Route);
+        if (allowsVxlan && !LeavesPrivateNetwork) kinds.Add(PathKind.Vxlan);
         if (CanEncrypt) kinds.Add(PathKind.WireGuard);
 
         // A cluster of an earlier release may have only VXLAN's port open. It keeps working, with a warning.
-        if (allowsPlainText && LeavesPrivateNetwork && !(wasEncrypted && CanEncrypt)) kinds.Add(PathKind.Vxlan);
+        var isRolledBack = peer.Status is null;
+        if (allowsVxlan && LeavesPrivateNetwork && (!wasEncrypted || isRolledBack)) kinds.Add(PathKind.Vxlan);
         Kinds = peer.IsTested ? kinds : [.. kinds.Take(1)];
 
         linkMtu = location.LinkMtu;

@@ -78,7 +78,7 @@ sealed class PeerPlanner
         {
             Status = manager.Status is { } status ? status with { Paths = [] } : null,
             IsStarting = manager.Status is null && NetworkStatusJson.IsPublishedBy(manager.Node),
-            IsResponsive = IsResponsive(manager.Node),
+            IsResponsive = IsResponsive(manager.Node) && manager.Status is not { IsPortTaken: true },
             RequiredKey = self.RequiresEncryption ? member.Card.TunnelKey : "",
             Reverse = manager.Paths.GetValueOrDefault(self.Name),
             Endpoints = [.. endpoints.Select(path => path.Endpoint).Distinct().Order(StringComparer.Ordinal)],

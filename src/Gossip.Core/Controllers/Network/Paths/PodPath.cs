@@ -117,7 +117,7 @@ sealed class PodPath
     public void Update(LocalMachine machine, PodPeer peer, PeerLocation at, long now)
     {
         var hasMoved = machine.Address != local.Address || peer.Address != Peer.Address;
-        var hasChanged = hasMoved || peer != Peer || machine != local || at.LinkMtu != location.LinkMtu;
+        var hasChanged = hasMoved || peer != Peer || machine != local || at != location;
         local = machine;
         location = at;
         Peer = peer;
@@ -206,12 +206,15 @@ sealed class PodPath
     {
         if (!NeedsEndpoint) return;
         endpointReadFor = VerifiedAt;
-        if (endpoint?.ToString() is not { } seen) return;
-        Endpoint = seen == Advertised ? "" : seen;
+        if (endpoint is not { } seen) return;
+
+        // The port alone shows no NAT: the peer may have taken another one, and not yet have published that.
+        Endpoint = seen.Host == Peer.Address.Host ? "" : seen.ToString();
         Options = CurrentOptions();
     }
 
-    PathOptions CurrentOptions() => new(local, Peer, location, CrossesNat, WasEncrypted);
+    PathOptions CurrentOptions() =>
+        new(local, Peer, Kind is null ? location : location with { RoutedBy = Kind }, CrossesNat, WasEncrypted);
 
     /// <summary>Most NATs keep a port that is free, so the source of the peer's gossip is a good first guess.</summary>
     void UpdateEndpoints(long now)
@@ -226,10 +229,10 @@ sealed class PodPath
     PathKind? FirstKind(PathStatus? stored)
     {
         if (stored is not null && Options.Allows(stored.Kind)) return stored.Kind;
-        if (location.HasVxlanRoute && Options.Allows(PathKind.Vxlan) && !location.IsOnLink) return PathKind.Vxlan;
+        if (Kind is null && location.RoutedBy is { } routed && Options.Allows(routed)) return routed;
         var isBehindNat = location.SeenAt is not null;
         if (Options.Kinds is not [var first, ..] || (Peer.IsStarting && (isBehindNat || Options.IsExposed(first)))) return null;
-        return (WasEncrypted || isBehindNat) && Options.Allows(PathKind.WireGuard) ? PathKind.WireGuard : first;
+        return WasEncrypted && Options.Allows(PathKind.WireGuard) ? PathKind.WireGuard : first;
     }
 
     IEnumerable<int> SizesOfRound()

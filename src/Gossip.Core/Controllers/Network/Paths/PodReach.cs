@@ -62,7 +62,7 @@ sealed class PodReach
     }
 
     /// <summary>Machines behind different NATs may have the same address, so their ids decide if both have published one.</summary>
-    static IEnumerable<NodeView> NodesOnMachineOf(NodeView node, ClusterView view)
+    public static IEnumerable<NodeView> NodesOnMachineOf(NodeView node, ClusterView view)
     {
         var address = node.Member.Address with { Port = 0 };
         var alike = view.Nodes.Where(other => other.Member.Address with { Port = 0 } == address).ToList();

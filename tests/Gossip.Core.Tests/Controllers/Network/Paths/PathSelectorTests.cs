@@ -118,6 +118,56 @@ public sealed class PathSelectorTests
         world.Run(20, each: () => Assert.Empty(NetworkReport.PathProblems(world.ViewOf(a))));
     }
 
+    [Theory]
+    [InlineData(true), InlineData(false)]
+    public void Nothing_is_sent_in_plain_text_to_an_address_across_NAT_where_a_stranger_may_be(bool hasWireGuard)
+    {
+        world.HintsAtNat = (_, _) => true;
+        var server = world.Add("server", "203.0.113.5");
+        var (a, b) = (world.Add("a", "192.168.1.2", nat: "198.51.100.1"), world.Add("b", "192.168.1.3", nat: "198.51.100.2"));
+        b.IsSymmetric = true;
+        server.HasWireGuard = hasWireGuard;
+
+        world.Run(60, inUse: true, each: () => Assert.DoesNotContain(
+            server.Routes.Concat(a.Routes), route => route.Kind < PathKind.WireGuard || route.TestsRoute || route.NeedsVxlan));
+
+        Assert.Equal(hasWireGuard, world.Works(a, b));
+    }
+
+    [Fact]
+    public void An_encrypted_path_is_reported_instead_of_sent_in_plain_text_when_one_end_loses_WireGuard()
+    {
+        var (a, b) = (world.Add("a", "203.0.113.5"), world.Add("b", "198.51.100.7"));
+        world.Run(5);
+
+        b.HasWireGuard = false;
+        world.Refresh();
+        world.Run(30, each: () => Assert.DoesNotContain(a.Routes.Concat(b.Routes), route => route.Kind == PathKind.Vxlan));
+
+        Assert.StartsWith("Install wireguard-tools on b", a.Published.PathTo("b").Remedy, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_node_that_cannot_respond_to_probes_keeps_its_pods_in_use()
+    {
+        var a = world.Add("a", "10.0.0.1");
+        world.Add("b", "10.0.0.2").IsPortTaken = true;
+
+        world.Run(30, inUse: true, each: () => Assert.False(new PodReach(world.ViewOf(a)).IsDown("b")));
+    }
+
+    [Fact]
+    public void Gossip_that_takes_a_detour_does_not_end_a_path_that_works()
+    {
+        var (a, b) = (world.Add("a", "10.0.0.1"), world.Add("b", "10.0.0.2"));
+        world.Run(5);
+
+        world.HintsAtNat = (_, _) => true;
+        world.Refresh();
+
+        world.Run(20, inUse: true, each: () => Assert.Equal(PathKind.Route, a.RouteTo(b).Kind));
+    }
+
     [Fact]
     public void A_link_that_drops_pod_addresses_is_tunnelled_until_it_passes_them_again()
     {

@@ -23,6 +23,7 @@ sealed class PathMachine(string name, string address, int number)
 
     public bool IsSymmetric { get; set; }
     public bool HasWireGuard { get; set; } = true;
+    public bool IsPortTaken { get; set; }
     public bool HasVxlanRoutes { get; set; }
     public string Release { get; set; } = "0.6.0";
     public MemberState State { get; set; }
@@ -54,6 +55,9 @@ sealed class PathWorld(int seed = 1)
     bool isStale = true;
 
     public long Now { get; private set; } = 1_000;
+
+    /// <summary>What the transport tells about a pair. By default, only the probes show a NAT.</summary>
+    public Func<PathMachine, PathMachine, bool> HintsAtNat { get; set; } = (_, _) => false;
 
     public double Loss { get; set; }
 
@@ -128,11 +132,15 @@ sealed class PathWorld(int seed = 1)
         var status = new NetworkStatus(machine.Name)
         {
             HasResponder = true,
+            IsPortTaken = machine.IsPortTaken,
             Key = machine.HasWireGuard ? $"key of {machine.Name}" : "",
             KeyProblem = machine.HasWireGuard ? "" : "'wg' is not installed",
         };
-        PeerLocation Locate(PodPeer peer) =>
-            new(peer.Address.Low >> 8 == machine.Address.Low >> 8 ? 1500 : 0) { HasVxlanRoute = machine.HasVxlanRoutes };
+        PeerLocation Locate(PodPeer peer) => new(peer.Address.Low >> 8 == machine.Address.Low >> 8 ? 1500 : 0)
+        {
+            RoutedBy = machine.HasVxlanRoutes ? PathKind.Vxlan : null,
+            SeenAt = HintsAtNat(machine, machines.Single(other => other.Name == peer.Name)) ? peer.Address : null,
+        };
         var local = new LocalMachine(machine.Name, machine.Address, status, 1500) { CanProbe = plan.Stored is not null };
         machine.Selector.Update(local, plan, Locate, Now);
     }
@@ -142,7 +150,7 @@ sealed class PathWorld(int seed = 1)
         var to = machines.Single(machine => machine.Name == probe.Peer);
         from.ProbeBytes += probe.Size;
         var isDirectTest = probe.Kind == PathKind.WireGuard && from.RouteTo(to).Kind != PathKind.WireGuard;
-        var responds = to is { State: MemberState.Alive, IsPaused: false };
+        var responds = to is { State: MemberState.Alive, IsPaused: false, IsPortTaken: false };
         if (!responds || random.NextDouble() < Loss || !Passes(probe.Kind, from, to, probe.Size, isDirectTest)) return;
         to.Selector.Find(from.Name)?.OnRequest(probe.Kind, Now);
         var returns = probe.IsFromMachine ? !DropsMachineResponses : Passes(probe.Kind, to, from, 50, isDirectTest);
