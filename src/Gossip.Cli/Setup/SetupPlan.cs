@@ -60,7 +60,7 @@ sealed record SetupPlan(InstalledNode Node, KeyInput Key, InstalledNode? Before,
         // With Lidgren, the seed's response came through the only port that there is.
         if (seed is not { Transport: TransportKind.Sockets } || !plan.IsNew) return plan;
         var members = await new ReturnCheck(seed).RunAsync(plan.Node, cancel);
-        return plan with { HasNewName = !Array.Exists(members, member => member.Card.Name == plan.Node.Name) };
+        return plan with { HasNewName = members.Length > 0 && !Array.Exists(members, member => member.Card.Name == plan.Node.Name) };
     }
 
     /// <summary>Those of the installed node, with a new address wherever they name the old one.</summary>

@@ -19,6 +19,7 @@ sealed class SocketTransport : NetworkTransport, IArrivals
     readonly CallBacks calls;
     readonly PeerDialer dialer;
     readonly BridgeServer bridges;
+    readonly FirewallEvidence firewall = new();
     PlainFirstRouter? router;
     IArrivals node = null!;
     volatile Socket? listener;
@@ -176,7 +177,8 @@ sealed class SocketTransport : NetworkTransport, IArrivals
         {
             if (call.Callee != routing.Router.Node) return;
             // The caller has the right address and still cannot connect. A firewall like that needs keep-alives, as a NAT does.
-            if (header.Other == Address) routing.Router.AssumeNat(Address);
+            if (header.Other == Address) firewall.Add(Environment.TickCount64);
+            if (firewall.IsConclusive) routing.Router.AssumeNat(Address);
         }
         _ = Task.Run(() => calls.AnswerAsync(header.From, endpoint, call, Stopping));
     }

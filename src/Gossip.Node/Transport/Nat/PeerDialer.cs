@@ -24,7 +24,8 @@ sealed class PeerDialer(SocketTransport transport, CallBacks calls, OpenConnecti
     /// <summary>As many as the router has routes.</summary>
     const int MaxRemembered = 8192;
 
-    sealed record Success(DialWay Way, uint? Node, long Since);
+    /// <param name="Firewall">Null unless a call back has outrun a plain connection that may have been merely delayed.</param>
+    sealed record Success(DialWay Way, uint? Node, long Since, FirewallEvidence? Firewall);
 
     readonly Dictionary<NodeAddress, Success> successes = [];
 
@@ -72,7 +73,7 @@ sealed class PeerDialer(SocketTransport transport, CallBacks calls, OpenConnecti
             var (way, connection) = await DialRace.RunAsync(
                 ways, (way, ended) => DialAsync(peer, way, ended),
                 isFinal: (way, error) => expectsPlain && way.Kind == DialKind.Plain && IsRefusal(error), cancel).ConfigureAwait(false);
-            Remember(peer, way);
+            Remember(peer, way, mayBeOutage: expectsPlain && way.Kind == DialKind.Call);
             return connection;
         }
         catch (SocketException error) when (IsRefusal(error))
@@ -126,7 +127,7 @@ sealed class PeerDialer(SocketTransport transport, CallBacks calls, OpenConnecti
         try
         {
             using var connection = await calls.CallAsync(peer, deadline.Token).ConfigureAwait(false);
-            Remember(peer, new DialWay(DialKind.Call, peer.Address, HeadStartMs));
+            Remember(peer, new DialWay(DialKind.Call, peer.Address, HeadStartMs), mayBeOutage: false);
         }
         catch (Exception failed) when (failed is SocketException or OperationCanceledException)
         {
@@ -140,19 +141,21 @@ sealed class PeerDialer(SocketTransport transport, CallBacks calls, OpenConnecti
         {
             if (!successes.TryGetValue(peer.Address, out var last)) return null;
             var hasExpired = last.Way.Kind == DialKind.Relayed && Environment.TickCount64 - last.Since >= RelayKeptMs;
-            if (last.Node == peer.Node && !hasExpired) return last.Way;
+            if (last.Node == peer.Node && !hasExpired) return last.Firewall is { IsConclusive: false } ? null : last.Way;
             successes.Remove(peer.Address);
             return null;
         }
     }
 
-    void Remember(PeerPath peer, DialWay way)
+    void Remember(PeerPath peer, DialWay way, bool mayBeOutage)
     {
+        var now = Environment.TickCount64;
         lock (successes)
         {
-            if (successes.TryGetValue(peer.Address, out var last) && last.Way.IsSameAs(way)) return;
             if (successes.Count >= MaxRemembered) successes.Clear();
-            successes[peer.Address] = new Success(way, peer.Node, Environment.TickCount64);
+            if (!successes.TryGetValue(peer.Address, out var last) || !last.Way.IsSameAs(way))
+                successes[peer.Address] = last = new Success(way, peer.Node, now, mayBeOutage ? new FirewallEvidence() : null);
+            last.Firewall?.Add(now);
         }
     }
 
