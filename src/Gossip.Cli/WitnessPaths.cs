@@ -1,4 +1,5 @@
 using Gossip.Kubernetes.Api.Http;
+using Gossip.Kubernetes.Security;
 using Microsoft.AspNetCore.Http;
 
 namespace Gossip.Cli;
@@ -10,8 +11,8 @@ static class WitnessPaths
 
     /// <summary>Null for a request that it serves.</summary>
     public static ApiAnswer? Reject(HttpRequest request, string node) =>
-        request.Path.Value is var path && (path is "/gossip/v1/voters" or "/gossip/v1/keys" || HttpMethods.IsGet(request.Method)
-            && (Status.Contains(path) || path == $"/api/v1/nodes/{node}"))
+        request.Path.Value is var path && (path is "/gossip/v1/voters" or "/gossip/v1/keys" or ApiTunnel.Path
+            || HttpMethods.IsGet(request.Method) && (Status.Contains(path) || path == $"/api/v1/nodes/{node}"))
             ? null
             : Statuses.Missing($"{node} is a witness, which serves no API: use another node");
 }

@@ -1,4 +1,5 @@
 using System.Net;
+using Gossip.Node.Calls;
 using Gossip.Node.Cluster;
 using Microsoft.Extensions.ServiceDiscovery;
 
@@ -21,6 +22,7 @@ sealed class EndpointLookup(
                 return [query.IncludedSchemes.Count > 0 ? $"{scheme}://{relay}" : $"{relay}"];
             }
             if (await names.FindAsync(query.ServiceName, port, cancel).ConfigureAwait(false) is not { IsEmpty: false } replicas) continue;
+            replicas = names.Node.Current?.Traffic.Nat.Usable(replicas, NatHandling.Avoid, out _) ?? replicas;
             var usable = replicas.RemoveAll(replica => replica.IsSuspect) is [_, ..] alive ? alive : replicas;
             return [.. usable.Select(replica => query.IncludedSchemes.Count > 0 ? $"{scheme}://{replica.At}" : $"{replica.At}")];
         }

@@ -25,6 +25,7 @@ enum ProtocolLevel : byte
 /// <summary>The level that each feature needs from a peer. Test it with <see cref="Member.Supports"/>.</summary>
 static class Protocol
 {
+    public const ProtocolLevel ApiTunnels = ProtocolLevel.V6;
     public const ProtocolLevel Autoscalers = ProtocolLevel.V2;
     public const ProtocolLevel Broadcasts = ProtocolLevel.V3;
     public const ProtocolLevel BulkRounds = ProtocolLevel.V3;

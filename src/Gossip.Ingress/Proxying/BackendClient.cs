@@ -13,6 +13,9 @@ static class BackendClient
 
     public static readonly TimeSpan DefaultConnectTimeout = TimeSpan.FromSeconds(2);
 
+    /// <summary>On a request to a server that has a <see cref="Destination.Relay"/>.</summary>
+    public static readonly HttpRequestOptionsKey<Destination> Relayed = new("Gossip.Relayed");
+
     /// <summary>Latin-1 maps each byte to one character and back, whatever encoding a header really has.</summary>
     public static HttpMessageInvoker Create() => new(new SocketsHttpHandler
     {
@@ -35,7 +38,17 @@ static class BackendClient
     public static bool IsUnsent(Exception? failure) =>
         failure is HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError };
 
-    static async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancel) => await Dialer.OpenAsync(
-        new IPEndPoint(IPAddress.Parse(context.DnsEndPoint.Host), context.DnsEndPoint.Port),
-        context.InitialRequestMessage.Options.TryGetValue(Dialer.ConnectTimeout, out var own) ? own : DefaultConnectTimeout, cancel);
+    /// <summary>Connections are pooled by it, and pods behind different NATs may have one address.</summary>
+    public static string AuthorityOf(Destination server) =>
+        server.Relay is null ? $"{server.At}" : $"pod-{server.Key:x}.invalid:{PortOf(server)}";
+
+    static int PortOf(Destination server) => ((IPEndPoint)server.At).Port;
+
+    static async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancel)
+    {
+        var options = context.InitialRequestMessage.Options;
+        var timeout = options.TryGetValue(Dialer.ConnectTimeout, out var own) ? own : DefaultConnectTimeout;
+        if (options.TryGetValue(Relayed, out var server)) return await server.OpenAsync(timeout, cancel);
+        return await Dialer.OpenAsync(new IPEndPoint(IPAddress.Parse(context.DnsEndPoint.Host), context.DnsEndPoint.Port), timeout, cancel);
+    }
 }

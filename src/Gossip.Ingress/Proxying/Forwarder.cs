@@ -35,10 +35,11 @@ sealed class Forwarder(IHttpForwarder yarp, HttpMessageInvoker client)
         };
         using var attempts = call.Cluster.BeginCall(
             site.Service, backend, ServiceLoad.OneRequest, Balancing.AffinityOf(call, rules), call.Caller);
+        attempts.AcrossNat = NatHandling.Relay;
         while (await attempts.NextAsync(context.RequestAborted) is { } server)
         {
             context.Response.StatusCode = StatusCodes.Status200OK; // YARP has set 502 for the server before, and would not go on
-            var origin = $"{SchemeOf(site, backend)}://{server.At}";
+            var origin = $"{SchemeOf(site, backend)}://{BackendClient.AuthorityOf(server)}";
             var transformer = new Transformer(call, site, server, target);
             var error = await yarp.SendAsync(context, origin, client, config, transformer, attempts.HostDied);
             if (error == ForwarderError.None || context.Response.HasStarted) return null;
@@ -82,6 +83,7 @@ sealed class Forwarder(IHttpForwarder yarp, HttpMessageInvoker client)
             await base.TransformRequestAsync(context, request, origin, cancel);
             var (rules, sent) = (site.Options.Proxy, context.Request.Headers);
             request.RequestUri = new Uri(origin + target, BackendClient.Verbatim);
+            if (server.Relay is not null) request.Options.Set(BackendClient.Relayed, server);
             if (rules.ConnectTimeout is { } timeout) request.Options.Set(Dialer.ConnectTimeout, timeout);
             foreach (var (name, _) in sent)
                 if (CallerHeaders.IsReserved(name)) request.Headers.Remove(name);

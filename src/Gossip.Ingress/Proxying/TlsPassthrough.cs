@@ -5,6 +5,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Gossip.Ingress.Routing;
+using Gossip.Node.Calls;
 using Gossip.Node.Traffic;
 using Microsoft.AspNetCore.Connections;
 
@@ -43,8 +44,9 @@ static class TlsPassthrough
         var backend = await cluster.Backends.OfAsync(site.Service, connection.ConnectionClosed);
         var timeout = site.Options.Proxy.ConnectTimeout ?? BackendClient.DefaultConnectTimeout;
         using var call = cluster.BeginCall(site.Service, backend, ServiceLoad.OneConnection);
+        call.AcrossNat = NatHandling.Relay;
         await using var pod = await call.ConnectAsync(
-            server => Dialer.OpenAsync(server.At, timeout, connection.ConnectionClosed), connection.ConnectionClosed);
+            server => server.OpenAsync(timeout, connection.ConnectionClosed), connection.ConnectionClosed);
         await Pump.JoinAsync(connection.Transport.Input.AsStream(), connection.Transport.Output.AsStream(), pod, call.HostDied);
     }
 

@@ -33,7 +33,7 @@ sealed record Snapshot(SiteTable Sites, Backends Backends, ClusterView View)
                 MaySleep = backend.FindAgain is not null,
                 Port = backend.Port,
             };
-        return new ServiceCall(target, Pickers.Of(route), Traffic, affinity);
+        return new ServiceCall(target, Pickers.Of(route), Traffic, affinity) { AcrossNat = NatHandling.Avoid };
     }
 }
 

@@ -78,6 +78,7 @@ sealed class KubernetesApi
         door = new Door(new RequestGuard(told), identities, authorizer, Connections, audit)
         {
             Tokens = identities?.Tokens ?? (keys is null ? null : new BearerTokens(keys, cluster)),
+            Tunnel = identities is null ? null : new ApiTunnel(cluster),
         };
         Histories = cluster.Histories;
         Adapters = new MetricsClient(cluster, aggregator);

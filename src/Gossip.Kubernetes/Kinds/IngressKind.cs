@@ -84,7 +84,8 @@ sealed class IngressKind() : StoredKind(typeof(V1Ingress), "ing")
     protected override ulong? StampOf(ObjectView held, ClusterIndex cluster) => null;
 
     public override IEnumerable<ObjectName>? Changed(ClusterChange change) =>
-        change.MovesNodes || change.Touches(IngressClassKind.Instance.Kind, Core.Kinds.FloatingPoolKind.Kind)
+        change.MovesNodes
+        || change.Touches(IngressClassKind.Instance.Kind, Core.Kinds.FloatingPoolKind.Kind, Core.Kinds.PodRangeKind.Kind)
             ? null : change.Names(Kind);
 
     /// <summary>Ours are at the floating address, or else at every node that serves them. Others have their controller's status.</summary>
@@ -94,7 +95,8 @@ sealed class IngressKind() : StoredKind(typeof(V1Ingress), "ing")
         (root["status"] ??= new JsonObject())["loadBalancer"] ??= new JsonObject();
         // Two controllers may both serve an Ingress without a class. Hiding the other's status would make it write again and again.
         if (IngressClasses.Of(root).Length == 0 && root.Below("status", "loadBalancer", "ingress") is JsonArray { Count: > 0 }) return root;
-        JsonNode[] addresses = [.. Entrances(cluster.View).Select(node => new JsonObject { ["ip"] = node.Member.Card.Address.Host })];
+        var hosts = NatPeers.PreferReachable(Entrances(cluster.View).Select(node => node.Member.Card.Address.Host), cluster.View);
+        JsonNode[] addresses = [.. hosts.Select(host => new JsonObject { ["ip"] = host })];
         if (addresses.Length > 0 && FloatingPool.FirstOf(cluster.View) is { } first) addresses = [new JsonObject { ["ip"] = $"{first}" }];
         if (addresses.Length > 0 && IngressClasses.IsOurs(root, cluster))
             root["status"] = new JsonObject { ["loadBalancer"] = new JsonObject { ["ingress"] = new JsonArray(addresses) } };

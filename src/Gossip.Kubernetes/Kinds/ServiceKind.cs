@@ -137,6 +137,7 @@ sealed class ServiceKind : ServedKind
         var hosts = from node in cluster.View.Nodes
                     where node.Member.HasPods && cluster.Find(RangeBook.NameOf(node.Member.Name)) is not null // it has a network
                     select node.Member.Address.Host;
+        hosts = NatPeers.PreferReachable(hosts, cluster.View);
         var reason = "PortTaken";
         // The nodes' addresses go on working, but clients should use the one that outlives a node.
         if (cluster.Floating.Services.TryGetValue(held.Name, out var floating))

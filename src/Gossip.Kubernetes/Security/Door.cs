@@ -25,6 +25,9 @@ sealed class Door(RequestGuard guard, Identities? identities, Authorizer authori
     /// <summary>For TokenReviews, which an API without users answers too. Null if the keys are not known.</summary>
     public BearerTokens? Tokens { get; init; }
 
+    /// <summary>Null for an API without users, which cannot tell who may rotate keys.</summary>
+    public ApiTunnel? Tunnel { get; init; }
+
     /// <summary>
     /// The answer to a request that goes no further: one that is refused, or that asks about the door itself. Null for all others, and then
     /// the context's <see cref="Caller"/> feature says who sent it.
@@ -50,6 +53,7 @@ sealed class Door(RequestGuard guard, Identities? identities, Authorizer authori
         if (caller.IsMaster && !Impersonation.IsAsked(request) && !AccessReviews.IsOne(request))
         {
             Enter(context, caller);
+            if (Tunnel is not null && request.Path.Value is ApiTunnel.Path) return await Tunnel.ServeAsync(context);
             return ClusterKeys.IsAsked(request)
                 ? await ClusterKeys.AnswerAsync(context, identities?.Security)
                 : await ShareAsync(context, caller);

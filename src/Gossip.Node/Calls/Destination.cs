@@ -15,6 +15,12 @@ sealed record Destination(EndPoint At, NodeId? Node = null)
     /// <summary>For callers that connect through the pod's node.</summary>
     public FarPod? Pod { get; init; }
 
+    /// <summary>Opens a connection through the pod's node. Set only if a NAT keeps the caller from <see cref="At"/>.</summary>
+    public Func<CancellationToken, Task<Stream>>? Relay { get; init; }
+
+    /// <summary>It is on a member's machine, even if <see cref="Node"/> is null.</summary>
+    public bool IsOfMembers { get; init; }
+
     /// <summary>It is a process of its own, and goes on serving if only its node's process dies.</summary>
     public bool OutlivesNode { get; init; }
 
@@ -26,6 +32,9 @@ sealed record Destination(EndPoint At, NodeId? Node = null)
 
     /// <inheritdoc cref="TrafficDistribution.DistanceTo"/>
     public int Distance { get; init; }
+
+    public Task<Stream> OpenAsync(TimeSpan timeout, CancellationToken cancel) =>
+        Relay is null ? Dialer.OpenAsync(At, timeout, cancel) : Dialer.WithinAsync(timeout, Relay, cancel);
 
     public static ImmutableArray<Destination> Nearest(ImmutableArray<Destination> destinations)
     {

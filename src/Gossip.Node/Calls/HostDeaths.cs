@@ -2,12 +2,12 @@ using System.Collections.Concurrent;
 using System.Net;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
-using Gossip.Node.Transport;
 
 namespace Gossip.Node.Calls;
 
 /// <summary>A machine that loses power closes no connection, so calls learn of it from the member list. Thread-safe.</summary>
-sealed class HostDeaths(TimeProvider time)
+/// <param name="machineOf">See <see cref="NatCalls.MachineOf"/>.</param>
+sealed class HostDeaths(TimeProvider time, Func<Member, IPEndPoint?> machineOf)
 {
     static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(3);
 
@@ -49,8 +49,8 @@ sealed class HostDeaths(TimeProvider time)
         called.TryRemove((host.Id, true), out var toContainers);
         if (host.State == MemberState.Left) return; // It finishes its requests.
         _ = toProcess?.CancelAsync();
-        var address = new IPEndPoint(host.Address.ToIPAddress(), host.Address.Port);
-        if (toContainers is not null && !await Dialer.RespondsAsync(address, ProbeTimeout).ConfigureAwait(false))
+        if (toContainers is null) return;
+        if (machineOf(host) is not { } address || !await Dialer.RespondsAsync(address, ProbeTimeout).ConfigureAwait(false))
             await toContainers.CancelAsync().ConfigureAwait(false);
     }
 }

@@ -12,6 +12,8 @@ sealed class ServiceCall(CallTarget target, DestinationPicker picker, ServiceTra
     Destination? current;
     bool hasEnded;
 
+    public NatHandling AcrossNat { get; set; }
+
     /// <summary>If this attempt fails, the next needs no wait.</summary>
     public bool HasAlternative { get; private set; }
 
@@ -32,7 +34,15 @@ sealed class ServiceCall(CallTarget target, DestinationPicker picker, ServiceTra
         while (true)
         {
             cancel.ThrowIfCancellationRequested();
-            var step = policy.Next(await target.ListAsync(cancel).ConfigureAwait(false), target.Limits, Now);
+            var destinations = await target.ListAsync(cancel).ConfigureAwait(false);
+            string? behindNat = null;
+            destinations = traffic?.Nat.Usable(destinations, AcrossNat, out behindNat) ?? destinations;
+            if (behindNat is not null)
+            {
+                Failure = behindNat;
+                return null;
+            }
+            var step = policy.Next(destinations, target.Limits, Now);
             if (!step.Candidates.IsEmpty)
             {
                 current = picker.Pick(step.Candidates, affinity, Now);

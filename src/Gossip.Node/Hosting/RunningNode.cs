@@ -99,7 +99,7 @@ sealed class RunningNode
                 machine, Transport, store, options.CompactAt, Perform, OnCall,
                 meter, new RejectLog(app.Logger, from => listening?.MayBeOtherApp(options, from) == true), notes, app.Sandbox)
             {
-                Health = new HealthSampler(meter, conditions.Set) { App = app },
+                Health = new HealthSampler(meter, conditions.Set) { App = app, CheckNat = CheckNat },
                 Items = contents.Items,
             };
             Features = new(new FeatureContext(Name, options, app, Loop, meter, runner, Sockets ?? app.Sandbox!.Links, Traffic.Deaths));
@@ -114,7 +114,7 @@ sealed class RunningNode
             Sockets?.SessionHandler = handler.ServeAsync;
             Sockets?.Owner = new TransportOwner(NodeId.Of(Name), PeersAsync, to => Loop.Leave(NodeInput.AddressChanged(to)), note);
             Pods = new PodAccess(NodeId.Of(Name), LookAsync, handler, new PodCalls(OpenSessionAsync)) { Traffic = Traffic };
-            (network as IProxyingNetwork)?.Attach(Traffic, Pods);
+            AttachTraffic(facts);
         }
         catch
         {
@@ -124,12 +124,23 @@ sealed class RunningNode
         goodbye = new Goodbye(this, options, inProcess, app);
     }
 
+    void AttachTraffic(RuntimeFacts facts)
+    {
+        Traffic.Nat.EndpointAcrossNat = facts.EndpointAcrossNat;
+        Traffic.Nat.Pods = Pods;
+        (network as IProxyingNetwork)?.Attach(Traffic, Pods);
+    }
+
+    IEnumerable<HealthProblem> CheckNat() => Traffic.Nat.CheckHealth(network, runsPods: options.ApiUrl.Length > 0 && !options.IsWitness);
+
     PodRequestHandler CreateHandler(NodeMetrics metrics) => new(runtimes.RuntimeOf, AddressOfAsync, network, Images)
     {
         Metrics = metrics,
         History = usage,
         Readings = Readings,
         Volumes = Volumes,
+        ApiUrl = async cancel => (await LookAsync(cancel).ConfigureAwait(false)).Nodes
+            .First(node => node.Member.Name == Name).Member.Card.ApiUrl,
         Ask = (request, cancel) => Loop!.AskAsync(request, cancel),
     };
 

@@ -51,7 +51,7 @@ sealed class NetworkDriver(NodeLoop loop, IPodNetwork network, ServiceTraffic tr
                 }
                 var view = await loop.ChangesSinceAsync(version, stop, ViewScope.NetworkPods).ConfigureAwait(false);
                 version = view.Version;
-                var plan = planner.Plan(view);
+                var plan = planner.Plan(view, traffic.Nat.Refresh(view));
                 if (plan.Claimed.IsEmpty && RangesRecord.Of(view) is null) continue; // a new cluster is about to get its ranges
                 traffic.Publish(view, plan);
                 if (!plan.Equals(last)) done = network.Apply(last = plan);

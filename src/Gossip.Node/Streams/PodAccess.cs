@@ -68,6 +68,10 @@ public sealed class PodAccess
     internal Task<PodSession> OpenApiAsync(Member node, CancellationToken cancel) =>
         calls.OpenAsync(node.Address, new ApiQuestion(), cancel);
 
+    /// <summary>Joins a stream to a new TCP connection with another node's API, until either ends.</summary>
+    internal Task JoinApiAsync(Member node, Stream caller, CancellationToken cancel) =>
+        calls.AskAsync(node.Name, node.Address, new ApiTunnelQuestion(), new PodConsole(caller, caller, Stream.Null, null), cancel);
+
     /// <summary>Writes a container's output as it was. Followed, it ends with the container.</summary>
     /// <param name="container">Null for the only one.</param>
     public Task ReadLogsAsync(

@@ -52,6 +52,9 @@ sealed class PodRequestHandler(
     /// <summary>Serves an <see cref="ApiQuestion"/> over its input and output. Null while the node has no API server.</summary>
     public Func<Stream, Stream, CancellationToken, Task>? Api { get; set; }
 
+    /// <summary>Gives the URL of this node's API, which is empty if it has none.</summary>
+    public Func<CancellationToken, Task<string>>? ApiUrl { get; init; }
+
     /// <summary>Serves one session to its end.</summary>
     /// <param name="stop">This node stops.</param>
     /// <returns>What the asker did wrong, if anything.</returns>
@@ -138,6 +141,12 @@ sealed class PodRequestHandler(
                 await PodConnection.JoinAsync(
                     await addressOf(forward.At.Pod, cancel).ConfigureAwait(false), forward.Port, console, cancel).ConfigureAwait(false);
                 return 0;
+            case ApiTunnelQuestion:
+                var url = ApiUrl is null ? "" : await ApiUrl(cancel).ConfigureAwait(false);
+                if (!Uri.TryCreate(url, UriKind.Absolute, out var api) || api.HostNameType == UriHostNameType.Dns)
+                    throw new PodAccessException("the node has no API");
+                await PodConnection.JoinAsync(api.DnsSafeHost, api.Port, console, cancel).ConfigureAwait(false);
+                return 0;
             case UsageQuestion usage:
                 await console.Output.WriteAsync(
                     UsageAnswer.Write(await UsageAsync(usage, cancel).ConfigureAwait(false)), cancel).ConfigureAwait(false);
@@ -201,7 +210,7 @@ sealed class PodRequestHandler(
         {
             ExecQuestion exec => (exec.HasInput, exec.Terminal),
             AttachQuestion attach => (attach.HasInput, attach.Terminal),
-            ForwardQuestion => (true, false),
+            ForwardQuestion or ApiTunnelQuestion => (true, false),
             _ => (false, false),
         };
         var console = new PodConsole(hasInput ? session.Input : null, session.Output, session.Errors, terminal ? session.Sizes : null)

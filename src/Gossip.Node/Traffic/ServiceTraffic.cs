@@ -35,7 +35,8 @@ sealed class ServiceTraffic
         this.note = note;
         applied = new ServiceRoutes(routes.View, plan: null);
         Time = time;
-        Deaths = new HostDeaths(time);
+        Nat = new NatCalls(() => routes.View);
+        Deaths = new HostDeaths(time, Nat.MachineOf);
         Counters = new ServiceCounters(service => routes.View.Sleepers.MaySleep(service), time);
         Held = new HeldCalls(request => loop().AskAsync(request, CancellationToken.None), time);
     }
@@ -44,6 +45,7 @@ sealed class ServiceTraffic
     public ServiceCounters Counters { get; }
     public HeldCalls Held { get; }
     public HostDeaths Deaths { get; }
+    public NatCalls Nat { get; }
     public ServiceRoutes Routes => routes;
 
     /// <exception cref="IOException">The kernel does not list its connections.</exception>
@@ -54,6 +56,7 @@ sealed class ServiceTraffic
     public void Publish(ClusterView view, NetworkPlan? plan)
     {
         var old = routes;
+        if (plan is null && view.Nodes != old.View.Nodes) Nat.Refresh(view); // A plan has been made with a fresh one.
         routes = new ServiceRoutes(view, plan);
         old.MarkReplaced();
         _ = Deaths.FollowAsync(view.Nodes.Select(node => node.Member));

@@ -15,6 +15,8 @@ public sealed class LinkedNodes(Link link) : IAsyncDisposable
     public string KeyFile => Path.Combine(folder.FullName, "key");
     public string OtherKeyFile => Path.Combine(folder.FullName, "second.key");
 
+    public bool HasTls { get; set; }
+
     public static async Task<LinkedNodes> CreateAsync(Link link)
     {
         var nodes = new LinkedNodes(link);
@@ -52,7 +54,8 @@ public sealed class LinkedNodes(Link link) : IAsyncDisposable
         var data = Path.Combine(folder.FullName, name);
         string[] words =
         [
-            "run", "--name", name, "--data", data, "--insecure-api", "--network", "none", "--docker", "none", "--process-isolation", "none",
+            "run", "--name", name, "--data", data, "--network", "none", "--docker", "none", "--process-isolation", "none",
+            .. HasTls ? [] : (string[])["--insecure-api"],
             .. more.Contains("--key-file") ? [] : (string[])["--key-file", KeyFile], .. more,
         ];
         var node = NodeProcess.Launch(new NodeSetup(name, data, KeyFile, 7373, 7373, []) { Words = words }, machine.Around);

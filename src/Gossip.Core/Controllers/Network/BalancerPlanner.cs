@@ -19,15 +19,17 @@ sealed class BalancerPlanner
     readonly SleeperIndex sleepers;
     readonly TrafficDistribution distribution;
     readonly PodReach reach;
+    readonly NatPeers nat;
 
-    public BalancerPlanner(ClusterView view)
+    public BalancerPlanner(ClusterView view, NatPeers? natPeers = null)
     {
+        nat = natPeers ?? NatPeers.None;
         nodes = view.Nodes.ToDictionary(node => node.Member.Name, StringComparer.Ordinal);
         self = view.Nodes.FirstOrDefault(node => node.Member.Id == view.Self);
         ranges = RangesRecord.RangesOf(view);
         sleepers = view.Sleepers;
         distribution = new TrafficDistribution(view);
-        reach = new PodReach(view);
+        reach = new PodReach(view, nat);
     }
 
     /// <param name="isAtNodes">It is a LoadBalancer that got its ports.</param>
@@ -37,6 +39,10 @@ sealed class BalancerPlanner
         ObjectName name, ServiceSpec spec, ServiceEndpoint[] endpoints, bool isAtNodes, Ipv4? floating,
         Func<Frontend, PortProtocol, bool> isRejected)
     {
+        // The kernel cannot use the node's streams, and would send these calls to a stranger.
+        if (!nat.IsEmpty && self is not null && NatPeers.HasKernelNetwork(self))
+            endpoints = Array.FindAll(endpoints, one => !IsHidden(one));
+
         // Without a pod here, callers on this machine go to the address's holder, which has one.
         if (spec.IsLocalOutside && !endpoints.Any(one => IsHere(one) && (one.IsReady || one.IsServing))) floating = null;
         List<Ipv4?> fronts = isAtNodes ? [null] : [];
@@ -115,7 +121,7 @@ sealed class BalancerPlanner
     public ServiceName NameOf(ObjectName name, ServiceSpec spec, ServiceEndpoint[] endpoints)
     {
         var hosts =
-            from one in Prefer([.. endpoints.Where(one => one.IsReady)], IsUnsuspected)
+            from one in Prefer([.. endpoints.Where(one => one.IsReady && !IsHidden(one))], IsUnsuspected)
             let address = Ipv4.TryParse(reach.AddressOf(one))
             where address is not null
             orderby address.Value
@@ -181,11 +187,16 @@ sealed class BalancerPlanner
         one.Pod is null || nodes.GetValueOrDefault(one.NodeName)?.Member.State != MemberState.Suspect;
 
     bool IsReachable(ServiceEndpoint one) =>
-        one.Pod is null || !nodes.TryGetValue(one.NodeName, out var node) || reach.Reaches(node);
+        one.Pod is null || !nodes.TryGetValue(one.NodeName, out var node) || reach.Reaches(node) && !LacksTunnelTo(node);
+
+    bool LacksTunnelTo(NodeView node) =>
+        nat.IsAcross(node.Member.Name) && NatPeers.HasKernelNetwork(node) && self is not null && !NatPeers.HasKernelNetwork(self);
+
+    bool IsHidden(ServiceEndpoint one) => one.Pod is not null && nat.Hides(one.NodeName, reach.AddressOf(one));
 
     FarPod? FarOf(ServiceEndpoint one, Ipv4 address) =>
-        address.Value >> 24 == 127 && one.Pod is { } pod && self is not null
-        && nodes.GetValueOrDefault(one.NodeName)?.Member.Address.Host != self.Member.Address.Host
-            ? new FarPod(pod.Namespace, one.PodName)
-            : null;
+        one.Pod is { } pod && (IsHidden(one) || IsOnOtherLoopback(one, address)) ? new FarPod(pod.Namespace, one.PodName) : null;
+
+    bool IsOnOtherLoopback(ServiceEndpoint one, Ipv4 address) => address.Value >> 24 == 127 && self is not null
+        && nodes.GetValueOrDefault(one.NodeName)?.Member.Address.Host != self.Member.Address.Host;
 }

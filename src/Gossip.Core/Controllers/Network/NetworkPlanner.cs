@@ -21,6 +21,7 @@ sealed class NetworkPlanner
     readonly DockerPodPlanner dockerPods = new();
     readonly PeerPlanner peers = new();
     PodReach? reach;
+    NatPeers nat = NatPeers.None;
     SortedChunks<Planned> planned = new((one, other) => one.Service.CompareTo(other.Service));
     ClusterView last = new(0, default, default, [], [], [], [], []);
     Dictionary<ObjectName, string> balanced = [];
@@ -42,11 +43,13 @@ sealed class NetworkPlanner
     /// <summary>Whether a namespace without a pod security level gets one below privileged.</summary>
     public bool RestrictsPods { get; init; }
 
-    public NetworkPlan Plan(ClusterView view)
+    public NetworkPlan Plan(ClusterView view, NatPeers? natPeers = null)
     {
+        var previousNat = nat;
+        nat = natPeers ?? NatPeers.None;
         var nodesMoved = view.Self != last.Self
             || (view.Nodes != last.Nodes && !view.Nodes.Select(WhereIs).SequenceEqual(last.Nodes.Select(WhereIs)));
-        nodesMoved |= UpdateReach(view, nodesMoved);
+        nodesMoved |= UpdateReach(view, nodesMoved || !nat.IsSameAs(previousNat));
         var haveDockerPodsMoved = nodesMoved
             || view.PodIndex.Placed.Since(last.PodIndex.Placed).Any(pod => DockerNetwork.IsOn((pod.After ?? pod.Before)!.Template));
         var mayIsolateOthers = lastPlan is { HasPolicies: true } && PolicyPlanner.HavePodsChanged(last, view);
@@ -64,7 +67,7 @@ sealed class NetworkPlanner
         var isCurrent = before is not null && !nodesMoved && !view.ObjectIndex.All.ChangedSince(last.ObjectIndex.All)
             .Any(stored => ObjectKinds.RoleOf(stored.Name) == KindRole.PodRange);
         if (isCurrent) return false;
-        reach = new PodReach(view);
+        reach = new PodReach(view, nat);
         return before is null || !reach.IsSameAs(before);
     }
 
@@ -85,7 +88,7 @@ sealed class NetworkPlanner
     {
         var ranges = RangesRecord.RangesOf(view);
         var changed = Changed(view, nodesMoved || ranges != lastPlan?.Ranges);
-        var services = new BalancerPlanner(view);
+        var services = new BalancerPlanner(view, nat);
         planned = planned.With(
             changed.Select(name => planned.Find(name, static (one, key) => one.Service.CompareTo(key))).OfType<Planned>(),
             changed.Select(name => PlanService(name, view, services)).OfType<Planned>());

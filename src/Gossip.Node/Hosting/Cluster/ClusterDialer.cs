@@ -19,6 +19,9 @@ sealed class ClusterDialer(ClusterNames names)
         return new CallStream(stream, call, owner: stream);
     }
 
-    public static Task<Stream> OpenAsync(ServiceCall call, CancellationToken cancel) =>
-        call.ConnectAsync(replica => Dialer.OpenAsync(replica.At, GossipDiscoveryOptions.DefaultConnectTimeout, cancel), cancel);
+    public static Task<Stream> OpenAsync(ServiceCall call, CancellationToken cancel)
+    {
+        call.AcrossNat = NatHandling.Relay;
+        return call.ConnectAsync(replica => replica.OpenAsync(GossipDiscoveryOptions.DefaultConnectTimeout, cancel), cancel);
+    }
 }

@@ -168,7 +168,12 @@ sealed class ClusterNames(GossipNode node)
     {
         NodeId? host = pods.Select(pod => pod.Standing!.Node).Distinct().ToArray() is [var only] ? only : null;
         var outlivesNode = pods.Any(pod => pod.Template.RuntimeClass != RuntimeNames.InProcess);
-        return new Destination(at, host) { IsSuspect = StateOf(now, host) != MemberState.Alive, OutlivesNode = outlivesNode };
+        return new Destination(at, host)
+        {
+            IsSuspect = StateOf(now, host) != MemberState.Alive,
+            OutlivesNode = outlivesNode,
+            IsOfMembers = pods.Any(),
+        };
     }
 
     /// <summary>A name that never sleeps.</summary>

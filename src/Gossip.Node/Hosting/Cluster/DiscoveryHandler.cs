@@ -105,6 +105,7 @@ sealed class DiscoveryHandler(ClusterNames names, GossipDiscoveryOptions options
     {
         var url = request.RequestUri!;
         using var changes = PrimarySendsOnce ? default : SendOnce.Prepare(request);
+        call.AcrossNat = NatHandling.Avoid;
         while (await call.NextAsync(cancel).ConfigureAwait(false) is { } replica)
         {
             if (instance is { IsRouted: false }) instance.AddHeaders(request, names.Node.Keyring);

@@ -106,5 +106,6 @@ sealed class PathOptions
         _ => wireGuardMtu,
     };
 
-    static bool IsPublic(NodeAddress address) => !Array.Exists(PrivateRanges, range => range.Contains(new Ipv4((uint)address.Low)));
+    public static bool IsPublic(NodeAddress address) =>
+        !Array.Exists(PrivateRanges, range => range.Contains(new Ipv4((uint)address.Low)));
 }

@@ -10,11 +10,13 @@ sealed class PodReach
 {
     readonly Dictionary<string, PathStatus> paths = new(StringComparer.Ordinal); // looked up only
     readonly Dictionary<string, Ipv4> tunnelled = new(StringComparer.Ordinal); // looked up only
+    readonly NatPeers nat;
 
-    public PodReach(ClusterView view)
+    public PodReach(ClusterView view, NatPeers? nat = null)
     {
+        this.nat = nat ?? NatPeers.None;
         if (view.Nodes.FirstOrDefault(node => node.Member.Id == view.Self) is not { } self) return;
-        var local = NodesOnMachineOf(self, view).ToList();
+        var local = NodesOnMachineOf(self, view).Where(node => !this.nat.IsHidden(node.Member.Name)).ToList();
         Local.UnionWith(local.Select(node => node.Member.Name));
         var managers = local.Where(node => node.Member.IsLive).OrderBy(node => node != self)
             .Select(node => NetworkStatusJson.Of(node, view));
@@ -44,8 +46,12 @@ sealed class PodReach
             ? address.ToString()
             : endpoint.Ip;
 
+    /// <summary>The first address of the node's pod range, if its own address is of no use here; else null.</summary>
+    public Ipv4? TunnelledAddressOf(string node) => tunnelled.TryGetValue(node, out var address) ? address : null;
+
     /// <summary>Whether Services would be planned alike.</summary>
-    public bool IsSameAs(PodReach other) => Local.SetEquals(other.Local) && Covers(other) && other.Covers(this);
+    public bool IsSameAs(PodReach other) =>
+        nat.IsSameAs(other.nat) && Local.SetEquals(other.Local) && Covers(other) && other.Covers(this);
 
     bool Covers(PodReach other) => other.paths.All(pair => IsDown(pair.Key) == pair.Value.IsDown)
         && other.tunnelled.All(pair => tunnelled.GetValueOrDefault(pair.Key) == pair.Value);
