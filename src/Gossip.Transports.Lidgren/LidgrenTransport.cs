@@ -49,6 +49,8 @@ sealed class LidgrenTransport : NetworkTransport, IArrivals
 
     public override NodeAddress? EndpointAcrossNat(NodeAddress peer) => routing.EndpointAcrossNat(peer);
 
+    public override bool MayBeElsewhere(NodeAddress peer) => routing.MayBeElsewhere(peer);
+
     protected override IArrivals OnStart(IArrivals node)
     {
         this.node = node;

@@ -26,14 +26,36 @@ enum NatHandling
 sealed class NatCalls(Func<ClusterView> currentView)
 {
     readonly ConcurrentDictionary<string, string> avoided = new(StringComparer.Ordinal);
+    readonly Lock gate = new();
+    TaskCompletionSource changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     volatile NatPeers peers = NatPeers.None;
 
     /// <inheritdoc cref="RuntimeFacts.EndpointAcrossNat"/>
     public Func<NodeAddress, NodeAddress?> EndpointAcrossNat { get; set; } = _ => null;
 
+    /// <inheritdoc cref="NetworkTransport.MayBeElsewhere"/>
+    public Func<NodeAddress, bool> MayBeElsewhere { get; set; } = _ => false;
+
     public PodAccess? Pods { get; set; }
 
-    public NatPeers Refresh(ClusterView view) => peers = NatPeers.Of(view, EndpointAcrossNat);
+    public NatPeers Refresh(ClusterView view)
+    {
+        var found = NatPeers.Of(view, EndpointAcrossNat, MayBeElsewhere);
+        lock (gate)
+        {
+            if (found.IsSameAs(peers)) return peers;
+            peers = found;
+            changed.SetResult();
+            changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            return found;
+        }
+    }
+
+    /// <summary>Completes when a refresh has found other peers. The transport's paths change without a new view.</summary>
+    public Task ChangedFrom(NatPeers known)
+    {
+        lock (gate) return known == peers ? changed.Task : Task.CompletedTask;
+    }
 
     /// <param name="failure">Why none is left; null if some are, or if there was none.</param>
     public ImmutableArray<Destination> Usable(ImmutableArray<Destination> destinations, NatHandling handling, out string? failure)
@@ -50,7 +72,12 @@ sealed class NatCalls(Func<ClusterView> currentView)
             else if (handling == NatHandling.Relay && one.Pod is { } pod && Pods is { } pods) usable.Add(Relayed(one, pod, pods));
             else cause = avoided.GetOrAdd(node, Explain, view);
         }
-        if (usable.Count == 0) failure = cause;
+        if (usable.Count == 0 && cause is not null)
+        {
+            // A neighbour may have been heard since.
+            if (Refresh(view) != nat) return Usable(destinations, handling, out failure);
+            failure = cause;
+        }
         return usable.DrainToImmutable();
     }
 

@@ -127,6 +127,7 @@ sealed class RunningNode
     void AttachTraffic(RuntimeFacts facts)
     {
         Traffic.Nat.EndpointAcrossNat = facts.EndpointAcrossNat;
+        Traffic.Nat.MayBeElsewhere = peer => Sockets?.MayBeElsewhere(peer) == true;
         Traffic.Nat.Pods = Pods;
         (network as IProxyingNetwork)?.Attach(Traffic, Pods);
     }

@@ -37,7 +37,9 @@ sealed class NetworkDriver(NodeLoop loop, IPodNetwork network, ServiceTraffic tr
             RestrictsPods = options.RestrictsPods,
         };
         network.Watch(loop.Report);
-        var version = 0UL;
+        ClusterView? view = null;
+        Task<ClusterView>? next = null;
+        var nat = NatPeers.None;
         var done = Task.CompletedTask;
         try
         {
@@ -49,9 +51,15 @@ sealed class NetworkDriver(NodeLoop loop, IPodNetwork network, ServiceTraffic tr
                     await Task.Delay(Look, stop).ConfigureAwait(false);
                     continue;
                 }
-                var view = await loop.ChangesSinceAsync(version, stop, ViewScope.NetworkPods).ConfigureAwait(false);
-                version = view.Version;
-                var plan = planner.Plan(view, traffic.Nat.Refresh(view));
+                next ??= loop.ChangesSinceAsync(view?.Version ?? 0, stop, ViewScope.NetworkPods);
+                if (view is not null) await Task.WhenAny(next, traffic.Nat.ChangedFrom(nat)).ConfigureAwait(false);
+                if (view is null || next.IsCompleted)
+                {
+                    view = await next.ConfigureAwait(false);
+                    next = null;
+                }
+                nat = traffic.Nat.Refresh(view);
+                var plan = planner.Plan(view, nat);
                 if (plan.Claimed.IsEmpty && RangesRecord.Of(view) is null) continue; // a new cluster is about to get its ranges
                 traffic.Publish(view, plan);
                 if (!plan.Equals(last)) done = network.Apply(last = plan);

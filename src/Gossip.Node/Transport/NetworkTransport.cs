@@ -127,6 +127,9 @@ abstract class NetworkTransport(TransportKind kind, string cluster, Keyring keyr
     /// <inheritdoc cref="Routing.RouterDriver.EndpointAcrossNat"/>
     public abstract NodeAddress? EndpointAcrossNat(NodeAddress peer);
 
+    /// <inheritdoc cref="Routing.RouterDriver.MayBeElsewhere"/>
+    public abstract bool MayBeElsewhere(NodeAddress peer);
+
     /// <summary>Changes the keys of everything sent and received from now on, save streams that are open. Thread-safe.</summary>
     public void Use(Keyring next)
     {

@@ -119,6 +119,8 @@ sealed class SocketTransport : NetworkTransport, IArrivals
 
     public override NodeAddress? EndpointAcrossNat(NodeAddress peer) => routing.EndpointAcrossNat(peer);
 
+    public override bool MayBeElsewhere(NodeAddress peer) => routing.MayBeElsewhere(peer);
+
     protected override IArrivals OnStart(IArrivals node)
     {
         this.node = node;

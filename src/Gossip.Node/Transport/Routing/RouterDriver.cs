@@ -57,6 +57,14 @@ sealed class RouterDriver : IRouterEffects, IAsyncDisposable
         }
     }
 
+    /// <summary>This node is behind NAT, and has not heard the peer at the peer's own address.</summary>
+    public bool MayBeElsewhere(NodeAddress peer)
+    {
+        lock (Gate)
+            return router is { IsBehindNat: true }
+                && router.Routes.Find(peer) is not ({ IsPlain: true, Node: not null } or { Node: null, Hello.IsPresent: true });
+    }
+
     public async ValueTask DisposeAsync()
     {
         await stop.CancelAsync().ConfigureAwait(false);

@@ -23,7 +23,7 @@ public sealed class NatCallsTests
         Destination far = new(IPEndPoint.Parse("192.168.1.2:80"), NodeId.Of("home"));
         Assert.Empty(calls.CheckHealth(network: null, runsPods: false));
 
-        Assert.Equal([near], calls.Usable([near, far], NatHandling.Avoid, out var failure));
+        Assert.Same(near, Assert.Single(calls.Usable([near, far], NatHandling.Avoid, out var failure)));
         Assert.Null(failure);
         Assert.Empty(calls.Usable([far], NatHandling.Avoid, out failure));
 
@@ -40,6 +40,23 @@ public sealed class NatCallsTests
 
         Assert.Equal(expected, $"{calls.MachineOf(view.Nodes[1].Member)}");
         Assert.Equal("203.0.113.5:7373", $"{calls.MachineOf(view.Nodes[0].Member)}");
+    }
+
+    [Fact]
+    public void A_private_address_is_avoided_until_the_peer_is_heard_there()
+    {
+        var view = ViewOf(hasKernelNetwork: false);
+        var isHeard = false;
+        var calls = new NatCalls(() => view) { MayBeElsewhere = _ => !isHeard };
+        var changed = calls.ChangedFrom(calls.Refresh(view));
+        Destination neighbour = new(IPEndPoint.Parse("192.168.1.2:80"), NodeId.Of("home"));
+        Assert.Empty(calls.Usable([neighbour], NatHandling.Avoid, out _));
+        Assert.False(changed.IsCompleted);
+
+        isHeard = true;
+
+        Assert.Single(calls.Usable([neighbour], NatHandling.Avoid, out _));
+        Assert.True(changed.IsCompleted);
     }
 
     static NatCalls Create(ClusterView view)

@@ -19,16 +19,22 @@ sealed class NatPeers
     public bool IsEmpty => across.Count == 0;
 
     /// <param name="endpointAcrossNat">See <see cref="RuntimeFacts.EndpointAcrossNat"/>.</param>
-    public static NatPeers Of(ClusterView view, Func<NodeAddress, NodeAddress?> endpointAcrossNat)
+    /// <param name="mayBeElsewhere">For a peer without such an endpoint: one that only a relay reaches, or not yet heard from.</param>
+    public static NatPeers Of(
+        ClusterView view, Func<NodeAddress, NodeAddress?> endpointAcrossNat, Func<NodeAddress, bool> mayBeElsewhere)
     {
         NatPeers? peers = null;
         foreach (var node in view.Nodes)
         {
             var member = node.Member;
-            if (member.Id == view.Self || endpointAcrossNat(member.Address) is not { } seen) continue;
+            if (member.Id == view.Self) continue;
+            var seen = endpointAcrossNat(member.Address);
+            var isElsewhere = seen is { } endpoint ? endpoint.Host != member.Address.Host : mayBeElsewhere(member.Address);
+            var isHidden = isElsewhere && IsPrivate(member.Address);
+            if (seen is null && !isHidden) continue;
             peers ??= new NatPeers();
             peers.across.Add(member.Name);
-            if (seen.Host != member.Address.Host && IsPrivate(member.Address)) peers.hidden[member.Name] = member.Address.Host;
+            if (isHidden) peers.hidden[member.Name] = member.Address.Host;
         }
         return peers ?? None;
     }

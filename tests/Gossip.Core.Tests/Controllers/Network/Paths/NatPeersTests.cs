@@ -52,7 +52,7 @@ public sealed class NatPeersTests
         var planner = new NetworkPlanner();
         Assert.Null(Assert.Single(Assert.Single(planner.Plan(view).Balancers).To).Far);
 
-        var nat = NatPeers.Of(view, address => address == Home ? Router : null);
+        var nat = NatPeers.Of(view, address => address == Home ? Router : null, _ => false);
         var backends = Assert.Single(planner.Plan(view, nat).Balancers).To;
 
         if (hasKernelNetwork) Assert.Empty(backends);
