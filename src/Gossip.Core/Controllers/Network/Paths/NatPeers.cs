@@ -19,7 +19,7 @@ sealed class NatPeers
     public bool IsEmpty => across.Count == 0;
 
     /// <param name="endpointAcrossNat">See <see cref="RuntimeFacts.EndpointAcrossNat"/>.</param>
-    /// <param name="mayBeElsewhere">For a peer without such an endpoint: one that only a relay reaches, or not yet heard from.</param>
+    /// <param name="mayBeElsewhere">Decides if no other endpoint is known, as of a peer that only a relay reaches.</param>
     public static NatPeers Of(
         ClusterView view, Func<NodeAddress, NodeAddress?> endpointAcrossNat, Func<NodeAddress, bool> mayBeElsewhere)
     {
@@ -29,7 +29,9 @@ sealed class NatPeers
             var member = node.Member;
             if (member.Id == view.Self) continue;
             var seen = endpointAcrossNat(member.Address);
-            var isElsewhere = seen is { } endpoint ? endpoint.Host != member.Address.Host : mayBeElsewhere(member.Address);
+            var isElsewhere = seen is { } endpoint && endpoint != member.Address
+                ? endpoint.Host != member.Address.Host
+                : mayBeElsewhere(member.Address);
             var isHidden = isElsewhere && IsPrivate(member.Address);
             if (seen is null && !isHidden) continue;
             peers ??= new NatPeers();

@@ -55,6 +55,8 @@ public sealed class NatPeersTests
         var nat = NatPeers.Of(view, address => address == Home ? Router : null, _ => false);
         var backends = Assert.Single(planner.Plan(view, nat).Balancers).To;
 
+        Assert.True(NatPeers.Of(view, address => address, address => address == Home).IsHidden("n1"));
+        Assert.False(NatPeers.Of(view, address => address, _ => false).IsHidden("n1"));
         if (hasKernelNetwork) Assert.Empty(backends);
         else Assert.NotNull(Assert.Single(backends).Far);
         Assert.Equal(hasKernelNetwork ? ["n1"] : [], nat.Unreachable(view, relays: true).Select(member => member.Name));
