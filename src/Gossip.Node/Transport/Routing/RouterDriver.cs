@@ -1,5 +1,4 @@
 using Gossip.Core.Membership;
-using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 
 namespace Gossip.Node.Transport.Routing;
