@@ -54,6 +54,7 @@ sealed class Mover(
 
     public void OnSlot(PodId pod, Turn turn)
     {
+        if (skew.OnSlot(pod, turn)) Hurry(turn);
         if (room.Books.OfWorkload(pod.Workload) > 0 && slots.Find(pod) is { Template.SpreadsFirst: true }) Hurry(turn);
     }
 

@@ -17,10 +17,15 @@ sealed class SkewWatch(NodeTimings timings, SlotTable slots, PlacedPods placed, 
 
     readonly Dictionary<Tally, (Instant Until, int MaxSkew)> suspects = [];
 
+    /// <summary>The pods whose placement has arrived before their workload in a sync, and until when that is awaited.</summary>
+    readonly Dictionary<PodId, Instant> early = [];
+
     /// <returns>Whether the new placement is suspect: it was heard of late, or its domain is too full.</returns>
     public bool OnPlaced(Admission placement, Turn turn)
     {
-        if (slots.Find(placement.Run.Pod) is not { Rules.HasHardSpread: true } slot) return false;
+        var slot = slots.Find(placement.Run.Pod);
+        if (slot is null) early[placement.Run.Pod] = turn.Monotonic + Window;
+        if (slot is not { Rules.HasHardSpread: true }) return false;
         var isLate = turn.Wall.UnixMilliseconds - placement.AdmittedAt.UnixMilliseconds > timings.Comeback.TotalMilliseconds;
         if (!isLate && !Broken(slot, placement).Any()) return false;
         foreach (var rule in slot.Rules.Spread)
@@ -32,9 +37,20 @@ sealed class SkewWatch(NodeTimings timings, SlotTable slots, PlacedPods placed, 
         return true;
     }
 
+    /// <returns>Whether a placement that came before the pod is suspect.</returns>
+    public bool OnSlot(PodId pod, Turn turn)
+    {
+        if (early.Count == 0 || slots.Find(pod) is not { } slot || !early.Remove(pod)) return false;
+        var isSuspect = false;
+        foreach (var placement in slot.Admissions) isSuspect |= OnPlaced(placement, turn);
+        return isSuspect;
+    }
+
     /// <summary>A suspicion lasts until the skew is gone, however long a budget or a slow start delays the repair.</summary>
     public void Expire(Instant now)
     {
+        foreach (var (pod, until) in early)
+            if (until <= now) early.Remove(pod);
         foreach (var (tally, (until, maxSkew)) in suspects)
             if (until <= now && (tally.Users == 0 || tally.Greatest - tally.Least <= maxSkew)) suspects.Remove(tally);
     }

@@ -72,15 +72,16 @@ public sealed class ChoiceTests
         Assert.Equal(2, cluster.Counts("db").Sum());
     }
 
-    [Theory, InlineData(2UL), InlineData(8UL), InlineData(10UL)]
+    [Theory, InlineData(1UL), InlineData(2UL), InlineData(3UL), InlineData(4UL), InlineData(5UL), InlineData(6UL), InlineData(7UL)]
     public void A_chain_of_preferences_across_priorities_is_met_without_a_stall(ulong seed)
     {
         static string Likes(string app) => $$"""
             "affinity":{"podAffinity":{"preferredDuringSchedulingIgnoredDuringExecution":[{"weight":100,"podAffinityTerm":
             {"topologyKey":"kubernetes.io/hostname","namespaceSelector":{},"labelSelector":{"matchLabels":{"app":"{{app}}"} } } }]} },
             """;
-        var cluster = new LoadedCluster([4, 4, 4, 4], seed: seed).Deploy("db", @namespace: "a");
-        cluster.Deploy("api", spec: High + Likes("db"), @namespace: "b").Deploy("web", spec: High + Likes("api"), @namespace: "c");
+        var cluster = new LoadedCluster([4, 4, 4, 4], seed: seed).Deploy("db", @namespace: "a").UntilAnswered();
+        cluster.Deploy("api", spec: High + Likes("db"), @namespace: "b").UntilAnswered();
+        cluster.Deploy("web", spec: High + Likes("api"), @namespace: "c");
         Assert.Equal(3, cluster.Run(2).Counts().Max());
     }
 

@@ -20,6 +20,7 @@ sealed class LoadedCluster
     public const int SecondsToMeasure = 45;
 
     readonly Dictionary<string, Load> uses = [];
+    int unanswered;
 
     /// <param name="zones">A letter for each node.</param>
     public LoadedCluster(int[] cores, string policy = "none", ulong seed = 1, string? zones = null)
@@ -104,8 +105,22 @@ sealed class LoadedCluster
 
     public void Break(int node) => World.Nodes[node].Runtime.Faults = RuntimeFaults.None with { Exits = 1 };
 
-    public void Ask(Request request) =>
-        World.Nodes.First(node => node.IsUp).Ask(request, reply => Assert.False(reply is Refused, reply.ToString()));
+    public void Ask(Request request)
+    {
+        unanswered++;
+        World.Nodes.First(node => node.IsUp).Ask(request, reply =>
+        {
+            unanswered--;
+            Assert.False(reply is Refused, reply.ToString());
+        });
+    }
+
+    /// <summary>As kubectl waits between two objects. Creates that overlap are stored in any order.</summary>
+    public LoadedCluster UntilAnswered()
+    {
+        Assert.True(World.RunUntil(() => unanswered == 0, 1.Seconds(), TimeSpan.FromMilliseconds(1)));
+        return this;
+    }
 
     /// <param name="always">Checked ten times a second.</param>
     public LoadedCluster Run(int seconds, Func<bool>? always = null)

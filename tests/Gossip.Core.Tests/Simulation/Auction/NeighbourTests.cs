@@ -25,7 +25,7 @@ public class NeighbourTests
     public void Of_pods_that_are_placed_at_once_by_nodes_that_do_not_see_each_others_places_some_make_way()
     {
         var seen = 0L;
-        foreach (var seed in (ulong[])[1, 2, 3, 4, 5, 6, 8, 10])
+        for (var seed = 1UL; seed <= 9; seed++)
             seen += Cluster.Of(12).Seed(seed).ExpectAllMembersAgree().Partition(0..6).Spread(12).For(15.Seconds()).Heal()
                 .ExpectSpread().World.Nodes.Sum(node => node.Machine!.Moves.Made.GetValueOrDefault(MoveCause.BrokenSkew));
         Assert.True(seen > 0);
