@@ -34,8 +34,11 @@ static class NetworkCheck
             ? " (assuming default ranges; run 'gossip doctor' once joined)"
             : "";
 
-        int?[] tcp = [options.Port, node.Api.Port, node.Ingress?.Port, node.IngressTls?.Port];
-        int[] udp = [options.Port!.Value, flags.Has("--encrypt") ? WireGuardPort : VxlanPort];
+        // A server on the Internet should open neither VXLAN nor its API to everyone.
+        var isPublic = Ipv4.TryParse((flags["--advertise"] ?? flags["--bind"])?.Split(':')[0]) is { } address
+            && NodeAddress.V4(address.Value, 0).IsPublicIpv4();
+        int?[] tcp = [options.Port, isPublic ? null : node.Api.Port, node.Ingress?.Port, node.IngressTls?.Port];
+        int[] udp = [options.Port!.Value, isPublic || flags.Has("--encrypt") ? WireGuardPort : VxlanPort];
         var firewalls = (await Firewalls.InspectAsync(ranges, tcp.OfType<int>(), udp)).Select(report => report.Problem.Length == 0
             ? Finding.Ok("firewall", $"{report.Name} allows pods and the node's ports")
             : Finding.Error("firewall", report.Problem + guess, report.Command));

@@ -2,7 +2,9 @@ using System.CommandLine;
 using System.Globalization;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
+using Gossip.Core.Membership;
 using Gossip.Core.View;
+using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Cli.Verbs;
 
@@ -57,6 +59,8 @@ static class NetVerb
         {
             using var node = server.Connect(parsed);
             var check = (await node.GetAsync("gossip/v1/network/check", cancel)).As(ResponseJson.Default.CheckInfo);
+            var members = (await node.GetAsync("gossip/v1/members", cancel)).Part("members").As(ResponseJson.Default.ListMemberInfo);
+            check = check with { Findings = [.. check.Findings, .. members.SelectMany(LinkProblemsOf)] };
             if (parsed.GetValue(json)) Output.Json(check, ResponseJson.Default.CheckInfo);
             else
             {
@@ -71,6 +75,13 @@ static class NetVerb
         });
         return command;
     }
+
+    /// <summary>Pods can have a path where logs, exec and images have none. Each node tests that by itself.</summary>
+    static IEnumerable<FindingInfo> LinkProblemsOf(MemberInfo member) =>
+        from condition in member.Conditions
+        where condition.Contains(Capacity.NetworkImpaired, StringComparison.Ordinal)
+            || condition.StartsWith("LinkDegraded: ", StringComparison.Ordinal)
+        select new FindingInfo(member.Name, "other nodes", 0, condition);
 
     static TextTable Ranges(NetworkInfo network)
     {

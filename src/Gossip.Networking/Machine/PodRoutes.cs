@@ -62,6 +62,7 @@ sealed class PodRoutes(SystemTool ip, SystemTool? bridge)
             await ip.RunAsync(["route", "flush", "proto", protocol]).ConfigureAwait(false);
         await vxlan.RemoveAsync().ConfigureAwait(false);
         await WireGuard.RemoveAsync(ip).ConfigureAwait(false);
+        WireGuard.DeleteKey();
     }
 
     /// <summary>The destinations whose routes are missing, wrong, or too many.</summary>
@@ -92,10 +93,12 @@ sealed class PodRoutes(SystemTool ip, SystemTool? bridge)
         var routed = peers.Where(IsRouted).SelectMany(peer => peer.Ranges).ToList();
 
         // A call to a pod that is gone fails at once, and goes to no router outside. Other machines may have the rest of the pod range.
-        var unreachable = layout.Claimed.Except(routed).Select(range => range.ToString()).ToList();
+        // WireGuard's ranges have such a route too, behind their own, or their packets would leave in plain text if the device went.
+        var plain = peers.Where(peer => peer.Kind < PathKind.WireGuard && IsRouted(peer)).SelectMany(peer => peer.Ranges);
+        var unreachable = layout.Claimed.Except(plain).Select(range => range.ToString()).ToList();
         var blocked = underlay.RoutesOf(Unreachable).Select(route => route.To).ToList();
         foreach (var range in unreachable.Except(blocked))
-            script.Append($"route replace unreachable {range} proto {Unreachable} metric 1\n");
+            script.Append($"route replace unreachable {range} proto {Unreachable} metric 200\n");
 
         List<string> forProbes = [];
         foreach (var peer in peers)

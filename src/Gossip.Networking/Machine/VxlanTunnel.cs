@@ -21,6 +21,12 @@ sealed class VxlanTunnel(SystemTool ip, SystemTool? bridge)
 
     public const int Id = 7373;
 
+    /// <summary>
+    /// A device without an address drops the packets whose route back is another, even if <c>rp_filter</c> is loose. Those are a peer
+    /// machine's own calls, and probes. This reserved address is never a source, because its scope is the host.
+    /// </summary>
+    const string Placeholder = "240.128.0.1";
+
     /// <param name="source">The source address of the machine's own calls; null for the machine's usual one.</param>
     /// <returns>What went wrong; empty when nothing did.</returns>
     public async Task<string> RaiseAsync(Underlay underlay, NodeAddress self, Ipv4? source, IEnumerable<NodeAddress> peers)
@@ -37,7 +43,10 @@ sealed class VxlanTunnel(SystemTool ip, SystemTool? bridge)
         if (!isCurrent)
             steps.Append(Invariant($"link add {Device} address {HardwareOf(self)} type vxlan id {Id} dstport {Port} "))
                 .Append(isOwn ? $"local {self.Host} nolearning\n" : "nolearning\n");
-        steps.Append(MachineLinks.SetAddresses(isCurrent ? underlay.Find(Device) : null, Device, source is { } own ? [own] : []));
+        var device = isCurrent ? underlay.Find(Device) : null;
+        device = device is null ? null : device with { Addresses = device.Addresses.FindAll(one => $"{one.Address}" != Placeholder) };
+        steps.Append($"address replace {Placeholder}/32 dev {Device} scope host\n");
+        steps.Append(MachineLinks.SetAddresses(device, Device, source is { } own ? [own] : []));
         var mtu = underlay.MtuAt(self) - PathOptions.VxlanOverhead;
         steps.Append(Invariant($"link set {Device} mtu {mtu} group {(source is null ? 0 : AddressedGroup)} up\n"));
         if (await ip.RunAsync(["-batch", "-"], steps.ToString()).ConfigureAwait(false) is (_, { Length: > 0 } refused)) return refused;

@@ -215,6 +215,11 @@ sealed class WireGuard
 
     static string Sorted(IEnumerable<string> ranges) => string.Join(',', ranges.Order(StringComparer.Ordinal));
 
+    public static void DeleteKey()
+    {
+        if (File.Exists(KeyFile)) File.Delete(KeyFile);
+    }
+
     /// <summary>Takes the device away, where there is one; <c>wireguard-go</c> ends with it.</summary>
     public static async Task RemoveAsync(SystemTool ip)
     {

@@ -156,7 +156,8 @@ sealed class PathMonitor(SystemTool ip, WireGuard? wireGuard, RuntimeFacts facts
         if (Now - updatedAt >= LocateEveryMs) UpdateSelector();
         lock (gate) selector.EndRounds(Now);
         await ReadEndpointsAsync().ConfigureAwait(false);
-        await WriteRoutesAsync(isForced: false, isUnderlayFresh: false).ConfigureAwait(false);
+        var hasLostDevice = TunnelPort is not null && routeProblem.Length == 0 && !WireGuard.IsThere && wireGuard!.Problem.Length == 0;
+        await WriteRoutesAsync(isForced: hasLostDevice, isUnderlayFresh: false).ConfigureAwait(false);
         List<PathProbe> probes;
         lock (gate) probes = selector.StartRounds(Now);
         foreach (var probe in probes) prober?.Send(probe);

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Gossip.Core.Primitives;
 using Gossip.Kubernetes.Tests.Api;
 
 namespace Gossip.EndToEnd.Machines;
@@ -53,6 +54,9 @@ public sealed class TunnelsTests
         await LocalCluster.UntilAsync("every node has its pod", async () => (await PodsAsync(cluster)).Length == 3);
         var pods = await PodsAsync(cluster);
         await UntilWaysAreAsync(cluster, pods, "vxlan vxlan vxlan");
+        // As in 0.5.0, the machine calls from its own address, which a peer of that release relies on.
+        var route = await link.Machines[0].RunAsync("ip", "route", "get", pods[1].Ip);
+        Assert.Contains($"src {link.Machines[0].Address} ", route, StringComparison.Ordinal);
 
         await cluster.RestartAsync(0, words => [.. words, "--encrypt"]);
         await UntilWaysAreAsync(cluster, pods, "vxlan vxlan vxlan"); // nobody else does yet
@@ -66,6 +70,12 @@ public sealed class TunnelsTests
         Assert.InRange(await HeardAsync(link.Machines[0]) - before, 2 * PageLength, 3 * PageLength);
         Assert.Contains("192.0.2.2, encrypted", (await GossipProgram.RunAsync(
             link.Machines[0].Around(GossipProgram.With("net", "--server", "http://127.0.0.1:8080")))).Output, StringComparison.Ordinal);
+
+        Assert.Contains(
+            Ipv4Range.Around(Ipv4.TryParse(pods[1].Ip)!.Value, 23).ToString(),
+            await link.Machines[0].RunAsync("ip", "route", "show", "type", "unreachable"), StringComparison.Ordinal);
+        await link.Machines[0].RunAsync("ip", "link", "delete", "gsp-wg");
+        await UntilWaysAreAsync(cluster, pods, "wg vxlan vxlan");
 
         await cluster.RestartAsync(1, words => words.Where(word => word != "--encrypt"));
         await UntilWaysAreAsync(cluster, pods, "vxlan vxlan vxlan");

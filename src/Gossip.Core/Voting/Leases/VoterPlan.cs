@@ -46,6 +46,7 @@ sealed class VoterPlan(
             .Where(member => member.Id != removed || member.LiveSince > changedAt || MayAddBack)
             .OrderBy(member => !member.Supports(Protocol.GrantTransfer))
             .ThenBy(member => Zones.VotersBeside(member.Id)).ThenBy(member => !member.IsWitness)
+            .ThenBy(member => !member.Address.IsPublicIpv4())
             .ThenBy(member => member.Incarnation.Boot),
     ];
 
@@ -132,8 +133,12 @@ sealed class VoterPlan(
 
     bool IsGone(NodeId id) => now >= (members.Find(id)?.Since ?? started) + GoneAfter;
 
-    /// <summary>A rolling deployment replaces it next.</summary>
-    NodeId Oldest() => Zones.Crowded.MinBy(id => members.Find(id)!.Incarnation.Boot);
+    /// <summary>A rolling deployment replaces it next. A server that all can reach keeps its vote before a machine at home.</summary>
+    NodeId Oldest()
+    {
+        var atHome = Zones.Crowded.Where(id => !members.Find(id)!.Address.IsPublicIpv4()).ToList();
+        return (atHome.Count > 0 ? atHome : [.. Zones.Crowded]).MinBy(id => members.Find(id)!.Incarnation.Boot);
+    }
 
     VoterMove? First(Func<NodeId, bool> matches) =>
         list.Names.Where((_, at) => matches(list.Ids[at])).Select(name => new VoterMove(name)).FirstOrDefault();

@@ -85,7 +85,8 @@ static class NodeConditions
         var capacity = node.Member.Capacity;
         if (!node.Member.IsLive) yield break;
         var trouble = capacity.Pressures == Pressures.None ? "NotReady" : "UnderPressure";
-        if (capacity.Unready is { Length: > 0 } unready) yield return $"{trouble}: {unready}";
+        if (capacity.Unready is { Length: > 0 } unready)
+            yield return capacity.IsNetworkImpaired ? $"{trouble}: {unready}. {ImpairedRemedy}" : $"{trouble}: {unready}";
         if (capacity.Alone is { Length: > 0 } alone) yield return $"Alone: {alone}";
         if (capacity.StoreDamage is { Length: > 0 } damage) yield return $"StoreDamaged: {damage}";
         if (ClockOf(node) is { } clock) yield return $"ClockOff: {clock}";
@@ -116,6 +117,9 @@ static class NodeConditions
 
     static string[] LostOf(NodeView node) => node.Member.Capacity.LostRuntimes.Split(',', StringSplitOptions.RemoveEmptyEntries);
 
+    const string ImpairedRemedy =
+        "Lower the MTU of its device to the one that 'gossip net' shows, or clamp the MSS at its router, and allow TCP on its port";
+
     /// <summary>What a process runtime says of itself.</summary>
     const string IsolationLabel = "gossip.dev/process-isolation";
 
@@ -135,6 +139,7 @@ static class NodeConditions
         { Capacity: { Disk: not DiskState.Healthy, Unready: var why } capacity } => Ready("False", $"Disk{capacity.Disk}", why),
         { Capacity: { Pressures: not Pressures.None, Unready: var why } } =>
             Ready("True", "NodeReady", $"the node responds, but accepts no new pods: {why}"),
+        { Capacity.IsNetworkImpaired: true } => Ready("False", "NodeNotReady", $"{Capacity.NetworkImpaired}. {ImpairedRemedy}"),
         { Capacity: { Unready: { Length: > 0 } why, Alone: { Length: > 0 } alone } } => Ready("False", "NodeNotReady", $"{why}; {alone}"),
         { Capacity.Unready: { Length: > 0 } why } => Ready("False", "NodeNotReady", why),
         { Capacity.Alone: { Length: > 0 } alone } => Ready("True", "NodeAlone", $"the node responds, but reaches no other node: {alone}"),

@@ -94,5 +94,5 @@ sealed class NatPeers
         + "Run both as root with --network kernel, or connect their machines with a VPN and bind them to its addresses";
 
     /// <summary>A public address works even if its machine's own packets leave from another, and so does one of IPv6.</summary>
-    static bool IsPrivate(NodeAddress address) => address.IsV4 && !PathOptions.IsPublic(address);
+    static bool IsPrivate(NodeAddress address) => address.IsV4 && !address.IsPublicIpv4();
 }

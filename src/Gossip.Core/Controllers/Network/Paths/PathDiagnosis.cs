@@ -43,7 +43,7 @@ static class PathDiagnosis
         var ports = local.Status.Port == peer.Port
             ? Invariant($"UDP port {peer.Port} of {local.Name} or {peer.Name}")
             : Invariant($"UDP port {local.Status.Port} of {local.Name}, or {peer.Port} of {peer.Name},");
-        return $"Open {ports} in the firewalls, or that of a member which both can reach";
+        return $"Open {ports} in the firewalls, or that of a member which both can reach. Also allow outgoing UDP";
     }
 
     static string Install(string where) => $"Install wireguard-tools on {where}, and wireguard-go where the kernel has no WireGuard";

@@ -39,13 +39,6 @@ sealed class PathOptions
 
     const int InternetMtu = 1500;
 
-    /// <summary>Private networks, carrier-grade NAT and VPNs such as Tailscale, loopback, link-local and benchmarking.</summary>
-    static readonly Ipv4Range[] PrivateRanges =
-    [
-        new(new Ipv4(0x0A00_0000), 8), new(new Ipv4(0xAC10_0000), 12), new(new Ipv4(0xC0A8_0000), 16), new(new Ipv4(0x6440_0000), 10),
-        new(new Ipv4(0x7F00_0000), 8), new(new Ipv4(0xA9FE_0000), 16), new(new Ipv4(0xC612_0000), 15),
-    ];
-
     readonly int linkMtu, vxlanMtu, wireGuardMtu;
 
     /// <param name="crossesNat">A NAT is known to be between the two, so nothing but WireGuard can work.</param>
@@ -55,7 +48,7 @@ sealed class PathOptions
         var isRequired = peer.RequiredKey.Length > 0;
         HasIpv4 = local.Address.IsV4 && peer.Address.IsV4;
         CanEncrypt = isRequired || (peer.IsTested && local.Status.Key.Length > 0 && peer.Key.Length > 0 && peer.Key != local.Status.Key);
-        var isPublic = HasIpv4 && (IsPublic(local.Address) || IsPublic(peer.Address));
+        var isPublic = HasIpv4 && (local.Address.IsPublicIpv4() || peer.Address.IsPublicIpv4());
         var isMapped = local.Status.IsMapped || peer.Status is { IsMapped: true };
         var isOnOwnNetwork = location is { IsAdjacent: true, IsOnLink: false };
         LeavesPrivateNetwork = (isPublic || isMapped) && !isOnOwnNetwork;
@@ -65,7 +58,8 @@ sealed class PathOptions
         // Across NAT, a private address is nobody's or a stranger's. But gossip only hints at a NAT, so a path that is in use stays.
         var allowsPlainText = HasIpv4 && !isRequired && !crossesNat;
         var isNear = location.SeenAt is null;
-        var isLastResort = !CanEncrypt && !LeavesPrivateNetwork && !wasEncrypted;
+        var mayHaveTwoAddresses = location.SeenAt is { } seen && seen != peer.Address && !seen.IsPublicIpv4();
+        var isLastResort = mayHaveTwoAddresses && !CanEncrypt && !LeavesPrivateNetwork && !wasEncrypted;
         var allowsVxlan = allowsPlainText && (isNear || location.RoutedBy == PathKind.Vxlan || isLastResort);
         if (allowsPlainText && location.IsOnLink && (isNear || location.RoutedBy == PathKind.Route)) kinds.Add(PathKind.Route);
         if (allowsVxlan && !LeavesPrivateNetwork) kinds.Add(PathKind.Vxlan);
@@ -105,7 +99,4 @@ sealed class PathOptions
         PathKind.Vxlan => vxlanMtu,
         _ => wireGuardMtu,
     };
-
-    public static bool IsPublic(NodeAddress address) =>
-        !Array.Exists(PrivateRanges, range => range.Contains(new Ipv4((uint)address.Low)));
 }

@@ -59,7 +59,11 @@ sealed class PodReach
     void Add(NodeView peer, PathStatus path, ClusterView view)
     {
         var range = RangeBook.Read(view.ObjectIndex.Find(RangeBook.NameOf(path.Peer))?[PodRangeKind.RangeField] ?? default);
-        var needsTunnel = path.CrossesNat || !peer.Member.Address.IsV4;
+
+        // From behind NAT, a server's own address works, but in plain text.
+        bool SeesThisMachineAcrossNat() =>
+            NetworkStatusJson.Of(peer, view)?.Paths.Any(back => back.CrossesNat && Local.Contains(back.Peer)) == true;
+        var needsTunnel = path.CrossesNat || !peer.Member.Address.IsV4 || (path.Kind == PathKind.WireGuard && SeesThisMachineAcrossNat());
         foreach (var node in NodesOnMachineOf(peer, view))
         {
             paths[node.Member.Name] = path;

@@ -126,7 +126,7 @@ public sealed class PathSelectorTests
         var server = world.Add("server", "203.0.113.5");
         var (a, b) = (world.Add("a", "192.168.1.2", nat: "198.51.100.1"), world.Add("b", "192.168.1.3", nat: "198.51.100.2"));
         b.IsSymmetric = true;
-        server.HasWireGuard = hasWireGuard;
+        server.HasWireGuard = a.HasWireGuard = hasWireGuard;
 
         world.Run(60, inUse: true, each: () => Assert.DoesNotContain(
             server.Routes.Concat(a.Routes), route => route.Kind < PathKind.WireGuard || route.TestsRoute || route.NeedsVxlan));
