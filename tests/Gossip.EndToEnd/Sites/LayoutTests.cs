@@ -64,5 +64,9 @@ public sealed class LayoutTests
         await cluster.UntilAllCallsWorkAsync();
         await LocalCluster.UntilAsync("all paths are direct", async () => await cluster.PathsAsync() == Encrypted);
         await LocalCluster.UntilAsync("no node warns", async () => await cluster.WarningsAsync() is []);
+
+        // Of two nodes one votes, and that must be the one that all can reach.
+        await layout.Machines[2].OkAsync("gossip leave --force --delete-data; test ! -e /run/gossip/wireguard.key");
+        await cluster.Server.UntilAsync("gossip voters | grep '1 of 1'", "server");
     }
 }
