@@ -25,7 +25,7 @@ internal static class AuthorityMutants
         new("gate: a minority moves pods at once", "Disruption/PodMover.Move", "!evictor.MayMovePods", "false", Gates),
         new("gate: a minority never moves pods", "Disruption/Evictor.MayMovePods",
             "members.Authority.MayProceed", "members.Authority.MayDecide", Gates),
-        new("gate: a cut-off node replaces a CronJob's Job", "Workloads/CronDuty.Tick", "!active.All(MayDelete)", "false", Workloads),
+        new("gate: a cut-off node replaces a CronJob's Job", "Workloads/CronDuty.Tick", "!active.All(MayReplace)", "false", Workloads),
         new("gate: a cut-off node trims a CronJob's history", "Workloads/CronDuty.Tidy", "MayDelete", "_ => true", Workloads),
         new("gate: a cut-off node takes rollout steps", "Workloads/RolloutDuty.Look", "!authority.MayProceed", "false", Workloads),
         new("gate: an outnumbered node never takes rollout steps", "Workloads/RolloutDuty.Look",

@@ -64,7 +64,7 @@ sealed class CronDuty(SlotTable slots, IMemberList members, IRowWriter writer, W
                 return; // the tick is made up for once that is gone
             }
             // The tick waits while a Job that it would replace may be running behind a partition.
-            if (terms.Concurrency == CronConcurrency.Replace && !active.All(MayDelete)) return;
+            if (terms.Concurrency == CronConcurrency.Replace && !active.All(MayReplace)) return;
             if (terms.Concurrency == CronConcurrency.Replace) Delete(active, turn);
             Create(cron, terms, name, tick, turn);
             facts.Report(cron.Uid, new ControllerEvent(false, "SuccessfulCreate", $"Created job {name.Name}"), turn);
@@ -141,7 +141,9 @@ sealed class CronDuty(SlotTable slots, IMemberList members, IRowWriter writer, W
                     .ThenByDescending(job => job.CreatedAt).Skip(Math.Max(0, kept)).Where(MayDelete), turn);
     }
 
-    bool MayDelete(CatalogObject job) => members.Authority.MayProceedOn(job.CreatedAt);
+    bool MayReplace(CatalogObject job) => members.Authority.MayProceedOn(job.CreatedAt);
+
+    bool MayDelete(CatalogObject job) => members.Authority.MayDecideOn(job.CreatedAt);
 
     void Delete(IEnumerable<CatalogObject> jobs, Turn turn)
     {

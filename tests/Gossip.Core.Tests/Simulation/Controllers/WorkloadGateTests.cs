@@ -32,6 +32,17 @@ public class WorkloadGateTests
     }
 
     [Fact]
+    public void An_outnumbered_survivor_scales_up_and_back_to_its_count_at_the_loss()
+    {
+        var cluster = Autoscaled(3).LoseMachine(1).LoseMachine(2).ForGrace().For(30.Seconds());
+        cluster.World.Load.Total = 40;
+        Assert.Equal(5, Replicas(cluster.For(90.Seconds()), 0));
+
+        cluster.World.Load.Total = 0;
+        Assert.Equal(3, Replicas(cluster.For(180.Seconds()), 0));
+    }
+
+    [Fact]
     public void The_survivor_of_two_autoscales_after_the_grace()
     {
         var cluster = Autoscaled(2).LoseMachine(1).For(30.Seconds());
@@ -41,10 +52,10 @@ public class WorkloadGateTests
     }
 
     [Fact]
-    public void A_cut_off_node_does_not_replace_a_job_that_the_others_let_run()
+    public void Within_the_grace_a_cut_off_node_does_not_replace_a_job_that_the_others_let_run()
     {
         var (cluster, job) = AfterFirstTick(3, "server", Replaces);
-        cluster.Partition(2..3).Apply(Cron, """{"concurrencyPolicy":"Forbid"}""").ForGrace().For(60.Seconds());
+        cluster.Partition(2..3).Apply(Cron, """{"concurrencyPolicy":"Forbid"}""").For(160.Seconds());
         Assert.Equal([job], Jobs(cluster, 2));
 
         cluster.Heal().For(60.Seconds());

@@ -219,7 +219,7 @@ sealed class PodPath
     /// <summary>Most NATs keep a port that is free, so the source of the peer's gossip is a good first guess.</summary>
     void UpdateEndpoints(long now)
     {
-        var seen = location.SeenAt is { } gossip ? Peer.Endpoints.Add((gossip with { Port = Peer.Port }).ToString()) : Peer.Endpoints;
+        var seen = location.SeenAt is { } source ? Peer.Endpoints.Add((source with { Port = Peer.Port }).ToString()) : Peer.Endpoints;
         endpoints.Update(Advertised, seen, isBehindNat: location.SeenAt is not null, now);
     }
 

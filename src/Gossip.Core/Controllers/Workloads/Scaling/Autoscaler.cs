@@ -116,6 +116,10 @@ sealed class Autoscaler(NodeConfig config, SlotTable slots, IMemberList members,
         var current = ReplicasOf(target);
         var pods = PodsOf(target);
         var results = watch.Sampler!.End(measured, terms, current, pods, turn.Now);
+
+        // An outnumbered side may be only cut off, and its count would then shrink the majority's at the heal.
+        watch.Floor = members.Authority.MayDecideOn(target.CreatedAt) ? null : Math.Min(watch.Floor ?? current, current);
+        if (watch.Floor > terms.Min) terms = terms with { Min = Math.Min(watch.Floor.Value, terms.Max) };
         var decision = new ScalingDecision(terms, status, history, turn.Now)
         {
             IsFirst = !watch.Sampler.IsWarm,
@@ -195,6 +199,9 @@ sealed class Autoscaler(NodeConfig config, SlotTable slots, IMemberList members,
         public Uid Uid => uid;
         public ulong Number { get; set; }
         public ScalingTerms? Terms { get; set; }
+
+        /// <summary>Without a majority, the count at which this side began to scale; else null.</summary>
+        public int? Floor { get; set; }
 
         /// <summary>Null while another node runs it.</summary>
         public ScalingHistory? History { get; set; }
