@@ -46,6 +46,8 @@ sealed record SeedCheck(NodeAddress Seed, IPAddress Source, Keyring Key, string 
                         $"cannot reach seed {address}: {probe.Error}. Check the address, and open port {address.Port} for TCP and UDP",
                     _ => $"seed {address} rejected the key from {keySource}. Use the key and the --cluster label of that cluster",
                 });
+                if (probe.Status == SeedStatus.ConnectionRefused && !address.IsV4)
+                    problems.Add("A node listens on one address, by default IPv4. For IPv6, give every node an IPv6 address with --bind.");
                 if (address.Port != GossipOptions.DefaultPort)
                     problems.Add($"A seed's port is its gossip port, by default {GossipOptions.DefaultPort}, and not its API port.");
             }

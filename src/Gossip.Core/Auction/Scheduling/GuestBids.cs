@@ -27,7 +27,8 @@ sealed class GuestBids(Catalog objects, IMemberList members)
     bool MayBeBehindPartition(NodeId node) => members.Find(node) switch
     {
         null => members.RegularHeardAt is null,
-        { State: MemberState.Suspect or MemberState.Dead } silent => !(members.RegularHeardAt > (silent.SilentSince ?? silent.Since)),
+        { State: MemberState.Suspect } => true,
+        { State: MemberState.Dead } dead => !(members.RegularHeardAt > dead.Since),
         _ => false,
     };
 

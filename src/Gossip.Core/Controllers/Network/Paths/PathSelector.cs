@@ -192,7 +192,8 @@ sealed class PathSelector
 
     PathStatus StatusOf(PodPath path, long now)
     {
-        var hasLasted = now - path.Since >= (path.IsDown ? ReportAfterMs : ReportPlainTextAfterMs);
+        var wait = path.IsDown ? ReportAfterMs : path.Options.CanEncrypt ? ReportPlainTextAfterMs : 0;
+        var hasLasted = now - path.Since >= wait;
 
         // A machine that is switched off has no problem with its path.
         var diagnosis = hasLasted && path.Peer.IsResponsive ? Diagnose(path) : null;
