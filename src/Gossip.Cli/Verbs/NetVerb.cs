@@ -4,7 +4,6 @@ using Gossip.Cli.Client;
 using Gossip.Cli.Display;
 using Gossip.Core.Membership;
 using Gossip.Core.View;
-using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Cli.Verbs;
 
