@@ -26,7 +26,10 @@ sealed class Prober : IDisposable
     /// <exception cref="SocketException">The port is taken.</exception>
     public Prober(NodeId self, Ipv4 home, Action<string, PathKind> onRequest, Action<PathProbe> onResponse)
     {
-        (this.self, this.onRequest, this.onResponse, Home) = (self, onRequest, onResponse, home);
+        this.self = self;
+        this.onRequest = onRequest;
+        this.onResponse = onResponse;
+        Home = home;
         pods = new ProbeSocket(home, OnPacket);
         try
         {

@@ -104,7 +104,8 @@ sealed class Router(uint node, uint nameHash, NodeAddress address, IRouterEffect
 
     public void OnHeard(Route route, long now)
     {
-        (route.HeardAt, route.UnansweredRounds) = (now, 0);
+        route.HeardAt = now;
+        route.UnansweredRounds = 0;
         waiting.Remove(route);
     }
 
