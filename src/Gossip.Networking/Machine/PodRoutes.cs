@@ -62,7 +62,7 @@ sealed class PodRoutes(SystemTool ip, SystemTool? bridge)
             await ip.RunAsync(["route", "flush", "proto", protocol]).ConfigureAwait(false);
         await vxlan.RemoveAsync().ConfigureAwait(false);
         await WireGuard.RemoveAsync(ip).ConfigureAwait(false);
-        WireGuard.DeleteKey();
+        WireGuardKey.Delete();
     }
 
     /// <summary>The destinations whose routes are missing, wrong, or too many.</summary>

@@ -21,20 +21,22 @@ sealed class WireGuard
     /// <summary>The machine's own VPN may have the usual port.</summary>
     const int PortsTried = 10;
 
-    const int KeyBytes = 32, DefaultMtu = 1440;
-
-    /// <summary>As long as the device: until the machine starts again. All nodes of it share the device, and so the key.</summary>
-    const string KeyFile = "/run/gossip/wireguard.key";
+    const int DefaultMtu = 1440;
 
     readonly SystemTool ip;
     readonly SystemTool wg;
-    readonly string secret;
-    readonly Dictionary<string, string> told = new(StringComparer.Ordinal); // where each key was said to be
+    readonly WireGuardKey key;
+    readonly WireGuardPeers peers = new();
 
-    WireGuard(SystemTool ip, SystemTool wg, string secret, string key) => (this.ip, this.wg, this.secret, Key) = (ip, wg, secret, key);
+    WireGuard(SystemTool ip, SystemTool wg, WireGuardKey key)
+    {
+        this.ip = ip;
+        this.wg = wg;
+        this.key = key;
+    }
 
     /// <summary>This machine's public key.</summary>
-    public string Key { get; }
+    public string Key => key.Public;
 
     public ushort Port { get; private set; } = NetworkStatus.DefaultPort;
 
@@ -71,42 +73,8 @@ sealed class WireGuard
     public static async Task<(WireGuard? Tunnel, string Problem)> LoadAsync(SystemTool ip)
     {
         if (SystemTool.Find("wg") is not { } wg) return (null, "'wg' is not installed (package wireguard-tools)");
-        try
-        {
-            if (!File.Exists(KeyFile))
-            {
-                var (made, unmade) = await wg.RunAsync(["genkey"]).ConfigureAwait(false);
-                if (unmade.Length > 0) return (null, unmade);
-                Keep(made.Trim());
-            }
-            var secret = await File.ReadAllTextAsync(KeyFile).ConfigureAwait(false);
-            var (key, problem) = await wg.RunAsync(["pubkey"], secret).ConfigureAwait(false);
-            return problem.Length > 0 ? (null, $"{KeyFile}: {problem}") : (new WireGuard(ip, wg, secret, key.Trim()), "");
-        }
-        catch (Exception failed) when (failed is IOException or UnauthorizedAccessException)
-        {
-            return (null, failed.Message);
-        }
-    }
-
-    /// <summary>Of two nodes that start at once, the second takes the key of the first.</summary>
-    static void Keep(string secret)
-    {
-        if (!OperatingSystem.IsLinux()) throw new PlatformNotSupportedException();
-        const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        Directory.CreateDirectory(Path.GetDirectoryName(KeyFile)!, OwnerOnly | UnixFileMode.UserExecute);
-        var mine = FormattableString.Invariant($"{KeyFile}.{Environment.ProcessId}");
-        File.Delete(mine);
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, UnixCreateMode = OwnerOnly };
-        using (var file = new StreamWriter(mine, options)) file.Write(secret);
-        try
-        {
-            File.Move(mine, KeyFile);
-        }
-        catch (IOException) when (File.Exists(KeyFile))
-        {
-            File.Delete(mine);
-        }
+        var (key, problem) = await WireGuardKey.LoadAsync(wg).ConfigureAwait(false);
+        return (key is null ? null : new WireGuard(ip, wg, key), problem);
     }
 
     public async Task<string> MakeAsync()
@@ -127,13 +95,13 @@ sealed class WireGuard
         if (await MakeAsync().ConfigureAwait(false) is { Length: > 0 } missing) return missing;
         var (dump, problem) = await wg.RunAsync(["show", Device, "dump"]).ConfigureAwait(false);
         if (problem.Length > 0) return problem;
-        List<PeerRoute> peers = [.. layout.Peers.Where(peer => IsKey(peer.Key))];
-        var words = Since(dump, peers);
+        List<PeerRoute> wanted = [.. layout.Peers.Where(peer => WireGuardKey.IsValid(peer.Key))];
+        var words = Since(dump, wanted);
         if (words.Count > 0)
-            (_, problem) = await wg.RunAsync(["set", Device, .. words], secret).ConfigureAwait(false);
+            (_, problem) = await wg.RunAsync(["set", Device, .. words], key.Secret).ConfigureAwait(false);
         if (problem.Length > 0) return problem;
         var addresses = MachineLinks.SetAddresses(present, Device, layout.Home is { } home ? [home, ProbeAddress(home)] : []);
-        var mtu = peers.Select(peer => peer.TunnelMtu).DefaultIfEmpty(DefaultMtu).Max();
+        var mtu = wanted.Select(peer => peer.TunnelMtu).DefaultIfEmpty(DefaultMtu).Max();
         (_, problem) = await ip.RunAsync(
             ["-batch", "-"], FormattableString.Invariant($"{addresses}link set {Device} mtu {mtu} up\n")).ConfigureAwait(false);
         if (problem.Length > 0) return problem;
@@ -153,42 +121,19 @@ sealed class WireGuard
 
     /// <summary>What <c>wg set</c> is to be told.</summary>
     /// <param name="dump">Of <c>wg show … dump</c>: a line for the device, then one for each other end.</param>
-    List<string> Since(string dump, List<PeerRoute> peers)
+    List<string> Since(string dump, List<PeerRoute> wanted)
     {
         var lines = Lines(dump);
         var words = new List<string>();
-        if (lines is [[var has, _, var port, ..], ..] && has == secret) Port = ushort.Parse(port, CultureInfo.InvariantCulture);
+        if (lines is [[var has, _, var port, ..], ..] && has == key.Secret) Port = ushort.Parse(port, CultureInfo.InvariantCulture);
         else
         {
             Port = FreePort(lines is [[_, _, var held, ..], ..] ? held : "");
             words.AddRange(["listen-port", Port.ToString(CultureInfo.InvariantCulture), "private-key", "/dev/stdin"]);
         }
-        var present = lines.Skip(1).ToDictionary(line => line[0], StringComparer.Ordinal);
-        var relayed = peers.Where(peer => peer.Kind == PathKind.Relay).ToLookup(peer => peer.Relay, StringComparer.Ordinal);
-        foreach (var machine in peers.GroupBy(peer => peer.Key, StringComparer.Ordinal))
-        {
-            var first = machine.First();
-            var ranges = Sorted(machine.SelectMany(peer => AllowedAddresses(peer, relayed[peer.Name])));
-            var keepAlive = first.KeepAliveSeconds.ToString(CultureInfo.InvariantCulture);
-            var isThere = present.Remove(machine.Key, out var known);
-            // Where it was heard last is better than what its card says, until the card says something else.
-            var isElsewhere = !isThere || (told.TryGetValue(machine.Key, out var before) && before != first.Endpoint);
-            told[machine.Key] = first.Endpoint;
-            if (!isElsewhere && Sorted(known![3].Split(',')) == ranges && known[7] == keepAlive) continue;
-            words.AddRange(["peer", machine.Key, "persistent-keepalive", keepAlive, "allowed-ips", ranges]);
-            if (isElsewhere && IPEndPoint.TryParse(first.Endpoint, out var endpoint)) words.AddRange(["endpoint", endpoint.ToString()]);
-        }
-        foreach (var gone in present.Keys)
-        {
-            told.Remove(gone);
-            words.AddRange(["peer", gone, "remove"]);
-        }
+        words.AddRange(peers.Changes(lines.Skip(1), wanted));
         return words;
     }
-
-    static IEnumerable<string> AllowedAddresses(PeerRoute peer, IEnumerable<PeerRoute> behindIt) =>
-        (peer.Kind == PathKind.Relay ? [] : peer.Ranges).Concat(behindIt.SelectMany(other => other.Ranges))
-            .Select(range => range.ToString()).Append($"{ProbeAddress(peer.Ranges[0].First)}/32");
 
     /// <param name="held">The port that the device has now.</param>
     static ushort FreePort(string held)
@@ -208,17 +153,7 @@ sealed class WireGuard
         return NetworkStatus.DefaultPort;
     }
 
-    /// <summary>One malformed key in a peer's row must not make <c>wg</c> reject all peers.</summary>
-    static bool IsKey(string text) => Convert.TryFromBase64String(text, stackalloc byte[KeyBytes], out var length) && length == KeyBytes;
-
     static string[][] Lines(string text) => [.. text.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => line.Split('\t'))];
-
-    static string Sorted(IEnumerable<string> ranges) => string.Join(',', ranges.Order(StringComparer.Ordinal));
-
-    public static void DeleteKey()
-    {
-        if (File.Exists(KeyFile)) File.Delete(KeyFile);
-    }
 
     /// <summary>Takes the device away, where there is one; <c>wireguard-go</c> ends with it.</summary>
     public static async Task RemoveAsync(SystemTool ip)

@@ -40,10 +40,6 @@ public static class Addresses
         return new IPAddress(bytes);
     }
 
-    /// <summary>Whether both are in one /24, or /64 with IPv6. A cheap guess: two homes may use the same private network.</summary>
-    internal static bool SharesNetworkWith(this NodeAddress address, NodeAddress other) =>
-        address.High == other.High && address.IsV4 == other.IsV4 && (!address.IsV4 || address.Low >> 8 == other.Low >> 8);
-
     /// <summary>Reads a raw socket address: family 2, port 2, then address 4, or flow 4 and address 16.</summary>
     internal static NodeAddress Read(SocketAddress raw)
     {

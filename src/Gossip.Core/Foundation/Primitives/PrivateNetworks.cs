@@ -1,6 +1,6 @@
 namespace Gossip.Core.Primitives;
 
-/// <summary>The IPv4 addresses that the Internet does not route.</summary>
+/// <summary>What an address tells of its network.</summary>
 static class PrivateNetworks
 {
     /// <summary>Private networks, carrier-grade NAT and VPNs such as Tailscale, loopback, link-local and benchmarking.</summary>
@@ -12,4 +12,8 @@ static class PrivateNetworks
 
     public static bool IsPublicIpv4(this NodeAddress address) =>
         address.IsV4 && !Array.Exists(Ranges, range => range.Contains(new Ipv4((uint)address.Low)));
+
+    /// <summary>Whether both are in one /24, or /64 with IPv6. A cheap guess: two homes may use the same private network.</summary>
+    public static bool SharesNetworkWith(this NodeAddress address, NodeAddress other) =>
+        address.High == other.High && address.IsV4 == other.IsV4 && (!address.IsV4 || address.Low >> 8 == other.Low >> 8);
 }

@@ -38,7 +38,7 @@ sealed class BridgeServer(SocketTransport transport, PeerDialer dialer, CallBack
         try
         {
             // Only to a node that has shown the key, so that a relay is no proxy into its own network.
-            if (Interlocked.Increment(ref relayed) > MaxRelayed || transport.PathTo(bridge.Target).Node is null) return;
+            if (Interlocked.Increment(ref relayed) > MaxRelayed || transport.Routing.PathTo(bridge.Target).Node is null) return;
             using var target = await ConnectAsync(bridge.Target, stop).ConfigureAwait(false);
             caller.LimitRetransmission(Stall);
             target.LimitRetransmission(Stall);

@@ -40,7 +40,7 @@ sealed class CallBacks(SocketTransport transport, OpenConnections open)
             while (!call.Connected.Task.IsCompleted)
             {
                 if (cancel.IsCancellationRequested && call.Connected.TrySetCanceled(cancel)) break;
-                transport.SendRouted(peer.Address, PacketKind.Call, request);
+                transport.Routing.SendRouted(peer.Address, PacketKind.Call, request);
                 await ((Task)call.Connected.Task).WaitAsync(Resend, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             return await call.Connected.Task.ConfigureAwait(false);
@@ -64,7 +64,7 @@ sealed class CallBacks(SocketTransport transport, OpenConnections open)
         byte[]? response;
         lock (answered) isNew = !answered.TryGetValue(call.Ticket, out response) && answered.Count < MaxAnswered
             && answered.TryAdd(call.Ticket, null);
-        if (response is not null) transport.SendRouted(caller, PacketKind.Calling, response);
+        if (response is not null) transport.Routing.SendRouted(caller, PacketKind.Calling, response);
         if (!isNew) return;
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(stop);
         deadline.CancelAfter(FrameWire.Connect);
@@ -83,7 +83,7 @@ sealed class CallBacks(SocketTransport transport, OpenConnections open)
         lock (answered) answered[call.Ticket] = response;
         // The SYN leaves before the response, so this node's NAT is open when the caller's SYN arrives.
         var connecting = TcpConnection.OpenAsync(bound, endpoint with { Port = call.Port }, cancel);
-        transport.SendRouted(caller, PacketKind.Calling, response);
+        transport.Routing.SendRouted(caller, PacketKind.Calling, response);
         return (TcpConnection)await connecting.ConfigureAwait(false);
     }
 

@@ -45,7 +45,7 @@ sealed class PeerDialer(SocketTransport transport, CallBacks calls, OpenConnecti
     {
         for (var waited = 0; ; waited += SearchPollMs)
         {
-            var peer = transport.PathTo(to);
+            var peer = transport.Routing.PathTo(to);
             if (peer.Node is not null || peer.IsAtItsAddress || waited >= SearchMs) return peer;
             await Task.Delay(SearchPollMs, cancel).ConfigureAwait(false);
         }
@@ -57,7 +57,7 @@ sealed class PeerDialer(SocketTransport transport, CallBacks calls, OpenConnecti
         {
             return await DialPlainAsync(peer.Address, cancel).ConfigureAwait(false);
         }
-        catch (SocketException error) when (IsRefusal(error) && !transport.PathTo(peer.Address).IsAtItsAddress)
+        catch (SocketException error) when (IsRefusal(error) && !transport.Routing.PathTo(peer.Address).IsAtItsAddress)
         {
             throw Bridge.Unreachable();
         }
@@ -93,7 +93,7 @@ sealed class PeerDialer(SocketTransport transport, CallBacks calls, OpenConnecti
         // An advertised address may take connections although the peer's datagrams come from another.
         if (!peer.IsAtItsAddress && !peer.Path.IsRelayed) ways.Add(new DialWay(DialKind.Checked, peer.Address, HeadStartMs: 0));
         if (mayRelay)
-            ways.AddRange(transport.RelaysTo(peer.Address).Select(relay => new DialWay(DialKind.Relayed, relay, HeadStartMs)));
+            ways.AddRange(transport.Routing.RelaysTo(peer.Address).Select(relay => new DialWay(DialKind.Relayed, relay, HeadStartMs)));
         if (Recall(peer) is not { Kind: not DialKind.Plain } last) return ways;
         var isPossible = ways.RemoveAll(last.IsSameAs) > 0 || (mayRelay && last.Kind == DialKind.Relayed);
         if (!isPossible) return ways;

@@ -94,8 +94,8 @@ public abstract class NatTransportContract(bool isAOpen, bool isBOpen) : Transpo
     }
 
     bool Knows(SocketTransport one, SocketTransport peer) =>
-        one.PathTo(peer.Address) is { Node: { } node, Path.IsRelayed: false }
-        && (peer == member || member!.PathTo(peer.Address).Node == node);
+        one.Routing.PathTo(peer.Address) is { Node: { } node, Path.IsRelayed: false }
+        && (peer == member || member!.Routing.PathTo(peer.Address).Node == node);
 
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "listener")]
     static extern ref Socket ListenerOf(SocketTransport transport);

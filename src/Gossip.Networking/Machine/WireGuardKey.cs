@@ -1,0 +1,62 @@
+namespace Gossip.Networking.Machine;
+
+/// <summary>This machine's WireGuard key. It lasts as long as the device, until the machine restarts, and all its nodes share it.</summary>
+sealed class WireGuardKey(string secret, string publicKey)
+{
+    const string KeyFile = "/run/gossip/wireguard.key";
+    const int KeyBytes = 32;
+
+    public string Secret => secret;
+
+    public string Public => publicKey;
+
+    /// <summary>Reads or generates the key.</summary>
+    public static async Task<(WireGuardKey? Key, string Problem)> LoadAsync(SystemTool wg)
+    {
+        try
+        {
+            if (!File.Exists(KeyFile))
+            {
+                var (made, unmade) = await wg.RunAsync(["genkey"]).ConfigureAwait(false);
+                if (unmade.Length > 0) return (null, unmade);
+                Keep(made.Trim());
+            }
+            var secret = await File.ReadAllTextAsync(KeyFile).ConfigureAwait(false);
+            var (key, problem) = await wg.RunAsync(["pubkey"], secret).ConfigureAwait(false);
+            return problem.Length > 0 ? (null, $"{KeyFile}: {problem}") : (new WireGuardKey(secret, key.Trim()), "");
+        }
+        catch (Exception failed) when (failed is IOException or UnauthorizedAccessException)
+        {
+            return (null, failed.Message);
+        }
+    }
+
+    /// <summary>Of two nodes that start at once, the second takes the key of the first.</summary>
+    static void Keep(string secret)
+    {
+        if (!OperatingSystem.IsLinux()) throw new PlatformNotSupportedException();
+        const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        Directory.CreateDirectory(Path.GetDirectoryName(KeyFile)!, OwnerOnly | UnixFileMode.UserExecute);
+        var mine = FormattableString.Invariant($"{KeyFile}.{Environment.ProcessId}");
+        File.Delete(mine);
+        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, UnixCreateMode = OwnerOnly };
+        using (var file = new StreamWriter(mine, options)) file.Write(secret);
+        try
+        {
+            File.Move(mine, KeyFile);
+        }
+        catch (IOException) when (File.Exists(KeyFile))
+        {
+            File.Delete(mine);
+        }
+    }
+
+    /// <summary>One malformed key in a peer's row must not make <c>wg</c> reject all peers.</summary>
+    public static bool IsValid(string text) =>
+        Convert.TryFromBase64String(text, stackalloc byte[KeyBytes], out var length) && length == KeyBytes;
+
+    public static void Delete()
+    {
+        if (File.Exists(KeyFile)) File.Delete(KeyFile);
+    }
+}
