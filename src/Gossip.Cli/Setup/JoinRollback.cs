@@ -1,4 +1,6 @@
+using System.Text.Json.Nodes;
 using Gossip.Cli.Client;
+using Gossip.Core.Membership;
 
 namespace Gossip.Cli.Setup;
 
@@ -12,6 +14,9 @@ sealed class JoinRollback(SetupPlan plan, NodeService service, NodeClient client
     static readonly TimeSpan ContactTimeout = TimeSpan.FromSeconds(8), DeleteTimeout = TimeSpan.FromSeconds(3);
 
     const int MaxPeers = 3;
+
+    static readonly string[] BuiltInPrefixes =
+        ["gossip.dev/", "kubernetes.io/", "beta.kubernetes.io/", "node.kubernetes.io/", GuestRole.RoleLabel, Witness.Role];
 
     readonly InstalledNode node = plan.Node;
     MemberInfo[] peers = [];
@@ -68,7 +73,11 @@ sealed class JoinRollback(SetupPlan plan, NodeService service, NodeClient client
         {
             using var peer = new NodeClient(server, DeleteTimeout, client.Credentials);
             // A peer that has not heard the goodbye yet keeps the node.
-            for (; await peer.FindAsync(path, cancel) is not null; await Task.Delay(100, cancel)) await peer.DeleteAsync(path, cancel);
+            while (await peer.FindAsync(path, cancel) is { } listed && !HasOperatorSettings(listed))
+            {
+                await peer.DeleteAsync(path, cancel);
+                await Task.Delay(100, cancel);
+            }
             return true;
         }
         catch (Exception failed) when (failed is CliFailure or OperationCanceledException)
@@ -76,4 +85,16 @@ sealed class JoinRollback(SetupPlan plan, NodeService service, NodeClient client
             return false;
         }
     }
+
+    /// <summary>An operator may label, taint or cordon a node before it joins, or after the cluster has forgotten it.</summary>
+    bool HasOperatorSettings(JsonNode listed)
+    {
+        var hasLabel = listed["metadata"]?["labels"]?.AsObject().Any(label => !IsOwn(label.Key, "--label")) ?? false;
+        var hasTaint = listed["spec"]?["taints"]?.AsArray().Any(taint => !IsOwn((string?)taint?["key"] ?? "", "--taint")) ?? false;
+        return hasLabel || hasTaint || listed["metadata"]?["annotations"] is not null || listed["spec"]?["unschedulable"] is not null;
+    }
+
+    bool IsOwn(string key, string option) =>
+        Array.Exists(BuiltInPrefixes, prefix => key.StartsWith(prefix, StringComparison.Ordinal))
+        || Array.Exists(node.Flags.Values.GetValueOrDefault(option) ?? [], given => given.Split('=', ':')[0] == key);
 }

@@ -10,7 +10,7 @@ static class Witness
     const string Runtime = "witness";
 
     /// <summary>A label and a taint, for kubectl and for other programs that count nodes.</summary>
-    const string Role = "node-role.kubernetes.io/witness";
+    public const string Role = "node-role.kubernetes.io/witness";
 
     public static bool Is(NodeCard card) => card.Runtimes is { IsDefault: false } and [Runtime];
 

@@ -23,7 +23,14 @@ public sealed class FailedJoinTests
         await server.OkAsync("nft delete table ip wall");
 
         // This is found out only when the node is a member.
-        await AssertFailsAsync(server, home, $"{join} --floating-address 198.51.100.9", "198.51.100.9");
+        await AssertFailsAsync(server, home, $"{join} --label disk=ssd --taint slow:NoSchedule --floating-address 198.51.100.9",
+            "198.51.100.9");
+
+        // What an operator has prepared for the name is not the command's to delete.
+        await server.OkAsync("""echo '{"apiVersion":"v1","kind":"Node","metadata":{"name":"home","labels":{"rack":"a"}}}' """
+            + "| kubectl create -f -");
+        Assert.Equal(1, (await home.RunAsync($"{join} --floating-address 198.51.100.9")).ExitCode);
+        Assert.Equal("node/home\n", await server.OkAsync($"{Nodes} -l rack=a"));
 
         Assert.Contains("has 2 nodes", await home.OkAsync(join), StringComparison.Ordinal);
     }
