@@ -15,6 +15,10 @@ sealed class ClusterGate(NodeConfig config, Beliefs beliefs, FormerMembers forme
     static readonly TimeSpan ReportFor = TimeSpan.FromMinutes(1);
 
     readonly SortedDictionary<NodeAddress, Instant> foreignSeeds = [];
+
+    /// <summary>Members that were heard from at a seed's address although they announce another, such as mapped cloud servers.</summary>
+    readonly List<RememberedAddress> aliases = [];
+
     Instant logAt;
 
     /// <summary>The id of the voter list, or until that arrives, of the first peer that had one. 0 for none.</summary>
@@ -48,6 +52,27 @@ sealed class ClusterGate(NodeConfig config, Beliefs beliefs, FormerMembers forme
         if (Seeds.Contains(sync.ReplyTo) && !HasReachedSeed()) ReachedSeed = HashOf(sync.ReplyTo);
         if (Cluster == 0) Cluster = theirs;
         return IsOther(theirs) ? SyncReason.Merged : SyncReason.Accepted;
+    }
+
+    /// <summary>The live member that is reached at a seed's address.</summary>
+    public Member? LiveAtSeed(NodeAddress seed)
+    {
+        if (beliefs.Table.LiveAt(seed) is { } member) return member;
+        foreach (var alias in aliases)
+            if (alias.Address == seed) return beliefs.Table.Find(alias.Node) is { IsLive: true } holder ? holder : null;
+        return null;
+    }
+
+    /// <inheritdoc cref="IMemberList.IsSeed"/>
+    public bool IsSeed(NodeId node) => (node == config.Card.Id && Seeds.IsEmpty) || Seeds.Any(seed => LiveAtSeed(seed)?.Id == node);
+
+    /// <summary>A member's datagram came from an address that is not its own.</summary>
+    public void OnHeardAt(NodeId member, NodeAddress address)
+    {
+        if (!Seeds.Contains(address) || aliases.Contains(new RememberedAddress(member, address))) return;
+        RemoveAliases(address);
+        aliases.Add(new RememberedAddress(member, address));
+        if (!HasReachedSeed()) ReachedSeed = HashOf(address);
     }
 
     public SyncReason ReasonFor(NodeAddress to) =>
@@ -85,6 +110,8 @@ sealed class ClusterGate(NodeConfig config, Beliefs beliefs, FormerMembers forme
         var isLostSeed = isListed && records.Count(one => one.State <= MemberState.Suspect) >= beliefs.Table.Live.Length;
         return origin.Reason is SyncReason.Join or SyncReason.Merged || (origin.Reason == SyncReason.Seed && (isSeed || isLostSeed));
     }
+
+    void RemoveAliases(NodeAddress address) => aliases.RemoveAll(alias => alias.Address == address || !Seeds.Contains(alias.Address));
 
     bool IsOther(ulong cluster) => cluster != 0 && Cluster != 0 && cluster != Cluster;
 

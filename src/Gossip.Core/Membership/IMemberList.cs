@@ -57,6 +57,9 @@ interface IMemberList
     /// <summary>Whether an operator has deleted the node, and it has not come back.</summary>
     bool IsDeleted(NodeId node) => false;
 
+    /// <summary>Whether a live member is one of this node's seeds. A node without seeds takes itself for that of the others.</summary>
+    bool IsSeed(NodeId node) => false;
+
     /// <summary>Whether a node has just checked its name here, as it does before it joins.</summary>
     bool ExpectsNewcomer(Instant now) => false;
 }

@@ -32,7 +32,7 @@ sealed class Reunion(
     readonly HashSet<NodeId> challenged = []; // looked up only
     Instant joiningSince;
     double retryShare = FirstRetry;
-    bool hasHurried, awaitsList;
+    bool hasHurried, awaitsList, hasResponse;
     ulong joins;
     int asked;
 
@@ -93,10 +93,16 @@ sealed class Reunion(
     /// </summary>
     public void RetryLostSeeds(Turn turn)
     {
+        var mayHaveResponded = hasResponse;
+        hasResponse = false;
         if (!config.KeepsVoters || beliefs.IsAlone) return;
         foreach (var seed in gate.Seeds)
-            if (seed != Address && beliefs.Table.LiveAt(seed) is null && random.Below(beliefs.Table.Live.Length) < SeedRetries)
-                Exchange(seed, asks: true, turn);
+        {
+            if (seed == Address || gate.LiveAtSeed(seed) is not null) continue;
+            // A list names only its sender's own address. The response to a datagram shows who is at the seed's.
+            if (mayHaveResponded) outbox.Send(seed, new ReleaseQuery(), turn);
+            if (random.Below(beliefs.Table.Live.Length) < SeedRetries) Exchange(seed, asks: true, turn);
+        }
     }
 
     /// <summary>Tries a recent loss, and then any address, so that each has its turn.</summary>
@@ -112,7 +118,7 @@ sealed class Reunion(
             var to = door < beliefs.RememberedAddresses.Count
                 ? beliefs.RememberedAddresses[door].Address
                 : gate.Seeds[door - beliefs.RememberedAddresses.Count];
-            if (to == Address || to == recent || beliefs.Table.LiveAt(to) is not null) continue;
+            if (to == Address || to == recent || gate.LiveAtSeed(to) is not null) continue;
             Exchange(to, asks: true, turn);
             break;
         }
@@ -154,6 +160,7 @@ sealed class Reunion(
             if (sync is { Asks: true, Origin: not null }) outbox.SendFrame(sync.ReplyTo, rejection, turn);
             return;
         }
+        hasResponse |= !sync.Asks;
         var isNewcomer = IsNewcomer(sender, sync);
         if (isNewcomer && sync is { Asks: true, Origin.Reason: SyncReason.Join or SyncReason.Seed or SyncReason.Repair })
         {

@@ -112,6 +112,8 @@ sealed class Swim : INodePart, IMemberList, IPiggyback, IReportObserver, ISendOb
 
     public bool ExpectsNewcomer(Instant now) => now < newcomer.Until && Find(newcomer.Node) is not { IsLive: true };
 
+    public bool IsSeed(NodeId node) => Gate.IsSeed(node);
+
     /// <summary>The capacity this node last announced; at first, all that its card allows.</summary>
     public Capacity OwnCapacity => beliefs.Own.Capacity;
 
@@ -172,6 +174,7 @@ sealed class Swim : INodePart, IMemberList, IPiggyback, IReportObserver, ISendOb
         }
         if (Find(sender) is not { } member) return Reject.None;
         probe.LastHeard = sender;
+        if (from != member.Address && boot == member.Incarnation.Boot) Gate.OnHeardAt(sender, from);
         var isEarlier = boot < member.Incarnation.Boot;
         if ((isEarlier || (!member.IsLive && boot == member.Incarnation.Boot)) && !beliefs.IsTold(sender, turn.Now))
             outbox.Send(from, MemberRecord.Of(member, turn.Now), turn);

@@ -21,6 +21,7 @@ sealed class SwimNet(ulong seed)
     readonly Stack<byte[]> pool = new();
     readonly RandomStream random = new(seed);
     readonly List<Event> stash = [];
+    readonly List<NodeAddress> mappedCallers = [];
     long order;
 
     public ulong Seed => seed;
@@ -33,6 +34,9 @@ sealed class SwimNet(ulong seed)
     /// <summary>What new nodes report; empty for 0.1.0.</summary>
     public string Release { get; set; } = Releases.Current;
 
+    /// <summary>Such nodes look for a lost seed in every period.</summary>
+    public bool KeepsVoters { get; init; }
+
     public int Frames { get; private set; }
 
     /// <summary>Of all datagrams sent, with their seal and IPv4 and UDP headers.</summary>
@@ -43,6 +47,9 @@ sealed class SwimNet(ulong seed)
 
     /// <summary>Whether a node gets what is sent to its address. Unlike <see cref="Reaches"/>, it leaves its own streams working.</summary>
     public Func<SwimNode, bool> IsAtItsAddress { get; set; } = _ => true;
+
+    /// <summary>A second address of a node. It responds from there to datagrams that were sent there.</summary>
+    public (SwimNode Node, NodeAddress Address)? Mapping { get; set; }
 
     public Now Clock => new(Now, new WallTime(Now.Ticks / TimeSpan.TicksPerMillisecond));
 
@@ -124,6 +131,11 @@ sealed class SwimNet(ulong seed)
         if (isFrame) Frames++;
         else DatagramBytes += bytes.Length + Limits.SealOverhead + 28;
         if (!isFrame && (DatagramsBlocked || random.Chance(Loss))) return;
+        if (Mapping is { } mapping && to == mapping.Address)
+        {
+            to = mapping.Node.Address;
+            if (!isFrame) mappedCallers.Add(from.Address);
+        }
         SwimNode? target = null;
         var isReached = true;
         foreach (var node in Nodes)
@@ -144,6 +156,7 @@ sealed class SwimNet(ulong seed)
         bytes.CopyTo(copy);
         // A frame comes from a passing port, of which nobody can be reached.
         var peer = isFrame ? from.Address with { Port = 1 } : from.Address;
+        if (!isFrame && Mapping?.Node == from && mappedCallers.Remove(to)) peer = Mapping.Value.Address;
         Post(delay, new Event(isFrame ? EventKind.Frame : EventKind.Datagram, target, 0, peer, copy, bytes.Length, default, default));
     }
 
@@ -189,7 +202,11 @@ sealed class SwimNode(SwimNet net, NodeCard card, int[] seeds) : NodeEffects
         Life++;
         IsRunning = true;
         outbox = new Outbox(card.Id) { Boot = boot };
-        var config = new NodeConfig(card, [.. seeds.Select(SwimNet.AddressOf)], net.Timings, boot, boot) { Release = Release };
+        var config = new NodeConfig(card, [.. seeds.Select(SwimNet.AddressOf)], net.Timings, boot, boot)
+        {
+            Release = Release,
+            KeepsVoters = net.KeepsVoters,
+        };
         Swim = new Swim(config, boot, new RandomStream(StableHash.Mix(net.Seed, StableHash.Mix(card.Id.Value, boot))), outbox);
         outbox.Piggyback = Swim;
         parts = new NodeParts(Swim);

@@ -137,8 +137,13 @@ sealed class VoterPlan(
     NodeId Oldest()
     {
         var atHome = Zones.Crowded.Where(id => !members.Find(id)!.Address.IsPublicIpv4()).ToList();
+        // A mapped address, or one of IPv6, does not show a server. But the other site has joined through it.
+        if (atHome.Count == 2 && IsLastPairAcrossSites) atHome.RemoveAll(members.IsSeed);
         return (atHome.Count > 0 ? atHome : [.. Zones.Crowded]).MinBy(id => members.Find(id)!.Incarnation.Boot);
     }
+
+    bool IsLastPairAcrossSites =>
+        list.Ids is [var one, var other] && !members.Find(one)!.Address.SharesNetworkWith(members.Find(other)!.Address);
 
     VoterMove? First(Func<NodeId, bool> matches) =>
         list.Names.Where((_, at) => matches(list.Ids[at])).Select(name => new VoterMove(name)).FirstOrDefault();
