@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
 using Gossip.Core.Primitives;
 using Gossip.Kubernetes.Security;
@@ -85,9 +86,12 @@ sealed class ApiServer : IAsyncDisposable
             listen.Use(next => connection =>
             {
                 connection.Features.Set<IMemoryPoolFeature>(TlsBlocks.All);
+                // Before the client's time for the handshake starts: a busy node can take seconds for its first certificate.
+                connection.Features.Set(certificates.For(
+                    ((IPEndPoint)connection.LocalEndPoint!).Address, (connection.RemoteEndPoint as IPEndPoint)?.Address));
                 return next(connection);
             });
-            listen.UseHttps(Tls(certificates));
+            listen.UseHttps(Tls());
         }
         var sockets = new SocketTransportOptions
         {
@@ -141,11 +145,10 @@ sealed class ApiServer : IAsyncDisposable
         }
     }
 
-    static TlsHandshakeCallbackOptions Tls(ServerCertificates certificates) => new()
+    static TlsHandshakeCallbackOptions Tls() => new()
     {
         HandshakeTimeout = HandshakeTimeout,
-        OnConnection = hello => ValueTask.FromResult(certificates.For(
-            ((IPEndPoint)hello.Connection.LocalEndPoint!).Address, (hello.Connection.RemoteEndPoint as IPEndPoint)?.Address)),
+        OnConnection = hello => ValueTask.FromResult(hello.Connection.Features.GetRequiredFeature<SslServerAuthenticationOptions>()),
     };
 
     sealed class Application(KubernetesApi api) : IHttpApplication<HttpContext>
