@@ -32,12 +32,11 @@ sealed class BackupRun(
 
     public async Task<BackupResult> PerformAsync(string cluster, CancellationToken cancel)
     {
-        if (!context.Cluster.IsSynced())
-            throw new VolumeException($"node {context.Cluster.Node} has not heard from its peers yet: try again");
         call.Progress = "opening the repository";
         await restic.OpenAsync(request.MayCreate, cancel);
         // restic uploads nothing that its index lists, even if that data is lost.
         await check.RunAsync(cancel);
+        index.Missing.AddRange(await CatchUpWait.RunAsync(context, call, cancel));
         var now = context.Cluster.Time.GetUtcNow();
         index.Id = string.Create(CultureInfo.InvariantCulture, $"{now:yyyyMMdd-HHmmss}-{RandomNumberGenerator.GetHexString(4, true)}");
         index.Policy = settings.Policy().ToJson().ToDictionary(one => one.Key, one => one.Value.AsText());

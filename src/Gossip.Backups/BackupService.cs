@@ -53,6 +53,7 @@ sealed class BackupService(VolumeContext context, BackupSources sources) : IVolu
 
     async Task<JsonNode?> RunNowAsync(BackupSettings settings, JsonObject request, BackupCall call, CancellationToken cancel)
     {
+        await CatchUpWait.RunAsync(context, call, cancel); // The saved settings are among the objects.
         var added = ExclusionsOf(request, new VolumeExclusions([]));
         var result = await scheduler.RunNowAsync(settings, IsSet(request, "create"), added, call, cancel);
         return new JsonObject

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Net;
 using System.Text;
 using System.Text.Json.Nodes;
 using Gossip.Backups;
@@ -6,7 +7,9 @@ using Gossip.Cli.Backups;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
 using Gossip.Cli.Pushing;
+using Gossip.Core.Ports;
 using Gossip.Kubernetes.Manifests;
+using Gossip.Volumes;
 using Gossip.Volumes.Backups;
 
 namespace Gossip.Cli.Verbs;
@@ -123,6 +126,7 @@ static class BackupVerb
             throw new CliFailure($"--to {path}: name a new file. For a directory or S3, pass --repository instead", 2);
         if (File.Exists(path)) throw NewFile.Taken("--to", path); // before the work; the write looks again
         var key = isPlain ? null : ClusterKey.ReadOrFindKnown(keyFile);
+        var lacks = await StatusLine.ShowAsync(show => CatchUpAsync(node, show, cancel), json);
         var backup = await ClusterBackup.OfAsync(node, cancel);
         using var download = new HostAppDownload();
         var hasHostApps = !objectsOnly && await download.StartAsync(node, cancel);
@@ -144,8 +148,30 @@ static class BackupVerb
             Output.Note($"{secret} are encrypted. Keep a copy of {key!.File ?? $"${ClusterKey.Variable}"}, even after a key rotation");
         var claims = backup.Documents.Count(one => ClaimDocuments.IsClaim(one) && ClaimDocuments.NodeOf(one).Length > 0);
         if (claims > 0) Output.Note($"the file lacks the contents of {Count(claims, "volume")}. To save those too, pass --repository");
-        Report(path, backup, hasHostApps ? download.Summary : null, download.LeftOut, json);
+        Report(path, backup, hasHostApps ? download.Summary : null, [.. lacks, .. download.LeftOut], json);
         return 0;
+    }
+
+    static async Task<string[]> CatchUpAsync(NodeClient node, Action<string> show, CancellationToken cancel)
+    {
+        try
+        {
+            return await CatchUpWait.RunAsync(ReadAsync, () => show(CatchUpWait.Progress), TimeProvider.System, cancel);
+        }
+        catch (VolumeException behind)
+        {
+            throw new CliFailure(behind.Message);
+        }
+
+        async Task<HealthProblems> ReadAsync()
+        {
+            // Release 0.5.0 lacks the path, and a user who may not list nodes could always make a backup.
+            HttpStatusCode[] unknown = [HttpStatusCode.NotFound, HttpStatusCode.Forbidden];
+            var (_, sync) = await node.TryAsync(HttpMethod.Get, "gossip/v1/members/sync", null, unknown, cancel);
+            return new HealthProblems([]) { IsCatchingUp = IsSet("catchingUp"), IsCutOff = IsSet("cutOff") };
+
+            bool IsSet(string field) => sync.Below(field)?.ToJsonString() == "true";
+        }
     }
 
     static async Task<int> SaveAsync(BackupClient client, ExclusionOptions excluded, bool json, CancellationToken cancel)

@@ -191,7 +191,7 @@ sealed class NodeMachine
                 foreach (var part in reportObservers) part.OnReport(input.Report!, turn);
                 break;
             case NodeInputKind.Asked when input.Question is ReadHealth:
-                turn.Reply(input.Request, new HealthProblems(CheckHealth(now)));
+                turn.Reply(input.Request, ReportHealth(now));
                 break;
             case NodeInputKind.Asked when Tables.IsDamaged && !Keeper.HasSynced && input.Question is not (Look or DisklessRequest):
                 turn.Reply(input.Request, new Refused(RefusedBecause.Unavailable, DamagedWait));
@@ -278,6 +278,17 @@ sealed class NodeMachine
         List<HealthProblem> problems = [];
         foreach (var part in parts.That<INodePart>()) part.CheckHealth(problems, Members.Clock.Offset.Apply(now));
         return problems;
+    }
+
+    HealthProblems ReportHealth(Now now)
+    {
+        var authority = Members.Authority;
+        var startedAlone = !Tables.HasSynced && authority.Live < authority.Known;
+        return new HealthProblems(CheckHealth(now))
+        {
+            IsCatchingUp = !HasSynced || Tables.IsCatchingUp || authority.State == AuthorityState.Returning,
+            IsCutOff = authority.State == AuthorityState.Unjoined || startedAlone || authority.IsOutnumbered,
+        };
     }
 
     /// <summary>Everything that must survive a restart, for <see cref="IStore.Compact"/>.</summary>

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Moves;
+using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Formats.Applying;
 using Gossip.Kubernetes.Api.Http;
@@ -23,6 +24,7 @@ sealed class GossipEndpoints(ClusterAccess node)
     public void Map(Routes routes)
     {
         routes.Get(Root + "members", async context => await MembersAsync(context.RequestAborted));
+        routes.Get(Root + "members/sync", async context => await SyncAsync(context.RequestAborted));
         Show("network", (_, cluster) => new ApiAnswer(200, NetworkDocuments.Network(cluster.View)));
         Find("names/{namespace}/{name}", ServiceKind.Instance, (cluster, ns, name) => NetworkDocuments.Find(cluster.View, ns, name));
         routes.Get(Root + "why/{namespace}/{name}", async context => await ExplainAsync(context));
@@ -59,6 +61,10 @@ sealed class GossipEndpoints(ClusterAccess node)
         var own = node.HasPodAccess ? await node.AskAsync(new ReadPresentUse(), cancel) as PresentUse : null;
         return new ApiAnswer(200, GossipDocuments.Members(cluster.View, own?.Node.Used));
     }
+
+    async Task<ApiAnswer> SyncAsync(CancellationToken cancel) => await node.AskAsync(new ReadHealth(), cancel) is HealthProblems health
+        ? new ApiAnswer(200, new JsonObject { ["catchingUp"] = health.IsCatchingUp, ["cutOff"] = health.IsCutOff })
+        : Statuses.Unavailable("the node is starting or stopping");
 
     /// <summary>Whoever may list a namespace's pods may ask, so only workloads and Services are looked up.</summary>
     static JsonObject Ready(HttpContext context, ClusterIndex cluster)

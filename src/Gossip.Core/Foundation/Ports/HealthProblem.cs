@@ -17,4 +17,11 @@ sealed record HealthProblem(string Type, string Message)
 /// <summary>The response is <see cref="HealthProblems"/>.</summary>
 sealed record ReadHealth : DisklessRequest;
 
-sealed record HealthProblems(IReadOnlyList<HealthProblem> All) : Reply;
+sealed record HealthProblems(IReadOnlyList<HealthProblem> All) : Reply
+{
+    /// <summary>The node has started, joined or returned, and its peers' writes have yet to arrive.</summary>
+    public bool IsCatchingUp { get; init; }
+
+    /// <summary>It cannot catch up: it has not joined, has met none of its peers since its start, or is cut off from most.</summary>
+    public bool IsCutOff { get; init; }
+}
