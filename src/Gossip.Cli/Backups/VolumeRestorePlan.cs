@@ -44,6 +44,10 @@ sealed class VolumeRestorePlan(NodeClient node, BackupClient client, BackupIndex
 
     public List<string> Failures { get; } = [];
 
+    /// <summary>The claims that it deletes and creates again itself.</summary>
+    public IEnumerable<JsonObject> Recreated =>
+        steps.Concat(movedPaths).Where(step => stranded.Contains(step.Claim)).Select(step => step.Document);
+
     /// <summary>The volumes that have yet to get their files.</summary>
     public IEnumerable<PlannedFill> Fills =>
         from step in steps

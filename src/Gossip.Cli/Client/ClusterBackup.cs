@@ -13,7 +13,7 @@ namespace Gossip.Cli.Client;
 
 /// <summary>
 /// What a cluster is wanted to run, as documents that <c>apply</c> takes: everything that somebody wrote, without what the cluster
-/// derives from it (pods of workloads, endpoints, events, status) and without what belongs to this cluster alone (uids, versions).
+/// derives from it (see <see cref="DerivedObjects"/>) and without what belongs to this cluster alone (uids, versions).
 /// Nodes are not in it: their labels, taints and cordons belong to machines. Nor are Leases, for who leads now may not lead there.
 /// </summary>
 sealed record ClusterBackup(IReadOnlyList<JsonObject> Documents)
@@ -24,11 +24,14 @@ sealed record ClusterBackup(IReadOnlyList<JsonObject> Documents)
     public const int FormatOfObjects = 1, FormatWithHostApps = 2;
     public const string FormatField = "formatVersion";
 
-    static readonly string[] NotWanted = ["Endpoints", "Event", "Lease", "Node", "NodeMetrics", "PodMetrics"];
+    static readonly string[] NotWanted = ["Event", "Lease", "Node"];
     internal static readonly string[] NeededFirst =
         ["Namespace", "CustomResourceDefinition", "StorageClass", "PersistentVolume", "PriorityClass"];
     static readonly string[] OfThisCluster =
         ["uid", "resourceVersion", "generation", "creationTimestamp", "selfLink", "managedFields", "ownerReferences"];
+
+    /// <summary>Of a backup that was read: see <see cref="ObjectDetails"/>.</summary>
+    public IReadOnlyList<JsonObject> Details { get; init; } = [];
 
     /// <summary>How many objects of each kind, in the order of the kinds' names.</summary>
     public IReadOnlyList<(string Kind, int Count)> Kinds =>
@@ -39,21 +42,37 @@ sealed record ClusterBackup(IReadOnlyList<JsonObject> Documents)
 
     /// <summary>One <c>List</c>. What others need comes first.</summary>
     /// <param name="keyring">Seals the Secrets; null leaves them readable.</param>
-    public string ToJson(Keyring? keyring, int format = FormatOfObjects) => new JsonObject
+    public string ToJson(Keyring? keyring, int format = FormatOfObjects)
     {
-        ["apiVersion"] = "v1",
-        ["kind"] = "List",
-        [FormatField] = format,
-        ["items"] = new JsonArray(
-            [.. Documents.Select(one => keyring is not null && IsSecret(one) ? SealedSecrets.Close(one, keyring) : one.DeepClone())]),
-    }.ToJsonString(ResponseJson.Default.Options);
+        JsonArray items = [], details = [];
+        foreach (var document in Documents)
+        {
+            var item = document.DeepClone().AsObject();
+            if (ObjectDetails.Detach(item) is { } its) details.Add(Sealed(its));
+            items.Add(Sealed(item));
+        }
+        var list = new JsonObject { ["apiVersion"] = "v1", ["kind"] = "List", [FormatField] = format, ["items"] = items };
+        if (details.Count > 0) list[ObjectDetails.Field] = details;
+        return list.ToJsonString(ResponseJson.Default.Options);
+
+        JsonNode Sealed(JsonObject one) => keyring is not null && IsSecret(one) ? SealedSecrets.Close(one, keyring) : one;
+    }
 
     /// <summary>Decrypts the Secrets of a <c>List</c>.</summary>
     /// <exception cref="CliFailure">The key does not decrypt them.</exception>
-    public static ClusterBackup Of(JsonObject list, ClusterKey? key) => list["items"] is JsonArray items
-        ? new ClusterBackup([.. items.Select((item, index) =>
-            SealedSecrets.Open(item as JsonObject ?? throw new JsonException($"item {index + 1} is not an object"), key))])
-        : throw new JsonException("it has no list of items");
+    public static ClusterBackup Of(JsonObject list, ClusterKey? key)
+    {
+        if (list["items"] is not JsonArray items) throw new JsonException("it has no list of items");
+        if ((list[ObjectDetails.Field] ?? new JsonArray()) is not JsonArray details)
+            throw new JsonException($"its {ObjectDetails.Field} are not a list");
+        return new ClusterBackup(Open(items, "item")) { Details = Open(details, "detail") };
+
+        JsonObject[] Open(JsonArray all, string noun) =>
+        [
+            .. all.Select((one, index) =>
+                SealedSecrets.Open(one as JsonObject ?? throw new JsonException($"{noun} {index + 1} is not an object"), key)),
+        ];
+    }
 
     /// <param name="stated">Null in a backup of 0.1.0, which has format 1.</param>
     public static void CheckFormat(string path, JsonNode? stated)
@@ -96,7 +115,7 @@ sealed record ClusterBackup(IReadOnlyList<JsonObject> Documents)
 
     static bool IsSecret(JsonObject document) => document.Text("kind") == "Secret";
 
-    /// <param name="hasOwnedClaims">Also the claims that a StatefulSet or an operator owns, for a backup that has their files.</param>
+    /// <param name="hasOwnedClaims">Also the claims that a StatefulSet owns, for a backup that has their files.</param>
     public static async Task<ClusterBackup> OfAsync(NodeClient node, CancellationToken cancel, bool hasOwnedClaims = false)
     {
         List<JsonObject> documents = [];
@@ -107,16 +126,17 @@ sealed record ClusterBackup(IReadOnlyList<JsonObject> Documents)
             foreach (var resource in resources)
             {
                 var (kind, plural) = (resource.Text("kind"), resource.Text("name"));
-                if (NotWanted.Contains(kind) || plural.Contains('/')) continue;
+                var isCustom = Kubernetes.Kinds.ServedKinds.Find(apiVersion, kind) is null;
+                if (!isCustom && NotWanted.Contains(kind) || plural.Contains('/')) continue;
                 if (!resource.Texts("verbs").Contains("create") || !resource.Texts("verbs").Contains("list")) continue;
                 if (!saved.Add((apiVersion[..(apiVersion.IndexOf('/') + 1)], plural))) continue; // in a more preferred version
                 // In a custom kind without that subresource, the status is a field like others.
-                var isStatusData = Kubernetes.Kinds.ServedKinds.Find(apiVersion, kind) is null
-                    && resources.All(other => other.Text("name") != $"{plural}/status");
+                var isStatusData = isCustom && resources.All(other => other.Text("name") != $"{plural}/status");
                 foreach (var item in (await node.GetAsync($"{root}/{plural}", cancel)).Items("items"))
                 {
                     if (Wanted(item.Fields(), apiVersion, kind, hasOwnedClaims) is not { } document) continue;
                     if (isStatusData && item.Below("status") is { } status) document["status"] = status.DeepClone();
+                    ObjectDetails.Attach(document, item.Fields(), hasStatus: isCustom && !isStatusData);
                     documents.Add(document);
                 }
             }
@@ -144,23 +164,23 @@ sealed record ClusterBackup(IReadOnlyList<JsonObject> Documents)
     static JsonObject? Wanted(JsonObject shown, string apiVersion, string kind, bool hasOwnedClaims)
     {
         var metadata = shown.Part("metadata").Fields();
-        var owners = (metadata["ownerReferences"] as JsonArray ?? []).Select(owner => owner.Below("kind").AsText());
-        if (hasOwnedClaims && kind == PersistentVolumeClaimKind.Kind) owners = owners.Where(owner => owner == PodKind.Kind);
-        if (owners.Any() || metadata["deletionTimestamp"] is not null) return null;
+        if (metadata["deletionTimestamp"] is not null || DerivedObjects.Includes(shown, apiVersion, kind, hasOwnedClaims)) return null;
         // A copy of the cluster must not write to the original's repository, and age its backups out.
         var name = new ObjectName(kind, metadata.TextOrNone("namespace"), metadata.TextOrNone("name"));
         if (name == BackupSchedule.Settings || name == BackupStatus.Name) return null;
         if (name == MoveSettings.Request) return null; // a running command owns it
         if (metadata["creationTimestamp"] is null) return null; // every cluster has it, as the namespace default
         if (kind == "PriorityClass" && metadata.Text("name").StartsWith("system-", StringComparison.Ordinal)) return null; // likewise
-        var service = kind == "Service" ? metadata.Text("name") : metadata.Below("labels", "kubernetes.io/service-name").AsText();
+        var service = kind is "Service" or "Endpoints"
+            ? metadata.Text("name")
+            : metadata.Below("labels", "kubernetes.io/service-name").AsText();
         if ((metadata.TextOrNone("namespace"), service) is ("default", "kubernetes") or ("kube-system", "kube-dns")) return null;
         if (metadata.Below("annotations", LocalVolumes.ProvisionedBy).AsText() == StorageClassKind.LocalProvisioner) return null;
         var wanted = shown.DeepClone().AsObject();
         (wanted["apiVersion"], wanted["kind"]) = (apiVersion, kind);
         wanted.Remove("status");
         foreach (var field in OfThisCluster) wanted["metadata"]!.AsObject().Remove(field);
-        if (kind == "Pod" && wanted["spec"] is JsonObject spec)
+        if ((apiVersion, kind) is ("v1", "Pod") && wanted["spec"] is JsonObject spec)
         {
             spec.Remove("nodeName"); // where it went here; who wants it on one node says so by a selector
             spec.Remove("priority"); // follows from its class

@@ -44,16 +44,25 @@ sealed class RestorePlan
 
         /// <summary>What would replace <see cref="Present"/>: with defaults, and with the labels that others have added.</summary>
         public JsonObject? Replacement { get; set; }
+
+        public bool IsLimit => Limits.Contains(Item.Kind);
+
+        public bool IsWritten { get; set; }
     }
 
     readonly NodeClient node;
+    readonly DetailsRestore details;
     readonly List<Step> steps = [];
     readonly HashSet<string> paths = new(StringComparer.Ordinal);
     readonly List<string> problems = [];
     readonly List<CustomKind> definedHere = [];
     readonly Dictionary<string, JsonNode?> responses = new(StringComparer.Ordinal);
 
-    RestorePlan(NodeClient node) => this.node = node;
+    RestorePlan(NodeClient node, ClusterBackup backup)
+    {
+        this.node = node;
+        details = new DetailsRestore(node, backup.Details);
+    }
 
     public int Count => steps.Count;
 
@@ -80,7 +89,7 @@ sealed class RestorePlan
     public static async Task<RestorePlan> CheckAsync(
         ClusterBackup backup, NodeClient node, CancellationToken cancel, IReadOnlySet<JsonObject>? ifMissing = null)
     {
-        var plan = new RestorePlan(node);
+        var plan = new RestorePlan(node, backup);
         node.BeginRestore();
         backup.ForgetClaimUids();
         backup.ForgetJobUids();
@@ -90,7 +99,7 @@ sealed class RestorePlan
         foreach (var step in plan.steps.FindAll(step => ifMissing?.Contains(step.Item.Document) == true))
             if (await node.FindAsync(step.Path, cancel) is not null) plan.steps.Remove(step);
         await plan.CheckClaimsAsync(cancel);
-        foreach (var step in plan.steps.TakeWhile(_ => plan.problems.Count < MaxProblems)) await plan.DryRunAsync(step, cancel);
+        foreach (var step in plan.steps.ToArray().TakeWhile(_ => plan.problems.Count < MaxProblems)) await plan.DryRunAsync(step, cancel);
         if (plan.problems.Count == 0) return plan;
         var more = plan.problems.Count >= MaxProblems ? (string[])["There may be more."] : [];
         throw new CliFailure(
@@ -98,26 +107,91 @@ sealed class RestorePlan
             [.. plan.problems.Take(MaxProblems), .. more]);
     }
 
-    /// <param name="only">For a restore in several phases.</param>
+    /// <summary>The first phase of a restore in two.</summary>
     /// <exception cref="CliFailure">A write failed. The message says how far the restore got.</exception>
-    public async Task PerformAsync(Action<string> report, CancellationToken cancel, Func<BackupItem, bool>? only = null)
+    public async Task WriteAsync(Func<BackupItem, bool> only, Action<string> report, CancellationToken cancel)
     {
-        var (plan, phase) = (new ChangePlan(), steps.FindAll(step => only?.Invoke(step.Item) ?? true));
-        plan.Writes.AddRange(phase.Select(step => step.Change));
-        var applier = new Applier(new ApiObjectStore(node, steps.ToDictionary(step => step.Name, step => step.Collection)));
-        var done = 0;
+        foreach (var step in steps.FindAll(step => !step.IsWritten && only(step.Item))) await WriteAsync(step, report, cancel);
+    }
+
+    /// <summary>Writes the objects that are left, and gives all of them their owners and managed fields.</summary>
+    /// <param name="claims">Those that were created beside this plan.</param>
+    /// <exception cref="CliFailure">A write failed. The message says how far the restore got.</exception>
+    public async Task PerformAsync(Action<string> report, CancellationToken cancel, IEnumerable<JsonObject>? claims = null)
+    {
+        await WriteAsync(item => !Limits.Contains(item.Kind), report, cancel);
+        foreach (var claim in (claims ?? []).Select(document => new BackupItem(0, document)))
+            await LinkAsync(new Step(claim, "api/v1", PersistentVolumeClaimKind.Instance.Plural, claim.Namespace), cancel);
+        // Before the webhooks, whose servers may not run yet.
+        foreach (var step in steps.FindAll(step => !step.IsLimit)) await LinkAsync(step, cancel);
+        foreach (var step in steps.FindAll(step => step.IsLimit))
+        {
+            await WriteAsync(step, report, cancel);
+            await LinkAsync(step, cancel);
+        }
+    }
+
+    Task WriteAsync(Step step, Action<string> report, CancellationToken cancel) => ExplainFailureAsync(step, async () =>
+    {
+        var (plan, change) = (new ChangePlan(), step.Change);
+        // A running operator must not find its object without an owner, even for a moment.
+        if (details.HasOwners(step.Item) && step.Present.Below("metadata", "ownerReferences") is not null)
+            change = await WithPresentOwnersAsync(step, cancel);
+        plan.Writes.Add(change);
+        var applier = new Applier(new ApiObjectStore(node, new Dictionary<ObjectName, string> { [step.Name] = step.Collection }));
+        await applier.PerformAsync(plan, done => report($"{step.Item} {done.Action.ToString().ToLowerInvariant()}"), cancel);
+        // The status of an object that has stayed is its controller's latest, and describes the present.
+        if (step.Present?["status"] is null || ObjectUpdate.IsDeleting(step.Present))
+            await details.WriteStatusAsync(step.Item, step.Path, cancel);
+        step.IsWritten = true;
+    });
+
+    /// <summary>Only while they all exist: a deleted owner would have the restored object collected.</summary>
+    async Task<PlannedChange> WithPresentOwnersAsync(Step step, CancellationToken cancel)
+    {
+        foreach (var owner in DerivedObjects.OwnersOf(step.Present))
+        {
+            var uid = await PathOfOwnerAsync(owner, step, cancel) is { } path ? await details.FindUidAsync(path, cancel) : null;
+            if (uid != owner["uid"].AsText()) return step.Change;
+        }
+        var document = step.Item.Document.DeepClone().AsObject();
+        document["metadata"]!["ownerReferences"] = step.Present.Below("metadata", "ownerReferences")!.DeepClone();
+        return PlannedChange.Verbatim(step.Name, document, step.Present);
+    }
+
+    Task LinkAsync(Step step, CancellationToken cancel) => ExplainFailureAsync(
+        step, () => details.WriteMetadataAsync(step.Item, step.Path, owner => PathOfOwnerAsync(owner, step, cancel), cancel));
+
+    /// <summary>By its group, because the version that a reference names may no longer be served.</summary>
+    async Task<string?> PathOfOwnerAsync(JsonObject owner, Step dependent, CancellationToken cancel)
+    {
+        var (apiVersion, kind, name) = (owner["apiVersion"].AsText(), owner["kind"].AsText(), owner["name"].AsText());
+        if (apiVersion.Length == 0 || name.Length == 0) return null;
+        var group = apiVersion[..(apiVersion.IndexOf('/') + 1)];
+        var known = definedHere.Find(one => one.Kind == kind && $"{one.Group}/" == group);
+        var root = known?.Root ?? RootOf(apiVersion);
+        var served = known is null ? await FindServedAsync(root, kind, cancel) : (known.Plural, known.Namespaced);
+        if (served is not var (plural, isNamespaced) || isNamespaced && dependent.Namespace.Length == 0) return null;
+        var space = isNamespaced ? $"namespaces/{Uri.EscapeDataString(dependent.Namespace)}/" : "";
+        return $"{root}/{space}{plural}/{Uri.EscapeDataString(name)}";
+    }
+
+    async Task ExplainFailureAsync(Step step, Func<Task> write)
+    {
         try
         {
-            await applier.PerformAsync(
-                plan, change => report($"{phase[done++].Item} {change.Action.ToString().ToLowerInvariant()}"), cancel);
+            await write();
         }
         catch (Exception failed) when (failed is CliFailure or GossipRefusedException)
         {
             throw new CliFailure(
-                $"restored {done} of {phase.Count} objects, then {phase[done].Item} failed: {failed.Message}", 1,
+                $"restored {steps.Count(one => one.IsWritten)} of {steps.Count} objects, then {step.Item} failed: {failed.Message}", 1,
                 "It is safe to run the restore again.");
         }
     }
+
+    static string RootOf(string apiVersion) =>
+        apiVersion == "v1" ? "api/v1" : $"apis/{string.Join('/', apiVersion.Split('/', 2).Select(Uri.EscapeDataString))}";
 
     async Task AddAsync(BackupItem item, CancellationToken cancel)
     {
@@ -126,8 +200,7 @@ sealed class RestorePlan
             Reject(item, "it needs an apiVersion, a kind and a metadata.name");
             return;
         }
-        var escaped = string.Join('/', item.ApiVersion.Split('/', 2).Select(Uri.EscapeDataString));
-        var root = item.ApiVersion == "v1" ? "api/v1" : $"apis/{escaped}";
+        var root = RootOf(item.ApiVersion);
         var custom = definedHere.Find(kind => kind.ApiVersion == item.ApiVersion && kind.Kind == item.Kind);
         var served = custom is null ? await FindServedAsync(root, item.Kind, cancel) : (custom.Plural, custom.Namespaced);
         if (served is not var (plural, isNamespaced))
@@ -195,7 +268,15 @@ sealed class RestorePlan
         catch (CliFailure rejected)
         {
             // A conflict only says that somebody wrote the object after it was read.
-            if (rejected.Status != HttpStatusCode.Conflict || step.Present is null) Reject(item, rejected.Message);
+            if (rejected.Status == HttpStatusCode.Conflict && step.Present is not null) return;
+            // Nobody can correct what a controller has made anew since the backup, such as a Job with another template.
+            var isControllers = step.Present is not null && (details.HasOwners(item) || ServedKinds.Of(item.Document) is EndpointsKind);
+            if (isControllers && rejected.Status is HttpStatusCode.UnprocessableEntity or HttpStatusCode.MethodNotAllowed)
+            {
+                Display.Output.Note($"warning: the cluster keeps its own {item}: {rejected.Message}");
+                steps.Remove(step);
+            }
+            else Reject(item, rejected.Message);
         }
     }
 

@@ -122,7 +122,8 @@ sealed class RestoreVerb
         var volumes = await PlanVolumesAsync(parsed, node, client, backup, scope, selection, successors, cancel);
         var hostApps = scope.IsWhole ? HostAppsOf(backup.File, patient, parsed) : null;
         var counts = hostApps is null ? default : await hostApps.CheckAsync(cancel);
-        var plan = await RestorePlan.CheckAsync(new ClusterBackup(volumes.Documents), node, cancel, selection.Needed);
+        var objects = backup.File.Objects with { Documents = volumes.Documents };
+        var plan = await RestorePlan.CheckAsync(objects, node, cancel, selection.Needed);
         var access = WarnOfAccess(plan, scope.IsWhole);
         var lacks = Lacks(backup.Index, scope, selection);
         foreach (var missing in lacks) Output.Note($"warning: the backup lacks {missing}");
@@ -145,10 +146,10 @@ sealed class RestoreVerb
         {
             // A node of 0.3.0 cannot restore only some images, and must say so before anything is changed.
             if (selection.Images is not null) await backup.RestoreImagesAsync(selection.Images, report, cancel);
-            await plan.PerformAsync(report, cancel, RepositoryRestore.ComesFirst);
+            await plan.WriteAsync(RepositoryRestore.ComesFirst, report, cancel);
             if (selection.Images is null) await backup.RestoreImagesAsync(null, report, cancel);
             await volumes.PerformAsync(report, cancel);
-            await plan.PerformAsync(report, cancel, item => !RepositoryRestore.ComesFirst(item));
+            await plan.PerformAsync(report, cancel, volumes.Recreated);
             await volumes.ReleaseAsync(cancel);
             if (hostApps is not null) counts = await hostApps.PerformAsync(cancel);
             if (takeover is not null) await takeover.PerformAsync(report, cancel);

@@ -12,6 +12,9 @@ namespace Gossip.Kubernetes.Kinds;
 /// <summary>Endpoints: those that services derive, and those that users wrote for services without a selector.</summary>
 sealed class EndpointsKind : ServedKind
 {
+    /// <summary>The label of derived Endpoints, and its value.</summary>
+    public const string ManagedBy = "endpoints.kubernetes.io/managed-by", Controller = "endpoint-controller";
+
     const int AddressesShown = 3;
 
     public static readonly EndpointsKind Instance = new()
@@ -74,7 +77,7 @@ sealed class EndpointsKind : ServedKind
         var root = ShownObject.Of(this, NameOf(service.Name), uid, service.Version);
         root["metadata"]!["creationTimestamp"] = ShownTime.Of(service.CreatedAt.UnixMilliseconds);
         var labels = root["metadata"]!["labels"] = LabelsFrom(service);
-        labels["endpoints.kubernetes.io/managed-by"] = "endpoint-controller";
+        labels[ManagedBy] = Controller;
         // A pod that has none of the Service's named ports is no endpoint of it.
         var hasPorts = !ServiceSpec.Of(service).Ports.IsEmpty;
         return WithSubsets(root, EndpointGroup.OfPods(service, cluster).Where(group => group.Ports.Count > 0 || !hasPorts));
