@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Templates;
 using Gossip.Kubernetes.Api.Http;
+using Gossip.Kubernetes.Applying;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Kubernetes.Patching;
@@ -28,6 +29,8 @@ static class Scales
             var sent = Patcher.Read(body.Span, type);
             var answer = await Rewriter.RewriteAsync(call, shown =>
             {
+                if (type == MediaTypes.ApplyPatch && sent.Below("spec", "replicas") is JsonValue)
+                    return Applied(shown, sent.AsObject(), call);
                 var (scale, problem) = isPatch ? Patcher.Apply(Of(shown, kind), sent, type, kind, path.Name) : (sent as JsonObject, null);
                 return scale is null ? (null, problem ?? Statuses.BadRequest("the body must be one Scale"))
                     : Scaled(shown, scale, kind.Scale!.Replicas, isPatch);
@@ -58,6 +61,16 @@ static class Scales
         }
         holder[at[^1]] = scale.Below("spec", "replicas")?.DeepClone() ?? 0;
         return (wanted, null);
+    }
+
+    /// <summary>The replicas of a Scale are owned as a field of its workload.</summary>
+    static (JsonObject? Wanted, ApiAnswer? Refused) Applied(JsonObject shown, JsonObject scale, ApiCall call)
+    {
+        var kind = call.Path.Kind;
+        var (config, _) = Scaled(new JsonObject { ["metadata"] = new JsonObject() }, scale, kind.Scale!.Replicas, isPatch: true);
+        var (applied, conflicts) = Ownership.Apply(
+            shown, config!, call.Write.Manager, QueryValues.IsTrue(call.Query["force"]), kind, call.Cluster.Clock.GetUtcNow());
+        return (applied, applied is null ? Statuses.ApplyConflict(kind, call.Path.Name, conflicts) : null);
     }
 
     static ApiAnswer Show(JsonObject? shown, ResourcePath path) =>

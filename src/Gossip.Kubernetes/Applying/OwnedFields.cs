@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Gossip.Kubernetes.Manifests;
+using k8s.Models;
 
 namespace Gossip.Kubernetes.Applying;
 
@@ -37,6 +38,19 @@ static class OwnedFields
             : config.DeepClone();
     }
 
+    /// <summary>Who owned a part of a map or list before it became atomic owns all of it.</summary>
+    public static FieldSet Reshape(FieldSet fields, Shape shape)
+    {
+        var made = new FieldSet { IsIn = fields.IsIn };
+        foreach (var (step, below) in fields.Steps)
+        {
+            var name = FieldSet.FieldOf(step);
+            if (shape.Keys is null && (shape.IsWhole || name is null)) return new FieldSet { IsIn = true };
+            made.At(step).Add(Reshape(below, name is null ? shape.Item : shape.Of(name)));
+        }
+        return made;
+    }
+
     /// <summary>Takes fields out, with what is left empty by that; but nothing in which others own anything.</summary>
     public static void Remove(JsonNode? from, FieldSet fields, FieldSet others, Shape shape)
     {
@@ -51,7 +65,10 @@ static class OwnedFields
             {
                 // As in Kubernetes, a structure goes with its last owned field. Otherwise its defaults would keep half of a probe.
                 isGone |= owned is null && document[name] is JsonObject && shape.HasStructureAt(name);
-                if (!isGone) Remove(document[name], below, owned ?? new FieldSet(), shape.Of(name));
+                // Who owned a list before it had keys owns its items. The cluster adds items of its own to the lists of metadata.
+                var wasAtomic = !below.Steps.Any() && shape.Of(name).Keys is not null && shape.Model != typeof(V1ObjectMeta);
+                var inner = wasAtomic ? Of(document[name], shape.Of(name)).Without(owned ?? new FieldSet()) : below;
+                if (!isGone) Remove(document[name], inner, owned ?? new FieldSet(), shape.Of(name));
                 var isLeftEmpty = owned is not { IsIn: true } && document[name] is JsonObject { Count: 0 } or JsonArray { Count: 0 };
                 if (isGone || isLeftEmpty) gone.Add(name);
             }
@@ -122,8 +139,8 @@ static class OwnedFields
         var shared = new Queue<int>(wanted.Keys.Where(places.ContainsKey).Select(step => places[step]));
         foreach (var (step, item) in wanted)
         {
-            // A new item comes after the document's own, as far as the next item that both have.
-            for (var until = shared.TryPeek(out var place) ? place : held.Count; next < until; next++)
+            // A new item comes after the document's own, as far as the next item that both have, or to the end if that was passed.
+            for (var until = shared.TryPeek(out var place) && place >= next ? place : held.Count; next < until; next++)
                 if (!wanted.ContainsKey(steps[next])) merged.Add(held[next]?.DeepClone());
             var at = places.GetValueOrDefault(step, -1);
             if (at >= 0) shared.Dequeue();

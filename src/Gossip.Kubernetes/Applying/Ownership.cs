@@ -28,6 +28,7 @@ static class Ownership
     {
         var all = ManagedFields.AllOf(before);
         if (all.Count == 0) return [];
+        all = [.. all.Select(one => one with { Fields = OwnedFields.Reshape(one.Fields, Shape.Of(kind)) })];
         // The document after is in the spelling of a write, which lacks what is only shown.
         var shown = by.Subresource == ManifestMapper.Status ? before : TokenVolume.AsIn(before, kind.AsShown(before));
         var (changed, gone) = OwnedFields.Compare(UsersOf(shown, by.Subresource), UsersOf(after, by.Subresource), Shape.Of(kind));
@@ -52,6 +53,7 @@ static class Ownership
         wanted.IsIn = false; // nobody owns the object itself
         // An apply that owns nothing is no reason to begin tracking.
         var all = live is null || wanted.IsEmpty && ManagedFields.AllOf(live).Count == 0 ? [] : EntriesOf(live, by, kind, now);
+        all = [.. all.Select(one => one with { Fields = OwnedFields.Reshape(one.Fields, shape) })];
         if (wanted.CountSteps() + all.Where(one => one.Manager != by).Sum(one => one.Fields.CountSteps()) > MaxOwnedFields)
             throw new BadPatch($"the object would have more than {MaxOwnedFields} managed fields: use a merge patch", isMalformed: false);
         var merged = live is null ? (JsonObject)config.DeepClone() : (JsonObject)OwnedFields.Merge(live, config, shape);
@@ -121,8 +123,10 @@ static class Ownership
         if (!own.IsEmpty && kind is ServiceKind)
             foreach (var port in (written.Below("spec", "ports") as JsonArray ?? []).OfType<JsonObject>()) port.Remove("nodePort");
         var others = OwnedFields.Of(UsersOf(written, ""), shape).Without(own);
+        own.IsIn = false; // nobody owns the object itself, even an empty one
+        others.IsIn = false;
         return [
-            new ManagedFields(by, kind.ApiVersion, time, own),
+            new ManagedFields(by with { Subresource = "" }, kind.ApiVersion, time, own),
             new ManagedFields(new FieldManager(BeforeFirstApply, false, ""), kind.ApiVersion, time, others),
         ];
     }
@@ -143,7 +147,8 @@ static class Ownership
     /// <summary>Who goes back to applying in the client's way finds there what was applied last.</summary>
     static void FollowLastApplied(JsonObject merged, JsonObject config, FieldManager by)
     {
-        if (by.Name == Kubectl && merged.Below("metadata", "annotations") is JsonObject annotations && annotations.ContainsKey(LastApplied))
+        if (by is not { Name: Kubectl, Subresource: "" }) return;
+        if (merged.Below("metadata", "annotations") is JsonObject annotations && annotations.ContainsKey(LastApplied))
             annotations[LastApplied] = config.ToJsonString(JsonBytes.PlainOptions) + "\n";
     }
 

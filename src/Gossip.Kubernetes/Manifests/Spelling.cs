@@ -27,7 +27,8 @@ static partial class Spelling
         ["hostNetwork", "hostPID", "hostIPC", "stdin", "stdinOnce", "tty", "hostPort", "initialDelaySeconds", "readOnly"];
 
     /// <summary>Rewrites a document in place.</summary>
-    /// <param name="isApplied">It keeps its <see cref="OmittedValues"/>, because an applied empty value clears a field.</param>
+    /// <param name="isApplied">It keeps its <see cref="OmittedValues"/>, because an applied empty value clears a field.
+    /// A null in a map of strings is an empty string.</param>
     public static void RewriteAll(JsonObject document, Type model, bool isApplied = false)
     {
         Rewrite(document, model, isApplied);
@@ -48,6 +49,9 @@ static partial class Spelling
             else if (property.PropertyType == typeof(ResourceQuantity)) RewriteQuantity(document, name);
             else if (value is JsonObject pairs && property.PropertyType == typeof(IDictionary<string, ResourceQuantity>))
                 foreach (var key in pairs.Select(pair => pair.Key).ToArray()) RewriteQuantity(pairs, key);
+            else if (isApplied && value is JsonObject texts && property.PropertyType == typeof(IDictionary<string, string>))
+                for (var at = 0; at < texts.Count; at++)
+                    if (texts.GetAt(at).Value is null) texts.SetAt(at, "");
         }
     }
 
