@@ -24,6 +24,8 @@ sealed record Submission(
     /// <summary>For the audit log.</summary>
     public string Note { get; init; } = "";
 
+    public Submission WithWarning(string warning) => this with { Warnings = [.. Warnings, warning] };
+
     /// <summary>With all that is to be said about it.</summary>
     public ApiAnswer Answer(int code, JsonObject body) => new(code, body) { Warnings = Warnings, Note = Note };
 

@@ -28,6 +28,11 @@ sealed class Writer(ClusterAccess node)
     /// <summary>A register's copy takes one write to the log.</summary>
     static readonly TimeSpan CopyWithin = TimeSpan.FromSeconds(2);
 
+    /// <summary>Earlier releases accepted these writes, so they stay accepted.</summary>
+    const string
+        AlreadyThere = $"every namespace has this object, so {KubernetesLimitsRule.Rejects} creation: use apply or patch",
+        Unconditional = $"metadata.resourceVersion is missing, so others' changes may be overwritten, and {KubernetesLimitsRule.Rejects}";
+
     /// <summary>Creates an object, or replaces the one that the request names.</summary>
     /// <exception cref="RequestRejected">By a webhook.</exception>
     /// <exception cref="NodeAway">The node does not respond.</exception>
@@ -35,6 +40,8 @@ sealed class Writer(ClusterAccess node)
     {
         var (submission, refused) = await Submission.ReadAsync(body, request, node, ct);
         if (submission is null) return refused!;
+        var isUnconditional = request.Path.Name.Length > 0 && Metadata(submission.Root, "resourceVersion").Length == 0;
+        if (isUnconditional && submission.Kind is CustomKind) submission = submission.WithWarning(Unconditional);
         return await (request.Path.Name.Length == 0 ? CreateAsync(submission, ct) : ReplaceAsync(submission, ct));
     }
 
@@ -50,6 +57,7 @@ sealed class Writer(ClusterAccess node)
         var present = isStrong && !submission.DryRun ? null : node.Read(cluster).Find(kind, name.Namespace, name.Name); // the voters know
         if (present is not null && !(kind.TakesSettings && cluster.Find(name) is null))
             return Statuses.AlreadyExists(kind, name.Name, isBeingDeleted: cluster.Find(name) is { Deleting: true });
+        if (present is not null && kind is ServiceAccountKind or ConfigMapKind) submission = submission.WithWarning(AlreadyThere);
         var isCompleted = kind.CompleteNew(submission.Root, cluster);
         if (kind.CaveatOf(submission.Root, cluster.View) is { Length: > 0 } caveat)
             submission = submission with { Warnings = [.. submission.Warnings, caveat] };

@@ -111,8 +111,10 @@ sealed class CustomKind : ServedKind
         var root = base.Show(held, cluster);
         root["metadata"]!.AsObject().Remove(StoredVersion);
         root["apiVersion"] = HasConversionWebhook ? StoredVersionOf(held) : ApiVersion;
-        // The schema may have got new defaults since the object was written. It stays readable even if they do not all fit.
-        if (root["apiVersion"].AsText() == ApiVersion) StructuralSchema.TryComplete(root, Schema, new(ExpansionBudget.RequestBytes));
+        if (root["apiVersion"].AsText() != ApiVersion) return root;
+        // The schema may have lost fields or got defaults since the object was written. It stays readable even if those do not all fit.
+        StructuralSchema.Prune(root, Schema, isRoot: true);
+        StructuralSchema.TryComplete(root, Schema, new(ExpansionBudget.RequestBytes));
         return root;
     }
 

@@ -20,8 +20,10 @@ sealed class CustomSchemaRule : ManifestRule
                 $"gets defaults of over {budget.Limit} from its schema: use fewer items");
             return;
         }
-        foreach (var (field, message) in Faults(custom.Normalize(manifest.Root), custom.Schema))
-            findings.Fault(field, manifest.Root, FaultReason.Invalid, message);
+        var normal = custom.Normalize(manifest.Root);
+        foreach (var (field, message) in Faults(normal, custom.Schema)) findings.Fault(field, manifest.Root, FaultReason.Invalid, message);
+        foreach (var (field, message) in StructuralSchema.Tolerated(normal, custom.Schema, "").Take(StructuralSchema.MaxFindings))
+            findings.Warn(field, manifest.Root, FaultReason.Invalid, $"is accepted, but {KubernetesLimitsRule.Rejects}: {message}");
     }
 
     /// <summary>

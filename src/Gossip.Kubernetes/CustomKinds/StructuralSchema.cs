@@ -39,7 +39,8 @@ static class StructuralSchema
 
     /// <summary>Takes out what the schema does not know, and tells where it was.</summary>
     /// <param name="keeps">It is an item of a list that preserves unknown fields.</param>
-    public static IEnumerable<string> Prune(JsonNode? value, JsonObject schema, string path = "", bool keeps = false)
+    /// <param name="isRoot">It keeps what every object has.</param>
+    public static IEnumerable<string> Prune(JsonNode? value, JsonObject schema, string path = "", bool keeps = false, bool isRoot = false)
     {
         if (value is JsonArray items && schema["items"] is JsonObject of)
             return [.. items.SelectMany((item, at) => Prune(item, of, $"{path}[{at}]", keeps || IsTrue(schema[Preserve])))
@@ -48,7 +49,7 @@ static class StructuralSchema
         var (pruned, unknown) = (new List<string>(), new HashSet<string>(StringComparer.Ordinal));
         foreach (var (name, field) in fields)
         {
-            if (IsTrue(schema[Embedded]) && name is "apiVersion" or "kind" or "metadata") continue;
+            if ((isRoot || IsTrue(schema[Embedded])) && name is "apiVersion" or "kind" or "metadata") continue;
             var place = PathOf(path, name);
             if (Of(schema, name) is { } inner) pruned.AddRange(Prune(field, inner, place));
             else if (!keeps && !IsTrue(schema[Preserve]))
@@ -80,6 +81,18 @@ static class StructuralSchema
         foreach (var (field, message) in CheckParts(value, schema, path)) yield return (field, message);
         foreach (var problem in CheckChoices(value, schema)) yield return (path, problem);
     }
+
+    /// <summary>The strings that only Kubernetes rejects: see <see cref="StringFormats.IsTolerated"/>.</summary>
+    public static IEnumerable<(string Field, string Message)> Tolerated(JsonNode? value, JsonObject schema, string path) => value switch
+    {
+        JsonArray items when schema["items"] is JsonObject of => items.SelectMany((item, at) => Tolerated(item, of, $"{path}[{at}]")),
+        JsonObject fields =>
+            fields.SelectMany(field => Of(schema, field.Key) is { } inner ? Tolerated(field.Value, inner, PathOf(path, field.Key)) : []),
+        JsonValue when value.GetValueKind() == JsonValueKind.String
+            && StringFormats.IsTolerated(schema["format"].AsText(), value.AsText()) =>
+            [(path, $"must be of type {schema["format"]}: {Short(value)}")],
+        _ => [],
+    };
 
     static IEnumerable<(string Field, string Message)> CheckParts(JsonNode value, JsonObject schema, string path)
     {

@@ -190,6 +190,8 @@ static class Defaults
         if (document["metadata"] is JsonObject metadata) Spelling.Rewrite(metadata, typeof(V1ObjectMeta));
         foreach (var (field, of) in ByModel.GetValueOrDefault(model, []))
             if (document[field] is null && of(document) is { } value) document[field] = value;
+        if (model == typeof(V1PersistentVolumeClaim) && document.Parent is JsonArray && document["status"] is JsonObject status)
+            status["phase"] ??= "Pending";
         if (model == typeof(V1Pod) && document["spec"] is JsonObject pod) FillInPod(pod);
         foreach (var (part, itsModel) in PartsOf(document, model)) FillIn(part, itsModel);
         return document;

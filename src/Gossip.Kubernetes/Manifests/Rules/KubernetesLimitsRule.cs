@@ -13,7 +13,9 @@ namespace Gossip.Kubernetes.Manifests.Rules;
 /// </summary>
 sealed class KubernetesLimitsRule : ManifestRule
 {
-    const string Immutable = "immutable", ImmutableSet = "immutable-set", Rejects = "Kubernetes rejects this";
+    public const string Rejects = "Kubernetes rejects this";
+
+    const string Immutable = "immutable", ImmutableSet = "immutable-set";
     const string Amount = "[-+]?[0-9.]+([KMGTPE]i|[numkMGTPE]|[eE][-+]?[0-9]+)?";
 
     sealed record Limit(string[] Path, string[] Checks);

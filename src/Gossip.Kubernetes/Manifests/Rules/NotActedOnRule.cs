@@ -63,6 +63,10 @@ sealed class NotActedOnRule : ManifestRule
                 findings.Warn(
                     $"{pod.Field}.priority", given, FaultReason.Unsupported,
                     "has no effect: a pod's priority is that of its priorityClassName");
+            if (pod.Prefix.Length > 0 && pod.Template.Below("metadata", "finalizers") is JsonArray { Count: > 0 } finalizers)
+                findings.Warn(
+                    $"{pod.Prefix}metadata.finalizers", finalizers, FaultReason.Unsupported,
+                    "has no effect: a workload's pod is gone when it has stopped. Use a preStop hook for cleanup");
             // Who sends back a pod that was read sends both too.
             if (pod.Spec["ephemeralContainers"] is JsonArray { Count: > 0 } added && manifest.Metadata?["uid"] is null)
                 findings.Warn(

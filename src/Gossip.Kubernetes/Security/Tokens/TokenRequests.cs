@@ -35,8 +35,7 @@ static class TokenRequests
         var bound = request.Below("spec", "boundObjectRef");
         var pod = bound is null ? null : Find(cluster.View, path.Namespace, bound);
         var secret = await FindSecretAsync(call, bound);
-        if (bound is not null && pod is null && secret is null)
-            return Statuses.BadRequest("spec.boundObjectRef: a token can only be bound to an existing pod or Secret");
+        if (bound is not null && pod is null && secret is null) return await RejectBindingAsync(call, bound);
         var seconds = request.Below("spec", "expirationSeconds").AsInteger();
         var life = seconds is { } asked ? TimeSpan.FromSeconds(Math.Clamp(asked, 0, (long)Longest.TotalSeconds)) : Usual;
         if (life < Shortest) return Statuses.BadRequest($"spec.expirationSeconds: at least {Shortest.TotalSeconds:0}");
@@ -55,6 +54,17 @@ static class TokenRequests
             ["expirationTimestamp"] = token.Expires.ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture),
         };
         return new ApiAnswer(201, request);
+    }
+
+    static async Task<ApiAnswer> RejectBindingAsync(ApiCall call, JsonNode reference)
+    {
+        var (kind, name) = (ServedKinds.Of(reference.Below("kind").AsText()), reference.Below("name").AsText());
+        if (kind is not (PodKind or SecretKind))
+            return Statuses.BadRequest("spec.boundObjectRef: a token can only be bound to a pod or a Secret");
+        var uid = reference.Below("uid").AsText();
+        return uid.Length > 0 && await call.Cluster.FindAsync(kind, call.Path.Namespace, name, call.Gone) is not null
+            ? Statuses.Conflict(kind, name, $"the UID in the bound object reference ({uid}) does not match the UID in record")
+            : Statuses.NotFound(kind, name);
     }
 
     static async Task<ObjectView?> FindSecretAsync(ApiCall call, JsonNode? reference)

@@ -47,6 +47,19 @@ public sealed class TokenTests : IAsyncLifetime
         Assert.True(review["status"]!["authenticated"]!.GetValue<bool>());
     }
 
+    [Theory]
+    [InlineData("Secret", "missing", "", 404), InlineData("Pod", "missing", "", 404)]
+    [InlineData("Secret", "there", "1", 409), InlineData("ConfigMap", "there", "", 400)]
+    public async Task A_token_is_not_bound_to_a_missing_object(string kind, string name, string uid, int code)
+    {
+        await PostAsync("/api/v1/namespaces/default/secrets", """{"metadata": {"name": "there"}}""");
+        var request = $$"""{"spec": {"boundObjectRef": {"kind": "{{kind}}", "name": "{{name}}", "uid": "{{uid}}"} } }""";
+
+        using var response = await admin.PostAsync($"{Accounts}/robot/token", new StringContent(request, null, "application/json"));
+
+        Assert.Equal(code, (int)response.StatusCode);
+    }
+
     [Fact]
     public async Task A_review_accepts_a_token_for_any_of_its_audiences_and_names_the_accounts_uid()
     {
