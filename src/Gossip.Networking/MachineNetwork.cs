@@ -257,8 +257,10 @@ public sealed class MachineNetwork : IPodNetwork, IProxyingNetwork
         unopened += wakes.Use(plan) + paths.PortProblem;
         FindDnsServers(plan);
         var next = RuleSet.Of(plan, rules, dnsServers, paths.TunnelPort);
-        if (await WriteAsync(next, isCheck).ConfigureAwait(false) is { Length: > 0 } refused) return Tell("rules", refused);
-        if (!plan.Routes.IsEmpty && (isFresh || isCheck || applied.Routes.IsEmpty)) await WatchConnectionsAsync(plan).ConfigureAwait(false);
+        var mayBeChanged = isCheck && rules is not null && generation.TakeChanged();
+        if (await WriteAsync(next, mayBeChanged).ConfigureAwait(false) is { Length: > 0 } refused) return Tell("rules", refused);
+        var mayLackWatch = isFresh || mayBeChanged || applied.Routes.IsEmpty;
+        if (!plan.Routes.IsEmpty && mayLackWatch) await WatchConnectionsAsync(plan).ConfigureAwait(false);
         var mayRulesDiffer = isCheck || plan.Home != applied.Home || plan.DockerPeers != applied.DockerPeers;
         if (isFresh || plan.Fallbacks != applied.Fallbacks || mayRulesDiffer && !plan.Fallbacks.IsEmpty)
             await WriteFallbacksAsync(plan).ConfigureAwait(false);
@@ -363,9 +365,9 @@ public sealed class MachineNetwork : IPodNetwork, IProxyingNetwork
     }
 
     /// <returns>What went wrong; empty when nothing did.</returns>
-    async Task<string> WriteAsync(RuleSet next, bool isCheck)
+    async Task<string> WriteAsync(RuleSet next, bool mayBeChanged)
     {
-        if (isCheck && rules is not null && generation.TakeChanged())
+        if (mayBeChanged && rules is not null)
         {
             var (json, _) = await nft.RunAsync(["-j", "list", "table", "ip", "gossip"]).ConfigureAwait(false);
             if (!ReadRules.Match(json, rules))

@@ -53,7 +53,8 @@ sealed class ConvergenceRun(int nodes, bool isQuick, string[] rows)
         if (!isAkka && (rows.Contains("idle") || rows.Contains("objects")))
         {
             Record(system, Figure.StartMemory, Measurements.ResidentMegabytes(cluster));
-            var idle = await IdleAsync(cluster, settle: 30); // by then a Gossip node has returned the memory of its start
+            // By then a Gossip node has returned the memory of its start, and has announced its first measured load.
+            var idle = await IdleAsync(cluster, settle: 90);
             Record(system, Figure.Cpu, idle.CpuPercent);
             Record(system, Figure.Traffic, idle.KilobytesPerSecond);
             Record(system, Figure.Memory, idle.ResidentMegabytes);
