@@ -91,6 +91,8 @@ sealed class Beliefs(NodeConfig config, ulong boot, Outbox outbox, List<MemberCh
         var held = Table.Find(record.Id);
         var state = hearsay && record.State == MemberState.Dead && held is { IsLive: true } ? MemberState.Suspect : record.State;
         var news = record with { State = state = UnlessDeleted(record.Id, state) };
+        // Of two nodes with one name that started in the same second, neither is stale, so neither would be told of the other.
+        if (held is not null && IsNamesake(record, held)) outbox.Send(held.Address, record, turn);
         if (held is null)
         {
             if (state <= MemberState.Suspect || record.Age < config.Timings.DeadRecord) Replace(null, news, turn);
@@ -105,6 +107,9 @@ sealed class Beliefs(NodeConfig config, ulong boot, Outbox outbox, List<MemberCh
             Learn(held.Id, record.Capacity);
         }
     }
+
+    static bool IsNamesake(in MemberRecord record, Member held) => record.Incarnation == held.Incarnation
+        && record.Card.Address != held.Address && record.State == MemberState.Alive && held.State == MemberState.Alive;
 
     /// <summary>Changes the state of a member by this node's own evidence.</summary>
     public void Judge(Member held, MemberState state, Turn turn) =>

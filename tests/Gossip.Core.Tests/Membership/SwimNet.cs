@@ -188,6 +188,7 @@ sealed class SwimNode(SwimNet net, NodeCard card, int[] seeds) : NodeEffects
     /// <summary>Timers set, less those cancelled.</summary>
     public int WakeUps { get; private set; }
 
+    public bool HasSeenNamesake { get; private set; }
     public int Life { get; private set; }
     public ulong Boot => outbox.Boot;
     public Dictionary<Reject, int> Rejects { get; } = [];
@@ -292,7 +293,7 @@ sealed class SwimNode(SwimNet net, NodeCard card, int[] seeds) : NodeEffects
 
     public override void Cancel(NodeTimer timer) => WakeUps--;
     public override void Rejected(NodeAddress from, Reject why) => Rejects[why] = Rejects.GetValueOrDefault(why) + 1;
-    public override void Note(NodeNote note) { }
+    public override void Note(NodeNote note) => HasSeenNamesake |= note.Event == "SameName";
     public override void Persist(LogPosition position, ReadOnlySpan<byte> record) => Assert.Fail("membership keeps nothing");
     public override void Perform(PodCommand command) => Assert.Fail("membership runs nothing");
     public override void Reply(RequestId request, Reply reply) => Assert.Fail("membership answers nobody");

@@ -53,6 +53,7 @@ public sealed class PeerWatchTests : IDisposable
     [InlineData("stops its transport", false)]
     public async Task Only_the_orderly_close_of_a_direct_connection_counts(string end, bool counts)
     {
+        if (end == "is reset") TestSystem.RequireUnix("fast failover, which a reset must not trigger");
         var outcome = watch.WatchOnceAsync(stopWatcher.Token);
         var peer = await AcceptAsync(isProxied: end == "closes behind a proxy");
 
