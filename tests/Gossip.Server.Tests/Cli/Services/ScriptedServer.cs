@@ -27,6 +27,14 @@ sealed class ScriptedServer : IDisposable
 
     async Task AcceptAsync()
     {
-        while (true) _ = RespondAsync(await listener.AcceptSocketAsync());
+        while (true)
+            try
+            {
+                _ = RespondAsync(await listener.AcceptSocketAsync());
+            }
+            catch (SocketException error) when (error.SocketErrorCode is SocketError.ConnectionReset or SocketError.ConnectionAborted)
+            {
+                // Windows reports a probe that hung up before it was accepted.
+            }
     }
 }

@@ -19,7 +19,7 @@ sealed class OpenWatch : IDisposable
         using var request = new HttpRequestMessage(HttpMethod.Get, path);
         if (accept is not null) request.Headers.TryAddWithoutValidation("Accept", accept);
         var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
-        Assert.Equal(200, (int)response.StatusCode);
+        if ((int)response.StatusCode != 200) Assert.Fail($"{response.StatusCode}: {await response.Content.ReadAsStringAsync()}");
         return new OpenWatch(response, await response.Content.ReadAsStreamAsync());
     }
 
