@@ -26,6 +26,9 @@ sealed class NameCheck(IArrivals loop, ITransport transport, string name, TimePr
         new BoundedChannelOptions(4 * MostAsked) { FullMode = BoundedChannelFullMode.DropWrite });
     volatile bool isOver;
 
+    /// <summary>Whether a node of this cluster has responded.</summary>
+    public bool HasReachedPeer { get; private set; }
+
     /// <summary>Asks the seeds, and whom they name. Where a node of this name answers; null when none does within a second.</summary>
     public async Task<NodeAddress?> FindHolderAsync(IEnumerable<NodeAddress> seeds, CancellationToken cancel)
     {
@@ -62,6 +65,7 @@ sealed class NameCheck(IArrivals loop, ITransport transport, string name, TimePr
                 waiting.Remove(from);
                 if (answer is not { } told) continue;
                 if (told.IsMine) return from;
+                HasReachedPeer = true;
                 var holder = told.Holder;
                 if (holder == NodeAddress.None || holder == transport.Address) continue;
                 if (asked.Count >= 2 * MostAsked || !asked.Add(holder)) continue;

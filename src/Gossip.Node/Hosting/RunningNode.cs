@@ -185,6 +185,9 @@ sealed class RunningNode
     public string Folder => folder?.Path ?? InMemory;
     public bool IsClosed { get; }
 
+    /// <inheritdoc cref="NameCheck.HasReachedPeer"/>
+    public bool HasReachedPeer { get; private set; }
+
     public static async Task<RunningNode> StartAsync(GossipOptions options, HostApp app, CancellationToken cancel)
     {
         var found = await Task.WhenAll(options.Seeds.Select(text => Seed.FindAsync(text, cancel))).ConfigureAwait(false);
@@ -206,6 +209,7 @@ sealed class RunningNode
             if (await check.FindHolderAsync(asked, cancel).ConfigureAwait(false) is { } holder)
                 throw new GossipStartException(nameof(GossipOptions.Name),
                     $"a node named '{node.Name}' is already running at {holder}; set another Name, or stop that node first");
+            node.HasReachedPeer = check.HasReachedPeer;
         }
         catch
         {

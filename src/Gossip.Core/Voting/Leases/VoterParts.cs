@@ -38,6 +38,7 @@ sealed class VoterParts
             new Consent(config, voters, Registers, members, rows, rows, outbox, grants),
             changes, Founder,
             new VoterKeeper(config, voters, members, slots.Nodes, changes, outbox),
+            new ThirdVoterWait(config, voters, Registers, members),
             new VoterRecovery(config, voters, members, rows, Proposer, changes),
             new VoterHealth(voters, members), new GuestHealth(voters, members),
         ];

@@ -63,8 +63,11 @@ sealed class VoterPlan(
         || list.Names.Length == 2 && (removed is not { } last || GoesForGood(last))
         || list.Ids.Any(GoesForGood);
 
-    /// <summary>The last voter cannot wait for the pause, because nobody could change the list once it has stopped.</summary>
-    bool MayAddBack => Staying.Length == 0 || now >= changedAt + AddBackAfter;
+    /// <summary>
+    /// The last voter cannot wait for the pause, because nobody could change the list once it has stopped. A list of one grows only when
+    /// it needs two more.
+    /// </summary>
+    bool MayAddBack => Staying.Length == 0 || list.Names.Length == 1 || now >= changedAt + AddBackAfter;
 
     bool IsEven => list.Names.Length % 2 == 0;
 

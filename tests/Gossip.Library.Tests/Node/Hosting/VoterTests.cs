@@ -2,6 +2,8 @@ using Gossip.Cli.Demo;
 using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
 using Gossip.Core.View;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Gossip.Node.Tests.Hosting;
@@ -63,6 +65,27 @@ public sealed class VoterTests
         await TestCluster.UntilAsync(running.Peek(), view => view.Voters?.Names.SequenceEqual(names) == true);
         var read = await running.Peek().AskAsync(new ReadObject(name), cancel);
         Assert.Equal(Assert.IsType<ObjectStored>(created).Object.Uid, Assert.IsType<ObjectStored>(read).Object.Uid);
+    }
+
+    [Fact, SystemTest]
+    public async Task A_third_host_has_started_only_when_all_three_vote()
+    {
+        await using var cluster = new AspNetCore.Tests.WebCluster();
+        await cluster.StartAsync(Create("first"));
+        await cluster.StartAsync(Create("second"));
+        await using var third = Create("third");
+
+        await third.StartAsync().WaitAsync(TestTimeout.Hang);
+
+        var view = await third.Services.GetRequiredService<GossipNode>().LookAsync(TestContext.Current.CancellationToken);
+        Assert.Equal(["first", "second", "third"], view.Voters!.Names.ToArray());
+
+        WebApplication Create(string name)
+        {
+            var app = cluster.CreateBuilder(name, _ => { }).Build();
+            app.Urls.Add("http://127.0.0.1:0");
+            return app;
+        }
     }
 
     static int Alive(ClusterView view) => view.Nodes.Count(node => node.Member.IsLive);
