@@ -43,8 +43,7 @@ namespace Gossip.Node
                     var why = WhyNotReady(view, members, problems) ?? await WhyNoHostMayStopAsync(patience.Token).ConfigureAwait(false);
                     return why is null ? HealthCheckResult.Healthy("ready", data) : Bad(context, why);
                 }
-                var causes = problems.Concat(node.App.CheckHealth()).Select(problem => $"{problem.Type}: {problem.Message}").ToList();
-                causes.AddRange(ProblemsOfPeers(view));
+                var causes = Describe([.. problems, .. node.App.CheckHealth(), .. ProblemsOfPeers(view)]);
                 if (members > 1 && view.Voters is null) causes.Insert(0, NoVoters);
                 if (causes.Count > 0) return HealthCheckResult.Degraded(string.Join("; ", causes), data: data);
                 if (members > 1) return HealthCheckResult.Healthy($"{members} members", data);
@@ -61,12 +60,19 @@ namespace Gossip.Node
             }
         }
 
-        static IEnumerable<string> ProblemsOfPeers(ClusterView view) =>
+        /// <summary>Every host that meets a loss of state reports it, and one remedy covers all.</summary>
+        static List<string> Describe(HealthProblem[] problems) =>
+        [
+            .. problems.DistinctBy(problem => problem.Type == StateHealth.Lost ? problem.Type : problem.Type + problem.Message)
+                .Select(problem => $"{problem.Type}: {problem.Message}"),
+        ];
+
+        static IEnumerable<HealthProblem> ProblemsOfPeers(ClusterView view) =>
             from peer in view.Nodes
             where peer.Member.IsLive && peer.Member.Id != view.Self
             from condition in ReportedConditions.Of(peer.Member.Name, view)
             where QueueHealth.IsOfWholeQueue(condition.Type) || condition.Type is StateHealth.Lost or StateLosses.Accepted
-            select $"{condition.Type}: {condition.Message}";
+            select new HealthProblem(condition.Type, condition.Message);
 
         string? WhyNotReady(ClusterView view, int members, IReadOnlyList<HealthProblem> problems)
         {

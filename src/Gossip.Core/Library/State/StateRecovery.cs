@@ -118,7 +118,9 @@ sealed class StateRecovery(string group, long epoch, GroupRecord record, StateHo
         if (IsMissing)
         {
             IsLost = missing == "";
-            var cause = IsLost ? "no host has its latest writes any more:" : $"only {missing} can have it. Start that,";
+            var cause = IsLost
+                ? "no host has its latest writes any more:"
+                : $"only {missing} can have it. If such a host still runs or has a DataFolder, bring it back. Otherwise";
             return Wait($"{cause} {host.Losses.Remedy(record)}");
         }
 

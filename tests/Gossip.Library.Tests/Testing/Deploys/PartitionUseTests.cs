@@ -71,6 +71,9 @@ public sealed class PartitionUseTests
         await cluster.Hosts[4].KillAsync();
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(60));
         Assert.Contains("StateLost", await ProblemsAsync(cluster));
+        var check = new GossipHealthCheck(cluster.Hosts[0].Get<GossipNode>());
+        var health = await cluster.RunAsync(check.CheckHealthAsync(new() { Registration = new("gossip", check, null, null) }));
+        Assert.Equal(2, health.Description!.Split("StateLost: ").Length);
         var survivors = saved.Select(key => runs[key].Stop).Intersect(writers).ToArray();
         file.Position = 0;
         await cluster.RunAsync(backups.RestoreAsync(file));
