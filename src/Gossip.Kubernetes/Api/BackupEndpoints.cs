@@ -111,8 +111,13 @@ sealed class BackupEndpoints(ClusterAccess node, Authorizer authorizer)
 
         async Task<Reply> AskAsync(Request request, CancellationToken cancel)
         {
-            if (request is not ImportState import || existing == "replace" || !await used.HasDataAsync(import.Group))
-                return await node.AskAsync(request, cancel);
+            if (request is not ImportState import || existing == "replace") return await node.AskAsync(request, cancel);
+
+            // The read spares the state's owner a restart, but the state may be written after it.
+            var reply = await used.HasDataAsync(import.Group)
+                ? new StateKept()
+                : await node.AskAsync(import with { KeepsExisting = true }, cancel);
+            if (reply is not StateKept) return reply;
             Interlocked.Increment(ref kept);
             return StateResult.Empty;
         }

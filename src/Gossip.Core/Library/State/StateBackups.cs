@@ -80,19 +80,20 @@ sealed class StateBackups(StateHost host, PartitionClient client, MigrationSweep
             if (restore is not null || (owner is null && host.Layout.Takes(import.Group)))
             {
                 // The wire takes numbers of up to 62 bits.
-                restore ??= new KeyRestore(import.Entries, client.CallerFor(import.Group, (long)(host.NewToken() >> 3)), host.FlushSoon);
+                restore ??= new KeyRestore(import, client.CallerFor(import.Group, (long)(host.NewToken() >> 3)), host.FlushSoon);
                 restore.Advance(now);
                 return restore.Outcome;
             }
 
             if (owner is null)
             {
-                owner = new StateOwner(import.Group, null, rules, host, (_, later) => host.FlushSoon(later)) { Imported = import.Entries };
+                owner = new StateOwner(import.Group, null, rules, host, (_, later) => host.FlushSoon(later)) { Import = import };
                 owner.Open(now);
             }
 
             owner.Flush(now);
-            return owner.IsOpen ? StateResult.Empty : null;
+            if (!owner.IsOpen) return null;
+            return owner.HasKept ? new StateKept() : StateResult.Empty;
         }
     }
 

@@ -22,7 +22,13 @@ sealed record ListStateGroups : DisklessRequest;
 sealed record ExportState(string Group) : DisklessRequest;
 
 /// <summary>On any node: replaces all entries of a group. Its owner gets a <see cref="StateTaken"/>.</summary>
-sealed record ImportState(string Group, StateEntry[] Entries) : Request;
+sealed record ImportState(string Group, StateEntry[] Entries) : Request
+{
+    /// <summary>A state that has entries stays, and the response is <see cref="StateKept"/>. What a loss has left does not count.</summary>
+    public bool KeepsExisting { get; init; }
+}
+
+sealed record StateKept : Reply;
 
 /// <summary>Ends a restore: opens the lost partitions that it has not written to, of that state's set or of all instances.</summary>
 sealed record ReopenPartitions(string Group) : Request;

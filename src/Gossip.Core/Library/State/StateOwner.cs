@@ -51,8 +51,11 @@ sealed class StateOwner
 
     public long? Token { get; }
 
-    /// <summary>Of an import: what replaces the state.</summary>
-    public StateEntry[]? Imported { get; init; }
+    /// <summary>Null unless it only replaces the state.</summary>
+    public ImportState? Import { get; init; }
+
+    /// <summary>Its import has left the state as it was.</summary>
+    public bool HasKept { get; private set; }
 
     public OwnerStage Stage { get; private set; }
 
@@ -217,14 +220,15 @@ sealed class StateOwner
     {
         // While nobody waits for a state, a standing AcceptLoss is no reason to give it up.
         recovery!.AcceptsLoss = host.Config.AcceptsLoss && (!isRepair || IsAwaited);
-        recovery.IsLossConfirmed = Imported is not null || IsRestored || host.Losses.IsAccepted(claim.Found);
+        recovery.IsLossConfirmed = Import is not null || IsRestored || host.Losses.IsAccepted(claim.Found);
         recovery.Advance(turn);
         while (recovery.IsLost && recovery.Entries is null && waiting.TryDequeue(out var next))
             next.Call.Reply!(new StateFailed(StateFailure.Lost, recovery.Why), turn);
         if (recovery.Entries is not { } entries) return;
         Check.That(Copy.Sealed == claim.Epoch && recovery.Point.Epoch < claim.Epoch);
         FollowsLoss = recovery.Point < claim.Found.Floor;
-        if (Imported is not null) Copy.Replace(Imported, LogPoint.Unknown);
+        HasKept = Import is { KeepsExisting: true } && entries.Count > 0 && !FollowsLoss;
+        if (Import is not null && !HasKept) Copy.Replace(Import.Entries, LogPoint.Unknown);
         else if (Copy.Point != recovery.Point) Copy.Replace(entries, recovery.Point);
         recovery.Cancel();
         (recovery, Stage, copies) = (null, OwnerStage.Serving, new StateCopies(Group, rules, claim, host, wake));

@@ -17,7 +17,7 @@ public sealed class KeyMessageTests
 
         Assert.Equal(
             """[4, "partition/set/7", 0, 9, 0, 0, 0, 0, 0, 0, [], """
-            + """["shard/set/7", 5, 2, [[2, "", nil, 3, ["a", bytes(31)], 0], [1, "a", "b", 0, [], 4]], true]]""",
+            + """["shard/set/7", 5, 2, [[2, "", nil, 3, ["a", bytes(31)], 0, false], [1, "a", "b", 0, [], 4, false]], true]]""",
             Render(new StateRequest(StateStep.Call, "partition/set/7", 0, 9) { Call = call }));
     }
 

@@ -159,6 +159,51 @@ public sealed class PartitionTests
         Assert.Null(new StateRun(cluster, cluster.Nodes[0], Room).Read());
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public void A_restore_that_keeps_state_keeps_what_is_first_written_while_it_runs(bool isSingleton)
+    {
+        cluster.Fill([StateRun.GroupOf(1)]);
+        var outcomes = new HashSet<string?>();
+        for (var lead = 0; lead < 60; lead += 2)
+        {
+            var group = isSingleton ? $"singleton/s{lead}" : StateRun.GroupOf(100 + lead);
+            var run = new StateRun(cluster, cluster.Nodes[0], group);
+            Assert.Null(run.Read());
+            Reply? write = null;
+            cluster.World.After(lead.Milliseconds(), () =>
+                run.Node.Ask(new WriteState(group, run.Token, [StateRun.Entry("live")]), reply => write = reply));
+            cluster.Run(0.004);
+
+            var restore = cluster.Ask(cluster.Nodes[1], new ImportState(group, [StateRun.Entry("saved")]) { KeepsExisting = true });
+            cluster.Run(1);
+            run.End();
+
+            var value = new StateRun(cluster, cluster.Nodes[2], group).Read();
+            Assert.Equal(restore is StateKept ? "live" : "saved", value);
+            if (write is StateResult) Assert.Equal("live", value);
+            outcomes.Add(value);
+        }
+        Assert.Equal(2, outcomes.Count);
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public void A_restore_that_keeps_state_replaces_what_a_loss_has_left_unless_it_was_written_since(bool isWritten)
+    {
+        var run = new StateRun(cluster, cluster.Nodes[0], Room);
+        run.Write("left");
+        var copy = cluster.OwnerOf(Room).State().Owners.Find(Partitions.Of(Room))!.Replica.Copy;
+        var changes = 0;
+        var states = new KeyStates(copy, _ => changes++, () => 0) { FollowsLoss = () => true };
+        var write = new KeyOperation(KeyAction.Write, Number: 2) { Changes = [StateRun.Entry("new")] };
+        if (isWritten) states.Execute(new KeyRequest(Room, run.Token, 1, [write]), run.Node.Id);
+        changes = 0;
+
+        var restore = new KeyOperation(KeyAction.Restore) { Changes = [StateRun.Entry("saved")], KeepsExisting = true };
+        states.Execute(new KeyRequest(Room, 7, null, [restore]), run.Node.Id);
+
+        Assert.Equal(isWritten ? 0 : 1, changes);
+    }
+
     [Fact]
     public void State_outlives_the_deletion_of_its_partitions_record()
     {

@@ -21,7 +21,7 @@ enum KeyAction : byte
     /// <summary>A page of a restore. The first is empty, and reads the header.</summary>
     Stage,
 
-    /// <summary>The last page of a restore, which replaces the state.</summary>
+    /// <summary>The last page of a restore, which replaces the state. If it keeps the state instead, the result has its header.</summary>
     Restore,
 }
 
@@ -30,12 +30,15 @@ enum KeyAction : byte
 /// <param name="Number">Of a write, among those of its run. Of a restore's page, its offset.</param>
 sealed record KeyOperation(KeyAction Action, string Key = "", string? After = null, long Number = 0)
 {
-    const int Fields = 6;
+    const int Fields = 7;
 
     public StateEntry[] Changes { get; init; } = [];
 
     /// <summary>Of a restore's page: the <see cref="KeyHeader.RestoreId"/> that its first has found.</summary>
     public long Replaces { get; init; }
+
+    /// <inheritdoc cref="ImportState.KeepsExisting"/>
+    public bool KeepsExisting { get; init; }
 
     public int Size => StateLimits.EntryBytes + (3 * (Key.Length + (After?.Length ?? 0))) + Changes.Sum(change => change.Size);
 
@@ -48,6 +51,7 @@ sealed record KeyOperation(KeyAction Action, string Key = "", string? After = nu
         writer.Write(Number);
         StateEntry.WriteList(ref writer, Changes);
         writer.Write(Replaces);
+        writer.Write(KeepsExisting);
     }
 
     public static KeyOperation Read(ref MessagePackReader reader)
@@ -60,6 +64,7 @@ sealed record KeyOperation(KeyAction Action, string Key = "", string? After = nu
         {
             Changes = StateEntry.ReadList(ref reader),
             Replaces = LogPoint.ReadNumber(ref reader),
+            KeepsExisting = reader.ReadBoolean(),
         };
         Codec.SkipRest(ref reader, fields - Fields);
         return operation;

@@ -5,8 +5,9 @@ namespace Gossip.Core.State;
 
 /// <summary>Replaces one state of a partition, page by page. If the partition moves between two pages, it begins again.</summary>
 /// <param name="caller">Has the restore's id.</param>
-sealed class KeyRestore(StateEntry[] entries, KeyCaller caller, Action<Turn> wake)
+sealed class KeyRestore(ImportState import, KeyCaller caller, Action<Turn> wake)
 {
+    readonly StateEntry[] entries = import.Entries;
     long? replaces;
     int offset;
     bool isCalling;
@@ -25,7 +26,12 @@ sealed class KeyRestore(StateEntry[] entries, KeyCaller caller, Action<Turn> wak
         var page = replaces is null ? [] : StateEntry.Page(entries.Skip(offset));
         var isLast = replaces is not null && offset + page.Length == entries.Length;
         var action = isLast ? KeyAction.Restore : KeyAction.Stage;
-        var operation = new KeyOperation(action, Number: offset) { Changes = page, Replaces = replaces ?? 0 };
+        var operation = new KeyOperation(action, Number: offset)
+        {
+            Changes = page,
+            Replaces = replaces ?? 0,
+            KeepsExisting = import.KeepsExisting,
+        };
         caller.Call(operation, turn, (reply, later) =>
         {
             isCalling = false;
@@ -41,7 +47,8 @@ sealed class KeyRestore(StateEntry[] entries, KeyCaller caller, Action<Turn> wak
             Why = failed.Message;
             offset = 0;
         }
-        else if (reply is not StateResult result || page.Action == KeyAction.Restore) Outcome = reply;
+        else if (reply is not StateResult result) Outcome = reply;
+        else if (page.Action == KeyAction.Restore) Outcome = result.Entries is [] ? result : new StateKept();
         else
         {
             replaces ??= result.Entries is [var header] ? KeyHeader.Read(header.Value).RestoreId : 0;

@@ -36,7 +36,10 @@ sealed class PartitionOwner
         Seen = seen;
         Replica = new StateOwner(
             partition, token: null, GroupRules.None, host, (_, turn) => wake(this, turn), new RepairTerms(seen.Epoch, Batch: null));
-        states = new KeyStates(host.Server.CopyOf(partition), Replica.Append, () => host.Server.Bytes);
+        states = new KeyStates(host.Server.CopyOf(partition), Replica.Append, () => host.Server.Bytes)
+        {
+            FollowsLoss = () => Replica.FollowsLoss,
+        };
         Migration = new PartitionMigration(Replica, states, host, turn => wake(this, turn));
     }
 
