@@ -48,7 +48,7 @@ sealed class JobSchedules(QueueCaller caller, ILogger logger, TimeProvider time)
     public async Task<IGossipJob?> TriggerAsync(string name, CancellationToken cancel)
     {
         if ((await CallAsync(CallOf(QueueOperation.Find, name), cancel).ConfigureAwait(false)).Items is not [var item]) return null;
-        var enqueue = item.Details.Recurrence!.Enqueue("", item.Body);
+        var enqueue = item.Details.Recurrence!.Enqueue(ScheduleQueue.TriggeredJobIdOf(name, Random.Shared.NextInt64()), item.Body);
         var reply = await caller.CallAsync(enqueue, cancel).ConfigureAwait(false);
         if (reply.Result.Status != QueueStatus.Done) throw QueueCaller.Rejection(enqueue.Queue, reply.Result);
         var job = JobRef.Of(enqueue.Queue, reply);

@@ -18,6 +18,8 @@ static class ScheduleQueue
     /// <summary>With a time after it, a name is a job's id.</summary>
     public const int MaxNameBytes = 160;
 
+    const string Triggered = "@triggered-";
+
     public static QueueSpec Spec { get; } = QueueSpec.Default with { Copies = 3 };
 
     /// <summary>A removal is kept for 30 days, for the hosts that are away meanwhile.</summary>
@@ -27,10 +29,14 @@ static class ScheduleQueue
     public static string JobIdOf(string schedule, long tick) =>
         string.Create(CultureInfo.InvariantCulture, $"{schedule}@{DateTimeOffset.FromUnixTimeMilliseconds(tick):yyyy-MM-ddTHH:mm:ss}Z");
 
-    /// <summary>The schedule whose tick has this job id, or null.</summary>
+    public static string TriggeredJobIdOf(string schedule, long random) =>
+        string.Create(CultureInfo.InvariantCulture, $"{schedule}{Triggered}{random:x16}");
+
+    /// <summary>The schedule whose tick or trigger has this job id, or null.</summary>
     public static string? ScheduleOf(string jobId)
     {
         var at = jobId.LastIndexOf('@');
+        if (at > 0 && jobId.AsSpan(at).StartsWith(Triggered, StringComparison.Ordinal)) return jobId[..at];
         var isTick = at > 0 && DateTime.TryParseExact(
             jobId.AsSpan(at + 1), "yyyy-MM-ddTHH:mm:ss'Z'", CultureInfo.InvariantCulture, DateTimeStyles.None, out _);
         return isTick ? jobId[..at] : null;

@@ -24,6 +24,18 @@ public sealed class JobNameTests : JobTest
     }
 
     [Fact]
+    public async Task A_triggered_job_has_its_schedules_name_and_is_found_by_it()
+    {
+        await StartAsync();
+        await Cluster.RunAsync(Jobs.ScheduleAsync("nightly@eu", "0 3 * * *", "work", "x", Cancel));
+        await Cluster.RunAsync(Jobs.TriggerScheduleAsync("nightly@eu", Cancel));
+        await AdvanceAsync(1);
+
+        var found = await Cluster.RunAsync(Jobs.ListAsync("work", JobState.Succeeded, new() { Search = "nightly" }, Cancel));
+        Assert.Equal("nightly@eu", Assert.Single(found.Items).Name);
+    }
+
+    [Fact]
     public async Task A_name_has_a_limit_and_is_the_queues_by_default()
     {
         await StartAsync();
