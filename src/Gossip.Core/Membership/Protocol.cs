@@ -74,6 +74,7 @@ static class Protocol
     public const ProtocolLevel ReadinessReports = ProtocolLevel.V5;
     public const ProtocolLevel RegisterDigests = ProtocolLevel.V5;
     public const ProtocolLevel RelayedReads = ProtocolLevel.V6;
+    public const ProtocolLevel ResentChanges = ProtocolLevel.V6;
     public const ProtocolLevel RestartNotices = ProtocolLevel.V6;
     public const ProtocolLevel Roster = ProtocolLevel.V5;
     public const ProtocolLevel RowPush = ProtocolLevel.V2;

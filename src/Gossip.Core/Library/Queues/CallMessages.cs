@@ -32,7 +32,7 @@ enum QueueOperation : byte
 enum QueueStatus : byte { Done, Duplicate, NotFound, TooManyItems, QueueTooLarge, HostTooLarge, NotOwner, TooFewCopies, Lost }
 
 /// <summary>One operation on a queue.</summary>
-/// <param name="Ticket">Random, and the same when the call is repeated, unless <see cref="IdempotencyKey"/> takes its place.</param>
+/// <param name="Ticket">Random, and the same when the call is repeated, unless another field takes its place.</param>
 /// <param name="Key">The item to watch, or where the previous page has ended.</param>
 /// <param name="Delay">In milliseconds.</param>
 readonly record struct QueueCall(
@@ -62,6 +62,9 @@ readonly record struct QueueCall(
     /// <summary>Replaces the ticket for an enqueue that is sent again, or that other hosts may repeat. 0 for none.</summary>
     public ulong IdempotencyKey { get; init; }
 
+    /// <summary>Replaces the ticket for any other change that is sent again. 0 for none.</summary>
+    public ulong FirstTicket { get; init; }
+
     /// <inheritdoc cref="QueueItem.EnqueuedBy"/>
     public ulong EnqueuedBy => IdempotencyKey == 0 ? Ticket : IdempotencyKey;
 
@@ -70,6 +73,8 @@ readonly record struct QueueCall(
     public bool RestoresUniqueJob => Operation == QueueOperation.Restore && IdempotencyKey != 0;
 
     public bool IsWatch => Operation is QueueOperation.Watch or QueueOperation.WatchFinal;
+
+    public bool IsRead => IsWatch || IsListing || Operation == QueueOperation.Find;
 
     public bool IsSnapshot => Operation >= QueueOperation.BeginSnapshot;
 
@@ -85,15 +90,17 @@ readonly record struct QueueCall(
     /// <summary>The call goes to its owner.</summary>
     public int Slot => IsListing || Slots != QueueSlots.All ? Slots.First % QueueSlots.Total : Details.SlotOf(Id);
 
-    public int Size => (IdempotencyKey == 0 ? 88 : 97)
+    public int Size => 88 + (9 * OptionalFields)
         + (3 * (Id.Length + Trace.Length + Error.Length)) + Body.Length + Details.Size;
+
+    int OptionalFields => FirstTicket != 0 ? 2 : IdempotencyKey != 0 ? 1 : 0;
 
     public static QueueCall Of(QueueOperation operation, string id, Dot key = default) => new(0, operation, id, key, 0, "", default);
 
     public void Write(ref MessagePackWriter writer)
     {
-        var hasAll = NeedsNewHosts || Slots != QueueSlots.All || IdempotencyKey != 0;
-        writer.WriteArrayHeader(IdempotencyKey != 0 ? AllFields + 1 : hasAll ? AllFields : Fields);
+        var hasAll = NeedsNewHosts || Slots != QueueSlots.All || OptionalFields > 0;
+        writer.WriteArrayHeader(hasAll ? AllFields + OptionalFields : Fields);
         writer.Write(Ticket);
         writer.Write((byte)Operation);
         writer.Write(Id);
@@ -111,7 +118,8 @@ readonly record struct QueueCall(
         if (Stage is { } stage) writer.Write((byte)stage);
         else writer.WriteNil();
         writer.Write(Limit);
-        if (IdempotencyKey != 0) writer.Write(IdempotencyKey);
+        if (OptionalFields > 0) writer.Write(IdempotencyKey);
+        if (OptionalFields > 1) writer.Write(FirstTicket);
     }
 
     public static QueueCall Read(ref MessagePackReader reader)
@@ -137,8 +145,9 @@ readonly record struct QueueCall(
                 Stage = reader.TryReadNil() ? null : QueueCodec.ReadStage(ref reader),
                 Limit = QueueCodec.ReadCount(ref reader),
                 IdempotencyKey = fields > AllFields ? reader.ReadUInt64() : 0,
+                FirstTicket = fields > AllFields + 1 ? reader.ReadUInt64() : 0,
             };
-        Codec.SkipRest(ref reader, fields - (fields >= AllFields ? AllFields + 1 : fields >= RestoreFields ? RestoreFields : Fields));
+        Codec.SkipRest(ref reader, fields - (fields >= AllFields ? AllFields + 2 : fields >= RestoreFields ? RestoreFields : Fields));
         return element;
     }
 }

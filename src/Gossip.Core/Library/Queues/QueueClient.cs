@@ -38,7 +38,7 @@ sealed class QueueClient(string queue, QueueHost host)
         /// <summary>Null until it was sent, and while it is about to be sent again.</summary>
         public Instant? ResendAt { get; set; }
 
-        /// <summary>Of the earlier sends of an enqueue, with their times.</summary>
+        /// <summary>Of the earlier sends of a change, with their times.</summary>
         public List<(ulong Ticket, Instant At)>? EarlierSends { get; set; }
 
         public Instant? SentAt { get; set; }
@@ -171,15 +171,15 @@ sealed class QueueClient(string queue, QueueHost host)
     }
 
     /// <summary>
-    /// Each send of an enqueue has a ticket of its own. An earlier send may be rejected, as a duplicate or for a full queue, and a later
-    /// one stored. So only the response to the last can tell that nothing was.
+    /// Each send of a change has a ticket of its own. An earlier send may be rejected, as a duplicate, for a full queue or as not found,
+    /// and a later one act. So only the response to the last can tell that none did.
     /// </summary>
     void OnSending(Pending pending, Instant now)
     {
-        if (pending is { Call.Operation: QueueOperation.Enqueue, SentAt: { } sentAt } && placement!.HasIdempotencyKeys)
+        if (pending.SentAt is { } sentAt && WithLastingId(pending.Call) is { } call)
         {
             var earlier = pending.Call.Ticket;
-            pending.Call = pending.Call with { Ticket = host.NewToken(), IdempotencyKey = pending.Call.EnqueuedBy };
+            pending.Call = call with { Ticket = host.NewToken() };
             (pending.EarlierSends ??= []).Add((earlier, sentAt));
             byTicket.Remove(earlier);
             byEarlierTicket.Add(earlier, pending);
@@ -187,6 +187,15 @@ sealed class QueueClient(string queue, QueueHost host)
         }
         pending.SentAt = now;
         pending.ResendAt = now + (pending.IsWatch ? RenewWatch : host.Resend);
+    }
+
+    /// <returns>Null if the owner must know the call by its ticket.</returns>
+    QueueCall? WithLastingId(in QueueCall call)
+    {
+        if (call.Operation == QueueOperation.Enqueue)
+            return placement!.HasIdempotencyKeys ? call with { IdempotencyKey = call.EnqueuedBy } : null;
+        if (call.IsRead || !placement!.HasFirstTickets) return null;
+        return call.FirstTicket == 0 ? call with { FirstTicket = call.Ticket } : call;
     }
 
     bool IsStoredByEarlierSend(in QueueResult result, Instant now, [NotNullWhen(true)] out Pending? pending)

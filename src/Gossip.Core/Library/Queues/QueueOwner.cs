@@ -152,8 +152,9 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
 
     void Execute(NodeId caller, QueueCall[] calls, Turn turn)
     {
-        foreach (var call in calls)
+        foreach (var sent in calls)
         {
+            var call = sent.FirstTicket == 0 ? sent : sent with { Ticket = sent.FirstTicket };
             var mayAct = store.Index.Owned.Has(call.Slot) && MayExecute(call, turn);
             var result = !mayAct ? QueueResult.Of(call.Ticket, QueueStatus.NotOwner) : call.Operation switch
             {
@@ -167,7 +168,9 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
                 QueueOperation.ListDead or QueueOperation.ListBacklog => QueueListing.Page(call, store),
                 _ => Change(call, turn.Wall),
             };
-            if (result is { } known) Respond(caller, known, call.AddsItem && known.Status is QueueStatus.Done or QueueStatus.Duplicate);
+            if (result is not { } known) continue;
+            var needsCopies = call.AddsItem && known.Status is QueueStatus.Done or QueueStatus.Duplicate;
+            Respond(caller, known with { Ticket = sent.Ticket }, needsCopies);
         }
     }
 

@@ -25,6 +25,9 @@ sealed record QueuePlacement(QueueSpec Spec, QueuePeer[][] Shards, NodeId[] Near
     /// <summary>No node of release 0.4.0 or earlier takes part. It would not know a repeated enqueue by its key.</summary>
     public bool HasIdempotencyKeys { get; } = Array.TrueForAll(Bids, bid => bid.Member.Supports(Protocol.UniqueJobs));
 
+    /// <summary>No node of release 0.5.0 or earlier takes part. It would ignore <see cref="QueueCall.FirstTicket"/>.</summary>
+    public bool HasFirstTickets { get; } = Array.TrueForAll(Bids, bid => bid.Member.Supports(Protocol.ResentChanges));
+
     public bool IsShort => Shards[0].Length < Spec.MinCopies;
 
     public IEnumerable<QueuePeer> Homes => Shards.SelectMany(homes => homes).Distinct();
