@@ -17,9 +17,13 @@ sealed class BadHost(IMatrixHosts hosts, int index, RoutineEvent fault)
     /// <summary>A slow host renews its leases and takes each step, so its work may stay.</summary>
     public bool CanWork => fault == RoutineEvent.OneIsVerySlow;
 
-    /// <summary>Replicas and instances wait for a host that restarts, as pods do. They also stay once they have failed on all.</summary>
-    public bool Keeps(MatrixRow row) => fault is RoutineEvent.OneKeepsRestarting or RoutineEvent.OneFailsFast
-        && row.Name is "workload" or "instances" or "exclusive-instances" or "calls-by-key";
+    /// <summary>Replicas wait for a host that restarts, as pods do. They and instances stay once they have failed on all.</summary>
+    public bool Keeps(MatrixRow row) => fault switch
+    {
+        RoutineEvent.OneKeepsRestarting => row.Name is "workload",
+        RoutineEvent.OneFailsFast => row.Name is "workload" or "instances" or "exclusive-instances" or "calls-by-key",
+        _ => false,
+    };
 
     public Task BeginAsync() => SetAsync(isBad: true);
 

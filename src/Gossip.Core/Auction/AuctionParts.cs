@@ -29,7 +29,7 @@ sealed class AuctionParts
         Rules = rules;
 
         // The bidder and the auctioneer both read the open pods, and neither reads the other.
-        Bidding = [new LargestNode(swim, objects.Typical.Use), open, Groups, new RestartWatch(swim, Groups, outbox), Bidder];
+        Bidding = [new LargestNode(swim, objects.Typical.Use), open, Groups, new RestartWatch(swim, Groups, Room, outbox), Bidder];
     }
 
     public SchedulingRules Rules { get; }

@@ -1,5 +1,6 @@
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
+using Gossip.Core.Scheduling;
 using Gossip.Core.Turns;
 using Gossip.Core.Wire;
 using MessagePack;
@@ -10,7 +11,7 @@ namespace Gossip.Core.Groups;
 /// Finds the hosts that restart every few seconds. Shards and queues would otherwise move to them after each start, and stand still after
 /// each crash. Such a host may have no disk, so its peers count its starts and tell it. It then tells all, so that their bids agree.
 /// </summary>
-sealed class RestartWatch(IMemberList members, GroupAuction auction, Outbox outbox) : INodePart, IMemberObserver
+sealed class RestartWatch(IMemberList members, GroupAuction auction, OwnRoom room, Outbox outbox) : INodePart, IMemberObserver
 {
     const int RestartsInARow = 3;
 
@@ -49,7 +50,7 @@ sealed class RestartWatch(IMemberList members, GroupAuction auction, Outbox outb
         var notice = Codec.Read<RestartNotice>(message.Body);
         if (notice.Node == members.Self && !probationEnds.ContainsKey(notice.Node))
             turn.Note(new NodeNote(NoteLevel.Warning, "KeepsRestarting", members.NameOf(notice.Node),
-                $"other hosts are preferred for singletons, shards, schedules and queues until it has run for {Probation.TotalSeconds} s"));
+                $"other hosts are preferred for the app's work until it has run for {Probation.TotalSeconds} s"));
         Extend(notice.Node, turn.Monotonic + notice.Remaining);
     }
 
@@ -61,7 +62,7 @@ sealed class RestartWatch(IMemberList members, GroupAuction auction, Outbox outb
         {
             if (now < end) continue;
             probationEnds.Remove(node);
-            auction.SetRestarting(node, false);
+            SetRestarting(node, false);
         }
         if (now < repeatAt || !probationEnds.TryGetValue(members.Self, out var ownEnd)) return;
         repeatAt = now + RepeatInterval;
@@ -73,7 +74,13 @@ sealed class RestartWatch(IMemberList members, GroupAuction auction, Outbox outb
     void Extend(NodeId node, Instant end)
     {
         if (!probationEnds.TryGetValue(node, out var known) || end > known) probationEnds[node] = end;
-        auction.SetRestarting(node, true);
+        SetRestarting(node, true);
+    }
+
+    void SetRestarting(NodeId node, bool isRestarting)
+    {
+        auction.SetRestarting(node, isRestarting);
+        if (node == members.Self) room.KeepsRestarting = isRestarting;
     }
 }
 

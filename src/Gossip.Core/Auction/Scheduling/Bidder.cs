@@ -58,7 +58,7 @@ sealed class Bidder : INodePart, IReportObserver, ICommandStep
     public void OnSettled(Turn turn)
     {
         room.Capacity.FollowLinks(turn.Now);
-        room.Capacity.FollowLastResort(!node.IsHostServing || room.Load.IsMemoryLow, turn.Now);
+        room.Capacity.FollowLastResort(!node.IsHostServing || room.Load.IsMemoryLow || room.KeepsRestarting, turn.Now);
         bids.RespondToParked(turn);
     }
 

@@ -31,6 +31,7 @@ sealed class OwnNode(NodeConfig config, SlotTable slots, PlacedPods placed, Typi
     public string? WhyLastResort(Slot slot, Instant now) =>
         MindsPressure(slot.Template) ? "it is low on memory"
         : !IsHostServing && slot.Template.RuntimeClass == RuntimeNames.InProcess ? "its host app is still starting"
+        : room.KeepsRestarting && slot.Template.RuntimeClass == RuntimeNames.InProcess ? "its host app keeps restarting"
         : room.Failures.Against(slot.Id, now);
 
     bool MindsPressure(PodTemplate pod) => room.Load.IsMemoryLow && !pod.Tolerates(MemoryPressure);

@@ -37,6 +37,9 @@ sealed class OwnRoom
 
     public StartFailures Failures { get; }
 
+    /// <summary>Its peers have seen this node's process end every few seconds, and the host app's code with it.</summary>
+    public bool KeepsRestarting { get; set; }
+
     public JobLoad Jobs => field ??= new JobLoad(Books);
 
     /// <summary>What this node tells of its room, and what keeps it from bidding.</summary>

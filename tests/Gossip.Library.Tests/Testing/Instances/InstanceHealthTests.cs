@@ -31,6 +31,28 @@ public sealed class InstanceHealthTests
         Assert.Equal(HealthStatus.Healthy, (await CheckAsync(app)).Status);
     }
 
+    [Theory, InlineData(1), InlineData(3)]
+    public async Task One_leaves_a_host_that_keeps_restarting_if_another_can_run_it(int declaringHosts)
+    {
+        await using var app = new Cameras { Declares = host => host.Index < declaringHosts };
+        await app.LaunchAsync();
+        await app.StartAsync("k");
+        await app.UntilRunningAsync(1);
+        var bad = app.Runners.Single();
+        await app.AdvanceAsync(5);
+
+        for (var restarts = 0; restarts < 3; restarts++)
+        {
+            Assert.Equal(bad.Name, (await app.FindAsync("k"))!.Host);
+            await bad.KillAsync();
+            await bad.RestartAsync();
+            await app.AdvanceAsync(4);
+        }
+        await app.UntilRunningAsync(1);
+
+        Assert.Equal(declaringHosts == 1, app.Runners.Single() == bad);
+    }
+
     [Fact]
     public async Task One_without_its_lock_says_so()
     {
