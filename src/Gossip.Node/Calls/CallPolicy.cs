@@ -22,6 +22,9 @@ sealed class CallPolicy
     /// <summary>A server that has broken a connection may be stopping, so its last chance waits for a successor.</summary>
     static readonly TimeSpan ResendDelay = TimeSpan.FromSeconds(1);
 
+    /// <summary>A timer ends a shorter wait at once, so the call would spin until a test cluster's clock moved, which is never.</summary>
+    static readonly TimeSpan MinWait = TimeSpan.FromMilliseconds(1);
+
     HashSet<EndPoint>? tried;
     TimeSpan? waitingSince, refusedSince;
     int sends;
@@ -40,7 +43,7 @@ sealed class CallPolicy
         {
             hasSeenStart = true;
             refusedSince = null;
-            return left > TimeSpan.Zero ? new([], Wait: left) : new([], $"it was not ready within {limits.Total.TotalSeconds} s");
+            return left >= MinWait ? new([], Wait: left) : new([], $"it was not ready within {limits.Total.TotalSeconds} s");
         }
 
         // A server that has only just started may be slow to open the called port.

@@ -24,6 +24,15 @@ public sealed class CallPolicyTests
     }
 
     [Fact]
+    public void A_wait_that_is_too_short_for_a_timer_is_a_timeout()
+    {
+        var policy = new CallPolicy();
+        var wait = policy.Next([], ServiceTarget.WakeLimits, default).Wait;
+
+        Assert.NotNull(policy.Next([], ServiceTarget.WakeLimits, wait - TimeSpan.FromMicroseconds(300)).Failure);
+    }
+
+    [Fact]
     public void A_client_keeps_its_server_and_others_avoid_one_that_has_just_failed()
     {
         var pickers = new DestinationPickers();
