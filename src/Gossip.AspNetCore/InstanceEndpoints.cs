@@ -36,7 +36,7 @@ public static class InstanceEndpoints
     /// Whether the calling middleware or filter has already run for this request, on a host that then forwarded it. One whose effect must
     /// not repeat, such as using up a one-time key, checks this before it calls the next. A client cannot make it true.
     /// </summary>
-    public static bool IsSecondPass(this HttpContext http) => http.Features.Get<ArrivedRequest>()?.IsSecondPass() ?? false;
+    public static bool IsSecondPass(this HttpContext http) => http.Features.Get<ArrivedRequest>()?.Passes.IsSecondPass() ?? false;
 
     /// <summary>The run that serves this request. A unit test can put its own into <see cref="HttpContext.Features"/>.</summary>
     /// <exception cref="InvalidOperationException">The endpoint is not routed to an instance.</exception>

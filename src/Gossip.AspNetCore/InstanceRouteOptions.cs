@@ -36,9 +36,11 @@ public sealed class InstanceRouteOptions
 
     /// <summary>
     /// Runs all of this host's middleware around the forwarding. Set it on front hosts that check requests, if they differ from the hosts
-    /// of the instances only in their settings.
+    /// of the instances only in their settings. A host that cannot run the instances warns until this is set, to either value.
     /// </summary>
-    public bool IsGateway { get; set; }
+    public bool IsGateway { get => GatewaySetting == true; set => GatewaySetting = value; }
+
+    internal bool? GatewaySetting { get; private set; }
 
     /// <summary>Starts an unknown key on its first request. An instance that exists keeps its argument.</summary>
     /// <param name="argument">Given the key and the request. Concurrent first requests may each call it, and one result is stored.</param>

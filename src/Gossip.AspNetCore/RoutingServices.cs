@@ -18,6 +18,7 @@ static class RoutingServices
         services.TryAddSingleton(provider => new ClusterNames(provider.GetRequiredService<GossipNode>()));
         services.AddSingleton<InstanceDispatcher>().AddSingleton<InstanceForwarder>().AddSingleton<ForwardedClient>();
         services.AddSingleton<HostFinder>().AddSingleton<InstanceWaker>().AddSingleton<LinkForwarder>().AddSingleton<RoutingErrors>();
+        services.AddSingleton<KeyRingCheck>();
         services.PostConfigure<MvcOptions>(mvc => mvc.Filters.Add(new StartFilter()));
         services.PostConfigure<HubOptions>(hubs => hubs.AddFilter(new LongPollingFilter()));
         services.AddSingleton<MatcherPolicy, InstanceMatcherPolicy>();

@@ -4,6 +4,7 @@ using System.Reflection;
 using Gossip.Core.Primitives;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.HttpsPolicy;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -17,6 +18,9 @@ namespace Gossip.AspNetCore;
 /// </summary>
 static class AppIdentity
 {
+    /// <summary>Ends the identity of a host whose <c>UseHttpsRedirection</c> has no port, and so lets all requests pass.</summary>
+    const char LacksHttpsPortMark = '!';
+
     public static string Of(IServiceProvider services, RequestDelegate pipeline)
     {
         var options = services.GetService<IOptions<AuthorizationOptions>>()?.Value ?? new AuthorizationOptions();
@@ -28,8 +32,15 @@ static class AppIdentity
             where rule is not null
             select $"{endpoint.RoutePattern.RawText} {rule}";
         string[] parts = [.. MiddlewareOf(pipeline), Describe(options.FallbackPolicy), .. rules.Order(StringComparer.Ordinal)];
-        return $"{services.GetService<IHostEnvironment>()?.ApplicationName} {StableHash.Of(string.Join('\n', parts)):x}";
+        var identity = $"{services.GetService<IHostEnvironment>()?.ApplicationName} {StableHash.Of(string.Join('\n', parts)):x}";
+        var lacksHttpsPort = parts.Contains(nameof(HttpsRedirectionMiddleware)) && HttpsRedirect.FindPort(services) is null;
+        return lacksHttpsPort ? identity + LacksHttpsPortMark : identity;
     }
+
+    public static bool AreSame(string one, string other) =>
+        one.AsSpan().TrimEnd(LacksHttpsPortMark).SequenceEqual(other.AsSpan().TrimEnd(LacksHttpsPortMark));
+
+    public static bool LacksHttpsPort(string identity) => identity.EndsWith(LacksHttpsPortMark);
 
     public static ReadOnlySpan<char> NameIn(string identity) => identity.AsSpan(0, identity.LastIndexOf(' '));
 

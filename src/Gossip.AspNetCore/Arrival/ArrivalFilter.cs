@@ -28,7 +28,7 @@ sealed class ArrivalFilter(GossipNode node, ForwardedClient clients, RoutingErro
             http.Response.StatusCode = StatusCodes.Status403Forbidden;
             return http.Response.WriteAsync($"The header {ForwardedClient.Header} is not signed with this cluster's key. Leave it out.");
         }
-        return RunAsync(new ArrivedRequest(http, forwarded: null) { IsFromLegacyHost = isForwarded }, pipeline);
+        return RunAsync(new ArrivedRequest(http, forwarded: null, isFromLegacyHost: isForwarded), pipeline);
     }
 
     async Task RunAsync(ArrivedRequest request, RequestDelegate pipeline)

@@ -4,7 +4,6 @@ using Gossip.Node.Instances;
 using Microsoft.AspNetCore.Diagnostics;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
-using Microsoft.Extensions.Primitives;
 
 namespace Gossip.AspNetCore;
 
@@ -12,14 +11,10 @@ namespace Gossip.AspNetCore;
 [SuppressMessage("Design", "CA1001", Justification = "The streams own nothing.")]
 sealed class ArrivedRequest
 {
-    /// <summary>Whether this pass has yet to repeat a path rewrite that the sending host made before it forwarded the request.</summary>
-    bool isBehindSender;
-
-    /// <summary>On a gateway, the cookies that the instance's host has set.</summary>
-    StringValues instanceCookies;
+    GatewayCookies? gatewayCookies;
 
     /// <param name="forwarded">Null unless another host forwarded the request over the node connection.</param>
-    public ArrivedRequest(HttpContext http, ForwardedRequest? forwarded)
+    public ArrivedRequest(HttpContext http, ForwardedRequest? forwarded, bool isFromLegacyHost = false)
     {
         var head = forwarded?.Head;
         Forwarded = forwarded;
@@ -29,11 +24,12 @@ sealed class ArrivedRequest
         ClientLeft = http.RequestAborted;
         Hop = head?.Hop;
         Waited = Hop?.Waited ?? TimeSpan.Zero;
-        isBehindSender = Hop?.Stage == RequestStage.Routed;
+        IsFromLegacyHost = isFromLegacyHost;
         ConnectionId = http.Connection.Id;
         TraceIdentifier = http.TraceIdentifier;
         SizeLimit = features.Get<IHttpMaxRequestBodySizeFeature>();
         Original = head?.Request ?? OriginalRequest.Of(http, SizeLimit?.MaxRequestBodySize);
+        Passes = new RequestPasses(http, Original, Hop, isFromLegacyHost);
         Tls = features.Get<ITlsConnectionFeature>();
         Trailers = features.Get<IHttpResponseTrailersFeature>();
         Body = features.Get<IHttpRequestBodyDetectionFeature>() is { CanHaveBody: false } ? null : new OriginalBody(http);
@@ -50,6 +46,7 @@ sealed class ArrivedRequest
 
     public HttpContext Http { get; }
     public OriginalRequest Original { get; }
+    public RequestPasses Passes { get; }
 
     /// <summary>The server's own token. Middleware replaces that of the context, as for a timeout.</summary>
     public CancellationToken ClientLeft { get; }
@@ -70,18 +67,10 @@ sealed class ArrivedRequest
     public ForwardedRequest? Forwarded { get; }
 
     /// <summary>A host has forwarded it over plain HTTP, as 0.5.0 does.</summary>
-    public bool IsFromLegacyHost { get; init; }
+    public bool IsFromLegacyHost { get; }
 
     /// <summary>How long the request has waited for its instance, summed over all hosts.</summary>
     public TimeSpan Waited { get; set; }
-
-    public RequestStage Stage { get; private set; }
-
-    /// <summary>The furthest stage that the request reached on a host that handed it back.</summary>
-    public RequestStage HandedBackAt { get; private set; }
-
-    /// <summary>The furthest stage that the request has reached on any host.</summary>
-    public RequestStage FurthestStage => Max(Max(Stage, HandedBackAt), Hop?.Stage ?? RequestStage.Arrived);
 
     public bool HasRunHandler { get; set; }
 
@@ -100,12 +89,6 @@ sealed class ArrivedRequest
     /// <summary>Sends the request on. Null until it is known to belong on another host.</summary>
     public Func<Task>? Forward { get; private set; }
 
-    /// <inheritdoc cref="ResponseHead.KeepsFirstPass"/>
-    public bool KeepsFirstPass { get; private set; }
-
-    /// <inheritdoc cref="Hop.RewrittenTo"/>
-    public string? RewrittenTo { get; private set; }
-
     /// <summary>What a key function has returned during the last routing.</summary>
     public (KeyFunction Function, InstanceKey Key)? Prediction { get; set; }
 
@@ -113,7 +96,7 @@ sealed class ArrivedRequest
     public bool WasMispredicted { get; private set; }
 
     /// <inheritdoc cref="ResponseHead.IsUnmapped"/>
-    public bool IsUnmapped => Stage == RequestStage.Arrived && Http.GetEndpoint() is null;
+    public bool IsUnmapped => Passes.Stage == RequestStage.Arrived && Http.GetEndpoint() is null;
 
     /// <summary>Another host would begin an error page with the client's own path, and so run its handler again.</summary>
     bool HasRun => HasRunHandler
@@ -124,29 +107,6 @@ sealed class ArrivedRequest
     {
         WasMispredicted = true;
         Prediction?.Function.StopPredicting();
-    }
-
-    /// <summary>Routing has selected an endpoint.</summary>
-    public void OnRouted()
-    {
-        Reach(RequestStage.Routed);
-        if (isBehindSender) isBehindSender = RewrittenTarget() != Hop!.RewrittenTo;
-    }
-
-    public void Reach(RequestStage stage)
-    {
-        if (stage > Stage) Stage = stage;
-    }
-
-    /// <inheritdoc cref="InstanceEndpoints.IsSecondPass"/>
-    public bool IsSecondPass()
-    {
-        var reachedBefore = IsFromLegacyHost ? RequestStage.Endpoint : Hop?.Stage ?? RequestStage.Arrived;
-        // This host may not route the endpoint.
-        if (Http.GetEndpoint() is not null) OnRouted();
-        var hasRunBefore = Stage < reachedBefore || (Stage == RequestStage.Routed && isBehindSender);
-        KeepsFirstPass |= hasRunBefore;
-        return hasRunBefore;
     }
 
     /// <summary>
@@ -167,7 +127,7 @@ sealed class ArrivedRequest
 
         Task SendAsync()
         {
-            Forwarded!.HandBack(FurthestStage, Waited);
+            Forwarded!.HandBack(Passes.FurthestStage, Waited);
             return Task.CompletedTask;
         }
     }
@@ -175,7 +135,7 @@ sealed class ArrivedRequest
     /// <summary>The pass on the other host has become a first pass.</summary>
     public void OnHandedBack(HandBack back)
     {
-        HandedBackAt = Max(HandedBackAt, back.Stage);
+        Passes.OnHandedBack(back.Stage);
         Waited = back.Waited;
         FirstPassHeaders.Replace(Http, new ResponseHead(Http.Response.StatusCode, null, back.Headers) { KeepsFirstPass = true });
     }
@@ -190,10 +150,10 @@ sealed class ArrivedRequest
     /// <summary>Replaces the status and headers by those from the instance's host.</summary>
     public void SetResponse(ResponseHead head)
     {
-        KeepsFirstPass |= head.KeepsFirstPass;
+        Passes.KeepsFirstPass |= head.KeepsFirstPass;
         FirstPassHeaders.Replace(Http, head, keepsCookies: Response.IsMuted);
         if (head.WasMispredicted) OnMispredicted();
-        if (!Response.IsMuted) instanceCookies = FirstPassCookies.SetBy(head);
+        if (!Response.IsMuted) gatewayCookies = new GatewayCookies(head);
     }
 
     /// <summary>Whether the response that has begun is a WebSocket or an event stream.</summary>
@@ -203,32 +163,17 @@ sealed class ArrivedRequest
         return InstanceRequest.IsEndless(isWebSocket, Http.Response.ContentType);
     }
 
-    static RequestStage Max(RequestStage one, RequestStage other) => one > other ? one : other;
-
     void EndPass(Func<Task> forward)
     {
         Http.Response.StatusCode = StatusCodes.Status307TemporaryRedirect;
         Response.IsMuted = true;
-        RewrittenTo = isBehindSender ? Hop!.RewrittenTo : RewrittenTarget();
+        Passes.End();
         Forward = forward;
-    }
-
-    string? RewrittenTarget()
-    {
-        var path = Http.Request.Path.Value;
-        var query = Http.Request.QueryString.Value;
-        return path == Original.Path && query == Original.Query ? null : path + query;
     }
 
     Task OnResponseStarting()
     {
-        // A gateway's callbacks have just run, and may have renewed the login that the endpoint has ended.
-        if (instanceCookies.Count > 0)
-        {
-            var own = FirstPassCookies.NotReplaced(Http.Response.Headers.SetCookie, instanceCookies);
-            Http.Response.Headers.SetCookie = StringValues.Concat(own, instanceCookies);
-        }
-
+        gatewayCookies?.Restore(Http.Response.Headers);
         Instance?.OnResponse(IsEndless());
         return Task.CompletedTask;
     }

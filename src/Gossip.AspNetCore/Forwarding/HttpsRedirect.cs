@@ -40,7 +40,7 @@ static class HttpsRedirect
     static HostString WithPort(HostString host, int port) => port == DefaultPort ? new(host.Host) : new(host.Host, port);
 
     /// <summary>As that middleware does.</summary>
-    static int? FindPort(IServiceProvider services)
+    public static int? FindPort(IServiceProvider services)
     {
         if (services.GetService<IOptions<HttpsRedirectionOptions>>()?.Value.HttpsPort is { } option) return option;
         var configuration = services.GetService<IConfiguration>();

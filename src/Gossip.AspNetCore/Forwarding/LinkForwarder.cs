@@ -10,7 +10,7 @@ using Microsoft.Extensions.Hosting;
 namespace Gossip.AspNetCore;
 
 /// <summary>Forwards a request over links until a host takes it.</summary>
-sealed class LinkForwarder(GossipNode node, HostFinder finder, RoutingErrors errors, IServiceProvider services)
+sealed class LinkForwarder(GossipNode node, HostFinder finder, RoutingErrors errors, KeyRingCheck keys, IServiceProvider services)
 {
     /// <summary>A request needs one hop, and a few if its instance moves meanwhile.</summary>
     const int MaxHops = 8;
@@ -32,7 +32,8 @@ sealed class LinkForwarder(GossipNode node, HostFinder finder, RoutingErrors err
     {
         var host = target.Host!.Name;
         var relay = new RequestRelay(request, host, node.App.Time, stopping, finder.OutOfTime) { Target = target };
-        var result = await relay.SendAsync(link, new Hop(target.Id, HopReason.Gateway, 1, request.Waited, request.HandedBackAt));
+        var hop = new Hop(target.Id, HopReason.Gateway, 1, request.Waited, request.Passes.HandedBackAt);
+        var result = await relay.SendAsync(link, hop);
         if (relay.IsUnmapped) errors.WarnUnmapped(request, host);
         if (result == RelayResult.Done) return true;
         if (result == RelayResult.Broken && !IsSafeToRepeat(request, relay)) throw Broken(link);
@@ -50,7 +51,7 @@ sealed class LinkForwarder(GossipNode node, HostFinder finder, RoutingErrors err
                 var host = next.Link is null ? node.Name : next.Location.Host!.Name;
                 var relay = new RequestRelay(request, host, node.App.Time, stopping, finder.OutOfTime);
                 var link = next.Link ?? await LoopbackAsync();
-                var result = await relay.SendAsync(link, HopOf(request, next));
+                var result = await relay.SendAsync(link, HopOf(request, next) with { KeyProbe = keys.ProbeFor(request.Original, link) });
                 if (relay.IsUnmapped) errors.WarnUnmapped(request, host);
                 if (result == RelayResult.Done) return;
                 // The request may be what crashes its hosts, so it reaches at most two.
@@ -78,9 +79,9 @@ sealed class LinkForwarder(GossipNode node, HostFinder finder, RoutingErrors err
             : next.Location.Kind == LocationKind.Running ? HopReason.Running
             : HopReason.Starting;
         var count = (request.Hop?.Count ?? 0) + 1;
-        return new Hop(next.Location.Id, reason, count, request.Waited, request.FurthestStage)
+        return new Hop(next.Location.Id, reason, count, request.Waited, request.Passes.FurthestStage)
         {
-            RewrittenTo = request.RewrittenTo,
+            RewrittenTo = request.Passes.RewrittenTo,
             IsLocal = next.Link is null && request.Hop is null or { IsLocal: true },
         };
     }

@@ -41,7 +41,7 @@ sealed class RequestRelay(ArrivedRequest request, string host, TimeProvider time
 
     BodyPump? pump;
     Stream? tunnel;
-    GrpcMessages? grpc;
+    GrpcResponse? grpc;
     CancellationTokenRegistration onStopping;
     bool hasHead, needsFlush, isAutoChunked, isAborted, isHandedBack, keepsBody;
     int unflushed;
@@ -89,14 +89,8 @@ sealed class RequestRelay(ArrivedRequest request, string host, TimeProvider time
             throw RoutingErrors.Unavailable($"its host {host} is stopping, and too much of the body was sent there to send it again");
         if (isHandedBack || stream.State == StreamState.Refused) return RelayResult.Refused;
         if (stream.State == StreamState.Reset && !hasHead) return RelayResult.Broken;
-        if (stream.State == StreamState.Reset) InterruptResponse();
+        if (stream.State == StreamState.Reset && grpc?.TryInterrupt() != true) http.Abort();
         return RelayResult.Done;
-    }
-
-    void InterruptResponse()
-    {
-        if (grpc is { IsAtBoundary: true }) GrpcStatus.SetInterrupted(Trailers!.Trailers);
-        else http.Abort();
     }
 
     static void Reset(object? stream) => ((LinkStream)stream!).Dispose();
@@ -222,7 +216,7 @@ sealed class RequestRelay(ArrivedRequest request, string host, TimeProvider time
                 await body.StartAsync(outOfTime);
                 isAutoChunked = mayAutoChunk && http.Response.Headers.TransferEncoding.Count > 0;
                 needsFlush = true;
-                if (GrpcStatus.IsGrpc(http.Response.ContentType) && Trailers is not null) grpc = new GrpcMessages(body.Writer);
+                grpc = GrpcResponse.Of(http.Response, body.Writer, Trailers);
                 break;
             case ResponseStart.Upgrade:
                 tunnel = await http.Features.GetRequiredFeature<IHttpUpgradeFeature>().UpgradeAsync();

@@ -1,5 +1,6 @@
 using System.IO.Pipelines;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 
 namespace Gossip.AspNetCore;
 
@@ -50,5 +51,5 @@ sealed class DirectGrpcCall : IDisposable
     }
 
     IHeaderDictionary? StatusHeaders() =>
-        http.Response.HasStarted ? http.Features.Get<ArrivedRequest>()!.Trailers?.Trailers : http.Response.Headers;
+        http.Response.HasStarted ? http.Features.Get<IHttpResponseTrailersFeature>()?.Trailers : http.Response.Headers;
 }

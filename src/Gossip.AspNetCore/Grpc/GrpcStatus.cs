@@ -1,3 +1,5 @@
+using System.Buffers.Binary;
+using System.Text;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Net.Http.Headers;
 
@@ -11,6 +13,11 @@ static class GrpcStatus
 
     /// <summary>Not gRPC-Web, which needs no HTTP/2 and has its trailers in the body.</summary>
     public static bool IsGrpc(string? contentType) => HasPrefix(contentType, ContentType) && !HasPrefix(contentType, WebContentType);
+
+    public static bool IsWeb(string? contentType) => HasPrefix(contentType, WebContentType);
+
+    /// <summary>gRPC-Web in base64, which browsers need for streams.</summary>
+    public static bool IsWebText(string? contentType) => HasPrefix(contentType, WebContentType + "-text");
 
     /// <summary>Middleware changes the content type of gRPC-Web.</summary>
     public static string? ContentTypeOf(OriginalRequest request) =>
@@ -38,6 +45,16 @@ static class GrpcStatus
     public static void SetInterrupted(IHeaderDictionary trailers)
     {
         foreach (var (name, values) in Interrupted) trailers[name] = values;
+    }
+
+    /// <summary>The same as the last message of a gRPC-Web response.</summary>
+    public static byte[] InterruptedMessage()
+    {
+        const byte TrailersFlag = 0x80;
+        var lines = Encoding.ASCII.GetBytes(string.Concat(Interrupted.Select(header => $"{header.Key}: {header.Value}\r\n")));
+        byte[] message = [TrailersFlag, 0, 0, 0, 0, .. lines];
+        BinaryPrimitives.WriteInt32BigEndian(message.AsSpan(1), lines.Length);
+        return message;
     }
 
     static Header[] Interrupted => HeadersOf(Unavailable, "The instance or a host stopped during the call, which may have taken effect.");

@@ -32,6 +32,7 @@ sealed class HostFinder(GossipNode node, IServiceProvider services)
     static readonly TimeSpan MinRetryDelay = TimeSpan.FromMilliseconds(25), MaxRetryDelay = TimeSpan.FromMilliseconds(500);
 
     readonly CancellationToken stopping = services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? default;
+    readonly Lazy<bool> hasHttpsPort = new(() => HttpsRedirect.FindPort(services) is not null);
 
     public GossipInstances Instances { get; } = new(node);
 
@@ -67,7 +68,8 @@ sealed class HostFinder(GossipNode node, IServiceProvider services)
                 try
                 {
                     var link = await ConnectAsync(request, links, host);
-                    return new NextHost(location, link is null || IsGatewayTo(link, route) ? null : link);
+                    var runsMiddleware = link is null || IsGatewayTo(link, route) || MustRedirectHere(request, link);
+                    return new NextHost(location, runsMiddleware ? null : link);
                 }
                 catch (IOException error)
                 {
@@ -83,7 +85,7 @@ sealed class HostFinder(GossipNode node, IServiceProvider services)
     {
         if (!host.Supports(Protocol.CallLinks)) return null;
         var link = links.ToAsync(host);
-        if (!link.IsCompleted) await TimeAsync(request, link.WaitAsync);
+        if (!link.IsCompleted) await TimeAsync(request, link.WaitAsync, LookupToken(request));
         return await link is { PeerApp.Length: > 0 } open ? open : null;
     }
 
@@ -92,7 +94,7 @@ sealed class HostFinder(GossipNode node, IServiceProvider services)
     {
         if (route.IsGateway) return true;
         var own = node.App.Web!.Identity.Value;
-        if (link?.PeerApp == own) return false;
+        if (link is not null && AppIdentity.AreSame(link.PeerApp, own)) return false;
         // Two versions of one app differ in their middleware too.
         var hasOtherName = link is not null && !AppIdentity.NameIn(link.PeerApp).SequenceEqual(AppIdentity.NameIn(own));
         return hasOtherName || InstanceHandler.Find(node.Options, route.Name) is null;
@@ -107,8 +109,8 @@ sealed class HostFinder(GossipNode node, IServiceProvider services)
     /// Waiting must not use up the shutdown, which every open request holds up. A request that its sender can take back does not wait on a
     /// stopping host at all.
     /// </summary>
-    public CancellationTokenSource LimitWait(ArrivedRequest request) =>
-        CancellationTokenSource.CreateLinkedTokenSource(request.Http.RequestAborted, OutOfTime, request.CanHandBack ? stopping : default);
+    public CancellationTokenSource LimitWait(ArrivedRequest request, CancellationToken aborted) =>
+        CancellationTokenSource.CreateLinkedTokenSource(aborted, OutOfTime, request.CanHandBack ? stopping : default);
 
     /// <summary>Returns when it is worth looking again.</summary>
     /// <exception cref="RoutingException">The request has waited too long.</exception>
@@ -121,14 +123,24 @@ sealed class HostFinder(GossipNode node, IServiceProvider services)
             throw RoutingErrors.Unavailable(InstanceTarget.NotAvailable(location.Id, location.Key, found.Status?.Reason ?? cause));
         }
         var delay = TimeSpan.FromTicks(Math.Clamp(request.Waited.Ticks / 4, MinRetryDelay.Ticks, MaxRetryDelay.Ticks));
-        await TimeAsync(request, cancel => running.Features.Get<InstanceLocations>().WaitAsync(location.Id, delay, node.App.Time, cancel));
+        var locations = running.Features.Get<InstanceLocations>();
+        await TimeAsync(request, cancel => locations.WaitAsync(location.Id, delay, node.App.Time, cancel), request.Http.RequestAborted);
     }
+
+    /// <summary>A direct POST runs although its client has left. So the steps that every request needs go on, and only waits end.</summary>
+    CancellationToken LookupToken(ArrivedRequest request) =>
+        SendOnce.IsSafeMethod(request.Original.Method) ? request.Http.RequestAborted : OutOfTime;
+
+    /// <summary>Whether only this host's <c>UseHttpsRedirection</c> would keep the request from being served over plain HTTP.</summary>
+    bool MustRedirectHere(ArrivedRequest request, CallLink link) =>
+        AppIdentity.LacksHttpsPort(link.PeerApp) && !request.Http.Request.IsHttps
+        && request is { Forward: null, Passes.FurthestStage: < RequestStage.Endpoint } && hasHttpsPort.Value;
 
     /// <summary>Whether the request goes on here although no run here has accepted it.</summary>
     static bool StaysHere(ArrivedRequest request, InstanceRouteOptions route, InstanceLocation location, bool isHere)
     {
         // Middleware is still to rewrite the path to the key that the sender saw.
-        var isBeforeRewrite = request is { Hop: { } hop, Located: null, Stage: RequestStage.Routed, Forward: null }
+        var isBeforeRewrite = request is { Hop: { } hop, Located: null, Passes.Stage: RequestStage.Routed, Forward: null }
             && hop.Id != location.Id;
         var isLikelyHost = isHere || request.Hop is not null || location.Host is null || request.Waited > MaxWaitForLikelyHost;
         return request.IsFromLegacyHost || isBeforeRewrite || location.Kind switch
@@ -165,11 +177,11 @@ sealed class HostFinder(GossipNode node, IServiceProvider services)
 
     Task<TReply> AskAsync<TReply>(ArrivedRequest request, Request query) where TReply : Reply => node.Current is null
         ? throw new HostStoppingException("this host's node has stopped")
-        : Instances.AskAsync<TReply>(query, request.Http.RequestAborted);
+        : Instances.AskAsync<TReply>(query, LookupToken(request));
 
-    async Task TimeAsync(ArrivedRequest request, Func<CancellationToken, Task> wait)
+    async Task TimeAsync(ArrivedRequest request, Func<CancellationToken, Task> wait, CancellationToken aborted)
     {
-        using var cancel = LimitWait(request);
+        using var cancel = LimitWait(request, aborted);
         var started = node.App.Time.GetTimestamp();
         await wait(cancel.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         request.Waited += node.App.Time.GetElapsedTime(started);

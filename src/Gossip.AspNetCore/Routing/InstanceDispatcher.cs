@@ -29,7 +29,7 @@ sealed class InstanceDispatcher(GossipNode node, HostFinder finder, InstanceWake
             return;
         }
 
-        request.Reach(RequestStage.Endpoint);
+        request.Passes.Reach(RequestStage.Endpoint);
         if (request.Located?.Key != key && !await TryLocateAsync(request, endpoint.Route, key)) return;
         var running = node.Current ?? await node.StartedAsync(http.RequestAborted);
         InstanceRequest.Current = request.Instance ??= new InstanceRequest(running.Features.Get<LocalInstances>());

@@ -12,7 +12,8 @@ namespace Gossip.AspNetCore;
 /// <summary>
 /// Decides during routing whether a request belongs on another host. If so, it selects a placeholder that skips the rest of the middleware.
 /// </summary>
-sealed class InstanceMatcherPolicy(HostFinder finder, LinkForwarder forwarder) : MatcherPolicy, IEndpointSelectorPolicy
+sealed class InstanceMatcherPolicy(HostFinder finder, LinkForwarder forwarder, RoutingErrors errors)
+    : MatcherPolicy, IEndpointSelectorPolicy
 {
     /// <summary>No convention runs for an endpoint that has only the attribute, so it is replaced by a routed copy.</summary>
     readonly ConditionalWeakTable<Endpoint, Endpoint> copies = [];
@@ -42,7 +43,7 @@ sealed class InstanceMatcherPolicy(HostFinder finder, LinkForwarder forwarder) :
         // Now, so that authorization sees the real key.
         if (values is not null && routed.Route.RouteKey is { } name)
             EscapedSlashes.Decode(values, name, PatternOf(endpoint), request.Original.RawTarget ?? "");
-        request.OnRouted();
+        request.Passes.OnRouted();
         if (routed.Route.KeyFunction is not null) request.Body?.KeepAll();
         var key = routed.PredictKey(httpContext, values);
         request.Prediction = routed.Route.KeyFunction is { } function && key is { } predicted ? (function, predicted) : null;
@@ -61,6 +62,7 @@ sealed class InstanceMatcherPolicy(HostFinder finder, LinkForwarder forwarder) :
                 request.Located = (key, next.Location);
                 return;
             }
+            errors.WarnIfFrontHost(routed.Route);
             forwarder.ForwardLater(request, routed.Route, key, next);
         }
         catch (HostStoppingException) when (request.CanHandBack)

@@ -71,7 +71,7 @@ sealed class InstanceWaker(ClusterNames names, HostFinder finder, LinkForwarder 
 
     async Task<Destination?> NextAsync(ArrivedRequest request, ServiceCall call)
     {
-        using var cancel = finder.LimitWait(request);
+        using var cancel = finder.LimitWait(request, request.Http.RequestAborted);
         var time = names.Node.App.Time;
         var started = time.GetTimestamp();
         try

@@ -3,6 +3,7 @@ using Gossip.Core.Tables.Instances;
 using Gossip.Node;
 using Gossip.Node.Instances;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 
 namespace Gossip.AspNetCore;
 
@@ -23,8 +24,9 @@ sealed class LocalRequest(ArrivedRequest request, RoutedEndpoint endpoint, Runni
     /// <summary>A run of its instance on this host has accepted it, and has not ended while the middleware ran.</summary>
     public bool IsAccepted => request.Instance!.Run is { IsOver: false } run && run.Id == Location.Id;
 
-    /// <summary>Only gRPC over HTTP/2 or 3 has trailers.</summary>
-    bool IsGrpc => endpoint.IsGrpc && request.Trailers is not null && GrpcStatus.IsGrpc(GrpcStatus.ContentTypeOf(request.Original));
+    /// <summary>Trailers come from HTTP/2 or 3, or from the middleware of gRPC-Web, which also changes the content type.</summary>
+    bool IsGrpc => endpoint.IsGrpc && request.Http.Features.Get<IHttpResponseTrailersFeature>() is not null
+        && GrpcStatus.IsGrpc(request.Http.Request.ContentType);
 
     /// <summary>Calls the route's <c>StartWith</c>, once.</summary>
     public Task<InstanceRouteOptions.StoreInstance> MakeArgumentAsync() => argument ??= Route.Start!(Location.Key, request.Http);

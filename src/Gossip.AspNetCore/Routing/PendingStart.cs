@@ -19,7 +19,7 @@ sealed class PendingStart(LocalRequest local, RoutedEndpoint endpoint, RequestSt
     public async Task ServeAsync()
     {
         var body = http.Features.Get<IHttpResponseBodyFeature>();
-        if (request.Stage >= endpoint.BindsAfter) await MakeArgumentAsync();
+        if (request.Passes.Stage >= endpoint.BindsAfter) await MakeArgumentAsync();
         http.Features.Set(this);
         try
         {
@@ -42,7 +42,7 @@ sealed class PendingStart(LocalRequest local, RoutedEndpoint endpoint, RequestSt
     public async ValueTask<bool> StartIfDueAsync()
     {
         await MakeArgumentAsync();
-        return request.Stage < startsAt || await (started ??= StartAsync());
+        return request.Passes.Stage < startsAt || await (started ??= StartAsync());
     }
 
     /// <summary>
@@ -52,7 +52,7 @@ sealed class PendingStart(LocalRequest local, RoutedEndpoint endpoint, RequestSt
     public void StartNow()
     {
         if (isInStartWith) return;
-        if (request.Stage < endpoint.StartsAt) endpoint.StartsAt = request.Stage;
+        if (request.Passes.Stage < endpoint.StartsAt) endpoint.StartsAt = request.Passes.Stage;
         // In a scoped service's factory, this thread holds the lock that StartWith needs for a scoped service of its own.
         BlockingContext.Run(MakeArgumentAsync);
         started ??= StartAsync();

@@ -56,7 +56,7 @@ sealed class StartFilter : IAsyncResourceFilter, IAsyncActionFilter, IAsyncPageF
 
     static ValueTask<bool> PassAsync(HttpContext http, RequestStage stage)
     {
-        http.Features.Get<ArrivedRequest>()?.Reach(stage);
+        http.Features.Get<ArrivedRequest>()?.Passes.Reach(stage);
         return http.Features.Get<PendingStart>()?.StartIfDueAsync() ?? new(true);
     }
 }

@@ -26,6 +26,13 @@ sealed class ForwardedResponse(LinkStream stream, ForwardedRequest request)
     public IHeaderDictionary Trailers { get => trailers ??= new CheckedHeaders(request.Kestrel); set => trailers = value; }
     Stream IHttpResponseFeature.Body { get => field ?? Writer.Stream; set; }
 
+    /// <summary>
+    /// Whether the app has a callback that does more than dispose, and the receiving host records metrics. A gateway's middleware may
+    /// still change the response, so that cannot be completed first.
+    /// </summary>
+    bool MayAddTags => request is { Metrics: not null, Head.Hop.Reason: not HopReason.Gateway }
+        && onCompleted?.Any(callback => callback.State is not (IDisposable or IAsyncDisposable)) == true;
+
     public int StatusCode
     {
         get;
@@ -63,7 +70,7 @@ sealed class ForwardedResponse(LinkStream stream, ForwardedRequest request)
         if (start == ResponseStart.WithoutBody) Writer.CheckEmpty();
         else Writer.CheckLength(firstWrite);
         HasStarted = true;
-        var merged = Arrived!.KeepsFirstPass && Headers is CheckedHeaders { WasCleared: false } own ? own.WithRemoved() : null;
+        var merged = Arrived!.Passes.KeepsFirstPass && Headers is CheckedHeaders { WasCleared: false } own ? own.WithRemoved() : null;
         var head = new ResponseHead(StatusCode, ReasonPhrase, merged ?? Headers.ToArray(), start)
         {
             KeepsFirstPass = merged is not null,
@@ -91,7 +98,7 @@ sealed class ForwardedResponse(LinkStream stream, ForwardedRequest request)
     }
 
     /// <summary>The app has returned.</summary>
-    public async Task EndAsync()
+    public async Task EndAsync(RoutingErrors errors)
     {
         if (!HasStarted && stream.State != StreamState.Open)
         {
@@ -100,6 +107,11 @@ sealed class ForwardedResponse(LinkStream stream, ForwardedRequest request)
             return;
         }
         await Writer.CloseAsync();
+        if (MayAddTags)
+        {
+            await CompleteAsync();
+            await RunOnCompletedAsync(errors);
+        }
         SendMetrics();
         stream.SendLast(HttpMessage.End, HttpCodec.EncodeTrailers(isComplete ? null : trailers));
     }

@@ -28,6 +28,7 @@ sealed class LinkServer(GossipNode node, IServiceProvider services, RoutingError
         try
         {
             var head = RequestHead.Decode(message);
+            if (head.Hop.KeyProbe is { } probe) services.GetRequiredService<KeyRingCheck>().Check(probe);
             if (node.Current is { } running) instance = new InstanceRequest(running.Features.Get<LocalInstances>());
             if (instance is not null && Accepts(head.Hop, instance)) await RunAsync(stream, head, instance);
             else stream.Refuse();
@@ -62,7 +63,7 @@ sealed class LinkServer(GossipNode node, IServiceProvider services, RoutingError
         try
         {
             await pipeline(request);
-            await forwarded.Response.EndAsync();
+            await forwarded.Response.EndAsync(errors);
         }
         catch (Exception error)
         {

@@ -30,6 +30,9 @@ sealed record Hop(InstanceId Id, HopReason Reason, int Count, TimeSpan Waited, R
     /// <summary>It has not left the receiving host, so there is no other to hand it back to.</summary>
     public bool IsLocal { get; init; }
 
+    /// <summary>See <see cref="KeyRingCheck"/>.</summary>
+    public byte[]? KeyProbe { get; init; }
+
     public void Write(ref MessagePackWriter writer)
     {
         writer.Write(Id.Set);
@@ -40,6 +43,7 @@ sealed record Hop(InstanceId Id, HopReason Reason, int Count, TimeSpan Waited, R
         writer.Write((byte)Stage);
         writer.Write(RewrittenTo);
         writer.Write(IsLocal);
+        writer.Write(KeyProbe);
     }
 
     public static Hop Read(ref MessagePackReader reader) => new(
@@ -48,5 +52,6 @@ sealed record Hop(InstanceId Id, HopReason Reason, int Count, TimeSpan Waited, R
     {
         RewrittenTo = reader.ReadString(),
         IsLocal = reader.ReadBoolean(),
+        KeyProbe = HttpCodec.ReadBytes(ref reader),
     };
 }

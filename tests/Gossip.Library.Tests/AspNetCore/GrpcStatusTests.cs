@@ -3,6 +3,7 @@ using System.Text;
 using Grpc.AspNetCore.Server.Model;
 using Grpc.Core;
 using Grpc.Net.Client;
+using Grpc.Net.Client.Web;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -15,6 +16,7 @@ public sealed class GrpcStatusTests
 {
     static readonly Marshaller<string> Text = new(Encoding.UTF8.GetBytes, Encoding.UTF8.GetString);
     static readonly Method<string, string> Echo = new(MethodType.DuplexStreaming, "Room", "Echo", Text, Text);
+    static readonly Method<string, string> Watch = new(MethodType.ServerStreaming, "Room", "Watch", Text, Text);
 
     [Fact, SystemTest]
     public async Task A_missing_or_unknown_key_is_named()
@@ -64,6 +66,33 @@ public sealed class GrpcStatusTests
         await ending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
     }
 
+    public static MatrixTheoryData<GrpcWebMode, string> WebCuts =>
+        new([GrpcWebMode.GrpcWeb, GrpcWebMode.GrpcWebText], ["direct", "owner stops", "owner fails"]);
+
+    [Theory, SystemTest, MemberData(nameof(WebCuts))]
+    public async Task An_interrupted_gRPC_Web_stream_is_unavailable(GrpcWebMode mode, string cause)
+    {
+        await using var pair = await StartAsync(startsUnknown: false, HttpProtocols.Http1);
+        using var channel = GrpcChannel.ForAddress(HostPair.UrlOf(cause == "direct" ? pair.Owner : pair.Receiver), new()
+        {
+            HttpHandler = new GrpcWebHandler(mode, new SocketsHttpHandler { UseProxy = false }),
+            HttpVersion = System.Net.HttpVersion.Version11,
+        });
+        var options = new CallOptions(new Metadata { { "key", "a" } });
+        var large = new string('x', 200_001);
+        using var whole = channel.CreateCallInvoker().AsyncServerStreamingCall(Watch, null, options, large);
+        Assert.Equal([large], await whole.ResponseStream.ReadAllAsync().ToArrayAsync());
+        using var call = channel.CreateCallInvoker().AsyncServerStreamingCall(Watch, null, options, "stay");
+        Assert.True(await call.ResponseStream.MoveNext().WaitAsync(WebCluster.Timeout));
+
+        var ending = pair.Owner.StopAsync(new CancellationToken(canceled: cause == "owner fails"));
+
+        var error = await Assert.ThrowsAsync<RpcException>(() => call.ResponseStream.MoveNext().WaitAsync(WebCluster.Timeout));
+        Assert.Equal(StatusCode.Unavailable, error.StatusCode);
+        Assert.Contains("may have taken effect", error.Status.Detail);
+        await ending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+    }
+
     [Theory, InlineData(1), InlineData(3), InlineData(7), InlineData(100)]
     public void Only_whole_messages_reach_the_client(int partSize)
     {
@@ -92,20 +121,23 @@ public sealed class GrpcStatusTests
         return error.Status;
     }
 
-    static async Task<HostPair> StartAsync(bool startsUnknown)
+    static async Task<HostPair> StartAsync(bool startsUnknown, HttpProtocols protocols = HttpProtocols.Http2)
     {
         var pair = new HostPair
         {
             Build = builder =>
             {
-                builder.WebHost.ConfigureKestrel(kestrel =>
-                    kestrel.ConfigureEndpointDefaults(port => port.Protocols = HttpProtocols.Http2));
+                builder.WebHost.ConfigureKestrel(kestrel => kestrel.ConfigureEndpointDefaults(port => port.Protocols = protocols));
                 builder.Services.AddSingleton<IServiceMethodProvider<RoomService>, RoomService>().AddGrpc();
             },
-            Use = app => app.MapGrpcService<RoomService>().RouteToInstance("room", http => http.Request.Headers["key"], route =>
+            Use = app =>
             {
-                if (startsUnknown) route.StartWith((_, _) => 0);
-            }),
+                app.UseGrpcWeb(new GrpcWebOptions { DefaultEnabled = true });
+                app.MapGrpcService<RoomService>().RouteToInstance("room", http => http.Request.Headers["key"], route =>
+                {
+                    if (startsUnknown) route.StartWith((_, _) => 0);
+                });
+            },
         };
         await pair.StartAsync(_ => { });
         return pair;
@@ -113,10 +145,17 @@ public sealed class GrpcStatusTests
 
     sealed class RoomService : IServiceMethodProvider<RoomService>
     {
-        public void OnServiceMethodDiscovery(ServiceMethodProviderContext<RoomService> context) =>
+        public void OnServiceMethodDiscovery(ServiceMethodProviderContext<RoomService> context)
+        {
+            context.AddServerStreamingMethod(Watch, [], async (_, request, responses, call) =>
+            {
+                await responses.WriteAsync(request);
+                if (request == "stay") await Task.Delay(Timeout.Infinite, call.CancellationToken);
+            });
             context.AddDuplexStreamingMethod(Echo, [], async (_, requests, responses, _) =>
             {
                 await foreach (var message in requests.ReadAllAsync()) await responses.WriteAsync(message);
             });
+        }
     }
 }

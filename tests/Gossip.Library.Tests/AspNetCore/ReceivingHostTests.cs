@@ -18,8 +18,8 @@ public sealed class ReceivingHostTests
 {
     readonly TaskCompletionSource happened = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    [Fact]
-    public async Task An_HTTPS_redirect_names_its_port()
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task An_HTTPS_redirect_names_its_port(bool ownerHasHttps)
     {
         await using var pair = new HostPair
         {
@@ -30,7 +30,7 @@ public sealed class ReceivingHostTests
         await pair.StartAsync(room =>
         {
             room.MapGet("/", () => "");
-            (pair.Receiver ?? pair.Owner).Urls.Add("https://127.0.0.1:0");
+            (pair.Receiver ?? (ownerHasHttps ? pair.Owner : null))?.Urls.Add("https://127.0.0.1:0");
         });
         using var response = await pair.GetAsync("/a?b=c");
         Assert.Equal($"{HostPair.UrlOf(pair.Receiver, "https")}/a?b=c", response.Headers.Location?.OriginalString);
@@ -80,6 +80,30 @@ public sealed class ReceivingHostTests
     }
 
     [Fact]
+    public async Task Its_metrics_have_the_tags_of_OnCompleted_for_which_the_client_does_not_wait()
+    {
+        await using var pair = new HostPair();
+        await pair.StartAsync(room => room.MapGet("/", (HttpContext http) =>
+        {
+            http.Response.OnCompleted(async () =>
+            {
+                await happened.Task;
+                http.Features.GetRequiredFeature<IHttpMetricsTagsFeature>().Tags.Add(new("tenant", "acme"));
+            });
+            return "done";
+        }));
+        ConcurrentQueue<KeyValuePair<string, object?>[]> measurements = [];
+        using var meters = ListenToDurations(pair.Receiver, measurements);
+        using var client = WebCluster.ClientOf(HostPair.UrlOf(pair.Receiver));
+
+        Assert.Equal("done", await client.GetStringAsync("/a"));
+        happened.SetResult();
+
+        await WebCluster.UntilAsync("the measurement", () => !measurements.IsEmpty);
+        Assert.Equal("acme", measurements.Single().ToDictionary()["tenant"]);
+    }
+
+    [Fact]
     public async Task The_app_can_close_its_HTTP_2_connection()
     {
         await using var pair = new HostPair
@@ -100,8 +124,8 @@ public sealed class ReceivingHostTests
         Assert.True(happened.Task.IsCompleted);
     }
 
-    [Fact]
-    public async Task It_forwards_a_small_POST_whose_client_has_left()
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task It_forwards_a_small_POST_whose_client_has_left(bool isLocated)
     {
         var entered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var pair = new HostPair
@@ -121,8 +145,7 @@ public sealed class ReceivingHostTests
             room.MapGet("/", () => "");
             room.MapPost("/", () => happened.SetResult());
         });
-        // No host looks up an instance, or opens a link, for a client that has left.
-        using var first = await pair.GetAsync("/a");
+        using var first = isLocated ? await pair.GetAsync("/a") : null;
         await using var client = await pair.PostAsync("/a", "Content-Length: 2", "{}");
         await entered.Task.WaitAsync(WebCluster.Timeout);
         client.Close();

@@ -1,0 +1,60 @@
+using Microsoft.AspNetCore.Http;
+
+namespace Gossip.AspNetCore;
+
+/// <summary>How far a request has come through the app, on this host and on those before it.</summary>
+/// <param name="hop">Null unless another host forwarded the request over the node connection.</param>
+sealed class RequestPasses(HttpContext http, OriginalRequest original, Hop? hop, bool isFromLegacyHost)
+{
+    /// <summary>Whether this pass has yet to repeat a path rewrite that the sending host made before it forwarded the request.</summary>
+    bool isBehindSender = hop?.Stage == RequestStage.Routed;
+
+    /// <summary>On this host.</summary>
+    public RequestStage Stage { get; private set; }
+
+    /// <summary>The furthest stage that the request reached on a host that handed it back.</summary>
+    public RequestStage HandedBackAt { get; private set; }
+
+    /// <summary>The furthest stage that the request has reached on any host.</summary>
+    public RequestStage FurthestStage => Max(Max(Stage, HandedBackAt), hop?.Stage ?? RequestStage.Arrived);
+
+    /// <inheritdoc cref="ResponseHead.KeepsFirstPass"/>
+    public bool KeepsFirstPass { get; set; }
+
+    /// <inheritdoc cref="Hop.RewrittenTo"/>
+    public string? RewrittenTo { get; private set; }
+
+    /// <summary>Routing has selected an endpoint.</summary>
+    public void OnRouted()
+    {
+        Reach(RequestStage.Routed);
+        if (isBehindSender) isBehindSender = RewrittenTarget() != hop!.RewrittenTo;
+    }
+
+    public void Reach(RequestStage stage) => Stage = Max(Stage, stage);
+
+    /// <inheritdoc cref="InstanceEndpoints.IsSecondPass"/>
+    public bool IsSecondPass()
+    {
+        var reachedBefore = isFromLegacyHost ? RequestStage.Endpoint : hop?.Stage ?? RequestStage.Arrived;
+        // This host may not route the endpoint.
+        if (http.GetEndpoint() is not null) OnRouted();
+        var hasRunBefore = Stage < reachedBefore || (Stage == RequestStage.Routed && isBehindSender);
+        KeepsFirstPass |= hasRunBefore;
+        return hasRunBefore;
+    }
+
+    /// <summary>This host's pass ends, because the request goes to another.</summary>
+    public void End() => RewrittenTo = isBehindSender ? hop!.RewrittenTo : RewrittenTarget();
+
+    public void OnHandedBack(RequestStage reached) => HandedBackAt = Max(HandedBackAt, reached);
+
+    static RequestStage Max(RequestStage one, RequestStage other) => one > other ? one : other;
+
+    string? RewrittenTarget()
+    {
+        var path = http.Request.Path.Value;
+        var query = http.Request.QueryString.Value;
+        return path == original.Path && query == original.Query ? null : path + query;
+    }
+}
