@@ -97,7 +97,7 @@ sealed class ControllerParts
         var room = auction.Room;
         var limits = new SurgeLimits(slots, objects.Quotas, swim);
         var criteria = new MoveCriteria(auction.Rules, room.Load);
-        var targets = new TargetPorts(slots, addresses.Services);
+        var targets = new TargetPorts(addresses.Services);
         var moveAuction = new MoveAuction(
             timings, slots, swim, outbox, auction.Auctioneer, auction.Rules, criteria, targets, evictor, reasons, Moves);
         MoveBoard NewBoard(Now now) => new(timings, slots, objects.Placed, hearsay, swim, room, criteria, now);

@@ -29,6 +29,8 @@ sealed class ServiceBook(RangeBook? ranges = null) : ITableObserver
     /// <summary>In order of namespace and name.</summary>
     public IReadOnlyDictionary<ObjectName, ServiceSpec> All => services;
 
+    public ServiceSelectors Selectors { get; } = new();
+
     /// <summary>Services that may lack something, or have lost it to an older one; whoever mends them takes them out.</summary>
     public SortedSet<ObjectName> Unsettled { get; } = [];
 
@@ -37,6 +39,7 @@ sealed class ServiceBook(RangeBook? ranges = null) : ITableObserver
         if (change.Role == KindRole.ClusterRanges) Unsettled.UnionWith(services.Keys);
         if (change.Role != KindRole.Service) return;
         var name = change.Object.Name;
+        Selectors.Put(name, change.Counting);
         if (change.Counting is { } counting)
         {
             var spec = services[name] = ServiceSpec.Read(counting.Json);

@@ -95,7 +95,7 @@ sealed class Dependencies(SlotTable slots, IMemberList members)
         return false;
     }
 
-    public static bool Selects(CatalogObject service, Slot slot) =>
+    static bool Selects(CatalogObject service, Slot slot) =>
         string.Equals(service.Name.Namespace, slot.Workload.Namespace, StringComparison.Ordinal)
         && SelectorOf(service) is { IsEmpty: false } selector && selector.Matches(slot.Labels);
 

@@ -3,21 +3,22 @@ using Gossip.Core.Kinds;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Tables;
-using Gossip.Core.Templates;
 
 namespace Gossip.Core.View;
 
-/// <summary>Keeps the <see cref="SleeperIndex"/>. A sleeper has no pods to select, so Services are matched with its template.</summary>
+/// <summary>Keeps the <see cref="SleeperIndex"/>.</summary>
 sealed class SleeperViews
 {
     readonly Catalog catalog;
-    readonly Dictionary<ObjectName, Selector?> selectors = []; // a cache; looked up only
 
     public SleeperViews(Catalog catalog)
     {
         this.catalog = catalog;
+        Matcher = new SleeperMatcher(catalog);
         foreach (var workload in catalog.OfRole(KindRole.Workload)) ReadWorkload(workload.Name);
     }
+
+    public SleeperMatcher Matcher { get; }
 
     public SleeperIndex Index { get; private set; } = SleeperIndex.Empty;
 
@@ -59,8 +60,7 @@ sealed class SleeperViews
 
     ImmutableArray<ObjectName> ServicesOf(CatalogObject workload, Sleeper? known)
     {
-        var all = catalog.OfKind(ServiceKind.Kind, workload.Name.Namespace).Select(service => service.Name).Distinct();
-        var selecting = all.Where(service => Selects(service, workload)).ToImmutableArray();
+        var selecting = Matcher.Put(workload);
 
         // Records compare arrays by reference.
         return known is not null && known.Services.SequenceEqual(selecting) ? known.Services : selecting;
@@ -68,36 +68,17 @@ sealed class SleeperViews
 
     void ReadService(ObjectName service)
     {
-        selectors.Remove(service);
-        foreach (var sleeper in Index.All.Where(one => one.Name.Namespace == service.Namespace))
+        foreach (var sleeper in Matcher.OnService(service).Union(Index.Behind(service).Select(one => one.Name)))
         {
-            if (!sleeper.Services.Contains(service) && !Selects(service, catalog.Find(sleeper.Uid)!)) continue;
-            ReadWorkload(sleeper.Name);
-            Changed?.Invoke(sleeper.Name); // its ports or type may be others
+            ReadWorkload(sleeper);
+            Changed?.Invoke(sleeper); // its ports or type may be others
         }
     }
 
     void Put(ObjectName name, Sleeper? sleeper)
     {
+        if (sleeper is null) Matcher.Remove(name);
         Index = Index.With(name, sleeper);
         Changed?.Invoke(name);
-    }
-
-    bool Selects(ObjectName service, CatalogObject workload)
-    {
-        if (SelectorOf(service) is not { IsEmpty: false } selector) return false;
-        var template = workload.Spec!.Template!;
-        if (selector.Matches(template.Labels)) return true;
-
-        // A Service may select one pod of a StatefulSet by its name or ordinal.
-        return ObjectKinds.WorkloadOf(workload.Name) is StatefulSetKind kind && workload.Spec.Keys.Exists(key =>
-            selector.Matches(template.Labels.With(kind.OwnLabelsOf(workload.Name, new PodId(workload.Uid, key, template.Hash), template))));
-    }
-
-    Selector? SelectorOf(ObjectName service)
-    {
-        if (selectors.TryGetValue(service, out var known)) return known;
-        if (catalog.FindEvenTerminating(service)?.Json(Fields.Selector) is not { IsEmpty: false } json) return null;
-        return selectors[service] = Selector.TryRead(json, out _);
     }
 }

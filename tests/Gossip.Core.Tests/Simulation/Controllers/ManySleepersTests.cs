@@ -1,6 +1,7 @@
 using Gossip.Core.Kinds;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
+using Gossip.Core.View;
 using Gossip.Simulation.Sleep;
 using Gossip.Simulation.Time;
 
@@ -30,20 +31,32 @@ public class ManySleepersTests
         }
     }
 
+    [Fact]
+    public void A_sleeper_is_compared_only_with_its_own_Service()
+    {
+        const int Count = 60;
+        var cluster = Sides.Connected(1);
+        var node = cluster.World.Nodes[0].Machine!;
+        for (var i = 0; i < Count; i++) Deploy(cluster, i);
+        var restarted = new SleeperViews(node.Slots.Objects);
+
+        Assert.Equal(Count, restarted.Index.All.Count(sleeper => sleeper.Services.Single().Name == sleeper.Name.Name));
+        Assert.InRange(restarted.Matcher.Services!.Comparisons, Count, 2 * Count);
+    }
+
     static long IdleEvents(Cluster cluster)
     {
         var before = cluster.For(30.Seconds()).Events;
         return cluster.For(30.Seconds()).Events - before;
     }
 
-    /// <summary>Ten to a namespace: a checker rebuilds the view each second, which matches each sleeper with all Services there.</summary>
-    static ObjectName NameOf(string kind, int number) => new(kind, $"team{number / 10}", $"web{number}");
+    static ObjectName NameOf(string kind, int number) => new(kind, "team", $"web{number}");
 
     static void Deploy(Cluster cluster, int number)
     {
-        cluster.ApplyOn(0, NameOf("Service", number), $$"""{"selector":{"app":"web{{number}}"},"ports":[{"port":80}]}""");
+        cluster.ApplyOn(0, NameOf("Service", number), $$"""{"selector":{"app":"shop","part":"web{{number}}"},"ports":[{"port":80}]}""");
         cluster.ApplyOn(0, NameOf("Deployment", number), $$"""
-            {"template":{"metadata":{"labels":{"app":"web{{number}}"} },
+            {"template":{"metadata":{"labels":{"app":"shop","part":"web{{number}}"} },
               "spec":{"runtimeClassName":"process","containers":[{"name":"main","image":"i"}]} } }
             """, new ObjectField(Fields.Annotations, """{"gossip.dev/idle-timeout":"1s"}"""u8.ToArray()));
     }
