@@ -40,6 +40,9 @@ interface IMemberList
     /// <summary>As measured, or that of other peers if it is not yet. Zero for this node and for one that is not live.</summary>
     TimeSpan RoundTrip(NodeId node) => TimeSpan.Zero;
 
+    /// <summary>Whether a member has responded to a probe in this life of the node, even if it is dead by now.</summary>
+    bool HasResponded(NodeId node) => true;
+
     TimeSpan SlowestRoundTrip => TimeSpan.Zero;
 
     /// <summary>

@@ -9,6 +9,7 @@ namespace Gossip.Core.Membership;
 sealed class LinkTable(NodeId self, MemberTable members, List<MemberChange> changes)
 {
     readonly Dictionary<NodeAddress, PeerLink> links = []; // looked up only
+    readonly HashSet<NodeId> responded = []; // looked up, and pruned in any order
     readonly RoundTripFilter typical = new();
     PeerLink? slowest;
 
@@ -38,9 +39,13 @@ sealed class LinkTable(NodeId self, MemberTable members, List<MemberChange> chan
         ? Find(peer.Address)?.RoundTrip.Value ?? typical.Value ?? TimeSpan.Zero
         : TimeSpan.Zero;
 
+    /// <inheritdoc cref="IMemberList.HasResponded"/>
+    public bool HasResponded(NodeId node) => responded.Contains(node);
+
     /// <summary>The peer has responded to a datagram, by the route in use.</summary>
     public void Measure(PeerLink link, Instant sentAt, Instant now)
     {
+        if (responded.Add(link.Node) && responded.Count > 2 * members.All.Length) responded.RemoveWhere(node => members.Find(node) is null);
         link.HeardAt = now;
         link.UnconfirmedDatagrams = 0;
         link.RoundTrip.Add(now - sentAt);

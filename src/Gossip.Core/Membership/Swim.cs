@@ -85,6 +85,7 @@ sealed class Swim : INodePart, IMemberList, IPiggyback, IReportObserver, ISendOb
     public ReadOnlySpan<Member> Live => beliefs.Table.Live;
     public LinkTable Links => beliefs.Links;
     public TimeSpan RoundTrip(NodeId node) => Links.RoundTrip(node);
+    public bool HasResponded(NodeId node) => Links.HasResponded(node);
     public TimeSpan SlowestRoundTrip => Links.SlowestRoundTrip;
     public TimeSpan LagWith(NodeId node) => Health.LagWith(node);
     public AuthorityWatch? AuthorityWatch { get; set; }

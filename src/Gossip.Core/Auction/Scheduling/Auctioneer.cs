@@ -164,7 +164,7 @@ sealed class Auctioneer : INodePart, IMemberObserver
         var now = turn.Monotonic;
         if (round.Stage == RoundStage.Bidding && bids.TryClose(round, now))
         {
-            pacer.OnClosed(round, hasDeferred: closer.Close(round, turn), now);
+            pacer.OnClosed(round, hasDeferred: closer.Close(round, rounds.Values, turn), now);
             round.MoveTo(RoundStage.Awarding, now);
             awards.SendAwards(round, turn);
         }

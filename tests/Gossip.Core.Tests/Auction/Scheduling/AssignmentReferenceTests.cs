@@ -59,11 +59,17 @@ public class AssignmentReferenceTests
             select new LotBids(slots[0].Template, 0, [.. pods], [.. offers])).ToArray();
         var awards = Assignment.Of([.. lots], SchedulingRules.Default).SelectMany(result => result.Awards);
 
+        // An award may not count on the round's others to raise the emptiest domain.
+        var leastAtStart = lots.SelectMany(lot => lot.Pods[0].Around.Rules?.Spread ?? []).Select(rule => rule.Tally).Distinct()
+            .ToDictionary(tally => tally, tally => tally.Least);
+        bool MustWait(LotPod pod, BiddingNode node) => (pod.Around.Rules?.Spread ?? []).Any(rule => rule.Says.IsHard
+            && rule.Tally.Count(node.Facts.Labels[rule.Tally.TopologyKey]!) + rule.Self - leastAtStart[rule.Tally] > rule.Says.MaxSkew);
+
         List<Placed> expected = [];
         foreach (var lot in lots)
             foreach (var pod in lot.Pods)
             {
-                if (Choose(lot, pod.Run, expected, pod.Around) is not { } node) break;
+                if (Choose(lot, pod.Run, expected, pod.Around) is not { } node || MustWait(pod, node)) break;
                 expected.Add(new Placed(lot, pod.Run, node));
                 near.Cluster.Admit(near.Slots.Find(pod.Run.Pod)!, node.Facts.Name);
             }

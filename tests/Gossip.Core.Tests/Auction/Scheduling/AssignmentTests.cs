@@ -87,8 +87,8 @@ public class AssignmentTests
         Assert.All(results[1].Closing, answer => Assert.Equal("host port 80/tcp is in use", answer.Why));
     }
 
-    [Theory, InlineData(false, 6), InlineData(true, 3)]
-    public void A_cautious_round_makes_no_award_whose_spread_depends_on_another(bool isCautious, int awards)
+    [Fact]
+    public void A_round_makes_no_award_whose_spread_depends_on_another()
     {
         var near = new Neighbourhood();
         var slots = Enumerable.Range(0, 6).Select(pod => near.Pod($"p{pod}", "web", Neighbourhood.Spread("web"))).ToArray();
@@ -96,9 +96,9 @@ public class AssignmentTests
         string[] names = ["a1", "b1", "c1"];
         var offers = names.Select(name => new LotOffer(new(NodeId.Of(name), near.Facts("p0", name)), LotBid.Of(1)));
 
-        var result = Assert.Single(Assign(new LotBids(slots[0].Template, 0, [.. pods], [.. offers]) { IsCautious = isCautious }));
+        var result = Assert.Single(Assign(new LotBids(slots[0].Template, 0, [.. pods], [.. offers])));
 
-        Assert.Equal((awards, isCautious), (result.Awards.Length, result.Leftover == Leftover.Deferred));
+        Assert.Equal((3, Leftover.Deferred), (result.Awards.Length, result.Leftover));
     }
 
     [Fact]

@@ -19,7 +19,7 @@ public class BatchTests
             """;
         var cluster = Cluster.Of(12).Seed(1).ExpectAllMembersAgree().For(10.Seconds()).Apply("Deployment/even", Spec);
         Assert.Equal(120, cluster.RunsWithin(15.Seconds()));
-        Assert.Equal(1, cluster.Rounds);
+        Assert.Equal(120 / 3, cluster.Rounds); // each gives every zone a pod
         var zones = cluster.World.Nodes.GroupBy(node => Neighbours.ZoneOf(node.Index), node => node.Runtime.Pods.Count);
         Assert.All(zones, zone => Assert.Equal(120 / zones.Count(), zone.Sum()));
     }

@@ -153,7 +153,27 @@ public class BurstTests(ITestOutputHelper output)
     public void Single_pods_under_one_hard_spread_share_their_rounds()
     {
         var cluster = Cluster.Of(12).For(10.Seconds()).Spread(36).For(10.Seconds()).ExpectSpread();
-        Assert.InRange(cluster.Rounds, 1, 5);
+        Assert.InRange(cluster.Rounds, 1, 36 / 3); // one pod for each zone
+    }
+
+    [Fact]
+    public void The_many_rounds_of_a_hard_spread_take_only_the_pods_that_can_win()
+    {
+        const string Spread = """
+            "topologySpreadConstraints":[{"maxSkew":1,"topologyKey":"topology.kubernetes.io/zone","whenUnsatisfiable":"DoNotSchedule",
+            "labelSelector":{"matchLabels":{"app":"web"}}}],
+            """;
+        var world = new LoadedCluster([4, 4, 4, 4, 4, 4], zones: "aabbcc").Deploy("web", 450, 10, Spread).World;
+        HashSet<Round> rounds = [];
+        bool AreAllPlaced()
+        {
+            rounds.UnionWith(world.Nodes.SelectMany(node => node.Machine!.Auctioneer.Rounds));
+            return world.Nodes.Sum(node => node.Machine!.Room.Books.Count) == 450;
+        }
+
+        Assert.True(world.RunUntil(AreAllPlaced, 3.Seconds(), TimeSpan.FromMicroseconds(200)));
+
+        Assert.InRange(rounds.Sum(round => round.Plan.Lots.Sum(lot => lot.Request.Runs.Count())), 450, 6 * 450);
     }
 
     [Fact]

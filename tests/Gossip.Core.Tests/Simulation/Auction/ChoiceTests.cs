@@ -1,4 +1,6 @@
 using Gossip.Core.Primitives;
+using Gossip.Simulation.Machines;
+using Gossip.Simulation.Time;
 
 namespace Gossip.Simulation.Tests;
 
@@ -186,5 +188,28 @@ public sealed class ChoiceTests
         for (var i = 0; i < 2; i++) cluster.Deploy("large", 1, 3500, @namespace: $"team{i}");
         var counts = cluster.Deploy("shop", 45, 100, Spread).Run(10).Counts("shop");
         Assert.InRange(counts.Min(), Math.Max(5, counts.Max() - 1), 15);
+    }
+
+    [Theory, InlineData(1UL), InlineData(2UL), InlineData(3UL)]
+    public void A_hard_spread_of_hundreds_of_pods_holds_when_awards_are_declined(ulong seed)
+    {
+        var cluster = new LoadedCluster([4, 4, 4], seed: seed);
+        for (var i = 0; i < 2; i++) cluster.Deploy("large", 1, 3500, @namespace: $"team{i}");
+        var counts = cluster.Deploy("shop", 300, 30, Spread).Run(10).Counts("shop");
+        Assert.InRange(counts.Min(), Math.Max(16, counts.Max() - 1), 100);
+    }
+
+    [Fact]
+    public void A_hard_spread_does_not_count_on_an_award_without_a_response()
+    {
+        var cluster = new LoadedCluster([4, 4, 4]).Deploy("shop", 300, 30, Spread);
+        var world = cluster.World;
+        bool IsAwarding(SimNode node) => node.Machine!.Auctioneer.Rounds.Any(round => round.Awards.Count == 3);
+        Assert.True(world.RunUntil(() => world.Nodes.Any(IsAwarding), 5.Seconds(), TimeSpan.FromMilliseconds(0.01)));
+        var silent = world.Nodes.First(node => !IsAwarding(node));
+        silent.Pause();
+        Assert.Equal(1, cluster.Run(2).Counts().Max());
+        silent.Resume();
+        Assert.Equal([100, 100, 100], cluster.Run(20).Counts());
     }
 }

@@ -1,7 +1,9 @@
+using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
 using Gossip.Core.View;
+using Gossip.Simulation.Checkers;
 using Gossip.Simulation.Machines;
 using Gossip.Simulation.Time;
 
@@ -95,6 +97,36 @@ public sealed class RunNameTests
 
         Assert.Equal(2 * replicas, pods.DistinctBy(pod => pod.Name).DistinctBy(pod => pod.Uid).Count());
         Assert.Equal(replicas, pods.DistinctBy(pod => pod.Pod).Count());
+    }
+
+    /// <summary>The newcomer takes some of the namespaces from the cut-off node, which never hears of that.</summary>
+    [Theory, InlineData(2), InlineData(60)]
+    public void A_node_that_joins_during_a_partition_gives_first_runs_other_names_than_the_cut_off_owner(int seconds)
+    {
+        var world = new World(3, 1, NodeTimings.Lan, index => Scenarios.Manifests.Node(index, 100), () => "", WorldFaults.None);
+        world.Check(CheckerSet.For(world));
+        var (seed, newcomer, cutOff) = (world.Nodes[0], world.Nodes[1], world.Nodes[2]);
+        ObjectName[] names = [.. Enumerable.Range(0, 4).Select(number => new ObjectName("Deployment", $"team{number}", "web"))];
+        Core.Kinds.ObjectField[] Fields(int replicas) =>
+        [
+            PlanTests.Field("spec.replicas", $"{replicas}"),
+            PlanTests.Field("spec.template", """{"spec":{"runtimeClassName":"process","containers":[{"name":"main","image":"i"}]}}"""),
+        ];
+        seed.Start();
+        cutOff.Start();
+        world.RunFor(40.Seconds());
+        foreach (var name in names) seed.Ask(new CreateObject(name, "apps/v1", [.. Fields(0)]), _ => { });
+        world.RunFor(2.Seconds());
+        world.Cut(2..3);
+        newcomer.Start();
+        world.RunFor(seconds.Seconds());
+
+        foreach (var name in names)
+            foreach (var side in (SimNode[])[newcomer, cutOff]) side.Ask(new ReplaceObject(name, 0, [.. Fields(1)]), _ => { });
+        world.RunFor(30.Seconds());
+
+        Assert.Empty(world.Violations);
+        Assert.Equal(2 * names.Length, world.Nodes.Sum(node => node.Runtime.Pods.Count));
     }
 
     [Theory, InlineData(3, true), InlineData(3, false), InlineData(2, true)]

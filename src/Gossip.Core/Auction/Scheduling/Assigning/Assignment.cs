@@ -67,7 +67,7 @@ static class Assignment
             var needsNewBid = best.Node.Bidder.TakesOnePod && best.Node.Pods > 0 && lot.Gang is null;
             awaitsBudget = ledger.Overdraws(lot, best.Bid);
             needsMoreBidders = best.Bid.IsLastResort && lot is { MayWiden: true, InvitedAll: false, Gang: null };
-            var awaitsAwards = lot is { IsCautious: true, Gang: null } && ranking.DependsOnOtherAwards(best, pod);
+            var awaitsAwards = lot.Gang is null && ranking.DependsOnOtherAwards(best, pod);
             if (needsNewBid || awaitsAwards || awaitsBudget || needsMoreBidders || ranking.MayFindCheaperVictims(best))
             {
                 leftover = Leftover.Deferred;

@@ -44,9 +44,6 @@ sealed record LotBids(PodTemplate Template, int Priority, ImmutableArray<LotPod>
     /// <summary>More nodes may be invited before a last resort wins.</summary>
     public bool MayWiden { get; init; }
 
-    /// <summary>Each award must keep a hard spread even if the round's other awards are declined.</summary>
-    public bool IsCautious { get; init; }
-
     /// <summary>Null unless its gang is still to be placed together.</summary>
     public GangNeed? Gang { get; init; }
 }

@@ -106,14 +106,16 @@ sealed class AuctionQueue(
         var limit = RoundPlan.MaxPodsAmong(members.Live.Length);
         var taken = new List<DueLot>();
         var size = 0;
+        var steps = new SpreadSteps(now + timings.GossipInterval / 2);
         var inOrder = groups.OrderByDescending(group => group.Max(one => slots.PriorityOf(one.Sample)))
             .ThenByDescending(group => group[0].Lot.IsRetry || LotOrder.IsConstrained(group[0].Lot, group[0].Sample))
             .ThenBy(group => group[0].Lot.Opened).ThenBy(group => group[0].Pods[0].Run.Pod);
         foreach (var group in inOrder.TakeWhile(_ => size < limit))
             foreach (var one in group.TakeWhile(_ => size < 2 * limit)) // a gang's minimum fits in the second half
             {
-                taken.Add(one);
-                size += Math.Max(one.Pods.Count, RoundPlan.MinLotWeight);
+                if (steps.Limit(one) is not { } part) continue;
+                taken.Add(part);
+                size += Math.Max(part.Pods.Count, RoundPlan.MinLotWeight);
             }
         return taken;
     }

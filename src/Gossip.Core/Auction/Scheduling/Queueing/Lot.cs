@@ -48,6 +48,9 @@ sealed class Lot(LotKey key, string @namespace, int priority, Instant opened)
     /// <summary>Rounds that were repeated because a bidder had not heard that a budget is spent.</summary>
     public int BudgetWaits { get; set; }
 
+    /// <summary>Its last round left pods for the next.</summary>
+    public bool WasDeferred { get; set; }
+
     /// <summary>When one of its pods last opened, was placed or had a round.</summary>
     public Instant ProgressAt { get; set; }
 

@@ -46,6 +46,9 @@ sealed class OpenPod(PodRun run, Lot lot, Instant opened)
     /// <summary>When a round first left it out because another node may be placing it.</summary>
     public Instant? ContestedSince { get; set; }
 
+    /// <summary>It was still contested when the wait for that ran out.</summary>
+    public bool IsContestUnresolved { get; set; }
+
     /// <summary>The summaries that its slot had last. A slot that changes only in them has no new chance.</summary>
     public ImmutableArray<Row> SeenSummaries { get; set; }
 

@@ -35,7 +35,9 @@ sealed class Contests(NodeTimings timings, IMemberList members, AuctionRing ring
         pods.RemoveAll(pod =>
         {
             var isContested = isUnconfirmed || byPod[pod.Run.Pod.Key].Any(why => IsContest(why, pod));
-            if (!isContested || now - (pod.ContestedSince ??= now) >= maxWait) return isHeldUp;
+            var hasWaited = isContested && now - (pod.ContestedSince ??= now) >= maxWait;
+            pod.IsContestUnresolved |= hasWaited;
+            if (!isContested || hasWaited) return isHeldUp;
             pod.NotBefore = now + timings.GossipInterval;
             isHeldUp = lot.Siblings is { AreOrdered: true }; // higher ordinals wait for it
             return true;

@@ -21,12 +21,6 @@ sealed class RoundCloser(
     /// <summary>How often a pod is auctioned again for a better choice. Then the bids decide as they are.</summary>
     const int MaxDeclines = 6, MaxWidenings = 4, MaxBudgetWaits = 20;
 
-    /// <summary>Caution takes a round for each pod of a domain. A larger round leaves a broken spread to the mover.</summary>
-    const int MaxCautiousPods = 24;
-
-    /// <summary>The same while another namespace is being placed, whose awards are what makes nodes decline.</summary>
-    const int MaxContestedCautiousPods = 256;
-
     /// <param name="Index">Its position in the plan.</param>
     sealed record ClosingLot(int Index, Slot Sample, List<OpenPod> Pods, GangDemand? Gang)
     {
@@ -34,19 +28,18 @@ sealed class RoundCloser(
     }
 
     /// <summary>Fills <see cref="Round.Awards"/>.</summary>
+    /// <param name="all">The rounds under way.</param>
     /// <returns>Whether pods were deferred to the next round.</returns>
-    public bool Close(Round round, Turn turn)
+    public bool Close(Round round, IEnumerable<Round> all, Turn turn)
     {
         var lots = StillOpen(round, turn.Monotonic);
+        PostponeUnsettledSpreads(lots, all.Where(other => other.Plan.Namespace == round.Plan.Namespace), turn.Monotonic);
         var nodes = round.Bids.Where(bid => members.Find(bid.Key) is { IsLive: true }).ToDictionary(bid => bid.Key, bid =>
             new BiddingNode(
                 bid.Key, hearsay.Of(members.Find(bid.Key)!, default) with { Free = bid.Value.Free, Load = bid.Value.Load },
                 bid.Value.TakesOnePod));
         var needs = new Dictionary<GangDemand, GangNeed>(ReferenceEqualityComparer.Instance);
-        var spreadPods = lots.Where(lot => lot.Sample.Rules is { HasHardSpread: true }).Sum(lot => lot.Pods.Count);
-        var isCautious = spreadPods <= MaxCautiousPods
-            || spreadPods <= MaxContestedCautiousPods && AreOthersBeingPlaced(round.Plan.Namespace, turn.Monotonic);
-        var results = Assignment.Of([.. lots.Select(lot => ToBids(round, lot, nodes, needs) with { IsCautious = isCautious })], rules);
+        var results = Assignment.Of([.. lots.Select(lot => ToBids(round, lot, nodes, needs))], rules);
 
         var awards = new Dictionary<NodeId, List<AwardedPod>>();
         var jitter = random.Unit();
@@ -57,7 +50,7 @@ sealed class RoundCloser(
             var use = round.Plan.Lots[lot.Index].Request.Use;
             foreach (var (pod, award) in lot.Pods.Zip(result.Awards))
             {
-                var tag = TagOf(pod, award.Node, turn.Wall);
+                var tag = TagOf(pod, award.Node, round, turn.Now);
                 open.Award(pod, award.Node);
                 hearsay.Deduct(award.Node, lot.Sample.Template, use ?? default);
                 budgets.Add(pod, award.Spends);
@@ -66,6 +59,7 @@ sealed class RoundCloser(
                     .Add(new AwardedPod(award.Run, award.Won) { Lead = lead, Tag = tag });
             }
             if (!result.Awards.IsEmpty) summaries.AddWon(round, lot.Index, lot.Lot, result, turn);
+            lot.Lot.WasDeferred = result.Leftover == Leftover.Deferred;
             if (result.Leftover == Leftover.None) lot.Lot.Succeed();
             else if (result.Leftover == Leftover.Deferred) Defer(lot.Lot, result, turn.Monotonic);
             else Fail(round, lot, result, jitter, explainedGangs, turn);
@@ -76,15 +70,28 @@ sealed class RoundCloser(
         return results.Any(result => result.Leftover == Leftover.Deferred);
     }
 
-    uint TagOf(OpenPod pod, NodeId winner, WallTime now)
+    uint TagOf(OpenPod pod, NodeId winner, Round round, Now now)
     {
         var slot = slots.Find(pod.Run.Pod)!;
-        var mayRunElsewhere = slot.Home is null && (pod.UndeclinedAwards > 0 || slots.Tags.MayBeAwardedAlready(slot, now));
+        var mayRunElsewhere = slot.Home is null && (pod.UndeclinedAwards > 0 || pod.IsContestUnresolved
+            || slots.Tags.MayBeAwardedAlready(slot, now.Wall) || slots.Tags.MayHaveRival(slot, round.Missing, now));
         return mayRunElsewhere ? slots.Tags.ForWinner(slot, winner) : slots.Tags.ForAward(slot, pod.Run.Epoch);
     }
 
-    bool AreOthersBeingPlaced(string @namespace, Instant now) => open.Groups.Any(group => group.Key.Namespace != @namespace
-        && group.Value.Any(lot => open.SampleOf(lot) is { } slot && slots.IsOpen(slot, now) && !JobLoad.GivesWayTo(slot)));
+    /// <summary>The tallies count an award that may yet be declined, so a hard spread must wait for its response.</summary>
+    void PostponeUnsettledSpreads(List<ClosingLot> lots, IEnumerable<Round> others, Instant now)
+    {
+        if (!lots.Exists(lot => lot.Sample.Rules is { HasHardSpread: true })) return;
+        HashSet<Tally> unsettled = [];
+        foreach (var other in others)
+            foreach (var award in other.Awards.Values)
+                foreach (var pod in award.Pods)
+                    if (open.Find(pod.Run) is not null) unsettled.UnionWith(slots.Find(pod.Run.Pod)?.Rules?.CountedIn ?? []);
+        var waiting = lots.FindAll(lot => lot is { Gang: null, Sample.Rules: { } own }
+            && Array.Exists(own.Spread, rule => rule.Says.IsHard && unsettled.Contains(rule.Tally)));
+        foreach (var lot in waiting) lot.Lot.Postpone(now + timings.GossipInterval / 2);
+        lots.RemoveAll(waiting.Contains);
+    }
 
     void Defer(Lot lot, LotResult result, Instant now)
     {

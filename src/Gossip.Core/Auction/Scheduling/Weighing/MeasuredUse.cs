@@ -17,6 +17,9 @@ sealed class MeasuredUse(Load estimate, Instant firstSample)
     Instant last;
     (double Cpu, double Memory) mean;
 
+    /// <summary>What it was expected to use, which for a moved pod is what it used before.</summary>
+    public Load Estimate => estimate;
+
     public bool IsWarm => warmSince is not null;
 
     /// <summary>Of about the last minute.</summary>

@@ -69,6 +69,34 @@ sealed class RunTags(Catalog objects, IMemberList members)
         return objects.Find(slot.Id.Workload)?.Row.Cells.All(cell => cell.Stamp.UnixMilliseconds < bootedAt) == true;
     }
 
+    /// <summary>
+    /// Whether another node may take itself for the usual auctioneer of the first run. One that fell silent about when this node started
+    /// may never have heard of it.
+    /// </summary>
+    /// <param name="silent">The nodes that the round has asked in vain.</param>
+    public bool MayHaveRival(Slot slot, HashSet<NodeId> silent, Now now)
+    {
+        if (slot.NextEpoch != Epoch.First) return false;
+        var self = members.Find(members.Self)!;
+        var age = now.Wall.UnixMilliseconds - 1000 * (long)self.Incarnation.Boot;
+        if (silent.Count > 0 && age < NewForMilliseconds) return true;
+        var all = members.All;
+        var first = MemberListExtensions.Successor(all, StableHash.Of(slot.Workload.Namespace));
+        for (var step = 0; step < all.Length; step++)
+        {
+            var member = all[(first + step) % all.Length];
+            var ageAtSilence = age - (now.Monotonic - (member.SilentSince ?? member.Since)).TotalMilliseconds;
+            var isStranger = member.State is MemberState.Suspect or MemberState.Dead && !members.HasResponded(member.Id);
+            if (isStranger && ageAtSilence < NewForMilliseconds) return true;
+
+            // The nodes behind one that has long been there know that they are not the first.
+            var isOlder = 1000 * ((long)self.Incarnation.Boot - (long)member.Incarnation.Boot) > NewForMilliseconds;
+            if (isOlder && member.State != MemberState.Left) return false;
+        }
+
+        return false;
+    }
+
     bool IsTagged(Slot slot) => !ReusesNames && !IsMixed && !KeepsName(slot);
 
     uint TagOf(Slot slot, Epoch epoch, Member auctioneer)
