@@ -121,7 +121,8 @@ sealed class PodAccess(ProcessContext context, IContainerDriver driver)
     public static ContainerUsage UsageOf(string container, List<ProcessStat> family) => new(
         container,
         TimeSpan.FromSeconds(family.Sum(process => (double)process.CpuTicks) / TicksPerSecond),
-        new Bytes(family.Select(process => ProcessTable.MemoryOf(process.Pid)).Sum(memory => memory.Anonymous + memory.Shared)),
+        new Bytes(family.Select(process => ProcessTable.MemoryOf(process.Pid)).Sum(memory => memory.Anonymous + memory.Shared)
+            + UnmappedMemory.Of(family)),
         family.Count);
 
     static async Task TypeAsync(Stream input, ContainerFolder folder, CancellationToken cancel)
