@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
 using Gossip.Core.View;
 using Gossip.Core.Wire;
@@ -75,7 +76,8 @@ sealed class ConditionPublisher
         isStored = desired.Length > 0 || Machine is not null;
         if (ReportedConditions.Of(node, view).SequenceEqual(desired) && ReportedConditions.MachineOf(node, view) == Machine) return true;
         var name = ReportedConditions.NameOf(node);
-        var fields = ReportedConditions.Fields(desired, Machine);
+        var now = new WallTime(loop.Time.GetUtcNow().ToUnixTimeMilliseconds());
+        var fields = ReportedConditions.Fields(node, desired, Machine, view, now);
         Request write = !isStored ? new DeleteObject(name, Grace: null)
             : view.ObjectIndex.Find(name) is { } stored ? new ReplaceObject(name, stored.Version, fields)
             : new CreateObject(name, "gossip.dev/v1", fields);

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -29,6 +30,19 @@ static class ReportedConditions
     public static IEnumerable<NodeCondition> In(CatalogObject stored) =>
         stored.Name == NameOf(stored.Name.Name) && stored.Json(Field) is { IsEmpty: false } json ? Read(json) : [];
 
+    /// <summary>When the condition got this status. Null if it is not reported so, or its node runs 0.5.0.</summary>
+    public static long? SinceOf(string node, NodeCondition condition, ClusterView view)
+    {
+        if (view.ObjectIndex.Find(NameOf(node))?[Field] is not { } json) return null;
+        foreach (var item in JsonTexts.ItemsOf(json, "conditions"))
+        {
+            if (Text(item, "type") != condition.Type || Text(item, "status") != condition.Status) continue;
+            return long.TryParse(Text(item, "since"), CultureInfo.InvariantCulture, out var since) ? since : null;
+        }
+
+        return null;
+    }
+
     public static MachineInfo? MachineOf(string node, ClusterView view) =>
         JsonTexts.TryParse(view.ObjectIndex.Find(NameOf(node))?[MachineField] ?? default) is { } json
             ? new(Text(json, "osImage"), Text(json, "kernel")) : null;
@@ -40,7 +54,9 @@ static class ReportedConditions
             MissingRuntime = Text(item, "missingRuntime"),
         };
 
-    public static ImmutableArray<ObjectField> Fields(IEnumerable<NodeCondition> conditions, MachineInfo? machine)
+    /// <summary>A condition whose status is the stored one keeps its time.</summary>
+    public static ImmutableArray<ObjectField> Fields(
+        string node, IEnumerable<NodeCondition> conditions, MachineInfo? machine, ClusterView view, WallTime now)
     {
         var items = new JsonArray([.. conditions.Select(condition => new JsonObject
         {
@@ -49,6 +65,7 @@ static class ReportedConditions
             ["reason"] = condition.Reason,
             ["message"] = condition.Message,
             ["missingRuntime"] = condition.MissingRuntime,
+            ["since"] = (SinceOf(node, condition, view) ?? now.UnixMilliseconds).ToString(CultureInfo.InvariantCulture),
         })]);
         var report = new ObjectField(Field, Encoding.UTF8.GetBytes(new JsonObject { ["conditions"] = items }.ToJsonString()));
         if (machine is null) return [report];

@@ -24,7 +24,7 @@ static class NodeConditions
 
     /// <summary>
     /// Nodes send no heartbeats to be stored, so that time is the last change of the node's readiness. It is also when the conditions
-    /// changed that decide on readiness; the others date from the node's start.
+    /// changed that decide on readiness. Reported ones have their own time, and the others date from the node's start.
     /// </summary>
     static JsonObject WithTimes(NodeCondition condition, NodeView node, ClusterIndex cluster)
     {
@@ -33,7 +33,8 @@ static class NodeConditions
         var changed = Math.Max(boot, node.ChangedAt?.UnixMilliseconds ?? 0);
         var decides = condition is { Type: "Ready" } or { Type: "DiskPressure" or "PIDPressure", Status: "True" };
         json["lastHeartbeatTime"] = ShownTime.Of(changed);
-        json["lastTransitionTime"] = ShownTime.Of(decides ? changed : boot);
+        json["lastTransitionTime"] =
+            ShownTime.Of(ReportedConditions.SinceOf(node.Member.Name, condition, cluster.View) ?? (decides ? changed : boot));
         return json;
     }
 

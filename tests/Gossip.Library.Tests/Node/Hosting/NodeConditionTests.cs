@@ -37,6 +37,27 @@ public sealed class NodeConditionTests
     }
 
     [Fact]
+    public async Task A_condition_keeps_its_time_until_its_status_changes()
+    {
+        await using var cluster = new TestCluster();
+        Action<NodeCondition> set = _ => { };
+        var node = await cluster.StartAsync("b", options => options.Runtimes.Add(NoRuntime(facts => set = facts.SetCondition)));
+        async Task<long> SetAsync(NodeCondition condition)
+        {
+            await Task.Delay(5);
+            set(condition);
+            return ReportedConditions.SinceOf("b", condition, await UntilShownAsync(node, condition))!.Value;
+        }
+
+        var started = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+        var since = await SetAsync(Broken);
+
+        Assert.True(since > started);
+        Assert.Equal(since, await SetAsync(Broken with { Message = "other words" }));
+        Assert.True(await SetAsync(Broken with { Status = "True" }) > since);
+    }
+
+    [Fact]
     public async Task A_restart_without_the_problem_clears_its_condition()
     {
         var data = Directory.CreateTempSubdirectory("gossip-conditions-");
