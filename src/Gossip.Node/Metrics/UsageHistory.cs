@@ -20,6 +20,11 @@ sealed class UsageHistory(IReadOnlyList<IPodRuntime> runtimes, Func<PodPlace[]> 
 
     static readonly TimeSpan MaxPause = TimeSpan.FromMinutes(5), RuntimeTimeout = TimeSpan.FromSeconds(2);
 
+    /// <summary>In thousandths. Rounds then wait for the CPU, which lengthens the pause just when moves need figures.</summary>
+    const int BusyShare = 800;
+
+    static readonly TimeSpan MaxBusyPause = TimeSpan.FromSeconds(30);
+
     /// <summary>Before each of the first two samples. The first one waits too, to leave out the CPU of the node's own start.</summary>
     static readonly TimeSpan StartDelay = TimeSpan.FromSeconds(2);
 
@@ -99,6 +104,8 @@ sealed class UsageHistory(IReadOnlyList<IPodRuntime> runtimes, Func<PodPlace[]> 
         // With old figures, a change in the pods' use would be put down to other programs. That is worth 1 % instead of 0.2 %.
         var change = Load.Max(used - last.Used, last.Used - used);
         var hasChanged = sample is not null && change.SharesOf(sample.Size).Max >= Shares.Full / 10;
+        var isBusy = sample is not null && used.SharesOf(sample.Size).Max >= BusyShare;
+        if (isBusy && Now - last.At >= MaxBusyPause) return true;
         return Now - last.At >= (hasChanged ? last.Pause / 5 : last.Pause);
     }
 

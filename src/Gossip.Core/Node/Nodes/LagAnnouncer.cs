@@ -34,7 +34,7 @@ sealed class LagAnnouncer(Swim swim) : INodePart, IMemberObserver
     void Log(TimeSpan lag, Turn turn)
     {
         var name = swim.NameOf(swim.Self);
-        var waited = string.Create(CultureInfo.InvariantCulture, $"inputs wait up to {lag.TotalSeconds:0.#} s for their turn");
+        var waited = string.Create(CultureInfo.InvariantCulture, $"the event loop lags by up to {lag.TotalSeconds:0.#} s");
         turn.Note(lag == TimeSpan.Zero
             ? new NodeNote(NoteLevel.Information, "OverloadOver", name, "inputs are handled in time again")
             : new NodeNote(NoteLevel.Information, "Overloaded", name, $"{waited}, so failures are detected later: check the CPU load"));

@@ -67,6 +67,17 @@ public sealed class UsageHistoryTests : IAsyncDisposable
         Assert.Empty((await TickAsync(1)).Pods);
     }
 
+    [Fact]
+    public async Task A_busy_machine_measures_its_pods_twice_a_minute_however_slow_a_round_is()
+    {
+        memory = 900;
+        await TickAsync(8);
+        memory = 910;
+
+        var ticks = (int)Math.Ceiling(TimeSpan.FromSeconds(30) / UsageSeries.Interval);
+        Assert.Equal(910, (await TickAsync(ticks)).Pods.Single().Used.Memory);
+    }
+
     static PodPlace Pod(int ordinal) => new(new PodRun(new PodId(new Uid(1, 1), ordinal, 7), Epoch.First), PodStub.Class);
 
     async Task<LoadMeasured> TickAsync(int count)
