@@ -21,6 +21,8 @@ public sealed class NodeDrainTests
 
         /// <summary>A daemon's pod, which belongs to the node.</summary>
         public string Daemon { get; init; } = "";
+        public string WithEmptyDir { get; init; } = "";
+
         public List<string> Log { get; } = [];
         public Func<string, int, Answer> Evict { get; set; } = (_, _) => new Answer("{}", 201);
 
@@ -51,6 +53,7 @@ public sealed class NodeDrainTests
             var shown = there.Select(pod => new
             {
                 uid = $"uid-{pod}", @namespace = "default", name = pod, leaves = leaving.Contains(pod), stays = pod == Daemon,
+                hasEmptyDir = pod == WithEmptyDir,
             }).ToList();
             there.RemoveAll(leaving.Contains);
             return new Answer(JsonSerializer.Serialize(new { state = DeadForLooks-- > 0 ? "Dead" : State, pods = shown }));
@@ -85,6 +88,16 @@ public sealed class NodeDrainTests
         Assert.Equal(["evict a", "evict b"], cluster.Log[1..].Order(StringComparer.Ordinal));
         Assert.Equal(["evicting", "leaving", "gone"], seen.Where(pod => pod.Name == "a").Select(pod => pod.State));
         Assert.All(drain.Pods, pod => Assert.Equal("gone", pod.State));
+    }
+
+    [Fact]
+    public async Task A_pod_whose_emptyDir_was_deleted_is_named()
+    {
+        var (drain, _) = await DrainAsync(new Cluster("cache", "web") { WithEmptyDir = "cache" });
+
+        Assert.Equal(
+            ["pod/cache -n default gone: the files of its emptyDir were deleted", "pod/web -n default gone"],
+            drain.Pods.Select(pod => pod.ToString()));
     }
 
     [Fact]
