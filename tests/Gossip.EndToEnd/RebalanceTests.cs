@@ -65,7 +65,7 @@ public sealed class RebalanceTests
                       select $"{one["type"]} {pod} {one["object"]!["spec"]!["nodeName"]}";
         Assert.Equal([$"ADDED {name} node-1", $"ADDED {next} node-2", $"DELETED {name} node-1"], changes);
         var events = (await node.GetAsync($"api/v1/events?fieldSelector=involvedObject.name={name}"))["items"]!.AsArray();
-        Assert.Contains(events, one => $"{one!["message"]}" == $"Draining on node-1: {Reason}");
+        Assert.Contains(events, one => $"{one!["message"]}" == $"Stopping on node-1: {Reason}");
         Assert.DoesNotContain(events, one => $"{one!["type"]}" == "Warning" && $"{one["reason"]}" != "FailedScheduling");
     }
 

@@ -19,7 +19,8 @@ sealed record MoveStatus(string Setting, IReadOnlyList<string> Colocated, string
 
 /// <param name="Obstacle">Why no pod moves at the moment; null if pods may.</param>
 /// <param name="MaxWaitSeconds">How long a pod may have to wait for its turn.</param>
-sealed record MovePlan(IReadOnlyList<PodMove> Moves, string? Obstacle, int MaxWaitSeconds = 0);
+/// <param name="NeedsUpgrade">The obstacle is an older node, so waiting does not help.</param>
+sealed record MovePlan(IReadOnlyList<PodMove> Moves, string? Obstacle, int MaxWaitSeconds = 0, bool NeedsUpgrade = false);
 
 /// <summary>Reads plans of moves, and writes the ConfigMaps of <see cref="MoveSettings"/>.</summary>
 sealed class MoveClient(NodeClient node)
@@ -36,6 +37,14 @@ sealed class MoveClient(NodeClient node)
 
     public async Task<MovePlan> PlanAsync(string pods, bool evensOut, CancellationToken cancel) =>
         (await GetAsync($"gossip/v1/moves/plan?pods={pods}{(evensOut ? "" : "&evenOut=false")}", cancel)).As(ResponseJson.Default.MovePlan);
+
+    /// <summary>Null if the node knows of no reason, or the user may not ask.</summary>
+    public async Task<string?> WhyBlockedAsync(PodMove move, CancellationToken cancel)
+    {
+        var path = $"gossip/v1/why/{Uri.EscapeDataString(move.Namespace)}/{Uri.EscapeDataString(move.Name)}";
+        var (_, why) = await node.TryAsync(HttpMethod.Get, path, null, [HttpStatusCode.NotFound, HttpStatusCode.Forbidden], cancel);
+        return why.Below("moveBlockedBecause").AsText() is { Length: > 0 } reason ? reason : null;
+    }
 
     public async Task SetAsync(string pods, CancellationToken cancel)
     {

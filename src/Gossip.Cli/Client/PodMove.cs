@@ -10,6 +10,9 @@ sealed record PodMove(
     /// <inheritdoc cref="PlacementInfo.SlotName"/>
     public string? SlotName { get; init; }
 
+    /// <summary>Why no move began, if that is known.</summary>
+    public string? StaysBecause { get; init; }
+
     /// <summary>Stays the same when the pod has moved.</summary>
     internal (string Namespace, string Name) Slot => (Namespace, SlotName ?? Name);
 
@@ -31,6 +34,6 @@ sealed record PodMove(
         Moved => $"moved from {From} to {To}",
         Failed => $"stays on {From}: it did not get ready on another node",
         Gone => "was deleted meanwhile",
-        _ => $"stays on {From}: no move began. A disruption budget may forbid it, or no node made a better bid",
+        _ => $"stays on {From}: {StaysBecause ?? "no move began, though nothing forbids one. Run the command again for a new plan"}",
     };
 }

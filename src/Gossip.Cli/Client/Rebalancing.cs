@@ -50,10 +50,11 @@ sealed class Rebalancing(NodeClient node, TimeProvider time, Action<PodMove> rep
         {
             // Pods that have just moved may not use what they will, so only the first plan evens out.
             var plan = await client.PlanAsync(pods, evensOut: moves.Count == 0, cancel);
-            if (!isDryRun && Obstacle is null && plan.Obstacle is not null) Output.Note($"waiting, because {plan.Obstacle}");
+            var waits = !isDryRun && plan is { Obstacle: not null, NeedsUpgrade: false };
+            if (waits && Obstacle is null) Output.Note($"waiting, because {plan.Obstacle}");
             Obstacle = plan.Obstacle;
             maxWaitForTurn = TimeSpan.FromSeconds(plan.MaxWaitSeconds);
-            if (isDryRun || Obstacle is null || time.GetElapsedTime(began) > MoveBoard.MaxMeasuring) return plan.Moves;
+            if (!waits || time.GetElapsedTime(began) > MoveBoard.MaxMeasuring) return plan.Moves;
         }
     }
 
@@ -78,7 +79,8 @@ sealed class Rebalancing(NodeClient node, TimeProvider time, Action<PodMove> rep
             }
             if (time.GetElapsedTime(lastActive) < StartTimeout + maxWaitForTurn) continue;
             for (var i = first; i < moves.Count; i++)
-                if (moves[i].State == PodMove.Planned) Update(i, moves[i] with { State = PodMove.Stayed });
+                if (moves[i].State == PodMove.Planned)
+                    Update(i, moves[i] with { State = PodMove.Stayed, StaysBecause = await client.WhyBlockedAsync(moves[i], cancel) });
         }
     }
 

@@ -70,6 +70,8 @@ static class RebalanceVerb
             }
             if (run.Moves.Count == 0 && policy != "all" && (await client.PlanAsync("all", evensOut: true, cancel)).Moves is [var other, ..])
                 Output.Note($"with '--pods all', {other}");
+            if (status.Overloaded is null && run.Moves.Any(move => move.State == PodMove.Stayed))
+                Output.Note($"the node at {node.Server} runs release 0.5.0. Nodes of 0.6.0 keep most pods until all nodes are upgraded");
             return Report(new RebalanceReport(setting, policy, isDryRun, hasTimedOut, run.Obstacle, run.Moves), asJson);
         });
         return command;

@@ -109,6 +109,7 @@ static class GossipDocuments
             ["peak"] = MoveDocuments.Amount(pod.Standing?.Status.Use),
             ["move"] = MoveDocuments.Move(pod, cluster.View),
             ["notRebalancedBecause"] = mobility?.WhyNot,
+            ["moveBlockedBecause"] = mobility?.WhyBlocked,
             ["diagnosis"] = report.Diagnosis is { } diagnosis ? ShownPlacement.Of(diagnosis) : null,
             ["remarks"] = new JsonArray([.. report.Remarks.Select(remark => (JsonNode)remark)]),
             ["lines"] = new JsonArray([.. report.ToText().Split('\n').Select(line => (JsonNode)line)]),

@@ -43,6 +43,7 @@ static class MoveDocuments
         return new ApiAnswer(200, new JsonObject
         {
             ["obstacle"] = plan.Obstacle,
+            ["needsUpgrade"] = plan.NeedsUpgrade,
             ["maxWaitSeconds"] = (int)Math.Ceiling(plan.MaxWait.TotalSeconds),
             ["moves"] = new JsonArray([.. plan.Moves.Select(move => (JsonNode)new JsonObject
             {

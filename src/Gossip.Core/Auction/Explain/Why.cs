@@ -103,13 +103,16 @@ static class Why
     /// <summary>A summary of many pods has no room for all their winners, so the pod's own comes from its placement.</summary>
     static IEnumerable<RoundAnswer> AnswersOf(PodView pod)
     {
-        var answers = pod.Summary?.Answers ?? [];
+        var answers = RoundOf(pod)?.Answers ?? [];
         if (!IsOfThisRun(pod) || pod.Standing!.Birth.Won is not { } won) return answers;
         var node = pod.Standing.Node;
         return answers.Any(answer => answer.IsBid && answer.Node == node)
             ? answers
             : answers.Where(answer => answer.Node != node).Append(new RoundAnswer(node, won.Score, ""));
     }
+
+    /// <summary>Null for a moved pod: the slot's last round was for the pod that it has replaced.</summary>
+    public static RoundSummary? RoundOf(PodView pod) => pod.Standing is { IsMove: true } ? null : pod.Summary;
 
     static bool IsOfThisRun(PodView pod) => pod.Standing is { } standing && pod.Summary?.Run.Epoch == standing.Run.Epoch;
 
@@ -201,7 +204,8 @@ static class Why
         if (pod is { Standing: null, Phase: PodPhase.Pending })
             foreach (var cause in MissingRuntimes(pod, view)) yield return cause;
         if (pod.Gang.Length > 0) yield return pod.Gang;
-        if (pod.Summary is { } round)
+        if (pod.Standing is { IsMove: true }) yield return "the bids of a move are not kept";
+        if (RoundOf(pod) is { } round)
         {
             var head = round.Head;
             yield return string.Create(
@@ -209,9 +213,7 @@ static class Why
                 $"round {head.Round} of run {head.Run.Epoch}, run by {nameOf(head.Auctioneer)}: asked {head.Asked}, {head.Bids} bid, "
                 + $"{round.Answers.Length} responses shown");
             if (pod.Standing is { } standing && head.Run.Epoch != standing.Run.Epoch)
-                yield return standing.IsMove
-                    ? "that round was before the move, whose bids are not kept"
-                    : "that round was for another run; the round of this one is not known here";
+                yield return "that round was for another run; the round of this one is not known here";
         }
         if (pod.Deleting) yield return "it is being deleted";
         foreach (var admission in pod.Admissions)

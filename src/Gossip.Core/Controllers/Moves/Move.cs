@@ -104,13 +104,21 @@ sealed record PlanMoves(MovePolicy Policy) : DisklessRequest
 
 /// <param name="Obstacle">Why no pod moves at the moment; null if pods may.</param>
 /// <param name="MaxWait">How long a requested pod may have to wait for its holder's turn.</param>
-sealed record MovesPlanned(ImmutableArray<PlannedMove> Moves, string? Obstacle, TimeSpan MaxWait) : Reply;
+sealed record MovesPlanned(ImmutableArray<PlannedMove> Moves, string? Obstacle, TimeSpan MaxWait) : Reply
+{
+    /// <summary>The obstacle is an older node, so waiting does not help.</summary>
+    public bool NeedsUpgrade { get; init; }
+}
 
 /// <summary>Asks whether the mover may take a pod to another node. The response is <see cref="MoveExplained"/>.</summary>
 sealed record ExplainMove(PodRun Run) : DisklessRequest;
 
 /// <param name="WhyNot">Null if it moves once another node is better.</param>
-sealed record MoveExplained(string? WhyNot) : Reply;
+sealed record MoveExplained(string? WhyNot) : Reply
+{
+    /// <summary>What would stop its move even on request; null for nothing.</summary>
+    public string? WhyBlocked { get; init; }
+}
 
 /// <param name="SlotName">The name that its replacement will share with it, but for a suffix.</param>
 /// <param name="To">The likely winner.</param>

@@ -17,10 +17,13 @@ sealed class MoveBoard(
     /// <summary>A new node has its first figures by then. Plans include it meanwhile, so that the two waits overlap.</summary>
     public static readonly TimeSpan MaxMeasuring = TimeSpan.FromSeconds(60);
 
+    static readonly TimeSpan MaxWarmUp = TimeSpan.FromMinutes(10);
+
     readonly Dictionary<NodeId, NodeFacts> nodes = [];
     readonly Dictionary<Uid, Replicas> workloads = [];
     readonly HashSet<PodRun> planned = [];
     readonly Dictionary<NodeId, Load> useOfPods = []; // looked up only
+    Load? warmUp;
 
     public List<Move> Moves { get; } = [];
 
@@ -28,6 +31,9 @@ sealed class MoveBoard(
 
     /// <summary>What other nodes have reported for this plan. Gossip stands in for the rest.</summary>
     public IReadOnlyDictionary<NodeId, PresentUse>? Uses { get; set; }
+
+    /// <summary>What this node's new pods are expected to use beyond its present use.</summary>
+    public Load EstimatedHere => room.Load.Estimated + (Kind == PlanKind.Requested ? warmUp ??= WarmUpOfMovedPods() : default);
 
     public bool IsPlanned(HeldPod pod) => planned.Contains(pod.Run);
 
@@ -98,6 +104,23 @@ sealed class MoveBoard(
         return first;
     }
 
+    /// <summary>The name of a node that would have a better place for the pod if it were not cordoned; null for none.</summary>
+    public string? CordonedNodeFor(HeldPod pod)
+    {
+        foreach (var member in members.Live)
+        {
+            if (member.Id == pod.Placement.Node || FactsOf(member.Id) is not { Unschedulable: true } facts) continue;
+            nodes[member.Id] = facts with { Unschedulable = false };
+            var move = FindForLoad(pod);
+            nodes[member.Id] = facts;
+            if (move?.Targets.Any(site => site.Node == member.Id) == true) return member.Name;
+        }
+
+        return null;
+    }
+
+    public Move? FindForLoad(HeldPod pod) => Find(MoveCause.Overload, pod) ?? Find(MoveCause.Uneven, pod);
+
     public void Add(Move move)
     {
         var (slot, placement, _, replicas, use) = move.Pod;
@@ -149,7 +172,21 @@ sealed class MoveBoard(
         Load = node.Load.Without(UseOf(placement), slot.Template.Requests),
     };
 
-    Load EstimatedOn(NodeId node) => node == members.Self ? room.Load.Estimated : Uses?.GetValueOrDefault(node)?.Estimated ?? default;
+    Load EstimatedOn(NodeId node) => node == members.Self ? EstimatedHere : Uses?.GetValueOrDefault(node)?.Estimated ?? default;
+
+    /// <summary>Without it, a second request would send more pods after those that are slow to take up their work.</summary>
+    Load WarmUpOfMovedPods()
+    {
+        Load sum = default;
+        foreach (var placement in slots.AdmissionsOf(members.Self))
+        {
+            if (now.Wall.UnixMilliseconds - placement.AdmittedAt.UnixMilliseconds > MaxWarmUp.TotalMilliseconds) continue;
+            var wasMoved = slots.Find(placement.Run.Pod) is { } slot && LastMove.Of(slot)?.To == placement.Run.Epoch;
+            if (wasMoved && room.Books.Find(placement.Run)?.Measured is { IsWarm: true } use) sum += use.Estimate.Above(use.Present);
+        }
+
+        return sum;
+    }
 
     Load UseOfPodsOn(NodeId node)
     {

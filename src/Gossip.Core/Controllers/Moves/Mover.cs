@@ -118,11 +118,12 @@ sealed class Mover(
                 pod.Slot.Workload.Namespace, pod.Slot.NameOf(pod.Placement), pod.Slot.Name, pod.Placement.Identity.Uid,
                 move.Holder.Facts.Name, move.Targets[0].Facts.Name, move.Cause, why, pod.StopsFirst);
         var maxWait = moves.Select(pacer.MaxWaitForTurn).DefaultIfEmpty().Max();
-        var obstacle = Obstacle();
-        if (moves.Exists(move => !move.Pod.StopsFirst)) obstacle ??= OlderNode(Protocol.RunNames, "0.6.0");
+        var older = OlderNode(Protocol.LoadBids, "0.5.0");
+        if (moves.Exists(move => !move.Pod.StopsFirst)) older ??= OlderNode(Protocol.RunNames, "0.6.0");
+        var obstacle = older ?? Obstacle();
         if (moves.Find(move => move.AwaitsFigures) is { } early)
             obstacle ??= $"node {early.Targets[0].Facts.Name} is still measuring its load";
-        return new MovesPlanned([.. planned], obstacle, maxWait);
+        return new MovesPlanned([.. planned], obstacle, maxWait) { NeedsUpgrade = older is not null };
     }
 
     /// <summary>For a pod that runs well. Of those causes, spread is the one that may move the most pods.</summary>
@@ -131,7 +132,14 @@ sealed class Mover(
         if (slots.Find(run.Pod) is not { } slot || slot.Admissions.FirstOrDefault(one => one.Run == run) is not { } placement)
             return new MoveExplained("it has no node");
         if (newBoard(turn.Now).Hold(slot, placement) is not { } pod) return new MoveExplained("it has a second run");
-        return new MoveExplained(WhyNot(MoveCause.Spread, pod, Policy));
+
+        // No annotation or setting helps before the upgrade.
+        var needsUpgrade = pod is { StopsFirst: false, Mobility: { WhyFixed: null, WhyOptedOut: null } };
+        var older = needsUpgrade ? OlderNode(Protocol.RunNames, "0.6.0") : null;
+        return new MoveExplained(older ?? WhyNot(MoveCause.Spread, pod, Policy))
+        {
+            WhyBlocked = WhyNot(MoveCause.Spread, pod, MovePolicy.All),
+        };
     }
 
     void Check(Turn turn)

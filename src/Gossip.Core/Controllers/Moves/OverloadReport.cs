@@ -28,6 +28,7 @@ sealed class OverloadReport(SlotTable slots, OwnRoom room, MoveBoard board, Move
 
         // The remedy comes before the pods, because a long message is cut.
         List<string> sentences = [$"the node uses {use}", isEnding ? "Wait for the pods that are leaving" : Remedy(staying, leaving)];
+        board.Reset();
         if (leaving >= MinShare) sentences.Add(Invariant($"Pods that are being moved, replaced or stopped use {leaving / 10}%"));
         if (Scarce(room.Load.OfOthers) is >= MinShare and var others) sentences.Add(Invariant($"Other programs use {others / 10}%"));
         foreach (var pod in named) sentences.Add(Invariant($"{NameOf(pod)} uses {ShareOf(pod.Use) / 10}% and stays: {WhyItStays(pod)}"));
@@ -69,11 +70,12 @@ sealed class OverloadReport(SlotTable slots, OwnRoom room, MoveBoard board, Move
         HeldPod[] unfixed = [.. pods.Where(pod => pod.Mobility.WhyFixed is null)];
         HeldPod[] wanted = [.. unfixed.Take(MaxPodsTried).Where(HasBetterNode)];
         HeldPod[] movable = [.. wanted.Where(pod => mover.WhyNot(MoveCause.Overload, pod, MovePolicy.All) is null)];
-        var excess = Scarce(use) - leaving - ShareOf(movable) - Shares.Overloaded;
-        if (movable is not [] && excess <= 0) return "Run 'gossip rebalance --pods all'";
+        var moving = PlanTogether(movable, Scarce(use) - leaving - Shares.Overloaded);
+        var excess = Scarce(use) - leaving - ShareOf(moving) - Shares.Overloaded;
+        if (moving is not [] && excess <= 0) return "Run 'gossip rebalance --pods all'";
 
         // A restart is advised only if such restarts can end the overload, and one that loses files comes last.
-        HeldPod[] held = [.. wanted.Except(movable).Where(one => ShareOf(one.Use) >= MinShare)];
+        HeldPod[] held = [.. wanted.Except(movable).Where(one => ShareOf(one.Use) >= MinShare && HasBetterNode(one))];
         HeldPod[] restartable = [.. held.Where(MovesIfAnnotated).OrderBy(one => one.Mobility.WhyFilesStay is not null)];
         if (restartable is [var first, ..] && ShareOf(restartable) >= excess)
         {
@@ -83,20 +85,38 @@ sealed class OverloadReport(SlotTable slots, OwnRoom room, MoveBoard board, Move
         }
 
         if (held.Except(restartable).FirstOrDefault() is { } blocked) return $"{StopSome}, or remove what keeps {NameOf(blocked)} here";
-        return movable is [] ? RemedyWithoutMoves(pods, unfixed) : $"{StopSome}. 'gossip rebalance --pods all' frees only a part";
+        return moving is [] ? RemedyWithoutMoves(pods, unfixed) : $"{StopSome}. 'gossip rebalance --pods all' frees only a part";
+    }
+
+    /// <summary>Those for which the other nodes have capacity at the same time, until the excess is gone. They stay on the board.</summary>
+    List<HeldPod> PlanTogether(HeldPod[] pods, int excess)
+    {
+        List<HeldPod> moving = [];
+        foreach (var pod in pods)
+        {
+            if (board.FindForLoad(pod) is not { } move) continue;
+            board.Add(move);
+            moving.Add(pod);
+            if (ShareOf(moving) >= excess) break;
+        }
+
+        return moving;
     }
 
     string RemedyWithoutMoves(HeldPod[] pods, HeldPod[] unfixed)
     {
         if (unfixed is [var largest, ..] && ShareOf(largest.Use) >= MinShare && board.WhyNoNodeAccepts(largest) is not null)
             return $"{StopSome}, or provide another node that accepts {NameOf(largest)}";
-        if (ShareOf(unfixed) >= MinShare) return $"{StopSome}, or add a machine that is large enough with 'gossip join'";
+        if (ShareOf(unfixed) >= MinShare)
+            return unfixed.Take(MaxPodsTried).Select(board.CordonedNodeFor).FirstOrDefault(node => node is not null) is { } cordoned
+                ? $"{StopSome}, or run 'gossip uncordon {cordoned}'"
+                : $"{StopSome}, or add a machine that is large enough with 'gossip join'";
         return pods.FirstOrDefault(pod => pod.Slot.IsPinned && ShareOf(pod.Use) >= MinShare) is { } pinned
             ? $"{StopSome}, or move the volumes of {NameOf(pinned)} with 'gossip volume move CLAIM NODE'"
             : $"{StopSome}, or make the machine larger";
     }
 
-    bool HasBetterNode(HeldPod pod) => (board.Find(MoveCause.Overload, pod) ?? board.Find(MoveCause.Uneven, pod)) is not null;
+    bool HasBetterNode(HeldPod pod) => board.FindForLoad(pod) is not null;
 
     bool MovesIfAnnotated(HeldPod pod) =>
         pod is { Mobility.Choice: null, Placement.Status.Ready: true, Replicas.IsRollingOut: false } && mover.WhyBlocked(pod) is null;

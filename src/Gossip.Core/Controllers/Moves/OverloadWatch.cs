@@ -27,7 +27,9 @@ sealed class OverloadWatch(SlotTable slots, OwnRoom room, Func<Now, MoveBoard> n
     {
         var measured = room.Books.Claims.Where(claim => claim.Measured is not null).Take(PresentUse.MaxPods);
         var pods = measured.ToDictionary(claim => claim.Run, claim => claim.Measured!.Present);
-        turn.Reply(id, new PresentUse(room.Load.WithoutEstimates, room.Load.Estimated, pods));
+        var board = newBoard(turn.Now);
+        board.Kind = PlanKind.Requested;
+        turn.Reply(id, new PresentUse(room.Load.WithoutEstimates, board.EstimatedHere, pods));
     }
 
     public void OnReport(PodReport report, Turn turn)

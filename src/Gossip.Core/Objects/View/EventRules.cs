@@ -135,7 +135,7 @@ static class EventRules
             return;
         }
         if (after.Status.Draining && before is not { Status.Draining: true })
-            events.Note(about, uid, false, "Killing", Words($"Draining on {node}", after.Status.Message), at, node: node);
+            events.Note(about, uid, false, "Killing", Words($"Stopping on {node}", after.Status.Message), at, node: node);
         new PodEvents((warning, reason, message, times, container) =>
                 events.Note(about, uid, warning, reason, message, at, times, node, container))
             .Compare(before?.Status, after.Status);

@@ -99,11 +99,18 @@ sealed class PodViews(SlotTable slots, IMemberList members, Func<Slot, bool>? in
         Track(transient, pod, turnsAt is not null || isAwarded);
         Track(unwanted, pod, slot is { IsDesired: false });
         Track(claimants, pod, slot?.Claims is not null);
+
+        // A later round with another reason does not make the pod younger.
+        if (IsPendingReplacement(before) && IsPendingReplacement(view) && before!.NextEpoch == view!.NextEpoch)
+            view = view with { CreatedAt = before.CreatedAt };
         if (view is null || before is null || before.Version < view.Version) return view;
         if (IsSame(before, view)) return before.CreatedAt == view.CreatedAt ? before : view;
         slots.Turned(slot!);
         return view with { Version = slot!.Version };
     }
+
+    static bool IsPendingReplacement(PodView? pod) =>
+        pod is { Standing: null, Summary: { } round } && pod.NextEpoch > Epoch.First && round.Run.Epoch == pod.NextEpoch;
 
     bool IsIncluded(Slot? slot) => slot is not null && includes?.Invoke(slot) != false;
 
@@ -150,6 +157,7 @@ sealed class PodViews(SlotTable slots, IMemberList members, Func<Slot, bool>? in
         var hasFailed = error is not null || written?.Failure is not null;
         var phase = standing?.Status.Phase
             ?? (hasFailed ? PodPhase.Failed : slot.Succeeded ? PodPhase.Succeeded : PodPhase.Pending);
+        if (standing is null && phase == PodPhase.Pending && ReplacedAt(slot, epoch) is { } at && at.Value > created.Value) created = at;
         return new PodView(
             slot.Id, current.NameIn(name), slot.Workload.Namespace, current.Uid, slot.Workload, slot.Id.Workload,
             slot.TemplateOf(epoch), new WallTime(created.UnixMilliseconds), slot.Version, !slot.IsDesired, standing,
@@ -173,6 +181,14 @@ sealed class PodViews(SlotTable slots, IMemberList members, Func<Slot, bool>? in
             Written = written,
             Added = slot.Facts?.AddedTo(epoch) ?? [],
         };
+    }
+
+    /// <summary>When the run before this one was ended. A lost node writes no such time, so the auction's stands in.</summary>
+    static Stamp? ReplacedAt(Slot slot, Epoch run)
+    {
+        if (run <= Epoch.First || slot.Facts is not { } facts) return null;
+        var end = facts.Greatest(slot.LeastEpoch == run ? Fields.LeastEpoch : $"{Fields.FailedPrefix}{new Epoch(run.Value - 1)}");
+        return end?.Stamp ?? (slot.LastRound is { } round && round.Run.Epoch == run ? round.At : null);
     }
 
     static string? RuntimeFailureBefore(Slot slot, Epoch run) =>

@@ -86,7 +86,7 @@ static class PodDetails
                 .Select(rejection => new JsonObject { ["node"] = rejection.Node, ["reason"] = rejection.Why })),
             ["remarks"] = Json.Texts(report.Remarks),
         };
-        if (pod.Summary?.Head is { } round)
+        if (Why.RoundOf(pod)?.Head is { } round)
             why["round"] = new JsonObject
             {
                 ["auctioneer"] = NameOf(round.Auctioneer),

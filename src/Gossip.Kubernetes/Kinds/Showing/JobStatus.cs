@@ -19,7 +19,8 @@ static class JobStatus
         if (StartOf(held, job) is { } start) status["startTime"] = ShownTime.Of(start.UnixMilliseconds);
         if (active > 0) status["active"] = active;
         status["ready"] = pods.Count(pod => pod is { Ready: true, Deleting: false });
-        status["terminating"] = pods.Count(pod => pod is { Deleting: true, HasEnded: false });
+        status["terminating"] =
+            pods.Concat(pods.SelectMany(pod => pod.OtherPods)).Count(pod => pod is { Deleting: true, HasEnded: false });
         status["uncountedTerminatedPods"] = new JsonObject();
         if (!completed.IsEmpty) status["succeeded"] = completed.Count;
         if (failed > 0) status["failed"] = failed;

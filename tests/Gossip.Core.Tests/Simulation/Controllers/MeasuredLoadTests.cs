@@ -196,6 +196,40 @@ public sealed class MeasuredLoadTests
         Assert.Matches("provide another node that accepts default/web.* stays: no other node accepts it .n01: .*cordon", message);
     }
 
+    [Fact]
+    public void The_report_counts_only_the_pods_that_fit_elsewhere_together()
+    {
+        var cluster = new LoadedCluster([4, 4], "replicas").Uses("db", 3.3).Deploy("db", spec: """ "nodeName":"n01", """);
+        cluster.OnlyOn(0, () => Deploy(cluster, 18, gibibytes: 0.22)).Run(SecondsToReport);
+
+        Assert.Contains("'gossip rebalance --pods all' frees only a part", OverloadOf(cluster));
+    }
+
+    [Fact]
+    public void The_report_names_a_cordoned_node_instead_of_asking_for_a_machine()
+    {
+        var cluster = new LoadedCluster([4, 4, 16], "all").Uses("web", 3.8);
+        cluster.OnlyOn(0, () => cluster.Deploy("web")).Operators.Cordon(2);
+
+        Assert.Contains("or run 'gossip uncordon n02'", OverloadOf(cluster.Run(SecondsToReport)));
+    }
+
+    [Fact]
+    public void A_second_request_sends_no_pods_after_those_that_are_still_warming_up()
+    {
+        var cluster = new LoadedCluster([4, 4]);
+        cluster.OnlyOn(0, () => Deploy(cluster, 8, gibibytes: 0.3)).Run(120);
+        var moves = Plan(cluster, node: 0);
+        var uids = string.Join(',', moves.Select(move => move.Uid));
+        cluster.Ask(new CreateObject(MoveSettings.Request, "v1", [PlanTests.Field(MoveSettings.Field, $"\"{uids}\"")]));
+        Assert.Equal([4, 4], cluster.Run(40).Counts());
+
+        foreach (var move in moves) cluster.Uses(move.Pod.Split('-')[0], 0.01);
+        cluster.Run(120);
+
+        Assert.All([0, 1], node => Assert.Empty(Plan(cluster, node)));
+    }
+
     /// <summary>As another node receives it.</summary>
     static PresentUse UseOf(SimNode node)
     {

@@ -135,7 +135,7 @@ public sealed class SafeMoveTests
         cluster.Run(1).Operators.Drain(0, startsFirst: true);
 
         Assert.Equal([0, 1], cluster.Run(20, () => cluster.AreReady(1)).Counts());
-        Assert.Contains(View(cluster).Events, one => one is { Reason: "Killing", Message: "Draining on n00: n00 is being drained" });
+        Assert.Contains(View(cluster).Events, one => one is { Reason: "Killing", Message: "Stopping on n00: n00 is being drained" });
     }
 
     [Theory, InlineData("StatefulSet", 9, 4), InlineData("Deployment", 1, 4), InlineData("Deployment", 9, 1)]
@@ -216,6 +216,66 @@ public sealed class SafeMoveTests
     }
 
     [Fact]
+    public void An_uncordon_calls_off_the_moves_of_a_drain()
+    {
+        var cluster = new LoadedCluster([4, 4]);
+        var old = Assert.Single(View(cluster.OnlyOn(0, () => cluster.Deploy("web"))).Pods);
+        cluster.Operators.Cordon(0);
+        var eviction = new EvictPod(new ObjectName("Pod", "default", old.Name)) { StartsFirst = true };
+        cluster.Run(1).World.Nodes[1].Ask(eviction, _ => { });
+        Assert.Equal([1, 1], cluster.Run(3).Counts());
+
+        cluster.Operators.TakeBack(0);
+
+        Assert.Equal([old.Run], cluster.Run(20, () => cluster.AreReady(1)).Runs);
+    }
+
+    [Fact]
+    public void Why_shows_no_bids_of_the_pod_that_a_move_has_replaced()
+    {
+        var view = View(Moving(out _, out var next).Run(20));
+
+        var report = Core.Explain.Why.Explain(view.Pods.Single(pod => pod.Uid == next.Uid), view);
+
+        Assert.Empty(report.Answers);
+        Assert.DoesNotContain(report.Remarks, remark => remark.StartsWith("round", StringComparison.Ordinal));
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public void A_pending_replacement_is_as_old_as_the_end_of_its_predecessor(bool isEvicted)
+    {
+        var cluster = new LoadedCluster([1, 4, 1]).Deploy("web", cpu: 2000).Run(120);
+        var old = Assert.Single(View(cluster).Pods);
+        if (isEvicted) cluster.Operators.Drain(1);
+        else cluster.World.Nodes[1].LosePower();
+
+        var next = Assert.Single(View(cluster.Run(30)).Pods);
+        cluster.Operators.Cordon(2);
+
+        Assert.Null(next.Standing);
+        Assert.InRange(next.CreatedAt.UnixMilliseconds - old.CreatedAt.UnixMilliseconds, 119_000, 140_000);
+        Assert.Equal(next.CreatedAt, View(cluster.Run(90)).Pods.Single().CreatedAt);
+    }
+
+    [Fact]
+    public void A_node_of_the_last_release_is_the_first_reason_and_not_one_to_wait_for()
+    {
+        var cluster = new LoadedCluster([4, 4, 4], "replicas");
+        var older = cluster.World.Nodes[2];
+        older.StopCleanly();
+        older.Config = older.Config with { Release = "0.5.0" };
+        cluster.Run(2);
+        older.Start();
+        cluster.Run(LoadedCluster.SecondsToMeasure).OnlyOn(0, () => cluster.Deploy("web", spec: LoadedCluster.Prefers(1)));
+
+        Reply? plan = null;
+        cluster.World.Nodes[0].Ask(new PlanMoves(MovePolicy.All), reply => plan = reply);
+
+        Assert.Equal("node n02 runs a release before 0.6.0: upgrade it", WhyNot(cluster));
+        Assert.True(Assert.IsType<MovesPlanned>(plan).NeedsUpgrade);
+    }
+
+    [Fact]
     public void A_drain_leaves_the_last_ready_pod_of_a_failed_rollout()
     {
         var cluster = new LoadedCluster([4, 4]);
@@ -237,9 +297,9 @@ public sealed class SafeMoveTests
         var cluster = new LoadedCluster([4, 4]);
         SimShutdown.BeginOfMachine(cluster.OnlyOn(1, () => cluster.Deploy("web")).World.Nodes[1]);
 
-        var draining = View(cluster.Run(5)).Events.Single(one => one.Message.StartsWith("Draining", StringComparison.Ordinal));
+        var draining = View(cluster.Run(5)).Events.Single(one => one.Message.StartsWith("Stopping on", StringComparison.Ordinal));
 
-        Assert.Equal("Draining on n01: the machine is shutting down", draining.Message);
+        Assert.Equal("Stopping on n01: the machine is shutting down", draining.Message);
     }
 
     static LoadedCluster Measured(int[] cores, string policy) => new LoadedCluster(cores, policy).Run(LoadedCluster.SecondsToMeasure);

@@ -83,6 +83,7 @@ public sealed class RebalanceVerbTests
         {
             { Method: "POST" } => $$"""{"metadata": {"uid": "{{++requests}}"} }""",
             { Path: "/gossip/v1/moves" } => """{"setting": "none", "colocated": []}""",
+            { Path: "/gossip/v1/why/shop/b" } => """{"moveBlockedBecause": "its disruption budget allows no disruption"}""",
             { Path: "/gossip/v1/placements/shop" } => $$"""{"pods": [{{Pod("a", "n2")}}, {{Pod("b", "n1")}}]}""",
             _ => $$"""
                 {"obstacle": null, "moves": [{"namespace": "shop", "name": "{{(requests == 0 ? "a" : "b")}}", "uid": "u", "from": "n1",
@@ -94,13 +95,27 @@ public sealed class RebalanceVerbTests
 
         Assert.Equal((1, 2, "DELETE"), (run.ExitCode, requests, node.Asked[^1].Method));
         Assert.Contains("shop/a moved from n1 to n2", run.Output);
-        Assert.Contains("shop/b stays on n1", run.Output);
+        Assert.Contains("shop/b stays on n1: its disruption budget allows no disruption", run.Output);
+        Assert.Contains("runs release 0.5.0", run.Error);
         Assert.Contains("1 of 2 pods moved", run.Error);
 
         static string Pod(string name, string on) => $$"""
             {"namespace": "shop", "name": "{{name}}", "node": "{{on}}", "ready": true, "requested": {"milliCpu": 0, "memory": 0},
               "move": null}
             """;
+    }
+
+    [Fact]
+    public async Task It_does_not_wait_for_an_upgrade()
+    {
+        await using var node = await FakeNode.StartAsync(asked => new Answer(asked.Path == "/gossip/v1/moves"
+            ? """{"setting": "all", "colocated": []}"""
+            : """{"obstacle": "node old runs a release before 0.6.0: upgrade it", "needsUpgrade": true, "moves": []}"""));
+
+        var run = await VerbRun.RunAsync(new HurriedTime(), null, ["rebalance", "--server", node.Url]);
+
+        Assert.Equal((1, 2), (run.ExitCode, node.Asked.Count));
+        Assert.Contains("no pod can move now, because node old runs", run.Error);
     }
 
     [Fact]

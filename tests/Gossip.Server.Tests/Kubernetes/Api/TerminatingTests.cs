@@ -109,6 +109,26 @@ public sealed class TerminatingTests(TwoNodes nodes)
     }
 
     [Fact]
+    public async Task A_Job_counts_a_terminating_pod_beside_its_replacement()
+    {
+        var space = await nodes.NamespaceAsync();
+        var jobs = space.Core.Replace("/api/v1", "/apis/batch/v1") + "/jobs";
+        await nodes.OkAsync("POST", jobs, """
+            {"metadata":{"name":"work"},"spec":{"template":{"spec":{"restartPolicy":"Never","terminationGracePeriodSeconds":600,
+            "containers":[{"name":"main","image":"stubborn"}]}}}}
+            """);
+        await nodes.UntilAsync($"{jobs}/work", job => job["status", "ready"] == "1");
+        var name = (await nodes.OkAsync("GET", $"{space.Core}/pods")).Body["items"]![0].Below("metadata", "name").AsText();
+
+        await nodes.OkAsync("DELETE", $"{space.Core}/pods/{name}");
+
+        await nodes.UntilAsync($"{space.Core}/pods/{name}", pod => pod["metadata", "deletionTimestamp"].Length > 0);
+        var shown = await nodes.OkAsync("GET", $"{jobs}/work");
+        Assert.Equal(("1", "1"), (shown["status", "active"], shown["status", "terminating"]));
+        await nodes.OkAsync("DELETE", $"{space.Core}/pods/{name}?gracePeriodSeconds=0");
+    }
+
+    [Fact]
     public async Task A_bound_volume_and_a_used_claim_wait()
     {
         var space = await nodes.NamespaceAsync();
