@@ -36,7 +36,7 @@ sealed class BackupRun(
         await restic.OpenAsync(request.MayCreate, cancel);
         // restic uploads nothing that its index lists, even if that data is lost.
         await check.RunAsync(cancel);
-        index.Missing.AddRange(await CatchUpWait.RunAsync(context, call, cancel));
+        index.LeftOut.AddRange(await CatchUpWait.RunAsync(context, call, cancel));
         var now = context.Cluster.Time.GetUtcNow();
         index.Id = string.Create(CultureInfo.InvariantCulture, $"{now:yyyyMMdd-HHmmss}-{RandomNumberGenerator.GetHexString(4, true)}");
         index.Policy = settings.Policy().ToJson().ToDictionary(one => one.Key, one => one.Value.AsText());

@@ -9,6 +9,10 @@ static class CatchUpWait
 {
     public const string Progress = "waiting for the node to catch up with its peers";
 
+    /// <summary>It is a warning and no failure: after the loss of most machines, the survivor's backups matter most.</summary>
+    const string OthersChanges = "any changes on the nodes that this node does not reach. "
+        + "See 'gossip members', and run 'kubectl delete node' for those that are gone for good";
+
     /// <summary>A first sync of large tables takes minutes on a slow link.</summary>
     static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5), Poll = TimeSpan.FromMilliseconds(200);
 
@@ -27,8 +31,7 @@ static class CatchUpWait
         while (true)
         {
             var health = await read();
-            if (!health.IsCatchingUp)
-                return health.IsCutOff ? ["any changes on the nodes that this node does not reach: see 'gossip members'"] : [];
+            if (!health.IsCatchingUp) return health.IsCutOff ? [OthersChanges] : [];
             if (time.GetElapsedTime(started) > Timeout)
                 throw new VolumeException("the node has not caught up with its peers, so no backup was made: try again");
             waiting();

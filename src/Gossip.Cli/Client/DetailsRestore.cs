@@ -23,7 +23,7 @@ sealed class DetailsRestore(NodeClient node, IReadOnlyList<JsonObject> all)
         var uids = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (var owner in DerivedObjects.OwnersOf(details))
         {
-            var uid = await pathOf(owner) is { } at ? await FindUidAsync(at, cancel) : null;
+            var uid = await FindUidAsync(() => pathOf(owner), cancel);
             if (uid is not null) uids[owner["uid"].AsText()] = uid;
             else Output.Note($"warning: {item} is restored without its owner {owner["kind"]} {owner["name"]}, which was not found");
         }
@@ -31,11 +31,19 @@ sealed class DetailsRestore(NodeClient node, IReadOnlyList<JsonObject> all)
     }
 
     /// <summary>Null also for an owner that is being deleted, and would take the restored object with it.</summary>
-    public async Task<string?> FindUidAsync(string path, CancellationToken cancel)
+    public async Task<string?> FindUidAsync(Func<Task<string?>> findPath, CancellationToken cancel)
     {
-        var (_, owner) = await node.TryAsync(HttpMethod.Get, path, null, [HttpStatusCode.NotFound, HttpStatusCode.Forbidden], cancel);
-        var isThere = owner is not null && owner.Below("metadata", "deletionTimestamp") is null;
-        return isThere ? owner.Below("metadata", "uid").AsText() : null;
+        try
+        {
+            var owner = await findPath() is { } path ? await node.FindAsync(path, cancel) : null;
+            var isThere = owner is not null && owner.Below("metadata", "deletionTimestamp") is null;
+            return isThere ? owner.Below("metadata", "uid").AsText() : null;
+        }
+        catch (CliFailure refused) when (refused.Status is not null)
+        {
+            // The server or conversion webhook of the owner's kind may be waiting for the rest of this restore.
+            return null;
+        }
     }
 
     JsonObject? Of(BackupItem item) => byObject[ObjectDetails.KeyOf(item.Document)].FirstOrDefault();

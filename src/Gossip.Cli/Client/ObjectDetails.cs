@@ -13,8 +13,27 @@ static class ObjectDetails
 {
     public const string Field = "details";
 
-    /// <summary>Keeps the details in the document's metadata, until <see cref="Detach"/>.</summary>
+    /// <summary>
+    /// Keeps the details in the document's metadata, until <see cref="Detach"/>. A user may have written a field of that name, which must
+    /// not be taken for details, so the two are kept as a pair.
+    /// </summary>
     public static void Attach(JsonObject document, JsonObject shown, bool hasStatus)
+    {
+        var metadata = document["metadata"]!.AsObject();
+        var details = Of(document, shown, hasStatus);
+        if (metadata.Remove(Field, out var users) || details is not null) metadata[Field] = new JsonArray(details, users);
+    }
+
+    /// <summary>Null if the document has none.</summary>
+    public static JsonObject? Detach(JsonObject document)
+    {
+        if (document["metadata"] is not JsonObject metadata || metadata[Field] is not JsonArray pair) return null;
+        metadata.Remove(Field);
+        if (pair[1] is { } users) metadata[Field] = users.DeepClone();
+        return pair[0]?.DeepClone().AsObject();
+    }
+
+    static JsonObject? Of(JsonObject document, JsonObject shown, bool hasStatus)
     {
         var isClaim = ServedKinds.Of(document) is PersistentVolumeClaimKind;
         // A restored pod is another run. A set's retention policy claims its volumes again, and only then can it release them.
@@ -29,7 +48,7 @@ static class ObjectDetails
         if (owners.Length > 0) metadata["ownerReferences"] = new JsonArray(owners);
         if (shown.Below("metadata", "managedFields") is JsonArray { Count: > 0 } managers) metadata["managedFields"] = managers.DeepClone();
         var status = hasStatus ? shown["status"] : null;
-        if (metadata.Count == 0 && status is null) return;
+        if (metadata.Count == 0 && status is null) return null;
         foreach (var field in (string[])["namespace", "name"])
             if (shown.Below("metadata", field) is { } value) metadata.Insert(0, field, value.DeepClone());
         var details = new JsonObject
@@ -37,12 +56,8 @@ static class ObjectDetails
             ["apiVersion"] = document.Text("apiVersion"), ["kind"] = document.Text("kind"), ["metadata"] = metadata,
         };
         if (status is not null) details["status"] = status.DeepClone();
-        document["metadata"]![Field] = details;
+        return details;
     }
-
-    /// <summary>Null if the document has none.</summary>
-    public static JsonObject? Detach(JsonObject document) =>
-        document["metadata"] is JsonObject metadata && metadata.Remove(Field, out var details) ? details as JsonObject : null;
 
     /// <summary>The same for an object and its details.</summary>
     public static string KeyOf(JsonObject document) => $"{document["apiVersion"].AsText()} {new BackupItem(0, document)}";

@@ -151,7 +151,7 @@ sealed class RestorePlan
     {
         foreach (var owner in DerivedObjects.OwnersOf(step.Present))
         {
-            var uid = await PathOfOwnerAsync(owner, step, cancel) is { } path ? await details.FindUidAsync(path, cancel) : null;
+            var uid = await details.FindUidAsync(() => PathOfOwnerAsync(owner, step, cancel), cancel);
             if (uid != owner["uid"].AsText()) return step.Change;
         }
         var document = step.Item.Document.DeepClone().AsObject();

@@ -4,6 +4,7 @@ using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Applying;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Manifests;
+using Gossip.Kubernetes.Manifests.Rules;
 using Gossip.Kubernetes.Patching;
 
 namespace Gossip.Kubernetes.Api;
@@ -27,15 +28,18 @@ static class Scales
         try
         {
             var sent = Patcher.Read(body.Span, type);
+            var isApply = type == MediaTypes.ApplyPatch && sent.Below("spec", "replicas") is JsonValue;
+            List<string> warnings = [];
             var answer = await Rewriter.RewriteAsync(call, shown =>
             {
-                if (type == MediaTypes.ApplyPatch && sent.Below("spec", "replicas") is JsonValue)
-                    return Applied(shown, sent.AsObject(), call);
+                // A write of the scale is no reason to begin tracking the fields of its workload.
+                if (isApply && ManagedFields.AllOf(shown).Count > 0) return (Applied(shown, sent.AsObject(), call, warnings), null);
                 var (scale, problem) = isPatch ? Patcher.Apply(Of(shown, kind), sent, type, kind, path.Name) : (sent as JsonObject, null);
                 return scale is null ? (null, problem ?? Statuses.BadRequest("the body must be one Scale"))
                     : Scaled(shown, scale, kind.Scale!.Replicas, isPatch);
             });
-            return answer.Code == 200 ? answer with { Body = Of(answer.Body, kind) } : answer;
+            if (answer.Code != 200) return answer;
+            return answer with { Body = Of(answer.Body, kind), Warnings = [.. answer.Warnings, .. warnings] };
         }
         catch (BadPatch bad)
         {
@@ -63,14 +67,17 @@ static class Scales
         return (wanted, null);
     }
 
-    /// <summary>The replicas of a Scale are owned as a field of its workload.</summary>
-    static (JsonObject? Wanted, ApiAnswer? Refused) Applied(JsonObject shown, JsonObject scale, ApiCall call)
+    /// <summary>The replicas of a Scale are owned as a field of its workload. A conflict only warns, because 0.5.0 had none.</summary>
+    static JsonObject? Applied(JsonObject shown, JsonObject scale, ApiCall call, List<string> warnings)
     {
         var kind = call.Path.Kind;
+        var now = call.Cluster.Clock.GetUtcNow();
         var (config, _) = Scaled(new JsonObject { ["metadata"] = new JsonObject() }, scale, kind.Scale!.Replicas, isPatch: true);
-        var (applied, conflicts) = Ownership.Apply(
-            shown, config!, call.Write.Manager, QueryValues.IsTrue(call.Query["force"]), kind, call.Cluster.Clock.GetUtcNow());
-        return (applied, applied is null ? Statuses.ApplyConflict(kind, call.Path.Name, conflicts) : null);
+        var (applied, conflicts) = Ownership.Apply(shown, config!, call.Write.Manager, QueryValues.IsTrue(call.Query["force"]), kind, now);
+        warnings.Clear();
+        if (applied is not null) return applied;
+        warnings.Add($"the replicas were taken from manager \"{conflicts[0].Manager}\". {KubernetesLimitsRule.Rejects} without force");
+        return Ownership.Apply(shown, config!, call.Write.Manager, force: true, kind, now).Applied;
     }
 
     static ApiAnswer Show(JsonObject? shown, ResourcePath path) =>

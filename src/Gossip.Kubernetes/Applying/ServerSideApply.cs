@@ -22,6 +22,8 @@ static class ServerSideApply
         if (metadata["managedFields"] is not null) return Statuses.BadRequest("metadata.managedFields must be nil");
         metadata["name"] ??= path.Name;
         Spelling.RewriteAll(config, kind.Model, isApplied: true); // Otherwise 0.5 would conflict with another manager's 500m.
+        List<string> nulls = [];
+        Spelling.ReplaceNullTexts(config, kind.Model, nulls);
         var (by, force) = (FieldManager.Of(call.Request, path.Subresource), QueryValues.IsTrue(call.Query["force"]));
         for (var tries = 1; ; tries++)
         {
@@ -31,6 +33,9 @@ static class ServerSideApply
                 var (applied, conflicts) = Ownership.Apply(live, config, by, force, kind, call.Cluster.Clock.GetUtcNow());
                 return (applied, applied is null ? Statuses.ApplyConflict(kind, path.Name, conflicts) : null);
             });
+            // In an update, release 0.5.0 removed such keys.
+            if (answer.Code == 200 && nulls is [var first, ..])
+                return answer with { Warnings = [.. answer.Warnings, $"{first} is null, which means \"\". To remove a key, leave it out"] };
             if (answer.Code != 404 || path.Subresource.Length > 0) return answer;
             if (metadata["uid"].AsText() is { Length: > 0 } uid)
                 return Statuses.Conflict(

@@ -27,8 +27,7 @@ static partial class Spelling
         ["hostNetwork", "hostPID", "hostIPC", "stdin", "stdinOnce", "tty", "hostPort", "initialDelaySeconds", "readOnly"];
 
     /// <summary>Rewrites a document in place.</summary>
-    /// <param name="isApplied">It keeps its <see cref="OmittedValues"/>, because an applied empty value clears a field.
-    /// A null in a map of strings is an empty string.</param>
+    /// <param name="isApplied">It keeps its <see cref="OmittedValues"/>, because an applied empty value clears a field.</param>
     public static void RewriteAll(JsonObject document, Type model, bool isApplied = false)
     {
         Rewrite(document, model, isApplied);
@@ -49,10 +48,26 @@ static partial class Spelling
             else if (property.PropertyType == typeof(ResourceQuantity)) RewriteQuantity(document, name);
             else if (value is JsonObject pairs && property.PropertyType == typeof(IDictionary<string, ResourceQuantity>))
                 foreach (var key in pairs.Select(pair => pair.Key).ToArray()) RewriteQuantity(pairs, key);
-            else if (isApplied && value is JsonObject texts && property.PropertyType == typeof(IDictionary<string, string>))
-                for (var at = 0; at < texts.Count; at++)
-                    if (texts.GetAt(at).Value is null) texts.SetAt(at, "");
         }
+    }
+
+    /// <summary>Makes each null in a map of strings an empty string, as Kubernetes does in an apply.</summary>
+    /// <param name="replaced">Gets each of them, as <c>MAP.KEY</c>.</param>
+    public static void ReplaceNullTexts(JsonObject document, Type model, List<string> replaced)
+    {
+        var known = ModelFields.Of(model);
+        foreach (var (name, value) in document)
+        {
+            var isTexts = known.TryGetValue(name, out var property) && property.PropertyType == typeof(IDictionary<string, string>);
+            if (!isTexts || value is not JsonObject texts) continue;
+            for (var at = 0; at < texts.Count; at++)
+            {
+                if (texts.GetAt(at).Value is not null) continue;
+                texts.SetAt(at, "");
+                replaced.Add($"{name}.{texts.GetAt(at).Key}");
+            }
+        }
+        foreach (var (part, itsModel) in ModelFields.PartsOf(document, model)) ReplaceNullTexts(part, itsModel, replaced);
     }
 
     static bool IsOmitted(Type model, string name, JsonNode value, Type type) => value switch

@@ -44,6 +44,38 @@ public sealed class OwnedObjectBackupTests : IAsyncLifetime
         folder.Delete(recursive: true);
     }
 
+    [Theory]
+    [InlineData("""{"apiVersion":"gossip.dev/v1","kind":"SealedSecret","sealed":"x"}""")]
+    [InlineData("""[{"apiVersion":"v1","kind":"Secret","metadata":{"namespace":"default","name":"password"}},1]""")]
+    public async Task A_users_field_is_not_taken_for_the_details_of_a_backup(string value)
+    {
+        await PostAsync($"{Core}/configmaps", $$$"""{"metadata": {"name": "odd", "details": {{{value}}} }}""");
+        await BackUpAsync();
+        await using var target = await ServedNode.StartAsync(configure: options => options.Name = "other");
+
+        await RestoreAsync(target);
+
+        Assert.True(JsonNode.DeepEquals(Json(value), (await target.GetAsync($"{Core}/configmaps/odd")).Below("metadata", "details")));
+        Assert.NotNull((await target.GetAsync(Secret)).Below("metadata", "ownerReferences"));
+    }
+
+    [Fact]
+    public async Task An_owner_whose_server_does_not_run_yet_does_not_end_the_restore()
+    {
+        await PostAsync("apis/apiregistration.k8s.io/v1/apiservices", """
+            {"metadata": {"name": "v1.late.example.com"}, "spec": {"group": "late.example.com", "version": "v1", "versionPriority": 1,
+             "groupPriorityMinimum": 1, "insecureSkipTLSVerify": true, "service": {"namespace": "default", "name": "late"}}}
+            """);
+        await PostAsync($"{Core}/configmaps", """
+            {"metadata": {"name": "owned",
+             "ownerReferences": [{"apiVersion": "late.example.com/v1", "kind": "Late", "name": "a", "uid": "1"}]}}
+            """);
+        await BackUpAsync();
+        await using var target = await ServedNode.StartAsync(configure: options => options.Name = "other");
+
+        Assert.Contains("restored without its owner Late a", (await RestoreAsync(target)).Error, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task An_operators_objects_come_back_under_the_new_uid_of_their_owner()
     {

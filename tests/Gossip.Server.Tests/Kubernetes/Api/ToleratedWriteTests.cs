@@ -47,6 +47,23 @@ public class ToleratedWriteTests(TwoNodes nodes)
     }
 
     [Fact]
+    public async Task An_apply_warns_of_a_null_text_and_of_replicas_that_it_takes_from_their_owner()
+    {
+        var path = $"{(await nodes.NamespaceAsync()).Core}/replicationcontrollers/a";
+        const string Controller = """
+            {"metadata": {"name": "a", "labels": {"tier": null}}, "spec": {"replicas": 0,
+             "template": {"spec": {"containers": [{"name": "c", "image": "i"}]}, "metadata": {"labels": {"app": "a"}}}}}
+            """;
+        await nodes.ApplyAsync($"{path}?fieldManager=a", Controller);
+
+        var updated = await nodes.ApplyAsync($"{path}?fieldManager=a", Controller);
+        var scaled = await nodes.ApplyAsync($"{path}/scale?fieldManager=b", """{"spec": {"replicas": 1}}""");
+
+        Assert.Contains("labels.tier is null", updated.Warnings, StringComparison.Ordinal);
+        Assert.Contains("taken from manager", scaled.Warnings, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Finalizers_in_a_pod_template_get_a_warning()
     {
         var created = await nodes.OkAsync("POST", $"{(await nodes.NamespaceAsync()).Core}/replicationcontrollers", """

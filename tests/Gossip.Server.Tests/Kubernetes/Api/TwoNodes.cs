@@ -74,6 +74,13 @@ public sealed class TwoNodes : IAsyncLifetime, ICollectionFixture<TwoNodes>
         return await SendAsync(request);
     }
 
+    public async Task<Response> ApplyAsync(string path, string body)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Patch, new Uri(Cluster.UrlOf(0), path));
+        request.Content = new StringContent(body, Encoding.UTF8, "application/apply-patch+yaml");
+        return await SendAsync(request);
+    }
+
     public async Task<Response> SendProtobufAsync(string method, string path, JsonNode body)
     {
         using var request = new HttpRequestMessage(new HttpMethod(method), new Uri(Cluster.UrlOf(0), path));

@@ -36,14 +36,13 @@ public class ApplyDetailsTests
         """)).Single();
 
     [Fact]
-    public async Task An_apply_to_the_scale_conflicts_with_the_owner_of_the_replicas_and_then_owns_them()
+    public async Task An_apply_to_the_scale_takes_the_replicas_from_their_owner()
     {
         const string Scale = """{"apiVersion": "autoscaling/v1", "kind": "Scale", "spec": {"replicas": 3}}""";
         await using var served = await ServedCluster.StartAsync();
         await ApplyAsync(served, Web, "a", Deployment);
 
-        Assert.Equal(HttpStatusCode.Conflict, (await ApplyAsync(served, $"{Web}/scale", "s", Scale)).Code);
-        Assert.Equal(3, (await ApplyAsync(served, $"{Web}/scale", "s&force=true", Scale)).Body.Below("spec", "replicas").AsInteger());
+        Assert.Equal(3, (await ApplyAsync(served, $"{Web}/scale", "s", Scale)).Body.Below("spec", "replicas").AsInteger());
 
         var (code, conflict) = await ApplyAsync(served, Web, "a", Deployment);
         Assert.Equal(HttpStatusCode.Conflict, code);
