@@ -144,7 +144,18 @@ sealed class GossipInstances(GossipNode node) : IGossipInstances
         InstanceId id, string key, Func<InstanceId, Request> request, SemaphoreSlim limit, CancellationToken cancel)
     {
         var resolved = await ResolveAsync(id, key, cancel).ConfigureAwait(false);
-        return (await WriteAsync(request(resolved.Id), limit, cancel).ConfigureAwait(false)).HasChanged;
+        await limit.WaitAsync(cancel).ConfigureAwait(false);
+        try
+        {
+            // When an instance removes itself, the removal cancels its stop token before the reply comes.
+            var cancelsItself = OwnRun.Current is { } own && own.Id == resolved.Id && own.Stop == cancel;
+            var cancelReply = cancelsItself ? CancellationToken.None : cancel;
+            return (await AskAsync<InstanceWritten>(request(resolved.Id), cancelReply).ConfigureAwait(false)).HasChanged;
+        }
+        finally
+        {
+            limit.Release();
+        }
     }
 
     Task<InstanceWritten> WriteAsync(Request request, SemaphoreSlim limit, CancellationToken cancel) =>

@@ -109,6 +109,7 @@ sealed partial class InstanceFeature(FeatureContext context, LockFeature locks, 
             runs.AddOrUpdate(name, 1, (_, count) => count + 1);
             try
             {
+                OwnRun.Current = new OwnRun(run.Id, stop);
                 var code = handler.Run(Json, argument, instance, stop);
                 if (!handler.Options.WaitForReady && !code.IsCompleted) instance.SetReady();
                 await code;
