@@ -26,6 +26,7 @@ public sealed partial class GossipNode : IHostedLifecycleService, IAsyncDisposab
     readonly GossipOptions options;
     readonly ILogger logger;
     readonly IHostApplicationLifetime? host;
+    readonly HostWait hostWait;
     readonly Lock gate = new();
 
     /// <summary>Completes when the node or its host begins to start, or the node is stopped without a start.</summary>
@@ -55,6 +56,7 @@ public sealed partial class GossipNode : IHostedLifecycleService, IAsyncDisposab
         this.host = host;
         App = new HostApp(loggers, services) { Sandbox = this.options.Sandbox, Ready = ready.Task, Started = host?.ApplicationStarted };
         logger = App.Logger;
+        hostWait = new HostWait(App);
     }
 
     internal HostApp App { get; }
@@ -314,8 +316,7 @@ public sealed partial class GossipNode : IHostedLifecycleService, IAsyncDisposab
     internal async ValueTask<RunningNode> StartedAsync(CancellationToken cancel)
     {
         if (running is { } started) return started;
-        if (!startAsked.Task.IsCompleted) WaitsForHost();
-        await startAsked.Task.WaitAsync(cancel).ConfigureAwait(false);
+        await hostWait.RunAsync(startAsked.Task, cancel).ConfigureAwait(false);
         Task starting;
         lock (gate)
         {
@@ -379,9 +380,6 @@ public sealed partial class GossipNode : IHostedLifecycleService, IAsyncDisposab
 
     [LoggerMessage(30, LogLevel.Information, "node {Name} listens on {Address}, data in {Folder}")]
     partial void Started(string name, NodeAddress address, string folder);
-
-    [LoggerMessage(34, LogLevel.Information, "a call to Gossip waits until the host is started")]
-    partial void WaitsForHost();
 
     [LoggerMessage(35, LogLevel.Warning, "{Warning}")]
     partial void SettingIgnored(string warning);

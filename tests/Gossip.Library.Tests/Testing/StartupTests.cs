@@ -1,7 +1,10 @@
 using System.Collections.Concurrent;
+using Gossip.Adapters.Tests.Support;
 using Gossip.Node;
+using Gossip.Node.Tests.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 
 namespace Gossip.Testing.Tests;
 
@@ -63,6 +66,21 @@ public class StartupTests
         host.Dispose();
 
         await Assert.ThrowsAsync<InvalidOperationException>(() => joined);
+    }
+
+    [Fact]
+    public async Task A_call_that_keeps_waiting_for_the_host_logs_a_warning_and_still_completes()
+    {
+        var log = new LogCapture();
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddSingleton<ILoggerFactory>(log).AddGossip(Apps.UseLoopback);
+        using var host = builder.Build();
+        var look = host.Services.GetRequiredService<IGossip>().LookAsync();
+
+        await log.AwaitAsync(line => line.Level == LogLevel.Warning && line.Text.Contains("before Run"));
+        await host.StartAsync();
+
+        Assert.Single((await look).Members);
     }
 
     [Fact]
