@@ -22,6 +22,7 @@ sealed partial class OutboxRelay(OutboxSource source, IServiceScopeFactory scope
     public override async Task StartAsync(CancellationToken cancellationToken)
     {
         await table.CheckAsync(cancellationToken);
+        if (await table.UsesHiLoAsync(cancellationToken)) LogHiLo(source.ContextType.Name);
         await base.StartAsync(cancellationToken);
     }
 
@@ -138,4 +139,8 @@ sealed partial class OutboxRelay(OutboxSource source, IServiceScopeFactory scope
 
     [LoggerMessage(1, LogLevel.Warning, "cannot relay the outbox of {Context}, and will retry. Is the database up, and migrated?")]
     partial void LogFailed(string context, Exception error);
+
+    [LoggerMessage(3, LogLevel.Warning, "the outbox of {Context} uses HiLo, so jobs with one key can run out of order, and an enqueue in a "
+        + "transaction fails. Make Sequence an identity column on the entity that AddGossipOutbox returns, and add a migration")]
+    partial void LogHiLo(string context);
 }

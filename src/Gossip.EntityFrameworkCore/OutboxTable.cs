@@ -15,6 +15,14 @@ sealed class OutboxTable(OutboxSource source, IServiceScopeFactory scopes, TimeP
     /// <summary>Throws if the app is set up wrongly. It does not connect.</summary>
     public Task CheckAsync(CancellationToken cancel) => WithContextAsync(_ => Task.FromResult(true), cancel);
 
+    /// <summary>Whether hosts number the rows from blocks of their own. Each provider has such an annotation under its name.</summary>
+    public Task<bool> UsesHiLoAsync(CancellationToken cancel) => WithContextAsync(context =>
+    {
+        var sequence = context.Set<OutboxJob>().EntityType.GetProperty(nameof(OutboxJob.Sequence));
+        return Task.FromResult(sequence.GetAnnotations().Any(annotation => $"{annotation.Value}" == "SequenceHiLo"
+            && annotation.Name.EndsWith(":ValueGenerationStrategy", StringComparison.Ordinal)));
+    }, cancel);
+
     public Task<List<string>> QueuesAsync(CancellationToken cancel) =>
         QueryAsync(jobs => jobs.Select(job => job.Queue).Distinct().ToListAsync(cancel), cancel);
 
