@@ -6,18 +6,20 @@ using Gossip.Node.Calls;
 using Gossip.Node.Instances;
 using Gossip.Node.Shards;
 using Gossip.Node.Traffic;
+using Microsoft.Extensions.Logging;
 
 namespace Gossip.Node.Cluster;
 
 /// <summary>Points each request at a replica's address, so that connections are pooled per replica, and fails over.</summary>
 /// <param name="canProbe">The primary handler uses sockets, so a test connection says something about its requests.</param>
-sealed class DiscoveryHandler(ClusterNames names, GossipDiscoveryOptions options, bool canProbe) : DelegatingHandler
+sealed partial class DiscoveryHandler(ClusterNames names, GossipDiscoveryOptions options, bool canProbe) : DelegatingHandler
 {
     static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(250);
 
     readonly GossipShards shards = new(names.Node);
     readonly GossipInstances instances = new(names.Node);
     readonly ConcurrentDictionary<EndPoint, (long At, Task<bool> Accepts)> probes = []; // The factory replaces this handler regularly.
+    int wrongHosts;
 
     /// <summary>The primary handler's; null if the app has chosen a proxy or a connect callback of its own.</summary>
     public ClusterProxy? Proxy { get; init; }
@@ -172,9 +174,18 @@ sealed class DiscoveryHandler(ClusterNames names, GossipDiscoveryOptions options
         }
         finally
         {
+            var hasReplicaHost = hostHeader is null && request.Headers.Host == url.Authority;
             if (request.RequestUri == address) request.RequestUri = url; // else it was redirected
+            else if (hasReplicaHost) WarnOfWrongHost(request.RequestUri, url, address);
             request.Headers.Host = hostHeader;
         }
+    }
+
+    /// <summary>A primary handler of the app's own class cannot be copied, so its redirects cannot be taken over.</summary>
+    void WarnOfWrongHost(Uri? sentTo, Uri url, Uri replica)
+    {
+        if (sentTo is not { IsAbsoluteUri: true } || sentTo.Authority == replica.Authority || sentTo.Authority == url.Authority) return;
+        if (Interlocked.Increment(ref wrongHosts) == 1) LogWrongHost(names.Node.App.Logger, url.Authority, sentTo.Authority);
     }
 
     /// <summary>
@@ -215,4 +226,8 @@ sealed class DiscoveryHandler(ClusterNames names, GossipDiscoveryOptions options
 
     static bool CanSendTwice(HttpContent? content) =>
         content is null or ByteArrayContent or ReadOnlyMemoryContent or JsonContent or IRepeatableContent;
+
+    [LoggerMessage(37, LogLevel.Warning, "the primary handler followed a redirect to {Server}, and kept {Name} as the Host header. "
+        + "Use a SocketsHttpHandler or an HttpClientHandler as it is, and add your own code with AddHttpMessageHandler")]
+    static partial void LogWrongHost(ILogger logger, string name, string server);
 }

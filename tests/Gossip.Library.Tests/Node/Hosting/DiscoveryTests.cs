@@ -185,6 +185,30 @@ public sealed class DiscoveryTests(DiscoveryTests.Hosts hosts) : IClassFixture<D
         Assert.Equal(HttpStatusCode.Unauthorized, response.StatusCode);
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_primary_handler_that_keeps_the_host_header_in_a_redirect_is_reported(bool isOwnClass)
+    {
+        using var other = new TcpListener(IPAddress.Loopback, 0);
+        using var replica = new TcpListener(IPAddress.Loopback, FreePorts.Take());
+        other.Start();
+        replica.Start();
+        var name = $"mailer:{((IPEndPoint)replica.LocalEndpoint).Port}";
+        var handler = isOwnClass ? new OwnClientHandler() : new HttpClientHandler();
+        handler.UseProxy = false;
+        handler.Credentials = new NetworkCredential("ann", "x");
+        using var client = Client(builder => builder.AddGossipDiscovery().ConfigurePrimaryHttpMessageHandler(() => handler));
+
+        var call = client.GetAsync($"http://{name}/");
+        await RespondAsync(replica, $"302 Found\r\nLocation: http://{other.LocalEndpoint}/");
+        var redirected = await RespondAsync(other, "200 OK");
+        using var response = await call;
+
+        Assert.Equal(isOwnClass, redirected.Contains($"Host: {name}"));
+        Assert.Equal(isOwnClass, hosts.Cluster.Log.Lines.Any(line => line.Text.Contains($"kept {name} as the Host header")));
+    }
+
+    sealed class OwnClientHandler : HttpClientHandler;
+
     /// <returns>The request's head.</returns>
     static async Task<string> RespondAsync(TcpListener server, string response)
     {
