@@ -30,6 +30,22 @@ static class OciRuntime
         return null;
     }
 
+    /// <summary>The runtime classes of the pods that an earlier run left in a data directory, except those that have ended.</summary>
+    public static HashSet<string> ClassesOfPods(string data)
+    {
+        HashSet<string> classes = [];
+        try
+        {
+            foreach (var pod in Directory.GetDirectories(Path.Combine(data, RuntimeNames.Oci)).Select(path => new PodFolder(path)))
+                if (!pod.Rests && pod.TryRead() is { } file) classes.Add(file.Launch.Template.RuntimeClass);
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            // It never ran here. Opening the store reports a data directory that is unusable.
+        }
+        return classes;
+    }
+
     public static IPodRuntime? TryCreate(RuntimeFacts facts, string? runc, PodPolicy? policy = null)
     {
         var options = OptionsOf(facts, runc) with { Policy = policy ?? PodPolicy.Of(facts) };

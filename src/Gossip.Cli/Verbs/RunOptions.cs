@@ -20,7 +20,9 @@ namespace Gossip.Cli.Verbs;
 sealed class RunOptions
 {
     const int DefaultPort = 7373;
-    const string DockerSocket = "/var/run/docker.sock";
+
+    /// <summary>Where <c>--docker auto</c> looks.</summary>
+    public string DockerSocket { get; init; } = "/var/run/docker.sock";
 
     readonly Option<string?> name = new("--name")
     {
@@ -214,7 +216,9 @@ sealed class RunOptions
         options.Guest = parsed.GetValue(guest);
         if (options.Guest) GuestOption.Check(options);
         var engines = options.IsWitness ? [] : ReadRuntimes(parsed, options);
-        var usesOci = !options.IsWitness && ReadOci(parsed, options, hasEngine: engines.Length > 0);
+        var isEngineDetected = parsed.GetValue(docker) == "auto" && parsed.GetValue(podman) == "none";
+        var ociUse = OciOption.Apply(parsed.GetValue(oci)!, options, hasEngine: engines.Length > 0, isEngineDetected);
+        var usesOci = ociUse != OciUse.Off;
         var hasContainers = engines.Length > 0 || (usesOci && OciRuntime.MayRun);
         var at = ApiAddress(parsed.GetValue(api)!, parsed.GetValue(insecureApi));
         var sites = Listen("--ingress", parsed.GetValue(ingress));
@@ -227,7 +231,7 @@ sealed class RunOptions
             ApiForPods = forPods,
             Engines = engines,
             UsesOci = usesOci,
-            Warnings = [.. Warnings(parsed, at, address, options, isApiHidden: hasContainers && forPods is null)],
+            Warnings = [.. Warnings(parsed, at, address, options, isApiHidden: hasContainers && forPods is null, ociUse)],
             Ingress = sites,
             IngressTls = securedSites,
             Acme = parsed.GetValue(acme) is { } directory ? Authority(directory, sites) : null,
@@ -287,8 +291,10 @@ sealed class RunOptions
         return IPAddress.IsLoopback(address) ? null : address;
     }
 
-    IEnumerable<string> Warnings(ParseResult parsed, IPEndPoint at, IPAddress address, GossipOptions options, bool isApiHidden)
+    IEnumerable<string> Warnings(
+        ParseResult parsed, IPEndPoint at, IPAddress address, GossipOptions options, bool isApiHidden, OciUse ociUse)
     {
+        if (ociUse == OciUse.Kept) yield return OciOption.KeptWarning;
         if (TakeoverProblem(options.TakeoverCommand) is { } problem) yield return problem;
         if (isApiHidden && IPAddress.IsLoopback(at.Address) && !parsed.GetValue(insecureApi))
             yield return "containers cannot reach the API on loopback. If they need it, give --api an address of this machine";
@@ -328,14 +334,6 @@ sealed class RunOptions
         };
         options.Runtimes.Add(ProcessRuntime.OnThisMachine(Enum.Parse<ProcessIsolation>(parsed.GetValue(isolation)!, ignoreCase: true)));
         return [.. new[] { engine, socket }.OfType<Uri>()];
-    }
-
-    /// <returns>Whether the node is to use the OCI runtime. If it cannot, its condition says why.</returns>
-    bool ReadOci(ParseResult parsed, GossipOptions options, bool hasEngine)
-    {
-        var isOn = parsed.GetValue(oci) == "on" || (parsed.GetValue(oci) == "auto" && !hasEngine);
-        options.Runtimes.Add(isOn ? OciRuntime.OnThisMachine : OciRuntime.Off);
-        return isOn;
     }
 
     void ReadScheduling(ParseResult parsed, GossipOptions options)
