@@ -19,6 +19,7 @@ static class PlainContainer
     public static async Task StartAsync(ContainerStart asked, ContainerSpec spec, ContainerFolder folder, ProcessPod pod)
     {
         var variables = PodEnvironment.Build(pod.Launch, asked, folder.Path, folder.WorkPath);
+        CleanStart.AddAliases(variables);
         var directory = Directory(spec, folder);
         string[] words = [.. OwnProgram.Resolve([Expansion.Expand(spec.Command[0], variables)])];
         var program = Executable.Find(words[0], variables["PATH"], directory);

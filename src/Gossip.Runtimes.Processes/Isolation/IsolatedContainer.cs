@@ -54,6 +54,7 @@ static class IsolatedContainer
         ContainerStart asked, ContainerSpec spec, ContainerFolder folder, ProcessPod pod, Cgroup group, ProcessContext context)
     {
         var variables = PodEnvironment.Build(pod.Launch, asked, folder.Path, root: "");
+        CleanStart.AddAliases(variables);
         string[] own = [.. OwnProgram.Resolve([Expansion.Expand(spec.Command[0], variables)])];
         var program = own[0];
         if (program.Length == 0 || program.Contains('\0'))

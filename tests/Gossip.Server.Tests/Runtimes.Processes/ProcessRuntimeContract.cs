@@ -16,6 +16,24 @@ public abstract class ProcessRuntimeContract : ProcessRuntimeFixture
         return plain with { Template = plain.Template with { IsSingleton = true } };
     }
 
+    /// <summary>Every user of the machine can read command lines.</summary>
+    [Fact]
+    public async Task No_value_of_a_variable_is_in_a_command_line()
+    {
+        const string Tell = @"tr '\0' '\n' </proc/self/environ; cat /proc/[0-9]*/cmdline 2>/dev/null | tr '\0' '\n'; echo; echo told";
+        var secret = Guid.NewGuid().ToString("N");
+        var value = $"{secret} \"a\" 'b' \\n #c";
+        var launch = Launch(Shell("main", Tell + "; sleep 1000") with { Environment = [new(@"-db's\pass word", value, null)] });
+        await PrepareAsync(launch);
+        await StartAsync(launch);
+        var said = await UntilSaidAsync(launch.Pod, "main", "\ntold\n");
+        var beside = new MemoryStream();
+        await RunInAsync(launch.Pod, "main", Tell, beside);
+
+        foreach (var told in (string[])[said, System.Text.Encoding.UTF8.GetString(beside.ToArray())])
+            Assert.Equal($@"-db's\pass word={value}", Assert.Single(told.Split('\n'), line => line.Contains(secret)));
+    }
+
     [Fact]
     public async Task A_singleton_without_a_lease_does_not_start()
     {
