@@ -69,13 +69,17 @@ static class ImageEndpoints
         var found = await call.Pushed.FindAsync(call.Repository, reference, call.Aborted)
             ?? throw RegistryError.ManifestUnknown(call.Repository, reference);
         var catalog = await call.Pushed.CatalogAsync(call.Aborted);
-        if (call.Query("force") != "true"
-            && ImageUsers.Of(catalog.View, call.Repository, LostBy(catalog, found, reference)).ToArray() is { Length: > 0 } users)
+        var isLost = LostBy(catalog, found, reference);
+        if (call.Query("force") != "true" && ImageUsers.Of(catalog.View, call.Repository, isLost).ToArray() is { Length: > 0 } users)
             throw RegistryError.Denied(
                 $"it is used by {Describe(users, call.Permissions)}, whose new pods could not start. Pass --force to remove it anyway",
                 StatusCodes.Status409Conflict);
+        var response = new JsonObject { ["digest"] = found.Digest.ToString() };
+        // Only a warning, or no image could be removed until ten later ones were rolled out.
+        if (ImageUsers.AfterRollback(catalog.View, call.Repository, isLost).ToArray() is { Length: > 0 } earlier)
+            response["warning"] = $"an older revision of {Describe(earlier, call.Permissions)} names it. Push it again before a rollback";
         await call.Pushed.RemoveAsync(call.Repository, reference, call.Aborted);
-        await call.WriteAsync(new JsonObject { ["digest"] = found.Digest.ToString() });
+        await call.WriteAsync(response);
     }
 
     static JsonObject EntryOf(PushedManifest image, string tag, IReadOnlyCollection<PushedManifest> parts, ImageCatalog catalog) => new()

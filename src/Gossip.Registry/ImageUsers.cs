@@ -32,15 +32,30 @@ static class ImageUsers
                 && isImage(name with { Digest = pin.Digest }));
     }
 
+    /// <summary>The workloads that would start it if they were rolled back.</summary>
+    /// <inheritdoc cref="Of" path="/param"/>
+    public static IEnumerable<ObjectName> AfterRollback(ClusterView view, string repository, Func<ImageName, bool> isImage)
+    {
+        return Kinds.SelectMany(kind => view.ObjectIndex.OfKind(kind))
+            .Where(workload => !workload.Deleting && workload.Revisions.Any(old => old.Template != workload.TemplateHash && Names(old)))
+            .Select(workload => workload.Name);
+
+        bool Names(RevisionView revision) => ImagesIn(JsonNode.Parse(revision.Json.Span).Below("spec")).Any(text =>
+            ImageName.TryRead(text, out var name) && name.Repository == repository && ImageReference.IsCluster(name, view)
+            && isImage(name));
+    }
+
     static IEnumerable<string> ImagesOf(PodView pod) =>
         pod.Template.InitContainers.Concat(pod.Template.Containers).Select(container => container.Image);
 
     static IEnumerable<string> ImagesOf(ObjectView workload)
     {
         var spec = ManifestMapper.ToJson(workload)["spec"];
-        var pod = (spec.Below("jobTemplate", "spec") ?? spec).Below("template", "spec");
-        return from list in (string[])["initContainers", "containers"]
-               from container in pod.Below(list) as JsonArray ?? []
-               select container.Below("image").AsText();
+        return ImagesIn((spec.Below("jobTemplate", "spec") ?? spec).Below("template", "spec"));
     }
+
+    static IEnumerable<string> ImagesIn(JsonNode? podSpec) =>
+        from list in (string[])["initContainers", "containers"]
+        from container in podSpec.Below(list) as JsonArray ?? []
+        select container.Below("image").AsText();
 }

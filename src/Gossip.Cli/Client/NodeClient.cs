@@ -123,10 +123,10 @@ sealed class NodeClient : IDisposable
         return await ReadAsync(response, cancel);
     }
 
-    public async Task DeleteAsync(string path, CancellationToken cancel)
+    public async Task<JsonNode> DeleteAsync(string path, CancellationToken cancel)
     {
         using var response = await SendAsync(HttpMethod.Delete, path, null, cancel);
-        await ReadAsync(response, cancel);
+        return await ReadAsync(response, cancel);
     }
 
     /// <summary>PATCH, as a merge patch. That only sets fields, so it is repeated if its response is lost.</summary>

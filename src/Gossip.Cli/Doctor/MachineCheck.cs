@@ -1,5 +1,6 @@
 using Gossip.Cli.Display;
 using Gossip.Cli.Setup;
+using Gossip.Node;
 using Gossip.Node.Store;
 
 namespace Gossip.Cli.Doctor;
@@ -44,6 +45,7 @@ static class MachineCheck
         findings.AddRange(ports);
         findings.Add(ClockCheck.Run());
         if (isRoot) findings.Add(RuntimeCheck.ReplicatedVolumes());
+        if (NodeService.Detect() == ServiceKind.Systemd) findings.AddRange(VpnCheck.Run(BootNeeds.Of(flags, LocalAddress.All())));
         findings.Add(SqliteItemStore.SelfTest() is { } problem
             ? Finding.Warning("queues", $"large backlogs cannot be stored on disk: {problem}")
             : Finding.Ok("queues", "SQLite works, so large backlogs are stored on disk"));

@@ -74,9 +74,10 @@ static class ImageVerb
                 try
                 {
                     var name = PushedName.Parse(await ExpandAsync(node, text, cancel));
-                    await node.DeleteAsync($"v2/{name.Repository}/_gossip/images/{name.Reference}{query}", cancel);
+                    var response = await node.DeleteAsync($"v2/{name.Repository}/_gossip/images/{name.Reference}{query}", cancel);
                     removed.Add((JsonNode)name.ToString());
                     if (!parsed.GetValue(json)) Output.Line($"{name} removed");
+                    if (response.TextOrNone("warning") is { Length: > 0 } warning) Output.Note($"warning: {name}: {warning}");
                 }
                 catch (CliFailure failure)
                 {

@@ -25,6 +25,9 @@ sealed class ServiceFiles(Unit unit, UnitPod pod)
     /// <summary>By their paths in the pod. A later one replaces an earlier one.</summary>
     readonly SortedDictionary<string, Mount> mounts = new(StringComparer.Ordinal);
 
+    /// <summary>The settings of paths with the prefix <c>-</c>, which systemd skips if missing. By their paths in the pod.</summary>
+    readonly Dictionary<string, UnitEntry> optional = [];
+
     /// <param name="Source">A path of the machine, or null for an empty directory.</param>
     sealed record Mount(string? Source, bool IsReadOnly = false);
 
@@ -89,7 +92,11 @@ sealed class ServiceFiles(Unit unit, UnitPod pod)
             if (parts.Length > 3 || Normal(parts[0]) is not { } source
                 || Normal(parts[Math.Min(1, parts.Length - 1)]) is not { Length: > 1 } target)
                 unit.Invalid(entry, word, "SOURCE or SOURCE:TARGET, with absolute paths");
-            else if (source != "/dev/log") mounts[target] = new Mount(source, IsReadOnly: entry.Key == "BindReadOnlyPaths");
+            else if (source != "/dev/log")
+            {
+                mounts[target] = new Mount(source, IsReadOnly: entry.Key == "BindReadOnlyPaths");
+                if (word.StartsWith('-')) optional[target] = entry;
+            }
             else if (target != source)
             {
                 // For a service that logs from a chroot. The runner listens there, in a directory of the pod's own.
@@ -128,7 +135,11 @@ sealed class ServiceFiles(Unit unit, UnitPod pod)
                 unit.Invalid(entry, word, "an absolute path below /");
             else if (OfKernel.Any(own => path == own || IsBelow(path, own)))
                 unit.Warn(entry, $"has no effect for {path}: an isolated pod has its own /dev, /proc and /sys");
-            else if (!paths.Contains(path)) paths.Add(path);
+            else if (!paths.Contains(path))
+            {
+                paths.Add(path);
+                if (word.StartsWith('-')) optional[path] = entry;
+            }
         }
         return paths;
     }
@@ -142,6 +153,9 @@ sealed class ServiceFiles(Unit unit, UnitPod pod)
 
     void Add(string path, Mount wanted)
     {
+        if (optional.TryGetValue(path, out var entry) && !IsUsual(wanted.Source ?? path))
+            unit.Warn(entry, $"may create {wanted.Source ?? path} as a directory on a machine that lacks it, despite the '-': "
+                + "remove the path if the service does not need it");
         var name = Data.Concat(Homes).Append("/tmp").Contains(path) ? path[1..] : $"path-{ObjectMeta.HashOf(path)}";
         var mount = new JsonObject { ["name"] = name, ["mountPath"] = path };
         var volume = new JsonObject { ["name"] = name };
@@ -156,6 +170,9 @@ sealed class ServiceFiles(Unit unit, UnitPod pod)
         UnitPod.Append(pod.Container, "volumeMounts", mount);
         UnitPod.Append(pod.Spec, "volumes", volume);
     }
+
+    /// <summary>Whether every machine has it.</summary>
+    static bool IsUsual(string path) => Data.Contains(path) || Homes.Contains(path) || path is "/etc" or "/tmp" or "/usr";
 
     /// <summary>Whether a plain process has the same without any mount.</summary>
     static bool IsShared(string path, Mount mount) => mount == new Mount(path);

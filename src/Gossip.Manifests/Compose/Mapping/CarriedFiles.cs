@@ -55,12 +55,14 @@ sealed class CarriedFiles(Target target)
         var (source, files) = (mount["source"].Text!, new List<File>());
         var isDirectory = disk.Describe(source)?.IsDirectory == true;
         var entries = 0;
-        if (!TryCollect(source, isDirectory ? "" : "file", mount, files, ref entries)) return null;
+        List<string> directories = [];
+        if (!TryCollect(source, isDirectory ? "" : "file", mount, files, ref entries, directories)) return null;
 
         // An object cannot hold an empty directory, and no runtime can create one in a read-only mount. The inner mount hides this file.
         foreach (var point in mountPoints.Where(point => disk.Describe($"{source}/{point}") is { IsDirectory: true }))
             if (!files.Exists(file => LocalPath.IsBelow(file.Path, point)))
                 files.Add(new File($"mount-point.{ObjectMeta.HashOf(point)}", $"{point}/.mount-point", [], Plain));
+        WarnOfLost(mount, directories, files);
         var name = $"{service.Name}-{Target.LabelOf(mount["target"].Text!)}-{ObjectMeta.HashOf(mount["target"].Text)[..4]}";
         var isSecret = files.Any(file => file.IsPrivate);
         // At the top of a volume, a program would find links and hidden directories in place of the files.
@@ -92,6 +94,15 @@ sealed class CarriedFiles(Target target)
         return hash is null ? null : new Carried(SourceOf(name, isSecret, [new File(dataKey, dataKey, [], mode)]), dataKey, hash);
     }
 
+    /// <summary>A placeholder file would keep a directory, but the service would see it.</summary>
+    void WarnOfLost(Entry mount, List<string> directories, List<File> files)
+    {
+        var lost = directories.FindAll(directory => !files.Exists(file => file.Path.StartsWith(directory, StringComparison.Ordinal)));
+        if (lost.Count == 0) return;
+        var more = lost.Count > 1 ? $" and {lost.Count - 1} more" : "";
+        diagnostics.Warn(mount, $"is copied without the empty directory {lost[0]}{more}: if the service needs one, put a file in it");
+    }
+
     bool HasPrivateFile(Entry resource) => resource["file"].Text is { } path && disk.Describe(path)?.IsPrivate == true;
 
     byte[]? ContentOf(Entry resource)
@@ -115,7 +126,7 @@ sealed class CarriedFiles(Target target)
     }
 
     /// <summary>Links inside a directory are not followed: in a container they would lead to other files.</summary>
-    bool TryCollect(string path, string below, Entry at, List<File> files, ref int entries)
+    bool TryCollect(string path, string below, Entry at, List<File> files, ref int entries, List<string>? directories = null)
     {
         try
         {
@@ -127,8 +138,10 @@ sealed class CarriedFiles(Target target)
                 : facts.IsDirectory ? null
                 : Add(path, below, facts, files, at);
             if (problem is not null) Fail(at, problem);
+            else if (facts!.IsDirectory && below.Length > 0) directories?.Add($"{below}/");
             foreach (var child in problem is null && facts!.IsDirectory ? disk.List(path) ?? [] : [])
-                if (!TryCollect(child, $"{below}/{Path.GetFileName(child)}".TrimStart('/'), at, files, ref entries)) return false;
+                if (!TryCollect(child, $"{below}/{Path.GetFileName(child)}".TrimStart('/'), at, files, ref entries, directories))
+                    return false;
             return problem is null;
         }
         catch (IOException failed)

@@ -118,6 +118,30 @@ public sealed class ImageVerbTests(ImageVerbTests.Cluster cluster) : IClassFixtu
     }
 
     [Fact]
+    public async Task Removing_an_image_of_an_older_revision_warns()
+    {
+        const string Deployments = "apis/apps/v1/namespaces/default/deployments";
+        var manifest = Manifest("older");
+        var layout = Layout(Entry(manifest), "older", Config("older"), manifest);
+        foreach (var name in (string[])["older:0", "older:1", "older:2"]) await JsonAsync("image", "push", layout, name);
+        await cluster.Node.Client.PostAsync(Deployments, Deployment("older:1"), default);
+        await cluster.Node.Client.PatchAsync($"{Deployments}/older", Deployment("older:2"), default);
+
+        var named = await cluster.Node.RunAsync("image", "remove", "older:1");
+        var unnamed = await cluster.Node.RunAsync("image", "remove", "older:0");
+
+        Assert.Equal((0, 0), (named.ExitCode, unnamed.ExitCode));
+        Assert.Contains("an older revision of Deployment default/older names it", named.Error);
+        Assert.DoesNotContain("revision", unnamed.Error);
+
+        static JsonNode Deployment(string image) => JsonNode.Parse($$"""
+            { "metadata":{"name":"older"}, "spec":{ "replicas":0, "selector":{"matchLabels":{"a":"older"} },
+              "template":{ "metadata":{"labels":{"a":"older"} },
+                "spec":{"containers":[{"name":"c","image":"gossip.internal/{{image}}"}]} } } }
+            """)!;
+    }
+
+    [Fact]
     public async Task Only_apply_builds_and_the_other_commands_show_the_last_build()
     {
         var file = Path.Combine(cluster.Files.CreateSubdirectory("built").FullName, "compose.yaml");

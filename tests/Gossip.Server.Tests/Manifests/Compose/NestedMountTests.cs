@@ -7,7 +7,7 @@ public sealed class NestedMountTests : IDisposable
     public void Dispose() => project.Delete(recursive: true);
 
     [Fact]
-    public void A_read_only_copy_has_the_empty_directories_that_are_mount_points()
+    public void A_read_only_copy_has_the_empty_directories_that_are_mount_points_and_warns_of_the_others()
     {
         foreach (var name in (string[])["uploads", "var/cache", "themes", "unused"]) project.CreateSubdirectory($"site/{name}");
         File.WriteAllText(Path.Combine(project.FullName, "site/themes/a.css"), "");
@@ -19,10 +19,12 @@ public sealed class NestedMountTests : IDisposable
             volumes: {uploads: }
             """);
 
-        var copy = Converted.Of(new DiskFiles(), [file]).Template()["spec"]!["volumes"]![0]!;
+        var converted = Converted.Of(new DiskFiles(), [file]);
+        var copy = converted.Template()["spec"]!["volumes"]![0]!;
 
         Assert.Equal(
             ["files/themes/a.css", "files/uploads/.mount-point", "files/var/cache/.mount-point"],
             (copy["configMap"] ?? copy["secret"])!["items"]!.AsArray().Select(item => (string?)item!["path"]));
+        Assert.Contains(converted.Warnings, warning => warning.Contains("without the empty directory unused/: ", StringComparison.Ordinal));
     }
 }

@@ -174,6 +174,13 @@ public sealed class UnitConverterTests
         Assert.Equal(more.Length > 0, spec.Below("nodeSelector", "gossip.dev/process-isolation") is not null);
     }
 
+    [Theory]
+    [InlineData("ProtectSystem=strict\nReadWritePaths=-/etc/a.conf /var/b -/run", "/etc/a.conf"), InlineData("BindPaths=-/a:/b", "/a")]
+    [InlineData("ReadOnlyPaths=-/var/a", "/var/a"), InlineData("InaccessiblePaths=-/srv/a", "/srv/a")]
+    [InlineData("ReadWritePaths=-/data -/var/needs-no-mount", "/data")]
+    public void An_optional_path_that_would_be_created_is_named(string more, string path) =>
+        Assert.Contains($"may create {path} as a directory", Assert.Single(Service(more).Valid().Warnings));
+
     [Theory, InlineData("PrivateNetwork=yes"), InlineData("IPAddressDeny=any")]
     public void A_service_without_a_network_gets_its_own_and_a_policy(string more)
     {
