@@ -60,6 +60,25 @@ public sealed class OwnedObjectBackupTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_orphaned_pod_comes_back_as_a_bare_one()
+    {
+        const string Sets = "apis/apps/v1/namespaces/default/statefulsets", Pod = $"{Core}/pods/web-0";
+        await PostAsync(Sets, """
+            {"metadata": {"name": "web"}, "spec": {"selector": {"matchLabels": {"a": "b"}},
+             "template": {"metadata": {"labels": {"a": "b"}}, "spec": {"containers": [{"name": "c", "image": "web"}]}}}}
+            """);
+        await ServedNode.UntilAsync(async () => await source.Client.FindAsync(Pod, default) is not null);
+        await source.Client.DeleteAsync($"{Sets}/web?propagationPolicy=Orphan", default);
+        await ServedNode.UntilAsync(async () => await source.Client.FindAsync($"{Sets}/web", default) is null);
+        await BackUpAsync();
+        await using var target = await ServedNode.StartAsync(configure: options => options.Name = "other");
+
+        await RestoreAsync(target);
+
+        Assert.Equal("b", (await target.GetAsync(Pod)).Below("metadata", "labels", "a").AsText());
+    }
+
+    [Fact]
     public async Task An_owner_whose_server_does_not_run_yet_does_not_end_the_restore()
     {
         await PostAsync("apis/apiregistration.k8s.io/v1/apiservices", """
