@@ -24,7 +24,7 @@ sealed class SleeperMatcher(Catalog catalog)
         var @namespace = workload.Name.Namespace;
         Labels[] pods = [.. PodLabelsOf(workload)];
         sleepers.Put(workload.Name, [.. pods.SelectMany(pod => NamesByLabel.KeysOf(@namespace, pod)).Distinct()]);
-        return [.. pods.SelectMany(pod => services.Selecting(@namespace, pod)).Distinct().Order()];
+        return [.. pods.SelectMany(pod => services.Selecting(@namespace, pod)).Distinct().Order(Comparer<ObjectName>.Default)];
     }
 
     public void Remove(ObjectName sleeper) => sleepers.Remove(sleeper);
@@ -35,7 +35,8 @@ sealed class SleeperMatcher(Catalog catalog)
     {
         if (Services?.Put(service, catalog.Find(service)) is not { } selector) return [];
         var candidates = NamesByLabel.KeysOf(service.Namespace, selector.Pairs).Select(key => sleepers[key]).MinBy(names => names.Count)!;
-        return [.. candidates.Where(name => catalog.Find(name) is { } one && PodLabelsOf(one).Any(selector.Matches)).Order()];
+        var selected = candidates.Where(name => catalog.Find(name) is { } one && PodLabelsOf(one).Any(selector.Matches));
+        return [.. selected.Order(Comparer<ObjectName>.Default)];
     }
 
     ServiceSelectors ReadServices()
