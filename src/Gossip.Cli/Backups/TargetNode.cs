@@ -14,6 +14,8 @@ sealed record TargetNode(string Name, string? Problem, Labels Labels, Taint[] Ta
 
     public bool IsCordoned { get; init; }
 
+    public bool IsGuest => Labels[Core.Membership.GuestRole.Label] == "true";
+
     /// <summary>What claims may still request.</summary>
     public long Disk { get; set; }
 

@@ -95,7 +95,7 @@ sealed class VolumePlacement(TargetNode[] nodes, IReadOnlyDictionary<string, str
         var isReplicated = claims.Any(IsReplicated);
         var candidates = given is null ? nodes : nodes.Where(node => node.Name == given).ToArray();
         var best = candidates.Where(node => Objection(node) is null)
-            .OrderByDescending(node => node.Memory >= memory && node.MilliCpu >= cpu)
+            .OrderByDescending(node => node.Memory >= memory && node.MilliCpu >= cpu).ThenBy(node => node.IsGuest)
             .ThenByDescending(node => node.Name == successors.GetValueOrDefault(old))
             .ThenBy(node => successors.Values.Count(name => name == node.Name)).ThenByDescending(node => node.Disk).FirstOrDefault()
             ?? throw new CliFailure(
@@ -124,6 +124,7 @@ sealed class VolumePlacement(TargetNode[] nodes, IReadOnlyDictionary<string, str
     TargetNode? Find(string name) => Array.Find(nodes, node => node.Name == name);
 
     TargetNode? LeastUsed() => nodes.Where(node => node.Problem is null)
-        .OrderBy(node => node.IsCordoned || node.Taints.Length > 0).ThenBy(node => successors.Values.Count(name => name == node.Name))
+        .OrderBy(node => node.IsCordoned || node.Taints.Length > 0 || node.IsGuest)
+        .ThenBy(node => successors.Values.Count(name => name == node.Name))
         .ThenBy(node => node.Name, StringComparer.Ordinal).FirstOrDefault();
 }

@@ -115,10 +115,10 @@ sealed record ClusterBackup(IReadOnlyList<JsonObject> Documents)
 
     static bool IsSecret(JsonObject document) => document.Text("kind") == "Secret";
 
-    /// <param name="hasOwnedClaims">Also the claims that a StatefulSet owns, for a backup that has their files.</param>
-    public static async Task<ClusterBackup> OfAsync(NodeClient node, CancellationToken cancel, bool hasOwnedClaims = false)
+    public static async Task<ClusterBackup> OfAsync(NodeClient node, CancellationToken cancel)
     {
         List<JsonObject> documents = [];
+        var pinned = await PinnedPodsAsync(node, cancel);
         HashSet<(string Group, string Plural)> saved = [];
         foreach (var (apiVersion, root) in await RootsAsync(node, cancel))
         {
@@ -134,7 +134,7 @@ sealed record ClusterBackup(IReadOnlyList<JsonObject> Documents)
                 var isStatusData = isCustom && resources.All(other => other.Text("name") != $"{plural}/status");
                 foreach (var item in (await node.GetAsync($"{root}/{plural}", cancel)).Items("items"))
                 {
-                    if (Wanted(item.Fields(), apiVersion, kind, hasOwnedClaims) is not { } document) continue;
+                    if (Wanted(item.Fields(), apiVersion, kind, pinned) is not { } document) continue;
                     if (isStatusData && item.Below("status") is { } status) document["status"] = status.DeepClone();
                     ObjectDetails.Attach(document, item.Fields(), hasStatus: isCustom && !isStatusData);
                     documents.Add(document);
@@ -143,6 +143,14 @@ sealed record ClusterBackup(IReadOnlyList<JsonObject> Documents)
         }
         return new ClusterBackup([.. documents.OrderByDescending(document => NeededFirst.Contains(document.Text("kind")))]);
     }
+
+    /// <summary>The pods whose authors named their node, as <c>NAMESPACE/NAME</c>. Releases before 0.6 do not tell.</summary>
+    static async Task<HashSet<string>> PinnedPodsAsync(NodeClient node, CancellationToken cancel) =>
+    [
+        .. from pod in (await node.FindAsync("gossip/v1/placements", cancel)).Below("pods") as JsonArray ?? []
+           where pod.Below("namesNode")?.ToJsonString() == "true"
+           select $"{pod.Text("namespace")}/{pod.Text("name")}",
+    ];
 
     static async Task<IReadOnlyList<(string ApiVersion, string Root)>> RootsAsync(NodeClient node, CancellationToken cancel)
     {
@@ -161,10 +169,10 @@ sealed record ClusterBackup(IReadOnlyList<JsonObject> Documents)
     }
 
     /// <summary>Null for what the cluster made by itself.</summary>
-    static JsonObject? Wanted(JsonObject shown, string apiVersion, string kind, bool hasOwnedClaims)
+    static JsonObject? Wanted(JsonObject shown, string apiVersion, string kind, HashSet<string> pinned)
     {
         var metadata = shown.Part("metadata").Fields();
-        if (metadata["deletionTimestamp"] is not null || DerivedObjects.Includes(shown, apiVersion, kind, hasOwnedClaims)) return null;
+        if (metadata["deletionTimestamp"] is not null || DerivedObjects.Includes(shown, apiVersion, kind)) return null;
         // A copy of the cluster must not write to the original's repository, and age its backups out.
         var name = new ObjectName(kind, metadata.TextOrNone("namespace"), metadata.TextOrNone("name"));
         if (name == BackupSchedule.Settings || name == BackupStatus.Name) return null;
@@ -182,7 +190,7 @@ sealed record ClusterBackup(IReadOnlyList<JsonObject> Documents)
         foreach (var field in OfThisCluster) wanted["metadata"]!.AsObject().Remove(field);
         if ((apiVersion, kind) is ("v1", "Pod") && wanted["spec"] is JsonObject spec)
         {
-            spec.Remove("nodeName"); // where it went here; who wants it on one node says so by a selector
+            if (!pinned.Contains($"{name.Namespace}/{name.Name}")) spec.Remove("nodeName"); // where the auction placed it
             spec.Remove("priority"); // follows from its class
         }
         return wanted;

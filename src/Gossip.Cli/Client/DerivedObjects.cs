@@ -10,8 +10,7 @@ namespace Gossip.Cli.Client;
 /// <summary>What a backup leaves out because the cluster makes it from other objects, or because it belongs to one run.</summary>
 static class DerivedObjects
 {
-    /// <param name="hasOwnedClaims">The backup has the files of a StatefulSet's claims.</param>
-    public static bool Includes(JsonObject shown, string apiVersion, string kind, bool hasOwnedClaims)
+    public static bool Includes(JsonObject shown, string apiVersion, string kind)
     {
         var owners = OwnersOf(shown);
         // A leader's lock that outlived its pod would never be released.
@@ -20,7 +19,6 @@ static class DerivedObjects
         {
             PodKind or JobKind => Array.Exists(owners, IsWorkloadController) || owners.Length > 0 && HasEnded(shown),
             ReplicaSetKind or ControllerRevisionKind => Array.Exists(owners, IsWorkloadController),
-            PersistentVolumeClaimKind => !hasOwnedClaims && Array.Exists(owners, owner => ServedKinds.Of(owner) is StatefulSetKind),
             ServiceKind => owners.Length > 0 && shown.Annotation(Declaration.TextAnnotation).Length > 0,
             EndpointsKind => shown.Label(EndpointsKind.ManagedBy) == EndpointsKind.Controller,
             EndpointSliceKind => owners.Length > 0

@@ -53,7 +53,9 @@ static class ObjectDetails
             if (shown.Below("metadata", field) is { } value) metadata.Insert(0, field, value.DeepClone());
         var details = new JsonObject
         {
-            ["apiVersion"] = document.Text("apiVersion"), ["kind"] = document.Text("kind"), ["metadata"] = metadata,
+            ["apiVersion"] = document.Text("apiVersion"),
+            ["kind"] = document.Text("kind"),
+            ["metadata"] = metadata,
         };
         if (status is not null) details["status"] = status.DeepClone();
         return details;

@@ -69,6 +69,7 @@ static class Protocol
     public const ProtocolLevel PodPaths = ProtocolLevel.V6;
     public const ProtocolLevel PodUpdates = ProtocolLevel.V3;
     public const ProtocolLevel ProvisionalObjects = ProtocolLevel.V3;
+    public const ProtocolLevel PublicZone = ProtocolLevel.V6;
     public const ProtocolLevel QueueOffers = ProtocolLevel.V3;
     public const ProtocolLevel Queues = ProtocolLevel.V2;
     public const ProtocolLevel ReadinessReports = ProtocolLevel.V5;

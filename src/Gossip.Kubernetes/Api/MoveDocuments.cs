@@ -69,6 +69,7 @@ static class MoveDocuments
                 ["name"] = pod.Name,
                 ["slotName"] = pod.SlotName,
                 ["node"] = pod.NodeName,
+                ["namesNode"] = pod.Template.NamesNode,
                 ["ready"] = pod.Ready,
                 ["requested"] = Amount(Load.Of(pod.Template.Requests)),
                 ["move"] = Move(pod, view),

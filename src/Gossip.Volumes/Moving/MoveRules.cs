@@ -41,9 +41,10 @@ sealed class MoveRules(ClaimGroup group, ClusterView view)
             : WhyPodsCannotRun(node);
     }
 
-    /// <summary>The other nodes, the best first: those that have a part of the group, and then those with the most disk left.</summary>
+    /// <summary>The other nodes, the best first: those with a part of the group, then by the disk left, and guests last.</summary>
     public IEnumerable<string> Targets(string? source) => view.Nodes.Where(node => node.Member.IsLive && node.Member.Name != source)
-        .OrderByDescending(node => group.Volumes.Any(volume => volume.Node == node.Member.Name)).ThenByDescending(Unclaimed)
+        .OrderByDescending(node => group.Volumes.Any(volume => volume.Node == node.Member.Name))
+        .ThenBy(node => node.Member.IsGuest).ThenByDescending(Unclaimed)
         .Select(node => node.Member.Name);
 
     public bool CanReplicate(string node) => Find(node) is { } found && ReplicaNodes.IsAble(found.Member);

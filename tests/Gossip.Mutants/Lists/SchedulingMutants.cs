@@ -30,7 +30,7 @@ internal static class SchedulingMutants
         new("pinned pods: anti-affinity ignores claims", "Tables/Slot.IsPinned",
             "Claims is not null && Home is not null", "false", "HomeTests"),
         new("pinned pods: a restarted pod waits for lower ordinals", "Pods/StartGates/PlaceGate.Ask",
-            "!(slot.IsPinned && IsStranded(other))", "true", "HomeTests"),
+            "!(slot.IsPinned && PodJudge.IsStranded(other, members))", "true", "HomeTests"),
         new("a bid is overbooked", "Scheduling/RoundLedger.Add", "node.Free - template.Requests", "node.Free"),
         new("the first bid wins", "Scheduling/OfferRanking.BestOf",
             "best is null || Compare(seed, offer, best) > 0", "best is null"),

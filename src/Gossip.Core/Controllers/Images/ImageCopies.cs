@@ -1,5 +1,6 @@
 using Gossip.Core.Groups;
 using Gossip.Core.Membership;
+using Gossip.Core.Primitives;
 using Gossip.Core.Scheduling;
 using Gossip.Core.Tables.Topology;
 using Gossip.Core.View;
@@ -17,6 +18,12 @@ sealed class ImageCopies(IReadOnlyList<NodeView> nodes, string repository, IRead
 
     /// <summary>How long each candidate has before the next one steps in: it may be out of space.</summary>
     public static readonly TimeSpan Turn = TimeSpan.FromSeconds(30);
+
+    /// <summary>Of servers without a zone label, so that both copies are not at home. It is no valid label value.</summary>
+    const string PublicZone = "(public)";
+
+    /// <summary>All nodes must rank the holders alike.</summary>
+    readonly bool knowsPublicZone = nodes.All(node => node.Member.State == MemberState.Left || node.Member.Supports(Protocol.PublicZone));
 
     IEnumerable<NodeView> Holding => nodes.Where(node => holders.Contains(node.Member.Name));
 
@@ -74,7 +81,11 @@ sealed class ImageCopies(IReadOnlyList<NodeView> nodes, string repository, IRead
         return CopyCandidate.InOrder(candidates, chosen.Select(ZoneOf)).Select(candidate => byId[candidate.Member.Id]);
     }
 
-    static string ZoneOf(NodeView node) => Siblings.ZoneOf(node.Labels);
+    string ZoneOf(NodeView node)
+    {
+        var zone = Siblings.ZoneOf(node.Labels);
+        return zone.Length == 0 && node.Member.Address.IsPublicIpv4() && knowsPublicZone ? PublicZone : zone;
+    }
 
     static bool Counts(NodeView node) => !node.Unschedulable && ImageNodes.HasStore(node);
 }

@@ -28,13 +28,16 @@ sealed record WakeFailure(string Reason, string Message)
         var isAnyEnding = workload.Slots.Any(slot => slot.Admissions.Any(run =>
             PodJudge.IsOver(slot, run.Run.Epoch) && !run.Status.HasEnded && members.Find(run.Node) is { IsLive: true }));
         WakeFailure? failure = null;
+        Slot? below = null;
         foreach (var slot in workload.Slots.Where(slot => slot.IsDesired))
         {
+            // In an ordered StatefulSet a pod waits for the one below, unless it has run before and that one's volume is on a dead node.
+            var mayPass = below is null || slot.IsPinned && PodJudge.IsStranded(below, members);
+            if (!mayPass && ObjectKinds.WorkloadOf(workload.Name)!.StartsInOrder(workload.Json)) break;
             if (PodJudge.First(slot, members) is { } run) failure = OfRun(slot, run);
             else failure = isAnyEnding ? null : OfPending(slot, objects, members, now);
-
-            // In an ordered StatefulSet, the other pods wait for the first.
-            if (failure is null || ObjectKinds.WorkloadOf(workload.Name)!.StartsInOrder(workload.Json)) break;
+            if (failure is null) break;
+            below = slot;
         }
         return failure;
     }

@@ -14,6 +14,9 @@ static class PodJudge
     public static bool IsOver(Slot slot, Epoch epoch) =>
         !slot.IsDesired || epoch < slot.LeastEpoch || slot.FailedEpochs.Contains(epoch);
 
+    /// <summary>Its files are on a dead node, so it may never run again.</summary>
+    public static bool IsStranded(Slot slot, IMemberList members) => slot.Home is { } home && members.Find(home) is not { IsLive: true };
+
     /// <summary>
     /// When ours is not needed, because another copy comes before it, stands and is ready; null when there is none. One that
     /// does nothing yet but wait for what it depends on gives way to a first that waits as well: neither may ever be ready if

@@ -39,6 +39,25 @@ public sealed class ImageCopiesTests
         Assert.All(Names, name => Assert.Null(after.TakesAfter(name)));
     }
 
+    [Theory, InlineData("0.6.0", true), InlineData("0.5.0", false)]
+    public void Without_zones_a_public_server_gets_one_of_the_copies(string release, bool getsOne)
+    {
+        var nodes = Array.ConvertAll(Names, name => Node(name) with { Member = Node(name).Member with { Release = release } });
+        var server = nodes[5].Member;
+        nodes[5] = nodes[5] with { Member = server with { Card = server.Card with { Address = NodeAddress.V4(0xCB00_7105, 7373) } } };
+
+        Assert.Equal(getsOne, new ImageCopies(nodes, Repository, Names[..2]).TakesAfter(Names[5]) is not null);
+    }
+
+    [Fact]
+    public void A_guest_is_the_last_to_get_a_copy()
+    {
+        var best = Node(Names[0]);
+        var guest = best with { Member = best.Member with { Card = GuestRole.CardOf(best.Member.Card) } };
+
+        Assert.Equal([.. Names[1..], Names[0]], Copies(guest).Candidates.Select(node => node.Member.Name));
+    }
+
     [Fact]
     public void The_copy_of_a_stopped_node_is_replaced_unless_it_restarts_soon() =>
         Assert.Equal(ImageCopies.Turn, Copies(Node(Names[0], MemberState.Away), Names[0], Names[5]).TakesAfter(Names[1]));

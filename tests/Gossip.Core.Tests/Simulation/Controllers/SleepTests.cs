@@ -119,6 +119,23 @@ public class SleepTests
     }
 
     [Fact]
+    public void An_ordered_set_holds_callers_for_its_second_pod_while_the_first_ones_volume_is_on_a_dead_node()
+    {
+        const string Set = "StatefulSet/web";
+        const string SlowStart = """ "readinessProbe":{"exec":{"command":["true"]},"initialDelaySeconds":4}, """;
+        var cpu = cluster.World.Nodes[0].Config.Card.Allocatable.Cpu.Value;
+        Deploy(
+            Set, spec: """ "replicas":2,"volumeClaimTemplates":[{"metadata":{"name":"data"},"spec":{}}], """,
+            container: $$""" {{SlowStart}} "resources":{"requests":{"cpu":"{{cpu}}m"} }, """,
+            pod: """ "volumes":[{"name":"data","persistentVolumeClaim":{"claimName":"data"}}], """);
+        var first = cluster.Until(() => cluster.Running("web-1").Any()).Running("web-0").Single();
+        UntilAsleep(Set);
+        cluster.LoseMachine(first).For(30.Seconds());
+
+        Assert.Null(Call((first + 1) % 3).Failure);
+    }
+
+    [Fact]
     public void A_probe_that_comes_too_early_does_not_delay_the_wake_by_its_period()
     {
         Deploy(container: """ "readinessProbe":{"tcpSocket":{"port":80}}, "startupProbe":{"tcpSocket":{"port":80}}, """);

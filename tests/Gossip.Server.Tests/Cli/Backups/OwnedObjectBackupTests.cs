@@ -178,6 +178,26 @@ public sealed class OwnedObjectBackupTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_file_has_the_claims_that_a_set_owns_and_the_node_that_a_pod_names()
+    {
+        const string Spec = """ "containers": [{"name": "c", "image": "i"}] """;
+        var set = await PostAsync("apis/apps/v1/namespaces/default/statefulsets", $$"""
+            {"metadata": {"name": "a"}, "spec": {"replicas": 0, "selector": {"matchLabels": {"app": "a"} },
+             "template": {"metadata": {"labels": {"app": "a"} }, "spec": { {{Spec}} } } } }
+            """);
+        await PostAsync($"{Core}/persistentvolumeclaims", $$"""
+            {"metadata": {"name": "data", "ownerReferences": [{{ReferenceTo(set)}}]},
+             "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Mi"} } } }
+            """);
+        await PostAsync($"{Core}/pods", $$"""{"metadata": {"name": "pinned"}, "spec": {"nodeName": "home", {{Spec}} } }""");
+
+        var items = (await BackUpAsync())["items"]!.AsArray();
+
+        Assert.Single(items, item => item.Text("kind") == "PersistentVolumeClaim");
+        Assert.Equal("home", Assert.Single(items, item => item.Text("kind") == "Pod").Below("spec", "nodeName").AsText());
+    }
+
+    [Fact]
     public async Task Only_what_the_cluster_derives_is_left_out()
     {
         const string Template = """{"metadata": {"labels": {"app": "a"}}, "spec": {"containers": [{"name": "c", "image": "i"}]}}""";
@@ -219,7 +239,7 @@ public sealed class OwnedObjectBackupTests : IAsyncLifetime
              "status": {"conditions": {{conditions}} } }
             """);
 
-        Assert.Equal(isLeftOut, DerivedObjects.Includes(job.AsObject(), "batch/v1", "Job", hasOwnedClaims: false));
+        Assert.Equal(isLeftOut, DerivedObjects.Includes(job.AsObject(), "batch/v1", "Job"));
     }
 
     static JsonNode Json(string text) => JsonNode.Parse(text)!;
