@@ -154,9 +154,10 @@ public sealed class MachineNetwork : IPodNetwork, IProxyingNetwork
         var plan = wanted?.Plan ?? Nothing;
         var fromPod = firewall.LookAsync(plan, isFullCheck: true, repairs: names is not null, cancel);
         var probed = paths.CheckAsync(cancel);
-        var tried = (await NetworkCheck.RunAsync(plan, cancel).ConfigureAwait(false)).AddRange(await fromPod.ConfigureAwait(false))
-            .InsertRange(0, await probed.ConfigureAwait(false));
+        var tried = (await NetworkCheck.RunAsync(plan, paths.MayCrossNat, cancel).ConfigureAwait(false))
+            .AddRange(await fromPod.ConfigureAwait(false)).InsertRange(0, await probed.ConfigureAwait(false));
         if (names is null) return tried; // another node of this machine sees to the rest
+        plan = wanted?.Plan ?? plan; // The tests may have taken seconds.
         var began = Stopwatch.GetTimestamp();
         var (json, _) = await nft.RunAsync(["-j", "list", "table", "ip", "gossip"]).ConfigureAwait(false);
         var areSame = ReadRules.Match(json, RuleSet.Of(plan, null, dnsServers, paths.TunnelPort));
@@ -259,6 +260,7 @@ public sealed class MachineNetwork : IPodNetwork, IProxyingNetwork
         var next = RuleSet.Of(plan, rules, dnsServers, paths.TunnelPort);
         var mayBeChanged = isCheck && rules is not null && generation.TakeChanged();
         if (await WriteAsync(next, mayBeChanged).ConfigureAwait(false) is { Length: > 0 } refused) return Tell("rules", refused);
+        paths.OnRulesWritten();
         var mayLackWatch = isFresh || mayBeChanged || applied.Routes.IsEmpty;
         if (!plan.Routes.IsEmpty && mayLackWatch) await WatchConnectionsAsync(plan).ConfigureAwait(false);
         var mayRulesDiffer = isCheck || plan.Home != applied.Home || plan.DockerPeers != applied.DockerPeers;

@@ -19,9 +19,9 @@ static class NetworkCheck
     const int NamesTold = 100;
     const int PatienceMilliseconds = 2_000;
 
-    public static async Task<ImmutableArray<NetworkFinding>> RunAsync(NetworkPlan plan, CancellationToken cancel)
+    public static async Task<ImmutableArray<NetworkFinding>> RunAsync(NetworkPlan plan, Predicate<PodPeer> isAcrossNat, CancellationToken cancel)
     {
-        var addressable = plan.Routes.Where(route => HasUsableAddress(route, plan.Paths));
+        var addressable = plan.Routes.Where(route => HasUsableAddress(route, plan.Paths, isAcrossNat));
 
         // Ping cannot tell a policy's rejection from a routing loop. The probe from a pod can, and takes the same route.
         var pings = addressable.Select(route => PingAsync("machine", route.Via, cancel)).Concat(
@@ -33,10 +33,11 @@ static class NetworkCheck
     }
 
     /// <summary>The address of a machine behind NAT leads nowhere, or to a stranger on this machine's own network.</summary>
-    static bool HasUsableAddress(PodRoute route, PathPlan paths)
+    static bool HasUsableAddress(PodRoute route, PathPlan paths, Predicate<PodPeer> isAcrossNat)
     {
         if (paths.Peers.FirstOrDefault(peer => peer.Ranges.Contains(route.To)) is not { } peer) return true;
-        return peer.Address.IsV4 && paths.Stored?.PathTo(peer.Name) is not ({ CrossesNat: true } or { IsDown: true });
+        return peer.Address.IsV4 && !isAcrossNat(peer)
+            && paths.Stored?.PathTo(peer.Name) is not ({ CrossesNat: true } or { IsDown: true });
     }
 
     static async Task<NetworkFinding> PingAsync(string what, Ipv4 address, CancellationToken cancel)

@@ -33,6 +33,7 @@ sealed class PathMonitor(SystemTool ip, WireGuard? wireGuard, RuntimeFacts facts
     Prober? prober;
     string keyProblem = "", routeProblem = "", portProblem = "";
     long endpointsReadAt, updatedAt;
+    volatile bool hasRules;
     volatile RouteLayout? layout;
     volatile NetworkStatus? status;
 
@@ -77,6 +78,16 @@ sealed class PathMonitor(SystemTool ip, WireGuard? wireGuard, RuntimeFacts facts
         wake.Release();
     }
 
+    /// <summary>
+    /// Probes wait for this. The rules of an earlier release would masquerade the first, and the kernel would treat all later ones alike.
+    /// </summary>
+    public void OnRulesWritten()
+    {
+        if (hasRules) return;
+        hasRules = true;
+        wake.Release();
+    }
+
     /// <summary>Packets go to this pod, or its connections get no response.</summary>
     public void OnTraffic(Ipv4 pod) => Change(() => selector.Find(pod)?.Check(Now));
 
@@ -87,14 +98,14 @@ sealed class PathMonitor(SystemTool ip, WireGuard? wireGuard, RuntimeFacts facts
             while (true)
             {
                 long due;
-                lock (gate) due = selector.NextDue();
+                lock (gate) due = hasRules ? selector.NextDue() : PodPath.Never;
                 var wait = due == PodPath.Never ? Timeout.Infinite : (int)Math.Max(1, due - Now);
                 await wake.WaitAsync(wait, stop).ConfigureAwait(false);
                 while (wake.Wait(0, CancellationToken.None)) { }
                 await kernel.WaitAsync(stop).ConfigureAwait(false);
                 try
                 {
-                    if (plan is not null) await StepAsync().ConfigureAwait(false);
+                    if (plan is not null && hasRules) await StepAsync().ConfigureAwait(false);
                 }
                 catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
                 {
@@ -131,6 +142,9 @@ sealed class PathMonitor(SystemTool ip, WireGuard? wireGuard, RuntimeFacts facts
             await Task.Delay(TimeSpan.FromMilliseconds(50), cancel).ConfigureAwait(false);
         }
     }
+
+    /// <summary>Whether the transport has seen a NAT between this node and the peer, which a new path does not show yet.</summary>
+    public bool MayCrossNat(PodPeer peer) => facts.EndpointAcrossNat(peer.Address) is not null;
 
     /// <summary>The destinations whose routes are not as chosen.</summary>
     public async Task<List<string>> DifferencesAsync()

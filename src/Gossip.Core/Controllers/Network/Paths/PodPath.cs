@@ -122,7 +122,12 @@ sealed class PodPath
         location = at;
         Peer = peer;
         if (hasMoved) Endpoint = "";
+        // The peer then takes no plain text any more, even if this node has not seen WireGuard work.
+        WasEncrypted |= peer.Reverse is { WasEncrypted: true };
+        var couldEncrypt = Options.CanEncrypt;
         Options = CurrentOptions();
+        // After an upgrade, WireGuard gets its time before plain text is reported.
+        if (Options.CanEncrypt && !couldEncrypt && !IsDown) Since = now;
         UpdateEndpoints(now);
         var isEncrypted = Kind is PathKind.WireGuard or PathKind.Relay;
         if (Kind is not { } kind || !Options.Allows(kind) || (hasMoved && !isEncrypted)) Switch(FirstKind(null), now);

@@ -230,12 +230,16 @@ public sealed class PathSelectorTests
         var (a, b) = (world.Add("a", "203.0.113.5"), world.Add("b", "198.51.100.7"));
         a.HasVxlanRoutes = b.HasVxlanRoutes = true;
         b.Release = "0.5.0";
-        world.Run(5);
+        world.Run(60);
         Assert.Equal((PathKind.Vxlan, 0), (a.RouteTo(b).Kind, a.ProbeBytes));
 
         b.Release = "0.6.0";
         world.Refresh();
-        world.Run(40, each: () => Assert.True(world.Works(a, b)));
+        world.Run(40, each: () =>
+        {
+            Assert.True(world.Works(a, b));
+            if (isOpen) Assert.Equal("", a.Published.PathTo("b")?.Problem ?? "");
+        });
 
         Assert.Equal(isOpen ? PathKind.WireGuard : PathKind.Vxlan, a.RouteTo(b).Kind);
         Assert.Equal(!isOpen, a.Published.PathTo("b").Problem.Contains("unencrypted", StringComparison.Ordinal));
