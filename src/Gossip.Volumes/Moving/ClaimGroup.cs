@@ -54,14 +54,17 @@ sealed record ClaimGroup(IReadOnlyList<ObjectView> Claims, IReadOnlyList<PodView
         var template = workload.Name.Kind == CronJobKind.Kind ? Below(Parse(workload, "spec.jobTemplate"), "spec", "template")
             : ObjectKinds.WorkloadOf(workload.Name) is not null ? Parse(workload, Fields.Template)
             : default;
+        var isSet = workload.Name.Kind == StatefulSetKind.Kind;
+        string[] claimTemplates = isSet ? [.. StatefulSetKind.ClaimTemplates(path => workload[path] ?? default).Keys] : [];
         string[] shared =
         [
-            .. Items(Below(template, "spec", "volumes"))
+            // The volume of a claim template stands for another claim in each pod.
+            .. Items(Below(template, "spec", "volumes")).Where(volume => !claimTemplates.Contains(JsonTexts.Text(volume, "name")))
                 .Select(volume => JsonTexts.Text(Below(volume, "persistentVolumeClaim"), "claimName")).OfType<string>(),
             .. ContainerAnnotations.Split(JsonTexts.Text(Below(template, "metadata", "annotations"), ClaimBook.CompanionsAnnotation)),
         ];
-        if (workload.Name.Kind != StatefulSetKind.Kind) return [shared];
-        var own = from name in StatefulSetKind.ClaimTemplates(path => workload[path] ?? default).Keys
+        if (!isSet) return [shared];
+        var own = from name in claimTemplates
                   let prefix = $"{name}-{workload.Name.Name}-"
                   from claim in claims
                   where claim.StartsWith(prefix, StringComparison.Ordinal) && claim[prefix.Length..].All(char.IsAsciiDigit)

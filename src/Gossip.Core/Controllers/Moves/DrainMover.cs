@@ -88,7 +88,8 @@ sealed class DrainMover(SlotTable slots, IMemberList members, Outbox outbox, Fun
         progress.ForgetAt = now + (progress.HasFailed ? FailureMemory : Memory);
         if (progress.HasFailed) return (EvictionVerdict.Failed, progress.Failure);
         if (slots.Runs.Active(slot).FirstOrDefault(other => other.Run.Epoch > run.Epoch) is { } next)
-            return (EvictionVerdict.NotYet, $"its replacement {slot.NameOf(next)} is starting on {members.NameOf(next.Node)}");
+            return (EvictionVerdict.NotYet, $"its replacement {slot.NameOf(next)} is starting on {members.NameOf(next.Node)}"
+                + (next.Status.Message.Length > 0 ? $": {next.Status.Message}" : ""));
 
         // If its budget then refuses the eviction, a move may become possible later.
         if (!progress.IsInAuction && now >= progress.NextAttempt)
