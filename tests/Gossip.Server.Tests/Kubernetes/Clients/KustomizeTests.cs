@@ -71,6 +71,13 @@ public sealed class KustomizeTests
         var settings = await kubectl.OkAsync("get deployment live-web -o jsonpath={..configMapRef.name}");
         Assert.StartsWith("live-settings-", settings, StringComparison.Ordinal);
         Assert.Equal("red", await kubectl.OkAsync($"get configmap {settings} -o jsonpath={{.data.colour}}"));
-        Assert.DoesNotContain("configured", await kubectl.OkAsync($"apply -k {overlay}"), StringComparison.Ordinal);
+
+        const string Versions = "get configmaps,deployments -o jsonpath={.items[*].metadata.resourceVersion}";
+        var before = await kubectl.OkAsync(Versions);
+        var again = await kubectl.OkAsync($"apply -k {overlay}");
+        Assert.Equal(before, await kubectl.OkAsync(Versions));
+        // This version writes "labels: {}", which Kubernetes drops too. So it always sends a patch, and reports one.
+        if (program == "kubectl-1.20") again = again.Replace($"{settings} configured", "", StringComparison.Ordinal);
+        Assert.DoesNotContain("configured", again, StringComparison.Ordinal);
     }
 }
