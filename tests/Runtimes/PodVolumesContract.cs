@@ -126,7 +126,9 @@ public abstract class PodVolumesContract : PodProcessContract
 
         // Without root, a memory volume is on the disk.
         var inVolume = Environment.IsPrivilegedProcess ? 40 * MiB : 0;
-        Assert.InRange(used, inVolume, inVolume + (8 * MiB));
+        // A cgroup's counters lag by up to 64 pages for each processor.
+        var lag = 64L * Environment.SystemPageSize * Environment.ProcessorCount;
+        Assert.InRange(used, inVolume - lag, inVolume + (8 * MiB));
     }
 
     [Fact]
