@@ -19,7 +19,8 @@ static class NetworkCheck
     const int NamesTold = 100;
     const int PatienceMilliseconds = 2_000;
 
-    public static async Task<ImmutableArray<NetworkFinding>> RunAsync(NetworkPlan plan, Predicate<PodPeer> isAcrossNat, CancellationToken cancel)
+    public static async Task<ImmutableArray<NetworkFinding>> RunAsync(
+        NetworkPlan plan, Predicate<PodPeer> isAcrossNat, CancellationToken cancel)
     {
         var addressable = plan.Routes.Where(route => HasUsableAddress(route, plan.Paths, isAcrossNat));
 
