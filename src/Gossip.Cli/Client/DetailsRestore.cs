@@ -6,7 +6,7 @@ using Gossip.Kubernetes.Manifests;
 namespace Gossip.Cli.Client;
 
 /// <summary>Writes <see cref="ObjectDetails"/>. The objects are there by then, so what the cluster rejects is only a warning.</summary>
-sealed class DetailsRestore(NodeClient node, IReadOnlyList<JsonObject> all)
+sealed class DetailsRestore(NodeClient node, RestoreTarget target, IReadOnlyList<JsonObject> all)
 {
     readonly ILookup<string, JsonObject> byObject = all.ToLookup(ObjectDetails.KeyOf, StringComparer.Ordinal);
 
@@ -16,34 +16,17 @@ sealed class DetailsRestore(NodeClient node, IReadOnlyList<JsonObject> all)
         PatchAsync($"{path}/status", ObjectDetails.StatusPatch(Of(item)), $"the status of {item}", cancel);
 
     /// <summary>Call it once the owners are written. They are found by name.</summary>
-    /// <param name="pathOf">Of an owner; null if the cluster has no such kind.</param>
-    public async Task WriteMetadataAsync(BackupItem item, string path, Func<JsonObject, Task<string?>> pathOf, CancellationToken cancel)
+    public async Task WriteMetadataAsync(BackupItem item, string path, string @namespace, CancellationToken cancel)
     {
         if (Of(item) is not { } details) return;
         var uids = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (var owner in DerivedObjects.OwnersOf(details))
         {
-            var uid = await FindUidAsync(() => pathOf(owner), cancel);
+            var uid = await target.FindOwnerUidAsync(owner, @namespace, cancel);
             if (uid is not null) uids[owner["uid"].AsText()] = uid;
             else Output.Note($"warning: {item} is restored without its owner {owner["kind"]} {owner["name"]}, which was not found");
         }
         await PatchAsync(path, ObjectDetails.MetadataPatch(details, uids), $"the owners and managed fields of {item}", cancel);
-    }
-
-    /// <summary>Null also for an owner that is being deleted, and would take the restored object with it.</summary>
-    public async Task<string?> FindUidAsync(Func<Task<string?>> findPath, CancellationToken cancel)
-    {
-        try
-        {
-            var owner = await findPath() is { } path ? await node.FindAsync(path, cancel) : null;
-            var isThere = owner is not null && owner.Below("metadata", "deletionTimestamp") is null;
-            return isThere ? owner.Below("metadata", "uid").AsText() : null;
-        }
-        catch (CliFailure refused) when (refused.Status is not null)
-        {
-            // The server or conversion webhook of the owner's kind may be waiting for the rest of this restore.
-            return null;
-        }
     }
 
     JsonObject? Of(BackupItem item) => byObject[ObjectDetails.KeyOf(item.Document)].FirstOrDefault();

@@ -51,17 +51,17 @@ sealed class RestorePlan
     }
 
     readonly NodeClient node;
+    readonly RestoreTarget target;
     readonly DetailsRestore details;
     readonly List<Step> steps = [];
     readonly HashSet<string> paths = new(StringComparer.Ordinal);
     readonly List<string> problems = [];
-    readonly List<CustomKind> definedHere = [];
-    readonly Dictionary<string, JsonNode?> responses = new(StringComparer.Ordinal);
 
     RestorePlan(NodeClient node, ClusterBackup backup)
     {
         this.node = node;
-        details = new DetailsRestore(node, backup.Details);
+        target = new RestoreTarget(node);
+        details = new DetailsRestore(node, target, backup.Details);
     }
 
     public int Count => steps.Count;
@@ -151,7 +151,7 @@ sealed class RestorePlan
     {
         foreach (var owner in DerivedObjects.OwnersOf(step.Present))
         {
-            var uid = await details.FindUidAsync(() => PathOfOwnerAsync(owner, step, cancel), cancel);
+            var uid = await target.FindOwnerUidAsync(owner, step.Namespace, cancel);
             if (uid != owner["uid"].AsText()) return step.Change;
         }
         var document = step.Item.Document.DeepClone().AsObject();
@@ -159,22 +159,8 @@ sealed class RestorePlan
         return PlannedChange.Verbatim(step.Name, document, step.Present);
     }
 
-    Task LinkAsync(Step step, CancellationToken cancel) => ExplainFailureAsync(
-        step, () => details.WriteMetadataAsync(step.Item, step.Path, owner => PathOfOwnerAsync(owner, step, cancel), cancel));
-
-    /// <summary>By its group, because the version that a reference names may no longer be served.</summary>
-    async Task<string?> PathOfOwnerAsync(JsonObject owner, Step dependent, CancellationToken cancel)
-    {
-        var (apiVersion, kind, name) = (owner["apiVersion"].AsText(), owner["kind"].AsText(), owner["name"].AsText());
-        if (apiVersion.Length == 0 || name.Length == 0) return null;
-        var group = apiVersion[..(apiVersion.IndexOf('/') + 1)];
-        var known = definedHere.Find(one => one.Kind == kind && $"{one.Group}/" == group);
-        var root = known?.Root ?? RootOf(apiVersion);
-        var served = known is null ? await FindServedAsync(root, kind, cancel) : (known.Plural, known.Namespaced);
-        if (served is not var (plural, isNamespaced) || isNamespaced && dependent.Namespace.Length == 0) return null;
-        var space = isNamespaced ? $"namespaces/{Uri.EscapeDataString(dependent.Namespace)}/" : "";
-        return $"{root}/{space}{plural}/{Uri.EscapeDataString(name)}";
-    }
+    Task LinkAsync(Step step, CancellationToken cancel) =>
+        ExplainFailureAsync(step, () => details.WriteMetadataAsync(step.Item, step.Path, step.Namespace, cancel));
 
     async Task ExplainFailureAsync(Step step, Func<Task> write)
     {
@@ -190,9 +176,6 @@ sealed class RestorePlan
         }
     }
 
-    static string RootOf(string apiVersion) =>
-        apiVersion == "v1" ? "api/v1" : $"apis/{string.Join('/', apiVersion.Split('/', 2).Select(Uri.EscapeDataString))}";
-
     async Task AddAsync(BackupItem item, CancellationToken cancel)
     {
         if (item.ApiVersion.Length == 0 || item.Kind.Length == 0 || item.Name.Length == 0)
@@ -200,9 +183,9 @@ sealed class RestorePlan
             Reject(item, "it needs an apiVersion, a kind and a metadata.name");
             return;
         }
-        var root = RootOf(item.ApiVersion);
-        var custom = definedHere.Find(kind => kind.ApiVersion == item.ApiVersion && kind.Kind == item.Kind);
-        var served = custom is null ? await FindServedAsync(root, item.Kind, cancel) : (custom.Plural, custom.Namespaced);
+        var root = RestoreTarget.RootOf(item.ApiVersion);
+        var custom = target.NewKinds.Find(kind => kind.ApiVersion == item.ApiVersion && kind.Kind == item.Kind);
+        var served = custom is null ? await target.FindServedAsync(root, item.Kind, cancel) : (custom.Plural, custom.Namespaced);
         if (served is not var (plural, isNamespaced))
         {
             Reject(item, $"the cluster has no kind {item.Kind} in {item.ApiVersion}. Create its definition first, or upgrade the cluster");
@@ -220,15 +203,9 @@ sealed class RestorePlan
         var faults = (kind is null ? read : ManifestValidator.Check(read, only: kind)).Faults;
         foreach (var fault in faults) Reject(item, fault.Field.Length > 0 ? $"{fault.Field}: {fault.Message}" : fault.Message);
         if (faults.IsEmpty && kind is CustomResourceDefinitionKind)
-            definedHere.AddRange(CustomResourceDefinitionKind.KindsOf(item.Document));
+            target.NewKinds.AddRange(CustomResourceDefinitionKind.KindsOf(item.Document));
         return faults.IsEmpty;
     }
-
-    async Task<(string Plural, bool IsNamespaced)?> FindServedAsync(string root, string kind, CancellationToken cancel) =>
-        ((await FindAsync(root, cancel)).Below("resources") as JsonArray ?? [])
-            .FirstOrDefault(one => one.Below("kind").AsText() == kind && !one.Text("name").Contains('/')) is { } served
-            ? (served.Text("name"), served["namespaced"]?.ToJsonString() == "true")
-            : null;
 
     /// <summary>A dry run does not notice that an address or a port is taken.</summary>
     async Task CheckClaimsAsync(CancellationToken cancel)
@@ -252,13 +229,13 @@ sealed class RestorePlan
     async Task DryRunAsync(Step step, CancellationToken cancel)
     {
         var (item, itsNamespace) = (step.Item, $"api/v1/namespaces/{Uri.EscapeDataString(step.Namespace)}");
-        if (step.Namespace.Length > 0 && await FindAsync(itsNamespace, cancel) is null)
+        if (step.Namespace.Length > 0 && await target.FindOnceAsync(itsNamespace, cancel) is null)
         {
             if (!paths.Contains(itsNamespace)) Reject(item, $"its namespace {step.Namespace} is neither in the backup nor in the cluster");
             return;
         }
         step.Present = await node.FindAsync(step.Path, cancel) as JsonObject;
-        if (definedHere.Exists(kind => kind.ApiVersion == item.ApiVersion && kind.Kind == item.Kind)) return;
+        if (target.NewKinds.Exists(kind => kind.ApiVersion == item.ApiVersion && kind.Kind == item.Kind)) return;
         try
         {
             var document = ObjectUpdate.Decide(step.Change, ObjectUpdate.MatchesStored).Document;
@@ -279,9 +256,6 @@ sealed class RestorePlan
             else Reject(item, rejected.Message);
         }
     }
-
-    async Task<JsonNode?> FindAsync(string path, CancellationToken cancel) =>
-        responses.TryGetValue(path, out var known) ? known : responses[path] = await node.FindAsync(path, cancel);
 
     void Reject(BackupItem item, string problem) => problems.Add($"item {item.Number} ({item}): {problem}");
 }

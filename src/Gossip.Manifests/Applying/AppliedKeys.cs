@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Gossip.Core.Kinds;
 using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Formats.Applying;
@@ -19,10 +20,6 @@ static class AppliedKeys
 
     static readonly string[] Maps =
         [Labels, Annotations, "spec.template.metadata.labels", "spec.template.metadata.annotations", "data", "binaryData"];
-
-    /// <summary>The cluster derives these from a Job's name and uid. Written back, they would change its template.</summary>
-    static readonly string[] JobLabels =
-        ["batch.kubernetes.io/controller-uid", "controller-uid", "batch.kubernetes.io/job-name", "job-name"];
 
     /// <summary>Single fields that others set when the file does not.</summary>
     static readonly string[] MetadataFields = ["finalizers", "ownerReferences"], SpecFields = ["replicas", "nodeName"];
@@ -57,7 +54,8 @@ static class AppliedKeys
         var normal = NormalForms.Of(document);
         // Applying a manifest to an object that is being deleted is a way to remove its finalizers.
         string[] parts = present.Below("metadata", "deletionTimestamp") is null ? [.. Maps, "metadata"] : Maps;
-        var shownOnly = present["kind"].AsText() == "Job" ? JobLabels : [];
+        // The cluster derives these from a Job's name and uid. Written back, they would change its template.
+        string[] shownOnly = present["kind"].AsText() == JobKind.Kind ? [.. JobKind.UidLabels, .. JobKind.NameLabels] : [];
         foreach (var part in parts)
             foreach (var key in AddedTo(present, part, isFromFile).Except(KeysIn(normal, part)).Except(shownOnly).ToArray())
                 part.Split('.').Aggregate((JsonNode)document, (parent, step) => parent[step] ??= new JsonObject())[key] =

@@ -10,6 +10,9 @@ sealed class JobKind : ReplicatedKind
 {
     public const string Kind = "Job", UidLabel = "batch.kubernetes.io/controller-uid";
 
+    /// <summary>The labels that Kubernetes derives from a Job's uid and name, each with its older form.</summary>
+    public static readonly string[] UidLabels = [UidLabel, "controller-uid"], NameLabels = ["batch.kubernetes.io/job-name", "job-name"];
+
     /// <summary>Of a pod of an indexed Job: its variable, its annotation.</summary>
     const string IndexVariable = "JOB_COMPLETION_INDEX";
     internal const string IndexAnnotation = "batch.kubernetes.io/job-completion-index";

@@ -8,7 +8,7 @@ static class JobLabels
 {
     const string UidLabel = Core.Kinds.JobKind.UidLabel;
 
-    static readonly string[] UidKeys = [UidLabel, "controller-uid"], NameKeys = ["batch.kubernetes.io/job-name", "job-name"];
+    static readonly string[] UidKeys = Core.Kinds.JobKind.UidLabels, NameKeys = Core.Kinds.JobKind.NameLabels;
 
     /// <summary>A template that has one of them is left as it is. A Job without labels shows its template's.</summary>
     public static void Add(JsonObject job)
