@@ -22,6 +22,25 @@ public sealed class PinnedPodTests
               containers: [{name: main, command: [sleep, "1000"], volumeMounts: [{name: data, mountPath: /data}]}]
         """;
 
+    const string Dependent = """
+        apiVersion: v1
+        kind: Service
+        metadata: {name: db}
+        spec: {clusterIP: None, selector: {app: db}}
+        ---
+        apiVersion: apps/v1
+        kind: Deployment
+        metadata: {name: web}
+        spec:
+          selector: {matchLabels: {app: web}}
+          template:
+            metadata: {labels: {app: web}, annotations: {gossip.dev/depends-on: svc/db}}
+            spec:
+              runtimeClassName: process
+              terminationGracePeriodSeconds: 1
+              containers: [{name: main, command: [sleep, "1000"]}]
+        """;
+
     [Fact]
     public async Task A_drain_warns_before_it_evicts_a_pod_that_its_claim_ties_to_the_node()
     {
@@ -43,5 +62,23 @@ public sealed class PinnedPodTests
         await kubectl.OkAsync("uncordon node-1");
         await LocalCluster.UntilAsync("the pod runs again", async () => (await kubectl.OkAsync("get pods")).Contains("Running"));
         Assert.Contains(Warning, (await kubectl.RunAsync("drain node-1")).Error);
+    }
+
+    [Fact]
+    public async Task A_drain_moves_a_pod_before_it_stops_the_database_that_the_pod_depends_on()
+    {
+        Assert.SkipUnless(Kubectl.IsThere, Kubectl.Absent);
+        await using var cluster = await LocalCluster.StartAsync(2);
+        using var kubectl = new Kubectl(cluster[0].Api.BaseAddress!);
+        await kubectl.OkAsync("cordon node-2");
+        await kubectl.OkAsync("create -f -", $"{Set}\n---\n{Dependent}");
+        await kubectl.OkAsync("rollout status deployment/web --timeout=60s");
+        await kubectl.OkAsync("uncordon node-2");
+
+        var drain = await GossipProgram.RunAsync("drain", "node-1", "--timeout", "60s", "--server", $"{cluster[0].Api.BaseAddress}");
+
+        Assert.True(drain.ExitCode == 0, drain.Output + drain.Error);
+        Assert.Contains("depends on it, and moves first", drain.Output + drain.Error);
+        Assert.Matches("1/1 +Running .* node-2", await kubectl.OkAsync("get pods -l app=web -o wide"));
     }
 }

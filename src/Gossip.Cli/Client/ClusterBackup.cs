@@ -5,6 +5,8 @@ using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
 using Gossip.Core.Moves;
 using Gossip.Core.Primitives;
+using Gossip.Formats;
+using Gossip.Kubernetes.Bounds;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Node.Sealing;
@@ -39,6 +41,18 @@ sealed record ClusterBackup(IReadOnlyList<JsonObject> Documents)
             .Select(kind => (kind.Key, kind.Value))];
 
     public bool HasSecrets => Documents.Any(IsSecret);
+
+    /// <summary>By namespace, the Pod Security level that its label enforces.</summary>
+    public Dictionary<string, string> PodSecurityLevels()
+    {
+        var levels = new Dictionary<string, string>(StringComparer.Ordinal);
+        foreach (var space in Documents.Where(one => one["kind"].AsText() == "Namespace" && one["apiVersion"].AsText() == "v1"))
+        {
+            var level = space.Below("metadata", "labels", $"{PodSecurity.Prefix}enforce").AsText();
+            if (SecurityStandards.Read(level) is not null) levels[space.Below("metadata", "name").AsText()] = level;
+        }
+        return levels;
+    }
 
     /// <summary>One <c>List</c>. What others need comes first.</summary>
     /// <param name="keyring">Seals the Secrets; null leaves them readable.</param>

@@ -12,6 +12,8 @@ sealed class DetailsRestore(NodeClient node, RestoreTarget target, IReadOnlyList
 
     public bool HasOwners(BackupItem item) => DerivedObjects.OwnersOf(Of(item)).Length > 0;
 
+    public void WarnOfRollout(BackupItem item) => ObjectDetails.WarnOfRollout(Of(item));
+
     public Task WriteStatusAsync(BackupItem item, string path, CancellationToken cancel) =>
         PatchAsync($"{path}/status", ObjectDetails.StatusPatch(Of(item)), $"the status of {item}", cancel);
 

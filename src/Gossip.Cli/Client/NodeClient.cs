@@ -35,6 +35,7 @@ sealed class NodeClient : IDisposable
     readonly string server;
     readonly Failover? failover;
     bool isChecked, hasWarnedOfLogin;
+    IReadOnlyDictionary<string, string>? savedLevels;
 
     /// <param name="credentials">Null for those that this user has for the server.</param>
     /// <param name="connect">Another way than this machine's network.</param>
@@ -108,8 +109,13 @@ sealed class NodeClient : IDisposable
         return response.StatusCode == HttpStatusCode.NotFound ? null : await ReadAsync(response, cancel);
     }
 
-    /// <summary>From now on, CEL rules and policies that the user could remove only warn.</summary>
-    public void BeginRestore() => http.DefaultRequestHeaders.Add(Requester.RestoreHeader, "true");
+    /// <summary>From now on, schemas, rules and policies that the user could remove only warn.</summary>
+    /// <param name="podSecurity">By namespace, the level that it enforced in the backup.</param>
+    public void BeginRestore(IReadOnlyDictionary<string, string> podSecurity)
+    {
+        http.DefaultRequestHeaders.Add(Requester.RestoreHeader, "true");
+        savedLevels = podSecurity;
+    }
 
     public async Task<JsonNode> PostAsync(string path, JsonNode body, CancellationToken cancel)
     {
@@ -222,6 +228,8 @@ sealed class NodeClient : IDisposable
     {
         using var request = new HttpRequestMessage(method, path);
         request.Options.Set(Idempotent, isIdempotent);
+        if (savedLevels?.GetValueOrDefault(body.Below("metadata", "namespace").AsText()) is { } level)
+            request.Headers.Add(Requester.SavedLevelHeader, level);
         if (body is not null) request.Content = new StringContent(body.ToJsonString(JsonBytes.PlainOptions), Encoding.UTF8, type);
         return await SendAsync(request, cancel, until);
     }

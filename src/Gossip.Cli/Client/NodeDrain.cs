@@ -95,7 +95,12 @@ sealed class NodeDrain(NodeClient client, string node)
                 left.Remove(uid);
                 Note(uid, new DrainedPod(pod.Text("namespace"), pod.Text("name"), "stays", ComesBack), changed);
             }
-            foreach (var (uid, pod) in left) Pursue(uid, pod, changed, cancel);
+            var dependents = DependentsAmong(left);
+            foreach (var (uid, pod) in left)
+            {
+                var dependent = evictions.ContainsKey(uid) ? null : dependents[(pod.Text("namespace"), SlotOf(pod))].FirstOrDefault();
+                Pursue(uid, pod, dependent, changed, cancel);
+            }
             if (left.Count == 0) return;
             if (left.Keys.All(uid => pods[uid].State == "failed"))
                 throw Failure([.. left.Keys.Select(uid => pods[uid])]);
@@ -118,16 +123,32 @@ sealed class NodeDrain(NodeClient client, string node)
     {
         // A node of 0.5.0 does not say which pods ignore a cordon, and gives all runs of a slot one name.
         if (pod["ignoresCordon"] is not null && !pod.Flag("ignoresCordon")) return false;
-        var slot = (pod.Text("namespace"), pod.Text(pod["slotName"] is null ? "name" : "slotName"));
+        var slot = (pod.Text("namespace"), SlotOf(pod));
         return !firstOfSlot.TryAdd(slot, uid) && firstOfSlot[slot] != uid && !pod.Flag("leaves");
     }
 
-    void Pursue(string uid, JsonNode pod, Action<DrainedPod> changed, CancellationToken cancel)
+    static string SlotOf(JsonNode pod) => pod.Text(pod["slotName"] is null ? "name" : "slotName");
+
+    /// <summary>For each slot, the pods that must move before it stops, because their replacements cannot start without it.</summary>
+    ILookup<(string Namespace, string Slot), string> DependentsAmong(Dictionary<string, JsonNode> left) => (
+        from one in left
+        let pod = one.Value
+        where !StopsFirst && pod["needs"] is not null && !pod.Flag("leaves") && pods.GetValueOrDefault(one.Key)?.State != "failed"
+        from slot in pod.Texts("needs")
+        select (Needed: (pod.Text("namespace"), slot), Name: pod.Text("name"))).ToLookup(need => need.Needed, need => need.Name);
+
+    /// <param name="dependent">A pod that must move first; null for none.</param>
+    void Pursue(string uid, JsonNode pod, string? dependent, Action<DrainedPod> changed, CancellationToken cancel)
     {
         var (ns, name) = (pod.Text("namespace"), pod.Text("name"));
         if (pod.Flag("leaves"))
         {
             Note(uid, new DrainedPod(ns, name, "leaving", ""), changed);
+            return;
+        }
+        if (dependent is not null)
+        {
+            Note(uid, new DrainedPod(ns, name, "waiting", $"{dependent} depends on it, and moves first"), changed);
             return;
         }
         losses[uid] = string.Join(", and ", LossesOf(pod));

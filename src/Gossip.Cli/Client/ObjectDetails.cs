@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Gossip.Cli.Display;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Manifests;
 
@@ -12,6 +13,9 @@ namespace Gossip.Cli.Client;
 static class ObjectDetails
 {
     public const string Field = "details";
+
+    /// <summary>True for a workload that still had pods of an older template. No backup has that template.</summary>
+    const string RollsOut = "rollsOut";
 
     /// <summary>
     /// Keeps the details in the document's metadata, until <see cref="Detach"/>. A user may have written a field of that name, which must
@@ -48,7 +52,8 @@ static class ObjectDetails
         if (owners.Length > 0) metadata["ownerReferences"] = new JsonArray(owners);
         if (shown.Below("metadata", "managedFields") is JsonArray { Count: > 0 } managers) metadata["managedFields"] = managers.DeepClone();
         var status = hasStatus ? shown["status"] : null;
-        if (metadata.Count == 0 && status is null) return null;
+        var hasOldPods = HasOldPods(document, shown["status"]);
+        if (metadata.Count == 0 && status is null && !hasOldPods) return null;
         foreach (var field in (string[])["namespace", "name"])
             if (shown.Below("metadata", field) is { } value) metadata.Insert(0, field, value.DeepClone());
         var details = new JsonObject
@@ -58,8 +63,32 @@ static class ObjectDetails
             ["metadata"] = metadata,
         };
         if (status is not null) details["status"] = status.DeepClone();
+        if (hasOldPods) details[RollsOut] = true;
         return details;
     }
+
+    static bool HasOldPods(JsonObject document, JsonNode? status)
+    {
+        return ServedKinds.Of(document) switch
+        {
+            DeploymentKind => Count("updatedReplicas") < Count("replicas"),
+            StatefulSetKind => status.Below("currentRevision").AsText() != status.Below("updateRevision").AsText(),
+            DaemonSetKind => Count("updatedNumberScheduled") < Count("currentNumberScheduled"),
+            _ => false,
+        };
+
+        long Count(string field) => status.Below(field).AsInteger() ?? 0;
+    }
+
+    /// <summary>Warns if the details are those of a workload that was saved during a rollout.</summary>
+    public static void WarnOfRollout(JsonObject? details)
+    {
+        if (details?[RollsOut] is null) return;
+        Output.Note($"warning: {new BackupItem(0, details)} was saved during a rollout, and the backup has only its newest template");
+    }
+
+    /// <summary>The details of a document that has them attached; null for none.</summary>
+    public static JsonObject? AttachedTo(JsonObject document) => (document.Below("metadata", Field) as JsonArray)?[0] as JsonObject;
 
     /// <summary>The same for an object and its details.</summary>
     public static string KeyOf(JsonObject document) => $"{document["apiVersion"].AsText()} {new BackupItem(0, document)}";

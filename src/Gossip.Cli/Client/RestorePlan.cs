@@ -90,7 +90,7 @@ sealed class RestorePlan
         ClusterBackup backup, NodeClient node, CancellationToken cancel, IReadOnlySet<JsonObject>? ifMissing = null)
     {
         var plan = new RestorePlan(node, backup);
-        node.BeginRestore();
+        node.BeginRestore(backup.PodSecurityLevels());
         backup.ForgetClaimUids();
         backup.ForgetJobUids();
         var items = backup.Documents.Select((document, index) => new BackupItem(index + 1, document))
@@ -100,11 +100,12 @@ sealed class RestorePlan
             if (await node.FindAsync(step.Path, cancel) is not null) plan.steps.Remove(step);
         await plan.CheckClaimsAsync(cancel);
         foreach (var step in plan.steps.ToArray().TakeWhile(_ => plan.problems.Count < MaxProblems)) await plan.DryRunAsync(step, cancel);
+        foreach (var step in plan.steps) plan.details.WarnOfRollout(step.Item);
         if (plan.problems.Count == 0) return plan;
         var more = plan.problems.Count >= MaxProblems ? (string[])["There may be more."] : [];
         throw new CliFailure(
             "the backup cannot be restored, and nothing was changed. Correct or remove these items:", 2,
-            [.. plan.problems.Take(MaxProblems), .. more]);
+            [.. plan.problems.Take(MaxProblems), .. more, "A restore from a repository can skip a namespace with --exclude-namespace."]);
     }
 
     /// <summary>The first phase of a restore in two.</summary>
@@ -200,7 +201,7 @@ sealed class RestorePlan
     bool IsValid(BackupItem item, ServedKind? kind)
     {
         var read = ManifestReader.Read("backup", item.Document.ToJsonString());
-        var faults = (kind is null ? read : ManifestValidator.Check(read, only: kind)).Faults;
+        var faults = (kind is null ? read : ManifestValidator.Check(read, only: kind)).Faults.RemoveAll(CustomSchemaRule.IsMismatch);
         foreach (var fault in faults) Reject(item, fault.Field.Length > 0 ? $"{fault.Field}: {fault.Message}" : fault.Message);
         if (faults.IsEmpty && kind is CustomResourceDefinitionKind)
             target.NewKinds.AddRange(CustomResourceDefinitionKind.KindsOf(item.Document));
@@ -246,9 +247,10 @@ sealed class RestorePlan
         {
             // A conflict only says that somebody wrote the object after it was read.
             if (rejected.Status == HttpStatusCode.Conflict && step.Present is not null) return;
-            // Nobody can correct what a controller has made anew since the backup, such as a Job with another template.
-            var isControllers = step.Present is not null && (details.HasOwners(item) || ServedKinds.Of(item.Document) is EndpointsKind);
-            if (isControllers && rejected.Status is HttpStatusCode.UnprocessableEntity or HttpStatusCode.MethodNotAllowed)
+            // Nobody can correct what was made anew since the backup, such as a Job with another template.
+            var mayBeRemade = details.HasOwners(item) || ServedKinds.Of(item.Document) is EndpointsKind or JobKind;
+            var isImmutable = rejected.Status is HttpStatusCode.UnprocessableEntity or HttpStatusCode.MethodNotAllowed;
+            if (step.Present is not null && mayBeRemade && isImmutable)
             {
                 Display.Output.Note($"warning: the cluster keeps its own {item}: {rejected.Message}");
                 steps.Remove(step);

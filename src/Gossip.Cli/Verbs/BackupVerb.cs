@@ -148,6 +148,7 @@ static class BackupVerb
             Output.Note($"{secret} are encrypted. Keep a copy of {key!.File ?? $"${ClusterKey.Variable}"}, even after a key rotation");
         var claims = backup.Documents.Count(one => ClaimDocuments.IsClaim(one) && ClaimDocuments.NodeOf(one).Length > 0);
         if (claims > 0) Output.Note($"the file lacks the contents of {Count(claims, "volume")}. To save those too, pass --repository");
+        foreach (var document in backup.Documents) ObjectDetails.WarnOfRollout(ObjectDetails.AttachedTo(document));
         Report(path, backup, hasHostApps ? download.Summary : null, [.. lacks, .. download.LeftOut], json);
         return 0;
     }

@@ -54,11 +54,11 @@ static class GossipDocuments
             ["state"] = node.Member.State.ToString(),
             ["unschedulable"] = node.Unschedulable,
             ["hasSleepers"] = view.Sleepers.All.Any(sleeper => sleeper.HasPlacementOn(name)),
-            ["pods"] = new JsonArray([.. view.Pods.SelectMany(pod => RunsOn(node.Member.Id, pod))]),
+            ["pods"] = new JsonArray([.. view.Pods.SelectMany(pod => RunsOn(node.Member.Id, pod, view))]),
         };
     }
 
-    static IEnumerable<JsonNode> RunsOn(NodeId node, PodView pod) =>
+    static IEnumerable<JsonNode> RunsOn(NodeId node, PodView pod, ClusterView view) =>
         from held in pod.Admissions
         where held.Node == node
         // An evicted pod's containers exit before its files and mounts are removed.
@@ -81,7 +81,18 @@ static class GossipDocuments
             ["phase"] = held.Status.Phase.ToString(),
             ["ready"] = held.Status.Ready,
             ["leaves"] = other?.IsTerminating ?? (pod.Deleting || pod.Standing?.Uid != held.Uid),
+            ["needs"] = new JsonArray([.. PinnedDependencies(node, pod, view).Select(needed => (JsonNode)needed.SlotName)]),
         };
+
+    /// <summary>The pods that a replacement of this one would wait for, and that cannot run on another node.</summary>
+    static IEnumerable<PodView> PinnedDependencies(NodeId node, PodView pod, ClusterView view) =>
+        from service in IsPinned(pod) ? [] : pod.Template.DependsOn.Union(pod.Template.AfterStarted)
+        from endpoint in view.EndpointIndex.Find(new ObjectName(ServiceKind.Kind, pod.Namespace, service))?.Ready ?? []
+        from needed in view.PodIndex.Named(pod.Namespace, endpoint.PodName)
+        where IsPinned(needed) && needed.Standing?.Node == node
+        select needed;
+
+    static bool IsPinned(PodView pod) => pod.IsPinned || pod.Template.NamesNode;
 
     /// <summary><c>GET /gossip/v1/why/NAMESPACE/POD</c></summary>
     /// <param name="mobility">Null if the node has not said.</param>

@@ -70,8 +70,13 @@ sealed record Submission(
         if (set is null) return (null, refused);
         var manifest = set.Manifests[0];
         var added = IdleTimeoutRule.Ratchet(set.Faults, manifest.Root, madeOf);
-        if (CustomSchemaRule.Ratchet(added, kind, manifest.Root, madeOf) is { Count: > 0 } faults)
-            return (null, Statuses.Invalid(kind, manifest.Name, faults));
+        var faults = CustomSchemaRule.Ratchet(added, kind, manifest.Root, madeOf);
+        var requester = node.Admission.Requester;
+        var isWaived = kind is CustomKind custom && added.All(CustomSchemaRule.IsMismatch)
+            && requester?.MaySkipRulesOf(custom, request.Cluster) == true;
+        if (faults.Count > 0 && !isWaived) return (null, Statuses.Invalid(kind, manifest.Name, faults));
+        foreach (var fault in faults)
+            requester?.Warn($"{Requester.NotEnforced}{kind.Kind} {manifest.Name} is invalid: {fault.Field}: {fault.Message}");
         return (new Submission(kind, kind.Name(path.Namespace, manifest.Name), manifest, warnings, write.Manager, dryRun), null);
     }
 

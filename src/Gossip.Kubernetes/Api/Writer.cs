@@ -227,7 +227,7 @@ sealed class Writer(ClusterAccess node)
         if (NamespaceBounds.Refuse(root, present, kind, name, cluster) is { } refused) return (submission, refused);
         if (NamespaceBounds.Warning(root, kind, name.Namespace, cluster) is { } forbidden)
             submission = submission with { Warnings = [.. submission.Warnings, forbidden] };
-        var security = PodSecurity.Judge(root, present, kind, name, cluster, node.PodSecurity);
+        var security = PodSecurity.Judge(root, present, kind, name, cluster, node.PodSecurity, node.Admission.Requester);
         if (security.Warning.Length > 0) submission = submission with { Warnings = [.. submission.Warnings, security.Warning] };
         return (submission with { Note = security.Note }, security.Refused is { } no ? no with { Note = security.Note } : null);
     }

@@ -6,6 +6,7 @@ using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
+using Gossip.Kubernetes.Webhooks;
 
 namespace Gossip.Kubernetes.Bounds;
 
@@ -29,7 +30,8 @@ sealed record PodSecurity(ApiAnswer? Refused, string Warning, string Note)
 
     /// <param name="present">The object before. Who changes nothing about its pods, and wants no more of them, is let through.</param>
     public static PodSecurity Judge(
-        JsonObject root, JsonObject? present, ServedKind kind, ObjectName name, ClusterIndex cluster, PodSecurityDefaults node)
+        JsonObject root, JsonObject? present, ServedKind kind, ObjectName name, ClusterIndex cluster, PodSecurityDefaults node,
+        Requester? requester = null)
     {
         if (kind.PodOf(root) is not { } pod) return Fine;
         if (present is not null && kind.PodOf(present) is { } before && JsonNode.DeepEquals(before.Spec, pod.Spec)
@@ -39,9 +41,16 @@ sealed record PodSecurity(ApiAnswer? Refused, string Warning, string Note)
         var refusal = Violations("enforce", node.Level);
         var warning = refusal.Length > 0 ? "" : Violations("warn", SecurityLevel.Privileged);
         var note = Violations("audit", SecurityLevel.Privileged);
+        if (refusal.Length > 0 && RestoresUnderSameLabel())
+            return new PodSecurity(null, $"{Requester.NotEnforced}{kind.Kind} {name.Name} violates {refusal}", refusal);
         return new PodSecurity(
             refusal.Length == 0 ? null : Statuses.Forbidden(kind, name.Name, $"violates {refusal}"),
             warning.Length == 0 ? "" : $"would violate {warning}", note);
+
+        // The workload is then older than the label. Who may remove the label gains nothing by skipping it.
+        bool RestoresUnderSameLabel() =>
+            requester is { IsRestoring: true, SavedLevel: { Length: > 0 } saved } && saved == labels.Below(Prefix + "enforce").AsText()
+            && requester.May("update", NamespaceKind.Instance, name.Namespace, cluster);
 
         string Violations(string mode, SecurityLevel otherwise)
         {

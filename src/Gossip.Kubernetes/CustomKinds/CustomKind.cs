@@ -99,7 +99,7 @@ sealed class CustomKind : ServedKind
         [.. StatusIs == StatusRole.WrittenApart ? [StatusWrites.Of(this)] : Array.Empty<Subresource>(), .. Scale is null ? []
             : new[] { Scales.Subresource }];
 
-    public override IReadOnlyList<ManifestRule> Rules { get; } = [new CustomSchemaRule()];
+    public override IReadOnlyList<ManifestRule> Rules { get; } = [CustomSchemaRule.Instance];
 
     /// <summary>As an apiVersion.</summary>
     public static string StoredVersionOf(ObjectView held) =>

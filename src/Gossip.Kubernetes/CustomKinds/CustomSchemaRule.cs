@@ -8,6 +8,8 @@ namespace Gossip.Kubernetes.CustomKinds;
 /// <summary>A custom object fits the schema of its definition, once defaults are filled in; unknown fields are told, and dropped.</summary>
 sealed class CustomSchemaRule : ManifestRule
 {
+    public static readonly CustomSchemaRule Instance = new();
+
     public override void Check(Manifest manifest, ServedKind kind, Findings findings)
     {
         if (kind is not CustomKind custom) return;
@@ -47,6 +49,9 @@ sealed class CustomSchemaRule : ManifestRule
 
         static JsonNode? At(JsonObject document, string field) => SimplePath.Find(document, $".{field}");
     }
+
+    /// <summary>Whether a stored object can have the fault, because its schema became stricter after it was written.</summary>
+    public static bool IsMismatch(ManifestFault fault) => fault.Rule == Instance.Name && fault.Reason == FaultReason.Invalid;
 
     static IEnumerable<(string Field, string Message)> Faults(JsonObject root, JsonObject schema) =>
         StructuralSchema.Check(root, schema).Take(StructuralSchema.MaxFindings)

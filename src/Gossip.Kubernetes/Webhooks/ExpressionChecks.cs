@@ -30,9 +30,7 @@ static class ExpressionChecks
             var check = new RuleCheck(rules, root, old is null ? null : kind.Normalize(old));
             foreach (var rule in rules.Skipped) requester?.WarnSkipped($"a rule of {kind.Resource}", rule.Program);
             foreach (var warning in check.Warnings) requester?.Warn($"{warning}");
-            // Who may remove the rules gains nothing by skipping them.
-            var isWaived = requester is { IsRestoring: true }
-                && requester.May("update", CustomResourceDefinitionKind.Instance, kind.Resource, cluster);
+            var isWaived = requester?.MaySkipRulesOf(kind, cluster) == true;
             Report(check.Errors, isWaived, submission, requester);
         }
         else if (!submission.OfStatus) CheckExpressions(submission, old, node, cluster);

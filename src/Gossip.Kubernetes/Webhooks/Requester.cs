@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
 using Gossip.Kubernetes.Cel;
+using Gossip.Kubernetes.CustomKinds;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
@@ -17,6 +18,9 @@ sealed record Requester(Caller Caller)
     /// <summary>Sent by <c>gossip restore</c>. A backup may hold objects that are older than the rules which they break.</summary>
     public const string RestoreHeader = "Gossip-Restore";
 
+    /// <summary>The Pod Security level that the object's namespace enforced in the backup.</summary>
+    public const string SavedLevelHeader = "Gossip-Restore-Pod-Security";
+
     /// <summary>How warnings about expressions start.</summary>
     public const string NotEnforced = "not enforced: ", PolicyFailed = "Validation failed for ValidatingAdmissionPolicy";
 
@@ -31,11 +35,15 @@ sealed record Requester(Caller Caller)
 
     public bool IsRestoring { get; init; }
 
+    /// <summary>Null if the request does not have <see cref="SavedLevelHeader"/>.</summary>
+    public string? SavedLevel { get; init; }
+
     /// <summary>Also keeps it with the request, for the audit log.</summary>
     public static Requester Attach(HttpContext context)
     {
         var caller = context.Features.GetRequiredFeature<Caller>();
-        var requester = new Requester(caller) { IsRestoring = context.Request.Headers.ContainsKey(RestoreHeader) };
+        var headers = context.Request.Headers;
+        var requester = new Requester(caller) { IsRestoring = headers.ContainsKey(RestoreHeader), SavedLevel = headers[SavedLevelHeader] };
         context.Features.Set(requester);
         return requester;
     }
@@ -45,6 +53,10 @@ sealed record Requester(Caller Caller)
 
     public bool May(string verb, ServedKind kind, string name, ClusterIndex cluster) =>
         new AccessTable(cluster).Allows(Caller, new AccessRequest { Verb = verb, Group = kind.Group, Resource = kind.Plural, Name = name });
+
+    /// <summary>Whether it restores, and could remove the definition's rules. Then it gains nothing by skipping them.</summary>
+    public bool MaySkipRulesOf(CustomKind kind, ClusterIndex cluster) =>
+        IsRestoring && May("update", CustomResourceDefinitionKind.Instance, kind.Resource, cluster);
 
     public void Warn(string warning)
     {
