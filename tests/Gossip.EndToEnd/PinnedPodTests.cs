@@ -19,14 +19,18 @@ public sealed class PinnedPodTests
             spec:
               runtimeClassName: process
               terminationGracePeriodSeconds: 1
-              containers: [{name: main, command: [sleep, "1000"], volumeMounts: [{name: data, mountPath: /data}]}]
+              containers:
+              - name: main
+                command: [sleep, "1000"]
+                readinessProbe: {exec: {command: ["true"]}, periodSeconds: 1}
+                volumeMounts: [{name: data, mountPath: /data}]
         """;
 
     const string Dependent = """
         apiVersion: v1
         kind: Service
         metadata: {name: db}
-        spec: {clusterIP: None, selector: {app: db}}
+        spec: {selector: {app: db}, ports: [{port: 5432}]}
         ---
         apiVersion: apps/v1
         kind: Deployment
@@ -64,8 +68,10 @@ public sealed class PinnedPodTests
         Assert.Contains(Warning, (await kubectl.RunAsync("drain node-1")).Error);
     }
 
-    [Fact]
-    public async Task A_drain_moves_a_pod_before_it_stops_the_database_that_the_pod_depends_on()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_drain_moves_a_pod_before_it_stops_the_database_that_the_pod_depends_on(bool isAsleep)
     {
         Assert.SkipUnless(Kubectl.IsThere, Kubectl.Absent);
         await using var cluster = await LocalCluster.StartAsync(2);
@@ -74,6 +80,11 @@ public sealed class PinnedPodTests
         await kubectl.OkAsync("create -f -", $"{Set}\n---\n{Dependent}");
         await kubectl.OkAsync("rollout status deployment/web --timeout=60s");
         await kubectl.OkAsync("uncordon node-2");
+        if (isAsleep)
+        {
+            await kubectl.OkAsync("annotate statefulset db gossip.dev/idle-timeout=5s");
+            await LocalCluster.UntilAsync("the database sleeps", async () => !(await kubectl.OkAsync("get pods")).Contains("db-0"));
+        }
 
         var drain = await GossipProgram.RunAsync("drain", "node-1", "--timeout", "60s", "--server", $"{cluster[0].Api.BaseAddress}");
 

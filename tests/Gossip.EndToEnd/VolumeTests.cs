@@ -103,6 +103,37 @@ public sealed class VolumeTests
     }
 
     [Fact]
+    public async Task The_claim_for_a_path_of_a_node_moves_only_when_it_is_named()
+    {
+        await using var cluster = await LocalCluster.StartAsync(2);
+        using var kubectl = new Kubectl(cluster[0].Api.BaseAddress!);
+        var user = new User(cluster, kubectl);
+        await kubectl.OkAsync("cordon node-2");
+        await kubectl.OkAsync("create -f -", Claims + """
+            apiVersion: v1
+            kind: Pod
+            metadata: {name: db}
+            spec:
+              runtimeClassName: process
+              terminationGracePeriodSeconds: 1
+              containers: [{name: main, command: [sleep, "1000"], volumeMounts: [{name: data, mountPath: /data}]}]
+              volumes: [{name: data, persistentVolumeClaim: {claimName: data}}, {name: path, persistentVolumeClaim: {claimName: logs}}]
+            """);
+        // As Compose marks the claim that it makes for such a path.
+        await kubectl.OkAsync("annotate pvc logs gossip.dev/bind-mount=true");
+        await kubectl.OkAsync("wait --for=condition=Ready pod/db --timeout=60s");
+        await kubectl.OkAsync("uncordon node-2");
+
+        const string Remedy = "then run 'gossip volume move default/logs NODE'";
+        Assert.Contains(Remedy, (await user.RunAsync("drain", "node-1", "--move-volumes")).Error);
+        Assert.Contains(Remedy, (await user.RunAsync("volume", "move", "data", "node-2")).Error);
+        var named = await user.RunAsync("volume", "move", "default/logs", "node-2");
+
+        Assert.True(named.ExitCode == 0, named.Error);
+        Assert.Contains("Its pods now use that path on node node-2", named.Error);
+    }
+
+    [Fact]
     public async Task A_volume_does_not_move_while_a_member_runs_a_release_before_0_3_0()
     {
         var release = await Releases.DirectoryAsync(Releases.First);

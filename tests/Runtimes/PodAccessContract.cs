@@ -222,8 +222,13 @@ public abstract class PodAccessContract : PodRuntimeContract
         await UntilReadyAsync(launch.Pod, "main");
         using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
         ContainerUsage usage;
-        do usage = Assert.Single(await Runtime.UsageAsync(launch.Pod, default));
-        while (usage.Cpu < TimeSpan.FromMilliseconds(200) && await Task.Delay(20, patience.Token).ContinueWith(_ => true));
+        do
+        {
+            await Task.Delay(20, patience.Token);
+            usage = Assert.Single(await Runtime.UsageAsync(launch.Pod, default));
+        }
+        // The kernel counts pages in batches, and a shell has less than one.
+        while (usage.Cpu < TimeSpan.FromMilliseconds(200) || usage.Memory.Value == 0);
 
         Assert.Equal("main", usage.Container);
         Assert.InRange(usage.Memory.Value, 1, 1L << 30);

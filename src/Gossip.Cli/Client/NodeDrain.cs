@@ -76,9 +76,12 @@ sealed class NodeDrain(NodeClient client, string node)
         for (var silent = 0; ; await Task.Delay(Look, cancel))
         {
             var there = await client.GetAsync($"gossip/v1/nodes/{Uri.EscapeDataString(node)}/pods", cancel);
-            if (there["hasSleepers"] is not null && there.Flag("hasSleepers"))
+            var isDown = there.Text("state") is "Dead" or "Left";
+            var dependents = DependentsAmong(isDown ? [] : there.Items("pods"));
+            // A replacement may have to wake one of them first.
+            if (there["hasSleepers"] is not null && there.Flag("hasSleepers") && dependents.Count == 0)
                 await client.PostAsync($"gossip/v1/nodes/{Uri.EscapeDataString(node)}/evict-sleepers", new JsonObject(), cancel);
-            if (there.Text("state") is "Dead" or "Left")
+            if (isDown)
             {
                 Unconfirmed = there.Items("pods").Count(pod => !pod.Flag("stays"));
                 if (Unconfirmed > 0 && ++silent < LooksAtTheDead) continue;
@@ -95,10 +98,9 @@ sealed class NodeDrain(NodeClient client, string node)
                 left.Remove(uid);
                 Note(uid, new DrainedPod(pod.Text("namespace"), pod.Text("name"), "stays", ComesBack), changed);
             }
-            var dependents = DependentsAmong(left);
             foreach (var (uid, pod) in left)
             {
-                var dependent = evictions.ContainsKey(uid) ? null : dependents[(pod.Text("namespace"), SlotOf(pod))].FirstOrDefault();
+                var dependent = evictions.ContainsKey(uid) ? null : dependents[pod.TextOrNone("owner")].FirstOrDefault();
                 Pursue(uid, pod, dependent, changed, cancel);
             }
             if (left.Count == 0) return;
@@ -123,19 +125,17 @@ sealed class NodeDrain(NodeClient client, string node)
     {
         // A node of 0.5.0 does not say which pods ignore a cordon, and gives all runs of a slot one name.
         if (pod["ignoresCordon"] is not null && !pod.Flag("ignoresCordon")) return false;
-        var slot = (pod.Text("namespace"), SlotOf(pod));
+        var slot = (pod.Text("namespace"), pod.Text(pod["slotName"] is null ? "name" : "slotName"));
         return !firstOfSlot.TryAdd(slot, uid) && firstOfSlot[slot] != uid && !pod.Flag("leaves");
     }
 
-    static string SlotOf(JsonNode pod) => pod.Text(pod["slotName"] is null ? "name" : "slotName");
-
-    /// <summary>For each slot, the pods that must move before it stops, because their replacements cannot start without it.</summary>
-    ILookup<(string Namespace, string Slot), string> DependentsAmong(Dictionary<string, JsonNode> left) => (
-        from one in left
-        let pod = one.Value
-        where !StopsFirst && pod["needs"] is not null && !pod.Flag("leaves") && pods.GetValueOrDefault(one.Key)?.State != "failed"
-        from slot in pod.Texts("needs")
-        select (Needed: (pod.Text("namespace"), slot), Name: pod.Text("name"))).ToLookup(need => need.Needed, need => need.Name);
+    /// <summary>By workload, the pods that must move before it stops, because their replacements cannot start without it.</summary>
+    ILookup<string, string> DependentsAmong(IEnumerable<JsonNode?> there) => (
+        from pod in there
+        where !StopsFirst && pod?["needs"] is not null && !pod.Flag("stays") && !pod.Flag("leaves")
+        where pods.GetValueOrDefault(pod.Text("uid"))?.State is not ("failed" or "stays")
+        from owner in pod.Texts("needs")
+        select (Owner: owner, Name: pod.Text("name"))).ToLookup(need => need.Owner, need => need.Name, StringComparer.Ordinal);
 
     /// <param name="dependent">A pod that must move first; null for none.</param>
     void Pursue(string uid, JsonNode pod, string? dependent, Action<DrainedPod> changed, CancellationToken cancel)

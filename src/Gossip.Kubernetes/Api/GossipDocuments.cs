@@ -48,23 +48,30 @@ static class GossipDocuments
     public static JsonObject? PodsOn(ClusterView view, string name)
     {
         if (view.Nodes.FirstOrDefault(node => node.Member.Name == name) is not { } node) return null;
+        ObjectName[] pinned =
+        [
+            .. view.Pods.Where(pod => IsPinned(pod) && pod.NodeName == name).Select(pod => pod.Owner),
+            .. NodeSleepers.TiedTo(name, view).Select(sleeper => sleeper.Name),
+        ];
         return new JsonObject
         {
             ["node"] = name,
             ["state"] = node.Member.State.ToString(),
             ["unschedulable"] = node.Unschedulable,
             ["hasSleepers"] = view.Sleepers.All.Any(sleeper => sleeper.HasPlacementOn(name)),
-            ["pods"] = new JsonArray([.. view.Pods.SelectMany(pod => RunsOn(node.Member.Id, pod, view))]),
+            ["pods"] = new JsonArray([.. view.Pods.SelectMany(pod => RunsOn(node.Member.Id, pod, pinned, view))]),
         };
     }
 
-    static IEnumerable<JsonNode> RunsOn(NodeId node, PodView pod, ClusterView view) =>
+    /// <param name="pinned">The owners of pods that can run only on this node.</param>
+    static IEnumerable<JsonNode> RunsOn(NodeId node, PodView pod, ObjectName[] pinned, ClusterView view) =>
         from held in pod.Admissions
         where held.Node == node
         // An evicted pod's containers exit before its files and mounts are removed.
         where held.Status.Phase is PodPhase.Pending or PodPhase.Running || held.Status.Draining
             || held.Status.Reason is PodReasons.Evicted or PodReasons.Rebalanced
         let other = pod.Others.FirstOrDefault(run => run.Placement.Uid == held.Uid)
+        let needs = IsPinned(pod) ? [] : DependenciesOf(pod, view).Intersect(pinned)
         select new JsonObject
         {
             ["namespace"] = pod.Namespace,
@@ -81,16 +88,21 @@ static class GossipDocuments
             ["phase"] = held.Status.Phase.ToString(),
             ["ready"] = held.Status.Ready,
             ["leaves"] = other?.IsTerminating ?? (pod.Deleting || pod.Standing?.Uid != held.Uid),
-            ["needs"] = new JsonArray([.. PinnedDependencies(node, pod, view).Select(needed => (JsonNode)needed.SlotName)]),
+            ["needs"] = new JsonArray([.. needs.Select(owner => (JsonNode)owner.ToString())]),
         };
 
-    /// <summary>The pods that a replacement of this one would wait for, and that cannot run on another node.</summary>
-    static IEnumerable<PodView> PinnedDependencies(NodeId node, PodView pod, ClusterView view) =>
-        from service in IsPinned(pod) ? [] : pod.Template.DependsOn.Union(pod.Template.AfterStarted)
-        from endpoint in view.EndpointIndex.Find(new ObjectName(ServiceKind.Kind, pod.Namespace, service))?.Ready ?? []
-        from needed in view.PodIndex.Named(pod.Namespace, endpoint.PodName)
-        where IsPinned(needed) && needed.Standing?.Node == node
-        select needed;
+    /// <summary>The workloads and bare pods that a replacement of this pod would wait for.</summary>
+    static IEnumerable<ObjectName> DependenciesOf(PodView pod, ClusterView view)
+    {
+        foreach (var name in pod.Template.DependsOn.Union(pod.Template.AfterStarted))
+        {
+            var service = new ObjectName(ServiceKind.Kind, pod.Namespace, name);
+            foreach (var sleeper in view.Sleepers.Behind(service)) yield return sleeper.Name;
+            foreach (var endpoint in view.EndpointIndex.Find(service)?.Ready ?? [])
+                foreach (var serving in view.PodIndex.Named(pod.Namespace, endpoint.PodName))
+                    yield return serving.Owner;
+        }
+    }
 
     static bool IsPinned(PodView pod) => pod.IsPinned || pod.Template.NamesNode;
 

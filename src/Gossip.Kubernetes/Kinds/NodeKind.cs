@@ -58,8 +58,14 @@ sealed class NodeKind : ServedKind
         var name = present.Below("metadata", "name").AsText();
         return wanted.Below("spec", "unschedulable")?.GetValueKind() == System.Text.Json.JsonValueKind.True
             ? cluster.Pods.Where(pod => pod is { IsPinned: true, HasEnded: false } && pod.NodeName == name).Take(PinnedPodsNamed)
-                .Select(CannotMove).Concat(NodeSleepers.Warnings(name, cluster).Take(PinnedPodsNamed))
+                .Select(CannotMove).Concat(NodeSleepers.Warnings(name, cluster).Take(PinnedPodsNamed)).Concat(RelayWarnings(name, cluster))
             : [];
+    }
+
+    static IEnumerable<string> RelayWarnings(string node, ClusterView cluster)
+    {
+        if (new Core.Network.RelayMap(cluster).FindPairJoinedOnlyBy(node) is var (one, other))
+            yield return $"nodes {one} and {other} reach each other only through node {node}, and are cut apart while it is off";
     }
 
     public static string CannotMove(PodView pod) =>

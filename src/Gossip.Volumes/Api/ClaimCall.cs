@@ -85,10 +85,12 @@ sealed class ClaimCall(HttpContext http, VolumeContext context, ObjectView claim
     public async Task MoveAsync()
     {
         var (target, volume) = (Query("node"), Volume);
+        var group = ClaimGroup.Of(claim.Name, view);
+        var warning = Query("onlyReplicated") == "true" ? null : CheckNodePaths(group, target);
         // After an interrupted move, the rest of its group may be on other nodes.
         LocalVolume[] parts = target.Length == 0
             ? [volume]
-            : [.. ClaimGroup.Of(claim.Name, view).Volumes.Where(one => one.Node != target).DistinctBy(one => one.Node)];
+            : [.. group.Volumes.Where(one => one.Node != target).DistinctBy(one => one.Node)];
         http.Response.ContentType = "application/x-ndjson";
         try
         {
@@ -101,7 +103,12 @@ sealed class ClaimCall(HttpContext http, VolumeContext context, ObjectView claim
                     ["budgets"] = Query("budgets") == "true",
                     ["onlyReplicated"] = Query("onlyReplicated") == "true",
                 });
-                for (JsonObject? frame = null; frame?["done"] is null;) await WriteLineAsync(frame = await channel.ReadAsync(Cancel));
+                for (JsonObject? frame = null; frame?["done"] is null;)
+                {
+                    frame = await channel.ReadAsync(Cancel);
+                    if (warning is not null && frame["warnings"] is JsonArray warnings) warnings.Add((JsonNode)warning);
+                    await WriteLineAsync(frame);
+                }
             }
             await WriteLineAsync(new JsonObject { ["end"] = true });
         }
@@ -109,6 +116,20 @@ sealed class ClaimCall(HttpContext http, VolumeContext context, ObjectView claim
         {
             await WriteLineAsync(new JsonObject { ["error"] = Explain(error) });
         }
+    }
+
+    /// <summary>No move copies a path of a node. So its claim moves only if the user names it and a target, as no drain does.</summary>
+    /// <returns>A warning if such a claim moves.</returns>
+    string? CheckNodePaths(ClaimGroup group, string target)
+    {
+        var claims = group.NodePathClaims.Where(one => ClaimGroup.NodeOf(one) is { } node && node != target).ToList();
+        if (claims is not [var first, ..]) return null;
+        var problem = $"claim {first.Name.Name} stands for a path of node {ClaimGroup.NodeOf(first)}, whose files Gossip does not copy";
+        var isChosen = target.Length > 0 && claims.Exists(one => one.Uid == claim.Uid);
+        var command = $"'gossip volume move {first.Name.Namespace}/{first.Name.Name} NODE'";
+        return isChosen
+            ? $"{problem}. Its pods now use that path on node {target}"
+            : throw Bad($"{problem}. Copy them to another node, then run {command}");
     }
 
     public async Task PromoteAsync()

@@ -5,6 +5,8 @@ using Gossip.Core.Replication;
 using Gossip.Core.Tables.Claims;
 using Gossip.Core.Templates;
 using Gossip.Core.View;
+using Gossip.Formats;
+using Gossip.Formats.Compose.Lookup;
 
 namespace Gossip.Volumes.Moving;
 
@@ -12,6 +14,17 @@ namespace Gossip.Volumes.Moving;
 sealed record ClaimGroup(IReadOnlyList<ObjectView> Claims, IReadOnlyList<PodView> Pods)
 {
     public IEnumerable<LocalVolume> Volumes => Claims.Select(claim => claim.LocalVolume).OfType<LocalVolume>();
+
+    /// <summary>The empty claims that keep Compose services with a path of their node. Pods declare them and mount nothing.</summary>
+    public IEnumerable<ObjectView> NodePathClaims =>
+        from claim in Claims
+        let annotations = Parse(claim, Fields.Annotations)
+        where JsonTexts.Text(annotations, ObjectMeta.BindMount) == "true"
+        let users = Pods.Where(pod => MountedBy(pod).Contains(claim.Name.Name)).ToArray()
+        where users.Length > 0
+            ? !users.Any(pod => Reads(pod.Template, claim.Name.Name))
+            : JsonTexts.Text(annotations, ProjectFacts.FirstNode) is not null
+        select claim;
 
     public static IEnumerable<string> MountedBy(PodView pod) =>
         pod.Template.Volumes.OfType<ClaimVolume>().Select(volume => volume.IsOfPod ? $"{volume.Name}-{pod.Name}" : volume.Claim);
@@ -43,6 +56,9 @@ sealed record ClaimGroup(IReadOnlyList<ObjectView> Claims, IReadOnlyList<PodView
 
     /// <summary>It has a PersistentVolume on one machine.</summary>
     public static bool IsTied(ObjectView claim) => claim.Volume.Length > 0 && NodeOf(claim) is { Length: > 0 };
+
+    static bool Reads(PodTemplate pod, string claim) => pod.Volumes.OfType<ClaimVolume>().Where(volume => volume.Claim == claim)
+        .Any(volume => pod.AllContainers.SelectMany(container => container.Mounts).Any(mount => mount.Volume == volume.Name));
 
     static IEnumerable<string> NeededBy(PodView pod) =>
         MountedBy(pod).Concat(ContainerAnnotations.Split(pod.Template.Annotations[ClaimBook.CompanionsAnnotation]));

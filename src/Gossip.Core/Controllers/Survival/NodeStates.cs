@@ -1,4 +1,5 @@
 using Gossip.Core.Membership;
+using Gossip.Core.Network;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables.Claims;
 using Gossip.Core.View;
@@ -9,6 +10,8 @@ namespace Gossip.Core.Survival;
 sealed class NodeStates(ClusterView view)
 {
     const int MachinesForMajority = 3;
+
+    readonly RelayMap relays = new(view);
 
     Dictionary<NodeId, Member> Members => field ??= view.Nodes.ToDictionary(node => node.Member.Id, node => node.Member); // looked up only
 
@@ -33,11 +36,17 @@ sealed class NodeStates(ClusterView view)
     public string? SilentHolderOf(LocalVolume volume) => Array.Find(
         [volume.Node, volume.Replica?.Node ?? ""], node => Members.GetValueOrDefault(NodeId.Of(node)) is { State: MemberState.Suspect });
 
-    /// <summary>The cause and the remedy; null if the other voters that run are a majority.</summary>
+    /// <summary>The nodes through which voters reach other nodes.</summary>
+    public string[] VotersRelays => field ??= [.. (view.Voters?.Names ?? []).Where(IsLive).SelectMany(relays.RelaysOf).Distinct()];
+
+    /// <summary>The cause and the remedy; null if the other voters that run are a majority, and reach each other.</summary>
     public string? WhyNoMajorityWithout(string lost)
     {
         if (view.Voters is not { } voters) return "the cluster has no voters: see 'gossip voters'";
-        if (voters.Names.Count(name => name != lost && IsLive(name)) >= voters.Majority) return null;
+        string[] left = [.. voters.Names.Where(name => name != lost && IsLive(name))];
+        if (left.Any(one => left.Count(other => !relays.AreJoinedOnlyBy(lost, one, other)) >= voters.Majority)) return null;
+        if (left.Length >= voters.Majority)
+            return $"the other voters reach each other only through node {lost}: join a second server that they all can reach";
         var down = voters.Names.Where(name => !IsLive(name)).ToList();
         var cause = voters.Has(NodeId.Of(lost)) ? $"the voters have no majority without node {lost}" : "the voters have no majority";
         return view.Nodes.Count(node => node.Member is { State: not MemberState.Left, IsGuest: false }) < MachinesForMajority

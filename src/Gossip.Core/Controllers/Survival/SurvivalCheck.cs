@@ -77,7 +77,8 @@ sealed class SurvivalCheck(ClusterView view)
             found.Add(new LossRisk(home, LossReason.LocalVolume, $"the files that it writes to {path} are only on node {home}"));
         if (!found.Exists(risk => risk.Node == home && risk.Reason is LossReason.LocalVolume or LossReason.OneCopy))
             found.AddRange(OfRestart(pod, home));
-        if (pod.Template.IsSingleton) found.AddRange((view.Voters?.Names ?? []).Where(nodes.IsLive).SelectMany(OfMajority));
+        if (pod.Template.IsSingleton)
+            found.AddRange((view.Voters?.Names ?? []).Union(nodes.VotersRelays).Where(nodes.IsLive).SelectMany(OfMajority));
         return known[pod.Id] = [.. found];
     }
 
@@ -95,7 +96,8 @@ sealed class SurvivalCheck(ClusterView view)
         else if (!nodes.HasPods(owner)) yield return OnlyCopy(replica);
 
         // The replica takes over by a vote, and the owner's writes wait until a vote has dropped the replica.
-        foreach (var node in (string[])[owner, volume.Replica?.Node ?? ""])
+        // Relays count too, because the copies may reach each other through them.
+        foreach (var node in (string[])[owner, volume.Replica?.Node ?? "", .. nodes.VotersRelays])
             foreach (var risk in node.Length > 0 ? OfMajority(node) : [])
                 yield return risk;
 

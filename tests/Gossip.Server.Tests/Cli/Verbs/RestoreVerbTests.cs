@@ -167,7 +167,7 @@ public sealed class RestoreVerbTests : IDisposable
     [InlineData("""{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"a","namespace":"nowhere"}}""", "namespace nowhere is neither")]
     [InlineData("""{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"settings","namespace":"shop"}}""", "in the backup twice")]
     [InlineData("""{"apiVersion":"apps/v1","kind":"Deployment","metadata":{"name":"a","namespace":"shop"}}""", "spec")]
-    [InlineData("""{"apiVersion":"example.com/v1","kind":"Widget","metadata":{"name":"a"},"spec":{"size":"big"}}""", "spec.size")]
+    [InlineData("""{"apiVersion":"example.com/v1","kind":"Widget","metadata":{"name":"a","labels":{"a":"b c"}}}""", "metadata.labels")]
     [InlineData("""{"apiVersion":"gossip.dev/v1","kind":"SealedSecret","metadata":{"name":"a"},"sealed":"AAAA"}""", "is damaged")]
     [InlineData("""{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"frozen"},"data":{"a":"2"}}""", "immutable")]
     [InlineData(

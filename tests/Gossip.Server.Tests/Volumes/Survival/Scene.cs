@@ -62,6 +62,15 @@ sealed class Scene
         return this;
     }
 
+    /// <summary>The node has the kernel network, and publishes these paths to its peers.</summary>
+    public Scene Paths(string name, string paths)
+    {
+        var status = Field(PodRangeKind.NetworkField, $"{{'machine':'{name}','paths':[{paths}]}}");
+        Add(Core.Network.RangeBook.NameOf(name), status);
+        var labels = Labels.Of((Core.Ports.NetworkTerms.PoliciesLabel, "true"));
+        return Node(name, node => node with { Labels = node.Labels.With(labels), Member = node.Member with { Release = "0.6.0" } });
+    }
+
     public Scene Down(string name) => Node(name, node => node with { Member = node.Member with { State = MemberState.Dead } });
 
     /// <param name="replica">Null for a local volume.</param>

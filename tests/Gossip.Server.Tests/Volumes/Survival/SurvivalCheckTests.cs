@@ -17,6 +17,19 @@ public sealed class SurvivalCheckTests
     [Fact]
     public void A_replicated_database_with_three_voters_survives_every_loss() => Assert.Empty(Database(Template(["data"])).RisksOf("db"));
 
+    [Theory]
+    [InlineData("", "n3 NoMajority")]
+    [InlineData(",{'peer':'n4','kind':'wireguard'}", "")]
+    public void Voters_that_only_one_server_joins_have_no_majority_without_it(string toSecondServer, string expected)
+    {
+        var scene = Database(Template(["data"]), nodes: 4)
+            .Paths("n1", "{'peer':'n2','kind':'relay','relay':'n3'},{'peer':'n3','kind':'wireguard'}" + toSecondServer)
+            .Paths("n2", "{'peer':'n1','kind':'relay','relay':'n3'},{'peer':'n3','kind':'wireguard'}" + toSecondServer);
+
+        Assert.Equal(expected, Short(scene.RisksOf("db")));
+        Assert.Equal(expected.Length > 0 ? ("n1", "n2") : null, new Core.Network.RelayMap(scene.View).FindPairJoinedOnlyBy("n3"));
+    }
+
     [Fact]
     public void A_replica_that_is_catching_up_is_no_second_copy() => Assert.Equal(
         "n1 OneCopy",
