@@ -105,6 +105,12 @@ sealed class Slot
 
     internal bool WakesAs(Epoch run) => Kept?.Epoch == run;
 
+    /// <summary>The last run that this node stopped to work on its volume, as for a backup. Other nodes do not know it.</summary>
+    internal Epoch? HeldRun { get; set; }
+
+    /// <summary>Its next run only continues the one that a hold stopped on that node. Nobody has evicted or deleted it since.</summary>
+    internal bool ResumesOn(string node) => HeldRun is { } run && run.Next == NextEpoch && LeastEpoch <= run && Home == NodeId.Of(node);
+
     /// <summary>Adds its workload's last sleep to what its own facts say.</summary>
     internal void Follow(SleepState sleep)
     {

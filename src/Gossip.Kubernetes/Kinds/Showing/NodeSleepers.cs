@@ -24,7 +24,8 @@ static class NodeSleepers
         var placed = view.Sleepers.All.Where(sleeper => sleeper.State.Phase == SleepPhase.Asleep && sleeper.HasPlacementOn(node));
         foreach (var name in placed.Select(sleeper => sleeper.Name).Except(tied))
             yield return $"{name.Namespace}/{name.Name} is asleep on node {node}, and may wake there until it is evicted. "
-                + "Gossip's own drain and leave do that, and a cordon or kubectl's drain does not";
+                + "Gossip's own drain and leave do that, and a cordon or kubectl's drain does not. "
+                + "No replacement is tried: call it afterwards, to see that another node can start it";
     }
 
     static bool NeedsVolumeOn(string node, PodView pod, ClusterView view) => pod.Template.Volumes.OfType<ClaimVolume>()

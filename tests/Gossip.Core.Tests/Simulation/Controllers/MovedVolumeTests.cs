@@ -37,7 +37,6 @@ public sealed class MovedVolumeTests
         claim = source.Machine!.Slots.Objects.Find(Claim)!.Uid;
     }
 
-    /// <summary>On a cordoned node the held pod is Pending, and its auction backs off for as long as the copy takes.</summary>
     [Theory, InlineData(false), InlineData(true)]
     public void The_pod_starts_at_the_new_owner_without_a_back_off(bool isCordoned)
     {
@@ -51,6 +50,23 @@ public sealed class MovedVolumeTests
 
         Assert.Equal([target.Index], cluster.Running("db-0"));
         Assert.Equal(1u, LocalVolume.Of(target.Machine!.Slots.Objects.Find(Claim)!)!.Epoch);
+    }
+
+    [Theory]
+    [InlineData("spec.unschedulable", "true")]
+    [InlineData("spec.taints", """[{"key":"full","effect":"NoSchedule"}]""")]
+    public void A_pod_that_was_stopped_for_a_backup_starts_again_on_a_node_that_takes_no_new_pods(string field, string value)
+    {
+        Ask(source, new CreateObject(new ObjectName(NodeKind.Kind, "", NameOf(source)), "v1", [Field(field, value)]));
+        for (var night = 0; night < 2; night++)
+        {
+            Ask(source, new HoldClaim(claim, "is being backed up"));
+            Assert.Empty(cluster.For(10.Seconds()).Running("db-0"));
+
+            Ask(source, new ReleaseClaim(claim, "is being backed up"));
+
+            Assert.Equal([source.Index], cluster.For(5.Seconds()).Running("db-0"));
+        }
     }
 
     [Fact]

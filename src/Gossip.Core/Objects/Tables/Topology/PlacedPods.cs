@@ -38,7 +38,7 @@ sealed class PlacedPods : ITableObserver
     internal ulong News { get; private set; }
 
     /// <summary>For the filters: what a slot's pod has to do with the pods around a node.</summary>
-    public Surroundings Around(Slot slot) => slot is { Rules: null, Kept: null } ? default : new Surroundings(this, slot);
+    public Surroundings Around(Slot slot) => slot is { Rules: null, Kept: null, HeldRun: null } ? default : new Surroundings(this, slot);
 
     internal Labels LabelsOfNamespace(string @namespace) => namespaces.Of(@namespace);
 

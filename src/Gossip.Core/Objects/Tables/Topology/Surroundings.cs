@@ -17,8 +17,8 @@ public readonly record struct Surroundings
 
     internal PlacementRules? Rules => slot?.Rules;
 
-    /// <summary>The pod fell asleep on that node, and is about to wake.</summary>
-    internal bool WakesOn(string node) => slot?.Wake is { } kept && kept.Node == node;
+    /// <summary>The pod fell asleep on that node or was stopped there for a backup, and is about to run again.</summary>
+    internal bool WakesOn(string node) => slot is not null && (slot.Wake?.Node == node || slot.ResumesOn(node));
 
     /// <summary>Pods that are thought away; null for none.</summary>
     internal Departures? Without { get; init; }
