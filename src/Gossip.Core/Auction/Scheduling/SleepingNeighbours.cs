@@ -34,7 +34,7 @@ sealed class SleepingNeighbours(SlotTable slots, PlacedPods placed, IMemberList 
     public string? WhyLastResort(Slot slot, in NodeFacts node)
     {
         if (node.IsWakingHere && !Filtering.PassesFixed(slot.Template, node with { Around = default }))
-            return "it would not take the pod if that had not fallen asleep here";
+            return $"it would not take the pod if that had not {(slot.Wake is null ? "been stopped" : "fallen asleep")} here";
         if (Sleeping.IsEmpty) return null;
         if (FindConflict(slot, node, int.MinValue) is { } conflict) return conflict;
         var left = Sleeping.On(node.Name).Where(sleeper => WakePlacement.HasFewNodes(sleeper.Template))
