@@ -62,6 +62,8 @@ run_gossip() {
 
 run_kubelet() { # NUMBER
   mkdir -p "n$1"/{lib,log,cni,settings}
+  # Kubernetes leaves this to the administrator. Without it, a node forwards no call to a Service until it has had a pod.
+  on "$1" sh -c 'echo 1 >/proc/sys/net/ipv4/ip_forward'
   for other in 1 2 3; do [ "$other" = "$1" ] || on "$1" ip route add "10.244.$other.0/24" via "10.0.0.$other"; done
   printf '{"cniVersion": "0.4.0", "name": "pods", "plugins": [{"type": "ptp", "ipam": {"type": "host-local", "subnet": "10.244.%s.0/24",
     "routes": [{"dst": "0.0.0.0/0"}]}}]}' "$1" >"n$1/cni/pods.conflist"
