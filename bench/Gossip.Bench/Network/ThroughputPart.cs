@@ -30,6 +30,24 @@ static class ThroughputPart
         await WireAsync();
         using var bare = NetworkBench.Start("ip", "netns", "exec", "bare2", "iperf3", "-s");
         using var pod = NetworkBench.Start("ip", "netns", "exec", "pod2", "iperf3", "-s");
+        try
+        {
+            await ComparePathsAsync();
+        }
+        finally
+        {
+            // A server that outlived a failure would keep this program's output open, and its reader waiting.
+            foreach (var server in (Process[])[bare, pod])
+            {
+                server.Kill();
+                await server.WaitForExitAsync();
+            }
+        }
+        await ShellAsync("ip -n machine1 link delete gsp-wg; ip -n machine2 link delete gsp-wg"); // wireguard-go ends with it
+    }
+
+    static async Task ComparePathsAsync()
+    {
         foreach (var way in (string[])["routes", "vxlan", Encrypted])
         {
             // Addresses as a cloud gives them: no other machine is on the link.
@@ -45,12 +63,6 @@ static class ThroughputPart
                 $"pod to pod, {way}", "Mbit/s", ("", () => RateAsync("pod1", Ends[1].Range[2].ToString())),
                 ("a bare cable", () => RateAsync("bare1", "198.51.100.2")));
         }
-        foreach (var server in (Process[])[bare, pod])
-        {
-            server.Kill();
-            await server.WaitForExitAsync();
-        }
-        await ShellAsync("ip -n machine1 link delete gsp-wg; ip -n machine2 link delete gsp-wg"); // wireguard-go ends with it
     }
 
     static Task<string> ShellAsync(string script) => NetworkBench.RunAsync("sh", "-ec", script);
@@ -69,6 +81,7 @@ static class ThroughputPart
         foreach (var end in Ends)
             await ShellAsync($"""
                 ip -n {end.Machine} address add {end.Address}/24 dev eth0
+                ip -n {end.Machine} link add {MachineLinks.Device} up type bridge
                 ip -n {end.Pod} link add eth0 type veth peer name gsp-pod netns {end.Machine}
                 ip -n {end.Pod} address add {end.Range[2]}/32 dev eth0
                 ip -n {end.Machine} address add {end.Range[1]}/32 dev gsp-pod
