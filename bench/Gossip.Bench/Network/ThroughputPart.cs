@@ -16,6 +16,7 @@ namespace Gossip.Bench.Network;
 static class ThroughputPart
 {
     const string Encrypted = "wireguard";
+    const ushort GossipPort = 7373;
 
     static readonly End[] Ends =
     [
@@ -135,6 +136,8 @@ static class ThroughputPart
             var plan = new NetworkPlanner().Plan(new PretendView().View) with
             {
                 Routes = [new PodRoute(there, Ipv4.TryParse(peer)!.Value, key)], Home = here.First, Claimed = [here, there],
+                // The rules take VXLAN packets only from the machines of nodes.
+                Gossip = [new Frontend(Ipv4.TryParse(peer), GossipPort)],
             };
             await Rules.ReplaceAsync(plan);
             var underlay = await Underlay.ReadAsync(ip);
