@@ -26,16 +26,22 @@ static class NamesPart
             "--listen-address=127.0.0.1", "--bind-interfaces", "--user=root", "--pid-file=", "--cache-size=10000");
         List<double> our = [], their = [];
         await Task.Delay(500); // it says nothing when it is ready
-        await NetworkBench.CompareAsync(
-            "DNS answers", "/s", ("ours", () => RateAsync(ours, our)), ("dnsmasq", () => RateAsync(theirs, their)));
+        try
+        {
+            await NetworkBench.CompareAsync(
+                "DNS answers", "/s", ("ours", () => RateAsync(ours, our)), ("dnsmasq", () => RateAsync(theirs, their)));
+        }
+        finally
+        {
+            dnsmasq.Kill();
+            await dnsmasq.WaitForExitAsync();
+            File.Delete(hosts);
+        }
         our.Sort();
         their.Sort();
         var (late, others) = (our[our.Count * 99 / 100], their[their.Count * 99 / 100]);
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
             $"{"  99 of 100 within",-34} ours {late:F2} ms, dnsmasq {others:F2}: {late / others:F2} x"));
-        dnsmasq.Kill();
-        await dnsmasq.WaitForExitAsync();
-        File.Delete(hosts);
     }
 
     static string NameOf(int service) => string.Create(CultureInfo.InvariantCulture, $"s{service}.default.svc.{AddressPlan.Domain}");
