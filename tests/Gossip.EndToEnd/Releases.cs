@@ -5,8 +5,11 @@ namespace Gossip.EndToEnd;
 /// <summary>Earlier releases, built from the git history. <c>scripts/build-release-of --list</c> prints those of this run.</summary>
 static class Releases
 {
-    /// <summary>The commit whose API, flags and routes every later build must keep.</summary>
-    public const string Latest = "b7796fb5";
+    /// <summary>Release 0.6.0. Its nodes run in one cluster with this build, and its manual's programs keep working.</summary>
+    public const string Latest = "ee43ce15";
+
+    /// <summary>Release 0.5.0, which is too old to share a cluster with this build.</summary>
+    public const string TooOld = "b7796fb5";
 
     /// <summary>Release 0.4.0, the last whose nodes neither bid by measured load nor move pods.</summary>
     public const string Fourth = "2447b79";
