@@ -192,7 +192,7 @@ internal sealed class World
         {
             if (message.Kind is MessageKind.ShardList or MessageKind.Repair)
                 foreach (var checker in world.checkers) checker.SessionGoesOn(node, message);
-            if (message.Kind < MessageKind.Ask) return;
+            if (message.Kind < MessageKind.BidRequest) return;
             foreach (var checker in world.checkers)
             {
                 // it never left the node
@@ -254,7 +254,7 @@ internal sealed class World
         sent.Write(payload);
         var rest = sent.WrittenMemory[Limits.EnvelopeHeader..];
         while (Envelope.TryNext(ref rest, out var kind, out var body, out _))
-            if (kind >= MessageKind.Ask)
+            if (kind >= MessageKind.BidRequest)
                 foreach (var checker in checkers) checker.MessageSent(node, to, kind, body);
     }
 
@@ -275,7 +275,7 @@ internal sealed class World
         var at = Limits.EnvelopeHeader;
         while (at + Limits.MessageHeader <= payload.Length)
         {
-            if (payload[at] >= (byte)MessageKind.Ask) return true;
+            if (payload[at] >= (byte)MessageKind.BidRequest) return true;
             at += Limits.MessageHeader + System.Buffers.Binary.BinaryPrimitives.ReadInt32LittleEndian(payload[(at + 1)..]);
         }
         return false;

@@ -133,23 +133,6 @@ public sealed class VolumeTests
         Assert.Contains("Its pods now use that path on node node-2", named.Error);
     }
 
-    [Fact]
-    public async Task A_volume_does_not_move_while_a_member_runs_a_release_before_0_3_0()
-    {
-        var release = await Releases.DirectoryAsync(Releases.First);
-        await using var cluster = await LocalCluster.StartAsync(1);
-        var data = Directory.CreateDirectory(Path.Combine(cluster.Folder, "old")).FullName;
-        await using var old = NodeProcess.Launch(cluster[0].Setup with { Name = "old", Data = data, Port = 0, Release = release });
-        await old.UntilReadyAsync();
-        using var kubectl = new Kubectl(cluster[0].Api.BaseAddress!);
-        var user = new User(cluster, kubectl);
-        await kubectl.OkAsync("create -f -", Claims);
-        await user.OkAsync("volume", "cp", "-", "data:/");
-        await LocalCluster.UntilAsync("the old node has joined", async () => (await kubectl.OkAsync("get nodes")).Contains("old"));
-
-        Assert.Contains("node old runs an older release", (await user.RunAsync("volume", "move", "data", "old")).Error);
-    }
-
     sealed class User(LocalCluster cluster, Kubectl kubectl)
     {
         /// <summary>Of the last node, which has no volume if there are others.</summary>

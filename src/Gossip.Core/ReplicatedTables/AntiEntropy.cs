@@ -8,7 +8,7 @@ namespace Gossip.Core.Replication;
 
 /// <summary>
 /// Finds and repairs any difference between two tables. Each period a node sends one peer a hash of its table, and
-/// <see cref="SketchRepair"/> mends small differences. For larger ones, for its first sync and to nodes of 0.1.0, it sends a digest of
+/// <see cref="SketchRepair"/> mends small differences. For larger ones and for its first sync, it sends a digest of
 /// its shards. A peer that differs opens a session: it lists what it holds in those shards, is sent what it lacks
 /// and asked for what it has, and sends that. A side joins the other's context, as that was when the other said what
 /// it holds, only when every frame arrived: so a context never covers a live row that its replica does not hold.
@@ -92,9 +92,8 @@ sealed class AntiEntropy(NodeConfig config, Replica replica, WriterRanges ranges
         var peer = live[random.Below(live.Length)];
         if (peer.Id == members.Self) peer = live[(live.IndexOf(peer) + 1) % live.Length];
         if (!HasSynced && !HasStarted(peer) && StartedPeers() is [_, ..] started) peer = started[random.Below(started.Length)];
-        if (HasSynced && peer.Supports(Protocol.Sketches))
-            outbox.Send(peer.Address, new TableHash(Table.RootHash, Table.Context.Hash()), turn);
-        else SendDigest(peer.Address, wantsAnswer: !HasSynced, turn);
+        if (HasSynced) outbox.Send(peer.Address, new TableHash(Table.RootHash, Table.Context.Hash()), turn);
+        else SendDigest(peer.Address, wantsAnswer: true, turn);
     }
 
     public void OnHash(TableHash theirs, NodeId sender, NodeAddress from, Turn turn)

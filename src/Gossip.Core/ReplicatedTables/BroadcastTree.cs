@@ -45,7 +45,6 @@ static class BroadcastTree
         for (var i = first; i < afterLast; i++)
         {
             var member = arc[i];
-            if (!member.Supports(Protocol.RowPush)) continue;
             var forwards = member.State == MemberState.Alive && i + 1 < afterLast;
             branches.Add(new Branch(member, forwards ? arc.EndAt(afterLast) : EmptyArcAfter(member.Id)));
             if (forwards) return;

@@ -10,7 +10,7 @@ namespace Gossip.Core.Replication;
 
 /// <summary>
 /// The tables of one node, and what keeps them the same as everybody's: local writes (log first), a push down a tree (fast),
-/// anti-entropy (sure), and rumours (for what its sessions find, and for clusters with nodes of 0.1.0).
+/// anti-entropy (sure), and rumours (for what its sessions find, and for rows that are too large to push).
 /// </summary>
 /// <remarks>One owner calls it.</remarks>
 sealed class Replicator : INodePart, ITables, IRowWriter, IPiggyback, IMemberObserver, ISendObserver
@@ -65,8 +65,6 @@ sealed class Replicator : INodePart, ITables, IRowWriter, IPiggyback, IMemberObs
     public (string Field, ReadOnlyMemory<byte> Value)? CellToForget(Uid uid, Predicate<string> mayForget, IEnumerable<string> elements)
     {
         if (Find(uid) is not { Count: >= ForgottenKeys.MinRemoved } row || members.Missed > 0) return null;
-        foreach (var member in members.All)
-            if (member.State != MemberState.Left && !member.Supports(Protocol.ForgottenKeys)) return null;
         return ForgottenKeys.For(row, Table.Context, mayForget, elements);
     }
 

@@ -60,8 +60,6 @@ sealed class RowPusher(NodeTimings timings, Outbox outbox, IMemberList members, 
     public bool TryPush(in RowUpdate update, Row? removed = null)
     {
         if (!FitsFrame(update.Row)) return false;
-        foreach (var member in members.Live)
-            if (!member.Supports(Protocol.RowPush)) return false;
         Forward(update with { End = members.Self }, removed);
         return true;
     }

@@ -53,8 +53,6 @@ sealed class Deleter(ClusterAccess node)
         if (found.Held is null && !kind.DeletesDerived && !IsOrphanedSet(kind, name, cluster))
             return Statuses.Success(kind, path.Name, "") with { Warnings = [$"it will stay: {kind.WhyNotWritten(path.Name, shown)}"] };
         var orphans = options.Orphans || Terminating.FinalizersOf(shown).Contains("orphan");
-        if (orphans && kind.HasDerived && OwnershipBook.WhyNotSupported(cluster.View.Nodes.Select(one => one.Member)) is { } why)
-            return Statuses.InvalidOptions("DeleteOptions", "propagationPolicy", $"pods cannot be orphaned, because {why}");
         var review = new AdmissionRequest(cluster, Operation.Delete, kind, name) { OldObject = shown, DryRun = options.DryRun };
         if (path.Subresource.Length == 0) await node.Admission.ReviewAsync(review, ct); // An eviction has had its own.
         if (options.DryRun) return Statuses.Success(kind, path.Name, uid);

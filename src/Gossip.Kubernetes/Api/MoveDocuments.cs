@@ -20,8 +20,6 @@ static class MoveDocuments
         ["setting"] = MoveSettings.TextOf(cluster.Find(MoveSettings.Policy)?[MoveSettings.Field] ?? default) is { Length: > 0 } word
             ? word
             : "none",
-        ["olderNode"] = cluster.View.Nodes.Select(node => node.Member)
-            .FirstOrDefault(member => member.HasPods && !member.Supports(Protocol.RunNames))?.Name,
         ["overloaded"] = new JsonArray(
         [
             .. from node in cluster.View.Nodes
@@ -43,7 +41,6 @@ static class MoveDocuments
         return new ApiAnswer(200, new JsonObject
         {
             ["obstacle"] = plan.Obstacle,
-            ["needsUpgrade"] = plan.NeedsUpgrade,
             ["maxWaitSeconds"] = (int)Math.Ceiling(plan.MaxWait.TotalSeconds),
             ["moves"] = new JsonArray([.. plan.Moves.Select(move => (JsonNode)new JsonObject
             {

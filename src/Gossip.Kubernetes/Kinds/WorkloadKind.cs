@@ -96,10 +96,9 @@ abstract class WorkloadKind : ServedKind
     public IEnumerable<JsonNode> OthersConditions(JsonNode? status) => (status.Below("conditions") as JsonArray ?? []).OfType<JsonObject>()
         .Where(condition => !OwnConditions.Contains(condition["type"].AsText())).Select(condition => condition.DeepClone());
 
-    /// <summary>Names a pod that matches the selector, and that this kind or this cluster does not adopt.</summary>
+    /// <summary>Names a pod that matches the selector, and that this kind does not adopt.</summary>
     public override string CaveatOf(JsonObject root, ClusterView cluster) =>
-        !(AdoptsPods && OwnershipBook.WhyNotSupported(cluster.Nodes.Select(node => node.Member)) is null)
-        && LabelSelector.Parse(SelectorOf(root), out _) is { IsEmpty: false } selector
+        !AdoptsPods && LabelSelector.Parse(SelectorOf(root), out _) is { IsEmpty: false } selector
         && Unadopted(root, cluster).FirstOrDefault(pod => selector.Matches(pod.Labels)) is { } bare
             ? $"pod {bare.Name} matches the selector and is not adopted: it runs beside the pods of this {Kind} until you delete it"
             : "";

@@ -11,7 +11,6 @@ sealed class QueueBackup(BackupNode node, CancellationToken cancel) : IAsyncDisp
 
     readonly string id = Guid.NewGuid().ToString("N");
     readonly List<string> queues = [];
-    bool hasSnapshots = true;
     long renewedAt;
 
     /// <summary>The users' queues.</summary>
@@ -35,11 +34,10 @@ sealed class QueueBackup(BackupNode node, CancellationToken cancel) : IAsyncDisp
 
     public async IAsyncEnumerable<BackupLine> ReadAsync([EnumeratorCancellation] CancellationToken stop)
     {
-        var listing = hasSnapshots ? QueueOperation.ListSnapshot : QueueOperation.ListBacklog;
         foreach (var queue in queues)
             for (QueueCursor? next = QueueCursor.Start; next is { } cursor && !IsLost;)
             {
-                var call = new CallQueue(queue, cursor.Call(listing) with { Id = id });
+                var call = new CallQueue(queue, cursor.Call(QueueOperation.ListSnapshot) with { Id = id });
                 var page = (await node.AskAsync<QueueReply>(call, $"queue {queue}", stop).ConfigureAwait(false)).Result;
                 IsLost |= page.Status == QueueStatus.Lost;
                 foreach (var item in page.Items)
@@ -62,12 +60,10 @@ sealed class QueueBackup(BackupNode node, CancellationToken cancel) : IAsyncDisp
     Task CallOwnersAsync(IEnumerable<string> names, QueueOperation operation, CancellationToken stop) =>
         Task.WhenAll(names.Select(async queue =>
         {
-            for (QueueCursor? next = QueueCursor.Start; next is { } cursor && hasSnapshots;)
+            for (QueueCursor? next = QueueCursor.Start; next is { } cursor;)
             {
                 var reply = await node.Ask(new CallQueue(queue, cursor.Call(operation) with { Id = id }), stop).ConfigureAwait(false);
                 if (reply is QueueReply { Result: var result }) next = cursor.Next(result);
-                // During an upgrade, the queues are read one after the other, as release 0.3.0 does.
-                else if (reply is Refused { Message: QueueClient.NeedsExtensions }) hasSnapshots = false;
                 else throw new GossipRefusedException($"queue {queue}: {((Refused)reply).Message}");
             }
         }));

@@ -12,14 +12,9 @@ internal sealed class ClosedRounds
     /// <summary>Null unless the message is the first of a round's awards.</summary>
     public Round? Take(SimNode from, MessageKind kind, ReadOnlyMemory<byte> body)
     {
-        // An award to an older node begins with a request, under the number after the round's.
-        var number = kind switch
-        {
-            MessageKind.AwardRequest => Codec.Read<AwardRequest>(body).Round,
-            MessageKind.Ask => Codec.Read<Ask>(body).Auction - 1,
-            _ => 0UL,
-        };
-        var round = number == 0 ? null : from.Machine!.Auctioneer.Rounds.FirstOrDefault(one => one.Plan.Number == number);
+        if (kind != MessageKind.AwardRequest) return null;
+        var number = Codec.Read<AwardRequest>(body).Round;
+        var round = from.Machine!.Auctioneer.Rounds.FirstOrDefault(one => one.Plan.Number == number);
         return round is not null && seen.Add((from.Index, number)) ? round : null;
     }
 }

@@ -22,14 +22,12 @@ internal sealed class OldEpochChecker(World world) : Checker(world, "R8")
         {
             MessageKind.BidRequest => Codec.Read<BidRequest>(body).Lots.SelectMany(lot => lot.Runs),
             MessageKind.AwardRequest => Codec.Read<AwardRequest>(body).Pods.Select(pod => pod.Run),
-            MessageKind.Ask => [Codec.Read<Ask>(body).Run],
-            MessageKind.Award => [Codec.Read<Award>(body).Run],
             _ => [],
         };
         foreach (var run in runs)
         {
             var isCurrent = at.Machine!.Slots.Find(run.Pod) is { } slot && run.Epoch >= slot.NextEpoch;
-            if (isCurrent && kind is MessageKind.AwardRequest or MessageKind.Award) awarded[at.Index].Add(run);
+            if (isCurrent && kind == MessageKind.AwardRequest) awarded[at.Index].Add(run);
             else if (!isCurrent && !awarded[at.Index].Contains(run)) World.Sometimes.Count("an ask or award of an older epoch arrives");
         }
     }

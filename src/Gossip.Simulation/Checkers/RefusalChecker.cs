@@ -16,7 +16,6 @@ internal sealed class RefusalChecker(World world) : Checker(world, "A5")
             MessageKind.BidResponse => Codec.Read<BidResponse>(body).Lots.Where(lot => !lot.IsOffer).Select(lot => lot.Says),
             MessageKind.AwardResponse when Codec.Read<AwardResponse>(body) is var award && award.Pods.Any(pod => pod != Rejection.None) =>
                 [award.Why],
-            MessageKind.Refusal => [Codec.Read<Refusal>(body).Why],
             _ => [],
         };
         foreach (var why in reasons)

@@ -38,6 +38,6 @@ internal sealed class RestChecker(World world) : Checker(world, "REST")
 
     public override void MessageArrives(SimNode at, NodeId sender, MessageKind kind, ReadOnlyMemory<byte> body)
     {
-        if (kind is MessageKind.BidRequest or MessageKind.Ask && World.Elapsed - writtenAt >= RoundEnds) askedAt ??= World.Elapsed;
+        if (kind == MessageKind.BidRequest && World.Elapsed - writtenAt >= RoundEnds) askedAt ??= World.Elapsed;
     }
 }

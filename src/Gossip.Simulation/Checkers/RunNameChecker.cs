@@ -10,14 +10,10 @@ namespace Gossip.Simulation.Checkers;
 internal sealed class RunNameChecker(World world) : Checker(world, "L2")
 {
     readonly Dictionary<(string Namespace, string NameOrUid), List<(SimNode Node, SimPod Pod)>> bearers = []; // looked up only
-    bool hasHadOlderNode;
-
-    /// <summary>Runs get no names of their own while a node of an earlier release is a member.</summary>
-    public override void Started(SimNode node) => hasHadOlderNode |= Protocol.LevelOf(node.Config.Release) < Protocol.RunNames;
 
     public override void ContainerRan(SimNode node, PodRun run)
     {
-        if (hasHadOlderNode || node.Machine?.Slots.Find(run.Pod) is not { } slot || RunTags.KeepsName(slot)) return;
+        if (node.Machine?.Slots.Find(run.Pod) is not { } slot || RunTags.KeepsName(slot)) return;
         var pod = node.Runtime.Pods[run];
         if (pod.Launch.Name != slot.Name) World.Sometimes.Count("a run has a name of its own");
         foreach (var key in (string[])[pod.Launch.Name, pod.Launch.Uid])

@@ -79,7 +79,7 @@ internal sealed class WinnerChecker(World world) : Checker(world, "A2")
         int Fullness(NodeId node)
         {
             var size = Load.Of(World.NodeOf(node)!.Config.Card.Allocatable);
-            var weight = Load.Max(lot.Request.Use ?? default, Load.Of(auctioneer.Machine!.Slots.Find(run.Pod)!.Template.Requests));
+            var weight = Load.Max(lot.Request.Use, Load.Of(auctioneer.Machine!.Slots.Find(run.Pod)!.Template.Requests));
             var taken = size - Load.Of(round.Bids[node].Free) + round.Bids[node].Load.Unrequested + weight;
             return auctioneer.Machine.Typical.HaveDevices ? 0 : taken.SharesOf(size).Mean;
         }

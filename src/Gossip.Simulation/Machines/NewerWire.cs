@@ -29,8 +29,7 @@ internal sealed class NewerWire
         while (Envelope.TryNext(ref rest, out var kind, out var body, out _))
         {
             // These leave their last field out where it says nothing, and a new one comes after all that were known before.
-            var endsEarly = kind is MessageKind.Ask or MessageKind.Award or MessageKind.Refusal or MessageKind.MemberSync
-                or MessageKind.LockRequest;
+            var endsEarly = kind is MessageKind.MemberSync or MessageKind.LockRequest;
             var lacksLoad = kind == MessageKind.BidResponse && Codec.Read<BidResponse>(body).Load == default;
             var added = lacksLoad ? LoadAndField : Field;
             var grows = !endsEarly && room >= added.Length && !body.IsEmpty && body.Span[0] is >= LeastArray and < MostArray;

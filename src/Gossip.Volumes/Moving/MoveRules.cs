@@ -14,7 +14,6 @@ sealed class MoveRules(ClaimGroup group, ClusterView view)
     /// <summary>Null if it may move at all.</summary>
     public string? WhyNotMovable(string target)
     {
-        if (ClaimOwners.WhyNoTransfer(view.Nodes.Select(node => node.Member)) is { } old) return old;
         foreach (var claim in group.Claims.Where(claim => ClaimGroup.NodeOf(claim) is { } node && node != target))
         {
             var (name, node) = (claim.Name.Name, ClaimGroup.NodeOf(claim));

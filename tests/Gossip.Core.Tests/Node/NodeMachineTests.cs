@@ -41,7 +41,7 @@ public class NodeMachineTests
     {
         var datagram = new WireBuffer();
         Envelope.WriteHeader(datagram, NodeId.Of("peer"), 1);
-        Envelope.Append(datagram, new Ask(1, Some.Run(0)));
+        Envelope.Append(datagram, new AwardRequest(1, []));
         datagram.At(Limits.EnvelopeHeader + Limits.MessageHeader, 1)[0] = MessagePackCode.NeverUsed;
         Give(Start(Empty), NodeInput.DatagramArrived(Peer, datagram.WrittenMemory));
         Assert.Equal([Reject.Malformed], cluster.Effects.Rejects);

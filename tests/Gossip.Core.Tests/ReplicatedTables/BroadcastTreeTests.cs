@@ -19,7 +19,7 @@ public sealed class BroadcastTreeTests
     [
         .. Enumerable.Range(0, count)
             .Select(i => new NodeCard($"node-{i}", NodeAddress.V4(1, (ushort)(1 + i)), Labels.Empty, [], Resources.Zero, [], ""))
-            .Select(card => new Member(card, new Incarnation(1, 0), MemberState.Alive, default, Capacity.Unknown) { Release = "0.2.0" })
+            .Select(card => new Member(card, new Incarnation(1, 0), MemberState.Alive, default, Capacity.Unknown))
             .OrderBy(member => member.Id),
     ];
 

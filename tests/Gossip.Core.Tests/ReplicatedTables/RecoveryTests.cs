@@ -70,8 +70,8 @@ public sealed class RecoveryTests
     [Fact]
     public void A_write_is_seen_by_nobody_but_the_next_write_until_the_log_confirms_it()
     {
-        var peer = Alone();
-        peer.Release = ""; // its writes then become rumours, which Fill shows
+        var cluster = new RowCluster(peers: 2, seed: 1);
+        var peer = cluster.Peers[0];
         peer.Confirms = false;
         var done = new List<string>();
         var uid = peer.Rows.Create(RowKind.Object, [("", new byte[] { 1 })], new Turn(peer.Now, peer), (_, _) => done.Add("created"));
@@ -79,7 +79,8 @@ public sealed class RecoveryTests
         peer.Rows.Edit(uid, [("data.x", new byte[] { 2 })], new Turn(peer.Now, peer));
         Assert.Null(peer.Rows.Find(uid));
         Assert.False(peer.Rows.Covers(uid));
-        Assert.Equal(0, peer.Rows.Fill(new byte[1000]));
+        peer.Settle();
+        Assert.Empty(cluster.Sent);
         Assert.Empty(done);
         peer.Rows.OnPersisted(new LogPosition((ulong)peer.Log.Count - 1), new Turn(peer.Now, peer));
         Assert.Equal(["created", "edited"], done);
@@ -87,7 +88,8 @@ public sealed class RecoveryTests
         peer.Rows.OnPersisted(new LogPosition((ulong)peer.Log.Count), new Turn(peer.Now, peer));
         Assert.Equal([2], peer.Value(uid, "data.x")!);
         Assert.Equal(2u, peer.Rows.Find(uid)!["data.x"]!.Value.Generation);
-        Assert.True(peer.Rows.Fill(new byte[1000]) > 0);
+        peer.Settle();
+        Assert.NotEmpty(cluster.Sent);
     }
 
     [Fact]

@@ -119,8 +119,6 @@ sealed class RowPeer : NodeEffects, IMemberList
     public Replicator Rows { get; private set; } = null!;
     public List<byte[]> Log { get; } = [];
     public List<NodeNote> Notes { get; } = [];
-    /// <summary>Empty for a node that the others take for 0.1.0.</summary>
-    public string Release { get; set; } = Releases.Current;
     public MemberState State { get; set; } = MemberState.Alive;
     public Instant? LastMissedAck { get; set; }
     public long WallError { get; set; }
@@ -213,7 +211,7 @@ sealed class RowPeer : NodeEffects, IMemberList
     public ReadOnlySpan<Member> Live => Everybody();
 
     Member[] Everybody() => [.. cluster.Peers
-        .Select(peer => new Member(peer.Card, new Incarnation(1, 0), peer.State, default, Capacity.Unknown) { Release = peer.Release })
+        .Select(peer => new Member(peer.Card, new Incarnation(1, 0), peer.State, default, Capacity.Unknown))
         .OrderBy(member => member.Id)];
 
     public override void Send(NodeAddress to, ReadOnlySpan<byte> datagram) => cluster.Send(this, to, datagram, isFrame: false);

@@ -18,17 +18,9 @@ public sealed class RowGossipTests
         return seen;
     }
 
-    /// <summary>With one node of 0.1.0, so that writes spread as rumours.</summary>
-    static RowCluster Mixed(int peers)
-    {
-        var cluster = new RowCluster(peers, seed: 7);
-        cluster.Peers[^1].Release = "";
-        return cluster;
-    }
-
     static (RowCluster Cluster, Uid Row) Start(int peers, RowKind kind)
     {
-        var cluster = Mixed(peers);
+        var cluster = new RowCluster(peers, seed: 7);
         var row = cluster.Peers[0].Create(kind, (Status, new byte[] { 1 }));
         cluster.UntilConverged();
         foreach (var peer in cluster.Peers) peer.Rows.Changes.Clear();
@@ -41,14 +33,31 @@ public sealed class RowGossipTests
         for (var tick = 0; tick < 9; tick++) cluster.Round(NodeTimings.Lan.GossipInterval);
     }
 
-    /// <summary>A pod's last status and the end of its admission: a busy disk confirms both at once, before anything was sent.</summary>
+    /// <summary>A write is pushed, so the peer must hear of it from outside the cluster to spread it as a rumour.</summary>
+    static void Hear<TMessage>(RowPeer peer, TMessage message) where TMessage : IWireMessage<TMessage>
+    {
+        var datagram = new WireBuffer();
+        Envelope.WriteHeader(datagram, NodeId.Of("outsider"), 1);
+        Envelope.Append(datagram, message);
+        peer.Receive(peer, datagram.Written.ToArray());
+    }
+
+    static void HearOfChange(RowPeer peer, Uid uid)
+    {
+        var row = peer.Rows.Find(uid)!;
+        var outsider = new RowCluster(peers: 1, seed: 8).Peers[0];
+        Hear(outsider, new RowDelta(row));
+        outsider.Edit(uid, Status, 9);
+        Hear(peer, new RowDelta(outsider.Rows.Find(uid)!));
+    }
+
+    static void HearOfRemoval(RowPeer peer, Uid uid) => Hear(peer, RowRemoval.Of(peer.Rows.Find(uid)!));
+
+    /// <summary>A pod's last status and the end of its admission arrive at once, before anything was sent on.</summary>
     static void ChangeAndRemove(RowPeer peer, Uid row)
     {
-        peer.Confirms = false;
-        peer.Edit(row, Status, 9);
-        peer.Remove(row);
-        peer.Confirms = true;
-        peer.Settle();
+        HearOfChange(peer, row);
+        HearOfRemoval(peer, row);
     }
 
     [Theory]
@@ -62,7 +71,7 @@ public sealed class RowGossipTests
         Assert.All(cluster.Peers, peer => Assert.Equal([9, null], Seen(peer)));
     }
 
-    /// <summary>The disk confirms the two a tick apart: some have heard the status when the end comes, and most have not.</summary>
+    /// <summary>The two arrive a tick apart: some have heard the status when the end comes, and most have not.</summary>
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
@@ -70,9 +79,9 @@ public sealed class RowGossipTests
     public void How_an_admission_ended_is_heard_everywhere_also_when_a_few_heard_it_before_the_end(int ticks)
     {
         var (cluster, row) = Start(20, RowKind.Admission);
-        cluster.Peers[0].Edit(row, Status, 9);
+        HearOfChange(cluster.Peers[0], row);
         for (var tick = 0; tick < ticks; tick++) cluster.Round(NodeTimings.Lan.GossipInterval);
-        cluster.Peers[0].Remove(row);
+        HearOfRemoval(cluster.Peers[0], row);
         Gossip(cluster);
         Assert.All(cluster.Peers, peer => Assert.Equal([9, null], Seen(peer)));
     }
@@ -89,7 +98,7 @@ public sealed class RowGossipTests
     [Fact]
     public void What_does_not_fit_a_datagram_together_is_told_by_its_end_alone()
     {
-        var cluster = Mixed(2);
+        var cluster = new RowCluster(peers: 2, seed: 7);
         var filler = new byte[Limits.DatagramMessage - 100];
         var row = cluster.Peers[0].Create(RowKind.Admission, ("filler", filler), (Status, new byte[] { 1 }));
         cluster.UntilConverged();

@@ -141,14 +141,4 @@ public sealed class RowPushTests
         cluster.Deliver();
         Assert.All(ring, peer => Assert.Equal([9, null], peer.Rows.Changes.Select(change => change.After?[Fields.Status]?.Value.Span[0])));
     }
-
-    [Fact]
-    public void With_a_node_of_the_first_release_writes_spread_as_rumours()
-    {
-        ring[9].Release = "";
-        var row = ring[0].Create();
-        for (var tick = 0; tick < 4; tick++) cluster.Round(TimeSpan.FromMilliseconds(200));
-        Assert.InRange(Lacking(row).Count(), 0, 3); // rumours go to members at random
-        Assert.All(cluster.Sent, sent => Assert.Equal(MessageKind.RowDelta, sent.Kind));
-    }
 }

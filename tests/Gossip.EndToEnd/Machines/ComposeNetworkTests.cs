@@ -95,11 +95,11 @@ public sealed class ComposeNetworkTests
             LocalCluster.UntilAsync($"in app{app}, '{script}' prints {output}", async () => (await InAsync(app, script)).Trim() == output);
     }
 
-    [Theory, InlineData(Releases.Third), InlineData(Releases.Fourth), InlineData(Releases.Latest)]
-    public async Task A_project_keeps_its_addresses_through_an_apply_while_a_node_still_runs_the_release_that_made_it(string commit)
+    [Fact]
+    public async Task A_project_keeps_its_addresses_through_an_apply_while_a_node_still_runs_the_release_that_made_it()
     {
         Assert.SkipWhen(Link.Obstacle is not null, Link.Obstacle ?? "");
-        var release = await Releases.DirectoryAsync(commit);
+        var release = await Releases.DirectoryAsync(Releases.Latest);
         await using var link = await Link.CreateAsync(2);
         await using var cluster = await MachineCluster.StartAsync(link, earlier: setup => setup with { Release = release });
         var (image, file) = (Path.Combine(cluster.Folder, "box.tar"), Path.Combine(cluster.Folder, "compose.yaml"));

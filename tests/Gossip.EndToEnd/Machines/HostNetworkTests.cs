@@ -58,19 +58,4 @@ public sealed class HostNetworkTests
         Assert.Empty(await cluster.NetworkProblemsAsync());
         Assert.Equal(pods, await cluster.ReadyPodsAsync());
     }
-
-    [Fact]
-    public async Task A_new_cluster_moves_to_the_legacy_range_when_a_node_of_the_first_release_joins()
-    {
-        Assert.SkipWhen(WebPods.Obstacle is not null, WebPods.Obstacle ?? "");
-        var release = await Releases.DirectoryAsync(Releases.First);
-        await using var link = await Link.CreateAsync(2);
-        await using var cluster = await MachineCluster.StartAsync(
-            link, earlier: setup => setup.Name == "node-2" ? setup with { Release = release } : setup);
-        await cluster.CreateWebPodsAsync();
-
-        await Task.WhenAll(cluster.UntilPodCallsAsync(0, 1), cluster.UntilPodCallsAsync(1, 0));
-
-        Assert.Equal("100.64.0.0/10", (string?)(await cluster.GetAsync(0, "gossip/v1/network"))["podRange"]);
-    }
 }

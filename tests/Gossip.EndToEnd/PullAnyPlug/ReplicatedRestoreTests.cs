@@ -16,13 +16,10 @@ public sealed class ReplicatedRestoreTests
         await using var shop = await Shop.StartAsync(Path.Combine(await Releases.DirectoryAsync(Releases.Third), "gossip"));
         await ApplyAsync(shop, "16Mi");
         await Shop.UntilAsync("the pod has written its files", async () => await LogAsync(shop) == $"wrote {Files}");
-        foreach (var machine in shop.Machines)
-        {
-            await machine.StopNodeAsync("TERM");
-            machine.Executable = GossipProgram.Executable;
-            await machine.StartNodeAsync();
-            await shop.UntilAllAreReadyAsync();
-        }
+        foreach (var machine in shop.Machines) await machine.StopNodeAsync("TERM");
+        foreach (var machine in shop.Machines) machine.Executable = GossipProgram.Executable;
+        await Task.WhenAll(shop.Machines.Select(machine => machine.StartNodeAsync()));
+        await shop.UntilAllAreReadyAsync();
         await ApplyAsync(shop, "100Ti");
         await GossipProgram.MakeKeyAsync(shop.PathOf("password"));
         await shop.GossipAsync(

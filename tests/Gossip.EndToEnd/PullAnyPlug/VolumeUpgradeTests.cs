@@ -1,14 +1,14 @@
 namespace Gossip.EndToEnd.PullAnyPlug;
 
-/// <summary>A volume that an earlier release made and mounted, while its nodes are upgraded one by one.</summary>
+/// <summary>A volume that the last release made and mounted, while its nodes are upgraded one by one.</summary>
 [SystemTest]
 public sealed class VolumeUpgradeTests
 {
-    [Theory, InlineData(Releases.Third), InlineData(Releases.Fourth), InlineData(Releases.Latest)]
-    public async Task The_daemons_survive_and_the_volume_moves_between_releases(string commit)
+    [Fact]
+    public async Task The_daemons_survive_and_the_volume_moves_between_releases()
     {
         Assert.SkipWhen(Shop.Obstacle is not null, Shop.Obstacle ?? "");
-        await using var shop = await Shop.StartAsync(Path.Combine(await Releases.DirectoryAsync(commit), "gossip"));
+        await using var shop = await Shop.StartAsync(Path.Combine(await Releases.DirectoryAsync(Releases.Latest), "gossip"));
         await shop.DeployAsync();
         await using var client = await OrderClient.StartAsync(shop, [.. shop.Machines.Select(machine => machine.Address)]);
         var (first, second) = await shop.UntilInSyncAsync();

@@ -48,11 +48,5 @@ internal static class AuthorityMutants
             "host.IsOutnumbered", "false", Gates),
         new("gate: an outnumbered node repeats an item for ever", "Queues/RunOutcomes.AfterFailure",
             "host.IsOutnumbered", "host.Members.Authority.IsOutnumbered", Gates),
-        new("gate: a minority deletes an object that lost its name", "Tables/Sweeper.MisleadsOlderNodes",
-            "!members.Authority.IsConnected", "false", Gates),
-        new("gate: an object that lost its name misleads older nodes", "Tables/Sweeper.MisleadsOlderNodes",
-            "!member.Supports(Protocol.ProvisionalObjects)", "false", Gates),
-        new("gate: a namespace or claim that lost its name is deleted", "Tables/Sweeper.MisleadsOlderNodes",
-            "ObjectKinds.RoleOf(overruled.Name) is KindRole.NamespaceLabels or KindRole.Claim", "false", Gates),
     ];
 }

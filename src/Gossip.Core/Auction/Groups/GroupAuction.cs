@@ -41,9 +41,9 @@ sealed class GroupAuction(IMemberList members, SlotTable slots) : INodePart, IMe
     {
         if (change.Before is not { } before || change.After is not { } after || Facts(before) != Facts(after)) changes++;
 
-        static (bool, bool, bool, bool, ulong, string, BidTier) Facts(Member member) => (
+        static (bool, bool, bool, bool, ulong, BidTier) Facts(Member member) => (
             member.IsLive, member.Capacity.HasStarted, member.Capacity.IsStopping, member.Capacity.IsNetworkSlow, member.Incarnation.Boot,
-            member.Release, GroupBid.Best.ForCopy(member.Capacity).Tier);
+            GroupBid.Best.ForCopy(member.Capacity).Tier);
     }
 
     public void OnSlots(List<PodId> pods, Turn turn)
@@ -64,8 +64,7 @@ sealed class GroupAuction(IMemberList members, SlotTable slots) : INodePart, IMe
     {
         var bid = GroupBid.Of(rules, Hearsay.Facts(member, slots.SettingsOf(member.Id), default));
         if (KeepsRestarting(member.Id) && bid.Tier < BidTier.Leaving) bid = bid with { Tier = BidTier.Leaving, Why = "keeps restarting" };
-        // An older node would choose other homes for a queue.
-        var isTooSlow = member.Capacity.IsNetworkSlow && !members.HasOlderThan(Protocol.SlowHosts);
+        var isTooSlow = member.Capacity.IsNetworkSlow;
         if (isTooSlow && bid.Tier != BidTier.Rejected) bid = bid with { Tier = BidTier.BadDisk, Why = "network is too slow" };
         if (rules.Template.PodAffinity is not { IsNone: false } neighbours) return bid;
         watchesPods = true;
@@ -86,14 +85,14 @@ sealed class GroupAuction(IMemberList members, SlotTable slots) : INodePart, IMe
                select member.Id;
     }
 
-    /// <summary>The bids for storing the group's data, of this host and of the live ones that understand the protocol.</summary>
+    /// <summary>The bids for storing the group's data, of this host and of the live ones that are no witnesses.</summary>
     /// <param name="isStopping">This host knows of its shutdown before its own record says so.</param>
-    public List<CopyCandidate> Candidates(string group, GroupRules rules, ProtocolLevel protocol, bool isStopping = false)
+    public List<CopyCandidate> Candidates(string group, GroupRules rules, bool isStopping = false)
     {
         var (seed, self) = (StableHash.Of(group), members.Find(members.Self)!);
         List<CopyCandidate> candidates = [Candidate(self)];
         foreach (var member in members.Live)
-            if (member.Id != self.Id && !member.IsWitness && member.Supports(protocol)) candidates.Add(Candidate(member));
+            if (member.Id != self.Id && !member.IsWitness) candidates.Add(Candidate(member));
         return candidates;
 
         CopyCandidate Candidate(Member member) => new(

@@ -38,9 +38,7 @@ sealed class RestartWatch(IMemberList members, GroupAuction auction, OwnRoom roo
         var wasShortLived = restarts.TryGetValue(after.Id, out var earlier) && now - earlier.LastAt < Probation;
         var count = wasShortLived ? earlier.Count + 1 : 1;
         restarts[after.Id] = (count, now);
-
-        // An older node would choose other homes for a queue.
-        if (count < RestartsInARow || members.HasOlderThan(Protocol.RestartNotices)) return;
+        if (count < RestartsInARow) return;
         Extend(after.Id, now + Probation);
         members.SendInOrder(outbox, after.Id, new RestartNotice(after.Id, Probation), turn);
     }
@@ -67,8 +65,7 @@ sealed class RestartWatch(IMemberList members, GroupAuction auction, OwnRoom roo
         if (now < repeatAt || !probationEnds.TryGetValue(members.Self, out var ownEnd)) return;
         repeatAt = now + RepeatInterval;
         foreach (var member in members.Live)
-            if (member.Id != members.Self && member.Supports(Protocol.RestartNotices))
-                outbox.Send(member.Address, new RestartNotice(members.Self, ownEnd - now), turn);
+            if (member.Id != members.Self) outbox.Send(member.Address, new RestartNotice(members.Self, ownEnd - now), turn);
     }
 
     void Extend(NodeId node, Instant end)

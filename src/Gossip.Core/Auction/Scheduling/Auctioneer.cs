@@ -17,7 +17,7 @@ namespace Gossip.Core.Scheduling;
 /// A pod passes <see cref="OpenPods"/>, <see cref="AuctionQueue"/>, <see cref="RoundPlanner"/>, <see cref="BidCollector"/>,
 /// <see cref="RoundCloser"/> and <see cref="AwardTracker"/>. Inputs only record what happened; rounds move on when the turn has settled.
 /// Inputs: <see cref="BidResponse"/>, <see cref="AwardResponse"/>, open pods, members. Outputs: <see cref="BidRequest"/>,
-/// <see cref="AwardRequest"/>, summary rows. <see cref="LegacyBidders"/> translates for older nodes.
+/// <see cref="AwardRequest"/>, summary rows.
 /// </remarks>
 sealed class Auctioneer : INodePart, IMemberObserver
 {
@@ -25,7 +25,6 @@ sealed class Auctioneer : INodePart, IMemberObserver
     readonly AuctionRing ring;
     readonly Hearsay hearsay;
     readonly Distrust distrust;
-    readonly LegacyBidders legacy;
     readonly OpenPods open;
     readonly AuctionQueue queue;
     readonly RoundPacer pacer;
@@ -48,17 +47,16 @@ sealed class Auctioneer : INodePart, IMemberObserver
         var timings = config.Timings;
         hearsay = new Hearsay(slots, typical, members);
         distrust = open.Distrust;
-        legacy = new LegacyBidders(members, hearsay, outbox);
         queue = new AuctionQueue(timings, slots, placed, members, open, ring, hearsay, random);
         pacer = new RoundPacer(members);
         planner = new RoundPlanner(
             rules, slots, placed, members, open, ring, new Candidates(members, hearsay, rules), distrust, typical.Use,
             new WakePlacement(members, placed, hearsay), timings);
-        bids = new BidCollector(slots, members, tables, outbox, legacy, ring, distrust, pacer);
+        bids = new BidCollector(slots, members, tables, outbox, ring, distrust, pacer);
         closer = new RoundCloser(
             timings, rules, slots, placed, members, open, queue, hearsay, new Contests(timings, members, ring),
-            new RoundSummaries(slots, members, writer, ring), new SpentBudgets(budgets, open), random);
-        awards = new AwardTracker(timings, members, outbox, legacy, open, distrust, pacer, random);
+            new RoundSummaries(slots, members, writer), new SpentBudgets(budgets, open), random);
+        awards = new AwardTracker(timings, members, outbox, open, distrust, pacer, random);
     }
 
     /// <summary>For checkers.</summary>
@@ -71,29 +69,21 @@ sealed class Auctioneer : INodePart, IMemberObserver
     /// <summary>For the slot table: what others said of epochs since the machine last looked; it clears the list.</summary>
     internal List<EpochReport> Reports => bids.Reports;
 
-    public ReadOnlySpan<MessageKind> Messages =>
-    [
-        MessageKind.BidResponse, MessageKind.AwardResponse,
-        MessageKind.Bid, MessageKind.Refusal, MessageKind.Unheard, MessageKind.Verdict,
-    ];
+    public ReadOnlySpan<MessageKind> Messages => [MessageKind.BidResponse, MessageKind.AwardResponse];
 
     public ReadOnlySpan<NodeTimerKind> Timers => [NodeTimerKind.AuctionRound, NodeTimerKind.AuctionWindow];
 
-    /// <summary>No life of the node uses a number twice: a boot is seconds, and no node starts 8 million rounds a second.</summary>
+    /// <summary>No life of the node uses a number twice: a boot is seconds, and no node starts 16 million rounds a second.</summary>
     public void Start(Turn turn) => lastNumber = outbox.Boot << 24;
 
     /// <summary>Collects the responses for a move, in place of the last one. The mover sends the requests and decides.</summary>
-    public MoveRound OpenMove() => move = new MoveRound(lastNumber += LegacyBidders.NumbersPerRound);
+    public MoveRound OpenMove() => move = new MoveRound(++lastNumber);
 
     public void OnMessage(in Message message, Turn turn)
     {
-        var (bid, award) = message.Kind switch
-        {
-            MessageKind.BidResponse => (Codec.Read<BidResponse>(message.Body), null),
-            MessageKind.AwardResponse => (null, Codec.Read<AwardResponse>(message.Body)),
-            _ => legacy.OnMessage(message, turn),
-        };
-        if ((bid?.Round ?? award?.Round) is not { } number) return;
+        BidResponse? bid = message.Kind == MessageKind.BidResponse ? Codec.Read<BidResponse>(message.Body) : null;
+        AwardResponse? award = bid is null ? Codec.Read<AwardResponse>(message.Body) : null;
+        var number = bid?.Round ?? award!.Value.Round;
         if (number == move?.Number) move.Take(message.Sender, bid, award);
         if (!rounds.TryGetValue(number, out var round)) return;
         if (bid is not null) bids.OnResponse(round, message.Sender, bid.Value, turn);
@@ -151,7 +141,7 @@ sealed class Auctioneer : INodePart, IMemberObserver
         if (queue.Take(@namespace, now) is not { Count: > 0 } due) return;
         open.Begin(due, turn.Now);
 
-        lastNumber += LegacyBidders.NumbersPerRound;
+        lastNumber++;
         var round = new Round(planner.Plan(lastNumber, due, pacer.Slowdown, queue.ScheduleAt(now), turn.Now));
         rounds.Add(round.Plan.Number, round);
         pacer.OnStarted(round.Plan);
@@ -191,7 +181,6 @@ sealed class Auctioneer : INodePart, IMemberObserver
     {
         round.MoveTo(RoundStage.Done, now);
         rounds.Remove(round.Plan.Number);
-        legacy.Forget(round.Plan.Number);
         pacer.OnDone(round.Plan);
     }
 }

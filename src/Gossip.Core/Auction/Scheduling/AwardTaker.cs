@@ -12,7 +12,7 @@ namespace Gossip.Core.Scheduling;
 /// <summary>Turns an award into placements. The bid reserved nothing, so each pod is checked against what is true now.</summary>
 sealed class AwardTaker(
     NodeConfig config, SlotTable slots, IRowWriter writer, OwnRoom room, OwnNode node, OpenBids open, Objections objections,
-    Preemptions preemptions, BidderReplies replies)
+    Preemptions preemptions, Outbox outbox)
 {
     static readonly Objection Expired = new(Rejection.Expired, "the bid has expired");
     static readonly Objection Outdated = new(Rejection.Outdated, "has taken other pods since its bid");
@@ -55,7 +55,7 @@ sealed class AwardTaker(
             if (objection.IsNone) accepted.Add((Admit(run, slot!, bid), pod));
             else why ??= objection.Why;
         }
-        Write(accepted, losers: "", award, new AwardResponse(award.Round, results.MoveToImmutable(), why ?? ""), from, turn);
+        Write(accepted, losers: "", new AwardResponse(award.Round, results.MoveToImmutable(), why ?? ""), from, turn);
     }
 
     /// <summary>The victims are being ended: admits the winner behind them.</summary>
@@ -63,13 +63,13 @@ sealed class AwardTaker(
     {
         var award = command.Award;
         var claim = preemptions.AdmitBehind(command);
-        Write([(claim, award.Pods[0])], command.Losers, award, new AwardResponse(award.Round, [Rejection.None]), command.From, turn);
+        Write([(claim, award.Pods[0])], command.Losers, new AwardResponse(award.Round, [Rejection.None]), command.From, turn);
     }
 
     Claim Admit(PodRun run, Slot slot, OpenBid bid)
     {
         var claim = books.Admit(run, slot.Template, checkRoom: true);
-        if (bid.UseOf(run) is { } use) books.SetUse(claim, use);
+        books.SetUse(claim, bid.UseOf(run));
         if (bid.IsMove) claim.ReplacesSince = slot.Admissions.Max(old => old.AdmittedAt);
         return claim;
     }
@@ -85,7 +85,7 @@ sealed class AwardTaker(
             results.Add(claim is null ? Expired.Kind : Rejection.None);
         }
         var why = results.Contains(Expired.Kind) ? Expired.Why : "";
-        replies.Send(from, award, new AwardResponse(award.Round, results.MoveToImmutable(), why), turn);
+        outbox.Send(from.Address, new AwardResponse(award.Round, results.MoveToImmutable(), why), turn);
     }
 
     /// <param name="plan">Whom it evicts, where it fits only at a cost.</param>
@@ -104,11 +104,10 @@ sealed class AwardTaker(
 
     /// <summary>The placements are durable before the auctioneer hears of them, and before anything starts.</summary>
     /// <param name="losers">At whose cost they were won, for people; empty for nobody's.</param>
-    void Write(
-        List<(Claim Claim, AwardedPod Pod)> accepted, string losers, AwardRequest award, AwardResponse response, BidCaller to, Turn turn)
+    void Write(List<(Claim Claim, AwardedPod Pod)> accepted, string losers, AwardResponse response, BidCaller to, Turn turn)
     {
         room.Capacity.Changed(turn); // also if it declined all: the auctioneer deducts the award until the next announcement
-        if (accepted.Count == 0) replies.Send(to, award, response, turn);
+        if (accepted.Count == 0) outbox.Send(to.Address, response, turn);
         foreach (var (claim, pod) in accepted)
         {
             // Whatever the clocks say, the running copy comes first until its replacement is ready.
@@ -131,7 +130,7 @@ sealed class AwardTaker(
             writer.Create(RowKind.Admission, cells, turn, (_, later) =>
             {
                 claim.IsDurable = true;
-                if (claim == accepted[^1].Claim) replies.Send(to, award, response, later); // the log confirms writes in order
+                if (claim == accepted[^1].Claim) outbox.Send(to.Address, response, later); // the log confirms writes in order
             });
         }
     }

@@ -10,7 +10,7 @@ namespace Gossip.Core.Scheduling;
 /// <summary>Responds to a request with a bid or a reason for each lot, from this node's exact accounting.</summary>
 sealed class BidMaker(
     SchedulingRules rules, SlotTable slots, OwnRoom room, OwnNode node, OpenBids open, Objections objections, Precedence precedence,
-    Preemptions preemptions, SleepingNeighbours sleeping, BidderReplies replies)
+    Preemptions preemptions, SleepingNeighbours sleeping, Outbox outbox)
 {
     const string NobodyToEvict = "; evicting pods of lower priority would not help";
 
@@ -26,12 +26,11 @@ sealed class BidMaker(
             bid = open.Add(from, request, turn);
 
             // Without this wait, the nodes that hear gossip first would win every new pod. A resent request ends it.
-            if (!from.IsLegacy && room.Capacity.Unready.Length == 0 && FirstUnknown(request, 0) is { } unknown) parked.Add((bid, unknown));
+            if (room.Capacity.Unready.Length == 0 && FirstUnknown(request, 0) is { } unknown) parked.Add((bid, unknown));
             else Respond(bid, turn);
             return;
         }
         if (bid.IsAwarded || bid.Questions > 0) return;
-        if (from.IsLegacy) bid.Expires = turn.Monotonic + request.Validity; // that is how an older auctioneer holds a gang's bids
         parked.RemoveAll(waiting => waiting.Bid == bid);
         Respond(bid, turn);
     }
@@ -79,11 +78,11 @@ sealed class BidMaker(
         if (bid.Questions > 0) return; // all lots are judged again with the host app's answers
         var response = new BidResponse(bid.Request.Round, FreeFor(bid.Request), lots.MoveToImmutable(), rules.AskHost)
         {
-            Load = bid.Request.Lots is [{ Use: not null }, ..] ? room.Load.Now : default,
+            Load = room.Load.Now,
         };
         bid.Response = response;
         bid.Basis = (node.Fullness, room.Books.Admitted);
-        replies.Send(bid.Caller, bid.Request, response, turn);
+        outbox.Send(bid.Caller.Address, response, turn);
     }
 
     /// <summary>One figure serves all lots. If it is too high for some, the check of their award rejects them.</summary>
@@ -124,9 +123,7 @@ sealed class BidMaker(
     {
         var template = slot.Template;
         var mayEvict = bid.Request.Lots[lot].MayEvict;
-        var facts = node.FactsForAuction(slot, mayEvict);
-        var use = bid.Request.Lots[lot].Use;
-        if (use is not null) facts = facts with { Load = room.Load.Now, PodUse = use.Value };
+        var facts = node.FactsForAuction(slot, mayEvict) with { Load = room.Load.Now, PodUse = bid.Request.Lots[lot].Use };
         if (sleeping.WhyExcluded(slot, facts) is { } excluded) return new LotBid(Rejection.DoesNotFit, excluded);
         if (!facts.IsWakingHere && node.LacksMemoryFor(template))
             return new LotBid(Rejection.DoesNotFit, "is low on memory, and the pod requests nothing");
@@ -154,11 +151,11 @@ sealed class BidMaker(
         if (host?.Refusal is { } refusal && !facts.IsWakingHere) return new LotBid(Rejection.DoesNotFit, refusal);
 
         var score = rules.Score(template, facts, host?.Score ?? 0, out var parts);
-        var drawback = use is null ? null : node.WhyLastResort(slot, turn.Monotonic) ?? sleeping.WhyLastResort(slot, facts);
+        var drawback = node.WhyLastResort(slot, turn.Monotonic) ?? sleeping.WhyLastResort(slot, facts);
         return new LotBid(Rejection.None, drawback is null ? host?.Why ?? "" : LotBid.LastResortPrefix + drawback)
         {
             IsLastResort = drawback is not null,
-            Spends = use is null || plan is null ? [] : plan.Spends,
+            Spends = plan?.Spends ?? [],
             Score = score,
             Parts = parts,
             HostScore = host?.Score ?? 0,

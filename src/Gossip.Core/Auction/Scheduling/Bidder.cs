@@ -16,7 +16,7 @@ namespace Gossip.Core.Scheduling;
 /// </summary>
 /// <remarks>
 /// Inputs: <see cref="BidRequest"/>, <see cref="AwardRequest"/>. Outputs: <see cref="BidResponse"/>, <see cref="AwardResponse"/>,
-/// placement rows, capacity. <see cref="LegacyAuctioneers"/> translates for older nodes.
+/// placement rows, capacity.
 /// </remarks>
 sealed class Bidder : INodePart, IReportObserver, ICommandStep
 {
@@ -26,7 +26,6 @@ sealed class Bidder : INodePart, IReportObserver, ICommandStep
     readonly OpenBids open = new();
     readonly BidMaker bids;
     readonly AwardTaker awards;
-    readonly LegacyAuctioneers legacy;
 
     public Bidder(
         NodeConfig config, SlotTable slots, PlacedPods placed, TypicalPods typical, OwnRoom room, AuctionRing ring, OpenPods pods,
@@ -35,21 +34,18 @@ sealed class Bidder : INodePart, IReportObserver, ICommandStep
         this.slots = slots;
         this.room = room;
         node = new OwnNode(config, slots, placed, typical, room);
-        legacy = new LegacyAuctioneers(config.Timings, members, room.Capacity, outbox);
-        var replies = new BidderReplies(outbox, legacy);
         var objections = new Objections(slots, members, room, ring, open);
         var sleeping = new SleepingNeighbours(slots, placed, members);
         var preemptions = new Preemptions(config, slots, room, sleeping);
         var precedence = new Precedence(slots, pods, room, node);
-        bids = new BidMaker(rules, slots, room, node, open, objections, precedence, preemptions, sleeping, replies);
-        awards = new AwardTaker(config, slots, writer, room, node, open, objections, preemptions, replies);
+        bids = new BidMaker(rules, slots, room, node, open, objections, precedence, preemptions, sleeping, outbox);
+        awards = new AwardTaker(config, slots, writer, room, node, open, objections, preemptions, outbox);
     }
 
     /// <summary>For checkers.</summary>
     internal IEnumerable<OpenBid> OpenBids => open.All;
 
-    public ReadOnlySpan<MessageKind> Messages =>
-        [MessageKind.BidRequest, MessageKind.AwardRequest, MessageKind.Ask, MessageKind.Award, MessageKind.Release];
+    public ReadOnlySpan<MessageKind> Messages => [MessageKind.BidRequest, MessageKind.AwardRequest];
 
     public ReadOnlySpan<NodeTimerKind> Timers => [NodeTimerKind.BidExpires, NodeTimerKind.CapacityDue];
 
@@ -83,27 +79,8 @@ sealed class Bidder : INodePart, IReportObserver, ICommandStep
     public void OnMessage(in Message message, Turn turn)
     {
         var caller = new BidCaller(message.Sender, message.From);
-        switch (message.Kind)
-        {
-            case MessageKind.BidRequest:
-                bids.OnRequest(Codec.Read<BidRequest>(message.Body), caller, turn);
-                break;
-            case MessageKind.AwardRequest:
-                awards.OnAward(Codec.Read<AwardRequest>(message.Body), caller, turn);
-                break;
-            case MessageKind.Ask:
-                var ask = Codec.Read<Ask>(message.Body);
-                bids.OnRequest(legacy.ToRequest(ask), caller with { LegacyPod = ask.Run.Pod }, turn);
-                break;
-            case MessageKind.Award:
-                var award = Codec.Read<Award>(message.Body);
-                awards.OnAward(LegacyAuctioneers.ToRequest(award), caller with { LegacyPod = award.Asked.Pod }, turn);
-                break;
-            case MessageKind.Release:
-                var release = Codec.Read<Release>(message.Body);
-                open.Withdraw(caller with { LegacyPod = release.Run.Pod }, release.Auction);
-                break;
-        }
+        if (message.Kind == MessageKind.BidRequest) bids.OnRequest(Codec.Read<BidRequest>(message.Body), caller, turn);
+        else awards.OnAward(Codec.Read<AwardRequest>(message.Body), caller, turn);
     }
 
     /// <summary>The victims of the preemption that it asked for are being ended.</summary>

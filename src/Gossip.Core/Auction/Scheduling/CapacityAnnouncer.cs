@@ -79,10 +79,9 @@ sealed class CapacityAnnouncer(string node, Swim members, Books books, OwnLoad l
         Announce(now);
     }
 
-    /// <summary>As with the load, it is announced only among nodes that can read it.</summary>
     public void FollowLastResort(bool isSo, Now now)
     {
-        var announces = isSo && members.Live.Length > 1 && !members.HasOlderThan(Protocol.LastResortHosts);
+        var announces = isSo && members.Live.Length > 1;
         if (announces == isLastResort) return;
         isLastResort = announces;
         Announce(now);
@@ -108,14 +107,7 @@ sealed class CapacityAnnouncer(string node, Swim members, Books books, OwnLoad l
         bool IsStep(Load one, Load other) => (one.Above(other) + other.Above(one)).SharesOf(Load.Of(books.Allocatable)).Max >= LoadStep;
     }
 
-    /// <summary>An older node would report the field as unreadable, and a node that is alone may be about to meet one.</summary>
-    NodeLoad LoadToAnnounce()
-    {
-        if (load.Now == default || members.Live.Length <= 1) return default;
-        foreach (var member in members.All)
-            if (member.State != MemberState.Left && !member.Supports(Protocol.LoadBids)) return default;
-        return load.WithoutEstimates;
-    }
+    NodeLoad LoadToAnnounce() => load.Now == default || members.Live.Length <= 1 ? default : load.WithoutEstimates;
 
     /// <summary>What the node has met from another version and cannot act on. It does not keep the node from bidding.</summary>
     public NewerData NewerData { get; private set; }
@@ -133,10 +125,8 @@ sealed class CapacityAnnouncer(string node, Swim members, Books books, OwnLoad l
     {
         isShuttingDown |= condition == Capacity.ShuttingDown;
 
-        // A shutdown is final. But older nodes take over a vote only from a node that is "stopping", so that is its last word to them.
-        var isForOlderPeers = condition == Capacity.Stopping
-            && members.Live.ToArray().Any(member => !member.Supports(Protocol.MachineShutdown));
-        unready = isShuttingDown && !isForOlderPeers ? Capacity.ShuttingDown : condition;
+        // A shutdown is final.
+        unready = isShuttingDown ? Capacity.ShuttingDown : condition;
         Announce(now);
     }
 

@@ -19,9 +19,6 @@ readonly record struct Objection(Rejection Kind, string Why)
 /// </summary>
 sealed class Objections(SlotTable slots, IMemberList members, OwnRoom room, AuctionRing ring, OpenBids open)
 {
-    // Auctioneers of release 0.3 recognise these texts, so they must not change.
-    const string NotWanted = "is being deleted", AlreadyRuns = "already runs it", HasIt = " has it", HoldsBidFor = "holds a bid for ";
-
     /// <summary>A smaller lot is always checked pod by pod.</summary>
     const int MinPodsJudgedByEnds = 32;
 
@@ -69,14 +66,14 @@ sealed class Objections(SlotTable slots, IMemberList members, OwnRoom room, Auct
         if (slot is not null && run.Epoch < slot.NextEpoch)
             return new(Rejection.StaleEpoch,
                 string.Create(CultureInfo.InvariantCulture, $"stale: asked for epoch {run.Epoch}, {slot.NextEpoch} is next"));
-        if (room.Has(run)) return new(Rejection.AlreadyRuns, AlreadyRuns);
-        if (rival is { } other) return new(Rejection.OtherAuctioneer, HoldsBidFor + members.NameOf(other));
+        if (room.Has(run)) return new(Rejection.AlreadyRuns, "already runs it");
+        if (rival is { } other) return new(Rejection.OtherAuctioneer, "holds a bid for " + members.NameOf(other));
 
         var ignoresPressure = room.Capacity.IsUnderPressure && slot?.Wake?.Node == members.NameOf(members.Self);
         if (room.Capacity.Unready.Length > 0 && !ignoresPressure)
             return new(Rejection.NotReady, $"node is not ready: {room.Capacity.Unready}");
         if (slot is null) return new(Rejection.Behind, "has not heard of it yet");
-        if (!slot.IsDesired || slot.Succeeded || slot.IsLost) return new(Rejection.NotWanted, NotWanted);
+        if (!slot.IsDesired || slot.Succeeded || slot.IsLost) return new(Rejection.NotWanted, "is being deleted");
         if (slot.Forbidden is { } why) return new(Rejection.Behind, PendingReason.Forbidden + why);
         if (slot.IsGated) return new(Rejection.Behind, "is held by its scheduling gates");
         if (slots.LacksClass(slot)) return new(Rejection.Behind, PendingReason.LacksClass(slot.Template));
@@ -87,7 +84,7 @@ sealed class Objections(SlotTable slots, IMemberList members, OwnRoom room, Auct
             return new(Rejection.Behind, "does not see it on the node that offers it");
         if (IsDrained(slot)) return new(Rejection.DoesNotFit, "it was evicted from here, and the node is cordoned");
         if (mover is null && slots.Holders.Holding(slot, now) is { } standing && members.Find(standing.Node) is { HasPods: true } owner)
-            return new(Rejection.PlacedElsewhere, owner.Name + HasIt);
+            return new(Rejection.PlacedElsewhere, owner.Name + " has it");
         if (guest.ObjectionTo(slot) is { IsNone: false } asGuest) return asGuest;
         return room.HeldBackFor(run.Pod, now) is null ? default : new(Rejection.HeldBack, "it was evicted from here a moment ago");
     }

@@ -3,6 +3,9 @@ using Gossip.Core.Turns;
 
 namespace Gossip.Core.Scheduling;
 
+/// <summary>An auctioneer as its bidders see it.</summary>
+readonly record struct BidCaller(NodeId Id, NodeAddress Address);
+
 /// <summary>A request that this node remembers until it expires, so that it can recognise the award. It holds no capacity.</summary>
 sealed class OpenBid(BidCaller caller, BidRequest request, Instant expires)
 {
@@ -12,7 +15,7 @@ sealed class OpenBid(BidCaller caller, BidRequest request, Instant expires)
     public BidRequest Request => request;
 
     /// <summary>On this node's clock. A later award is declined, so the auctioneer knows when it may choose another node.</summary>
-    public Instant Expires { get; set; } = expires;
+    public Instant Expires => expires;
 
     /// <summary>The last response; null while there is none yet.</summary>
     public BidResponse? Response { get; set; }
@@ -36,15 +39,14 @@ sealed class OpenBid(BidCaller caller, BidRequest request, Instant expires)
         (lotsByWorkload ??= Enumerable.Range(0, request.Lots.Length).ToLookup(lot => request.Lots[lot].Workload))[workload];
 
     /// <inheritdoc cref="RequestedLot.Use"/>
-    public Load? UseOf(PodRun run) => LotsOf(run.Pod.Workload).Select(lot => request.Lots[lot].Use).FirstOrDefault();
+    public Load UseOf(PodRun run) => LotsOf(run.Pod.Workload).Select(lot => request.Lots[lot].Use).FirstOrDefault();
 
-    /// <summary>The bid that covers a pod; null if the node rejected its lot. Older auctioneers award other pods than they name.</summary>
+    /// <summary>The bid that covers a pod; null if the node rejected its lot.</summary>
     public LotBid? OfferFor(PodRun run)
     {
         foreach (var lot in LotsOf(run.Pod.Workload))
         {
-            var requested = request.Lots[lot];
-            if (!(caller.IsLegacy ? requested.Template == run.Pod.Template : requested.Contains(run))) continue;
+            if (!request.Lots[lot].Contains(run)) continue;
             return Response?.Lots[lot] is { IsOffer: true } offer ? offer : null;
         }
         return null;
@@ -56,23 +58,18 @@ sealed class OpenBids
 {
     static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(1);
 
-    readonly Dictionary<(NodeId Auctioneer, ulong Round, PodId? LegacyPod), OpenBid> bids = [];
+    readonly Dictionary<(NodeId Auctioneer, ulong Round), OpenBid> bids = [];
     bool isSweepDue;
 
     public IEnumerable<OpenBid> All => bids.Values;
 
     public OpenBid? Find(BidCaller caller, ulong round, Instant now) =>
-        bids.GetValueOrDefault(KeyOf(caller, round)) is { } bid && now < bid.Expires ? bid : null;
+        bids.GetValueOrDefault((caller.Id, round)) is { } bid && now < bid.Expires ? bid : null;
 
     public OpenBid Add(BidCaller caller, in BidRequest request, Turn turn)
     {
         ScheduleSweep(turn);
-        return bids[KeyOf(caller, request.Round)] = new OpenBid(caller, request, turn.Monotonic + request.Validity);
-    }
-
-    public void Withdraw(BidCaller caller, ulong round)
-    {
-        if (bids.GetValueOrDefault(KeyOf(caller, round)) is { IsAwarded: false }) bids.Remove(KeyOf(caller, round));
+        return bids[(caller.Id, request.Round)] = new OpenBid(caller, request, turn.Monotonic + request.Validity);
     }
 
     /// <summary>The lots of a workload that other auctioneers may still award to this node.</summary>
@@ -92,8 +89,6 @@ sealed class OpenBids
             if (turn.Monotonic >= bid.Expires) bids.Remove(key);
         if (bids.Count > 0) ScheduleSweep(turn);
     }
-
-    static (NodeId, ulong, PodId?) KeyOf(BidCaller caller, ulong round) => (caller.Id, round, caller.LegacyPod);
 
     void ScheduleSweep(Turn turn)
     {

@@ -50,7 +50,7 @@ sealed class BackupHealth(SlotTable slots, IMemberList members) : INodePart
     }
 
     /// <summary>Nodes with an image store come first, so that the problem does not degrade a host app's health check.</summary>
-    NodeId? Reporter() => members.Live.ToArray().Where(member => member.Supports(Protocol.Volumes))
+    NodeId? Reporter() => members.Live.ToArray()
         .OrderByDescending(member => ImageNodes.HasStore(member, member.Card.Labels)).FirstOrDefault()?.Id;
 
     static string Shown(long time) =>

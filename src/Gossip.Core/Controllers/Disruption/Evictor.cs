@@ -86,8 +86,8 @@ sealed class Evictor(SlotTable slots, IMemberList members, BudgetKeeper keeper, 
             inquiry.Ask([SurgeController.NodeOf(members)], new SurgeRequest(number, run, isDrain), later));
 
     /// <summary>A move that has begun goes on while its node is away, since that may be only a restart.</summary>
-    bool CanStartFirst(Slot slot, Admission placement) => !slots.Tags.IsMixed
-        && (members.Find(placement.Node) is { HasPods: true } || slots.Runs.Active(slot).Any(run => run.IsReplacing(placement)));
+    bool CanStartFirst(Slot slot, Admission placement) =>
+        members.Find(placement.Node) is { HasPods: true } || slots.Runs.Active(slot).Any(run => run.IsReplacing(placement));
 
     /// <summary>Has the pod's node move it, and evicts it if that cannot be done.</summary>
     void Replace(Admission placement, EvictionDone done, Turn turn)

@@ -37,7 +37,7 @@ sealed class AddressElection(IMemberList members, SlotTable slots, VoterBook vot
     /// </summary>
     static readonly TimeSpan ReachDelay = TimeSpan.FromSeconds(3), MinorityDelay = TimeSpan.FromSeconds(10);
 
-    /// <summary>Release 0.3 announces an address every 10 s.</summary>
+    /// <summary>Outlasts two announcements of a machine that repeats them every 10 s.</summary>
     static readonly TimeSpan StrangerTimeout = TimeSpan.FromSeconds(25);
 
     /// <summary>Each would publish a condition, so in a large cluster only so many members report an address without a holder.</summary>
@@ -273,7 +273,7 @@ sealed class AddressElection(IMemberList members, SlotTable slots, VoterBook vot
         var position = peers.Position;
         var turns = Math.Min(position, 2 + int.Log2(position)) + (PenaltyOf(state) > 0 ? 3 : 0);
         if (holder is { } claim && claim.IsDecidedByReach(ClaimOf(state, now)))
-            return turns * Stagger + (claim.Reach!.Value.HasQuorum && !state.Reach.HasQuorum ? MinorityDelay : ReachDelay);
+            return turns * Stagger + (claim.Reach.HasQuorum && !state.Reach.HasQuorum ? MinorityDelay : ReachDelay);
         // Nodes learn of a pod or a Service at different moments, so a holder may only seem to lack it.
         var mayPass = holder is { Penalty: >= Penalties.UnmetNeed and < Penalties.Failing };
         return turns * Stagger + (mayPass ? Interval : TimeSpan.Zero);

@@ -64,8 +64,7 @@ sealed class AddressNeeds(IMemberList members, ReachMeter reach, IRowWriter writ
     bool IsRecorder()
     {
         foreach (var member in members.Live)
-            if ((member.Id == members.Self || member.Supports(Protocol.FloatingAddresses)) && member.Capacity.Disk == DiskState.Healthy)
-                return member.Id == members.Self;
+            if (member.Capacity.Disk == DiskState.Healthy) return member.Id == members.Self;
         return false;
     }
 

@@ -49,12 +49,10 @@ sealed class AddressPeers(IMemberList members, Outbox outbox)
             if (members.Find(members.Self) is not { } self || !HasKernelNetwork(self)) return before;
             var likely = 0;
             foreach (var member in members.Live[..before])
-                if (IsLikelyHolder(member)) likely++;
+                if (HasKernelNetwork(member)) likely++;
             return likely;
         }
     }
-
-    static bool IsLikelyHolder(Member member) => member.Supports(Protocol.FloatingAddresses) && HasKernelNetwork(member);
 
     /// <summary>Only the kernel network enforces policies, so the label rules out host apps and nodes without root.</summary>
     static bool HasKernelNetwork(Member member) => !member.IsWitness && member.Card.Labels[NetworkTerms.PoliciesLabel] != "false";
@@ -94,7 +92,7 @@ sealed class AddressPeers(IMemberList members, Outbox outbox)
     {
         if (Replies.HasWaitedSince(now - Interval)) return true;
         foreach (var member in members.All)
-            if (member.State is MemberState.Suspect or MemberState.Dead && !member.HasStopped && IsLikelyHolder(member)) return true;
+            if (member.State is MemberState.Suspect or MemberState.Dead && !member.HasStopped && HasKernelNetwork(member)) return true;
         return members.Missed > 0;
     }
 
@@ -139,8 +137,8 @@ sealed class AddressPeers(IMemberList members, Outbox outbox)
         {
             if (!member.IsLive && member.State != MemberState.Dead) continue;
             var isWatcher = (member.IsLive ? live++ : dead++) < Watchers;
-            if (member.IsLive && IsLikelyHolder(member) && likely++ < Watchers) isWatcher = true;
-            if (member.Id == members.Self || !member.Supports(Protocol.FloatingAddresses)) continue;
+            if (member.IsLive && HasKernelNetwork(member) && likely++ < Watchers) isWatcher = true;
+            if (member.Id == members.Self) continue;
             if (isWatcher || isForAll && member.IsLive) Send(member.Address, claims, wantsReply: isWatcher, turn);
             if (isWatcher && member.IsLive && asked.Add(member.Id)) Replies.OnSent(member.Id, turn.Monotonic);
         }

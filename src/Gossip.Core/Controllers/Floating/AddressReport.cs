@@ -12,20 +12,18 @@ namespace Gossip.Core.Floating;
 /// <param name="WasIsolated">It has lately heard from nobody, so clients have probably not reached it either.</param>
 readonly record struct AddressClaim(Ipv4 Address, ulong Epoch, int Penalty, bool WasIsolated)
 {
-    /// <summary>Null in the claims of release 0.3.</summary>
-    public AddressReach? Reach { get; init; }
+    public AddressReach Reach { get; init; }
 
     /// <summary>Negative if this claim's node suits the address better than the other's.</summary>
     public int CompareSuitability(in AddressClaim other)
     {
         if (!IsDecidedByReach(other)) return Penalty.CompareTo(other.Penalty);
-        return Reach!.Value.IsBetterThan(other.Reach!.Value) ? -1 : 1;
+        return Reach.IsBetterThan(other.Reach) ? -1 : 1;
     }
 
     /// <summary>A node that is stopping or failing is worse than any other, on whichever side of a partition it is.</summary>
     public bool IsDecidedByReach(in AddressClaim other) =>
-        Penalty / Penalties.Failing == other.Penalty / Penalties.Failing && Reach is not null && other.Reach is not null
-        && Reach != other.Reach;
+        Penalty / Penalties.Failing == other.Penalty / Penalties.Failing && Reach != other.Reach;
 
     /// <summary>Whether this claim's node keeps the address when both hold it.</summary>
     public bool Outranks(NodeId holder, in AddressClaim other, NodeId otherHolder) => CompareSuitability(other) is not 0 and var order
@@ -55,7 +53,7 @@ static class Penalties
 /// <param name="Number">Counts the reports of one boot, because datagrams overtake each other.</param>
 sealed record AddressReport(ulong Boot, ulong Number, bool WantsReply, ImmutableArray<AddressClaim> Claims) : IWireMessage<AddressReport>
 {
-    const int Fields = 4, ClaimFields = 4, ReachFields = 2;
+    const int Fields = 4, ClaimFields = 6;
 
     public static MessageKind Kind => MessageKind.AddressReport;
 
@@ -68,14 +66,13 @@ sealed record AddressReport(ulong Boot, ulong Number, bool WantsReply, Immutable
         writer.WriteArrayHeader(message.Claims.Length);
         foreach (var claim in message.Claims)
         {
-            writer.WriteArrayHeader(claim.Reach is null ? ClaimFields : ClaimFields + ReachFields);
+            writer.WriteArrayHeader(ClaimFields);
             writer.Write(claim.Address.Value);
             writer.Write(claim.Epoch);
             writer.Write(claim.Penalty);
             writer.Write(claim.WasIsolated);
-            if (claim.Reach is not { } reach) continue;
-            writer.Write(reach.Services);
-            writer.Write(reach.HasQuorum);
+            writer.Write(claim.Reach.Services);
+            writer.Write(claim.Reach.HasQuorum);
         }
     }
 
@@ -90,9 +87,8 @@ sealed record AddressReport(ulong Boot, ulong Number, bool WantsReply, Immutable
             claims[i] = new AddressClaim(
                 new Ipv4(reader.ReadUInt32()), Codec.ReadUpTo(ref reader, long.MaxValue, "addresses.epoch"), reader.ReadUInt16(),
                 reader.ReadBoolean());
-            var hasReach = claimFields >= ClaimFields + ReachFields;
-            if (hasReach) claims[i] = claims[i] with { Reach = new AddressReach(reader.ReadUInt16(), reader.ReadBoolean()) };
-            Codec.SkipRest(ref reader, claimFields - ClaimFields - (hasReach ? ReachFields : 0));
+            claims[i] = claims[i] with { Reach = new AddressReach(reader.ReadUInt16(), reader.ReadBoolean()) };
+            Codec.SkipRest(ref reader, claimFields - ClaimFields);
         }
         Codec.SkipRest(ref reader, fields - Fields);
         return new AddressReport(boot, number, wantsReply, [.. claims]);

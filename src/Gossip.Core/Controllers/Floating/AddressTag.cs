@@ -17,7 +17,7 @@ static class AddressTag
     public static byte[] Write(NodeId holder, in AddressClaim claim)
     {
         var tag = new byte[Length];
-        var reach = claim.Reach!.Value;
+        var reach = claim.Reach;
         Marker.CopyTo(tag);
         BinaryPrimitives.WriteUInt64BigEndian(tag.AsSpan(NodeAt), holder.Value);
         BinaryPrimitives.WriteUInt32BigEndian(tag.AsSpan(EpochAt), (uint)Math.Min(claim.Epoch, uint.MaxValue));
@@ -27,7 +27,7 @@ static class AddressTag
         return tag;
     }
 
-    /// <summary>Null for the announcement of an older release, or of a machine that is no node.</summary>
+    /// <summary>Null for the announcement of a machine that is no node.</summary>
     public static (NodeId Node, AddressClaim Claim)? Read(Ipv4 address, ReadOnlySpan<byte> tag)
     {
         if (tag.Length < Length || !tag.StartsWith(Marker)) return null;

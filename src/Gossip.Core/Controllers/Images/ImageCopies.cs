@@ -22,9 +22,6 @@ sealed class ImageCopies(IReadOnlyList<NodeView> nodes, string repository, IRead
     /// <summary>Of servers without a zone label, so that both copies are not at home. It is no valid label value.</summary>
     const string PublicZone = "(public)";
 
-    /// <summary>All nodes must rank the holders alike.</summary>
-    readonly bool knowsPublicZone = nodes.All(node => node.Member.State == MemberState.Left || node.Member.Supports(Protocol.PublicZone));
-
     IEnumerable<NodeView> Holding => nodes.Where(node => holders.Contains(node.Member.Name));
 
     /// <summary>Holders that can be asked now, also cordoned ones.</summary>
@@ -84,7 +81,7 @@ sealed class ImageCopies(IReadOnlyList<NodeView> nodes, string repository, IRead
     string ZoneOf(NodeView node)
     {
         var zone = Siblings.ZoneOf(node.Labels);
-        return zone.Length == 0 && node.Member.Address.IsPublicIpv4() && knowsPublicZone ? PublicZone : zone;
+        return zone.Length == 0 && node.Member.Address.IsPublicIpv4() ? PublicZone : zone;
     }
 
     static bool Counts(NodeView node) => !node.Unschedulable && ImageNodes.HasStore(node);

@@ -104,11 +104,7 @@ sealed record PlanMoves(MovePolicy Policy) : DisklessRequest
 
 /// <param name="Obstacle">Why no pod moves at the moment; null if pods may.</param>
 /// <param name="MaxWait">How long a requested pod may have to wait for its holder's turn.</param>
-sealed record MovesPlanned(ImmutableArray<PlannedMove> Moves, string? Obstacle, TimeSpan MaxWait) : Reply
-{
-    /// <summary>The obstacle is an older node, so waiting does not help.</summary>
-    public bool NeedsUpgrade { get; init; }
-}
+sealed record MovesPlanned(ImmutableArray<PlannedMove> Moves, string? Obstacle, TimeSpan MaxWait) : Reply;
 
 /// <summary>Asks whether the mover may take a pod to another node. The response is <see cref="MoveExplained"/>.</summary>
 sealed record ExplainMove(PodRun Run) : DisklessRequest;

@@ -165,7 +165,6 @@ sealed class MoveAuction(
         attempt.Winner = winner.Node;
         attempt.Stage = Stage.AskingPermission;
         if (move.Pod.StopsFirst) Evict(attempt, turn);
-        else if (slots.Tags.IsMixed) OnPermission(attempt, EvictionVerdict.Forbidden, "a node runs an earlier release", turn);
         else
             evictor.RequestSurge(
                 move.Pod.Run, move.Cause == MoveCause.Drain, (verdict, why, later) => OnPermission(attempt, verdict, why, later), turn);

@@ -99,7 +99,7 @@ sealed class Mover(
     {
         var why = Obstacle();
         if (!pod.HasBudgetLeft) why ??= "its disruption budget allows no disruption";
-        if (!pod.StopsFirst) why ??= OlderNode(Protocol.RunNames, "0.6.0") ?? quotas.WhyNoRoom(pod.Slot, []);
+        if (!pod.StopsFirst) why ??= quotas.WhyNoRoom(pod.Slot, []);
         return why;
     }
 
@@ -118,12 +118,10 @@ sealed class Mover(
                 pod.Slot.Workload.Namespace, pod.Slot.NameOf(pod.Placement), pod.Slot.Name, pod.Placement.Identity.Uid,
                 move.Holder.Facts.Name, move.Targets[0].Facts.Name, move.Cause, why, pod.StopsFirst);
         var maxWait = moves.Select(pacer.MaxWaitForTurn).DefaultIfEmpty().Max();
-        var older = OlderNode(Protocol.LoadBids, "0.5.0");
-        if (moves.Exists(move => !move.Pod.StopsFirst)) older ??= OlderNode(Protocol.RunNames, "0.6.0");
-        var obstacle = older ?? Obstacle();
+        var obstacle = Obstacle();
         if (moves.Find(move => move.AwaitsFigures) is { } early)
             obstacle ??= $"node {early.Targets[0].Facts.Name} is still measuring its load";
-        return new MovesPlanned([.. planned], obstacle, maxWait) { NeedsUpgrade = older is not null };
+        return new MovesPlanned([.. planned], obstacle, maxWait);
     }
 
     /// <summary>For a pod that runs well. Of those causes, spread is the one that may move the most pods.</summary>
@@ -132,11 +130,7 @@ sealed class Mover(
         if (slots.Find(run.Pod) is not { } slot || slot.Admissions.FirstOrDefault(one => one.Run == run) is not { } placement)
             return new MoveExplained("it has no node");
         if (newBoard(turn.Now).Hold(slot, placement) is not { } pod) return new MoveExplained("it has a second run");
-
-        // No annotation or setting helps before the upgrade.
-        var needsUpgrade = pod is { StopsFirst: false, Mobility: { WhyFixed: null, WhyOptedOut: null } };
-        var older = needsUpgrade ? OlderNode(Protocol.RunNames, "0.6.0") : null;
-        return new MoveExplained(older ?? WhyNot(MoveCause.Spread, pod, Policy))
+        return new MoveExplained(WhyNot(MoveCause.Spread, pod, Policy))
         {
             WhyBlocked = WhyNot(MoveCause.Spread, pod, MovePolicy.All),
         };
@@ -205,13 +199,8 @@ sealed class Mover(
     {
         if (!members.Authority.MayProceed) return "the node does not see most of the cluster, or has only just seen it again";
         if (room.Capacity.Announced is { HasStarted: false } or { IsStopping: true }) return "the node is starting or stopping";
-        return OlderNode(Protocol.LoadBids, "0.5.0");
+        return null;
     }
-
-    string? OlderNode(ProtocolLevel feature, string release) =>
-        members.All.ToArray().FirstOrDefault(member => member.HasPods && !member.Supports(feature)) is { } older
-            ? $"node {older.Name} runs a release before {release}: upgrade it"
-            : null;
 
     void Begin(Move move, Turn turn) => auction.Begin(move, (result, _, later) =>
     {

@@ -140,7 +140,7 @@ sealed class BalancerPlanner
         };
     }
 
-    /// <summary>A node of an earlier release stores the annotation unchecked, so it could name any address.</summary>
+    /// <summary>An earlier release stored the annotation unchecked, so it could name any address.</summary>
     Ipv4? StableAddressOf(ServiceSpec spec) =>
         spec.StableAddress is { } address && ServiceBook.IsForServices(address, ranges) ? address : null;
 

@@ -14,7 +14,7 @@ sealed class RangeBook(string self) : ITableObserver
     readonly ClaimBook<Ipv4Range> claims = new();
     readonly SortedDictionary<string, Ipv4Range> byNode = new(StringComparer.Ordinal);
     readonly SortedSet<ObjectName> moved = [];
-    readonly SortedDictionary<string, Stamp> legacy = new(StringComparer.Ordinal);
+    readonly SortedSet<string> legacy = new(StringComparer.Ordinal);
     readonly SortedDictionary<ObjectName, RangesRecord> records = [];
 
     /// <summary>The winning record of the cluster's ranges; null if there is none.</summary>
@@ -33,8 +33,8 @@ sealed class RangeBook(string self) : ITableObserver
     /// <summary>Grows with every change of a claim or record.</summary>
     public int Version { get; private set; }
 
-    /// <summary>The claims inside the legacy pod range, whether they count or not.</summary>
-    public IEnumerable<(string Node, Stamp Born)> LegacyClaims => legacy.Select(claim => (claim.Key, claim.Value));
+    /// <summary>Some claim is inside the legacy pod range, whether it counts or not.</summary>
+    public bool HasLegacyClaims => legacy.Count > 0;
 
     /// <summary>Whether the address is in a pod range that the cluster has or had, or that runtimes use without one.</summary>
     public bool IsForPods(Ipv4 address) => ClusterRanges.Legacy.Pods.Contains(address) || ClusterRanges.Default.Pods.Contains(address)
@@ -85,7 +85,7 @@ sealed class RangeBook(string self) : ITableObserver
         if (change.Counting is { } counting && Read(counting.Json(PodRangeKind.RangeField)) is { } range)
         {
             byNode[name.Name] = range;
-            if (ClusterRanges.Legacy.Pods.Contains(range.First)) legacy[name.Name] = counting.CreatedAt;
+            if (ClusterRanges.Legacy.Pods.Contains(range.First)) legacy.Add(name.Name);
             claims.Put(name, counting.CreatedAt, [range], moved);
         }
         else

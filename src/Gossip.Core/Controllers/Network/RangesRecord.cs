@@ -10,7 +10,7 @@ namespace Gossip.Core.Network;
 /// <summary>Why a record was written. A lower value wins.</summary>
 enum RangesOrigin
 {
-    /// <summary>The cluster has data or nodes of 0.1.0, whose ranges are fixed.</summary>
+    /// <summary>The cluster has data of 0.1.0, whose ranges are fixed.</summary>
     Legacy,
 
     /// <summary>By a node that knows of no other.</summary>
@@ -28,7 +28,7 @@ sealed record RangesRecord(ClusterRanges Ranges, RangesOrigin Origin, bool IsExp
         .Where(one => !one.NameConflict && !one.Deleting)
         .Select(one => Read(one[ClusterRangesKind.SpecField] ?? default, one.CreatedAt)).Min();
 
-    /// <summary>A cluster without a record has only nodes of 0.1.0, or none with a network.</summary>
+    /// <summary>A cluster without a record has data of 0.1.0, or no node with a network.</summary>
     public static ClusterRanges RangesOf(ClusterView view) => Of(view)?.Ranges ?? ClusterRanges.Legacy;
 
     /// <summary>Null if it is malformed.</summary>

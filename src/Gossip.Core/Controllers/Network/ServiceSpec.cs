@@ -60,10 +60,7 @@ sealed record ServiceSpec(
 
     public const string ClassField = "spec.loadBalancerClass";
 
-    /// <summary>
-    /// A headless Service with the first gets an address all the same, which the cluster records in the second. Nodes of release 0.2.0
-    /// know neither, and go on resolving the name to the pods.
-    /// </summary>
+    /// <summary>A headless Service with the first gets an address all the same, which the cluster records in the second.</summary>
     public const string StableAnnotation = "gossip.dev/stable-ip", AssignedAnnotation = "gossip.dev/assigned-ip";
 
     public const string PublishedAnnotation = "gossip.dev/published", PortRangesAnnotation = "gossip.dev/port-ranges";
@@ -111,7 +108,7 @@ sealed record ServiceSpec(
     /// <summary>Like a port that Docker publishes: it also answers on loopback, and pods of the called machine see the client.</summary>
     public bool IsPublished { get; init; }
 
-    /// <summary>Its TCP ports are open at 127.0.0.1 of every node. Nodes before release 0.4.0 open nothing.</summary>
+    /// <summary>Its TCP ports are open at 127.0.0.1 of every node.</summary>
     public bool IsOnLoopbackOnly { get; init; }
 
     /// <summary>It wants an address of its own.</summary>

@@ -82,7 +82,7 @@ sealed class SleepController : INodePart, IMemberObserver, IRowObserver, ISlotOb
 
     public void OnMember(in MemberChange change, Turn turn)
     {
-        if (change.ChangesLiveness || change.Before?.Level != change.After?.Level) ReviewAll(turn);
+        if (change.ChangesLiveness) ReviewAll(turn);
     }
 
     public void OnRow(in RowChange change, Turn turn)
@@ -148,7 +148,6 @@ sealed class SleepController : INodePart, IMemberObserver, IRowObserver, ISlotOb
         dueNow.UnionWith(dueAtTick);
         dueAtTick.Clear();
         wakes.RepeatForDependents(turn);
-        if (obstacles.FindOlderNode(turn.Monotonic)) ReviewAll(turn);
     }
 
     public void OnSettled(Turn turn)
@@ -182,7 +181,7 @@ sealed class SleepController : INodePart, IMemberObserver, IRowObserver, ISlotOb
         if (sleepers.Index.Find(workload.Name) is not { } sleeper)
         {
             reports.Write(workload.Uid, members.Self, null, turn);
-            if (!workload.Sleep.Placements.IsEmpty && OwnerOf(workload.Uid) == members.Self) placements.Revise(workload, turn);
+            if (!workload.Sleep.Placements.IsEmpty && ring.KeeperOf(workload.Uid) == members.Self) placements.Revise(workload, turn);
             workload.RemovedConfig = null;
             Forget(workload.Uid);
             return false;
@@ -191,7 +190,7 @@ sealed class SleepController : INodePart, IMemberObserver, IRowObserver, ISlotOb
         if (isInUse && workload.IsAsleep) states.Write(workload, workload.Sleep.Next(SleepPhase.Awake), turn);
         use.Report(workload, isInUse, turn);
 
-        if (OwnerOf(workload.Uid) != members.Self)
+        if (ring.KeeperOf(workload.Uid) != members.Self)
         {
             decisions.Forget(workload.Uid);
             return isInUse;
@@ -199,18 +198,8 @@ sealed class SleepController : INodePart, IMemberObserver, IRowObserver, ISlotOb
         if (!ring.HasSettled(workload.Uid, turn.Monotonic)) return true;
         reports.RemoveStale(workload.Uid, turn);
         if (decisions.Next(workload, sleeper, turn.Monotonic) is { } next) states.Write(workload, next, turn);
-        else if (obstacles.OlderNode is not null) states.PublishMinEpoch(workload, turn);
         placements.Revise(workload, turn);
         return !workload.IsAsleep || !sleeper.Services.IsEmpty && missingConfig.IsAnyMissing(sleeper, turn.Monotonic);
-    }
-
-    /// <summary>An older node would not wake its share of the workloads, so it is skipped.</summary>
-    NodeId OwnerOf(Uid workload)
-    {
-        if (obstacles.OlderNode is null) return ring.KeeperOf(workload);
-        foreach (var member in members.Live)
-            if (member.Supports(Protocol.Sleep)) return member.Id;
-        return NodeId.None;
     }
 
     void Forget(Uid workload)

@@ -11,27 +11,7 @@ namespace Gossip.Core.Sleep;
 /// <summary>Finds out why a workload must stay awake although it is idle: it could not wake, or not for every caller.</summary>
 sealed class SleepObstacles(Catalog catalog, ServiceBook services, IMemberList members, MissingConfig config)
 {
-    /// <summary>Until a node reports its release, it looks like one of 0.1.0. That must not wake everything.</summary>
-    static readonly TimeSpan ReleaseTimeout = TimeSpan.FromSeconds(15);
-
     readonly SortedSet<Uid> withAffinity = [];
-
-    /// <summary>The name of a live node that can neither hold connections nor count them; null for none.</summary>
-    public string? OlderNode { get; private set; }
-
-    /// <returns>Whether time alone may change <see cref="OlderNode"/>.</returns>
-    public bool FindOlderNode(Instant now)
-    {
-        OlderNode = null;
-        var isAnyUnknown = false;
-        foreach (var member in members.Live)
-        {
-            if (member.Supports(Protocol.Sleep)) continue;
-            if (member.Level == ProtocolLevel.V1 && now < member.LiveSince + ReleaseTimeout) isAnyUnknown = true;
-            else OlderNode ??= member.Name;
-        }
-        return isAnyUnknown;
-    }
 
     /// <returns>Whether the workload's pods must run next to others.</returns>
     public bool TrackAffinity(Uid workload)
@@ -45,7 +25,6 @@ sealed class SleepObstacles(Catalog catalog, ServiceBook services, IMemberList m
     /// <summary>The cause and the remedy; empty if it may sleep.</summary>
     public string Of(Sleeper sleeper, Instant now)
     {
-        if (OlderNode is not null) return $"node {OlderNode} is older than 0.4.0 and could not wake it; upgrade that node";
         if (sleeper.Template.HostNetwork || !sleeper.Template.HostPorts.IsDefaultOrEmpty)
             return "a connection to a host port could not wake it; publish its ports with a Service";
         var hasAddress = false;

@@ -13,18 +13,6 @@ sealed class SleepStateWriter(Replicator tables, WorkloadFacts facts, PlacementR
 
     public void Forget(Uid workload) => writing.Remove(workload);
 
-    /// <summary>Older nodes read a minimum epoch only from a pod's own facts, and would start runs that others take for ended.</summary>
-    public void PublishMinEpoch(CatalogObject workload, Turn turn)
-    {
-        var min = workload.Sleep.MinEpoch;
-        if (writing.Contains(workload.Uid)) return;
-        foreach (var slot in workload.Slots.Where(slot => (slot.Facts?.Greatest(Fields.LeastEpoch)?.Generation ?? 0) < min.Value))
-        {
-            writing.Add(workload.Uid);
-            RunEnds.Raise(slot, min, RunEnd.Deleted, tables, tables, turn, (_, _) => writing.Remove(workload.Uid));
-        }
-    }
-
     public void Write(CatalogObject workload, SleepState next, Turn turn)
     {
         if (!writing.Add(workload.Uid)) return;

@@ -44,7 +44,7 @@ sealed record ClaimReport(string Status, long Size, long Requested, VolumeUsage?
     /// <param name="usage">A newer measurement than the stored one, if there is one.</param>
     public static ClaimReport Of(ObjectView claim, NodeStates nodes, VolumeUsage? usage = null)
     {
-        usage ??= nodes.UsageOf(claim);
+        usage ??= claim.Usage;
         var terms = ClaimTerms.Read(path => claim[path] ?? default);
         var requested = terms.Storage;
         var size = Math.Min(requested, usage?.Size ?? requested);

@@ -27,11 +27,6 @@ sealed class NodeStates(ClusterView view)
             ? replica.Node
             : null;
 
-    /// <summary>An owner of release 0.3 measures nothing, so what its claim has stored is from an earlier owner.</summary>
-    public VolumeUsage? UsageOf(ObjectView claim) =>
-        claim.LocalVolume is { } volume && Members.GetValueOrDefault(NodeId.Of(volume.Node)) is { } owner
-        && !owner.Supports(Protocol.VolumeHandover) ? null : claim.Usage;
-
     /// <summary>A busy cluster takes long to declare a node dead, and its copy must not count meanwhile.</summary>
     public string? SilentHolderOf(LocalVolume volume) => Array.Find(
         [volume.Node, volume.Replica?.Node ?? ""], node => Members.GetValueOrDefault(NodeId.Of(node)) is { State: MemberState.Suspect });

@@ -54,7 +54,7 @@ sealed class VolumeStatus(string self, IRowWriter writer)
         writer.Edit(claim.Uid, status.ToCells(NodeId.Of(self)), turn, (_, _) => isWritingStatus = false);
     }
 
-    /// <summary>The scheduler and nodes of release 0.3 read the owner from the claim, so a new owner copies its record there.</summary>
+    /// <summary>The scheduler reads the owner from the claim, so a new owner copies its record there.</summary>
     public void PublishOwner(LocalVolume volume, VolumeRecord record, Turn turn)
     {
         if (isWritingOwner || record.Epoch <= volume.Epoch) return;

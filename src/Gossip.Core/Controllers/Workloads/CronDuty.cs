@@ -119,9 +119,9 @@ sealed class CronDuty(SlotTable slots, IMemberList members, IRowWriter writer, W
         var birth = new ObjectBirth(name, cron.Birth.ApiVersion)
         {
             IsProvisional = !members.Authority.HasMajority,
-            IsSinceV3 = slots.Ownership.AreAllUpgraded,
+            IsSinceV3 = true,
         };
-        birth = slots.Forms.Complete(birth, fields.Select(field => field.Path));
+        birth = birth.WithInitialFields(fields.Select(field => field.Path));
         writer.Create(
             RowKind.Object,
             [

@@ -86,7 +86,7 @@ sealed record NetworkStatus(string Machine)
 /// <param name="Ranges">The pod ranges of its nodes, that node's first.</param>
 sealed record PodPeer(string Name, NodeAddress Address, ImmutableArray<Ipv4Range> Ranges)
 {
-    /// <summary>Its own, without the paths. Null for an earlier release, and for a node without the kernel network.</summary>
+    /// <summary>Its own, without the paths. Null for a node without the kernel network.</summary>
     public NetworkStatus? Status { get; init; }
 
     /// <summary>It is about to publish its status.</summary>

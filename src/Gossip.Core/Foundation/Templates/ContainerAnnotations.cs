@@ -19,7 +19,7 @@ readonly record struct VolumeSeed(string Volume, string Image, string Path)
 /// <summary>Docker's settings for which Kubernetes has no field. Read on demand, so that adopted pods have them too.</summary>
 static class ContainerAnnotations
 {
-    /// <summary>A label of the nodes that act on these annotations. Release 0.2.0 would ignore them.</summary>
+    /// <summary>A label of the nodes that act on these annotations.</summary>
     public const string NodeLabel = "gossip.dev/compose";
 
     /// <summary>Each is followed by a container's name.</summary>

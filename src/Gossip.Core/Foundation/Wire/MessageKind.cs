@@ -12,8 +12,7 @@ enum MessageKind : byte
     // Replication
     RowDelta = 20, RowRemoval = 21, Digest = 22, ShardList = 23, Repair = 24,
     RowPush = 25, RowPushAck = 26, TableHash = 27, TableSketch = 28, TableDiff = 29,
-    // Scheduling
-    Ask = 40, Bid = 41, Refusal = 42, Award = 43, Verdict = 44, Release = 45, Unheard = 46,
+    // Scheduling. 40 to 46 are retired.
     BidRequest = 47, BidResponse = 48, AwardRequest = 49, AwardResponse = 50,
     // Disruption
     EvictionAsk = 60, EvictionReply = 61, SurgeRequest = 62, ReplaceRequest = 63,

@@ -116,7 +116,7 @@ sealed class Broadcaster(IMemberList members, Outbox outbox) : INodePart, IMembe
         var peers = 0;
         foreach (var member in members.Live)
         {
-            if (member.Id == members.Self || !member.Supports(Protocol.Broadcasts)) continue;
+            if (member.Id == members.Self) continue;
             outbox.SendFrame(member.Address, message, turn);
             peers++;
             if (message.WantsAck && !silent.Contains(member.Id)) awaited.Add(member.Id);

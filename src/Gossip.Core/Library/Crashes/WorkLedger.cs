@@ -112,7 +112,7 @@ sealed class WorkLedger(IMemberList members, OwnRecords disk, Outbox outbox)
         });
     }
 
-    public static bool IsPeer(Member? member) => member is { IsLive: true, IsReachable: true } && member.Supports(Protocol.WorkRecords);
+    public static bool IsPeer(Member? member) => member is { IsLive: true, IsReachable: true };
 
     /// <summary>Brings new members and new witnesses up to date.</summary>
     void UpdatePeers(Turn turn)

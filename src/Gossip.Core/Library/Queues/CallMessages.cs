@@ -24,7 +24,7 @@ enum QueueOperation : byte
     /// <summary>Adds the one job in <see cref="JobDetails.After"/> to a schedule's history.</summary>
     RecordTrigger,
 
-    // See QueueSnapshots. Release 0.3.0 does not know these.
+    // See QueueSnapshots.
     BeginSnapshot, SealSnapshot, ListSnapshot, EndSnapshot,
 }
 
@@ -39,7 +39,6 @@ readonly record struct QueueCall(
     ulong Ticket, QueueOperation Operation, string Id, Dot Key, long Delay, string Trace, ReadOnlyMemory<byte> Body)
     : IQueueElement<QueueCall>
 {
-    /// <summary>Release 0.2.0 knows only the first ones.</summary>
     const int Fields = 8, RestoreFields = 12, AllFields = 15;
 
     /// <summary>Of a listing, or where to look for an item whose id does not tell its slot.</summary>
@@ -78,14 +77,8 @@ readonly record struct QueueCall(
 
     public bool IsSnapshot => Operation >= QueueOperation.BeginSnapshot;
 
-    /// <summary>Release 0.3.0 would reject or misread it.</summary>
-    public bool NeedsExtensions => IsSnapshot || Array.Exists(Details.After, job => job.AcceptsAnyEnd);
-
     public bool IsListing => IsSnapshot
         || Operation is QueueOperation.ListDead or QueueOperation.ListBacklog or QueueOperation.List or QueueOperation.Describe;
-
-    /// <summary>Release 0.2.0 would reject or misread it.</summary>
-    public bool NeedsNewHosts => Operation > QueueOperation.DeleteDead || !Details.IsNone;
 
     /// <summary>The call goes to its owner.</summary>
     public int Slot => IsListing || Slots != QueueSlots.All ? Slots.First % QueueSlots.Total : Details.SlotOf(Id);
@@ -99,7 +92,7 @@ readonly record struct QueueCall(
 
     public void Write(ref MessagePackWriter writer)
     {
-        var hasAll = NeedsNewHosts || Slots != QueueSlots.All || OptionalFields > 0;
+        var hasAll = Operation > QueueOperation.DeleteDead || !Details.IsNone || Slots != QueueSlots.All || OptionalFields > 0;
         writer.WriteArrayHeader(hasAll ? AllFields + OptionalFields : Fields);
         writer.Write(Ticket);
         writer.Write((byte)Operation);
@@ -179,18 +172,9 @@ readonly record struct QueueResult(ulong Ticket, QueueStatus Status, Dot Key, in
         : $"queue {queue} is full: " + Status switch
         {
             QueueStatus.TooManyItems => $"its backlog is at the limit of {Limit} items (MaxBacklog)",
-            QueueStatus.QueueTooLarge =>
-                $"its backlog is at the limit of {QueueLimits.QueueBytes >> 20} MiB, which holds until all hosts are upgraded",
+            QueueStatus.QueueTooLarge => $"its backlog is at the limit of {QueueLimits.QueueBytes >> 20} MiB",
             _ => "a host that stores it cannot move more items from its memory to its disk, which is nearly full or failing",
         } + ". Retry later, run more handlers, or delete dead letters";
-
-    /// <summary>With the nearest status that release 0.2.0 can read.</summary>
-    public QueueResult ForOldCaller() => Status switch
-    {
-        QueueStatus.TooFewCopies => this with { Status = QueueStatus.NotOwner },
-        QueueStatus.Lost => this with { Status = QueueStatus.NotFound },
-        _ => this,
-    };
 
     public void Write(ref MessagePackWriter writer)
     {

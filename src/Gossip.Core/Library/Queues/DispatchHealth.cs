@@ -75,7 +75,7 @@ sealed class DispatchHealth(string queue)
 
     HealthProblem? FindStandstill(Instant now) => Obstacle switch
     {
-        QueueObstacle.NoHandler or QueueObstacle.TooLarge or QueueObstacle.OldHandlers when now - progressAt >= NoHandlerAfter =>
+        QueueObstacle.NoHandler or QueueObstacle.TooLarge when now - progressAt >= NoHandlerAfter =>
             new HealthProblem(NoHandler, $"jobs of queue {queue} cannot run: {Obstacle.Explain()}"),
         QueueObstacle.Busy or QueueObstacle.ConcurrencyLimit or QueueObstacle.Backup when now - progressAt >= StalledAfter =>
             new HealthProblem(Stalled, $"jobs of queue {queue} wait, because {Obstacle.Explain()}. No run has ended or reported progress "

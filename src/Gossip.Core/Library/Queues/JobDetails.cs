@@ -17,7 +17,7 @@ enum IsolationStep : byte
     Alone,
 }
 
-/// <summary>The fields of an item that release 0.2.0 does not know. With <see cref="None"/> it is encoded as that release does.</summary>
+/// <summary>The optional fields of an item. With <see cref="None"/> they are not encoded.</summary>
 sealed record JobDetails
 {
     const int Fields = 15;
@@ -82,7 +82,7 @@ sealed record JobDetails
     /// <summary>Only a waiting or running item with its id makes it a duplicate.</summary>
     public bool IsUniqueWhileActive { get; init; }
 
-    /// <summary>What the enqueue has called the job. Release 0.5.0 drops it, as it does <see cref="Payload"/>.</summary>
+    /// <summary>What the enqueue has called the job.</summary>
     public string Name { get; init; } = "";
 
     /// <summary>The payload of a finished item, whose body is its result. See <see cref="QueueSpec.KeepsPayloads"/>.</summary>

@@ -1,9 +1,6 @@
 namespace Gossip.Core.Queues;
 
-/// <summary>
-/// A job's headers are the first line of its payload. Release 0.4.0 would drop a new field, but copies a payload unchanged. It cannot run
-/// such a job either, because the payload is not JSON.
-/// </summary>
+/// <summary>A job's headers are the first line of its payload.</summary>
 static class JobEnvelope
 {
     static ReadOnlySpan<byte> Prefix => "gossip-headers "u8;

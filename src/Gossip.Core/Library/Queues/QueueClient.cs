@@ -13,8 +13,6 @@ sealed class QueueClient(string queue, QueueHost host)
     /// <summary>Long enough for a dead owner to be detected and replaced several times. A watch has no timeout.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
-    public const string NeedsExtensions = "some hosts run release 0.3.0. Upgrade them first";
-
     static readonly TimeSpan RenewWatch = TimeSpan.FromSeconds(5), RetryWindow = TimeSpan.FromSeconds(5);
 
     /// <summary>Calls beyond this wait here, so that a burst does not overflow the stream to the owner.</summary>
@@ -83,11 +81,6 @@ sealed class QueueClient(string queue, QueueHost host)
         var pending = new Pending(id, then, request, call);
         byTicket.Add(call.Ticket, pending);
         byRequest.Add(request, pending);
-        if (call.NeedsNewHosts && !call.IsWatch && placement!.HasOldHosts)
-        {
-            End(pending, new Refused(RefusedBecause.Unavailable, "some hosts run release 0.2.0. Upgrade them first"), turn);
-            return;
-        }
         (pending.IsWatch ? dueWatches : waiting).Enqueue(pending);
         if (!pending.IsWatch) deadlines.Enqueue((pending, turn.Monotonic + Timeout));
         else if (then is null) watches++;
@@ -160,9 +153,6 @@ sealed class QueueClient(string queue, QueueHost host)
         {
             var batch = Array.FindAll(QueueLimits.TakeBatch(due, pending => pending.Call.Size), IsOpen);
             foreach (var pending in batch) OnSending(pending, turn.Monotonic);
-            batch = RejectUnsupported(batch, turn);
-            if (!placement!.HasExtensions) batch = RejectExtensions(batch, turn);
-            if (placement!.HasOldHosts) batch = Array.FindAll(batch, pending => !pending.Call.NeedsNewHosts);
             foreach (var calls in batch.GroupBy(pending => placement!.OwnerOf(pending.Slot).Id))
                 if (calls.Key != NodeId.None) host.Send(calls.Key, new QueueCalls(queue, [.. calls.Select(pending => pending.Call)]), turn);
                 else
@@ -192,9 +182,8 @@ sealed class QueueClient(string queue, QueueHost host)
     /// <returns>Null if the owner must know the call by its ticket.</returns>
     QueueCall? WithLastingId(in QueueCall call)
     {
-        if (call.Operation == QueueOperation.Enqueue)
-            return placement!.HasIdempotencyKeys ? call with { IdempotencyKey = call.EnqueuedBy } : null;
-        if (call.IsRead || !placement!.HasFirstTickets) return null;
+        if (call.Operation == QueueOperation.Enqueue) return call with { IdempotencyKey = call.EnqueuedBy };
+        if (call.IsRead) return null;
         return call.FirstTicket == 0 ? call with { FirstTicket = call.Ticket } : call;
     }
 
@@ -209,38 +198,6 @@ sealed class QueueClient(string queue, QueueHost host)
         var took = now - pending.EarlierSends!.Find(send => send.Ticket == ticket).At;
         pending.ResendAt = now + took + host.Resend;
         return false;
-    }
-
-    /// <returns>The other calls.</returns>
-    Pending[] RejectExtensions(Pending[] batch, Turn turn)
-    {
-        if (Array.Exists(batch, pending => pending.Call.Operation == QueueOperation.BeginSnapshot))
-            turn.Note(new NodeNote(NoteLevel.Warning, "BackupWithoutSnapshot", queue,
-                $"the backup can miss a job that passes between queues, because {NeedsExtensions}"));
-        foreach (var pending in batch)
-            if (pending.Call.NeedsExtensions && IsOpen(pending))
-                End(pending, new Refused(RefusedBecause.Unavailable, NeedsExtensions), turn);
-        return Array.FindAll(batch, IsOpen);
-    }
-
-    /// <returns>The calls that release 0.4.0 would not misread, or all if no host runs it.</returns>
-    Pending[] RejectUnsupported(Pending[] batch, Turn turn)
-    {
-        foreach (var pending in batch)
-        {
-            if (pending.Call.Details.IsUniqueWhileActive) Require(pending, Protocol.UniqueJobs, "UniqueWhileActive");
-            if (JobEnvelope.HasHeaders(pending.Call.Body)) Require(pending, Protocol.JobHeaders, "a job with headers");
-            if (pending.Call.Details.Name.Length > 0) host.Names.OnSent(queue, placement!, turn);
-        }
-        return Array.FindAll(batch, IsOpen);
-
-        void Require(Pending pending, ProtocolLevel level, string feature)
-        {
-            foreach (var bid in placement!.Bids)
-                if (!bid.Member.Supports(level) && IsOpen(pending))
-                    End(pending, new Refused(RefusedBecause.Unavailable,
-                        $"{feature} needs release 0.5 on all hosts, and {bid.Member.Name} runs an older one. Upgrade it first"), turn);
-        }
     }
 
     void AdmitWatches(Turn turn)

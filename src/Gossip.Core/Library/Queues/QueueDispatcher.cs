@@ -97,7 +97,7 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
     }
 
     /// <param name="waitsForBackup">See <see cref="QueueSnapshots.IsFull"/>.</param>
-    public void Assign(bool hasOldHosts, bool waitsForBackup, Turn turn)
+    public void Assign(bool waitsForBackup, Turn turn)
     {
         if (turn.Monotonic >= checkAt) CheckWorkers(turn);
         if (sessions.Count > 0) host.FlushAt(checkAt, turn);
@@ -106,7 +106,7 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
         ready.Advance(turn);
         hasOnlyDeferred = false;
         RateLimitedUntil = null;
-        var obstacle = IsPaused ? QueueObstacle.Paused : waitsForBackup ? QueueObstacle.Backup : GrantReady(hasOldHosts, turn);
+        var obstacle = IsPaused ? QueueObstacle.Paused : waitsForBackup ? QueueObstacle.Backup : GrantReady(turn);
         Health.OnAssigned(obstacle, turn);
     }
 
@@ -128,7 +128,7 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
         session.Results.MayGetJob(now) && (!hasOnlyDeferred || Choice.HasDeferredFor(session, now));
 
     /// <returns>What keeps the next item from starting.</returns>
-    QueueObstacle GrantReady(bool hasOldHosts, Turn turn)
+    QueueObstacle GrantReady(Turn turn)
     {
         var maxRunning = ReadLimits();
         var isLimited = maxRunning < int.MaxValue;
@@ -144,21 +144,19 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
             }
             var session = Choice.Choose(item, Policy, turn, out var isDeferred);
             if (isDeferred) continue;
-            if (session is null) return WhyNoRoom(item, turn.Monotonic);
+            if (session is null) return WhyNoRoom(turn.Monotonic);
 
             session.Results.OnGranted(turn.Monotonic);
-            if (hasOldHosts) Grant(item, item.Details, session, isLimited, now);
-            else if (item.Interruptions > 0) GrantAfterLoss(item, session, isLimited, turn);
+            if (item.Interruptions > 0) GrantAfterLoss(item, session, isLimited, turn);
             else Grant(item, RunRecord.Start(item, NameOf(session), session.Boot, now), session, isLimited, now);
         }
         hasOnlyDeferred = Choice.HasDeferred;
         return hasOnlyDeferred ? QueueObstacle.Busy : QueueObstacle.None;
     }
 
-    QueueObstacle WhyNoRoom(QueueItem item, Instant now)
+    QueueObstacle WhyNoRoom(Instant now)
     {
         if (sessions.Count == 0) return now - resumedAt < FirstPullTimeout ? QueueObstacle.None : QueueObstacle.NoHandler;
-        if (!sessions.Exists(session => Choice.CanRead(session, item))) return QueueObstacle.OldHandlers;
         return sessions.TrueForAll(session => session.Policy.IsHostTooSmall) ? QueueObstacle.TooLarge : QueueObstacle.Busy;
     }
 
@@ -202,7 +200,7 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
         if (!ItemCrashRules.MayJoin(suspect, trial)) return null;
         if (trial is not [var first, ..]) return offered;
         // To wait for that host in a busy queue would cost the item its place, which is too much after only two losses.
-        return sessions.Find(session => session.Worker == first.Runner && session.HasRoom && Choice.CanRead(session, suspect))
+        return sessions.Find(session => session.Worker == first.Runner && session.HasRoom)
             ?? (ItemCrashRules.TakesTurns(suspect) ? null : offered);
     }
 

@@ -47,7 +47,6 @@ sealed class QueueHost(IMemberList members, OwnRecords records, Outbox outbox, R
 
     public Isolation Isolation => field ??= new Isolation(this);
     public RunBudget Budget => field ??= new RunBudget(Load);
-    public JobNameWarning Names { get; } = new();
     public QueueRejoin Rejoin => field ??= new QueueRejoin(this, Timings, KnownPeers);
 
     /// <summary>The other side of a partition may be the larger. Hosts that have shut down are on neither side.</summary>
@@ -117,9 +116,6 @@ sealed class QueueHost(IMemberList members, OwnRecords records, Outbox outbox, R
 
     public void SendDatagram<TMessage>(Member to, in TMessage message, Turn turn) where TMessage : IWireMessage<TMessage> =>
         outbox.Send(to.Address, message, turn);
-
-    /// <summary>Whether the peer reads the fields and operations that release 0.3.0 lacks.</summary>
-    public bool SupportsExtensions(NodeId peer) => members.Find(peer)?.Supports(Protocol.JobExtensions) == true;
 
     /// <summary>Gossip can take seconds to reach the last host, which would meanwhile wait for an owner that has resigned.</summary>
     public void Announce(in Capacity capacity, Turn turn)

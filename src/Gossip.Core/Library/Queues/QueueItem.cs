@@ -91,9 +91,7 @@ sealed record QueueItem(Dot Key, string Id) : IQueueElement<QueueItem>
     public QueueItem WithPayload(ReadOnlyMemory<byte> payload) =>
         Details.Payload.IsEmpty ? this : this with { Details = Details with { Payload = payload } };
 
-    /// <summary>
-    /// Adds what this version must keep of the one before it. Every home does so, because an owner of release 0.5.0 keeps neither.
-    /// </summary>
+    /// <summary>Adds what this version must keep of the one before it. Every home does so.</summary>
     public QueueItem Inherit(QueueItem earlier, bool keepsPayload)
     {
         var details = Details;

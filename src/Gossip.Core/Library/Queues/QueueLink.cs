@@ -185,7 +185,7 @@ sealed class QueueLink
     /// <summary>By datagram, so that the peer learns what it lacks even if no stream works.</summary>
     void Offer(Turn turn)
     {
-        if (host.Members.Find(Peer.Id) is not { } member || !member.Supports(Protocol.QueueOffers)) return;
+        if (host.Members.Find(Peer.Id) is not { } member) return;
         offerAt = turn.Monotonic + (OfferInterval * (1 + ((store.Backlog.Count + store.Index.Finished.Count) / ItemsPerOfferInterval)));
         var keys = ExpiredKeys.Of(Missing.Ranges()).Ranges;
         KeyRange[] longest = [.. keys.OrderByDescending(range => range.Last - range.First.Seq).Take(DatagramRanges)];

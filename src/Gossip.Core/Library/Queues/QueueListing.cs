@@ -15,9 +15,7 @@ readonly record struct QueueCursor(QueueSlots Remaining, QueueSlots Current, Dot
     public QueueCursor? Next(in QueueResult page)
     {
         var covered = page.Slots & Current;
-        // Release 0.2.0 does not say where its page ends.
-        var last = page.Key != Dot.None ? page.Key : QueueListing.IsFull(page.Items) ? page.Items[^1].Key : Dot.None;
-        if (last != Dot.None) return new QueueCursor(Remaining, covered, last);
+        if (page.Key != Dot.None) return new QueueCursor(Remaining, covered, page.Key);
         return Remaining - covered is { IsEmpty: false } rest ? new QueueCursor(rest, rest, Dot.None) : null;
     }
 }
@@ -29,9 +27,6 @@ static class QueueListing
 
     /// <summary>What one call of a search reads, so that it holds up the event loop for some milliseconds only.</summary>
     public const int MaxSearched = 1024;
-
-    public static bool IsFull(QueueItem[] page) =>
-        page.Length == DeadLettersPerPage || page.Sum(item => item.Size) >= QueueLimits.BodyBytes;
 
     public static QueueResult Page(in QueueCall call, QueueStore store) =>
         Page(call, store, call.Operation == QueueOperation.ListDead ? store.Dead : store.Backlog, store.Peek);

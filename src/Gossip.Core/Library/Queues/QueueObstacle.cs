@@ -1,7 +1,7 @@
 namespace Gossip.Core.Queues;
 
-/// <summary>Why a queue's next ready item does not start. The numbers are on the wire.</summary>
-enum QueueObstacle : byte { None, Paused, Rejoining, NoHandler, TooLarge, Busy, ConcurrencyLimit, RateLimit, Backup, OldHandlers }
+/// <summary>Why a queue's next ready item does not start. The numbers are on the wire, and 9 is retired.</summary>
+enum QueueObstacle : byte { None, Paused, Rejoining, NoHandler, TooLarge, Busy, ConcurrencyLimit, RateLimit, Backup }
 
 static class QueueObstacles
 {
@@ -16,7 +16,6 @@ static class QueueObstacles
         QueueObstacle.ConcurrencyLimit => "as many jobs run as LimitConcurrency allows",
         QueueObstacle.RateLimit => "as many jobs have started as LimitRate allows",
         QueueObstacle.Backup => "a backup is written more slowly than the queue's jobs finish",
-        QueueObstacle.OldHandlers => "the next job has headers, and no host with a handler runs release 0.5. Upgrade one",
         _ => null,
     };
 }

@@ -108,7 +108,7 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
         provisional.Flush(dispatcher.Policy.Retention, turn.Wall);
         if (Ticker is { } ticker) ticker.Tick(turn);
         else if (!host.HasSynced || host.IsCatchingUp()) host.FlushAt(turn.Monotonic + host.Retry, turn);
-        else dispatcher.Assign(placement.HasOldHosts, Snapshots.IsFull, turn);
+        else dispatcher.Assign(Snapshots.IsFull, turn);
         expiry.Flush(dispatcher.DeadLetterRetention, dispatcher.Policy.Retention, turn);
         watches.Sweep(turn);
     }
@@ -137,7 +137,7 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
             if (!ready.TryGetValue(response.Caller, out var results)) ready[response.Caller] = results = [];
             // A home may have been lost since the item was accepted.
             var result = response.NeedsCopies && placement.IsShort ? TooFewCopies(response.Result) : response.Result;
-            results.Enqueue(host.Members.Find(response.Caller)?.Supports(Protocol.Groups) == false ? result.ForOldCaller() : result);
+            results.Enqueue(result);
         }
         if (ready is null) return;
         foreach (var (caller, results) in ready)
@@ -209,7 +209,7 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
             Trace = call.Trace,
             Error = call.Error,
             Body = call.Body,
-            Details = placement.HasOldHosts && call.Details.IsNone ? JobDetails.None : Admit(call.Details, now.UnixMilliseconds),
+            Details = Admit(call.Details, now.UnixMilliseconds),
         };
         store.Merge(item, now);
         return Locate(result, item);
@@ -246,7 +246,7 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
         if (entry is { Item: { IsFinal: false, Details.Recurrence: not null } item })
         {
             if (call is { Operation: QueueOperation.RecordTrigger, Details.After: [var job] }) Ticker!.OnTriggered(item, job, now);
-            else if (ScheduleEdits.Apply(call, item, placement.HasExtensions, now) is { } edited) store.Merge(edited, now);
+            else if (ScheduleEdits.Apply(call, item, now) is { } edited) store.Merge(edited, now);
             return Found(call, entry);
         }
         if (call is not { Operation: QueueOperation.SetSchedule or QueueOperation.Restore, Details.Recurrence: not null })
@@ -281,7 +281,7 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
         var share = (double)limit * owned.Count / QueueSlots.Total;
         if (count.Backlog >= (owned == QueueSlots.All ? limit : share + (5 * Math.Sqrt(share))))
             return result with { Status = QueueStatus.TooManyItems, Limit = limit };
-        if ((host.Items is null || placement.HasOldHosts) && count.Bytes + call.Body.Length > QueueLimits.QueueBytes)
+        if (host.Items is null && count.Bytes + call.Body.Length > QueueLimits.QueueBytes)
             return result with { Status = QueueStatus.QueueTooLarge };
         var isFull = host.IsFull || replica.HasFullPeer;
         return isFull ? result with { Status = QueueStatus.HostTooLarge } : null;

@@ -11,22 +11,12 @@ readonly record struct QueuePeer(NodeId Id, ulong Boot);
 /// <summary>Where a queue lives, by this node's member list and tables. The best bidders for each shard are its homes.</summary>
 /// <param name="Shards">The homes of each, its owner first. All are empty if no host meets the placement options.</param>
 /// <param name="Nearby">The other hosts that are likely to have been homes before.</param>
-/// <param name="HasOldHosts">A node of release 0.2.0 takes part.</param>
-sealed record QueuePlacement(QueueSpec Spec, QueuePeer[][] Shards, NodeId[] Nearby, CopyCandidate[] Bids, bool HasOldHosts)
+sealed record QueuePlacement(QueueSpec Spec, QueuePeer[][] Shards, NodeId[] Nearby, CopyCandidate[] Bids)
 {
     const int MaxNearby = 8, MaxNearbyOfShards = 256;
     const ulong OverQuota = 1UL << 63;
 
     public bool IsPaused { get; init; }
-
-    /// <summary>No node of release 0.3.0 or earlier takes part.</summary>
-    public bool HasExtensions { get; } = Array.TrueForAll(Bids, bid => bid.Member.Supports(Protocol.JobExtensions));
-
-    /// <summary>No node of release 0.4.0 or earlier takes part. It would not know a repeated enqueue by its key.</summary>
-    public bool HasIdempotencyKeys { get; } = Array.TrueForAll(Bids, bid => bid.Member.Supports(Protocol.UniqueJobs));
-
-    /// <summary>No node of release 0.5.0 or earlier takes part. It would ignore <see cref="QueueCall.FirstTicket"/>.</summary>
-    public bool HasFirstTickets { get; } = Array.TrueForAll(Bids, bid => bid.Member.Supports(Protocol.ResentChanges));
 
     public bool IsShort => Shards[0].Length < Spec.MinCopies;
 
@@ -43,25 +33,11 @@ sealed record QueuePlacement(QueueSpec Spec, QueuePeer[][] Shards, NodeId[] Near
     public static QueuePlacement Of(string queue, QueueHost host)
     {
         var spec = host.SpecOf(queue);
-        var bids = host.Auction.Candidates(
-            queue, spec.Rules, queue == ScheduleQueue.Name ? Protocol.Jobs : Protocol.Queues, host.IsStopping);
-        var hasOldHosts = bids.Exists(bid => !bid.Member.Supports(Protocol.Groups));
-        if (hasOldHosts)
-        {
-            // They must agree on the homes, and know only the hash and the state of a host.
-            spec = QueueSpec.Default with { MinCopies = Math.Min(spec.MinCopies, QueueSpec.Default.Copies) };
-            bids = bids.ConvertAll(bid => bid with
-            {
-                Bid = GroupBid.Best.ForCopy(bid.Member.Capacity, host.IsStopping && bid.Member.Id == host.Members.Self),
-                Zone = "",
-            });
-        }
-        var eligible = bids.FindAll(bid => bid.Bid.Tier != BidTier.Rejected);
-        if (bids.TrueForAll(bid => bid.Member.Supports(Protocol.StateHandover))) eligible = eligible.ConvertAll(SlowBeforeStopping);
+        var bids = host.Auction.Candidates(queue, spec.Rules, host.IsStopping);
+        var eligible = bids.FindAll(bid => bid.Bid.Tier != BidTier.Rejected).ConvertAll(SlowBeforeStopping);
         var nearby = Nearest(bids, spec.Shards > 1 ? MaxNearbyOfShards : MaxNearby).Union(Nearest(eligible, MaxNearby));
-        var countsAges = bids.TrueForAll(bid => bid.Member.Supports(Protocol.HostAges));
-        var homes = Assign(spec, countsAges ? HostAges.PreferStarted(eligible) : eligible, countsAges);
-        return new QueuePlacement(spec, homes, [.. nearby], [.. bids], hasOldHosts) { IsPaused = host.IsPaused(queue) };
+        var homes = Assign(spec, HostAges.PreferStarted(eligible));
+        return new QueuePlacement(spec, homes, [.. nearby], [.. bids]) { IsPaused = host.IsPaused(queue) };
 
         // A handover can make its receiver's disk slow. The queue must not then go back to the hosts that are stopping.
         CopyCandidate SlowBeforeStopping(CopyCandidate one)
@@ -78,7 +54,7 @@ sealed record QueuePlacement(QueueSpec Spec, QueuePeer[][] Shards, NodeId[] Near
     /// <summary>
     /// Rendezvous hashing with bounded loads: among equal bids, a host that has its share of shards or copies comes last.
     /// </summary>
-    static QueuePeer[][] Assign(QueueSpec spec, List<CopyCandidate> bids, bool countsAges)
+    static QueuePeer[][] Assign(QueueSpec spec, List<CopyCandidate> bids)
     {
         if (bids.Count == 0) return [[]];
         var best = bids.Min(bid => bid.Bid.Order);
@@ -89,9 +65,7 @@ sealed record QueuePlacement(QueueSpec Spec, QueuePeer[][] Shards, NodeId[] Near
         {
             var owner = CopyCandidate.InOrder(Ranked(owned, spec.Shards), []).First();
             CopyCandidate[] ranked = [.. Ranked(copied, spec.Shards * (spec.Copies - 1))];
-            var others = countsAges
-                ? HostAges.PreferOtherHalf(ranked, owner.Member.Id)
-                : ranked.Where(bid => bid.Member.Id != owner.Member.Id);
+            var others = HostAges.PreferOtherHalf(ranked, owner.Member.Id);
             CopyCandidate[] homes = [owner, .. CopyCandidate.InOrder(others, [owner.Zone]).Take(spec.Copies - 1)];
             foreach (var (index, home) in homes.Index())
             {

@@ -30,12 +30,11 @@ sealed record QueuePolicy(int MaxAttempts, long RetryDelay, long MaxRetryDelay, 
     /// <summary>The host lacks the resources for even one item.</summary>
     public bool IsHostTooSmall { get; init; }
 
-    /// <summary>Release 0.3.0 does not know these.</summary>
     bool HasExtensions => ExtraBurst > 0 || DeadLetterRetention > 0 || PullsOnDemand || IsHostTooSmall;
 
     public double StartInterval => Rate == 0 ? 0 : (double)RatePeriod / Rate;
 
-    public bool HasLimits => MaxRunning > 0 || Rate > 0;
+    bool HasLimits => MaxRunning > 0 || Rate > 0;
 
     /// <summary>Doubles with each failure. The jitter adds up to a quarter, so that items that failed together spread out.</summary>
     /// <param name="jitter">From 0 to 1.</param>

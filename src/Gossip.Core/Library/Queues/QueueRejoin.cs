@@ -145,7 +145,7 @@ sealed class QueueRejoin(QueueHost host, NodeTimings timings, KnownPeers known)
         foreach (var peer in peers)
         {
             firstAsked.TryAdd(peer.Id, turn.Monotonic);
-            if (peer.Supports(Protocol.JobExtensions)) host.SendDatagram(peer, new RejoinReport(own, WantsResponse: true), turn);
+            host.SendDatagram(peer, new RejoinReport(own, WantsResponse: true), turn);
         }
     }
 
@@ -168,8 +168,6 @@ sealed class QueueRejoin(QueueHost host, NodeTimings timings, KnownPeers known)
     /// <returns>Null while its response may still come.</returns>
     RejoinState? StateOf(Member peer, Instant now)
     {
-        // Earlier releases never wait.
-        if (!peer.Supports(Protocol.JobExtensions)) return RejoinState.Current;
         if (reports.TryGetValue(peer.Id, out var state)) return state;
         return firstAsked.TryGetValue(peer.Id, out var asked) && now - asked >= ResponseTimeout ? RejoinState.Complete : null;
     }
@@ -182,7 +180,7 @@ sealed class QueueRejoin(QueueHost host, NodeTimings timings, KnownPeers known)
     /// <summary>Those that can store queues.</summary>
     Member[] LivePeers() =>
     [
-        .. host.Members.Live.ToArray().Where(peer => peer.Id != host.Members.Self && !peer.IsWitness && peer.Supports(Protocol.Queues))
+        .. host.Members.Live.ToArray().Where(peer => peer.Id != host.Members.Self && !peer.IsWitness)
             .OrderBy(peer => peer.Id.Value).Take(MaxPeers),
     ];
 }

@@ -114,7 +114,7 @@ sealed class QueueReplica
         Offered.OnPush(push, turn);
         if (changes != long.MaxValue && Store.LastChangeIn(Store.Index.Owned) > changes) Owner!.Takeover.OnProgress(turn);
         Store.Save(turn);
-        if (host.IsFull && host.SupportsExtensions(sender)) ack = ack with { IsFull = true };
+        if (host.IsFull) ack = ack with { IsFull = true };
         host.WhenStored(turn, later => host.Send(sender, ack, later));
     }
 

@@ -42,7 +42,7 @@ readonly record struct QueueSlots(ulong Bits)
 
     public bool Overlaps(QueueSlots other) => !(this & other).IsEmpty;
 
-    /// <summary>A message about all slots leaves the field out, because release 0.2.0 would warn of it.</summary>
+    /// <summary>A message about all slots leaves the field out.</summary>
     public void WriteUnlessAll(ref MessagePackWriter writer)
     {
         if (this != All) writer.Write(Bits);

@@ -54,5 +54,5 @@ sealed class QueueTakeover(string queue, QueueHost host, QueueSlots slots)
     }
 
     /// <summary>Without the queue's options, an owner could acknowledge an item with too few copies.</summary>
-    bool SendsOptions(NodeId peer) => host.Members.Find(peer) is { Level: >= Protocol.StartingHosts, Capacity.HasStarted: true };
+    bool SendsOptions(NodeId peer) => host.Members.Find(peer) is { Capacity.HasStarted: true };
 }

@@ -34,7 +34,6 @@ sealed class QueueWorker(ServeQueue handler, QueueHost host, QueueClient client)
     /// <summary>The items that wait for this host's <see cref="Isolation"/>, or have it.</summary>
     readonly Dictionary<Dot, Suspect> suspects = [];
     OwnerChannel[] channels = [];
-    bool hasOldHosts, hasExtensions;
     int nextChannel = host.Random.Below(QueueSlots.Total);
     Instant resendAt, progressAt;
 
@@ -54,9 +53,6 @@ sealed class QueueWorker(ServeQueue handler, QueueHost host, QueueClient client)
     public int Running => running.Count;
     public bool HasWaitingItems => Array.Exists(channels, channel => channel.HasWaiting);
 
-    /// <summary>One of release 0.3.0 or earlier.</summary>
-    public bool HasOldOwner { get; private set; }
-
     /// <summary>When it last started an item.</summary>
     public Instant StartedAt { get; private set; }
 
@@ -70,14 +66,10 @@ sealed class QueueWorker(ServeQueue handler, QueueHost host, QueueClient client)
 
     public int Free => !TakesItems || reports.Count >= MaxReports ? 0 : Math.Max(0, handler.Concurrency - running.Count);
 
-    /// <summary>An owner of release 0.2.0 would ignore the queue's limits.</summary>
-    int Offered => host.Isolation.IsOn || (hasOldHosts && handler.Policy.HasLimits && !Array.TrueForAll(channels, IsNew)) ? 0 : Free;
+    int Offered => host.Isolation.IsOn ? 0 : Free;
 
     public void Place(QueuePlacement placement, Turn turn)
     {
-        hasOldHosts = placement.HasOldHosts;
-        hasExtensions = placement.HasExtensions;
-        HasOldOwner = !placement.Owners.All(owner => host.SupportsExtensions(owner.Id));
         var earlier = channels;
         channels =
         [
@@ -119,7 +111,7 @@ sealed class QueueWorker(ServeQueue handler, QueueHost host, QueueClient client)
         if (!running.TryGetValue(report.Key, out var run)) return;
         if (report.Outcome == RunOutcome.Progress)
         {
-            if (!hasOldHosts) progress[report.Key] = report;
+            progress[report.Key] = report;
             return;
         }
         SendProgress(report.Key);
@@ -128,8 +120,7 @@ sealed class QueueWorker(ServeQueue handler, QueueHost host, QueueClient client)
         EndedAt = turn.Monotonic;
         host.Isolation.RunningItems--;
         EndIsolation(report.Key, turn);
-        var known = hasExtensions ? report : report with { Exception = "", TraceId = "" };
-        Report(known with { Version = run.Version }, run.Slot, turn);
+        Report(report with { Version = run.Version }, run.Slot, turn);
     }
 
     public void Flush(Turn turn)
@@ -164,22 +155,16 @@ sealed class QueueWorker(ServeQueue handler, QueueHost host, QueueClient client)
             var batch = QueueLimits.TakeBatch(channel.Unsent, report => report.Size);
             QueueRun[] held = isHeartbeat ? [.. RunsIn(channel.Slots).Take(QueueLimits.BatchCount)] : [];
             var pull = new QueuePull(
-                handler.Queue, channel.Session, channel.Seen, channel.Credit, PolicyFor(channel), batch, isHeartbeat, held);
-            pull = !hasOldHosts || IsNew(channel) ? pull with { Boot = host.Boot } : pull with
-            {
-                Policy = pull.Policy with { MaxRunning = 0, Rate = 0 },
-                Reports = [.. batch.Where(report => report.Outcome != RunOutcome.Progress).Select(report => report.ForOldOwner())],
-            };
-            host.Send(channel.Owner.Id, pull with { Slots = channel.Slots }, turn);
+                handler.Queue, channel.Session, channel.Seen, channel.Credit, CurrentPolicy(), batch, isHeartbeat, held);
+            host.Send(channel.Owner.Id, pull with { Slots = channel.Slots, Boot = host.Boot }, turn);
             (isHeartbeat, channel.ReportedCredit, channel.GrantedBytes) = (false, channel.Credit, 0);
         }
         host.FlushAt(channel.HeartbeatAt, turn);
     }
 
-    QueuePolicy PolicyFor(OwnerChannel channel)
+    QueuePolicy CurrentPolicy()
     {
         var policy = handler.Policy;
-        if (HasOldOwner && !host.SupportsExtensions(channel.Owner.Id)) return policy with { ExtraBurst = 0, DeadLetterRetention = 0 };
         return host.Budget.Limits(this) ? policy with { PullsOnDemand = true, IsHostTooSmall = host.Budget.IsTooSmallFor(this) } : policy;
     }
 
@@ -188,8 +173,6 @@ sealed class QueueWorker(ServeQueue handler, QueueHost host, QueueClient client)
             .Concat(reports.Values.Where(one => slots.Has(one.Slot)).Select(one => new QueueRun(one.Report.Key, one.Report.Version)))
             .Concat(suspects.Values.Where(one => one.Until is null && slots.Has(one.Item.Slot))
                 .Select(one => new QueueRun(one.Item.Key, one.Item.Version)));
-
-    bool IsNew(OwnerChannel channel) => host.Members.Find(channel.Owner.Id)?.Supports(Protocol.Jobs) == true;
 
     void SendProgress(Dot key)
     {

@@ -72,9 +72,8 @@ sealed class RunBudget(JobLoad load)
             worker.Share = int.MaxValue;
             if (!Limits(worker)) continue;
             claim.Update(now);
-            // An owner of an earlier release does not report waiting items, and a stalled one shows by a grant that it is back.
-            // Each is offered one run, which may then be declined.
-            worker.Share = claim.IsStalled || (worker.HasOldOwner && HasRoomFor(worker)) ? 1 : 0;
+            // A stalled owner shows by a grant that it is back. So it is offered one run, which may then be declined.
+            worker.Share = claim.IsStalled ? 1 : 0;
             if (claim.Demand > 0 && !IsTooSmallFor(worker)) (wanting ??= []).Add(claim);
         }
         if (wanting is not null) Allot(wanting);

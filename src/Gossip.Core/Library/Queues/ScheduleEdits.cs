@@ -14,9 +14,8 @@ static class ScheduleEdits
         return ScheduleQueue.Arm(item, given with { EditedAt = Stamp(removed, now), Next = next }, now);
     }
 
-    /// <param name="hasExtensions">All hosts can store the time of a pause.</param>
     /// <returns>Null if nothing changes.</returns>
-    public static QueueItem? Apply(in QueueCall call, QueueItem item, bool hasExtensions, WallTime now)
+    public static QueueItem? Apply(in QueueCall call, QueueItem item, WallTime now)
     {
         if (item.ChangedBy == call.Ticket || item.Details.Recurrence is not { } current) return null;
         var next = (call.Operation, call.Details.Recurrence) switch
@@ -39,7 +38,7 @@ static class ScheduleEdits
         };
         if (next is null) return null;
         var pauseChangedAt = call.Operation == QueueOperation.SetSchedule ? current.PauseOrder : Stamp(item, now);
-        next = next with { PauseChangedAt = hasExtensions ? pauseChangedAt : 0 };
+        next = next with { PauseChangedAt = pauseChangedAt };
         item = item with { ChangedBy = call.Ticket, Body = call.Operation == QueueOperation.SetSchedule ? call.Body : item.Body };
         return ScheduleQueue.Arm(item, next with { EditedAt = Stamp(item, now) }, now);
     }

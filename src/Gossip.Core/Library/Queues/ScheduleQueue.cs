@@ -12,7 +12,7 @@ static class ScheduleQueue
     /// <summary>No user's queue has a dot in its name.</summary>
     public const string Name = "gossip.schedules";
 
-    /// <summary>Of its records in the log. Release 0.2.0 keeps those unread; as queue items it would drop their details.</summary>
+    /// <summary>Of its records in the log.</summary>
     public const string RecordPrefix = "schedule-queue/";
 
     /// <summary>With a time after it, a name is a job's id.</summary>

@@ -63,19 +63,9 @@ readonly record struct RunReport(Dot Key, int Version, RunOutcome Outcome, strin
     /// <summary>For health, which is widely visible. The exception's message may hold the app's data.</summary>
     public string ExceptionType => Error.Split(':')[0];
 
-    /// <summary>Release 0.3.0 does not know these.</summary>
     public bool HasDiagnostics => Exception.Length + TraceId.Length > 0;
 
     public int Size => 56 + (3 * (Error.Length + Exception.Length)) + TraceId.Length + Result.Length;
-
-    /// <summary>With the nearest outcome that release 0.2.0 can read.</summary>
-    public RunReport ForOldOwner() => Outcome switch
-    {
-        <= RunOutcome.Released => this,
-        RunOutcome.Postponed => this with { Outcome = RunOutcome.Failed, Error = "postponed, which release 0.2.0 cannot do", Value = 0 },
-        RunOutcome.FailedForGood => this with { Outcome = RunOutcome.Failed },
-        _ => this with { Outcome = RunOutcome.Released, Value = 0 },
-    };
 
     public void Write(ref MessagePackWriter writer)
     {
@@ -121,14 +111,14 @@ readonly record struct QueuePull(
     /// <summary>The slots that it is about.</summary>
     public QueueSlots Slots { get; init; } = QueueSlots.All;
 
-    /// <summary>Of the worker's process; 0 to or from release 0.2.0.</summary>
+    /// <summary>Of the worker's process.</summary>
     public ulong Boot { get; init; }
 
     public static MessageKind Kind => MessageKind.QueuePull;
 
     public static void Write(ref MessagePackWriter writer, in QueuePull message)
     {
-        writer.WriteArrayHeader(Fields + (message.Boot == 0 ? message.Slots.Fields : 2));
+        writer.WriteArrayHeader(Fields + 2);
         writer.Write(message.Queue);
         writer.Write(message.Session);
         writer.Write(message.Seen);
@@ -137,11 +127,6 @@ readonly record struct QueuePull(
         QueueCodec.WriteList(ref writer, message.Reports);
         writer.Write(message.IsHeartbeat);
         QueueCodec.WriteList(ref writer, message.Held);
-        if (message.Boot == 0)
-        {
-            message.Slots.WriteUnlessAll(ref writer);
-            return;
-        }
         writer.Write(message.Slots.Bits);
         writer.Write(message.Boot);
     }

@@ -32,9 +32,6 @@ sealed class WorkerChoice(QueueHost host, QueueStore store, List<WorkerSession> 
 
     public bool HasDeferredFor(WorkerSession session, Instant now) => deferred.Exists(retry => Accepts(retry, session, now));
 
-    public bool CanRead(WorkerSession session, QueueItem item) =>
-        !JobEnvelope.HasHeaders(item.Body) || host.Members.Find(session.Worker)?.Supports(Protocol.JobHeaders) == true;
-
     /// <summary>The first deferred retry that a host has room for now.</summary>
     public QueueItem? NextDeferred(ReadyItems ready, Turn turn)
     {
@@ -43,7 +40,7 @@ sealed class WorkerChoice(QueueHost host, QueueStore store, List<WorkerSession> 
         foreach (var retry in deferred)
         {
             var item = Find(retry)!;
-            if (BestForRetry(item, turn.Monotonic) is { } session && !MustWait(retry, item, session, turn)) return item;
+            if (BestForRetry(item, turn.Monotonic) is { } session && !MustWait(retry, session, turn)) return item;
             if (DeadlineOf(retry) > turn.Monotonic) host.FlushAt(DeadlineOf(retry), turn);
         }
         return null;
@@ -55,13 +52,13 @@ sealed class WorkerChoice(QueueHost host, QueueStore store, List<WorkerSession> 
     {
         isDeferred = false;
         var now = turn.Monotonic;
-        if (item.Details.Runs is not [.., { IsFailure: true } last]) return NextInTurn(item, now);
+        if (item.Details.Runs is not [.., { IsFailure: true } last]) return NextInTurn(now);
         if (BestForRetry(item, now) is not { } session) return null;
 
         var known = deferred.Find(retry => retry.Key == item.Key);
         var retry = known ?? Defer(item, last, policy, now);
         var hasPlace = known is not null || deferred.Count < MaxDeferred;
-        if (!MustWait(retry, item, session, turn) || !(hasPlace || retry.IsLastChance))
+        if (!MustWait(retry, session, turn) || !(hasPlace || retry.IsLastChance))
         {
             if (deferred.Remove(retry) && !retry.Avoids.Contains(session.Worker)) movedAt = now;
             nextForRetry = sessions.IndexOf(session) + 1;
@@ -89,10 +86,10 @@ sealed class WorkerChoice(QueueHost host, QueueStore store, List<WorkerSession> 
     bool Accepts(DeferredRetry retry, WorkerSession session, Instant now) =>
         !retry.Avoids.Contains(session.Worker) || now >= DeadlineOf(retry);
 
-    bool MustWait(DeferredRetry retry, QueueItem item, WorkerSession offered, Turn turn)
+    bool MustWait(DeferredRetry retry, WorkerSession offered, Turn turn)
     {
         if (Accepts(retry, offered, turn.Monotonic)) return false;
-        var hasAlternative = sessions.Exists(other => !retry.Avoids.Contains(other.Worker) && CanRead(other, item)
+        var hasAlternative = sessions.Exists(other => !retry.Avoids.Contains(other.Worker)
             && (retry.IsLastChance ? failing.IsCandidate(other) : failing.IsWorking(other)));
         return hasAlternative || (retry.IsLastChance && AwaitsReturn(retry, offered, turn.Wall));
     }
@@ -108,7 +105,7 @@ sealed class WorkerChoice(QueueHost host, QueueStore store, List<WorkerSession> 
         store.Index.Find(retry.Key)?.Item is { Stage: ItemStage.Ready or ItemStage.Delayed, Details.Runs: [.., var last] } item
         && last.Number == retry.Run ? item : null;
 
-    WorkerSession? NextInTurn(QueueItem item, Instant now)
+    WorkerSession? NextInTurn(Instant now)
     {
         // A start on the owner must wait for the disks, so an idle peer comes first.
         var hasIdlePeer = store.Index.Running.Count < sessions.Count - 1;
@@ -116,7 +113,7 @@ sealed class WorkerChoice(QueueHost host, QueueStore store, List<WorkerSession> 
         for (var left = sessions.Count; left > 0; left--)
         {
             var session = sessions[next = (next + 1) % sessions.Count];
-            if (!CanStart(session, item, now)) continue;
+            if (!CanStart(session, now)) continue;
             if (!session.Results.IsDue(now)) suspect = session;
             else if (!hasIdlePeer || session.Worker != host.Members.Self) return session;
             else own = session;
@@ -127,11 +124,10 @@ sealed class WorkerChoice(QueueHost host, QueueStore store, List<WorkerSession> 
     /// <summary>The host whose failure at the item is the oldest, or that has none.</summary>
     WorkerSession? BestForRetry(QueueItem item, Instant now) => sessions
         .Select((_, index) => sessions[(nextForRetry + index) % sessions.Count])
-        .Where(session => CanStart(session, item, now))
+        .Where(session => CanStart(session, now))
         .MinBy(session => (
             !session.Results.IsDue(now),
             Array.FindLastIndex(item.Details.Runs, run => run.IsFailure && run.IsOn(host.NameOf(session.Worker)))));
 
-    bool CanStart(WorkerSession session, QueueItem item, Instant now) =>
-        session.HasRoom && session.Results.MayGetJob(now) && host.IsLive(session.Worker) && CanRead(session, item);
+    bool CanStart(WorkerSession session, Instant now) => session.HasRoom && session.Results.MayGetJob(now) && host.IsLive(session.Worker);
 }

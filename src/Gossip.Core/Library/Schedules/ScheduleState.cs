@@ -28,7 +28,7 @@ sealed record ScheduleState(string Spec, long Settled, ImmutableArray<TickRun> R
     public long LastTrigger { get; init; }
     public TickRun? LastRun { get; init; }
 
-    /// <summary>The runs that ended before <see cref="LastRun"/>, latest first. A host of release 0.2 drops them when it writes.</summary>
+    /// <summary>The runs that ended before <see cref="LastRun"/>, latest first.</summary>
     public ImmutableArray<TickRun> EarlierRuns { get; init; } = [];
 
     public IEnumerable<TickRun> RecentRuns => LastRun is null ? [] : EarlierRuns.Prepend(LastRun);

@@ -158,13 +158,6 @@ sealed class Scheduler(ScheduleContext context, SlotTable tables) : INodePart, I
 
     void SetPaused(RequestId id, SetSchedulePaused request, Turn turn)
     {
-        foreach (var member in context.Members.All)
-            if (request.IsPaused && member.HasPods && !member.Supports(Protocol.PausedSchedules))
-            {
-                turn.Reply(id, new Refused(
-                    RefusedBecause.Unavailable, $"{member.Name} runs a release that would ignore the pause: upgrade it first"));
-                return;
-            }
         var declared = schedules.Find(one => one.Spec.Name == request.Name)?.Record;
         ScheduleState? state = null;
         context.Registers.Update(ScheduleContext.RegisterOf(request.Name), (text, later) =>

@@ -188,7 +188,7 @@ sealed class StateCopies(string group, GroupRules rules, StateClaim claim, State
 
     Member? BestBidder(Predicate<Member> isUnfit)
     {
-        var bids = host.Auction.Candidates(GroupRecords.PlacementKey(group), rules, Protocol.Groups);
+        var bids = host.Auction.Candidates(GroupRecords.PlacementKey(group), rules);
         var candidates = HostAges.PreferOtherHalf(bids, host.Members.Self).Where(one => !tooOld.Contains(one.Member.Id))
             .Select(one => isUnfit(one.Member) ? Avoided(one) : one with { Rank = IsCurrent(one.Member.Id) ? 0 : one.Rank | 1 });
 

@@ -69,7 +69,7 @@ sealed class StateHolders(StateHost host)
     public Member[] HomesOf(string key, GroupRules rules)
     {
         if (homes.TryGetValue(key, out var known)) return known;
-        var staying = host.Auction.Candidates(key, rules, Protocol.StateHandover)
+        var staying = host.Auction.Candidates(key, rules)
             .FindAll(one => peers.GetValueOrDefault(one.Member.Id)?.Status == HolderStatus.Staying)
             // A disk is slow for moments, and hosts must agree on the homes.
             .ConvertAll(one => one.Bid.Tier == BidTier.Leaving ? one with { Bid = one.Bid with { Tier = BidTier.Ready } } : one);
@@ -119,7 +119,7 @@ sealed class StateHolders(StateHost host)
 
     Dictionary<NodeId, Peer> ReadPeers()
     {
-        var all = host.Auction.Candidates("", GroupRules.None, Protocol.Groups).FindAll(one => !one.Member.IsWitness);
+        var all = host.Auction.Candidates("", GroupRules.None).FindAll(one => !one.Member.IsWitness);
         var suitable = all.Count(one => !IsStopping(one.Member) && one.Bid.Tier == BidTier.Ready);
         return all.ToDictionary(one => one.Member.Id, one => new Peer(one.Member.Incarnation.Boot, one.Member.Level, Judge(one), one.Zone));
 

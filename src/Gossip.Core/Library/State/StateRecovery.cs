@@ -88,7 +88,7 @@ sealed class StateRecovery(string group, long epoch, GroupRecord record, StateHo
         var others = !isSearching ? [] : Nearest(GroupRecords.PlacementKey(group));
         return record.InSync.Select(holder => holder.Id).Append(host.Members.Self).Union(others);
 
-        IEnumerable<NodeId> Nearest(string key) => host.Auction.Candidates(key, GroupRules.None, Protocol.Groups)
+        IEnumerable<NodeId> Nearest(string key) => host.Auction.Candidates(key, GroupRules.None)
             .OrderBy(one => one.Rank).Take(MaxSearched).Select(one => one.Member.Id);
     }
 

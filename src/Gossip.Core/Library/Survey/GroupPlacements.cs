@@ -12,8 +12,6 @@ namespace Gossip.Core.Survey;
 /// <summary>Explains where the singletons, shard sets and queues of the whole cluster are, from this node's view.</summary>
 sealed class GroupPlacements(IMemberList members, GroupAuction auction, ShardController shards, QueueRouter queues, GroupRecords records)
 {
-    const string OldHosts = "Some hosts run release 0.2.0, so bids do not count until they are upgraded.";
-
     /// <summary>A host that declares a singleton or a shard set.</summary>
     sealed record Declarer(string Group, string Node, GroupBid Bid, int Owned = 0, int Shards = 1);
 
@@ -61,8 +59,7 @@ sealed class GroupPlacements(IMemberList members, GroupAuction auction, ShardCon
             copies.Count(holder => holder == node)));
         return new GroupInfo(
             IsSingleton(group.Key) ? GroupKind.Singleton : GroupKind.Shards, group.Key[(group.Key.IndexOf('/') + 1)..],
-            group.Max(host => host.Shards), Sorted(declarers.Concat(others)),
-            declarers.Exists(host => Find(host.Node)?.Supports(Protocol.Groups) == false) ? OldHosts : null);
+            group.Max(host => host.Shards), Sorted(declarers.Concat(others)), null);
     }
 
     GroupInfo OfQueue(string name)
@@ -71,9 +68,7 @@ sealed class GroupPlacements(IMemberList members, GroupAuction auction, ShardCon
         var hosts = placement.Bids.Select(bid => Of(
             bid.Member.Name, bid.Bid, placement.Shards.Count(homes => homes is [var owner, ..] && owner.Id == bid.Member.Id),
             placement.Shards.Count(homes => Array.Exists(homes, home => home.Id == bid.Member.Id))));
-        var remark = placement.HasOldHosts ? OldHosts
-            : placement.IsShort ? $"Enqueues fail until {placement.Spec.MinCopies} hosts can store it (MinCopies)."
-            : null;
+        var remark = placement.IsShort ? $"Enqueues fail until {placement.Spec.MinCopies} hosts can store it (MinCopies)." : null;
         return new GroupInfo(GroupKind.Queue, name, placement.Spec.Shards, Sorted(hosts), remark);
     }
 

@@ -3,7 +3,6 @@ namespace Gossip.Core.Kinds;
 /// <summary>The cluster's floating addresses, in one object.</summary>
 sealed class FloatingPoolKind : ObjectKind
 {
-    /// <summary>It has a group, like a custom kind, so older releases store it without reporting newer data.</summary>
     public const string Kind = "FloatingPool.gossip.dev";
 
     /// <summary>A JSON array of IPv4 addresses, in the order in which they were added.</summary>

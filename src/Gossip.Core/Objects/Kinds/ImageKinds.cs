@@ -4,7 +4,7 @@ using Gossip.Core.Primitives;
 
 namespace Gossip.Core.Kinds;
 
-/// <summary>The objects that describe images. They have a group, like custom kinds, so 0.1.0 stores them without complaint.</summary>
+/// <summary>The objects that describe images.</summary>
 static class ImageKinds
 {
     public const string ApiVersion = "gossip.dev/v1";

@@ -6,7 +6,6 @@ namespace Gossip.Core.Kinds;
 /// <summary>The template that all instances of a name share. Its pods follow from the instances' own rows.</summary>
 sealed class InstanceSetKind : ReplicatedKind
 {
-    /// <summary>Named as a custom kind, which older releases store without a warning.</summary>
     public const string Kind = "InstanceSet.gossip.dev";
 
     public const string Namespace = "default", ApiVersion = "gossip.dev/v1", IdleField = "spec.idleSeconds";

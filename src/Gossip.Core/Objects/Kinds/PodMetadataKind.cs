@@ -9,7 +9,6 @@ namespace Gossip.Core.Kinds;
 /// </summary>
 sealed class PodMetadataKind : ObjectKind
 {
-    /// <summary>It has a group, like a custom kind, so 0.1.0 stores it without reporting newer data.</summary>
     public const string Kind = "PodMetadata.gossip.dev", ApiVersion = "gossip.dev/v1";
 
     public override KindRole Role => KindRole.PodMetadata;

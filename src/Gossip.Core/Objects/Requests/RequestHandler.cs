@@ -150,11 +150,9 @@ sealed class RequestHandler(
         var parent = create.Parent != Uid.None || create.Name.Namespace.Length == 0 ? create.Parent
             : slots.Objects.Find(new ObjectName(NamespaceKind.Kind, "", create.Name.Namespace))?.Uid ?? Uid.None;
         var birth = new ObjectBirth(create.Name, create.ApiVersion) { Parent = parent, IsProvisional = order?.IsUnjoined == true };
-        // A node that has not joined does not know the releases of the others.
-        if (ObjectKinds.WorkloadOf(create.Name) is not null && !birth.IsProvisional)
-            birth = birth with { IsSinceV3 = slots.Ownership.AreAllUpgraded };
+        if (ObjectKinds.WorkloadOf(create.Name) is not null) birth = birth with { IsSinceV3 = true };
         var given = fields.RemoveAll(field => ObjectRules.IsNull(field));
-        if (!birth.IsProvisional) birth = slots.Forms.Complete(birth, given.Select(field => field.Path));
+        birth = birth.WithInitialFields(given.Select(field => field.Path));
         List<(string, ReadOnlyMemory<byte>)> cells = [(Fields.Birth, birth.ToBytes()), .. given.Select(field => (field.Path, field.Json))];
         PackedData.Pack(ObjectKinds.Of(create.Name), fields, before: null, cells);
         if (owners.Complete(create, cells) is { } inTheWay) return inTheWay;
@@ -190,7 +188,7 @@ sealed class RequestHandler(
         if (continued is not null) owners.Continue(continued, fields, cells);
         if (cells.Count == 0) return new ObjectStored(ViewBuilder.View(held));
         var changesDesiredState = cells.Exists(cell => Generations.IsDesiredState(held.Name, cell.Item1));
-        if (replace.RaisesGeneration && !changesDesiredState && slots.Forms.AreCurrent) cells.Add(Generations.RaisingCell);
+        if (replace.RaisesGeneration && !changesDesiredState) cells.Add(Generations.RaisingCell);
         PackedData.Pack(kind, fields, held.Row, cells);
         if (replace.KeepsPod && held.Spec?.Template is { } pod && WorkloadSpec.ReadTemplate(PodKind.Kind, fields)?.Template is { } next)
             cells.Add((Fields.Identity, PodKind.IdentityOf(pod.Hash, next.Hash)));
@@ -234,8 +232,6 @@ sealed class RequestHandler(
     {
         completed = fields;
         if ((ObjectRules.Check(name, fields, gangs, parsed) ?? SecondDefault(name, fields)) is { } refused) return refused;
-        if (PackedData.IsOversized(fields) && slots.Forms.WhyNotCurrent is { } why)
-            return new Refused(RefusedBecause.TooLarge, $"{name} has over {Limits.ObjectBytes} bytes as JSON, but {why}");
         foreach (var fixedField in ObjectKinds.Of(name).FixedFields)
             if (held is not null && !held.Json(fixedField).Span.SequenceEqual(ObjectRules.Json(fields, fixedField).Span))
                 return new Refused(

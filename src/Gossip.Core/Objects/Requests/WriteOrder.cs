@@ -101,15 +101,11 @@ sealed class WriteOrder(IMemberList members, HomeClient client) : INodePart
     {
         List<Member> homes = [];
         var live = members.Live;
-        if (live.Length < 2 || !HomeCodec.Fits(name) || members.Find(members.Self) is not { } self || !IsHome(self)) return homes;
+        if (live.Length < 2 || !HomeCodec.Fits(name) || members.Find(members.Self) is null) return homes;
         var first = members.Successor(StableHash.Mix(StableHash.Of(name.ToString())));
-        for (var i = 0; i < live.Length && homes.Count < Homes; i++)
-            if (live[(first + i) % live.Length] is var member && IsHome(member)) homes.Add(member);
+        for (var i = 0; i < live.Length && homes.Count < Homes; i++) homes.Add(live[(first + i) % live.Length]);
         return homes;
     }
-
-    /// <summary>The one release that reports no version does not know these requests.</summary>
-    static bool IsHome(Member member) => member.Supports(Protocol.OrderedWrites);
 
     /// <summary>A node that was declared dead may be alive behind a partition, with homes of its own.</summary>
     string? UnreachableNodes()

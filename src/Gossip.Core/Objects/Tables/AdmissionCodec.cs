@@ -40,7 +40,7 @@ static class AdmissionCodec
     const int StatusFields = 13, StatusFieldsWithNotes = 11, StatusFieldsLeast = 9;
     const int ContainerFields = 8, ContainerFieldsLeast = 7, EndFields = 4, EndFieldsLeast = 3, OriginFields = 4;
 
-    /// <summary><see cref="AdmissionStatus.AccountOptedOut"/> is in each container's flags, whose other bits old nodes ignore.</summary>
+    /// <summary><see cref="AdmissionStatus.AccountOptedOut"/> is in each container's flags.</summary>
     const int OptedIn = 4, OptedOut = 8;
 
     /// <summary>How much is left of the texts, from generous to bare, until all containers fit.</summary>

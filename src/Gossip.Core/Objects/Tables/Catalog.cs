@@ -19,16 +19,13 @@ sealed class Catalog
     readonly Dictionary<ObjectName, SortedSet<Uid>> byName = []; // looked up only
     readonly SortedSet<ObjectName> names = [];
     readonly Dictionary<KindRole, SortedSet<Uid>> byRole = []; // looked up only
-    readonly SortedSet<Uid> overruled = [], copies = [];
+    readonly SortedSet<Uid> copies = [];
 
     /// <summary>Written by <see cref="SlotTable"/>.</summary>
     public SleepingSlots Sleeping { get; } = new();
 
     /// <summary>The copies of the voters' registers, in order of uid.</summary>
     public IEnumerable<CatalogObject> Copies => copies.Select(uid => byUid[uid]);
-
-    /// <summary>Provisional objects that lost their name.</summary>
-    public IEnumerable<CatalogObject> Overruled => overruled.Select(uid => byUid[uid]);
 
     /// <summary>In order of uid, the instances last.</summary>
     public IEnumerable<CatalogObject> All => others.Concat(instances).Select(uid => byUid[uid]);
@@ -104,7 +101,6 @@ sealed class Catalog
             if (!byUid.Remove(change.Uid, out var gone)) return null;
             SetOf(gone.Name).Remove(gone.Uid);
             copies.Remove(gone.Uid);
-            overruled.Remove(gone.Uid);
             var left = byName[gone.Name];
             left.Remove(gone.Uid);
             if (left.Count == 0 && names.Remove(gone.Name)) byName.Remove(gone.Name);
@@ -144,8 +140,6 @@ sealed class Catalog
             var conflict = !candidate.IsDeleting && candidate != counting;
             if (candidate.NameConflict == conflict) continue;
             candidate.NameConflict = conflict;
-            if (conflict && candidate.Birth.IsProvisional) overruled.Add(candidate.Uid);
-            else overruled.Remove(candidate.Uid);
             turned.Add(candidate);
         }
         return turned;

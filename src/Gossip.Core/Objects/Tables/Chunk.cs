@@ -5,20 +5,11 @@ namespace Gossip.Core.Tables;
 
 /// <summary>
 /// Points on the ring of node ids. A point belongs to its live successor, as in consistent hashing (Karger et al., 1997). At most 1,024
-/// alike slots (workload, template, ordinals) make a chunk. Up to release 0.3 each chunk and gang had its own auctioneer.
+/// alike slots (workload, template, ordinals) make a chunk.
 /// </summary>
 static class Chunk
 {
-    const int OrdinalBits = 10;
-
-    internal const int Size = 1 << OrdinalBits;
-
-    public static ulong PointOf(PodId pod) => StableHash.Mix(
-        StableHash.Mix(pod.Workload.Birth.Writer.Value, pod.Workload.Birth.Seq),
-        StableHash.Mix(pod.Template, pod.Key.Value >> OrdinalBits));
-
-    /// <summary>Of a gang, whose pods are all called by one node, whatever their workloads.</summary>
-    public static ulong PointOf(string @namespace, string gang) => StableHash.Mix(StableHash.Of(@namespace), StableHash.Of(gang));
+    internal const int Size = 1024;
 
     /// <summary>How far behind a point a node comes on the ring: the nearest live one is the auctioneer.</summary>
     public static ulong Distance(ulong point, NodeId node) => unchecked(node.Value - point);

@@ -8,7 +8,7 @@ using Gossip.Core.Replication;
 namespace Gossip.Core.Tables;
 
 /// <summary>
-/// Merges maps and sets by element. The field's own cell still holds the whole value, which is all that release 0.1.0 reads. An edit also
+/// Merges maps and sets by element. The field's own cell still holds the whole value. An edit also
 /// writes one cell for each element that it adds, changes or removes, and a reader applies those cells to whichever whole value won.
 /// An element that a write only carried along has no new cell, so it cannot undo a concurrent removal.
 /// </summary>

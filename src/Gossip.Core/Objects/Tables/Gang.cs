@@ -8,9 +8,6 @@ sealed class Gang(string @namespace, string name)
     public string Namespace => @namespace;
     public string Name => name;
 
-    /// <summary>Its place on the ring: one node calls the auctions of all its pods.</summary>
-    public ulong Point { get; } = Chunk.PointOf(@namespace, name);
-
     /// <summary>Wanted or not, in order of id.</summary>
     internal SortedDictionary<PodId, Slot> Members { get; } = [];
 }

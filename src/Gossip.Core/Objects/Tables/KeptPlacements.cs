@@ -13,7 +13,7 @@ namespace Gossip.Core.Tables;
 /// <param name="Defaults">From the LimitRanges.</param>
 sealed record KeptPlacement(SlotKey Key, ulong Template, Epoch Epoch, string Node, int Priority, string Defaults, Stamp AsleepSince);
 
-/// <summary>The placements of a workload's last sleep: one cell of its facts, which release 0.4.0 stores and ignores. Immutable.</summary>
+/// <summary>The placements of a workload's last sleep: one cell of its facts. Immutable.</summary>
 sealed class KeptPlacements(Dot? dot, ImmutableSortedDictionary<SlotKey, KeptPlacement> byKey)
 {
     public const string Field = "placements";

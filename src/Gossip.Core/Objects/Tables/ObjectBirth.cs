@@ -8,7 +8,7 @@ namespace Gossip.Core.Tables;
 /// <summary>
 /// The birth cell of an object row: what it is, for ever. MessagePack [kind, namespace, name, apiVersion], and where its namespace has a
 /// row, the writer and seq of that row's uid; then whether it is a register's copy; then whether it is provisional; then whether it
-/// has the mark of release 0.3; then <see cref="InitialFields"/>. Older releases ignore what they do not know.
+/// has the mark of release 0.3; then <see cref="InitialFields"/>.
 /// </summary>
 readonly record struct ObjectBirth(ObjectName Name, string ApiVersion)
 {
@@ -29,13 +29,21 @@ readonly record struct ObjectBirth(ObjectName Name, string ApiVersion)
     public bool IsSinceV3 { get; init; }
 
     /// <summary>
-    /// How many fields of its desired state it was created with. Null unless all nodes ran release 0.6 or later then, because an older one
-    /// shows another generation and uid.
+    /// How many fields of its desired state it was created with. Null if some node ran a release before 0.6 then, so the object keeps
+    /// the generation and uid that it has shown since.
     /// </summary>
     public uint? InitialFields { get; init; }
 
     /// <summary>Its generation starts at 1, and its uid is shown scrambled.</summary>
     public bool IsSinceV6 => InitialFields is not null;
+
+    /// <summary>For a new object.</summary>
+    /// <param name="paths">Of the fields that it is created with.</param>
+    public ObjectBirth WithInitialFields(IEnumerable<string> paths)
+    {
+        var name = Name;
+        return this with { InitialFields = (uint)paths.Count(path => Generations.IsDesiredState(name, path)) };
+    }
 
     public byte[] ToBytes()
     {

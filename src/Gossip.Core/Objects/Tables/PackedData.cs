@@ -13,8 +13,7 @@ namespace Gossip.Core.Tables;
 
 /// <summary>
 /// Lets a Secret or ConfigMap hold 1 MiB of data, as in Kubernetes. As JSON that is more than a row may have. So the long values of an
-/// oversized object are stored as plain bytes, each in a second cell, and the field's own cell is <c>null</c>. Larger rows would not do:
-/// an older release cannot read them, and would take them for deleted. These cells it carries along.
+/// oversized object are stored as plain bytes, each in a second cell, and the field's own cell is <c>null</c>.
 /// </summary>
 static class PackedData
 {

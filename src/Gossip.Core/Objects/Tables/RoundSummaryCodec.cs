@@ -10,7 +10,7 @@ namespace Gossip.Core.Tables;
 /// datagram: reasons are cut to what <see cref="RoundSummary.AnswersMax"/> answers leave each. An answer is
 /// [node, -1, reason] or [node, score, parts], then what the host app says and what it costs, where there is any of
 /// that. The row's birth cell is <see cref="PodCodec.SlotBirth"/>. A summary of several pods has their keys as a tenth field; its
-/// birth and head name the first of them, which is all that release 0.3 reads.
+/// birth and head name the first of them.
 /// </summary>
 static class RoundSummaryCodec
 {

@@ -205,12 +205,6 @@ sealed class Slot
     /// <summary>Where its claims are looked up; null for a pod without any.</summary>
     internal ClaimBook? Claims { get; set; }
 
-    /// <summary>Whose successor on the ring auctioned it up to release 0.3: its home, its gang's point, or its chunk's.</summary>
-    public ulong Point => Home?.Value ?? Gang?.Point ?? Chunk.PointOf(HasHardSpread ? Id with { Key = 0 } : Id);
-
-    /// <summary>Such a workload is one chunk, however large: two auctioneers would keep breaking the constraint for each other.</summary>
-    bool HasHardSpread => !Template.TopologySpread.IsEmpty && Template.TopologySpread.Any(constraint => constraint.IsHard);
-
     /// <summary>What placing it has to do with other pods; null when nothing.</summary>
     internal PlacementRules? Rules { get; set; }
 

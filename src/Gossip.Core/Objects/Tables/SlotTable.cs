@@ -47,7 +47,6 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
         Runs = new SlotRuns(this, members);
         priorities = new PriorityBook(catalog);
         facts = new FactsBook(slots);
-        Forms = new ObjectForms(members);
         Ownership = new OwnershipBook(tables, catalog, slots, facts, members, new PodOwners(slots, byName, nodes, members));
         garbage = new Garbage(tables, catalog, facts, new PodOwners(slots, byName, nodes, members), Ownership);
     }
@@ -120,7 +119,6 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     public IEnumerable<Uid> Removable(Instant now) => garbage.IsEmpty ? [] : Unneeded(now); // a turn without garbage allocates nothing
     internal Garbage Garbage => garbage;
     internal OwnershipBook Ownership { get; }
-    internal ObjectForms Forms { get; }
 
     internal InstanceIndex Instances => field ??= new(catalog, slots, Add, (slot, now) => SetDesired(slot, false, now));
 
@@ -171,7 +169,6 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     public void Apply(in MemberChange change, Now now)
     {
         Version++;
-        Tags.OnMember(change);
         nodes.Versions[change.Node] = Version;
         if (change.Before?.Card != change.After?.Card) nodes.Forget(change.Node);
         if (change.ChangesLiveness || change.ChangesPods || change.Before?.Card != change.After?.Card) Place(change.Node, now);

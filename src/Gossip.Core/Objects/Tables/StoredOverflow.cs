@@ -11,7 +11,7 @@ using Gossip.Core.Templates;
 namespace Gossip.Core.Tables;
 
 /// <summary>
-/// A <see cref="CardOverflow"/> in its Node object. It is among the ordinary labels and taints, where older releases read it too.
+/// A <see cref="CardOverflow"/> in its Node object. It is among the ordinary labels and taints.
 /// Two annotations repeat it, which tells it from the operator's settings.
 /// </summary>
 static class StoredOverflow

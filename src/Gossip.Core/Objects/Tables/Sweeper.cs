@@ -39,8 +39,6 @@ sealed class Sweeper(SlotTable slots, IMemberList members, IRowWriter writer) : 
         abandoned.Clear();
         foreach (var held in slots.Garbage.Abandoned(turn.Monotonic))
             if (!held.Birth.IsCopy && IsOurs(held.Uid) && asked.Add(held.Uid)) abandoned.Add(held);
-        foreach (var held in slots.Objects.Overruled)
-            if (MisleadsOlderNodes(held) && asked.Add(held.Uid)) abandoned.Add(held);
         foreach (var held in abandoned)
             ObjectEnd.Begin(
                 held, grace: null, writer, turn, Done,
@@ -57,30 +55,13 @@ sealed class Sweeper(SlotTable slots, IMemberList members, IRowWriter writer) : 
                 ObjectEnd.Release(held, remaining, writer, turn, Done);
     }
 
-    /// <summary>
-    /// Older releases let the later of two objects count, so the nodes agree only once the provisional one is gone. Namespaces and claims
-    /// stay, because their contents would go with them.
-    /// </summary>
-    bool MisleadsOlderNodes(CatalogObject overruled)
-    {
-        if (ObjectKinds.RoleOf(overruled.Name) is KindRole.NamespaceLabels or KindRole.Claim) return false;
-        if (members.Find(members.Self)?.Supports(Protocol.ProvisionalObjects) != true || !members.Authority.IsConnected) return false;
-        foreach (var member in members.Live)
-            if (!member.Supports(Protocol.ProvisionalObjects)) return true;
-        return false;
-    }
-
     void Done(Uid row, Turn turn) => asked.Remove(row);
 
-    /// <summary>Release 0.1.0, which reports no version, neither removes finalizers nor collects what pods own. So it is skipped.</summary>
     bool IsOurs(Uid row)
     {
         var live = members.Live;
         if (live.Length == 0) return true;
         var at = members.Successor(StableHash.Mix(row.Birth.Writer.Value, row.Birth.Seq));
-        if (members.Find(members.Self) is { IsLive: true, Level: >= Protocol.Finalizers })
-            for (var skipped = 0; skipped < live.Length && !live[at].Supports(Protocol.Finalizers); skipped++)
-                at = (at + 1) % live.Length;
         return live[at].Id == members.Self;
     }
 }

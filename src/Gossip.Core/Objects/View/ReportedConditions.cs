@@ -30,7 +30,7 @@ static class ReportedConditions
     public static IEnumerable<NodeCondition> In(CatalogObject stored) =>
         stored.Name == NameOf(stored.Name.Name) && stored.Json(Field) is { IsEmpty: false } json ? Read(json) : [];
 
-    /// <summary>When the condition got this status. Null if it is not reported so, or its node runs 0.5.0.</summary>
+    /// <summary>When the condition got this status. Null if it is not reported so.</summary>
     public static long? SinceOf(string node, NodeCondition condition, ClusterView view)
     {
         if (view.ObjectIndex.Find(NameOf(node))?[Field] is not { } json) return null;

@@ -258,7 +258,7 @@ sealed class Proposer(VoterBook voters, IMemberList members, Catalog objects, IR
         var parent = asked.What is not CreateObject create ? Uid.None
             : create.Parent != Uid.None || create.Name.Namespace.Length == 0 ? create.Parent
             : objects.Find(new ObjectName(NamespaceKind.Kind, "", create.Name.Namespace))?.Uid ?? Uid.None;
-        return StrongWrites.Decide(asked.What, latest, asked.Change, asked.At, parent, new ObjectForms(members).AreCurrent);
+        return StrongWrites.Decide(asked.What, latest, asked.Change, asked.At, parent);
     }
 
     void Finish(RegisterTry asked, Turn turn)

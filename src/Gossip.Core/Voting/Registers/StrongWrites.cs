@@ -85,9 +85,7 @@ static class StrongWrites
     /// <summary>The state after the request, and its answer if that state comes to be. Who is refused leaves all as it is.</summary>
     /// <param name="change">Which no other change has.</param>
     /// <param name="parent">The namespace of what is created.</param>
-    /// <param name="countsGenerations">No node is older than 0.6, whose writes would reset the generation.</param>
-    public static (RegisterState Next, Reply Reply) Decide(
-        Request request, in RegisterState now, ulong change, Stamp at, Uid parent, bool countsGenerations)
+    public static (RegisterState Next, Reply Reply) Decide(Request request, in RegisterState now, ulong change, Stamp at, Uid parent)
     {
         var name = NameOf(request);
         var held = now.IsEmpty ? null : StrongObject.Read(now.Value);
@@ -104,11 +102,11 @@ static class StrongWrites
             case CreateObject create:
                 var uid = new Uid(change, StableHash.Mix(change, now.Version) % CausalContext.SeqMost);
                 var made = new StrongObject(uid, at, create.ApiVersion, parent, Whole(create.Fields));
-                return Store(name, countsGenerations ? made with { Generation = 1 } : made, now, change);
+                return Store(name, made with { Generation = 1 }, now, change);
             case ReplaceObject replace:
                 var next = held! with { Fields = Whole(replace.Fields) };
                 if (next.ToBytes().AsSpan().SequenceEqual(now.Value.Span)) return (now, Shown(name, held!, now));
-                if (replace.RaisesGeneration && countsGenerations) next = next with { Generation = Math.Max(1, next.Generation) + 1 };
+                if (replace.RaisesGeneration) next = next with { Generation = Math.Max(1, next.Generation) + 1 };
                 return Store(name, next, now, change);
             case DeleteObject:
                 return (new RegisterState(now.Version + 1, change, default), new Deleted(name));

@@ -31,7 +31,7 @@ static class LocalVolumes
     {
         var asked = ManifestMapper.ToJson(claim)["spec"];
         var reclaim = Annotation(claim, ClaimBinding.ReclaimAnnotation) == "Delete" ? "Delete" : "Retain";
-        var size = cluster.NodeStates.UsageOf(claim) is { } usage && usage.Size < claim.LocalVolume?.Size
+        var size = claim.Usage is { } usage && usage.Size < claim.LocalVolume?.Size
             ? ClaimReport.Amount(usage.Size)
             : asked.Below("resources", "requests", "storage")?.DeepClone() ?? "0";
         root["metadata"]!["creationTimestamp"] = ShownTime.Of(claim.CreatedAt.UnixMilliseconds);

@@ -35,8 +35,7 @@ sealed class TestNode : NodeEffects, IMemberList
 
     public TestNode(
         int rank = 0, int replicas = 1, string template = TestCluster.Template, NodeTimings? timings = null, SchedulingRules? rules =
-            null, Devices? devices = null, int nodes = 5, Func<NodeConfig, NodeConfig>? configure = null,
-        string? peers = null)
+            null, Devices? devices = null, int nodes = 5, Func<NodeConfig, NodeConfig>? configure = null)
     {
         Timings = timings ?? NodeTimings.Lan;
         for (var i = 0; i < nodes; i++)
@@ -46,10 +45,7 @@ sealed class TestNode : NodeEffects, IMemberList
                 Some.Room(4000, 4096, 10) with { Disk = new Bytes(1L << 30), Devices = devices ?? Devices.None }, [RuntimeNames.Process],
                 "");
             members.Add(
-                card.Id, new Member(card, new Incarnation(1, 0), MemberState.Alive, default, new Capacity(1, 1, card.Allocatable, ""))
-                {
-                    Release = peers ?? Releases.Current,
-                });
+                card.Id, new Member(card, new Incarnation(1, 0), MemberState.Alive, default, new Capacity(1, 1, card.Allocatable, "")));
         }
         var birth = new ObjectBirth(TestCluster.Deployment("web"), "apps/v1").ToBytes();
         var fields = TestCluster.Fields(replicas, template).Select(field => (field.Path, field.Json));
@@ -281,13 +277,6 @@ sealed class TestNode : NodeEffects, IMemberList
                 MessageKind.BidResponse => Codec.Read<BidResponse>(body),
                 MessageKind.AwardRequest => Codec.Read<AwardRequest>(body),
                 MessageKind.AwardResponse => Codec.Read<AwardResponse>(body),
-                MessageKind.Ask => Codec.Read<Ask>(body),
-                MessageKind.Bid => Codec.Read<Bid>(body),
-                MessageKind.Refusal => Codec.Read<Refusal>(body),
-                MessageKind.Award => Codec.Read<Award>(body),
-                MessageKind.Verdict => Codec.Read<Verdict>(body),
-                MessageKind.Release => Codec.Read<Release>(body),
-                MessageKind.Unheard => Codec.Read<Unheard>(body),
                 MessageKind.LeaseAsk => Codec.Read<LeaseAsk>(body),
                 _ => kind,
             }));

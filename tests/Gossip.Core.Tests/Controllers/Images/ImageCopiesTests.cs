@@ -39,14 +39,14 @@ public sealed class ImageCopiesTests
         Assert.All(Names, name => Assert.Null(after.TakesAfter(name)));
     }
 
-    [Theory, InlineData("0.6.0", true), InlineData("0.5.0", false)]
-    public void Without_zones_a_public_server_gets_one_of_the_copies(string release, bool getsOne)
+    [Fact]
+    public void Without_zones_a_public_server_gets_one_of_the_copies()
     {
-        var nodes = Array.ConvertAll(Names, name => Node(name) with { Member = Node(name).Member with { Release = release } });
+        var nodes = Array.ConvertAll(Names, name => Node(name));
         var server = nodes[5].Member;
         nodes[5] = nodes[5] with { Member = server with { Card = server.Card with { Address = NodeAddress.V4(0xCB00_7105, 7373) } } };
 
-        Assert.Equal(getsOne, new ImageCopies(nodes, Repository, Names[..2]).TakesAfter(Names[5]) is not null);
+        Assert.NotNull(new ImageCopies(nodes, Repository, Names[..2]).TakesAfter(Names[5]));
     }
 
     [Fact]

@@ -86,13 +86,6 @@ static class WireSamples
         Of(new TableHash(7, 8)),
         Of(new TableSketch(7, new byte[RowSketch.Bytes])),
         Of(new TableDiff(IsFirst: true, [new RowProgress(Row.Uid, 3)], [Row.Uid.Birth.Writer], 7, Context())),
-        Of(new Ask(9, Run, MayEvict: true, IsBulk: true)),
-        Of(new Bid(9, Run, 710, "warmth 500", new PreemptionCost(1, 1000, 2147485648, 2, new Stamp(8)), Parts)),
-        Of(new Refusal(9, Run, 5, 6, 250, "needs 2 cpu, 1.5 free", new Epoch(4))),
-        Of(new Award(9, Run, new Victory(710, 3, true), Run)),
-        Of(new Verdict(9, Run, true, "admitted")),
-        Of(new Release(9, Run)),
-        Of(new Unheard(9, Run)),
         Of(new BidRequest(9, TimeSpan.FromMilliseconds(2500),
             [RequestedLot.Of([Run], mayEvict: true), RequestedLot.Of([Run]) with { Use = new Load(100, 2048), IsMove = true }])),
         Of(new BidResponse(9, Resources.Zero, TakesOnePod: true, Lots:
@@ -311,7 +304,7 @@ static class WireSamples
     {
         var buffer = new WireBuffer();
         Envelope.WriteHeader(buffer, Node, 5);
-        Envelope.Append(buffer, new Ask(9, Run));
+        Envelope.Append(buffer, new TableHash(7, 8));
         return Convert.ToHexStringLower(buffer.Written);
     }
 

@@ -30,13 +30,11 @@ public class BurstTests(ITestOutputHelper output)
     }
 
     /// <param name="room">Pods of 100 millicores that each node has room for.</param>
-    /// <param name="older">So many nodes report release 0.3.</param>
-    static (World World, AuctionCostChecker Cost) Joined(int nodes, int room, ulong seed = 1, int older = 0, bool checksAll = true)
+    static (World World, AuctionCostChecker Cost) Joined(int nodes, int room, ulong seed = 1, bool checksAll = true)
     {
         var world = new World(nodes, seed, NodeTimings.Lan, index => Manifests.Node(index, room), () => "", WorldFaults.None);
         var cost = new AuctionCostChecker(world);
         world.Check(checksAll ? [.. CheckerSet.For(world), new SingleCopyChecker(world), cost] : [cost]);
-        foreach (var node in world.Nodes[..older]) node.Config = node.Config with { Release = "0.3.0" };
         foreach (var node in world.Nodes) node.Start();
         world.RunFor(12.Seconds());
         return (world, cost);
@@ -219,9 +217,9 @@ public class BurstTests(ITestOutputHelper output)
     }
 
     [Theory, InlineData(1UL, 0), InlineData(2UL, 0.05), InlineData(3UL, 0.05)]
-    public void Nodes_that_report_an_older_release_get_their_share_and_no_pod_runs_twice(ulong seed, double loss)
+    public void Each_node_gets_its_share_of_workloads_from_all_nodes_and_no_pod_runs_twice(ulong seed, double loss)
     {
-        var (world, _) = Joined(nodes: 6, room: 50, seed, older: 3);
+        var (world, _) = Joined(nodes: 6, room: 50, seed);
         world.Network.Faults = world.Network.Faults with { Loss = loss };
         for (var i = 0; i < 6; i++) Create(world.Nodes[i], $"web{i}", 12);
 

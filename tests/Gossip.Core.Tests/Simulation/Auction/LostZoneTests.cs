@@ -71,19 +71,4 @@ public sealed class LostZoneTests
 
         Assert.Equal([2, 2, 2, 2, 2], cluster.Run(150).Counts());
     }
-
-    [Fact]
-    public void Nodes_of_the_last_release_bid_as_before_and_no_pod_runs_twice()
-    {
-        var cluster = Start();
-        foreach (var node in cluster.World.Nodes[1..3])
-        {
-            node.Config = node.Config with { Release = "0.5.0" };
-            node.Kill();
-            node.Start();
-        }
-        cluster.Run(20).Deploy("web", replicas: 10).Run(5).World.Nodes[0].LosePower();
-
-        Assert.Equal([0, 4, 2, 2, 2], cluster.Run(40, always: () => cluster.Counts().Sum() <= 10).Counts());
-    }
 }

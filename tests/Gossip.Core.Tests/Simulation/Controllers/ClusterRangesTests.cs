@@ -59,16 +59,6 @@ public sealed class ClusterRangesTests
         Assert.Equal(Proposal(0).Ranges, Agreed());
     }
 
-    [Fact]
-    public void A_cluster_with_a_member_of_the_first_release_keeps_the_legacy_ranges()
-    {
-        Create(1, (index, config) => index == 0 ? config with { Release = "", Network = null } : config);
-        foreach (var node in world.Nodes) node.Start();
-        world.RunFor(10.Seconds());
-
-        Assert.Equal(ClusterRanges.Legacy, Agreed());
-    }
-
     [Theory, InlineData(1UL, 0), InlineData(2UL, 40)]
     public void A_running_node_whose_address_changes_is_a_member_again(ulong seed, int secondsWithoutAddress)
     {

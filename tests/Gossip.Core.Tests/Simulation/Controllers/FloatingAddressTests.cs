@@ -184,7 +184,6 @@ public class FloatingAddressTests
         }
         foreach (var node in world.Nodes)
         {
-            node.Config = node.Config with { Release = Releases.Current };
             node.Signalled = OnOrder;
             node.Start();
         }

@@ -155,22 +155,6 @@ public sealed class MachineShutdownTests
         Assert.InRange(cluster.Nodes[0].Machine!.Voters.List!.Names.Length, size, hosts);
     }
 
-    [Fact]
-    public void A_peer_of_release_0_3_hears_the_word_that_makes_it_take_the_vote()
-    {
-        var cluster = HostCluster.Start(2);
-        var (machine, older) = (cluster.Nodes[0], cluster.Nodes[1]);
-        older.Config = older.Config with { Release = "0.3.0" };
-        older.Kill();
-        older.Start();
-        cluster.Run(10);
-
-        SimShutdown.BeginOfMachine(machine);
-        cluster.Run(0.5);
-        Assert.Equal(Capacity.Stopping, older.Machine!.Members.Find(machine.Id)!.Capacity.Unready);
-        Assert.True(machine.Machine!.Members.Find(machine.Id)!.IsShuttingDown);
-    }
-
     static Cluster Start(int nodes, ulong seed = 1) => Cluster.Of(nodes).Seed(seed).For(5.Seconds());
 
     static string[] Runs(Cluster cluster) => [.. cluster.Launches().Select(launch => launch.Pod.ToString()).Order(StringComparer.Ordinal)];

@@ -165,28 +165,6 @@ public sealed class RunNameTests
         Assert.Same(original, Assert.Single(cluster.Heal().For(30.Seconds()).Launches()));
     }
 
-    [Fact]
-    public void Runs_keep_the_slots_name_until_the_last_node_is_upgraded()
-    {
-        var cluster = Start(3);
-        foreach (var node in cluster.World.Nodes) cluster.RunRelease(node, "0.5.0");
-        cluster.Apply("Deployment/web", OneReplica).For(5.Seconds());
-        var name = new ObjectName("Pod", "default", Assert.Single(cluster.Launches()).Name);
-        PodLaunch Replace()
-        {
-            cluster.World.Nodes[0].Ask(new DeleteObject(name, null), _ => { });
-            return Assert.Single(cluster.For(5.Seconds()).Launches());
-        }
-        foreach (var node in cluster.World.Nodes[..2]) cluster.RunRelease(node, Core.Membership.Releases.Current);
-
-        var second = Replace();
-        cluster.RunRelease(cluster.World.Nodes[2], Core.Membership.Releases.Current);
-
-        Assert.Same(second, Assert.Single(cluster.Launches()));
-        Assert.Equal((name.Name, second.Uid), Listed(cluster).Select(pod => (pod.Name, pod.Uid)).Single());
-        Assert.StartsWith($"{name.Name}-", Replace().Name, StringComparison.Ordinal);
-    }
-
     const string Served = """
         {"replicas":1,"template":{"metadata":{"labels":{"app":"web"}},
         "spec":{"runtimeClassName":"process","containers":[{"name":"main","image":"i"}]}}}
@@ -205,12 +183,5 @@ file static class Steps
     {
         foreach (var node in cluster.World.Nodes) cluster.SlowToStop(node.Index, time);
         return cluster;
-    }
-
-    public static void RunRelease(this Cluster cluster, SimNode node, string release)
-    {
-        cluster.Stop(node.Index).For(1.Seconds());
-        node.Config = node.Config with { Release = release };
-        cluster.Restart(node.Index).For(6.Seconds());
     }
 }

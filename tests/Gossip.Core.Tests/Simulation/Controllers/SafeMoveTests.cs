@@ -258,24 +258,6 @@ public sealed class SafeMoveTests
     }
 
     [Fact]
-    public void A_node_of_the_last_release_is_the_first_reason_and_not_one_to_wait_for()
-    {
-        var cluster = new LoadedCluster([4, 4, 4], "replicas");
-        var older = cluster.World.Nodes[2];
-        older.StopCleanly();
-        older.Config = older.Config with { Release = "0.5.0" };
-        cluster.Run(2);
-        older.Start();
-        cluster.Run(LoadedCluster.SecondsToMeasure).OnlyOn(0, () => cluster.Deploy("web", spec: LoadedCluster.Prefers(1)));
-
-        Reply? plan = null;
-        cluster.World.Nodes[0].Ask(new PlanMoves(MovePolicy.All), reply => plan = reply);
-
-        Assert.Equal("node n02 runs a release before 0.6.0: upgrade it", WhyNot(cluster));
-        Assert.True(Assert.IsType<MovesPlanned>(plan).NeedsUpgrade);
-    }
-
-    [Fact]
     public void A_drain_leaves_the_last_ready_pod_of_a_failed_rollout()
     {
         var cluster = new LoadedCluster([4, 4]);

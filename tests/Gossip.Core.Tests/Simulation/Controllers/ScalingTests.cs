@@ -60,18 +60,6 @@ public class ScalingTests
         cluster.Watch(60.Seconds(), _ => Assert.Equal(2, Replicas(cluster))).ExpectRolledOut();
     }
 
-    /// <summary>Without an API server, a node of 0.1.0 runs no autoscaler. As the only one, it runs them all.</summary>
-    [Theory, InlineData("", 3), InlineData("https://old", 1)]
-    public void A_node_of_the_first_release_keeps_its_autoscalers(string apiUrl, int replicas)
-    {
-        var cluster = Cluster.Of(2).For(5.Seconds()).Apply(Web, Spec("\"replicas\":1"));
-        var old = cluster.World.Nodes[1];
-        old.Config = old.Config with { Release = "", Card = old.Config.Card with { ApiUrl = apiUrl } };
-        cluster.Stop(1).Restart(1).For(10.Seconds());
-        cluster.World.Load.IsMeasuredBy = node => node != old;
-        Assert.Equal(replicas, Replicas(Autoscaled(cluster, min: 3).For(20.Seconds())));
-    }
-
     [Fact]
     public void A_stuck_rollout_is_scaled_in_proportion()
     {

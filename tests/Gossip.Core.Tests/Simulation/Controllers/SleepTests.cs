@@ -200,21 +200,6 @@ public class SleepTests
         Call(1);
     }
 
-    [Fact]
-    public void An_older_node_keeps_everything_awake()
-    {
-        Deploy();
-        UntilAsleep();
-        var node = cluster.Stop(2).For(5.Seconds()).World.Nodes[2];
-        node.Config = node.Config with { Release = "0.3.0" };
-        cluster.Restart(2).For(60.Seconds());
-        Assert.Single(cluster.Launches());
-        Assert.StartsWith("node n02 is older", cluster.Object(Web).StaysAwakeBecause, StringComparison.Ordinal);
-
-        cluster.LoseMachine(2);
-        UntilAsleep();
-    }
-
     [Theory]
     [InlineData("""{"selector":{"app":"other"}}""", "", "add a Service")]
     [InlineData("""{"ports":[{"port":53,"protocol":"UDP"}]}""", "", "a TCP port")]

@@ -46,19 +46,6 @@ public class HostBroadcastTests
     }
 
     [Fact]
-    public void A_node_of_release_0_2_0_is_sent_nothing()
-    {
-        world.Nodes[1].Config = world.Nodes[1].Config with { Release = "0.2.0" };
-        Start();
-
-        Send(count: 1, bytes: 1);
-        world.RunFor(1.Seconds());
-
-        Assert.Empty(received);
-        Assert.Equal(new BroadcastSent(Peers: 1), Assert.Single(replies));
-    }
-
-    [Fact]
     public void A_burst_waits_for_a_silent_node_only_once_and_its_backlog_is_bounded()
     {
         Start();

@@ -16,18 +16,6 @@ public sealed class QueueTests
     const string Queue = "mail";
 
     [Fact]
-    public void Nodes_of_the_first_release_get_no_queue_message_and_are_no_home()
-    {
-        var (world, traffic) = Start(4, firstRelease: 2);
-
-        Assert.Equal(QueueStatus.Done, Enqueue(world, world.Nodes[3], "a").Status);
-        world.RunFor(5.Seconds());
-
-        Assert.Equal([2, 3], traffic.Receivers);
-        Assert.Equal([2, 3], Holders(world).Select(node => node.Index));
-    }
-
-    [Fact]
     public void A_cluster_sends_nothing_for_queues_until_one_is_used()
     {
         var (world, traffic) = Start(3);
@@ -50,22 +38,6 @@ public sealed class QueueTests
     }
 
     [Fact]
-    [SystemTest]
-    public void A_backlog_of_64_MiB_is_full_while_a_host_runs_the_previous_release()
-    {
-        var (world, _) = Start(1);
-        world.Nodes[0].Kill();
-        world.Nodes[0].Config = world.Nodes[0].Config with { Release = "0.2.0" };
-        world.Nodes[0].Start();
-        world.Nodes[0].CompactAt = long.MaxValue;
-
-        var statuses = Enumerable.Range(0, 257)
-            .Select(i => Enqueue(world, world.Nodes[0], $"id-{i}", QueueLimits.BodyBytes).Status).ToArray();
-
-        Assert.Equal([.. Enumerable.Repeat(QueueStatus.Done, 256), QueueStatus.QueueTooLarge], statuses);
-    }
-
-    [Fact]
     public void An_enqueue_is_relayed_when_the_link_between_the_homes_is_down()
     {
         var (world, _) = Start(5);
@@ -79,17 +51,11 @@ public sealed class QueueTests
     }
 
     [Fact]
-    public void An_enqueue_fails_after_30_seconds_while_the_homes_cannot_reach_each_other()
+    public void An_enqueue_fails_after_30_seconds_while_the_second_home_cannot_store_it()
     {
-        var (world, _) = Start(3); // With more, the restart below could change the homes.
+        var (world, _) = Start(2); // With more, another host would become a home.
         Enqueue(world, world.Nodes[0], "first");
-        var homes = Holders(world);
-        homes[1].Kill();
-        homes[1].Config = homes[1].Config with { Release = "0.2.0" }; // It cannot be reached through a relay.
-        homes[1].Start();
-        world.RunFor(5.Seconds());
-        world.Network.Block(homes[0].Index, homes[1].Index, true);
-        world.Network.Block(homes[1].Index, homes[0].Index, true);
+        world.Nodes[1].SyncDelay = 60.Seconds();
         var before = world.Elapsed;
 
         var reply = Call(world, world.Nodes[0], QueueCall.Of(QueueOperation.Enqueue, "second"));
@@ -194,12 +160,11 @@ public sealed class QueueTests
         node.Ask(new ServeQueue(Queue, QueueLimits.MaxConcurrency, QueuePolicy.Default), _ => { });
     }
 
-    static (World, Traffic) Start(int nodes, int firstRelease = 0)
+    static (World, Traffic) Start(int nodes)
     {
         var world = new World(nodes, 1, NodeTimings.Lan, index => Manifests.Node(index, 4), () => "", WorldFaults.None);
         var traffic = new Traffic(world);
         world.Check([traffic]);
-        foreach (var node in world.Nodes[..firstRelease]) node.Config = node.Config with { Release = "" };
         foreach (var node in world.Nodes) node.Start();
         world.RunFor(8.Seconds());
         return (world, traffic);

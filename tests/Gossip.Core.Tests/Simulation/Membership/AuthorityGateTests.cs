@@ -117,26 +117,24 @@ public class AuthorityGateTests
     }
 
     [Theory]
-    [InlineData("Secret", true, false), InlineData("Secret", false, true)]
-    [InlineData("Namespace", true, true), InlineData("PersistentVolumeClaim", true, true)]
-    public void An_unjoined_nodes_object_that_loses_its_name_is_deleted_only_for_older_nodes(string kind, bool hasOlderNode, bool isKept)
+    [InlineData("Secret"), InlineData("Namespace"), InlineData("PersistentVolumeClaim")]
+    public void An_unjoined_nodes_object_that_loses_its_name_is_kept(string kind)
     {
         var name = new ObjectName(kind, kind == "Namespace" ? "" : "default", "db");
         var cluster = Connected(3);
-        if (hasOlderNode) Downgrade(cluster, 1);
         var (regular, provisional) = CreateTwice(cluster, name, unjoined: 2);
 
         cluster.Heal().For(60.Seconds());
 
         Assert.Equal(regular, cluster.ObjectsOn(2).Find(name)?.Uid);
-        Assert.Equal(isKept, cluster.ObjectsOn(0).Find(provisional) is { IsDeleting: false });
+        Assert.True(cluster.ObjectsOn(0).Find(provisional) is { IsDeleting: false });
     }
 
     [Fact]
     public void A_minority_does_not_delete_an_object_for_a_rival_that_the_others_have_deleted()
     {
         var name = NameOf("Secret/db");
-        var cluster = Downgrade(Connected(5), 3);
+        var cluster = Connected(5);
         var (_, provisional) = CreateTwice(cluster, name, unjoined: 4);
         cluster.Partition(3..4).For(30.Seconds()).Send<Deleted>(0, new DeleteObject(name, null));
         cluster.Heal().Partition(3..5).For(60.Seconds());
@@ -192,13 +190,6 @@ public class AuthorityGateTests
 
     static QueueItem[] DeadLetters(Cluster cluster, int node) =>
         cluster.Send<QueueReply>(node, new CallQueue(Queue, QueueCall.Of(QueueOperation.ListDead, ""))).Result.Items;
-
-    static Cluster Downgrade(Cluster cluster, int index)
-    {
-        var node = cluster.World.Nodes[index];
-        node.Config = node.Config with { Release = "0.2.0" };
-        return cluster.Stop(index).Restart(index).For(20.Seconds());
-    }
 
     /// <summary>Creates the name in the cluster, and then on a node that is cut off and starts with an empty disk.</summary>
     static (Uid Regular, Uid Provisional) CreateTwice(Cluster cluster, ObjectName name, int unjoined)

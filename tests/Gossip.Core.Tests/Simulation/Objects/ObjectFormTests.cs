@@ -141,7 +141,7 @@ public class ObjectFormTests
             Assert.All(OnEachNode(cluster.For(1.Seconds()), Secret), shown => Assert.Equal(Text(fields), Text(shown.Fields)));
             var row = cluster.World.Nodes[0].Machine!.Slots.Objects.Find(Secret)!.Row;
             Assert.InRange(row.Cells.Sum(cell => cell.Value.Length), 0, PackedData.MaxObjectBytes);
-            // Only then does release 0.5.0 miss a value.
+            // Only then are values packed.
             Assert.Equal(PackedData.IsOversized([.. fields]), row.Cells.Any(cell => cell.Value.Span.SequenceEqual("null"u8)));
         }
     }

@@ -260,21 +260,6 @@ public sealed class PodOwnerTests
     }
 
     [Fact]
-    public void Beside_an_older_node_nothing_is_orphaned_or_adopted_and_its_upgrade_changes_nothing()
-    {
-        var cluster = Sides.Connected(3);
-        var (node, config) = (cluster.World.Nodes[2], cluster.World.Nodes[2].Config);
-        node.Config = config with { Release = "0.2.0" };
-        cluster.Kill(2).Restart(2).For(20.Seconds()).ApplyOn(0, "Pod/bare", Bare, Labels).ApplyOn(0, "ReplicaSet/web", Spec(1));
-        var runs = Runs(Running(cluster, 2));
-
-        Assert.Contains("before 0.3", cluster.Send<Refused>(0, Orphan("ReplicaSet/web")).Message, StringComparison.Ordinal);
-
-        node.Config = config;
-        Keeps(cluster.Kill(2).Restart(2), runs, 60);
-    }
-
-    [Fact]
     public void A_rollover_from_an_adopted_replica_set_keeps_its_bounds()
     {
         const string strategy = """ "minReadySeconds":10,"strategy":{"rollingUpdate":{"maxSurge":1,"maxUnavailable":0}}, """;

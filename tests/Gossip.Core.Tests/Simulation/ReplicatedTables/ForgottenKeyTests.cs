@@ -66,23 +66,6 @@ public class ForgottenKeyTests
     }
 
     [Fact]
-    public void Nothing_is_forgotten_until_the_last_old_node_is_upgraded()
-    {
-        var node = cluster.World.Nodes[2];
-        var current = node.Config;
-        node.Config = current with { Release = "0.2.0" };
-        cluster.Kill(2).Restart(2).For(3.Seconds());
-        Create();
-        Churn(0, 8);
-        Assert.False(ForgottenKeys.AreIn(Stored(0).Row));
-
-        node.Config = current;
-        cluster.Kill(2).Restart(2).For(3.Seconds());
-        ExpectEverywhere(Churn(0, 1));
-        Assert.InRange(Stored(2).Row.Count, 0, 3 * Keys);
-    }
-
-    [Fact]
     public void Labels_that_came_without_element_cells_survive_later_edits()
     {
         usesLabels = true;

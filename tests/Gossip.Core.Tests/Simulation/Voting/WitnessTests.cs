@@ -71,7 +71,7 @@ public class WitnessTests
         var auction = new GroupAuction(First.Machine!.Members, First.Machine.Slots);
 
         Assert.Equal(
-            [First.Id, world.Nodes[1].Id], auction.Candidates("mail", GroupRules.None, Protocol.Groups).Select(one => one.Member.Id));
+            [First.Id, world.Nodes[1].Id], auction.Candidates("mail", GroupRules.None).Select(one => one.Member.Id));
     }
 
     [Theory]

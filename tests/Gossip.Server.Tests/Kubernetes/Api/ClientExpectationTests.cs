@@ -93,16 +93,6 @@ public sealed class ClientExpectationTests : ServedTest
     }
 
     [Fact]
-    public async Task A_pod_cannot_be_marked_as_failed_while_an_older_node_is_a_member()
-    {
-        Served.Cluster.WithNode("old", "process");
-        await CreateAsync("api/v1/namespaces/default/pods", "metadata: {name: p}\nspec: {containers: [{name: c, image: i}]}");
-
-        await FailsAsync(422, "runs a release before 0.3",
-            PatchAsync("api/v1/namespaces/default/pods/p/status", "{status: {phase: Failed}}"));
-    }
-
-    [Fact]
     public async Task A_posted_event_is_found_by_its_controller_and_changes_only_where_it_is_patched()
     {
         const string Events = "apis/events.k8s.io/v1/namespaces/default/events";

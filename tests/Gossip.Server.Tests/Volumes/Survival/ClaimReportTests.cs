@@ -103,16 +103,6 @@ public sealed class ClaimReportTests
     }
 
     [Fact]
-    public void An_owner_of_release_0_3_shows_no_measurement_of_an_earlier_owner()
-    {
-        var scene = new Scene().Claim("data", "n1", usage: new VolumeUsage(32 << 20, 1, 99, 1))
-            .Node("n1", node => node with { Member = node.Member with { Release = "0.3.0" } });
-
-        Assert.Null(ReportOf(scene).Usage);
-        Assert.Empty(ReportOf(scene).Problems);
-    }
-
-    [Fact]
     public void A_replicated_claim_is_shown_anew_when_its_replica_s_node_fills_up()
     {
         var scene = new Scene().Claim("data", "n1", OnSecond).Claim("other", "n1");

@@ -29,7 +29,7 @@ sealed class Scene
         {
             var all = new Resources(new MilliCpu(4000), new Bytes(8L << 30), default, 110, []);
             var card = new NodeCard($"n{i}", NodeAddress.V4(0x7F000001, 7000), labels, [], all, [RuntimeNames.Containers], "");
-            var member = new Member(card, default, MemberState.Alive, default, new Capacity(1, 1, all, "")) { Release = "0.4.0" };
+            var member = new Member(card, default, MemberState.Alive, default, new Capacity(1, 1, all, ""));
             nodes.Add(new NodeView(member, Labels.Of((NodeBook.HostnameLabel, card.Name)), [], false, null, 1));
         }
     }
@@ -68,7 +68,7 @@ sealed class Scene
         var status = Field(PodRangeKind.NetworkField, $"{{'machine':'{name}','paths':[{paths}]}}");
         Add(Core.Network.RangeBook.NameOf(name), status);
         var labels = Labels.Of((Core.Ports.NetworkTerms.PoliciesLabel, "true"));
-        return Node(name, node => node with { Labels = node.Labels.With(labels), Member = node.Member with { Release = "0.6.0" } });
+        return Node(name, node => node with { Labels = node.Labels.With(labels) });
     }
 
     public Scene Down(string name) => Node(name, node => node with { Member = node.Member with { State = MemberState.Dead } });

@@ -63,8 +63,8 @@ sealed record RequestedLot(Uid Workload, ulong Template, ImmutableArray<RunRange
 {
     const int Fields = 5, FieldsWithUse = 8;
 
-    /// <summary>What each pod is expected to use. Null from an auctioneer that knows older nodes: it gets bids as they make them.</summary>
-    public Load? Use { get; init; }
+    /// <summary>What each pod is expected to use.</summary>
+    public Load Use { get; init; }
 
     /// <summary>The pod runs on the node that asks, which looks for a better place for it.</summary>
     public bool IsMove { get; init; }
@@ -105,14 +105,13 @@ sealed record RequestedLot(Uid Workload, ulong Template, ImmutableArray<RunRange
 
     public static void Write(ref MessagePackWriter writer, in RequestedLot lot)
     {
-        writer.WriteArrayHeader(lot.Use is null ? Fields : FieldsWithUse);
+        writer.WriteArrayHeader(FieldsWithUse);
         writer.Write(lot.Workload.Birth.Writer.Value);
         writer.Write(lot.Workload.Birth.Seq);
         writer.Write(lot.Template);
         AuctionCodec.WriteList(ref writer, lot.Ranges, RunRange.Write);
         writer.Write(lot.MayEvict);
-        if (lot.Use is not { } use) return;
-        NodeLoad.WriteLoad(ref writer, use);
+        NodeLoad.WriteLoad(ref writer, lot.Use);
         writer.Write(lot.IsMove);
     }
 
@@ -123,7 +122,7 @@ sealed record RequestedLot(Uid Workload, ulong Template, ImmutableArray<RunRange
             new Uid(reader.ReadUInt64(), reader.ReadUInt64()), reader.ReadUInt64(),
             AuctionCodec.ReadList(ref reader, "lot.runs", RunRange.Read), reader.ReadBoolean());
         if (fields >= FieldsWithUse) lot = lot with { Use = NodeLoad.ReadLoad(ref reader), IsMove = reader.ReadBoolean() };
-        Codec.SkipRest(ref reader, fields - (lot.Use is null ? Fields : FieldsWithUse));
+        Codec.SkipRest(ref reader, fields - (fields >= FieldsWithUse ? FieldsWithUse : Fields));
         return lot.Ranges.IsEmpty ? throw Codec.Bad("lot.runs", "is empty") : lot;
     }
 

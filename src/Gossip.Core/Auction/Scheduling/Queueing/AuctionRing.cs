@@ -17,45 +17,28 @@ sealed class AuctionRing(NodeTimings timings, IMemberList members, ITables table
     /// <summary>Of the nodes before it on the ring, a node that takes over asks so many first.</summary>
     const int MaxConsulted = 3;
 
-    readonly HashSet<NodeId> older = [.. members.All.ToArray().Where(IsOlder).Select(member => member.Id)];
-    readonly HashSet<NodeId> withoutLoad = [.. members.All.ToArray().Where(LacksLoad).Select(member => member.Id)];
     readonly Dictionary<NodeId, Instant> lastActive = [];
     bool isAlone = members.Live.Length <= 1;
     Instant? becameOwner, previousOwnerStopped;
-
-    /// <summary>Some member runs release 0.3 or earlier. All nodes then use its owners, which differ for each chunk and gang.</summary>
-    public bool IsMixed => older.Count > 0;
-
-    /// <summary>False while some member runs release 0.4 or earlier. All then bid by requests, or it would look the emptiest.</summary>
-    public bool BidsByLoad => withoutLoad.Count == 0;
 
     /// <summary>Enough for news of this node to reach the previous auctioneer, and for its last placements to come back.</summary>
     public TimeSpan GossipDelay => 5 * timings.GossipInterval;
 
     /// <summary>A pod that only one node can take is auctioned by that node, unless it is part of a gang.</summary>
-    public ulong PointOf(Slot slot) =>
-        IsMixed && slot.Instance is not null ? PointOfInstances(slot)
-        : IsMixed ? slot.Gang?.Point ?? slot.Point
-        : slot is { Gang: null, Home: { } home } ? home.Value
-        : StableHash.Of(slot.Workload.Namespace);
+    public ulong PointOf(Slot slot) => slot is { Gang: null, Home: { } home } ? home.Value : StableHash.Of(slot.Workload.Namespace);
 
     /// <returns>Whether some pod may have another auctioneer now.</returns>
     public bool OnMember(in MemberChange change, Instant now)
     {
-        var wasMixed = IsMixed;
-        if (change.After is { } member && IsOlder(member)) older.Add(change.Node);
-        else older.Remove(change.Node);
-        if (change.After is not null && LacksLoad(change.After)) withoutLoad.Add(change.Node);
-        else withoutLoad.Remove(change.Node);
         if (change.After is null) lastActive.Remove(change.Node);
 
-        if (isAlone && members.Live.Length > 1 || wasMixed != IsMixed) becameOwner = now;
+        if (isAlone && members.Live.Length > 1) becameOwner = now;
         isAlone = members.Live.Length <= 1;
 
         // Unlike one that dies, a node that is stopped hands its namespaces on while its last awards are still on their way.
         if (change is { ChangesLiveness: true, After.State: MemberState.Away or MemberState.Left } && !members.Live.IsEmpty
             && OwnerOf(change.Node.Value) == members.Self) previousOwnerStopped = now;
-        return change.ChangesLiveness || wasMixed != IsMixed;
+        return change.ChangesLiveness;
     }
 
     /// <summary>A pod was placed without an award of this node, so its ring owner is at work.</summary>
@@ -114,15 +97,6 @@ sealed class AuctionRing(NodeTimings timings, IMemberList members, ITables table
         }
         return false;
     }
-
-    /// <summary>A node that is away for its upgrade counts too, or the owners would change with each restart.</summary>
-    static bool IsOlder(Member member) => member.HasPods && !member.Supports(Protocol.Lots);
-
-    static bool LacksLoad(Member member) => member.HasPods && !member.Supports(Protocol.LoadBids);
-
-    /// <summary>An older node derives no pods from instances, so it would never auction them.</summary>
-    ulong PointOfInstances(Slot slot) =>
-        Ahead(StableHash.Of(slot.Workload.Namespace), members.Live.Length).FirstOrDefault(member => !IsOlder(member))?.Id.Value ?? 0;
 
     NodeId OwnerOf(ulong point) => members.Live[members.Successor(point)].Id;
 

@@ -7,16 +7,11 @@ namespace Gossip.Core.Scheduling;
 
 /// <summary>The second stage of a round: sends the awards until each node has responded, and reopens the pods that were declined.</summary>
 sealed class AwardTracker(
-    NodeTimings timings, IMemberList members, Outbox outbox, LegacyBidders legacy, OpenPods open, Distrust distrust, RoundPacer pacer,
-    RandomStream random)
+    NodeTimings timings, IMemberList members, Outbox outbox, OpenPods open, Distrust distrust, RoundPacer pacer, RandomStream random)
 {
     public void SendAwards(Round round, Turn turn)
     {
-        foreach (var (node, award) in round.Awards)
-        {
-            if (legacy.IsLegacy(node)) legacy.Send(node, award, turn);
-            else outbox.Send(round.Plan.Requests[node].Address, award, turn);
-        }
+        foreach (var (node, award) in round.Awards) outbox.Send(round.Plan.Requests[node].Address, award, turn);
     }
 
     public void OnResponse(Round round, NodeId node, in AwardResponse response, Turn turn)

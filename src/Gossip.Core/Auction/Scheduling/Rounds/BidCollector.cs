@@ -9,8 +9,7 @@ namespace Gossip.Core.Scheduling;
 
 /// <summary>The first stage of a round: sends the requests, takes the responses, and says when there are enough.</summary>
 sealed class BidCollector(
-    SlotTable slots, IMemberList members, ITables tables, Outbox outbox, LegacyBidders legacy, AuctionRing ring, Distrust distrust,
-    RoundPacer pacer)
+    SlotTable slots, IMemberList members, ITables tables, Outbox outbox, AuctionRing ring, Distrust distrust, RoundPacer pacer)
 {
     /// <summary>Rows that a node is sent in one round. What is longer waits for gossip.</summary>
     const int MaxUpdateBytes = 64 * 1024;
@@ -94,8 +93,7 @@ sealed class BidCollector(
     void Send(Round round, NodeId node, Turn turn)
     {
         var request = round.Plan.Requests[node];
-        if (legacy.IsLegacy(node)) legacy.Send(node, request.Message, turn);
-        else outbox.Send(request.Address, request.Message, turn);
+        outbox.Send(request.Address, request.Message, turn);
     }
 
     /// <summary>Whether the node may respond otherwise in a moment, since it sees the cluster otherwise than this node does.</summary>
@@ -157,8 +155,8 @@ sealed class BidCollector(
             if (tables.Find(uid) is { } row && (bytes += RowCodec.Measure(row)) <= MaxUpdateBytes)
                 outbox.SendFrame(request.Address, new RowDelta(row), turn);
 
-        // The stream keeps the request behind the rows. An older node is asked again by the next resend.
-        if (!legacy.IsLegacy(node)) outbox.SendFrame(request.Address, request.Message, turn);
+        // The stream keeps the request behind the rows.
+        outbox.SendFrame(request.Address, request.Message, turn);
     }
 
     IEnumerable<Uid?> RowsOf(PodId pod)

@@ -52,9 +52,9 @@ sealed class RoundCloser(
             {
                 var tag = TagOf(pod, award.Node, round, turn.Now);
                 open.Award(pod, award.Node);
-                hearsay.Deduct(award.Node, lot.Sample.Template, use ?? default);
+                hearsay.Deduct(award.Node, lot.Sample.Template, use);
                 budgets.Add(pod, award.Spends);
-                var lead = use is not null && pod.Declines < MaxDeclines ? award.Lead + LeadTolerance : null;
+                var lead = pod.Declines < MaxDeclines ? award.Lead + LeadTolerance : null;
                 (CollectionsMarshal.GetValueRefOrAddDefault(awards, award.Node, out _) ??= [])
                     .Add(new AwardedPod(award.Run, award.Won) { Lead = lead, Tag = tag });
             }
@@ -142,7 +142,7 @@ sealed class RoundCloser(
         return new LotBids(lot.Sample.Template, slots.PriorityOf(lot.Sample), [.. pods], [.. offers])
         {
             Siblings = planned.Siblings,
-            Use = planned.Request.Use ?? default,
+            Use = planned.Request.Use,
             Allowance = planned.Request.MayEvict && lot.Lot.BudgetWaits < MaxBudgetWaits ? budgets.AllowanceOf : null,
             MayWiden = lot.Lot.Widenings < MaxWidenings,
             CountsConstraints = rules.CountsConstraints(lot.Sample),

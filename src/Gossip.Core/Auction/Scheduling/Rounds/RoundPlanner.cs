@@ -29,8 +29,7 @@ sealed class RoundPlanner(
         for (var lot = 0; lot < lots.Length; lot++)
             foreach (var node in lots[lot].Invitation.Nodes.Concat(lots[lot].Consulted))
                 (CollectionsMarshal.GetValueRefOrAddDefault(lotsByNode, node, out _) ??= []).Add(lot);
-        // Older nodes take over after a fixed silence, so rounds get no extra time for their size while there are any.
-        var timeouts = RoundTimeouts.Of(timings, members, lotsByNode.Keys, ring.IsMixed ? 0 : due.Sum(lot => lot.Pods.Count), slowdown);
+        var timeouts = RoundTimeouts.Of(timings, members, lotsByNode.Keys, due.Sum(lot => lot.Pods.Count), slowdown);
         var requests = lotsByNode.OrderBy(asked => asked.Key.Value).ToDictionary(
             asked => asked.Key,
             asked => new NodeRequest(
@@ -47,12 +46,12 @@ sealed class RoundPlanner(
         // Pods with claims are lots of one, but like a gang's they compete for the same few nodes.
         var competing = Math.Max(ofWorkload, schedule.DemandOf(slot)?.Lacks ?? 0);
         var count = Math.Max(pods.Count, Math.Min(competing, Candidates.MaxExactNodes / 2));
-        Load? use = ring.BidsByLoad ? estimates.Of(slot) : null;
+        var use = estimates.Of(slot);
         var returnsTo = wakes.ReturnsTo(slot, lot.IsRetry);
         var search = new Search(slot.Template, pods[0].Run, Candidates.Width(members.Live.Length, lot.EmptyRounds + lot.Widenings, count))
         {
             Pods = count,
-            Use = use ?? default,
+            Use = use,
             Planned = planned,
             SharesRound = sharesRound || count > 1,
             Home = slot.Home ?? returnsTo,

@@ -11,7 +11,7 @@ namespace Gossip.Core.Scheduling;
 /// Publishes how a round went for each lot, so that every node can say why a pod is where it is, or is nowhere. The pods of a lot share
 /// one summary row.
 /// </summary>
-sealed class RoundSummaries(SlotTable slots, IMemberList members, IRowWriter writer, AuctionRing ring)
+sealed class RoundSummaries(SlotTable slots, IMemberList members, IRowWriter writer)
 {
     /// <summary>After so many failures, another free amount is no news: each placement changes it for every pod that waits.</summary>
     const int ExactRounds = 3;
@@ -55,7 +55,7 @@ sealed class RoundSummaries(SlotTable slots, IMemberList members, IRowWriter wri
         var reused = new HashSet<Uid>();
         foreach (var (pods, cell) in added)
         {
-            // A row is born for its first pod, which is all that release 0.3 reads of it.
+            // A row is born for its first pod.
             if (obsolete[pods[0]].Cast<Uid?>().FirstOrDefault() is { } row && reused.Add(row))
                 writer.Edit(row, [(Fields.Round, cell)], turn);
             else writer.Create(RowKind.Summary, [(Fields.Birth, PodCodec.SlotBirth(pods[0])), (Fields.Round, cell)], turn);
@@ -65,17 +65,14 @@ sealed class RoundSummaries(SlotTable slots, IMemberList members, IRowWriter wri
         added.Clear();
     }
 
-    /// <summary>One summary for the runs of each epoch, as far as their keys fit a row. Older nodes need one for each pod.</summary>
+    /// <summary>One summary for the runs of each epoch, as far as their keys fit a row.</summary>
     void Add(IEnumerable<(PodRun Run, NodeId Winner)> runs, RoundHead head, RoundAnswer[] answers, string gang)
     {
         foreach (var ofEpoch in runs.GroupBy(one => one.Run.Epoch))
         {
             var left = new Queue<(PodRun Run, NodeId Winner)>(ofEpoch);
             var keys = ofEpoch.Select(one => one.Run.Pod.Key);
-            var parts = ring.IsMixed
-                ? keys.Select(key => new[] { new SlotRange(key, 1) })
-                : SlotRange.Covering(keys).Chunk(RoundSummaryCodec.MaxRanges);
-            foreach (var ranges in parts)
+            foreach (var ranges in SlotRange.Covering(keys).Chunk(RoundSummaryCodec.MaxRanges))
             {
                 var (first, winner) = left.Peek();
                 var pods = new PodId[ranges.Sum(range => range.Count)];

@@ -16,9 +16,8 @@ static class NetworkStatusJson
 
     public static string NameOf(PathKind kind) => KindNames[(int)kind];
 
-    /// <summary>The node's row keeps its last status after a rollback, or a restart without the kernel network.</summary>
-    public static bool IsPublishedBy(NodeView node) =>
-        node.Member.Supports(Protocol.PodPaths) && node.Labels[NetworkTerms.PoliciesLabel] == "true";
+    /// <summary>The node's row keeps its last status after a restart without the kernel network.</summary>
+    public static bool IsPublishedBy(NodeView node) => node.Labels[NetworkTerms.PoliciesLabel] == "true";
 
     public static NetworkStatus? Of(NodeView node, ClusterView view) => IsPublishedBy(node)
         ? Read(view.ObjectIndex.Find(RangeBook.NameOf(node.Member.Name))?[PodRangeKind.NetworkField] ?? default)

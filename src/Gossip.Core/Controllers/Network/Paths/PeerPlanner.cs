@@ -51,8 +51,8 @@ sealed class PeerPlanner
     }
 
     /// <inheritdoc cref="PodPeer.IsResponsive"/>
-    public static bool IsResponsive(NodeView node) => node.Member.Supports(Protocol.PodPaths)
-        && node.Member is { State: MemberState.Alive, IsUnanswered: false, Capacity: { HasStarted: true, IsStopping: false } };
+    public static bool IsResponsive(NodeView node) =>
+        node.Member is { State: MemberState.Alive, IsUnanswered: false, Capacity: { HasStarted: true, IsStopping: false } };
 
     List<Holder> HoldersOf(ClusterView view, Dictionary<string, Ipv4Range> ranges)
     {

@@ -42,7 +42,7 @@ sealed record ReplicaResponse(bool IsServing) : Reply
     /// <inheritdoc cref="CopyState.IsClean"/>
     public bool IsClean { get; init; }
 
-    /// <summary>Of its disk; null from release 0.3.</summary>
+    /// <summary>Of its disk.</summary>
     public long? FreeSpace { get; init; }
 
     /// <summary>For <see cref="ReplicaOperation.Serve"/> and <see cref="ReplicaOperation.Resume"/>.</summary>

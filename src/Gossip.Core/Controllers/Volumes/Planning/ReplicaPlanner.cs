@@ -72,9 +72,8 @@ sealed class ReplicaPlanner(IMemberList members, SlotTable slots, ClaimBook clai
         var owner = Find(record.Owner);
         if (Self.IsShuttingDown)
         {
-            // An owner of release 0.3 drops this node only when its daemon has ended.
             IsNeededByOwner = record.SessionOf(Self.Name) is not null && owner is { IsLive: true, IsShuttingDown: false };
-            return new VolumeGoals { Stops = !copy.HasClient || owner?.Supports(Protocol.VolumeHandover) != true };
+            return new VolumeGoals { Stops = !copy.HasClient || owner is null };
         }
         if (copy.HasClient) clientSeenAt = now;
 
@@ -107,11 +106,9 @@ sealed class ReplicaPlanner(IMemberList members, SlotTable slots, ClaimBook clai
         if (target == current)
             return goals with { HandsOver = target == destination && record.IsInSync && group.AreOthersReady(Self.Name, target) };
 
-        // Make before break. Release 0.3 can neither be a successor nor take a second writer.
-        var overlaps = record.IsInSync && current != "" && IsRecent(current) && IsRecent(target);
+        // Make before break.
+        var overlaps = record.IsInSync && current != "" && Find(current) is not null && Find(target) is not null;
         return overlaps ? goals with { Replica = current, Successor = target } : goals;
-
-        bool IsRecent(string node) => Find(node)?.Supports(Protocol.VolumeHandover) == true;
     }
 
     /// <summary>The node that should become the owner; null if this one should stay it.</summary>

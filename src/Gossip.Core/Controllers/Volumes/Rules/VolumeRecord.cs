@@ -36,7 +36,7 @@ sealed record VolumeRecord(uint Epoch, long Version, string Owner, string Replic
 
     public bool IsLaterThan(VolumeRecord? other) => other is null || (Epoch, Version).CompareTo((other.Epoch, other.Version)) > 0;
 
-    /// <summary>Release 0.3 reads the first six words, and ignores the rest.</summary>
+    /// <summary>A record that release 0.3 wrote has only the first six words.</summary>
     public string ToText() =>
         string.Create(CultureInfo.InvariantCulture, $"{Epoch} {Version} {Owner} {Replica} {Session} {(IsInSync ? "in-sync" : "behind")}")
         + (Successor == "" ? "" : string.Create(CultureInfo.InvariantCulture, $" {Successor} {SuccessorSession}"));

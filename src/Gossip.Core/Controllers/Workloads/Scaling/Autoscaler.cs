@@ -56,7 +56,7 @@ sealed class Autoscaler(NodeConfig config, SlotTable slots, IMemberList members,
             watches.Remove(watch.Uid);
             return;
         }
-        var isOwn = held is { IsDeleting: false, NameConflict: false } && OwnerOf(held.Uid) == members.Self;
+        var isOwn = held is { IsDeleting: false, NameConflict: false } && keepership.KeeperOf(held.Uid) == members.Self;
         var isSettled = keepership.HasSettled(held.Uid, turn.Monotonic);
         var isWaiting = !isSettled || !MayScale(held);
         Schedule(held.Uid, isOwn && isWaiting ? Soon : Period, turn); // also in case the measurement never returns
@@ -71,7 +71,7 @@ sealed class Autoscaler(NodeConfig config, SlotTable slots, IMemberList members,
     public void OnReport(PodReport report, Turn turn)
     {
         if (report is not UsageMeasured measured || !byNumber.TryGetValue(measured.Number, out var watch)) return;
-        if (slots.Objects.Find(watch.Uid) is not { IsDeleting: false } held || OwnerOf(held.Uid) != members.Self) return;
+        if (slots.Objects.Find(watch.Uid) is not { IsDeleting: false } held || keepership.KeeperOf(held.Uid) != members.Self) return;
         if (MayScale(held)) EndRound(held, watch, measured, turn);
     }
 
@@ -140,21 +140,6 @@ sealed class Autoscaler(NodeConfig config, SlotTable slots, IMemberList members,
     {
         var count = Encoding.UTF8.GetBytes(replicas.ToString(CultureInfo.InvariantCulture));
         writer.Edit(target.Uid, [(Fields.Replicas, count), .. ScaleChoice.CellsFor(target, replicas, slots, turn.Monotonic)], turn);
-    }
-
-    /// <summary>
-    /// In release 0.1.0 an API server runs an autoscaler if its hash with it is the least of all API servers'. Those stay its own. Every
-    /// other autoscaler goes to the first node on the ring that has this controller.
-    /// </summary>
-    NodeId OwnerOf(Uid autoscaler)
-    {
-        bool IsOld(Member member) => !member.Supports(Protocol.Autoscalers) && member.Id != members.Self;
-        Member[] live = [.. members.Live];
-        var server = live.Where(member => member.Card.ApiUrl.Length > 0)
-            .MinBy(member => StableHash.Mix(member.Id.Value, autoscaler.Birth.Writer.Value ^ autoscaler.Birth.Seq));
-        return server is not null && IsOld(server) ? server.Id
-            : live.Where(member => !IsOld(member)).MinBy(member => Chunk.Distance(Keepership.PointOf(autoscaler), member.Id))?.Id
-                ?? members.Self;
     }
 
     CatalogObject? TargetOf(ScalingTerms terms) =>

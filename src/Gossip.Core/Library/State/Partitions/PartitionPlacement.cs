@@ -119,7 +119,7 @@ sealed class PartitionPlacement(StateHost host, ShardController shards, VoteHand
     public void Refresh()
     {
         seenVersion = host.Auction.Version;
-        candidates = host.Auction.Candidates("", GroupRules.None, Protocol.Partitions).FindAll(one => !one.Member.IsWitness);
+        candidates = host.Auction.Candidates("", GroupRules.None).FindAll(one => !one.Member.IsWitness);
         declaring = FindDeclaring();
         rankings.Clear();
         Version++;

@@ -22,7 +22,6 @@ readonly record struct ClaimBinding(Stamp At, string Node, string Reclaim)
     /// <inheritdoc cref="NodeAnnotation"/>
     public const string ReplicatedAnnotation = "gossip.dev/replicated";
 
-    /// <summary>A cell of its own, because release 0.2.0 ignores a binding that has more words.</summary>
     public static (string Field, ReadOnlyMemory<byte> Value) ReplicatedCell { get; } = ("gossip.replicated", "true"u8.ToArray());
 
     /// <summary>Stored, so that a class that appears later changes no volume. It is never undone.</summary>

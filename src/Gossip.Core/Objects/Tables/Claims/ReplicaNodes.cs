@@ -15,13 +15,7 @@ static class ReplicaNodes
     /// <summary>Why no volume can begin to be replicated now; null if one can.</summary>
     public static string? WhyNone(IEnumerable<Member> members)
     {
-        var able = 0;
-        foreach (var member in members.Where(member => member.HasPods))
-        {
-            // It would send the pods to the volume's first node for ever.
-            if (!member.Supports(Protocol.Volumes)) return $"replicated volumes need release 0.3 on all nodes: upgrade {member.Name}";
-            if (IsAble(member)) able++;
-        }
+        var able = members.Count(member => member.HasPods && IsAble(member));
         return able >= 2 ? null
             : "a replicated volume needs two running nodes with root, qemu-storage-daemon, qemu-io and nbdfuse, "
             + $"but there {(able == 1 ? "is one" : "are none")}. {Remedy}";

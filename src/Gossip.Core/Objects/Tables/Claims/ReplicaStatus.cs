@@ -11,7 +11,6 @@ namespace Gossip.Core.Tables.Claims;
 /// <param name="Problem">Why it is not in sync, or what else is wrong with the volume.</param>
 sealed record ReplicaStatus(string Node, bool IsInSync, string Problem)
 {
-    // Two cells, because release 0.3 takes all that follows the second word for the problem.
     const string Prefix = "gossip.replica.", SuccessorPrefix = "gossip.successor.";
 
     /// <summary>The node that is to take the copy over; empty for none.</summary>

@@ -20,7 +20,7 @@ readonly record struct VolumeBinding(Stamp At, string Volume)
         return first;
     }
 
-    /// <summary>The time is in the field's name, so that older nodes can read the value. A volume's name needs no escapes.</summary>
+    /// <summary>The time is in the field's name. A volume's name needs no escapes.</summary>
     public (string Field, ReadOnlyMemory<byte> Value) ToCell(NodeId keeper) =>
         (string.Create(CultureInfo.InvariantCulture, $"{Fields.Volume}.{keeper}@{At.Value}"), Encoding.UTF8.GetBytes($"\"{Volume}\""));
 

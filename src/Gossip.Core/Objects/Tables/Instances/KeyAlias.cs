@@ -7,7 +7,7 @@ namespace Gossip.Core.Tables.Instances;
 
 /// <summary>
 /// The first other spelling by which a typed route reached an instance. From then on, no spelling of that value starts a second one.
-/// It has a cell of its own, which older nodes leave as it is.
+/// It has a cell of its own.
 /// </summary>
 sealed record KeyAlias(string Spelling, string Key)
 {

@@ -33,22 +33,12 @@ sealed class OwnershipBook(ITables tables, Catalog catalog, SlotSet<PodId> slots
     public IEnumerable<CatalogObject> Sources => adopters.Count == 0 ? [] : adopters.Keys.Select(catalog.Find).OfType<CatalogObject>();
 
     /// <summary>Why this node may not change an owner now; null if it may. Two sides of a partition must not both write the cell.</summary>
-    public string? WhyNotChanged(Stamp createdAt) => WhyNotSupported(members.All.ToArray())
-        ?? (HasMajority || members.Authority.IsUnshared(createdAt) ? null
-            : IsCatchingUp ? "this node is catching up with its peers: try again in a few seconds"
-            : $"this node {members.Authority}: use a node that reaches the majority, {members.Remedy()}");
+    public string? WhyNotChanged(Stamp createdAt) => HasMajority || members.Authority.IsUnshared(createdAt) ? null
+        : IsCatchingUp ? "this node is catching up with its peers: try again in a few seconds"
+        : $"this node {members.Authority}: use a node that reaches the majority, {members.Remedy()}";
 
     /// <summary>Nothing else keeps this node from changing owners.</summary>
-    public bool IsCatchingUp => members.Authority.State == AuthorityState.Returning && AreAllUpgraded;
-
-    /// <summary>Whether a workload that is created now gets <see cref="ObjectBirth.IsSinceV3"/>.</summary>
-    public bool AreAllUpgraded => WhyNotSupported(members.All.ToArray()) is null;
-
-    /// <summary>An older node would stop the pods.</summary>
-    public static string? WhyNotSupported(IEnumerable<Member> nodes) =>
-        nodes.FirstOrDefault(node => node.State != MemberState.Left && !node.Supports(Protocol.PodOwners)) is { } old
-            ? $"node {old.Name} runs a release before 0.3: upgrade or delete it"
-            : null;
+    public bool IsCatchingUp => members.Authority.State == AuthorityState.Returning;
 
     /// <summary>
     /// The cells to write with a workload's deletion. Without a majority there are none, because they would overwrite what the majority

@@ -136,7 +136,7 @@ static class Revisions
     {
         var buffer = Codec.Scratch();
         var writer = new MessagePackWriter(buffer);
-        writer.WriteArrayHeader(CellFields + 1); // release 0.4.0 ignores the last field
+        writer.WriteArrayHeader(CellFields + 1);
         writer.Write(number);
         writer.Write(first);
         Codec.WriteText(ref writer, cause, CauseMax);

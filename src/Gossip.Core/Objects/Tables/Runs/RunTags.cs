@@ -18,13 +18,8 @@ sealed class RunTags(Catalog objects, IMemberList members)
     /// <summary>A node has auctioned the pods that it found open by then.</summary>
     const long NewForMilliseconds = 30_000;
 
-    bool? isMixed;
-
     /// <summary>See <see cref="Ports.LegacyBehaviors.ReusedPodNames"/>.</summary>
     public bool ReusesNames { get; set; }
-
-    /// <summary>A node of an earlier release would list a run with a tag under another name and uid.</summary>
-    public bool IsMixed => isMixed ??= members.All.ToArray().Any(member => member.HasPods && !member.Supports(Protocol.RunNames));
 
     /// <summary>Its name is part of what it is. So its next run waits until the last one has ended.</summary>
     public static bool KeepsName(Slot slot) =>
@@ -33,14 +28,9 @@ sealed class RunTags(Catalog objects, IMemberList members)
         || slot.Template.StopsFirst && slot.Template.Annotations[AnnotationReader.Handover] is not null;
 
     /// <summary>Whether Pending pods may have other names after the change.</summary>
-    public static bool IsAffectedBy(in MemberChange change) => change.ChangesLiveness || change.ChangesPods
-        || change.Before?.Incarnation.Boot != change.After?.Incarnation.Boot || change.Before?.Release != change.After?.Release
+    public static bool IsAffectedBy(in MemberChange change) => change.ChangesLiveness
+        || change.Before?.Incarnation.Boot != change.After?.Incarnation.Boot
         || change.Before?.State == MemberState.Left != (change.After?.State == MemberState.Left);
-
-    public void OnMember(in MemberChange change)
-    {
-        if (IsAffectedBy(change)) isMixed = null;
-    }
 
     /// <summary>The slot's next run, as its auctioneer will award it.</summary>
     public RunIdentity Next(Slot slot)
@@ -97,7 +87,7 @@ sealed class RunTags(Catalog objects, IMemberList members)
         return false;
     }
 
-    bool IsTagged(Slot slot) => !ReusesNames && !IsMixed && !KeepsName(slot);
+    bool IsTagged(Slot slot) => !ReusesNames && !KeepsName(slot);
 
     uint TagOf(Slot slot, Epoch epoch, Member auctioneer)
     {

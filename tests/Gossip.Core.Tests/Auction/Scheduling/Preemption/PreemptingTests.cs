@@ -38,27 +38,31 @@ public class PreemptingTests
         return desk;
     }
 
-    static Bid BidFor(TestNode desk, PodRun run, bool mayEvict = true)
+    static LotBid BidFor(TestNode desk, PodRun run, bool mayEvict = true, ulong round = 50)
     {
-        desk.Hear(desk.Ring[0], new Ask(50, run, mayEvict));
-        return Assert.Single(desk.Take<Bid>(), bid => bid.Message.Run == run).Message;
+        desk.Hear(desk.Ring[0], new BidRequest(round, TimeSpan.FromSeconds(3), [RequestedLot.Of([run], mayEvict)]));
+        return Assert.Single(desk.Take<BidResponse>(), bid => bid.Message.Round == round).Message.Lots[0];
+    }
+
+    static string WhyRejected(LotBid bid)
+    {
+        Assert.False(bid.IsOffer);
+        return bid.Says;
     }
 
     [Fact]
     public void Nobody_is_evicted_by_an_ordinary_ask()
     {
         var desk = Full();
-        desk.Hear(desk.Ring[0], new Ask(50, High(desk)));
-        Assert.Contains("3000m cpu", Assert.Single(desk.Take<Refusal>()).Message.Why);
+        Assert.Contains("3000m cpu", WhyRejected(BidFor(desk, High(desk), mayEvict: false)));
     }
 
     [Fact]
     public void A_refusal_of_an_ask_to_evict_says_that_it_was_thought_of()
     {
         var desk = Full();
-        desk.Hear(desk.Ring[0], new Ask(50, High(desk, cpu: "5"), MayEvict: true));
-        Assert.EndsWith(
-            "; evicting pods of lower priority would not help", Assert.Single(desk.Take<Refusal>()).Message.Why, StringComparison.Ordinal);
+        var bid = BidFor(desk, High(desk, cpu: "5"));
+        Assert.EndsWith("; evicting pods of lower priority would not help", WhyRejected(bid), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -71,10 +75,8 @@ public class PreemptingTests
         desk.Create(new ObjectName("Service", "default", "needed"), ("spec.selector", $$"""{"app":"{{served}}"}"""));
         var uid = desk.Create(new ObjectName("Pod", "default", "high"), ("spec.containers", """[{"name":"web","command":["web"],"resources":{"requests":{"cpu":"3"} } }]"""),
             ("metadata.annotations", """{"gossip.dev/depends-on":"svc/needed"}"""), ("spec.runtimeClassName", "\"process\""), ("spec.priorityClassName", "\"high\""));
-        desk.Hear(
-            desk.Ring[0],
-            new Ask(50, new PodRun(desk.Slots.Slots.Single(slot => slot.Id.Workload == uid).Id, Epoch.First), MayEvict: true));
-        Assert.Equal(isEvicted, desk.Take<Bid>().Any(bid => bid.Message.Evicts is not null));
+        var bid = BidFor(desk, new PodRun(desk.Slots.Slots.Single(slot => slot.Id.Workload == uid).Id, Epoch.First));
+        Assert.Equal(isEvicted, bid.Evicts is not null);
     }
 
     [Theory]
@@ -94,10 +96,9 @@ public class PreemptingTests
             ("spec.runtimeClassName", "\"process\""), ("spec.priorityClassName", "\"high\""),
             ("spec.affinity", who == "newcomer" ? Rule : "{}"));
         var run = new PodRun(desk.Slots.Slots.Single(slot => slot.Id.Workload == uid).Id, new Epoch(1));
-        desk.Hear(desk.Ring[0], new Ask(49, run));
-        Assert.Contains("share", Assert.Single(desk.Take<Refusal>()).Message.Why, StringComparison.Ordinal);
+        Assert.Contains("share", WhyRejected(BidFor(desk, run, mayEvict: false, round: 49)), StringComparison.Ordinal);
         Assert.Equal(1, BidFor(desk, run).Evicts!.Victims);
-        desk.Hear(desk.Ring[0], new Award(50, run, default));
+        desk.Award(desk.Ring[0], 50, run);
         Assert.True(desk.Own.Status.Draining);
         var victim = desk.Own.Run;
         desk.Pass(5000); // the newcomer came later, but it is not the one that makes way
@@ -117,10 +118,8 @@ public class PreemptingTests
         Class(desk, "high", 1000);
         var uid = desk.Create(new ObjectName("Pod", "default", "high"), ("spec.containers", """[{"name":"web","command":["web"]}]"""),
             ("spec.runtimeClassName", "\"process\""), ("spec.priorityClassName", "\"high\""), ("spec.affinity", Rule));
-        desk.Hear(
-            desk.Ring[0],
-            new Ask(50, new PodRun(desk.Slots.Slots.Single(slot => slot.Id.Workload == uid).Id, new Epoch(1)), MayEvict: true));
-        Assert.Contains("zone", Assert.Single(desk.Take<Refusal>()).Message.Why, StringComparison.Ordinal);
+        var bid = BidFor(desk, new PodRun(desk.Slots.Slots.Single(slot => slot.Id.Workload == uid).Id, new Epoch(1)));
+        Assert.Contains("zone", WhyRejected(bid), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -143,7 +142,7 @@ public class PreemptingTests
         var run = High(desk);
         BidFor(desk, run);
         var before = desk.Tables.History.Count;
-        desk.Hear(desk.Ring[0], new Award(50, run, new Victory(9, 2)));
+        desk.Award(desk.Ring[0], 50, run);
         var written = desk.Tables.History.Skip(before).Select(change => change.Uid).ToList();
         var admission = Assert.Single(desk.Slots.Find(run.Pod)!.Admissions).Uid;
         Assert.InRange(written.IndexOf(victim), 0, written.IndexOf(admission) - 1);
@@ -156,8 +155,7 @@ public class PreemptingTests
         var victim = desk.Own.Run;
         var run = High(desk);
         BidFor(desk, run);
-        desk.Hear(desk.Ring[0], new Award(50, run, new Victory(9, 2)));
-        Assert.True(Assert.Single(desk.Take<Verdict>()).Message.Admitted);
+        Assert.Equal([Rejection.None], desk.Award(desk.Ring[0], 50, run));
         var stop = Assert.IsType<StopPod>(Assert.Single(desk.Commands));
         Assert.Equal((victim, TimeSpan.FromSeconds(7)), (stop.Pod, stop.Grace));
         Assert.Equal(
@@ -183,11 +181,9 @@ public class PreemptingTests
         var desk = Full();
         var run = High(desk);
         BidFor(desk, run);
-        desk.Hear(desk.Ring[0], new Award(50, run, default));
+        desk.Award(desk.Ring[0], 50, run);
         desk.Report(new PodStopped(desk.Own.Run));
-        desk.Take<Refusal>();
-        desk.Hear(desk.Ring[0], new Ask(51, desk.Run));
-        Assert.Contains("1000m free", Assert.Single(desk.Take<Refusal>()).Message.Why);
+        Assert.Contains("1000m free", WhyRejected(BidFor(desk, desk.Run, mayEvict: false, round: 51)));
     }
 
     [Fact]
@@ -197,7 +193,7 @@ public class PreemptingTests
         var victim = desk.Own.Run;
         var run = High(desk);
         BidFor(desk, run);
-        desk.Hear(desk.Ring[0], new Award(50, run, default));
+        desk.Award(desk.Ring[0], 50, run);
         desk.Write(run.Pod.Workload, Fields.Deleting, "0");
         desk.Report(new PodStopped(victim));
         Assert.Equal(desk.Room.Books.Allocatable, desk.Room.Books.Free);
@@ -213,11 +209,10 @@ public class PreemptingTests
         Class(desk, "middle", 500);
         desk.Report(new PodStopped(desk.Own.Run)); // whom it bid to evict is gone, and one of greater priority has the place
         var middle = Bare(desk, "middle", "middle");
-        desk.Hear(desk.Ring[1], new Ask(70, new PodRun(middle, new Epoch(1))));
-        desk.Hear(desk.Ring[1], new Award(70, new PodRun(middle, new Epoch(1)), default));
-        Assert.True(Assert.Single(desk.Take<Verdict>()).Message.Admitted);
-        desk.Hear(desk.Ring[0], new Award(50, run, default));
-        Assert.Equal("would cost more than it bid: evicts 1 pod of priority 500", Assert.Single(desk.Take<Verdict>()).Message.Why);
+        desk.Ask(desk.Ring[1], 70, new PodRun(middle, new Epoch(1)));
+        Assert.Equal([Rejection.None], desk.Award(desk.Ring[1], 70, new PodRun(middle, new Epoch(1))));
+        desk.Hear(desk.Ring[0], new AwardRequest(50, [new AwardedPod(run, default)]));
+        Assert.Equal("would cost more than it bid: evicts 1 pod of priority 500", Assert.Single(desk.Take<AwardResponse>()).Message.Why);
         Assert.DoesNotContain(desk.Slots.Find(middle)!.Admissions, admission => admission.Status.Draining);
     }
 
@@ -225,14 +220,12 @@ public class PreemptingTests
     public void A_pod_that_may_not_preempt_and_one_of_no_greater_priority_are_refused()
     {
         var desk = Full();
-        desk.Hear(desk.Ring[0], new Ask(50, High(desk, more: "\"Never\""), MayEvict: true));
-        Assert.Single(desk.Take<Refusal>());
+        Assert.False(BidFor(desk, High(desk, more: "\"Never\"")).IsOffer);
 
         desk = new TestNode(rank: 3, template: Template("3")).Start().Sync();
         Class(desk, "usual", 1000, isDefault: true);
         desk.RunHere();
-        desk.Hear(desk.Ring[0], new Ask(50, High(desk), MayEvict: true));
-        Assert.Single(desk.Take<Refusal>());
+        Assert.False(BidFor(desk, High(desk)).IsOffer);
     }
 
     [Fact]
@@ -244,7 +237,7 @@ public class PreemptingTests
         desk.Commands.Clear();
         var bid = BidFor(desk, run);
         Assert.Equal(0, bid.Evicts!.Victims);
-        desk.Hear(desk.Ring[0], new Award(50, run, default));
+        desk.Award(desk.Ring[0], 50, run);
         Assert.Empty(desk.Commands);
         Assert.True(desk.Room.IsAwaited(run));
     }

@@ -229,11 +229,6 @@ public sealed class PathSelectorTests
         world.Allows = (kind, _, _) => kind == PathKind.WireGuard && !isOpen ? 0 : 1500;
         var (a, b) = (world.Add("a", "203.0.113.5"), world.Add("b", "198.51.100.7"));
         a.HasVxlanRoutes = b.HasVxlanRoutes = true;
-        b.Release = "0.5.0";
-        world.Run(60);
-        Assert.Equal((PathKind.Vxlan, 0), (a.RouteTo(b).Kind, a.ProbeBytes));
-
-        b.Release = "0.6.0";
         world.Refresh();
         world.Run(40, each: () =>
         {

@@ -25,7 +25,6 @@ sealed class PathMachine(string name, string address, int number)
     public bool HasWireGuard { get; set; } = true;
     public bool IsPortTaken { get; set; }
     public bool HasVxlanRoutes { get; set; }
-    public string Release { get; set; } = "0.6.0";
     public MemberState State { get; set; }
 
     /// <summary>Its process does not run, though the others have not noticed.</summary>
@@ -199,7 +198,7 @@ sealed class PathWorld(int seed = 1)
         var labels = Labels.Of((NetworkTerms.PoliciesLabel, "true"));
         var card = new NodeCard(machine.Name, machine.Address, labels, [], Resources.Zero, [], "");
         var capacity = new Capacity(1, 2, Resources.Zero, "");
-        var member = new Member(card, default, machine.State, default, capacity) { Release = machine.Release };
+        var member = new Member(card, default, machine.State, default, capacity);
         return new NodeView(member, labels, [], false, null, 1);
     }
 
