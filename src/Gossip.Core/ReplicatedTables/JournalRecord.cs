@@ -75,7 +75,7 @@ static class JournalRecord
         writer.Flush();
     }
 
-    /// <summary>The number of a part comes last, where earlier releases ignore it.</summary>
+    /// <summary>The number of a part comes last.</summary>
     public static void WriteOwnBatch(WireBuffer into, List<(string Key, ReadOnlyMemory<byte> Value)> batch, int part, int parts)
     {
         var writer = Open(into, JournalKind.OwnBatch, parts > 1 ? 3 : 1);

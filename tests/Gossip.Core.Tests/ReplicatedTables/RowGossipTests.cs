@@ -62,7 +62,7 @@ public sealed class RowGossipTests
 
     [Theory]
     [InlineData(2)]
-    [InlineData(5)]
+    [InlineData(4)]
     public void How_an_admission_ended_is_heard_everywhere_also_when_it_is_gone_at_once(int peers)
     {
         var (cluster, row) = Start(peers, RowKind.Admission);
@@ -71,16 +71,18 @@ public sealed class RowGossipTests
         Assert.All(cluster.Peers, peer => Assert.Equal([9, null], Seen(peer)));
     }
 
-    /// <summary>The two arrive a tick apart: some have heard the status when the end comes, and most have not.</summary>
+    /// <summary>The two arrive apart: one peer has heard the status when the end comes, and the others have not.</summary>
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
     public void How_an_admission_ended_is_heard_everywhere_also_when_a_few_heard_it_before_the_end(int ticks)
     {
-        var (cluster, row) = Start(20, RowKind.Admission);
+        var (cluster, row) = Start(4, RowKind.Admission);
+        cluster.IsCut = (_, to) => to != cluster.Peers[1];
         HearOfChange(cluster.Peers[0], row);
         for (var tick = 0; tick < ticks; tick++) cluster.Round(NodeTimings.Lan.GossipInterval);
+        cluster.IsCut = (from, _) => from == cluster.Peers[1];
         HearOfRemoval(cluster.Peers[0], row);
         Gossip(cluster);
         Assert.All(cluster.Peers, peer => Assert.Equal([9, null], Seen(peer)));

@@ -64,8 +64,8 @@ sealed class GroupAuction(IMemberList members, SlotTable slots) : INodePart, IMe
     {
         var bid = GroupBid.Of(rules, Hearsay.Facts(member, slots.SettingsOf(member.Id), default));
         if (KeepsRestarting(member.Id) && bid.Tier < BidTier.Leaving) bid = bid with { Tier = BidTier.Leaving, Why = "keeps restarting" };
-        var isTooSlow = member.Capacity.IsNetworkSlow;
-        if (isTooSlow && bid.Tier != BidTier.Rejected) bid = bid with { Tier = BidTier.BadDisk, Why = "network is too slow" };
+        if (member.Capacity.IsNetworkSlow && bid.Tier != BidTier.Rejected)
+            bid = bid with { Tier = BidTier.BadDisk, Why = "network is too slow" };
         if (rules.Template.PodAffinity is not { IsNone: false } neighbours) return bid;
         watchesPods = true;
         if (neighbours.Required.FirstOrDefault(term => !Runs(member, term)) is { } missing)

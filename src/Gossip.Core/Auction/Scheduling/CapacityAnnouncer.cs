@@ -107,6 +107,7 @@ sealed class CapacityAnnouncer(string node, Swim members, Books books, OwnLoad l
         bool IsStep(Load one, Load other) => (one.Above(other) + other.Above(one)).SharesOf(Load.Of(books.Allocatable)).Max >= LoadStep;
     }
 
+    /// <summary>A node that is alone has nobody to tell.</summary>
     NodeLoad LoadToAnnounce() => load.Now == default || members.Live.Length <= 1 ? default : load.WithoutEstimates;
 
     /// <summary>What the node has met from another version and cannot act on. It does not keep the node from bidding.</summary>
@@ -178,7 +179,6 @@ sealed class CapacityAnnouncer(string node, Swim members, Books books, OwnLoad l
             HostFault = hostFault,
             StoreDamage = StoreDamage,
             Alone = trouble,
-            IsOwnShutdown = isShuttingDown,
             Disk = disk,
             IsLastResort = isLastResort,
             Load = LoadToAnnounce(),

@@ -1,5 +1,4 @@
 using Gossip.Core.Groups;
-using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Scheduling;
 

@@ -17,7 +17,7 @@ static class ScheduleMerge
         if (isSameItem && won.EditedAt == lost.EditedAt) return null;
 
         var merged = won;
-        // Release 0.3.0 drops the time of a pause, so its later version of an item may be a resume.
+        // Release 0.3.0 dropped the time of a pause, so a later version that it stored may be a resume.
         var canComparePauses = !isSameItem || won.PauseChangedAt != 0;
         if (canComparePauses && lost.PauseOrder > won.PauseOrder && (lost.IsPaused != won.IsPaused || lost.PauseChangedAt != 0))
             merged = merged with { IsPaused = lost.IsPaused, PauseChangedAt = lost.PauseChangedAt };

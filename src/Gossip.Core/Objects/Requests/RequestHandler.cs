@@ -10,7 +10,6 @@ using Gossip.Core.Tables.Rollouts;
 using Gossip.Core.Templates;
 using Gossip.Core.Turns;
 using Gossip.Core.View;
-using Gossip.Core.Wire;
 
 namespace Gossip.Core.Requests;
 

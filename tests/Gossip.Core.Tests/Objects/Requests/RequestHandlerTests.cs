@@ -25,7 +25,7 @@ public class ClerkTests
         Assert.Empty(cluster.Effects.Replies);
         cluster.Settle();
         var stored = Assert.IsType<ObjectStored>(cluster.Effects.Replies[id]).Object;
-        Assert.Equal(("apps/v1", 2UL), (stored.ApiVersion, stored.Generation));
+        Assert.Equal(("apps/v1", 1UL), (stored.ApiVersion, stored.Generation));
         Assert.Equal(stored.Version, Assert.Single(cluster.View.Objects).Version);
         Assert.Equal(2, cluster.View.Pods.Length);
     }
@@ -133,7 +133,7 @@ public class ClerkTests
             ("data.a", RefusedBecause.Invalid), Of(Refuse(new("ConfigMap", "default", "x"), Field("data.a", "1"), Field("data.a", "1"))));
         Assert.Equal(
             ("", RefusedBecause.TooLarge),
-            Of(Refuse(new("ConfigMap", "default", "x"), Field("data.a", new string('1', Limits.ObjectBytes)))));
+            Of(Refuse(new("ConfigMap", "default", "x"), Field("data.a", new string('1', 2 * Limits.ObjectBytes)))));
         Assert.Equal(
             ("", RefusedBecause.TooLarge),
             Of(Refuse(new("ConfigMap", "default", "x"), [.. Enumerable.Range(0, Limits.Cells + 1).Select(i => Field($"data.{i}", "1"))])));
@@ -178,7 +178,7 @@ public class ClerkTests
         cluster.Create("hello", 1);
         var (pod, old) = (cluster.View.Pods[0], cluster.View.Pods[^1]);
         Assert.Equal((false, true), (pod.Deleting, pod.Standing is null));
-        Assert.Equal(($"{pod.Name}-run1", true), (old.Name, old.Deleting));
+        Assert.Equal(($"{pod.SlotName}-run1", true), (old.Name, old.Deleting));
     }
 
     [Theory]

@@ -51,11 +51,13 @@ public sealed class QueueTests
     }
 
     [Fact]
-    public void An_enqueue_fails_after_30_seconds_while_the_second_home_cannot_store_it()
+    public void An_enqueue_fails_after_30_seconds_while_the_homes_cannot_reach_each_other()
     {
-        var (world, _) = Start(2); // With more, another host would become a home.
+        // No third node could relay, and neither home is declared dead meanwhile.
+        var (world, _) = Start(2, NodeTimings.Lan with { ProbeInterval = 60.Seconds() });
         Enqueue(world, world.Nodes[0], "first");
-        world.Nodes[1].SyncDelay = 60.Seconds();
+        world.Network.Block(0, 1, true);
+        world.Network.Block(1, 0, true);
         var before = world.Elapsed;
 
         var reply = Call(world, world.Nodes[0], QueueCall.Of(QueueOperation.Enqueue, "second"));
@@ -160,9 +162,9 @@ public sealed class QueueTests
         node.Ask(new ServeQueue(Queue, QueueLimits.MaxConcurrency, QueuePolicy.Default), _ => { });
     }
 
-    static (World, Traffic) Start(int nodes)
+    static (World, Traffic) Start(int nodes, NodeTimings? timings = null)
     {
-        var world = new World(nodes, 1, NodeTimings.Lan, index => Manifests.Node(index, 4), () => "", WorldFaults.None);
+        var world = new World(nodes, 1, timings ?? NodeTimings.Lan, index => Manifests.Node(index, 4), () => "", WorldFaults.None);
         var traffic = new Traffic(world);
         world.Check([traffic]);
         foreach (var node in world.Nodes) node.Start();

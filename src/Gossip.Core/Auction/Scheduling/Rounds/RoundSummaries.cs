@@ -55,7 +55,6 @@ sealed class RoundSummaries(SlotTable slots, IMemberList members, IRowWriter wri
         var reused = new HashSet<Uid>();
         foreach (var (pods, cell) in added)
         {
-            // A row is born for its first pod.
             if (obsolete[pods[0]].Cast<Uid?>().FirstOrDefault() is { } row && reused.Add(row))
                 writer.Edit(row, [(Fields.Round, cell)], turn);
             else writer.Create(RowKind.Summary, [(Fields.Birth, PodCodec.SlotBirth(pods[0])), (Fields.Round, cell)], turn);
