@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Explain;
-using Gossip.Core.Membership;
 using Gossip.Core.Moves;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;

@@ -12,9 +12,6 @@ internal sealed class SimLoad(World world)
     /// <summary>In millicores.</summary>
     public int Total { get; set; }
 
-    /// <summary>A node that gets no measurements scales nothing.</summary>
-    public Predicate<SimNode> IsMeasuredBy { get; set; } = _ => true;
-
     /// <summary>The value of any other metric.</summary>
     public Func<MetricQuery, MetricReading> Read { get; set; } = _ => MetricReading.Failed("nothing serves it");
 

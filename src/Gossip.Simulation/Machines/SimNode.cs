@@ -382,7 +382,7 @@ internal sealed class SimNode : NodeEffects, ISimHost
     public override void AskHost(HostCall question)
     {
         if (question is not UsageCall call) Check.That(liar is not null);
-        else if (World.Load.IsMeasuredBy(this)) Report(World.Load.Measure(call));
+        else Report(World.Load.Measure(call));
     }
 
     public override void Signal(HostEvent hostEvent) => Signalled?.Invoke(this, hostEvent);

@@ -1,6 +1,5 @@
 using Gossip.Core.Explain;
 using Gossip.Core.Kinds;
-using Gossip.Core.Pods;
 using Gossip.Core.Scheduling.Filters;
 using Gossip.Core.Tables;
 using Gossip.Core.Tables.Claims;

@@ -3,7 +3,6 @@ using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
 using Gossip.Core.Scheduling;
-using Gossip.Core.Tests.Scheduling;
 using Gossip.Core.Tests.Tables;
 using Gossip.Core.Turns;
 using Gossip.Core.Wire;

@@ -43,6 +43,7 @@ internal static class VolumeMutants
         new("volume: a writer goes on without a successor that may be in sync", "Volumes/VolumeRules.InSync",
             "copy.Writer is null && successor.Endpoint is null", "false", Tests),
         new("volume: a drain drops the replica first", "Volumes/ReplicaPlanner.AsOwner",
-            "record.IsInSync && current != \"\" && IsRecent(current) && IsRecent(target)", "false", "VolumeOperationTests"),
+            "record.IsInSync && current != \"\" && Find(current) is not null && Find(target) is not null", "false",
+            "VolumeOperationTests"),
     ];
 }

@@ -67,6 +67,5 @@ internal static class WorkloadMutants
         new("a stuck rollout gets all new replicas", "Workloads/RolloutPlan.Grow", "now <= before", "true", "ScalingTests"),
         new("a set loses its pods together", "Tables/Rollouts/OrderedScaleDown.Waiting", "PodJudge.First(slot, members) is not null",
             "false", "ScalingTests"),
-        new("two releases run one autoscaler", "Workloads/Scaling/Autoscaler.OwnerOf", "IsOld(server)", "false", "ScalingTests"),
     ];
 }

@@ -1,5 +1,4 @@
 using Gossip.Core.Membership;
-using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
 using Gossip.Core.View;

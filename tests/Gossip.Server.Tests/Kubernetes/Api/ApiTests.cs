@@ -125,13 +125,10 @@ public class ApiTests
     }
 
     [Theory]
-    [InlineData("?propagationPolicy=Orphan", "")]
-    [InlineData("?orphanDependents=true", "")]
-    [InlineData("", """{"kind":"DeleteOptions","apiVersion":"v1","propagationPolicy":"Orphan"}""")]
+    [InlineData("", """{"kind":"DeleteOptions","apiVersion":"v1","propagationPolicy":"Later"}""")]
     [InlineData("?propagationPolicy=Later", "")]
     public async Task A_deletion_that_cannot_be_done_as_asked_changes_nothing(string query, string body)
     {
-        // The fake's node reports no release, so it counts as one that would stop orphaned pods.
         await using var served = await ServedCluster.StartAsync();
         const string sets = "/apis/apps/v1/namespaces/default/replicasets";
         await served.PostAsync(sets, """
