@@ -13,6 +13,9 @@ static class CoreGroups
         // These files put the node together, so each uses many parts. Listed singly, their dependencies stay visible.
         ["Node", var file] => $"Node/{file}",
         [var group, var file] when file.EndsWith("Parts.cs", StringComparison.Ordinal) => $"{group}/{file}",
+        // The main files of the auction and of the tables are at the top to be found first. They are one part with their helpers.
+        ["Auction", _] => "Auction/Scheduling",
+        ["ReplicatedTables", ..] => "ReplicatedTables",
         [var group, var folder, _, ..] => $"{group}/{folder}",
         _ => path[0],
     };
