@@ -47,8 +47,7 @@ sealed class FloatingListeners : IAsyncDisposable
             var (http, https) = (Beside(settings.Ingress), Beside(settings.IngressTls));
             if ((http ?? https) is not null)
                 await OpenAsync("Ingress", async () => await IngressServer.StartAsync(
-                    http, https, node.EndpointChangesSinceAsync, legacy: settings.Options.Legacy, isFree: true,
-                    traffic: node.Current?.Traffic));
+                    http, https, node.EndpointChangesSinceAsync, isFree: true, traffic: node.Current?.Traffic));
 
             IPEndPoint? Beside(IPEndPoint? own) => IsBoundToOne(own) ? new IPEndPoint(IPAddress.Parse($"{first}"), own!.Port) : null;
         }

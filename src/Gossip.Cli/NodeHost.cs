@@ -96,7 +96,7 @@ static class NodeHost
         await Task.Yield();
         var options = settings.Options.IsWitness ? settings.Options : settings.Options.UseImages();
         options.RestrictsPods = settings.PodSecurity != SecurityLevel.Privileged;
-        ProcessRuntime.ProtectNode(options.Legacy);
+        ProcessRuntime.ProtectNode();
         using var input = settings.UntilInputEnds ? new InputEnd(stop) : null;
         using var machine = new MachineShutdownWatch(input?.Token ?? stop);
         stop = machine.Token;
@@ -124,7 +124,7 @@ static class NodeHost
             hosts: settings.Names,
             changes: (version, cancel) => node?.ChangesSinceAsync(version, cancel)
                 ?? throw new InvalidOperationException("the node is starting"),
-            security: security, audit: audit, podSecurity: new(settings.PodSecurity, options.Legacy), keys: keys)
+            security: security, audit: audit, podSecurity: settings.PodSecurity, keys: keys)
         {
             Modules = [registry, new Volumes.Api.VolumesApi(() => node), new BackupApi(() => node)],
             Filter = options.IsWitness ? request => WitnessPaths.Reject(request, node?.Name ?? "this node") : null,
@@ -248,7 +248,7 @@ static class NodeHost
             var orders = settings.Acme is null ? null : new CertificateOrders(
                 settings.Acme, node.AskAsync, (secret, why) => Output.Note($"no certificate for {secret}: {why}"), node.ClusterTime);
             return await IngressServer.StartAsync(
-                settings.Ingress, settings.IngressTls, node.EndpointChangesSinceAsync, orders, settings.Options.Legacy,
+                settings.Ingress, settings.IngressTls, node.EndpointChangesSinceAsync, orders,
                 traffic: node.Current?.Traffic, expiry: new(warning => Output.Note($"warning: {warning}"), node.ClusterTime));
         }
         catch (Exception failed) when (failed is IOException or SocketException)

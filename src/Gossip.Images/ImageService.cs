@@ -59,7 +59,7 @@ sealed class ImageService : IImageService
         (client, pins) = (new RegistryClient(options, cluster.Time), new ImagePins(cluster));
         puller = new ImagePuller(
             new DownloadContext(cluster, Blobs, origins, fetcher, copier, content, MakeRoomAsync),
-            new ImageResolver(cluster, cache, client, Pushed, pins, facts.Legacy), pins, layers, cache, options, facts.Note);
+            new ImageResolver(cluster, cache, client, Pushed, pins), pins, layers, cache, options, facts.Note);
 
         upkeep = new ImageUpkeep(cluster, records, new CopyRepair(cluster, Blobs, records, content, second, facts.Note), pins);
         copier.Discarded += upkeep.CheckCopies;

@@ -91,13 +91,11 @@ sealed class IngressServer : IAsyncDisposable
     /// <param name="https">Null for none. A host without a certificate is refused there.</param>
     /// <param name="changes">The view that is newer than the one of a version; waits for it.</param>
     /// <param name="orders">Null for a node that orders no certificates. It answers challenges all the same.</param>
-    /// <param name="legacy">The checks to leave out.</param>
     /// <param name="isFree">The machine need not have the addresses yet.</param>
     /// <exception cref="IOException">A port is taken.</exception>
     public static async Task<IngressServer> StartAsync(
         IPEndPoint? http, IPEndPoint? https, Func<ulong, CancellationToken, Task<ClusterView>> changes, CertificateOrders? orders = null,
-        LegacyBehaviors legacy = LegacyBehaviors.None, bool isFree = false, ServiceTraffic? traffic = null,
-        CertificateExpiry? expiry = null)
+        bool isFree = false, ServiceTraffic? traffic = null, CertificateExpiry? expiry = null)
     {
         var server = new IngressServer(http, https, isFree);
         try
@@ -111,16 +109,16 @@ sealed class IngressServer : IAsyncDisposable
         }
         server.Urls = [.. server.kestrel.Features.Get<IServerAddressesFeature>()!.Addresses.Select(address => new Uri(address))];
         if (https is not null) server.handler.TlsPort = server.Urls[^1].Port;
-        server.following = server.FollowAsync(changes, legacy, traffic);
+        server.following = server.FollowAsync(changes, traffic);
         (SiteTable, ClusterView?) Look() => server.known is { } now ? (now.Sites, now.View) : (SiteTable.Empty, null);
         if (orders is not null) server.ordering = orders.RunAsync(Look, server.certificates, server.stop.Token);
         if (expiry is not null) server.warning = expiry.RunAsync(Look, server.certificates, server.stop.Token);
         return server;
     }
 
-    async Task FollowAsync(Func<ulong, CancellationToken, Task<ClusterView>> changes, LegacyBehaviors legacy, ServiceTraffic? traffic)
+    async Task FollowAsync(Func<ulong, CancellationToken, Task<ClusterView>> changes, ServiceTraffic? traffic)
     {
-        var planner = new NetworkPlanner { Legacy = legacy };
+        var planner = new NetworkPlanner();
         var backends = new ConditionalWeakTable<ClusterView, Backends>();
         var pickers = new DestinationPickers();
         Backends BackendsOf(ClusterView view) =>
@@ -130,7 +128,7 @@ sealed class IngressServer : IAsyncDisposable
             while (true)
             {
                 var view = await changes(known?.View.Version ?? 0, stop.Token);
-                var sites = known is { } before && !SiteTable.Differs(before.View, view) ? before.Sites : SiteTable.Of(view, legacy);
+                var sites = known is { } before && !SiteTable.Differs(before.View, view) ? before.Sites : SiteTable.Of(view);
                 known = new Snapshot(sites, BackendsOf(view), view) { Traffic = traffic, BackendsOf = BackendsOf, Pickers = pickers };
                 await Task.Delay(Pace, stop.Token);
             }

@@ -32,7 +32,7 @@ public static partial class IngressServices
                 ? null
                 : new CertificateOrders(acme, node.AskAsync, (secret, why) => NoCertificate(logger, $"{secret}", why), node.ClusterTime);
             return IngressServer.StartAsync(
-                http, https, node.EndpointChangesSinceAsync, orders, node.Options.Legacy, traffic: node.Current?.Traffic,
+                http, https, node.EndpointChangesSinceAsync, orders, traffic: node.Current?.Traffic,
                 expiry: new(warning => CertificateExpires(logger, warning), node.ClusterTime));
         }));
     }

@@ -56,8 +56,7 @@ public static class ApiServices
         {
             var api = new KubernetesApi(
                 node.AskAsync, node.ClusterTime, pods: () => node.Pods, hosts: [new Uri(options.Value.ApiUrl).Authority],
-                changes: node.ChangesSinceAsync, security: new ApiSecurity(() => node.Keyring),
-                podSecurity: new(default, options.Value.Legacy));
+                changes: node.ChangesSinceAsync, security: new ApiSecurity(() => node.Keyring));
             adapters.Client = api.Adapters;
             server = await ApiServer.StartAsync(api, new IPEndPoint(IPAddress.Loopback, port), ct);
         }

@@ -52,7 +52,6 @@ sealed class ImageCollector(
     /// <param name="credentials">Those of the pod for the image's registry.</param>
     public bool IsOpenTo(ImageInspectResponse image, PodRun? run, string @namespace, IEnumerable<RegistryCredential> credentials)
     {
-        if (options.Policy.Keeps(LegacyBehaviors.SharedImages)) return true;
         // The engine lists an image just before its pull is recorded.
         var isArriving = NamesOf(image.RepoTags, image.RepoDigests).Any(name => pulls.GetValueOrDefault(NodeImages.IdOf(name)) > 0);
         var isRecorded = access.IsRecorded(image.ID);

@@ -55,7 +55,7 @@ static class Recipe
                     group => group.Key, IList<PortBinding> (group) => [.. group.Select(Binding)], StringComparer.Ordinal),
                 LogConfig = Log(options),
                 ReadonlyRootfs = true,
-                OomScoreAdj = OomScores.OnEngine(template, container: null, options.Policy, options.IsRootless),
+                OomScoreAdj = OomScores.OnEngine(template, container: null, options.IsRootless),
             },
         };
         if (template.SharesProcesses) Confine(pause, pause.HostConfig);
@@ -80,7 +80,7 @@ static class Recipe
                 Mounts = [new Mount { Type = "bind", Source = leaseFolder, Target = "/lease", ReadOnly = true }],
                 LogConfig = Log(options),
                 ReadonlyRootfs = true,
-                OomScoreAdj = OomScores.OnEngine(launch.Template, container: null, options.Policy, options.IsRootless),
+                OomScoreAdj = OomScores.OnEngine(launch.Template, container: null, options.IsRootless),
             },
         };
 
@@ -118,8 +118,7 @@ static class Recipe
         var cpu = Math.Min(container.Limits.Cpu.Value, MaxMilliCpu);
         var variables = start.Environment.ToDictionary(variable => variable.Key, variable => variable.Value, StringComparer.Ordinal);
         if (!launch.Template.HostNetwork) variables.TryAdd("HOSTNAME", PodHostname.Of(launch)); // Docker would, Podman does not
-        var keepsImageHostname = !options.Policy.Keeps(LegacyBehaviors.PodHostname) && Sets(image, "HOSTNAME")
-            && !start.Environment.Any(variable => variable.Key == "HOSTNAME");
+        var keepsImageHostname = Sets(image, "HOSTNAME") && !start.Environment.Any(variable => variable.Key == "HOSTNAME");
         var security = container.Security;
         return new CreateContainerParameters
         {
@@ -154,7 +153,7 @@ static class Recipe
                 CPUShares = Math.Clamp(container.Requests.Cpu.Value * SharesOfACore / 1000, FewestShares, MaxShares), // 0 means a core
                 Memory = container.Limits.Memory.Value,
                 MemorySwap = container.Limits.Memory.Value, // as much as the memory alone: no swap
-                OomScoreAdj = OomScores.OnEngine(launch.Template, container, options.Policy, options.IsRootless),
+                OomScoreAdj = OomScores.OnEngine(launch.Template, container, options.IsRootless),
                 PidsLimit = launch.Template.PidsLimit,
                 Ulimits = Ulimits(launch.Template, container.Name, options),
                 Init = HasInit(launch.Template, container.Name, options) ? true : null,
@@ -166,7 +165,7 @@ static class Recipe
                 Privileged = security.Privileged,
                 CapAdd = [.. security.AddCapabilities],
                 CapDrop = [.. security.DropCapabilities],
-                SecurityOpt = [.. SecurityOptions(security, options.Policy)],
+                SecurityOpt = [.. SecurityOptions(security)],
                 LogConfig = Log(options),
             },
         };
@@ -186,11 +185,11 @@ static class Recipe
         ContainerAnnotations.HasInit(template.Annotations, container)
         && (options.Name != RuntimeNames.Podman || File.Exists("/usr/libexec/podman/catatonit"));
 
-    static IEnumerable<string> SecurityOptions(SecuritySettings security, PodPolicy policy)
+    static IEnumerable<string> SecurityOptions(SecuritySettings security)
     {
         if (security.NoNewPrivileges) yield return "no-new-privileges";
         if (security.Unconfined) yield return "seccomp=unconfined";
-        if (security.AppArmorProfile is { } profile && !policy.Keeps(LegacyBehaviors.NoAppArmor)) yield return $"apparmor={profile}";
+        if (security.AppArmorProfile is { } profile) yield return $"apparmor={profile}";
     }
 
     /// <summary>Tells what it is to a person who lists containers, and is the same each time we would create it.</summary>

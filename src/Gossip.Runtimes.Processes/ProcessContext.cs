@@ -26,7 +26,7 @@ sealed class ProcessContext : IDisposable
         Hidden = [.. Policy.Hidden, .. OperatingSystem.IsLinux() ? Credentials.Paths() : []];
         Groups = IsolationTools.FindGroups(Root);
         Isolates = options.Isolation != ProcessIsolation.None && CheckIsolation();
-        AppArmor = Isolates && !Policy.Keeps(LegacyBehaviors.NoAppArmor) ? AppArmor.OfMachine : AppArmor.Off;
+        AppArmor = Isolates ? AppArmor.OfMachine : AppArmor.Off;
         if (AppArmor.Problem is { Length: > 0 } problem)
             Reports.Note(NoteLevel.Warning, "AppArmorNotLoaded", AppArmor.Name, $"containers get no default AppArmor profile: {problem}");
         Addresses = Isolates ? options.Addresses ?? new(options.Node, AddressRange.Shared) : new(options.Node, AddressRange.Loopback);

@@ -66,7 +66,7 @@ public sealed class ProcessRuntime : IPodRuntime, IPodStatistics
         });
 
     /// <inheritdoc cref="OomScores.ProtectNode"/>
-    internal static void ProtectNode(LegacyBehaviors legacy) => OomScores.ProtectNode(legacy);
+    internal static void ProtectNode() => OomScores.ProtectNode();
 
     internal static ProcessRuntime? TryCreate(ProcessRuntimeOptions options)
     {

@@ -13,12 +13,11 @@ public abstract class PodPolicyContract : PodVolumesContract
     readonly DirectoryInfo machine = Directory.CreateTempSubdirectory("gossip-machine-");
 
     /// <summary>For <see cref="PodRuntimeContract.Create"/>.</summary>
-    private protected PodPolicy Policy => new([$"{Machine}/lib/data", $"{Machine}/token", $"{Machine}/keys/key"], Legacy)
+    private protected PodPolicy Policy => new([$"{Machine}/lib/data", $"{Machine}/token", $"{Machine}/keys/key"])
     {
         CdiDirectories = [CdiDirectory],
     };
 
-    protected LegacyBehaviors Legacy { get; set; }
     protected virtual bool HasOwnFiles => true;
     protected virtual bool RunsPrivileged => HasOwnFiles;
     protected virtual bool HasCdi => HasOwnFiles;
@@ -81,13 +80,9 @@ public abstract class PodPolicyContract : PodVolumesContract
         await Runtime.StopAsync(launch.Pod, TimeSpan.Zero, default);
     }
 
-    [Theory]
-    [InlineData(LegacyBehaviors.None, true)]
-    [InlineData(LegacyBehaviors.NoOomScores, false)]
-    public async Task A_BestEffort_container_and_commands_in_it_are_killed_first(LegacyBehaviors legacy, bool isFirst)
+    [Fact]
+    public async Task A_BestEffort_container_and_commands_in_it_are_killed_first()
     {
-        Legacy = legacy;
-        await RestartRuntimeAsync();
         var launch = Launch(Shell("main", "cat /proc/self/oom_score_adj; exec sleep 1000"));
         await PrepareAsync(launch);
         await StartAsync(launch);
@@ -95,7 +90,7 @@ public abstract class PodPolicyContract : PodVolumesContract
         var said = new Said();
         await Runtime.ExecAsync(launch.Pod, "main", ["cat", "/proc/self/oom_score_adj"], new PodConsole(null, said, said, null), default);
 
-        Assert.Equal((isFirst, isFirst), (own == "1000\n", said.Text == "1000\n"));
+        Assert.Equal(("1000\n", "1000\n"), (own, said.Text));
     }
 
     [Fact]

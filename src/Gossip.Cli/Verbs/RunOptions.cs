@@ -148,11 +148,6 @@ sealed class RunOptions
 
     readonly Option<bool> guest = GuestOption.Create();
 
-    readonly Option<string[]> legacy = new("--legacy")
-    {
-        Description = "A behaviour of an earlier release to keep, by its name on the manual's upgrade page; repeatable",
-    };
-
     readonly RegistryOptions registries = new();
 
     public RunOptions()
@@ -171,7 +166,7 @@ sealed class RunOptions
         auditLog, ingress, ingressTls, acme, data, acceptLoss, key, keyFile, profile, partitionGrace,
         label, taint, cpu, memory, device, pods, bandwidth, weight,
         docker, podman, oci, isolation, network, podRange, serviceRange, encrypt, takeover, witness, guest,
-        .. registries.All, legacy, untilInputEnds,
+        .. registries.All, untilInputEnds,
     ];
 
     /// <summary>Parses the arguments of a <c>gossip run</c> that is to be started later.</summary>
@@ -208,8 +203,6 @@ sealed class RunOptions
         options.Timings = parsed.GetValue(profile) == "local" ? NodeTimings.Local : NodeTimings.Lan;
         if (parsed.GetValue(partitionGrace) is { } grace)
             options.Timings = options.Timings with { PartitionGrace = RunTexts.Duration("--partition-grace", grace) };
-        foreach (var behavior in parsed.GetValue(legacy) ?? [])
-            if (LegacyNames.Add(options, behavior) is { } problem) throw Wrong("--legacy", problem);
         ReadScheduling(parsed, options);
         registries.Read(parsed, options);
         options.IsWitness = parsed.GetValue(witness);

@@ -55,8 +55,6 @@ sealed record NodeConfig(
     /// <summary>What pods show to the API; null for a node whose API has no users, or that has none.</summary>
     public IPodCredentials? Credentials { get; init; }
 
-    public LegacyBehaviors Legacy { get; init; }
-
     /// <summary>
     /// Whom it knows from the start, in order of id, itself among them: large simulations of what comes after the join set it.
     /// </summary>

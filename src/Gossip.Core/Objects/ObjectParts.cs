@@ -25,7 +25,6 @@ sealed class ObjectParts
         var rows = tables.Replicator;
         var workloads = new WorkloadReader();
         Slots = new SlotTable(rows, swim, config.Timings, shared, workloads);
-        Slots.Tags.ReusesNames = config.Legacy.HasFlag(LegacyBehaviors.ReusedPodNames);
         Quotas = new QuotaBook(Slots, swim);
         Placed = new PlacedPods(config.Card.Id, Slots.ById);
         Budgets = new BudgetBook(swim, Slots.ById, Slots.Objects);

@@ -28,14 +28,13 @@ sealed class HostGateway(GossipNode node, Func<HttpContext, bool>? isReadOnly, I
         ["Forwarded", "Via", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "X-Original-For", "X-Original-Host", "X-Real-IP"];
 
     readonly Lazy<KubernetesApi> api = new(() => new KubernetesApi(
-        node.AskAsync, node.ClusterTime, () => node.Pods, changes: node.ChangesSinceAsync, podSecurity: new(default, node.Options.Legacy)));
+        node.AskAsync, node.ClusterTime, () => node.Pods, changes: node.ChangesSinceAsync));
 
     readonly LoginLinks logins = new(node, services.GetService<TimeProvider>() ?? TimeProvider.System,
         services.GetRequiredService<ILoggerFactory>().CreateLogger("Gossip.Dashboard"));
 
-    /// <summary>A proxy on the same machine can make any visitor look local, so the app's owner must opt in.</summary>
-    bool AdmitsLocal => services.GetRequiredService<IHostEnvironment>().IsDevelopment()
-        || node.Options.Legacy.HasFlag(LegacyBehaviors.DashboardWithoutLogin);
+    /// <summary>A proxy on the same machine can make any visitor look local, so only Development trusts that.</summary>
+    bool AdmitsLocal => services.GetRequiredService<IHostEnvironment>().IsDevelopment();
 
     /// <summary>Logs a login link, if visitors will need one.</summary>
     public void OnStarted()

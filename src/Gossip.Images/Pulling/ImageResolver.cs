@@ -23,8 +23,7 @@ sealed record ResolvedImage(ImageReference Reference, Digest Digest, string Acce
 /// Decides which digest a container runs, and whether its pod may. A stored image is given to a pod only if it is public, or if the pod
 /// has a credential that the registry has accepted for it (Kubernetes' KEP-2535).
 /// </summary>
-sealed class ImageResolver(
-    ClusterLink cluster, ImageCache cache, RegistryClient client, PushedImages pushed, ImagePins pins, LegacyBehaviors legacy)
+sealed class ImageResolver(ClusterLink cluster, ImageCache cache, RegistryClient client, PushedImages pushed, ImagePins pins)
 {
     /// <param name="onPull">Called before the registry is asked.</param>
     /// <exception cref="ImageUnavailable">The name is invalid, or the image is absent and may not be pulled.</exception>
@@ -71,8 +70,7 @@ sealed class ImageResolver(
     /// <summary>Otherwise whoever may create a pod could read the images that the registry's roles keep from them.</summary>
     void CheckNamespace(ImageReference image, string podNamespace, ClusterView view)
     {
-        var owner = SeedImages.NamespaceOf(image.Repository)
-            ?? ImageOwners.Of(image.Repository, view.ObjectIndex, countsDeleted: !legacy.HasFlag(LegacyBehaviors.SharedImages));
+        var owner = SeedImages.NamespaceOf(image.Repository) ?? ImageOwners.Of(image.Repository, view.ObjectIndex);
         if (owner is not null && owner != podNamespace)
             throw new ImageUnavailable(ImageUnavailable.PullFailed,
                 $"the image {image.Repository} is only for pods in the namespace {owner}. "

@@ -11,8 +11,8 @@ namespace Gossip.Images.Pushed;
 static class ImageOwners
 {
     /// <summary>The only namespace whose pods may run the repository's images; null if all may.</summary>
-    public static string? Of(string repository, ObjectIndex objects, bool countsDeleted) =>
-        PrefixOf(repository) is { } owner && (IsNamespace(owner, objects) || (countsDeleted && objects.Find(RecordOf(owner)) is not null))
+    public static string? Of(string repository, ObjectIndex objects) =>
+        PrefixOf(repository) is { } owner && (IsNamespace(owner, objects) || objects.Find(RecordOf(owner)) is not null)
             ? owner
             : null;
 

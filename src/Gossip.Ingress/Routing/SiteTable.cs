@@ -58,7 +58,7 @@ sealed class SiteTable
     /// <summary>The values of <see cref="RetryAnnotation"/> on the Ingresses that order a Secret.</summary>
     public string RetryOf(ObjectName secret) => retries.GetValueOrDefault(secret, "");
 
-    public static SiteTable Of(ClusterView view, LegacyBehaviors legacy = LegacyBehaviors.None)
+    public static SiteTable Of(ClusterView view)
     {
         var cluster = new ClusterIndex(view);
         var ingresses = view.ObjectIndex.Get(Ingresses).Where(one => IngressClasses.IsOurs(one.Root, cluster))
@@ -71,7 +71,7 @@ sealed class SiteTable
                 table.namespaces.TryAdd(rule.Below("host").AsText(), site.Service.Namespace);
         }
         foreach (var (root, site) in ingresses.OrderBy(one => one.Site.Options.Canary is not null))
-            table.AddSecrets(root, site.Service.Namespace, isChecked: !legacy.HasFlag(LegacyBehaviors.UncheckedTargets));
+            table.AddSecrets(root, site.Service.Namespace);
         foreach (var (root, site) in ingresses) table.AddAliases(root, site.Options);
         foreach (var host in table.hosts.Values) host.Paths = [.. host.Paths.OrderByDescending(site => (site.IsExact, site.Path.Length))];
         // An Ingress that has only a default backend is meant for all other hosts.
@@ -140,8 +140,8 @@ sealed class SiteTable
         host.IndexOf('.', StringComparison.Ordinal) is > 0 and var dot ? [host, $"*{host[dot..]}", ""] : [host, ""];
 
     /// <summary>Who reads a Secret has the host's private key. So only the namespace that named the host first may order for it.</summary>
-    /// <param name="isChecked">As in ingress-nginx, a certificate for another namespace's host needs a rule for that host.</param>
-    void AddSecrets(JsonObject ingress, string @namespace, bool isChecked)
+    /// <remarks>As in ingress-nginx, a certificate for another namespace's host needs a rule for that host.</remarks>
+    void AddSecrets(JsonObject ingress, string @namespace)
     {
         var asks = ingress.Below("metadata", "annotations", "kubernetes.io/tls-acme").AsText() == "true";
         var ruled = Items(ingress.Below("spec", "rules")).Select(rule => rule.Below("host").AsText())
@@ -149,7 +149,7 @@ sealed class SiteTable
         foreach (var tls in Items(ingress.Below("spec", "tls")))
             foreach (var host in Items(tls.Below("hosts")).DefaultIfEmpty().Select(host => host.AsText()))
             {
-                if (isChecked && host.Length > 0 && !ruled.Contains(host) && namespaces.GetValueOrDefault(host, @namespace) != @namespace)
+                if (host.Length > 0 && !ruled.Contains(host) && namespaces.GetValueOrDefault(host, @namespace) != @namespace)
                     continue;
                 var secret = SecretKind.Instance.Name(@namespace, tls.Below("secretName").AsText());
                 if (!secrets.TryAdd(host, secret) || !asks || namespaces.GetValueOrDefault(host) != @namespace

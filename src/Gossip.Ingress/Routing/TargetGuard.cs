@@ -24,7 +24,6 @@ sealed class TargetGuard
     readonly ClusterRanges ranges;
     readonly PolicyIndex? policies;
     readonly string here;
-    readonly bool checksPorts;
     readonly ConcurrentDictionary<IPEndPoint, string?> objections = [];
     readonly ConcurrentDictionary<(IPAddress, int), bool> callers = [];
     readonly Lazy<ILookup<string, (Party Pod, string Machine)>> pods;
@@ -38,9 +37,8 @@ sealed class TargetGuard
     public TargetGuard(ClusterView view, PolicyIndex? policies, NetworkPlanner planner)
     {
         (this.view, ranges) = (view, RangesRecord.RangesOf(view));
-        this.policies = planner.Legacy.HasFlag(LegacyBehaviors.UnfilteredNodeTraffic) ? null : policies;
+        this.policies = policies;
         here = view.Nodes.FirstOrDefault(node => node.Member.Id == view.Self)?.Member.Address.Host ?? "";
-        checksPorts = !planner.Legacy.HasFlag(LegacyBehaviors.UncheckedTargets);
         (pods, sources) = (new(PodsByAddress), new(SourceAddresses));
         floating = new(() => [.. FloatingPool.Of(view)]);
         machinesByPort = new(() => Nodes.SelectMany(PortsOf, (node, port) => (node.Address.Host, Port: port))
@@ -56,7 +54,7 @@ sealed class TargetGuard
 
     /// <summary>Why the Ingress must not connect there; null if it may.</summary>
     public string? Objection(IPEndPoint target) => objections.GetOrAdd(target, at =>
-        checksPorts && IsOfNode(at) ? "the backend is a node's API or gossip port, which no Ingress may lead to"
+        IsOfNode(at) ? "the backend is a node's API or gossip port, which no Ingress may lead to"
         : policies is not null && !IsAdmitted(at) ? NotAdmitted
         : null);
 

@@ -2,6 +2,7 @@ using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
 using Gossip.Core.View;
+using Gossip.Formats;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Bounds;
 using Gossip.Kubernetes.CustomKinds;
@@ -47,7 +48,8 @@ sealed class ClusterAccess
 
     public TimeProvider Clock { get; }
 
-    public PodSecurityDefaults PodSecurity { get; init; }
+    /// <summary>The level of a namespace without the label.</summary>
+    public SecurityLevel PodSecurity { get; init; }
 
     /// <summary>Of the keys that the node uses now; null where they are not known.</summary>
     public Func<IClusterCredentials>? Credentials { get; init; }
@@ -185,7 +187,7 @@ sealed class ClusterAccess
                 ? known
                 : latest = new ClusterIndex(view)
                 {
-                    Credentials = credentials, Legacy = PodSecurity.Legacy, Diagnoses = found, Diagnosed = of,
+                    Credentials = credentials, Diagnoses = found, Diagnosed = of,
                 };
         }
     }

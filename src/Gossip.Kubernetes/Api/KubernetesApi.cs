@@ -1,6 +1,7 @@
 using Gossip.Core.Ports;
 using Gossip.Core.Requests;
 using Gossip.Core.View;
+using Gossip.Formats;
 using Gossip.Kubernetes.Aggregation;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Api.Pods;
@@ -58,7 +59,7 @@ sealed class KubernetesApi
     public KubernetesApi(
         Func<Request, CancellationToken, Task<Reply>> ask, TimeProvider? clock = null, Func<PodAccess?>? pods = null,
         IEnumerable<string>? hosts = null, Func<ulong, CancellationToken, Task<ClusterView>>? changes = null,
-        ApiSecurity? security = null, AuditLog? audit = null, PodSecurityDefaults podSecurity = default,
+        ApiSecurity? security = null, AuditLog? audit = null, SecurityLevel podSecurity = default,
         ApiSecurity? keys = null)
     {
         clock ??= TimeProvider.System;

@@ -9,9 +9,8 @@ namespace Gossip.Kubernetes.Applying;
 /// <summary>Performs a PATCH of type apply: the object is made when it is not there, else the configuration is laid over it.</summary>
 static class ServerSideApply
 {
-    /// <param name="adopt">Returns the live object with other <c>managedFields</c>, for the merge to start from.</param>
     /// <exception cref="BadPatch">The body is no object.</exception>
-    public static async Task<ApiAnswer> AnswerAsync(ApiCall call, ReadOnlyMemory<byte> body, Func<JsonObject, JsonObject>? adopt = null)
+    public static async Task<ApiAnswer> AnswerAsync(ApiCall call, ReadOnlyMemory<byte> body)
     {
         var (path, kind) = (call.Path, call.Path.Kind);
         if (call.Query["fieldManager"].Count == 0)
@@ -29,8 +28,7 @@ static class ServerSideApply
         {
             var answer = await Rewriter.RewriteAsync(call, shown =>
             {
-                var live = adopt?.Invoke(shown) ?? shown;
-                var (applied, conflicts) = Ownership.Apply(live, config, by, force, kind, call.Cluster.Clock.GetUtcNow());
+                var (applied, conflicts) = Ownership.Apply(shown, config, by, force, kind, call.Cluster.Clock.GetUtcNow());
                 return (applied, applied is null ? Statuses.ApplyConflict(kind, path.Name, conflicts) : null);
             });
             // In an update, release 0.5.0 removed such keys.

@@ -10,10 +10,6 @@ using Gossip.Kubernetes.Webhooks;
 
 namespace Gossip.Kubernetes.Bounds;
 
-/// <summary>A node's own settings for pod security.</summary>
-/// <param name="Level">Of a namespace without the label.</param>
-readonly record struct PodSecurityDefaults(SecurityLevel Level, LegacyBehaviors Legacy = default);
-
 /// <summary>
 /// What a namespace's labels <c>pod-security.kubernetes.io/…</c> say to a document with pods: <c>enforce</c> refuses it, <c>warn</c> tells
 /// who sent it, <c>audit</c> the log. Pods derive from their workload, so it is the workload that is refused. Who may not write
@@ -30,7 +26,7 @@ sealed record PodSecurity(ApiAnswer? Refused, string Warning, string Note)
 
     /// <param name="present">The object before. Who changes nothing about its pods, and wants no more of them, is let through.</param>
     public static PodSecurity Judge(
-        JsonObject root, JsonObject? present, ServedKind kind, ObjectName name, ClusterIndex cluster, PodSecurityDefaults node,
+        JsonObject root, JsonObject? present, ServedKind kind, ObjectName name, ClusterIndex cluster, SecurityLevel defaultLevel,
         Requester? requester = null)
     {
         if (kind.PodOf(root) is not { } pod) return Fine;
@@ -38,7 +34,7 @@ sealed record PodSecurity(ApiAnswer? Refused, string Warning, string Note)
             && kind.PodsOf(root) <= kind.PodsOf(present)) return Fine;
         var labels = cluster.Find(NamespaceKind.Instance.Name("", name.Namespace)) is { } held
             ? ManifestMapper.ToJson(held).Below("metadata", "labels") : null;
-        var refusal = Violations("enforce", node.Level);
+        var refusal = Violations("enforce", defaultLevel);
         var warning = refusal.Length > 0 ? "" : Violations("warn", SecurityLevel.Privileged);
         var note = Violations("audit", SecurityLevel.Privileged);
         if (refusal.Length > 0 && RestoresUnderSameLabel())
@@ -58,7 +54,7 @@ sealed record PodSecurity(ApiAnswer? Refused, string Warning, string Note)
             var level = labels.Below(Prefix + mode) is { } said
                 ? SecurityStandards.Read(said.AsText()) ?? SecurityLevel.Restricted
                 : otherwise;
-            var found = string.Join(", ", SecurityStandards.Violations(pod.Spec, level, node.Legacy));
+            var found = string.Join(", ", SecurityStandards.Violations(pod.Spec, level));
             return found.Length == 0 ? "" : $"PodSecurity \"{level.ToString().ToLowerInvariant()}:latest\": {found}";
         }
     }

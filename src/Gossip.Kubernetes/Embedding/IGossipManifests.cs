@@ -8,7 +8,6 @@ public interface IGossipManifests
     /// <summary>
     /// Creates or updates the objects, like <c>gossip apply</c>. Every host may apply the same text.
     /// It waits until this host has joined, and returns when the objects are on its disk.
-    /// With <see cref="Core.Ports.LegacyBehaviors.ServerSideManifests"/> it merges like <c>kubectl apply --server-side</c>, with force.
     /// </summary>
     /// <param name="manifest">YAML or JSON, with any number of documents. Objects without a namespace go into <c>default</c>.</param>
     /// <exception cref="GossipRefusedException">

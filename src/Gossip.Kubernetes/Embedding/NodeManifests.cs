@@ -12,13 +12,8 @@ sealed class NodeManifests(GossipNode node, NodeObjectStore store) : IGossipMani
 {
     readonly NodeApplications applications = new(node, store);
 
-    public async Task ApplyAsync(string manifest, CancellationToken cancel = default)
-    {
-        var conversion = await ReadAsync(manifest, cancel);
-        if (node.Options.Legacy.HasFlag(LegacyBehaviors.ServerSideManifests))
-            await new ServerSideManifests(node).ApplyAsync(conversion, cancel);
-        else await applications.ApplyAsync(conversion, cancel);
-    }
+    public async Task ApplyAsync(string manifest, CancellationToken cancel = default) =>
+        await applications.ApplyAsync(await ReadAsync(manifest, cancel), cancel);
 
     public async Task DeleteAsync(string manifest, CancellationToken cancel = default) =>
         await applications.DeleteAsync(await ReadAsync(manifest, cancel), volumes: true, cancel);

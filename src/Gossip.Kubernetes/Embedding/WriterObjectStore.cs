@@ -67,28 +67,6 @@ sealed class WriterObjectStore(GossipNode node) : NodeObjectStore(node)
         return (await CallAsync(name, [404], () => new Deleter(cluster.Value).DeleteAsync(path, options, cancel), cancel)).Code < 300;
     }
 
-    /// <summary>A forced server-side apply.</summary>
-    /// <param name="expected">As for <see cref="CallAsync"/>.</param>
-    public Task<ApiAnswer> ApplyAsync(ObjectName name, JsonObject document, string dryRun, int[] expected, CancellationToken cancel)
-    {
-        var context = new DefaultHttpContext { RequestAborted = cancel };
-        context.Request.ContentType = MediaTypes.ApplyPatch;
-        context.Request.QueryString = new QueryString($"?fieldManager={Manager.Name}&force=true&dryRun={dryRun}");
-        var kind = ServedKinds.Of(document)!;
-        var call = new ApiCall(context, new ResourcePath(kind, name.Namespace, name.Name, ""), cluster.Value);
-        return CallAsync(name, expected, async () =>
-        {
-            try
-            {
-                return await ServerSideApply.AnswerAsync(call, JsonBytes.Plain(document), live => HostOwnership.Adopt(live, kind));
-            }
-            catch (BadPatch bad)
-            {
-                return Statuses.BadRequest(bad.Message);
-            }
-        }, cancel);
-    }
-
     Task<ApiAnswer> WriteAsync(ObjectName name, JsonObject document, string dryRun, CancellationToken cancel)
     {
         var path = new ResourcePath(ServedKinds.Of(document)!, name.Namespace, name.Name, "");

@@ -38,12 +38,6 @@ static class AppliedKeys
 
     public static string HashOf(JsonObject present) => RecordOf(present).Below(HashKey).AsText();
 
-    /// <summary>The path of each label, annotation and data key that the last apply listed.</summary>
-    public static IEnumerable<string[]> ListedKeys(JsonObject present) =>
-        from part in Maps
-        from key in RecordOf(present).Below(part) as JsonArray ?? []
-        select (string[])[.. part.Split('.'), key.AsText()];
-
     public static bool HadReplicas(JsonObject present) =>
         RecordOf(present).Below("spec") is JsonArray keys && keys.Any(key => key.AsText() == "replicas");
 

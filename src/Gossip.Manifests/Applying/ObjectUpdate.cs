@@ -63,7 +63,7 @@ static class ObjectUpdate
     static bool HasEnded(JsonObject job) => job.Below("status", "conditions") is JsonArray conditions
         && conditions.Any(each => each.Below("type").AsText() is "Complete" or "Failed" && each.Below("status").AsText() == "True");
 
-    public static string[] GeneratedKeys(JsonObject secret) =>
+    static string[] GeneratedKeys(JsonObject secret) =>
         secret.Annotation(ObjectMeta.Generate).Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
 
     /// <summary>A copy in which each generated key has the value that it has in the cluster, or else a new one.</summary>

@@ -24,9 +24,6 @@ enum SecurityLevel : byte
 /// </summary>
 static class SecurityStandards
 {
-    /// <summary>As the process runtime labels its node.</summary>
-    const string IsolationLabel = "gossip.dev/process-isolation", Isolated = "namespaces";
-
     static readonly string[] Capabilities =
     [
         "AUDIT_WRITE", "CHOWN", "DAC_OVERRIDE", "FOWNER", "FSETID", "KILL", "MKNOD", "NET_BIND_SERVICE", "SETFCAP", "SETGID", "SETPCAP",
@@ -57,12 +54,12 @@ static class SecurityStandards
     };
 
     /// <summary>Each in a sentence; none when the pod keeps to the level.</summary>
-    public static IEnumerable<string> Violations(JsonObject spec, SecurityLevel level, LegacyBehaviors legacy)
+    public static IEnumerable<string> Violations(JsonObject spec, SecurityLevel level)
     {
         if (level == SecurityLevel.Privileged) return [];
         SecuredPart[] containers = [.. SecuredPart.ContainersOf(spec)];
         SecuredPart[] all = [new("pod", spec), .. containers];
-        var baseline = Baseline(spec, all, containers).Append(RuntimeClass(spec, legacy));
+        var baseline = Baseline(spec, all, containers).Append(RuntimeClass(spec));
         return (level == SecurityLevel.Baseline ? baseline : baseline.Concat(Restricted(spec, all, containers))).OfType<string>();
     }
 
@@ -96,17 +93,12 @@ static class SecurityStandards
         if (sysctls.Length > 0) yield return $"forbidden sysctls ({string.Join(", ", sysctls)})";
     }
 
-    static string? RuntimeClass(JsonObject spec, LegacyBehaviors legacy)
+    static string? RuntimeClass(JsonObject spec)
     {
         var runtime = spec["runtimeClassName"].AsText();
         if (runtime.Length == 0 || RuntimeNames.RunsImages(runtime)) return null;
-        if (!legacy.HasFlag(LegacyBehaviors.BaselineProcessPods))
-            return $"runtime class (pod must run an image, since runtimeClassName={runtime} can read the node's files. "
-                + "Otherwise, use a namespace with the level privileged)";
-        return runtime == RuntimeNames.Process && spec.Below("nodeSelector", IsolationLabel).AsText() != Isolated
-            ? $"process isolation (pod must set spec.nodeSelector[\"{IsolationLabel}\"]=\"{Isolated}\", "
-                + "since other nodes run it as a process of their own user)"
-            : null;
+        return $"runtime class (pod must run an image, since runtimeClassName={runtime} can read the node's files. "
+            + "Otherwise, use a namespace with the level privileged)";
     }
 
     static IEnumerable<string?> Restricted(JsonObject spec, SecuredPart[] all, SecuredPart[] containers)

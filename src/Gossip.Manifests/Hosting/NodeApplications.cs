@@ -94,12 +94,11 @@ sealed partial class NodeApplications(GossipNode node, NodeObjectStore store) : 
         ThrowIfInvalid(input.Diagnostics);
         await new NodeGossip(node).JoinedAsync(cancel);
         var applied = await new Applier(store).ReadAppliedAsync(files.Options.Namespace, cancel);
-        var trustsNamespace = node.Options.Legacy.HasFlag(LegacyBehaviors.UncheckedComponents);
-        var conversion = Conversion.Of(input, files.Options, applied, builds: null, trustsNamespace);
+        var conversion = Conversion.Of(input, files.Options, applied, builds: null);
         if (looksUp && conversion.Project is { } project)
         {
             var facts = await new ProjectLookup(new NodeProjectCluster(node, store), input.Files, project).FindAsync(pull: false, cancel);
-            conversion = Conversion.Of(input, files.Options, applied, builds: null, trustsNamespace, facts);
+            conversion = Conversion.Of(input, files.Options, applied, builds: null, facts: facts);
         }
         // A file that is applied at every start cannot mean the version that it was once exported with.
         foreach (var manifest in conversion.Objects) manifest.Metadata?.RemoveWhere((field, _) => field is "resourceVersion" or "uid");
@@ -108,7 +107,7 @@ sealed partial class NodeApplications(GossipNode node, NodeObjectStore store) : 
 
     static string[] WarningsOf(Conversion conversion) => [.. conversion.Diagnostics.Warnings.Select(warning => warning.ToString())];
 
-    public static void ThrowIfInvalid(Diagnostics diagnostics)
+    static void ThrowIfInvalid(Diagnostics diagnostics)
     {
         if (diagnostics.Errors.Count > 0)
             throw new GossipRefusedException($"The files are invalid, so nothing was changed:\n{string.Join('\n', diagnostics.Errors)}");

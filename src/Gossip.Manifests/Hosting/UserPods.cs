@@ -27,6 +27,6 @@ static class UserPods
             ? SecurityStandards.Read(label) ?? SecurityLevel.Restricted
             : otherwise;
         return string.Join(", ", PodTemplates.In(root).Select(template => template["spec"]).OfType<JsonObject>()
-            .SelectMany(spec => SecurityStandards.Violations(spec, level, legacy: default)));
+            .SelectMany(spec => SecurityStandards.Violations(spec, level)));
     }
 }

@@ -12,7 +12,7 @@ sealed class GossipBroadcast(GossipNode node, Subscriptions subscriptions) : IGo
     /// <summary>Rejects half a surrogate pair, which would arrive as another topic.</summary>
     static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
-    readonly Lazy<QueueJson> json = new(() => new QueueJson(node.Options.Queues.Json, node.Options.Legacy));
+    readonly Lazy<QueueJson> json = new(() => new QueueJson(node.Options.Queues.Json));
 
     public async Task PublishAsync<T>(string topic, T message, CancellationToken cancel = default)
     {

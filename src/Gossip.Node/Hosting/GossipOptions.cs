@@ -164,9 +164,6 @@ public sealed class GossipOptions
     /// </summary>
     public IList<string> HiddenFromPods { get; } = [];
 
-    /// <summary>Behaviours of earlier releases to keep. Default: none.</summary>
-    public LegacyBehaviors Legacy { get; set; }
-
     /// <summary>
     /// What runs pods besides this host app's own workloads: each is created when the node starts, and one that cannot run here
     /// notes why and is null. None by default. The packages Gossip.Runtimes.Processes and Gossip.Runtimes.Docker have some to add:

@@ -91,7 +91,7 @@ public sealed class GossipOptionsCheck : IValidateOptions<GossipOptions>
         foreach (var error in Singletons.Singleton.Errors(options.Singletons.Values)) yield return error;
         foreach (var schedule in options.Schedules.Values)
             if (schedule.Error() is { } error) yield return $"Schedules: '{schedule.Name}': {error}";
-        foreach (var error in options.Queues.Errors(options.Legacy, options.MaxConcurrentJobs)) yield return error;
+        foreach (var error in options.Queues.Errors(options.MaxConcurrentJobs)) yield return error;
         foreach (var fault in options.Scheduling.Faults()) yield return fault;
         foreach (var error in OptionalRuntimes.Errors(options).Concat(RangeOptions.Errors(options))) yield return error;
         if (options.LeaveWithin < TimeSpan.Zero || options.LeaveWithin > TimeSpan.FromDays(1))

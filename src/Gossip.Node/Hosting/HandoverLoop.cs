@@ -33,7 +33,7 @@ sealed class HandoverLoop
         begun.SetResult(new Wait(step, hurry));
         var counts = await lastCounts.ConfigureAwait(false);
         var isLoss = counts.Any(left => left?.IsLoss(hasDataDirectory: options.DataFolder is not null) == true);
-        if (!isLoss || options.Legacy.HasFlag(LegacyBehaviors.ExitZeroAfterLoss)) return;
+        if (!isLoss) return;
         if (app.Sandbox is not null) return; // The hosts of a test cluster share the test's process.
         if (Environment.ExitCode == 0 && await IsClusteredAsync().ConfigureAwait(false)) Environment.ExitCode = 1;
     }

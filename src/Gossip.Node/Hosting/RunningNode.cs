@@ -76,7 +76,7 @@ sealed class RunningNode
             if (files?.MigrationCopy is { } copy) notes.Write(MigrationNote.Of(Folder, copy));
             var facts = new RuntimeFacts(
                 Folder, NodeId.Of(Name), Address, [Folder, .. options.HiddenFromPods], note)
-            { Legacy = options.Legacy, EndpointAcrossNat = peer => Sockets?.EndpointAcrossNat(peer) };
+            { EndpointAcrossNat = peer => Sockets?.EndpointAcrossNat(peer) };
             var runner = CreateRunner();
             var code = new WorkloadHost(workloads, Name, app, meter) { Runner = runner, Loop = () => Loop, Features = () => Features };
             if (workloads.All.Count > 0) inProcess = new InProcessRuntime(code, $"{Address.ToIPAddress()}");
@@ -148,7 +148,6 @@ sealed class RunningNode
     WorkRunner CreateRunner() => new(Name, app, meter)
     {
         Middleware = [.. options.Middleware],
-        Legacy = options.Legacy,
         Crashes = options.CountCrashes ? new CrashGate(options.Deployment, (request, cancel) => Loop.AskAsync(request, cancel)) : null,
     };
 
@@ -375,7 +374,6 @@ sealed class RunningNode
             Network = network?.Terms,
             Ranges = ranges.Propose(network),
             Credentials = options.Credentials,
-            Legacy = options.Legacy,
         };
     }
 

@@ -169,7 +169,7 @@ sealed class GossipQueues(GossipNode node) : IGossipQueues
         CancellationToken cancel)
     {
         var trace = origin?.Trace;
-        using var activity = QueueTracing.StartEnqueue(queue, trace, node.Options.Legacy);
+        using var activity = QueueTracing.StartEnqueue(queue, trace);
         try
         {
             QueueArguments.CheckSize(queue, json);

@@ -6,7 +6,7 @@ namespace Gossip.Node.Queues;
 /// <summary>Serializes items, and rejects one that its queue's handler could not read. It also works before the node starts.</summary>
 sealed class ItemWriter(GossipNode node)
 {
-    readonly Lazy<QueueJson> json = new(() => new QueueJson(node.Options.Queues.Json, node.Options.Legacy));
+    readonly Lazy<QueueJson> json = new(() => new QueueJson(node.Options.Queues.Json));
 
     /// <summary>
     /// A node label for each handler whose item type cannot always be read. By it, a host without the handler tells such a type from one
@@ -15,7 +15,7 @@ sealed class ItemWriter(GossipNode node)
     public static IEnumerable<string> LabelsOf(GossipOptions options)
     {
         if (options.Queues.Handlers.Count == 0) yield break;
-        var json = new QueueJson(options.Queues.Json, options.Legacy);
+        var json = new QueueJson(options.Queues.Json);
         foreach (var (queue, handler) in options.Queues.Handlers)
             if (json.HasUnreadablePart(handler.Types[0])) yield return LabelOf(queue, handler.Types[0]);
     }

@@ -23,7 +23,7 @@ sealed class QueueFeature : IHostFeature
     {
         this.context = context;
         time = new ClusterTime(() => context.Loop);
-        json = new Lazy<QueueJson>(() => new QueueJson(context.Options.Queues.Json, context.Options.Legacy));
+        json = new Lazy<QueueJson>(() => new QueueJson(context.Options.Queues.Json));
         Metrics = new QueueMetrics(context.Meter.Meter);
         Caller = new QueueCaller(context.Loop.AskAsync);
         runners = context.Options.Queues.Handlers.ToDictionary(

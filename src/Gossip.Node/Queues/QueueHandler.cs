@@ -20,12 +20,12 @@ sealed class QueueHandlers
 
     public JsonSerializerOptions? Json { get; set; }
 
-    public IEnumerable<string> Errors(LegacyBehaviors legacy, int? maxConcurrentJobs)
+    public IEnumerable<string> Errors(int? maxConcurrentJobs)
     {
         if (maxConcurrentJobs < 1) yield return $"MaxConcurrentJobs: {maxConcurrentJobs} must be at least 1";
         if (Handlers.Count == 0) yield break;
         foreach (var error in QueuePriorities.Errors(Handlers, maxConcurrentJobs)) yield return error;
-        var json = new QueueJson(Json, legacy);
+        var json = new QueueJson(Json);
         foreach (var (name, handler) in Handlers)
         {
             if (!NameGrammar.IsDnsLabel(name)) yield return $"Queues: '{name}' is not a DNS label (a-z, 0-9 and '-')";

@@ -16,24 +16,19 @@ namespace Gossip.Node.Queues;
 sealed class QueueJson
 {
     readonly JsonSerializerOptions options;
-    readonly bool isChecked;
     readonly ConcurrentDictionary<Type, Shape?> shapes = new();
 
-    public QueueJson(JsonSerializerOptions? ofApp, LegacyBehaviors legacy = default)
+    public QueueJson(JsonSerializerOptions? ofApp)
     {
-        // Without fields, a tuple would silently become {}. The JSON never goes into a page, so text needs no escapes.
+        // The JSON never goes into a page, so text needs no escapes.
         options = ofApp is null
-            ? new JsonSerializerOptions { IncludeFields = true, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping }
+            ? new JsonSerializerOptions { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping }
             : new JsonSerializerOptions(ofApp);
         options.TypeInfoResolver = JsonTypeInfoResolver.Combine(ofApp?.TypeInfoResolver, ByReflection(), SimpleTypes.Default);
-        isChecked = !legacy.HasFlag(LegacyBehaviors.UncheckedPayloads);
-        if (isChecked)
-        {
-            options.IncludeFields = true;
-            var stock = new JsonSerializerOptions(options);
-            stock.MakeReadOnly();
-            options.TypeInfoResolver = options.TypeInfoResolver.WithAddedModifier(new ContractRepair(stock).Apply);
-        }
+        options.IncludeFields = true; // Otherwise a tuple would silently become {}.
+        var stock = new JsonSerializerOptions(options);
+        stock.MakeReadOnly();
+        options.TypeInfoResolver = options.TypeInfoResolver.WithAddedModifier(new ContractRepair(stock).Apply);
         options.MakeReadOnly();
     }
 
@@ -41,7 +36,7 @@ sealed class QueueJson
     public byte[] Write<T>(T value)
     {
         var info = InfoOf<T>();
-        if (!isChecked || value is null) return JsonSerializer.SerializeToUtf8Bytes(value, info);
+        if (value is null) return JsonSerializer.SerializeToUtf8Bytes(value, info);
         var shape = ShapeOf(typeof(T))!;
         // The compiler infers the derived type for a call, but a reader of the base type needs the discriminator.
         var declared = (value.GetType() == typeof(T) ? shape.PolymorphicBase : null) ?? info;
@@ -57,7 +52,7 @@ sealed class QueueJson
     public byte[] Write<T>(T value, Type? reader)
     {
         var json = Write(value);
-        if (!isChecked || value is null || reader is null || ShapeOf(reader) is not { } shape) return json;
+        if (value is null || reader is null || ShapeOf(reader) is not { } shape) return json;
         if (shape.Info.Kind == JsonTypeInfoKind.None && Members.IsFramework(shape.Info.Converter.GetType())) return json;
         // JSON that merely does not fit another type may fit the next version of the app.
         if (!reader.IsInstanceOfType(value) && !shape.HasUnreadablePart) return json;
@@ -67,13 +62,13 @@ sealed class QueueJson
     }
 
     /// <inheritdoc cref="Shape.HasUnreadablePart"/>
-    public bool HasUnreadablePart(Type type) => isChecked && ShapeOf(type) is { HasUnreadablePart: true };
+    public bool HasUnreadablePart(Type type) => ShapeOf(type) is { HasUnreadablePart: true };
 
     /// <exception cref="JsonException">The JSON does not fit the type, or a part of it would be dropped.</exception>
     public T Read<T>(ReadOnlyMemory<byte> json)
     {
         var info = InfoOf<T>();
-        if (!isChecked || info.Kind == JsonTypeInfoKind.None || json.Span.SequenceEqual("null"u8))
+        if (info.Kind == JsonTypeInfoKind.None || json.Span.SequenceEqual("null"u8))
             return JsonSerializer.Deserialize(json.Span, info)!;
         return (T)Read(json, ShapeOf(typeof(T))!)!;
     }

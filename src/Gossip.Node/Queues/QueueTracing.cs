@@ -10,11 +10,11 @@ namespace Gossip.Node.Queues;
 static class QueueTracing
 {
     /// <param name="trace">The context that the outbox has stored; null for the caller's.</param>
-    public static Activity? StartEnqueue(string queue, string? trace, LegacyBehaviors legacy) =>
-        Start("gossip.queue.enqueue", ActivityKind.Producer, "send", queue, trace is null ? default : Parse(trace), legacy);
+    public static Activity? StartEnqueue(string queue, string? trace) =>
+        Start("gossip.queue.enqueue", ActivityKind.Producer, "send", queue, trace is null ? default : Parse(trace));
 
-    public static Activity? StartRun(string queue, string id, ActivityContext parent, LegacyBehaviors legacy) =>
-        Start("gossip.queue.run", ActivityKind.Consumer, "process", queue, parent, legacy)?.SetItem(id);
+    public static Activity? StartRun(string queue, string id, ActivityContext parent) =>
+        Start("gossip.queue.run", ActivityKind.Consumer, "process", queue, parent)?.SetItem(id);
 
     public static Activity SetItem(this Activity span, string id) => span.SetTag("gossip.item", id).SetTag("messaging.message.id", id);
 
@@ -28,7 +28,7 @@ static class QueueTracing
 
     public static ActivityContext ParentOf(QueueItem item) => Parse(item.Trace);
 
-    static Activity? Start(string name, ActivityKind kind, string operation, string queue, ActivityContext parent, LegacyBehaviors legacy)
+    static Activity? Start(string name, ActivityKind kind, string operation, string queue, ActivityContext parent)
     {
         if (!GossipActivity.Source.HasListeners()) return null;
         // A sampler sees only the tags that the span is created with.
@@ -41,7 +41,7 @@ static class QueueTracing
             new("messaging.operation.type", operation),
         ];
         var span = GossipActivity.Source.CreateActivity(name, kind, parent, tags);
-        if (!legacy.HasFlag(LegacyBehaviors.QueueSpanNames)) span?.DisplayName = $"{operation} {queue}";
+        span?.DisplayName = $"{operation} {queue}";
         return span?.Start();
     }
 

@@ -33,7 +33,6 @@ sealed class NetworkDriver(NodeLoop loop, IPodNetwork network, ServiceTraffic tr
         {
             PodApiPort =
                 options.Credentials?.Server is var (host, port) && Ipv4.TryParse(host) == AddressPlan.Resolver ? (ushort)port : null,
-            Legacy = options.Legacy,
             RestrictsPods = options.RestrictsPods,
         };
         network.Watch(loop.Report);

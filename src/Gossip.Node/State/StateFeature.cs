@@ -8,7 +8,7 @@ namespace Gossip.Node.State;
 /// <summary>Gives runs their state.</summary>
 sealed partial class StateFeature(FeatureContext context) : IHostFeature
 {
-    readonly Lazy<QueueJson> json = new(() => new QueueJson(context.Options.Queues.Json, context.Options.Legacy));
+    readonly Lazy<QueueJson> json = new(() => new QueueJson(context.Options.Queues.Json));
     readonly ILogger logger = context.App.Logger;
 
     public IDurableState Of(LockScope scope, IGossipLock held) =>

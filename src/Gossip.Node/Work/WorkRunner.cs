@@ -14,8 +14,6 @@ sealed class WorkRunner(string node, HostApp app, NodeMeter? meter = null)
 {
     public Func<WorkContext, Func<Task>, CancellationToken, Task>[] Middleware { get; init; } = [];
 
-    public LegacyBehaviors Legacy { get; init; }
-
     public CrashGate? Crashes { get; init; }
 
     /// <summary>Whatever the app's code throws is in the result.</summary>
@@ -128,7 +126,7 @@ sealed class WorkRunner(string node, HostApp app, NodeMeter? meter = null)
     {
         if (!GossipActivity.Source.HasListeners()) return null;
         var span = run.Kind == WorkKind.Queue
-            ? QueueTracing.StartRun(run.Name, run.Id, run.Parent, Legacy)
+            ? QueueTracing.StartRun(run.Name, run.Id, run.Parent)
             : GossipActivity.Source.StartActivity($"gossip.{run.KindName}.run", ActivityKind.Internal, run.Parent);
         span?.SetTag("gossip.name", run.Name).SetTag("gossip.id", run.Id).SetTag("gossip.attempt", run.Attempt);
         if (run.Kind == WorkKind.Queue) return span;

@@ -35,13 +35,13 @@ static class ImageBundle
             ContainerAnnotations.User(template.Annotations, spec.Name) ?? image.Settings.User, spec.Security, files,
             ContainerAnnotations.Groups(template.Annotations, spec.Name));
         var hostname = template.HostNetwork ? System.Net.Dns.GetHostName() : PodHostname.Of(pod.Launch);
-        var command = ImageCommand.Of(spec, start, image.Settings, hostname, user.Home, pod.Policy.Legacy);
+        var command = ImageCommand.Of(spec, start, image.Settings, hostname, user.Home);
         var mounts = new ImageMounts(pod, spec, files, scratch, staging).Make(image.Settings.Volumes, hostname);
         var namespaces = IsolatedContainer.Entered(pod, spec).Where(shared => !(template.HostNetwork && shared.Type == "uts"));
         var security = spec.Security with { RunAsUser = user.User, RunAsGroup = user.Group, Groups = user.Groups };
         var config = ContainerConfig.Build(
             spec with { Security = security }, template.FsGroup is { } owner && !user.Groups.Contains(owner) ? owner : null,
-            command.Arguments, command.Variables, (root, mounts), namespaces, group.Path, pod.Policy, isImage: true);
+            command.Arguments, command.Variables, (root, mounts), namespaces, group.Path, isImage: true);
 
         var process = config["process"]!;
         process["cwd"] = command.Directory;

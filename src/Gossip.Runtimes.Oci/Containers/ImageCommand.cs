@@ -12,8 +12,7 @@ sealed record ImageCommand(ImmutableArray<string> Arguments, IReadOnlyDictionary
     const string DefaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
     /// <exception cref="CreateError">Neither names a program.</exception>
-    public static ImageCommand Of(
-        ContainerSpec spec, ContainerStart start, ImageSettings image, string hostname, string home, LegacyBehaviors legacy = default)
+    public static ImageCommand Of(ContainerSpec spec, ContainerStart start, ImageSettings image, string hostname, string home)
     {
         // $(NAME) refers to the manifest's variables only, and is not expanded in the image's own words.
         var declared = start.Environment.ToDictionary(StringComparer.Ordinal);
@@ -29,7 +28,6 @@ sealed record ImageCommand(ImmutableArray<string> Arguments, IReadOnlyDictionary
         if (spec.Terminal) variables["TERM"] = "xterm";
         foreach (var entry in image.Environment)
             if (entry.Split('=', 2) is [{ Length: > 0 } name, var value]) variables[name] = value;
-        if (legacy.HasFlag(LegacyBehaviors.PodHostname)) variables["HOSTNAME"] = hostname;
         foreach (var (name, value) in start.Environment) variables[name] = value;
         variables.TryAdd("HOSTNAME", hostname);
         variables.TryAdd("HOME", home);

@@ -34,9 +34,7 @@ static class PlainContainer
 
     /// <summary>The words before a command that runc does not start, which would otherwise inherit the node's score.</summary>
     public static string[] WithOomScore(ProcessPod pod, ContainerSpec spec) =>
-        OomScores.OfChild(pod.Launch.Template, spec, pod.Policy) is { } score
-            ? [ContainerShell.ShellPath, "-c", SetScore, score.ToString(CultureInfo.InvariantCulture)]
-            : [];
+        [ContainerShell.ShellPath, "-c", SetScore, OomScores.OfChild(pod.Launch.Template, spec).ToString(CultureInfo.InvariantCulture)];
 
     /// <exception cref="StartError">It does not exist.</exception>
     public static string Directory(ContainerSpec spec, ContainerFolder folder)

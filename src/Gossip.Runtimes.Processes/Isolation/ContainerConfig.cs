@@ -30,7 +30,7 @@ static class ContainerConfig
     /// <summary>Adds what the node decides for a pod's container: its OOM score, its AppArmor profile and its devices.</summary>
     public static JsonObject Complete(JsonObject config, ProcessContext context, ProcessPod pod, ContainerSpec spec, ContainerStart start)
     {
-        if (OomScores.OfChild(pod.Launch.Template, spec, pod.Policy) is { } score) config["process"]!["oomScoreAdj"] = score;
+        config["process"]!["oomScoreAdj"] = OomScores.OfChild(pod.Launch.Template, spec);
         if (context.AppArmor.ProfileOf(spec.Security) is { } profile) config["process"]!["apparmorProfile"] = profile;
         CdiEdits.Apply(CdiDevices.Find(start.Devices, pod.Policy.CdiDirectories, problem => context.Reports.Report(
             new ContainerProgress(pod.Launch.Pod, spec.Name, start.Attempt, CdiDevices.NotPassed, problem))), config);
@@ -48,8 +48,7 @@ static class ContainerConfig
     /// <param name="group">Its control group below the root of each hierarchy.</param>
     public static JsonObject Build(
         ContainerSpec spec, long? volumes, IEnumerable<string> first, IReadOnlyDictionary<string, string> variables,
-        (string Path, JsonArray Mounts) root, IEnumerable<(string Type, string Path)> shared, string group, PodPolicy policy,
-        bool isImage = false)
+        (string Path, JsonArray Mounts) root, IEnumerable<(string Type, string Path)> shared, string group, bool isImage = false)
     {
         var security = spec.Security;
         var capabilities = Capabilities.Of(security, isImage);
@@ -68,8 +67,7 @@ static class ContainerConfig
         {
             linux["readonlyPaths"] = Texts(ReadOnly);
             linux["maskedPaths"] = Texts(Masked);
-            if (!security.Unconfined)
-                linux["seccomp"] = SeccompProfile.For(capabilities, policy.Keeps(LegacyBehaviors.WideSystemCalls));
+            if (!security.Unconfined) linux["seccomp"] = SeccompProfile.For(capabilities);
         }
         return new JsonObject
         {

@@ -71,7 +71,7 @@ static class IsolatedContainer
         var layer = memory.NewLayer(spec.Name);
         var mounts = new ContainerRoot(folder, context.Hidden).Make(pod.Launch, spec, pod.Volumes, pod.Ip, memory, layer);
         var config = ContainerConfig.Build(
-            spec, pod.Launch.Template.FsGroup, first, variables, (layer.Root, mounts), Entered(pod, spec), group.Path, pod.Policy);
+            spec, pod.Launch.Template.FsGroup, first, variables, (layer.Root, mounts), Entered(pod, spec), group.Path);
         ContainerConfig.Write(folder, ContainerConfig.Complete(config, context, pod, spec, asked));
         group.Remove();
         group.Create();

@@ -6,7 +6,7 @@ namespace Gossip.Runtimes.Processes.Isolation;
 /// <summary>
 /// Which system calls a container may make: <c>seccomp.json</c>, in the form of the OCI runtime specification. A rule there may say with
 /// which capability it holds (<c>with</c>), or without which (<c>without</c>). All that is not named fails with EPERM. It allows what
-/// containerd's default profile does; rules marked <c>wide</c> add what release 0.2.0 allowed beyond that.
+/// containerd's default profile does.
 /// </summary>
 static class SeccompProfile
 {
@@ -17,7 +17,7 @@ static class SeccompProfile
     });
 
     /// <param name="capabilities">Those that the container keeps, as <c>CAP_CHOWN</c>.</param>
-    public static JsonObject For(IReadOnlySet<string> capabilities, bool isWide)
+    public static JsonObject For(IReadOnlySet<string> capabilities)
     {
         var profile = JsonNode.Parse(file.Value)!.AsObject();
         var rules = profile["syscalls"]!.AsArray();
@@ -25,9 +25,7 @@ static class SeccompProfile
         {
             var rule = rules[at]!.AsObject();
             var holds = (rule["with"] is not { } with || capabilities.Contains(with.GetValue<string>()))
-                && (rule["without"] is not { } without || !capabilities.Contains(without.GetValue<string>()))
-                && (rule["wide"] is not { } wide || wide.GetValue<bool>() == isWide);
-            rule.Remove("wide");
+                && (rule["without"] is not { } without || !capabilities.Contains(without.GetValue<string>()));
             rule.Remove("with");
             rule.Remove("without");
             rule.TryAdd("action", JsonValue.Create("SCMP_ACT_ALLOW"));

@@ -68,8 +68,7 @@ static class SharedProcesses
             ContainerConfig.Mount("proc", "/proc", "proc", "nosuid,nodev,noexec"),
             ContainerConfig.Mount("tmpfs", "/dev", "tmpfs", "mode=755,size=64k,nosuid"));
         ContainerConfig.Write(bundle, ContainerConfig.Build(
-            spec, volumes: null, ["/pause"], new Dictionary<string, string>(), (root, mounts), pod.Sandbox!.Namespaces, group.Path,
-            pod.Policy));
+            spec, volumes: null, ["/pause"], new Dictionary<string, string>(), (root, mounts), pod.Sandbox!.Namespaces, group.Path));
         group.Remove();
         group.Create();
         group.Limit(Resources.Zero, SharedInit.Limits);

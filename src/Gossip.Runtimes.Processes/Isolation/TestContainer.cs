@@ -54,7 +54,7 @@ static class TestContainer
         var spec = new ContainerSpec(Name, "", [], [], [], "", [], Resources.Zero, Resources.Zero);
         string[] first = [ContainerShell.ShellPath, "-c", ":"];
         ContainerConfig.Write(folder, ContainerConfig.Build(
-            spec, volumes: null, first, new Dictionary<string, string>(), (layer.Root, mounts), [], group.Path, PodPolicy.Default));
+            spec, volumes: null, first, new Dictionary<string, string>(), (layer.Root, mounts), [], group.Path));
         layer.Mount();
         string[] command = [runc, "--root", memory.StateOf(Name), "run", "--bundle", folder.Path, Name];
         return IsolationTools.RunAsync(command, "", Timeout).GetAwaiter().GetResult();

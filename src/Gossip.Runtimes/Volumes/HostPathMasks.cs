@@ -34,7 +34,7 @@ sealed class HostPathMasks(PodTemplate template, PodPolicy policy)
     static string TargetOf(VolumeMount mount) => Path.TrimEndingDirectorySeparator(Path.GetFullPath(mount.Path, "/"));
 
     IEnumerable<(VolumeMount Mount, HostPathVolume Volume)> Checked(ContainerSpec container) =>
-        container.Security.Privileged || policy.Keeps(LegacyBehaviors.VisibleNodeFiles) || !OperatingSystem.IsLinux() ? []
+        container.Security.Privileged || !OperatingSystem.IsLinux() ? []
             : container.Mounts.Join(template.Volumes.OfType<HostPathVolume>(), mount => mount.Volume, volume => volume.Name,
                 (mount, volume) => (mount, volume), StringComparer.Ordinal);
 

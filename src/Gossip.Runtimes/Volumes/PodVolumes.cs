@@ -29,10 +29,8 @@ sealed class PodVolumes(PodFolder folder, PodTemplate template, PodPolicy policy
 
     readonly HostPathMasks masks = new(template, policy);
 
-    bool IsLegacy => policy.Keeps(LegacyBehaviors.VolumeOwners);
-
     /// <summary>Only root can give files away.</summary>
-    bool SetsOwners => !IsLegacy && OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess;
+    static bool SetsOwners => OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess;
 
     /// <exception cref="VolumeError">One cannot be had on this node.</exception>
     public void Create(ImmutableArray<VolumeFiles> files)
@@ -105,10 +103,10 @@ sealed class PodVolumes(PodFolder folder, PodTemplate template, PodPolicy policy
             _ => folder.VolumePath(volume.Name),
         };
         if (volume is ClaimVolume && !Directory.Exists(whole)) throw Lost(volume, whole); // an engine would create it, empty
-        if (volume is HostPathVolume { Type: "", MustExist: false } && !IsLegacy) TryCreateHostPath(whole);
+        if (volume is HostPathVolume { Type: "", MustExist: false }) TryCreateHostPath(whole);
         if (mount.SubPath.Length == 0) return whole;
         var part = Path.Combine(whole, mount.SubPath);
-        if (VolumeCalls.Resolve(part) is null && volume is FilesVolume && !IsLegacy) return AbsentKey(volume);
+        if (VolumeCalls.Resolve(part) is null && volume is FilesVolume) return AbsentKey(volume);
         if (VolumeCalls.Resolve(part) is null && volume is not FilesVolume) Guard(volume, () => CreatePart(whole, mount.SubPath));
         if (volume is FilesVolume && Directory.Exists(part)) Guard(volume, () => FileTree.KeepCurrent(whole));
         var (root, found) = (VolumeCalls.Resolve(whole), VolumeCalls.Resolve(part));
@@ -216,10 +214,8 @@ sealed class PodVolumes(PodFolder folder, PodTemplate template, PodPolicy policy
         VolumeCalls.Chmod(path, mode);
     }
 
-    int ModeOf(Volume volume) => volume switch
+    static int ModeOf(Volume volume) => volume switch
     {
-        FilesVolume when IsLegacy => ReadableFolder,
-        _ when IsLegacy => OpenFolder,
         EmptyDirVolume { InMemory: true } or FilesVolume { InMemory: true } or FilesVolume { IsProjected: true } => OpenFolder | Sticky,
         _ => OpenFolder,
     };
@@ -318,7 +314,7 @@ sealed class PodVolumes(PodFolder folder, PodTemplate template, PodPolicy policy
     }
 
     /// <summary>Step by step, each inside the volume: a link on the way must not lead the creation out of it.</summary>
-    void CreatePart(string whole, string part)
+    static void CreatePart(string whole, string part)
     {
         var root = VolumeCalls.Resolve(whole) ?? throw new VolumeError($"{whole} does not exist");
         var path = root;
@@ -327,8 +323,8 @@ sealed class PodVolumes(PodFolder folder, PodTemplate template, PodPolicy policy
             path = Path.Combine(path, name);
             if (VolumeCalls.Resolve(path) is null)
             {
-                if (OperatingSystem.IsLinux()) VolumeOwnership.CreateDirectory(root, path, IsLegacy ? ReadableFolder : null);
-                else VolumeCalls.MakeFolder(path, IsLegacy ? ReadableFolder : OpenFolder);
+                if (OperatingSystem.IsLinux()) VolumeOwnership.CreateDirectory(root, path);
+                else VolumeCalls.MakeFolder(path, OpenFolder);
             }
             path = VolumeCalls.Resolve(path)!;
             if (HiddenPaths.Below(path, root) is null) return; // refused by the one who asked

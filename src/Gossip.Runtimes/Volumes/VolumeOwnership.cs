@@ -20,13 +20,12 @@ static class VolumeOwnership
         if (!trustsRoot || !IsGiven(root, (uint)group)) Give(root, (uint)group, 0);
     }
 
-    /// <summary>Creates a directory of a subPath.</summary>
+    /// <summary>Creates a directory of a subPath, with the mode of its volume.</summary>
     /// <param name="volume">A real path, as is <paramref name="path"/>, which is below it.</param>
-    /// <param name="mode">Null for the volume's own.</param>
-    public static void CreateDirectory(string volume, string path, int? mode)
+    public static void CreateDirectory(string volume, string path)
     {
         using var root = OpenFile.At(volume);
-        Create(root, Path.GetRelativePath(volume, path).Split('/'), mode ?? (int)root.Mode);
+        Create(root, Path.GetRelativePath(volume, path).Split('/'), (int)root.Mode);
     }
 
     static void Create(OpenFile parent, ReadOnlySpan<string> names, int mode)

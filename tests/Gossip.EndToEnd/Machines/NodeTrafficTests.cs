@@ -87,10 +87,6 @@ public sealed class NodeTrafficTests
         await AllowAsync("no-egress", "default", "policyTypes: [Egress]");
         await UntilOpenAsync(ByIngress);
 
-        await cluster.KubectlAsync(0, "-n", "bank", "delete", "netpol", "ingress");
-        await cluster.RestartAsync(1, words => [.. words, "--legacy", "unfiltered-node-traffic"]);
-        await UntilOpenAsync("pod-host-port machine-host-port pod-ingress name cluster-ip host-port node-port");
-
         Task AllowAsync(string name, string @namespace, string spec) => cluster.CreateAsync($$"""
             apiVersion: networking.k8s.io/v1
             kind: NetworkPolicy

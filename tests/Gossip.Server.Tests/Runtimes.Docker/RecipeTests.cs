@@ -122,17 +122,16 @@ public sealed class RecipeTests
     }
 
     [Theory]
-    [InlineData(LegacyBehaviors.None, "", "")]
-    [InlineData(LegacyBehaviors.None, "mine", "HOSTNAME=mine")]
-    [InlineData(LegacyBehaviors.PodHostname, "", "HOSTNAME=web")]
-    public void Only_the_manifest_overrides_the_HOSTNAME_of_an_image(LegacyBehaviors legacy, string declared, string sent)
+    [InlineData("", "")]
+    [InlineData("mine", "HOSTNAME=mine")]
+    public void Only_the_manifest_overrides_the_HOSTNAME_of_an_image(string declared, string sent)
     {
-        var (launch, policy) = (Launch(Spec()), new PodPolicy([], legacy));
+        var launch = Launch(Spec());
         var start = new ContainerStart("main", 0, declared.Length > 0 ? [new("HOSTNAME", declared)] : [], []);
         var image = new ImageInspectResponse { Config = new DockerOCIImageConfig { Env = ["HOSTNAME=0.0.0.0"] } };
         var recipe = Recipe.Container(
-            launch, Spec(), start, image, new PodVolumes(new PodFolder("/data/run"), launch.Template, policy), [], "pause", "run",
-            ContainerLabels, Options with { Policy = policy });
+            launch, Spec(), start, image, new PodVolumes(new PodFolder("/data/run"), launch.Template, PodPolicy.Default), [], "pause", "run",
+            ContainerLabels, Options);
 
         Assert.Equal(sent, string.Join(' ', recipe.Env));
     }

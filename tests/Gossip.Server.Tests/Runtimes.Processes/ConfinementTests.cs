@@ -13,12 +13,10 @@ public sealed class ConfinementTests
 {
     const int Internet6 = 10, Alg = 38, Nfc = 39, Vsock = 40, Xdp = 44;
 
-    [Theory]
-    [InlineData(false, new[] { Internet6, Nfc, Xdp })]
-    [InlineData(true, new[] { Internet6, Alg, Nfc, Xdp })]
-    public void The_filter_denies_the_sockets_that_containerd_denies(bool isWide, int[] allowed)
+    [Fact]
+    public void The_filter_denies_the_sockets_that_containerd_denies()
     {
-        var conditions = Rules("socket", isWide).Select(rule => rule["args"]![0]!).ToList();
+        var conditions = Rules("socket").Select(rule => rule["args"]![0]!).ToList();
         bool Allows(int family) => conditions.Exists(one => (string)one["op"]! switch
         {
             "SCMP_CMP_LT" => family < (int)one["value"]!,
@@ -26,7 +24,7 @@ public sealed class ConfinementTests
             _ => family != (int)one["value"]!,
         });
 
-        Assert.Equal(allowed, ((int[])[Internet6, Alg, Nfc, Vsock, Xdp]).Where(Allows));
+        Assert.Equal([Internet6, Nfc, Xdp], ((int[])[Internet6, Alg, Nfc, Vsock, Xdp]).Where(Allows));
     }
 
     [Theory]
@@ -37,7 +35,7 @@ public sealed class ConfinementTests
     [InlineData("io_uring_setup", false)]
     [InlineData("mount", false)]
     public void The_filter_allows_the_calls_that_containerd_allows(string call, bool isAllowed) =>
-        Assert.Equal(isAllowed, Rules(call, isWide: false).Any());
+        Assert.Equal(isAllowed, Rules(call).Any());
 
     [Theory]
     [InlineData(true, "", false, null, AppArmor.Name)]
@@ -59,17 +57,15 @@ public sealed class ConfinementTests
         Assert.Equal("", await IsolationTools.RunAsync([parser, "--skip-kernel-load", "--skip-cache"], AppArmor.Profile));
     }
 
-    [Theory]
-    [InlineData(LegacyBehaviors.None, "0.0.0.0")]
-    [InlineData(LegacyBehaviors.PodHostname, "web")]
-    public void The_HOSTNAME_of_an_image_wins(LegacyBehaviors legacy, string expected)
+    [Fact]
+    public void The_HOSTNAME_of_an_image_wins()
     {
         var spec = new ContainerSpec("main", "image", ["app"], [], [], "", [], Resources.Zero, Resources.Zero);
         var image = DirectoryImages.NoSettings with { Environment = ["HOSTNAME=0.0.0.0"] };
 
-        Assert.Equal(expected, ImageCommand.Of(spec, ContainerStart.Bare("main", 0), image, "web", "/", legacy).Variables["HOSTNAME"]);
+        Assert.Equal("0.0.0.0", ImageCommand.Of(spec, ContainerStart.Bare("main", 0), image, "web", "/").Variables["HOSTNAME"]);
     }
 
-    static IEnumerable<JsonNode> Rules(string call, bool isWide) => SeccompProfile.For(new HashSet<string>(), isWide)["syscalls"]!.AsArray()
+    static IEnumerable<JsonNode> Rules(string call) => SeccompProfile.For(new HashSet<string>())["syscalls"]!.AsArray()
         .OfType<JsonNode>().Where(rule => rule["names"]!.AsArray().Any(name => (string?)name == call));
 }

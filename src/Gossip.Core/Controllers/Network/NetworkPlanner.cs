@@ -38,8 +38,6 @@ sealed class NetworkPlanner
     /// <summary>The port of the node's own API at the DNS server's address; null if it is not served there.</summary>
     public ushort? PodApiPort { get; init; }
 
-    public LegacyBehaviors Legacy { get; init; }
-
     /// <summary>Whether a namespace without a pod security level gets one below privileged.</summary>
     public bool RestrictsPods { get; init; }
 
@@ -128,7 +126,7 @@ sealed class NetworkPlanner
             Isolated = isolated,
             DockerPeers = dockerPods.Peers,
             LocalApiPorts = LocalApiPortsOf(view),
-            HostPorts = Legacy.HasFlag(LegacyBehaviors.UnfilteredNodeTraffic) ? [] : policies.HostPorts,
+            HostPorts = policies.HostPorts,
             IngressCalls = policies.IngressCalls,
             RejectedAddresses =
             [
@@ -190,7 +188,7 @@ sealed class NetworkPlanner
         changed.UnionWith(verdicts.Where(one => balanced.GetValueOrDefault(one.Key) != one.Value).Select(one => one.Key));
         balanced = verdicts;
         var former = rejected;
-        if (!Legacy.HasFlag(LegacyBehaviors.UncheckedTargets)) rejected = ExternalAddresses.Rejected(view, verdicts, floating);
+        rejected = ExternalAddresses.Rejected(view, verdicts, floating);
         changed.UnionWith(former.Except(rejected).Concat(rejected.Except(former)).Select(one => one.Service));
     }
 

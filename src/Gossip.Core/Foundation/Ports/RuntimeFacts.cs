@@ -17,9 +17,6 @@ public sealed record RuntimeFacts(
     /// <summary>Null on a node without an image store, and for the runtimes that clean up after a dead node.</summary>
     internal IImageSource? Images { get; init; }
 
-    /// <summary>Behaviours of an earlier release that the runtime must keep.</summary>
-    internal LegacyBehaviors Legacy { get; init; }
-
     /// <summary>The program that the network runs when it takes a floating address; null for none.</summary>
     internal string? TakeoverCommand { get; init; }
 

@@ -45,9 +45,6 @@ sealed class ClusterIndex(ClusterView view)
     /// <summary>Null where the cluster's key is not known.</summary>
     public IClusterCredentials? Credentials { get; init; }
 
-    /// <summary>Those of this node.</summary>
-    public LegacyBehaviors Legacy { get; init; }
-
     /// <summary>An older node would store the volume of a pod that is sent back to it, and so replace the pod.</summary>
     public bool ShowsTokenVolumes =>
         (showsTokenVolumes ??= new(view.Nodes.All(node => !node.Member.HasPods || node.Member.Supports(Protocol.TokenVolumes)))).Value;

@@ -37,7 +37,7 @@ static class TokenVolume
         var optedOut = pod.Standing?.Status.AccountOptedOut ?? OptsOut(pod.Namespace, template.ServiceAccount, cluster);
         if (optedOut && !template.InsistsOnToken) return false;
         if (!template.LeavesTokenToNode) return ApiAccess.IsInTemplate(template);
-        return cluster.Credentials is not null && !cluster.Legacy.HasFlag(LegacyBehaviors.NoDefaultToken)
+        return cluster.Credentials is not null
             && ContainerAnnotations.HasClusterVariables(template.Annotations)
             && !ObjectOrigin.IsConverted(cluster.Object(pod.OwnerUid)?[Fields.Annotations] ?? default);
     }

@@ -47,7 +47,6 @@ static class OptionsReader
         [nameof(GossipOptions.Scheduling)] = ReadScheduling,
         [nameof(GossipOptions.Timings)] = ReadTimings,
         [nameof(GossipOptions.ApiUrl)] = Text((options, text) => options.ApiUrl = text),
-        [nameof(GossipOptions.Legacy)] = List(LegacyNames.Add),
         [nameof(GossipOptions.LeaveOnStop)] = Switch((options, leaves) => options.LeaveOnStop = leaves),
         [nameof(GossipOptions.MaxConcurrentJobs)] =
             Whole((options, number) => options.MaxConcurrentJobs = (int)Math.Clamp(number, int.MinValue, int.MaxValue)),

@@ -42,7 +42,6 @@ public class ExternalAddressTests
         ObjectView[] objects = [Service(3, "a-shop", port, "spec.externalIPs", $"[\"{address}\"]"), .. Bank];
 
         Assert.Equal(gets, Gets(new NetworkPlanner(), objects));
-        Assert.True(Gets(new NetworkPlanner { Legacy = LegacyBehaviors.UncheckedTargets }, objects));
     }
 
     [Fact]

@@ -20,7 +20,7 @@ public class VisibleTypesTests
         "IGossipJobs", "JobInfo", "JobState", "JobAttempt", "AttemptOutcome", "JobProgress", "JobQuery", "JobPage", "QueueSummary",
         "QueueActivity", "JobSchedule", "JobScheduleOptions", "JobScheduleRun",
         "IGossipQueues", "IGossipJob", "IQueueHandler", "QueueContext", "QueueOptions", "EnqueueOptions", "DeadLetter",
-        "QueueException", "QueueError", "LegacyBehaviors",
+        "QueueException", "QueueError",
         "IDurableState", "StateBatch", "StateError", "StateException", "PlacementOptions", "SingletonOptions", "IGossipBackup",
         "BackupSummary", "QueueName", "IQueueName", "EnqueueContext",
     ];

@@ -20,7 +20,9 @@ public sealed class WebPayloadTests()
 public abstract class PayloadTests(JsonSerializerOptions? options)
 {
     readonly QueueJson json = new(options);
-    readonly QueueJson released = new(options, LegacyBehaviors.UncheckedPayloads);
+
+    /// <summary>The plain serializer, with which release 0.2.0 stored values.</summary>
+    readonly JsonSerializerOptions plain = options ?? new() { IncludeFields = true };
 
     [Fact]
     public void Get_only_members_arrive_in_place_of_their_initial_content()
@@ -81,7 +83,7 @@ public abstract class PayloadTests(JsonSerializerOptions? options)
         Assert.Equal(new Dog(3), Send<Pet>(new Dog(3)));
         Assert.Equal(new Dog(3), Send(new Dog(3)));
         Assert.Equal(new Fish(), json.Read<Pet>(json.Write(new Fish())));
-        Assert.Equal(new Dog(3), json.Read<Dog>(released.Write(new Dog(3))));
+        Assert.Equal(new Dog(3), json.Read<Dog>(JsonSerializer.SerializeToUtf8Bytes(new Dog(3), plain)));
         CannotRead<Dog>(new Fish(), "written as a Fish");
     }
 
@@ -130,7 +132,7 @@ public abstract class PayloadTests(JsonSerializerOptions? options)
         {
             Assert.Contains(cause, Assert.Throws<NotSupportedException>(() => json.Write(value, typeof(T))).Message);
             Assert.True(json.HasUnreadablePart(typeof(T)));
-            Assert.Equal(released.Write(value, typeof(T)), json.Write(value, typeof(JsonElement)));
+            Assert.Equal(JsonSerializer.SerializeToUtf8Bytes(value, plain), json.Write(value, typeof(JsonElement)));
         }
     }
 
@@ -166,14 +168,12 @@ public abstract class PayloadTests(JsonSerializerOptions? options)
     }
 
     [Fact]
-    public void The_format_is_that_of_the_last_release_whose_behaviour_can_be_kept()
+    public void The_format_is_that_of_the_plain_serializer()
     {
-        var stored = released.Write(new Basket("ann") { Lines = { 42 } });
+        var stored = JsonSerializer.SerializeToUtf8Bytes(new Basket("ann") { Lines = { 42 } }, plain);
 
-        Assert.Equal(released.Write(new Invoice(1, "a")), json.Write(new Invoice(1, "a")));
+        Assert.Equal(JsonSerializer.SerializeToUtf8Bytes(new Invoice(1, "a"), plain), json.Write(new Invoice(1, "a")));
         Assert.Equal([42], json.Read<Basket>(stored).Lines);
-        Assert.Empty(released.Read<Basket>(stored).Lines);
-        Assert.Equal(new Payment(), released.Read<Payment>(released.Write(new Card(42))));
     }
 
     [Fact]

@@ -7,7 +7,6 @@ public sealed class LastCopyTests
 {
     [Theory]
     [InlineData(1, "ExpectedHosts=1")]
-    [InlineData(0, "ExpectedHosts=1", "Legacy=exit-zero-after-loss")]
     [InlineData(0)]
     public async Task The_last_host_names_what_is_lost_and_fails_if_it_was_meant_for_a_cluster(int exitCode, params string[] settings)
     {

@@ -8,10 +8,8 @@ namespace Gossip.Node.Tests.Queues;
 
 public sealed class SpanNameTests
 {
-    [Theory]
-    [InlineData(LegacyBehaviors.None, "send named", "process named")]
-    [InlineData(LegacyBehaviors.QueueSpanNames, "gossip.queue.enqueue", "gossip.queue.run")]
-    public async Task A_host_exports_the_names_of_either_release(LegacyBehaviors legacy, string enqueue, string run)
+    [Fact]
+    public async Task A_span_is_named_after_its_operation_and_queue()
     {
         var spans = new ConcurrentQueue<Activity>();
         using var listener = new ActivityListener
@@ -22,11 +20,12 @@ public sealed class SpanNameTests
         };
         ActivitySource.AddActivityListener(listener);
         await using var cluster = new TestCluster();
-        var node = await cluster.StartAsync(
-            "one", options => options.AddQueue<int>("named", (_, _, _) => Task.CompletedTask).Legacy = legacy);
+        var node = await cluster.StartAsync("one", options => options.AddQueue<int>("named", (_, _, _) => Task.CompletedTask));
 
         await (await new GossipQueues(node).EnqueueAsync("named", 1)).WaitAsync();
 
-        Assert.Equal([enqueue, run], spans.Where(span => span.GetTagItem("gossip.queue") is "named").Select(span => span.DisplayName));
+        Assert.Equal(
+            ["send named", "process named"],
+            spans.Where(span => span.GetTagItem("gossip.queue") is "named").Select(span => span.DisplayName));
     }
 }

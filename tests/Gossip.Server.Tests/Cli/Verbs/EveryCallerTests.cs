@@ -10,7 +10,7 @@ namespace Gossip.Cli.Tests.Verbs;
 /// <summary>The same cases through every way to apply a file.</summary>
 public sealed class EveryCallerTests : IAsyncLifetime
 {
-    public enum Caller { Cli, CliWithName, Applications, ApplicationsWithApiChecks, Manifests, ServerSideManifests }
+    public enum Caller { Cli, CliWithName, Applications, ApplicationsWithApiChecks, Manifests }
 
     const string SettingsPath = "api/v1/namespaces/default/configmaps/settings";
     const string WebPath = "apis/apps/v1/namespaces/default/deployments/web";
@@ -252,9 +252,7 @@ public sealed class EveryCallerTests : IAsyncLifetime
         await using var provider = (caller == Caller.Applications ? services : services.AddGossipManifests()).BuildServiceProvider();
         var files = ApplicationFiles.FromText("shop.yaml", text);
         files.Options.Name = "shop";
-        if (caller == Caller.ServerSideManifests) node.Node.Options.Legacy = LegacyBehaviors.ServerSideManifests;
-        if (caller is Caller.Manifests or Caller.ServerSideManifests)
-            await provider.GetRequiredService<IGossipManifests>().ApplyAsync(text);
+        if (caller == Caller.Manifests) await provider.GetRequiredService<IGossipManifests>().ApplyAsync(text);
         else await provider.GetRequiredService<IGossipApplications>().ApplyAsync(files);
     }
 }

@@ -120,7 +120,6 @@ public sealed class RunOptionsTests : IDisposable
             ["--registry-mirror"] = (["docker.io=https://mirror.test"], settings => Images(settings, images => images.Mirrors)),
             ["--registry-ca"] = ([AuthorityFile()], settings => Images(settings, images => images.AuthorityFiles)),
             ["--registry-http"] = (["registry.test:5000"], settings => Images(settings, images => images.PlainHttpRegistries)),
-            ["--legacy"] = (["shared-images"], settings => settings.Options.Legacy.ToString()),
             ["--takeover-command"] = (["/take"], settings => settings.Options.TakeoverCommand ?? ""),
             ["--witness"] = (["--join", "[::1]:7373"], settings => $"{settings.Options.IsWitness} {settings.Options.Runtimes.Count}"),
             ["--guest"] = (["--join", "[::1]:7373"], settings => settings.Options.Guest.ToString()),
@@ -253,15 +252,6 @@ public sealed class RunOptionsTests : IDisposable
         var (tokens, audit) = (Path.Combine(folder.FullName, "tokens"), Path.Combine(folder.FullName, "audit"));
         OwnerOnly.Write(tokens, "0123456789abcdef0123456789,ops,1");
         Assert.Equal([tokens, audit, $"{audit}.1"], Node("--key", Key, "--token-file", tokens, "--audit-log", audit).HiddenFromPods);
-    }
-
-    [Fact]
-    public void Legacy_behaviours_add_up_and_an_unknown_one_lists_the_names()
-    {
-        Assert.Equal(LegacyBehaviors.SharedImages | LegacyBehaviors.NoOomScores,
-            Node("--key", Key, "--legacy", "shared-images", "--legacy", "NoOomScores").Legacy);
-        Assert.Equal(LegacyBehaviors.ServerSideManifests, Node("--key", Key, "--legacy", "server-side-manifests").Legacy);
-        Assert.Contains("baseline-process-pods", Refused("--key", Key, "--legacy", "all"));
     }
 
     [Fact]

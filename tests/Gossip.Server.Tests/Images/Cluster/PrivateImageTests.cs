@@ -73,12 +73,11 @@ public sealed class PrivateImageTests
     }
 
     [Theory]
-    [InlineData(true, LegacyBehaviors.None)]
-    [InlineData(false, LegacyBehaviors.None)]
-    [InlineData(true, LegacyBehaviors.SharedImages)]
-    public async Task It_stays_private_after_the_namespace_is_deleted(bool isNamespaceFirst, LegacyBehaviors legacy)
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task It_stays_private_after_the_namespace_is_deleted(bool isNamespaceFirst)
     {
-        await using var cluster = await ImageCluster.StartAsync(1, options => options.Legacy = legacy);
+        await using var cluster = await ImageCluster.StartAsync(1);
         var shop = new ObjectName(NamespaceKind.Kind, "", "shop");
         if (!isNamespaceFirst) await cluster.PushAsync("n1", "shop/web", "1", Image);
         await cluster.WriteAsync(shop.Kind, shop.Name, "{}");
@@ -88,8 +87,7 @@ public sealed class PrivateImageTests
         await cluster.Nodes["n1"].AskAsync(new DeleteObject(shop, Grace: null));
         await cluster.UntilAsync(view => view.ObjectIndex.Find(shop) is null);
 
-        Assert.Contains(legacy == LegacyBehaviors.None ? "only for pods in the namespace shop" : $"@{Image.Digest}",
-            (await cluster.RunAsync("n1", "gossip.internal/shop/web:1")).Result);
+        Assert.Contains("only for pods in the namespace shop", (await cluster.RunAsync("n1", "gossip.internal/shop/web:1")).Result);
     }
 
     [Fact]

@@ -44,14 +44,14 @@ public sealed class PodSecurityTests
     public void A_level_and_each_above_it_forbids_what_is_asked(string asked, string lowest, string said)
     {
         var spec = (JsonObject)JsonNode.Parse(Fine)!;
-        foreach (var level in Enum.GetValues<SecurityLevel>()) Assert.Empty(SecurityStandards.Violations(spec, level, default));
+        foreach (var level in Enum.GetValues<SecurityLevel>()) Assert.Empty(SecurityStandards.Violations(spec, level));
         foreach (var (field, value) in (JsonObject)JsonNode.Parse(asked)!)
             if (field == "containers") Lay((JsonObject)value!, (JsonObject)spec["containers"]![0]!);
             else spec[field] = value?.DeepClone();
 
         foreach (var level in Enum.GetValues<SecurityLevel>())
         {
-            var found = SecurityStandards.Violations(spec, level, default).ToArray();
+            var found = SecurityStandards.Violations(spec, level).ToArray();
             if (level < SecurityStandards.Read(lowest)) Assert.Empty(found);
             else Assert.Contains(said, Assert.Single(found, one => one.Contains(said, StringComparison.Ordinal)), StringComparison.Ordinal);
         }
@@ -62,18 +62,6 @@ public sealed class PodSecurityTests
                 if (value is JsonObject inner && under[field] is JsonObject below) Lay(inner, below);
                 else under[field] = value?.DeepClone();
         }
-    }
-
-    [Theory]
-    [InlineData("process", "namespaces", true)]
-    [InlineData("process", "none", false)]
-    [InlineData("in-process", "none", true)]
-    public void The_legacy_option_admits_pods_without_an_image_unless_they_may_run_as_plain_processes(
-        string runtime, string isolation, bool isAdmitted)
-    {
-        var spec = (JsonObject)JsonNode.Parse(Fine)!;
-        (spec["runtimeClassName"], spec["nodeSelector"]) = (runtime, new JsonObject { ["gossip.dev/process-isolation"] = isolation });
-        Assert.Equal(isAdmitted, !SecurityStandards.Violations(spec, SecurityLevel.Restricted, LegacyBehaviors.BaselineProcessPods).Any());
     }
 
     static string Set(string name, int replicas, string spec) => $$$"""

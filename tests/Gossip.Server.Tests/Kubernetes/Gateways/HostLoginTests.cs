@@ -71,28 +71,18 @@ public sealed class HostLoginTests : IAsyncDisposable, ILoggerProvider, ILogger
         Assert.NotNull(await LogInAsync(page, Code(app)));
     }
 
-    [Fact]
-    public async Task The_legacy_option_admits_local_requests_again()
-    {
-        var app = await StartAsync(key, LegacyBehaviors.DashboardWithoutLogin);
-        using var page = new PageClient(app.Url);
-        Assert.Equal(OK, await page.CodeAsync(Cordon, "{}"));
-        Assert.Empty(links);
-    }
-
     public async ValueTask DisposeAsync()
     {
         foreach (var app in apps) await app.DisposeAsync();
     }
 
-    async Task<HostGatewayTests.App> StartAsync(Keyring keyring, LegacyBehaviors legacy = default)
+    async Task<HostGatewayTests.App> StartAsync(Keyring keyring)
     {
         var app = new HostGatewayTests.App
         {
             Environment = Environments.Production,
             Key = keyring,
-            Configure = builder => builder.Services.AddSingleton<TimeProvider>(time).AddLogging(logging => logging.AddProvider(this))
-                .Configure<GossipOptions>(options => options.Legacy = legacy),
+            Configure = builder => builder.Services.AddSingleton<TimeProvider>(time).AddLogging(logging => logging.AddProvider(this)),
         };
         await app.InitializeAsync();
         apps.Add(app);

@@ -54,15 +54,14 @@ public sealed class TargetTests : IAsyncLifetime
 
     [SystemTest] // tries to bind an address beyond loopback
     [Theory]
-    [InlineData(7000, LegacyBehaviors.None, false)]
-    [InlineData(7000, LegacyBehaviors.UncheckedTargets, true)]
-    [InlineData(3000, LegacyBehaviors.None, true)]
-    public void A_nodes_API_or_gossip_port_is_no_backend(int port, LegacyBehaviors legacy, bool isAllowed)
+    [InlineData(7000, false)]
+    [InlineData(3000, true)]
+    public void A_nodes_API_or_gossip_port_is_no_backend(int port, bool isAllowed)
     {
-        var guard = new TargetGuard(rig.Served.Cluster.View(), null, new NetworkPlanner { Legacy = legacy });
+        var guard = new TargetGuard(rig.Served.Cluster.View(), null, new NetworkPlanner());
 
         Assert.Equal(isAllowed, guard.Objection(new IPEndPoint(IPAddress.Loopback, port)) is null);
-        Assert.Equal(legacy != LegacyBehaviors.None, guard.Objection(IPEndPoint.Parse("10.96.0.1:443")) is null);
+        Assert.Equal(legacy != guard.Objection(IPEndPoint.Parse("10.96.0.1:443")) is null);
         Assert.Null(guard.Objection(new IPEndPoint(IPAddress.Parse("203.0.113.5"), port)));
     }
 
@@ -78,8 +77,8 @@ public sealed class TargetTests : IAsyncLifetime
         Assert.Null(guard.Objection(IPEndPoint.Parse("10.244.6.0:3000")));
     }
 
-    [Theory, InlineData(LegacyBehaviors.None, null), InlineData(LegacyBehaviors.UncheckedTargets, "mine")]
-    public async Task A_certificate_for_another_namespaces_host_is_ignored(LegacyBehaviors legacy, string? secret)
+    [Fact]
+    public async Task A_certificate_for_another_namespaces_host_is_ignored()
     {
         await rig.RouteAsync("/", "web");
         await rig.CreateAsync("/api/v1/namespaces", """{"metadata":{"name":"other"}}""");
@@ -87,8 +86,8 @@ public sealed class TargetTests : IAsyncLifetime
             {"metadata":{"name":"tls"},"spec":{"tls":[{"hosts":["shop.test"],"secretName":"mine"}],"rules":[{"host":"other.test"}]}}
             """);
 
-        ObjectName? found = SiteTable.Of(rig.Served.Cluster.View(), legacy).SecretOf("shop.test");
+        ObjectName? found = SiteTable.Of(rig.Served.Cluster.View()).SecretOf("shop.test");
 
-        Assert.Equal(secret, found?.Name);
+        Assert.Null(found);
     }
 }

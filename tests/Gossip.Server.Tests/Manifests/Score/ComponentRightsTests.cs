@@ -84,13 +84,10 @@ public sealed class ComponentRightsTests
         ConvertIn("shop", [grant, .. applied], Workload("b", "r: { type: thing, id: one, params: { kind: dev } }")).Valid();
     }
 
-    [Theory]
-    [InlineData(LegacyBehaviors.None)]
-    [InlineData(LegacyBehaviors.UncheckedComponents)]
-    public async Task A_host_app_does_not_lend_its_rights_unless_it_keeps_the_old_behaviour(LegacyBehaviors legacy)
+    [Fact]
+    public async Task A_host_app_does_not_lend_its_rights()
     {
-        await using var cluster = await TestCluster.StartAsync(
-            1, (_, services) => services.AddGossipApplications().AddGossip(options => options.Legacy = legacy));
+        await using var cluster = await TestCluster.StartAsync(1, (_, services) => services.AddGossipApplications());
         const string Pod = "objects: [{ apiVersion: v1, kind: Pod, metadata: { name: '${instance.name}' }, "
             + "spec: { hostPID: true, containers: [{ name: a, image: a }] } }]";
         const string Other = "apiVersion: v1\nkind: Namespace\nmetadata: { name: other }";
@@ -99,8 +96,7 @@ public sealed class ComponentRightsTests
         {
             await ApplyAsync(Stored("default", component).ToConfigMap().ToJsonString());
             var error = await Record.ExceptionAsync(() => ApplyAsync(User));
-            if (legacy == LegacyBehaviors.None) Assert.Contains(message, error?.Message);
-            else Assert.Null(error);
+            Assert.Contains(message, error?.Message);
         }
 
         // The inventory of one application lists an object of another, whose inventory is emptied.
@@ -112,7 +108,7 @@ public sealed class ComponentRightsTests
         var files = ApplicationFiles.FromText("a.yaml", "apiVersion: v1\nkind: ConfigMap\nmetadata: { name: a }");
         files.Options.Name = "app";
         var deleted = await cluster.RunAsync(Applications().DeleteAsync(files, volumes: true));
-        Assert.Equal(legacy != LegacyBehaviors.None, deleted.Changes.Any(change => change.Name == "other"));
+        Assert.DoesNotContain(deleted.Changes, change => change.Name == "other");
 
         IGossipApplications Applications() => cluster.Hosts[0].Services.GetRequiredService<IGossipApplications>();
 

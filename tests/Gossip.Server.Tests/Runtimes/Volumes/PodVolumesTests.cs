@@ -99,24 +99,19 @@ public sealed class PodVolumesTests : IDisposable
         Assert.Empty(Directory.GetFileSystemEntries(volumes.Source(new VolumeMount("config", "/x", "absent", false))));
     }
 
-    [Theory]
-    [InlineData(LegacyBehaviors.None, 0b111_111_111, true)]
-    [InlineData(LegacyBehaviors.VolumeOwners, 0b111_101_101, false)]
-    public void A_new_part_has_the_mode_of_its_volume_and_a_host_path_is_created(LegacyBehaviors legacy, int mode, bool isCreated)
+    [Fact]
+    public void A_new_part_has_the_mode_of_its_volume_and_a_host_path_is_created()
     {
-        policy = new PodPolicy([], legacy);
         var volumes = Of(new EmptyDirVolume("data", false, null), new HostPathVolume("host", $"{root}/new/deep", ""));
         volumes.Create([]);
 
-        Assert.Equal(mode, (int)new FileInfo(volumes.Source(new VolumeMount("data", "/data", "a/b", false))).UnixFileMode);
-        Assert.Equal(isCreated, Directory.Exists(volumes.Source(new VolumeMount("host", "/host", "", false))));
+        Assert.Equal(0b111_111_111, (int)new FileInfo(volumes.Source(new VolumeMount("data", "/data", "a/b", false))).UnixFileMode);
+        Assert.True(Directory.Exists(volumes.Source(new VolumeMount("host", "/host", "", false))));
     }
 
-    [Theory]
+    [Fact]
     [SystemTest]
-    [InlineData(LegacyBehaviors.None, "2777 2770 660 600")]
-    [InlineData(LegacyBehaviors.VolumeOwners, "777 700 600 600")]
-    public void A_used_claim_is_given_to_the_fsGroup_and_no_link_is_followed(LegacyBehaviors legacy, string modes)
+    public void A_used_claim_is_given_to_the_fsGroup_and_no_link_is_followed()
     {
         Assert.SkipUnless(Environment.IsPrivilegedProcess, "needs root");
         var folder = new PodFolder($"{root}/pods/pod");
@@ -126,20 +121,19 @@ public sealed class PodVolumesTests : IDisposable
         OwnerOnly.CreateFolder($"{claim}/old");
         foreach (var file in (string[])[$"{claim}/old/file", $"{root}/outside"]) OwnerOnly.Write(file, "");
         System.IO.File.CreateSymbolicLink($"{claim}/link", $"{root}/outside");
-        new PodVolumes(folder, template with { FsGroup = 2000 }, new PodPolicy([], legacy)).Create([]);
+        new PodVolumes(folder, template with { FsGroup = 2000 }, policy).Create([]);
 
         string[] paths = [claim, $"{claim}/old", $"{claim}/old/file", $"{root}/outside"];
-        Assert.Equal(modes, string.Join(' ', paths.Select(path => Convert.ToString((int)new FileInfo(path).UnixFileMode, 8))));
+        Assert.Equal("2777 2770 660 600", string.Join(' ', paths.Select(path => Convert.ToString((int)new FileInfo(path).UnixFileMode, 8))));
     }
 
     [Theory]
-    [InlineData(LegacyBehaviors.None, "/", "/host", true)]
-    [InlineData(LegacyBehaviors.None, "/", "/host/", true)]
-    [InlineData(LegacyBehaviors.None, "/usr", "/host", false)]
-    [InlineData(LegacyBehaviors.VisibleNodeFiles, "/", "/host", false)]
-    public void The_node_s_data_is_masked_in_a_parent_directory(LegacyBehaviors legacy, string path, string target, bool isMasked)
+    [InlineData("/", "/host", true)]
+    [InlineData("/", "/host/", true)]
+    [InlineData("/usr", "/host", false)]
+    public void The_node_s_data_is_masked_in_a_parent_directory(string path, string target, bool isMasked)
     {
-        policy = new PodPolicy([root], legacy);
+        policy = new PodPolicy([root]);
         var container = new ContainerSpec("main", "", [], [], [], "", [], Resources.Zero, Resources.Zero)
         {
             Mounts = [new("host", target, "", true)],

@@ -18,9 +18,6 @@ sealed class RunTags(Catalog objects, IMemberList members)
     /// <summary>A node has auctioned the pods that it found open by then.</summary>
     const long NewForMilliseconds = 30_000;
 
-    /// <summary>See <see cref="Ports.LegacyBehaviors.ReusedPodNames"/>.</summary>
-    public bool ReusesNames { get; set; }
-
     /// <summary>Its name is part of what it is. So its next run waits until the last one has ended.</summary>
     public static bool KeepsName(Slot slot) =>
         ObjectKinds.WorkloadOf(slot.Workload) is null or PodKind or StatefulSetKind
@@ -87,7 +84,7 @@ sealed class RunTags(Catalog objects, IMemberList members)
         return false;
     }
 
-    bool IsTagged(Slot slot) => !ReusesNames && !KeepsName(slot);
+    bool IsTagged(Slot slot) => !KeepsName(slot);
 
     uint TagOf(Slot slot, Epoch epoch, Member auctioneer)
     {
