@@ -17,16 +17,13 @@ sealed class BackupNodes(VolumeContext context)
 
     /// <summary>In the same order on every node.</summary>
     public static IEnumerable<NodeView> Ranked(ClusterView view) => view.Nodes
-        .Where(node => node.Member is { IsLive: true } member && member.Supports(Protocol.Volumes)
-            && ImageNodes.HasStore(member, member.Card.Labels))
+        .Where(node => node.Member is { IsLive: true } member && ImageNodes.HasStore(member, member.Card.Labels))
         .OrderByDescending(node => ImageNodes.Rank(node.Member.Id, "backup"));
 
     /// <summary>The first that has restic and sees the repository. Failing that, the first that responds, which says why.</summary>
     /// <param name="prefersSelf">For a user's request; the schedule needs all nodes to agree.</param>
-    /// <param name="checks">Passes over nodes of release 0.3.0, which cannot check a repository.</param>
-    public async Task<string> ChooseAsync(BackupSettings settings, bool prefersSelf, CancellationToken cancel, bool checks = false)
+    public async Task<string> ChooseAsync(BackupSettings settings, bool prefersSelf, CancellationToken cancel)
     {
-        var probe = checks ? "backup.ready-to-check" : "backup.ready";
         var ranked = Ranked(await context.Cluster.LookAsync(cancel)).Select(node => node.Member.Name);
         if (prefersSelf) ranked = ranked.OrderByDescending(name => name == context.Cluster.Node);
         string? fallback = null;
@@ -36,7 +33,7 @@ sealed class BackupNodes(VolumeContext context)
             limit.CancelAfter(ReadyTimeout);
             try
             {
-                if (await CallAsync(node, probe, settings, [], limit.Token) is null || settings.Problem() is not null) return node;
+                if (await CallAsync(node, "backup.ready", settings, [], limit.Token) is null || settings.Problem() is not null) return node;
                 fallback ??= node;
             }
             catch (Exception silent) when (silent is IOException or OperationCanceledException && !cancel.IsCancellationRequested)
@@ -53,7 +50,6 @@ sealed class BackupNodes(VolumeContext context)
     {
         var view = await context.Cluster.LookAsync(cancel);
         var owners = view.ObjectIndex.OfKind(PersistentVolumeClaimKind.Kind).Select(claim => claim.LocalVolume?.Node).ToHashSet();
-        var probed = await ProbeAsync(view, settings, "", call, cancel);
         var problems = probed.Where(one => one.Problem is not null)
             .ToLookup(one => owners.Contains(one.Node.Member.Name), one => one.Problem!);
         return problems[true].FirstOrDefault() is { } fatal
@@ -87,7 +83,7 @@ sealed class BackupNodes(VolumeContext context)
             .ToDictionary(one => one.Node.Member.Name, one => one.Problem);
         return new JsonArray([.. view.Nodes.Where(node => node.Member.HasPods).Select(node => Describe(
             node, claimed[node.Member.Name].Sum(), problems.GetValueOrDefault(
-                node.Member.Name, $"node {node.Member.Name} is stopped, runs an earlier release, or is a witness or a host app")))]);
+                node.Member.Name, $"node {node.Member.Name} is stopped, or is a witness or a host app")))]);
     }
 
     public Task<JsonNode?> CallAsync(

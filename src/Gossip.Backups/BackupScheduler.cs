@@ -105,7 +105,7 @@ sealed class BackupScheduler(VolumeContext context, BackupSources sources)
         }
         if (BackupSettings.Of(view) is not { Schedule: { } schedule } settings) return;
         var isBackup = schedule.DueAt(status) <= store.Now;
-        if (!IsDue(status) || await nodes.ChooseAsync(settings, prefersSelf: false, stop, checks: !isBackup) != Self) return;
+        if (!IsDue(status) || await nodes.ChooseAsync(settings, prefersSelf: false, stop) != Self) return;
         if (settings.Problem() is { } problem)
         {
             if (isBackup) await store.UpdateAsync((now, _) => IsDue(now) ? now.Failed(problem, store.Now) : null, stop);

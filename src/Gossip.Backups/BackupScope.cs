@@ -47,12 +47,6 @@ static class BackupScope
             .Any(claim => new VolumeExclusions([pattern]).Contains($"{claim.Name.Namespace}/{claim.Name.Name}"))
         select $"--exclude-volume {pattern} matches no claim: 'gossip volume list' shows them";
 
-    /// <summary>A warning for each node that would still leave labelled volumes out, when it runs a backup.</summary>
-    public static IEnumerable<string> NodesThatObeyLabel(ClusterView view) =>
-        from node in view.Nodes
-        where node.Member.Release.StartsWith("0.4.", StringComparison.Ordinal)
-        select $"node {node.Member.Name} runs release {node.Member.Release}, whose backups leave labelled volumes out: upgrade it";
-
     /// <summary>Jobs and bare pods that have ended.</summary>
     public static HashSet<ObjectName> Finished(ClusterView view) =>
     [

@@ -39,6 +39,7 @@ sealed class BackupService(VolumeContext context, BackupSources sources) : IVolu
             var settings = BackupSettings.Read(request["settings"]);
             JsonNode? result = operation switch
             {
+                // Nodes of 0.6.0 also send the second name.
                 "backup.ready" or "backup.ready-to-check" => settings.Problem() ?? await Open(settings, call).Runner.ProblemAsync(token),
                 "backup.run" => await RunNowAsync(settings, request, call, token),
                 "backup.inspect" => await InspectAsync(settings, request, call, token),
@@ -125,7 +126,7 @@ sealed class BackupService(VolumeContext context, BackupSources sources) : IVolu
                     request["repositories"].Deserialize(RepositoryJson.Default.StringArray)!)
                 {
                     Excluded = request["excluded"]?.Deserialize(RepositoryJson.Default.StringArray) ?? [],
-                    Users = request["users"]?.Deserialize(RepositoryJson.Default.StringArray),
+                    Users = request["users"]?.Deserialize(RepositoryJson.Default.StringArray) ?? [],
                 };
                 await DamagedSnapshotException.GuardAsync(snapshot, "the images", restic.ReadAsync(
                     snapshot, BackupIndex.ImagesFile, tar => sources.Images(context).RestoreAsync(tar, selection, call, cancel), cancel));
@@ -192,7 +193,6 @@ sealed class BackupService(VolumeContext context, BackupSources sources) : IVolu
             warnings.AddRange(BackupScope.Uncovered(await context.Cluster.LookAsync(cancel)).Select(left => $"backups lack {left}"));
         }
         if (adopted.Length == 0) warnings.AddRange(BackupScope.Unmatched(exclusions, await context.Cluster.LookAsync(cancel)));
-        if (exclusions.IgnoresLabel == true) warnings.AddRange(BackupScope.NodesThatObeyLabel(await context.Cluster.LookAsync(cancel)));
         var hasSettings = saved is not null || settings.Repository.Length > 0;
         // A schedule whose Secret somebody has spoiled can still be turned off.
         if (hasSettings && saved?.Problem() is null) settings.Checked();

@@ -10,8 +10,8 @@ sealed record ImageSelection(string[] Namespaces, string[] Repositories)
     /// <summary>If there are any, the restore is of all other namespaces.</summary>
     public string[] Excluded { get; init; } = [];
 
-    /// <summary>The namespaces whose objects name the repositories. Null from a client of release 0.4.0.</summary>
-    public string[]? Users { get; init; }
+    /// <summary>The namespaces whose objects name the repositories.</summary>
+    public string[] Users { get; init; } = [];
 
     public bool IsEmpty => Namespaces.Length + Repositories.Length + Excluded.Length == 0;
 
@@ -25,7 +25,7 @@ sealed record ImageSelection(string[] Namespaces, string[] Repositories)
         var prefix = ImageOwners.PrefixOf(repository);
         if (Excluded.Length > 0) return prefix is null || !Excluded.Contains(prefix);
         if (Namespaces.Contains(prefix ?? "default")) return true;
-        var isForeign = prefix is not null && owners.Contains(prefix) && Users?.Contains(prefix) == false;
+        var isForeign = prefix is not null && owners.Contains(prefix) && !Users.Contains(prefix);
         return Repositories.Contains(repository) && !isForeign;
     }
 }

@@ -37,10 +37,6 @@ sealed class BackupClient(NodeClient node, BackupSettings settings, bool isQuiet
         to.Position = 0;
     }
 
-    /// <summary>Whether a node of an earlier release lacks the operation.</summary>
-    public static bool IsUnsupported(CliFailure failure) =>
-        failure.Status == HttpStatusCode.NotFound || failure.Message.Contains("does not support backup.", StringComparison.Ordinal);
-
     /// <exception cref="CliFailure">It failed.</exception>
     public async Task<JsonNode?> CallAsync(string operation, JsonObject body, CancellationToken cancel, Stream? data = null)
     {
@@ -81,7 +77,7 @@ sealed class BackupClient(NodeClient node, BackupSettings settings, bool isQuiet
         using (response)
         {
             if (response.StatusCode != HttpStatusCode.NotFound) await NodeClient.ReadAsync(response, cancel);
-            throw new CliFailure($"the node at {node.Server} is too old for this: upgrade it, or choose another with --server")
+            throw new CliFailure($"the node at {node.Server} serves no backups: choose another with --server")
             {
                 Status = response.StatusCode,
             };

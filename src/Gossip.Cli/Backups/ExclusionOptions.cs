@@ -12,12 +12,6 @@ sealed record ExclusionOptions(JsonArray? Claims, bool? IgnoresLabel)
     {
         var result = await client.CallAsync(operation, new() { ["exclude"] = Claims, ["ignoreExcludeLabel"] = IgnoresLabel }, cancel);
         foreach (var warning in result?["warnings"] is null ? [] : result.Texts("warnings")) Output.Note($"warning: {warning}");
-
-        // A node repeats the options that it knows.
-        if (Claims is not null && result?["exclude"] is null)
-            Output.Note("warning: --exclude-volume had no effect, because the node runs release 0.3.0: upgrade it");
-        if (IgnoresLabel is not null && result?["ignoreExcludeLabel"] is null)
-            Output.Note("warning: --ignore-exclude-label had no effect, because the node is older than 0.5.0: upgrade it");
         return result;
     }
 }

@@ -125,7 +125,7 @@ sealed class RepositoryRestore(BackupClient client, StoredBackup stored, BackupI
             request["namespaces"] = JsonSerializer.SerializeToNode(selection.Namespaces, RepositoryJson.Default.StringArray);
             request["repositories"] = JsonSerializer.SerializeToNode(selection.Repositories, RepositoryJson.Default.StringArray);
             request["excluded"] = JsonSerializer.SerializeToNode(selection.Excluded, RepositoryJson.Default.StringArray);
-            request["users"] = JsonSerializer.SerializeToNode(selection.Users ?? [], RepositoryJson.Default.StringArray);
+            request["users"] = JsonSerializer.SerializeToNode(selection.Users, RepositoryJson.Default.StringArray);
         }
         await client.CallAsync(selection is null ? "images" : "some-images", request, cancel);
         report(selection is null ? $"{index.Images} {(index.Images == 1 ? "image" : "images")} restored" : "its images restored");

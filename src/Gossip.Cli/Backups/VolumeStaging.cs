@@ -17,7 +17,6 @@ sealed record PlannedFill(SavedVolume Saved, (string Uid, string Node)? Live, bo
 sealed class VolumeStaging(BackupClient client) : IAsyncDisposable
 {
     readonly List<IAsyncDisposable> holds = [];
-    bool hasWarned;
 
     /// <summary>Has each node fetch the new files of its live volumes.</summary>
     public async Task StageAsync(IEnumerable<PlannedFill> fills, CancellationToken cancel)
@@ -26,29 +25,14 @@ sealed class VolumeStaging(BackupClient client) : IAsyncDisposable
         {
             var volumes = ofNode.Select(fill => new JsonObject { ["claim"] = fill.Live!.Value.Uid, ["volume"] = ToJson(fill.Saved) });
             var request = new JsonObject { ["node"] = ofNode.Key, ["volumes"] = new JsonArray([.. volumes]) };
-            try
-            {
-                holds.Add(await client.HoldAsync("stage", request, cancel));
-            }
-            catch (CliFailure failed) when (BackupClient.IsUnsupported(failed))
-            {
-                await ReadAsync(ofNode.Select(fill => fill.Saved), cancel);
-            }
+            holds.Add(await client.HoldAsync("stage", request, cancel));
         }
     }
 
     /// <summary>Has a node read the snapshots, which checks them against their hashes.</summary>
     public async Task ReadAsync(IEnumerable<SavedVolume> snapshots, CancellationToken cancel)
     {
-        try
-        {
-            foreach (var saved in snapshots) await client.CallAsync("try", new() { ["volume"] = ToJson(saved) }, cancel);
-        }
-        catch (CliFailure failed) when (BackupClient.IsUnsupported(failed))
-        {
-            if (!hasWarned) Output.Note("warning: the node runs release 0.3.0, which cannot check a backup's data before it restores it");
-            hasWarned = true;
-        }
+        foreach (var saved in snapshots) await client.CallAsync("try", new() { ["volume"] = ToJson(saved) }, cancel);
     }
 
     public static JsonNode? ToJson(SavedVolume saved) => JsonSerializer.SerializeToNode(saved, RepositoryJson.Default.SavedVolume);

@@ -25,8 +25,7 @@ sealed record AddressPool(IReadOnlyList<AddressInfo> Addresses, IReadOnlyList<Pe
 
     /// <exception cref="CliFailure">The node cannot be reached, or rejects the request.</exception>
     public static async Task<AddressPool> ReadAsync(NodeClient node, CancellationToken cancel) =>
-        (await node.FindAsync(Path, cancel) ?? throw new CliFailure($"{node.Server} has no floating addresses: upgrade that node"))
-            .As(ResponseJson.Default.AddressPool);
+        (await node.GetAsync(Path, cancel)).As(ResponseJson.Default.AddressPool);
 
     /// <param name="change"><c>add</c> or <c>remove</c>.</param>
     public static async Task<AddressPool> ChangeAsync(NodeClient node, string change, string[] addresses, CancellationToken cancel) =>

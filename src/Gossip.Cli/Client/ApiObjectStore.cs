@@ -67,9 +67,8 @@ sealed class ApiObjectStore(NodeClient node, IReadOnlyDictionary<ObjectName, str
     public Task<bool> DeleteAsync(ObjectName name, CancellationToken cancel) =>
         TryAsync(HttpMethod.Delete, PathOf(name), null, [HttpStatusCode.NotFound], cancel);
 
-    public async Task<Readiness> ReadinessAsync(ObjectName name, CancellationToken cancel) => Readiness.Read(
-        await node.FindAsync($"gossip/v1/ready/{name.Namespace}/{name.Kind}/{name.Name}", cancel)
-        ?? throw new CliFailure($"the node at {node.Server} is too old to report readiness: upgrade it, or choose another with --server"));
+    public async Task<Readiness> ReadinessAsync(ObjectName name, CancellationToken cancel) =>
+        Readiness.Read(await node.GetAsync($"gossip/v1/ready/{name.Namespace}/{name.Kind}/{name.Name}", cancel));
 
     public async Task<string> LogAsync(string @namespace, string pod, string container, LogQuery query, CancellationToken cancel)
     {

@@ -32,9 +32,7 @@ sealed class ApiProjectCluster(NodeClient node, bool pushes, bool json) : IProje
         }
         catch (CliFailure failure) when (failure.Status is not null)
         {
-            var isOld = failure.Message.Contains("_gossip/describe", StringComparison.Ordinal);
-            throw new ImageUnavailable(
-                ImageUnavailable.PullFailed, isOld ? $"the node at {node.Server} is too old for that" : failure.Message);
+            throw new ImageUnavailable(ImageUnavailable.PullFailed, failure.Message);
         }
     }
 

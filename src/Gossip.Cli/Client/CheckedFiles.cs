@@ -48,7 +48,7 @@ sealed class CheckedFiles(Conversion conversion, string defaultNamespace)
         // The node reports the other errors itself.
         if (conversion.Diagnostics.Errors.Any(error => error.Reason == FaultReason.Duplicate))
             throw Conflicts(conversion.Diagnostics.Errors);
-        // A node of release 0.2.0 would reject a changed Job, because it does not know that the old one is deleted first.
+        // A changed Job is left out, because the old one is deleted first.
         var documents = plan.Writes.Where(write => write.Action != ObjectAction.Recreated)
             .Select(write => ObjectUpdate.Decide(write, store.Matches).Document);
         var report = await AskNodeAsync(node, documents, place, cancel);

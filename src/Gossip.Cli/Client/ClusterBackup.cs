@@ -158,10 +158,10 @@ sealed record ClusterBackup(IReadOnlyList<JsonObject> Documents)
         return new ClusterBackup([.. documents.OrderByDescending(document => NeededFirst.Contains(document.Text("kind")))]);
     }
 
-    /// <summary>The pods whose authors named their node, as <c>NAMESPACE/NAME</c>. Releases before 0.6 do not tell.</summary>
+    /// <summary>The pods whose authors named their node, as <c>NAMESPACE/NAME</c>.</summary>
     static async Task<HashSet<string>> PinnedPodsAsync(NodeClient node, CancellationToken cancel) =>
     [
-        .. from pod in (await node.FindAsync("gossip/v1/placements", cancel)).Below("pods") as JsonArray ?? []
+        .. from pod in (await node.GetAsync("gossip/v1/placements", cancel)).Items("pods")
            where pod.Below("namesNode")?.ToJsonString() == "true"
            select $"{pod.Text("namespace")}/{pod.Text("name")}",
     ];

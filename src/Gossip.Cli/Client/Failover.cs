@@ -58,7 +58,7 @@ sealed class Failover
 
     public static string NameOf(Uri server) => server.AbsoluteUri.TrimEnd('/');
 
-    /// <param name="Servers">Null if the node did not list them, as one of release 0.2.0 does not.</param>
+    /// <param name="Servers">Null if the node did not list them.</param>
     sealed record Probe(Uri Server, bool IsUp, string[]? Servers = null, Exception? Error = null);
 
     Uri[] Others(Uri except) =>

@@ -49,7 +49,7 @@ sealed class GroupDrain(NodeClient client, string node)
         }
     }
 
-    /// <returns>Null if the node runs an earlier release, the user may not ask, or it cannot tell at the moment.</returns>
+    /// <returns>Null if the node is gone, the user may not ask, or it cannot tell at the moment.</returns>
     async Task<Dictionary<string, DrainedGroup>?> ListAsync(CancellationToken cancel)
     {
         var (_, found) = await client.TryAsync(

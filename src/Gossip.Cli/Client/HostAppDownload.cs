@@ -28,9 +28,7 @@ sealed class HostAppDownload : IDisposable
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, "gossip/v1/backup");
         response = await node.SendAsync(request, cancel, HttpCompletionOption.ResponseHeadersRead);
-        if (response.StatusCode == HttpStatusCode.NotFound)
-            LeftOut = [$"{All}, because the node runs release 0.2.0 or earlier. Back up again after the upgrade"];
-        else if (response.StatusCode == HttpStatusCode.Forbidden) LeftOut = [$"{All}, which only a cluster administrator may read"];
+        if (response.StatusCode == HttpStatusCode.Forbidden) LeftOut = [$"{All}, which only a cluster administrator may read"];
         if (LeftOut.Length > 0) return false;
         if (!response.IsSuccessStatusCode) await NodeClient.ReadAsync(response, cancel);
         body = await response.Content.ReadAsStreamAsync(cancel);

@@ -10,21 +10,13 @@ namespace Gossip.Cli.Client;
 /// <param name="state">What to do with a state that has data in the cluster: keep, replace, or null if the user has not said.</param>
 sealed class HostAppRestore(BackupFile backup, NodeClient node, string? state, bool isQuiet)
 {
-    const string Rest = "--objects-only restores the rest.";
-
     /// <summary>Changes nothing.</summary>
     /// <returns>What a restore would write, and how many states it would keep.</returns>
     /// <exception cref="CliFailure">The file is damaged, or the cluster cannot take it.</exception>
     public async Task<(BackupSummary Restored, int Kept)> CheckAsync(CancellationToken cancel)
     {
         var (summary, saved) = await StatusLine.ShowAsync(show => ReadAsync(show, cancel), isQuiet);
-        var target = await node.FindAsync("gossip/v1/backup/target", cancel) ?? throw new CliFailure(
-            "the node runs release 0.2.0 or earlier, which cannot restore queues, schedules or state. Nothing was changed.", 2,
-            $"Upgrade it first. {Rest}");
-        if (summary.Items > 0 && target.Texts("oldHosts") is [_, ..] old)
-            throw new CliFailure(
-                $"queue items cannot be restored while release 0.2.0 runs on {GroupExplanation.Names(old)}. Nothing was changed.", 2,
-                $"Upgrade them first. {Rest}");
+        var target = await node.GetAsync("gossip/v1/backup/target", cancel);
         string[] used = [.. target.Texts("states").Where(saved.Contains)];
         if (used.Length > 0 && state is null)
             throw new CliFailure(

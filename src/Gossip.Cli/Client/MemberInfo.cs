@@ -10,7 +10,7 @@ sealed record MemberInfo(
     /// <summary>What is not as it should be with the node, a phrase each.</summary>
     public IReadOnlyList<string> Conditions { get; set; } = [];
 
-    /// <summary>The version of Gossip that the member runs. Empty if the queried node runs 0.1.0, which reports none.</summary>
+    /// <summary>The version of Gossip that the member runs. Empty until it is known.</summary>
     public string Version { get; set; } = "";
 
     /// <summary>It only votes.</summary>
@@ -28,7 +28,6 @@ sealed record WhyInfo(
     string Pod, string Owner, string Phase, bool Placed, string Node, string Headline, IReadOnlyList<WhyAnswerInfo> Answers,
     IReadOnlyList<string> Remarks, IReadOnlyList<string> Lines)
 {
-    /// <summary>Null if the node runs 0.4.0 or earlier.</summary>
     public LoadInfo? Requested { get; init; }
 
     /// <summary>Null if it cannot be measured now.</summary>
@@ -36,9 +35,6 @@ sealed record WhyInfo(
 
     /// <summary>The use by which auctions count it. Null for a small or new pod.</summary>
     public LoadInfo? Forecast { get; init; }
-
-    /// <summary>The name of <see cref="Forecast"/> in 0.5.0.</summary>
-    public LoadInfo? Peak { get; init; }
 
     public MoveInfo? Move { get; init; }
 }

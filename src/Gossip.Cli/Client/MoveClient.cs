@@ -8,19 +8,12 @@ using Gossip.Kubernetes.Manifests;
 namespace Gossip.Cli.Client;
 
 /// <param name="Colocated">A sentence for each workload whose replicas needlessly share one node.</param>
-sealed record MoveStatus(string Setting, IReadOnlyList<string> Colocated, string? OlderNode = null)
-{
-    /// <summary>A message for each node that stays overloaded. Null if the node runs 0.5.0.</summary>
-    public IReadOnlyList<string>? Overloaded { get; init; }
-
-    public string? Warning() =>
-        OlderNode is null ? null : $"until node {OlderNode} is upgraded, most pods stay where they are, but that node may move its own";
-}
+/// <param name="Overloaded">A message for each node that stays overloaded.</param>
+sealed record MoveStatus(string Setting, IReadOnlyList<string> Colocated, IReadOnlyList<string> Overloaded);
 
 /// <param name="Obstacle">Why no pod moves at the moment; null if pods may.</param>
 /// <param name="MaxWaitSeconds">How long a pod may have to wait for its turn.</param>
-/// <param name="NeedsUpgrade">The obstacle is an older node, so waiting does not help.</param>
-sealed record MovePlan(IReadOnlyList<PodMove> Moves, string? Obstacle, int MaxWaitSeconds = 0, bool NeedsUpgrade = false);
+sealed record MovePlan(IReadOnlyList<PodMove> Moves, string? Obstacle, int MaxWaitSeconds = 0);
 
 /// <summary>Reads plans of moves, and writes the ConfigMaps of <see cref="MoveSettings"/>.</summary>
 sealed class MoveClient(NodeClient node)
@@ -33,10 +26,10 @@ sealed class MoveClient(NodeClient node)
     string? requestUid;
 
     public async Task<MoveStatus> StatusAsync(CancellationToken cancel) =>
-        (await GetAsync("gossip/v1/moves", cancel)).As(ResponseJson.Default.MoveStatus);
+        (await node.GetAsync("gossip/v1/moves", cancel)).As(ResponseJson.Default.MoveStatus);
 
     public async Task<MovePlan> PlanAsync(string pods, bool evensOut, CancellationToken cancel) =>
-        (await GetAsync($"gossip/v1/moves/plan?pods={pods}{(evensOut ? "" : "&evenOut=false")}", cancel)).As(ResponseJson.Default.MovePlan);
+        (await node.GetAsync($"gossip/v1/moves/plan?pods={pods}{(evensOut ? "" : "&evenOut=false")}", cancel)).As(ResponseJson.Default.MovePlan);
 
     /// <summary>Null if the node knows of no reason, or the user may not ask.</summary>
     public async Task<string?> WhyBlockedAsync(PodMove move, CancellationToken cancel)
@@ -106,7 +99,4 @@ sealed class MoveClient(NodeClient node)
         };
         return (await node.TryAsync(HttpMethod.Post, ConfigMaps, map, [HttpStatusCode.Conflict], cancel)).Body;
     }
-
-    async Task<JsonNode> GetAsync(string path, CancellationToken cancel) => await node.FindAsync(path, cancel)
-        ?? throw new CliFailure($"the node at {node.Server} runs release 0.4.0 or earlier, which cannot rebalance. Upgrade all nodes");
 }

@@ -3,14 +3,13 @@ namespace Gossip.Cli.Client;
 /// <summary>The network as <c>/gossip/v1/network</c> tells it.</summary>
 sealed record NetworkInfo(IReadOnlyList<RangeInfo> Ranges, IReadOnlyList<ServiceInfo> Services)
 {
-    /// <summary>Null from a node of 0.1.0, and while no node has a network.</summary>
+    /// <summary>Null while no node has a network.</summary>
     public string? PodRange { get; init; }
 
     /// <inheritdoc cref="PodRange"/>
     public string? ServiceRange { get; init; }
 
-    /// <summary>Null from a node before 0.6.0.</summary>
-    public IReadOnlyList<PathProblemInfo>? Problems { get; init; }
+    public required IReadOnlyList<PathProblemInfo> Problems { get; init; }
 }
 
 /// <summary>Which addresses a node gives to its pods, and its own.</summary>

@@ -123,9 +123,8 @@ sealed class NodeDrain(NodeClient client, string node)
     /// <summary>It replaces a pod that this drain has evicted. Evicting it too would never end.</summary>
     bool HasComeBack(string uid, JsonNode pod)
     {
-        // A node of 0.5.0 does not say which pods ignore a cordon, and gives all runs of a slot one name.
-        if (pod["ignoresCordon"] is not null && !pod.Flag("ignoresCordon")) return false;
-        var slot = (pod.Text("namespace"), pod.Text(pod["slotName"] is null ? "name" : "slotName"));
+        if (!pod.Flag("ignoresCordon")) return false;
+        var slot = (pod.Text("namespace"), pod.Text("slotName"));
         return !firstOfSlot.TryAdd(slot, uid) && firstOfSlot[slot] != uid && !pod.Flag("leaves");
     }
 
@@ -169,12 +168,10 @@ sealed class NodeDrain(NodeClient client, string node)
         evictions[uid] = (EvictAsync(ns, name, uid, cancel), clock.Elapsed + TryAgain);
     }
 
-    /// <summary>A node of 0.5.0 reports neither.</summary>
     IEnumerable<string> LossesOf(JsonNode pod)
     {
-        var isUnreplaced = pod["hasReplacement"] is not null && !pod.Flag("hasReplacement");
-        if (isUnreplaced && pod.Flag("ready") && !StopsFirst) yield return "it stopped before a replacement started";
-        if (pod["hasEmptyDir"] is not null && pod.Flag("hasEmptyDir")) yield return "the files of its emptyDir were deleted";
+        if (!pod.Flag("hasReplacement") && pod.Flag("ready") && !StopsFirst) yield return "it stopped before a replacement started";
+        if (pod.Flag("hasEmptyDir")) yield return "the files of its emptyDir were deleted";
     }
 
     Task<(HttpStatusCode Code, string Message)?> EvictAsync(string ns, string name, string uid, CancellationToken cancel) =>

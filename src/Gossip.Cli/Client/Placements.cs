@@ -15,19 +15,19 @@ sealed record MoveInfo(string State, string From, string To, string Why, string 
 /// <param name="Node">Empty while it has none.</param>
 sealed record PlacementInfo(string Namespace, string Name, string Node, bool Ready, LoadInfo Requested, MoveInfo? Move)
 {
-    /// <summary>The name without the suffix of its run. Null from a node of 0.5.0, whose runs have none.</summary>
-    public string? SlotName { get; init; }
+    /// <summary>The name without the suffix of its run.</summary>
+    public required string SlotName { get; init; }
 }
 
 /// <summary>Pods as <c>/gossip/v1/placements</c> lists them.</summary>
 sealed record Placements(IReadOnlyList<PlacementInfo> Pods)
 {
-    /// <summary>By namespace and name. Null if the node runs 0.4.0 or earlier, or the user may not list pods.</summary>
+    /// <summary>By namespace and name. Null if the user may not list pods.</summary>
     /// <param name="ns">Empty for all.</param>
     public static async Task<ILookup<(string, string), PlacementInfo>?> FindAsync(NodeClient node, string ns, CancellationToken cancel)
     {
         var path = $"gossip/v1/placements/{Uri.EscapeDataString(ns)}".TrimEnd('/');
-        var (_, body) = await node.TryAsync(HttpMethod.Get, path, null, [HttpStatusCode.NotFound, HttpStatusCode.Forbidden], cancel);
+        var (_, body) = await node.TryAsync(HttpMethod.Get, path, null, [HttpStatusCode.Forbidden], cancel);
         return body?.As(ResponseJson.Default.Placements).Pods.ToLookup(pod => (pod.Namespace, pod.Name));
     }
 }

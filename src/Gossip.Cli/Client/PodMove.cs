@@ -8,13 +8,13 @@ sealed record PodMove(
     public const string Planned = "planned", Moving = "moving", Moved = "moved", Stayed = "stayed", Failed = "failed", Gone = "gone";
 
     /// <inheritdoc cref="PlacementInfo.SlotName"/>
-    public string? SlotName { get; init; }
+    public required string SlotName { get; init; }
 
     /// <summary>Why no move began, if that is known.</summary>
     public string? StaysBecause { get; init; }
 
     /// <summary>Stays the same when the pod has moved.</summary>
-    internal (string Namespace, string Name) Slot => (Namespace, SlotName ?? Name);
+    internal (string Namespace, string Name) Slot => (Namespace, SlotName);
 
     /// <param name="pod">Null if it no longer exists.</param>
     public PodMove After(PlacementInfo? pod) => pod switch

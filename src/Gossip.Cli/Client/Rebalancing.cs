@@ -50,7 +50,7 @@ sealed class Rebalancing(NodeClient node, TimeProvider time, Action<PodMove> rep
         {
             // Pods that have just moved may not use what they will, so only the first plan evens out.
             var plan = await client.PlanAsync(pods, evensOut: moves.Count == 0, cancel);
-            var waits = !isDryRun && plan is { Obstacle: not null, NeedsUpgrade: false };
+            var waits = !isDryRun && plan.Obstacle is not null;
             if (waits && Obstacle is null) Output.Note($"waiting, because {plan.Obstacle}");
             Obstacle = plan.Obstacle;
             maxWaitForTurn = TimeSpan.FromSeconds(plan.MaxWaitSeconds);
@@ -68,7 +68,7 @@ sealed class Rebalancing(NodeClient node, TimeProvider time, Action<PodMove> rep
             await Task.Delay(PollInterval, time, cancel);
             var placements = await Placements.FindAsync(node, ns, cancel)
                 ?? throw new CliFailure("cannot follow the moves: you need the right to list pods");
-            var bySlot = placements.SelectMany(named => named).ToLookup(pod => (pod.Namespace, pod.SlotName ?? pod.Name));
+            var bySlot = placements.SelectMany(named => named).ToLookup(pod => (pod.Namespace, pod.SlotName));
             for (var i = 0; i < moves.Count; i++)
                 if (Update(i, moves[i].After(bySlot[moves[i].Slot].FirstOrDefault())) || moves[i].State == PodMove.Moving)
                     lastActive = time.GetTimestamp();

@@ -3,11 +3,11 @@ using System.Text.Json.Nodes;
 
 namespace Gossip.Cli.Client;
 
-/// <summary>Requests about one workload that may sleep. They do nothing for any other, or on a node of release 0.4.0.</summary>
+/// <summary>Requests about one workload that may sleep. They do nothing for any other.</summary>
 /// <param name="kind">A Service stands for its workload.</param>
 sealed class SleeperClient(NodeClient node, string @namespace, string kind, string name)
 {
-    static readonly HttpStatusCode[] Unserved = [HttpStatusCode.NotFound, HttpStatusCode.Forbidden, HttpStatusCode.MethodNotAllowed];
+    static readonly HttpStatusCode[] Unserved = [HttpStatusCode.NotFound, HttpStatusCode.Forbidden];
 
     /// <summary>The node gives up after two minutes.</summary>
     static readonly TimeSpan WakeTimeout = TimeSpan.FromMinutes(3);

@@ -17,10 +17,9 @@ static class RebalanceCheck
             ? Finding.Warning(
                 Check, $"the setting \"{status.Setting}\" is unknown, and counts as none", "Run 'gossip rebalance --set replicas'.")
             : Finding.Ok(Check, $"pods that move by themselves: {status.Setting}. To change that: {change}");
-        if (status.Warning() is { } warning) yield return Finding.Warning(Check, warning, "Finish the upgrade.");
-        foreach (var message in status.Overloaded?.Take(MaxListed) ?? [])
+        foreach (var message in status.Overloaded.Take(MaxListed))
             yield return Finding.Warning("load", $"overloaded: {message}", "See 'gossip top -A' and 'gossip members'.");
-        if (status.Overloaded?.Count - MaxListed is > 0 and var others)
+        if (status.Overloaded.Count - MaxListed is > 0 and var others)
             yield return Finding.Warning("load", $"more nodes that are overloaded: {others}", "See 'gossip members'.");
         foreach (var workload in status.Colocated.Take(MaxListed))
             yield return Finding.Warning("replicas", workload, ColocatedReplicas.Remedy);

@@ -26,7 +26,7 @@ sealed class ImagePusher : IDisposable
     {
         using var response = await node.SendAsync(new HttpRequestMessage(HttpMethod.Get, "v2/"), cancel);
         if (!response.Headers.Contains("Docker-Distribution-API-Version"))
-            throw new CliFailure($"the node at {node.Server} has no registry: upgrade it, or choose another with --server");
+            throw new CliFailure($"the node at {node.Server} has no registry: choose another with --server");
         if (response.StatusCode == HttpStatusCode.Unauthorized)
             throw new CliFailure($"the node at {node.Server} rejects your credentials: ask an administrator for a new kubeconfig");
         await NodeClient.ReadAsync(response, cancel);

@@ -19,7 +19,7 @@ sealed record ServiceStatus(
     /// <summary>The state of a service without a ready replica is the first of these that a replica has.</summary>
     static readonly string[] WorstFirst = ["restarting", "unhealthy", "pending", "starting", "exited"];
 
-    /// <summary>Null if it has no pod yet, or the node is too old to say.</summary>
+    /// <summary>Null if it has no pod yet, or the node does not say.</summary>
     public bool? SurvivesNodeLoss { get; init; }
 
     /// <summary>The nodes whose loss it would not survive, and why.</summary>

@@ -84,12 +84,7 @@ static class DirectoryEdits
             Output.Note($"the files that {files.Name} no longer has are kept in {files.Claim}:/{kept}");
         }
         foreach (var path in edit.Removed.Reverse())
-        {
-            HttpStatusCode[] ofOlderNode = [HttpStatusCode.NotFound, HttpStatusCode.MethodNotAllowed];
-            var file = PathOf(@namespace, files.Claim, $"{files.Path}/{path}");
-            if (await node.TryAsync(HttpMethod.Delete, file, null, ofOlderNode, cancel) is (_, null))
-                throw new CliFailure($"the node at {node.Server} is too old to remove {files.Name}/{path} from its volume: upgrade it");
-        }
+            await node.TryAsync(HttpMethod.Delete, PathOf(@namespace, files.Claim, $"{files.Path}/{path}"), null, [], cancel);
     }
 
     static string PathOf(string @namespace, string claim, string path) =>

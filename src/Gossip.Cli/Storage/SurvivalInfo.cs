@@ -18,7 +18,7 @@ sealed record ServiceVolume(
 /// <summary>Reads and shows what a node says about the loss of machines.</summary>
 static class SurvivalInfo
 {
-    /// <summary>Null from a node of release 0.3.0 or older, or of a host app.</summary>
+    /// <summary>Null from a node of a host app.</summary>
     /// <param name="namespace">Empty for all.</param>
     public static async Task<JsonNode?> ReadAsync(NodeClient node, string @namespace, CancellationToken cancel) =>
         (await node.TryAsync(

@@ -28,7 +28,7 @@ sealed class VolumeDrain(NodeClient client, string node)
     /// <summary>A replicated volume with one current copy may not stay: evicting its pods would stop them until it has two.</summary>
     public bool FailsOnOnlyCopy { get; init; }
 
-    /// <summary>Those on the node. A node of an older release, or a user who may not list claims, shows none.</summary>
+    /// <summary>Those on the node. A host app's API, or a user who may not list claims, shows none.</summary>
     /// <param name="isRequired">Fail in those cases instead.</param>
     public Task<VolumeInfo[]> ListAsync(bool isRequired, CancellationToken cancel) => ListAsync(client, node, isRequired, cancel);
 
@@ -38,7 +38,7 @@ sealed class VolumeDrain(NodeClient client, string node)
         try
         {
             return await VolumeInfo.ListAsync(client, null, node, cancel, measures: false)
-                ?? (isRequired ? throw VolumeInfo.TooOld(client) : []);
+                ?? (isRequired ? throw VolumeInfo.NotServed(client) : []);
         }
         catch (CliFailure failure) when (!isRequired && failure.Status == HttpStatusCode.Forbidden)
         {

@@ -41,8 +41,8 @@ sealed record VolumeInfo(JsonNode Json)
             : null;
     }
 
-    public static CliFailure TooOld(NodeClient client) =>
-        new($"the node at {client.Server} runs a release without volume commands: upgrade it, or choose another with --server");
+    public static CliFailure NotServed(NodeClient client) =>
+        new($"the node at {client.Server} serves no volume commands: choose another with --server");
 
     /// <summary>The API's path of a claim. Without a namespace, one that is not in the default one is looked for in all.</summary>
     /// <param name="text"><c>NAME</c> or <c>NAMESPACE/NAME</c>.</param>

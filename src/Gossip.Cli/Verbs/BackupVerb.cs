@@ -166,9 +166,8 @@ static class BackupVerb
 
         async Task<HealthProblems> ReadAsync()
         {
-            // Release 0.5.0 lacks the path, and a user who may not list nodes could always make a backup.
-            HttpStatusCode[] unknown = [HttpStatusCode.NotFound, HttpStatusCode.Forbidden];
-            var (_, sync) = await node.TryAsync(HttpMethod.Get, "gossip/v1/members/sync", null, unknown, cancel);
+            // A user who may not list nodes can still make a backup.
+            var (_, sync) = await node.TryAsync(HttpMethod.Get, "gossip/v1/members/sync", null, [HttpStatusCode.Forbidden], cancel);
             return new HealthProblems([]) { IsCatchingUp = IsSet("catchingUp"), IsCutOff = IsSet("cutOff") };
 
             bool IsSet(string field) => sync.Below(field)?.ToJsonString() == "true";

@@ -72,13 +72,6 @@ static class BackupVerifyVerb
     {
         var request = new JsonObject { ["volume"] = VolumeStaging.ToJson(saved), ["write"] = true, ["size"] = size };
         if (atHome) request["node"] = saved.Node;
-        try
-        {
-            return (bool?)await client.CallAsync("try", request, cancel) == true;
-        }
-        catch (CliFailure failed) when (atHome && BackupClient.IsUnsupported(failed))
-        {
-            return await TryAsync(client, saved, size, atHome: false, cancel);
-        }
+        return (bool?)await client.CallAsync("try", request, cancel) == true;
     }
 }

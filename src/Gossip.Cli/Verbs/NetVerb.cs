@@ -37,7 +37,7 @@ static class NetVerb
                 Screen.Draw(Ranges(network).Draw());
                 Output.Line("");
                 Screen.Draw(Services(network).Draw());
-                foreach (var one in network.Problems ?? []) Output.Note($"warning: {one.Problem}. {one.Remedy}");
+                foreach (var one in network.Problems) Output.Note($"warning: {one.Problem}. {one.Remedy}");
             }
             return 0;
         });

@@ -47,13 +47,8 @@ static class RebalanceVerb
                 throw new CliFailure("--set only changes the setting: leave out --dry-run and --pods", 2);
             using var node = server.Connect(parsed, TimeSpan.FromSeconds(30));
             var client = new MoveClient(node);
-            var status = await client.StatusAsync(cancel);
-            var setting = status.Setting;
-            if (parsed.GetValue(set) is { } word)
-            {
-                if (status.Warning() is { } warning) Output.Note($"warning: {warning}");
-                return await SetAsync(client, word, asJson, cancel);
-            }
+            var setting = (await client.StatusAsync(cancel)).Setting;
+            if (parsed.GetValue(set) is { } word) return await SetAsync(client, word, asJson, cancel);
 
             var policy = parsed.GetValue(pods) ?? (setting == "all" ? setting : "replicas");
             var run = new Rebalancing(node, Invocation.Of(parsed).Time, asJson ? _ => { } : move => Output.Line(move.ToString()));
@@ -70,8 +65,6 @@ static class RebalanceVerb
             }
             if (run.Moves.Count == 0 && policy != "all" && (await client.PlanAsync("all", evensOut: true, cancel)).Moves is [var other, ..])
                 Output.Note($"with '--pods all', {other}");
-            if (status.Overloaded is null && run.Moves.Any(move => move.State == PodMove.Stayed))
-                Output.Note($"the node at {node.Server} runs release 0.5.0. Nodes of 0.6.0 keep most pods until all nodes are upgraded");
             return Report(new RebalanceReport(setting, policy, isDryRun, hasTimedOut, run.Obstacle, run.Moves), asJson);
         });
         return command;

@@ -144,10 +144,8 @@ sealed class RestoreVerb
         }
         else
         {
-            // A node of 0.3.0 cannot restore only some images, and must say so before anything is changed.
-            if (selection.Images is not null) await backup.RestoreImagesAsync(selection.Images, report, cancel);
             await plan.WriteAsync(RepositoryRestore.ComesFirst, report, cancel);
-            if (selection.Images is null) await backup.RestoreImagesAsync(null, report, cancel);
+            await backup.RestoreImagesAsync(selection.Images, report, cancel);
             await volumes.PerformAsync(report, cancel);
             await plan.PerformAsync(report, cancel, volumes.Recreated);
             await volumes.ReleaseAsync(cancel);

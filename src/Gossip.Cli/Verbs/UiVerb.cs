@@ -42,8 +42,7 @@ static class UiVerb
         using var request = new HttpRequestMessage(HttpMethod.Get, "gossip/v1/dashboard/stream");
         using var response = await client.SendAsync(request, cancel, HttpCompletionOption.ResponseHeadersRead);
         if (response.StatusCode == HttpStatusCode.NotFound)
-            throw new CliFailure(
-                $"the server at {client.Server} has no dashboard: choose a Gossip node of version 0.2.0 or later with --server");
+            throw new CliFailure($"the server at {client.Server} has no dashboard: choose a Gossip node with --server");
         if (!response.IsSuccessStatusCode) await NodeClient.ReadAsync(response, cancel);
     }
 }

@@ -39,7 +39,7 @@ static class VolumeVerb
         async Task<int> ListAsync(ParseResult parsed, CancellationToken cancel)
         {
             using var client = server.Connect(parsed);
-            var volumes = await VolumeInfo.ListAsync(client, parsed.GetValue(ns), null, cancel) ?? throw VolumeInfo.TooOld(client);
+            var volumes = await VolumeInfo.ListAsync(client, parsed.GetValue(ns), null, cancel) ?? throw VolumeInfo.NotServed(client);
             if (parsed.GetValue(json)) Print(new JsonArray([.. volumes.Select(volume => volume.Json.DeepClone())]));
             else if (volumes.Length == 0) Output.Note("no volumes: a PersistentVolumeClaim or a Compose volume creates one");
             else Show(volumes);

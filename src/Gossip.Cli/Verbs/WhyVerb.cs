@@ -41,7 +41,8 @@ static class WhyVerb
         {
             using var node = server.Connect(parsed);
             var (resource, name) = Read(parsed.GetValue(subject)!);
-            if (resource is not (null or "pods")) return Print(await GetAsync(node, resource, name, cancel), parsed.GetValue(json));
+            if (resource is not (null or "pods"))
+                return Print(await node.GetAsync(PathOf(resource, name), cancel), parsed.GetValue(json));
             try
             {
                 return Print(await ExplainPodAsync(node, parsed.GetValue(ns)!, name, cancel), parsed.GetValue(json));
@@ -120,21 +121,6 @@ static class WhyVerb
     static string PathOf(string resource, string name) => name.Split('/', 2) is [var set, var key]
         ? $"{PathOf(resource, set)}?key={Uri.EscapeDataString(key)}"
         : $"gossip/v1/dashboard/groups/{resource}/{Uri.EscapeDataString(name)}";
-
-    static async Task<JsonNode> GetAsync(NodeClient node, string resource, string name, CancellationToken cancel)
-    {
-        try
-        {
-            return await node.GetAsync(PathOf(resource, name), cancel);
-        }
-        catch (CliFailure failed)
-            when (failed.Status == HttpStatusCode.NotFound && !failed.Message.StartsWith(resource, StringComparison.Ordinal))
-        {
-            var release = resource == "instances" ? "0.3.0" : "0.2.0";
-            throw new CliFailure(
-                $"the node runs release {release} or earlier, which cannot explain {resource}. Choose another with --server");
-        }
-    }
 
     static async Task<JsonNode?> FindAsync(NodeClient node, string name, CancellationToken cancel)
     {

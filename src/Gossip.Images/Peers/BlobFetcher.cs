@@ -71,7 +71,7 @@ sealed class BlobFetcher(
     async Task FetchTrackedAsync(string? zone, BlobRequest blob, Func<Task> fromOrigin, Action<long>? progress, CancellationToken cancel)
     {
         var nodes = (await cluster.LookAsync(cancel).ConfigureAwait(false)).Nodes
-            .Where(node => zone is null || IsIn(zone, node) && node.Member.Supports(Protocol.ZoneTrackers));
+            .Where(node => zone is null || IsIn(zone, node));
         foreach (var tracker in ImageNodes.Ranked(nodes, blob.Key).Where(node => node.Member.IsReachable).Take(MaxTrackers))
             if (await TryFetchAsync(tracker, zone, blob, fromOrigin, progress, cancel).ConfigureAwait(false)) return;
         await fromOrigin().ConfigureAwait(false);

@@ -28,12 +28,12 @@ sealed class CertificateOrders(
     /// <summary>On a Secret: the directory that its certificate came from, and when.</summary>
     const string Mark = "gossip.dev/acme", IssuedMark = "gossip.dev/acme-issued";
 
-    /// <summary>The lock that nodes of 0.1.0 hold for an order and for 15 minutes after it.</summary>
+    /// <summary>The locks of orders that release 0.1.0 has left in the data. They are deleted.</summary>
     const string OldOrderKind = "AcmeOrder";
 
     static readonly ObjectName Account = new("AcmeAccount", "", "default");
 
-    static readonly TimeSpan OldOrderStays = TimeSpan.FromMinutes(15), OrderWithin = TimeSpan.FromMinutes(3);
+    static readonly TimeSpan OrderWithin = TimeSpan.FromMinutes(3);
 
     readonly DateTimeOffset startedAt = clock.GetUtcNow();
     readonly Dictionary<ObjectName, string> reported = [];
@@ -75,8 +75,7 @@ sealed class CertificateOrders(
             var attempt = NameOf(AcmeAttempt.Kind, secret, hosts, $" {directory} {sites.RetryOf(secret)}");
             if (held is not null && AnnotationOf(held, Mark) is "")
                 ReportOnce(secret, "this Secret was not created by Gossip: delete it, or name another in the Ingress");
-            else if (cluster.Find(NameOf(OldOrderKind, secret, hosts, "")) is null)
-                await TryOrderAsync(secret, hosts, attempt, cluster, stop);
+            else await TryOrderAsync(secret, hosts, attempt, cluster, stop);
         }
     }
 
@@ -104,9 +103,8 @@ sealed class CertificateOrders(
     async Task DeleteStaleAsync(ClusterIndex cluster, CancellationToken stop)
     {
         var now = clock.GetUtcNow();
-        var expiry = (now - OldOrderStays).ToUnixTimeMilliseconds();
         var stale = cluster.ObjectsOf(AcmeAttempt.Kind).Where(attempt => AcmeAttempt.Read(attempt).IsStale(now))
-            .Concat(cluster.ObjectsOf(OldOrderKind).Where(order => order.CreatedAt.UnixMilliseconds < expiry));
+            .Concat(cluster.ObjectsOf(OldOrderKind));
         foreach (var one in stale) await ask(new DeleteObject(one.Name, null) { IfVersion = one.Count }, stop);
     }
 

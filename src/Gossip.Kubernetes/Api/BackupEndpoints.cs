@@ -45,7 +45,7 @@ sealed class BackupEndpoints(ClusterAccess node, Authorizer authorizer)
 
     async Task<ApiAnswer?> WriteAsync(HttpContext context)
     {
-        var (oldHosts, leftOut) = (await OldHostsAsync(context.RequestAborted), new List<string>());
+        var leftOut = new List<string>();
         await using var output = new ResponseStream(context.Response, "application/octet-stream", null);
         await output.BeginAsync();
         var hasState = false;
@@ -66,24 +66,17 @@ sealed class BackupEndpoints(ClusterAccess node, Authorizer authorizer)
         {
             var reply = await node.AskAsync(request, cancel);
             hasState |= reply is StateGroups groups && groups.Names.Any();
-            return reply is HostsSurveyed found ? Readable(found, hasState, oldHosts, leftOut) : reply;
+            return reply is HostsSurveyed found ? Readable(found, hasState, leftOut) : reply;
         }
     }
 
-    /// <summary>Neither an upgrade, nor a silent node in a cluster without host apps, may prevent a backup of the rest.</summary>
-    static HostsSurveyed Readable(HostsSurveyed found, bool hasState, string[] oldHosts, List<string> leftOut)
+    /// <summary>A silent node in a cluster without host apps must not prevent a backup of the rest.</summary>
+    static HostsSurveyed Readable(HostsSurveyed found, bool hasState, List<string> leftOut)
     {
-        string[] queues = [.. found.Reports.Values.SelectMany(host => host.Queues).Select(queue => queue.Name).Distinct()];
         var hasHostApps = hasState || !found.Groups.IsEmpty || !found.Schedules.IsEmpty;
-        if (!found.Silent.IsEmpty && (!hasHostApps || oldHosts.Length > 0))
-        {
-            leftOut.Add($"any queues on {GroupExplanation.Names(found.Silent)}, which did not respond");
-            found = found with { Silent = [] };
-        }
-        if (oldHosts.Length == 0 || queues.Length == 0) return found;
-        leftOut.Add($"the items of all queues ({GroupExplanation.Names(queues)}), which cannot be listed while release 0.2.0 runs on "
-            + $"{GroupExplanation.Names(oldHosts)}. Back up again after the upgrade");
-        return found with { Reports = found.Reports.Clear() };
+        if (found.Silent.IsEmpty || hasHostApps) return found;
+        leftOut.Add($"any queues on {GroupExplanation.Names(found.Silent)}, which did not respond");
+        return found with { Silent = [] };
     }
 
     async Task<ApiAnswer?> RestoreAsync(HttpContext context)
@@ -145,16 +138,9 @@ sealed class BackupEndpoints(ClusterAccess node, Authorizer authorizer)
         return new ApiAnswer(200, new JsonObject
         {
             ["states"] = Json.Texts(used.Order(StringComparer.Ordinal)),
-            ["oldHosts"] = Json.Texts(await OldHostsAsync(context.RequestAborted)),
+            ["oldHosts"] = new JsonArray(), // The CLI of 0.6.0 requires the field.
         });
     }
-
-    async Task<string[]> OldHostsAsync(CancellationToken cancel) =>
-    [
-        .. (await node.LookAsync(cancel)).View.Nodes.Select(one => one.Member)
-            .Where(member => member.IsLive && member.Supports(Protocol.Queues) && !member.Supports(Protocol.Groups))
-            .Select(member => member.Name),
-    ];
 
     static JsonObject Counts(BackupSummary summary) =>
         new JsonObject { ["items"] = summary.Items, ["schedules"] = summary.Schedules, ["states"] = summary.States }

@@ -26,7 +26,7 @@ static class GossipDocuments
     {
         ["name"] = node.Member.Name,
         ["state"] = node.Member.State.ToString(),
-        ["version"] = Releases.Of(node.Member),
+        ["version"] = node.Member.Release,
         ["address"] = node.Member.Address.ToString(),
         ["incarnation"] = node.Member.Incarnation.ToString(),
         ["apiUrl"] = node.Member.Card.ApiUrl,
@@ -129,7 +129,6 @@ static class GossipDocuments
             })]),
             ["requested"] = MoveDocuments.Amount(Load.Of(pod.Template.Requests)),
             ["forecast"] = MoveDocuments.Amount(pod.Standing?.Status.Use),
-            ["peak"] = MoveDocuments.Amount(pod.Standing?.Status.Use),
             ["move"] = MoveDocuments.Move(pod, cluster.View),
             ["notRebalancedBecause"] = mobility?.WhyNot,
             ["moveBlockedBecause"] = mobility?.WhyBlocked,

@@ -34,8 +34,6 @@ sealed class NodeStatusWrites : ComputedStatusWrites
         ];
         if (WrittenNodeStatus.Merge(node.Member.Card, fields[0].Json) is null)
             throw Invalid(call, "status.capacity", "has too many extended resources: their names may take about 250 bytes in all");
-        if (capacity.Count > 0 && !node.Member.Supports(Protocol.StatusWrites))
-            throw Invalid(call, "status.capacity", $"node {call.Path.Name} would ignore extended resources: upgrade it first");
         var name = WrittenNodeStatus.NameOf(call.Path.Name);
         Request? write = StoredOf(found) is { } stored ? new ReplaceObject(name, stored.Version, UnchangedFields.KeepRest(stored, fields))
             : capacity.Count + conditions.Count > 0 ? new CreateObject(name, "gossip.dev/v1", fields) : null;

@@ -33,10 +33,7 @@ sealed class WriterObjectStore(GossipNode node) : NodeObjectStore(node)
     public static bool MatchesShown(JsonObject present, JsonObject document)
     {
         var kind = ServedKinds.Of(document);
-        bool Shows(JsonObject form) =>
-            ObjectUpdate.Contains(TokenVolume.Without(present), TokenVolume.Without(kind?.AsSpelled(form) ?? form));
-        // Release 0.5.0 shows the volumes of a StatefulSet's claim templates.
-        return Shows(document) || kind is StatefulSetKind && Shows(NormalForms.OfStatefulSet(document));
+        return ObjectUpdate.Contains(TokenVolume.Without(present), TokenVolume.Without(kind?.AsSpelled(document) ?? document));
     }
 
     public override async Task<JsonObject?> FindAsync(ObjectName name, CancellationToken cancel)

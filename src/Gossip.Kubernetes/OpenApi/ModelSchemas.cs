@@ -17,8 +17,7 @@ sealed partial class ModelSchemas
 
     const string Prefix = "#/components/schemas/";
 
-    /// <summary>By the name that release 0.5.0 gave a model, its name now.</summary>
-    readonly Dictionary<string, string> renamed = [];
+    readonly Dictionary<Type, string> names = [];
     readonly JsonObject schemas = [];
 
     public static JsonObject Reference(string name) => new() { ["$ref"] = Prefix + name };
@@ -33,11 +32,10 @@ sealed partial class ModelSchemas
     /// <returns>Its name.</returns>
     public string Add(Type model, string package = "io.k8s.api.core.v1")
     {
+        if (names.TryGetValue(model, out var added)) return added;
         var parts = Versioned().Match(model.Name).Groups;
         var (group, version, shortName) = (parts["group"].Value.ToLowerInvariant(), $"v{parts["version"]}", parts["name"].Value);
-        var formerName = $"io.k8s.{group}{version}.{shortName}";
-        if (renamed.TryGetValue(formerName, out var added)) return added;
-        var name = renamed[formerName] = ModelCatalog.NameOf(group, version, shortName) ?? $"{package}.{shortName}";
+        var name = names[model] = ModelCatalog.NameOf(group, version, shortName) ?? $"{package}.{shortName}";
         var schema = ModelCatalog.Find(name) ?? Plain("object");
         schemas[name] = schema;
         if (Descriptions.Of(model.Name) is { Length: > 0 } description) schema["description"] = description;
@@ -67,16 +65,10 @@ sealed partial class ModelSchemas
         AddReferenced(schema);
     }
 
-    /// <summary>All schemas, also under their former names. Those copies name no kind, because clients reject two models of one.</summary>
+    /// <summary>All schemas, with those that they refer to.</summary>
     public JsonObject Complete()
     {
         foreach (var (_, schema) in schemas.ToArray()) AddReferenced(schema);
-        foreach (var (formerName, name) in renamed)
-        {
-            var copy = schemas[name]!.DeepClone().AsObject();
-            copy.Remove(GroupVersionKind);
-            schemas.TryAdd(formerName, copy);
-        }
         return schemas;
     }
 

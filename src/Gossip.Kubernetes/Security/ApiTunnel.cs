@@ -16,7 +16,7 @@ sealed class ApiTunnel(ClusterAccess cluster)
 {
     public const string Path = "/gossip/v1/keys/tunnel", UpgradeName = "gossip-tunnel";
 
-    /// <summary>Responds with 404 if the client should call the member directly, as a node of 0.5.0 does.</summary>
+    /// <summary>Responds with 404 if the client should call the member directly.</summary>
     public async Task<ApiAnswer> ServeAsync(HttpContext context)
     {
         var name = context.Request.Query["node"].ToString();
@@ -25,7 +25,7 @@ sealed class ApiTunnel(ClusterAccess cluster)
         var view = (await cluster.LookAsync(context.RequestAborted)).View;
         var member = view.Nodes.FirstOrDefault(node => node.Member.Name == name)?.Member;
         var isAcrossNat = cluster.Pods.Traffic?.Nat.Refresh(view).IsAcross(name) == true;
-        if (member is null || !isAcrossNat || !member.Supports(Protocol.ApiTunnels))
+        if (member is null || !isAcrossNat)
             return Statuses.Missing("there is no such member across NAT: call its API directly");
         context.Response.Headers.Upgrade = UpgradeName;
         var caller = await upgrade.UpgradeAsync();

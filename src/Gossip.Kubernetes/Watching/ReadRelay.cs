@@ -36,7 +36,7 @@ sealed class ReadRelay(ClusterAccess node, RequestDelegate serve)
             throw new RequestRejected(ReadOptions.Foreign(version) with { Code = StatusCodes.Status421MisdirectedRequest });
         foreach (var peer in (await node.LookAsync(call.Gone)).View.Nodes.Select(one => one.Member))
         {
-            var canServe = peer.IsLive && peer.Id != node.Self && peer.Supports(Protocol.RelayedReads);
+            var canServe = peer.IsLive && peer.Id != node.Self;
             if (canServe && KindLife.MayBeOf(peer.Id, version) && await TryRelayToAsync(peer, call)) return true;
         }
         return false;

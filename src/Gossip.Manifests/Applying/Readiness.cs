@@ -45,7 +45,6 @@ sealed record Readiness(ReadyState State, string Message)
         },
     };
 
-    /// <summary>A node of release 0.2.0 sends only the state and the message.</summary>
     public static Readiness Read(JsonNode json)
     {
         var trouble = json.Below("trouble");

@@ -28,7 +28,7 @@ sealed class PodRoutes(SystemTool ip, SystemTool? bridge)
     /// <summary>The number of the routes that only probes take.</summary>
     public const string ForProbes = "75";
 
-    /// <summary>The number of our unreachable routes. After a rollback, 0.1.0 would fail on them under the other.</summary>
+    /// <summary>The number of our unreachable routes.</summary>
     const string Unreachable = "74";
 
     readonly VxlanTunnel vxlan = new(ip, bridge);

@@ -140,7 +140,7 @@ sealed class InstanceTarget(GossipInstances instances, RunningNode node, Instanc
     async ValueTask<Member?> TryHoldAsync(Member? host, CancellationToken cancel)
     {
         isDraining = host is not null;
-        if (IsRouted || host?.Supports(Protocol.CallLinks) != true) return null;
+        if (IsRouted || host is null) return null;
         var age = caller?.Age;
         if (age is null && !MayBeInCycle()) return null;
         hold = await RunHold.TryAcquireAsync(node.Features.Get<OutgoingLinks>().ToAsync(host), id, age, cancel).ConfigureAwait(false);

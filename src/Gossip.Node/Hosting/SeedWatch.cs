@@ -138,8 +138,7 @@ sealed partial class SeedWatch(
         SeedStatus.WrongKey => "it has another key or cluster label: use the same "
             + $"{nameof(GossipOptions.Keyring)} (--key-file) and {nameof(GossipOptions.Cluster)} (--cluster) on every node",
         _ => $"it accepts the key, but no gossip comes back: open the gossip port of both nodes for {kind.Protocols()}, check "
-            + $"{nameof(GossipOptions.Advertise)} (--advertise), and check that no other node is named '{name}'. "
-            + $"If this node is behind NAT, {TransportKinds.UpgradeRemedy}",
+            + $"{nameof(GossipOptions.Advertise)} (--advertise), and check that no other node is named '{name}'",
     };
 
     [LoggerMessage(51, LogLevel.Information, "alone: the process at {Address} is not a node of this cluster: {Why}")]

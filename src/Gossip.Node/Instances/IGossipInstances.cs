@@ -23,7 +23,7 @@ public interface IGossipInstances
     /// </summary>
     /// <returns>False if there was neither an instance nor state.</returns>
     /// <exception cref="Node.GossipRefusedException">
-    /// The voters do not respond, a host runs a release before 0.5.0, or the key was started again meanwhile.
+    /// The voters do not respond, or the key was started again meanwhile.
     /// </exception>
     Task<bool> DeleteAsync(string name, string key, CancellationToken cancel = default) =>
         throw new NotSupportedException($"{GetType().Name} does not implement {nameof(DeleteAsync)}.");

@@ -66,7 +66,7 @@ sealed class GossipJobs : IGossipJobs
         if (finished.Payload.IsEmpty)
             throw new QueueException(QueueError.NoPayload,
                 $"queue {queue}: job {ShownText.Of(id)} cannot run again, because its payload was not kept. "
-                + "That needs KeepPayloads in the queue's options before the job ends, and release 0.6 on all hosts. "
+                + "That needs KeepPayloads in the queue's options before the job ends. "
                 + $"A queue keeps the latest {QueueLimits.QueueBytes >> 20} MiB");
         // A final state wins over any later version, so this is a new item. As a unique job, it is added once if two callers race.
         var call = QueueCall.Of(QueueOperation.Enqueue, id) with

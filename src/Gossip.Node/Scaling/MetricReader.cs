@@ -126,9 +126,8 @@ sealed class MetricReader(NodeLoop loop, ServiceTraffic traffic, PodCalls calls,
     async Task<MetricReading> RelayAsync(MetricQuery query, ClusterView view, CancellationToken stop)
     {
         var servers = view.Nodes.Select(node => node.Member)
-            .Where(member => member.State == MemberState.Alive && member.Id != view.Self && member.Card.ApiUrl.Length > 0)
-            .Where(member => member.Supports(Protocol.ScalingMetrics)).ToArray();
-        if (servers.Length == 0) return MetricReading.Failed("no node of release 0.4 or later has an API server: add or upgrade one");
+            .Where(member => member.State == MemberState.Alive && member.Id != view.Self && member.Card.ApiUrl.Length > 0).ToArray();
+        if (servers.Length == 0) return MetricReading.Failed("no node has an API server: add one");
         // At random, so that one server without a route to the adapter does not fail every round.
         var server = servers[Random.Shared.Next(servers.Length)];
         return (await RequestAsync(server, new ReadingsQuestion([query]), RelayTimeout, stop).ConfigureAwait(false))[0];
@@ -137,8 +136,6 @@ sealed class MetricReader(NodeLoop loop, ServiceTraffic traffic, PodCalls calls,
     async Task<MetricReading[]> RequestAsync(Member node, ReadingsQuestion request, TimeSpan limit, CancellationToken stop)
     {
         if (!node.IsLive) return Failed($"node {node.Name} is {node.State}");
-        if (!node.Supports(Protocol.ScalingMetrics))
-            return Failed($"node {node.Name} runs an older release, which does not count traffic: upgrade it");
         using var timeout = new LinkedTimeout(limit, traffic.Time, stop);
         using var response = new BoundedStream(ReadingsCodec.MaxBytes);
         try

@@ -17,7 +17,7 @@ public interface IGossipSchedules
 
     /// <summary>Lets no tick come due until <see cref="ResumeAsync"/>. A tick that has started goes on, and triggers still work.</summary>
     /// <exception cref="Node.GossipRefusedException">
-    /// There is no such schedule, a host runs a release before 0.3, or no majority of the voters responds.
+    /// There is no such schedule, or no majority of the voters responds.
     /// </exception>
     Task PauseAsync(string schedule, CancellationToken cancel = default) =>
         throw new NotSupportedException($"{GetType().Name} does not implement {nameof(PauseAsync)}.");

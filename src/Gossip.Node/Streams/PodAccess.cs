@@ -36,8 +36,6 @@ public sealed class PodAccess
     /// <summary>Below Prometheus' default of 10 s, so that it shows the cause and not its own timeout.</summary>
     static readonly TimeSpan ScrapeTimeout = TimeSpan.FromSeconds(8);
 
-    static readonly TimeSpan RefusalTime = TimeSpan.FromMilliseconds(200);
-
     /// <summary>A container takes 5 kB of metrics.</summary>
     const int MetricsBytesMax = 32 << 20;
 
@@ -139,11 +137,11 @@ public sealed class PodAccess
         return new UsageMeasured(call.Number, [.. used.Select(one => (one.Pod.Standing!.Run, one.Containers))]);
     }
 
-    /// <summary>Null from a node that is not live, runs release 0.1.0, cannot measure its machine, or does not respond in 2 s.</summary>
+    /// <summary>Null from a node that is not live, cannot measure its machine, or does not respond in 2 s.</summary>
     internal async Task<MachineUsage?> MachineUsageAsync(Member node, CancellationToken cancel)
     {
         if (node.Id == self) return MachineMeter.Read()?.Usage;
-        if (!node.IsLive || Releases.Of(node) == Releases.First) return null;
+        if (!node.IsLive) return null;
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         timeout.CancelAfter(MachineTimeout);
         using var answer = new BoundedStream(MachineUsage.BytesMax);
@@ -159,12 +157,12 @@ public sealed class PodAccess
         }
     }
 
-    /// <summary>Of the other nodes, but for those that run an older release or are silent for 2 s.</summary>
+    /// <summary>Of the other nodes, but for those that are silent for 2 s.</summary>
     internal async Task<IReadOnlyDictionary<NodeId, PresentUse>> PresentUseAsync(CancellationToken cancel)
     {
         var view = await look(cancel).ConfigureAwait(false);
         var others = view.Nodes.Select(node => node.Member)
-            .Where(node => node is { IsLive: true, IsWitness: false } && node.Id != self && node.Supports(Protocol.PresentUse));
+            .Where(node => node is { IsLive: true, IsWitness: false } && node.Id != self);
         ConcurrentDictionary<NodeId, PresentUse> found = [];
         var options = new ParallelOptions { MaxDegreeOfParallelism = NodesAtOnce, CancellationToken = cancel };
         await Parallel.ForEachAsync(others, options, AddAsync).ConfigureAwait(false);
@@ -190,8 +188,6 @@ public sealed class PodAccess
     internal async Task<byte[]> ScrapeAsync(Member node, MetricSets sets, CancellationToken cancel)
     {
         if (!node.IsLive) throw new PodAccessException($"node {node.Name} is {node.State}: it has no metrics until it runs again");
-        if (Releases.Of(node) == Releases.First)
-            throw new PodAccessException($"node {node.Name} runs release {Releases.First}, which has no metrics: upgrade it");
         return await MetricsOfAsync(node, new MetricsQuestion(sets), MetricsBytesMax, cancel).ConfigureAwait(false);
     }
 
@@ -199,15 +195,13 @@ public sealed class PodAccess
     internal async Task<UsagePoint[]> HistoryAsync(Member node, PodPlace? pod, CancellationToken cancel)
     {
         if (!node.IsLive) throw new PodAccessException($"node {node.Name} is {node.State}: it has no metrics until it runs again");
-        if (!node.Supports(Protocol.UsageHistory))
-            throw new PodAccessException($"node {node.Name} runs an older release, which records no usage: upgrade it");
         return UsagePoint.Read(await MetricsOfAsync(node, new HistoryQuestion(pod), UsagePoint.MaxBytes, cancel).ConfigureAwait(false));
     }
 
-    /// <summary>See <see cref="MetricSource.Callers"/>. Null from a node that is silent, or of an older release.</summary>
+    /// <summary>See <see cref="MetricSource.Callers"/>. Null from a node that is silent.</summary>
     internal async Task<MetricValue[]?> CallersAsync(Member node, IEnumerable<ObjectName> services, CancellationToken cancel)
     {
-        if (!node.IsLive || !node.Supports(Protocol.SleepCallers)) return null;
+        if (!node.IsLive) return null;
         var request = new ReadingsQuestion(
             [.. services.Take(ReadingsQuestion.MaxQueries).Select(service => new MetricQuery(MetricSource.Callers, "", service))]);
         try
@@ -300,13 +294,7 @@ public sealed class PodAccess
 
         if (found.Standing!.Node == self) return await handler.PerformAsync(asked, console, cancel).ConfigureAwait(false);
         var address = Address(view, found.Standing.Node);
-        var host = view.Nodes.First(node => node.Member.Id == found.Standing.Node).Member;
-
-        // An older node reports only a refusal, which is likely enough at a wake to wait for it.
-        TimeSpan? refusalTime = host.Supports(Protocol.ConnectedSignal) ? null
-            : view.Sleepers.Find(found.Owner) is null ? TimeSpan.Zero
-            : RefusalTime;
-        return await calls.AskAsync(found.NodeName, address, asked, console, refusalTime, cancel).ConfigureAwait(false);
+        return await calls.AskAsync(found.NodeName, address, asked, console, cancel).ConfigureAwait(false);
     }
 
     async Task<IEnumerable<(PodView Pod, ImmutableArray<ContainerUsage> Containers)>> UsageOfAsync(

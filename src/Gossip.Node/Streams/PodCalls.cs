@@ -14,12 +14,7 @@ sealed class PodCalls(Func<NodeAddress, CancellationToken, Task<SealedConnection
     /// <param name="console">Its input and sizes may be null.</param>
     /// <exception cref="PodAccessException">The node refused, or went away. What the console's streams throw is thrown as it is.
     /// </exception>
-    public Task<int> AskAsync(string node, NodeAddress address, PodQuestion question, PodConsole console, CancellationToken cancel) =>
-        AskAsync(node, address, question, console, refusalTime: null, cancel);
-
-    /// <param name="refusalTime">For a node that confirms no connection: one counts as open if it is not refused within this time.</param>
-    public async Task<int> AskAsync(
-        string node, NodeAddress address, PodQuestion question, PodConsole console, TimeSpan? refusalTime, CancellationToken cancel)
+    public async Task<int> AskAsync(string node, NodeAddress address, PodQuestion question, PodConsole console, CancellationToken cancel)
     {
         var bytes = PodQuestionCodec.Write(question);
         try
@@ -29,11 +24,6 @@ sealed class PodCalls(Func<NodeAddress, CancellationToken, Task<SealedConnection
             _ = session.Begin();
             await using var leave = cancel.UnsafeRegister(static session => ((PodSession)session!).Close(), session);
             await TryAskAsync(session, bytes).ConfigureAwait(false);
-            if (refusalTime is { } wait && console.OnConnected is { } assume)
-            {
-                await ((Task)session.Result).WaitAsync(wait, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                if (!session.Result.IsFaulted) await assume().ConfigureAwait(false);
-            }
             // Neither is waited for: who types may never stop, and cannot be asked to.
             _ = SendInputAsync(console.Input, session);
             _ = ResizeAsync(console.Sizes, session);

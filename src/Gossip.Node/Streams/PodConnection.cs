@@ -20,7 +20,6 @@ static class PodConnection
         }
         catch (SocketException refused)
         {
-            // A 0.4.0 node retries by the beginning of this text.
             throw new PodAccessException($"cannot connect to the pod at {ip}:{port}: {refused.Message}");
         }
         catch (Exception broken) when (broken is IOException { InnerException: SocketException } or ObjectDisposedException)

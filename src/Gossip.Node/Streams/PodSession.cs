@@ -20,7 +20,7 @@ sealed class PodSession : IAsyncDisposable
 
     const byte InputId = 0, OutputId = 1, ErrorsId = 2;
 
-    /// <summary>As the channel of a heartbeat, which older nodes ignore: the pod has accepted the forwarded connection.</summary>
+    /// <summary>As the channel of a heartbeat: the pod has accepted the forwarded connection.</summary>
     const byte ConnectedId = 1;
 
     /// <summary>

@@ -17,7 +17,7 @@ static class VolumeList
 {
     static readonly TimeSpan MeasureTimeout = TimeSpan.FromSeconds(3);
 
-    /// <param name="Usage">Null for a plain directory, and from a node of release 0.3.0.</param>
+    /// <param name="Usage">Null for a plain directory.</param>
     sealed record Measured(long? Used, VolumeUsage? Usage);
 
     /// <param name="namespace">Empty for all.</param>

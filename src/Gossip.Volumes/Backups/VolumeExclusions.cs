@@ -14,7 +14,7 @@ sealed record VolumeExclusions(IReadOnlyList<string> Claims)
     /// <summary>With the value <c>true</c> on a claim or its namespace, it has the same effect.</summary>
     public const string Label = "velero.io/exclude-from-backup";
 
-    /// <summary>Of the settings' Secret. It is no key there, because release 0.3.0 rejects keys that it does not know.</summary>
+    /// <summary>Of the settings' Secret.</summary>
     const string Annotation = "gossip.dev/exclude-volumes";
 
     const string IgnoreAnnotation = "gossip.dev/ignore-exclude-label";

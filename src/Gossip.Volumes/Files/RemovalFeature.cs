@@ -6,7 +6,6 @@ using Gossip.Volumes.Storage;
 namespace Gossip.Volumes.Files;
 
 /// <summary>Removes one file, link or empty directory of a volume.</summary>
-/// <remarks>It is apart from <see cref="FilesFeature"/>, because release 0.3.0 takes an unknown operation of that for a write.</remarks>
 sealed class RemovalFeature(VolumeContext context) : IVolumeFeature
 {
     /// <summary>Takes <c>claim</c> and <c>path</c>. Sends an empty frame.</summary>

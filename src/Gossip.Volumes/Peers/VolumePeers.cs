@@ -42,7 +42,6 @@ sealed class VolumePeers(ClusterLink cluster, Func<Stream, Stream, CancellationT
         var member = (await cluster.LookAsync(cancel)).Nodes.FirstOrDefault(one => one.Member.Card.Name == node)?.Member;
         if (member is not { IsLive: true }) throw new VolumeException($"node {node} is not running: start it, and try again");
         if (member.IsWitness) throw new VolumeException($"node {node} is a witness, which has no volumes: choose another");
-        if (!member.Supports(Protocol.Volumes)) throw new VolumeException($"node {node} runs release {member.Release}: upgrade it first");
         var session = await cluster.Connect(member.Address, cancel);
         return new VolumeChannel(session.Output, session.Input, session.DisposeAsync);
     }

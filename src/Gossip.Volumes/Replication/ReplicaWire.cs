@@ -4,7 +4,7 @@ using Gossip.Core.Volumes;
 
 namespace Gossip.Volumes.Replication;
 
-/// <summary>How <see cref="ReplicaRequest"/> and <see cref="ReplicaResponse"/> travel. Release 0.3 uses the same keys.</summary>
+/// <summary>How <see cref="ReplicaRequest"/> and <see cref="ReplicaResponse"/> travel.</summary>
 static class ReplicaWire
 {
     /// <summary>Its response is a stream of hashes, not a message.</summary>

@@ -50,7 +50,7 @@ public sealed class AppliedDataTests : IDisposable
     }
 
     [Fact]
-    public async Task A_Compose_service_gets_its_address_by_a_plain_apply_and_stays_headless_for_nodes_of_0_2_0()
+    public async Task A_Compose_service_gets_its_address_by_a_plain_apply_and_stays_headless()
     {
         const string ServicePath = "api/v1/namespaces/net/services/app";
         await using var node = await ServedNode.StartAsync(data, options => options.UseImages());
@@ -64,19 +64,6 @@ public sealed class AppliedDataTests : IDisposable
         Assert.Equal("None", (await node.GetAsync(ServicePath)).Below("spec", "clusterIP").AsText());
 
         async Task<string> AddressAsync() => (await node.GetAsync(ServicePath)).AsObject().Annotation(ServiceSpec.AssignedAnnotation);
-    }
-
-    [Fact]
-    public async Task The_readiness_that_a_node_of_0_2_0_reports_is_read()
-    {
-        await using var old = await FakeNode.StartAsync(_ => new Answer("""{"state":"Ready","message":"0 of 0 pods are ready"}"""));
-        using var client = new NodeClient(old.Url);
-
-        var readiness = await new ApiObjectStore(client).ReadinessAsync(new("Deployment", "default", "web"), default);
-
-        Assert.Equal((ReadyState.Ready, "0 of 0 pods are ready"), (readiness.State, readiness.Message));
-        Assert.Empty(readiness.EndedPods);
-        Assert.Null(readiness.Trouble);
     }
 
     static async Task<string> RunAsync(ServedNode node, params string[] arguments)

@@ -10,7 +10,7 @@ import { toast } from '../ui/toasts.js';
 import { ActivityCharts } from './activity.js';
 import { FailingHosts } from './failing-hosts.js';
 import { ExactMatch, jobColumns, JobTable, NoJobList, states, StateTabs } from './list.js';
-import { errorText, hostApps, jobActions, PauseButton, POLL, stateBadge, useSearch, withQuery } from './parts.js';
+import { hostApps, jobActions, PauseButton, POLL, stateBadge, useSearch, withQuery } from './parts.js';
 
 const byInterest = ['failed', 'running', 'ready', 'delayed', 'blocked', 'succeeded'];
 
@@ -34,26 +34,23 @@ export function QueuePage({ id: name }) {
     <${FailingHosts} queue=${name} />
     ${queue && html`<${ActivityCharts} ...${queue} />`}
     <${StateTabs} path="host/queues/${name}" state=${state} counts=${queue?.counts} />
-    <${Jobs} queue=${name} state=${state} onChange=${refresh} basic=${state === 'failed' && !queue && error.status === 503} />`;
+    <${Jobs} queue=${name} state=${state} onChange=${refresh} />`;
 }
 
-/** Hosts of release 0.2.0 have only the `basic` list of dead letters, without a search or a page for each. */
-function Jobs({ queue, state, onChange, basic }) {
+function Jobs({ queue, state, onChange }) {
   const search = useSearch();
   const { cursor } = route().query;
-  const path = `queues/${escapeKey(queue)}/`
-    + (basic ? withQuery('failed', { after: cursor }) : withQuery(`jobs/${state}`, { search, cursor }));
+  const path = withQuery(`queues/${escapeKey(queue)}/jobs/${state}`, { search, cursor });
   const { data, error, refresh } = useResource(path, search ? 5 * POLL : POLL);
   if (!data) return html`<${NoJobList} error=${error} />`;
   const columns = jobColumns(state, job => jobActions(queue, { id: job.id, state }, data.can, () => [refresh(), onChange()]));
-  const basicColumns = basic && { Job: job => html`<code>${job.id}</code>`, Error: job => errorText(job.error) };
   return html`
     <${Outdated} error=${error} />
     ${data.exact && !data.items.some(job => job.id === data.exact.id) && html`<${ExactMatch} job=${{ ...data.exact, queue }} />`}
-    ${state === 'failed' && !basic && data.items.length > 0 && html`
+    ${state === 'failed' && data.items.length > 0 && html`
       <${BulkActions} queue=${queue} search=${search} can=${data.can} refresh=${() => [refresh(), onChange()]} />`}
     <${JobTable} jobs=${data.items.map(job => ({ ...job, queue }))} next=${data.next} state=${state} search=${search}
-      columns=${{ ...columns, ...basicColumns, Queue: () => null }} />`;
+      columns=${{ ...columns, Queue: () => null }} />`;
 }
 
 /** They act on all pages of the search. */

@@ -35,8 +35,6 @@ sealed class NodeGroups(NodeView node, ClusterView cluster, HostsSurveyed found)
     string? WhyItStays(GroupInfo group, HostPlacement host)
     {
         if (!node.Member.IsLive) return "the node is down";
-        if (group.Remark is not null && cluster.Nodes.Any(one => one.Member.IsLive && !one.Member.Supports(Protocol.Groups)))
-            return "a cordon does not move it while some hosts run release 0.2.0";
         var needsVoters = group.Kind == GroupKind.Singleton || (group.Kind == GroupKind.Shards && host.Copies > 0);
         if (needsVoters && found.WhyNoMajority is { } noMajority) return noMajority;
         // The node's own bid may not show the cordon yet.
@@ -53,7 +51,7 @@ sealed class NodeGroups(NodeView node, ClusterView cluster, HostsSurveyed found)
 
     /// <summary>State has two copies, which can also be on nodes that do not run the code.</summary>
     int CountStores(HostPlacement[] bidders) => cluster.Nodes.Count(other =>
-        other is { Member.IsLive: true, Unschedulable: false } && other.Member.Supports(Protocol.Groups)
+        other is { Member.IsLive: true, Unschedulable: false }
         && (Array.Find(bidders, one => one.Node == other.Member.Name) is { } bidder
             ? bidder.Bid.Tier == BidTier.Ready || bidder is { Bid.Tier: BidTier.Rejected, Copies: > 0 }
             : !other.Taints.Any()));

@@ -21,7 +21,7 @@ static class NodeRow
             ["ready"] = NodeConditions.ReadyCondition(node).Status == "True",
             ["cordoned"] = node.Unschedulable,
             ["voter"] = SeesVoters(visitor) && view.Voters?.Has(member.Id) == true,
-            ["version"] = Releases.Of(member),
+            ["version"] = member.Release,
             ["conditions"] = Json.Texts(NodeConditions.Troubles(node, view)),
             ["cpu"] = Amount(total.Cpu.Value, free.Cpu.Value),
             ["memory"] = Amount(total.Memory.Value, free.Memory.Value),

@@ -34,7 +34,6 @@ sealed class ClusterIndex(ClusterView view)
 
     readonly Dictionary<Uid, JsonObject?> templates = [];
     Dictionary<NodeId, NodeView>? nodes;
-    StrongBox<bool>? showsTokenVolumes;
     Dictionary<ObjectName, string>? balanced;
     readonly ConcurrentDictionary<string, NamespaceUsage> usages = new(StringComparer.Ordinal);
 
@@ -44,10 +43,6 @@ sealed class ClusterIndex(ClusterView view)
 
     /// <summary>Null where the cluster's key is not known.</summary>
     public IClusterCredentials? Credentials { get; init; }
-
-    /// <summary>An older node would store the volume of a pod that is sent back to it, and so replace the pod.</summary>
-    public bool ShowsTokenVolumes =>
-        (showsTokenVolumes ??= new(view.Nodes.All(node => !node.Member.HasPods || node.Member.Supports(Protocol.TokenVolumes)))).Value;
 
     /// <summary>What keeps pending pods from every node.</summary>
     public Diagnoses Diagnoses { get; init; } = new(view);

@@ -112,7 +112,7 @@ static class NodeConditions
         var found = node.Member.Capacity.NewerData;
         if (found == NewerData.None) return null;
         var texts = NewerDataTexts.Where(one => found.HasFlag(one.Flag)).Select(one => one.Text).DefaultIfEmpty("unknown data");
-        return $"version {Releases.Of(node.Member)} ignores data from another version ({string.Join(", ", texts)}). "
+        return $"version {node.Member.Release} ignores data from another version ({string.Join(", ", texts)}). "
             + "See the node's log for details, and upgrade the node.";
     }
 

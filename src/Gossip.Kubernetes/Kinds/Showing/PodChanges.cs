@@ -12,8 +12,7 @@ static class PodChanges
     /// <summary>The pods that may be shown differently, some more than once.</summary>
     public static IEnumerable<PodView> Of(ClusterChange change) =>
         change.Pods.Concat(OfOwners(change)).Concat(OfAccounts(change)).Concat(change.MovesNodes ? OfNodes(change) : [])
-            .Concat(Rediagnosed(change))
-            .Concat(change.Before.ShowsTokenVolumes == change.After.ShowsTokenVolumes ? [] : change.After.View.PodIndex.All.AsEnumerable());
+            .Concat(Rediagnosed(change));
 
     static IEnumerable<PodView> OfAccounts(ClusterChange change) =>
         from account in change.Objects(ServiceAccountKind.Instance.Kind)

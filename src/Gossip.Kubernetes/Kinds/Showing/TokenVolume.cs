@@ -32,7 +32,6 @@ static class TokenVolume
 
     public static bool IsShownIn(PodView pod, ClusterIndex cluster)
     {
-        if (!cluster.ShowsTokenVolumes) return false;
         var template = pod.Template;
         var optedOut = pod.Standing?.Status.AccountOptedOut ?? OptsOut(pod.Namespace, template.ServiceAccount, cluster);
         if (optedOut && !template.InsistsOnToken) return false;

@@ -13,10 +13,7 @@ sealed record AccountToken(
     /// <summary>Who issues tokens, and for whom they are when nobody is named: the API.</summary>
     public const string Api = "https://kubernetes.default.svc";
 
-    /// <summary>
-    /// The audience of a Secret's token, which counts as <see cref="Api"/>. Release 0.1.0 would not check that the Secret still exists,
-    /// and rejects this audience.
-    /// </summary>
+    /// <summary>The audience of a Secret's token, which counts as <see cref="Api"/>.</summary>
     public const string OfSecret = "kubernetes/serviceaccount";
 
     public static readonly DateTimeOffset Never = new(2120, 1, 1, 0, 0, 0, TimeSpan.Zero);

@@ -49,7 +49,7 @@ sealed class PublishedPorts(Target target)
                 : "has no effect with network_mode: host");
             written = [];
         }
-        // Nodes of release 0.2.0 know no ranges, so ports are listed one by one where they fit.
+        // Ports are listed one by one where they fit. Another form would change the objects of applied projects.
         if (written.Sum(entry => RangeOf(entry)?.Count ?? 1) <= ComposeLimits.PortsPerService) written = [.. written.SelectMany(OneByOne)];
         if (written.Count > ComposeLimits.PortsPerService)
             diagnostics.Error(service["ports"], $"has more than {ComposeLimits.PortsPerService} ports: use network_mode: host");

@@ -101,8 +101,7 @@ sealed partial class WorkloadDeclarer
         if (held is null)
         {
             stamps.TryAdd(declaration.Name, started);
-            if (NeedsUpgrade(view, declaration.Name)) Say(declaration.Name, "upgrade", () => WaitsForUpgrade(declaration.Name));
-            else if (FirstWith(view, declaration.Name) == self) await CreateAsync(declaration, cancel).ConfigureAwait(false);
+            if (FirstWith(view, declaration.Name) == self) await CreateAsync(declaration, cancel).ConfigureAwait(false);
             return;
         }
         if (held.Deleting) return; // it is made anew once it is gone
@@ -171,11 +170,6 @@ sealed partial class WorkloadDeclarer
                 Replaced(declaration.Name, before.Text, declaration.Text);
         }
     }
-
-    /// <summary>Release 0.1.0 sees no host for a workload that is listed only by hash, so it would delete it.</summary>
-    static bool NeedsUpgrade(ClusterView view, string workload) =>
-        view.Nodes.Any(node => node.Member.IsLive && !node.Member.Supports(Protocol.HashedWorkloads))
-        && !view.Nodes.Any(node => node.Member.IsLive && HostedWorkloads.HasByName(node.Member.Card.Runtimes, workload));
 
     /// <summary>
     /// Deletes what hosts declared once no member that has not left has the name. A dead one still counts: it may be behind a partition.
@@ -260,9 +254,4 @@ sealed partial class WorkloadDeclarer
 
     [LoggerMessage(47, LogLevel.Information, "workload {Workload}: declared, on every host")]
     partial void DeclaredOnEveryHost(string workload);
-
-    [LoggerMessage(
-        48, LogLevel.Warning,
-        "workload {Workload}: this app has more workloads than Gossip 0.1.0 supports, so this one starts when all nodes are upgraded")]
-    partial void WaitsForUpgrade(string workload);
 }

@@ -5,8 +5,8 @@ using Gossip.Core.Wire;
 namespace Gossip.Node.Transport.Routing;
 
 /// <summary>
-/// A plain datagram that asks "at which endpoint do you see me?". It is an envelope from nobody and without messages, which a node of
-/// 0.5.0 drops silently. In place of the boot number it has a mark and the sender's <see cref="PacketHeader.Node"/>.
+/// A plain datagram that asks "at which endpoint do you see me?". It is an envelope from nobody and without messages.
+/// In place of the boot number it has a mark and the sender's <see cref="PacketHeader.Node"/>.
 /// </summary>
 static class Hello
 {

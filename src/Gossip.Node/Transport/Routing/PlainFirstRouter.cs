@@ -5,17 +5,17 @@ namespace Gossip.Node.Transport.Routing;
 delegate void SendDatagram(NodeAddress endpoint, ReadOnlySpan<byte> datagram);
 
 /// <summary>
-/// Sends datagrams without a header, as every release does, and leaves to the <see cref="Router"/> only the peers that need it. A node
+/// Sends datagrams without a header, and leaves to the <see cref="Router"/> only the peers that need it. A node
 /// sends one <see cref="Hello"/> to each peer on another network. If a response shows a NAT, the node routes to every peer that
-/// understands it, and they route back. So a cluster without NAT never routes, and a node of 0.5.0 never gets a routed packet.
+/// understands it, and they route back. So a cluster without NAT never routes.
 /// </summary>
 /// <remarks>It sees only authentic datagrams. Not thread-safe. Times are monotonic milliseconds.</remarks>
 sealed class PlainFirstRouter
 {
-    /// <summary>A node that is present and ignores several hellos runs an older release. It is asked rarely, until its upgrade.</summary>
+    /// <summary>A peer that is present and ignores several hellos gets one only rarely.</summary>
     const int HelloMs = 250, MaxIgnored = 5, RareHelloMs = 30_000;
 
-    /// <summary>A peer that sends plain datagrams and ignores this many rounds of pings was rolled back to an older release.</summary>
+    /// <summary>A peer that sends plain datagrams and ignores this many rounds of pings gets plain datagrams again.</summary>
     const int RoundsUntilPlain = 5;
 
     readonly Router router;

@@ -12,7 +12,6 @@ sealed class RouterDriver : IRouterEffects, IAsyncDisposable
     readonly Timer tick;
     readonly CancellationTokenSource stop = new();
     Router? router;
-    bool hasOlderMember;
 
     public RouterDriver(NetworkTransport transport)
     {
@@ -92,15 +91,6 @@ sealed class RouterDriver : IRouterEffects, IAsyncDisposable
         transport.Owner?.Moved(replacement);
     }
 
-    void WarnOfOlderMember(TransportOwner owner, Member[] members)
-    {
-        var older = Array.Find(members, member => Releases.IsReported(member.Release) && !member.Supports(Protocol.NatTraversal));
-        if (older is not null && !hasOlderMember)
-            owner.Note(new NodeNote(NoteLevel.Warning, "OlderMember", older.Name,
-                $"runs release {older.Release}, which cannot connect to this node through its NAT: {TransportKinds.UpgradeRemedy}"));
-        hasOlderMember = older is not null;
-    }
-
     async Task KeepAliveAsync(TransportOwner owner)
     {
         try
@@ -109,7 +99,6 @@ sealed class RouterDriver : IRouterEffects, IAsyncDisposable
             {
                 var members = await owner.Members(stop.Token).ConfigureAwait(false);
                 lock (Gate) Router.KeepAlive(members.Select(member => member.Address), Environment.TickCount64);
-                if (transport.Kind == TransportKind.Sockets) WarnOfOlderMember(owner, members);
                 await Task.Delay(MemberPoll, stop.Token).ConfigureAwait(false);
             }
         }

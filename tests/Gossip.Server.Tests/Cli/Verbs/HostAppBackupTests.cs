@@ -133,7 +133,6 @@ public sealed class HostAppBackupTests : IDisposable
     }
 
     [Theory]
-    [InlineData(404, "{}", 0, "lacks the queues, schedules and state of any host apps, because the node runs release 0.2.0")]
     [InlineData(403, "{}", 0, "only a cluster administrator")]
     [InlineData(200, "\0{\"items\":0,\"schedules\":0,\"states\":0,\"leftOut\":[\"some items\"]}", 0, "the backup lacks some items")]
     [InlineData(200, "LONG\0{\"error\":\"queue mail: no owner\"}", 1, "queue mail: no owner")]

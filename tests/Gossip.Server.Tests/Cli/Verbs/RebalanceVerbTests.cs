@@ -82,7 +82,7 @@ public sealed class RebalanceVerbTests
         await using var node = await FakeNode.StartAsync(asked => new Answer(asked switch
         {
             { Method: "POST" } => $$"""{"metadata": {"uid": "{{++requests}}"} }""",
-            { Path: "/gossip/v1/moves" } => """{"setting": "none", "colocated": []}""",
+            { Path: "/gossip/v1/moves" } => """{"setting": "none", "colocated": [], "overloaded": []}""",
             { Path: "/gossip/v1/why/shop/b" } => """{"moveBlockedBecause": "its disruption budget allows no disruption"}""",
             { Path: "/gossip/v1/placements/shop" } => $$"""{"pods": [{{Pod("a", "n2")}}, {{Pod("b", "n1")}}]}""",
             _ => $$"""
@@ -96,7 +96,6 @@ public sealed class RebalanceVerbTests
         Assert.Equal((1, 2, "DELETE"), (run.ExitCode, requests, node.Asked[^1].Method));
         Assert.Contains("shop/a moved from n1 to n2", run.Output);
         Assert.Contains("shop/b stays on n1: its disruption budget allows no disruption", run.Output);
-        Assert.Contains("runs release 0.5.0", run.Error);
         Assert.Contains("1 of 2 pods moved", run.Error);
 
         static string Pod(string name, string on) => $$"""
@@ -106,25 +105,12 @@ public sealed class RebalanceVerbTests
     }
 
     [Fact]
-    public async Task It_does_not_wait_for_an_upgrade()
-    {
-        await using var node = await FakeNode.StartAsync(asked => new Answer(asked.Path == "/gossip/v1/moves"
-            ? """{"setting": "all", "colocated": []}"""
-            : """{"obstacle": "node old runs a release before 0.6.0: upgrade it", "needsUpgrade": true, "moves": []}"""));
-
-        var run = await VerbRun.RunAsync(new HurriedTime(), null, ["rebalance", "--server", node.Url]);
-
-        Assert.Equal((1, 2), (run.ExitCode, node.Asked.Count));
-        Assert.Contains("no pod can move now, because node old runs", run.Error);
-    }
-
-    [Fact]
     public async Task With_nothing_to_move_it_says_what_a_wider_choice_would_move()
     {
         const string Move = """{"namespace": "shop", "name": "a", "uid": "u", "from": "n1", "to": "n3", "why": "", "stopsFirst": false}""";
         var plans = 0;
         await using var node = await FakeNode.StartAsync(asked => new Answer(asked.Path == "/gossip/v1/moves"
-            ? """{"setting": "none", "colocated": []}"""
+            ? """{"setting": "none", "colocated": [], "overloaded": []}"""
             : $$"""{"obstacle": null, "moves": [{{(plans++ == 0 ? "" : Move)}}]}"""));
         Assert.Contains("with '--pods all', shop/a", (await VerbRun.RunAsync(null, "rebalance", "--dry-run", "--server", node.Url)).Error);
     }
@@ -140,19 +126,9 @@ public sealed class RebalanceVerbTests
     }
 
     [Fact]
-    public async Task A_node_of_an_earlier_release_is_named_and_not_written_to()
-    {
-        await using var node = await FakeNode.StartAsync(_ => new Answer("{}", 404));
-
-        Assert.Contains("0.4.0 or earlier", (await VerbRun.RunAsync(null, "rebalance", "--set", "all", "--server", node.Url)).Error);
-        Assert.All(node.Asked, asked => Assert.Equal("GET", asked.Method));
-    }
-
-    [Fact]
     public void Doctor_names_the_setting_and_only_warns()
     {
-        Assert.EndsWith("none. To change that: gossip rebalance --set replicas", Assert.Single(RebalanceCheck.Of(new("none", []))).Detail);
-        Assert.Contains("until node old is upgraded", RebalanceCheck.Of(new("all", [], "old")).Last().Detail);
-        Assert.Equal([Severity.Warning, Severity.Warning], RebalanceCheck.Of(new("some", ["web"])).Select(finding => finding.Status));
+        Assert.EndsWith("none. To change that: gossip rebalance --set replicas", Assert.Single(RebalanceCheck.Of(new("none", [], []))).Detail);
+        Assert.Equal([Severity.Warning, Severity.Warning], RebalanceCheck.Of(new("some", ["web"], [])).Select(finding => finding.Status));
     }
 }

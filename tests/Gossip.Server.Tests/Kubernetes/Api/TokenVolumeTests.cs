@@ -103,16 +103,6 @@ public sealed class TokenVolumeTests(TwoNodes nodes)
         Assert.Contains("no service account token", debugged.Warnings, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task The_volume_is_hidden_while_an_older_node_could_store_it()
-    {
-        var view = await nodes.Cluster[0].LookAsync();
-        var old = view.Nodes[1] with { Member = view.Nodes[1].Member with { Release = "0.3.0" } };
-
-        Assert.True(new ClusterIndex(view).ShowsTokenVolumes);
-        Assert.False(new ClusterIndex(view with { Nodes = [view.Nodes[0], old] }).ShowsTokenVolumes);
-    }
-
     static void AssertTokens(int count, JsonNode pod)
     {
         var volumes = pod.Below("spec", "volumes") as JsonArray ?? [];

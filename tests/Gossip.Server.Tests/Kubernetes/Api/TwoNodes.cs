@@ -24,7 +24,7 @@ public sealed class TwoNodes : IAsyncLifetime, ICollectionFixture<TwoNodes>
     {
         Cluster = await RealCluster.StartAsync(2);
         await Cluster.UntilAsync("both have met", views => views.All(
-            view => view.Nodes.Count(node => node.Member.IsLive && node.Member.Supports(Core.Membership.Protocol.StatusWrites)) == 2));
+            view => view.Nodes.Count(node => node.Member.IsLive) == 2));
 
         // A node that has just joined lets no pod change its owner. An orphaning succeeds once it has caught up.
         const string Probes = "/api/v1/namespaces/default/replicationcontrollers";

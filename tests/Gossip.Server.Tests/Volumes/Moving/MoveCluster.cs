@@ -147,7 +147,7 @@ sealed class MoveCluster : IAsyncDisposable
 
     Task UntilReadyAsync() => UntilAsync("the nodes know each other", async () => nodes.Keys.All(node => this[node].Cluster.IsSynced())
         && (await Task.WhenAll(nodes.Keys.Select(node => this[node].Cluster.LookAsync(default))))
-            .All(view => view.Nodes.Count(one => one.Member.State == MemberState.Alive && one.Member.Supports(Protocol.Volumes)) == 2));
+            .All(view => view.Nodes.Count(one => one.Member.State == MemberState.Alive) == 2));
 
     async Task CreateAsync(ObjectName name, params (string Path, string Json)[] fields) =>
         Assert.IsNotType<Refused>(await nodes["a"].AskAsync(
