@@ -16,7 +16,7 @@ static class RoutingServices
     {
         if (services.Any(service => service.ServiceType == typeof(InstanceDispatcher))) return;
         services.TryAddSingleton(provider => new ClusterNames(provider.GetRequiredService<GossipNode>()));
-        services.AddSingleton<InstanceDispatcher>().AddSingleton<InstanceForwarder>().AddSingleton<ForwardedClient>();
+        services.AddSingleton<InstanceDispatcher>().AddSingleton<PlainHttpForwarder>();
         services.AddSingleton<HostFinder>().AddSingleton<InstanceWaker>().AddSingleton<LinkForwarder>().AddSingleton<RoutingErrors>();
         services.AddSingleton<KeyRingCheck>();
         services.PostConfigure<MvcOptions>(mvc => mvc.Filters.Add(new StartFilter()));

@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.Http;
 namespace Gossip.AspNetCore;
 
 /// <summary>Surrounds the app's middleware. It records a request as it arrived, and afterwards forwards it if routing said so.</summary>
-sealed class ArrivalFilter(GossipNode node, ForwardedClient clients, RoutingErrors errors) : IStartupFilter
+sealed class ArrivalFilter(GossipNode node, RoutingErrors errors) : IStartupFilter
 {
     public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app =>
     {
@@ -15,21 +15,10 @@ sealed class ArrivalFilter(GossipNode node, ForwardedClient clients, RoutingErro
         {
             var server = new LinkServer(node, app.ApplicationServices, errors, request => RunAsync(request, pipeline));
             node.App.Web = new LinkedApp(new(() => AppIdentity.Of(app.ApplicationServices, pipeline)), server.ServeAsync);
-            return http => InvokeAsync(http, pipeline);
+            return http => RunAsync(new ArrivedRequest(http, forwarded: null), pipeline);
         });
         next(app);
     };
-
-    Task InvokeAsync(HttpContext http, RequestDelegate pipeline)
-    {
-        var isForwarded = http.Request.Headers.Remove(ForwardedClient.Header, out var header);
-        if (isForwarded && !clients.TryRestore(http, header.ToString()))
-        {
-            http.Response.StatusCode = StatusCodes.Status403Forbidden;
-            return http.Response.WriteAsync($"The header {ForwardedClient.Header} is not signed with this cluster's key. Leave it out.");
-        }
-        return RunAsync(new ArrivedRequest(http, forwarded: null, isFromLegacyHost: isForwarded), pipeline);
-    }
 
     async Task RunAsync(ArrivedRequest request, RequestDelegate pipeline)
     {

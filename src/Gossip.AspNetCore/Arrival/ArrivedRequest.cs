@@ -14,7 +14,7 @@ sealed class ArrivedRequest
     GatewayCookies? gatewayCookies;
 
     /// <param name="forwarded">Null unless another host forwarded the request over the node connection.</param>
-    public ArrivedRequest(HttpContext http, ForwardedRequest? forwarded, bool isFromLegacyHost = false)
+    public ArrivedRequest(HttpContext http, ForwardedRequest? forwarded)
     {
         var head = forwarded?.Head;
         Forwarded = forwarded;
@@ -24,12 +24,11 @@ sealed class ArrivedRequest
         ClientLeft = http.RequestAborted;
         Hop = head?.Hop;
         Waited = Hop?.Waited ?? TimeSpan.Zero;
-        IsFromLegacyHost = isFromLegacyHost;
         ConnectionId = http.Connection.Id;
         TraceIdentifier = http.TraceIdentifier;
         SizeLimit = features.Get<IHttpMaxRequestBodySizeFeature>();
         Original = head?.Request ?? OriginalRequest.Of(http, SizeLimit?.MaxRequestBodySize);
-        Passes = new RequestPasses(http, Original, Hop, isFromLegacyHost);
+        Passes = new RequestPasses(http, Original, Hop);
         Tls = features.Get<ITlsConnectionFeature>();
         Trailers = features.Get<IHttpResponseTrailersFeature>();
         Body = features.Get<IHttpRequestBodyDetectionFeature>() is { CanHaveBody: false } ? null : new OriginalBody(http);
@@ -65,9 +64,6 @@ sealed class ArrivedRequest
 
     /// <inheritdoc cref="Hop"/>
     public ForwardedRequest? Forwarded { get; }
-
-    /// <summary>A host has forwarded it over plain HTTP, as 0.5.0 does.</summary>
-    public bool IsFromLegacyHost { get; }
 
     /// <summary>How long the request has waited for its instance, summed over all hosts.</summary>
     public TimeSpan Waited { get; set; }

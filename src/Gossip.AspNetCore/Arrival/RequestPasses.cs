@@ -4,7 +4,7 @@ namespace Gossip.AspNetCore;
 
 /// <summary>How far a request has come through the app, on this host and on those before it.</summary>
 /// <param name="hop">Null unless another host forwarded the request over the node connection.</param>
-sealed class RequestPasses(HttpContext http, OriginalRequest original, Hop? hop, bool isFromLegacyHost)
+sealed class RequestPasses(HttpContext http, OriginalRequest original, Hop? hop)
 {
     /// <summary>Whether this pass has yet to repeat a path rewrite that the sending host made before it forwarded the request.</summary>
     bool isBehindSender = hop?.Stage == RequestStage.Routed;
@@ -36,7 +36,7 @@ sealed class RequestPasses(HttpContext http, OriginalRequest original, Hop? hop,
     /// <inheritdoc cref="InstanceEndpoints.IsSecondPass"/>
     public bool IsSecondPass()
     {
-        var reachedBefore = isFromLegacyHost ? RequestStage.Endpoint : hop?.Stage ?? RequestStage.Arrived;
+        var reachedBefore = hop?.Stage ?? RequestStage.Arrived;
         // This host may not route the endpoint.
         if (http.GetEndpoint() is not null) OnRouted();
         var hasRunBefore = Stage < reachedBefore || (Stage == RequestStage.Routed && isBehindSender);

@@ -79,11 +79,10 @@ sealed class HostFinder(GossipNode node, IServiceProvider services)
         }
     }
 
-    /// <summary>Null for a host that takes requests only over plain HTTP.</summary>
+    /// <summary>Null for a host without this package, which takes requests only over plain HTTP.</summary>
     /// <exception cref="IOException">The host cannot be reached.</exception>
     public async ValueTask<CallLink?> ConnectAsync(ArrivedRequest request, OutgoingLinks links, Member host)
     {
-        if (!host.Supports(Protocol.CallLinks)) return null;
         var link = links.ToAsync(host);
         if (!link.IsCompleted) await TimeAsync(request, link.WaitAsync, LookupToken(request));
         return await link is { PeerApp.Length: > 0 } open ? open : null;
@@ -143,7 +142,7 @@ sealed class HostFinder(GossipNode node, IServiceProvider services)
         var isBeforeRewrite = request is { Hop: { } hop, Located: null, Passes.Stage: RequestStage.Routed, Forward: null }
             && hop.Id != location.Id;
         var isLikelyHost = isHere || request.Hop is not null || location.Host is null || request.Waited > MaxWaitForLikelyHost;
-        return request.IsFromLegacyHost || isBeforeRewrite || location.Kind switch
+        return isBeforeRewrite || location.Kind switch
         {
             LocationKind.Unknown => isLikelyHost || route.Start is null,
             LocationKind.Asleep => isLikelyHost,
@@ -157,13 +156,12 @@ sealed class HostFinder(GossipNode node, IServiceProvider services)
         if (request.Forward is not null) return false;
         if (request.Instance?.Run?.Id == location.Id) return true;
         var isSigned = IsSigned(request, location.Id);
-        var isCounted = isSigned || request.IsFromLegacyHost;
-        if (!isCounted && !(isHere && location.Kind == LocationKind.Running)) return false;
+        if (!isSigned && !(isHere && location.Kind == LocationKind.Running)) return false;
 
         request.Instance ??= new InstanceRequest(running.Features.Get<LocalInstances>());
-        var kind = isCounted ? RequestKind.Counted : RequestKind.New;
+        var kind = isSigned ? RequestKind.Counted : RequestKind.New;
         if (!request.Instance.TryEnter(location.Id, kind, isSigned ? AgeOf(request) : TimeSpan.Zero)) return false;
-        request.IsCounted = isCounted;
+        request.IsCounted = isSigned;
         return true;
     }
 

@@ -9,7 +9,7 @@ using Microsoft.AspNetCore.Http.Features;
 namespace Gossip.AspNetCore;
 
 /// <summary>Starts or wakes the instance of a request that the app has accepted, and follows it if it runs on another host.</summary>
-sealed class InstanceWaker(ClusterNames names, HostFinder finder, LinkForwarder forwarder, InstanceForwarder legacy, RoutingErrors errors)
+sealed class InstanceWaker(ClusterNames names, HostFinder finder, LinkForwarder forwarder, PlainHttpForwarder plain, RoutingErrors errors)
 {
     /// <returns>False if the request has been dealt with, and its handler must not run here.</returns>
     public async ValueTask<bool> TryWakeAsync(LocalRequest local)
@@ -41,11 +41,6 @@ sealed class InstanceWaker(ClusterNames names, HostFinder finder, LinkForwarder 
         var request = local.Arrived;
         request.Instance!.Leave();
         request.Body?.KeepAll();
-        if (request.IsFromLegacyHost)
-        {
-            await InstanceForwarder.RespondMisdirectedAsync(request.Http);
-            return false;
-        }
 
         local.BeginUse();
         var id = local.Location.Id;
@@ -118,12 +113,11 @@ sealed class InstanceWaker(ClusterNames names, HostFinder finder, LinkForwarder 
         if (link is not null) forwarder.ForwardLater(request, local.Route, local.Key, first: null);
         else
         {
-            legacy.RequirePort(target.Host!);
-            var original = LegacyUrl.WithStoredKey(local);
+            plain.RequirePort(target.Host!);
             // The forwarder makes a call of its own, and this one would hold up a drain meanwhile.
             call.Dispose();
-            if (isGateway) await legacy.ForwardAsync(local, original);
-            else request.ForwardLater(() => legacy.ForwardAsync(local, original));
+            if (isGateway) await plain.ForwardAsync(local);
+            else request.ForwardLater(() => plain.ForwardAsync(local));
         }
         return true;
     }

@@ -44,8 +44,6 @@ public sealed class RouteTests
         Assert.Equal(HttpStatusCode.BadRequest, await StatusAsync("/known?id=a&id=b"));
         Assert.Equal(HttpStatusCode.BadRequest, await StatusAsync($"/rooms/{new string('k', 1025)}"));
         Assert.Equal(HttpStatusCode.BadRequest, await StatusAsync("/rooms/a?no-token"));
-        client.DefaultRequestHeaders.Add("Gossip-Forwarded", $"https 192.0.2.9 1 {Convert.ToBase64String(new byte[32])}");
-        Assert.Equal(HttpStatusCode.Forbidden, await StatusAsync("/rooms/a"));
         Assert.Null(await cluster.RunAsync(cluster.Hosts[0].Get<IGossipInstances>().FindAsync("room", "a")));
 
         async Task<HttpStatusCode> StatusAsync(string path) => (await cluster.RunAsync(client.GetAsync(path))).StatusCode;

@@ -13,9 +13,8 @@ using Yarp.ReverseProxy.Forwarder;
 
 namespace Gossip.AspNetCore;
 
-/// <summary>Forwards requests over plain HTTP with YARP, to hosts of 0.5.0 and to those without this package.</summary>
-sealed class InstanceForwarder(
-    ClusterNames names, ForwardedClient clients, HostFinder finder, RoutingErrors errors, IServiceProvider services) : IDisposable
+/// <summary>Forwards requests over plain HTTP with YARP, to hosts without this package.</summary>
+sealed class PlainHttpForwarder(ClusterNames names, HostFinder finder, RoutingErrors errors, IServiceProvider services) : IDisposable
 {
     /// <summary>No timeout, as on the instance's own host. The death of a host ends its requests.</summary>
     static readonly ForwarderRequestConfig Config = new() { Version = HttpVersion.Version11, ActivityTimeout = Timeout.InfiniteTimeSpan };
@@ -28,7 +27,7 @@ sealed class InstanceForwarder(
     [
         new("Content-Type", "application/grpc"),
         new("Grpc-Status", "14"),
-        new("Grpc-Message", "The instance's host takes no routed gRPC calls. Give it Gossip.AspNetCore 0.6 or later."),
+        new("Grpc-Message", "The instance's host takes no routed gRPC calls. Give it Gossip.AspNetCore."),
     ]);
 
     readonly CancellationToken stopping = services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? default;
@@ -53,22 +52,14 @@ sealed class InstanceForwarder(
     /// <summary>This host's plain HTTP port, or 0 if it has only HTTPS. The hosts of one app usually have the same.</summary>
     int OwnPort => ownPort >= 0 ? ownPort : ownPort = FindOwnPort();
 
-    /// <summary>Has a host that forwards over plain HTTP look for the instance again.</summary>
-    public static async Task RespondMisdirectedAsync(HttpContext http)
-    {
-        // The sender reads no response before it has sent the whole body.
-        await http.Request.Body.CopyToAsync(Stream.Null, http.RequestAborted);
-        http.Response.StatusCode = StatusCodes.Status421MisdirectedRequest;
-    }
-
     public void RequirePort(Member host)
     {
         if (OwnPort != 0 || HttpPorts.Announced(host.Card.Labels) is not null) return;
         throw new InvalidOperationException($"Cannot forward the request to its instance: {host.Name} takes requests only over plain HTTP, "
-            + "and this host listens only for HTTPS. Give that host Gossip.AspNetCore 0.6 or later, or set its HttpPort.");
+            + "and this host listens only for HTTPS. Give that host Gossip.AspNetCore, or set its HttpPort.");
     }
 
-    public async Task ForwardAsync(LocalRequest local, OriginalRequest original)
+    public async Task ForwardAsync(LocalRequest local)
     {
         var request = local.Arrived;
         var http = request.Http;
@@ -87,7 +78,7 @@ sealed class InstanceForwarder(
         };
         using var call = names.Call(target, id.Set, HttpPorts.Default);
         using var sender = new Sender(http, request.Body?.Whole() ?? Stream.Null, handler, call, target, stopping);
-        await Forwarder.SendAsync(http, $"http://{id.Set}", sender, Config, new Transformer(request, original, clients), finder.OutOfTime);
+        await Forwarder.SendAsync(http, $"http://{id.Set}", sender, Config, new Transformer(request), finder.OutOfTime);
         if (http.GetForwarderErrorFeature()?.Exception is not { } error) return;
         if (error is OperationCanceledException)
             error = target.IsWaiting
@@ -121,15 +112,14 @@ sealed class InstanceForwarder(
         return names.Node.App.Sandbox is null && addresses.Exists(address => address.Scheme == "https") ? 0 : HttpPorts.Default;
     }
 
-    sealed class Transformer(ArrivedRequest request, OriginalRequest original, ForwardedClient clients) : HttpTransformer
+    sealed class Transformer(ArrivedRequest request) : HttpTransformer
     {
         public override async ValueTask TransformRequestAsync(
             HttpContext httpContext, HttpRequestMessage proxyRequest, string destinationPrefix, CancellationToken cancellationToken)
         {
             await base.TransformRequestAsync(httpContext, proxyRequest, destinationPrefix, cancellationToken);
-            proxyRequest.RequestUri = new Uri(destinationPrefix + LegacyUrl.TargetOf(original));
+            proxyRequest.RequestUri = new Uri(destinationPrefix + PlainHttpUrl.TargetOf(request.Original));
             proxyRequest.Headers.Remove("Expect");
-            proxyRequest.Headers.TryAddWithoutValidation(ForwardedClient.Header, clients.Describe(original, proxyRequest.Method.Method));
         }
 
         public override async ValueTask<bool> TransformResponseAsync(
