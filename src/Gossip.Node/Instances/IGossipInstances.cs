@@ -25,8 +25,7 @@ public interface IGossipInstances
     /// <exception cref="Node.GossipRefusedException">
     /// The voters do not respond, or the key was started again meanwhile.
     /// </exception>
-    Task<bool> DeleteAsync(string name, string key, CancellationToken cancel = default) =>
-        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(DeleteAsync)}.");
+    Task<bool> DeleteAsync(string name, string key, CancellationToken cancel = default);
 
     /// <summary>Where an instance runs, or why it does not. Null if there is none. This does not wake it.</summary>
     Task<InstanceInfo?> FindAsync(string name, string key, CancellationToken cancel = default);

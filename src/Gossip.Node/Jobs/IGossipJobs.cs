@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Runtime.CompilerServices;
 
 namespace Gossip;
 
@@ -27,30 +26,30 @@ public interface IGossipJobs
     /// </summary>
     /// <returns>False if there is no job with that id, or the latest is waiting, running or failed.</returns>
     /// <exception cref="QueueException">Its payload was not kept: see <see cref="QueueOptions.KeepPayloads"/>.</exception>
-    Task<bool> RunAgainAsync(string queue, string id, CancellationToken cancel = default) => throw NotImplemented();
+    Task<bool> RunAgainAsync(string queue, string id, CancellationToken cancel = default);
 
     /// <summary>The latest job with this id, in whichever queue. It asks every host and every queue.</summary>
     /// <returns>Null if no queue has one.</returns>
     /// <exception cref="QueueException">Several queues have the id, or a queue could not be checked.</exception>
-    Task<JobInfo?> FindAsync(string id, CancellationToken cancel = default) => throw NotImplemented();
+    Task<JobInfo?> FindAsync(string id, CancellationToken cancel = default);
 
     /// <summary>As <see cref="IGossipQueues.CancelAsync"/>, in whichever queue has the id.</summary>
     /// <returns>False if no job with that id waits or runs.</returns>
     /// <exception cref="QueueException">Several queues have the id, or a queue could not be checked.</exception>
-    Task<bool> CancelAsync(string id, CancellationToken cancel = default) => throw NotImplemented();
+    Task<bool> CancelAsync(string id, CancellationToken cancel = default);
 
     /// <summary>As <see cref="RetryAsync(string, string, CancellationToken)"/>, in whichever queue has the id.</summary>
     /// <returns>False if no job with that id is failed or delayed.</returns>
     /// <exception cref="QueueException">Several queues have the id, or a queue could not be checked.</exception>
-    Task<bool> RetryAsync(string id, CancellationToken cancel = default) => throw NotImplemented();
+    Task<bool> RetryAsync(string id, CancellationToken cancel = default);
 
     /// <summary>As <see cref="RunAgainAsync(string, string, CancellationToken)"/>, in whichever queue has the id.</summary>
     /// <returns>False if there is no job with that id, or the latest is waiting, running or failed.</returns>
     /// <exception cref="QueueException">Several queues have the id, a queue could not be checked, or the payload was not kept.</exception>
-    Task<bool> RunAgainAsync(string id, CancellationToken cancel = default) => throw NotImplemented();
+    Task<bool> RunAgainAsync(string id, CancellationToken cancel = default);
 
     /// <summary>A page of the jobs of all queues in one state, the latest enqueue first.</summary>
-    Task<JobPage<JobInfo>> ListAsync(JobState state, JobQuery? query = null, CancellationToken cancel = default) => throw NotImplemented();
+    Task<JobPage<JobInfo>> ListAsync(JobState state, JobQuery? query = null, CancellationToken cancel = default);
 
     /// <summary>A queue's counts, and its activity in the last hour.</summary>
     Task<QueueSummary> GetQueueAsync(string queue, CancellationToken cancel = default);
@@ -93,10 +92,6 @@ public interface IGossipJobs
     /// <summary>Removes a schedule. The jobs that it has enqueued stay.</summary>
     /// <returns>False if there is no such schedule.</returns>
     Task<bool> RemoveScheduleAsync(string name, CancellationToken cancel = default);
-
-    /// <summary>For the app's own implementations that were written before a member was added.</summary>
-    private NotSupportedException NotImplemented([CallerMemberName] string member = "") =>
-        new($"{GetType().Name} does not implement this overload of {nameof(IGossipJobs)}.{member}. Add it; a decorator must forward it");
 }
 
 /// <summary>Which page of jobs or schedules to list.</summary>

@@ -19,13 +19,11 @@ public interface IGossipSchedules
     /// <exception cref="Node.GossipRefusedException">
     /// There is no such schedule, or no majority of the voters responds.
     /// </exception>
-    Task PauseAsync(string schedule, CancellationToken cancel = default) =>
-        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(PauseAsync)}.");
+    Task PauseAsync(string schedule, CancellationToken cancel = default);
 
     /// <summary>Ends a pause. The ticks that fell into it do not run.</summary>
     /// <exception cref="Node.GossipRefusedException">There is no such schedule, or no majority of the voters responds.</exception>
-    Task ResumeAsync(string schedule, CancellationToken cancel = default) =>
-        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(ResumeAsync)}.");
+    Task ResumeAsync(string schedule, CancellationToken cancel = default);
 }
 
 /// <summary>The state of a schedule.</summary>

@@ -7,39 +7,30 @@ namespace Gossip;
 
 /// <summary>Declares singletons.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
+[SuppressMessage("ApiDesign", "RS0026", Justification = "T cannot be inferred, so no call fits both overloads.")]
 public static class SingletonDeclarations
 {
-    /// <summary>Runs a delegate on one host at a time, of those that declare it. The same name again replaces the earlier one.</summary>
+    /// <summary>
+    /// Runs a delegate on one host at a time, of those that declare it and meet its placement options. The same name again replaces the
+    /// earlier one.
+    /// </summary>
     /// <param name="name">A DNS label.</param>
     /// <param name="run">As <see cref="ISingleton.RunAsync"/>.</param>
     public static GossipOptions AddSingleton(
-        this GossipOptions options, string name, Func<SingletonContext, CancellationToken, Task> run) =>
-        options.AddSingleton(name, run, _ => { });
-
-    /// <summary>Runs a delegate on one host at a time, of those that declare it and meet its placement options.</summary>
-    /// <param name="name">A DNS label.</param>
-    /// <param name="run">As <see cref="ISingleton.RunAsync"/>.</param>
-    public static GossipOptions AddSingleton(
-        this GossipOptions options, string name, Func<SingletonContext, CancellationToken, Task> run, Action<SingletonOptions> configure)
+        this GossipOptions options, string name, Func<SingletonContext, CancellationToken, Task> run,
+        Action<SingletonOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(run);
-        ArgumentNullException.ThrowIfNull(configure);
         var placement = new SingletonOptions();
-        configure(placement);
+        configure?.Invoke(placement);
         options.Singletons[name] = new Singleton(name, placement, run);
         return options;
     }
 
-    /// <summary>Runs a class on one host at a time, of those that declare it.</summary>
-    /// <param name="name">A DNS label; null for the class's name in kebab case.</param>
-    [SuppressMessage("ApiDesign", "RS0027", Justification = "T cannot be inferred, so no call fits both this and another overload.")]
-    public static GossipOptions AddSingleton<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] T>(
-        this GossipOptions options, string? name = null) where T : class, ISingleton => options.AddSingleton<T>(name, _ => { });
-
     /// <summary>Runs a class on one host at a time, of those that declare it and meet its placement options.</summary>
     /// <param name="name">A DNS label; null for the class's name in kebab case.</param>
     public static GossipOptions AddSingleton<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] T>(
-        this GossipOptions options, string? name, Action<SingletonOptions> configure) where T : class, ISingleton =>
+        this GossipOptions options, string? name = null, Action<SingletonOptions>? configure = null) where T : class, ISingleton =>
         options.AddSingleton(name ?? MachineFacts.ToLabel(GossipOptions.NameOf(typeof(T))),
             (context, stop) => HostApp.CallAsync<T>(context.Services, singleton => singleton.RunAsync(context, stop)), configure);
 }

@@ -35,8 +35,7 @@ public interface IGossip
     /// <summary>Lets work run again that waits or is set aside because hosts crashed under it. Its crashes are forgotten.</summary>
     /// <param name="name">Of a singleton, shard set, schedule or workload.</param>
     /// <returns>False if this host knows of no such work that is held back.</returns>
-    Task<bool> ReleaseWorkAsync(string name, CancellationToken cancel = default) =>
-        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(ReleaseWorkAsync)}.");
+    Task<bool> ReleaseWorkAsync(string name, CancellationToken cancel = default);
 }
 
 /// <summary>The cluster refuses what was asked; the message says why.</summary>
