@@ -91,6 +91,20 @@ first_boot() {
   systemctl daemon-reload
   check "the package upgrades the unit of release 0.4.0" dpkg -i /opt/gossip.deb
   check "that unit has the dependencies of a new one" diff /opt/dependencies <(dependencies)
+  check_rejected_options
+}
+
+check_rejected_options() {
+  local node options=/etc/systemd/system/gossip.service.d/options.conf
+  node=$(unit MainPID)
+  mkdir -p "${options%/*}"
+  printf '[Service]\nEnvironment="OPTIONS=--legacy shared-images"\nExecStart=\n%s $OPTIONS\n' \
+    "$(grep '^ExecStart=' /etc/systemd/system/gossip.service)" >"$options"
+  check "the package rejects a removed option" bash -c '! dpkg -i /opt/gossip.deb'
+  check "the node has kept running" test "$(unit MainPID)" = "$node"
+  rm "$options"
+  check "dpkg finishes once the option is gone" dpkg --configure -a
+  check "the node has restarted" test "$(unit MainPID)" != "$node"
 }
 
 second_boot() {

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Gossip.Cli.Display;
 using Gossip.Volumes.Backups;
 
 namespace Gossip.Cli.Backups;

@@ -19,11 +19,10 @@ sealed class WorkloadReader(NodeClient node)
             ?? throw new CliFailure("you may not list the pods of all namespaces: name one with --namespace");
     }
 
-    /// <summary>Those whose pods the user may list. Null from a node of release 0.2.0.</summary>
+    /// <summary>Those whose pods the user may list. Null if the user may not find out.</summary>
     public async Task<string[]?> OwnNamespacesAsync(CancellationToken cancel)
     {
-        var (_, own) = await node.TryAsync(
-            HttpMethod.Get, "gossip/v1/dashboard/namespaces", null, [HttpStatusCode.Forbidden, HttpStatusCode.NotFound], cancel);
+        var (_, own) = await node.TryAsync(HttpMethod.Get, "gossip/v1/dashboard/namespaces", null, [HttpStatusCode.Forbidden], cancel);
         return own?.Texts("namespaces");
     }
 

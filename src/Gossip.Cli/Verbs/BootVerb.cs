@@ -24,7 +24,21 @@ static class BootVerb
               gossip boot install --print
             """) { arguments, print };
         install.SetAction((parsed, _) => InstallAsync(parsed.GetValue(arguments) ?? [], parsed.GetValue(print)));
-        return new Command("boot", "Start a node at boot. 'gossip init' and 'join' do this for you.") { install };
+        return new Command("boot", "Start a node at boot. 'gossip init' and 'join' do this for you.") { install, CreateCheck() };
+    }
+
+    /// <summary>For the Debian package, before it restarts a node. It starts nothing, and writes nothing.</summary>
+    static Command CreateCheck()
+    {
+        var arguments = new Argument<string[]>("ARGUMENTS") { Description = "The arguments of the service's program, after --" };
+        var check = new Command("check", "Fail if this version would reject a service's arguments.") { arguments };
+        check.Hidden = true;
+        check.SetAction(parsed =>
+        {
+            if (parsed.GetValue(arguments) is not ["run", .. var options]) throw new CliFailure("the arguments must begin with 'run'", 2);
+            SetupPlan.Validate(options);
+        });
+        return check;
     }
 
     /// <summary>The options for the service, and the key that has to be stored for it, if any.</summary>

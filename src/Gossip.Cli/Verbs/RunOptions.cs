@@ -8,7 +8,6 @@ using Gossip.Core.Primitives;
 using Gossip.Formats;
 using Gossip.Networking;
 using Gossip.Node;
-using Gossip.Node.Configuration;
 using Gossip.Node.Transport;
 using Gossip.Runtimes.Docker;
 using Gossip.Runtimes.Oci;

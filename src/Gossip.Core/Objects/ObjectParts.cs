@@ -1,5 +1,4 @@
 using Gossip.Core.Membership;
-using Gossip.Core.Ports;
 using Gossip.Core.Replication;
 using Gossip.Core.Requests;
 using Gossip.Core.Tables;

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
-using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Core.State;
 using Gossip.Core.Survey;

@@ -163,7 +163,7 @@ sealed class Writer(ClusterAccess node)
         if (held is not null && UnchangedFields.KeepSpelling(held, kind, fields) is { } same) (fields, template) = (same, null);
         if (held is not null && submission.OfStatus && kind is CustomKind { HasConversionWebhook: false })
             fields = UnchangedFields.KeepDesiredState(held, fields);
-        var update = BarePodUpdate.Of(submission, held, fields, cluster);
+        var update = BarePodUpdate.Of(submission, held, fields);
         if (update.Rejection is { } rejection) return rejection;
         submission = submission with { Warnings = [.. submission.Warnings, .. update.Warnings] };
         // What a document does not say is not taken out by it: a status is written apart, and managers have entries of their own.

@@ -1,4 +1,3 @@
-using Gossip.Core.Ports;
 using Gossip.Formats.Hosting;
 using Gossip.Formats.Input;
 using Gossip.Kubernetes.Manifests;

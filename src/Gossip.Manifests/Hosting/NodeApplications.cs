@@ -1,4 +1,3 @@
-using Gossip.Core.Ports;
 using Gossip.Formats.Applying;
 using Gossip.Formats.Compose.Lookup;
 using Gossip.Formats.Input;

@@ -1,4 +1,3 @@
-using Gossip.Core.Ports;
 using Gossip.Core.Requests;
 using Gossip.Core.Shutdown;
 using Gossip.Node.Loop;

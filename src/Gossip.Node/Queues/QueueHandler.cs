@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Gossip.Core.Ports;
 using Gossip.Core.Templates;
 
 namespace Gossip.Node.Queues;

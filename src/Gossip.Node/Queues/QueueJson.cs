@@ -4,7 +4,6 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
-using Gossip.Core.Ports;
 using Gossip.Node.Payloads;
 
 namespace Gossip.Node.Queues;

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Text;
-using Gossip.Core.Ports;
 using Gossip.Core.Queues;
 using Gossip.Node.Metrics;
 

@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Gossip.AspNetCore.Tests;
 
-/// <summary>Routed endpoints that name their host and return an upload. <see cref="ReleasedWebApp"/> compiles this file too.</summary>
+/// <summary>Routed endpoints that name their host and return an upload.</summary>
 static class EchoEndpoints
 {
     public static void Map(WebApplication app, string name)

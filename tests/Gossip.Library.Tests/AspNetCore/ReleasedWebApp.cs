@@ -5,7 +5,7 @@ using Gossip.Node.Tests.Processes;
 
 namespace Gossip.AspNetCore.Tests;
 
-/// <summary><see cref="MixedApp"/>, compiled against release 0.5.0.</summary>
+/// <summary><see cref="AccountApp"/>, compiled against release 0.5.0.</summary>
 public sealed class ReleasedWebApp : IAsyncLifetime
 {
     readonly string directory = Directory.CreateTempSubdirectory("gossip-released-web-").FullName;
@@ -13,13 +13,13 @@ public sealed class ReleasedWebApp : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         // The release's executable has no Gossip.AspNetCore. One build compiles its sources and the app into an assembly of that name.
-        var release = await Releases.DirectoryAsync(Releases.Latest);
+        var release = await Releases.DirectoryAsync(Releases.TooOld);
         var archive = Path.Combine(directory, "sources.tar");
-        await RunAsync("git", "-C", Releases.Repository, "archive", "--output", archive, Releases.Latest, "src/Gossip.AspNetCore/*.cs");
+        await RunAsync("git", "-C", Releases.Repository, "archive", "--output", archive, Releases.TooOld, "src/Gossip.AspNetCore/*.cs");
         await TarFile.ExtractToDirectoryAsync(archive, directory, overwriteFiles: false);
 
         var sources = $"{Releases.Repository}/tests/Gossip.Library.Tests/AspNetCore";
-        await File.WriteAllTextAsync(Path.Combine(directory, "Program.cs"), $"await {typeof(MixedApp).FullName}.RunAsync(args);");
+        await File.WriteAllTextAsync(Path.Combine(directory, "Program.cs"), $"await {typeof(AccountApp).FullName}.RunAsync(args);");
         await File.WriteAllTextAsync(Path.Combine(directory, "Gossip.AspNetCore.csproj"), $"""
             <Project Sdk="Microsoft.NET.Sdk">
               <PropertyGroup>
@@ -32,7 +32,7 @@ public sealed class ReleasedWebApp : IAsyncLifetime
               </PropertyGroup>
               <ItemGroup>
                 <FrameworkReference Include="Microsoft.AspNetCore.App" />
-                <Compile Include="{sources}/MixedApp.cs;{sources}/EchoEndpoints.cs" />
+                <Compile Include="{sources}/AccountApp.cs" />
                 <Reference Include="{release}/Gossip.Core.dll;{release}/Gossip.Node.dll;{release}/MessagePack*.dll;{release}/Yarp*.dll" />
               </ItemGroup>
             </Project>

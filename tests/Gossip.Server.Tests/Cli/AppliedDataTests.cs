@@ -1,9 +1,8 @@
-using Gossip.Cli.Client;
 using Gossip.Core.Network;
 using Gossip.Fixtures;
 using Gossip.Formats;
-using Gossip.Formats.Applying;
 using Gossip.Kubernetes.Manifests;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Gossip.Cli.Tests;
 
@@ -64,6 +63,20 @@ public sealed class AppliedDataTests : IDisposable
         Assert.Equal("None", (await node.GetAsync(ServicePath)).Below("spec", "clusterIP").AsText());
 
         async Task<string> AddressAsync() => (await node.GetAsync(ServicePath)).AsObject().Annotation(ServiceSpec.AssignedAnnotation);
+    }
+
+    [Fact]
+    public async Task The_first_apply_of_a_host_resets_a_field_of_others_and_keeps_their_label()
+    {
+        await using var node = await ServedNode.StartAsync(data);
+        await using var services = new ServiceCollection().AddSingleton<GossipNode>(node.Node).AddGossipManifests().BuildServiceProvider();
+
+        await services.GetRequiredService<IGossipManifests>().ApplyAsync(File.ReadAllText(DataFixture.Original("files/host.yaml")));
+
+        var cache = await node.GetAsync("apis/apps/v1/namespaces/default/deployments/cache");
+        Assert.Equal(["added", "leaves", "stays"], cache.Below("metadata", "labels")!.AsObject().Select(label => label.Key).Order());
+        Assert.Equal(5, cache.Below("spec", "minReadySeconds").AsInteger());
+        Assert.Equal(10, cache.Below("spec", "revisionHistoryLimit").AsInteger());
     }
 
     static async Task<string> RunAsync(ServedNode node, params string[] arguments)

@@ -1,7 +1,6 @@
 using System.Text;
 using Gossip.Core.Membership;
 using Gossip.Core.Network;
-using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.View;
 

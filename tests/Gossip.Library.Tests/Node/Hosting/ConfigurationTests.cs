@@ -113,6 +113,8 @@ public sealed class ConfigurationTests
     }
 
     [Theory]
+    [InlineData("Gossip:Legacy", "shared-images", "Gossip:Legacy: unknown option")]
+    [InlineData("Gossip:Legacy:0", "shared-images", "Gossip:Legacy: unknown option")]
     [InlineData("Gossip:Prot", "7373", "Gossip:Prot: unknown option; the options are AcceptStateLoss, Advertise, ")]
     [InlineData("Gossip:Port", "many", "Gossip:Port: 'many' is not a whole number")]
     [InlineData("Gossip:Port", "99999999999", "Port: 2147483647 is not a port")]

@@ -65,6 +65,7 @@ public sealed class GossipTests
         public IAsyncEnumerable<GossipState> WatchAsync(CancellationToken cancel = default) => new[] { state }.ToAsyncEnumerable();
         public Task ScaleAsync(string workload, int copies, CancellationToken cancel = default) => Task.CompletedTask;
         public Task<string> WhyAsync(string podName, CancellationToken cancel = default) => Task.FromResult("");
+        public Task<bool> ReleaseWorkAsync(string name, CancellationToken cancel = default) => Task.FromResult(false);
     }
 
     [Fact]

@@ -5,7 +5,6 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
-using Gossip.Core.Ports;
 using Gossip.Node.Queues;
 
 namespace Gossip.Node.Tests.Payloads;

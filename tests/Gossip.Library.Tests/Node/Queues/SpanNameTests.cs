@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using Gossip.Core.Ports;
 using Gossip.Node.Queues;
 using Gossip.Node.Tests.Hosting;
 

@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Gossip.Core.Ports;
 using Gossip.Formats.Applying;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Node;

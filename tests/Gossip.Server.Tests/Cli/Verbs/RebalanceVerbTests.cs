@@ -87,7 +87,7 @@ public sealed class RebalanceVerbTests
             { Path: "/gossip/v1/placements/shop" } => $$"""{"pods": [{{Pod("a", "n2")}}, {{Pod("b", "n1")}}]}""",
             _ => $$"""
                 {"obstacle": null, "moves": [{"namespace": "shop", "name": "{{(requests == 0 ? "a" : "b")}}", "uid": "u", "from": "n1",
-                  "to": "n3", "why": "crowded", "stopsFirst": false}]}
+                  "slotName": "{{(requests == 0 ? "a" : "b")}}", "to": "n3", "why": "crowded", "stopsFirst": false}]}
                 """,
         }));
 
@@ -100,14 +100,16 @@ public sealed class RebalanceVerbTests
 
         static string Pod(string name, string on) => $$"""
             {"namespace": "shop", "name": "{{name}}", "node": "{{on}}", "ready": true, "requested": {"milliCpu": 0, "memory": 0},
-              "move": null}
+              "slotName": "{{name}}", "move": null}
             """;
     }
 
     [Fact]
     public async Task With_nothing_to_move_it_says_what_a_wider_choice_would_move()
     {
-        const string Move = """{"namespace": "shop", "name": "a", "uid": "u", "from": "n1", "to": "n3", "why": "", "stopsFirst": false}""";
+        const string Move = """
+            {"namespace": "shop", "name": "a", "slotName": "a", "uid": "u", "from": "n1", "to": "n3", "why": "", "stopsFirst": false}
+            """;
         var plans = 0;
         await using var node = await FakeNode.StartAsync(asked => new Answer(asked.Path == "/gossip/v1/moves"
             ? """{"setting": "none", "colocated": [], "overloaded": []}"""
@@ -120,9 +122,9 @@ public sealed class RebalanceVerbTests
     [InlineData("stayed", "n1", true, "moving", "moving"), InlineData("moving", "n2", false, "moved", "moving")]
     public void A_move_follows_its_pod(string before, string node, bool isReady, string shown, string after)
     {
-        var pod = new PlacementInfo("shop", "a", node, isReady, new(0, 0), new(shown, "n1", "n2", "", ""));
+        var pod = new PlacementInfo("shop", "a", node, isReady, new(0, 0), new(shown, "n1", "n2", "", "")) { SlotName = "a" };
 
-        Assert.Equal(after, new PodMove("shop", "a", "u", "n1", "n2", "", false, before).After(pod).State);
+        Assert.Equal(after, new PodMove("shop", "a", "u", "n1", "n2", "", false, before) { SlotName = "a" }.After(pod).State);
     }
 
     [Fact]

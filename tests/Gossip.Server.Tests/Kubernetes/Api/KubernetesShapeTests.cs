@@ -84,19 +84,19 @@ public sealed class KubernetesShapeTests : ServedTest
     public async Task OpenAPI_v2_is_served_as_JSON_too()
     {
         var definitions = (await OkAsync(Served.GetAsync("/openapi/v2", "application/json")))["definitions"]!;
-        var target = $"{definitions["io.k8s.v1.Pod"]!["properties"]!["spec"]!["$ref"]}";
+        var target = $"{definitions["io.k8s.api.core.v1.Pod"]!["properties"]!["spec"]!["$ref"]}";
         Assert.NotNull(definitions[target["#/definitions/".Length..]]!["properties"]!["containers"]);
     }
 
     [Theory, InlineData("/openapi/v2"), InlineData("/openapi/v3/api/v1")]
-    public async Task A_model_has_the_name_that_Kubernetes_gives_it_and_its_former_name_claims_no_kind(string path)
+    public async Task A_model_has_the_name_that_Kubernetes_gives_it(string path)
     {
         var document = await OkAsync(Served.GetAsync(path, "application/json"));
         var models = document["definitions"] ?? document["components"]!["schemas"]!;
         var current = models["io.k8s.api.core.v1.Event"]!.AsObject();
 
-        Assert.True(current.Remove("x-kubernetes-group-version-kind"));
-        Assert.Equal(current.ToJsonString(), models["io.k8s.corev1.Event"]!.ToJsonString());
+        Assert.True(current.ContainsKey("x-kubernetes-group-version-kind"));
+        Assert.Null(models["io.k8s.corev1.Event"]);
     }
 
     [Fact]

@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using Gossip.Kubernetes.Embedding;
-using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
 using static Gossip.Kubernetes.Tests.Api.WorkloadClient;
 

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Text;
 using System.Text.Json.Nodes;
-using Gossip.Core.Ports;
 using Gossip.Formats;
 using Gossip.Kubernetes.Security;
 using Gossip.Kubernetes.Tests.Api;

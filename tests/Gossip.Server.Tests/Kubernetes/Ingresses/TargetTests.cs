@@ -1,7 +1,6 @@
 using System.Net;
 using Gossip.Core.Kinds;
 using Gossip.Core.Network;
-using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
 using Gossip.Ingress.Routing;
@@ -61,7 +60,7 @@ public sealed class TargetTests : IAsyncLifetime
         var guard = new TargetGuard(rig.Served.Cluster.View(), null, new NetworkPlanner());
 
         Assert.Equal(isAllowed, guard.Objection(new IPEndPoint(IPAddress.Loopback, port)) is null);
-        Assert.Equal(legacy != guard.Objection(IPEndPoint.Parse("10.96.0.1:443")) is null);
+        Assert.NotNull(guard.Objection(IPEndPoint.Parse("10.96.0.1:443")));
         Assert.Null(guard.Objection(new IPEndPoint(IPAddress.Parse("203.0.113.5"), port)));
     }
 

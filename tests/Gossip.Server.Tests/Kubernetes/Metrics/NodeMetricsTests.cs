@@ -1,7 +1,5 @@
 using System.Net;
 using Gossip.Core.Membership;
-using Gossip.Core.Pods.Access;
-using Gossip.Core.Ports;
 using Gossip.Kubernetes.Metrics.State;
 using Gossip.Kubernetes.Tests.Api;
 using Gossip.Node;
@@ -49,11 +47,7 @@ public sealed class NodeMetricsTests
         await AssertErrorAsync(cluster, $"{Nodes}/n2:9100/proxy/metrics", HttpStatusCode.BadRequest, "port 9100");
 
         var second = (await cluster[0].LookAsync()).Nodes.Single(node => node.Member.Name == "n2").Member;
-        var released = second with { Release = "" };
         Assert.NotNull(await cluster[0].Pods.MachineUsageAsync(second, default));
-        Assert.Null(await cluster[0].Pods.MachineUsageAsync(released, default));
-        var refused = await Assert.ThrowsAsync<PodAccessException>(() => cluster[0].Pods.ScrapeAsync(released, MetricSets.Node, default));
-        Assert.Contains("runs release 0.1.0", refused.Message, StringComparison.Ordinal);
 
         await cluster.StopLastAsync();
         await AssertErrorAsync(cluster, $"{Nodes}/n2/proxy/metrics", HttpStatusCode.ServiceUnavailable, "node n2");

@@ -1,4 +1,3 @@
-using Gossip.Core.Ports;
 using Gossip.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using static Gossip.Formats.Tests.Score.ScoreFiles;

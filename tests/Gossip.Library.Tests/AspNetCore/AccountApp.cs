@@ -8,8 +8,8 @@ using Microsoft.Extensions.Logging;
 
 namespace Gossip.AspNetCore.Tests;
 
-/// <summary>The app of both hosts in <see cref="MixedReleaseTests"/>. It may use only the API of 0.5.0.</summary>
-static class MixedApp
+/// <summary>The app of <see cref="StoredSpellingTests"/>. It may use only the API of 0.5.0.</summary>
+static class AccountApp
 {
     /// <summary>The main method of the released host.</summary>
     public static async Task RunAsync(string[] args)
@@ -18,7 +18,7 @@ static class MixedApp
         builder.Configuration.AddCommandLine(args);
         builder.Logging.AddConsole(console => console.LogToStandardErrorThreshold = LogLevel.Trace);
         builder.WebHost.UseKestrelCore().UseUrls($"http://127.0.0.1:{builder.Configuration["Gossip:HttpPort"]}");
-        builder.Services.AddRouting().AddGossip(builder.Configuration.GetSection("Gossip"), gossip => Declare(gossip, "old"));
+        builder.Services.AddRouting().AddGossip(builder.Configuration.GetSection("Gossip"), gossip => Declare(gossip));
         await using var app = builder.Build();
         Map(app);
         await app.StartAsync();
@@ -29,17 +29,11 @@ static class MixedApp
         await app.StopAsync();
     }
 
-    /// <param name="host">Also the name of the instances that only this host runs.</param>
-    public static void Declare(GossipOptions gossip, string host)
-    {
-        gossip.AddInstances<int>(host, IdleAsync, instances => instances.IdleTimeout = TimeSpan.FromSeconds(2));
+    public static void Declare(GossipOptions gossip) =>
         gossip.AddInstances<int>("account", IdleAsync, account => account.Exclusive = true);
-    }
 
     public static void Map(WebApplication app)
     {
-        EchoEndpoints.Map(app, "old");
-        EchoEndpoints.Map(app, "new");
         foreach (var pattern in (string[])["/guid/{id:guid}", "/int/{id:int}"])
         {
             var account = app.MapGroup(pattern).RouteToInstance("account", "id", route => route.StartWith((_, _) => 0));
