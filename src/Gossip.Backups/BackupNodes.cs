@@ -50,6 +50,7 @@ sealed class BackupNodes(VolumeContext context)
     {
         var view = await context.Cluster.LookAsync(cancel);
         var owners = view.ObjectIndex.OfKind(PersistentVolumeClaimKind.Kind).Select(claim => claim.LocalVolume?.Node).ToHashSet();
+        var probed = await ProbeAsync(view, settings, "", call, cancel);
         var problems = probed.Where(one => one.Problem is not null)
             .ToLookup(one => owners.Contains(one.Node.Member.Name), one => one.Problem!);
         return problems[true].FirstOrDefault() is { } fatal

@@ -62,7 +62,7 @@ sealed class BackupService(VolumeContext context, BackupSources sources) : IVolu
             ["index"] = JsonSerializer.SerializeToNode(result.Index, RepositoryJson.Default.BackupIndex),
             ["removed"] = result.Removed,
             ["pruneError"] = result.PruneError,
-            ["exclude"] = Texts(added.Claims),
+            ["exclude"] = Texts(added.Claims), // The CLI of 0.6.0 warns unless a response repeats these two options.
             ["ignoreExcludeLabel"] = added.IgnoresLabel,
             ["warnings"] = Texts([.. result.Warnings, .. BackupScope.Unmatched(added, await context.Cluster.LookAsync(cancel))]),
         };

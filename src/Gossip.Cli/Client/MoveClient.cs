@@ -29,7 +29,8 @@ sealed class MoveClient(NodeClient node)
         (await node.GetAsync("gossip/v1/moves", cancel)).As(ResponseJson.Default.MoveStatus);
 
     public async Task<MovePlan> PlanAsync(string pods, bool evensOut, CancellationToken cancel) =>
-        (await node.GetAsync($"gossip/v1/moves/plan?pods={pods}{(evensOut ? "" : "&evenOut=false")}", cancel)).As(ResponseJson.Default.MovePlan);
+        (await node.GetAsync($"gossip/v1/moves/plan?pods={pods}{(evensOut ? "" : "&evenOut=false")}", cancel))
+            .As(ResponseJson.Default.MovePlan);
 
     /// <summary>Null if the node knows of no reason, or the user may not ask.</summary>
     public async Task<string?> WhyBlockedAsync(PodMove move, CancellationToken cancel)

@@ -47,9 +47,9 @@ static class RebalanceVerb
                 throw new CliFailure("--set only changes the setting: leave out --dry-run and --pods", 2);
             using var node = server.Connect(parsed, TimeSpan.FromSeconds(30));
             var client = new MoveClient(node);
-            var setting = (await client.StatusAsync(cancel)).Setting;
             if (parsed.GetValue(set) is { } word) return await SetAsync(client, word, asJson, cancel);
 
+            var setting = (await client.StatusAsync(cancel)).Setting;
             var policy = parsed.GetValue(pods) ?? (setting == "all" ? setting : "replicas");
             var run = new Rebalancing(node, Invocation.Of(parsed).Time, asJson ? _ => { } : move => Output.Line(move.ToString()));
             using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancel);

@@ -43,7 +43,7 @@ public sealed class PlainHttpTests
             gossip.AddInstances<int>("room", WebCluster.IdleAsync, room => room.IdleTimeout = TimeSpan.FromSeconds(2));
         });
         // AddGossip has found the package in this process. Without its filter, the host announces no app.
-        builder.Services.Remove(builder.Services.Single(service => service.ImplementationType == typeof(ArrivalFilter)));
+        builder.Services.Remove(builder.Services.Single(service => service.ImplementationType?.Name == "ArrivalFilter"));
         var app = builder.Build();
         app.MapGet("/room/{id}", () => "plain");
         app.MapPost("/room/{id}", async http =>

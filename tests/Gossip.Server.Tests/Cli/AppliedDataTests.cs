@@ -2,6 +2,7 @@ using Gossip.Core.Network;
 using Gossip.Fixtures;
 using Gossip.Formats;
 using Gossip.Kubernetes.Manifests;
+using Gossip.Node;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Gossip.Cli.Tests;

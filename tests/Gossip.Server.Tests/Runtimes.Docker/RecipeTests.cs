@@ -130,8 +130,8 @@ public sealed class RecipeTests
         var start = new ContainerStart("main", 0, declared.Length > 0 ? [new("HOSTNAME", declared)] : [], []);
         var image = new ImageInspectResponse { Config = new DockerOCIImageConfig { Env = ["HOSTNAME=0.0.0.0"] } };
         var recipe = Recipe.Container(
-            launch, Spec(), start, image, new PodVolumes(new PodFolder("/data/run"), launch.Template, PodPolicy.Default), [], "pause", "run",
-            ContainerLabels, Options);
+            launch, Spec(), start, image, new PodVolumes(new PodFolder("/data/run"), launch.Template, PodPolicy.Default), [], "pause",
+            "run", ContainerLabels, Options);
 
         Assert.Equal(sent, string.Join(' ', recipe.Env));
     }

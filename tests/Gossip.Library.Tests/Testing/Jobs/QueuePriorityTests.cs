@@ -56,7 +56,7 @@ public sealed class QueuePriorityTests
         var queues = new GossipOptions()
             .AddQueue(new QueueName("a"), (_, _) => Task.CompletedTask, queue => queue.Requests(cpu).Priority = first)
             .AddQueue(new QueueName("b"), (_, _) => Task.CompletedTask, queue => queue.Requests(cpu).Priority = second).Queues;
-        var log = new ListLogger([.. queues.Errors(default, max)]);
+        var log = new ListLogger([.. queues.Errors(max)]);
 
         QueuePriorities.Warn(queues.Handlers, max, log);
 

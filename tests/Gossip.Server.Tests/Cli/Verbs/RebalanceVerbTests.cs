@@ -130,7 +130,8 @@ public sealed class RebalanceVerbTests
     [Fact]
     public void Doctor_names_the_setting_and_only_warns()
     {
-        Assert.EndsWith("none. To change that: gossip rebalance --set replicas", Assert.Single(RebalanceCheck.Of(new("none", [], []))).Detail);
+        Assert.EndsWith(
+            "none. To change that: gossip rebalance --set replicas", Assert.Single(RebalanceCheck.Of(new("none", [], []))).Detail);
         Assert.Equal([Severity.Warning, Severity.Warning], RebalanceCheck.Of(new("some", ["web"], [])).Select(finding => finding.Status));
     }
 }

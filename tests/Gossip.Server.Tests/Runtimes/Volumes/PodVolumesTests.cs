@@ -124,7 +124,8 @@ public sealed class PodVolumesTests : IDisposable
         new PodVolumes(folder, template with { FsGroup = 2000 }, policy).Create([]);
 
         string[] paths = [claim, $"{claim}/old", $"{claim}/old/file", $"{root}/outside"];
-        Assert.Equal("2777 2770 660 600", string.Join(' ', paths.Select(path => Convert.ToString((int)new FileInfo(path).UnixFileMode, 8))));
+        Assert.Equal(
+            "2777 2770 660 600", string.Join(' ', paths.Select(path => Convert.ToString((int)new FileInfo(path).UnixFileMode, 8))));
     }
 
     [Theory]
