@@ -27,12 +27,18 @@ static class BootVerb
         return new Command("boot", "Start a node at boot. 'gossip init' and 'join' do this for you.") { install, CreateCheck() };
     }
 
-    /// <summary>For the Debian package, before it restarts a node. It starts nothing, and writes nothing.</summary>
+    /// <summary>The Debian package calls this before it restarts a node.</summary>
     static Command CreateCheck()
     {
         var arguments = new Argument<string[]>("ARGUMENTS") { Description = "The arguments of the service's program, after --" };
-        var check = new Command("check", "Fail if this version would reject a service's arguments.") { arguments };
-        check.Hidden = true;
+        var check = new Command("check", """
+            Check whether this version accepts a service's command line.
+
+            Starts no node and writes nothing. It does not check the key or the ports.
+
+            Examples:
+              gossip boot check -- run --bind 10.0.0.5 --data /var/lib/gossip
+            """) { arguments };
         check.SetAction(parsed =>
         {
             if (parsed.GetValue(arguments) is not ["run", .. var options]) throw new CliFailure("the arguments must begin with 'run'", 2);

@@ -6,11 +6,11 @@ using Gossip.Node.Tests.Processes;
 namespace Gossip.AspNetCore.Tests;
 
 /// <summary><see cref="AccountApp"/>, compiled against release 0.5.0.</summary>
-public sealed class ReleasedWebApp : IAsyncLifetime
+sealed class ReleasedWebApp : IAsyncDisposable
 {
     readonly string directory = Directory.CreateTempSubdirectory("gossip-released-web-").FullName;
 
-    public async ValueTask InitializeAsync()
+    public async Task BuildAsync()
     {
         // The release's executable has no Gossip.AspNetCore. One build compiles its sources and the app into an assembly of that name.
         var release = await Releases.DirectoryAsync(Releases.TooOld);
@@ -46,7 +46,7 @@ public sealed class ReleasedWebApp : IAsyncLifetime
         return ValueTask.CompletedTask;
     }
 
-    internal AppProcess Start(params string[] settings) => new("old", settings, (_, _, _) => { }, around: start =>
+    public AppProcess Start(params string[] settings) => new("old", settings, (_, _, _) => { }, around: start =>
     {
         start.ArgumentList[0] = Path.Combine(directory, "out", "Gossip.AspNetCore.dll");
         return start;

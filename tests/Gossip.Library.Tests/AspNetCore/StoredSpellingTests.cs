@@ -6,13 +6,15 @@ namespace Gossip.AspNetCore.Tests;
 
 /// <summary>Release 0.5.0 stored an instance under the spelling that its first request had.</summary>
 [SystemTest]
-public sealed class StoredSpellingTests(ReleasedWebApp released) : IClassFixture<ReleasedWebApp>
+public sealed class StoredSpellingTests
 {
     const string UpperCase = "/guid/0A1B2C3D-4E5F-4A6B-8C7D-9E0F1A2B3C4D", LowerCase = "/guid/0a1b2c3d-4e5f-4a6b-8c7d-9e0f1a2b3c4d";
 
     [Fact]
     public async Task State_under_another_spelling_is_reached_by_that_and_by_the_canonical_one()
     {
+        await using var released = new ReleasedWebApp();
+        await released.BuildAsync();
         await using var cluster = new WebCluster();
         using var client = WebCluster.ClientOf($"http://127.0.0.1:{FreePorts.Take()}");
         var data = Path.Combine(cluster.Root, "data");

@@ -5,6 +5,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 using Gossip.Node.Queues;
 
 namespace Gossip.Node.Tests.Payloads;
@@ -21,7 +22,8 @@ public abstract class PayloadTests(JsonSerializerOptions? options)
     readonly QueueJson json = new(options);
 
     /// <summary>The plain serializer, with which release 0.2.0 stored values.</summary>
-    readonly JsonSerializerOptions plain = options ?? new() { IncludeFields = true };
+    readonly JsonSerializerOptions plain =
+        new(options ?? new() { IncludeFields = true }) { TypeInfoResolver = new DefaultJsonTypeInfoResolver() };
 
     [Fact]
     public void Get_only_members_arrive_in_place_of_their_initial_content()
