@@ -9,7 +9,6 @@ using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Node;
-using Microsoft.AspNetCore.Http;
 
 namespace Gossip.Kubernetes.Embedding;
 

@@ -53,7 +53,7 @@ public sealed class NodeDrainTests
             var shown = there.Select(pod => new
             {
                 uid = $"uid-{pod}", @namespace = "default", name = pod, leaves = leaving.Contains(pod), stays = pod == Daemon,
-                hasEmptyDir = pod == WithEmptyDir,
+                hasEmptyDir = pod == WithEmptyDir, slotName = pod, ignoresCordon = false, hasReplacement = true,
             }).ToList();
             there.RemoveAll(leaving.Contains);
             return new Answer(JsonSerializer.Serialize(new { state = DeadForLooks-- > 0 ? "Dead" : State, pods = shown }));

@@ -32,7 +32,10 @@ public sealed class ClusterDepartureTests
     static Answer Respond(string path, List<string> steps)
     {
         var pods = steps.Contains("replace") ? ""
-            : """{"uid": "u", "namespace": "default", "name": "web", "leaves": false, "stays": false}""";
+            : """
+              {"uid": "u", "namespace": "default", "name": "web", "slotName": "web", "leaves": false, "stays": false,
+                "ignoresCordon": false, "hasReplacement": true, "hasEmptyDir": false}
+              """;
         var voters = steps.Exists(step => step.Contains("remove", StringComparison.Ordinal)) ? "" : "\"n1\", ";
         return new Answer(path switch
         {

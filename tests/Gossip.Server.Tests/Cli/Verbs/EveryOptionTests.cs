@@ -318,7 +318,7 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
             {"faults": [], "warnings": [], "steps": [], "placement": {"workloads": [], "evictions": 0, "fits": true}}
             """),
         "/gossip/v1/nodes/node/pods" => new("""{"state": "Alive", "pods": []}"""),
-        "/gossip/v1/moves" => new("""{"setting": "none", "colocated": []}"""),
+        "/gossip/v1/moves" => new("""{"setting": "none", "colocated": [], "overloaded": []}"""),
         "/gossip/v1/moves/plan" => new("""{"moves": [], "obstacle": null}"""),
         var path when path.StartsWith("/gossip/v1/placements", StringComparison.Ordinal) => new("""{"pods": []}"""),
         "/gossip/v1/volumes" => new("""{"volumes": []}"""),
@@ -326,7 +326,7 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
         "/gossip/v1/dashboard/nodes/node/groups" => new("""{"groups": []}"""),
         "/gossip/v1/backup" => new("\0" + """{"items": 0, "schedules": 0, "states": 0, "leftOut": []}"""),
         "/gossip/v1/network/check" => new("""{"findings": []}"""),
-        "/gossip/v1/network" => new("""{"ranges": [], "services": []}"""),
+        "/gossip/v1/network" => new("""{"ranges": [], "services": [], "problems": []}"""),
         var path when path.StartsWith("/gossip/v1/names/", StringComparison.Ordinal) =>
             new("""{"name": "web", "addresses": ["10.96.1.1"], "targets": [], "pointer": "", "alias": ""}"""),
         var path when path.StartsWith("/gossip/v1/why/", StringComparison.Ordinal) => new("""

@@ -141,7 +141,7 @@ public sealed class HostAppBackupTests : IDisposable
     {
         await using var fake = await FakeNode.StartAsync(asked => asked.Path == "/gossip/v1/backup"
             ? new Answer(body.Replace("LONG", new string('x', 300_000)), code)
-            : new Answer("""{"groups": [], "resources": []}"""));
+            : new Answer("""{"groups": [], "resources": [], "pods": []}"""));
 
         var run = await VerbRun.RunAsync(fake.Url, "backup", "--to", PathOf("backup"), "--key-file", PathOf("key"));
 

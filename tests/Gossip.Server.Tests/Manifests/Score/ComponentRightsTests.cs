@@ -86,7 +86,7 @@ public sealed class ComponentRightsTests
     [Fact]
     public async Task A_host_app_does_not_lend_its_rights()
     {
-        await using var cluster = await TestCluster.StartAsync(1, (_, services) => services.AddGossipApplications());
+        await using var cluster = await TestCluster.StartAsync(1, (_, services) => services.AddGossipApplications().AddGossip(_ => { }));
         const string Pod = "objects: [{ apiVersion: v1, kind: Pod, metadata: { name: '${instance.name}' }, "
             + "spec: { hostPID: true, containers: [{ name: a, image: a }] } }]";
         const string Other = "apiVersion: v1\nkind: Namespace\nmetadata: { name: other }";
