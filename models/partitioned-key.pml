@@ -1,5 +1,5 @@
 /*
- * One state in a partition (src/Gossip.Core/Library/State/Partitions), and its migration from the per-key layout.
+ * One state in a partition (src/Gossip.Core/Library/State/Partitions), and its migration (src/Gossip.Core/Upgrades/State).
  *
  * Checked: a run reads every acknowledged write, no write takes effect twice, and none of a former run does after its successor's read.
  *
@@ -61,7 +61,7 @@ active [2] proctype Run() {
   byte next = 1;
   bool isNew;
 
-  /* The per-key layout, until the host hears of the switch. */
+  /* A host of 0.6.0 writes the per-key layout, until it hears of the switch. */
   if
   :: d_step { lastReader <= me && claimant != 2 -> isNew = !isOpened; hasRecord = true; claimant = me }
      if

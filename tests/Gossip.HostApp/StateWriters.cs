@@ -14,6 +14,7 @@ static class StateWriters
 
     public static void Declare(GossipOptions gossip)
     {
+        if (Environment.GetEnvironmentVariable("WITHOUT_STATE") is not null) return;
         gossip.AddShards("writers", Shards, async (shard, stop) =>
         {
             for (var count = await shard.State.GetAsync<long>("count", stop) + 1; ; count++)

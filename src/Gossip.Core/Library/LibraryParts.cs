@@ -38,6 +38,7 @@ sealed class LibraryParts
         var groups = auction.Groups;
 
         var registers = new TextRegisters(voting.Proposer, slots.Objects);
+        Registers = registers;
         var epochs = new FencingEpochs(registers);
         peers = new LockPeers(voters, swim, outbox);
         var lookups = new LockLookups(voters, swim, peers);
@@ -55,26 +56,22 @@ sealed class LibraryParts
         var records = new GroupRecords(registers, slots.Objects);
         var followsCrash = contents.Processes?.Crashed.Length > 0 && !replicator.IsDamaged;
         var shards = new ShardController(config, swim, voters, bids, outbox) { FollowsCrash = followsCrash };
-        var layout = new StateLayout(swim, registers, replicator.Own);
         var server = new StateServer(swim, replicator.Own, outbox);
-        var copies = new StateHost(config, swim, groups, records, server, layout, replicator.Own, outbox);
+        var copies = new StateHost(config, swim, groups, records, server, replicator.Own, outbox);
         var partitions = new PartitionPlacement(copies, shards, new VoteHandover(voters, swim));
-        var missing = new MissingCopies(copies);
         var instanceSync = new InstanceSync(slots, outbox);
-        var repair = new StateRepair(copies, missing, slots, voters);
         State = new StateRouter(copies, partitions, Locks, bids, slots.Objects, replicator.IsDamaged);
-        State.RegisterChanged = missing.OnRegister;
         var hostLocks = new HostLocks(Locks, peers) { OwnerChanged = State.OnLock };
         var placements = new GroupPlacements(swim, groups, shards, Queues, records);
         crashes = new CrashGuard(swim, new WorkLedger(swim, replicator.Own, outbox), Queues.Isolation);
         All =
         [
             .. InstanceParts(objects, auction, swim, replicator, outbox),
-            new LockVoter(voting.Voter, voters, swim, epochs, recovery, watch, outbox, ended, wasAlone) { Excludes = layout.Excludes },
+            new LockVoter(voting.Voter, voters, swim, epochs, recovery, watch, outbox, ended, wasAlone),
             recovery, watch, claims, ended, Locks, lookups, hostLocks,
             scheduler,
-            Queues, shards, repair, State, new StateHandover(copies, State, partitions, shards, bids, slots, instanceSync), crashes,
-            new ReadinessGate(config, swim, voters, voting.Registers, Queues, State, repair, instanceSync, outbox),
+            Queues, shards, State, new StateHandover(copies, State, partitions, shards, bids, instanceSync), crashes,
+            new ReadinessGate(config, swim, voters, voting.Registers, Queues, State, instanceSync, outbox),
             new ReachabilityHealth(voters, swim), new WorkHealth(config, slots),
             new Broadcaster(swim, outbox),
             new HostSurvey(swim, peers, hostLocks, scheduler, shards, Queues, placements, outbox),
@@ -85,6 +82,7 @@ sealed class LibraryParts
     public LockClient Locks { get; }
     public QueueRouter Queues { get; }
     public StateRouter State { get; }
+    public TextRegisters Registers { get; }
 
     public int LiveVoters => peers.LiveVoters;
 
@@ -100,7 +98,7 @@ sealed class LibraryParts
     INodePart[] InstanceParts(ObjectParts objects, AuctionParts auction, Swim swim, Replicator replicator, Outbox outbox)
     {
         var slots = objects.Slots;
-        var keys = new KeyResolver(slots.Instances, State, swim);
+        var keys = new KeyResolver(slots.Instances, State);
         var counts = new PlacementCounts(slots);
         var likely = new LikelyHosts(slots, swim, objects.Typical, auction.Rules, auction.Auctioneer.Open.Distrust, counts);
         var writer = new InstanceWriter(slots, replicator, objects.WriteOrder, new RandomStream(outbox.StartId).For("instances"));

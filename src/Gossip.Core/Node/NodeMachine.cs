@@ -14,6 +14,7 @@ using Gossip.Core.Scheduling;
 using Gossip.Core.Tables;
 using Gossip.Core.Tables.Topology;
 using Gossip.Core.Turns;
+using Gossip.Core.Upgrades;
 using Gossip.Core.View;
 
 namespace Gossip.Core;
@@ -38,6 +39,7 @@ sealed class NodeMachine
     readonly AuctionParts auction;
     readonly VoterParts voting;
     readonly LibraryParts library;
+    readonly StateLayout stateLayout;
     readonly ControllerParts controllers;
     readonly StatusParts status;
 
@@ -74,6 +76,8 @@ sealed class NodeMachine
         auction = new AuctionParts(config, rules, random, membership, tables, objects);
         voting = new VoterParts(config, contents, membership, tables, objects);
         library = new LibraryParts(config, contents, membership, tables, objects, auction, voting);
+        stateLayout = new StateLayout(library.State, library.Registers, objects.Slots.Objects);
+        library.State.Host.Layout = stateLayout;
         controllers = new ControllerParts(
             config, addresses, trace is null ? null : trace.OnPreempted, membership, tables, objects, auction, voting);
         status = new StatusParts(config, membership, tables, objects, auction, controllers, addresses.Ranges, voting.LastBoot);
@@ -101,7 +105,7 @@ sealed class NodeMachine
         .. voting.All, .. status.FormerMembers, .. controllers.Cluster,
 
         // Writes that waited for the first sync go on after the controllers have seen it.
-        .. objects.Writes, .. library.All,
+        .. objects.Writes, stateLayout, .. library.All,
 
         // Last, what follows from all the rest: idle workloads, unneeded rows, and the links that messages take.
         controllers.Sleep, .. objects.Sweepers, .. membership.Links,

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text;
 using Gossip.Core;
-using Gossip.Core.Membership;
 using Gossip.Core.Replication;
 using Gossip.Core.State;
 using Gossip.Simulation.Machines;
@@ -20,7 +19,7 @@ internal sealed class StateDiskChecker(World world, string markKey) : Checker(wo
 
     public void OnAcknowledged(SimNode owner, string group, long mark)
     {
-        var hosts = owner.Machine!.Members.Live.ToArray().Count(member => member.Supports(Protocol.Groups));
+        var hosts = owner.Machine!.Members.Live.Length;
         var disks = World.Nodes.Count(node => marks.GetValueOrDefault((node.Index, group)) >= mark);
         if (disks < Math.Min(2, hosts)) Violated(owner, $"acknowledges write {mark} of {group} while {disks} disks have it");
     }

@@ -1,4 +1,3 @@
-using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Simulation.Checkers;
 using Gossip.Simulation.Machines;
@@ -27,25 +26,19 @@ internal interface IHostApp
 /// </summary>
 internal sealed class HostAppScenario : IScenario
 {
-    const string PerKeyRelease = "0.5.0";
-
     readonly IScenario faults;
     readonly IHostApp app;
     readonly int[] lives;
 
-    /// <param name="isUpgrade">The hosts begin with release 0.5.0, and are upgraded or replaced under the faults.</param>
-    public HostAppScenario(ulong seed, string replay, Func<World, IHostApp> create, bool isUpgrade = false)
+    public HostAppScenario(ulong seed, string replay, Func<World, IHostApp> create)
     {
-        faults = seed % 2 == 0
-            ? new RegisterScenario(seed / 2, replay)
-            : new DeploymentScenario(seed / 2, replay: replay) { FirstRelease = isUpgrade ? PerKeyRelease : Releases.Current };
+        faults = seed % 2 == 0 ? new RegisterScenario(seed / 2, replay) : new DeploymentScenario(seed / 2, replay: replay);
         app = create(World);
         (app as StateUsers)?.MayLoseAll = faults is DeploymentScenario { HasFaults: true };
         (app as InstanceUsers)?.IsCalm = faults is DeploymentScenario { HasFaults: false };
         foreach (var promise in app.Promises) World.Health.Add(promise);
         lives = new int[World.Nodes.Length];
         foreach (var node in World.Nodes) node.Signalled = app.OnEvent;
-        if (isUpgrade && faults is RegisterScenario) PlanUpgrade();
     }
 
     public World World => faults.World;
@@ -68,36 +61,16 @@ internal sealed class HostAppScenario : IScenario
     {
         StartApps();
         faults.Run();
-        var hasOldNodes = World.Nodes.Any(node => node.IsUp && !HasLibrary(node));
-        if (World.Violations.Count > 0 || ConvergedAfter is null || hasOldNodes) return;
+        if (World.Violations.Count > 0 || ConvergedAfter is null) return;
         app.CheckAtRest();
         World.Health.ExpectNoFalseReport();
     }
-
-    /// <summary>It ends early enough for the migration to meet the faults.</summary>
-    void PlanUpgrade()
-    {
-        foreach (var node in World.Nodes)
-        {
-            node.Config = node.Config with { Release = PerKeyRelease };
-            World.After(TimeSpan.FromSeconds(35 + (4 * node.Index)), () =>
-            {
-                node.Config = node.Config with { Release = Releases.Current };
-                if (!node.IsUp) return;
-                node.Resume();
-                node.Kill();
-                node.Start();
-            });
-        }
-    }
-
-    static bool HasLibrary(SimNode node) => Protocol.LevelOf(node.Config.Release) >= Protocol.Locks;
 
     void StartApps()
     {
         foreach (var node in World.Nodes)
         {
-            if (!node.IsUp || node.IsPaused || lives[node.Index] == node.Life || !HasLibrary(node)) continue;
+            if (!node.IsUp || node.IsPaused || lives[node.Index] == node.Life) continue;
             lives[node.Index] = node.Life;
             app.OnStarted(node);
         }

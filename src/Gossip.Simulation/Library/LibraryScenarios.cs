@@ -12,7 +12,7 @@ internal static class LibraryScenarios
         ["instances"] = seed => new HostAppScenario(seed, Replay("instances", seed), world => new InstanceUsers(world)),
         ["locks"] = seed => new HostAppScenario(seed, Replay("locks", seed), world => new LockUsers(world)),
         ["partitions"] = seed => new HostAppScenario(
-            seed, Replay("partitions", seed), world => new StateUsers(world, StateUsers.Partitioned), isUpgrade: seed % 4 >= 2),
+            seed, Replay("partitions", seed), world => new StateUsers(world, StateUsers.Partitioned)),
         ["queues"] = seed => new QueueScenario(seed, Replay("queues", seed)),
         ["schedules"] = seed => new HostAppScenario(seed, Replay("schedules", seed), world => new ScheduleUsers(world)),
         ["shards"] = seed => new HostAppScenario(seed, Replay("shards", seed), world => new ShardUsers(world)),

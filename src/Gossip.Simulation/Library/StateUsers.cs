@@ -44,7 +44,6 @@ internal sealed class StateUsers : IHostApp
     readonly string[] groups;
     readonly SortedDictionary<long, Run> runs = [];
     readonly SortedDictionary<string, List<Call>> histories = new(StringComparer.Ordinal);
-    readonly HashSet<string> writtenPerKey = []; // looked up only
     readonly StateDiskChecker disks;
     long lastId, lastValue;
     bool isEnding;
@@ -124,11 +123,7 @@ internal sealed class StateUsers : IHostApp
     string? Misplaced(string group)
     {
         var up = Array.FindAll(world.Nodes, node => node.IsUp);
-        var isPartitioned = Partitions.Includes(group) && up.Any(node => node.Machine!.Library.State.Host.Layout.IsPartitioned);
-        if (isPartitioned && up.Any(node => node.Machine!.Library.State.Host.Server.Find(group)?.Bytes > 0))
-            return "has an unmigrated copy";
-
-        var stored = isPartitioned ? Partitions.Of(group) : group;
+        var stored = Partitions.Includes(group) ? Partitions.Of(group) : group;
         var points = up.Select(node => node.Machine!.Library.State.Host.Server.Find(stored)?.Point ?? default)
             .Where(point => point != default).ToArray();
         return points.Length == Math.Min(2, up.Length) && points.Distinct().Count() == 1
@@ -199,18 +194,9 @@ internal sealed class StateUsers : IHostApp
             world.Sometimes.Count(reply is StateFailed failed ? $"a write of state fails as {failed.Failure}" : "state is written");
             if (reply is not StateResult) return;
             call.Answer(CallEnd.Done, world.Elapsed);
-            CountLayout(run);
             if (hasEnded) world.Violate("D3", run.Node, $"writes {key} of {run.Group} after it has given up the lock");
             disks.OnAcknowledged(run.Node, run.Group, number);
         });
-    }
-
-    void CountLayout(Run run)
-    {
-        if (!Partitions.Includes(run.Group)) return;
-        var isPartitioned = run.Node.Machine!.Library.State.Host.Layout.IsPartitioned;
-        if (!isPartitioned) writtenPerKey.Add(run.Group);
-        else world.Sometimes.Count(writtenPerKey.Contains(run.Group) ? "a migrated state is written" : "a partition is written");
     }
 
     bool Import(SimNode node, string group)

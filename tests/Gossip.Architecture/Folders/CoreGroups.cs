@@ -5,7 +5,7 @@ static class CoreGroups
 {
     /// <summary>A group may use only those before it.</summary>
     public static IReadOnlyList<string> Order { get; } =
-        ["Foundation", "Membership", "ReplicatedTables", "Objects", "Auction", "Voting", "Library", "Controllers", "Node"];
+        ["Foundation", "Membership", "ReplicatedTables", "Objects", "Auction", "Voting", "Library", "Controllers", "Upgrades", "Node"];
 
     /// <summary>The part that a file belongs to: a folder in a group, or the group's own files.</summary>
     public static string PartOf(string[] path) => path switch

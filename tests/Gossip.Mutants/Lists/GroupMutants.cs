@@ -32,7 +32,7 @@ internal static class GroupMutants
         new("partitions: a repeated write is applied", "State/KeyStates.Write", "write.Number <= header.Writes", "false", Keys),
         new("partitions: a read shuts nobody out", "State/KeyStates.Execute", "claimed != header", "false", Keys),
         new("partitions: nobody replaces a silent owner", "State/KeyCaller.Flush", "IsStalled(now)", "false", Keys),
-        new("partitions: a call does not wait for its migration", "State/PartitionMigration.Require",
+        new("partitions: a call does not wait for its migration", "Upgrades/PartitionMigration.Require",
             "!left.Contains(group)", "true", "StateMigrationTests"),
         new("copies ignore the hosts' ages", "Groups/HostAges.PreferOtherHalf", "isSameHalf ? 1 : 0", "0", "PartitionMoveTests"),
         new("copies ignore zones", "Groups/CopyCandidate.InOrder", "copies.GetValueOrDefault(one.Zone)", "0", Placement),

@@ -77,9 +77,6 @@ enum NodeTimerKind : byte
     /// <summary>To stop watching a dead holder of locks. Subject: the node.</summary>
     HolderWatchEnds,
 
-    /// <summary>To go on with the repair of state that has no owner.</summary>
-    StateRepairDue,
-
     /// <summary>To see what a stopping host has yet to hand over.</summary>
     StateHandoverDue,
 

@@ -28,13 +28,6 @@ sealed class InstanceDeleter(SlotTable slots, IMemberList members, InstanceWrite
 
     public void OnQuestion(RequestId id, Request question, Turn turn)
     {
-        // It would keep its copy, and drop the register's line about deleted states.
-        if (Array.Find(members.Live.ToArray(), one => !one.IsWitness && !one.Supports(Protocol.StateDeletion)) is { } older)
-        {
-            turn.Reply(id, new Refused(
-                RefusedBecause.Unavailable, $"{older.Name} runs a release that cannot delete state. Upgrade it, or call StopAsync"));
-            return;
-        }
         var instance = ((DeleteInstance)question).Id;
         // The alias goes last, so that a deletion that fails can be repeated by it.
         writer.Write(instance, (_, _) => null, (hasChanged, later) => Advance(new Deletion(id, instance, hasChanged), later));
@@ -50,12 +43,8 @@ sealed class InstanceDeleter(SlotTable slots, IMemberList members, InstanceWrite
     void Advance(Deletion deletion, Turn turn)
     {
         if (slots.Instances.Find(deletion.Id) is not null) turn.Reply(deletion.Request, startedAgain);
-        else if (state.OwnerOf(deletion.Group) is { } owner)
-        {
-            // The caller may be the run itself, which would never end while it waits.
-            owner.Close(turn);
-            Delete(deletion, owner.Token!.Value, ticket: null, turn);
-        }
+        // The caller may be the run itself, which would never end while it waits.
+        else if (state.TokenOf(deletion.Group) is { } token) Delete(deletion, token, ticket: null, turn);
         else if (slots.Instances.HostsOf(deletion.Id.Hash, members).Any(node => node != members.Self)) Retry(deletion, turn);
         else locks.Acquire(new LockTicket(deletion.Group, waits: false, (ticket, later) => OnLock(deletion, ticket, later)), turn);
     }
@@ -67,45 +56,13 @@ sealed class InstanceDeleter(SlotTable slots, IMemberList members, InstanceWrite
         else if (ticket.Status == LockStatus.Unavailable) turn.Reply(deletion.Request, Failed(ticket.Why));
     }
 
-    void Delete(Deletion deletion, long token, LockTicket? ticket, Turn turn)
+    void Delete(Deletion deletion, long token, LockTicket? ticket, Turn turn) => state.Delete(deletion.Group, token, turn, (reply, later) =>
     {
-        var hadState = false;
-        if (state.Host.Layout.IsPartitioned) DeleteFromPartition(turn);
-        else state.Host.Records.Update(deletion.Group, Remove, turn, OnRemoved);
-
-        GroupRecord? Remove(GroupRecord record)
-        {
-            hadState |= record.Epoch > 0;
-            return record.Epoch > 0 && record.Token <= token && slots.Instances.Find(deletion.Id) is null ? GroupRecord.None : null;
-        }
-
-        void OnRemoved(GroupRecord record, string? error, Turn later)
-        {
-            if (error is not null || record.Epoch > 0) End(error is null ? startedAgain : Failed(error), later);
-            else state.Host.Layout.Read(later, OnLayout);
-        }
-
-        // This host may not have heard of the switch.
-        void OnLayout(string? error, Turn later)
-        {
-            if (error is null && state.Host.Layout.IsPartitioned) DeleteFromPartition(later);
-            else End(error is null ? null : Failed(error), later);
-        }
-
-        void DeleteFromPartition(Turn now) => state.Delete(deletion.Group, token, now, (reply, later) =>
-        {
-            hadState |= reply is StateResult { Entries: not [] };
-            if (reply is not StateFailed failed) End(null, later);
-            else End(failed.Failure == StateFailure.NotOwner ? startedAgain : Failed(failed.Message), later);
-        });
-
-        void End(Refused? refusal, Turn later)
-        {
-            if (ticket is not null) locks.Release(ticket, later);
-            if (refusal is not null) later.Reply(deletion.Request, refusal);
-            else Finish(deletion, new InstanceWritten(deletion.WasStarted || hadState), later);
-        }
-    }
+        if (ticket is not null) locks.Release(ticket, later);
+        var hadState = reply is StateResult { Entries: not [] };
+        if (reply is not StateFailed failed) Finish(deletion, new InstanceWritten(deletion.WasStarted || hadState), later);
+        else later.Reply(deletion.Request, failed.Failure == StateFailure.NotOwner ? startedAgain : Failed(failed.Message));
+    });
 
     void Finish(Deletion deletion, InstanceWritten result, Turn turn)
     {

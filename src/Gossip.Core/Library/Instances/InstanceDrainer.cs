@@ -92,8 +92,7 @@ sealed class InstanceDrainer(SlotTable slots, IMemberList members, InstanceUses 
 
     void Advance(ulong number, Drain drain, Turn turn)
     {
-        drain.Awaited.RemoveAll(node =>
-            members.Find(node) is not { IsLive: true, IsWitness: false } member || !member.Supports(Protocol.InstanceCalls));
+        drain.Awaited.RemoveAll(node => members.Find(node) is not { IsLive: true, IsWitness: false });
         if (drain.Awaited.Count == 0 || turn.Monotonic >= drain.Deadline)
         {
             drains.Remove(number);

@@ -30,9 +30,8 @@ sealed class InstanceSweeper(SlotTable slots, IMemberList members, ITables table
     void Sweep(Turn turn)
     {
         var found = Unneeded(turn.Monotonic).ToHashSet();
-        var sweeper = Array.Find(members.Live.ToArray(), member => member.Supports(Protocol.Instances));
         // Only at the second sight, because a pod's rows can arrive before its instance.
-        if (sweeper?.Id == members.Self)
+        if (members.Live is [var first, ..] && first.Id == members.Self)
             foreach (var row in found.Where(marked.Contains)) writer.Remove(row, turn);
         marked = found;
         due = found.Count > 0 ? turn.Monotonic + Interval : null;

@@ -42,8 +42,7 @@ sealed class InstanceUses(SlotTable slots, InstanceReader reader, KeyResolver ke
                 break;
             case HurryInstance hurry:
                 var found = Find(hurry.Id, turn);
-                if (found.Status?.Host is { } host && host.Supports(Protocol.InstanceCalls))
-                    outbox.Send(host.Address, new InstanceAwaited(hurry.Id), turn);
+                if (found.Status?.Host is { } host) outbox.Send(host.Address, new InstanceAwaited(hurry.Id), turn);
                 turn.Reply(id, found);
                 break;
         }

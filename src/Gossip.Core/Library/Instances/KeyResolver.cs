@@ -1,5 +1,4 @@
 using Gossip.Core.Locks;
-using Gossip.Core.Membership;
 using Gossip.Core.State;
 using Gossip.Core.Tables.Instances;
 using Gossip.Core.Turns;
@@ -7,9 +6,9 @@ using Gossip.Core.Turns;
 namespace Gossip.Core.Instances;
 
 /// <summary>
-/// Decides which stored key a spelling means. The exact spelling comes first, because release 0.5 made an instance for each one.
+/// Decides which stored key a spelling means. The exact spelling comes first, because stored data may have an instance for each.
 /// </summary>
-sealed class KeyResolver(InstanceIndex instances, StateRouter state, IMemberList members)
+sealed class KeyResolver(InstanceIndex instances, StateRouter state)
 {
     /// <param name="done">Given the stored key, or why that is unknown. Called at once unless partitions must be asked.</param>
     public void Resolve(string set, string key, KeyFormat format, Turn turn, Action<string, string?, Turn> done)
@@ -51,7 +50,7 @@ sealed class KeyResolver(InstanceIndex instances, StateRouter state, IMemberList
 
     string FindOther(string set, string key, KeyFormat format, Func<InstanceId, bool> hasState)
     {
-        if (KeySpellings.Canonical(key, format) is not { } canonical || HasOlderHost()) return key;
+        if (KeySpellings.Canonical(key, format) is not { } canonical) return key;
         var id = InstanceId.Of(set, canonical);
         if (instances.Find(id) is not null || hasState(id)) return canonical;
 
@@ -65,19 +64,11 @@ sealed class KeyResolver(InstanceIndex instances, StateRouter state, IMemberList
     bool IsInPartitions(string set) =>
         state.Host.Layout.IsPartitioned && (instances.FindSet(set) is not { } stored || InstanceIndex.MayHaveState(stored));
 
-    /// <summary>In the per-key layout.</summary>
+    /// <summary>Of a state that has not been migrated yet.</summary>
     bool HasRecord(InstanceId id) => state.Host.Records.Copy(GroupOf(id)) is not null;
 
     static string GroupOf(InstanceId id) => LockNames.Instance + id.Hash;
 
     KeyAlias? FindAlias(InstanceId id) =>
         instances.Spellings.FindAlias(id) is { } alias && instances.Find(id) is null && !HasRecord(id) ? alias : null;
-
-    /// <summary>It would start a second instance under the client's spelling, which would then hide the first.</summary>
-    bool HasOlderHost()
-    {
-        foreach (var member in members.Live)
-            if (!member.IsWitness && !member.Supports(Protocol.KeyAliases)) return true;
-        return false;
-    }
 }

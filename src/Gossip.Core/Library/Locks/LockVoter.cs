@@ -25,9 +25,6 @@ sealed class LockVoter(
     VoterList? readUnder;
     bool isReading;
 
-    /// <summary>Whether a host is too old for the cluster's data. With a lock, its code would run without its state.</summary>
-    public required Func<NodeId, bool> Excludes { get; init; }
-
     public ReadOnlySpan<MessageKind> Messages => [MessageKind.LockRequest, MessageKind.LockRelease];
 
     public void OnMessage(in Message message, Turn turn)
@@ -53,7 +50,6 @@ sealed class LockVoter(
             return notReady with { Verdict = LockVerdict.Silent, Remaining = voter.SilentUntil - now };
         // A host that hears the others refutes its death at once. One of an older release that does not would keep asking.
         if (request.Step == LockStep.Acquire && members.Find(sender) is { State: MemberState.Dead }) return notReady;
-        if (request.Step == LockStep.Acquire && Excludes(sender)) return notReady;
         // Also while the lock is held, so that waiters start a new epoch before the handover.
         var knowsCeiling = request.Step == LockStep.Acquire && KnowsCeiling(list, turn);
         var lease = new LeaseAsk(0, request.Claim.Run, request.List, request.Claim.Lock);

@@ -4,8 +4,7 @@ using Gossip.Core.Primitives;
 namespace Gossip.Core.Shards;
 
 /// <summary>A live host that declares a shard set, and what it runs of it.</summary>
-/// <param name="Bid">Null from release 0.2.0.</param>
-readonly record struct ShardHost(NodeId Id, HostedShards Set, bool IsLeaving = false, GroupBid? Bid = null);
+readonly record struct ShardHost(NodeId Id, HostedShards Set, bool IsLeaving = false, GroupBid Bid = default);
 
 /// <summary>
 /// Assigns shards to hosts. Every host gets an equal quota and keeps what it runs up to that quota. The other shards go to the host
@@ -20,12 +19,12 @@ static class ShardAssignment
             .OrderByDescending(votes => (votes.Value, votes.Key.Count, votes.Key.IsExclusive))
             .Select(votes => (ShardLayout?)votes.Key).FirstOrDefault();
 
-    /// <summary>The hosts with the best bid. While one sends none, all count: it would not know whom the others leave out.</summary>
+    /// <summary>The hosts with the best bid.</summary>
     public static ShardHost[] Winners(ShardHost[] hosts)
     {
-        if (hosts.Length == 0 || Array.Exists(hosts, host => host.Bid is null)) return hosts;
-        var best = hosts.Min(host => host.Bid!.Value.Order);
-        return best.Tier == BidTier.Rejected ? [] : Array.FindAll(hosts, host => host.Bid!.Value.Order == best);
+        if (hosts.Length == 0) return hosts;
+        var best = hosts.Min(host => host.Bid.Order);
+        return best.Tier == BidTier.Rejected ? [] : Array.FindAll(hosts, host => host.Bid.Order == best);
     }
 
     /// <summary>For each shard, the index of its owner. Takes count x hosts steps.</summary>

@@ -152,11 +152,8 @@ sealed class ShardController(NodeConfig config, IMemberList members, VoterBook v
     public void OnMember(in MemberChange change, Turn turn)
     {
         reports.OnMember(change);
-        // An upgraded host may already have acknowledged the report without bids that was meant for its former release.
-        if (DeclaresAny && change.Before?.Supports(Protocol.Groups) == false && change.After?.Supports(Protocol.Groups) == true)
-            MarkChanged();
         isDirty |= change.ChangesLiveness || change.Before?.Incarnation != change.After?.Incarnation
-            || change.Before?.Release != change.After?.Release || change.Before?.Capacity.HasStarted != change.After?.Capacity.HasStarted;
+            || change.Before?.Capacity.HasStarted != change.After?.Capacity.HasStarted;
     }
 
     public void OnSynced(Turn turn)
@@ -235,17 +232,12 @@ sealed class ShardController(NodeConfig config, IMemberList members, VoterBook v
     {
         var hostsByName = new SortedDictionary<string, List<ShardHost>>(StringComparer.Ordinal);
         foreach (var name in published.Keys.Concat(own.Keys)) hostsByName[name] = [];
-        // Every node computes the owners, so failures count only when all of them can read those.
-        var countsFailures = true;
-        foreach (var member in members.Live) countsFailures &= member.Supports(Protocol.StartingHosts);
         foreach (var (member, report) in Reports())
             foreach (var set in report.Sets)
             {
                 hostsByName.TryAdd(set.Name, []);
-                GroupBid? bid = member.Supports(Protocol.Groups) && report.Bids.TryGetValue(LockNames.Shard + set.Name, out var sent)
-                    ? sent
-                    : null;
-                hostsByName[set.Name].Add(new ShardHost(member.Id, countsFailures ? set : set with { Failed = [] }, report.IsLeaving, bid));
+                var bid = report.Bids.GetValueOrDefault(LockNames.Shard + set.Name, GroupBid.Best);
+                hostsByName[set.Name].Add(new ShardHost(member.Id, set, report.IsLeaving, bid));
             }
         return hostsByName;
     }
@@ -289,7 +281,6 @@ sealed class ShardController(NodeConfig config, IMemberList members, VoterBook v
     /// <summary>A large first sync takes many seconds. Running shards are not stopped for a host that cannot start them yet.</summary>
     List<ShardHost> WithoutStarting(List<ShardHost> hosts)
     {
-        if (hosts.Exists(host => !members.Find(host.Id)!.Supports(Protocol.StartingHosts))) return hosts;
         var started = hosts.FindAll(host => host.Set.RunsAny || members.Find(host.Id)!.Capacity.HasStarted);
         return started.Exists(host => host.Set.RunsAny) ? started : hosts;
     }

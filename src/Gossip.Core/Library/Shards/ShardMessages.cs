@@ -19,7 +19,7 @@ readonly record struct ShardLayout(int Count, bool IsExclusive)
 /// <param name="Running">A bit for each shard whose handler has not ended there, from the lowest bit of the first byte.</param>
 readonly record struct HostedShards(string Name, ShardLayout Layout, ImmutableArray<byte> Running)
 {
-    /// <summary>A bit for each shard that kept failing there. Empty if none did, and from releases up to 0.4.0.</summary>
+    /// <summary>A bit for each shard that kept failing there. Empty if none did.</summary>
     public ImmutableArray<byte> Failed { get; init; } = [];
 
     public bool HasFailed(int shard) => !Failed.IsEmpty && (Failed[shard >> 3] >> (shard & 7) & 1) == 1;
@@ -43,7 +43,7 @@ sealed record ShardReport(ulong Boot, ulong Version, bool IsLeaving, ImmutableAr
 
     const int Fields = 4, SetFields = 4, BidFields = 4, GroupBytes = 80;
 
-    /// <summary>See <see cref="OwnBids.All"/>. Release 0.2.0 neither sends nor gets any.</summary>
+    /// <summary>See <see cref="OwnBids.All"/>.</summary>
     public ImmutableSortedDictionary<string, GroupBid> Bids { get; init; } = NoBids;
 
     public static MessageKind Kind => MessageKind.ShardReport;

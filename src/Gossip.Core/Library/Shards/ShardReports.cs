@@ -51,7 +51,7 @@ sealed class ShardReports(IMemberList members, Outbox outbox)
         foreach (var member in members.Live)
         {
             if (!IsPeer(member) || AckOf(member)?.Version >= own.Version) continue;
-            outbox.Send(member.Address, ReadableBy(member, own), turn);
+            outbox.Send(member.Address, own, turn);
             hasSent = true;
         }
         return hasSent;
@@ -69,12 +69,5 @@ sealed class ShardReports(IMemberList members, Outbox outbox)
 
     ShardAck? AckOf(Member member) => acks.TryGetValue(member.Id, out var ack) && ack.OwnBoot >= member.Incarnation.Boot ? ack : null;
 
-    /// <summary>An older node would report newer fields as data that it cannot read.</summary>
-    static ShardReport ReadableBy(Member member, ShardReport report) => member.Supports(Protocol.StartingHosts) ? report : report with
-    {
-        Sets = [.. report.Sets.Select(set => set with { Failed = [] })],
-        Bids = member.Supports(Protocol.Groups) ? report.Bids : ShardReport.NoBids,
-    };
-
-    bool IsPeer(Member member) => member.Id != members.Self && member.Supports(Protocol.Shards);
+    bool IsPeer(Member member) => member.Id != members.Self;
 }

@@ -12,7 +12,7 @@ namespace Gossip.Core.State;
 /// <param name="Done">Given the stored record, or why the voters did not decide.</param>
 sealed record RecordUpdate(string Group, Func<GroupRecord, GroupRecord?> Change, Action<GroupRecord, string?, Turn> Done);
 
-/// <summary>The registers of all <see cref="GroupRecord"/>s. Up to 64 shards share one, and their changes share its writes.</summary>
+/// <summary>The registers of all <see cref="GroupRecord"/>s. Unmigrated states share registers, and their changes share the writes.</summary>
 sealed class GroupRecords(TextRegisters registers, Catalog objects)
 {
     public const string Full = "too many keys have state. Call DeleteAsync for those that are not needed, or shorten the hosts' names";
@@ -63,20 +63,18 @@ sealed class GroupRecords(TextRegisters registers, Catalog objects)
         return CopiesIn(register).Records.GetValueOrDefault(group);
     }
 
-    public void Update(string group, Func<GroupRecord, GroupRecord?> change, Turn turn, Action<GroupRecord, string?, Turn> done) =>
-        Update(RegisterOf(group), [new RecordUpdate(group, change, done)], turn);
+    public void Update(string group, Func<GroupRecord, GroupRecord?> change, Turn turn, Action<GroupRecord, string?, Turn> done)
+    {
+        var register = RegisterOf(group);
+        var update = new RecordUpdate(group, change, done);
+        if (waiting.TryGetValue(register, out var next)) next.Add(update);
+        else Write(register, [update], turn);
+    }
 
     /// <summary>As the voters have it.</summary>
     /// <param name="done">Given the records, or why the voters did not respond.</param>
     public void Read(ObjectName register, Turn turn, Action<RecordTable, string?, Turn> done) =>
         registers.Update(register, (_, _) => null, turn, (result, later) => done(RecordTable.Parse(result.Text), result.Error, later));
-
-    /// <summary>All in one write.</summary>
-    public void Update(ObjectName register, List<RecordUpdate> batch, Turn turn)
-    {
-        if (waiting.TryGetValue(register, out var next)) next.AddRange(batch);
-        else Write(register, batch, turn);
-    }
 
     void Write(ObjectName register, List<RecordUpdate> batch, Turn turn)
     {

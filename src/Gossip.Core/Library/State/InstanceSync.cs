@@ -35,13 +35,9 @@ sealed class InstanceSync(SlotTable slots, Outbox outbox)
         leastOwn = Math.Min(leastOwn, Count);
         var unshared = leastOwn - staying.Select(CountOf).DefaultIfEmpty().Max();
         if (unshared <= 0) return 0;
-        foreach (var peer in staying.Where(one => one.Supports(Protocol.ReadinessReports)))
-            outbox.Send(peer.Address, default(ReadinessQuery), turn);
+        foreach (var peer in staying) outbox.Send(peer.Address, default(ReadinessQuery), turn);
         return unshared;
     }
 
-    /// <summary>An older release does not report, and is trusted once it has started.</summary>
-    int CountOf(Member peer) => peer.Supports(Protocol.ReadinessReports) || !peer.Capacity.HasStarted
-        ? counts.GetValueOrDefault(peer.Id).Most
-        : Count;
+    int CountOf(Member peer) => counts.GetValueOrDefault(peer.Id).Most;
 }

@@ -89,7 +89,7 @@ sealed class RecordTable
 
     long FirstEpoch(GroupRecord added, WallTime now)
     {
-        // Release 0.4.0 has written these, or they are of shards, which only a migration deletes.
+        // These are from before registers had a range, or of shards, which only a migration deletes.
         if (records.Count > 0) return records.Values.Min(one => one.Floor.Epoch > 0 ? one.Floor.Epoch : one.Epoch);
 
         // A first record that is open already was claimed through a register that is lost.

@@ -9,12 +9,12 @@ namespace Gossip.Core.State;
 /// <summary>
 /// An export is a recovery that seals nothing. An import is a call to a partition, or else an owner that ends once it has opened its epoch.
 /// </summary>
-sealed class StateBackups(StateHost host, PartitionClient client, MigrationSweep migration, ShardController shards)
+sealed class StateBackups(StateHost host, PartitionClient client, ShardController shards)
 {
     /// <summary>An import may have to outwait a dead host first.</summary>
     static readonly TimeSpan Timeout = 3 * StateHost.Timeout;
 
-    static readonly StateFailed HasMoved = new(StateFailure.Unavailable, "it has just been migrated into a partition. Try again");
+    static readonly StateFailed InPartition = new(StateFailure.Unavailable, "it is exported only with its partition");
 
     static readonly StateFailed Overtaken = new(StateFailure.Unavailable, "another host has opened it during the restore. Try again");
 
@@ -31,9 +31,9 @@ sealed class StateBackups(StateHost host, PartitionClient client, MigrationSweep
         var listing = new GroupListing(host, shards);
         Begin(id, now => IsMigrating() ? null : listing.Advance(now), Why, _ => { }, turn);
 
-        bool IsMigrating() => (host.Layout.IsPartitioned || host.Layout.MaySwitch) && migration.Count > 0;
+        bool IsMigrating() => host.Layout.CountUnmigrated() > 0;
 
-        string Why() => $"{migration.Count} states are still being migrated into partitions. Try again, and see the health check";
+        string Why() => $"{host.Layout.CountUnmigrated()} states are still being migrated into partitions. Try again, and see the health check";
     }
 
     /// <summary>A call that only begins a restore makes the partition's owner accept the loss, and changes no state.</summary>
@@ -59,33 +59,28 @@ sealed class StateBackups(StateHost host, PartitionClient client, MigrationSweep
             () => "its lost partitions do not respond", _ => { }, turn);
     }
 
-    public void Export(RequestId id, string group, Turn turn) => host.Records.Update(group, _ => null, turn, (record, error, later) =>
+    public void Export(RequestId id, string group, Turn turn)
     {
-        var mayHaveMoved = error is null && record.Epoch == 0 && Partitions.Includes(group);
-        if (mayHaveMoved) host.Layout.Read(later, (unknown, last) => Export(id, group, record, unknown, last));
-        else Export(id, group, record, error, later);
-    });
+        if (Partitions.Includes(group)) turn.Reply(id, InPartition);
+        else host.Records.Update(group, _ => null, turn, (record, error, later) => Export(id, group, record, error, later));
+    }
 
     public void Import(RequestId id, ImportState import, GroupRules rules, Turn turn)
     {
+        if (Partitions.Includes(import.Group))
+        {
+            Restore(id, import, turn);
+            return;
+        }
+
         StateOwner? owner = null;
-        KeyRestore? restore = null;
-        Begin(id, Advance, () => restore?.Why ?? owner!.Why, now => owner?.Close(now), turn);
+        Begin(id, Advance, () => owner!.Why, now => owner?.Close(now), turn);
 
         Reply? Advance(Turn now)
         {
             // Its successor may have found the imported copy and gone on from there, so another attempt could undo later writes.
             if (owner is { Stage: OwnerStage.Closed, HasRecovered: true }) return Overtaken;
-            if (owner is { Stage: OwnerStage.Closed }) owner = null;
-            if (restore is not null || (owner is null && host.Layout.Takes(import.Group)))
-            {
-                // The wire takes numbers of up to 62 bits.
-                restore ??= new KeyRestore(import, client.CallerFor(import.Group, (long)(host.NewToken() >> 3)), host.FlushSoon);
-                restore.Advance(now);
-                return restore.Outcome;
-            }
-
-            if (owner is null)
+            if (owner is null or { Stage: OwnerStage.Closed })
             {
                 owner = new StateOwner(import.Group, null, rules, host, (_, later) => host.FlushSoon(later)) { Import = import };
                 owner.Open(now);
@@ -110,12 +105,22 @@ sealed class StateBackups(StateHost host, PartitionClient client, MigrationSweep
         }
     }
 
+    void Restore(RequestId id, ImportState import, Turn turn)
+    {
+        // The wire takes numbers of up to 62 bits.
+        var restore = new KeyRestore(import, client.CallerFor(import.Group, (long)(host.NewToken() >> 3)), host.FlushSoon);
+        Begin(id, now =>
+        {
+            restore.Advance(now);
+            return restore.Outcome;
+        }, () => restore.Why, _ => { }, turn);
+    }
+
     void Export(RequestId id, string group, GroupRecord record, string? error, Turn turn)
     {
-        var hasMoved = host.Layout.IsPartitioned && Partitions.Includes(group);
-        if (error is not null || hasMoved)
+        if (error is not null)
         {
-            turn.Reply(id, error is null ? HasMoved : new StateFailed(StateFailure.Unavailable, error));
+            turn.Reply(id, new StateFailed(StateFailure.Unavailable, error));
             return;
         }
 

@@ -73,8 +73,5 @@ enum StateFailure : byte
 
 sealed record StateFailed(StateFailure Failure, string Message) : Reply;
 
-/// <summary>The call was not executed, because its state belongs in a partition now.</summary>
-sealed record StateMoved : Reply;
-
 /// <summary>Somebody else has opened the state, so the run must end and give up its lock.</summary>
 sealed record StateTaken(string Group, long Token) : HostEvent;

@@ -1,17 +1,12 @@
-using Gossip.Core.Locks;
 using Gossip.Core.Primitives;
 using Gossip.Core.Turns;
 
 namespace Gossip.Core.State;
 
-/// <summary>Makes an owner without a lock give way to any other, and share its writes with the rest of its register.</summary>
-/// <param name="Epoch">The record's, when the repair was planned.</param>
-/// <param name="Batch">Takes its updates of the record. Null to write each at once.</param>
-sealed record RepairTerms(long Epoch, List<RecordUpdate>? Batch);
-
 /// <summary>An owner's hold on its group's record. It takes a new epoch, and writes the record only while that is the latest.</summary>
-/// <param name="token">Of the owner's lock; null for an import or a repair.</param>
-sealed class StateClaim(string group, long? token, RepairTerms? repair, StateHost host, Action<Turn> wake)
+/// <param name="token">Of the owner's lock; null for an import or a partition.</param>
+/// <param name="seenEpoch">Of a partition: the record's, when this host decided to take over. It gives way to any later claim.</param>
+sealed class StateClaim(string group, long? token, long? seenEpoch, StateHost host, Action<Turn> wake)
 {
     static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(250);
 
@@ -47,23 +42,17 @@ sealed class StateClaim(string group, long? token, RepairTerms? repair, StateHos
         var isAgain = leastEpoch > 0;
         isClaiming = true;
         var now = turn.Wall;
-        Update(record =>
+        host.Records.Update(group, record =>
         {
             if (IsAnothers(record, isAgain) || (record.IsImporting && waitsForImport)) return null;
             // Tokens grow even when all records are lost, so an epoch is not used twice then either.
             var epoch = Math.Max(Math.Max(record.Epoch + 1, leastEpoch), token ?? 0);
-            var beginsByClock = LockNames.IsOfInstance(group) || owner is not null;
-            if (record.Epoch == 0 && beginsByClock) epoch = Math.Max(epoch, FirstEpoch(record.Deleted, now));
-            var isImporting = token is null && repair is null;
+            // A partition has no token, so the clock puts its first epoch after those of a record that was lost.
+            if (record.Epoch == 0 && owner is not null) epoch = Math.Max(epoch, EpochRange.EpochAt(now));
+            var isImporting = token is null && seenEpoch is null;
             var claimed = record with { Token = token ?? record.Token, Epoch = epoch, Claimant = claimant };
             return claimed with { IsImporting = isImporting, Owner = owner };
-        }, turn, (record, error, later) =>
-        {
-            // A partition looks for records after the switch. So either it finds this new one, or this host finds the switch.
-            var mayBeOverlooked = error is null && record.InSync is [] && Partitions.Includes(group);
-            if (mayBeOverlooked) host.Layout.Read(later, (unknown, last) => OnClaimed(record, unknown, last));
-            else OnClaimed(record, error, later);
-        });
+        }, turn, OnClaimed);
 
         void OnClaimed(GroupRecord record, string? error, Turn later)
         {
@@ -81,7 +70,7 @@ sealed class StateClaim(string group, long? token, RepairTerms? repair, StateHos
     {
         var mine = new GroupRecord(Found.Token, Epoch, claimant, floor, inSync) { Owner = owner };
         Check.That(floor.Epoch == Epoch);
-        Update(record => record.Epoch <= mine.Epoch && !IsAnothers(record, isAgain: true) ? mine : null, turn,
+        host.Records.Update(group, record => record.Epoch <= mine.Epoch && !IsAnothers(record, isAgain: true) ? mine : null, turn,
             (record, error, later) =>
             {
                 if (error is not null) retryAt = RetryAt(error, later);
@@ -94,22 +83,12 @@ sealed class StateClaim(string group, long? token, RepairTerms? repair, StateHos
     /// <summary>A first error is mostly a conflict with another record's write, and calls may be waiting.</summary>
     Instant RetryAt(string? error, Turn turn) => error is not null && Error is null ? turn.Monotonic : turn.Monotonic + RetryAfter;
 
-    void Update(Func<GroupRecord, GroupRecord?> change, Turn turn, Action<GroupRecord, string?, Turn> done)
-    {
-        if (repair?.Batch is null) host.Records.Update(group, change, turn, done);
-        else repair.Batch.Add(new RecordUpdate(group, change, done));
-    }
-
-    /// <summary>After those of deleted states. The clock also puts it after those of a register that was lost.</summary>
-    static long FirstEpoch(EpochRange deleted, WallTime now) =>
-        Math.Max(Math.Max(deleted.First, deleted.End), EpochRange.EpochAt(now));
-
     bool IsAnothers(GroupRecord record, bool isAgain)
     {
         if (record.Claimant == claimant) return false;
-        if (repair is not null) return record.Epoch != repair.Epoch;
+        if (seenEpoch is not null) return record.Epoch != seenEpoch;
 
-        // An owner writes a lost record again, but not a deleted one.
-        return record.Epoch == 0 ? record.Deleted.Contains(Epoch) : isAgain || record.Token >= token;
+        // An owner writes a lost record again.
+        return record.Epoch > 0 && (isAgain || record.Token >= token);
     }
 }

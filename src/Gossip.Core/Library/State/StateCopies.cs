@@ -1,5 +1,4 @@
 using Gossip.Core.Groups;
-using Gossip.Core.Locks;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Turns;
@@ -22,7 +21,6 @@ sealed class StateCopies(string group, GroupRules rules, StateClaim claim, State
     /// <summary>The links that a record names, or may name because its write had no clear outcome.</summary>
     readonly HashSet<StateLink> named = [];
     readonly Dictionary<NodeId, (ulong Boot, Instant Until)> avoided = [];
-    readonly HashSet<NodeId> tooOld = []; // looked up only
     StateLink? wanted, recorded;
     ulong? chosenAt;
     bool isRecordKnown, isWriting, isFloorAwaited;
@@ -48,9 +46,6 @@ sealed class StateCopies(string group, GroupRules rules, StateClaim claim, State
     public bool MustRaiseFloor => floor < AfterDrop;
 
     public bool IsSingle => IsOpen && recorded is null;
-
-    /// <summary>A host was passed over, because its release cannot store a copy of this size.</summary>
-    public bool NeedsUpgrade => tooOld.Count > 0;
 
     public long SupersededBy => links.Select(link => link.SupersededBy).DefaultIfEmpty().Max();
 
@@ -109,8 +104,6 @@ sealed class StateCopies(string group, GroupRules rules, StateClaim claim, State
         var isDue = chosenAt != host.Auction.Version || turn.Monotonic >= chooseAt;
         if (!isDue && !isSilent && wanted?.IsBroken != true) return;
         chosenAt = host.Auction.Version;
-        if (wanted is { IsTooLarge: true }) tooOld.Add(wanted.Peer.Id);
-        if (NeedsUpgrade) tooOld.RemoveWhere(node => host.Members.Find(node) is not { IsLive: true, Level: < Protocol.StateHandover });
         var best = Partners is null ? BestBidder(one => IsUnfit(one, turn.Monotonic)) : FirstPartner(turn.Monotonic);
         wanted = best is null ? null
             : links.Find(link => !link.IsBroken && link.Peer.Id == best.Id && link.Peer.Incarnation.Boot == best.Incarnation.Boot)
@@ -188,14 +181,11 @@ sealed class StateCopies(string group, GroupRules rules, StateClaim claim, State
 
     Member? BestBidder(Predicate<Member> isUnfit)
     {
-        var bids = host.Auction.Candidates(GroupRecords.PlacementKey(group), rules);
-        var candidates = HostAges.PreferOtherHalf(bids, host.Members.Self).Where(one => !tooOld.Contains(one.Member.Id))
+        var bids = host.Auction.Candidates(group, rules);
+        var candidates = HostAges.PreferOtherHalf(bids, host.Members.Self)
             .Select(one => isUnfit(one.Member) ? Avoided(one) : one with { Rank = IsCurrent(one.Member.Id) ? 0 : one.Rank | 1 });
-
-        // An older host would stop without handing an instance's state over.
         return CopyCandidate.InOrder(candidates, [host.Auction.ZoneOf(host.Members.Self)])
-            .OrderBy(one => one.Bid.Tier).ThenBy(one => LockNames.IsOfInstance(group) && !one.Member.Supports(Protocol.Instances))
-            .FirstOrDefault().Member;
+            .OrderBy(one => one.Bid.Tier).FirstOrDefault().Member;
     }
 
     Member? FirstPartner(Instant now) => Partners!

@@ -27,9 +27,6 @@ sealed class StateCopy(string group, OwnRecords records, Action<long> onGrowth)
     /// <summary>It has been handed over, and takes no further change of its epoch.</summary>
     public bool IsFrozen => frozenEpoch == Point.Epoch;
 
-    /// <summary>Its state was deleted, and the host has forgotten it.</summary>
-    public bool IsRemoved { get; set; }
-
     /// <summary>The processes whose frozen copies of this epoch it includes. It can stand in for them in a recovery.</summary>
     public ulong[] Sources => sources.Epoch == Point.Epoch ? sources.Starts : [];
 

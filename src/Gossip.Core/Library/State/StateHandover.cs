@@ -1,9 +1,7 @@
-using Gossip.Core.Locks;
 using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Shards;
-using Gossip.Core.Tables;
 using Gossip.Core.Turns;
 using Gossip.Core.Wire;
 
@@ -11,10 +9,10 @@ namespace Gossip.Core.State;
 
 /// <summary>
 /// Gets a stopping host's copies to hosts that stay. It needs neither locks nor voters, which may be moving too. The records follow
-/// later, when a state is next opened or repaired.
+/// later, when a state is next opened or migrated.
 /// </summary>
 sealed class StateHandover(
-    StateHost host, StateRouter state, PartitionPlacement placement, ShardController shards, OwnBids bids, SlotTable slots,
+    StateHost host, StateRouter state, PartitionPlacement placement, ShardController shards, OwnBids bids,
     InstanceSync instances) : INodePart
 {
     /// <summary>Of a copy that a staying host has too.</summary>
@@ -145,7 +143,7 @@ sealed class StateHandover(
                 if (isRecorded) homes = OwnShare(homes, record);
                 var isOnOwner = !isRecorded && IsFromStayingHost(copy);
                 var delivered = Send(copy, homes, isOnOwner ? KeptRank : RankOf(record, kept), turn.Monotonic);
-                if (homes is [] ? IsMovedByOlderHost(copy.Group, record) : delivered < homes.Length) pending++;
+                if (delivered < homes.Length) pending++;
                 if (isRecorded) kept += host.Holders.Count(record, HolderStatus.Unsuitable);
                 if (kept + delivered == 0 && !isOnOwner && copy.Bytes > 0) onlyHere.AddRange(copy.Groups);
             }
@@ -201,7 +199,7 @@ sealed class StateHandover(
     /// <summary>Also after it has finished its part and exited, but not if it has died.</summary>
     bool StopsToo(CopyHolder partner)
     {
-        if (host.Members.Find(partner.Id) is not { Level: >= Protocol.StateHandover, State: not MemberState.Dead }) return false;
+        if (host.Members.Find(partner.Id) is not { State: not MemberState.Dead }) return false;
         if (host.Holders.StatusOf(partner) == HolderStatus.Stopping) stoppingPartners.Add(partner);
         return stoppingPartners.Contains(partner) && !stoppedEarlier.Contains(partner.Id);
     }
@@ -236,22 +234,10 @@ sealed class StateHandover(
         // A run that is stopping can still save.
         if (state.OwnerOf(copy.Group) is not null && !haveRunsEnded) return true;
 
-        var isInUse = LockNames.IsOfInstance(copy.Group)
-            ? slots.Instances.HostsOf(copy.Group[LockNames.Instance.Length..], host.Members).Any()
-            : declared.Contains(OwnBids.GroupOf(copy.Group));
-        if (!isInUse) return false;
+        if (!declared.Contains(copy.Group)) return false;
         var key = (copy.Group, copy.Point.Epoch);
         inUseSince.TryAdd(key, now);
         return now < inUseSince[key] + OwnerTimeout;
-    }
-
-    /// <summary>An older release takes no bundle. It fetches the states of what it declares, and from 0.4.0 those of instances.</summary>
-    bool IsMovedByOlderHost(string group, GroupRecord record)
-    {
-        if (Partitions.IsPartition(group) || host.Holders.Needed == 0 || !record.Lists(host.Members.Self)) return false;
-        return LockNames.IsOfInstance(group)
-            ? Staying.Any(one => !one.IsWitness && one.Supports(Protocol.Instances))
-            : declared.Contains(OwnBids.GroupOf(group));
     }
 
     static bool IsStarting(Member member) => member.Capacity.Unready == Capacity.Starting;

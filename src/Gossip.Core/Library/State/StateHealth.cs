@@ -16,9 +16,7 @@ static class StateHealth
     {
         Report(Lost, owner => owner.IsLost || IsMissingPartition(owner), owner => $"is {(owner.IsLost ? "lost" : "missing")}: {owner.Why}");
         Report(Unavailable, IsWaiting, owner => $"does not respond: {owner.Why}");
-        Report(SingleCopy, owner => owner.IsSingleCopy && (auction.MissesHosts || owner.NeedsUpgrade), owner => owner.NeedsUpgrade
-            ? "has only one copy, because releases before 0.5 cannot take a new copy of over 4 MiB. Upgrade another host"
-            : "has only one copy. Start a second host");
+        Report(SingleCopy, owner => owner.IsSingleCopy && auction.MissesHosts, _ => "has only one copy. Start a second host");
 
         bool IsWaiting(StateOwner owner) => !owner.IsLost && !IsMissingPartition(owner) && now - owner.WaitsSince >= MaxWait;
 
@@ -30,11 +28,6 @@ static class StateHealth
                 problems.Add(new HealthProblem(type, $"{Describe(first.Group, others.Length + 1)} {what(first)}"));
         }
     }
-
-    /// <param name="what">With its verb.</param>
-    /// <param name="hosts">How many could have a copy, up to two.</param>
-    public static HealthProblem LacksCopy(string what, int hosts) =>
-        new(SingleCopy, $"{what} a confirmed second copy. {(hosts > 1 ? "Stop no host until it is repaired" : "Start a second host")}");
 
     public static string Describe(string first, int count) =>
         $"the state of {(Partitions.IsPartition(first) ? Partitions.Describe(first) : first)}{(count > 1 ? $" and {count - 1} more" : "")}";

@@ -24,10 +24,10 @@ enum HolderStatus : byte
 /// <summary>Knows which of the processes that records name still run, and which hosts should get their copies.</summary>
 sealed class StateHolders(StateHost host)
 {
-    /// <summary>No state has this name. Any response tells the process, also that of an older release.</summary>
+    /// <summary>No state has this name. Any response tells the process.</summary>
     const string ProbeGroup = "singleton/";
 
-    sealed record Peer(ulong Boot, ProtocolLevel Level, HolderStatus Status, string Zone);
+    sealed record Peer(ulong Boot, HolderStatus Status, string Zone);
 
     readonly Dictionary<NodeId, (ulong Request, ulong? Start)> starts = [];
     readonly Dictionary<string, Member[]> homes = new(StringComparer.Ordinal);
@@ -64,7 +64,7 @@ sealed class StateHolders(StateHost host)
         return count;
     }
 
-    /// <summary>The two hosts that get a stopping host's copy. The first also repairs the state while it has no owner.</summary>
+    /// <summary>The two hosts that get a stopping host's copy.</summary>
     /// <param name="key">See <see cref="GroupRecords.PlacementKey"/>.</param>
     public Member[] HomesOf(string key, GroupRules rules)
     {
@@ -121,7 +121,7 @@ sealed class StateHolders(StateHost host)
     {
         var all = host.Auction.Candidates("", GroupRules.None).FindAll(one => !one.Member.IsWitness);
         var suitable = all.Count(one => !IsStopping(one.Member) && one.Bid.Tier == BidTier.Ready);
-        return all.ToDictionary(one => one.Member.Id, one => new Peer(one.Member.Incarnation.Boot, one.Member.Level, Judge(one), one.Zone));
+        return all.ToDictionary(one => one.Member.Id, one => new Peer(one.Member.Incarnation.Boot, Judge(one), one.Zone));
 
         HolderStatus Judge(CopyCandidate one) => IsStopping(one.Member) ? HolderStatus.Stopping : one.Bid.Tier switch
         {

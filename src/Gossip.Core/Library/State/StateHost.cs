@@ -8,8 +8,7 @@ namespace Gossip.Core.State;
 
 /// <summary>What the owners of state on one node share. It repeats their requests, and wakes them.</summary>
 sealed class StateHost(
-    NodeConfig config, IMemberList members, GroupAuction auction, GroupRecords groups, StateServer server, StateLayout layout,
-    OwnRecords log, Outbox outbox)
+    NodeConfig config, IMemberList members, GroupAuction auction, GroupRecords groups, StateServer server, OwnRecords log, Outbox outbox)
 {
     /// <summary>Calls, exports and imports fail after this long.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
@@ -32,8 +31,10 @@ sealed class StateHost(
     public GroupAuction Auction => auction;
     public GroupRecords Records => groups;
     public StateServer Server => server;
-    public StateLayout Layout => layout;
     public OwnRecords Log => log;
+
+    /// <summary>Set before the node starts. It is built last, because it uses the owners.</summary>
+    public IStateLayout Layout { get; set; } = null!;
 
     public CopyHolder Self { get; } = new(config.Card.Name, outbox.StartId);
 

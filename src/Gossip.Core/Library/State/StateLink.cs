@@ -1,5 +1,4 @@
 using Gossip.Core.Membership;
-using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Turns;
 
@@ -32,9 +31,6 @@ sealed class StateLink(string group, long epoch, Member peer, LogPoint from, Sta
 
     /// <inheritdoc cref="StateRecovery.SupersededBy"/>
     public long SupersededBy { get; private set; }
-
-    /// <summary>The peer runs a release that would crash on storing a new copy of this size.</summary>
-    public bool IsTooLarge { get; private set; }
 
     public bool IsInstalling => snapshot is not null;
 
@@ -96,25 +92,11 @@ sealed class StateLink(string group, long epoch, Member peer, LogPoint from, Sta
         unsent.Clear();
     }
 
-    /// <summary>Release 0.4.0 logs a new copy as one record, with the group's name in each key.</summary>
-    bool CanStore(StateEntry[] entries)
-    {
-        const int EntryOverhead = 16, RecordOverhead = 1024;
-        if (host.Members.Find(peer.Id) is { Level: >= Protocol.StateHandover }) return true;
-        var bytes = entries.Sum(entry => (long)entry.Size - StateLimits.EntryBytes + group.Length + EntryOverhead);
-        return bytes + RecordOverhead <= StoreFormat.LongestRecord;
-    }
-
     void OnResponse(in StateRequest message, long covers, in StateResponse response)
     {
         if (response.Verdict == StateVerdict.Superseded) SupersededBy = response.Point.Epoch;
         if (SupersededBy > 0 || (start ??= response.Start) != response.Start) Close();
-        else if (response.Verdict == StateVerdict.Mismatch)
-        {
-            TakeSnapshot();
-            IsTooLarge = response.Point == default && !CanStore(snapshot!);
-            if (IsTooLarge) Close();
-        }
+        else if (response.Verdict == StateVerdict.Mismatch) TakeSnapshot();
         else if (response.Point == message.To) (snapshot, Point, Confirmed) = (null, message.To, Math.Max(Confirmed, covers));
         else offset += message.Entries.Length;
     }

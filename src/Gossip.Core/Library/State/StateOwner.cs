@@ -10,8 +10,8 @@ namespace Gossip.Core.State;
 enum OwnerStage : byte { Unused, Claiming, Recovering, Serving, Closed }
 
 /// <summary>
-/// Serves the calls of one hold of a group's lock. Every call, also a read, is answered only after all copies have accepted this epoch
-/// since it began, so no answer rests on the lock or on a clock.
+/// Serves the calls to a singleton's state or a partition. Every call, also a read, is answered only after all copies have accepted this
+/// epoch since it began, so no answer rests on the lock or on a clock.
 /// </summary>
 sealed class StateOwner
 {
@@ -28,7 +28,7 @@ sealed class StateOwner
     readonly StateHost host;
     readonly GroupRules rules;
     readonly StateClaim claim;
-    readonly bool isRepair;
+    readonly bool isPartition;
     readonly Action<Turn> wake;
     readonly Queue<(Call Call, Func<Reply> Execute)> waiting = [];
     readonly Queue<Call> unconfirmed = [];
@@ -38,13 +38,13 @@ sealed class StateOwner
     LogPoint durable, saved, responded;
     long calls, recordedEpoch;
 
-    /// <param name="token">Of the lock; null for an import, a repair or a partition.</param>
-    public StateOwner(
-        string group, long? token, GroupRules rules, StateHost host, Action<StateOwner, Turn> wake, RepairTerms? repair = null)
+    /// <param name="token">Of the lock; null for an import or a partition.</param>
+    /// <param name="seenEpoch">See <see cref="StateClaim"/>.</param>
+    public StateOwner(string group, long? token, GroupRules rules, StateHost host, Action<StateOwner, Turn> wake, long? seenEpoch = null)
     {
         (Group, Token, this.rules, this.host, this.wake) = (group, token, rules, host, turn => wake(this, turn));
-        claim = new StateClaim(group, token, repair, host, this.wake);
-        isRepair = repair is not null;
+        claim = new StateClaim(group, token, seenEpoch, host, this.wake);
+        isPartition = Partitions.IsPartition(group);
     }
 
     public string Group { get; }
@@ -58,9 +58,6 @@ sealed class StateOwner
     public bool HasKept { get; private set; }
 
     public OwnerStage Stage { get; private set; }
-
-    /// <summary>It has closed because its state belongs in a partition now. Its run goes on there.</summary>
-    public bool HasMoved { get; private set; }
 
     /// <summary>Of a partition: a call waits for it to open.</summary>
     public bool IsAwaited { get; set; }
@@ -85,20 +82,14 @@ sealed class StateOwner
     public bool HasRecovered => copies is not null;
     public bool IsSingleCopy => copies is { IsSingle: true };
 
-    /// <inheritdoc cref="StateCopies.NeedsUpgrade"/>
-    public bool NeedsUpgrade => copies is { NeedsUpgrade: true };
-
     public bool IsLost => recovery is { IsLost: true };
 
     /// <inheritdoc cref="StateRecovery.IsMissing"/>
     public bool IsMissing => recovery is { IsMissing: true, Entries: null };
 
-    /// <summary>It cannot go on until an operator acts, or a host returns.</summary>
-    public bool IsStuck => IsMissing || claim.Error == GroupRecords.Full;
-
     /// <summary>It is on its way to a record that names the copies that it wants.</summary>
     public bool IsCopying =>
-        Stage is not (OwnerStage.Unused or OwnerStage.Closed) && !IsStuck && copies is not { IsSettled: true, WaitsForHost: false };
+        Stage is not (OwnerStage.Unused or OwnerStage.Closed) && !IsMissing && copies is not { IsSettled: true, WaitsForHost: false };
 
     /// <summary>Since when it has been unable to answer.</summary>
     public Instant? WaitsSince { get; private set; }
@@ -109,8 +100,6 @@ sealed class StateOwner
     public bool IsAtRest => Stage is OwnerStage.Unused or OwnerStage.Closed || (copies is { IsAtRest: true } && WaitsSince is null);
 
     public StateCopy Copy => field ??= host.Server.CopyOf(Group);
-
-    bool MustMove => host.Layout.IsPartitioned && Partitions.Includes(Group);
 
     /// <summary>The state exists, so its copies must be looked after even if the code does not use it.</summary>
     public void Open(Turn turn)
@@ -169,16 +158,15 @@ sealed class StateOwner
         var latest = Math.Max(rejectedAt, Math.Max(Copy.Sealed, recordedEpoch));
         if (claim.Epoch > 0 && (rejectedAt > 0 || latest > claim.Epoch)) OnSuperseded(latest, turn);
         var isHandedOver = Stage == OwnerStage.Serving && Copy.IsFrozen;
-        if (claim.IsLost || Stage == OwnerStage.Closed || isHandedOver || Copy.IsRemoved)
+        if (claim.IsLost || Stage == OwnerStage.Closed || isHandedOver)
         {
             Close(turn);
-            if (Token is { } token && !HasMoved) turn.Signal(new StateTaken(Group, token));
+            if (Token is { } token) turn.Signal(new StateTaken(Group, token));
             return;
         }
-        if (Stage == OwnerStage.Claiming && !MustMove) Claim(turn);
-        if (Stage == OwnerStage.Recovering && !MustMove) Recover(turn);
+        if (Stage == OwnerStage.Claiming) Claim(turn);
+        if (Stage == OwnerStage.Recovering) Recover(turn);
         if (Stage == OwnerStage.Serving) Serve(turn);
-        if (MustMove && unconfirmed.Count == 0) Close(turn);
         TimeOut(turn);
         WaitsSince = IsOpen && waiting.Count + unconfirmed.Count == 0 ? null : WaitsSince ?? turn.Monotonic;
     }
@@ -187,10 +175,9 @@ sealed class StateOwner
     {
         if (Stage == OwnerStage.Closed) return;
         Stage = OwnerStage.Closed;
-        HasMoved = MustMove;
         recovery?.Cancel();
         copies?.Close(turn);
-        while (waiting.TryDequeue(out var next)) next.Call.Reply!(HasMoved ? new StateMoved() : NotOwner(Group), turn);
+        while (waiting.TryDequeue(out var next)) next.Call.Reply!(NotOwner(Group), turn);
         while (unconfirmed.TryDequeue(out var call)) call.Reply?.Invoke(LostDuringCall, turn);
     }
 
@@ -213,13 +200,13 @@ sealed class StateOwner
         claim.Advance(turn);
         if (claim.Epoch == 0) return;
         Stage = OwnerStage.Recovering;
-        recovery = new StateRecovery(Group, claim.Epoch, claim.Found, host, wake) { Since = isRepair ? host.Holders.ChangedAt : null };
+        recovery = new StateRecovery(Group, claim.Epoch, claim.Found, host, wake) { Since = isPartition ? host.Holders.ChangedAt : null };
     }
 
     void Recover(Turn turn)
     {
         // While nobody waits for a state, a standing AcceptLoss is no reason to give it up.
-        recovery!.AcceptsLoss = host.Config.AcceptsLoss && (!isRepair || IsAwaited);
+        recovery!.AcceptsLoss = host.Config.AcceptsLoss && (!isPartition || IsAwaited);
         recovery.IsLossConfirmed = Import is not null || IsRestored || host.Losses.IsAccepted(claim.Found);
         recovery.Advance(turn);
         while (recovery.IsLost && recovery.Entries is null && waiting.TryDequeue(out var next))
@@ -242,7 +229,7 @@ sealed class StateOwner
     void Serve(Turn turn)
     {
         copies!.Choose(Copy.Point, turn);
-        while (IsOpen && !MustMove && waiting.TryDequeue(out var next))
+        while (IsOpen && waiting.TryDequeue(out var next))
         {
             calls++;
             var result = next.Execute();

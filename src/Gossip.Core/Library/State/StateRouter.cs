@@ -11,8 +11,8 @@ using Gossip.Core.Wire;
 namespace Gossip.Core.State;
 
 /// <summary>
-/// Routes the calls of each hold of a group's lock: to a <see cref="StateOwner"/> on this host, or to the group's partition. It also routes
-/// the messages and timers of state. At rest it sends nothing and sets no timer.
+/// Routes the calls of each hold of a group's lock: a singleton's to its <see cref="StateOwner"/> on this host, and the others to their
+/// partitions. It also routes the messages and timers of state. At rest it sends nothing and sets no timer.
 /// </summary>
 sealed class StateRouter : INodePart, IMemberObserver, IRowObserver
 {
@@ -22,7 +22,8 @@ sealed class StateRouter : INodePart, IMemberObserver, IRowObserver
         typeof(ReopenPartitions),
     ];
 
-    sealed record Hold(LockTicket Ticket, StateOwner Owner)
+    /// <param name="Owner">Null unless it is of a singleton.</param>
+    sealed record Hold(LockTicket Ticket, StateOwner? Owner)
     {
         public KeyCaller? Caller { get; set; }
     }
@@ -32,12 +33,10 @@ sealed class StateRouter : INodePart, IMemberObserver, IRowObserver
     readonly OwnBids bids;
     readonly Catalog objects;
     readonly bool isDamaged;
-    readonly MigrationSweep migration;
     readonly StateBackups backups;
     readonly SortedDictionary<string, Hold> holds = new(StringComparer.Ordinal);
     readonly HashSet<StateOwner> dirty = [], restless = [];
     ulong placedAt;
-    bool isSynced;
 
     public StateRouter(StateHost host, PartitionPlacement placement, LockClient locks, OwnBids bids, Catalog objects, bool isDamaged)
     {
@@ -48,8 +47,7 @@ sealed class StateRouter : INodePart, IMemberObserver, IRowObserver
         this.isDamaged = isDamaged;
         Client = new PartitionClient(host, placement);
         Owners = new PartitionOwners(host, placement);
-        migration = new MigrationSweep(host, Owners, new UnrecordedCopies(host, Client));
-        backups = new StateBackups(host, Client, migration, placement.Shards);
+        backups = new StateBackups(host, Client, placement.Shards);
     }
 
     public ReadOnlySpan<MessageKind> Messages => [MessageKind.StateRequest, MessageKind.StateResponse];
@@ -61,10 +59,7 @@ sealed class StateRouter : INodePart, IMemberObserver, IRowObserver
     public PartitionOwners Owners { get; }
 
     IEnumerable<StateOwner> InUse =>
-        holds.Values.Select(held => held.Owner).Where(owner => owner.Stage != OwnerStage.Unused && !owner.HasMoved);
-
-    /// <summary>Told of each register whose gossiped copy has changed; null if one was removed.</summary>
-    public Action<ObjectName?>? RegisterChanged { get; set; }
+        holds.Values.Select(held => held.Owner).OfType<StateOwner>().Where(owner => owner.Stage != OwnerStage.Unused);
 
     /// <summary>The states whose owners are making a copy, or that lack one and are about to get an owner.</summary>
     public int CountCopying(Instant now)
@@ -82,29 +77,37 @@ sealed class StateRouter : INodePart, IMemberObserver, IRowObserver
         return groups.Count();
     }
 
-    public int CountUnmigrated() => migration.CountOwn();
+    /// <summary>Null unless a run on this host holds that singleton's lock.</summary>
+    public StateOwner? OwnerOf(string group) => holds.GetValueOrDefault(group)?.Owner;
 
     /// <summary>Null unless a run on this host holds the group's lock.</summary>
-    public StateOwner? OwnerOf(string group) => holds.GetValueOrDefault(group)?.Owner;
+    public long? TokenOf(string group) => holds.GetValueOrDefault(group)?.Ticket.Token;
 
     /// <summary>Deletes a state from its partition. The earlier calls of a run on this host go first, and its later ones fail.</summary>
     public void Delete(string group, long token, Turn turn, Action<Reply, Turn> done)
     {
         var held = holds.GetValueOrDefault(group);
         var caller = held?.Ticket.Token == token ? CallerOf(held) : Client.CallerFor(group, token);
-        caller.Delete(turn, done);
+        if (host.Layout.IsPartitioned || !caller.IsIdle)
+        {
+            caller.Delete(turn, done);
+            return;
+        }
+
+        // An app that never uses state must not get partitions by deleting its instances.
+        caller.Close(turn);
+        host.Layout.MayExist(group, turn, (mayExist, error, later) =>
+        {
+            if (error is not null) done(new StateFailed(StateFailure.Unavailable, error), later);
+            else if (mayExist) caller.Delete(later, done);
+            else done(StateResult.Empty, later);
+        });
     }
 
-    public void Start(Turn turn)
-    {
-        host.Layout.Start(turn);
-        host.Server.Start(isDamaged, turn);
-    }
+    public void Start(Turn turn) => host.Server.Start(isDamaged, turn);
 
     public void OnSynced(Turn turn)
     {
-        isSynced = true;
-        host.Layout.OnSynced(turn);
         Owners.OnSynced();
         foreach (var register in host.Records.Registers) OnRegister(register, turn);
     }
@@ -115,17 +118,17 @@ sealed class StateRouter : INodePart, IMemberObserver, IRowObserver
         if (holds.TryGetValue(group, out var held) && (held.Ticket == ticket || ticket.Status == LockStatus.Held))
         {
             holds.Remove(group);
-            if (held.Owner.IsMissing) host.Losses.OnMissing(group, held.Owner.Why);
-            held.Owner.Close(turn);
+            if (held.Owner is { IsMissing: true }) host.Losses.OnMissing(group, held.Owner.Why);
+            held.Owner?.Close(turn);
             held.Caller?.Close(turn);
             if (host.Server.Find(group) is { } copy)
                 host.Server.Collect(copy, host.Records.CopiesIn(GroupRecords.RegisterOf(group))[group], turn);
         }
 
         if (ticket.Status != LockStatus.Held) return;
-        var owner = new StateOwner(group, ticket.Token, bids.RulesOf(OwnBids.GroupOf(group)), host, Wake);
+        var owner = Partitions.Includes(group) ? null : new StateOwner(group, ticket.Token, bids.RulesOf(group), host, Wake);
         holds[group] = new Hold(ticket, owner);
-        if (host.Records.Copy(group) is not null) owner.Open(turn);
+        if (owner is not null && host.Records.Copy(group) is not null) owner.Open(turn);
     }
 
     public void OnRow(in RowChange change, Turn turn)
@@ -133,19 +136,10 @@ sealed class StateRouter : INodePart, IMemberObserver, IRowObserver
         if (change.Kind != RowKind.Object || (change.After ?? change.Before)?[Fields.Strong] is null) return;
         if (change.After is not null)
         {
-            var name = objects.Find(change.Uid)?.Name;
-            if (name == StateLayout.Register)
-            {
-                host.Layout.OnRegister(turn);
-                Client.WakeAll(turn);
-            }
-
-            if (name is { } register && GroupRecords.IsRegister(register)) OnRegister(register, turn);
+            if (objects.Find(change.Uid)?.Name is { } register && GroupRecords.IsRegister(register)) OnRegister(register, turn);
             return;
         }
 
-        RegisterChanged?.Invoke(null);
-        migration.OnRegister(null);
         Owners.OnRecordsLost(turn);
         foreach (var owner in InUse.Where(owner => host.Records.Copy(owner.Group) is null))
         {
@@ -163,7 +157,6 @@ sealed class StateRouter : INodePart, IMemberObserver, IRowObserver
     {
         Client.OnSettled(turn);
         Owners.OnSettled(turn);
-        if (isSynced) migration.OnSettled(turn);
         host.Holders.Flush(turn);
         host.SendMessages(turn);
         if (placedAt == host.Auction.Version) return;
@@ -239,8 +232,6 @@ sealed class StateRouter : INodePart, IMemberObserver, IRowObserver
     {
         StateHealth.Check([.. InUse, .. Owners.All.Select(owner => owner.Replica)], host.Auction, now.Monotonic, problems);
         Owners.CheckHealth(problems);
-        migration.CheckHealth(problems);
-        host.Layout.CheckHealth(problems);
         host.Losses.CheckHealth(problems, now.Monotonic);
     }
 
@@ -254,7 +245,7 @@ sealed class StateRouter : INodePart, IMemberObserver, IRowObserver
         foreach (var copy in copies.FindAll(copy => !IsOwned(copy.Group))) host.Server.Collect(copy, table[copy.Group], turn);
     }
 
-    bool IsOwned(string group) => OwnerOf(group) is { HasMoved: false, Stage: not OwnerStage.Unused } || Owners.Find(group) is not null;
+    bool IsOwned(string group) => OwnerOf(group) is { Stage: not OwnerStage.Unused } || Owners.Find(group) is not null;
 
     void Call(RequestId id, StateCall call, Turn turn)
     {
@@ -265,16 +256,10 @@ sealed class StateRouter : INodePart, IMemberObserver, IRowObserver
             return;
         }
 
-        var hasNoOwner = held.Owner.Stage == OwnerStage.Unused || held.Owner.HasMoved;
-        var usesPartition = held.Caller is { IsIdle: false } || (hasNoOwner && host.Layout.Takes(call.Group));
-        if (usesPartition) CallerOf(held).Call(call, turn, OnReply);
-        else held.Owner.OnCall(call, turn, OnReply);
+        if (held.Owner is { } owner) owner.OnCall(call, turn, OnReply);
+        else CallerOf(held).Call(call, turn, OnReply);
 
-        void OnReply(Reply reply, Turn later)
-        {
-            if (reply is StateMoved) Call(id, call, later);
-            else later.Reply(id, reply);
-        }
+        void OnReply(Reply reply, Turn later) => later.Reply(id, reply);
     }
 
     KeyCaller CallerOf(Hold held) => held.Caller ??= Client.CallerFor(held.Ticket.Name, held.Ticket.Token);
@@ -284,7 +269,7 @@ sealed class StateRouter : INodePart, IMemberObserver, IRowObserver
         host.Server.OnRequest(sender, request, turn);
 
         // The copy of an owner on this host may be sealed now.
-        if (held is not null) Wake(held.Owner, turn);
+        if (held?.Owner is { } owner) Wake(owner, turn);
         else Owners.OnCopyChanged(request.Group, turn);
     }
 
@@ -299,10 +284,7 @@ sealed class StateRouter : INodePart, IMemberObserver, IRowObserver
         }
 
         if (hasPartitions) host.Layout.OnSwitched(turn);
-        else migration.OnRegister(register);
-
         Collect(register, turn);
-        RegisterChanged?.Invoke(register);
     }
 
     void Wake(StateOwner owner, Turn turn)

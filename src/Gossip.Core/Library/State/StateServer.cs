@@ -57,8 +57,7 @@ sealed class StateServer(IMemberList members, OwnRecords records, Outbox outbox)
         if (copy.IsFrozen && request.Epoch == copy.Point.Epoch && request.Step is StateStep.Append or StateStep.Install) return;
 
         var response = new StateResponse(request.Number, outbox.StartId, StateVerdict.Done, copy.Point);
-        if (request.Step == StateStep.Seal && members.Find(sender) is { Level: >= Protocol.StateHandover })
-            response = response with { Sources = copy.Sources };
+        if (request.Step == StateStep.Seal) response = response with { Sources = copy.Sources };
         var isQuery = request.Step == StateStep.Read || request is { Step: StateStep.Seal, Epoch: 0 };
         if (!isQuery && !copy.TrySeal(request.Epoch))
             response = response with { Verdict = StateVerdict.Superseded, Point = new LogPoint(copy.Sealed, 0) };
@@ -108,7 +107,6 @@ sealed class StateServer(IMemberList members, OwnRecords records, Outbox outbox)
             copy.Save(turn);
         }
         if (copy.Point != default || record.Epoch > 0 || !record.Deleted.Contains(copy.Sealed)) return;
-        copy.IsRemoved = true;
         copies.Remove(copy.Group);
         byRegister[GroupRecords.RegisterOf(copy.Group)].Remove(copy);
     }

@@ -28,7 +28,7 @@ sealed class GroupPlacements(IMemberList members, GroupAuction auction, ShardCon
         ];
     }
 
-    /// <summary>A host may occur twice for a singleton, first with its bid. Release 0.2.0 sends none, and shows only by its lock.</summary>
+    /// <summary>A host may occur twice for a singleton, first with its bid, and then with its lock.</summary>
     IEnumerable<Declarer> Declarers(ImmutableSortedDictionary<string, HostReport> surveyed)
     {
         foreach (var (host, report) in shards.Reports())
@@ -59,7 +59,7 @@ sealed class GroupPlacements(IMemberList members, GroupAuction auction, ShardCon
             copies.Count(holder => holder == node)));
         return new GroupInfo(
             IsSingleton(group.Key) ? GroupKind.Singleton : GroupKind.Shards, group.Key[(group.Key.IndexOf('/') + 1)..],
-            group.Max(host => host.Shards), Sorted(declarers.Concat(others)), null);
+            group.Max(host => host.Shards), Sorted(declarers.Concat(others)), Remark: null);
     }
 
     GroupInfo OfQueue(string name)

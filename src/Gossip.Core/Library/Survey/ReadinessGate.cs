@@ -23,7 +23,7 @@ sealed record Readiness(string? WaitsFor) : Reply;
 /// </summary>
 sealed class ReadinessGate(
     NodeConfig config, IMemberList members, VoterBook voters, RegisterBook registers, QueueRouter queues, StateRouter state,
-    StateRepair repair, InstanceSync instances, Outbox outbox) : INodePart, IMemberObserver
+    InstanceSync instances, Outbox outbox) : INodePart, IMemberObserver
 {
     static readonly Type[] requests = [typeof(CheckReadiness)];
     static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
@@ -45,8 +45,7 @@ sealed class ReadinessGate(
     IEnumerable<Member> Staying => members.Live.ToArray().Where(member => !member.Capacity.IsStopping);
 
     /// <summary>This host is among them until it has nothing pending either.</summary>
-    IEnumerable<Member> Awaited =>
-        members.Live.ToArray().Where(member => member.Supports(Protocol.ReadinessReports) && PendingOf(member) != "");
+    IEnumerable<Member> Awaited => members.Live.ToArray().Where(member => PendingOf(member) != "");
 
     bool HasMajority => voters.List is { } list && list.Ids.Count(id => members.Find(id) is { IsLive: true }) >= list.Majority;
 
@@ -82,9 +81,7 @@ sealed class ReadinessGate(
         }
         var query = Codec.Read<ReadinessQuery>(message.Body);
         var mayServe = isServing || (config.HasReadinessCheck && waitsSince is null);
-
-        // That halts a rollback before it has replaced a host.
-        var pending = state.Host.Layout.Excludes(message.Sender) ? StateLayout.Unreadable : OwnPending(message.Sender, query, turn);
+        var pending = OwnPending(message.Sender, query, turn);
         outbox.Send(message.From, new ReadinessReport(query.Round, mayServe, pending, instances.Count), turn);
     }
 
@@ -138,9 +135,7 @@ sealed class ReadinessGate(
         if (!HasMajority) return "";
         if (voters.List!.Has(members.Self) && !registers.IsSettled(voters.List)) return "is a voter, and is copying the others' data";
         if (state.Owners.CountUnplaced(turn) is > 0 and var partitions) return $"is moving {partitions} partitions of state";
-        if (state.CountUnmigrated() is > 0 and var unmigrated) return $"is migrating {unmigrated} states";
-
-        var now = turn.Monotonic;
-        return repair.CountPending(now) + state.CountCopying(now) is > 0 and var count ? $"is copying {count} states" : "";
+        if (state.Host.Layout.CountOwnUnmigrated() is > 0 and var unmigrated) return $"is migrating {unmigrated} states";
+        return state.CountCopying(turn.Monotonic) is > 0 and var count ? $"is copying {count} states" : "";
     }
 }

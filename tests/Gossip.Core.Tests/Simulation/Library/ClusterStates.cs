@@ -54,11 +54,11 @@ static class ClusterStates
         Assert.DoesNotContain(cluster.Up().SelectMany(cluster.Problems), problem => problem.StartsWith("State", StringComparison.Ordinal));
     }
 
-    public static void Restart(this HostCluster cluster, SimNode node, bool losesDisk = false, string? release = null)
+    public static void Restart(this HostCluster cluster, SimNode node, bool losesDisk = false)
     {
         if (node.IsUp) node.LosePower();
         if (losesDisk) node.LoseDisk();
-        node.Config = node.Config with { Seeds = [.. cluster.Up().Select(one => one.Address)], Release = release ?? node.Config.Release };
+        node.Config = node.Config with { Seeds = [.. cluster.Up().Select(one => one.Address)] };
         node.Start();
     }
 }

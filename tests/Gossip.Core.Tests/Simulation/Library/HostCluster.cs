@@ -35,10 +35,8 @@ sealed class HostCluster : Checker
     public Dictionary<int, long> LoggedBytes { get; } = [];
 
     /// <param name="zones">A letter for each host.</param>
-    /// <param name="older">How many of the last hosts run release 0.5.0.</param>
     /// <param name="absent">How many of the last hosts are not started.</param>
-    public static HostCluster Start(
-        int hosts, string zones = "", long queueMemory = 16 << 20, bool hasVoters = false, int older = 0, int absent = 0)
+    public static HostCluster Start(int hosts, string zones = "", long queueMemory = 16 << 20, bool hasVoters = false, int absent = 0)
     {
         var faults = WorldFaults.None with { Seeds = 1, KeepsVoters = hasVoters };
         var cluster = new HostCluster(new World(hosts, 1, NodeTimings.Lan, Card, () => "", faults));
@@ -46,7 +44,6 @@ sealed class HostCluster : Checker
         {
             node.Config = node.Config with { QueueMemory = queueMemory };
             node.CompactAt = 16 << 20;
-            if (node.Index >= hosts - older) node.Config = node.Config with { Release = "0.5.0" };
             if (node.Index < hosts - absent) node.Start();
         }
         cluster.Run(hasVoters ? 30 : 8);

@@ -154,12 +154,6 @@ public sealed class InstanceLocationTests
         string[] spellings = ["007", "07", "08", "8", " +9", "-0", "x"];
         Assert.Equal(["007", "7", "08", "+8", "9", "0", "x"], spellings.Select(key => Locate(Nodes[1], key, KeyFormat.Integer).Key));
         Assert.Equal(spellings, spellings.Select(key => Locate(Nodes[1], key).Key));
-
-        Nodes[1].Kill();
-        Nodes[1].Config = Nodes[1].Config with { Release = "0.5.0" };
-        Nodes[1].Start();
-        cluster.Run(3);
-        Assert.Equal(spellings, spellings.Select(key => Locate(Nodes[0], key, KeyFormat.Integer).Key));
     }
 
     static IEnumerable<string> Keys(string prefix, int count) => Enumerable.Range(0, count).Select(number => $"{prefix}{number}");

@@ -1,8 +1,6 @@
 using Gossip.Core;
 using Gossip.Core.Instances;
 using Gossip.Core.Ports;
-using Gossip.Core.Primitives;
-using Gossip.Core.Requests;
 using Gossip.Core.State;
 using Gossip.Core.Survey;
 using Gossip.Core.Tables.Instances;
@@ -12,17 +10,17 @@ using Gossip.Simulation.Time;
 
 namespace Gossip.Simulation.Tests.Library;
 
-/// <summary>The state of instances that do not run, while hosts come and go. Older hosts keep it in the per-key layout.</summary>
+/// <summary>The state of instances and singletons that do not run, while hosts come and go.</summary>
 public sealed class StateHandoverTests
 {
-    readonly HostCluster cluster = HostCluster.Start(5, hasVoters: true, older: 3);
-    readonly Dictionary<InstanceId, byte[]> stored = [];
+    readonly HostCluster cluster = HostCluster.Start(5, hasVoters: true);
+    readonly Dictionary<string, string> stored = [];
 
-    /// <summary>All in one register, as a hundred are in a full cluster.</summary>
-    static readonly InstanceId[] Keys = [.. SameRegister.Take(20)];
-
-    static IEnumerable<InstanceId> SameRegister =>
-        Enumerable.Range(0, int.MaxValue).Select(key => InstanceId.Of("room", $"{key}")).Where(id => StableHash.Of(id.Hash) % 1024 == 0);
+    /// <summary>All in one partition.</summary>
+    static readonly InstanceId[] Keys =
+    [
+        .. Enumerable.Range(0, int.MaxValue).Select(StateRun.IdOf).Where(id => Partitions.Of(GroupOf(id)) == "partition/0").Take(20),
+    ];
 
     SimNode[] Up => Array.FindAll(cluster.Nodes, node => node.IsUp);
 
@@ -31,7 +29,7 @@ public sealed class StateHandoverTests
     [Fact]
     public void The_last_holder_hands_over_without_the_voters()
     {
-        StoreAll(bytes: 200_000, entries: 3, count: 3);
+        StoreSingleton(bytes: 200_000, entries: 9);
         var holders = Holders;
         var absent = Up.Except(holders).Skip(1).ToArray();
         foreach (var node in absent) node.Kill();
@@ -47,7 +45,7 @@ public sealed class StateHandoverTests
     [Theory, InlineData(0), InlineData(1)]
     public void Holders_that_stop_a_moment_apart_leave_two_copies(int first)
     {
-        StoreAll();
+        StoreSingleton(bytes: 1, entries: 1);
         var holders = Holders;
         Array.Fill(cluster.World.Network.Distance, 20.Milliseconds());
 
@@ -57,39 +55,6 @@ public sealed class StateHandoverTests
         cluster.Run(2);
 
         Assert.Equal(2, Holders.Except(holders).Count());
-    }
-
-    [Fact]
-    public void An_older_release_gets_no_new_copy_that_it_could_not_store()
-    {
-        foreach (var node in cluster.Nodes[1..]) RestartAs(node, "0.4.0");
-        Store(Up[0], Keys[0], new byte[250_000], entries: 17);
-        Assert.Single(Holders);
-
-        RestartAs(cluster.Nodes[1], "0.5.0");
-        Assert.Equal(cluster.Nodes[..2], Holders);
-
-        void RestartAs(SimNode node, string release)
-        {
-            node.Kill();
-            node.Config = node.Config with { Release = release };
-            node.Start();
-            cluster.Run(10);
-        }
-    }
-
-    [Fact]
-    public void The_states_of_one_register_are_repaired_with_two_writes()
-    {
-        StoreAll();
-        var register = GroupRecords.RegisterOf(GroupOf(Keys[0]));
-        var before = Up[0].Machine!.Slots.Objects.Find(register)!.Count;
-
-        Holders[0].Kill();
-        cluster.Run(20);
-
-        Assert.Equal(before + 2, Up[0].Machine!.Slots.Objects.Find(register)!.Count);
-        AssertWhole();
     }
 
     [Fact]
@@ -110,18 +75,6 @@ public sealed class StateHandoverTests
     }
 
     [Fact]
-    public void A_deletion_spares_the_states_whose_records_were_lost()
-    {
-        StoreAll();
-        Assert.IsType<Deleted>(cluster.Ask(Up[0], new DeleteObject(GroupRecords.RegisterOf(GroupOf(Keys[0])), null)));
-        Store(Up[0], Keys[0], [1]);
-        Delete(Up[0], Keys[0]);
-        cluster.Run(2);
-
-        AssertWhole();
-    }
-
-    [Fact]
     public void A_deletion_spares_a_neighbour_that_is_being_opened()
     {
         var table = RecordTable.Parse("deleted 5 0\ninstance/a 1 10 1 0 0 owned\ninstance/b 1 20 2 20 1 owned n@1");
@@ -133,21 +86,9 @@ public sealed class StateHandoverTests
     }
 
     [Fact]
-    [SystemTest]
-    public void A_full_register_says_so_and_a_deletion_makes_room()
-    {
-        var (extra, failed) = SameRegister.Select(key => (key, Reply: cluster.Ask(Up[0], new ImportState(GroupOf(key), []), seconds: 100)))
-            .First(one => one.Reply is not StateResult);
-        Assert.Equal(GroupRecords.Full, Assert.IsType<StateFailed>(failed).Message);
-
-        foreach (var key in Keys[..2]) Delete(Up[0], key);
-        Store(Up[0], extra, [1]);
-    }
-
-    [Fact]
     public void A_copy_that_is_longer_than_a_record_of_the_log_is_stored_whole_or_not_at_all()
     {
-        StoreAll(bytes: 250_000, entries: 20, count: 1);
+        StoreSingleton(bytes: 250_000, entries: 20);
         var holder = Holders[0];
         holder.Kill();
         var log = holder.Store.Open();
@@ -198,7 +139,7 @@ public sealed class StateHandoverTests
             foreach (var key in random.GetItems(Keys, 6))
             {
                 var caller = staying[random.Next(staying.Length)];
-                if (random.Next(3) > 0) Store(caller, key, [(byte)round]);
+                if (random.Next(3) > 0) Store(caller, key, $"{round}");
                 else Delete(caller, key);
                 cluster.Run(random.NextDouble() / 2);
             }
@@ -209,24 +150,31 @@ public sealed class StateHandoverTests
         }
     }
 
-    void StoreAll(int bytes = 1, int entries = 1, int count = int.MaxValue)
+    void StoreAll()
     {
-        foreach (var key in Keys.Take(count)) Store(Up[0], key, new byte[bytes], entries);
+        foreach (var key in Keys) Store(Up[0], key, "first");
         cluster.Run(2);
         Assert.Equal(2, Holders.Length);
     }
 
-    void Store(SimNode node, InstanceId key, byte[] value, int entries = 1)
+    void StoreSingleton(int bytes, int entries)
     {
-        var import = new ImportState(GroupOf(key), [.. Enumerable.Range(0, entries).Select(at => new StateEntry($"{at}", value))]);
-        Assert.IsType<StateResult>(cluster.Ask(node, import));
-        stored[key] = value;
+        StateEntry[] all = [.. Enumerable.Range(0, entries).Select(at => new StateEntry($"{at}", new byte[bytes]))];
+        Assert.IsType<StateResult>(cluster.Ask(Up[0], new ImportState("singleton/importer", all)));
+        cluster.Run(2);
+        Assert.Equal(2, Holders.Length);
+    }
+
+    void Store(SimNode node, InstanceId key, string value)
+    {
+        Assert.IsType<StateResult>(cluster.Ask(node, new ImportState(GroupOf(key), [StateRun.Entry(value)])));
+        stored[GroupOf(key)] = value;
     }
 
     void Delete(SimNode node, InstanceId key)
     {
         Assert.Contains(Enumerable.Range(0, 10), _ => cluster.Ask(node, new DeleteInstance(key)) is InstanceWritten);
-        stored.Remove(key);
+        stored.Remove(GroupOf(key));
     }
 
     void Restart(SimNode node, bool losesDisk)
@@ -238,13 +186,8 @@ public sealed class StateHandoverTests
 
     void AssertWhole()
     {
-        foreach (var key in Keys)
-        {
-            var entries = Assert.IsType<StateResult>(cluster.Ask(Up[0], new ExportState(GroupOf(key)))).Entries;
-            Assert.Equal(stored.GetValueOrDefault(key, []), entries.SelectMany(entry => entry.Value.ToArray()));
-            var copies = Up.Count(node => node.Machine!.Library.State.Host.Server.Find(GroupOf(key))?.Bytes > 0);
-            Assert.Equal(stored.ContainsKey(key) ? 2 : 0, copies);
-        }
+        Assert.Equal(stored, cluster.Export());
+        Assert.Equal(2, Holders.Length);
         Assert.DoesNotContain(Up.SelectMany(cluster.Problems), problem => problem.StartsWith("State", StringComparison.Ordinal));
     }
 

@@ -8,8 +8,8 @@ public sealed class StateScenarioTests
 {
     [Theory]
     [InlineData("state")]
-    [InlineData("partitions", "a partition is written", "a migrated state is written")]
-    public void State_is_linearizable_under_faults_and_deployments(string name, params string[] ownPaths)
+    [InlineData("partitions")]
+    public void State_is_linearizable_under_faults_and_deployments(string name)
     {
         var seen = new Sometimes();
         for (var seed = 1UL; seed <= 16; seed++)
@@ -22,7 +22,7 @@ public sealed class StateScenarioTests
         string[] paths =
         [
             "state is written", "a state is imported", "a write of state fails as NotOwner", "a write of state fails as Unavailable",
-            "a host is replaced", "a disk is lost", "a process is paused", .. ownPaths,
+            "a host is replaced", "a disk is lost", "a process is paused",
         ];
         Assert.DoesNotContain(paths, path => seen[path] == 0);
     }

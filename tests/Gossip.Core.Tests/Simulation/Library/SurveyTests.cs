@@ -21,9 +21,8 @@ public sealed class SurveyTests
     public void A_survey_lists_what_other_hosts_hold_and_says_what_it_could_not_learn()
     {
         var traffic = new Traffic(world);
-        var (asker, holder, waiter, old) = (world.Nodes[0], world.Nodes[1], world.Nodes[2], world.Nodes[3]);
+        var (asker, holder, waiter) = (world.Nodes[0], world.Nodes[1], world.Nodes[2]);
         world.Check([traffic]);
-        old.Config = old.Config with { Release = "" };
         foreach (var node in world.Nodes) node.Start();
         world.RunFor(30.Seconds());
         foreach (var node in (SimNode[])[holder, waiter])
@@ -49,7 +48,6 @@ public sealed class SurveyTests
         asker.LosePower();
         world.RunFor(30.Seconds());
         Assert.NotNull(Survey(waiter, within: 2.Seconds()).WhyNoMajority);
-        Assert.DoesNotContain(old.Index, traffic.Receivers);
     }
 
     [Fact]

@@ -60,7 +60,7 @@ public sealed class ReturningHostTests
     [Fact]
     public void A_voter_of_release_0_5_that_exits_without_a_handover_is_replaced()
     {
-        var mixed = HostCluster.Start(4, hasVoters: true, older: 3);
+        var mixed = HostCluster.Start(4, hasVoters: true);
         var old = mixed.Nodes.Last(node => node.Machine!.Voters.List!.Has(node.Id));
 
         old.Kill();

@@ -4,7 +4,7 @@ using Gossip.EndToEnd;
 
 namespace Gossip.Node.Tests.Processes;
 
-/// <summary>Three processes of 0.5.0 are upgraded one by one, while shards and instances write their state.</summary>
+/// <summary>Three processes of 0.6.0 are upgraded one by one, while shards and instances write their state.</summary>
 [SystemTest]
 public sealed class StateUpgradeTests(StateUpgradeTests.ReleasedBuild released)
     : IClassFixture<StateUpgradeTests.ReleasedBuild>, IDisposable
@@ -34,33 +34,58 @@ public sealed class StateUpgradeTests(StateUpgradeTests.ReleasedBuild released)
 
     AppProcess[] Live => [.. all.Where(host => !host.HasExited && ready.ContainsKey(host))];
 
+    bool HasSwitched => all.Any(host => host.HasLogged("StatePartitioned"));
+
     [Theory, InlineData(true), InlineData(false)]
-    public async Task No_write_is_lost_even_if_a_host_is_killed_as_the_migration_begins(bool haveDisks)
+    public async Task No_write_to_a_partition_is_lost(bool haveDisks)
     {
         foreach (var name in "abc") await StartAsync($"{name}", released.Path, haveDisks);
         await UntilAllHaveWrittenAsync(Accounts);
+        Assert.True(HasSwitched);
 
         using var load = new Timer(_ => Wake(Random.Shared.Next(BusyAccounts)), null, 0, 100);
-        foreach (var old in Live)
-        {
-            Assert.DoesNotContain(all, host => host.HasLogged("StatePartitioned"));
-            await ReplaceAsync(old, "TERM", haveDisks);
-            if (Live.Any(host => host.Build is not null)) await UntilAllHaveWrittenAsync(BusyAccounts);
-        }
+        await UpgradeAllAsync(haveDisks);
+    }
 
-        await UntilAsync("the switch", () => Live.Any(host => host.HasLogged("StatePartitioned")));
-        await ReplaceAsync(Live[0], "KILL", haveDisks);
-
-        // The other accounts have been asleep since 0.5.0.
+    [Theory, InlineData("TERM"), InlineData("KILL")]
+    public async Task No_write_is_lost_if_the_cluster_has_never_switched(string signalAfterSwitch)
+    {
+        // Hosts of 0.6.0 do not switch while they miss a member that they knew before they restarted.
+        foreach (var name in "abcd") await StartAsync($"{name}", released.Path, hasDisk: true, usesState: false);
+        foreach (var host in Live.Reverse()) await host.SignalAsync("TERM");
+        foreach (var name in "abc") await StartAsync($"{name}", released.Path, hasDisk: true);
         await UntilAllHaveWrittenAsync(Accounts);
-        Assert.DoesNotContain(writes, write => write.Value > 1);
-        Assert.DoesNotContain(all, host => host.HasLogged("StateLossAccepted") || host.HasLogged("NewerData"));
+        Assert.False(HasSwitched);
+
+        using var load = new Timer(_ => Wake(Random.Shared.Next(BusyAccounts)), null, 0, 100);
+        await Live[0].SignalAsync("TERM");
+        var first = await LaunchAsync("a", build: null, hasDisk: true);
+        await UntilAsync("the switch", () => first.HasLogged("StatePartitioned"));
+
+        // The migration has not ended, and one host of 0.6.0 goes on running through it.
+        await ReplaceAsync(Live[0], signalAfterSwitch, haveDisks: true);
+        await UntilReadyAsync(first);
+        await UpgradeAllAsync(haveDisks: true);
     }
 
     public void Dispose()
     {
         foreach (var host in all) host.Dispose();
         data.Delete(recursive: true);
+    }
+
+    async Task UpgradeAllAsync(bool haveDisks)
+    {
+        foreach (var old in Live.Where(host => host.Build is not null))
+        {
+            await UntilAllHaveWrittenAsync(BusyAccounts);
+            await ReplaceAsync(old, "TERM", haveDisks);
+        }
+
+        // The other accounts have been asleep since 0.6.0.
+        await UntilAllHaveWrittenAsync(Accounts);
+        Assert.DoesNotContain(writes, write => write.Value > 1);
+        Assert.DoesNotContain(all, host => host.HasLogged("StateLossAccepted") || host.HasLogged("NewerData"));
     }
 
     async Task ReplaceAsync(AppProcess old, string signal, bool haveDisks)
@@ -73,20 +98,33 @@ public sealed class StateUpgradeTests(StateUpgradeTests.ReleasedBuild released)
         if (signal == "TERM") Assert.True(old.ExitCode == 0, old.Log);
     }
 
-    async Task StartAsync(string name, string? build, bool hasDisk)
+    async Task StartAsync(string name, string? build, bool hasDisk, bool usesState = true) =>
+        await UntilReadyAsync(await LaunchAsync(name, build, hasDisk, usesState));
+
+    async Task<AppProcess> LaunchAsync(string name, string? build, bool hasDisk, bool usesState = true)
     {
+        var ports = await Task.WhenAll(all.Where(host => !host.HasExited).Select(host => host.Port));
         List<string> settings =
         [
             $"Keyring={key}", "BindAddress=127.0.0.1", "Port=0", "Timings:Profile=Local", "Timings:LeaseTerm=00:00:06",
-            .. (await Task.WhenAll(Live.Select(host => host.Port))).Select((port, index) => $"Seeds:{index}=127.0.0.1:{port}"),
+            .. ports.Select((port, index) => $"Seeds:{index}=127.0.0.1:{port}"),
         ];
         if (hasDisk) settings.Add($"DataFolder={Path.Combine(data.FullName, name)}");
 
-        var started = new AppProcess($"state-{name}", settings, OnReport, build);
+        var started = new AppProcess($"state-{name}", settings, OnReport, build, start =>
+        {
+            if (!usesState) start.Environment["WITHOUT_STATE"] = "1";
+            return start;
+        });
         all.Enqueue(started);
         await UntilAsync($"the start of {name}", () => started.Joined.IsCompleted);
-        started.Send("ready", 0);
-        await UntilAsync($"the readiness of {name}", () => ready.ContainsKey(started));
+        return started;
+    }
+
+    async Task UntilReadyAsync(AppProcess host)
+    {
+        host.Send("ready", 0);
+        await UntilAsync($"the readiness of {host.Name}", () => ready.ContainsKey(host));
     }
 
     void OnReport(AppProcess host, string kind, long[] numbers)

@@ -52,8 +52,7 @@ sealed class PartitionClient(StateHost host, PartitionPlacement placement)
 
     public void Flush(bool isTick, Turn turn)
     {
-        var mustSwitch = busy.Count > 0 && !host.Layout.IsPartitioned && host.Layout.MaySwitch;
-        if (mustSwitch) host.Layout.Switch(turn, WakeAll);
+        if (busy.Count > 0) host.Layout.Switch(turn);
 
         KeyCaller[] due = [.. isTick ? busy : dirty];
         dirty.Clear();

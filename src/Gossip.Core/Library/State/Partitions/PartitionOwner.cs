@@ -1,5 +1,4 @@
 using Gossip.Core.Groups;
-using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Turns;
@@ -34,17 +33,16 @@ sealed class PartitionOwner
     {
         this.host = host;
         Seen = seen;
-        Replica = new StateOwner(
-            partition, token: null, GroupRules.None, host, (_, turn) => wake(this, turn), new RepairTerms(seen.Epoch, Batch: null));
+        Replica = new StateOwner(partition, token: null, GroupRules.None, host, (_, turn) => wake(this, turn), seen.Epoch);
         states = new KeyStates(host.Server.CopyOf(partition), Replica.Append, () => host.Server.Bytes)
         {
             FollowsLoss = () => Replica.FollowsLoss,
         };
-        Migration = new PartitionMigration(Replica, states, host, turn => wake(this, turn));
+        Migration = host.Layout.MigrationInto(Replica, states, turn => wake(this, turn));
     }
 
     public StateOwner Replica { get; }
-    public PartitionMigration Migration { get; }
+    public IPartitionMigration Migration { get; }
     public GroupRecord Seen { get; }
 
     public bool IsClosed => Replica.Stage == OwnerStage.Closed;
@@ -121,8 +119,7 @@ sealed class PartitionOwner
         if (!Replica.FollowsLoss) return;
 
         // Which host runs it was lost too.
-        foreach (var member in host.Members.Live)
-            if (member.Supports(Protocol.Partitions)) host.Notify(member.Id, new StateRequest(StateStep.Revoke, group, Epoch: 0), turn);
+        foreach (var member in host.Members.Live) host.Notify(member.Id, new StateRequest(StateStep.Revoke, group, Epoch: 0), turn);
     }
 
     void Fail(IncomingCall call, string why, Turn turn) => Respond(call, new KeyResponse([new StateFailed(StateFailure.Lost, why)]), turn);

@@ -47,7 +47,7 @@ sealed class PartitionOwners(StateHost host, PartitionPlacement placement)
 
     /// <summary>This host owns it or is about to, and it is not missing.</summary>
     public bool MayServe(string partition) =>
-        Find(partition) is { } owner ? !owner.Replica.IsStuck : placement.OwnerOf(partition) == host.Members.Self;
+        Find(partition) is { } owner ? !owner.Replica.IsMissing : placement.OwnerOf(partition) == host.Members.Self;
 
     /// <summary>
     /// The partitions that are still moving from this host or to it. Both ends count a move, so that it is not missed if they report at
@@ -155,7 +155,10 @@ sealed class PartitionOwners(StateHost host, PartitionPlacement placement)
 
     public void CheckHealth(List<HealthProblem> problems)
     {
-        if (single.Count > 0) problems.Add(StateHealth.LacksCopy($"{single.Count} partitions of state lack", host.Holders.Needed));
+        if (single.Count == 0) return;
+        var remedy = host.Holders.Needed > 1 ? "Stop no host until it is repaired" : "Start a second host";
+        problems.Add(new HealthProblem(
+            StateHealth.SingleCopy, $"{single.Count} partitions of state lack a confirmed second copy. {remedy}"));
     }
 
     /// <summary>The caller's view may be more recent than this host's.</summary>
@@ -236,7 +239,7 @@ sealed class PartitionOwners(StateHost host, PartitionPlacement placement)
             var isOwn = owner is not null || placement.OwnerOf(partition, record) == host.Members.Self;
             if (isOwn && owner is null && isStaying && MayTakeFrom(record.OwnerId)) owner = TryClaim(partition, NodeId.None, turn);
 
-            var isPlaced = owner is { Replica.IsStuck: true } || (owner is { Replica.IsCopying: false } && IsAtHomes(partition, record));
+            var isPlaced = owner is { Replica.IsMissing: true } || (owner is { Replica.IsCopying: false } && IsAtHomes(partition, record));
             _ = isOwn && !isPlaced ? unplaced.Add(partition) : unplaced.Remove(partition);
         }
 
@@ -247,7 +250,7 @@ sealed class PartitionOwners(StateHost host, PartitionPlacement placement)
             var isUrgent = !placement.IsStaying(current);
             if (waitsForVotes || (placement.IsAnyStarting && !isUrgent)) return false;
 
-            opening ??= owners.Values.Count(one => !one.Replica.IsOpen && !one.Replica.IsStuck);
+            opening ??= owners.Values.Count(one => !one.Replica.IsOpen && !one.Replica.IsMissing);
             return opening++ < (isUrgent ? MaxUrgentMoves : MaxMoves);
         }
     }

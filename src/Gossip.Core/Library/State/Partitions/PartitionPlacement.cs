@@ -91,9 +91,7 @@ sealed class PartitionPlacement(StateHost host, ShardController shards, VoteHand
         return isNextOwner ? others.OrderBy(one => one.Id != current) : others;
     }
 
-    /// <summary>A host that was rolled back has the name of one that had partitions.</summary>
-    public bool IsLive(NodeId node) =>
-        node == host.Members.Self || (host.Members.Find(node) is { IsLive: true } && !host.Layout.Excludes(node));
+    public bool IsLive(NodeId node) => node == host.Members.Self || host.Members.Find(node) is { IsLive: true };
 
     public bool IsStaying(NodeId node) => IsLive(node) && !host.Holders.IsStopping(host.Members.Find(node)!);
 

@@ -1,8 +1,9 @@
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Core.State;
 using Gossip.Core.Turns;
 
-namespace Gossip.Core.State;
+namespace Gossip.Core.Upgrades;
 
 /// <summary>
 /// Moves one state from the per-key layout into its partition. It takes the state from its last owner as a new owner would, stores it in

@@ -1,13 +1,14 @@
 using Gossip.Core.Primitives;
+using Gossip.Core.State;
 using Gossip.Core.Turns;
 
-namespace Gossip.Core.State;
+namespace Gossip.Core.Upgrades;
 
 /// <summary>
 /// Holds back the calls for states that are still in the per-key layout. It asks the voters which those are, and marks each register
 /// in the partition once it has none left, so that later owners need not ask.
 /// </summary>
-sealed class PartitionMigration(StateOwner partition, KeyStates states, StateHost host, Action<Turn> wake)
+sealed class PartitionMigration(StateOwner partition, KeyStates states, StateHost host, Action<Turn> wake) : IPartitionMigration
 {
     static readonly byte[] Yes = [1];
 
@@ -27,10 +28,8 @@ sealed class PartitionMigration(StateOwner partition, KeyStates states, StateHos
 
     public bool IsLost(string group) => running.GetValueOrDefault(group) is { IsLost: true };
 
-    /// <summary>Null unless a call for that state waits for its migration.</summary>
     public string? WhyOf(string group) => running.GetValueOrDefault(group)?.Why ?? error;
 
-    /// <summary>Whether calls may use the state. If not, it begins what they wait for.</summary>
     public bool Require(string group, bool isRestore, Turn turn)
     {
         // Only an open owner has all that its predecessors have migrated.

@@ -1,6 +1,7 @@
+using Gossip.Core.State;
 using Gossip.Core.Turns;
 
-namespace Gossip.Core.State;
+namespace Gossip.Core.Upgrades;
 
 /// <summary>
 /// Copies in the per-key layout whose records were lost with the voters. Each gets a new record, or nobody would migrate it. That record

@@ -1,16 +1,17 @@
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Core.State;
 using Gossip.Core.Turns;
 
-namespace Gossip.Core.State;
+namespace Gossip.Core.Upgrades;
 
 /// <summary>Switches a cluster that has states in the per-key layout, and migrates those that no call asks for.</summary>
-sealed class MigrationSweep(StateHost host, PartitionOwners owners, UnrecordedCopies unrecorded)
+sealed class MigrationSweep(StateHost host, StateLayout layout, PartitionOwners owners, UnrecordedCopies unrecorded)
 {
     /// <summary>At once, on one host. More would delay the calls that share the voters.</summary>
     const int MaxMigrations = 256;
 
-    /// <summary>Before the switch, for hosts about to appear. After it, for all runs to hear of it, or they would restart.</summary>
+    /// <summary>After the switch, for all runs on hosts of 0.6.0 to hear of it, or they would restart.</summary>
     static readonly TimeSpan Delay = TimeSpan.FromSeconds(5);
 
     static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100), IdleInterval = TimeSpan.FromSeconds(1);
@@ -19,7 +20,6 @@ sealed class MigrationSweep(StateHost host, PartitionOwners owners, UnrecordedCo
     readonly Dictionary<ObjectName, ILookup<string, string>> left = [];
     readonly HashSet<ObjectName> changed = [];
     Instant nextAt;
-    Instant? maySwitchSince;
 
     /// <summary>The states that have a record in the per-key layout.</summary>
     public int Count
@@ -34,10 +34,9 @@ sealed class MigrationSweep(StateHost host, PartitionOwners owners, UnrecordedCo
     /// <summary>Those that this host has yet to migrate, and can.</summary>
     public int CountOwn()
     {
-        if (!host.Layout.IsPartitioned) return 0;
         Refresh();
         var own = left.Values.SelectMany(partitions => partitions).Where(groups => owners.MayServe(groups.Key));
-        return own.Sum(groups => groups.Count(group => owners.Find(groups.Key)?.Migration.IsMissing(group) != true));
+        return own.Sum(groups => groups.Count(group => owners.Find(groups.Key) is not { } owner || !Of(owner).IsMissing(group)));
     }
 
     /// <param name="register">Null if one was removed.</param>
@@ -52,21 +51,16 @@ sealed class MigrationSweep(StateHost host, PartitionOwners owners, UnrecordedCo
         var hasNoState = host.Server.Count + left.Count + changed.Count == 0;
         if (hasNoState || turn.Monotonic < nextAt) return;
         nextAt = turn.Monotonic + IdleInterval;
-        var layout = host.Layout;
-        maySwitchSince = layout.MaySwitch ? maySwitchSince ?? turn.Monotonic : null;
-        if (maySwitchSince is not null) unrecorded.Flush(turn);
-        var isDue = turn.Monotonic >= (layout.IsPartitioned ? layout.Since : maySwitchSince) + Delay;
-        if (!isDue) return;
-
+        unrecorded.Flush(turn);
         Refresh();
-        if (!layout.IsPartitioned && left.Count > 0) layout.Switch(turn, host.FlushSoon);
-        if (!layout.IsPartitioned) return;
-        if (left.Count > 0) Sweep(turn);
+        if (left.Count == 0) return;
+        if (!layout.IsPartitioned) layout.Switch(turn);
+        else if (turn.Monotonic >= layout.Since + Delay) Sweep(turn);
     }
 
     public void CheckHealth(List<HealthProblem> problems)
     {
-        if (owners.All.SelectMany(owner => owner.Migration.Missing).ToArray() is [var (group, first), ..] missing)
+        if (owners.All.SelectMany(owner => Of(owner).Missing).ToArray() is [var (group, first), ..] missing)
             problems.Add(new HealthProblem(StateHealth.Lost, $"{StateHealth.Describe(group, missing.Length)} is missing: {first.Why}"));
     }
 
@@ -85,14 +79,16 @@ sealed class MigrationSweep(StateHost host, PartitionOwners owners, UnrecordedCo
     void Sweep(Turn turn)
     {
         nextAt = turn.Monotonic + Interval;
-        var room = MaxMigrations - owners.All.Sum(owner => owner.Migration.CountActive);
+        var room = MaxMigrations - owners.All.Sum(owner => Of(owner).CountActive);
         foreach (var groups in left.Values.SelectMany(partitions => partitions))
         {
             // A register's states begin together, so that they share its writes.
             if (room <= 0) return;
             if (owners.Ensure(groups.Key, turn) is not { Replica.IsOpen: true } owner) continue;
             foreach (var group in groups)
-                if (owner.Migration.Begin(group, turn)) room--;
+                if (Of(owner).Begin(group, turn)) room--;
         }
     }
+
+    static PartitionMigration Of(PartitionOwner owner) => (PartitionMigration)owner.Migration;
 }
