@@ -12,7 +12,7 @@ namespace Gossip.Core.State;
 /// <param name="Done">Given the stored record, or why the voters did not decide.</param>
 sealed record RecordUpdate(string Group, Func<GroupRecord, GroupRecord?> Change, Action<GroupRecord, string?, Turn> Done);
 
-/// <summary>The registers of all <see cref="GroupRecord"/>s. Unmigrated states share registers, and their changes share the writes.</summary>
+/// <summary>The registers of all <see cref="GroupRecord"/>s. Unmigrated states share registers, and so share writes.</summary>
 sealed class GroupRecords(TextRegisters registers, Catalog objects)
 {
     public const string Full = "too many keys have state. Call DeleteAsync for those that are not needed, or shorten the hosts' names";

@@ -33,7 +33,8 @@ sealed class StateBackups(StateHost host, PartitionClient client, ShardControlle
 
         bool IsMigrating() => host.Layout.CountUnmigrated() > 0;
 
-        string Why() => $"{host.Layout.CountUnmigrated()} states are still being migrated into partitions. Try again, and see the health check";
+        string Why() =>
+            $"{host.Layout.CountUnmigrated()} states are still being migrated into partitions. Try again, and see the health check";
     }
 
     /// <summary>A call that only begins a restore makes the partition's owner accept the loss, and changes no state.</summary>

@@ -53,7 +53,9 @@ public sealed class StateUpgradeTests(StateUpgradeTests.ReleasedBuild released)
         // Hosts of 0.6.0 do not switch while they miss a member that they knew before they restarted.
         foreach (var name in "abcd") await StartAsync($"{name}", released.Path, hasDisk: true, usesState: false);
         foreach (var host in Live.Reverse()) await host.SignalAsync("TERM");
-        foreach (var name in "abc") await StartAsync($"{name}", released.Path, hasDisk: true);
+        List<AppProcess> restarted = [];
+        foreach (var name in "abc") restarted.Add(await LaunchAsync($"{name}", released.Path, hasDisk: true));
+        foreach (var host in restarted) await UntilReadyAsync(host);
         await UntilAllHaveWrittenAsync(Accounts);
         Assert.False(HasSwitched);
 
@@ -117,12 +119,12 @@ public sealed class StateUpgradeTests(StateUpgradeTests.ReleasedBuild released)
             return start;
         });
         all.Enqueue(started);
-        await UntilAsync($"the start of {name}", () => started.Joined.IsCompleted);
         return started;
     }
 
     async Task UntilReadyAsync(AppProcess host)
     {
+        await UntilAsync($"the start of {host.Name}", () => host.Joined.IsCompleted);
         host.Send("ready", 0);
         await UntilAsync($"the readiness of {host.Name}", () => ready.ContainsKey(host));
     }
