@@ -98,10 +98,10 @@ static class DrainVerb
         return command;
     }
 
-    internal static TimeSpan ReadTimeout(string text) =>
-        text == "0" ? TimeSpan.Zero
-        : Duration.TryRead(text, out var time) && time >= TimeSpan.Zero ? time
-        : throw new CliFailure($"--timeout '{text}' is not a duration such as 90s or 10m", 2);
+    /// <summary>A timer of .NET runs for 49 days at most, which is 1,176 hours.</summary>
+    internal static TimeSpan ReadTimeout(string text) => Duration.TryRead(text, max: TimeSpan.FromDays(49), out var time)
+        ? time
+        : throw new CliFailure($"--timeout '{text}' is not a duration such as 90s or 10m, up to 1176h", 2);
 
     static async Task MoveVolumesAsync(NodeDrain drain, VolumeDrain volumes, bool movesLocal, bool asJson, CancellationToken cancel)
     {

@@ -114,7 +114,7 @@ static class KubeconfigVerb
             : throw new CliFailure($"--server '{text}': client certificates need an https URL, such as {ServerOption.Default}", 2);
 
     static TimeSpan ReadLife(string text) =>
-        Duration.TryRead(text, out var life) && life > TimeSpan.Zero && life < TimeSpan.FromDays(36_500)
+        Duration.TryRead(text, max: TimeSpan.FromDays(36_500), out var life) && life > TimeSpan.Zero
             ? life
-            : throw new CliFailure($"--for '{text}' is not a duration such as 30m, 8h or 720h", 2);
+            : throw new CliFailure($"--for '{text}' is not a duration such as 30m, 8h or 720h, up to 100 years", 2);
 }

@@ -61,7 +61,7 @@ static class LogsVerb
     }
 
     /// <summary>Whole ones, rounded up.</summary>
-    static string Seconds(string text) => Duration.TryRead(text, out var time) && time >= TimeSpan.Zero
+    static string Seconds(string text) => Duration.TryRead(text, max: TimeSpan.FromDays(36_500), out var time)
         ? ((long)Math.Ceiling(time.TotalSeconds)).ToString(CultureInfo.InvariantCulture)
         : throw new CliFailure($"--since '{text}' is not a duration such as 30s, 5m or 1.5h", 2);
 }

@@ -25,8 +25,8 @@ sealed record CronSchedule(ulong Minutes, ulong Hours, ulong Days, ulong Months,
 
     /// <summary>The interval of <c>@every 1h30m</c>, in whole seconds and at least one. Null for any other text.</summary>
     public static TimeSpan? ParseInterval(string text) =>
-        text.StartsWith("@every ", StringComparison.Ordinal) && GoDuration.Seconds(text["@every ".Length..]) is { } seconds
-            ? TimeSpan.FromSeconds(Math.Max(1, (long)seconds))
+        text.StartsWith("@every ", StringComparison.Ordinal) && Duration.Nanoseconds(text.AsSpan("@every ".Length)) is { } nanoseconds
+            ? TimeSpan.FromSeconds(Math.Max(1, nanoseconds / Duration.NanosecondsPerSecond))
             : null;
 
     /// <summary>A local time that daylight saving skips does not occur, and one that it repeats occurs twice.</summary>

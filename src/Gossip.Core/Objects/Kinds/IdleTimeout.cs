@@ -15,10 +15,7 @@ static class IdleTimeout
     public static bool AppliesTo(string kind) => kind is DeploymentKind.Kind or StatefulSetKind.Kind;
 
     /// <summary>Null if the text does not meet the <see cref="Requirement"/>.</summary>
-    public static TimeSpan? Parse(string text) =>
-        (double?)GoDuration.Seconds(text) is { } seconds && seconds >= Min.TotalSeconds && seconds <= Max.TotalSeconds
-            ? TimeSpan.FromSeconds(seconds)
-            : null;
+    public static TimeSpan? Parse(string text) => Duration.TryRead(text, Max, out var timeout) && timeout >= Min ? timeout : null;
 
     /// <summary>In the largest unit that is exact.</summary>
     public static string Format(TimeSpan timeout)

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Gossip.Core.Primitives;
 
 namespace Gossip.Formats.Compose.Model;
 
@@ -32,24 +33,10 @@ static partial class Scalars
         return Number(size.Groups[1].Value) is { } count && count <= MaxNumber / unit ? decimal.Floor(count * unit) : null;
     }
 
-    public static decimal? Seconds(string text)
-    {
-        if (text == "0") return 0;
-        if (text.Length > 64 || DurationText().Match(text) is not { Success: true } duration) return null;
-        var total = duration.Groups[1].Captures.Zip(duration.Groups[2].Captures).Sum(part =>
-            (Number(part.First.Value) ?? MaxNumber * MaxSeconds) * part.Second.Value switch
-            {
-                "w" => 604_800,
-                "d" => 86_400,
-                "h" => 3_600,
-                "m" => 60,
-                "s" => 1,
-                "ms" => 1e-3m,
-                "ns" => 1e-9m,
-                _ => 1e-6m,
-            });
-        return total <= MaxSeconds ? total : null;
-    }
+    public static decimal? Seconds(string text) =>
+        (decimal?)Duration.Nanoseconds(text, hasDays: true) / Duration.NanosecondsPerSecond is >= 0 and <= MaxSeconds and var seconds
+            ? seconds
+            : null;
 
     public static int? Octal(string text) => text.Replace("0o", "", StringComparison.Ordinal) is { Length: > 0 and <= 5 } digits
         && digits.All(digit => digit is >= '0' and <= '7') ? Convert.ToInt32(digits, 8) : null;
@@ -62,7 +49,4 @@ static partial class Scalars
 
     [GeneratedRegex(@"\A([0-9]+(?:\.[0-9]+)?) ?(?:([kmgtp])i?)?b?\z")]
     private static partial Regex SizeText();
-
-    [GeneratedRegex(@"\A(?:((?>[0-9]+\.?[0-9]*|\.[0-9]+))(ns|us|µs|ms|s|m|h|d|w))+\z")]
-    private static partial Regex DurationText();
 }

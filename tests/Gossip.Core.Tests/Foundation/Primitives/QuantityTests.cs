@@ -84,6 +84,9 @@ public class QuantityTests
     [InlineData("10s", 10_000)]
     [InlineData("1.5m", 90_000)]
     [InlineData("2h", 7_200_000)]
+    [InlineData("1m30s", 90_000)]
+    [InlineData("1h0m0.5s", 3_600_500)]
+    [InlineData("2000us", 2)]
     public void Durations_are_read(string text, int milliseconds)
     {
         Assert.True(Duration.TryRead(text, out var duration));
@@ -97,5 +100,9 @@ public class QuantityTests
     [InlineData("s")]
     [InlineData("999999999h")]
     [InlineData("1e3s")]
+    [InlineData("1m30")]
+    [InlineData("1m 30s")]
+    [InlineData("1.2.3s")]
+    [InlineData("8761h")]
     public void What_is_no_duration_is_refused(string text) => Assert.False(Duration.TryRead(text, out _));
 }
