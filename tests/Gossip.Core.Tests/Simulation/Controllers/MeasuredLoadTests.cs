@@ -145,6 +145,7 @@ public sealed class MeasuredLoadTests
         cluster.OnlyOn(0, () => cluster.Deploy("large", kind: "StatefulSet").Deploy("tiny")).Run(SecondsToReport);
 
         Assert.Contains("kubectl annotate pod -n default large-0", OverloadOf(cluster));
+        Assert.DoesNotContain("gossip rebalance", OverloadOf(cluster));
     }
 
     [Fact]

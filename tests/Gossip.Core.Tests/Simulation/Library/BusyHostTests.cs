@@ -1,5 +1,7 @@
 using Gossip.Core.Locks;
+using Gossip.Core.Primitives;
 using Gossip.Core.Wire;
+using Gossip.Simulation.Checkers;
 using Gossip.Simulation.Machines;
 
 namespace Gossip.Simulation.Tests.Library;
@@ -34,12 +36,14 @@ public sealed class BusyHostTests
     public void Few_locks_are_requested_while_the_voters_are_silent()
     {
         foreach (var voter in cluster.Nodes[1..]) voter.Pause();
-        cluster.Sent.Clear();
+        var requested = new RequestedLocks(cluster.World);
+        cluster.World.Check([requested]);
 
         AcquireAll();
         cluster.Run(2);
 
-        Assert.InRange(Requests, 1, 6 * Locks);
+        // One full window of attempts, and the smallest window once those have failed.
+        Assert.InRange(requested.Hashes.Count, 1, 256 + 16);
         foreach (var voter in cluster.Nodes[1..]) voter.Resume();
         cluster.Run(3);
         Assert.Equal(Enumerable.Repeat(LockStatus.Held, Locks), locks.Values);
@@ -62,6 +66,16 @@ public sealed class BusyHostTests
 
         Assert.Equal(0, Requests);
         Assert.Equal(Enumerable.Repeat(LockStatus.Held, Locks), locks.Values);
+    }
+
+    sealed class RequestedLocks(World world) : Checker(world, "")
+    {
+        public HashSet<ulong> Hashes { get; } = [];
+
+        public override void MessageSent(SimNode from, NodeAddress to, MessageKind kind, ReadOnlyMemory<byte> body)
+        {
+            if (kind == MessageKind.LockRequest) Hashes.Add(Codec.Read<LockRequest>(body).Claim.Lock);
+        }
     }
 
     void AcquireAll(bool fastFailover = true)
