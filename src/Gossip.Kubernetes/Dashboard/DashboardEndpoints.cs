@@ -37,7 +37,6 @@ sealed class DashboardEndpoints(ClusterAccess node, Authorizer authorizer)
             case DashboardPage.Group when route.Subject.Kind == InstancePages.Resource:
                 return await InstancePages.ExplainAsync(node, name, context.Request.Query["key"].ToString(), context.RequestAborted);
             case DashboardPage.Group: return await hosts.ExplainAsync(route.Subject.Kind, name, context.RequestAborted);
-            case DashboardPage.FailedItems: return await HostActions.ListFailedAsync(context, node, visitor, name);
             case DashboardPage.ChangeJob: return await HostActions.ChangeJobAsync(context, node, visitor, name, route.Choice);
             case DashboardPage.Schedule: return await hosts.ShowScheduleAsync(name, visitor, context.RequestAborted);
             case DashboardPage.ChangeSchedule: return await HostActions.ChangeScheduleAsync(context, node, visitor, name, route.Choice);

@@ -7,7 +7,7 @@ namespace Gossip.Kubernetes.Dashboard;
 
 enum DashboardPage : byte
 {
-    Stream, Pod, PodUsage, Workload, Node, NodeUsage, Service, Host, Group, NodeGroups, FailedItems, ChangeJob, Schedule,
+    Stream, Pod, PodUsage, Workload, Node, NodeUsage, Service, Host, Group, NodeGroups, ChangeJob, Schedule,
     ChangeSchedule, Queue, PauseQueue, Jobs, Job, JobSchedules, JobSchedule, ChangeJobSchedule, Servers, Namespaces, ChangeFailed,
     AllJobs, RunJobAgain,
 }
@@ -45,7 +45,6 @@ sealed record DashboardRoute(DashboardPage Page, Permission Permission, ObjectNa
             new(DashboardPage.Group, Visitor.OnHosts("list", resource), new ObjectName(resource, "", name)),
         ("GET", ["workloads", var kind, var ns, var name]) when WorkloadKindOf(kind) is { } served =>
             OfObject(DashboardPage.Workload, served, ns, name),
-        ("GET", ["queues", var name, "failed"]) => OfHost(DashboardPage.FailedItems, Visitor.OnHosts("get", "queues", "failed", name)),
         ("GET", ["queues", var name]) => OfHost(DashboardPage.Queue, Visitor.OnHosts("list", "queues", name: name)),
         ("GET", ["queues", var name, "jobs", var state]) =>
             OfHost(DashboardPage.Jobs, Visitor.OnHosts("get", "queues", state == "failed" ? "failed" : "jobs", name), state),

@@ -14,42 +14,11 @@ using Microsoft.AspNetCore.Http;
 
 namespace Gossip.Kubernetes.Dashboard.Hosts;
 
-/// <summary>Lists dead letters, and changes jobs and declared schedules, by the requests that a host app's own calls make.</summary>
+/// <summary>Changes jobs and declared schedules, by the requests that a host app's own calls make.</summary>
 static class HostActions
 {
-    const int MaxPayloadBytes = 4096;
-
     /// <summary>The library waits 30 s for a queue's owner to be replaced. A person would rather be told.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
-
-    public static async Task<ApiAnswer> ListFailedAsync(HttpContext context, ClusterAccess node, Visitor visitor, string queue)
-    {
-        QueueCursor? next = JobPages.Parse(context.Request.Query["after"].ToString())
-            ?? throw ActionBody.Bad("after: must be the value of 'next' in the previous page");
-        QueueItem[] items = [];
-        while (items.Length == 0 && next is { } cursor)
-        {
-            var result = await CallAsync(node, queue, cursor.Call(QueueOperation.ListDead), context.RequestAborted);
-            (items, next) = (result.Items, cursor.Next(result));
-        }
-        var seesPayloads = visitor.MayAct(Visitor.OnHosts("get", "queues", "payload", queue));
-        var page = new JsonObject
-        {
-            ["can"] = JobJson.AllowedOnQueue(visitor, queue),
-            ["items"] = Json.Array(items.Select(item => new JsonObject
-            {
-                ["id"] = item.Id,
-                ["error"] = item.Error,
-                ["failures"] = item.Failures,
-                ["at"] = item.Since.UnixMilliseconds,
-                ["payloadBytes"] = JobEnvelope.Unwrap(item.Body).Json.Length,
-            }.With("payload", seesPayloads ? Preview(item) : null))),
-        };
-        return new ApiAnswer(200, page.With("next", JobPages.Format(next)));
-
-        static string Preview(QueueItem item) =>
-            Codec.Cut(Encoding.UTF8.GetString(JobEnvelope.Unwrap(item.Body).Json.Span), MaxPayloadBytes);
-    }
 
     public static async Task<ApiAnswer> ChangeJobAsync(
         HttpContext context, ClusterAccess node, Visitor visitor, string queue, string action)

@@ -75,7 +75,7 @@ public sealed class AccessTests : IAsyncLifetime
     {
         string[] pages =
         [
-            Web, Pod, $"{Pod}/log", $"{Pod}/usage", "services/default/web", "nodes/n1", "nodes/n1/usage", "queues/mail/failed",
+            Web, Pod, $"{Pod}/log", $"{Pod}/usage", "services/default/web", "nodes/n1", "nodes/n1/usage",
             "queues/mail", "queues/mail/jobs/ready", "queues/mail/jobs/failed", "queues/mail/job?id=a", "schedules/report", "job-schedules",
             "job-schedule?name=a",
         ];
@@ -173,8 +173,6 @@ public sealed class AccessTests : IAsyncLifetime
         Assert.Equal(415, (await admin.SendAsync("POST", $"{Web}/restart")).Code);
         Assert.Equal(404, (await admin.SendAsync("GET", $"{Web}/restart")).Code);
         Assert.Equal(400, (await admin.SendAsync("POST", "workloads/Job/default/web/restart", "{}")).Code);
-        Assert.Equal(400, (await admin.SendAsync("GET", "queues/mail/failed?after=x")).Code);
-        Assert.Equal(400, (await admin.SendAsync("GET", "queues/Mail/failed")).Code);
         string[] queries =
         [
             "queues/Mail", "queues/mail/job", "queues/mail/jobs/5", "queues/mail/jobs/ready?cursor=x", "job-schedule",

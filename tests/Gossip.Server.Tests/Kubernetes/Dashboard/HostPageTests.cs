@@ -42,8 +42,7 @@ public sealed class HostPageTests
         Assert.Equal("report every 366 d null", One(page, "schedules", "name", "spec", "last"));
         Assert.Equal("false false true", page["can"].Of("run", "retry", "failed"));
 
-        Assert.Equal("a/b 1 null", One(await viewer.GetAsync("queues/mail/failed"), "items", "id", "failures", "payload"));
-        Assert.Matches("(?s)no server.* \"private\"$", One(await admin.GetAsync("queues/mail/failed"), "items", "error", "payload"));
+        Assert.Equal("a/b", One(await viewer.GetAsync("queues/mail/jobs/failed"), "items", "id"));
         Volatile.Write(ref isMended, true);
         await admin.PostAsync("queues/mail/retry", """{"id":"a/b"}""");
         await sent.Task.WaitAsync(TimeSpan.FromMinutes(1));
