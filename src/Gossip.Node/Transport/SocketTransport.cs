@@ -69,7 +69,12 @@ sealed class SocketTransport : NetworkTransport
     protected override async ValueTask<IConnection> ConnectAsync(NodeAddress to, CancellationToken cancel) =>
         await dialer.ConnectAsync(to, mayRelay: true, cancel).ConfigureAwait(false);
 
-    protected override ValueTask<IConnection> AcceptAsync(CancellationToken cancel) => TcpConnection.AcceptAsync(listener!, cancel);
+    protected override async ValueTask<IConnection> AcceptAsync(CancellationToken cancel)
+    {
+        var connection = await TcpConnection.AcceptAsync(listener!, cancel).ConfigureAwait(false);
+        Routing.OnAccepted(connection.Remote.ToNodeAddress());
+        return connection;
+    }
 
     protected override ValueTask CloseAsync()
     {

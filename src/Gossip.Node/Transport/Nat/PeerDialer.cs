@@ -21,6 +21,9 @@ sealed class PeerDialer(SocketTransport transport, CallBacks calls, OpenConnecti
     /// <summary>After this long, the direct ways get another chance before a relay.</summary>
     const int RelayKeptMs = 60_000;
 
+    /// <summary>After this long, a peer that seemed to be behind a firewall is dialled first again. That costs two slow dials.</summary>
+    const int FirewallKeptMs = 600_000;
+
     /// <summary>As many as the router has routes.</summary>
     const int MaxRemembered = 8192;
 
@@ -140,7 +143,8 @@ sealed class PeerDialer(SocketTransport transport, CallBacks calls, OpenConnecti
         lock (successes)
         {
             if (!successes.TryGetValue(peer.Address, out var last)) return null;
-            var hasExpired = last.Way.Kind == DialKind.Relayed && Environment.TickCount64 - last.Since >= RelayKeptMs;
+            var age = Environment.TickCount64 - last.Since;
+            var hasExpired = last.Way.Kind == DialKind.Relayed ? age >= RelayKeptMs : last.Firewall is not null && age >= FirewallKeptMs;
             if (last.Node == peer.Node && !hasExpired) return last.Firewall is { IsConclusive: false } ? null : last.Way;
             successes.Remove(peer.Address);
             return null;

@@ -11,7 +11,8 @@ namespace Gossip.Node.Transport.Nat;
 /// </summary>
 sealed class RoutedDatagrams(SocketTransport transport, RouterDriver driver, CallBacks calls) : IArrivals
 {
-    readonly FirewallEvidence firewall = new();
+    readonly HashSet<string> blockedCallers = [];
+    FirewallEvidence firewall = new();
     PlainFirstRouter? router;
     IArrivals node = null!;
 
@@ -70,12 +71,6 @@ sealed class RoutedDatagrams(SocketTransport transport, RouterDriver driver, Cal
         }
     }
 
-    /// <summary>Whether a peer on another network has not responded to any hello, as a node of 0.5.0 does not.</summary>
-    public bool IgnoresHellos(NodeAddress peer)
-    {
-        lock (driver.Gate) return driver.Router.Routes.Find(peer)?.Hello is { SentAt: not Route.Never, AnsweredFor: null };
-    }
-
     /// <summary>Members that may relay a stream to the peer. The one that relays its datagrams comes first.</summary>
     public List<NodeAddress> RelaysTo(NodeAddress peer)
     {
@@ -91,6 +86,29 @@ sealed class RoutedDatagrams(SocketTransport transport, RouterDriver driver, Cal
     public bool IsAtItsAddress(NodeAddress peer)
     {
         lock (driver.Gate) return Router.IsAtItsAddress(peer);
+    }
+
+    /// <summary>The caller has the right address and still cannot connect. A firewall like that needs keep-alives, as a NAT does.</summary>
+    public void OnBlockedCaller(NodeAddress caller, long now)
+    {
+        lock (driver.Gate)
+        {
+            blockedCallers.Add(caller.Host);
+            firewall.Add(now);
+            driver.Router.SetFirewall(firewall.IsConclusive);
+        }
+    }
+
+    /// <summary>A machine that needed a call back has connected after all. So its dials were only slow, or the firewall is open now.</summary>
+    public void OnAccepted(NodeAddress from)
+    {
+        lock (driver.Gate)
+        {
+            if (blockedCallers.Count == 0 || !blockedCallers.Contains(from.Host)) return;
+            blockedCallers.Clear();
+            firewall = new FirewallEvidence();
+            driver.Router.SetFirewall(false);
+        }
     }
 
     void IArrivals.DatagramArrived(NodeAddress from, ReadOnlySpan<byte> payload)
@@ -122,9 +140,7 @@ sealed class RoutedDatagrams(SocketTransport transport, RouterDriver driver, Cal
         lock (driver.Gate)
         {
             if (call.Callee != driver.Router.Node) return;
-            // The caller has the right address and still cannot connect. A firewall like that needs keep-alives, as a NAT does.
-            if (header.Other == Address) firewall.Add(Environment.TickCount64);
-            if (firewall.IsConclusive) driver.Router.AssumeNat(Address);
+            if (header.Other == Address) OnBlockedCaller(endpoint, Environment.TickCount64);
         }
         transport.Answer(header.From, endpoint, call);
     }

@@ -13,7 +13,7 @@ interface IRouterEffects
     /// <summary>Asks for a call of <see cref="Router.Tick"/> in <see cref="Router.TickMs"/>.</summary>
     void ScheduleTick();
 
-    /// <summary>Called once: from now on, <see cref="Router.KeepAlive"/> must be called about every second.</summary>
+    /// <summary><see cref="Router.KeepAlive"/> must be called about every second, for as long as the node is behind NAT.</summary>
     void NatDetected(NodeAddress seenAs);
 
     void AddressTaken(NodeAddress replacement);
@@ -53,7 +53,8 @@ sealed class Router(uint node, uint nameHash, NodeAddress address, IRouterEffect
     readonly RouteTable routes = new();
     readonly HashSet<Route> waiting = []; // sent to, and not heard from since
     readonly byte[] buffer = new byte[TransportKinds.MaxHeader + Limits.DatagramPayload];
-    bool isBehindNat;
+    NodeAddress? translatedHost; // this node's address without the port, when a NAT was last seen
+    bool isBehindFirewall;
     long announcedAt = Route.Never;
 
     public NodeAddress Address { get; set; } = address;
@@ -66,7 +67,7 @@ sealed class Router(uint node, uint nameHash, NodeAddress address, IRouterEffect
     public RouteTable Routes => routes;
 
     /// <summary>Others cannot reach this node first: it is behind NAT, or behind a firewall that lets in only responses.</summary>
-    public bool IsBehindNat => isBehindNat;
+    public bool IsBehindNat => translatedHost is not null || isBehindFirewall;
 
     /// <summary>Whether it takes a NAT for a peer to see this node at that endpoint, which is not its address.</summary>
     public Func<NodeAddress, bool> IsTranslated { get; set; } = seenAs => !IPAddress.IsLoopback(seenAs.ToIPAddress());
@@ -79,7 +80,7 @@ sealed class Router(uint node, uint nameHash, NodeAddress address, IRouterEffect
 
     /// <summary>Whether a closed port at this endpoint means that a node is gone. It may be a NAT's, or a stranger's on this LAN.</summary>
     public bool IsRefusalMeaningful(NodeAddress endpoint) =>
-        routes.Find(endpoint) is { IsPlain: true } route && (route.Node is not null || !isBehindNat);
+        routes.Find(endpoint) is { IsPlain: true } route && (route.Node is not null || !IsBehindNat);
 
     public void Send(NodeAddress to, PacketKind kind, ReadOnlySpan<byte> body, long now)
     {
@@ -112,14 +113,22 @@ sealed class Router(uint node, uint nameHash, NodeAddress address, IRouterEffect
     /// <summary>Takes the endpoint at which a peer sees this node.</summary>
     public void OnSeenAs(NodeAddress seenAs)
     {
-        if (seenAs != Address && !isBehindNat && IsTranslated(seenAs)) AssumeNat(seenAs);
+        // While the machine keeps its address, a peer that sees no translation may just be on this side of the NAT.
+        var host = Address with { Port = 0 };
+        if (translatedHost == host) return;
+        if (seenAs == Address) translatedHost = null;
+        else if (IsTranslated(seenAs))
+        {
+            if (!IsBehindNat) effects.NatDetected(seenAs);
+            translatedHost = host;
+        }
     }
 
-    public void AssumeNat(NodeAddress seenAs)
+    /// <summary>Takes what is known of a firewall that lets in only responses.</summary>
+    public void SetFirewall(bool isPresent)
     {
-        if (isBehindNat) return;
-        isBehindNat = true;
-        effects.NatDetected(seenAs);
+        if (isPresent && !IsBehindNat) effects.NatDetected(Address);
+        isBehindFirewall = isPresent;
     }
 
     /// <param name="endpoint">Where the packet came from.</param>
@@ -164,7 +173,7 @@ sealed class Router(uint node, uint nameHash, NodeAddress address, IRouterEffect
             PingPath(route, now);
             if (!route.IsPlain) Ping(route, new NetworkPath(route.Address, IsRelayed: false));
             // Most datagrams need no response, so on a plain network one direct ping usually settles it.
-            if (route.UnansweredRounds++ == 0 && route.IsPlain && !isBehindNat) continue;
+            if (route.UnansweredRounds++ == 0 && route.IsPlain && !IsBehindNat) continue;
             foreach (var relay in routes.PickRelays(route, Address)) Ping(route, relay.Path with { IsRelayed = true });
         }
         if (waiting.Count > 0) effects.ScheduleTick();
@@ -233,7 +242,7 @@ sealed class Router(uint node, uint nameHash, NodeAddress address, IRouterEffect
     void TrackOwnMapping(Route route, NetworkPath path, NodeAddress seenAs, long now)
     {
         OnSeenAs(seenAs);
-        if (!isBehindNat || path != route.Path || seenAs == Address || seenAs == route.SeenAs) return;
+        if (!IsBehindNat || path != route.Path || seenAs == Address || seenAs == route.SeenAs) return;
         var hasChanged = route.SeenAs is not null;
         route.SeenAs = seenAs;
         if (!hasChanged) return;

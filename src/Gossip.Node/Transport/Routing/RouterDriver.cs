@@ -12,6 +12,7 @@ sealed class RouterDriver : IRouterEffects, IAsyncDisposable
     readonly Timer tick;
     readonly CancellationTokenSource stop = new();
     Router? router;
+    bool isKeepingAlive;
 
     public RouterDriver(NetworkTransport transport)
     {
@@ -80,7 +81,8 @@ sealed class RouterDriver : IRouterEffects, IAsyncDisposable
         if (transport.Owner is not { } owner) return;
         var evidence = seenAs == transport.Address ? "another node cannot connect to this one" : $"another node sees this one as {seenAs}";
         owner.Note(new NodeNote(NoteLevel.Information, "BehindNat", $"{transport.Address}", $"{evidence}; keeping paths open"));
-        _ = Task.Run(() => KeepAliveAsync(owner));
+        if (!isKeepingAlive) _ = Task.Run(() => KeepAliveAsync(owner));
+        isKeepingAlive = true;
     }
 
     void IRouterEffects.AddressTaken(NodeAddress replacement)
@@ -91,6 +93,17 @@ sealed class RouterDriver : IRouterEffects, IAsyncDisposable
         transport.Owner?.Moved(replacement);
     }
 
+    /// <summary>False once the node is not behind NAT any more.</summary>
+    bool TryKeepAlive(Member[] members)
+    {
+        lock (Gate)
+        {
+            isKeepingAlive = Router.IsBehindNat;
+            if (isKeepingAlive) Router.KeepAlive(members.Select(member => member.Address), Environment.TickCount64);
+            return isKeepingAlive;
+        }
+    }
+
     async Task KeepAliveAsync(TransportOwner owner)
     {
         try
@@ -98,9 +111,10 @@ sealed class RouterDriver : IRouterEffects, IAsyncDisposable
             while (true)
             {
                 var members = await owner.Members(stop.Token).ConfigureAwait(false);
-                lock (Gate) Router.KeepAlive(members.Select(member => member.Address), Environment.TickCount64);
+                if (!TryKeepAlive(members)) break;
                 await Task.Delay(MemberPoll, stop.Token).ConfigureAwait(false);
             }
+            owner.Note(new NodeNote(NoteLevel.Information, "NotBehindNat", $"{transport.Address}", "others reach this node directly again"));
         }
         catch (OperationCanceledException)
         {
