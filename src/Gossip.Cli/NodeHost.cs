@@ -313,6 +313,7 @@ static class NodeHost
         + refused.Option switch
         {
             nameof(GossipOptions.Name) => "(--name)",
+            nameof(GossipOptions.Seeds) => "(--join)",
             nameof(GossipOptions.PodRange) => "(--pod-range)",
             nameof(GossipOptions.ServiceRange) => "(--service-range)",
             nameof(GossipOptions.Discover) => "(--discover, --join)",

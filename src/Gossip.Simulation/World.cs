@@ -56,7 +56,7 @@ internal sealed class World
                 (clocks.Unit() * 2 - 1) * faults.WallError);
             var config = new NodeConfig(card(i), [.. seeds], timings, StableHash.Mix(seed, (ulong)i), 0) 
             {
-                Acquainted = acquainted, Release = Releases.Current, KeepsVoters = faults.KeepsVoters,
+                Acquainted = acquainted, KeepsVoters = faults.KeepsVoters,
                 Network = faults.HasRanges ? new NetworkTerms(AddressPlan.Services, AddressPlan.Resolver) : null,
             };
             Nodes[i] = new SimNode(
@@ -264,10 +264,7 @@ internal sealed class World
         var boot = (ulong)(SimClock.Epoch / 1000);
         return [.. Enumerable.Range(0, nodes).Select(card).OrderBy(one => one.Id.Value)
             .Select(
-                one => new Member(one, new Incarnation(boot, 0), MemberState.Alive, default, new Capacity(boot, 1, one.Allocatable, ""))
-                {
-                    Release = Releases.Current,
-                })];
+                one => new Member(one, new Incarnation(boot, 0), MemberState.Alive, default, new Capacity(boot, 1, one.Allocatable, "")))];
     }
 
     static bool HasScheduling(ReadOnlySpan<byte> payload)

@@ -5,6 +5,7 @@ using Gossip.Cli.Client;
 using Gossip.Cli.Display;
 using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
+using Gossip.Core.Upgrades;
 using Gossip.Volumes.Backups;
 
 namespace Gossip.Cli.Backups;

@@ -5,6 +5,7 @@ using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
 using Gossip.Core.Moves;
 using Gossip.Core.Primitives;
+using Gossip.Core.Upgrades;
 using Gossip.Formats;
 using Gossip.Kubernetes.Bounds;
 using Gossip.Kubernetes.Kinds.Showing;

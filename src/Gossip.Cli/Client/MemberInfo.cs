@@ -10,7 +10,7 @@ sealed record MemberInfo(
     /// <summary>What is not as it should be with the node, a phrase each.</summary>
     public IReadOnlyList<string> Conditions { get; set; } = [];
 
-    /// <summary>The version of Gossip that the member runs. Empty until it is known.</summary>
+    /// <summary>The version of Gossip that the member runs.</summary>
     public string Version { get; set; } = "";
 
     /// <summary>It only votes.</summary>

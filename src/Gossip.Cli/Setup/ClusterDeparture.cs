@@ -11,7 +11,7 @@ sealed class ClusterDeparture(NodeClient client, ApiCredentials credentials, str
 {
     const string VotersPath = "gossip/v1/voters";
 
-    /// <summary>With a voter of release 0.1.0, a change waits for 15 s after the one before; this allows for several.</summary>
+    /// <summary>A change may have to wait for a lease term of 15 s after the one before; this allows for several.</summary>
     static readonly TimeSpan HandoverTimeout = TimeSpan.FromMinutes(2);
 
     static readonly TimeSpan ReplicationTimeout = TimeSpan.FromSeconds(5);
@@ -149,7 +149,7 @@ sealed class ClusterDeparture(NodeClient client, ApiCredentials credentials, str
         for (var clock = Stopwatch.StartNew(); ; await Task.Delay(500, cancel))
         {
             var before = OnlyImages.Length;
-            var images = (await client.FindAsync("v2/_gossip/images", cancel))?.Items("images") ?? []; // 0.1.0 has none
+            var images = (await client.FindAsync("v2/_gossip/images", cancel))?.Items("images") ?? []; // A node without an image store has none.
             OnlyImages = [.. images.Where(image => image.Items("manifests").Any(IsOnlyHere)).Select(image => image.Text("image"))];
             if (OnlyImages.Length == 0) return;
             if (isForced || (timeout > TimeSpan.Zero && clock.Elapsed > timeout))

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
 using Gossip.Cli.Doctor;
-using Gossip.Core.Membership;
 using Gossip.Node;
 using Gossip.Node.Transport;
 
@@ -82,8 +81,6 @@ sealed class NodeSetup(NodePaths paths, SetupPlan plan, string[] floating)
     /// <summary>Whoever has installed a witness may pull a plug next.</summary>
     async Task UntilVoterAsync(NodeClient client, IReadOnlyList<MemberInfo> members, CancellationToken cancel)
     {
-        if (members.FirstOrDefault(one => one.State == "Alive" && Protocol.LevelOf(one.Version) < ProtocolLevel.V3) is { } old)
-            Output.Note($"warning: {old.Name} runs release {old.Version}, which may put copies of queues on a witness. Upgrade it");
         var hasThree = members.Count(member => member is { State: "Alive", Guest: false }) >= 3;
         for (var clock = Stopwatch.StartNew(); ; await Task.Delay(200, cancel))
         {
@@ -100,8 +97,6 @@ sealed class NodeSetup(NodePaths paths, SetupPlan plan, string[] floating)
     /// <returns>The pool's first address; null unless a node holds it.</returns>
     async Task<string?> FloatAsync(NodeClient client, CancellationToken cancel)
     {
-        // The running node may still be one of an earlier release.
-        if (floating.Length == 0 && await client.FindAsync(AddressPool.Path, cancel) is null) return null;
         var wasEmpty = floating.Length > 0 && (await AddressPool.ReadAsync(client, cancel)).Addresses.Count == 0;
         if (floating.Length > 0) await AddressPool.ChangeAsync(client, "add", floating, cancel);
         if ((await AddressPool.UntilHeldAsync(client, cancel)).Addresses is not [var first, ..]) return null;

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Core.Upgrades;
 using Gossip.Core.Wire;
 using Gossip.Node.Transport;
 
@@ -68,16 +69,9 @@ sealed class ReturnCheck(SeedCheck seed) : IArrivals
                 + $"Open UDP port {seed.Seed.Port} in the seed's firewall, and let its responses reach port {port} of this machine";
         if (!list.Task.IsCompleted)
             return $"seed {seed.Seed} cannot open a TCP connection to this machine at {transport.Address}. "
-                + (transport.Routing.IgnoresHellos(seed.Seed)
-                    ? $"It runs a release that does not cross NAT: if this machine is behind NAT, {TransportKinds.UpgradeRemedy}. "
-                        + $"Otherwise open TCP port {port} here"
-                    : $"Open TCP port {port} here, and check --bind and --advertise");
-        if (!transport.Routing.PathTo(seed.Seed).IsBehindNat) return null;
-        foreach (var member in await list.Task)
-            if (member.State is not (MemberState.Left or MemberState.Dead) && Protocol.LevelOf(member.Release) < Protocol.NatTraversal)
-                return $"this machine is behind NAT, and node {member.Card.Name} runs a release that does not cross NAT. "
-                    + $"First {TransportKinds.UpgradeRemedy}";
-        return null;
+                + $"Open TCP port {port} here, and check --bind and --advertise. "
+                + $"A seed must also run Gossip {JoinCheck.OldestPeer} or later";
+        return RejectedPeers.WhyRejected(await list.Task);
     }
 
     static ReadOnlySpan<byte> Wrap<TMessage>(TMessage message) where TMessage : IWireMessage<TMessage>

@@ -23,6 +23,7 @@ sealed class Beliefs(NodeConfig config, ulong boot, Outbox outbox, List<MemberCh
 
     public MemberTable Table { get; } = new();
     public LinkTable Links => field ??= new(self, Table, changes);
+    public RejectedPeers Rejected => field ??= new(config, Table);
     public Suspicions Suspicions { get; } = new(config.Timings);
     public RumourQueue Rumours { get; } = new();
     public RememberedAddresses RememberedAddresses { get; } = new();
@@ -89,6 +90,8 @@ sealed class Beliefs(NodeConfig config, ulong boot, Outbox outbox, List<MemberCh
             return;
         }
         var held = Table.Find(record.Id);
+        var isNews = held is null || record.Overrides(held);
+        if (isNews && !Rejected.Admits(record, turn)) return;
         var state = hearsay && record.State == MemberState.Dead && held is { IsLive: true } ? MemberState.Suspect : record.State;
         var news = record with { State = state = UnlessDeleted(record.Id, state) };
         // Of two nodes with one name that started in the same second, neither is stale, so neither would be told of the other.
@@ -99,13 +102,7 @@ sealed class Beliefs(NodeConfig config, ulong boot, Outbox outbox, List<MemberCh
             else if (state != MemberState.Left) RememberedAddresses.Add(new RememberedAddress(record.Id, record.Card.Address));
         }
         else if (news.Overrides(held)) Replace(held, news, turn);
-        else
-        {
-            if (!Releases.IsReported(held.Release) && Releases.IsReported(record.Release)
-                && held.Incarnation.Boot == record.Incarnation.Boot)
-                Put(held, held with { Release = record.Release });
-            Learn(held.Id, record.Capacity);
-        }
+        else Learn(held.Id, record.Capacity);
     }
 
     static bool IsNamesake(in MemberRecord record, Member held) => record.Incarnation == held.Incarnation
@@ -275,7 +272,7 @@ sealed class Beliefs(NodeConfig config, ulong boot, Outbox outbox, List<MemberCh
                 _ => null,
             },
             LiveSince = isSameBoot && before!.IsLive ? before.LiveSince : since,
-            Release = isSameBoot && !Releases.IsReported(record.Release) ? before!.Release : record.Release,
+            Release = record.Release,
         };
         Put(before, Links.Carry(before, after));
         HasUrgentNews = true;

@@ -30,12 +30,7 @@ sealed class FailureDetector(NodeConfig config, Beliefs beliefs, ProbeCycle prob
                 beliefs.Hear(new Accusation(silent.Id, silent.Incarnation, config.Card.Id), turn);
                 TellSuspect(silent.Id, turn);
             }
-            if (probe.Begin(turn) is { } asked)
-            {
-                if (!Releases.IsReported(asked.Release) && Releases.IsReported(config.Release))
-                    outbox.Send(asked.Address, new ReleaseQuery(), turn);
-                TellSuspect(asked.Id, turn);
-            }
+            if (probe.Begin(turn) is { } asked) TellSuspect(asked.Id, turn);
         }
         WakeForPeriod(config.Timings.ProbeInterval, turn);
     }

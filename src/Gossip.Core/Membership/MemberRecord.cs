@@ -1,4 +1,5 @@
 using Gossip.Core.Primitives;
+using Gossip.Core.Upgrades;
 using Gossip.Core.Wire;
 using MessagePack;
 
@@ -17,8 +18,8 @@ readonly record struct MemberRecord(
 
     public NodeId Id => Card.Id;
 
-    /// <summary>Empty if the member, or a node that relayed the record, runs 0.1.0. It is not in the card, which may be full.</summary>
-    public string Release { get; init; } = "";
+    /// <summary>The version of Gossip that the member runs. It is not in the card, which may be full.</summary>
+    public string Release { get; init; } = Releases.Unreported;
 
     public static MemberRecord Of(Member member, Now now) =>
         new(member.Card, member.Incarnation, member.State, member.IsLive ? TimeSpan.Zero : now.Monotonic - member.Since, member.Capacity)
@@ -52,9 +53,6 @@ readonly record struct MemberRecord(
         return new Head(id, incarnation, state, CardCodec.ReadAddressOf(ref reader));
     }
 
-    /// <summary>Whether an encoded record is long enough to carry a release. Consumes nothing.</summary>
-    internal static bool MayHaveRelease(MessagePackReader reader) => reader.ReadArrayHeader() > Fields;
-
     static Head ReadFront(ref MessagePackReader reader, out int fields)
     {
         fields = Codec.ReadArray(ref reader, Fields, "member");
@@ -66,7 +64,7 @@ readonly record struct MemberRecord(
 
     public static void Write(ref MessagePackWriter writer, in MemberRecord message)
     {
-        writer.WriteArrayHeader(!Releases.IsReported(message.Release) ? Fields : Fields + 1);
+        writer.WriteArrayHeader(Fields + 1);
         writer.Write(message.Id.Value);
         writer.Write(message.Incarnation.Boot);
         writer.Write(message.Incarnation.Refutation);
@@ -74,7 +72,7 @@ readonly record struct MemberRecord(
         writer.Write((ulong)(message.Age.Ticks / TimeSpan.TicksPerSecond));
         CardCodec.Write(ref writer, message.Card);
         CapacityNews.WriteFields(ref writer, message.Capacity);
-        if (Releases.IsReported(message.Release)) Codec.WriteText(ref writer, message.Release, Releases.MaxLength);
+        Codec.WriteText(ref writer, message.Release, Releases.MaxLength);
     }
 
     public static MemberRecord Read(ref MessagePackReader reader)
@@ -85,8 +83,8 @@ readonly record struct MemberRecord(
         if (card.Id != head.Id) throw Codec.Bad("member.id", "does not match its name");
         var capacity = CapacityNews.ReadFields(ref reader);
         var hasRelease = fields > Fields && reader.NextMessagePackType == MessagePackType.String;
-        var release = hasRelease ? Codec.ReadText(ref reader, Releases.MaxLength, "member.release") : "";
-        if (hasRelease && !Releases.IsValid(release)) release = ""; // no reason to lose the member
+        var release = hasRelease ? Codec.ReadText(ref reader, Releases.MaxLength, "member.release") : Releases.Unreported;
+        if (!Releases.IsValid(release)) throw Codec.Bad("member.release", "is no version");
         Codec.SkipRest(ref reader, fields - Fields - (hasRelease ? 1 : 0));
         return new MemberRecord(card, head.Incarnation, head.State, age, capacity) { Release = release };
     }

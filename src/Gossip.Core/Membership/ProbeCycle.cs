@@ -119,8 +119,7 @@ sealed class ProbeCycle(
         foreach (var relay in relays)
         {
             outbox.Send(relay.Address, new PingRequest(seq, member.Id, member.Address, OwnAddress), turn);
-            // 0.1.0 reports no release and sends no nack.
-            expectsNack |= member.Id == target && relay is { State: MemberState.Alive, Level: >= Protocol.Nacks };
+            expectsNack |= member.Id == target && relay.State == MemberState.Alive;
         }
     }
 

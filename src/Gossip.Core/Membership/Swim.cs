@@ -113,6 +113,8 @@ sealed class Swim : INodePart, IMemberList, IPiggyback, IReportObserver, ISendOb
 
     public bool ExpectsNewcomer(Instant now) => now < newcomer.Until && Find(newcomer.Node) is not { IsLive: true };
 
+    public bool HasRejectedPeer(Instant now) => beliefs.Rejected.HasRecent(now);
+
     public bool IsSeed(NodeId node) => Gate.IsSeed(node);
 
     /// <summary>The capacity this node last announced; at first, all that its card allows.</summary>
@@ -121,7 +123,7 @@ sealed class Swim : INodePart, IMemberList, IPiggyback, IReportObserver, ISendOb
     public ReadOnlySpan<MessageKind> Messages =>
     [
         MessageKind.Ping, MessageKind.Ack, MessageKind.PingRequest, MessageKind.Member, MessageKind.Capacity, MessageKind.MemberSync,
-        MessageKind.Accusation, MessageKind.NameQuery, MessageKind.ReleaseQuery, MessageKind.Nack,
+        MessageKind.Accusation, MessageKind.NameQuery, MessageKind.RecordQuery, MessageKind.Nack,
     ];
 
     public ReadOnlySpan<NodeTimerKind> Timers =>
@@ -208,8 +210,8 @@ sealed class Swim : INodePart, IMemberList, IPiggyback, IReportObserver, ISendOb
             case MessageKind.NameQuery:
                 OnNameQuery(NameQuery.Read(ref reader), message.From, turn);
                 break;
-            case MessageKind.ReleaseQuery:
-                ReleaseQuery.Read(ref reader);
+            case MessageKind.RecordQuery:
+                RecordQuery.Read(ref reader);
                 outbox.Send(message.From, MemberRecord.Of(beliefs.Own, turn.Now), turn);
                 break;
             case MessageKind.Accusation:
@@ -233,8 +235,7 @@ sealed class Swim : INodePart, IMemberList, IPiggyback, IReportObserver, ISendOb
     {
         var reader = new MessagePackReader(message.Body);
         var front = MemberRecord.ReadHead(ref reader);
-        if (Find(front.Id) is { } held && front.Id != Self && !front.Overrides(held)
-            && (Releases.IsReported(held.Release) || !MemberRecord.MayHaveRelease(new MessagePackReader(message.Body)))) return;
+        if (Find(front.Id) is { } held && front.Id != Self && !front.Overrides(held)) return;
         reader = new MessagePackReader(message.Body);
         beliefs.Learn(MemberRecord.Read(ref reader), hearsay: false, turn);
         // Whoever still suspects this node gets the refutation directly: it may have missed the rumour.
@@ -351,7 +352,7 @@ sealed class Swim : INodePart, IMemberList, IPiggyback, IReportObserver, ISendOb
         if (beliefs.HasLeft) return;
         newcomer = (query.Node, turn.Monotonic + config.Timings.Comeback);
         var holder = Find(query.Node) is { IsLive: true } member ? member.Address : NodeAddress.None;
-        outbox.Send(from, new NameAnswer(query.Node, holder, query.Node == Self, query.Nonce), turn);
+        outbox.Send(from, new NameAnswer(query.Node, holder, query.Node == Self, query.Nonce, config.Release), turn);
     }
 
     void OnPing(in Ping ping, NodeAddress from, Turn turn)

@@ -59,7 +59,7 @@ static class Discovery
         ["minor"] = Minor,
         ["gitVersion"] = Version,
         // Builds are reproducible, so they hold no commit. Clients expect hexadecimal digits that differ between releases.
-        ["gitCommit"] = $"{StableHash.Of(Core.Membership.Releases.Current):x16}",
+        ["gitCommit"] = $"{StableHash.Of(Core.Upgrades.Releases.Current):x16}",
         ["gitTreeState"] = "clean",
         ["buildDate"] = "1970-01-01T00:00:00Z",
         ["goVersion"] = $"dotnet{Environment.Version}",

@@ -107,8 +107,7 @@ sealed class NodeKind : ServedKind
     }
 
     /// <summary>The release is build metadata, so clients can parse it.</summary>
-    public static string VersionOf(NodeView node) =>
-        node.Member.Release is { Length: > 0 } release ? $"{Api.Discovery.Version}.{release}" : Api.Discovery.Version;
+    public static string VersionOf(NodeView node) => $"{Api.Discovery.Version}.{node.Member.Release}";
 
     /// <summary>In milliseconds. A boot is the second it began, unless the clock ran backwards since.</summary>
     public static long? CreatedAt(NodeView node, ClusterIndex cluster) =>

@@ -26,8 +26,11 @@ sealed class NameCheck(IArrivals loop, ITransport transport, string name, TimePr
         new BoundedChannelOptions(4 * MostAsked) { FullMode = BoundedChannelFullMode.DropWrite });
     volatile bool isOver;
 
+    /// <summary>The nodes that have responded, with the release of each.</summary>
+    public Dictionary<NodeAddress, string> Peers { get; } = [];
+
     /// <summary>Whether a node of this cluster has responded.</summary>
-    public bool HasReachedPeer { get; private set; }
+    public bool HasReachedPeer => Peers.Count > 0;
 
     /// <summary>Asks the seeds, and whom they name. Where a node of this name answers; null when none does within a second.</summary>
     public async Task<NodeAddress?> FindHolderAsync(IEnumerable<NodeAddress> seeds, CancellationToken cancel)
@@ -65,7 +68,7 @@ sealed class NameCheck(IArrivals loop, ITransport transport, string name, TimePr
                 waiting.Remove(from);
                 if (answer is not { } told) continue;
                 if (told.IsMine) return from;
-                HasReachedPeer = true;
+                Peers[from] = told.Release;
                 var holder = told.Holder;
                 if (holder == NodeAddress.None || holder == transport.Address) continue;
                 if (asked.Count >= 2 * MostAsked || !asked.Add(holder)) continue;

@@ -53,6 +53,7 @@ sealed class RunningNode
     readonly CancellationTokenSource stop = new();
     readonly List<Task> background = [];
     readonly ImmutableArray<NodeAddress> known; // where others were in an earlier life
+    readonly ulong cluster;
     readonly Goodbye goodbye;
     LanDiscovery? discovery;
 
@@ -95,6 +96,7 @@ sealed class RunningNode
             var machine = new NodeMachine(config, contents, options.Scheduling.ToRules());
             CheckData(machine, config, contents.LossCode);
             known = [.. machine.KnownAddresses.Reverse()];
+            cluster = machine.Voters.List?.Cluster ?? 0;
             Loop = new NodeLoop(
                 machine, Transport, store, options.CompactAt, Perform, OnCall,
                 meter, new RejectLog(app.Logger, from => listening?.MayBeOtherApp(options, from) == true), notes, app.Sandbox)
@@ -202,13 +204,7 @@ sealed class RunningNode
             node = new RunningNode(options, app, listening, nearby.IsEmpty ? seeds : seeds.Add(new Seed("discovered", nearby)));
             // Before this node's own pods start: what is left of another node may hold their addresses.
             if (app.Sandbox is null) await node.abandoned.EndAsync(TemporaryFolder.DefaultParent, cancel).ConfigureAwait(false);
-            var check = new NameCheck(node.Loop, node.Transport, node.Name, app.Time);
-            node.Transport.Start(check);
-            var asked = seeds.SelectMany(seed => seed.Addresses).Concat(nearby).Concat(node.known);
-            if (await check.FindHolderAsync(asked, cancel).ConfigureAwait(false) is { } holder)
-                throw new GossipStartException(nameof(GossipOptions.Name),
-                    $"a node named '{node.Name}' is already running at {holder}; set another Name, or stop that node first");
-            node.HasReachedPeer = check.HasReachedPeer;
+            await node.CheckPeersAsync(seeds.SelectMany(seed => seed.Addresses).Concat(nearby), cancel).ConfigureAwait(false);
         }
         catch
         {
@@ -244,6 +240,19 @@ sealed class RunningNode
                 node.Loop, options, seeds.Length > 0 || discovery is not null, node.workloads, NodeId.Of(node.Name), app).RunAsync);
         node.Features.Start(node.Completion);
         return node;
+    }
+
+    async Task CheckPeersAsync(IEnumerable<NodeAddress> seeds, CancellationToken cancel)
+    {
+        var lists = new PeerListCheck(Loop, Transport, app.Time);
+        var names = new NameCheck(lists, Transport, Name, app.Time);
+        Transport.Start(names);
+        if (await names.FindHolderAsync(seeds.Concat(known), cancel).ConfigureAwait(false) is { } holder)
+            throw new GossipStartException(nameof(GossipOptions.Name),
+                $"a node named '{Name}' is already running at {holder}; set another Name, or stop that node first");
+        if (await lists.WhyRejectedAsync(names.Peers, cluster, cancel).ConfigureAwait(false) is { } reason)
+            throw new GossipStartException(nameof(GossipOptions.Seeds), reason);
+        HasReachedPeer = names.HasReachedPeer;
     }
 
     void WatchMachine(NetworkTransport sockets, ImmutableArray<Seed> seeds)
@@ -370,7 +379,6 @@ sealed class RunningNode
             KeepsVoters = true,
             ExpectedHosts = options.ExpectedHosts,
             RecoverVoters = options.RecoverVoters ?? "",
-            Release = Releases.Current,
             Network = network?.Terms,
             Ranges = ranges.Propose(network),
             Credentials = options.Credentials,

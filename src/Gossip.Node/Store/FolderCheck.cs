@@ -51,7 +51,7 @@ sealed record FolderCheck(
         try
         {
             files.RejectUnknownFormat();
-            if (FormatOneDirectory.Read(files) is { } old)
+            if (files.ReadFormatOne() is { } old)
                 return Of(files, keyring, old.Contents, old.Generation, old.TornBytes) with { Format = 1 };
             var found = files.Read(out var card);
             var read = StoreReading.Of(found, OwnerOf(found, card));

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
-using Gossip.Core.Membership;
 using Gossip.Core.Ports;
+using Gossip.Core.Upgrades;
 
 namespace Gossip.Node.Store;
 
@@ -16,7 +16,19 @@ sealed record FolderFiles(string Folder)
 
     public IEnumerable<string> All => [Log, Snapshot, Clean, Card];
 
-    public bool HasFormatOneHeader => FormatOf(Log, StoreFormat.LogMagic) == 1 || FormatOf(Snapshot, StoreFormat.SnapshotMagic) == 1;
+    /// <summary>Null if the directory is not of format 1. Changes nothing.</summary>
+    /// <exception cref="StoreFault">It mixes formats in a way that no migration leaves behind.</exception>
+    public FormatOneDirectory? ReadFormatOne()
+    {
+        if (FormatOf(Log, StoreFormat.LogMagic) != 1 && FormatOf(Snapshot, StoreFormat.SnapshotMagic) != 1) return null;
+        var snapshot = ReadAll(Snapshot);
+        var log = ReadAll(Log);
+        if (FormatOneDirectory.IsMixed(snapshot, log))
+            throw new StoreFault(
+                $"the data directory {Folder} has a snapshot of format 1 and a log of format {StoreFormat.Version}. "
+                + $"If you restored files from {Migration.CopyName}, restore the log too");
+        return FormatOneDirectory.Read(snapshot, log, ReadAll(Clean), FolderCard.Read(Folder)?.Damage ?? []);
+    }
 
     /// <summary>Reads only the headers, and needs no lock.</summary>
     /// <exception cref="StoreFault">A file has a format that this version can neither read nor migrate.</exception>

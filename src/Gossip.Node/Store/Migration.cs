@@ -33,7 +33,7 @@ sealed class Migration
     /// <summary>Null if the directory needs no migration. Changes nothing. The caller holds the directory's lock.</summary>
     /// <param name="keyring">Encrypts the new files; null leaves them unencrypted.</param>
     public static Migration? Plan(FolderFiles files, string node, Keyring? keyring) =>
-        FormatOneDirectory.Read(files) is { } old ? new Migration(files, old, node, keyring) : null;
+        files.ReadFormatOne() is { } old ? new Migration(files, old, node, keyring) : null;
 
     /// <exception cref="StoreFault">The directory is another node's, or a write failed. Nothing is lost.</exception>
     public void Run()

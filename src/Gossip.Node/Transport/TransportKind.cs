@@ -12,8 +12,6 @@ static class TransportKinds
 
     public const string MismatchRemedy = "use the same transport on every node: --transport, or UseLidgren() in a host app";
 
-    public const string UpgradeRemedy = "finish the upgrade of all nodes to 0.6 or later";
-
     public static TransportKind Other(this TransportKind kind) =>
         kind == TransportKind.Sockets ? TransportKind.Lidgren : TransportKind.Sockets;
 

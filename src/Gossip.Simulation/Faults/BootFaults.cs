@@ -102,7 +102,7 @@ internal sealed class BootFaults(World world, IReadOnlyList<SimNode> hosts, Func
     IEnumerable<SimNode> VotersOf(SimNode node) => world.Nodes.Where(other => node.Machine?.Voters.List?.Has(other.Id) == true);
 
     bool AreWell(SimNode[] nodes) => nodes.All(node =>
-        node is { IsPaused: false, SyncDelay.TotalSeconds: < 1, Config.Release: not "", Machine: { IsWriter: true } machine }
+        node is { IsPaused: false, SyncDelay.TotalSeconds: < 1, Machine: { IsWriter: true } machine }
         && !node.IsDiskFull && !machine.Members.OwnCapacity.CannotWrite // a sync may hang on after its fault
         && (machine.Voters.List is not { } list || !list.Has(node.Id) || machine.Registers.IsSettled(list))
         && nodes.All(other => !world.Network.IsBlocked(node.Index, other.Index) && machine.Members.Find(other.Id) is { IsLive: true }));

@@ -35,7 +35,6 @@ internal sealed class LastingLinkFaults(World world)
         var faults = new LastingLinkFaults(world);
         var random = world.RandomStream.For(FormattableString.Invariant($"lasting fault at {world.Elapsed.Ticks}"));
         if (world.Violations.Count > 0 || !random.Chance(chance) || faults.Hosts.Length is < 3 or > 30) return false;
-        if (faults.Hosts.Any(host => Protocol.LevelOf(host.Config.Release) < Protocol.Links)) return false;
         if (!faults.Await("LINK2", "after the heal", faults.WrongReport)) return false;
         var kind = faults.Kinds[random.Below(faults.Kinds.Length)];
         world.Sometimes.Count($"progress is checked while {kind.Name}");

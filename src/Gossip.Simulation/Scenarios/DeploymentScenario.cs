@@ -21,7 +21,7 @@ internal sealed record DeploymentPlan(int Hosts, bool StartsFirst, bool Leaves, 
     /// <summary>The hosts set <see cref="NodeConfig.ExpectedHosts"/>. Otherwise the first has no seeds.</summary>
     public bool ExpectsHosts { get; init; }
 
-    /// <summary>Partitions, pauses, crashes and hosts of release 0.1.0 may cost the majority. Only safety is then required.</summary>
+    /// <summary>Partitions, pauses and crashes may cost the majority. Only safety is then required.</summary>
     public bool HasFaults { get; init; }
 
     public static DeploymentPlan Draw(RandomStream random)
@@ -77,9 +77,6 @@ internal sealed class DeploymentScenario : IScenario
 
     public bool HasFaults => plan.HasFaults;
 
-    /// <summary>Of the hosts that the first deployment replaces.</summary>
-    public string FirstRelease { get; init; } = Releases.Current;
-
     public TimeSpan? ConvergedAfter { get; private set; }
 
     public void Run()
@@ -128,7 +125,6 @@ internal sealed class DeploymentScenario : IScenario
         {
             HasUnresolvedSeeds = hasSeeds,
             ExpectedHosts = plan.ExpectsHosts && plan.Hosts > 1 ? plan.Hosts / 2 + 1 : 0,
-            Release = plan.HasFaults && random.Chance(0.1) ? "" : host.Index < plan.Hosts ? FirstRelease : Releases.Current,
         };
         hosts.Add(host);
         if (hasSeeds && resolvesAfter == TimeSpan.Zero) host.Config = host.Config with { Seeds = [.. Dns()], HasUnresolvedSeeds = false };

@@ -13,8 +13,9 @@ static class CoreGroups
         // These files put the node together, so each uses many parts. Listed singly, their dependencies stay visible.
         ["Node", var file] => $"Node/{file}",
         [var group, var file] when file.EndsWith("Parts.cs", StringComparison.Ordinal) => $"{group}/{file}",
-        // The main files of the auction and of the tables are at the top to be found first. They are one part with their helpers.
+        // The main files of the three ideas are at the top to be found first. They are one part with their helpers.
         ["Auction", _] => "Auction/Scheduling",
+        ["Membership", not "Links", ..] => "Membership",
         ["ReplicatedTables", ..] => "ReplicatedTables",
         [var group, var folder, _, ..] => $"{group}/{folder}",
         _ => path[0],
@@ -22,6 +23,9 @@ static class CoreGroups
 
     public static bool MayUse(string user, string used)
     {
+        // The files at the top of Upgrades only compare releases. They use nothing, so that every protocol can ask them.
+        if (user == "Upgrades" || used == "Upgrades") return used == "Upgrades";
+
         var from = GroupOf(user);
         var to = GroupOf(used);
         // Pods must work without the features of host apps.

@@ -22,6 +22,9 @@ public class CoreGroupsTests
     [InlineData("Membership", "ReplicatedTables", false)]
     [InlineData("Objects/Requests", "Controllers/Network", false)]
     [InlineData("Controllers/Pods", "Library/Locks", false)]
+    [InlineData("Membership", "Upgrades", true)]
+    [InlineData("Upgrades", "Membership", false)]
+    [InlineData("Library/State", "Upgrades/State", false)]
     [InlineData("Unknown", "Membership", false)]
     [InlineData("Membership", "Unknown", false)]
     public void The_order_rejects_a_use_of_a_later_or_unknown_group(string user, string used, bool isAllowed) =>

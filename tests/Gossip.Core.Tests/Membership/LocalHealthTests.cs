@@ -192,20 +192,6 @@ public sealed class LocalHealthTests
     }
 
     [Fact]
-    public void Relays_of_the_first_release_send_no_nacks_and_that_is_no_sign_of_ill_health()
-    {
-        var net = Settled(4, release: "");
-        net.Release = Releases.Current;
-        var (upgraded, gone) = (net.Add(), net.Nodes[1]);
-        upgraded.Ignores = kind => kind == MessageKind.Nack;
-        net.Run(Seconds(5));
-        Isolate(net, gone);
-        net.Run(Seconds(10), () => upgraded.Swim.Health.Multiplier > 1);
-        Assert.Equal(1, upgraded.Swim.Health.Multiplier);
-        Assert.Equal(MemberState.Dead, upgraded.View(gone)!.State);
-    }
-
-    [Fact]
     public void A_node_that_missed_a_refutation_asks_the_suspect_before_it_declares_it_dead()
     {
         var net = Settled(30);

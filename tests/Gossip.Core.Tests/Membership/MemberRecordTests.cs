@@ -4,6 +4,7 @@ using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
 using Gossip.Core.Turns;
+using Gossip.Core.Upgrades;
 using Gossip.Core.Wire;
 using MessagePack;
 

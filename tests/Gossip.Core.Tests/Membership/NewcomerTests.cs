@@ -5,13 +5,10 @@ namespace Gossip.Core.Tests.Membership;
 public sealed class NewcomerTests
 {
     [Theory]
-    [InlineData(1, "0.6.0")]
-    [InlineData(3, "0.6.0")]
-    [InlineData(3, "0.5.0")]
-    public void A_newcomer_is_listed_only_once_the_cluster_has_reached_it(int size, string release)
+    [InlineData(1), InlineData(3)]
+    public void A_newcomer_is_listed_only_once_the_cluster_has_reached_it(int size)
     {
         var net = SwimNet.Joined(size, seed: 7);
-        net.Release = release;
         var newcomer = net.Add();
         net.IsAtItsAddress = node => node != newcomer;
 

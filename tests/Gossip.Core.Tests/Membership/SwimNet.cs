@@ -2,6 +2,7 @@ using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Turns;
+using Gossip.Core.Upgrades;
 using Gossip.Core.Wire;
 
 namespace Gossip.Core.Tests.Membership;
@@ -31,7 +32,7 @@ sealed class SwimNet(ulong seed)
     public bool DatagramsBlocked { get; set; }
     public NodeTimings Timings { get; init; } = NodeTimings.Local;
 
-    /// <summary>What new nodes report; empty for 0.1.0.</summary>
+    /// <summary>What new nodes report.</summary>
     public string Release { get; set; } = Releases.Current;
 
     /// <summary>Such nodes look for a lost seed in every period.</summary>

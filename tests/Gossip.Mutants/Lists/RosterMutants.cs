@@ -11,8 +11,7 @@ internal static class RosterMutants
         new("roster: the voters break no tie", "Nodes/RosterController.HasQuorum", "!count.IsOutnumbered", "false", Tests),
         new("roster: an unstored version is sent", "Nodes/RosterController.OnSettled", "!store.IsDurable", "false", Tests),
         new("roster: an older version is committed", "Membership/Roster.Merge", "committed.IsAfter(Committed)", "true", Tests),
-        new("roster: a lost node is never dropped", "Nodes/RosterPlan.Next", "member.IsLive || isMixed", "true", Tests),
-        new("roster: a node is dropped that an older release counts", "Nodes/RosterPlan.Next",
-            "members.HasOlderThan(Protocol.Roster)", "false", Tests),
+        new("roster: a lost node is never dropped", "Nodes/RosterPlan.Next",
+            "members.Find(node) is { IsLive: true }", "members.Find(node) is not null", Tests),
     ];
 }

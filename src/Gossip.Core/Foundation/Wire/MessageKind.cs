@@ -8,7 +8,7 @@ enum MessageKind : byte
 {
     // Membership
     Ping = 1, Ack = 2, PingRequest = 3, Member = 4, Capacity = 5, MemberSync = 6, Accusation = 7, NameQuery = 8, NameAnswer = 9,
-    ReleaseQuery = 10, Nack = 11,
+    RecordQuery = 10, Nack = 11,
     // Replication
     RowDelta = 20, RowRemoval = 21, Digest = 22, ShardList = 23, Repair = 24,
     RowPush = 25, RowPushAck = 26, TableHash = 27, TableSketch = 28, TableDiff = 29,

@@ -26,8 +26,7 @@ sealed class EndedClaims(NodeConfig config, OwnClaims own, IMemberList members, 
     {
         if (change.Node != members.Self || change is not { Before.IsLive: true, After.IsLive: false }) return;
         if (own.Ended() is not { } ended) return;
-        foreach (var member in members.Live)
-            if (member.Supports(Protocol.ClaimsEnded)) outbox.Send(member.Address, ended, turn);
+        foreach (var member in members.Live) outbox.Send(member.Address, ended, turn);
     }
 
     public void OnMessage(in Message message, Turn turn)

@@ -76,8 +76,7 @@ sealed class GrantRecovery(
         {
             if (responded.Contains(member.Id)) continue;
             isComplete = false;
-            if (member.Supports(Protocol.ClaimReports) && asked.Add(member.Id))
-                outbox.Send(member.Address, new ClaimQuery(outbox.StartId), turn);
+            if (asked.Add(member.Id)) outbox.Send(member.Address, new ClaimQuery(outbox.StartId), turn);
         }
         if (!isComplete) return;
         recovered = recovering;

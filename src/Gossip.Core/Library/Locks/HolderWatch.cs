@@ -27,7 +27,7 @@ sealed class HolderWatch(NodeConfig config, Voter voter, LockClient client, IMem
     /// <summary>Also for a request that is rejected, so that a standby is connected before it takes over.</summary>
     public void Add(NodeId node, uint process, Turn turn)
     {
-        if (node == members.Self || members.Find(node) is not { IsLive: true } member || !member.Supports(Protocol.FastFailover)) return;
+        if (node == members.Self || members.Find(node) is not { IsLive: true } member) return;
         if (holders.TryGetValue(node, out var known) && known.Process == process && known.Address == member.Address) return;
         foreach (var old in holders.Values.Where(one => one.Node == node || one.Address == member.Address).ToArray()) Remove(old, turn);
         holders.Add(node, new Holder(node, member.Address, process));

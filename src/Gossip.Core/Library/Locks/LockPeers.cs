@@ -7,7 +7,7 @@ using Gossip.Core.Wire;
 
 namespace Gossip.Core.Locks;
 
-/// <summary>The nodes that lock messages go to. Release 0.1.0 does not know them.</summary>
+/// <summary>The nodes that lock messages go to.</summary>
 sealed class LockPeers(VoterBook voters, IMemberList members, Outbox outbox)
 {
     static readonly TimeSpan MaxLag = TimeSpan.FromSeconds(2);
@@ -32,7 +32,7 @@ sealed class LockPeers(VoterBook voters, IMemberList members, Outbox outbox)
 
     public void Send<T>(NodeId node, in T message, Turn turn) where T : IWireMessage<T>
     {
-        if (members.Find(node) is { Level: >= Protocol.Locks } member) outbox.Send(member.Address, message, turn);
+        if (members.Find(node) is { } member) outbox.Send(member.Address, message, turn);
     }
 
     public void SendToVoters<T>(in T message, Turn turn) where T : IWireMessage<T>
@@ -40,10 +40,8 @@ sealed class LockPeers(VoterBook voters, IMemberList members, Outbox outbox)
         foreach (var voter in voters.List?.Ids ?? []) Send(voter, message, turn);
     }
 
-    public void Request(in LockRequest request, bool fastFailover, Turn turn)
-    {
-        foreach (var voter in voters.List?.Ids ?? []) Request(voter, request, fastFailover, turn);
-    }
+    public void Request(in LockRequest request, bool fastFailover, Turn turn) =>
+        SendToVoters(request with { FastFailover = fastFailover }, turn);
 
     /// <summary>
     /// For fast failover: a voter that has only a copy of a grant would keep it after a crash of this process. Voters that lag are left
@@ -60,14 +58,10 @@ sealed class LockPeers(VoterBook voters, IMemberList members, Outbox outbox)
         var request = new LockRequest(hold.Claim, LockStep.Renew, hold.Requests, list.Version, hold.Token);
         foreach (var voter in list.Ids)
             if (!hold.Grants.HasGrantOf(voter, list, since) && CanRespond(voter) && members.LagWith(voter) < MaxLag)
-                Request(voter, request, fastFailover: true, turn);
+                Send(voter, request with { FastFailover = true }, turn);
     }
 
-    /// <summary>A voter of an older release gets a plain request, and keeps its grant for the whole term.</summary>
-    void Request(NodeId voter, in LockRequest request, bool fastFailover, Turn turn) =>
-        Send(voter, request with { FastFailover = fastFailover && members.Find(voter) is { Level: >= Protocol.FastFailover } }, turn);
-
-    public bool CanRespond(NodeId node) => members.Find(node) is { IsLive: true, Level: >= Protocol.Locks };
+    public bool CanRespond(NodeId node) => members.Find(node) is { IsLive: true };
 
     public void WakeOthers(LockLine line, Turn turn)
     {
@@ -84,9 +78,7 @@ sealed class LockPeers(VoterBook voters, IMemberList members, Outbox outbox)
     public string WhyNoDecision() => voters.List is not { } list
         ? WhyNoVoters()
         : list.WhyNoMajority(voter => members.Find(voter) is { IsLive: true })
-            ?? (list.Ids.Count(CanRespond) < list.Majority
-                ? $"too many of the voters {string.Join(", ", list.Names)} run release 0.1.0: upgrade them"
-                : $"no majority of the voters {string.Join(", ", list.Names)} has granted it; a restarted voter waits for one lease term");
+            ?? $"no majority of the voters {string.Join(", ", list.Names)} has granted it; a restarted voter waits for one lease term";
 
     string WhyNoVoters() => members.Live.Length > 1 && members.Find(members.Self)!.Capacity.Unready == Capacity.Starting
         ? "this host is still copying the cluster's data"

@@ -48,7 +48,7 @@ sealed class LockVoter(
         if (request.FastFailover) watch.Add(sender, request.Claim.Process, turn);
         if (now < voter.SilentUntil && !recovery.IsRecovered(list) && !(wasAlone && list.Ids.Length == 1))
             return notReady with { Verdict = LockVerdict.Silent, Remaining = voter.SilentUntil - now };
-        // A host that hears the others refutes its death at once. One of an older release that does not would keep asking.
+        // A host that hears the others refutes its death at once. One that does not could never use the lock.
         if (request.Step == LockStep.Acquire && members.Find(sender) is { State: MemberState.Dead }) return notReady;
         // Also while the lock is held, so that waiters start a new epoch before the handover.
         var knowsCeiling = request.Step == LockStep.Acquire && KnowsCeiling(list, turn);

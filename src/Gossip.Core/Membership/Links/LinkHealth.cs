@@ -92,7 +92,7 @@ sealed class LinkHealth(IMemberList members, LinkTable links)
     {
         var count = 0;
         foreach (var peer in members.Live)
-            if (peer.Id != members.Self && peer.Supports(Protocol.Links) && (peer.DownPaths & LinkPaths.Datagrams) == 0) count++;
+            if (peer.Id != members.Self && (peer.DownPaths & LinkPaths.Datagrams) == 0) count++;
         return count;
     }
 

@@ -34,7 +34,6 @@ sealed class LinkMonitor(NodeConfig config, IMemberList members, LinkTable links
     /// <summary>With its two connections, a check costs about 5 kB.</summary>
     static readonly TimeSpan IdleCheckInterval = TimeSpan.FromSeconds(60);
 
-    readonly bool isSupported = Protocol.LevelOf(config.Release) >= Protocol.Links;
     readonly LinkHealth health = new(members, links);
     bool isRoundDue;
     ulong idleChecks;
@@ -245,5 +244,5 @@ sealed class LinkMonitor(NodeConfig config, IMemberList members, LinkTable links
 
     bool CanRelay(Member? peer) => CanProbe(peer) && peer!.State == MemberState.Alive && (peer.DownPaths & LinkPaths.Datagrams) == 0;
 
-    bool CanProbe(Member? peer) => isSupported && peer is { IsLive: true } && peer.Id != members.Self && peer.Supports(Protocol.Links);
+    bool CanProbe(Member? peer) => peer is { IsLive: true } && peer.Id != members.Self;
 }

@@ -49,7 +49,7 @@ sealed class ClusterIdentity(NodeTimings timings, Swim members, VoterBook voters
             {
                 // These two travel without other messages.
                 if (kind is MessageKind.MemberSync or MessageKind.NameQuery) return true;
-                if (kind == MessageKind.Greeting) return gate.Accepts(Codec.Read<Greeting>(body));
+                if (kind == MessageKind.Greeting) return gate.Accepts(Codec.Read<Greeting>(body), sender);
                 // A node that lost its disk must hear of its cluster before it founds another, so not only probes count.
                 if (kind == MessageKind.Ping && Codec.Read<Ping>(body) is var ping && ping.Target == members.Self)
                     CompareLists(ping.Origin, turn);

@@ -6,27 +6,14 @@ using Gossip.Core.Turns;
 namespace Gossip.Core.Nodes;
 
 /// <summary>Gossips the node's lag with its capacity, so that peers wait longer for it before they suspect it or declare it dead.</summary>
-sealed class LagAnnouncer(Swim swim) : INodePart, IMemberObserver
+sealed class LagAnnouncer(Swim swim) : INodePart
 {
-    TimeSpan last;
-    bool haveMembersChanged;
-
-    public void OnMember(in MemberChange change, Turn turn) => haveMembersChanged |= last != TimeSpan.Zero;
-
     public void OnSettled(Turn turn)
     {
         var lag = swim.Health.Lag;
-        if (lag == last && !haveMembersChanged) return;
+        var last = swim.Health.AnnouncedLag;
+        if (lag == last) return;
         if ((last == TimeSpan.Zero) != (lag == TimeSpan.Zero)) Log(lag, turn);
-        last = lag;
-        haveMembersChanged = false;
-
-        // An older node would report the new field as data that it cannot read, also while it shuts down or is taken for dead.
-        // A node that is alone may be about to meet one.
-        if (swim.Live.Length <= 1) lag = TimeSpan.Zero;
-        foreach (var member in swim.All)
-            if (!member.Supports(Protocol.Lag)) lag = TimeSpan.Zero;
-        if (lag == swim.Health.AnnouncedLag) return;
         swim.Health.AnnouncedLag = lag;
         swim.Announce(swim.OwnCapacity);
     }

@@ -76,7 +76,7 @@ sealed class RosterController(
         if (awaitingResponse.Count > 0) Respond(turn);
         if (turn.Monotonic < next) return;
         next = turn.Monotonic + config.Timings.ProbeInterval;
-        if (members.Find(members.Self) is not { IsLive: true, Level: >= Protocol.Roster }) return;
+        if (members.Find(members.Self) is not { IsLive: true }) return;
         if (members.Live.Length > 1) metAt ??= turn.Monotonic;
         if (coordinator.IsSelf) Advance(turn.Monotonic);
         store.Save(turn);
@@ -117,8 +117,6 @@ sealed class RosterController(
     void Send(Member peer, bool wantsResponse, Turn turn)
     {
         Check.That(store.IsDurable); // What a peer receives counts as this node's acknowledgement.
-        // An older coordinator would put any node on the roster that has acknowledged it.
-        if (isGuest && !peer.Supports(Protocol.Guests) && !roster.Has(members.Self)) return;
         if (wantsResponse) sent[peer.Id] = (hash, turn.Monotonic);
         outbox.Send(peer.Address, roster.ToMessage() with { WantsResponse = wantsResponse }, turn);
     }
@@ -128,8 +126,7 @@ sealed class RosterController(
         respondedAt < plan.ProbationEnd(peer) && plan.ProbationEnd(peer) <= now && coordinator.IsSelf && !roster.Has(peer.Id)
         && !peer.IsGuest;
 
-    /// <summary>An older release cannot respond. While one is listed, a majority of all listed nodes is needed as well.</summary>
-    Instant? RespondedAt(Member member, Instant now) => member.Id == members.Self || !member.Supports(Protocol.Roster) ? now
+    Instant? RespondedAt(Member member, Instant now) => member.Id == members.Self ? now
         : received.TryGetValue(member.Id, out var last) && last.Hash == hash ? last.At
         : null;
 
@@ -157,7 +154,7 @@ sealed class RosterController(
     /// app that lost one of two hosts would never have a majority again.
     /// </summary>
     bool MayFound(Instant now) => voters.List is not null
-        && now >= metAt + config.Timings.Comeback && members.Authority.IsConnected && !members.HasOlderThan(Protocol.Roster);
+        && now >= metAt + config.Timings.Comeback && members.Authority.IsConnected;
 
     /// <summary>The voters break a tie, so that the survivor of two nodes can take in a replacement.</summary>
     bool HasQuorum(Instant now)

@@ -20,9 +20,7 @@ sealed class RosterPlan(NodeTimings timings, Swim members)
         var current = roster.Committed;
         var listed = roster.Exists ? current.Nodes : [.. members.All.ToArray().Concat(members.Former.Listed).Select(member => member.Id)];
         var remaining = listed.Where(node => !roster.HasLeft(node)).ToArray();
-        // An older release counts the lost nodes whatever the roster says.
-        var isMixed = members.HasOlderThan(Protocol.Roster);
-        var next = remaining.Where(node => members.Find(node) is { } member && (member.IsLive || isMixed)).ToList();
+        var next = remaining.Where(node => members.Find(node) is { IsLive: true }).ToList();
         var lost = remaining.Except(next).ToArray();
 
         var staying = next.Count;

@@ -31,10 +31,6 @@ sealed class GrantTransfer(Voter voter, VoterBook voters, IMemberList members, O
     /// <summary>Whether this voter honours every lease that was granted under a list before this one.</summary>
     public bool IsComplete(VoterList list) => isComplete && ReferenceEquals(list, current);
 
-    /// <summary>Release 0.1.0 copies no grants, and relies on every change of the list waiting for a lease term.</summary>
-    public static bool IsPossible(VoterList list, IMemberList members) =>
-        list.Ids.All(id => members.Find(id) is { Level: >= Protocol.GrantTransfer });
-
     public void OnSettled(Turn turn)
     {
         if (ReferenceEquals(current, voters.List)) return;
@@ -57,11 +53,6 @@ sealed class GrantTransfer(Voter voter, VoterBook voters, IMemberList members, O
 
     void Pull(VoterList list, Turn turn)
     {
-        if (!IsPossible(list, members))
-        {
-            turn.Wake(new NodeTimer(NodeTimerKind.GrantsDue, round), 5 * Retry); // a member's release may not be known yet
-            return;
-        }
         if (TryComplete(list)) return;
         foreach (var id in list.Ids)
             if (!sources.ContainsKey(id) && members.Find(id) is { IsLive: true } source)

@@ -17,7 +17,5 @@ sealed class GuestHealth(VoterBook voters, IMemberList members) : INodePart
         if (voters.List?.Has(members.Self) == true)
             problems.Add(new HealthProblem(Type,
                 "this guest still has its vote, until a majority of the voters gives it to a regular node: keep one running"));
-        else if (Array.Find(members.Live.ToArray(), member => !member.Supports(Protocol.Guests)) is { } older)
-            problems.Add(new HealthProblem(Type, $"node {older.Name} runs a release that may count this guest in majorities: upgrade it"));
     }
 }

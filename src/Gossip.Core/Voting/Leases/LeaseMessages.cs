@@ -10,7 +10,7 @@ namespace Gossip.Core.Leases;
 
 /// <summary>To a voter: let me run that for one term from now.</summary>
 /// <param name="List">Version of the voters' list that the asker counts by.</param>
-/// <param name="Place">See <see cref="Lease.Place"/>. An older node sends none; then the pod is a place of its own.</param>
+/// <param name="Place">See <see cref="Lease.Place"/>.</param>
 readonly record struct LeaseAsk(ulong Number, PodRun Run, uint List, ulong Place) : IWireMessage<LeaseAsk>
 {
     public static MessageKind Kind => MessageKind.LeaseAsk;
@@ -24,9 +24,9 @@ readonly record struct LeaseAsk(ulong Number, PodRun Run, uint List, ulong Place
 
     public static LeaseAsk Read(ref MessagePackReader reader)
     {
-        var fields = PodCodec.ReadHead(ref reader, 3, "lease", out var number, out var run);
-        var ask = new LeaseAsk(number, run, reader.ReadUInt32(), fields > 3 ? reader.ReadUInt64() : run.Pod.Hash());
-        Codec.SkipRest(ref reader, Math.Max(0, fields - 4));
+        var fields = PodCodec.ReadHead(ref reader, 4, "lease", out var number, out var run);
+        var ask = new LeaseAsk(number, run, reader.ReadUInt32(), reader.ReadUInt64());
+        Codec.SkipRest(ref reader, fields - 4);
         return ask;
     }
 }

@@ -104,7 +104,7 @@ sealed class NodeLease(LeaseTerm term, VoterBook voters, IMemberList members, Ou
             digest += LeaseRenewal.DigestOf(lease.Run);
         }
         foreach (var id in list.Ids)
-            if (members.Find(id) is { Level: >= Protocol.Groups } voter)
+            if (members.Find(id) is { } voter)
                 outbox.Send(voter.Address, new LeaseRenewal(round.Number, list.Version, digest), turn);
     }
 

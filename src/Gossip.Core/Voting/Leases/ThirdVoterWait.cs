@@ -43,7 +43,7 @@ sealed class ThirdVoterWait(NodeConfig config, VoterBook voters, RegisterBook re
         if (voters.List is not { } list) return !hasSynced;
 
         // Otherwise the changes are a lease term apart, or wait for an operator.
-        var changesQuickly = GrantTransfer.IsPossible(list, members) && list.Ids.All(id => members.Find(id) is { IsLive: true });
+        var changesQuickly = list.Ids.All(id => members.Find(id) is { IsLive: true });
         if (!changesQuickly || list.Ids.Length > Hosts) return false;
         if (list.Ids.Length < Hosts) return true;
         return list.Has(members.Self) && !registers.HasForgotten && !registers.HasTakenOver(list);

@@ -100,14 +100,9 @@ sealed class Voter(NodeConfig config, VoterBook voters, IMemberList members, Out
 
     /// <summary>
     /// This node is not on the latest list. So an earlier life can have granted only under lists whose leases the other voters must
-    /// know of, or outwait, before they add it. A holder of release 0.1.0 could still count such a grant.
+    /// know of, or outwait, before they add it.
     /// </summary>
-    public void OnOutsideLatestList(Instant now)
-    {
-        foreach (var member in members.All)
-            if (!member.Supports(Protocol.GrantTransfer) && (member.IsLive || now < member.Since + config.Timings.LeaseTerm)) return;
-        silentUntil = default;
-    }
+    public void OnOutsideLatestList() => silentUntil = default;
 
     public void OnMessage(in Message message, Turn turn)
     {

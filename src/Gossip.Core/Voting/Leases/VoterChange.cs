@@ -168,7 +168,7 @@ sealed class VoterChange(Voter voter, VoterBook voters, IMemberList members, IRo
         if (!open.Consents.Add(message.Sender) || open.Consents.Count < open.Old.Majority) return;
         if (open.Names.IsEmpty)
         {
-            if (open.AcceptedNames.IsEmpty && !open.Old.Has(members.Self)) voter.OnOutsideLatestList(turn.Monotonic);
+            if (open.AcceptedNames.IsEmpty && !open.Old.Has(members.Self)) voter.OnOutsideLatestList();
             open.Names = open.AcceptedNames.IsEmpty ? open.Wanted : open.AcceptedNames;
             open.Consents.Clear();
             Ask(turn);

@@ -49,6 +49,7 @@ sealed class VoterFounder(
         eligibleSince = IsEligible ? eligibleSince ?? turn.Monotonic : null;
         if (eligibleSince is not { } since || turn.Monotonic < since + Wait || !hasSynced) return;
         if (members.Live.Length > 1 && !tables.HasSynced) return; // A peer that has just arrived may bring a list.
+        if (members.HasRejectedPeer(turn.Monotonic)) return; // That peer may have one.
         hasFounded = true;
 
         // With several voters, a founder that is cut off before anyone hears of the list has no majority by itself.
@@ -60,7 +61,7 @@ sealed class VoterFounder(
 
         // A voter that misses this only stays silent for longer.
         foreach (var name in first)
-            if (members.Find(NodeId.Of(name)) is { Level: >= Protocol.GrantTransfer } voter)
+            if (members.Find(NodeId.Of(name)) is { } voter)
                 outbox.Send(voter.Address, new ListFounded(changes.Founded, voter.Incarnation.Boot), turn);
     }
 }

@@ -93,26 +93,20 @@ sealed class VoterKeeper(NodeConfig config, VoterBook voters, IMemberList member
         if (move != pending) (pending, pendingSince) = (move, now);
         if (move is null || stoppingSince is not null) return;
 
-        // A candidate of release 0.1.0 does not add itself.
-        var addsItself = move.Remove is null && plan.Candidates[0].Supports(Protocol.GrantTransfer);
+        var addsItself = move.Remove is null;
         var rank = addsItself
             ? Array.FindIndex(plan.Candidates, member => member.Id == members.Self)
             : Array.IndexOf(plan.Staying, members.Self);
-        // Voters of an older release do not remove a guest.
-        if (move.Remove == config.Card.Name && GuestRole.Is(config.Card)) rank = plan.Staying.Length;
         if (rank < 0 || addsItself && rank >= move.Eligible || now < pendingSince + rank * Stagger) return;
         var change = move.Remove is { } name
             ? new ChangeVoters([], [name])
-            : new ChangeVoters([addsItself ? config.Card.Name : plan.Candidates[0].Name], []);
+            : new ChangeVoters([config.Card.Name], []);
         changes.Change(change, null, turn);
     }
 
     VoterPlan Plan(VoterList list, Instant now) => new(list, members, nodes, IsLeaving, removed, changedAt, started, now);
 
-    /// <summary>An older release does not say, and waits to be removed in either case.</summary>
-    bool IsLeaving(Member stopping) => stopping.Id == members.Self
-        ? leaves
-        : !stopping.Supports(Protocol.VoterLeaving) || leaving.Contains((stopping.Id, stopping.Incarnation.Boot));
+    bool IsLeaving(Member stopping) => stopping.Id == members.Self ? leaves : leaving.Contains((stopping.Id, stopping.Incarnation.Boot));
 
     void WarnIfOnlyVoter(Turn turn)
     {
@@ -128,7 +122,7 @@ sealed class VoterKeeper(NodeConfig config, VoterBook voters, IMemberList member
     void AnnounceLeaving(Turn turn)
     {
         foreach (var id in voters.List?.Ids ?? [])
-            if (id != members.Self && members.Find(id) is { IsLive: true, Level: >= Protocol.VoterLeaving } voter)
+            if (id != members.Self && members.Find(id) is { IsLive: true } voter)
                 outbox.Send(voter.Address, new VoterLeaving(outbox.Boot), turn);
     }
 

@@ -34,9 +34,6 @@ sealed class VoterPlan(
     /// <summary>For an operator who has removed a voter to stop it, or to add another.</summary>
     static readonly TimeSpan AddBackAfter = TimeSpan.FromSeconds(15);
 
-    /// <summary>If not, changes are a lease term apart, and are not worth starting for a node that may only be restarting.</summary>
-    readonly bool changesQuickly = GrantTransfer.IsPossible(list, members);
-
     /// <summary>Members that could become voters, the best first.</summary>
     public Member[] Candidates => field ??=
     [
@@ -44,8 +41,7 @@ sealed class VoterPlan(
             .Where(CanVote)
             .Where(member => !list.Has(member.Id))
             .Where(member => member.Id != removed || member.LiveSince > changedAt || MayAddBack)
-            .OrderBy(member => !member.Supports(Protocol.GrantTransfer))
-            .ThenBy(member => Zones.VotersBeside(member.Id)).ThenBy(member => !member.IsWitness)
+            .OrderBy(member => Zones.VotersBeside(member.Id)).ThenBy(member => !member.IsWitness)
             .ThenBy(member => !member.Address.IsPublicIpv4())
             .ThenBy(member => member.Incarnation.Boot),
     ];
@@ -78,15 +74,15 @@ sealed class VoterPlan(
     {
         if (list.WhyNoMajority(id => members.Find(id) is { IsLive: true }) is not null) return null;
         var isAtRisk = Staying.Length < list.Majority && MayShrink;
-        if (Staying.Length == 0) return CanAdd && Candidates[0].Supports(Protocol.GrantTransfer) ? VoterMove.Add : null;
+        if (Staying.Length == 0) return CanAdd ? VoterMove.Add : null;
 
         // Removing an absent voter never costs a failure that the list could survive before.
         if (First(id => HasLeft(id) || IsAbsent(id) && (isAtRisk || IsGuest(id) || LosesVote(id))) is { } absent) return absent;
         if (First(IsGuest) is { } guest) return CanAdd && !IsEven ? VoterMove.Add : guest;
-        if ((changesQuickly || isAtRisk) && First(id => members.Find(id) is { IsLive: true, Capacity.IsStopping: true }) is { } stopping)
+        if (First(id => members.Find(id) is { IsLive: true, Capacity.IsStopping: true }) is { } stopping)
         {
             var isSpare = IsEven && MayShrink;
-            if (!isSpare && CanAdd && changesQuickly && Candidates[0].Supports(Protocol.GrantTransfer)) return VoterMove.Add;
+            if (!isSpare && CanAdd) return VoterMove.Add;
             if (isSpare || isAtRisk) return stopping;
         }
         var desired = VoterList.SizeFor(members.Live.ToArray().Count(Stays));
@@ -108,11 +104,11 @@ sealed class VoterPlan(
     /// <summary>Moves a vote out of a crowded zone: it adds first, so the list survives as many losses throughout.</summary>
     VoterMove? Spread(int desired)
     {
-        if (!changesQuickly || desired < SafeSize || Staying.Length < list.Names.Length) return null;
+        if (desired < SafeSize || Staying.Length < list.Names.Length) return null;
         if (list.Names.Length == desired + 1 && Zones.Crowded.Length < Staying.Length) return First(id => id == Oldest());
         // Every node asks this each second, so the candidates are sorted only if one may help.
         if (list.Names.Length != desired || !Zones.CanBeImproved(members.Live)) return null;
-        var eligible = Candidates.TakeWhile(member => member.Supports(Protocol.GrantTransfer) && Zones.IsImprovedBy(member)).Count();
+        var eligible = Candidates.TakeWhile(Zones.IsImprovedBy).Count();
         return eligible > 0 ? VoterMove.Add with { Eligible = eligible } : null;
     }
 
@@ -132,7 +128,7 @@ sealed class VoterPlan(
 
     bool HasLeft(NodeId id) => members.Find(id) is { State: MemberState.Left } || members.IsDeleted(id);
 
-    bool IsLost(NodeId id) => members.Find(id) is { State: MemberState.Away } && changesQuickly || IsGone(id);
+    bool IsLost(NodeId id) => members.Find(id) is { State: MemberState.Away } || IsGone(id);
 
     bool IsGone(NodeId id) => now >= (members.Find(id)?.Since ?? started) + GoneAfter;
 

@@ -100,7 +100,7 @@ sealed class RollbackCheck(
         var isWaiting = book.IsUnchecked;
         foreach (var id in Witnesses(list))
         {
-            if (members.Find(id) is not { IsLive: true, Level: >= Protocol.VoteCounts } witness) continue;
+            if (members.Find(id) is not { IsLive: true } witness) continue;
             var hasResponded = acks.TryGetValue(id, out var ack);
             if (hasResponded && ack.Count >= durable && !book.IsUnchecked) continue;
             outbox.Send(witness.Address, new VoteCount(outbox.StartId, hasResponded ? durable : 0), turn);
@@ -119,7 +119,7 @@ sealed class RollbackCheck(
         foreach (var id in Witnesses(list))
         {
             var witness = members.Find(id);
-            if (acks.TryGetValue(id, out var ack) || witness is { IsLive: true, Level: < Protocol.VoteCounts }) responded++;
+            if (acks.TryGetValue(id, out var ack)) responded++;
             else expectsMore |= witness is not { IsLive: false };
             if (ack.List > list.Version && witness is { IsLive: true }) return false;
         }

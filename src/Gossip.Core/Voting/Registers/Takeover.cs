@@ -126,8 +126,7 @@ sealed class Takeover(
     void Pull(VoterList list, NodeId voter, Turn turn, ObjectName? after = null)
     {
         var pull = new RegisterPull(list.Row, list.Version, after ?? sources[voter].Last);
-        if (members.Find(voter) is { Level: >= Protocol.RegisterDigests })
-            pull = pull with { Digest = RegisterPage.DigestOf(OwnPage(list, pull.After).Registers) };
+        pull = pull with { Digest = RegisterPage.DigestOf(OwnPage(list, pull.After).Registers) };
         inquiry!.Ask([voter], pull, turn);
     }
 

@@ -12,9 +12,9 @@ static class MessagePackText
     public static string Of(ReadOnlyMemory<byte> bytes)
     {
         var reader = new MessagePackReader(bytes);
-        var text = Next(ref reader);
-        Assert.True(reader.End, $"more than one value: {text}");
-        return text;
+        List<string> values = [];
+        while (!reader.End) values.Add(Next(ref reader));
+        return string.Join(' ', values);
     }
 
     static string Next(ref MessagePackReader reader)

@@ -50,7 +50,10 @@ static class WireSamples
     static readonly NodeCard Card = new(
         "a", Address, Labels.Of(("zone", "z1")), [new Taint("gpu", "yes", TaintEffect.NoSchedule)], Room, [RuntimeNames.Process],
         "http://127.0.0.1:8080");
-    static readonly MemberRecord Member = new(Card, new Incarnation(5, 1), MemberState.Suspect, TimeSpan.FromSeconds(9), Capacity);
+    static readonly MemberRecord Member = new(Card, new Incarnation(5, 1), MemberState.Suspect, TimeSpan.FromSeconds(9), Capacity)
+    {
+        Release = "0.6.0",
+    };
     static readonly Row Row = new(new Uid(0x11, 1), RowKind.Object,
     [
         new Cell(
@@ -73,8 +76,8 @@ static class WireSamples
         Of(new Greeting(Node, 9)),
         Of(new Accusation(Node, new Incarnation(5, 1), new NodeId(3))),
         Of(new NameQuery(Node, 7)),
-        Of(new NameAnswer(Node, Address, false, 7)),
-        Of(new ReleaseQuery()),
+        Of(new NameAnswer(Node, Address, false, 7, "0.7.0")),
+        Of(new RecordQuery()),
         Of(new Nack(1, Node)),
         Of(new RowDelta(Row)),
         Of(RowRemoval.Of(Row)),
@@ -342,7 +345,10 @@ static class WireSamples
     static byte[] WithOneMore(byte[] body)
     {
         Assert.InRange(body[0], MessagePackCode.MinFixArray, MessagePackCode.MaxFixArray - 1);
-        return [(byte)(body[0] + 1), .. body[1..], MessagePackCode.MinFixArray + 2, 1, MessagePackCode.Nil];
+        var reader = new MessagePackReader(body);
+        reader.Skip();
+        var end = (int)reader.Consumed; // A member list's origin follows its array.
+        return [(byte)(body[0] + 1), .. body[1..end], MessagePackCode.MinFixArray + 2, 1, MessagePackCode.Nil, .. body[end..]];
     }
 
     static byte[] Body<T>(T message) where T : IWireMessage<T>

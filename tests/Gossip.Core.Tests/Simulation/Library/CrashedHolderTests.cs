@@ -35,19 +35,6 @@ public class CrashedHolderTests
     }
 
     [Theory]
-    [InlineData("0.3.0")]
-    [InlineData("0.5.0")]
-    public void Voters_of_an_older_release_free_the_lock_after_a_restart_but_not_after_a_kill(string release)
-    {
-        Start(3, 3, othersRelease: release);
-        Hold(0, isFast: true);
-        Nodes[0].Kill();
-        Assert.False(Acquires(1, id: 2, seconds: 5));
-        Nodes[0].Start();
-        Assert.True(IsAcquired(2, seconds: 0.5));
-    }
-
-    [Theory]
     [InlineData(2, 1)]
     [InlineData(3, 3)]
     public void A_copy_of_the_directory_waits_for_the_lease(int hosts, int voters)
@@ -194,22 +181,11 @@ public class CrashedHolderTests
         Assert.Equal([(1, LockStatus.Held)], events);
     }
 
-    [Fact]
-    public void The_death_of_a_holder_of_an_older_release_is_not_proven()
-    {
-        Start(2, 1, othersRelease: "0.5.0");
-        Hold(1, isFast: true);
-        Nodes[1].Kill();
-        Assert.False(Acquires(0, id: 2, seconds: 11, isFast: true));
-        Assert.True(IsAcquired(2, seconds: 6));
-    }
-
-    void Start(int hosts, int voters, string? othersRelease = null)
+    void Start(int hosts, int voters)
     {
         world = new World(hosts, 1, NodeTimings.Lan, index => Manifests.Node(index, 4), () => "", WorldFaults.None with { Seeds = 1 });
         foreach (var node in Nodes)
         {
-            if (othersRelease is not null && node.Index > 0) node.Config = node.Config with { Release = othersRelease };
             node.Signalled = (_, hostEvent) => Record((LockChanged)hostEvent);
             node.Start();
         }

@@ -127,36 +127,6 @@ public class OverloadTests
         Assert.InRange(UntilDead(world, world.Nodes[3]).TotalSeconds, 4, 8);
     }
 
-    [Fact]
-    public void No_lag_is_announced_to_a_node_that_could_not_read_it()
-    {
-        var world = Joined(3, 1);
-        world.Nodes[2].Kill();
-        world.Nodes[2].Config = world.Nodes[2].Config with { Release = "0.3.0" };
-        world.Nodes[2].Start();
-        Starve(world, ..1, 10, 1.Seconds());
-        world.RunFor(30.Seconds());
-        Assert.NotEqual(TimeSpan.Zero, world.Nodes[0].Machine!.Members.Health.Lag);
-        Assert.Equal(TimeSpan.Zero, world.Nodes[0].Machine!.Members.OwnCapacity.Lag);
-
-        // It still listens while it shuts down.
-        world.Nodes[2].StopCleanly();
-        world.RunFor(10.Seconds());
-        Assert.Equal(TimeSpan.Zero, world.Nodes[0].Machine!.Members.OwnCapacity.Lag);
-    }
-
-    [Fact]
-    public void A_node_that_lags_before_it_meets_an_older_one_announces_no_lag()
-    {
-        var world = Joined(2, 1);
-        world.Nodes[1].Kill();
-        world.Nodes[1].Config = world.Nodes[1].Config with { Release = "0.3.0" };
-        Starve(world, ..1, 10, 1.Seconds());
-        world.RunFor(90.Seconds());
-        Assert.NotEqual(TimeSpan.Zero, world.Nodes[0].Machine!.Members.Health.Lag);
-        Assert.Equal(TimeSpan.Zero, world.Nodes[0].Machine!.Members.OwnCapacity.Lag);
-    }
-
     /// <summary>The time in the seed's member list is old when the newcomer reads it.</summary>
     [Theory, InlineData(1UL, 4), InlineData(2UL, 4), InlineData(3UL, 25)]
     public void A_node_that_joins_in_a_long_turn_keeps_the_right_time(ulong seed, int seconds)

@@ -139,16 +139,6 @@ public sealed class RosterTests
     }
 
     [Fact]
-    public void Nobody_is_dropped_while_an_older_release_would_still_count_it()
-    {
-        var site = new Site(5, isOneCluster: false).Start(..).Stop(4..).Configure(4.., config => config with { Release = "0.4.0" });
-
-        site.Start(4..).Cut(3..).Run(40).Heal().Cut(2..).Run(90);
-
-        Assert.Equal([2, 3, 4], WithMajority(site));
-    }
-
-    [Fact]
     public void A_roster_from_before_a_rollback_is_not_used()
     {
         var site = Machines(3).Start(..).Unplug(..);
@@ -170,10 +160,7 @@ public sealed class RosterTests
     public void At_most_one_side_has_the_majority(int seed)
     {
         var random = new RandomStream((ulong)seed);
-        // Release 0.4.0 counts newcomers on any side, and forgets the lost after a day. So its runs have neither.
-        var isMixed = seed % 4 == 0;
-        var site = isMixed ? new Site(7, isOneCluster: false).Start(..) : Machines(10).Start(..(3 + random.Below(5)));
-        if (isMixed) site.Stop(5..).Configure(5.., config => config with { Release = "0.4.0" }).Start(5..);
+        var site = Machines(10).Start(..(3 + random.Below(5)));
         var nodes = site.World.Nodes;
         var sides = new int[nodes.Length];
         for (var round = 0; round < 8; round++)
@@ -181,7 +168,7 @@ public sealed class RosterTests
             // The short pauses cut changes of the roster in the middle.
             for (var step = 0; step < 4; step++)
             {
-                Disturb(site, sides, random, isMixed);
+                Disturb(site, sides, random);
                 site.Run(Math.Pow(15_000, random.Unit()) / 1000);
             }
             site.Run(50);
@@ -194,7 +181,7 @@ public sealed class RosterTests
         Assert.True(site.World.RunUntil(() => WithMajority(site).Length == used.Length, 5.Minutes(), 1.Seconds()));
     }
 
-    static void Disturb(Site site, int[] sides, RandomStream random, bool isMixed)
+    static void Disturb(Site site, int[] sides, RandomStream random)
     {
         var nodes = site.World.Nodes;
         var node = nodes[random.Below(nodes.Length)];
@@ -207,7 +194,7 @@ public sealed class RosterTests
         }
         else if (!node.IsUp && node.Life > 0) node.Start();
         else if (random.Chance(0.15)) node.LosePower();
-        else if (random.Chance(0.15) && !isMixed) SimShutdown.Begin(node, leaves: false);
+        else if (random.Chance(0.15)) SimShutdown.Begin(node, leaves: false);
         else sides[node.Index] = sides[peer.Index] = random.Below(3);
         Connect(site, sides);
     }

@@ -1,23 +1,29 @@
+using System.Text;
+using System.Text.Json.Nodes;
 using Gossip.Core.Ports;
+using Gossip.Core.Replication;
+using Gossip.Core.Tables;
+using Gossip.Core.Turns;
 using Gossip.Simulation.Time;
 
 namespace Gossip.Simulation.Tests;
 
-/// <summary>What was created while a node of 0.2.0 was a member keeps that release's behaviour.</summary>
+/// <summary>What release 0.2.0 has stored keeps that release's behaviour.</summary>
 [SystemTest]
 public sealed class UpgradedPodTests
 {
     const string Containers = """ "runtimeClassName":"process","containers":[{"name":"main","image":"i"}] """;
 
-    static Cluster BeforeUpgrade(Action<Cluster> create)
+    /// <summary>A cluster with one object whose birth lacks the marks of later releases.</summary>
+    static Cluster WithOldObject(string name, string spec)
     {
         var cluster = Sides.Connected(2);
-        var (node, config) = (cluster.World.Nodes[1], cluster.World.Nodes[1].Config);
-        node.Config = config with { Release = "0.2.0" };
-        create(cluster.Kill(1).Restart(1).For(20.Seconds()));
-        cluster.For(10.Seconds());
-        node.Config = config;
-        return cluster.Kill(1).Restart(1).For(20.Seconds());
+        var writer = cluster.World.Nodes[0];
+        var birth = new ObjectBirth(Workloads.NameOf(name), "v1").ToBytes();
+        var fields = JsonNode.Parse(spec)!.AsObject()
+            .Select(field => ($"spec.{field.Key}", (ReadOnlyMemory<byte>)Encoding.UTF8.GetBytes(field.Value!.ToJsonString())));
+        writer.Machine!.Tables.Create(RowKind.Object, [(Fields.Birth, birth), .. fields], new Turn(writer.Now, writer));
+        return cluster.For(10.Seconds());
     }
 
     [Fact]
@@ -25,7 +31,7 @@ public sealed class UpgradedPodTests
     {
         const string Spec = $$"""{"replicas":1,"template":{"spec":{ {{Containers}} } } }""";
         var (older, newer) = (new string('a', 54), new string('b', 54));
-        var cluster = BeforeUpgrade(mixed => mixed.ApplyOn(0, $"ReplicaSet/{older}", Spec)).ApplyOn(0, $"ReplicaSet/{newer}", Spec);
+        var cluster = WithOldObject($"ReplicaSet/{older}", Spec).ApplyOn(0, $"ReplicaSet/{newer}", Spec);
 
         foreach (var name in (string[])[older, newer]) cluster.ApplyOn(0, $"ReplicaSet/{name}", """{"replicas":2}""");
         cluster.For(5.Seconds()).Kill(0).Restart(0).For(10.Seconds());
@@ -43,7 +49,7 @@ public sealed class UpgradedPodTests
              "containers":[{"name":"main","image":"i","ports":[{"containerPort":80,"hostPort":{{port}} }]}]}
             """;
         static bool IsCritical(PodLaunch pod) => pod.Name.StartsWith("critical", StringComparison.Ordinal);
-        var cluster = BeforeUpgrade(mixed => mixed.ApplyOn(0, "Pod/older", Spec(81))).ApplyOn(0, "Pod/newer", Spec(82)).For(5.Seconds());
+        var cluster = WithOldObject("Pod/older", Spec(81)).ApplyOn(0, "Pod/newer", Spec(82)).For(5.Seconds());
 
         cluster.Urgent(0).For(5.Seconds()); // creates the PriorityClasses
         for (var pod = 0; pod < 4; pod++)

@@ -99,14 +99,6 @@ public sealed class GuestTests
         Assert.Empty(site.Problems(0).Concat(site.Problems(1)));
     }
 
-    [Fact]
-    public void A_guest_says_to_upgrade_the_nodes_that_may_count_it()
-    {
-        var site = new Site(3, isOneCluster: false).Configure(..2, config => config with { Release = "0.5.0" }).Configure(2.., AsGuest);
-        site.Start(..2).Start(2..);
-        Assert.Equal(["GuestCounts"], site.Problems(2));
-    }
-
     [Theory]
     [InlineData(1, 1), InlineData(2, 1), InlineData(2, 2), InlineData(9, 3)]
     public void Guests_that_are_cut_off_keep_their_pods_and_start_no_others(int servers, int guests)

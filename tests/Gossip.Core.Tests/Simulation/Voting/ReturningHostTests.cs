@@ -58,15 +58,15 @@ public sealed class ReturningHostTests
     }
 
     [Fact]
-    public void A_voter_of_release_0_5_that_exits_without_a_handover_is_replaced()
+    public void A_voter_that_exits_without_a_handover_is_replaced()
     {
-        var mixed = HostCluster.Start(4, hasVoters: true);
-        var old = mixed.Nodes.Last(node => node.Machine!.Voters.List!.Has(node.Id));
+        var four = HostCluster.Start(4, hasVoters: true);
+        var voter = four.Nodes.Last(node => node.Machine!.Voters.List!.Has(node.Id));
 
-        old.Kill();
-        mixed.Run(35);
+        voter.Kill();
+        four.Run(35);
 
-        Assert.Equal(mixed.Up().Select(node => node.Id), mixed.Nodes[0].Machine!.Voters.List!.Ids);
+        Assert.Equal(four.Up().Select(node => node.Id), four.Nodes[0].Machine!.Voters.List!.Ids);
     }
 
     void Leave(SimNode node)

@@ -44,17 +44,9 @@ public class SingletonTests
     [Fact]
     public void The_voters_change_one_name_at_a_time_and_only_with_a_majority()
     {
-        // Voters of release 0.1.0 keep changes a lease term apart. VoterChangeTests covers current ones, which do not.
         var cluster = Five(6);
-        foreach (var node in cluster.World.Nodes)
-        {
-            node.Config = node.Config with { Release = "" };
-            cluster.Stop(node.Index).Restart(node.Index).For(5.Seconds());
-        }
         cluster.For(20.Seconds()).ChangeVoters(3, add: "n03").For(2.Seconds());
         Assert.Equal(["n00", "n01", "n02", "n03"], cluster.VotersOn(4));
-        cluster.ChangeVoters(4, add: "n04").For(5.Seconds()); // too soon after the last
-        Assert.Equal(4, cluster.VotersOn(0).Count);
         // two at once: one at most is decided
         cluster.For(15.Seconds()).ChangeVoters(0, remove: "n00").ChangeVoters(1, remove: "n01").For(10.Seconds());
         Assert.Equal(3, cluster.VotersOn(2).Count);

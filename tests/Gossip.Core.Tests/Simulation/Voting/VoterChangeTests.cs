@@ -137,32 +137,16 @@ public sealed class VoterChangeTests
 
     public static MatrixTheoryData<ulong, bool> CutOffHolders => new([1, 2, 3], [false, true]);
 
-    [Fact]
-    public void With_a_voter_of_the_first_release_changes_stay_a_lease_term_apart()
-    {
-        Start(3, keepsVoters: false, oldNode: 1);
-        world.Nodes[0].Ask(new ChangeVoters(["n00"], []), _ => { });
-        Change(world.Nodes[0], add: world.Nodes[1]);
-
-        Assert.IsType<Refused>(Change(world.Nodes[0], add: world.Nodes[2]));
-        Run(world.Timings.LeaseTerm);
-        Assert.IsType<VotersAre>(Change(world.Nodes[0], add: world.Nodes[2]));
-    }
-
     VoterList Voters => world.Nodes.First(node => node.IsUp).Machine!.Voters.List!;
 
     string[] NamesOfLiveNodes() => [.. world.Nodes.Where(node => node.IsUp).Select(node => node.Config.Card.Name)];
 
-    void Start(int nodes, bool keepsVoters, ulong seed = 1, int oldNode = -1)
+    void Start(int nodes, bool keepsVoters, ulong seed = 1)
     {
         var faults = WorldFaults.None with { Seeds = 1, KeepsVoters = keepsVoters };
         world = new World(nodes, seed, NodeTimings.Lan, index => Manifests.Node(index, 4), () => $"seed {seed}", faults);
         world.Check(CheckerSet.For(world));
-        foreach (var node in world.Nodes)
-        {
-            node.Config = node.Config with { Release = node.Index == oldNode ? "" : Releases.Current };
-            node.Start();
-        }
+        foreach (var node in world.Nodes) node.Start();
         Run(20.Seconds());
     }
 

@@ -5,6 +5,7 @@ using Gossip.Core.Kinds;
 using Gossip.Core.Leases;
 using Gossip.Core.Membership;
 using Gossip.Core.Requests;
+using Gossip.Core.Upgrades;
 using Gossip.Simulation.Machines;
 using Gossip.Simulation.Scenarios;
 using Gossip.Simulation.Time;

@@ -24,12 +24,4 @@ public class LeaseMessageTests
         Assert.Equal("eviction: too few fields", FaultOf<EvictionAsk>());
         Assert.Equal("eviction: too few fields", FaultOf<EvictionReply>());
     }
-
-    [Fact]
-    public void The_ask_of_an_older_node_has_its_pod_for_a_place()
-    {
-        var ask = Codec.Read<LeaseAsk>(MessagePackSerializer.ConvertFromJson(
-            "[9, [17, 1, 2, 119, 3], 4]", cancellationToken: TestContext.Current.CancellationToken));
-        Assert.Equal((4u, ask.Run.Pod.Hash()), (ask.List, ask.Place));
-    }
 }

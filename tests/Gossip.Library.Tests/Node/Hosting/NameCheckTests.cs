@@ -1,6 +1,7 @@
 using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Core.Upgrades;
 using Gossip.Core.Wire;
 using MessagePack;
 
@@ -17,8 +18,8 @@ public sealed class NameCheckTests
     public async Task The_holder_itself_has_to_answer_and_it_is_asked_where_others_say_it_is()
     {
         var net = new Net((to, query) => to == Seed
-            ? new NameAnswer(query.Node, Third, IsMine: false, query.Nonce)
-            : new NameAnswer(query.Node, Third, IsMine: true, query.Nonce));
+            ? new NameAnswer(query.Node, Third, IsMine: false, query.Nonce, Releases.Current)
+            : new NameAnswer(query.Node, Third, IsMine: true, query.Nonce, Releases.Current));
         Assert.Equal(Third, await net.Check.FindHolderAsync([Seed], default));
         Assert.Equal([Seed, Third], net.Asked.Distinct());
     }
@@ -26,14 +27,14 @@ public sealed class NameCheckTests
     [Fact]
     public async Task An_answer_to_an_earlier_question_is_none()
     {
-        var net = new Net((_, query) => new NameAnswer(query.Node, Seed, IsMine: true, query.Nonce + 1));
+        var net = new Net((_, query) => new NameAnswer(query.Node, Seed, IsMine: true, query.Nonce + 1, Releases.Current));
         Assert.Null(await net.Check.FindHolderAsync([Seed], default));
     }
 
     [Fact]
     public async Task A_holder_that_is_said_to_be_where_this_node_listens_is_its_own_last_life()
     {
-        var net = new Net((_, query) => new NameAnswer(query.Node, Own, IsMine: false, query.Nonce));
+        var net = new Net((_, query) => new NameAnswer(query.Node, Own, IsMine: false, query.Nonce, Releases.Current));
         Assert.Null(await net.Check.FindHolderAsync([Seed, Own], default));
         Assert.Equal([Seed], net.Asked.Distinct());
     }

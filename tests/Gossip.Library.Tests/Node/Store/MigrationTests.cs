@@ -2,6 +2,7 @@ using System.Runtime.Versioning;
 using System.Text;
 using Gossip.Core.Ports;
 using Gossip.Core.Replication;
+using Gossip.Core.Upgrades;
 using Gossip.Fixtures;
 using Gossip.Node.Store;
 

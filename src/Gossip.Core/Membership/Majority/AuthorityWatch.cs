@@ -113,7 +113,7 @@ sealed class AuthorityWatch(
         var ignoresStopped = voters().Count(id => members.Find(id) is { IsLive: true }) > Math.Max(1, voters().Length / 2);
         var roster = members.Roster;
         var count = roster.Count(isPresent, ignoresStopped);
-        if (count is null || !roster.Exists || members.HasOlderThan(Protocol.Roster))
+        if (count is null || !roster.Exists)
         {
             var present = 0;
             foreach (var member in members.Live)

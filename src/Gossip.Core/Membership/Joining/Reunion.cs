@@ -59,7 +59,7 @@ sealed class Reunion(
         var known = beliefs.RememberedAddresses;
         for (var i = Math.Min(AskedAtOnce, known.Count); i > 0; i--) doors.Add(known[known.Count - 1 - asked++ % known.Count].Address);
         if (!awaitsList) joiningSince = turn.Monotonic;
-        var mayLackStreams = turn.Monotonic - joiningSince >= StreamTimeout && beliefs.Own.Supports(Protocol.Links);
+        var mayLackStreams = turn.Monotonic - joiningSince >= StreamTimeout;
         var isAnybody = false;
         foreach (var door in doors.Distinct())
         {
@@ -100,7 +100,7 @@ sealed class Reunion(
         {
             if (seed == Address || gate.LiveAtSeed(seed) is not null) continue;
             // A list names only its sender's own address. The response to a datagram shows who is at the seed's.
-            if (mayHaveResponded) outbox.Send(seed, new ReleaseQuery(), turn);
+            if (mayHaveResponded) outbox.Send(seed, new RecordQuery(), turn);
             if (random.Below(beliefs.Table.Live.Length) < SeedRetries) Exchange(seed, asks: true, turn);
         }
     }
@@ -157,7 +157,7 @@ sealed class Reunion(
         if (response == SyncReason.Rejected)
         {
             var rejection = new MemberSync(Address, Asks: false, default, default) { Origin = new SyncOrigin(gate.Cluster, response) };
-            if (sync is { Asks: true, Origin: not null }) outbox.SendFrame(sync.ReplyTo, rejection, turn);
+            if (sync.Asks) outbox.SendFrame(sync.ReplyTo, rejection, turn);
             return;
         }
         hasResponse |= !sync.Asks;
@@ -188,8 +188,8 @@ sealed class Reunion(
     }
 
     /// <summary>
-    /// A newcomer that this node cannot reach would count against every majority. So it is first asked for its list, which every release
-    /// responds to, and only that response lists it. Without streams it gets the list by datagram, and is listed when it greets.
+    /// A newcomer that this node cannot reach would count against every majority. So it is first asked for its list, and only the
+    /// response lists it. Without streams it gets the list by datagram, and is listed when it greets.
     /// </summary>
     void Challenge(NodeId sender, in MemberSync request, SyncReason response, Turn turn)
     {
@@ -214,7 +214,7 @@ sealed class Reunion(
         foreach (var member in beliefs.Table.Live)
         {
             if (member.Id == own.Id) continue;
-            if (member.Supports(Protocol.ClusterIds)) outbox.Send(member.Address, new Greeting(member.Id, gate.Cluster), turn);
+            outbox.Send(member.Address, new Greeting(member.Id, gate.Cluster), turn);
             outbox.Send(member.Address, own, turn);
         }
     }
@@ -222,7 +222,7 @@ sealed class Reunion(
     /// <summary>The sender was sent the list a moment ago, and asks again by itself: the stream has not delivered it.</summary>
     bool IsStillAlone(NodeId sender, in MemberSync sync, Instant now)
     {
-        if (sync.Members.Span is not [var only] || Protocol.LevelOf(only.Release) < Protocol.Links) return false;
+        if (sync.Members.Span is not [var only]) return false;
         loneRequests.RemoveAll(request => now - request.At > 2 * StreamTimeout);
         var at = loneRequests.FindIndex(request => request.Node == sender && request.Of == only.Incarnation);
         if (at < 0) loneRequests.Add((sender, only.Incarnation, now));

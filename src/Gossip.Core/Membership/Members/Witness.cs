@@ -6,7 +6,7 @@ namespace Gossip.Core.Membership;
 /// <summary>A member that only votes, so that either of two machines may fail. It gets no pods and no copies of users' data.</summary>
 static class Witness
 {
-    /// <summary>Its only runtime. With an empty list, DaemonSets would want a pod there, also in release 0.2.0.</summary>
+    /// <summary>Its only runtime. With an empty list, DaemonSets would want a pod there.</summary>
     const string Runtime = "witness";
 
     /// <summary>A label and a taint, for kubectl and for other programs that count nodes.</summary>

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Core.Upgrades;
 
 namespace Gossip.Core.Membership;
 
@@ -40,8 +41,8 @@ sealed record NodeConfig(
     /// <summary>Seeds that may be waiting for this node. It asks them first, but founds a voter list if they have none.</summary>
     public ImmutableArray<NodeAddress> SeedHints { get; init; } = [];
 
-    /// <summary>The version of Gossip that it reports; empty to report none, as 0.1.0 does.</summary>
-    public string Release { get; init; } = "";
+    /// <summary>The version of Gossip that it reports.</summary>
+    public string Release { get; init; } = Releases.Current;
 
     /// <summary>Bytes of queue items that it keeps in memory. The rest goes to its <see cref="IItemStore"/>.</summary>
     public long QueueMemory { get; init; } = 8 << 20;

@@ -17,7 +17,7 @@ readonly record struct Ping(ulong Seq, NodeId Target, ulong Digest, NodeAddress 
     public static MessageKind Kind => MessageKind.Ping;
 
     /// <summary>
-    /// <see cref="MarkOf"/> the target's capacity as the sender knows it; 0 from 0.1.0 and from relays. The target sends its capacity with
+    /// <see cref="MarkOf"/> the target's capacity as the sender knows it; 0 from relays. The target sends its capacity with
     /// the ack unless the mark is right.
     /// </summary>
     public uint KnownCapacity { get; init; }
@@ -48,7 +48,7 @@ readonly record struct Ping(ulong Seq, NodeId Target, ulong Digest, NodeAddress 
 }
 
 /// <summary>I am. <paramref name="Node"/> says who, because a relay may have passed it on.</summary>
-/// <param name="Wall">The answering node's clock; zero from an older version.</param>
+/// <param name="Wall">The answering node's clock.</param>
 readonly record struct Ack(ulong Seq, NodeId Node, ulong Digest, NodeAddress Origin, WallTime Wall) : IWireMessage<Ack>
 {
     const int Fields = 7, FieldsLeast = 6;
@@ -105,7 +105,7 @@ readonly record struct PingRequest(ulong Seq, NodeId Target, NodeAddress At, Nod
     }
 }
 
-/// <summary>A relay's response to a <see cref="PingRequest"/> whose target did not answer the relay either. 0.1.0 skips it.</summary>
+/// <summary>A relay's response to a <see cref="PingRequest"/> whose target did not answer the relay either.</summary>
 readonly record struct Nack(ulong Seq, NodeId Target) : IWireMessage<Nack>
 {
     const int Fields = 2;

@@ -24,10 +24,9 @@ readonly record struct MemberSync(
 
     public static MessageKind Kind => MessageKind.MemberSync;
 
-    /// <summary>Null from releases before 0.3.</summary>
-    public SyncOrigin? Origin { get; init; }
+    public SyncOrigin Origin { get; init; }
 
-    /// <summary>Null from releases before 0.3. It is sent only after an <see cref="Origin"/>.</summary>
+    /// <summary>Null in a message without members.</summary>
     public ClockReading? Clock { get; init; }
 
     public static void Write(ref MessagePackWriter writer, in MemberSync message)
@@ -43,8 +42,8 @@ readonly record struct MemberSync(
             writer.Write(remembered.Node.Value);
             Codec.WriteAddress(ref writer, remembered.Address);
         }
-        message.Origin?.Write(ref writer);
-        if (message.Origin is not null) message.Clock?.Write(ref writer);
+        message.Origin.Write(ref writer);
+        message.Clock?.Write(ref writer);
     }
 
     public static MemberSync Read(ref MessagePackReader reader)

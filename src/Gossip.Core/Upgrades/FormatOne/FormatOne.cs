@@ -4,7 +4,7 @@ using System.Numerics;
 using Gossip.Core.Ports;
 using Gossip.Core.Replication;
 
-namespace Gossip.Node.Store;
+namespace Gossip.Core.Upgrades;
 
 /// <summary>Reads the files of data format 1. What is inside their records has not changed since, only the framing has.</summary>
 /// <remarks>

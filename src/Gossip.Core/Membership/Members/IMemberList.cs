@@ -65,6 +65,9 @@ interface IMemberList
 
     /// <summary>Whether a node has just checked its name here, as it does before it joins.</summary>
     bool ExpectsNewcomer(Instant now) => false;
+
+    /// <summary>Whether a node of this cluster was rejected for its release a moment ago.</summary>
+    bool HasRejectedPeer(Instant now) => false;
 }
 
 static class MemberListExtensions
@@ -75,14 +78,6 @@ static class MemberListExtensions
 
     /// <summary>Also finds a member of this node's earlier lives.</summary>
     public static Member? FindListed(this IMemberList members, NodeId node) => members.Find(node) ?? members.Former?.Find(node);
-
-    /// <summary>Whether a member that has not left lacks a feature.</summary>
-    public static bool HasOlderThan(this IMemberList members, ProtocolLevel feature)
-    {
-        foreach (var member in members.All)
-            if (member.State != MemberState.Left && !member.Supports(feature)) return true;
-        return false;
-    }
 
     /// <summary>Sends by stream, for protocols that rely on the order of their messages.</summary>
     public static void SendInOrder<TMessage>(this IMemberList members, Outbox outbox, NodeId to, in TMessage message, Turn turn)

@@ -20,14 +20,11 @@ enum SyncReason : byte
     /// <summary>The sender accepted the receiver's list, although their cluster ids differ.</summary>
     Merged,
 
-    /// <summary>The sender belongs to another cluster, and sends no members.</summary>
+    /// <summary>The sender belongs to another cluster, or rejects a release. It sends no members.</summary>
     Rejected,
 }
 
-/// <summary>
-/// Follows the array of a <see cref="MemberSync"/>, where older releases do not read. A joining node does not know its seed's release,
-/// and 0.2.0 would report a new field as unreadable.
-/// </summary>
+/// <summary>Follows the array of a <see cref="MemberSync"/>.</summary>
 /// <param name="Cluster">The sender's cluster id; 0 for none.</param>
 readonly record struct SyncOrigin(ulong Cluster, SyncReason Reason)
 {
@@ -37,6 +34,7 @@ readonly record struct SyncOrigin(ulong Cluster, SyncReason Reason)
         writer.Write((byte)Reason);
     }
 
-    public static SyncOrigin? Read(ref MessagePackReader reader) =>
-        reader.End ? null : new SyncOrigin(reader.ReadUInt64(), (SyncReason)reader.ReadByte());
+    /// <summary>A list without an origin counts as a join, so that its sender is rejected by name.</summary>
+    public static SyncOrigin Read(ref MessagePackReader reader) =>
+        reader.End ? new SyncOrigin(0, SyncReason.Join) : new SyncOrigin(reader.ReadUInt64(), (SyncReason)reader.ReadByte());
 }

@@ -1,4 +1,5 @@
 using Gossip.Core.Primitives;
+using Gossip.Core.Upgrades;
 using Gossip.Core.Wire;
 using MessagePack;
 
@@ -32,9 +33,10 @@ readonly record struct NameQuery(NodeId Node, ulong Nonce) : IWireMessage<NameQu
 /// <param name="Holder">Where a live member of that name listens, as far as the answering node knows; none when it knows of none.</param>
 /// <param name="IsMine">The answering node itself goes by that name.</param>
 /// <param name="Nonce">The query's.</param>
-readonly record struct NameAnswer(NodeId Node, NodeAddress Holder, bool IsMine, ulong Nonce) : IWireMessage<NameAnswer>
+/// <param name="Release">Of the responding node. Before 0.7.0, nodes did not send it.</param>
+readonly record struct NameAnswer(NodeId Node, NodeAddress Holder, bool IsMine, ulong Nonce, string Release) : IWireMessage<NameAnswer>
 {
-    const int Fields = 6; // an address is three
+    const int Fields = 7; // an address is three
 
     public static MessageKind Kind => MessageKind.NameAnswer;
 
@@ -45,14 +47,16 @@ readonly record struct NameAnswer(NodeId Node, NodeAddress Holder, bool IsMine, 
         Codec.WriteAddress(ref writer, message.Holder);
         writer.Write(message.IsMine);
         writer.Write(message.Nonce);
+        Codec.WriteText(ref writer, message.Release, Releases.MaxLength);
     }
 
     public static NameAnswer Read(ref MessagePackReader reader)
     {
-        var fields = Codec.ReadArray(ref reader, Fields, "name answer");
+        var fields = Codec.ReadArray(ref reader, Fields - 1, "name answer");
         var message = new NameAnswer(
-            new NodeId(reader.ReadUInt64()), Codec.ReadAddress(ref reader), reader.ReadBoolean(), reader.ReadUInt64());
-        Codec.SkipRest(ref reader, fields - Fields);
+            new NodeId(reader.ReadUInt64()), Codec.ReadAddress(ref reader), reader.ReadBoolean(), reader.ReadUInt64(),
+            fields < Fields ? Releases.Unreported : Codec.ReadText(ref reader, Releases.MaxLength, "name answer.release"));
+        Codec.SkipRest(ref reader, Math.Max(0, fields - Fields));
         return message;
     }
 }

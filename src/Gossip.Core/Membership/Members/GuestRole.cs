@@ -7,7 +7,7 @@ namespace Gossip.Core.Membership;
 /// </summary>
 static class GuestRole
 {
-    /// <summary>A label of the card, because older releases relay those. An operator's label of this name has no effect.</summary>
+    /// <summary>A label of the card. An operator's label of this name has no effect.</summary>
     public const string Label = "gossip.dev/guest";
 
     /// <summary>For kubectl. It is derived, to save the card's space.</summary>

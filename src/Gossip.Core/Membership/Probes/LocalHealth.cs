@@ -29,7 +29,7 @@ sealed class LocalHealth(NodeConfig config, MemberTable table)
     /// <inheritdoc cref="LagMeter.Peak"/>
     public TimeSpan PeakLag => meter.Peak;
 
-    /// <summary>What peers allow for. It stays zero while some of them run an older release.</summary>
+    /// <summary>What peers allow for.</summary>
     public TimeSpan AnnouncedLag { get; set; }
 
     /// <summary>What the probe interval and timeout are multiplied by: 1 for a healthy node.</summary>

@@ -1,6 +1,6 @@
 using Gossip.Core.Ports;
 
-namespace Gossip.Node.Store;
+namespace Gossip.Core.Upgrades;
 
 /// <summary>What a data directory of format 1 holds. Its migration may have been interrupted after the snapshot was replaced.</summary>
 /// <param name="OldFiles">The files that the migration replaces, the log last.</param>
@@ -10,31 +10,29 @@ sealed record FormatOneDirectory(
     IReadOnlyList<(string Name, byte[] Bytes)> OldFiles, StoreContents Contents, ulong Generation, long TornBytes,
     StoreFormat.Head? ConvertedSnapshot)
 {
-    /// <summary>Null if the directory is not of format 1. Changes nothing.</summary>
-    /// <exception cref="StoreFault">It mixes formats in a way that no migration leaves behind.</exception>
-    public static FormatOneDirectory? Read(FolderFiles files)
+    /// <summary>No migration leaves a snapshot of format 1 beside a newer log.</summary>
+    public static bool IsMixed(byte[]? snapshotFile, byte[]? logFile) =>
+        FormatOne.Wrote(snapshotFile, StoreFormat.SnapshotMagic) && StoreFormat.TryReadHead(logFile, StoreFormat.LogMagic, out _, out _);
+
+    /// <summary>Null if the files are not of format 1. A missing file is null.</summary>
+    /// <param name="knownDamage">What an interrupted migration has found.</param>
+    public static FormatOneDirectory? Read(byte[]? snapshotFile, byte[]? logFile, byte[]? cleanFile, IEnumerable<string> knownDamage)
     {
-        if (!files.HasFormatOneHeader) return null;
-        var (snapshotFile, logFile) = (FolderFiles.ReadAll(files.Snapshot), FolderFiles.ReadAll(files.Log));
         var isSnapshotOld = FormatOne.Wrote(snapshotFile, StoreFormat.SnapshotMagic);
         if (!isSnapshotOld && !FormatOne.Wrote(logFile, StoreFormat.LogMagic)) return null;
-        if (StoreFormat.TryReadHead(logFile, StoreFormat.LogMagic, out _, out _))
-            throw new StoreFault(
-                $"the data directory {files.Folder} has a snapshot of format 1 and a log of format {StoreFormat.Version}. "
-                + $"If you restored files from {Migration.CopyName}, restore the log too");
 
         var converted = Converted(snapshotFile);
         var snapshot = converted is { } head ? new FormatOne.Snapshot(head.Generation, snapshotFile.AsMemory(StoreFormat.HeadSize))
             : isSnapshotOld ? FormatOne.ReadSnapshot(snapshotFile!)
             : null;
-        var log = FormatOne.ReadLog(logFile, FolderFiles.ReadAll(files.Clean));
+        var log = FormatOne.ReadLog(logFile, cleanFile);
         List<(string, byte[])> old = [];
-        if (snapshotFile is not null && converted is null) old.Add((Path.GetFileName(files.Snapshot), snapshotFile));
-        if (logFile is not null) old.Add((Path.GetFileName(files.Log), logFile));
+        if (snapshotFile is not null && converted is null) old.Add(("snapshot", snapshotFile));
+        if (logFile is not null) old.Add(("log", logFile));
 
         // A log one generation behind was left by a crash during compaction. The snapshot has all of it.
         var records = log is null || log.Generation < snapshot?.Generation ? [] : log.Records;
-        var damage = (FolderCard.Read(files.Folder)?.Damage ?? []).Concat(DamageOf(snapshotFile is not null, snapshot, log));
+        var damage = knownDamage.Concat(DamageOf(snapshotFile is not null, snapshot, log));
         var contents = new StoreContents(snapshot?.Payload, records, IsClean: false) { Damage = [.. damage.Distinct()] };
         return new FormatOneDirectory(old, contents, snapshot?.Generation ?? 0, log?.TornBytes ?? 0, converted);
     }

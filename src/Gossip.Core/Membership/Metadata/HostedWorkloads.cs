@@ -7,7 +7,7 @@ namespace Gossip.Core.Membership;
 
 /// <summary>
 /// How a node's card lists its host app's workloads. Each is a runtime <c>in-process/NAME</c> while the card has space. The rest share
-/// runtimes <c>in-process#HASHES</c>, at four characters a name. Release 0.1.0 relays those, but does not understand them.
+/// runtimes <c>in-process#HASHES</c>, at four characters a name.
 /// </summary>
 static class HostedWorkloads
 {
@@ -33,7 +33,7 @@ static class HostedWorkloads
         return false;
     }
 
-    /// <summary>The same as release 0.1.0 sees it.</summary>
+    /// <summary>The same, but false for a workload that is listed only by its hash.</summary>
     public static bool HasByName(ImmutableArray<string> runtimes, string workload)
     {
         if (runtimes.IsDefaultOrEmpty) return false;

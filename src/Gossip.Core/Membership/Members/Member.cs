@@ -4,6 +4,7 @@ using System.Globalization;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
+using Gossip.Core.Upgrades;
 
 namespace Gossip.Core.Membership;
 
@@ -121,13 +122,10 @@ public readonly record struct Capacity(ulong Boot, ulong Version, Resources Free
     /// <summary>The value of <see cref="Unready"/> from the start of a shutdown until the node says goodbye.</summary>
     internal const string Stopping = "stopping";
 
-    /// <summary><see cref="Unready"/> while the whole machine goes down. It is a text because older nodes would drop a new field.</summary>
+    /// <summary><see cref="Unready"/> while the whole machine goes down.</summary>
     internal const string ShuttingDown = "the machine is shutting down";
 
     internal bool IsStopping => Unready is Stopping or ShuttingDown;
-
-    /// <summary>This node's own machine goes down, whatever it announces to older peers. It does not travel.</summary>
-    internal bool IsOwnShutdown { get; init; }
 
     /// <summary><see cref="Unready"/> of a node that has not synced yet.</summary>
     internal const string Starting = "starting";
@@ -197,13 +195,8 @@ public sealed record Member(NodeCard Card, Incarnation Incarnation, MemberState 
     /// <summary>When this node came to believe that it lives. A suspicion that was refuted is no return.</summary>
     internal Instant LiveSince { get; init; } = Since;
 
-    /// <summary>The version of Gossip that it runs; empty if it has reported none. See <see cref="Releases.Of"/>.</summary>
-    internal string Release { get; init; } = "";
-
-    internal ProtocolLevel Level => Protocol.LevelOf(Release);
-
-    /// <param name="feature">A constant of <see cref="Protocol"/>.</param>
-    internal bool Supports(ProtocolLevel feature) => Level >= feature;
+    /// <summary>The version of Gossip that it runs. Only the code in <c>Upgrades</c> decides by it.</summary>
+    internal string Release { get; init; } = Releases.Current;
 
     /// <summary>The traffic that does not pass directly between this node and it. Messages take a detour; connections cannot.</summary>
     internal LinkPaths DownPaths { get; init; }
@@ -233,7 +226,7 @@ public sealed record Member(NodeCard Card, Incarnation Incarnation, MemberState 
     public bool IsLive => State is MemberState.Alive or MemberState.Suspect;
 
     /// <summary>Its machine goes down, with its pods, and is expected back. It stays true until the node's next start is known.</summary>
-    internal bool IsShuttingDown => Capacity.Unready == Capacity.ShuttingDown || Capacity.IsOwnShutdown;
+    internal bool IsShuttingDown => Capacity.Unready == Capacity.ShuttingDown;
 
     /// <summary>It went down after it had announced a shutdown, so it is not just out of reach.</summary>
     internal bool HasStopped => State == MemberState.Away || (State == MemberState.Dead && Capacity.IsStopping);

@@ -1,5 +1,6 @@
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Core.Upgrades;
 using Gossip.Core.Wire;
 using MessagePack;
 

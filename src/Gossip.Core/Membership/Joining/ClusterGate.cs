@@ -7,7 +7,8 @@ namespace Gossip.Core.Membership;
 
 /// <summary>
 /// Keeps apart clusters that share a key. Nodes keep sending to the addresses of dead members, which another cluster may use by now. So
-/// only members are listened to, and a stranger becomes one only through a member list that this gate accepts.
+/// only members are listened to, and a stranger becomes one only through a member list that this gate accepts. It also
+/// keeps out nodes whose release is too old: see <see cref="RejectedPeers"/>.
 /// </summary>
 sealed class ClusterGate(NodeConfig config, Beliefs beliefs, FormerMembers former)
 {
@@ -33,21 +34,27 @@ sealed class ClusterGate(NodeConfig config, Beliefs beliefs, FormerMembers forme
     bool IsOpen => Cluster == 0 && !config.KeepsVoters;
 
     /// <summary>Whether all messages of an envelope may be read. A name is not enough: two clusters may both have a node-1.</summary>
-    public bool IsMember(NodeId sender, ulong boot, NodeAddress from) =>
-        IsOpen || sender == config.Card.Id
-        || ((beliefs.Table.Find(sender) ?? former.Find(sender)) is { } known && (known.Incarnation.Boot == boot || known.Address == from));
+    public bool IsMember(NodeId sender, ulong boot, NodeAddress from)
+    {
+        if (beliefs.Rejected.Contains(sender)) return false;
+        if (IsOpen || sender == config.Card.Id) return true;
+        var known = beliefs.Table.Find(sender) ?? former.Find(sender);
+        return known is not null && (known.Incarnation.Boot == boot || known.Address == from);
+    }
 
-    public bool Accepts(in Greeting greeting) => greeting.Target == config.Card.Id && !IsOther(greeting.Cluster);
+    public bool Accepts(in Greeting greeting, NodeId sender) =>
+        greeting.Target == config.Card.Id && !IsOther(greeting.Cluster) && !beliefs.Rejected.Contains(sender);
 
     /// <summary>Decides on a peer's member list, and returns the reason for the response.</summary>
     public SyncReason Decide(in MemberSync sync, NodeId sender, Turn turn)
     {
-        var theirs = sync.Origin?.Cluster ?? 0;
+        var theirs = sync.Origin.Cluster;
         if (!Accepts(sync, sender))
         {
             if (IsOther(theirs)) Report(sync.ReplyTo, theirs, turn);
             return SyncReason.Rejected;
         }
+        if (!beliefs.Rejected.Admits(sender, sync.Members.ToArray(), turn)) return SyncReason.Rejected;
         foreignSeeds.Remove(sync.ReplyTo);
         if (Seeds.Contains(sync.ReplyTo) && !HasReachedSeed()) ReachedSeed = HashOf(sync.ReplyTo);
         if (Cluster == 0) Cluster = theirs;
@@ -82,6 +89,7 @@ sealed class ClusterGate(NodeConfig config, Beliefs beliefs, FormerMembers forme
 
     public void CheckHealth(List<HealthProblem> problems, Now now)
     {
+        beliefs.Rejected.CheckHealth(problems, now);
         var seeds = foreignSeeds.Where(seed => now.Monotonic < seed.Value && Seeds.Contains(seed.Key)).Select(seed => seed.Key).ToArray();
         if (seeds.Length > 0)
             problems.Add(new HealthProblem("SeedInOtherCluster",
@@ -92,8 +100,9 @@ sealed class ClusterGate(NodeConfig config, Beliefs beliefs, FormerMembers forme
 
     bool Accepts(in MemberSync sync, NodeId sender)
     {
-        if (sync.Origin is { Reason: SyncReason.Rejected }) return false;
-        if (IsOpen || (Cluster != 0 && sync.Origin?.Cluster == Cluster)) return true;
+        var origin = sync.Origin;
+        if (origin.Reason == SyncReason.Rejected) return false;
+        if (IsOpen || (Cluster != 0 && origin.Cluster == Cluster)) return true;
         var own = beliefs.Own;
         var records = sync.Members.ToArray();
         RememberedAddress[] listed =
@@ -101,8 +110,6 @@ sealed class ClusterGate(NodeConfig config, Beliefs beliefs, FormerMembers forme
         var isListed = listed.Any(one => one.Node == own.Id);
         var knowsSender = KnownAt(sync.ReplyTo).Contains(sender);
         var isSeed = Seeds.Contains(sync.ReplyTo);
-        // An older release gives no reason. Unless it looks for another node at this address, it may be joining.
-        if (sync.Origin is not { } origin) return isListed || knowsSender || isSeed || listed.All(one => one.Address != own.Address);
         if (!IsOther(origin.Cluster)) return origin.Reason != SyncReason.Repair || knowsSender || isSeed || (isListed && Cluster == 0);
         // Nodes that know each other are one cluster, even if both sides of a partition were given voters.
         if (isListed && knowsSender) return true;

@@ -36,7 +36,7 @@ sealed class Coordinator(IMemberList members) : INodePart, IMemberObserver
         return best;
     }
 
-    static ulong RankOf(Member? member) => member is { IsLive: true, Capacity.CannotWrite: false, Level: >= Protocol.Roster }
+    static ulong RankOf(Member? member) => member is { IsLive: true, Capacity.CannotWrite: false }
         ? member.Incarnation.Boot + (member.IsGuest ? GuestRank : 0)
         : ulong.MaxValue;
 }
