@@ -106,7 +106,8 @@ public sealed class NodeProcess : IAsyncDisposable
     /// <summary>SIGTERM, and the end of the node as it wants it.</summary>
     public async Task StopAsync()
     {
-        using (var kill = TestProcess.Start("sh", ["-c", $"kill -TERM {ProcessId}"])) await kill.WaitForExitAsync();
+        if (!process.HasExited)
+            using (var kill = TestProcess.Start("sh", ["-c", $"kill -TERM {ProcessId}"])) await kill.WaitForExitAsync();
         await process.WaitForExitAsync().WaitAsync(Patience);
         Assert.True(process.ExitCode == 0, $"{Name} exited with code {process.ExitCode}:\n{Said()}");
     }

@@ -4,7 +4,7 @@ namespace Gossip.EndToEnd.Compatibility;
 
 /// <summary>
 /// Routes and flags keep their meaning: a node of the last release and one of this build get the same flags, requests and commands, and
-/// whatever the release returned must be returned again.
+/// whatever the release returned on a documented route must be returned again.
 /// </summary>
 [SystemTest]
 public sealed class BehaviourTests
@@ -63,25 +63,23 @@ public sealed class BehaviourTests
         "backup --to backup --key-file key --json", "restore --from backup --key-file key", "drain one --json", "uncordon one",
     ];
 
-    static readonly Lazy<Task<List<string>>> Current = new(() => RecordAsync(GossipProgram.Directory, hasOci: true));
-
-    [Theory, InlineData(Releases.First), InlineData(Releases.Latest)]
-    public async Task Every_released_route_and_command_returns_what_it_did(string commit)
+    [Fact]
+    public async Task Every_released_route_and_command_returns_what_it_did()
     {
-        var released = await Releases.DirectoryAsync(commit);
-        var facts = await Task.WhenAll(RecordAsync(released, hasOci: commit != Releases.First), Current.Value);
+        var released = await Releases.DirectoryAsync(Releases.Latest);
+        var facts = await Task.WhenAll(RecordAsync(released), RecordAsync(GossipProgram.Directory));
 
-        ReleasedFacts.AssertKept(facts[0], facts[1]);
+        ReleasedFacts.AssertKept(facts[0].Where(IsPromised), facts[1]);
         Assert.Contains("GET /api/v1/nodes/one .metadata.labels.disk = \"ssd\"", facts[0]);
         Assert.Contains("GET /apis/apps/v1 .resources[deployments].verbs[] = \"patch\"", facts[0]);
         Assert.Contains("gossip exec web -- false exits with 1", facts[0]);
     }
 
     /// <summary>Covers what only an API with TLS has: certificates derived from the key, and the route that rotates it.</summary>
-    [Theory, InlineData(Releases.First), InlineData(Releases.Latest)]
-    public async Task The_released_client_signs_in_to_this_build_and_rotates_its_key(string commit)
+    [Fact]
+    public async Task The_released_client_signs_in_to_this_build_and_rotates_its_key()
     {
-        var released = await Releases.DirectoryAsync(commit);
+        var released = await Releases.DirectoryAsync(Releases.Latest);
         await using var session = await NodeSession.StartAsync(GossipProgram.Directory, Flags.Replace(" --insecure-api", "").Split(' '));
         await session.Node.UntilReadyAsync();
         var key = await File.ReadAllTextAsync(session.PathOf("key"));
@@ -102,11 +100,13 @@ public sealed class BehaviourTests
     public void A_response_may_gain_fields_but_not_lose_or_change_them(string changed, bool isCompatible) => Assert.Equal(
         isCompatible, ReleasedFacts.Lost(JsonFacts.Of("GET", """{"items":[{"name":"a","size":1}]}"""), JsonFacts.Of("GET", changed)) is []);
 
-    static async Task<List<string>> RecordAsync(string build, bool hasOci)
+    /// <summary>The routes under <c>/gossip/v1</c> are private, except for those that the manual shows.</summary>
+    static bool IsPromised(string fact) =>
+        fact.Split(' ')[1] is var path && (!path.StartsWith("/gossip/", StringComparison.Ordinal) || ReleasedManual.ShowsRoute(path));
+
+    static async Task<List<string>> RecordAsync(string build)
     {
-        // Both get the same runtimes, which a node lists in its status.
-        var flags = hasOci ? $"{Flags} --oci off" : Flags;
-        await using var session = await NodeSession.StartAsync(build, flags.Split(' '));
+        await using var session = await NodeSession.StartAsync(build, $"{Flags} --oci off".Split(' '));
         await session.Node.UntilReadyAsync();
         await File.WriteAllTextAsync(session.PathOf("manifests.yaml"), Manifests);
         await session.RunAsync("apply -f manifests.yaml --json");

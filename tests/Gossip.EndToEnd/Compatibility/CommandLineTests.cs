@@ -2,17 +2,23 @@ using System.CommandLine;
 
 namespace Gossip.EndToEnd.Compatibility;
 
-/// <summary>Every command line that the last release accepted is still accepted, and parsed to the same types and defaults.</summary>
+/// <summary>Every command line that the last release's manual shows is still accepted, and parsed to the same types and defaults.</summary>
 [SystemTest]
 public sealed class CommandLineTests
 {
-    [Theory, InlineData(Releases.First), InlineData(Releases.Latest)]
-    public async Task Every_released_command_flag_and_argument_is_kept(string commit)
+    [Fact]
+    public async Task Every_command_flag_and_argument_that_the_manual_shows_is_kept()
     {
-        var (released, current) = (RootOf(await Releases.DirectoryAsync(commit)), RootOf(AppContext.BaseDirectory));
+        var released = RootOf(await Releases.DirectoryAsync(Releases.Latest));
+        string[] shown = [.. Describe(released, released, "gossip").Where(IsShown)];
 
-        ReleasedFacts.AssertKept(Describe(released, released, "gossip"), Describe(current, released, "gossip"));
-        Assert.Contains("gossip run --cluster defaults to gossip", Describe(released, released, "gossip"));
+        ReleasedFacts.AssertKept(shown, Describe(RootOf(AppContext.BaseDirectory), released, "gossip"));
+        Assert.Contains("gossip run --cluster defaults to gossip", shown);
+
+        // A fact begins with its command, and its flag if it has one.
+        static bool IsShown(string fact) =>
+            fact.Split(' ').TakeWhile(word => word is not ("requires" or "argument" or "takes" or "defaults" or "accepts"))
+                .All(ReleasedManual.Shows);
     }
 
     [Theory]

@@ -97,6 +97,6 @@ public sealed class CommandValuesTests
         return facts;
     }
 
-    /// <summary>A pod that a session has replaced has a random suffix, which 0.5.0 did not give it.</summary>
+    /// <summary>A pod that a session has replaced has a random suffix.</summary>
     static string WithoutRunSuffixes(string output) => Regex.Replace(output, @"(?<=-[0-9a-f]{8}-\d+)-[a-z0-9]{5}\b", "");
 }

@@ -26,16 +26,13 @@ public sealed class ObjectUpgradeTests : IDisposable
         await RestartAsync(cluster, 0, release: null);
         var mixed = await CreateAsync(cluster[0], Sets, Set("mixed"));
         Assert.Equal(IdentityOf(mixed), IdentityOf(await cluster[1].GetAsync($"{Sets}/mixed")));
-        var (code, rejection) = await SendAsync(cluster[0], HttpMethod.Post, Secrets, Secret("large", Data));
-        Assert.True(code >= HttpStatusCode.BadRequest);
-        Assert.Contains("upgrade that node", $"{rejection["message"]}", StringComparison.Ordinal);
+        await CreateAsync(cluster[0], Secrets, Secret("large", Data));
 
         await RestartAsync(cluster, 1, release: null);
         Assert.Equal(IdentityOf(old), IdentityOf((await SendAsync(cluster[1], HttpMethod.Put, $"{Sets}/old", Set("old"))).Body));
         Assert.Equal(IdentityOf(mixed), IdentityOf(await cluster[1].GetAsync($"{Sets}/mixed")));
         var current = await CreateAsync(cluster[1], Sets, Set("current"));
         Assert.Equal(1, (int)current["metadata"]!["generation"]!);
-        await CreateAsync(cluster[1], Secrets, Secret("large", Data));
         await CreateAsync(cluster[1], Secrets, Secret("owned", "", owner: current));
 
         foreach (var target in (string?[])[release, null])

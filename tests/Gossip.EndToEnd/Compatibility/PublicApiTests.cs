@@ -1,102 +1,102 @@
 using System.Collections;
-using System.Diagnostics;
 using System.Reflection;
+using System.Text.RegularExpressions;
 
 namespace Gossip.EndToEnd.Compatibility;
 
-/// <summary>The packages keep the public types and members of the last release.</summary>
+/// <summary>
+/// The packages keep the names and defaults that the last release's manual shows. Other public members may change.
+/// <c>ReleasedManualTests</c> compiles that manual's examples, which checks the signatures.
+/// </summary>
 [SystemTest]
-public sealed class PublicApiTests
+public sealed partial class PublicApiTests
 {
-    const string ApiCompat = "Microsoft.DotNet.ApiCompat.Tool@10.0.401";
-
-    static readonly string[] Libraries =
-    [
-        "Gossip.Core", "Gossip.Node", "Gossip.Kubernetes", "Gossip.Networking", "Gossip.Runtimes", "Gossip.Runtimes.Docker",
-        "Gossip.Runtimes.Processes", "Gossip.Dashboard", "Gossip.Images", "Gossip.Ingress", "Gossip.Manifests", "Gossip.Registry",
-        "Gossip.Runtimes.Oci", "Gossip.Transports.Lidgren",
-    ];
-
-    /// <summary>The build fails unless these files match the code. They also hold constants, default arguments and nullability.</summary>
-    [Theory, InlineData(Releases.First), InlineData(Releases.Latest)]
-    [InlineData("cf45a33"), InlineData(Releases.Third), InlineData(Releases.Fourth)] // 0.2.0 to 0.4.0, which need no build for this
-    public async Task Every_released_declaration_is_still_declared(string commit)
+    [Fact]
+    public void Every_type_and_member_that_the_manual_shows_is_still_declared()
     {
-        var released = await DeclarationsAsync(commit);
-        var current = await DeclarationsAsync();
+        var shown = Shown(Declarations(Releases.Latest));
 
-        ReleasedFacts.AssertKept(released, current);
-        if (commit != Releases.First) return;
-        Assert.Contains(ReleasedFacts.Lost(current, released), added => added.Contains("GossipOptions.RunProcesses"));
+        ReleasedFacts.AssertKept(shown, Declarations().Select(declaration => declaration.FullName));
+        Assert.Contains("Gossip.Node.GossipOptions.DataFolder", shown);
+        Assert.Contains("Microsoft.Extensions.DependencyInjection.GossipServices.AddGossip", shown);
+        Assert.DoesNotContain("Gossip.Node.GossipNode.ChangesSinceAsync", shown);
+        Assert.DoesNotContain("Gossip.Core.Membership.Member.Capacity", shown);
     }
 
-    /// <summary>Finds what the declarations do not show: a new abstract member, a sealed type, a lost base type.</summary>
-    [Theory, InlineData(Releases.First), InlineData(Releases.Latest)]
-    public async Task Code_compiled_against_the_release_still_binds(string commit)
+    [Fact]
+    public async Task The_options_that_the_manual_shows_keep_their_defaults()
     {
-        var released = await Releases.DirectoryAsync(commit);
-
-        var forward = await CompareAsync(released, AppContext.BaseDirectory);
-        Assert.True(forward.ExitCode == 0, forward.Output + forward.Error);
-
-        if (commit != Releases.First) return;
-        var backward = await CompareAsync(AppContext.BaseDirectory, released);
-        Assert.NotEqual(0, backward.ExitCode);
-        Assert.Contains("GossipOptions.RunProcesses", backward.Output + backward.Error);
-    }
-
-    [Theory, InlineData(Releases.First), InlineData(Releases.Latest)]
-    public async Task Options_keep_their_defaults(string commit)
-    {
-        var released = Defaults(await Releases.DirectoryAsync(commit));
+        var released = Defaults(await Releases.DirectoryAsync(Releases.Latest));
 
         ReleasedFacts.AssertKept(released, Defaults(AppContext.BaseDirectory));
         Assert.Contains("GossipOptions.Cluster = gossip", released);
     }
 
-    static async Task<string[]> DeclarationsAsync(params string[] commit)
+    /// <param name="Owner">The type of a member, or the namespace of a type.</param>
+    /// <param name="Uses">The types in its signature.</param>
+    sealed record Declaration(string Owner, string Name, bool IsType, bool IsExtension, string[] Uses)
     {
-        const string Removed = "*REMOVED*";
-        var found = await RunAsync("git", ["grep", "-h", "", .. commit, "--", "src/*/PublicAPI.*.txt"]);
-        Assert.True(found.ExitCode == 0, found.Error);
-        var lines = found.Output.Split('\n').ToLookup(line => line.StartsWith(Removed, StringComparison.Ordinal));
-        return [.. lines[false].Except(lines[true].Select(line => line[Removed.Length..]))];
+        public string FullName => $"{Owner}.{Name}";
     }
 
-    static IEnumerable<string> LibrariesIn(string directory) =>
-        Libraries.Where(name => directory == AppContext.BaseDirectory || File.Exists(Path.Combine(directory, $"{name}.dll")));
-
-    static Task<GossipOutcome> CompareAsync(string contract, string implementation)
+    /// <summary>
+    /// The manual shows a member by its name. The member's type is named too, or is in the signature of a member that is shown, as that of
+    /// a lambda's parameter is.
+    /// </summary>
+    static HashSet<string> Shown(Declaration[] declarations)
     {
-        var common = LibrariesIn(contract).Intersect(LibrariesIn(implementation));
-        string Assemblies(string directory) => string.Join(',', common.Select(name => Path.Combine(directory, $"{name}.dll")));
-        return RunAsync(
-            "dotnet",
-            ["tool", "exec", ApiCompat, "--yes", "--", "--left", Assemblies(contract), "--right", Assemblies(implementation)]);
-    }
-
-    static Task<GossipOutcome> RunAsync(string program, string[] arguments) =>
-        GossipProgram.RunAsync(new ProcessStartInfo(program, arguments)
+        var named = Array.FindAll(declarations, declaration => ReleasedManual.Shows(declaration.Name));
+        var types = named.Where(declaration => declaration.IsType).Select(type => type.FullName).ToHashSet();
+        HashSet<string> shown = [.. types];
+        for (var before = -1; before != types.Count;)
         {
-            WorkingDirectory = Releases.Repository,
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        });
+            before = types.Count;
+            foreach (var member in named.Where(one => one.IsExtension || types.Contains(one.Owner)))
+            {
+                shown.Add(member.FullName);
+                types.UnionWith(member.Uses);
+            }
+        }
+        return shown;
+    }
+
+    /// <summary>The build fails unless these files match the code.</summary>
+    static Declaration[] Declarations(params string[] commit) =>
+    [
+        .. from line in ReleasedManual.Git(["grep", "-h", "", .. commit, "--", "src/*/PublicAPI.*.txt"]).Split('\n')
+           let match = DeclaredName().Match(TypeParameters().Replace(line, ""))
+           where match.Success
+           select new Declaration(
+               match.Groups["owner"].Value, match.Groups["name"].Value, IsType: match.Groups["rest"].Length == 0,
+               IsExtension: line.Contains("(this ", StringComparison.Ordinal),
+               [.. GossipType().Matches(match.Groups["rest"].Value).Select(type => type.Value)]),
+    ];
 
     static string[] Defaults(string directory)
     {
         var build = new BuildAssemblies(directory);
+        var libraries = Directory.GetFiles(directory, "Gossip.*.dll").Select(file => Path.GetFileNameWithoutExtension(file))
+            .Where(name => File.Exists(Path.Combine(Releases.Repository, "src", name, "PublicAPI.Shipped.txt")));
         return
         [
-            .. from type in LibrariesIn(directory).SelectMany(name => build[name].GetExportedTypes())
+            .. from type in libraries.SelectMany(name => build[name].GetExportedTypes())
                where type.Name.EndsWith("Options", StringComparison.Ordinal) && type.GetConstructor([]) is not null
                let options = Activator.CreateInstance(type)
                from property in type.GetProperties(BindingFlags.Public | BindingFlags.Instance)
+               where ReleasedManual.Shows(property.Name)
                let value = property.GetValue(options)
                // Timings are tuned from release to release, and resources are the machine's.
                where value is null or IConvertible or TimeSpan or ICollection
                select $"{type.Name}.{property.Name} = {(value is ICollection items ? $"{items.Count} items" : value)}",
         ];
     }
+
+    [GeneratedRegex(@"<T\w*(, T\w*)*>")]
+    private static partial Regex TypeParameters();
+
+    [GeneratedRegex(@"^([a-z]+ )*(?<owner>[\w.]+?)\.(?<name>\w+)(?<rest>(\.(get|set|init)| |\().*)?$")]
+    private static partial Regex DeclaredName();
+
+    [GeneratedRegex(@"\bGossip\.[\w.]+")]
+    private static partial Regex GossipType();
 }

@@ -17,7 +17,7 @@ public sealed class StoredClusterTests : IAsyncDisposable
     readonly List<DataFixture> fixtures = [];
     readonly List<NodeProcess> nodes = [];
 
-    [Theory, InlineData("0.3.0"), InlineData("0.4.0"), InlineData("0.5.0")]
+    [Theory, InlineData("0.3.0"), InlineData("0.4.0"), InlineData("0.5.0"), InlineData("0.6.0")]
     public async Task The_data_directories_have_the_volumes_and_the_replica_catches_up(string release)
     {
         Assert.SkipWhen(Obstacle is not null, Obstacle ?? "");
@@ -29,7 +29,7 @@ public sealed class StoredClusterTests : IAsyncDisposable
         if (release is not ("0.3.0" or "0.4.0")) await AssertMovedPodStaysAsync(release);
     }
 
-    [Theory, InlineData("0.3.0"), InlineData("0.4.0"), InlineData("0.5.0")]
+    [Theory, InlineData("0.3.0"), InlineData("0.4.0"), InlineData("0.5.0"), InlineData("0.6.0")]
     public async Task The_restic_backup_restores_on_new_nodes(string release)
     {
         Assert.SkipWhen(Obstacle is not null, Obstacle ?? "");

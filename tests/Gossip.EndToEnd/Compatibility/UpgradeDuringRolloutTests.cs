@@ -5,7 +5,7 @@ using Workload = Gossip.EndToEnd.Compatibility.LoggingWorkloads.Workload;
 namespace Gossip.EndToEnd.Compatibility;
 
 /// <summary>Three nodes go from the last release to this build and back, one at a time, while they auction the pods of rollouts.</summary>
-/// <remarks>It runs alone, because a starved node of release 0.3 is declared dead, and its pods rightly start again.</remarks>
+/// <remarks>It runs alone, because a starved node is declared dead, and its pods rightly start again.</remarks>
 [SystemTest]
 [Collection(nameof(UpgradeDuringRolloutTests))]
 public sealed class UpgradeDuringRolloutTests : IAsyncDisposable
@@ -26,19 +26,19 @@ public sealed class UpgradeDuringRolloutTests : IAsyncDisposable
     LoggingWorkloads workloads = null!;
     int version;
 
-    async Task StartAsync(string commit)
+    async Task StartAsync()
     {
-        release = await Releases.DirectoryAsync(commit);
+        release = await Releases.DirectoryAsync(Releases.Latest);
         cluster = await LocalCluster.StartAsync(Nodes, _ => ["--oci", "off", "--process-isolation", "none"], release: release);
         workloads = new LoggingWorkloads(Path.Combine(cluster.Folder, "starts"));
     }
 
     public ValueTask DisposeAsync() => cluster?.DisposeAsync() ?? default;
 
-    [Theory, InlineData(Releases.Third), InlineData(Releases.Fourth), InlineData(Releases.Latest)]
-    public async Task No_pod_runs_twice_or_restarts_on_the_way_up_or_back(string commit)
+    [Fact]
+    public async Task No_pod_runs_twice_or_restarts_on_the_way_up_or_back()
     {
-        await StartAsync(commit);
+        await StartAsync();
         await workloads.CreateAsync(cluster[0], [.. Unchanged, .. Rolling]);
         await workloads.UntilRunningAsync([.. Unchanged, .. Rolling], version);
         var unchanged = RunningUnchanged();
@@ -86,7 +86,7 @@ public sealed class UpgradeDuringRolloutTests : IAsyncDisposable
         }
     }
 
-    /// <summary>Since release 0.4, a namespace has one auctioneer: the next node on the ring. So each node needs a namespace.</summary>
+    /// <summary>A namespace has one auctioneer: the next node on the ring. So each node needs a namespace.</summary>
     static string NamespaceAuctionedBy(int node)
     {
         return Enumerable.Range(0, 100_000).Select(number => $"shop-{number}").First(name => AuctioneerOf(name) == node);
@@ -115,7 +115,7 @@ public sealed class UpgradeDuringRolloutTests : IAsyncDisposable
     LoggingWorkloads.Start[] RunningUnchanged() => [.. workloads.Running().Where(start => start.Workload == Unchanged[0].Key)];
 
     static async Task<bool> RunsThisBuildAsync(NodeProcess node) => (await node.Api.GetStringAsync("metrics"))
-        .Contains($"gossip_build_info{{version=\"{Core.Membership.Releases.Current}\"", StringComparison.Ordinal);
+        .Contains($"gossip_build_info{{version=\"{Core.Upgrades.Releases.Current}\"", StringComparison.Ordinal);
 
     static async Task<double> AuctionsAsync(NodeProcess node) => (await node.Api.GetStringAsync("metrics")).Split('\n')
         .Where(line => line.StartsWith("gossip_auction_duration_seconds_count", StringComparison.Ordinal))

@@ -36,16 +36,14 @@ public sealed class FailedJoinTests
     }
 
     [Fact]
-    public async Task A_join_behind_NAT_asks_to_finish_the_upgrade()
+    public async Task A_join_of_a_cluster_that_is_too_old_names_the_node_and_installs_nothing()
     {
+        var release = await Releases.DirectoryAsync(Releases.TooOld);
         await using var link = await Link.CreateAsync(2);
-        await using var network = await LinkedNodes.CreateAsync(link);
-        await using var server = await FreshMachine.StartAsync(link.Machines[0], release: await Releases.DirectoryAsync(Releases.Latest));
-        await using var home = await FreshMachine.StartAsync(await network.AddBehindNatAsync(1, isSymmetric: false));
+        await using var server = await FreshMachine.StartAsync(link.Machines[0], release: release);
+        await using var home = await FreshMachine.StartAsync(link.Machines[1]);
 
-        await AssertFailsAsync(server, home, await InitAsync(server, "second"), "finish the upgrade");
-
-        Assert.DoesNotContain("dropped a message", await server.OkAsync("cat /var/log/gossip.log"), StringComparison.Ordinal);
+        await AssertFailsAsync(server, home, await InitAsync(server, "second"), "node server runs Gossip 0.5.0");
     }
 
     /// <param name="test">Machines share the control groups, which are named after the data directory.</param>

@@ -34,13 +34,10 @@ public sealed class FormatOneUpgradeTests
         var (pods, pids) = (await cluster.ReadyPodsAsync(), await PidsAsync());
         Assert.Equal(3, pids.Length);
 
-        await using (var writers = new Writers(cluster))
-            for (var node = 0; node < 3; node++)
-            {
-                await cluster.UpgradeAsync(node, "--insecure-api");
-                Assert.True(File.Exists(Path.Combine(cluster.Nodes[node].Setup.Data, "format-1", "log")));
-                await writers.UntilReplicatedAsync();
-            }
+        await Task.WhenAll(cluster.Nodes.Select(node => node.StopAsync()));
+        await Task.WhenAll(Enumerable.Range(0, 3).Select(node => cluster.UpgradeAsync(node, "--insecure-api")));
+        Assert.All(cluster.Nodes, node => Assert.True(File.Exists(Path.Combine(node.Setup.Data, "format-1", "log"))));
+        await using (var writers = new Writers(cluster)) await writers.UntilReplicatedAsync();
 
         await Task.WhenAll(Pods.Select(pod => AssertUsableAsync(cluster, pod)));
         Assert.Equal(pids, await PidsAsync());

@@ -3,7 +3,7 @@ using Gossip.Kubernetes.Tests.Api;
 
 namespace Gossip.EndToEnd.Machines;
 
-/// <summary>Three nodes of an earlier release are upgraded one at a time, and their users notice nothing.</summary>
+/// <summary>Three nodes of the last release are upgraded one at a time, and their users notice nothing.</summary>
 [SystemTest]
 public sealed class RollingUpgradeTests
 {
@@ -33,18 +33,16 @@ public sealed class RollingUpgradeTests
               containers:
               - name: main
                 command: [/bin/sh, -c, 'cat /proc/sys/kernel/random/uuid >/tmp/index.html; exec /bin/busybox httpd -f -p 8080 -h /tmp']
-                # All tests share one kernel, where a pod of an earlier release has the weight of one core.
                 resources: {requests: {cpu: "1"} }
                 readinessProbe: {tcpSocket: {port: 8080}, periodSeconds: 1}
         """;
 
-    [Theory, InlineData(Releases.First, "0.1.0"), InlineData(Releases.Third, "0.3.0")]
-    [InlineData(Releases.Fourth, "0.4.0"), InlineData(Releases.Latest, "0.5.0")]
-    public async Task No_write_is_lost_no_call_fails_and_no_pod_restarts(string commit, string oldVersion)
+    [Fact]
+    public async Task No_write_is_lost_no_call_fails_and_no_pod_restarts()
     {
         var obstacle = Link.Obstacle ?? (Kubectl.IsThere ? null : Kubectl.Absent);
         Assert.SkipWhen(obstacle is not null, obstacle ?? "");
-        var release = await Releases.DirectoryAsync(commit);
+        var release = await Releases.DirectoryAsync(Releases.Latest);
         await using var link = await Link.CreateAsync(3);
         await using var cluster = await MachineCluster.StartAsync(link, earlier: setup => setup with { Release = release });
         await cluster.CreateAsync(Web);
@@ -60,7 +58,7 @@ public sealed class RollingUpgradeTests
         for (var node = 0; node < 3; node++)
         {
             await cluster.UpgradeAsync(node);
-            await UntilVersionsAsync(cluster, upgraded: node + 1, oldVersion);
+            await UntilVersionsAsync(cluster, upgraded: node + 1);
             await writers.UntilReplicatedAsync();
             await Task.WhenAll(first.MoreAsync(40), second.MoreAsync(40), third.MoreAsync(40));
         }
@@ -78,7 +76,7 @@ public sealed class RollingUpgradeTests
         Callers Call(int machine) => new(link.Machines[machine], Address, 80, rate: 20);
     }
 
-    static string CurrentVersion => Core.Membership.Releases.Current;
+    static string CurrentVersion => Core.Upgrades.Releases.Current;
 
     /// <summary>Pods that are placed at the same moment can share a node at first. One of them then moves, which is no restart.</summary>
     static Task UntilOnePodOnEachNodeAsync(MachineCluster cluster) => LocalCluster.UntilAsync("each node runs one ready pod", async () =>
@@ -110,14 +108,13 @@ public sealed class RollingUpgradeTests
            select $"{pod["metadata"]!["uid"]} {pod["spec"]!["nodeName"]} {container["containerID"]} {container["restartCount"]}",
     ];
 
-    /// <summary>Every node sees all three alive and ready. The upgraded ones also see who runs which version.</summary>
-    static async Task UntilVersionsAsync(MachineCluster cluster, int upgraded, string oldVersion)
+    /// <summary>Every node sees all three alive and ready, and who runs which version.</summary>
+    static async Task UntilVersionsAsync(MachineCluster cluster, int upgraded)
     {
         for (var observer = 0; observer < 3; observer++)
         {
-            var showsVersions = observer < upgraded || oldVersion != "0.1.0";
             var expected = Enumerable.Range(0, 3)
-                .Select(node => $"Alive [] {(!showsVersions ? "" : node < upgraded ? CurrentVersion : oldVersion)}").ToArray();
+                .Select(node => $"Alive [] {(node < upgraded ? CurrentVersion : Core.Upgrades.JoinCheck.OldestPeer)}").ToArray();
             await LocalCluster.UntilAsync($"node {observer + 1} sees {string.Join(", ", expected)}", async () =>
                 (await cluster.GetAsync(observer, "gossip/v1/members"))["members"]!.AsArray()
                 .Select(member => $"{member!["state"]} {member["conditions"]!.ToJsonString()} {member["version"]}")

@@ -23,6 +23,7 @@ public sealed class EarlierDataTests
     [InlineData("release-0.3.0")]
     [InlineData("release-0.4.0")]
     [InlineData("release-0.5.0")]
+    [InlineData("release-0.6.0")]
     public async Task The_api_shows_everything_that_the_earlier_release_showed_and_nothing_that_was_deleted(string fixture)
     {
         var isFormatOne = fixture == "format-1";

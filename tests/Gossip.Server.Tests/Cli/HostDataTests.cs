@@ -15,7 +15,7 @@ public sealed class HostDataTests
     readonly ConcurrentDictionary<string, IDurableState> states = [];
     readonly ConcurrentDictionary<string, string> seenByInstances = [];
 
-    [Theory, InlineData("0.3.0", 2026), InlineData("0.4.0", 2027), InlineData("0.5.0", 2027)]
+    [Theory, InlineData("0.3.0", 2026), InlineData("0.4.0", 2027), InlineData("0.5.0", 2027), InlineData("0.6.0", 2027)]
     public async Task The_data_directory_has_everything(string release, int year)
     {
         using var data = new DataFixture($"release-{release}/library.tar.gz");
@@ -51,6 +51,7 @@ public sealed class HostDataTests
     [InlineData("0.3.0", "backup-2.json"), InlineData("0.3.0", "backup.jsonl")]
     [InlineData("0.4.0", "backup-2.json"), InlineData("0.4.0", "backup.jsonl")]
     [InlineData("0.5.0", "backup-2.json"), InlineData("0.5.0", "backup.jsonl")]
+    [InlineData("0.6.0", "backup-2.json"), InlineData("0.6.0", "backup.jsonl")]
     public async Task A_backup_file_restores_everything(string release, string file)
     {
         using var keys = new DataFixture("files");

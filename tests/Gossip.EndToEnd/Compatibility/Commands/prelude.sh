@@ -1,7 +1,7 @@
 # Runs before each line of a session.
 mkdir -p /var/lib/session
 cd /var/lib/session
-FIXTURE=$REPOSITORY/tests/Fixtures/release-0.5.0
+FIXTURE=$REPOSITORY/tests/Fixtures/release-0.6.0
 PLAIN='--docker none --oci off --process-isolation none --cpu 2 --memory 2Gi'
 [ ! -e environment ] || . ./environment
 

@@ -54,15 +54,10 @@ public sealed class RealProcessTests : IDisposable
         await CheckHistoryAsync();
     }
 
-    [Theory, InlineData(Releases.Fourth), InlineData(Releases.Latest)]
-    public async Task A_rolling_upgrade_from_an_earlier_release_keeps_the_same_promises(string commit)
+    [Fact]
+    public async Task A_rolling_upgrade_from_the_last_release_keeps_the_same_promises()
     {
-        var released = await ReleasedApp.BuildAsync(commit, data.CreateSubdirectory("released").FullName);
-        foreach (var name in new[] { "a", "b", "c" }) await StartAsync(name, released, leaves: false);
-        await UntilAsync("the first write", () => counter > 0);
-
-        Live[0].Send("park", Parked);
-        await UntilAsync("waiting, delayed and dead items", () => parked == Parked);
+        var released = await StartReleaseAsync(Releases.Latest);
 
         await DuringAsync(1, _ => RestartAsync("a", "TERM"));
         await DuringAsync(2, _ => RestartAsync("b", "KILL", released));
@@ -70,18 +65,72 @@ public sealed class RealProcessTests : IDisposable
         await DuringAsync(4, _ => RestartAsync("a", "TERM"));
         await DuringAsync(5, _ => RestartAsync("c", "TERM"));
 
+        await CheckUpgradeAsync();
+    }
+
+    [Fact]
+    public async Task A_host_that_skips_the_last_release_does_not_start_and_then_takes_that_way()
+    {
+        await StartReleaseAsync(Releases.TooOld);
+        var last = await ReleasedApp.BuildAsync(Releases.Latest, data.CreateSubdirectory("last").FullName);
+
+        await DuringAsync(1, async _ =>
+        {
+            await Live.Single(host => host.Name == "a").SignalAsync("TERM");
+            var rejected = await LaunchAsync("a", build: null, leaves: false);
+            await UntilAsync("the failed start", () => rejected.HasExited && rejected.HasLogged("Gossip 0.5.0"));
+            await StartAsync("a", last, leaves: false);
+            await RestartAsync("b", "TERM", last);
+        });
+        await DuringAsync(2, _ => RestartAsync("c", "TERM", last));
+        await DuringAsync(3, _ => RestartAsync("a", "TERM"));
+        await DuringAsync(4, _ => RestartAsync("b", "TERM"));
+        await DuringAsync(5, _ => RestartAsync("c", "TERM"));
+
+        await CheckUpgradeAsync();
+    }
+
+    [Fact]
+    public async Task Hosts_of_an_older_release_that_all_stop_start_on_this_build_with_all_their_data()
+    {
+        await StartReleaseAsync(Releases.TooOld);
+
+        await DuringAsync(1, async _ =>
+        {
+            await Task.WhenAll(Live.Select(host => host.SignalAsync("TERM")));
+            foreach (var name in new[] { "a", "b", "c" }) await LaunchAsync(name, build: null, leaves: false);
+        });
+        for (var phase = 2; phase <= Phases; phase++) await DuringAsync(phase, _ => Task.CompletedTask);
+
+        await CheckUpgradeAsync();
+    }
+
+    /// <returns>The directory of the release's app.</returns>
+    async Task<string> StartReleaseAsync(string commit)
+    {
+        var released = await ReleasedApp.BuildAsync(commit, data.CreateSubdirectory("released").FullName);
+        foreach (var name in new[] { "a", "b", "c" }) await StartAsync(name, released, leaves: false);
+        await UntilAsync("the first write", () => counter > 0);
+
+        Live[0].Send("park", Parked);
+        await UntilAsync("waiting, delayed and dead items", () => parked == Parked);
+        return released;
+    }
+
+    async Task RestartAsync(string name, string signal, string? build = null)
+    {
+        await Live.Single(host => host.Name == name).SignalAsync(signal);
+        await StartAsync(name, build, leaves: false);
+        await UntilShardsAreSpreadAsync();
+    }
+
+    async Task CheckUpgradeAsync()
+    {
         await CheckHistoryAsync();
         Live[0].Send("count", Parked);
         await UntilAsync("their count", () => counted is not null);
         Assert.Equal([Parked, Parked, Parked], counted!);
         Assert.All(all, host => Assert.False(host.HasLogged("NewerData"), host.Log));
-
-        async Task RestartAsync(string name, string signal, string? build = null)
-        {
-            await Live.Single(host => host.Name == name).SignalAsync(signal);
-            await StartAsync(name, build, leaves: false);
-            await UntilShardsAreSpreadAsync();
-        }
     }
 
     Task UntilShardsAreSpreadAsync() => UntilAsync("an equal share of the shards on each host",
@@ -137,6 +186,12 @@ public sealed class RealProcessTests : IDisposable
 
     async Task StartAsync(string name, string? build = null, bool leaves = true)
     {
+        var started = await LaunchAsync(name, build, leaves);
+        await UntilAsync($"the start of {name}", () => started.Joined.IsCompleted);
+    }
+
+    async Task<AppProcess> LaunchAsync(string name, string? build, bool leaves)
+    {
         List<string> settings =
         [
             $"Keyring={key}", "BindAddress=127.0.0.1", "Port=0", "Timings:Profile=Local", "Timings:LeaseTerm=00:00:03",
@@ -146,7 +201,7 @@ public sealed class RealProcessTests : IDisposable
         ];
         var started = new AppProcess(name, settings, OnReport, build);
         lock (gate) all.Add(started);
-        await UntilAsync($"the start of {name}", () => started.Joined.IsCompleted);
+        return started;
     }
 
     void OnReport(AppProcess host, string what, long[] numbers)

@@ -17,7 +17,6 @@ static class ReleasedApp
                 <OutputType>Exe</OutputType>
                 <ImplicitUsings>enable</ImplicitUsings>
                 <RunAnalyzers>false</RunAnalyzers>
-                <DefineConstants>{(commit == Releases.Fourth ? "RELEASE_0_4" : "")}</DefineConstants>
               </PropertyGroup>
               <ItemGroup>
                 <FrameworkReference Include="Microsoft.AspNetCore.App" />

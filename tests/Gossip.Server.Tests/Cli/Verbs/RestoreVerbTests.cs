@@ -48,6 +48,7 @@ public sealed class RestoreVerbTests : IDisposable
     }
 
     [Theory, InlineData("release-0.2.0"), InlineData("release-0.3.0"), InlineData("release-0.4.0"), InlineData("release-0.5.0")]
+    [InlineData("release-0.6.0")]
     public async Task A_backup_of_format_1_that_a_later_release_wrote_restores(string fixture)
     {
         var stored = JsonNode.Parse(File.ReadAllText(DataFixture.Original($"{fixture}/backup.json")))!;

@@ -3,6 +3,7 @@ using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
+using Gossip.Core.Upgrades;
 using Gossip.Kubernetes.Kinds;
 
 namespace Gossip.Kubernetes.Tests.Api;

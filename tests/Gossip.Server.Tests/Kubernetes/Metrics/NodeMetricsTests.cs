@@ -1,5 +1,6 @@
 using System.Net;
 using Gossip.Core.Membership;
+using Gossip.Core.Upgrades;
 using Gossip.Kubernetes.Metrics.State;
 using Gossip.Kubernetes.Tests.Api;
 using Gossip.Node;
