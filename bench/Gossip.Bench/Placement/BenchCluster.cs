@@ -8,6 +8,7 @@ using Gossip.Core.Tables;
 using Gossip.Core.Tables.Topology;
 using Gossip.Core.Templates;
 using Gossip.Core.Turns;
+using Gossip.Core.Upgrades;
 
 namespace Gossip.Bench.Placement;
 
