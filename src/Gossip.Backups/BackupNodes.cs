@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Images;
 using Gossip.Core.Kinds;
-using Gossip.Core.Membership;
 using Gossip.Core.View;
 using Gossip.Volumes;
 using Gossip.Volumes.Backups;

@@ -3,7 +3,6 @@ using System.Net.Security;
 using System.Runtime.CompilerServices;
 using System.Text;
 using Gossip.Core.Network;
-using Gossip.Core.Ports;
 using Gossip.Core.View;
 using Gossip.Ingress.Access;
 using Gossip.Ingress.Acme;

@@ -4,7 +4,6 @@ using Gossip.Backups;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
 using Gossip.Core.Kinds;
-using Gossip.Core.Membership;
 using Gossip.Core.Upgrades;
 using Gossip.Volumes.Backups;
 

@@ -2,7 +2,6 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Gossip.Core.Backups;
 using Gossip.Core.Kinds;
-using Gossip.Core.Membership;
 using Gossip.Core.Moves;
 using Gossip.Core.Primitives;
 using Gossip.Core.Upgrades;

@@ -1,5 +1,4 @@
 using System.Net;
-using Gossip.Core.Ports;
 using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Security;

@@ -1,5 +1,4 @@
 using Gossip.Core.Images;
-using Gossip.Core.Membership;
 using Gossip.Core.Tables.Topology;
 using Gossip.Core.View;
 using Gossip.Node.Streams;

@@ -4,7 +4,6 @@ using Gossip.Core.Requests;
 using Gossip.Core.View;
 using Gossip.Formats;
 using Gossip.Kubernetes.Api.Http;
-using Gossip.Kubernetes.Bounds;
 using Gossip.Kubernetes.CustomKinds;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Kinds.Showing;

@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Explain;
 using Gossip.Core.Kinds;
-using Gossip.Core.Membership;
 using Gossip.Core.Moves;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;

@@ -5,7 +5,6 @@ using Gossip.Formats;
 using Gossip.Kubernetes.Aggregation;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Api.Pods;
-using Gossip.Kubernetes.Bounds;
 using Gossip.Kubernetes.Dashboard;
 using Gossip.Kubernetes.Metrics;
 using Gossip.Kubernetes.Security;

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json.Nodes;
 using Gossip.Core.Kinds;
-using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Core.Requests;
 using Gossip.Core.Tables;

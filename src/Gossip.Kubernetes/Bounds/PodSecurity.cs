@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Formats;
 using Gossip.Kubernetes.Api.Http;

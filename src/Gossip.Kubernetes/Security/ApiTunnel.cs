@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Api.Http;

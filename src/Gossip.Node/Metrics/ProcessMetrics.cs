@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
-using Gossip.Core.Membership;
 using Gossip.Core.Upgrades;
 
 namespace Gossip.Node.Metrics;

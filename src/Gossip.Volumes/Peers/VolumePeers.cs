@@ -1,6 +1,5 @@
 using System.IO.Pipelines;
 using System.Text.Json.Nodes;
-using Gossip.Core.Membership;
 using Gossip.Node.Streams;
 
 namespace Gossip.Volumes.Peers;

@@ -4,12 +4,9 @@ using Gossip.Core.Ports;
 using Gossip.Core.Queues;
 using Gossip.Core.Schedules;
 using Gossip.Core.Templates;
-using Gossip.Core.Wire;
 using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Api.Http;
-using Gossip.Kubernetes.Dashboard.Rows;
 using Gossip.Kubernetes.Manifests;
-using Gossip.Node.Jobs;
 using Microsoft.AspNetCore.Http;
 
 namespace Gossip.Kubernetes.Dashboard.Hosts;

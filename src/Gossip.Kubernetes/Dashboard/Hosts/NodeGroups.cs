@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Groups;
-using Gossip.Core.Membership;
 using Gossip.Core.Survey;
 using Gossip.Core.View;
 
