@@ -21,7 +21,7 @@ static partial class ReleasedManual
 
     static readonly HashSet<string> Names = [.. Name().Matches(Code).Select(name => name.Value)];
 
-    /// <summary>Whether its code blocks or code spans have this identifier, command or flag, and this release has not withdrawn it.</summary>
+    /// <summary>Whether its code has this identifier, command or flag, and this release has not withdrawn it.</summary>
     public static bool Shows(string name) => Names.Contains(name) && !Breaks.Contains(name);
 
     public static bool ShowsRoute(string path) => Code.Contains(path, StringComparison.Ordinal);

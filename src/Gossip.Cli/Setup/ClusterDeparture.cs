@@ -149,7 +149,8 @@ sealed class ClusterDeparture(NodeClient client, ApiCredentials credentials, str
         for (var clock = Stopwatch.StartNew(); ; await Task.Delay(500, cancel))
         {
             var before = OnlyImages.Length;
-            var images = (await client.FindAsync("v2/_gossip/images", cancel))?.Items("images") ?? []; // A node without an image store has none.
+            // A node without an image store has none.
+            var images = (await client.FindAsync("v2/_gossip/images", cancel))?.Items("images") ?? [];
             OnlyImages = [.. images.Where(image => image.Items("manifests").Any(IsOnlyHere)).Select(image => image.Text("image"))];
             if (OnlyImages.Length == 0) return;
             if (isForced || (timeout > TimeSpan.Zero && clock.Elapsed > timeout))

@@ -21,10 +21,7 @@ sealed class Swim : INodePart, IMemberList, IPiggyback, IReportObserver, ISendOb
     /// <summary>Digests that must differ in a row before lists are exchanged: rumours under way explain one or two.</summary>
     const int MismatchesMost = 3;
 
-    /// <summary>
-    /// Of rumours that go by datagram: four, some 30 members or 100 capacities, which at one a tick take seconds already. More go by
-    /// stream.
-    /// </summary>
+    /// <summary>Four datagrams of rumours, about 30 members or 100 capacities, take seconds at one a tick. More go by stream.</summary>
     const int BytesByDatagram = 4 * Limits.DatagramPayload;
 
     readonly NodeConfig config;

@@ -5,13 +5,16 @@ static class ReleasedFacts
 {
     const int Shown = 60;
 
-    /// <summary>Prefixes of released facts that this release changes on purpose, each with its reason. The changelog has the steps.</summary>
-    static readonly string[] Corrected = [];
+    /// <summary>Parts of released facts that this release changes on purpose. The changelog has the steps.</summary>
+    static readonly string[] Corrected =
+    [
+        " .peak", // `gossip why` repeated its forecast under this name.
+    ];
 
     public static string[] Lost(IEnumerable<string> released, IEnumerable<string> current) =>
     [
         .. released.Except(current, StringComparer.Ordinal)
-            .Where(fact => !Corrected.Any(prefix => fact.StartsWith(prefix, StringComparison.Ordinal))),
+            .Where(fact => !Corrected.Any(part => fact.Contains(part, StringComparison.Ordinal))),
     ];
 
     public static void AssertKept(IEnumerable<string> released, IEnumerable<string> current)

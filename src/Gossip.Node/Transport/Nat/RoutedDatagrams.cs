@@ -99,7 +99,7 @@ sealed class RoutedDatagrams(SocketTransport transport, RouterDriver driver, Cal
         }
     }
 
-    /// <summary>A machine that needed a call back has connected after all. So its dials were only slow, or the firewall is open now.</summary>
+    /// <summary>A machine that needed a call back has connected after all. So its dials were slow, or the firewall is open now.</summary>
     public void OnAccepted(NodeAddress from)
     {
         lock (driver.Gate)

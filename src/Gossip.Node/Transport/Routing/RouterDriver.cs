@@ -114,7 +114,7 @@ sealed class RouterDriver : IRouterEffects, IAsyncDisposable
                 if (!TryKeepAlive(members)) break;
                 await Task.Delay(MemberPoll, stop.Token).ConfigureAwait(false);
             }
-            owner.Note(new NodeNote(NoteLevel.Information, "NotBehindNat", $"{transport.Address}", "others reach this node directly again"));
+            owner.Note(new NodeNote(NoteLevel.Information, "NotBehindNat", $"{transport.Address}", "others can connect to this node"));
         }
         catch (OperationCanceledException)
         {
