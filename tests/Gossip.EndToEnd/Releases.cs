@@ -11,13 +11,10 @@ static class Releases
     /// <summary>Release 0.5.0, which is too old to share a cluster with this build.</summary>
     public const string TooOld = "b7796fb5";
 
-    /// <summary>Release 0.4.0, the last whose nodes neither bid by measured load nor move pods.</summary>
-    public const string Fourth = "2447b79";
-
     /// <summary>Release 0.3.0, the last with an auction for each pod and with the first layout of volumes.</summary>
     public const string Third = "b01c83d";
 
-    /// <summary>Release 0.1.0, whose promises still hold too.</summary>
+    /// <summary>Release 0.1.0, the first with data format 3.</summary>
     public const string First = "b0fb3bb";
 
     /// <summary>An early build with data format 1. Adopting its running pods cannot be tested with stored data.</summary>

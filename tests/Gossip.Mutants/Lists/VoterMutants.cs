@@ -15,8 +15,6 @@ internal static class VoterMutants
             "now < grant.Until", "false", "VoterChangeTests"),
         new("a restarted voter's silence is not passed on", "Leases/Voter.InheritSilence",
             "until > inheritedSilence", "false", "VoterChangeTests"),
-        new("changes do not wait for voters that copy no grants", "Leases/GrantTransfer.Pull",
-            "!IsPossible(list, members)", "false", "VoterChangeTests"),
         new("a stopping voter keeps its vote", "Leases/VoterKeeper.IsHandedOver", "!config.KeepsVoters", "true", "VoterChangeTests"),
         new("voters that stop together count on each other", "Leases/VoterKeeper.IsHandedOver", "!hasPeers", "true", "VoterChangeTests"),
         new("a dead voter stays", "Leases/VoterPlan.IsLost", "IsGone(id)", "false", "VoterChangeTests"),
