@@ -97,6 +97,8 @@ sealed class NodeSetup(NodePaths paths, SetupPlan plan, string[] floating)
     /// <returns>The pool's first address; null unless a node holds it.</returns>
     async Task<string?> FloatAsync(NodeClient client, CancellationToken cancel)
     {
+        // A witness does not serve the pool.
+        if (node.IsWitness && floating.Length == 0) return null;
         var wasEmpty = floating.Length > 0 && (await AddressPool.ReadAsync(client, cancel)).Addresses.Count == 0;
         if (floating.Length > 0) await AddressPool.ChangeAsync(client, "add", floating, cancel);
         if ((await AddressPool.UntilHeldAsync(client, cancel)).Addresses is not [var first, ..]) return null;
