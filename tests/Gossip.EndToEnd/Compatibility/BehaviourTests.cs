@@ -121,6 +121,8 @@ public sealed class BehaviourTests
         await RecordWritesAsync(session);
         foreach (var command in (string[])["logs web", "exec web -- echo hello", "exec web -- false"])
             session.Facts.Add($"gossip {command} prints {await session.RunAsync(command)}");
+        await LocalCluster.UntilAsync("the node has measured its use", async () =>
+            (await session.Node.GetAsync("gossip/v1/members"))["members"]![0]!["used"] is not null);
         foreach (var command in Commands) await session.RunAsync(command);
         return session.Facts;
     }

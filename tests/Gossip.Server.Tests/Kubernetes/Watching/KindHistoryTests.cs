@@ -95,11 +95,14 @@ public sealed class KindHistoryTests
         await SendAsync(cluster, HttpMethod.Post, $"{Apps}/deployments", Workload("Deployment", "one", 1, gated));
         var after = new ClusterIndex(await cluster[0].LookAsync());
         var history = new KindHistory(PodKind.Instance);
-        _ = new KindHistory(PodKind.Instance).Advance(before).Choose(Everything).First(); // static caches are filled once
+        // The first reader fills the static caches and builds the view's indexes. That may be the node itself, so it is not measured.
+        var first = new KindHistory(PodKind.Instance);
+        _ = first.Advance(before).Choose(Everything).First();
+        first.Advance(after);
 
         // Rendering one pod allocates about 10 kB, so all of them would take 200 MB.
         Assert.InRange(Allocated(() => Assert.Equal(10, history.Advance(before).Choose(Everything).Take(10).Count())), 0, 1 << 20);
-        Assert.InRange(Allocated(() => history.Advance(after)), 0, 1 << 20);
+        Assert.InRange(Allocated(() => history.Advance(after)), 0, 1 << 18);
         Assert.StartsWith("one-", Assert.Single(history.Since(1)!).After.Name.Name);
         var chosen = Everything with { Labels = new Selector(Labels.Of(("app", "one")), []) };
         Assert.Single(history.Advance(after).Candidates(chosen));
