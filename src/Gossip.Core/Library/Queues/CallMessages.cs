@@ -7,7 +7,10 @@ namespace Gossip.Core.Queues;
 /// <summary>The numbers are on the wire.</summary>
 enum QueueOperation : byte
 {
-    Enqueue, Watch, Cancel, ListDead, RetryDead, DeleteDead, ListBacklog, Restore,
+    Enqueue, Watch, Cancel, ListDead, RetryDead, DeleteDead,
+
+    // 6 must not be used again.
+    Restore = 7,
 
     /// <summary>Goes on while the item is a dead letter.</summary>
     WatchFinal,
@@ -77,8 +80,7 @@ readonly record struct QueueCall(
 
     public bool IsSnapshot => Operation >= QueueOperation.BeginSnapshot;
 
-    public bool IsListing => IsSnapshot
-        || Operation is QueueOperation.ListDead or QueueOperation.ListBacklog or QueueOperation.List or QueueOperation.Describe;
+    public bool IsListing => IsSnapshot || Operation is QueueOperation.ListDead or QueueOperation.List or QueueOperation.Describe;
 
     /// <summary>The call goes to its owner.</summary>
     public int Slot => IsListing || Slots != QueueSlots.All ? Slots.First % QueueSlots.Total : Details.SlotOf(Id);
@@ -119,7 +121,7 @@ readonly record struct QueueCall(
     {
         var fields = Codec.ReadArray(ref reader, Fields, nameof(QueueCall));
         var element = new QueueCall(
-            reader.ReadUInt64(), (QueueOperation)Codec.ReadUpTo(ref reader, (ulong)QueueOperation.EndSnapshot, "queue.operation"),
+            reader.ReadUInt64(), ReadOperation(ref reader),
             Codec.ReadText(ref reader, QueueLimits.IdBytes, "queue.id"), QueueCodec.ReadDot(ref reader),
             QueueCodec.ReadDuration(ref reader), Codec.ReadText(ref reader, QueueLimits.TraceBytes, "queue.trace"),
             QueueCodec.ReadBody(ref reader));
@@ -142,6 +144,12 @@ readonly record struct QueueCall(
             };
         Codec.SkipRest(ref reader, fields - (fields >= AllFields ? AllFields + 2 : fields >= RestoreFields ? RestoreFields : Fields));
         return element;
+    }
+
+    static QueueOperation ReadOperation(ref MessagePackReader reader)
+    {
+        var operation = (QueueOperation)Codec.ReadUpTo(ref reader, byte.MaxValue, "queue.operation");
+        return Enum.IsDefined(operation) ? operation : throw Codec.Bad("queue.operation", "is unknown");
     }
 }
 

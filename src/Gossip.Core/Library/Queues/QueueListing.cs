@@ -28,9 +28,6 @@ static class QueueListing
     /// <summary>What one call of a search reads, so that it holds up the event loop for some milliseconds only.</summary>
     public const int MaxSearched = 1024;
 
-    public static QueueResult Page(in QueueCall call, QueueStore store) =>
-        Page(call, store, call.Operation == QueueOperation.ListDead ? store.Dead : store.Backlog, store.Peek);
-
     /// <summary>A page may be empty although more follow, because the keys of other owners' items are looked at as well.</summary>
     public static QueueResult Page(in QueueCall call, QueueStore store, KeySet keys, Func<Dot, QueueItem?> read)
     {

@@ -164,7 +164,7 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
                 QueueOperation.Enqueue or QueueOperation.Restore => Enqueue(call, turn.Wall),
                 QueueOperation.Watch or QueueOperation.WatchFinal => watches.Start(caller, call, turn),
                 QueueOperation.Find => Found(call, store.FindLatest(call.Id, turn.Wall)),
-                QueueOperation.ListDead or QueueOperation.ListBacklog => QueueListing.Page(call, store),
+                QueueOperation.ListDead => QueueListing.Page(call, store, store.Dead, store.Peek),
                 _ => Change(call, turn.Wall),
             };
             if (result is not { } known) continue;

@@ -17,7 +17,7 @@ static class RejoinCalls
                 var ignoresEnded = call.Details.IsUniqueWhileActive;
                 return store.FindOwned(call, turn.Wall)
                     .All(twin => twin.Item.Details.IsProvisional || (ignoresEnded && !twin.Item.IsActive));
-            case QueueOperation.ListBacklog or QueueOperation.BeginSnapshot or QueueOperation.Restore:
+            case QueueOperation.BeginSnapshot or QueueOperation.Restore:
                 return false;
             default:
                 // Only the missing hosts can tell that a job does not exist.

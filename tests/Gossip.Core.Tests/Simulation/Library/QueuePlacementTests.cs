@@ -76,7 +76,7 @@ public sealed class QueuePlacementTests
         List<string> listed = [], started = [];
         for (QueueCursor? next = QueueCursor.Start; next is { } cursor;)
         {
-            var page = cluster.Call(cluster.Nodes[2], cursor.Call(QueueOperation.ListBacklog));
+            var page = cluster.Call(cluster.Nodes[2], cursor.Call(QueueOperation.List) with { Limit = 100 });
             listed.AddRange(page.Items.Select(item => item.Id));
             next = cursor.Next(page);
         }

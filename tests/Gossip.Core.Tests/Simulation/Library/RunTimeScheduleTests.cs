@@ -50,7 +50,7 @@ public sealed class RunTimeScheduleTests
         cluster.Run(10);
 
         Assert.Empty(cluster.Started);
-        var schedule = Assert.Single(cluster.Call(host, QueueOperation.ListBacklog, "", ScheduleQueue.Name).Items).Details.Recurrence!;
+        var schedule = Assert.Single(cluster.Call(host, QueueOperation.List, "", ScheduleQueue.Name).Items).Details.Recurrence!;
         Assert.True(schedule.IsPaused);
         Assert.Equal(priority, schedule.Priority);
     }
