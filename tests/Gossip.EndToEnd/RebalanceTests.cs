@@ -89,8 +89,9 @@ public sealed class RebalanceTests
         await kubectl.OkAsync("uncordon node-1");
         await LocalCluster.UntilAsync("the overload is measured", async () =>
             $"{await cluster[0].GetAsync("gossip/v1/moves/plan?pods=replicas")}".Contains("node-1 is overloaded"));
-        var members = JsonNode.Parse(await OkAsync(cluster[1], "members", "--json"))!.AsArray();
-        Assert.True((long)members[0]!["used"]!["memory"]! > 180 << 20, $"{members}");
+        // The other node learns of the load by gossip, a moment later.
+        await LocalCluster.UntilAsync("node-2 shows the memory of node-1", async () =>
+            (long?)JsonNode.Parse(await OkAsync(cluster[1], "members", "--json"))![0]!["used"]?["memory"] > 180 << 20);
 
         using var stop = new CancellationTokenSource();
         var client = RolloutTests.AskAllTheTimeAsync(cluster[1].Api, stop.Token);
