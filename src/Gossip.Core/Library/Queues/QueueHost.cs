@@ -49,9 +49,7 @@ sealed class QueueHost(IMemberList members, OwnRecords records, Outbox outbox, R
     public RunBudget Budget => field ??= new RunBudget(Load);
     public QueueRejoin Rejoin => field ??= new QueueRejoin(this, Timings, KnownPeers);
 
-    /// <summary>The other side of a partition may be the larger. Hosts that have shut down are on neither side.</summary>
-    public bool IsOutnumbered =>
-        members.Authority is { IsOutnumbered: true, MayProceed: false } && Authority.AmongRunning(members).IsOutnumbered;
+    public bool IsOutnumbered => members.IsOutnumbered();
 
     /// <summary>What <see cref="OwnerCalls"/> has for the clients. A call without an action is to be abandoned.</summary>
     public Queue<(CallQueue Call, Action<Reply, Turn>? Then)> OwnCalls { get; } = [];

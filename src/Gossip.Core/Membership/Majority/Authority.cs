@@ -38,6 +38,12 @@ readonly record struct Authority(AuthorityState State, int Live, int Known, Wall
     /// <summary>The nodes that are out of reach may be a majority.</summary>
     public bool IsOutnumbered => 2 * Live < Known;
 
+    /// <summary>More than half of the voters are on this side.</summary>
+    public bool HasVoters { get; init; }
+
+    /// <summary>It has a majority, or the half of an even split that has the voters. At most one side of a partition leads.</summary>
+    public bool Leads => HasMajority || (HasVoters && !IsOutnumbered);
+
     public bool IsConnected => State == AuthorityState.Connected;
 
     /// <summary>

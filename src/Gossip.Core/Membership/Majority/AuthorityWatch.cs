@@ -122,7 +122,8 @@ sealed class AuthorityWatch(
         }
         if (roster.NeedsVoters && count is { IsOutnumbered: false })
             count = Authority.Weaker(count, roster.Count(voters(), isPresent, ignoresStopped: false));
-        return count!.Value;
+        var presentVoters = voters().Count(id => members.Find(id) is { IsLive: true } voter && isPresent(voter));
+        return count!.Value with { HasVoters = 2 * presentVoters > voters().Length };
     }
 
     void Recount()
