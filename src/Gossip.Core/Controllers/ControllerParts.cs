@@ -11,8 +11,10 @@ using Gossip.Core.Pods;
 using Gossip.Core.Pods.Departures;
 using Gossip.Core.Pods.Ending;
 using Gossip.Core.Pods.Recovery;
+using Gossip.Core.Pods.RunOnce;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
+using Gossip.Core.Requests;
 using Gossip.Core.Scheduling;
 using Gossip.Core.Sleep;
 using Gossip.Core.Survival;
@@ -51,10 +53,11 @@ sealed class ControllerParts
         // The watches come first, because they decide whether the node takes pods at all.
         Disk = new DiskWatch(config.Card.Name, rows, room.Capacity, swim.Health);
         Alone = new AloneWatch(config, rows.Peers, swim, room.Capacity);
+        var quorum = new StartQuorum(config.Timings, swim, slots, rows, new ObjectSync(slots.Objects, rows).Merge, outbox);
         Pods = new PodKeeper(
             config, slots, objects.Placed, addresses.Services, addresses.Ranges, hearsay, swim, rows, rows, room, moves, voting.Leases,
-            onPreempted);
-        OwnPods = [Disk, Alone, Pods];
+            quorum, onPreempted);
+        OwnPods = [Disk, Alone, quorum, new StartResponder(slots, rows, outbox), Pods];
 
         // Whatever moves a pod goes through one evictor, so that disruption budgets hold.
         var budgets = new BudgetKeeper(config, slots, objects.Budgets, swim, rows, rows, outbox);
@@ -66,7 +69,7 @@ sealed class ControllerParts
             .. StorageParts(auction, voting),
             budgets, evictor, .. MoveParts(auction, addresses, hearsay, outbox, pacer, evictor, moves),
             new MachineShutdown(swim, room.Capacity, Pods, outbox),
-            new WorkloadKeeper(config, slots, swim, rows, rows),
+            new WorkloadKeeper(config, slots, swim, rows, rows, quorum),
             new Autoscaler(config, slots, swim, rows, rows),
             new VolumeKeeper(objects.Claims, slots.Objects, swim, rows, rows),
             new DiskEvacuation(slots, objects.Placed, hearsay, swim, moves, evictor, Disk),

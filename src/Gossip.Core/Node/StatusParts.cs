@@ -23,6 +23,7 @@ sealed class StatusParts
             IsCatchingUp = () => rows.IsCatchingUp,
         };
         swim.AuthorityWatch = Authority;
+        swim.HoldsRunLocks = objects.Slots.Locks.AreHeldBy;
         NewerData = new NewerDataWatch(config, rows.Table, objects.Slots.Objects, swim, auction.Room.Capacity);
         Conditions = [new LagAnnouncer(swim), NewerData, new OverflowWriter(config.Card, swim, objects.Slots, rows)];
         Deletion = new NodeDeletion(swim, objects.Slots.Objects, objects.Voters, rows);

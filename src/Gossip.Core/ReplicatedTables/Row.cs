@@ -167,6 +167,12 @@ static class Fields
     public const string Defaults = "defaults";
     /// <summary>Of a Job: which CronJob made it.</summary>
     public const string Cron = "gossip.cron";
+    /// <summary>Of a Job that must not overlap with others of its CronJob: that CronJob's name.</summary>
+    public const string Exclusive = "gossip.exclusive";
+    /// <summary>Of a placement: the key of the run lock that it holds or asks for.</summary>
+    public const string RunLock = "lock";
+    /// <summary>Of a slot, followed by a placement's uid: that run of a pod that must not repeat may have started.</summary>
+    public const string BegunPrefix = "begun.";
     /// <summary>Of a claim, followed by a keeper's id and a time: the name of the PersistentVolume that it gave, as JSON.</summary>
     public const string Volume = "gossip.volume";
 

@@ -135,6 +135,7 @@ internal static class ClusterState
                 return new Shortcoming("A4", observer, $"{slot.Name} is not desired and still admitted: {Tell(world, slot)}");
             // what ended stays written down
             if (!slot.IsDesired || slot.Succeeded || slot.Admissions.Any(admission => admission.Status.HasEnded)) continue;
+            if (HasFailedOnce(slot) || WaitsForLostMachine(world, observer, slot)) continue;
             if (!FitsSomewhere(world, slot))
             {
                 if (copies > 0) return new Shortcoming("A1", observer, $"{slot.Name} fits nowhere and is admitted");
@@ -161,6 +162,13 @@ internal static class ClusterState
         }
         return null;
     }
+
+    static bool HasFailedOnce(Slot slot) => slot is { IsLost: true, Begun.IsEmpty: false };
+
+    /// <summary>It must not run twice, and only an operator could say that the machine of its last run is off.</summary>
+    static bool WaitsForLostMachine(World world, SimNode observer, Slot slot) =>
+        slot.Admissions.Any(admission => admission.Status.Reason == PodReasons.WaitingForLostNode)
+        && observer.Machine!.Slots.Locks.InDoubtFor(slot, observer.Now.Monotonic).Any(lost => world.NodeOf(lost.Node) is { IsUp: false });
 
     /// <summary>
     /// One that must be apart from others, or is picky, has few nodes that it may go to. They may be full, by their exact books, of pods

@@ -40,6 +40,7 @@ internal sealed class RandomScenario : IScenario
     readonly Operators operators;
     readonly SleepUsers? sleepers;
     readonly MovingPods? moving;
+    readonly RunOnceUsers? runOnce;
     readonly int pods;
     readonly RandomStream random;
 
@@ -62,6 +63,7 @@ internal sealed class RandomScenario : IScenario
         operators = new Operators(World, World.RandomStream.For("operators"));
         if (options.Sleep) sleepers = new SleepUsers(World);
         if (seed % 4 == 3) moving = new MovingPods(World);
+        else runOnce = new RunOnceUsers(World);
     }
 
     public World World { get; }
@@ -98,11 +100,13 @@ internal sealed class RandomScenario : IScenario
         labellers.Begin(TimeSpan.FromSeconds(2), length);
         sleepers?.Begin(length);
         moving?.Begin();
+        runOnce?.Begin(length);
         World.RunFor(length);
         ledger.WhenAcknowledged = null;
         plan.Heal();
         operators.End();
         users.EndSchedule();
+        runOnce?.End();
         if (crowded) users.Delete(Crowd);
         if (urgent) users.Delete(Urgent);
         World.IsHealed = true;

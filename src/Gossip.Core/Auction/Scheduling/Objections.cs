@@ -24,7 +24,7 @@ sealed class Objections(SlotTable slots, IMemberList members, OwnRoom room, Auct
 
     static readonly Func<PodRun, NodeId?> NoRivals = static _ => null;
 
-    readonly GuestBids guest = new(slots.Objects, members);
+    readonly PartitionBids partition = new(slots.Objects, members);
 
     /// <summary>
     /// Whether a large lot of new pods can be bid for without a look at each. What only this node knows is checked for all of them: its
@@ -74,6 +74,7 @@ sealed class Objections(SlotTable slots, IMemberList members, OwnRoom room, Auct
             return new(Rejection.NotReady, $"node is not ready: {room.Capacity.Unready}");
         if (slot is null) return new(Rejection.Behind, "has not heard of it yet");
         if (!slot.IsDesired || slot.Succeeded || slot.IsLost) return new(Rejection.NotWanted, "is being deleted");
+        if (!slot.Begun.IsEmpty) return new(Rejection.NotWanted, "has begun, and must not run again");
         if (slot.Forbidden is { } why) return new(Rejection.Behind, PendingReason.Forbidden + why);
         if (slot.IsGated) return new(Rejection.Behind, "is held by its scheduling gates");
         if (slots.LacksClass(slot)) return new(Rejection.Behind, PendingReason.LacksClass(slot.Template));
@@ -85,7 +86,7 @@ sealed class Objections(SlotTable slots, IMemberList members, OwnRoom room, Auct
         if (IsDrained(slot)) return new(Rejection.DoesNotFit, "it was evicted from here, and the node is cordoned");
         if (mover is null && slots.Holders.Holding(slot, now) is { } standing && members.Find(standing.Node) is { HasPods: true } owner)
             return new(Rejection.PlacedElsewhere, owner.Name + " has it");
-        if (guest.ObjectionTo(slot) is { IsNone: false } asGuest) return asGuest;
+        if (partition.ObjectionTo(slot) is { IsNone: false } inPartition) return inPartition;
         return room.HeldBackFor(run.Pod, now) is null ? default : new(Rejection.HeldBack, "it was evicted from here a moment ago");
     }
 

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
+using Gossip.Core.Pods.RunOnce;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Tables;
@@ -15,12 +16,15 @@ namespace Gossip.Core.Workloads;
 /// Makes the Jobs of a CronJob. A Job is named by the minute that it is for, and a fact says which tick was the last that is dealt
 /// with: so no later keeper makes one again, whatever its clock says (W3). Of ticks that were missed the last is made up for.
 /// </summary>
-sealed class CronDuty(SlotTable slots, IMemberList members, IRowWriter writer, WorkloadFacts facts) : IDuty
+sealed class CronDuty(SlotTable slots, IMemberList members, IRowWriter writer, WorkloadFacts facts, StartQuorum quorum) : IDuty
 {
     /// <summary>The wall clock may be set meanwhile.</summary>
     static readonly TimeSpan LookAgain = TimeSpan.FromMinutes(1);
 
+    static readonly TimeSpan ConfirmationPoll = TimeSpan.FromMilliseconds(20);
+
     readonly HashSet<Uid> writing = []; // looked up only
+    readonly Dictionary<Uid, StartQuorum.Round> confirming = []; // looked up only
     readonly FutureTimes future = new(), futureCreations = new();
 
     public bool IsFor(ObjectKind kind) => kind is CronJobKind;
@@ -28,6 +32,7 @@ sealed class CronDuty(SlotTable slots, IMemberList members, IRowWriter writer, W
     public void Forget(Uid uid)
     {
         writing.Remove(uid);
+        EndConfirmation(uid);
         future.Forget(uid);
         futureCreations.Forget(uid);
     }
@@ -35,7 +40,6 @@ sealed class CronDuty(SlotTable slots, IMemberList members, IRowWriter writer, W
     public Instant? Look(CatalogObject cron, Turn turn)
     {
         if (writing.Contains(cron.Uid) || CronTerms.Read(cron.Json, out _) is not { } terms) return null;
-        if (members.IsGuestApart() && !members.Authority.IsUnshared(cron.CreatedAt)) return null; // Regular nodes make these ticks.
         var created = futureCreations.Correct(cron.Uid, new WallTime(cron.CreatedAt.UnixMilliseconds), turn.Now);
         terms = terms with { Created = DateTimeOffset.FromUnixTimeSeconds(created.UnixMilliseconds / 1000) };
         var now = turn.Wall.ToDateTimeOffset();
@@ -43,13 +47,46 @@ sealed class CronDuty(SlotTable slots, IMemberList members, IRowWriter writer, W
             .Where(job => job is { IsDeleting: false, NameConflict: false } && CronOwner.Of(job) == cron.Uid).ToArray();
         RecordSuccess(cron, jobs, turn);
         Tidy(jobs, terms, turn);
-        if (terms.IsSuspended) return null;
+        if (terms.IsSuspended)
+        {
+            EndConfirmation(cron.Uid);
+            return null;
+        }
         var stored = cron.LastTick ?? new WallTime(cron.CreatedAt.UnixMilliseconds);
         var last = future.Correct(cron.Uid, stored, turn.Now).ToDateTimeOffset();
         if (last != stored.ToDateTimeOffset() && now - last < FutureTimes.ConfirmAfter) return turn.Monotonic + FutureTimes.ConfirmAfter;
-        if (terms.LastWithin(last, now) is { } tick) Tick(cron, terms, tick, now, jobs, turn);
+        if (terms.LastWithin(last, now) is { } tick)
+        {
+            var isUnshared = members.Authority.IsUnshared(cron.CreatedAt);
+            if (!members.MayStart(terms.Class, isUnshared)) return HoldBack(cron.Uid, turn);
+            if (!isUnshared && !IsConfirmed(cron.Uid, turn)) return turn.Monotonic + ConfirmationPoll;
+            Tick(cron, terms, tick, now, jobs, turn);
+        }
+        EndConfirmation(cron.Uid);
         var next = terms.NextAfter(now) - now;
         return turn.Monotonic + (next < LookAgain ? next.Value : LookAgain);
+    }
+
+    /// <summary>The tick is left to the other side, or made up for later.</summary>
+    Instant HoldBack(Uid cron, Turn turn)
+    {
+        EndConfirmation(cron);
+        if (!members.Authority.HasMajority)
+            facts.Report(cron, new ControllerEvent(true, PodReasons.WaitingForMajority, $"No job starts: {members.WhyWaiting()}"), turn);
+        return turn.Monotonic + LookAgain;
+    }
+
+    /// <summary>A node that takes its side for the leading one checks that first. The responses also bring the last tick.</summary>
+    bool IsConfirmed(Uid cron, Turn turn)
+    {
+        if (!members.Authority.Leads) return true;
+        if (!confirming.TryGetValue(cron, out var round)) confirming[cron] = round = quorum.Begin(PodId.WholeOf(cron), key: 0, [], turn);
+        return round.IsConfirmed;
+    }
+
+    void EndConfirmation(Uid cron)
+    {
+        if (confirming.Remove(cron, out var round)) quorum.Cancel(round);
     }
 
     void Tick(CatalogObject cron, CronTerms terms, DateTimeOffset tick, DateTimeOffset now, CatalogObject[] jobs, Turn turn)
@@ -115,17 +152,19 @@ sealed class CronDuty(SlotTable slots, IMemberList members, IRowWriter writer, W
             ["blockOwnerDeletion"] = true,
         });
 
-        // Each side of a partition creates a Job of this name.
+        // The other side of a partition may create a Job of this name too.
         var birth = new ObjectBirth(name, cron.Birth.ApiVersion)
         {
-            IsProvisional = !members.Authority.HasMajority,
+            IsProvisional = !members.Authority.Leads,
             IsSinceV3 = true,
         };
         birth = birth.WithInitialFields(fields.Select(field => field.Path));
+        (string, ReadOnlyMemory<byte>)[] exclusive =
+            terms.Class == WorkClass.NeverTwice ? [(Fields.Exclusive, Encoding.UTF8.GetBytes(cron.Name.Name))] : [];
         writer.Create(
             RowKind.Object,
             [
-                (Fields.Birth, birth.ToBytes()), (Fields.Cron, CronOwner.Write(cron.Uid)),
+                (Fields.Birth, birth.ToBytes()), (Fields.Cron, CronOwner.Write(cron.Uid)), .. exclusive,
                 ("metadata.ownerReferences", Encoding.UTF8.GetBytes(owner.ToJsonString())),
                 .. fields.Select(field => (field.Path, field.Json)),
             ], turn);
@@ -141,7 +180,7 @@ sealed class CronDuty(SlotTable slots, IMemberList members, IRowWriter writer, W
                     .ThenByDescending(job => job.CreatedAt).Skip(Math.Max(0, kept)).Where(MayDelete), turn);
     }
 
-    bool MayReplace(CatalogObject job) => members.Authority.MayProceedOn(job.CreatedAt);
+    bool MayReplace(CatalogObject job) => members.Authority.Leads || members.Authority.MayProceedOn(job.CreatedAt);
 
     bool MayDelete(CatalogObject job) => members.Authority.MayDecideOn(job.CreatedAt);
 

@@ -1,5 +1,6 @@
 using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
+using Gossip.Core.Pods.RunOnce;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Tables;
@@ -33,7 +34,7 @@ sealed class WorkloadKeeper : INodePart, IMemberObserver, IRowObserver, ISlotObs
     Instant? wakesAt;
     AuthorityState authority;
 
-    public WorkloadKeeper(NodeConfig config, SlotTable slots, IMemberList members, ITables tables, IRowWriter writer)
+    public WorkloadKeeper(NodeConfig config, SlotTable slots, IMemberList members, ITables tables, IRowWriter writer, StartQuorum quorum)
     {
         this.slots = slots;
         this.members = members;
@@ -43,8 +44,8 @@ sealed class WorkloadKeeper : INodePart, IMemberObserver, IRowObserver, ISlotObs
         duties =
         [
             new RolloutDuty(members, keepership, writer, facts, ownership), new JobDuty(slots, members, tables, writer, facts),
-            new CronDuty(slots, members, writer, facts), new ClaimDuty(slots.Objects, members, writer),
-            new RejectedPodDuty(members, tables, writer),
+            new CronDuty(slots, members, writer, facts, quorum), new ClaimDuty(slots.Objects, members, writer),
+            new RejectedPodDuty(members, tables, writer), new LostRunDuty(config.Timings, slots, members, tables, writer),
         ];
     }
 

@@ -23,6 +23,8 @@ enum NodeTimerKind : byte
     AloneDue,
     /// <summary>To see to workloads: rollouts, ends of Jobs, ticks of CronJobs.</summary>
     WorkloadDue,
+    /// <summary>To ask again for the confirmation of a start.</summary>
+    StartDue,
     /// <summary>To ask the voters about a register again.</summary>
     RegisterDue,
     /// <summary>To ask other voters for their registers again.</summary>

@@ -19,6 +19,9 @@ interface IMemberList
     /// <summary>What this node may decide now.</summary>
     Authority Authority => Authority.Count(this);
 
+    /// <summary>The same count, if only those of the live members were there.</summary>
+    Authority CountAmong(Func<Member, bool> isPresent) => Authority.Of(this.LiveRegular().Count(isPresent), Authority.Known);
+
     /// <summary>How many regular members of an earlier life of this node have not been heard of in this one.</summary>
     int Missed => 0;
 
@@ -56,6 +59,9 @@ interface IMemberList
     Roster? Roster => null;
 
     RememberedAddresses? Remembered => null;
+
+    /// <summary>Whether something waits for a dead node. It then stays listed, so that an operator can delete it.</summary>
+    bool IsAwaited(NodeId node, Instant now) => false;
 
     /// <summary>Whether an operator has deleted the node, and it has not come back.</summary>
     bool IsDeleted(NodeId node) => false;

@@ -128,6 +128,9 @@ public sealed record NodeTimings
     /// <summary>From dead to replaced, unless the pod says otherwise.</summary>
     public TimeSpan LossGrace { get; init; } = TimeSpan.FromSeconds(4);
 
+    /// <summary>From dead to failed, for a pod that must not repeat. That is final, so it outlasts a short cut.</summary>
+    internal TimeSpan RunOnceGrace => 8 * LossGrace;
+
     /// <summary>
     /// Whether a suspect's pods may be replaced early (<see cref="Tables.SlotHolders"/>). Not for those who raised a timeout because
     /// their hosts pause.

@@ -41,7 +41,7 @@ sealed class MemberMemory(NodeTimings timings, OwnRecords own, IMemberList membe
     {
         if (forgetAt is not { } due || turn.Monotonic < due) return;
         foreach (var member in former.Listed.ToArray())
-            if (members.Roster?.Awaits(member.Id) != true) Forget(member.Id, turn);
+            if (!members.IsAwaited(member.Id, turn.Monotonic)) Forget(member.Id, turn);
         forgetAt = former.Listed.Any() ? turn.Monotonic + timings.DeadRetry : null;
     }
 

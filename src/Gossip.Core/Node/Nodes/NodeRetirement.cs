@@ -65,17 +65,13 @@ sealed class NodeRetirement(
         var member = members.FindListed(node);
         if (member is { IsLive: true } || node == members.Self) return Stage.Member;
         if (members.IsDeleted(node)) return Stage.Gone;
-        // A node says that it leaves before it stops its pods, and withdraws each placement when that has ended.
         if (member is { State: MemberState.Left })
-            return slots.AdmissionsOf(node).Any(placement => MayBeStopping(placement, member, now)) ? Stage.Member : Stage.Gone;
+            return slots.AdmissionsOf(node).Any(run => slots.Locks.MayBeStopping(run, member, now)) ? Stage.Member : Stage.Gone;
         if (now < connectedAt + timings.PartitionGrace) return Stage.Member;
         if (member is null) return Stage.Gone;
         var isUnreachable = now >= member.Since + timings.PartitionGrace && !slots.Nodes.Answers(node, null, now);
         return isUnreachable ? Stage.Unreachable : Stage.Member;
     }
-
-    bool MayBeStopping(Admission placement, Member left, Instant now) => !placement.Status.HasEnded
-        && now < left.Since + timings.Comeback + (slots.Find(placement.Run.Pod)?.Template.TerminationGrace ?? timings.AwayGrace);
 
     IEnumerable<Uid> Objects(Now now)
     {
@@ -134,12 +130,14 @@ sealed class NodeRetirement(
         let stage = StageOf(node, now)
         where stage != Stage.Member
         from placement in slots.AdmissionsOf(node)
-        where IsObsolete(placement, stage)
+        where !slots.Locks.IsHeld(placement, now) && IsObsolete(placement, stage)
         select placement.Uid;
 
     /// <summary>A node that returns stops the pod of a removed placement. So the last one of a desired pod stays, with its epoch.</summary>
     bool IsObsolete(Admission placement, Stage stage)
     {
+        // Its lock would count again once the node's deletion is forgotten.
+        if (stage == Stage.Gone && placement is { RunLock: not null, Status.HasEnded: false }) return true;
         if (slots.Objects.Find(placement.Run.Pod.Workload) is not { } workload) return false;
         var kind = ObjectKinds.WorkloadOf(workload.Name);
         // Only these replicas are interchangeable. Any other pod goes on running if a partition heals while its node is listed.

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cronos;
+using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Templates;
@@ -23,6 +24,11 @@ sealed record CronTerms(
 {
     const string ScheduleField = "spec.schedule", ZoneField = "spec.timeZone", JobField = "spec.jobTemplate";
     const string ScheduledAnnotation = "batch.kubernetes.io/cronjob-scheduled-timestamp";
+
+    /// <summary>With the value <c>false</c>, a CronJob that forbids overlap prefers to go on in a partition.</summary>
+    const string RequireMajorityAnnotation = "gossip.dev/require-majority";
+
+    public WorkClass Class { get; private init; }
 
     public TimeZoneInfo Zone { get; private init; } = TimeZoneInfo.Utc;
 
@@ -55,17 +61,28 @@ sealed record CronTerms(
                 $"metadata.annotations[{TimerSchedule.Key}]", "is not valid: write calendar events such as 'Mon *-*-* 08:00:30; hourly'");
             return null;
         }
+        var requiresMajority = Annotation(json(Fields.Annotations), RequireMajorityAnnotation);
+        if (requiresMajority is not (null or "true" or "false"))
+        {
+            problem = new TemplateProblem($"metadata.annotations[{RequireMajorityAnnotation}]", "is neither true nor false");
+            return null;
+        }
+        var concurrency = Text(json("spec.concurrencyPolicy")) switch
+        {
+            "Forbid" => CronConcurrency.Forbid,
+            "Replace" => CronConcurrency.Replace,
+            _ => CronConcurrency.Allow,
+        };
+        var mayOverlap = concurrency == CronConcurrency.Allow || requiresMajority == "false";
         var within = WorkloadSpec.ReadNumber(json("spec.startingDeadlineSeconds"), -1);
         return new CronTerms(
-            timer is null ? next : timer.NextAfter, json("spec.suspend").Span.SequenceEqual("true"u8),
-            Text(json("spec.concurrencyPolicy")) switch
-            {
-                "Forbid" => CronConcurrency.Forbid,
-                "Replace" => CronConcurrency.Replace,
-                _ => CronConcurrency.Allow,
-            },
+            timer is null ? next : timer.NextAfter, json("spec.suspend").Span.SequenceEqual("true"u8), concurrency,
             within >= 0 ? TimeSpan.FromSeconds(within) : null, WorkloadSpec.ReadNumber(json("spec.successfulJobsHistoryLimit"), 3),
-            WorkloadSpec.ReadNumber(json("spec.failedJobsHistoryLimit"), 1), json(JobField)) { Zone = zone };
+            WorkloadSpec.ReadNumber(json("spec.failedJobsHistoryLimit"), 1), json(JobField))
+        {
+            Zone = zone,
+            Class = mayOverlap ? WorkClass.AtLeastOnce : WorkClass.NeverTwice,
+        };
     }
 
     /// <summary>Whether a schedule is valid here and not in Kubernetes.</summary>

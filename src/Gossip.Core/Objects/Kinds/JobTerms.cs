@@ -45,6 +45,10 @@ readonly record struct JobTerms(
         };
     }
 
+    /// <summary>Whether the first failure of a pod is final. It reads less than <see cref="Read"/>.</summary>
+    public static bool ForbidsRetries(Func<string, ReadOnlyMemory<byte>> json) =>
+        json("spec.backoffLimit").Span.SequenceEqual("0"u8) || json("spec.backoffLimitPerIndex").Span.SequenceEqual("0"u8);
+
     static TimeSpan? Seconds(ReadOnlyMemory<byte> json) =>
         WorkloadSpec.ReadNumber(json, -1) is >= 0 and var seconds ? TimeSpan.FromSeconds(seconds) : null;
 }

@@ -272,6 +272,7 @@ sealed class RequestHandler(
     Reply? Delete(RequestId id, DeleteObject delete, Turn turn)
     {
         if (ObjectKinds.Of(delete.Name).NeedsConsent) return Guarded(delete.Name);
+        if (delete.Grace == TimeSpan.Zero && PodKind.IsOf(delete.Name)) ReleaseLostRuns(delete.Name, turn);
         var every = slots.Objects.Every(delete.Name).Where(found => delete.Only == Uid.None || delete.Only == found.Uid).ToArray();
         if (every.All(found => found.IsDeleting) && owners.PodsOfReplicaSet(delete.Name) is [_, ..] pods)
             return DeleteReplicaSet(id, delete, pods, turn);
@@ -293,6 +294,13 @@ sealed class RequestHandler(
             ObjectEnd.Begin(found, delete.Grace, writer, turn, Then, waitsFor, slots.Ownership.CellsAtDeletion(found, delete.Orphans));
         }
         return null;
+    }
+
+    /// <summary>As in Kubernetes, whoever deletes a pod by force declares that it does not run any more.</summary>
+    void ReleaseLostRuns(ObjectName pod, Turn turn)
+    {
+        if (slots.Runs.Find(pod.Namespace, pod.Name, turn.Monotonic) is not var (slot, _, _)) return;
+        foreach (var lost in slots.Locks.InDoubtFor(slot, turn.Monotonic)) writer.Remove(lost.Uid, turn);
     }
 
     /// <summary>What an orphaned Deployment leaves has no row: it is only its pods.</summary>

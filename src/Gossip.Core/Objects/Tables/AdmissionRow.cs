@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Collections.Immutable;
 using System.ComponentModel;
 using System.Text;
@@ -215,6 +216,10 @@ public sealed record Admission
 
     /// <summary>The devices it holds; null when it asked for none.</summary>
     public DeviceGrant? Devices => hasDevices ? Birth.Devices : null;
+
+    /// <summary>The key of its <see cref="RunLocks">run lock</see>; null for none.</summary>
+    internal ulong? RunLock =>
+        Row[Fields.RunLock] is { } cell && BinaryPrimitives.TryReadUInt64BigEndian(cell.Value.Span, out var key) ? key : null;
 
     /// <summary>The LimitRange defaults that its pod got; see <see cref="Quotas.ContainerDefaults"/>.</summary>
     internal string Defaults => Row[Fields.Defaults] is { } cell ? Encoding.UTF8.GetString(cell.Value.Span) : "";

@@ -84,7 +84,8 @@ sealed class Garbage(ITables tables, Catalog catalog, FactsBook facts, PodOwners
     public bool IsKeptByPods(CatalogObject held) =>
         ownership.Needs(held) || PodsOf(held.Uid, held).Any(pod => !pod.Facts.Admissions.IsEmpty);
 
-    public IEnumerable<Uid> Find(Func<Admission, bool> answers)
+    /// <param name="holdsLock">Such a placement outlasts its object, so that a new one of the same name waits for it.</param>
+    public IEnumerable<Uid> Find(Func<Admission, bool> answers, Func<Admission, bool> holdsLock)
     {
         foreach (var uid in deleting)
         {
@@ -97,7 +98,7 @@ sealed class Garbage(ITables tables, Catalog catalog, FactsBook facts, PodOwners
             if (facts.Find(pod) is not { } known) continue;
             foreach (var row in known.Rows) yield return row;
             foreach (var admission in known.Admissions)
-                if (!answers(admission)) yield return admission.Uid;
+                if (!answers(admission) && !holdsLock(admission)) yield return admission.Uid;
         }
     }
 

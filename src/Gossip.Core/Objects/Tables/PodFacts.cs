@@ -104,6 +104,9 @@ sealed class PodFacts
     public bool HasCurrentRun =>
         Admissions.Any(run => !run.Status.Draining && run.Run.Epoch.Value >= (Greatest(Fields.LeastEpoch)?.Generation ?? 0));
 
+    /// <summary>It must not repeat, and nobody has deleted or evicted the run that has begun.</summary>
+    public bool HasBegunRun => Begun().Any(run => run.Birth.Run.Epoch.Value >= (Greatest(Fields.LeastEpoch)?.Generation ?? 0));
+
     /// <summary>A run of it ended for good, and its node still tells how.</summary>
     public bool HasEnded
     {
@@ -136,6 +139,17 @@ sealed class PodFacts
                     (found ??= []).Add(cell);
         return found is null ? [] : [.. found.OrderBy(cell => cell.Stamp).ThenBy(cell => cell.Field, StringComparer.Ordinal)
             .Select(cell => cell.Value)];
+    }
+
+    /// <summary>Leaves out the runs that its Job's rules let another follow.</summary>
+    ImmutableArray<BegunRun> Begun()
+    {
+        ImmutableArray<BegunRun> begun = [];
+        foreach (var row in slotRows)
+            foreach (var cell in row)
+                if (BegunRun.Read(row.Uid, cell) is { } run && Greatest($"{Fields.FailedPrefix}{run.Birth.Run.Epoch}") is null)
+                    begun = begun.Add(run);
+        return begun;
     }
 
     /// <summary>See <see cref="Fields.Renamed"/>; 0 if it has its first name.</summary>
@@ -175,6 +189,7 @@ sealed class PodFacts
         slot.Succeeded = succeeded;
         slot.FailedEpochs = failed is null ? [] : [.. failed];
         slot.IsLost = Loss is not null;
+        slot.Begun = Begun();
         slot.Admissions = Admissions;
         slot.SummaryRow = last;
         slot.GreatestEpoch = Epoch.Max(greatestSeen, failed is null ? Epoch.None : failed.Max);

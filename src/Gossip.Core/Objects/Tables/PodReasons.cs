@@ -27,6 +27,9 @@ static class PodReasons
 
     internal const string NodeShutdown = "NodeShutdown";
 
+    /// <summary>Why a pod that must not repeat has failed, and what one that must not overlap waits for.</summary>
+    public const string NodeLost = "NodeLost", Terminated = "Terminated", WaitingForLostNode = "WaitingForLostNode";
+
     /// <summary>Another node bound one of its claims first.</summary>
     internal const string VolumeConflict = "VolumeConflict", VolumeLost = "VolumeLost", VolumeHeld = "VolumeHeld";
 }

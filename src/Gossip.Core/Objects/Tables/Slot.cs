@@ -133,8 +133,11 @@ sealed class Slot
     public bool Succeeded { get; internal set; }
     public ImmutableArray<Epoch> FailedEpochs { get; internal set; } = [];
 
-    /// <summary>It is a completion of a Job that failed for good, and never runs again.</summary>
+    /// <summary>It failed for good, as a completion of a Job or as a pod that must not repeat, and never runs again.</summary>
     public bool IsLost { get; internal set; }
+
+    /// <summary>Its runs that may have started, if it must not repeat. There are two only until one has given way.</summary>
+    internal ImmutableArray<BegunRun> Begun { get; set; } = [];
 
     /// <summary>Every admission the tables hold for it, first in order first (<see cref="Admission.Precedes"/>).</summary>
     public ImmutableArray<Admission> Admissions { get; internal set; } = [];

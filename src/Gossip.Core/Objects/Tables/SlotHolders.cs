@@ -13,8 +13,17 @@ namespace Gossip.Core.Tables;
 /// </summary>
 sealed class SlotHolders(Catalog catalog, NodeBook nodes, IMemberList members, NodeTimings timings)
 {
-    /// <summary>The placement that stands for the slot: the first active one, unless it is doubtful and has a successor.</summary>
+    /// <summary>The placement that stands for the slot. A pod that must not repeat stays with the run that has begun.</summary>
     public Admission? Shown(Slot slot, Instant now)
+    {
+        var active = FirstActive(slot, now);
+        if (slot.Begun.IsEmpty || !slot.IsDesired || slot.Succeeded) return active;
+        var begun = slot.Begun.FirstOrDefault(run => run.Placement == active?.Uid) ?? slot.Begun[0];
+        return begun.ShownIn(slot);
+    }
+
+    /// <summary>The first active placement, unless it is doubtful and has a successor.</summary>
+    Admission? FirstActive(Slot slot, Instant now)
     {
         foreach (var admission in slot.Admissions)
         {

@@ -44,6 +44,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
         nodes = new NodeBook(catalog, members, timings);
         Holders = new SlotHolders(catalog, nodes, members, timings);
         Tags = new RunTags(catalog, members);
+        Locks = new RunLocks(this, members, timings);
         Runs = new SlotRuns(this, members);
         priorities = new PriorityBook(catalog);
         facts = new FactsBook(slots);
@@ -191,6 +192,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
 
     internal SlotHolders Holders { get; }
     internal RunTags Tags { get; }
+    internal RunLocks Locks { get; }
     internal SlotRuns Runs { get; }
 
     /// <summary>Which nodes answer for their admissions, and until when.</summary>
@@ -199,9 +201,9 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
     /// <summary>Readers see another slot, though nothing of its own changed: its owner's grace is over, its gang stands.</summary>
     internal void Turned(Slot slot) => slot.Version = ++Version;
 
-    /// <summary>Desired, unfinished, not gated, with its class and voters, and unplaced.</summary>
+    /// <summary>Desired, unfinished, not gated, not begun, with its class and voters, and unplaced.</summary>
     public bool IsOpen(Slot slot, Instant now) => slot.IsDesired && !slot.Succeeded && !slot.IsGated && !slot.LacksVoters
-        && priorities.Of(slot) is not null && Holders.Holding(slot, now) is null;
+        && slot.Begun.IsEmpty && priorities.Of(slot) is not null && Holders.Holding(slot, now) is null;
 
     /// <summary>Records that a slot has opened or closed. The end of a grace opens one without any change of the rows.</summary>
     public void UpdateOpenSince(Slot slot, Instant now)
@@ -213,7 +215,8 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
 
     PodId[] WatchedIds() => [.. Watching.Select(slot => slot.Id)];
 
-    IEnumerable<Uid> Unneeded(Instant now) => garbage.Find(admission => nodes.Answers(admission.Node, TimeSpan.Zero, now));
+    IEnumerable<Uid> Unneeded(Instant now) =>
+        garbage.Find(admission => nodes.Answers(admission.Node, TimeSpan.Zero, now), admission => Locks.IsHeld(admission, now));
 
     void ApplyObject(in RowChange change, Now now)
     {
@@ -348,6 +351,7 @@ sealed class SlotTable : INodePart, IMemberObserver, IRowObserver
         var held = PodFacts.ReadNode((change.After ?? change.Before)!) is { } node ? admissions.Find(node, change.Uid) : null;
         var next = change.After is null ? null : admissions.Read(change.After, held);
         LastAdmission = (held, next);
+        Locks.Apply(held, next);
         if (held is null != next is null) nodes.TenantVersions[(next ?? held!).Node] = Version;
         if ((next ?? held) is not { Run.Pod: var pod }) return;
         if (next is null) admissions.Remove(held!);

@@ -4,6 +4,7 @@ using Gossip.Core.Membership;
 using Gossip.Core.Network;
 using Gossip.Core.Pods;
 using Gossip.Core.Pods.Departures;
+using Gossip.Core.Pods.RunOnce;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
@@ -77,7 +78,7 @@ sealed class TestNode : NodeEffects, IMemberList
             config, Slots, Placed, typical, Room, ring, open, this, Tables, outbox, rules ?? SchedulingRules.Default);
         Keeper = new PodKeeper(
             config, Slots, Placed, services, new RangeBook(config.Card.Name), Hearsay, this, Tables, Tables, Room, new MoveReasons(),
-            new LeaseHolder(config, voters, this, outbox));
+            new LeaseHolder(config, voters, this, outbox), new StartQuorum(Timings, this, Slots, Tables, (_, _) => { }, outbox));
         parts = new NodeParts(Bidder, Keeper, Auctioneer);
     }
 

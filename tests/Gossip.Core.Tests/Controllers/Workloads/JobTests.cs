@@ -1,5 +1,6 @@
 using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
+using Gossip.Core.Pods.RunOnce;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Requests;
@@ -25,7 +26,8 @@ public class JobTests
     {
         var card = cluster.Members.Find(NodeId.Of("n0"))!.Card;
         keeper = new WorkloadKeeper(
-            new NodeConfig(card, [], NodeTimings.Lan, 1, 1), cluster.Slots, cluster.Members, cluster.Tables, cluster.Tables);
+            new NodeConfig(card, [], NodeTimings.Lan, 1, 1), cluster.Slots, cluster.Members, cluster.Tables, cluster.Tables,
+            new StartQuorum(NodeTimings.Lan, cluster.Members, cluster.Slots, cluster.Tables, (_, _) => { }, new Outbox(card.Id)));
         keeper.Start(Turn);
         keeper.OnSynced(Turn);
         cluster.Pass(TimeSpan.FromMinutes(1));

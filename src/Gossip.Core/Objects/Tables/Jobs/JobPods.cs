@@ -33,10 +33,10 @@ static class JobPods
         return keys;
     }
 
-    /// <summary>A pod that has ended stays until somebody deletes it. A failed one also needs its node, which knows how it ended.</summary>
+    /// <summary>A pod that has ended stays until somebody deletes it. A failed one also needs a record of how it ended.</summary>
     static bool IsStillShown(PodFacts pod) => pod.Greatest(Fields.Succeeded) is { IsNull: false } success
         ? !(pod.Greatest(Fields.LeastEpoch)?.Stamp.CompareTo(success.Stamp) > 0)
-        : pod.HasCurrentRun;
+        : pod.HasCurrentRun || pod.HasBegunRun;
 
     /// <summary>When its deadline began to count: at its creation, or when it was last resumed. Null while it is suspended.</summary>
     public static Stamp? StartOf(CatalogObject job) => job.Json(JobTerms.SuspendField).Span.SequenceEqual("true"u8)
@@ -88,6 +88,7 @@ static class JobPods
     {
         var succeeded = new HashSet<int>();
         var (lost, failed, broken) = (0, "", "");
+        var interruption = "";
         foreach (var (index, known) in FactsOf(job, slots))
         {
             if (known.HasSucceeded) succeeded.Add(index);
@@ -95,11 +96,12 @@ static class JobPods
             {
                 lost++;
                 if (loss.IsOfJob) broken = loss.Why;
+                else if (known.HasBegunRun) interruption = loss.Why;
             }
             else if (slots.Find(new PodId(job.Uid, index, job.Spec!.Template!.Hash)) is { IsDesired: true } slot
                 && PodJudge.First(slot, members) is { Status.Phase: PodPhase.Failed } first
                 && !RunsElsewhere(slot, first.Node, members)) failed = first.Identity.NameIn(slot.Name);
         }
-        return new JobProgress(succeeded, lost, FailuresOf(job, slots) + lost, failed, broken);
+        return new JobProgress(succeeded, lost, FailuresOf(job, slots) + lost, failed, broken) { Interruption = interruption };
     }
 }

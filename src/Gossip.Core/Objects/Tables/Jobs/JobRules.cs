@@ -28,7 +28,11 @@ enum AfterFailure : byte
 /// <param name="Failures">Runs that failed and count, those of lost completions too.</param>
 /// <param name="Failed">The pod that stands failed, and nothing may make up for it; empty while there is none.</param>
 /// <param name="Broken">Why the whole Job has failed by the user's rule; empty while it has not.</param>
-readonly record struct JobProgress(IReadOnlySet<int> Succeeded, int Lost, int Failures, string Failed, string Broken);
+readonly record struct JobProgress(IReadOnlySet<int> Succeeded, int Lost, int Failures, string Failed, string Broken)
+{
+    /// <summary>Why a pod that must not repeat did not run to its end; empty if all did.</summary>
+    public string Interruption { get; init; } = "";
+}
 
 /// <summary>
 /// What failures mean for a Job, and when it is over: what Kubernetes documents, as functions of its terms and of what is counted.
@@ -64,7 +68,8 @@ static class JobRules
         if (now.Failed.Length > 0 || now.Failures > terms.BackoffLimit)
             return ("BackoffLimitExceeded", string.Create(
                 CultureInfo.InvariantCulture, $"Job has reached the specified backoff limit ({terms.BackoffLimit})")
-                + (now.Failed.Length > 0 ? $"; last failed {now.Failed}" : ""));
+                + (now.Failed.Length > 0 ? $"; last failed {now.Failed}" : "")
+                + (now.Interruption.Length > 0 ? $"; {now.Interruption}" : ""));
         if (now.Succeeded.Count + now.Lost >= terms.Completions)
             return terms.IsWorkQueue && now.Succeeded.Count > 0 ? ("", "") : ("FailedIndexes", "Job has failed indexes");
         return isLate ? ("DeadlineExceeded", "Job was active longer than specified deadline") : null;

@@ -6,14 +6,37 @@ using Gossip.Core.Tables;
 
 namespace Gossip.Core.Scheduling;
 
-/// <summary>Keeps a guest from starting pods that may still run elsewhere. When others fall silent, it is likely the one cut off.</summary>
-sealed class GuestBids(Catalog objects, IMemberList members)
+/// <summary>
+/// Keeps this node from taking pods that its side of a partition may not start (<see cref="WorkRule"/>). A guest also holds back when
+/// others fall silent, because it is likely the one cut off.
+/// </summary>
+sealed class PartitionBids(Catalog objects, IMemberList members)
 {
+    readonly HashSet<WorkClass> heldBack = []; // looked up only
+
     public Objection ObjectionTo(Slot slot)
     {
-        if (members.Find(members.Self) is not { IsGuest: true } self || IsOwn(slot, self)) return default;
+        var work = PodWork.ClassOf(slot, objects);
+        if (members.Find(members.Self) is not { } self) return default;
+
+        // Until it has synced, a node does not know which of the pods that waited have run on the other side.
         var isReturning = members.Authority.State == AuthorityState.Returning;
-        if (members.IsGuestApart() && !isReturning) return new(Rejection.NotReady, $"takes no new pods, as {members.WhyWaiting()}");
+        var mustWait = isReturning ? heldBack.Contains(work) && work != WorkClass.Replicated : !members.MayStart(work);
+        if (mustWait) heldBack.Add(work);
+        else heldBack.Remove(work);
+        if (!mustWait && !self.IsGuest) return default;
+
+        var isUnshared = PodWork.IsUnshared(slot, objects, members) || (work == WorkClass.Replicated && IsOwn(slot, self));
+        if (isUnshared) return default;
+        return mustWait ? new(Rejection.NotReady, WhyHeldBack(work)) : ObjectionAsGuest(slot, self, isReturning);
+    }
+
+    string WhyHeldBack(WorkClass work) => work == WorkClass.Replicated
+        ? $"takes no new pods, as {members.WhyWaiting()}"
+        : $"it may run on another side, as {members.WhyWaiting()}";
+
+    Objection ObjectionAsGuest(Slot slot, Member self, bool isReturning)
+    {
         foreach (var placement in slot.Admissions)
         {
             if (placement.Status.HasEnded || placement.Node == self.Id) continue;

@@ -1,0 +1,83 @@
+using Gossip.Core.Kinds;
+using Gossip.Core.Membership;
+using Gossip.Core.Primitives;
+using Gossip.Core.Replication;
+using Gossip.Core.Tables;
+using Gossip.Core.Tables.Jobs;
+using Gossip.Core.Turns;
+
+namespace Gossip.Core.Workloads;
+
+/// <summary>Fails a pod that must not repeat, once its run was interrupted or its node is lost. Only the leading side does that.</summary>
+sealed class LostRunDuty(NodeTimings timings, SlotTable slots, IMemberList members, ITables tables, IRowWriter writer) : IDuty
+{
+    static readonly TimeSpan LookAgain = TimeSpan.FromSeconds(1);
+
+    readonly HashSet<Uid> writing = []; // looked up only
+    readonly Dictionary<Uid, Instant> withdrawnSince = []; // by workload; looked up only
+
+    public bool IsFor(ObjectKind kind) => kind is PodKind or JobKind;
+
+    public void Forget(Uid uid)
+    {
+        writing.Remove(uid);
+        withdrawnSince.Remove(uid);
+    }
+
+    public Instant? Look(CatalogObject held, Turn turn)
+    {
+        var doubtful = held.Slots.Where(IsInDoubt).ToArray();
+        if (doubtful.Length == 0)
+        {
+            withdrawnSince.Remove(held.Uid);
+            return null;
+        }
+        var mayDecide = members.Authority is { Leads: true, State: not AuthorityState.Returning };
+        if (!mayDecide || writing.Contains(held.Uid)) return turn.Monotonic + LookAgain;
+        foreach (var slot in doubtful)
+        {
+            var causes = slot.Begun.Select(run => CauseOf(run, slot, turn.Monotonic)).ToArray();
+            if (causes.All(cause => cause is not null)) Fail(slot, slot.Begun[0], causes[0]!, turn);
+        }
+        return turn.Monotonic + LookAgain;
+    }
+
+    /// <summary>It has begun, and no live node has it or has seen it end.</summary>
+    bool IsInDoubt(Slot slot) => slot is { Begun.IsEmpty: false, IsDesired: true, Succeeded: false, IsLost: false }
+        && !slot.Begun.Any(run => !run.IsInterrupted && run.PlacementIn(slot) is { } placement
+            && (placement.Status.HasEnded || members.Find(placement.Node) is { IsLive: true }));
+
+    /// <summary>Null while the run may go on.</summary>
+    string? CauseOf(BegunRun run, Slot slot, Instant now)
+    {
+        if (run.IsInterrupted) return run.Birth.Says;
+        var node = members.NameOf(run.Birth.Node);
+        if (!slots.Nodes.Answers(run.Birth.Node, slot.Template.LossGrace ?? timings.RunOnceGrace, now))
+            return BegunRun.Cause(PodReasons.NodeLost, $"node {node} was lost while the pod ran there, and it must not run again");
+        if (run.PlacementIn(slot) is not null || !tables.Covers(run.Placement)) return null;
+
+        // A node that gives a pod up before its start says so, but that can arrive after the withdrawal.
+        withdrawnSince.TryAdd(slot.Id.Workload, now);
+        return now < withdrawnSince[slot.Id.Workload] + timings.Comeback
+            ? null
+            : BegunRun.Cause(PodReasons.NodeLost, $"node {node} no longer has the pod, and it must not run again");
+    }
+
+    /// <summary>A Job's own rules may allow another run after a disruption.</summary>
+    void Fail(Slot slot, BegunRun begun, string cause, Turn turn)
+    {
+        var run = begun.Birth.Run;
+        var failure = new PodFailure($"{slot.Workload.Namespace}/{slot.NameOf(begun.ShownIn(slot))}", [], IsDisrupted: true);
+        var (what, why) = JobPods.Judge(slots, run, failure, restarts: 0) ?? (AfterFailure.Stays, "");
+        var failed = $"{Fields.FailedPrefix}{run.Epoch}";
+        (string, ReadOnlyMemory<byte>) fact = what switch
+        {
+            AfterFailure.Again => (failed, PodFacts.Yes.ToArray()),
+            AfterFailure.AgainUncounted => (failed, PodFacts.Uncounted.ToArray()),
+            AfterFailure.FailsJob => (Fields.Lost, new CompletionLoss(IsOfJob: true, why).ToBytes()),
+            _ => (Fields.Lost, new CompletionLoss(IsOfJob: false, cause).ToBytes()),
+        };
+        writing.Add(slot.Id.Workload);
+        writer.Edit(RunEnds.RowOf(slot, tables, writer, turn), [fact], turn, (_, _) => writing.Remove(slot.Id.Workload));
+    }
+}

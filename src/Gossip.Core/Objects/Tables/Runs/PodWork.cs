@@ -1,0 +1,70 @@
+using System.Text;
+using Gossip.Core.Kinds;
+using Gossip.Core.Membership;
+using Gossip.Core.Primitives;
+using Gossip.Core.Replication;
+using Gossip.Core.Templates;
+
+namespace Gossip.Core.Tables;
+
+/// <summary>The <see cref="WorkClass"/> of a pod, from what its user wrote.</summary>
+static class PodWork
+{
+    public static WorkClass ClassOf(Slot slot, Catalog objects)
+    {
+        if (LockOf(slot, objects) is not null) return WorkClass.NeverTwice;
+        var policy = slot.Template.RestartPolicy;
+        var runsToEnd = slot.Workload.Kind switch
+        {
+            JobKind.Kind => true,
+            PodKind.Kind => policy != PodRestartPolicy.Always,
+            DeploymentKind.Kind => policy == PodRestartPolicy.Never,
+            _ => false,
+        };
+        return runsToEnd ? WorkClass.AtLeastOnce : WorkClass.Replicated;
+    }
+
+    /// <summary>It must not repeat: a bare Pod that never restarts, or the pod of a Job without retries.</summary>
+    public static bool RunsOnce(Slot slot, Catalog objects) => slot.Workload.Kind switch
+    {
+        PodKind.Kind => slot.Template.RestartPolicy == PodRestartPolicy.Never,
+        JobKind.Kind => objects.Find(slot.Id.Workload) is { } job && JobTerms.ForbidsRetries(job.Json),
+        _ => false,
+    };
+
+    /// <summary>
+    /// The key of its <see cref="RunLocks">run lock</see>, which outlasts its template and its object. Null if its runs may overlap, or
+    /// if a singleton's lease keeps them apart.
+    /// </summary>
+    public static ulong? LockOf(Slot slot, Catalog objects)
+    {
+        var owner = slot.Workload;
+        if (owner.Kind is not (PodKind.Kind or JobKind.Kind or StatefulSetKind.Kind)) return null;
+        var runsOnce = RunsOnce(slot, objects);
+        if (slot.Template.IsSingleton && !runsOnce) return null;
+        if (owner.Kind == StatefulSetKind.Kind) return KeyOf(owner, slot.Id.Key.Value);
+        if (objects.Find(slot.Id.Workload) is { } job && ExclusiveOwnerOf(job) is { } cron) return KeyOf(cron, 0);
+        if (!runsOnce) return null;
+        return owner.Kind == PodKind.Kind ? KeyOf(owner, 0) : slot.Id.Hash();
+    }
+
+    /// <summary>No other side of a partition can run it: it was created on this one, or only this node can have it.</summary>
+    public static bool IsUnshared(Slot slot, Catalog objects, IMemberList members)
+    {
+        var isTiedHere = slot.Home == members.Self || (slot.Template.NamesNode && NodeId.Of(slot.Template.NodeName) == members.Self);
+
+        // A bare Pod may be applied again with another node.
+        if (isTiedHere && !PodKind.IsOf(slot.Workload)) return true;
+        if (objects.Find(slot.Id.Workload) is not { } workload) return false;
+        var source = ExclusiveOwnerOf(workload) is { } cron ? objects.Find(cron) : workload;
+        return source is not null && members.Authority.IsUnshared(source.CreatedAt);
+    }
+
+    /// <summary>The CronJob that made the Job, if its Jobs must not overlap.</summary>
+    static ObjectName? ExclusiveOwnerOf(CatalogObject job) => job.Row[Fields.Exclusive] is { IsNull: false } cell
+        ? new ObjectName(CronJobKind.Kind, job.Name.Namespace, Encoding.UTF8.GetString(cell.Value.Span))
+        : null;
+
+    static ulong KeyOf(ObjectName owner, ulong ordinal) =>
+        StableHash.Mix(StableHash.Of($"{owner.Kind}/{owner.Namespace}/{owner.Name}"), ordinal);
+}
