@@ -169,7 +169,7 @@ sealed class Beliefs(NodeConfig config, ulong boot, Outbox outbox, List<MemberCh
     }
 
     /// <summary>Forgets the records of those long dead; their addresses stay.</summary>
-    public void Reap(Func<NodeId, Instant, bool> isAwaited, Now now)
+    public void Reap(IMemberList members, Now now)
     {
         told.Clear();
         if (now.Monotonic - started >= config.Timings.DeadRecord) missed.Clear();
@@ -177,7 +177,7 @@ sealed class Beliefs(NodeConfig config, ulong boot, Outbox outbox, List<MemberCh
         {
             var member = Table.All[i];
             if (member.IsLive || member.Id == self || now.Monotonic - member.Since < config.Timings.DeadRecord) continue;
-            if (isAwaited(member.Id, now.Monotonic)) continue;
+            if (members.IsAwaited(member.Id, now.Monotonic)) continue;
             Table.Remove(member.Id);
             changes.Add(new MemberChange(member.Id, member, null));
         }

@@ -276,7 +276,7 @@ sealed class Swim : INodePart, IMemberList, IPiggyback, IReportObserver, ISendOb
                 reunion.OnJoinRetry(timer, turn);
                 break;
             case NodeTimerKind.DeadRetry:
-                beliefs.Reap(IsAwaited, turn.Now);
+                beliefs.Reap(this, turn.Now);
                 reunion.OnDeadRetry(Roster, turn);
                 break;
         }

@@ -18,6 +18,7 @@ internal sealed class LastCopyChecker(World world) : Checker(world, "A4")
         if (command is not StopPod || !World.IsHealed) return;
         if (!node.Runtime.Pods.TryGetValue(command.Pod, out var stopped) || !stopped.Runs) return;
         if (node.Machine!.Slots.Find(command.Pod.Pod) is not { IsDesired: true } slot || slot.LeastEpoch > command.Pod.Epoch) return;
+        if (slot is { IsLost: true, Begun.IsEmpty: false }) return; // It was reported as Failed while its node was lost.
         if (node.Machine.Keeper.IsMakingWay(command.Pod)) return;
         // It came back on an older disk, and began what had ended since: the admission is gone, as it now hears.
         if (World.Elapsed - node.StartedAt < StaleWord && !slot.Admissions.Any(admission => admission.Run == command.Pod)) return;

@@ -37,6 +37,14 @@ static class Sides
         return cluster;
     }
 
+    /// <summary>An operator declares through one node that the others are lost for good.</summary>
+    public static Cluster DeleteNodes(this Cluster cluster, int through, params int[] lost)
+    {
+        foreach (var node in lost)
+            cluster.Send<Deleted>(through, new DeleteObject(NodeBook.NameOf(cluster.World.Nodes[node].Config.Card.Name), null));
+        return cluster;
+    }
+
     public static T Send<T>(this Cluster cluster, int node, Request request)
     {
         Reply? reply = null;

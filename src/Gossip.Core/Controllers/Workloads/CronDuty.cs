@@ -71,7 +71,7 @@ sealed class CronDuty(SlotTable slots, IMemberList members, IRowWriter writer, W
     Instant HoldBack(Uid cron, Turn turn)
     {
         EndConfirmation(cron);
-        if (!members.Authority.HasMajority)
+        if (!members.IsGuestApart())
             facts.Report(cron, new ControllerEvent(true, PodReasons.WaitingForMajority, $"No job starts: {members.WhyWaiting()}"), turn);
         return turn.Monotonic + LookAgain;
     }
@@ -79,7 +79,7 @@ sealed class CronDuty(SlotTable slots, IMemberList members, IRowWriter writer, W
     /// <summary>A node that takes its side for the leading one checks that first. The responses also bring the last tick.</summary>
     bool IsConfirmed(Uid cron, Turn turn)
     {
-        if (!members.Authority.Leads) return true;
+        if (!members.MayStart(WorkClass.NeverTwice)) return true;
         if (!confirming.TryGetValue(cron, out var round)) confirming[cron] = round = quorum.Begin(PodId.WholeOf(cron), key: 0, [], turn);
         return round.IsConfirmed;
     }
@@ -180,7 +180,7 @@ sealed class CronDuty(SlotTable slots, IMemberList members, IRowWriter writer, W
                     .ThenByDescending(job => job.CreatedAt).Skip(Math.Max(0, kept)).Where(MayDelete), turn);
     }
 
-    bool MayReplace(CatalogObject job) => members.Authority.Leads || members.Authority.MayProceedOn(job.CreatedAt);
+    bool MayReplace(CatalogObject job) => members.MayStart(WorkClass.NeverTwice) || members.Authority.MayProceedOn(job.CreatedAt);
 
     bool MayDelete(CatalogObject job) => members.Authority.MayDecideOn(job.CreatedAt);
 

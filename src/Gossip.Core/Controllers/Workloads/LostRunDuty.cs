@@ -32,7 +32,7 @@ sealed class LostRunDuty(NodeTimings timings, SlotTable slots, IMemberList membe
             withdrawnSince.Remove(held.Uid);
             return null;
         }
-        var mayDecide = members.Authority is { Leads: true, State: not AuthorityState.Returning };
+        var mayDecide = members.MayStart(WorkClass.NeverTwice) && members.Authority.State != AuthorityState.Returning;
         if (!mayDecide || writing.Contains(held.Uid)) return turn.Monotonic + LookAgain;
         foreach (var slot in doubtful)
         {

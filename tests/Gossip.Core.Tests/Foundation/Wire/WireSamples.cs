@@ -8,6 +8,7 @@ using Gossip.Core.Leases;
 using Gossip.Core.Links;
 using Gossip.Core.Locks;
 using Gossip.Core.Membership;
+using Gossip.Core.Pods.RunOnce;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Queues;
@@ -104,6 +105,8 @@ static class WireSamples
         ]) { Load = new NodeLoad(new Load(1, 2048), new Load(3, 4096)) }),
         Of(new AwardRequest(9, [new AwardedPod(Run, new Victory(710, 3, true)) { Lead = 30 }])),
         Of(new AwardResponse(9, [Rejection.None, Rejection.Expired], "the bid has expired")),
+        Of(new StartRequest(9, new PodId(new Uid(7, 3), 2, 5), 11, ObjectDelta.Empty)),
+        Of(new StartResponse(9, ObjectDelta.Empty)),
         Of(new EvictionAsk(9, Run, true, true)),
         Of(new EvictionReply(9, Run, EvictionVerdict.Forbidden, "needs 2 healthy pods")),
         Of(new SurgeRequest(9, Run, true)),

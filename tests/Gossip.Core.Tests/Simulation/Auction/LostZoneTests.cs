@@ -1,3 +1,6 @@
+using Gossip.Core.Requests;
+using Gossip.Core.Tables;
+
 namespace Gossip.Simulation.Tests;
 
 /// <summary>Where the pods of a lost node go. Node 0 is lost, and shares zone b with node 1 only.</summary>
@@ -20,8 +23,11 @@ public sealed class LostZoneTests
         var cluster = Start(seed, zones: "bbaaaaaaaa");
         cluster.Deploy("busy", cpu: 2000, spec: LoadedCluster.On(1));
         cluster.OnlyOn(0, () => cluster.Deploy("one", cpu: 100).Deploy("two", cpu: 100).Deploy("three", cpu: 100, kind: "StatefulSet"));
+        Assert.Equal([0, 3], AfterLoss(cluster)[..2]);
 
-        Assert.Equal([0, 4], AfterLoss(cluster)[..2]);
+        // The StatefulSet's pod has its new node by now, and starts there once the old one is known to be off.
+        cluster.World.Nodes[1].Ask(new DeleteObject(NodeBook.NameOf(cluster.World.Nodes[0].Config.Card.Name), null), _ => { });
+        Assert.Equal([0, 4], cluster.Run(5).Counts()[..2]);
     }
 
     [Theory, InlineData(Zones, "0 4 2 2 2"), InlineData("aaaaa", "0 2 2 3 3"), InlineData("baaaa", "0 2 2 3 3")]

@@ -91,13 +91,14 @@ public sealed class PlaceTests
     }
 
     [Fact]
-    public void A_successor_stops_waiting_when_the_machine_of_its_predecessor_is_lost()
+    public void A_successor_stops_waiting_when_the_lost_machine_of_its_predecessor_is_deleted()
     {
         var cluster = Cluster.Of(3).For(5.Seconds());
         cluster.World.Nodes[0].Ask(new CreateObject(Cache, "apps/v1", FieldsOf(Cache, version: 0, replicas: 1)), _ => { });
         var old = Assert.Single(cluster.For(10.Seconds()).Running("cache-0"));
         Assert.Empty(cluster.SlowToStop(old, 25.Seconds()).Drain(old).For(5.Seconds()).Running("cache-0").Except([old]));
-        Assert.Single(cluster.LoseMachine(old).For(20.Seconds()).Running("cache-0"));
+        Assert.Empty(cluster.LoseMachine(old).For(20.Seconds()).Running("cache-0"));
+        Assert.Single(cluster.DeleteNodes((old + 1) % 3, old).For(5.Seconds()).Running("cache-0"));
     }
 
     /// <summary>The others have removed every row of the old pod. Only its own node knows that it is still ending.</summary>

@@ -60,9 +60,22 @@ public sealed class MachineShutdownTests
 
     /// <summary>With a hook, the container's exit is reported before the pod's end.</summary>
     [Fact]
+    public void A_Job_without_retries_fails_with_the_shutdown()
+    {
+        var cluster = Start(1).Apply("Job/long", Workloads.Job("server", "\"backoffLimit\":0")).For(20.Seconds());
+
+        ShutDown(cluster, cluster.World.Nodes);
+        cluster.Restart(0).For(20.Seconds());
+
+        Assert.Empty(Runs(cluster));
+        Assert.Equal(PodReasons.NodeShutdown, Assert.Single(cluster.View().Pods).Standing!.Status.Reason);
+        Assert.Equal("BackoffLimitExceeded", cluster.Object("Job/long").Job!.Failure);
+    }
+
+    [Fact]
     public void A_Job_on_a_lone_node_runs_again_after_the_boot_and_has_not_failed()
     {
-        var job = Workloads.Spec("\"backoffLimit\":0", Hook, "\"restartPolicy\":\"Never\",");
+        var job = Workloads.Spec("\"backoffLimit\":1", Hook, "\"restartPolicy\":\"Never\",");
         var cluster = Start(1).Apply("Job/long", job).Apply("Job/done", Workloads.Job("once", "\"backoffLimit\":0")).For(20.Seconds());
         var before = Assert.Single(Runs(cluster));
 

@@ -147,7 +147,7 @@ public class RunOnceTests
         cluster.LoseMachine(node).For(40.Seconds());
         Assert.Empty(Hosts(cluster));
 
-        if (how == "node") cluster.Send<Deleted>(other, new DeleteObject(new ObjectName(NodeKind.Kind, "", $"n0{node}"), null));
+        if (how == "node") cluster.DeleteNodes(other, node);
         else if (how == "pod") cluster.Send<Deleted>(other, new DeleteObject(Workloads.NameOf("Pod/it-0"), TimeSpan.Zero));
         else cluster.Restart(node);
 
@@ -259,8 +259,7 @@ public class RunOnceTests
         cluster.ForGrace();
         Assert.Equal(voterSurvives, Owners(cluster).Contains("once"));
 
-        cluster.Send<Deleted>(survivor, new DeleteObject(new ObjectName(NodeKind.Kind, "", $"n0{1 - survivor}"), null));
-        Assert.Contains("once", Owners(cluster.For(10.Seconds())));
+        Assert.Contains("once", Owners(cluster.DeleteNodes(survivor, 1 - survivor).For(10.Seconds())));
     }
 
     [Fact]

@@ -82,6 +82,8 @@ public class WorkloadGateTests
     public void The_survivor_of_two_deletes_an_earlier_job_of_a_cron_job_after_the_grace(string command, string policy)
     {
         var (cluster, job) = AfterFirstTick(2, command, policy);
+        var available = new ObjectField("metadata.annotations", """{"gossip.dev/require-majority":"false"}"""u8.ToArray());
+        cluster.ApplyOn(0, Cron, "{}", available);
         Assert.Contains(job, Jobs(cluster.LoseMachine(1).For(120.Seconds()), 0));
         Assert.NotEqual(job, Assert.Single(Jobs(cluster.ForGrace(), 0)));
     }
@@ -89,7 +91,10 @@ public class WorkloadGateTests
     [Fact]
     public void The_majoritys_failure_of_a_job_counts_over_a_later_success_on_a_cut_off_node()
     {
-        var cluster = WithStuckJob(3).Partition(2..3).For(60.Seconds()).FailStarts(2..3, fails: false);
+        // An outnumbered node takes no pod of a Job, so it must have this one already.
+        var job = Spec("\"activeDeadlineSeconds\":40", """ "command":["once"] """, """ "restartPolicy":"Never","nodeName":"n02", """);
+        var cluster = Connected(3).FailStarts(..).Apply(Once, job).For(2.Seconds());
+        cluster.Partition(2..3).For(60.Seconds()).FailStarts(2..3, fails: false);
         cluster.Until(() => Verdict(cluster, 2) is not null);
         Assert.Equal(("DeadlineExceeded", ""), (Verdict(cluster, 0), Verdict(cluster, 2)));
 

@@ -35,7 +35,7 @@ public class AuthorityTests
         Assert.Same(healthy, Assert.Single(Runners(cluster)));
     }
 
-    [Theory, InlineData(0), InlineData(2)]
+    [Theory, InlineData(1), InlineData(2)]
     public void A_run_that_failed_on_a_cut_off_node_gives_way_to_one_that_is_still_starting(int backoffLimit)
     {
         // Otherwise a pod that does not start is tried on other nodes, and may end on any.

@@ -61,6 +61,12 @@ public sealed class SurvivorTests
         if (policy == "Forbid") cluster.World.Nodes[0].Runtime.CrashAll();
 
         cluster.ForGrace().For(60.Seconds());
+        if (lost > 0)
+        {
+            // The other two may be a majority that runs the ticks.
+            Assert.All(cluster.Launches(), launch => Assert.Equal(first.Pod.Workload, launch.Pod.Pod.Workload));
+            cluster.DeleteNodes(0, 1, 2).For(60.Seconds());
+        }
 
         Assert.Contains(cluster.Launches(), launch => launch.Pod.Pod.Workload != first.Pod.Workload);
     }

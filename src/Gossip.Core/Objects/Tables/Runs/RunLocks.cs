@@ -37,16 +37,18 @@ sealed class RunLocks(SlotTable slots, IMemberList members, NodeTimings timings)
         placement.RunLock is not null && !HasEnded(placement) && !IsNodeGone(placement, now) && !IsFenced(placement, placement.Run.Pod);
 
     /// <summary>Other runs may wait for the node, so it must stay listed until it returns or an operator deletes it.</summary>
-    public bool AreHeldBy(NodeId node, Instant now) => slots.AdmissionsOf(node).Any(placement => IsHeld(placement, now));
+    public bool AreHeldBy(NodeId node, Instant now) =>
+        slots.AdmissionsOf(node).Any(placement => IsHeld(placement, now) && slots.Find(placement.Run.Pod)?.Home != node);
 
     /// <summary>Its node cannot say whether it still runs.</summary>
     public bool IsInDoubt(Admission placement) =>
         members.Find(placement.Node) is not { IsLive: true } || placement.Status.Reason == PodReasons.RuntimeLost;
 
     /// <summary>The runs in doubt that keep a pod from starting. None on a side that may be the one that is cut off.</summary>
-    public Admission[] InDoubtFor(Slot slot, Instant now) => PodWork.LockOf(slot, slots.Objects) is { } key && members.Authority.Leads
-        ? [.. RivalsOf(slot.Id, key, now).Where(IsInDoubt)]
-        : [];
+    public Admission[] InDoubtFor(Slot slot, Instant now) =>
+        PodWork.LockOf(slot, slots.Objects) is { } key && members.MayStart(WorkClass.NeverTwice)
+            ? [.. RivalsOf(slot.Id, key, now).Where(IsInDoubt)]
+            : [];
 
     /// <summary>A node says that it leaves before it stops its pods, and withdraws each placement when that has ended.</summary>
     public bool MayBeStopping(Admission placement, Member left, Instant now) => !placement.Status.HasEnded
