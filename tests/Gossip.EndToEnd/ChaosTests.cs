@@ -18,5 +18,7 @@ public class ChaosTests
         Assert.NotEqual(0, report.RootElement.GetProperty("faults").GetArrayLength());
         Assert.NotEqual(0, report.RootElement.GetProperty("writes").GetProperty("acknowledged").GetInt32());
         Assert.Equal(5, report.RootElement.GetProperty("library").EnumerateArray().Count(one => one.GetProperty("runs").GetInt32() > 0));
+        var classes = report.RootElement.GetProperty("work").EnumerateArray().Where(one => one.GetProperty("runs").GetInt32() > 0);
+        Assert.Equal(["replicated", "at least once", "never twice"], classes.Select(one => one.GetProperty("class").GetString()));
     }
 }

@@ -14,7 +14,7 @@ internal static class AllMutants
         .. WireMutants.List, .. MembershipMutants.List, .. ReplicationMutants.List, .. RecoveryMutants.List, .. TableMutants.List,
         .. SchedulingMutants.List, .. WorkloadMutants.List, .. PodMutants.List, .. NodeMutants.List, .. NetworkMutants.List,
         .. RegisterMutants.List, .. VoterMutants.List, .. LockMutants.List,
-        .. HandoverMutants.List, .. AuthorityMutants.List,
+        .. HandoverMutants.List, .. AuthorityMutants.List, .. RunOnceMutants.List,
         .. InstanceMutants.List,
         .. QueueMutants.List, .. ShardMutants.List, .. ImageMutants.List, .. LinkMutants.List, .. GroupMutants.List,
         .. VolumeMutants.List, .. SleepMutants.List, .. MoveMutants.List, .. RosterMutants.List,

@@ -14,7 +14,8 @@ sealed class ChaosApp(NodeHost.Settings settings)
     public const int Shards = 6, TickMilliseconds = 1000;
     public const string Lock = "contended", Singleton = "singleton";
     const int SlowMilliseconds = 1000;
-    const string Queue = "items";
+    const int Keys = 3;
+    const string Queue = "items", KeyedQueue = "keyed";
 
     static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250), ItemDelay = TimeSpan.FromSeconds(5);
 
@@ -34,6 +35,7 @@ sealed class ChaosApp(NodeHost.Settings settings)
             (tick, _) => ReportAsync(ChaosEventKind.Tick, $"{tick.Attempt}", tick.ScheduledAt.ToUnixTimeMilliseconds()),
             schedule => schedule.MissedTicks = MissedTicks.RunAll);
         options.AddQueue<string>(Queue, (item, _, _) => ReportAsync(ChaosEventKind.Done, item, 0));
+        options.AddQueue<string>(KeyedQueue, (key, _, _) => RunKeyedAsync(key));
         new Thread(ReadClockSteps) { IsBackground = true }.Start();
         return NodeHost.RunAsync(settings with { OnStarted = StartClients }, shutdown);
     }
@@ -81,11 +83,29 @@ sealed class ChaosApp(NodeHost.Settings settings)
             {
                 await queues.EnqueueAsync(Queue, item, new EnqueueOptions { Delay = delay });
                 await ReportAsync(ChaosEventKind.Accepted, item, began + (long)delay.TotalMilliseconds);
+                var key = $"key-{number % Keys}";
+                if (number % 8 == 0) await queues.EnqueueAsync(KeyedQueue, key, new EnqueueOptions { Key = key });
             }
             catch (QueueException)
             {
                 // Nothing is promised for an item that was not acknowledged.
             }
+        }
+    }
+
+    /// <summary>It ignores its token, as a careless handler does. All machines share the directory with the file lock.</summary>
+    async Task RunKeyedAsync(string key)
+    {
+        var path = Path.Combine(Path.GetDirectoryName(settings.Options.DataFolder)!, $"{key}.lock");
+        try
+        {
+            using var exclusive = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.Write, FileShare.None);
+            await ReportAsync(ChaosEventKind.Keyed, key, 0);
+            await Task.Delay(2 * Interval);
+        }
+        catch (IOException)
+        {
+            await ReportAsync(ChaosEventKind.Keyed, key, 1);
         }
     }
 

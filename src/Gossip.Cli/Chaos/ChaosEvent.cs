@@ -22,6 +22,9 @@ enum ChaosEventKind
     /// <summary>An item has run.</summary>
     Done,
 
+    /// <summary>A job with a key has begun. The value is 1 if another job with that key was running.</summary>
+    Keyed,
+
     /// <summary>The host's process continues after a pause. The value is when the pause began.</summary>
     Resumed,
 

@@ -14,7 +14,7 @@ sealed class ChaosHistory
     readonly Lock gate = new();
     readonly Dictionary<(ChaosEventKind Kind, string Key), List<ChaosHold>> holds = [];
     readonly ChaosTimeline timeline = new();
-    readonly List<ChaosEvent> ticks = [], accepted = [], done = [];
+    readonly List<ChaosEvent> ticks = [], accepted = [], done = [], keyed = [];
 
     public ChaosHistory()
     {
@@ -34,6 +34,7 @@ sealed class ChaosHistory
             if (one.Kind == ChaosEventKind.Tick) ticks.Add(one);
             else if (one.Kind == ChaosEventKind.Accepted) accepted.Add(one);
             else if (one.Kind == ChaosEventKind.Done) done.Add(one);
+            else if (one.Kind == ChaosEventKind.Keyed) keyed.Add(one);
             else if (one.Kind == ChaosEventKind.Resumed) timeline.AddPause(one.Host, one.Value, one.At);
             else if (one.Kind == ChaosEventKind.Slow) timeline.Add(one.At, one.Host, $"no response for {one.At - one.Value} ms");
             else AddHold(one);
@@ -73,6 +74,19 @@ sealed class ChaosHistory
                 CheckHolds(ChaosEventKind.Lock), CheckHolds(ChaosEventKind.ExclusiveShard), CheckHolds(ChaosEventKind.Shard),
                 CheckTicks(), CheckItems(until),
             ];
+    }
+
+    public ChaosWork[] CountJobs()
+    {
+        lock (gate)
+        {
+            string[] overlaps = [.. keyed.Where(run => run.Value == 1).Select(run => $"{run.Host} ran a job beside another of {run.Key}")];
+            return
+            [
+                new(ChaosWork.AtLeastOnce, done.Count, done.Count - done.DistinctBy(run => run.Key).Count(), []),
+                new(ChaosWork.NeverTwice, keyed.Count, overlaps.Length, overlaps),
+            ];
+        }
     }
 
     void AddHold(ChaosEvent one)

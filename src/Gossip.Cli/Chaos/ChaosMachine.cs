@@ -55,6 +55,10 @@ sealed class ChaosMachine(int index, int nodes, ChaosSwitch network, ChaosHistor
         }
     });
 
+    /// <summary>How a request fails that is rejected, or that meets a fault.</summary>
+    public static bool IsUnanswered(Exception failed) => failed is CliFailure or ObjectDisposedException or OperationCanceledException
+        or IOException or InvalidOperationException or System.ComponentModel.Win32Exception;
+
     static string AddressOf(int machine) => $"10.77.0.{machine + 1}";
 
     /// <summary>Switches the machine on, and starts its node.</summary>

@@ -35,10 +35,27 @@ sealed record CopyCount(double At, int Copies);
 /// <param name="Lost">What a node shows otherwise in the end than it was acknowledged, one by one.</param>
 sealed record ChaosWrites(int Acknowledged, int Unanswered, IReadOnlyList<string> Lost);
 
+/// <summary>The pods and jobs of one class of work.</summary>
+/// <param name="Doubled">Runs that were repeats, or that overlapped with another. Only the class "never twice" forbids that.</param>
+sealed record ChaosWork(string Class, int Runs, int Doubled, IReadOnlyList<string> Violations)
+{
+    public const string Replicated = "replicated", AtLeastOnce = "at least once", NeverTwice = "never twice";
+
+    public static ChaosWork[] SumByClass(IEnumerable<ChaosWork> parts) =>
+    [
+        .. from part in parts
+           group part by part.Class into same
+           select new ChaosWork(
+               same.Key, same.Sum(one => one.Runs), same.Sum(one => one.Doubled), [.. same.SelectMany(one => one.Violations)]),
+    ];
+}
+
 /// <summary>The whole run, as <c>--json</c> prints it.</summary>
 sealed record ChaosReport(
     int Seed, double Seconds, IReadOnlyList<ChaosFault> Faults, ChaosCopies Copies, ChaosWrites Writes, IReadOnlyList<ChaosFeature> Library)
 {
+    public IReadOnlyList<ChaosWork> Work { get; set; } = [];
+
     public bool Held => Writes.Lost.Count == 0 && Faults.All(fault => fault.HealedAfter is not null && fault.Stalled.Count == 0)
-        && Library.All(feature => feature.Violations.Count == 0);
+        && Library.All(feature => feature.Violations.Count == 0) && Work.All(work => work.Violations.Count == 0);
 }

@@ -39,7 +39,10 @@ sealed class ChaosRun(int nodes, int seed, Action<string> tell)
             if (!await UntilAsync(DeclareAsync, StartsWithin, cancel) || !await UntilAsync(IsWholeAsync, StartsWithin, cancel))
                 throw new CliFailure($"{copies.Count()} of {Wanted} replicas ran within {StartsWithin.TotalSeconds:0} s");
             if (await StalledAsync(cancel) is [_, ..] stalled) throw new CliFailure("the library stalls without faults:", 1, stalled);
-            return await DisturbAsync(length, cancel);
+            var pods = new ChaosPods(machines, folder, seed);
+            if (!await UntilAsync(pods.DeclareAsync, StartsWithin, cancel))
+                throw new CliFailure("the node accepts no StatefulSet or CronJob");
+            return await DisturbAsync(length, pods, cancel);
         }
         finally
         {
@@ -48,12 +51,12 @@ sealed class ChaosRun(int nodes, int seed, Action<string> tell)
         }
     }
 
-    async Task<ChaosReport> DisturbAsync(TimeSpan length, CancellationToken cancel)
+    async Task<ChaosReport> DisturbAsync(TimeSpan length, ChaosPods pods, CancellationToken cancel)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         var writer = new ChaosWriter(machines, seed);
         var picker = new FaultPicker(machines, network, new Random(seed), () => UntilAsync(IsWholeAsync, HealsWithin, cancel));
-        Task[] beside = [copies.WatchAsync(end.Token), writer.WriteAsync(end.Token)];
+        Task[] beside = [copies.WatchAsync(end.Token), writer.WriteAsync(end.Token), pods.StartAsync(end.Token)];
         var clock = Stopwatch.StartNew();
         try
         {
@@ -76,7 +79,10 @@ sealed class ChaosRun(int nodes, int seed, Action<string> tell)
         }, SettlesWithin, cancel);
         await UntilAsync(_ => Task.FromResult(history.Check(ended).All(feature => feature.Lost == 0)), HealsWithin, cancel);
         return new ChaosReport(
-            seed, lasted, faults, copies.Report, new ChaosWrites(writer.Acknowledged, writer.Unanswered, lost), history.Check(ended));
+            seed, lasted, faults, copies.Report, new ChaosWrites(writer.Acknowledged, writer.Unanswered, lost), history.Check(ended))
+        {
+            Work = ChaosWork.SumByClass([copies.Work, .. pods.Count(), .. history.CountJobs()]),
+        };
     }
 
     async Task HurtAsync(Injection fault, TimeSpan lasts, CancellationToken cancel)

@@ -34,8 +34,7 @@ sealed class ChaosWriter(ChaosMachine[] machines, int seed)
                 else await DeleteAsync(machine, old);
                 Acknowledged++;
             }
-            catch (Exception failed) when (failed is CliFailure or ObjectDisposedException or OperationCanceledException or IOException
-                or InvalidOperationException or System.ComponentModel.Win32Exception)
+            catch (Exception failed) when (ChaosMachine.IsUnanswered(failed))
             {
                 Unanswered++;
             }

@@ -24,6 +24,11 @@ sealed class CopyWatch(int wanted)
         wanted, changes.Min(change => change.Copies), changes.Max(change => change.Copies),
         tooFew.TotalSeconds, tooMany.TotalSeconds, changes);
 
+    /// <summary>Each rise of the count is a start, and each rise above the desired count is a duplicate.</summary>
+    public ChaosWork Work => new(ChaosWork.Replicated, wanted + Rises(above: 0), Rises(above: wanted), []);
+
+    int Rises(int above) => changes.Zip(changes.Skip(1)).Sum(pair => Math.Max(0, pair.Second.Copies - Math.Max(pair.First.Copies, above)));
+
     public async Task WatchAsync(CancellationToken end)
     {
         var clock = Stopwatch.StartNew();

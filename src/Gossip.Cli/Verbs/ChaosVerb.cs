@@ -21,11 +21,12 @@ static class ChaosVerb
             Run real nodes under injected faults, and check that they recover.
 
             Each node runs in its own namespaces on an emulated network. While clients
-            write objects and use locks, schedules, shards and queues, it drops and delays
-            packets, cuts links and streams, kills and pauses processes, shortens shutdowns,
-            cuts power, rolls disks back, and steps the clocks of single nodes. It reports
-            what was lost, doubled or over 2 s late. Exits with 0 if the cluster recovered
-            from every fault, lost nothing, ran nothing early, and never gave a lock to two
+            write objects, start pods, and use locks, schedules, shards and queues, it drops
+            and delays packets, cuts links and streams, kills and pauses processes, shortens
+            shutdowns, cuts power, rolls disks back, and steps the clocks of single nodes.
+            It reports what was lost or over 2 s late, and what ran twice in each class of
+            work. Exits with 0 if the cluster recovered from every fault, lost nothing, ran
+            nothing early, doubled no work that forbids it, and never gave a lock to two
             hosts. A holder that was paused beyond its lease may briefly use its old token.
             Each overlap is listed with its tokens and cause, and a broken lock also with
             the nodes' logs. Needs Linux and root, and leaves nothing behind.
@@ -91,6 +92,12 @@ static class ChaosVerb
                 Output.Line($"  BROKEN LOCK: {overlap.What}");
                 foreach (var line in overlap.Events) Output.Line($"    {line}");
             }
+        }
+        foreach (var work in report.Work)
+        {
+            Output.Line(string.Create(
+                culture, $"{work.Class}: {work.Runs} runs, {work.Doubled} doubled, {work.Violations.Count} VIOLATIONS"));
+            foreach (var violation in work.Violations.Take(ShownViolations)) Output.Line($"  {violation}");
         }
         Output.Line(string.Create(culture, $"{report.Seconds:0} s, seed {report.Seed}"));
     }

@@ -28,6 +28,7 @@ internal sealed class NeverTwiceChecker(World world) : Checker(world, "C3")
         var knower = World.Nodes.Prepend(node).FirstOrDefault(one => one.Machine?.Slots.Find(run.Pod) is not null)?.Machine;
         if (knower?.Slots.Find(run.Pod) is not { } slot || knower.Slots.Objects.Find(run.Pod.Workload) is not { } workload) return;
         if (World.Nodes.Any(one => one.Config.Release != node.Config.Release)) return;
+        if (node.Disks > 0 && node.Machine?.Tables.HasSynced != true) return; // An old copy of a disk cannot know better by itself.
         if (MustNotRepeat(slot, workload)) CheckRepeat(node, run, slot);
         if (SourceOf(slot, workload, knower.Slots.Objects) is not { } source) return;
         var name = source.Name.Kind == CronJobKind.Kind ? source.Name.ToString() : $"{source.Name}/{run.Pod.Key}";

@@ -74,6 +74,9 @@ sealed class RealKubernetes : IAsyncDisposable
     public Task<string> KubectlAsync(params string[] words) =>
         machine.RunAsync(["kubectl", "--kubeconfig", $"{state.FullName}/kubeconfig", "--cache-dir", $"{state.FullName}/cache", .. words]);
 
+    /// <summary>With STOP, the control plane sees the same as when the node is cut off, and the node's pods run on.</summary>
+    public Task SignalKubeletAsync(string signal) => process.StandardInput.WriteLineAsync(signal);
+
     public async ValueTask DisposeAsync()
     {
         process.Kill();

@@ -74,4 +74,6 @@ start kube-controller-manager --kubeconfig kubeconfig --leader-elect=false --sec
   --service-account-private-key-file key.pem --flex-volume-plugin-dir "$state/plugins"
 start kube-scheduler --kubeconfig kubeconfig --leader-elect=false --secure-port 0
 start kubelet --kubeconfig kubeconfig --config kubelet.yaml --node-ip "$address"
-read -r _ || true
+kubelet=$!
+# Each line of the input is a signal for the kubelet.
+while read -r signal; do kill "-$signal" "$kubelet"; done

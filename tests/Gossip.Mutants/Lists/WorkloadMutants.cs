@@ -12,7 +12,7 @@ internal static class WorkloadMutants
         new("a cut-off node fails a rollout", "Workloads/RolloutDuty.Look",
             "!authority.MayDecideOn(changedAt)", "members is null", "AuthorityTests"),
         new("the Job of a cut-off node replaces the majority's", "Workloads/CronDuty.Create",
-            "!members.Authority.HasMajority", "members is null", "AuthorityTests"),
+            "!members.Authority.Leads", "members is null", "AuthorityTests"),
         new("a deferred failure counts though another run is well", "Pods/PodSteps.DefersFailure",
             "!rows.Failures.IsSuperseded(pod.Run)", "pod.IsFailureDeferred", "AuthorityTests"),
         new("the failure of a survivor's duplicate counts", "Pods/RunFailures.Counts",

@@ -97,8 +97,8 @@ sealed class AuthorityWatch(
         {
             var grace = config.Timings.PartitionGrace.TotalSeconds;
             var waiting = Current.MayProceed
-                ? "run-once replicas, rollbacks, and assigning or deleting volumes wait"
-                : string.Create(CultureInfo.InvariantCulture, $"Job failures, cleanup and autoscaling wait for up to {grace:0} s");
+                ? "work that must never run twice, rollbacks, and assigning or deleting volumes wait"
+                : string.Create(CultureInfo.InvariantCulture, $"shared jobs, cleanup and autoscaling wait for up to {grace:0} s");
             problems.Add(new HealthProblem("Minority", string.Create(CultureInfo.InvariantCulture,
                 $"this node sees {Current.Live} of {Current.Known} nodes, so {waiting}: {members.Remedy()}, "
                 + $"or in a host app recover the voters")));

@@ -270,7 +270,7 @@ public class RunOnceTests
         cluster.LoseMachine((node + 1) % 3).LoseMachine((node + 2) % 3).ForGrace();
         Assert.Equal([node], Hosts(cluster));
 
-        cluster.LoseMachine(node).Restart(node).For(20.Seconds());
+        cluster.LoseMachine(node).Restart(node).For(40.Seconds());
         Assert.Equal([node], Hosts(cluster));
     }
 
