@@ -66,7 +66,8 @@ sealed class RunTags(Catalog objects, IMemberList members)
         if (slot.NextEpoch != Epoch.First) return false;
         var self = members.Find(members.Self)!;
         var age = now.Wall.UnixMilliseconds - 1000 * (long)self.Incarnation.Boot;
-        if (silent.Count > 0 && age < NewForMilliseconds) return true;
+        var missesNodes = silent.Count > 0 || members.Authority.Live < members.Authority.Known;
+        if (missesNodes && age < NewForMilliseconds) return true;
         var all = members.All;
         var first = MemberListExtensions.Successor(all, StableHash.Of(slot.Workload.Namespace));
         for (var step = 0; step < all.Length; step++)
