@@ -46,8 +46,8 @@ sealed class ApiObjectStore(NodeClient node, IReadOnlyDictionary<ObjectName, str
     public Task<bool> CreateAsync(ObjectName name, JsonObject document, CancellationToken cancel) =>
         TryAsync(HttpMethod.Post, CollectionOf(name, document.TextOrNone("apiVersion")), document, [HttpStatusCode.Conflict], cancel);
 
-    public Task<bool> ReplaceAsync(ObjectName name, JsonObject document, CancellationToken cancel) => TryAsync(
-        HttpMethod.Put, PathOf(name, document.TextOrNone("apiVersion")), document,
+    public Task<bool> ReplaceAsync(ObjectName name, JsonObject document, bool hasPrecondition, CancellationToken cancel) => TryAsync(
+        HttpMethod.Put, PathOf(name, document.TextOrNone("apiVersion")) + (hasPrecondition ? "" : "?mayMerge=true"), document,
         [HttpStatusCode.NotFound, HttpStatusCode.Conflict], cancel);
 
     /// <summary>Other rejections, as by a quota, may be lifted by an earlier object of the same apply.</summary>

@@ -42,10 +42,12 @@ sealed class ObjectParts
         var sync = new ObjectSync(Slots.Objects, rows);
         var homes = new HomeClient(sync, swim, membership.Outbox);
         WriteOrder = new WriteOrder(swim, homes);
+        var quorum = new WriteQuorum(swim, WriteOrder, homes, isPresent => swim.AuthorityWatch!.Count(isPresent));
+        var guard = new WriteGuard(swim, Slots.Objects, WriteOrder, quorum, sync);
         Writes =
         [
             new HomeServer(sync, swim, membership.Outbox), homes, WriteOrder,
-            new RequestHandler(Slots, Gangs, complete, rows, rows, workloads, Views, WriteOrder),
+            new RequestHandler(Slots, Gangs, complete, rows, rows, workloads, Views, guard),
             new ConflictReporter(rows, Slots.Objects),
             new ContainerAdder(Slots, rows, rows),
             new PodStatusWriter(Slots, rows, rows),

@@ -240,6 +240,10 @@ sealed class Replicator : INodePart, ITables, IRowWriter, IPiggyback, IMemberObs
     public void Edit(Uid row, ReadOnlySpan<(string Field, ReadOnlyMemory<byte> Value)> cells, Turn turn, WriteDone? then = null) =>
         writes.Edit(row, cells, turn, then);
 
+    public void Edit(
+        Uid row, ReadOnlySpan<(string Field, ReadOnlyMemory<byte> Value)> cells, uint step, Turn turn, WriteDone? then = null) =>
+        writes.Edit(row, cells, step, turn, then);
+
     public void Raise(Uid row, string field, uint to, ReadOnlyMemory<byte> value, Turn turn, WriteDone? then = null) =>
         writes.Raise(row, field, to, value, turn, then);
 

@@ -22,7 +22,9 @@ enum RowKind : byte
 /// One register of a row: the greatest (generation, stamp, writer) wins, everywhere alike. A field taken out is a
 /// cell with an empty value, so that the removal wins too.
 /// </summary>
-/// <param name="Generation">1 + that of the cell it overwrote; or the value itself where the greatest value must win.</param>
+/// <param name="Generation">
+/// That of the cell it overwrote plus the write's step, usually 1; or the value itself where the greatest value must win.
+/// </param>
 readonly record struct Cell(string Field, Dot Dot, uint Generation, Stamp Stamp, ReadOnlyMemory<byte> Value)
 {
     public bool IsNull => Value.IsEmpty;
@@ -127,6 +129,9 @@ static class Fields
     /// <summary>Of the same object: its generation counts the recovery codes that were withdrawn.</summary>
     public const string WithdrawnCodes = "gossip.recovery";
     public const string Skip = "gossip.skip";
+
+    /// <summary>Of an object: counts the writes that raise its generation and that no cell of its desired state counts.</summary>
+    public const string Raised = "gossip.generation";
 
     /// <summary>Of an object that is in a register of the voters: a copy, whose generation is the register's version.</summary>
     public const string Strong = "gossip.strong";

@@ -15,7 +15,10 @@ sealed record ApiCall(HttpContext Context, ResourcePath Path, ClusterAccess Clus
     public IQueryCollection Query => Context.Request.Query;
 
     public WriteRequest Write =>
-        new(Path, FieldManager.Of(Request, Path.Subresource), Query["dryRun"].ToString(), Query["fieldValidation"].ToString());
+        new(Path, FieldManager.Of(Request, Path.Subresource), Query["dryRun"].ToString(), Query["fieldValidation"].ToString())
+        {
+            MayMerge = QueryValues.IsTrue(Query["mayMerge"]),
+        };
 
     /// <summary>The connection is gone, or the server stops.</summary>
     public CancellationToken Gone => Context.RequestAborted;

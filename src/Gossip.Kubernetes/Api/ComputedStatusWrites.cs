@@ -95,6 +95,7 @@ abstract class ComputedStatusWrites
         // Who may write only the status must not get to change the spec.
         (var submission, refused) = await Submission.ReadAsync(JsonBytes.Of(Combine(shown, wanted)), call.Write, node, call.Gone, shown);
         if (submission is null) return refused;
+        submission = submission with { HasPrecondition = Preconditions.AreIn(sent) };
         var result = Combine(shown, submission.Root);
         var plan = Plan(call, found, shown[ManifestMapper.Status], result[ManifestMapper.Status]);
         await WriteAdmission.ValidateAsync(submission, () => result, shown, node, found.Cluster, call.Gone);
@@ -106,7 +107,7 @@ abstract class ComputedStatusWrites
             var answer = await new Writer(node).ReplaceAsync(update, call.Gone, found);
             if (answer.Code != 200) return answer.Code == 409 ? null : answer;
         }
-        if (plan.Write is not null && await node.AskAsync(plan.Write, call.Gone) is Refused no)
+        if (plan.Write is not null && await node.AskAsync(submission.Mark(plan.Write), call.Gone) is Refused no)
             return no.Because is RefusedBecause.Conflict or RefusedBecause.AlreadyExists ? null : Statuses.From(no, kind, path.Name);
         return Respond(result, (await node.ReadAsync(call.Gone)).Find(kind, path.Namespace, path.Name), plan.Overwritten);
     }

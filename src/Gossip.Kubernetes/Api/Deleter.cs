@@ -57,12 +57,16 @@ sealed class Deleter(ClusterAccess node)
         if (options.DryRun) return Statuses.Success(kind, path.Name, uid);
         if (orphans && await DisownAsync(uid, cluster, ct) is { } lost) return lost;
         foreach (var first in kind.DeletedWith(name, cluster).Concat(orphans ? [] : UncollectedDependents(found, uid)))
-            if (await node.AskAsync(new DeleteObject(first, options.Grace), ct) is Refused { Because: not RefusedBecause.NotFound } stays)
+        {
+            var dependent = new DeleteObject(first, options.Grace) { IsOfLostNode = kind is NodeKind };
+            if (await node.AskAsync(dependent, ct) is Refused { Because: not RefusedBecause.NotFound } stays)
                 return Statuses.Unavailable($"{first} could not be deleted: {stays.Message}; try again");
-        var seen = options.Uid.Length > 0 || options.Version.Length > 0 ? found.Held?.Version ?? 0 : 0;
+        }
+        var hasPrecondition = options.Uid.Length > 0 || options.Version.Length > 0;
         var request = new DeleteObject(kind.DeletedAs(name, cluster), options.Grace)
         {
-            IfVersion = seen,
+            IfVersion = hasPrecondition ? found.Held?.Version ?? 0 : 0,
+            HasPrecondition = hasPrecondition,
             InForeground = options.IsForeground,
             Orphans = orphans,
         };
@@ -102,7 +106,8 @@ sealed class Deleter(ClusterAccess node)
             if (owners.Count > 0)
                 others = others.Append(new ObjectField(Fields.OwnerReferences, JsonBytes.Of(owners)));
             var version = held.Count > 0 ? held.Count : held.Version;
-            if (await node.AskAsync(new ReplaceObject(held.Name, version, [.. others]), ct) is Refused refused)
+            // A minority cannot delete the owner, so it must not take its dependents away either.
+            if (await node.AskAsync(new ReplaceObject(held.Name, version, [.. others]) { HasPrecondition = true }, ct) is Refused refused)
                 return Statuses.Unavailable($"{held.Name} could not be kept: {refused.Message}; try again");
         }
         foreach (var pod in cluster.View.PodIndex.All)

@@ -10,11 +10,13 @@ static class Rewriter
     /// <summary>Others may write at the same moment, again and again: then the client is told.</summary>
     public const int TriesMost = 64;
 
+    /// <param name="sent">The request's body, which may have preconditions.</param>
     /// <param name="change">
     /// Makes the wanted object of the one shown, which it leaves as it is; or the answer that refuses. A resourceVersion other than the
     /// one shown is a condition that does not hold: 409.
     /// </param>
-    public static async Task<ApiAnswer> RewriteAsync(ApiCall call, Func<JsonObject, (JsonObject? Wanted, ApiAnswer? Refused)> change)
+    public static async Task<ApiAnswer> RewriteAsync(
+        ApiCall call, JsonNode sent, Func<JsonObject, (JsonObject? Wanted, ApiAnswer? Refused)> change)
     {
         var (path, kind) = (call.Path, call.Path.Kind);
         for (var tries = 1; ; tries++)
@@ -30,6 +32,7 @@ static class Rewriter
             (wanted["metadata"] as JsonObject)?.Remove("resourceVersion");
             (var submission, refused) = await Submission.ReadAsync(JsonBytes.Of(wanted), call.Write, call.Cluster, call.Gone, shown);
             if (submission is null) return refused!;
+            submission = submission with { HasPrecondition = Preconditions.AreIn(sent) };
             var answer = await new Writer(call.Cluster).ReplaceAsync(submission, call.Gone, found);
             if (answer.Code != 409 || tries == TriesMost) return answer;
         }

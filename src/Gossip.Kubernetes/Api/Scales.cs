@@ -30,7 +30,7 @@ static class Scales
             var sent = Patcher.Read(body.Span, type);
             var isApply = type == MediaTypes.ApplyPatch && sent.Below("spec", "replicas") is JsonValue;
             List<string> warnings = [];
-            var answer = await Rewriter.RewriteAsync(call, shown =>
+            var answer = await Rewriter.RewriteAsync(call, sent, shown =>
             {
                 // A write of the scale is no reason to begin tracking the fields of its workload.
                 if (isApply && ManagedFields.AllOf(shown).Count > 0) return (Applied(shown, sent.AsObject(), call, warnings), null);

@@ -1,6 +1,8 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
+using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Core.Requests;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Applying;
 using Gossip.Kubernetes.CustomKinds;
@@ -21,8 +23,19 @@ sealed record Submission(
 
     public JsonObject Root => Manifest.Root;
 
+    /// <summary>The client itself named a resourceVersion or a uid, or tested a value.</summary>
+    public bool HasPrecondition { get; init; }
+
     /// <summary>For the audit log.</summary>
     public string Note { get; init; } = "";
+
+    /// <summary>Passes the client's precondition on to the node.</summary>
+    public Request Mark(Request write) => write switch
+    {
+        CreateObject create => create with { HasPrecondition = HasPrecondition },
+        ReplaceObject replace => replace with { HasPrecondition = HasPrecondition },
+        _ => write,
+    };
 
     public Submission WithWarning(string warning) => this with { Warnings = [.. Warnings, warning] };
 

@@ -27,7 +27,7 @@ static class WorkloadStatusWrites
             stored[ManifestMapper.Status] = new JsonObject { ["conditions"] = new JsonArray(conditions) };
         var fields = held.Fields.Where(field => field.Path != ManifestMapper.Status).Concat(ManifestMapper.StatusToFields(stored));
         var write = new ReplaceObject(name, held.Version, UnchangedFields.KeepRest(held, [.. fields]));
-        if (await node.AskAsync(write, ct) is Refused refused)
+        if (await node.AskAsync(submission.Mark(write), ct) is Refused refused)
             return Statuses.From(refused, kind, name.Name);
         var written = node.Histories.Of(kind).Interpose(name, status, await node.LookAsync(ct));
         return submission.Answer(200, written?.Parse() ?? result);

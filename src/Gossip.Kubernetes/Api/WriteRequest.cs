@@ -7,4 +7,8 @@ namespace Gossip.Kubernetes.Api;
 /// <param name="Path">Without a name for a create.</param>
 /// <param name="DryRun">The option <c>dryRun</c>: empty, or <c>All</c>.</param>
 /// <param name="FieldValidation">The option of that name.</param>
-sealed record WriteRequest(ResourcePath Path, FieldManager Manager, string DryRun = "", string FieldValidation = "");
+sealed record WriteRequest(ResourcePath Path, FieldManager Manager, string DryRun = "", string FieldValidation = "")
+{
+    /// <summary>The object's resourceVersion and uid need only be checked on this side of a partition, as a patch's are.</summary>
+    public bool MayMerge { get; init; }
+}

@@ -42,7 +42,8 @@ sealed class Writer(ClusterAccess node)
         if (submission is null) return refused!;
         var isUnconditional = request.Path.Name.Length > 0 && Metadata(submission.Root, "resourceVersion").Length == 0;
         if (isUnconditional && submission.Kind is CustomKind) submission = submission.WithWarning(Unconditional);
-        return await (request.Path.Name.Length == 0 ? CreateAsync(submission, ct) : ReplaceAsync(submission, ct));
+        if (request.Path.Name.Length == 0) return await CreateAsync(submission, ct);
+        return await ReplaceAsync(submission with { HasPrecondition = !request.MayMerge && Preconditions.AreIn(submission.Root) }, ct);
     }
 
     public async Task<ApiAnswer> CreateAsync(Submission submission, CancellationToken ct)
@@ -177,7 +178,7 @@ sealed class Writer(ClusterAccess node)
             ? new CreateObject(name, kind.StoredApiVersion, fields) { Template = template }
             : new ReplaceObject(name, version.Length > 0 || madeOf is not null ? held.Version : 0, fields)
             { Template = template, KeepsPod = update.KeepsPod, RaisesGeneration = KindGenerations.IsRaised(kind, held, fields) };
-        var reply = await node.AskAsync(request, ct);
+        var reply = await node.AskAsync(submission.Mark(request), ct);
         var isFinalized = reply is ObjectStored && held is { Deleting: true } && (await node.LookAsync(ct)).Object(held.Uid) is null;
         var answer = isFinalized ? submission.Answer(200, Result()) : await ShowAsync(reply, 200, submission, ct);
         kind.AsUpdated(answer.Body, present);
@@ -206,7 +207,7 @@ sealed class Writer(ClusterAccess node)
         JsonObject Result() => WouldBecome((JsonObject)wanted.DeepClone(), present, managers, submission);
         await WriteAdmission.ValidateAsync(submission, Result, present, node, found.Cluster, ct);
         if (submission.DryRun || JsonNode.DeepEquals(Result(), present)) return submission.Answer(200, Result());
-        var reply = await node.AskAsync(PodMetadataWrites.Of(apart, found, wanted, managers), ct);
+        var reply = await node.AskAsync(submission.Mark(PodMetadataWrites.Of(apart, found, wanted, managers)), ct);
         if (reply is ObjectStored stored) reply = await PodMetadataWrites.SetOwnersAsync(node, found, wanted, stored, ct);
         return reply is Refused { Because: RefusedBecause.AlreadyExists }
             ? Statuses.Conflict(kind, name.Name)

@@ -26,7 +26,7 @@ static class ServerSideApply
         var (by, force) = (FieldManager.Of(call.Request, path.Subresource), QueryValues.IsTrue(call.Query["force"]));
         for (var tries = 1; ; tries++)
         {
-            var answer = await Rewriter.RewriteAsync(call, shown =>
+            var answer = await Rewriter.RewriteAsync(call, config, shown =>
             {
                 var (applied, conflicts) = Ownership.Apply(shown, config, by, force, kind, call.Cluster.Clock.GetUtcNow());
                 return (applied, applied is null ? Statuses.ApplyConflict(kind, path.Name, conflicts) : null);

@@ -47,8 +47,8 @@ sealed class WriterObjectStore(GossipNode node) : NodeObjectStore(node)
     public override async Task<bool> CreateAsync(ObjectName name, JsonObject document, CancellationToken cancel) =>
         (await CallAsync(name, [409], () => WriteAsync(name with { Name = "" }, document, "", cancel), cancel)).Code < 300;
 
-    public override async Task<bool> ReplaceAsync(ObjectName name, JsonObject document, CancellationToken cancel) =>
-        (await CallAsync(name, [404, 409], () => WriteAsync(name, document, "", cancel), cancel)).Code < 300;
+    public override async Task<bool> ReplaceAsync(ObjectName name, JsonObject document, bool hasPrecondition, CancellationToken cancel) =>
+        (await CallAsync(name, [404, 409], () => WriteAsync(name, document, "", cancel, mayMerge: !hasPrecondition), cancel)).Code < 300;
 
     public override async Task<string?> CheckReplaceAsync(ObjectName name, JsonObject document, CancellationToken cancel) =>
         await CallAsync(name, [403, 404, 409, 422], () => WriteAsync(name, document, "All", cancel), cancel) is { Code: 422 } invalid
@@ -62,10 +62,11 @@ sealed class WriterObjectStore(GossipNode node) : NodeObjectStore(node)
         return (await CallAsync(name, [404], () => new Deleter(cluster.Value).DeleteAsync(path, options, cancel), cancel)).Code < 300;
     }
 
-    Task<ApiAnswer> WriteAsync(ObjectName name, JsonObject document, string dryRun, CancellationToken cancel)
+    Task<ApiAnswer> WriteAsync(ObjectName name, JsonObject document, string dryRun, CancellationToken cancel, bool mayMerge = false)
     {
         var path = new ResourcePath(ServedKinds.Of(document)!, name.Namespace, name.Name, "");
-        return new Writer(cluster.Value).WriteAsync(new WriteRequest(path, Manager, dryRun), JsonBytes.Plain(document), cancel);
+        var request = new WriteRequest(path, Manager, dryRun) { MayMerge = mayMerge };
+        return new Writer(cluster.Value).WriteAsync(request, JsonBytes.Plain(document), cancel);
     }
 
     /// <param name="expected">The status codes that are results. Other errors are thrown.</param>

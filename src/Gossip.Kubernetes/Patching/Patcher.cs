@@ -22,7 +22,7 @@ static class Patcher
         {
             if (type == MediaTypes.ApplyPatch) return await ServerSideApply.AnswerAsync(call, body);
             var patch = Read(body.Span, type);
-            return await Rewriter.RewriteAsync(call, shown =>
+            return await Rewriter.RewriteAsync(call, patch, shown =>
                 Apply(call.Former?.Show(shown) ?? shown, patch, type, call.Path.Kind, call.Path.Name));
         }
         catch (BadPatch bad)

@@ -140,16 +140,17 @@ sealed class Applier(IObjectStore store, Action<string>? note = null)
                 started = store.Time.GetTimestamp();
             }
             var (action, document) = ObjectUpdate.Decide(change, store.Matches, predecessor);
+            var hasPrecondition = !change.IsVerbatim && ObjectUpdate.HasPrecondition(change.Wanted!);
             if (action == ObjectAction.Recreated)
             {
                 if (await store.DeleteAsync(name, cancel)) predecessor = change.Present;
             }
-            else if (await TryWriteAsync(name, action, document, cancel))
+            else if (await TryWriteAsync(name, action, document, hasPrecondition, cancel))
             {
                 if (await RestartEndedAsync(change, cancel) && action == ObjectAction.Unchanged) action = ObjectAction.Restarted;
                 return new(name, predecessor is null ? action : ObjectAction.Recreated);
             }
-            else if (action == ObjectAction.Replaced && !change.IsVerbatim && ObjectUpdate.HasPrecondition(change.Wanted!))
+            else if (action == ObjectAction.Replaced && hasPrecondition)
                 throw new GossipRefusedException(
                     $"{name} has been modified since it was read: remove resourceVersion and uid from the file, or read it again");
             if (store.Time.GetElapsedTime(started) > MaxWait)
@@ -159,12 +160,13 @@ sealed class Applier(IObjectStore store, Action<string>? note = null)
         }
     }
 
-    Task<bool> TryWriteAsync(ObjectName name, ObjectAction action, JsonObject document, CancellationToken cancel) => action switch
-    {
-        ObjectAction.Created => store.CreateAsync(name, document, cancel),
-        ObjectAction.Replaced => store.ReplaceAsync(name, document, cancel),
-        _ => Task.FromResult(true),
-    };
+    Task<bool> TryWriteAsync(ObjectName name, ObjectAction action, JsonObject document, bool hasPrecondition, CancellationToken cancel) =>
+        action switch
+        {
+            ObjectAction.Created => store.CreateAsync(name, document, cancel),
+            ObjectAction.Replaced => store.ReplaceAsync(name, document, hasPrecondition, cancel),
+            _ => Task.FromResult(true),
+        };
 
     async Task<bool> RestartEndedAsync(PlannedChange change, CancellationToken cancel)
     {

@@ -20,8 +20,9 @@ interface IObjectStore
     /// <returns>False if the name is taken.</returns>
     Task<bool> CreateAsync(ObjectName name, JsonObject document, CancellationToken cancel);
 
+    /// <param name="hasPrecondition">The user named the version. Otherwise the write is accepted in a minority too.</param>
     /// <returns>False if the object is gone, or no longer has the document's <c>resourceVersion</c>.</returns>
-    Task<bool> ReplaceAsync(ObjectName name, JsonObject document, CancellationToken cancel);
+    Task<bool> ReplaceAsync(ObjectName name, JsonObject document, bool hasPrecondition, CancellationToken cancel);
 
     /// <summary>Why the object cannot be replaced by this document, as for an immutable field. Null if it can. Changes nothing.</summary>
     Task<string?> CheckReplaceAsync(ObjectName name, JsonObject document, CancellationToken cancel);

@@ -98,12 +98,12 @@ class NodeObjectStore(GossipNode node) : IObjectStore
         return await AskAsync(name, new CreateObject(name, document["apiVersion"].AsText(), FieldsOf(document)), cancel);
     }
 
-    public virtual async Task<bool> ReplaceAsync(ObjectName name, JsonObject document, CancellationToken cancel)
+    public virtual async Task<bool> ReplaceAsync(ObjectName name, JsonObject document, bool hasPrecondition, CancellationToken cancel)
     {
         await EnforcePodSecurityAsync(name, document, cancel);
         var text = document.Below("metadata", "resourceVersion").AsText();
         var version = ulong.TryParse(text, CultureInfo.InvariantCulture, out var read) ? read : 0;
-        return await AskAsync(name, new ReplaceObject(name, version, FieldsOf(document)), cancel);
+        return await AskAsync(name, new ReplaceObject(name, version, FieldsOf(document)) { HasPrecondition = hasPrecondition }, cancel);
     }
 
     public virtual async Task<string?> CheckReplaceAsync(ObjectName name, JsonObject document, CancellationToken cancel) =>

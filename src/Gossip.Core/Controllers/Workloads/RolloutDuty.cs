@@ -141,10 +141,8 @@ sealed class RolloutDuty(IMemberList members, Keepership keepership, IRowWriter 
     void TurnBack(CatalogObject workload, Rollout failed, Turn turn)
     {
         if (failed.Proven == failed.Target || Revisions.Find(workload.Revisions, failed.Proven) is not { } back) return;
-        writer.Edit(
-            workload.Uid,
-            [(Fields.Template, back.Json), .. Revisions.Change(workload, back.Template, back.Json, RolloutRules.HistoryOf(workload.Json))],
-            turn);
+        var revisions = Revisions.Change(workload, back.Template, back.Json, RolloutRules.HistoryOf(workload.Json));
+        WriteRank.Of(members).Edit(workload, [(Fields.Template, back.Json), .. revisions], writer, turn);
     }
 
     static Instant? Earlier(Instant? one, Instant other) => one < other ? one : other;

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
+using Gossip.Core.Replication;
 using Gossip.Core.Turns;
 using Gossip.Core.Wire;
 
@@ -19,6 +20,12 @@ sealed class HomeCall(ulong number, HomeOperation operation, ObjectName name, Me
 
     /// <summary>What the home has. Until it responds, what this node had before it wrote.</summary>
     public required ImmutableArray<RowState> States { get; set; }
+
+    /// <summary>A write that the node is to merge before it responds; null for none.</summary>
+    public ObjectDelta? Written { get; init; }
+
+    /// <summary>The home is within reach, even if it has only queued the request.</summary>
+    public bool HasResponded { get; set; }
 
     /// <summary>The home responded, or the deadline passed.</summary>
     public bool IsFinished { get; set; }
@@ -39,6 +46,8 @@ sealed class HomeClient(ObjectSync sync, IMemberList members, Outbox outbox) : I
     /// <summary>For a lock that other nodes hold. It ends well within the term of a lock that this node holds at the first home.</summary>
     static readonly TimeSpan QueuedTimeout = TimeSpan.FromSeconds(3);
 
+    const int LargeWrite = 16 << 10;
+
     static readonly TimeSpan MinRetry = TimeSpan.FromMilliseconds(50), MaxRetry = TimeSpan.FromMilliseconds(150);
 
     readonly Dictionary<ulong, HomeCall> calls = []; // never enumerated; a lock stays until it is released
@@ -51,7 +60,10 @@ sealed class HomeClient(ObjectSync sync, IMemberList members, Outbox outbox) : I
     public ReadOnlySpan<NodeTimerKind> Timers => [NodeTimerKind.HomeRetry];
 
     /// <param name="then">Runs once, when the catalog has what the home sent, or after the timeout.</param>
-    public void Call(HomeOperation operation, ObjectName name, Member home, TimeSpan timeout, Turn turn, Action<HomeCall, Turn> then)
+    /// <param name="written">See <see cref="HomeCall.Written"/>.</param>
+    public void Call(
+        HomeOperation operation, ObjectName name, Member home, TimeSpan timeout, Turn turn, Action<HomeCall, Turn> then,
+        ObjectDelta? written = null)
     {
         // The boot number keeps a response to an earlier process from matching.
         var call = new HomeCall(StableHash.Mix(outbox.StartId, ++sent), operation, name, home, then)
@@ -59,6 +71,7 @@ sealed class HomeClient(ObjectSync sync, IMemberList members, Outbox outbox) : I
             SentAt = turn.Monotonic,
             Deadline = turn.Monotonic + Timeouts.For(2 * members.RoundTrip(home.Id), silent.Contains(home.Id) ? ShortTimeout : timeout),
             States = sync.StatesOf(name),
+            Written = written,
         };
         calls.Add(call.Number, call);
         Send(call, MinRetry, turn);
@@ -82,7 +95,8 @@ sealed class HomeClient(ObjectSync sync, IMemberList members, Outbox outbox) : I
             return;
         }
         if (call.IsFinished) return;
-        if (result == HomeResult.Queued)
+        call.HasResponded = true;
+        if (result == HomeResult.Queued && call.Written is null)
         {
             if (call.Operation == HomeOperation.Lock) call.Deadline = call.SentAt + QueuedTimeout;
             return;
@@ -122,8 +136,10 @@ sealed class HomeClient(ObjectSync sync, IMemberList members, Outbox outbox) : I
 
     void Send(HomeCall call, TimeSpan retryAfter, Turn turn)
     {
-        var request = new HomeRequest(call.Number, call.Operation, call.Name, ObjectDelta.Empty with { States = call.States });
-        outbox.Send(call.Home.Address, request, turn);
+        var delta = call.Written ?? ObjectDelta.Empty with { States = call.States };
+        outbox.Send(call.Home.Address, new HomeRequest(call.Number, call.Operation, call.Name, delta), turn);
+        // A large write goes over the stream, where an early retry would only queue behind it.
+        if (delta.Rows.Sum(RowCodec.Measure) > LargeWrite) retryAfter = Timeout;
         turn.Wake(new NodeTimer(NodeTimerKind.HomeRetry, call.Number), members.Timeout(call.Home.Id, retryAfter));
     }
 

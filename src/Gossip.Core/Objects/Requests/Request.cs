@@ -19,6 +19,9 @@ public sealed record CreateObject(ObjectName Name, string ApiVersion, ImmutableA
     /// The namespace that it was asked for, as its uid: refused NotFound when that is gone by now. None for whatever has the name.
     /// </summary>
     public Uid Parent { get; init; }
+
+    /// <inheritdoc cref="ReplaceObject.HasPrecondition"/>
+    internal bool HasPrecondition { get; init; }
 }
 
 /// <summary>
@@ -37,6 +40,12 @@ public sealed record ReplaceObject(ObjectName Name, ulong IfVersion, ImmutableAr
 
     /// <summary>Kubernetes would count this write in the generation, also if it changes no field of the spec.</summary>
     internal bool RaisesGeneration { get; init; }
+
+    /// <summary>
+    /// The client relies on no other write coming between its read and this one, so it is rejected where that cannot be checked.
+    /// Otherwise a version is compared only on this side of a partition, and the write may be merged with others.
+    /// </summary>
+    internal bool HasPrecondition { get; init; }
 }
 
 /// <summary>
@@ -62,6 +71,12 @@ public sealed record DeleteObject(ObjectName Name, TimeSpan? Grace) : Request
 
     /// <summary>A workload's pods keep running.</summary>
     internal bool Orphans { get; init; }
+
+    /// <summary>It goes with a lost node that is being deleted, which must be possible without a majority.</summary>
+    internal bool IsOfLostNode { get; init; }
+
+    /// <inheritdoc cref="ReplaceObject.HasPrecondition"/>
+    internal bool HasPrecondition { get; init; }
 }
 
 /// <summary>

@@ -17,10 +17,10 @@ namespace Gossip.Core.Requests;
 /// Takes users' writes to the tables, and answers when they are durable and this node's views show them. Writes to
 /// one name follow one another: each is judged by what the one before it left.
 /// </summary>
-/// <param name="order">Extends that order to other nodes. Null where there is no network.</param>
+/// <param name="guard">Extends that order to other nodes. Null where there is no network.</param>
 sealed class RequestHandler(
     SlotTable slots, Gangs gangs, CompleteFields complete, ITables tables, IRowWriter writer, WorkloadReader workloads,
-    ViewBuilder views, WriteOrder? order = null) : INodePart
+    ViewBuilder views, WriteGuard? guard = null) : INodePart
 {
     /// <summary>Writes that may wait for others of the same name.</summary>
     const int QueueMax = 256;
@@ -89,12 +89,14 @@ sealed class RequestHandler(
         var name = NameOf(request);
         var isDerivedPod = request is DeleteObject && PodKind.IsOf(name) && !slots.Objects.Every(name).Any()
             && slots.Runs.Find(name.Namespace, name.Name, turn.Monotonic) is not null;
-        if (order is null || isDerivedPod) Begin(id, request, turn);
+        var hasPrecondition = WriteGuard.HasPrecondition(request);
+        if (guard is null || (isDerivedPod && !hasPrecondition)) Begin(id, request, turn);
         else
-            order.Lock(name, turn, (locks, later) =>
+            guard.Lock(name, hasPrecondition, turn, (locks, later) =>
             {
                 busy[name].Locks = locks;
-                Begin(id, request, later);
+                if (guard.Check(name, request, locks) is { } refused) Respond(id, name, refused, later);
+                else Begin(id, request, later);
             });
     }
 
@@ -102,14 +104,9 @@ sealed class RequestHandler(
     void Respond(RequestId id, ObjectName name, Reply reply, Turn turn)
     {
         var queue = busy[name];
-        var warning = order?.Unlock(queue.Locks, turn) ?? "";
+        if (guard is null) turn.Reply(id, reply);
+        else guard.Respond(id, name, reply, queue.Locks, turn);
         queue.Locks = WriteLocks.None;
-        turn.Reply(id, reply switch
-        {
-            ObjectStored stored => stored with { Warning = warning },
-            Deleted deleted => deleted with { Warning = warning },
-            _ => reply,
-        });
         if (queue.Waiting.TryDequeue(out var next)) Lock(next.Id, next.Request, turn);
         else busy.Remove(name);
     }
@@ -130,8 +127,6 @@ sealed class RequestHandler(
             CreateObject create => Create(id, create, turn),
             ReplaceObject replace => Replace(id, replace, turn),
             SetPodOwners set => EditOwners(id, set.Name, set.Pod.Workload, owners.CellsFor(set), turn),
-            DeleteObject { IsRetirement: true } when order is { MayRetire: false } =>
-                new Refused(RefusedBecause.Unavailable, "a node that is out of reach may still use it: retry when the node is back"),
             _ => Delete(id, (DeleteObject)request, turn),
         };
         if (refused is not null) Respond(id, NameOf(request), refused, turn);
@@ -148,7 +143,8 @@ sealed class RequestHandler(
                 ?? Replace(id, new ReplaceObject(create.Name, 0, create.Fields) { Template = create.Template }, turn, earlier);
         var parent = create.Parent != Uid.None || create.Name.Namespace.Length == 0 ? create.Parent
             : slots.Objects.Find(new ObjectName(NamespaceKind.Kind, "", create.Name.Namespace))?.Uid ?? Uid.None;
-        var birth = new ObjectBirth(create.Name, create.ApiVersion) { Parent = parent, IsProvisional = order?.IsUnjoined == true };
+        var isProvisional = guard?.CreatesProvisionally(busy[create.Name].Locks) == true;
+        var birth = new ObjectBirth(create.Name, create.ApiVersion) { Parent = parent, IsProvisional = isProvisional };
         if (ObjectKinds.WorkloadOf(create.Name) is not null) birth = birth with { IsSinceV3 = true };
         var given = fields.RemoveAll(field => ObjectRules.IsNull(field));
         birth = birth.WithInitialFields(given.Select(field => field.Path));
@@ -180,7 +176,8 @@ sealed class RequestHandler(
         if (kind.Role == KindRole.Claim && ViewBuilder.View(held) is var shown && AreSame(shown.Fields, fields))
             return new ObjectStored(shown);
         if (kind.Role == KindRole.Service) fields = [.. fields.Select(field => KeepIfEqual(held, field))];
-        var cells = Differences(held, fields);
+        var rank = busy[replace.Name].Locks.Rank;
+        var cells = Differences(held, fields, rank);
         if (kind is WorkloadKind { IsRolledOut: true }) KeepOldTemplate(held, replace, cells);
         var replicas = WorkloadSpec.ReadReplicas(ObjectRules.Json(replace.Fields, Fields.Replicas));
         cells.AddRange(ScaleChoice.CellsFor(held, replicas, slots, turn.Monotonic));
@@ -194,7 +191,7 @@ sealed class RequestHandler(
         if (tables.CellToForget(held.Uid, path => ObjectRules.MayForget(held.Name, path), ElementMerge.NamesIn(held)) is { } forgotten)
             cells.Add(forgotten);
         workloads.Expect(replace.Template);
-        writer.Edit(held.Uid, [.. cells], turn, Finish(id, replace.Name));
+        rank.Edit(held, cells, writer, turn, Finish(id, replace.Name));
         return null;
     }
 
@@ -239,7 +236,7 @@ sealed class RequestHandler(
     }
 
     /// <summary>The cells to write so that the object has these fields and no others; null for those that go.</summary>
-    static List<(string, ReadOnlyMemory<byte>)> Differences(CatalogObject held, ImmutableArray<ObjectField> fields)
+    static List<(string, ReadOnlyMemory<byte>)> Differences(CatalogObject held, ImmutableArray<ObjectField> fields, WriteRank rank)
     {
         var left = new Dictionary<string, ReadOnlyMemory<byte>>(StringComparer.Ordinal);
         foreach (var cell in held.Row)
@@ -249,7 +246,7 @@ sealed class RequestHandler(
             if (!ObjectRules.IsNull(field) && !(left.Remove(field.Path, out var json) && json.Span.SequenceEqual(field.Json.Span)))
                 cells.Add((field.Path, field.Json));
         foreach (var gone in left.Keys.Order(StringComparer.Ordinal)) cells.Add((gone, default));
-        foreach (var (field, value) in cells.ToArray()) cells.AddRange(ElementMerge.CellsFor(held, field, value));
+        foreach (var (field, value) in cells.ToArray()) cells.AddRange(ElementMerge.CellsFor(held, field, value, !rank.Yields));
         return cells;
     }
 

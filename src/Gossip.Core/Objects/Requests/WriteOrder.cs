@@ -1,6 +1,8 @@
+using System.Collections.Immutable;
 using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Core.Tables;
 using Gossip.Core.Turns;
 
 namespace Gossip.Core.Requests;
@@ -9,6 +11,22 @@ namespace Gossip.Core.Requests;
 sealed record WriteLocks(List<HomeCall> Calls, string? Unreachable)
 {
     public static WriteLocks None => new([], null);
+
+    /// <summary>The nodes that responded to this write. Until they are counted, it is as on a node without peers.</summary>
+    public Authority Side { get; init; } = Authority.Of(1, 1);
+
+    public bool HasPrecondition { get; init; }
+
+    public WriteRank Rank { get; init; } = WriteRank.Usual;
+
+    /// <summary>The object's rows before the write.</summary>
+    public ImmutableArray<RowState> Before { get; init; } = [];
+
+    /// <summary>No other writer on this side can hold the name: every home within reach granted its lock.</summary>
+    public bool AreExclusive =>
+        Calls.Count == 0 || (Calls.Exists(call => call.HasSucceeded) && Calls.TrueForAll(call => call.HasSucceeded == call.HasResponded));
+
+    public bool HaveExpired(Instant now) => Calls.Exists(call => call.HasSucceeded && now - call.SentAt >= HomeServer.LockTerm);
 }
 
 /// <summary>
@@ -20,6 +38,9 @@ sealed record WriteLocks(List<HomeCall> Calls, string? Unreachable)
 sealed class WriteOrder(IMemberList members, HomeClient client) : INodePart
 {
     const int Homes = 2;
+
+    /// <summary>Each silent node costs <see cref="HomeClient.ShortTimeout"/>, and the first lock must outlast them all.</summary>
+    const int MaxSubstitutes = 8;
 
     const string Unjoined = "this node has not joined its cluster yet. If the cluster has an object of this name, that one will count. "
         + "Check the node's seeds and the network, or use another node";
@@ -56,23 +77,47 @@ sealed class WriteOrder(IMemberList members, HomeClient client) : INodePart
     }
 
     /// <param name="then">Gets the locks to pass to <see cref="Unlock"/>. On a node without peers it runs at once.</param>
-    public void Lock(ObjectName name, Turn turn, Action<WriteLocks, Turn> then)
+    public void Lock(ObjectName name, Turn turn, Action<WriteLocks, Turn> then) => WhenReady(turn, now =>
     {
-        // A node that has just restarted cannot know the homes yet. It meets its peers in milliseconds, or gives up after the sync wait.
-        if (!hasSynced && members.Missed > 0)
-        {
-            deferred.Add(later => Lock(name, later, then));
-            return;
-        }
         var unreachable = UnreachableNodes();
-        LockNext(name, HomesOf(name), [], turn, (calls, later) => then(new WriteLocks(calls, unreachable), later));
+        LockNext(name, HomesOf(name), [], now, (calls, later) => then(new WriteLocks(calls, unreachable), later));
+    });
+
+    /// <summary>A node that has just restarted cannot know the homes. It meets its peers in milliseconds, or ends its sync wait.</summary>
+    public void WhenReady(Turn turn, Action<Turn> write)
+    {
+        if (!hasSynced && members.Missed > 0) deferred.Add(write);
+        else write(turn);
     }
 
-    /// <returns>Why a concurrent write may have been missed; empty if none can have been.</returns>
-    public string Unlock(WriteLocks locks, Turn turn)
+    /// <summary>Locks the next nodes on the ring in place of silent homes, as a writer would that has already declared those dead.</summary>
+    public void LockSubstitutes(ObjectName name, WriteLocks locks, Turn turn, Action<Turn> then)
+    {
+        var calls = locks.Calls;
+        var next = Successors(name, Homes + MaxSubstitutes).Find(node => !calls.Exists(call => call.Home.Id == node.Id));
+        if (next is null || calls.Count(call => call.HasResponded) >= Homes)
+        {
+            then(turn);
+            return;
+        }
+        client.Call(HomeOperation.Lock, name, next, HomeClient.ShortTimeout, turn, (call, later) =>
+        {
+            calls.Add(call);
+            LockSubstitutes(name, locks, later, then);
+        });
+    }
+
+    public List<Member> HomesOf(ObjectName name) => Successors(name, Homes);
+
+    public void Unlock(WriteLocks locks, Turn turn)
     {
         foreach (var call in locks.Calls) client.Unlock(call, turn);
-        if (locks.Calls.Find(call => !call.HasSucceeded || turn.Monotonic - call.SentAt >= HomeServer.LockTerm) is { } missed)
+    }
+
+    /// <summary>Why a concurrent write may have been missed; empty if none can have been.</summary>
+    public string WarningOf(WriteLocks locks, Instant now)
+    {
+        if (locks.Calls.Find(call => !call.HasSucceeded || now - call.SentAt >= HomeServer.LockTerm) is { } missed)
             return $"this write could not be checked with node {missed.Home.Name} in time. "
                 + "If another node changed the object meanwhile, the two writes will be merged";
         return (locks.Unreachable ?? UnreachableNodes()) is { } unreachable
@@ -97,14 +142,19 @@ sealed class WriteOrder(IMemberList members, HomeClient client) : INodePart
         });
     }
 
-    List<Member> HomesOf(ObjectName name)
+    /// <summary>The first live nodes after a name's hash on the ring. Empty if there is nobody to ask about the name.</summary>
+    public List<Member> Successors(ObjectName name, int max, Predicate<Member>? matches = null)
     {
-        List<Member> homes = [];
+        List<Member> found = [];
         var live = members.Live;
-        if (live.Length < 2 || !HomeCodec.Fits(name) || members.Find(members.Self) is null) return homes;
+        if (live.Length < 2 || !HomeCodec.Fits(name) || members.Find(members.Self) is null) return found;
         var first = members.Successor(StableHash.Mix(StableHash.Of(name.ToString())));
-        for (var i = 0; i < live.Length && homes.Count < Homes; i++) homes.Add(live[(first + i) % live.Length]);
-        return homes;
+        for (var i = 0; i < live.Length && found.Count < max; i++)
+        {
+            var member = live[(first + i) % live.Length];
+            if (matches?.Invoke(member) != false) found.Add(member);
+        }
+        return found;
     }
 
     /// <summary>A node that was declared dead may be alive behind a partition, with homes of its own.</summary>

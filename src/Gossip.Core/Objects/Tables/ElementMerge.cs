@@ -41,7 +41,9 @@ static class ElementMerge
     };
 
     /// <summary>The cells to write together with a field's new value.</summary>
-    public static List<(string, ReadOnlyMemory<byte>)> CellsFor(CatalogObject stored, string field, ReadOnlyMemory<byte> json)
+    /// <param name="mayReplaceWhole">False for a write that keeps the generation, because it cannot override earlier elements.</param>
+    public static List<(string, ReadOnlyMemory<byte>)> CellsFor(
+        CatalogObject stored, string field, ReadOnlyMemory<byte> json, bool mayReplaceWhole = true)
     {
         if (ShapeOf(stored.Name.Kind, field) is not { } shape) return [];
         if (Parse(shape, stored.Json(field)) is not { } before || Parse(shape, json) is not { } after) return [];
@@ -56,7 +58,8 @@ static class ElementMerge
         // Even a write that only reorders needs a cell: see IsByElement.
         if (changed.Count == 0) changed.Add(CellName(field, 0));
         var added = changed.Count(name => !recorded.ContainsKey(name));
-        if (added > 0 && added + stored.Row.Cells.Count(cell => Fields.FieldOfElement(cell.Field) is not null) > MaxCells) return [];
+        var isFull = added > 0 && added + stored.Row.Cells.Count(cell => Fields.FieldOfElement(cell.Field) is not null) > MaxCells;
+        if (isFull && mayReplaceWhole) return [];
         return changed.ConvertAll(name => (name, wanted.TryGetValue(name, out var element) ? Write(shape, [element]) : default));
     }
 

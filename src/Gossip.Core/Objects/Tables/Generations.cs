@@ -9,10 +9,7 @@ namespace Gossip.Core.Tables;
 /// </summary>
 static class Generations
 {
-    /// <summary>Counts the writes that raise the generation and change no cell of the desired state.</summary>
-    const string RaisedField = "gossip.generation";
-
-    public static (string Field, ReadOnlyMemory<byte> Value) RaisingCell => (RaisedField, "1"u8.ToArray());
+    public static (string Field, ReadOnlyMemory<byte> Value) RaisingCell => (Fields.Raised, "1"u8.ToArray());
 
     public static ulong Of(CatalogObject held)
     {
@@ -20,7 +17,7 @@ static class Generations
         var forgotten = 0U;
         foreach (var cell in held.Row)
         {
-            if (cell.Field == RaisedField || IsDesiredState(held.Name, cell.Field)) writes += cell.Generation;
+            if (cell.Field == Fields.Raised || IsDesiredState(held.Name, cell.Field)) writes += cell.Generation;
             else if (IsCustom(held.Name) && ForgottenKeys.IsCell(cell.Field)) forgotten = Math.Max(forgotten, cell.Generation);
         }
         writes += forgotten;

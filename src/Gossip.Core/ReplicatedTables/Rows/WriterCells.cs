@@ -18,6 +18,8 @@ static class WriterCells
 
     const string Prefix = "gossip.writer.";
 
+    public static bool IsCell(string field) => field.StartsWith(Prefix, StringComparison.Ordinal);
+
     /// <summary>The cell that an edit adds. Null for an edit of internal cells only, or if the row has too many writers.</summary>
     public static (string Field, ReadOnlyMemory<byte> Value)? For(
         Row row, ReadOnlySpan<(string Field, ReadOnlyMemory<byte> Value)> edit, WriterId writer, string node)
@@ -27,7 +29,7 @@ static class WriterCells
         foreach (var (field, _) in edit) isInternal &= Fields.IsInternal(field);
         if (isInternal) return null;
         var own = NameOf(writer);
-        return row[own] is not null || row.Cells.Count(cell => cell.Field.StartsWith(Prefix, StringComparison.Ordinal)) < MaxWriters
+        return row[own] is not null || row.Cells.Count(cell => IsCell(cell.Field)) < MaxWriters
             ? (own, Encoding.UTF8.GetBytes(node))
             : null;
     }
@@ -57,7 +59,7 @@ static class WriterCells
     {
         var (lost, lostIn, kept, keptIn) = conflict;
         if (lost.Dot == lostIn.Uid.Birth) return false;
-        // Without the vector only one case is certain: an overwrite always has a greater generation.
+        // Without the vector only one case is certain: an overwrite has a greater generation, except in a minority.
         return isWhole && Includes(lostIn, lost.Dot) ? !Includes(keptIn, lost.Dot) : lost.Generation == kept.Generation;
     }
 

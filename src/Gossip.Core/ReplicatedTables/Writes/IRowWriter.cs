@@ -21,6 +21,10 @@ interface IRowWriter
     /// </summary>
     void Edit(Uid row, ReadOnlySpan<(string Field, ReadOnlyMemory<byte> Value)> cells, Turn turn, WriteDone? then = null);
 
+    /// <summary>The same, with a step that decides how the write ranks against concurrent ones.</summary>
+    /// <param name="step">What is added to the generations. With 0, it loses to every concurrent write that has a greater step.</param>
+    void Edit(Uid row, ReadOnlySpan<(string Field, ReadOnlyMemory<byte> Value)> cells, uint step, Turn turn, WriteDone? then = null);
+
     /// <summary>
     /// Sets a cell with that generation, so that the greatest wins (<see cref="Fields.LeastEpoch"/>, <see cref="Fields.Voters"/>).
     /// </summary>

@@ -18,21 +18,24 @@ sealed class LocalWrites(Replica replica) : IRowWriter
     public Uid Create(RowKind kind, ReadOnlySpan<(string Field, ReadOnlyMemory<byte> Value)> cells, Turn turn, WriteDone? then = null)
     {
         var dot = replica.Writer.Mint();
-        var minted = Mint(null, dot, cells, turn.Now);
+        var minted = Mint(null, dot, cells, step: 1, turn.Now);
         Check.That(minted.Length > 0 && minted[0].Field == Fields.Birth);
         var row = new Row(new Uid(dot), kind, minted);
         Write(row, row, turn, then);
         return row.Uid;
     }
 
-    public void Edit(Uid uid, ReadOnlySpan<(string Field, ReadOnlyMemory<byte> Value)> cells, Turn turn, WriteDone? then = null)
+    public void Edit(Uid uid, ReadOnlySpan<(string Field, ReadOnlyMemory<byte> Value)> cells, Turn turn, WriteDone? then = null) =>
+        Edit(uid, cells, step: 1, turn, then);
+
+    public void Edit(Uid uid, ReadOnlySpan<(string Field, ReadOnlyMemory<byte> Value)> cells, uint step, Turn turn, WriteDone? then = null)
     {
         var before = Latest(uid);
         Check.That(cells.Length > 0);
         var dot = replica.Writer.Mint();
         var minted = WriterCells.For(before, cells, dot.Writer, replica.NodeName) is { } own
-            ? Mint(before, dot, [.. cells, own], turn.Now)
-            : Mint(before, dot, cells, turn.Now);
+            ? Mint(before, dot, [.. cells, own], step, turn.Now)
+            : Mint(before, dot, cells, step, turn.Now);
         WriteDelta(before, minted, turn, then);
     }
 
@@ -66,23 +69,36 @@ sealed class LocalWrites(Replica replica) : IRowWriter
         return row;
     }
 
-    ImmutableArray<Cell> Mint(Row? before, Dot dot, ReadOnlySpan<(string Field, ReadOnlyMemory<byte> Value)> cells, Now now)
+    ImmutableArray<Cell> Mint(Row? before, Dot dot, ReadOnlySpan<(string Field, ReadOnlyMemory<byte> Value)> cells, uint step, Now now)
     {
         var stamp = Tick(now);
+        if (step == 0) stamp = StampAfter(before!, cells, stamp);
         var minted = new Cell[cells.Length];
         for (var i = 0; i < cells.Length; i++)
         {
             var (field, value) = cells[i];
+            var added = CountsWrites(field) ? 1 : step;
             // An element has the generation of its map or set, so that all cells of the winning write win.
-            var generation = (before?[Fields.FieldOfElement(field) ?? field]?.Generation ?? 0) + 1;
+            var generation = (before?[Fields.FieldOfElement(field) ?? field]?.Generation ?? 0) + added;
             // So has a packed value, unless its field was forgotten and counts anew.
-            if (Fields.FieldOfPacked(field) is { } packed) generation = Math.Max(generation, (before?[packed]?.Generation ?? 0) + 1);
+            if (Fields.FieldOfPacked(field) is { } packed) generation = Math.Max(generation, (before?[packed]?.Generation ?? 0) + added);
             if (ForgottenKeys.IsCell(field)) generation = ForgottenKeys.Read(value)!.Generation;
             minted[i] = new Cell(field, dot, generation, stamp, value);
         }
         Array.Sort(minted, static (a, b) => string.CompareOrdinal(a.Field, b.Field));
         for (var i = 1; i < minted.Length; i++) Check.That(minted[i].Field != minted[i - 1].Field);
         return ImmutableCollectionsMarshal.AsImmutableArray(minted);
+    }
+
+    /// <summary>Their generations are read as numbers of writes, so every write adds one.</summary>
+    static bool CountsWrites(string field) => field is Fields.Raised or Fields.Deleting || WriterCells.IsCell(field);
+
+    /// <summary>A cell that keeps its generation overwrites only by its stamp, and another node's clock may have been ahead.</summary>
+    static Stamp StampAfter(Row before, ReadOnlySpan<(string Field, ReadOnlyMemory<byte> Value)> cells, Stamp now)
+    {
+        var stamp = now.Value;
+        foreach (var (field, _) in cells) stamp = Math.Max(stamp, (before[field]?.Stamp.Value ?? 0) + 1);
+        return new Stamp(stamp);
     }
 
     void WriteDelta(Row before, ImmutableArray<Cell> cells, Turn turn, WriteDone? then)

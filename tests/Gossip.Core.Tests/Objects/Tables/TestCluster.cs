@@ -44,13 +44,16 @@ sealed class TestTables : ITables, IRowWriter
         return Wait(uid, () => Put(row), then);
     }
 
-    public void Edit(Uid row, ReadOnlySpan<(string Field, ReadOnlyMemory<byte> Value)> cells, Turn turn, WriteDone? then = null)
+    public void Edit(Uid row, ReadOnlySpan<(string Field, ReadOnlyMemory<byte> Value)> cells, Turn turn, WriteDone? then = null) =>
+        Edit(row, cells, step: 1, turn, then);
+
+    public void Edit(Uid row, ReadOnlySpan<(string Field, ReadOnlyMemory<byte> Value)> cells, uint step, Turn turn, WriteDone? then = null)
     {
         var copy = cells.ToArray();
         Wait(
             row, () =>
                 Put(copy.Aggregate(
-                    rows[row], (edited, cell) => With(edited, cell.Field, (edited[cell.Field]?.Generation ?? 0) + 1, cell.Value))), then);
+                    rows[row], (edited, cell) => With(edited, cell.Field, (edited[cell.Field]?.Generation ?? 0) + step, cell.Value))), then);
     }
 
     public void Raise(Uid row, string field, uint to, ReadOnlyMemory<byte> value, Turn turn, WriteDone? then = null) =>

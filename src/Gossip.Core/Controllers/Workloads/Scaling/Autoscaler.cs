@@ -139,7 +139,8 @@ sealed class Autoscaler(NodeConfig config, SlotTable slots, IMemberList members,
     void Scale(CatalogObject target, int replicas, Turn turn)
     {
         var count = Encoding.UTF8.GetBytes(replicas.ToString(CultureInfo.InvariantCulture));
-        writer.Edit(target.Uid, [(Fields.Replicas, count), .. ScaleChoice.CellsFor(target, replicas, slots, turn.Monotonic)], turn);
+        var choice = ScaleChoice.CellsFor(target, replicas, slots, turn.Monotonic);
+        WriteRank.Of(members).Edit(target, [(Fields.Replicas, count), .. choice], writer, turn);
     }
 
     CatalogObject? TargetOf(ScalingTerms terms) =>

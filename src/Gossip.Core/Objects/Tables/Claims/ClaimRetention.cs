@@ -21,9 +21,11 @@ readonly record struct ClaimRetention(Uid Set, bool GoesWithSet, bool GoesWithOr
     public static ClaimRetention Of(CatalogObject set)
     {
         var policy = JsonTexts.TryParse(set.Json("spec.persistentVolumeClaimRetentionPolicy")) ?? default;
+        ulong WritesOf(string field) => set.Row[field]?.Generation ?? 0;
+        // A change in a minority counts only in the last of these.
+        var sized = WritesOf(Fields.Replicas) + WritesOf(StatefulSetKind.OrdinalsField) + WritesOf(Fields.Raised);
         return new ClaimRetention(
-            set.Uid, JsonTexts.Text(policy, "whenDeleted") == "Delete", JsonTexts.Text(policy, "whenScaled") == "Delete",
-            (ulong)(set.Row[Fields.Replicas]?.Generation ?? 0) + (set.Row[StatefulSetKind.OrdinalsField]?.Generation ?? 0))
+            set.Uid, JsonTexts.Text(policy, "whenDeleted") == "Delete", JsonTexts.Text(policy, "whenScaled") == "Delete", sized)
         {
             Creation = set.Row[Fields.Deleting]?.Generation ?? 0,
         };

@@ -1,0 +1,136 @@
+using Gossip.Core.Kinds;
+using Gossip.Core.Membership;
+using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
+using Gossip.Core.Tables;
+using Gossip.Core.Turns;
+
+namespace Gossip.Core.Requests;
+
+/// <summary>
+/// Keeps a minority from undoing what the majority acknowledged. Each write learns its side while it takes its locks. Off the leading
+/// side, an edit or a create is made so that it loses, and what cannot lose is rejected: a deletion, and a write with a precondition.
+/// </summary>
+/// <remarks>protocols/writes-through-several-nodes.md has the reasoning.</remarks>
+sealed class WriteGuard(IMemberList members, Catalog objects, WriteOrder order, WriteQuorum quorum, ObjectSync sync)
+{
+    const string Yields = "this node reaches no majority, so a change of the same field on the majority's side will win";
+
+    public static bool HasPrecondition(Request request) =>
+        request is CreateObject { HasPrecondition: true } or ReplaceObject { HasPrecondition: true }
+            or DeleteObject { HasPrecondition: true };
+
+    /// <param name="then">Gets the locks to pass to <see cref="Respond"/>. On a node without peers it runs at once.</param>
+    public void Lock(ObjectName name, bool hasPrecondition, Turn turn, Action<WriteLocks, Turn> then) => order.WhenReady(turn, now =>
+    {
+        WriteLocks? locks = null;
+        Authority? side = null;
+        void Join(Turn later)
+        {
+            if (locks is not null && side is not null)
+                OnLocked(name, locks with { Side = side.Value, HasPrecondition = hasPrecondition }, later, then);
+        }
+
+        // Both at once, so that the count adds no round trip. It takes the homes for present, until their locks show otherwise.
+        quorum.Ask(name, order.HomesOf(name), written: null, now, (counted, later) =>
+        {
+            side = counted;
+            Join(later);
+        });
+        order.Lock(name, now, (taken, later) =>
+        {
+            locks = taken;
+            Join(later);
+        });
+    });
+
+    /// <summary>Why the write must not be made; null if it may.</summary>
+    public Refused? Check(ObjectName name, Request request, WriteLocks locks)
+    {
+        if (request is DeleteObject { IsRetirement: true } && !order.MayRetire)
+            return Unavailable("a node that is out of reach may still use it: retry when the node is back");
+        if (locks.Side.Leads)
+        {
+            var isUnchecked = locks.HasPrecondition && !locks.AreExclusive;
+            return isUnchecked ? Unavailable($"the precondition cannot be checked while another node is writing {name}: retry") : null;
+        }
+
+        var authority = members.Authority;
+        var rows = objects.Every(name).ToList();
+        if (rows.Count > 0 && rows.TrueForAll(row => authority.IsUnshared(row.CreatedAt))) return null;
+        var isSurviving = authority.State == AuthorityState.Surviving;
+        var mayDelete = isSurviving && authority.MayDecide;
+        if (request is DeleteObject delete && !mayDelete && !IsOfNode(delete) && rows.Exists(row => !row.IsDeleting))
+            return WithoutMajority($"{name} cannot be deleted, because the other nodes may have changed it", locks.Side);
+        return locks.HasPrecondition && !isSurviving
+            ? WithoutMajority($"the precondition cannot be checked, because the other nodes may have changed {name}", locks.Side)
+            : null;
+    }
+
+    /// <summary>In an even split of a cluster without voters, which has no roster, no side leads. The later object then counts.</summary>
+    public bool CreatesProvisionally(WriteLocks locks) =>
+        order.IsUnjoined || locks.Side.IsOutnumbered || (!locks.Side.Leads && members.Roster is { Exists: true });
+
+    /// <summary>
+    /// Releases the locks, and responds. A write with a precondition succeeds only once a leading set of nodes has it. Otherwise a cut at
+    /// this moment would hide it, and the other side would accept a second write from the same version.
+    /// </summary>
+    public void Respond(RequestId id, ObjectName name, Reply reply, WriteLocks locks, Turn turn)
+    {
+        var warning = order.WarningOf(locks, turn.Monotonic);
+        if (locks.Rank.Yields && !order.IsUnjoined) warning = warning.Length > 0 ? $"{Yields}: {warning}" : Yields;
+        reply = reply switch
+        {
+            ObjectStored stored => stored with { Warning = warning },
+            Deleted deleted => deleted with { Warning = warning },
+            _ => reply,
+        };
+
+        var needsConfirmation = locks is { HasPrecondition: true, Side.Leads: true } && reply is not Refused
+            && !sync.StatesOf(name).SequenceEqual(locks.Before);
+        if (!needsConfirmation) turn.Reply(id, reply);
+        else if (locks.HaveExpired(turn.Monotonic)) turn.Reply(id, Unconfirmed(name, "the write outlasted its lock"));
+        else
+            quorum.Ask(name, [], sync.DeltaFor(name, locks.Before), turn, (side, later) =>
+                later.Reply(id, side.Leads ? reply : Unconfirmed(name, "no majority confirmed the write")));
+        order.Unlock(locks, turn);
+    }
+
+    void OnLocked(ObjectName name, WriteLocks locks, Turn turn, Action<WriteLocks, Turn> then)
+    {
+        if (!locks.Side.Leads || locks.Calls.TrueForAll(call => call.HasResponded))
+        {
+            then(Ranked(name, locks), turn);
+            return;
+        }
+        var present = locks.Calls.Where(call => call.HasResponded).Select(call => call.Home);
+        quorum.Ask(name, present, written: null, turn, (side, later) =>
+        {
+            var counted = locks with { Side = side };
+            if (side.Leads && locks.HasPrecondition) order.LockSubstitutes(name, counted, later, last => then(Ranked(name, counted), last));
+            else then(Ranked(name, counted), later);
+        });
+    }
+
+    WriteLocks Ranked(ObjectName name, WriteLocks locks)
+    {
+        var missed = locks.Calls.Count(call => !call.HasSucceeded && members.Find(call.Home.Id) is { State: MemberState.Alive });
+        return locks with
+        {
+            Rank = locks.Side.Leads ? WriteRank.Leading(members, missed) : WriteRank.Yielding,
+            Before = locks.HasPrecondition ? sync.StatesOf(name) : [],
+        };
+    }
+
+    /// <summary>Deleting lost nodes is how a minority gets a majority. A node's conditions have no writer but that node.</summary>
+    static bool IsOfNode(DeleteObject delete) => delete.IsOfLostNode || delete.Name.Kind == NodeKind.ConditionsKind;
+
+    Refused WithoutMajority(string problem, Authority side) =>
+        Unavailable(FormattableString.Invariant($"{problem}. This node reaches {side.Live} of {side.Known} nodes: ")
+            + $"use a node on the majority's side, or {members.Remedy()}");
+
+    static Refused Unconfirmed(ObjectName name, string cause) =>
+        Unavailable($"{cause}, so another write may replace it. Read {name} again before you retry");
+
+    static Refused Unavailable(string message) => new(RefusedBecause.Unavailable, message);
+}
