@@ -10,7 +10,7 @@ internal static class AllMutants
 {
     public static readonly Mutant[] List =
     [
-        .. IdentityMutants.List, .. ClockMutants.List,
+        .. IdentityMutants.List, .. ClockMutants.List, .. MinorityWriteMutants.List,
         .. WireMutants.List, .. MembershipMutants.List, .. ReplicationMutants.List, .. RecoveryMutants.List, .. TableMutants.List,
         .. SchedulingMutants.List, .. WorkloadMutants.List, .. PodMutants.List, .. NodeMutants.List, .. NetworkMutants.List,
         .. RegisterMutants.List, .. VoterMutants.List, .. LockMutants.List,

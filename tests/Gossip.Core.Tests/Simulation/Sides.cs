@@ -5,6 +5,7 @@ using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
 using Gossip.Core.Tables;
+using Gossip.Core.Turns;
 using Gossip.Core.View;
 
 namespace Gossip.Simulation.Tests;
@@ -34,6 +35,16 @@ static class Sides
             ? new ReplaceObject(name, 0, [.. given.UnionBy(ViewBuilder.View(stored).Fields, field => field.Path)])
             : new CreateObject(name, "v1", [.. given]);
         cluster.Send<ObjectStored>(node, request);
+        return cluster;
+    }
+
+    /// <summary>Deletes a workload as a node of 0.6.0 does, which needs no majority for it.</summary>
+    public static Cluster DeleteUnchecked(this Cluster cluster, int node, string name)
+    {
+        var host = cluster.World.Nodes[node];
+        var workload = cluster.ObjectOn(node, name)!;
+        var staying = host.Machine!.Slots.Ownership.CellsAtDeletion(workload, orphans: false);
+        ObjectEnd.Begin(workload, grace: null, host.Machine.Tables, new Turn(host.Now, host), (_, _) => { }, staying: staying);
         return cluster;
     }
 

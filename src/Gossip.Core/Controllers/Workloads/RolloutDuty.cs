@@ -142,7 +142,7 @@ sealed class RolloutDuty(IMemberList members, Keepership keepership, IRowWriter 
     {
         if (failed.Proven == failed.Target || Revisions.Find(workload.Revisions, failed.Proven) is not { } back) return;
         var revisions = Revisions.Change(workload, back.Template, back.Json, RolloutRules.HistoryOf(workload.Json));
-        WriteRank.Of(members).Edit(workload, [(Fields.Template, back.Json), .. revisions], writer, turn);
+        WriteRank.Of(members, turn.Now).Edit(workload, [(Fields.Template, back.Json), .. revisions], writer, turn);
     }
 
     static Instant? Earlier(Instant? one, Instant other) => one < other ? one : other;

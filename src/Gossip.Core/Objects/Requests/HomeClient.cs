@@ -21,8 +21,11 @@ sealed class HomeCall(ulong number, HomeOperation operation, ObjectName name, Me
     /// <summary>What the home has. Until it responds, what this node had before it wrote.</summary>
     public required ImmutableArray<RowState> States { get; set; }
 
-    /// <summary>A write that the node is to merge before it responds; null for none.</summary>
-    public ObjectDelta? Written { get; init; }
+    /// <summary>What a <see cref="HomeClient.Poll"/> sends; null for other calls.</summary>
+    public ObjectDelta? Poll { get; init; }
+
+    /// <summary>Runs once, if the first response is overdue.</summary>
+    public Action<Turn>? OnLate { get; set; }
 
     /// <summary>The home is within reach, even if it has only queued the request.</summary>
     public bool HasResponded { get; set; }
@@ -60,10 +63,16 @@ sealed class HomeClient(ObjectSync sync, IMemberList members, Outbox outbox) : I
     public ReadOnlySpan<NodeTimerKind> Timers => [NodeTimerKind.HomeRetry];
 
     /// <param name="then">Runs once, when the catalog has what the home sent, or after the timeout.</param>
-    /// <param name="written">See <see cref="HomeCall.Written"/>.</param>
-    public void Call(
-        HomeOperation operation, ObjectName name, Member home, TimeSpan timeout, Turn turn, Action<HomeCall, Turn> then,
-        ObjectDelta? written = null)
+    public HomeCall Call(HomeOperation operation, ObjectName name, Member home, TimeSpan timeout, Turn turn, Action<HomeCall, Turn> then) =>
+        Start(operation, name, home, timeout, poll: null, turn, then);
+
+    /// <summary>A read that only needs the node to be within reach, and so does not wait for a write in progress there.</summary>
+    /// <param name="delta">What this node has of the object, and any rows that the other is to merge before it responds.</param>
+    public void Poll(ObjectName name, Member node, ObjectDelta delta, TimeSpan timeout, Turn turn, Action<HomeCall, Turn> then) =>
+        Start(HomeOperation.Read, name, node, timeout, delta, turn, then);
+
+    HomeCall Start(
+        HomeOperation operation, ObjectName name, Member home, TimeSpan timeout, ObjectDelta? poll, Turn turn, Action<HomeCall, Turn> then)
     {
         // The boot number keeps a response to an earlier process from matching.
         var call = new HomeCall(StableHash.Mix(outbox.StartId, ++sent), operation, name, home, then)
@@ -71,10 +80,11 @@ sealed class HomeClient(ObjectSync sync, IMemberList members, Outbox outbox) : I
             SentAt = turn.Monotonic,
             Deadline = turn.Monotonic + Timeouts.For(2 * members.RoundTrip(home.Id), silent.Contains(home.Id) ? ShortTimeout : timeout),
             States = sync.StatesOf(name),
-            Written = written,
+            Poll = poll,
         };
         calls.Add(call.Number, call);
         Send(call, MinRetry, turn);
+        return call;
     }
 
     /// <summary>Releases a lock, or withdraws the request for it, and gives the home what was written.</summary>
@@ -96,7 +106,7 @@ sealed class HomeClient(ObjectSync sync, IMemberList members, Outbox outbox) : I
         }
         if (call.IsFinished) return;
         call.HasResponded = true;
-        if (result == HomeResult.Queued && call.Written is null)
+        if (result == HomeResult.Queued && call.Poll is null)
         {
             if (call.Operation == HomeOperation.Lock) call.Deadline = call.SentAt + QueuedTimeout;
             return;
@@ -108,6 +118,8 @@ sealed class HomeClient(ObjectSync sync, IMemberList members, Outbox outbox) : I
     public void OnTimer(NodeTimer timer, Turn turn)
     {
         if (!calls.TryGetValue(timer.Subject, out var call) || call.IsFinished) return;
+        if (!call.HasResponded) call.OnLate?.Invoke(turn);
+        call.OnLate = null;
         if (turn.Monotonic < call.Deadline)
         {
             Send(call, MaxRetry, turn);
@@ -136,7 +148,7 @@ sealed class HomeClient(ObjectSync sync, IMemberList members, Outbox outbox) : I
 
     void Send(HomeCall call, TimeSpan retryAfter, Turn turn)
     {
-        var delta = call.Written ?? ObjectDelta.Empty with { States = call.States };
+        var delta = call.Poll ?? ObjectDelta.Empty with { States = call.States };
         outbox.Send(call.Home.Address, new HomeRequest(call.Number, call.Operation, call.Name, delta), turn);
         // A large write goes over the stream, where an early retry would only queue behind it.
         if (delta.Rows.Sum(RowCodec.Measure) > LargeWrite) retryAfter = Timeout;

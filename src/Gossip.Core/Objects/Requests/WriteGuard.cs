@@ -16,6 +16,14 @@ sealed class WriteGuard(IMemberList members, Catalog objects, WriteOrder order, 
 {
     const string Yields = "this node reaches no majority, so a change of the same field on the majority's side will win";
 
+    /// <summary>A write that waits for its locks and for the count of its side.</summary>
+    sealed record Attempt(ObjectName Name, bool HasPrecondition, Action<WriteLocks, Turn> Then)
+    {
+        public WriteLocks? Locks { get; set; }
+        public Authority? Side { get; set; }
+        public int Counts { get; set; }
+    }
+
     public static bool HasPrecondition(Request request) =>
         request is CreateObject { HasPrecondition: true } or ReplaceObject { HasPrecondition: true }
             or DeleteObject { HasPrecondition: true };
@@ -23,25 +31,14 @@ sealed class WriteGuard(IMemberList members, Catalog objects, WriteOrder order, 
     /// <param name="then">Gets the locks to pass to <see cref="Respond"/>. On a node without peers it runs at once.</param>
     public void Lock(ObjectName name, bool hasPrecondition, Turn turn, Action<WriteLocks, Turn> then) => order.WhenReady(turn, now =>
     {
-        WriteLocks? locks = null;
-        Authority? side = null;
-        void Join(Turn later)
+        // Counting while the locks are taken adds no round trip. The homes count as present, unless one of them is late.
+        var attempt = new Attempt(name, hasPrecondition, then);
+        Count(attempt, order.HomesOf(name), now);
+        order.Lock(name, now, (locks, later) =>
         {
-            if (locks is not null && side is not null)
-                OnLocked(name, locks with { Side = side.Value, HasPrecondition = hasPrecondition }, later, then);
-        }
-
-        // Both at once, so that the count adds no round trip. It takes the homes for present, until their locks show otherwise.
-        quorum.Ask(name, order.HomesOf(name), written: null, now, (counted, later) =>
-        {
-            side = counted;
-            Join(later);
-        });
-        order.Lock(name, now, (taken, later) =>
-        {
-            locks = taken;
-            Join(later);
-        });
+            attempt.Locks = locks;
+            Continue(attempt, later);
+        }, onLate: later => Count(attempt, [], later));
     });
 
     /// <summary>Why the write must not be made; null if it may.</summary>
@@ -96,28 +93,34 @@ sealed class WriteGuard(IMemberList members, Catalog objects, WriteOrder order, 
         order.Unlock(locks, turn);
     }
 
-    void OnLocked(ObjectName name, WriteLocks locks, Turn turn, Action<WriteLocks, Turn> then)
+    /// <summary>Replaces any earlier count of this attempt.</summary>
+    void Count(Attempt attempt, List<Member> present, Turn turn)
     {
-        if (!locks.Side.Leads || locks.Calls.TrueForAll(call => call.HasResponded))
+        var number = ++attempt.Counts;
+        attempt.Side = null;
+        quorum.Ask(attempt.Name, present, ObjectDelta.Empty with { States = sync.StatesOf(attempt.Name) }, turn, (side, later) =>
         {
-            then(Ranked(name, locks), turn);
-            return;
-        }
-        var present = locks.Calls.Where(call => call.HasResponded).Select(call => call.Home);
-        quorum.Ask(name, present, written: null, turn, (side, later) =>
-        {
-            var counted = locks with { Side = side };
-            if (side.Leads && locks.HasPrecondition) order.LockSubstitutes(name, counted, later, last => then(Ranked(name, counted), last));
-            else then(Ranked(name, counted), later);
+            if (number != attempt.Counts) return;
+            attempt.Side = side;
+            Continue(attempt, later);
         });
     }
 
-    WriteLocks Ranked(ObjectName name, WriteLocks locks)
+    void Continue(Attempt attempt, Turn turn)
+    {
+        if (attempt is not { Locks: { } taken, Side: { } side }) return;
+        var locks = taken with { Side = side, HasPrecondition = attempt.HasPrecondition };
+        void Begin(Turn later) => attempt.Then(Ranked(attempt.Name, locks, later.Now), later);
+        if (side.Leads && locks.HasPrecondition) order.LockSubstitutes(attempt.Name, locks, turn, Begin);
+        else Begin(turn);
+    }
+
+    WriteLocks Ranked(ObjectName name, WriteLocks locks, Now now)
     {
         var missed = locks.Calls.Count(call => !call.HasSucceeded && members.Find(call.Home.Id) is { State: MemberState.Alive });
         return locks with
         {
-            Rank = locks.Side.Leads ? WriteRank.Leading(members, missed) : WriteRank.Yielding,
+            Rank = locks.Side.Leads ? WriteRank.Leading(members, missed, now) : WriteRank.Yielding,
             Before = locks.HasPrecondition ? sync.StatesOf(name) : [],
         };
     }

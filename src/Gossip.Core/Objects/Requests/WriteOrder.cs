@@ -77,10 +77,11 @@ sealed class WriteOrder(IMemberList members, HomeClient client) : INodePart
     }
 
     /// <param name="then">Gets the locks to pass to <see cref="Unlock"/>. On a node without peers it runs at once.</param>
-    public void Lock(ObjectName name, Turn turn, Action<WriteLocks, Turn> then) => WhenReady(turn, now =>
+    /// <param name="onLate">Runs when a home's response is overdue, unless an earlier home was given up already.</param>
+    public void Lock(ObjectName name, Turn turn, Action<WriteLocks, Turn> then, Action<Turn>? onLate = null) => WhenReady(turn, now =>
     {
         var unreachable = UnreachableNodes();
-        LockNext(name, HomesOf(name), [], now, (calls, later) => then(new WriteLocks(calls, unreachable), later));
+        LockNext(name, HomesOf(name), [], onLate, now, (calls, later) => then(new WriteLocks(calls, unreachable), later));
     });
 
     /// <summary>A node that has just restarted cannot know the homes. It meets its peers in milliseconds, or ends its sync wait.</summary>
@@ -127,7 +128,8 @@ sealed class WriteOrder(IMemberList members, HomeClient client) : INodePart
     }
 
     /// <summary>One home after the other, in ring order, so that two writers cannot each hold what the other waits for.</summary>
-    void LockNext(ObjectName name, List<Member> homes, List<HomeCall> locks, Turn turn, Action<List<HomeCall>, Turn> then)
+    void LockNext(
+        ObjectName name, List<Member> homes, List<HomeCall> locks, Action<Turn>? onLate, Turn turn, Action<List<HomeCall>, Turn> then)
     {
         if (locks.Count == homes.Count)
         {
@@ -135,11 +137,12 @@ sealed class WriteOrder(IMemberList members, HomeClient client) : INodePart
             return;
         }
         var timeout = locks.TrueForAll(call => call.HasSucceeded) ? HomeClient.Timeout : HomeClient.ShortTimeout;
-        client.Call(HomeOperation.Lock, name, homes[locks.Count], timeout, turn, (call, later) =>
+        var sent = client.Call(HomeOperation.Lock, name, homes[locks.Count], timeout, turn, (call, later) =>
         {
             locks.Add(call);
-            LockNext(name, homes, locks, later, then);
+            LockNext(name, homes, locks, onLate, later, then);
         });
+        if (locks.TrueForAll(call => call.HasResponded)) sent.OnLate = onLate;
     }
 
     /// <summary>The first live nodes after a name's hash on the ring. Empty if there is nobody to ask about the name.</summary>

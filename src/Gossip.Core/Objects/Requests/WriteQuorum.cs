@@ -21,7 +21,7 @@ sealed class WriteQuorum(IMemberList members, WriteOrder order, HomeClient clien
     /// <summary>A write may be a megabyte, and go over a slow link.</summary>
     static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(3);
 
-    sealed record Poll(ObjectName Name, ObjectDelta? Written, List<Member> Nearest, Action<Authority, Turn> Then)
+    sealed record Poll(ObjectName Name, ObjectDelta Delta, List<Member> Nearest, Action<Authority, Turn> Then)
     {
         public HashSet<NodeId> Present { get; } = []; // never enumerated
         public HashSet<NodeId> Asked { get; } = []; // never enumerated
@@ -31,11 +31,11 @@ sealed class WriteQuorum(IMemberList members, WriteOrder order, HomeClient clien
     }
 
     /// <param name="present">Nodes that need not be asked, because they respond to a request of their own.</param>
-    /// <param name="written">What each node is to merge first; null to only read.</param>
+    /// <param name="delta">What this node has of the object, and any rows that each node is to merge first.</param>
     /// <param name="then">Gets the count of this side. It runs at once if no response is needed.</param>
-    public void Ask(ObjectName name, IEnumerable<Member> present, ObjectDelta? written, Turn turn, Action<Authority, Turn> then)
+    public void Ask(ObjectName name, IEnumerable<Member> present, ObjectDelta delta, Turn turn, Action<Authority, Turn> then)
     {
-        var poll = new Poll(name, written, order.Successors(name, Nearest, Counts), then);
+        var poll = new Poll(name, delta, order.Successors(name, Nearest, Counts), then);
         if (!members.Authority.Leads || poll.Nearest.Count == 0)
         {
             then(members.Authority, turn);
@@ -52,12 +52,12 @@ sealed class WriteQuorum(IMemberList members, WriteOrder order, HomeClient clien
 
     void Send(Poll poll, List<Member> nodes, Turn turn)
     {
-        var timeout = poll.Written is null ? HomeClient.Timeout : WriteTimeout;
+        var timeout = poll.Delta.Rows.IsEmpty ? HomeClient.Timeout : WriteTimeout;
         foreach (var node in nodes)
         {
             if (poll.Present.Contains(node.Id) || !poll.Asked.Add(node.Id)) continue;
             poll.Pending++;
-            client.Call(HomeOperation.Read, poll.Name, node, timeout, turn, (call, later) => OnFinished(poll, call, later), poll.Written);
+            client.Poll(poll.Name, node, poll.Delta, timeout, turn, (call, later) => OnFinished(poll, call, later));
         }
     }
 

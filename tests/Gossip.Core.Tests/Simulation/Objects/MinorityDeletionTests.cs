@@ -8,7 +8,7 @@ using Gossip.Simulation.Time;
 
 namespace Gossip.Simulation.Tests;
 
-/// <summary>A minority may delete a workload, while the majority changes the owners of its pods. Neither undoes the other.</summary>
+/// <summary>A minority of 0.6.0 may delete a workload while the majority changes the owners of its pods. Neither undoes the other.</summary>
 public sealed class MinorityDeletionTests
 {
     const string Web = "ReplicaSet/web", Other = "ReplicaSet/other";
@@ -27,9 +27,9 @@ public sealed class MinorityDeletionTests
         AddOwner(pods[0]);
         Split();
 
-        if (isDeletedFirst) Delete(2, Web);
+        if (isDeletedFirst) DeleteInMinority();
         Release(pods[1]);
-        if (!isDeletedFirst) Delete(2, Web);
+        if (!isDeletedFirst) DeleteInMinority();
 
         Heal();
         ExpectRunning(pods[0], pods[1]);
@@ -46,7 +46,7 @@ public sealed class MinorityDeletionTests
         Split();
         if (isOrphaned) cluster.Send<Deleted>(0, new DeleteObject(Workloads.NameOf(Web), null) { Orphans = true });
         else Release(pods[1]);
-        Delete(2, Web);
+        DeleteInMinority();
         Assert.DoesNotContain(cluster.For(30.Seconds()).World.Nodes[2].Machine!.View(cluster.World.Nodes[2].Now).Objects, IsWeb);
 
         Heal();
@@ -60,7 +60,7 @@ public sealed class MinorityDeletionTests
     {
         Split();
         AddOwner(pods[0]);
-        Delete(2, Web);
+        DeleteInMinority();
 
         Heal();
         for (var node = 0; node < 3; node++) cluster.Kill(node).Restart(node).For(10.Seconds());
@@ -79,7 +79,7 @@ public sealed class MinorityDeletionTests
         Assert.NotEqual(last.Pod, Assert.Single(cluster.For(40.Seconds()).Launches()).Pod);
 
         Split();
-        Delete(2, Web);
+        DeleteInMinority();
 
         Heal();
         ExpectRunning();
@@ -120,6 +120,8 @@ public sealed class MinorityDeletionTests
         cluster.Send<Deleted>(node, new DeleteObject(Workloads.NameOf(name), null));
         cluster.For(5.Seconds());
     }
+
+    void DeleteInMinority() => cluster.DeleteUnchecked(2, Web).For(5.Seconds());
 
     void Split() => cluster.Partition(2..3).For(20.Seconds());
 

@@ -160,6 +160,6 @@ public class ObjectFormTests
         Store(cluster, 1, new ReplaceObject(Secret, 0, [Data("a", 900_000, 5)]));
 
         cluster.Heal().For(60.Seconds());
-        Assert.All(OnEachNode(cluster, Secret), shown => Assert.Equal(Text([Data("a", 900_000, 3)]), Text(shown.Fields)));
+        Assert.All(OnEachNode(cluster, Secret), shown => Assert.Equal(Text([Data("a", 900_000, 5)]), Text(shown.Fields)));
     }
 }

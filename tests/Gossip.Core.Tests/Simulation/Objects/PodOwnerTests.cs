@@ -155,7 +155,7 @@ public sealed class PodOwnerTests
         cluster.Send<ObjectStored>(0, Relabel(pods[0], "debug"));
         cluster.For(5.Seconds()).Partition(2..3).For(20.Seconds()).Send<ObjectStored>(0, Relabel(pods[1], "debug"));
 
-        cluster.For(5.Seconds()).Send<Deleted>(2, new DeleteObject(Workloads.NameOf("ReplicaSet/web"), null));
+        cluster.For(5.Seconds()).DeleteUnchecked(2, "ReplicaSet/web").For(1.Seconds());
 
         cluster.Heal().ExpectAllMembersAgree().For(60.Seconds());
         Assert.Equal(pods.Select(pod => pod.Id).ToHashSet(), Runs(cluster).Select(run => run.Pod).ToHashSet());

@@ -19,9 +19,10 @@ public class LedgerTests
     /// <summary>The second node is alone when it acknowledges something; then its disk is wiped, or only its process dies.</summary>
     static Cluster AloneDoes(Action<Cluster> what, Action<Cluster> then)
     {
-        var cluster = WithObject().Partition(1..2);
+        // The cut comes while the write is on its way to the disk, because a node that is already cut off rejects deletions.
+        var cluster = WithObject().SlowDisk(1, 500.Milliseconds());
         what(cluster);
-        cluster.For(2.Seconds()).LoseMachine(1); // the write first waits a second for its home nodes
+        cluster.For(100.Milliseconds()).Partition(1..2).For(2.Seconds()).LoseMachine(1);
         then(cluster);
         return cluster.Heal().Restart(1);
     }

@@ -140,7 +140,7 @@ sealed class Autoscaler(NodeConfig config, SlotTable slots, IMemberList members,
     {
         var count = Encoding.UTF8.GetBytes(replicas.ToString(CultureInfo.InvariantCulture));
         var choice = ScaleChoice.CellsFor(target, replicas, slots, turn.Monotonic);
-        WriteRank.Of(members).Edit(target, [(Fields.Replicas, count), .. choice], writer, turn);
+        WriteRank.Of(members, turn.Now).Edit(target, [(Fields.Replicas, count), .. choice], writer, turn);
     }
 
     CatalogObject? TargetOf(ScalingTerms terms) =>

@@ -13,10 +13,10 @@ namespace Gossip.Simulation.Tests.Identity;
 internal sealed class Site
 {
     /// <param name="isOneCluster">False leaves out the checkers, which assume that.</param>
-    public Site(int machines, bool isOneCluster = true)
+    public Site(int machines, bool isOneCluster = true, ulong seed = 1)
     {
         var faults = WorldFaults.None with { Seeds = 1, KeepsVoters = true };
-        World = new World(machines, 1, NodeTimings.Lan, index => Manifests.Node(index, 4), () => "", faults);
+        World = new World(machines, seed, NodeTimings.Lan, index => Manifests.Node(index, 4), () => "", faults);
         if (isOneCluster) World.Check(CheckerSet.For(World));
     }
 
