@@ -31,8 +31,14 @@ sealed class ConflictReporter(Replicator rows, Catalog objects) : INodePart
         var record = new WriteConflict(conflicts[0].Lost.Dot, message);
         if (WriteConflict.Of(stored.Row) == record) return;
         turn.Note(new NodeNote(NoteLevel.Warning, WriteConflict.Reason, stored.Name.ToString(), message));
-        rows.Edit(stored.Uid, [(WriteConflict.Field, record.ToBytes())], turn);
+        List<(string, ReadOnlyMemory<byte>)> cells = [(WriteConflict.Field, record.ToBytes())];
+        // A tie changes the desired state on one side, and no generation there. Controllers would skip that change.
+        if (conflicts.Any(conflict => IsTie(stored.Name, conflict))) cells.Add(Generations.RaisingCell);
+        rows.Edit(stored.Uid, [.. cells], turn);
     }
+
+    static bool IsTie(ObjectName name, CellConflict conflict) =>
+        conflict.Lost.Generation == conflict.Kept.Generation && Generations.IsDesiredState(name, conflict.Lost.Field);
 
     /// <summary>Field managers follow from the fields, and of a map that both sides wrote by element only an element can be lost.</summary>
     static bool IsUsers(CellConflict conflict)

@@ -53,6 +53,8 @@ sealed class WriteGuard(IMemberList members, Catalog objects, WriteOrder order, 
         }
 
         var authority = members.Authority;
+        // Once the cut is noticed, OwnershipWrites rejects this.
+        if (request is SetPodOwners && authority.IsConnected) return WithoutMajority($"the owners of {name} cannot be changed", locks.Side);
         var rows = objects.Every(name).ToList();
         if (rows.Count > 0 && rows.TrueForAll(row => authority.IsUnshared(row.CreatedAt))) return null;
         var isSurviving = authority.State == AuthorityState.Surviving;

@@ -57,7 +57,7 @@ sealed class WriteQuorum(IMemberList members, WriteOrder order, HomeClient clien
         {
             if (poll.Present.Contains(node.Id) || !poll.Asked.Add(node.Id)) continue;
             poll.Pending++;
-            client.Poll(poll.Name, node, poll.Delta, timeout, turn, (call, later) => OnFinished(poll, call, later));
+            client.Poll(poll.Name, node, poll.Delta, timeout + members.LagWith(node.Id), turn, (call, later) => OnFinished(poll, call, later));
         }
     }
 

@@ -24,7 +24,9 @@ public class MinorityWriteTests
         var site = WithMap(3).Cut(..1).Cut(2..).Run(15);
         for (var i = 1; i < 5; i++) Store(site, first, Edit(Map, $"{i}"));
         Store(site.Run(1), last, Edit(Map, "9"));
+        var generation = ViewBuilder.View(Stored(site, first, Map)).Generation;
         ExpectAfterHeal(site, Map, "9");
+        Assert.True(ViewBuilder.View(Stored(site, first, Map)).Generation > generation);
     }
 
     [Fact]
