@@ -58,7 +58,7 @@ sealed class Deleter(ClusterAccess node)
         if (orphans && await DisownAsync(uid, cluster, ct) is { } lost) return lost;
         foreach (var first in kind.DeletedWith(name, cluster).Concat(orphans ? [] : UncollectedDependents(found, uid)))
         {
-            var dependent = new DeleteObject(first, options.Grace) { IsOfLostNode = kind is NodeKind };
+            var dependent = new DeleteObject(first, options.Grace) { NeedsNoMajority = kind is NodeKind };
             if (await node.AskAsync(dependent, ct) is Refused { Because: not RefusedBecause.NotFound } stays)
                 return Statuses.Unavailable($"{first} could not be deleted: {stays.Message}; try again");
         }

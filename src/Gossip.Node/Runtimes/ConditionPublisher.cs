@@ -66,7 +66,7 @@ sealed class ConditionPublisher
     public async Task WithdrawAsync(string node, NodeLoop loop, CancellationToken cancel)
     {
         if (!isStored) return;
-        Task deleted = loop.AskAsync(new DeleteObject(ReportedConditions.NameOf(node), Grace: null), cancel);
+        Task deleted = loop.AskAsync(new DeleteObject(ReportedConditions.NameOf(node), Grace: null) { NeedsNoMajority = true }, cancel);
         await deleted.WaitAsync(WithdrawTimeout, loop.Time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
@@ -78,7 +78,7 @@ sealed class ConditionPublisher
         var name = ReportedConditions.NameOf(node);
         var now = new WallTime(loop.Time.GetUtcNow().ToUnixTimeMilliseconds());
         var fields = ReportedConditions.Fields(node, desired, Machine, view, now);
-        Request write = !isStored ? new DeleteObject(name, Grace: null)
+        Request write = !isStored ? new DeleteObject(name, Grace: null) { NeedsNoMajority = true }
             : view.ObjectIndex.Find(name) is { } stored ? new ReplaceObject(name, stored.Version, fields)
             : new CreateObject(name, "gossip.dev/v1", fields);
         return await loop.AskAsync(write, stop).ConfigureAwait(false) is ObjectStored or Deleted;

@@ -72,8 +72,8 @@ public sealed record DeleteObject(ObjectName Name, TimeSpan? Grace) : Request
     /// <summary>A workload's pods keep running.</summary>
     internal bool Orphans { get; init; }
 
-    /// <summary>It goes with a lost node that is being deleted, which must be possible without a majority.</summary>
-    internal bool IsOfLostNode { get; init; }
+    /// <summary>Only this node writes the object, or it goes with a lost node, whose deletion gives a minority its majority.</summary>
+    internal bool NeedsNoMajority { get; init; }
 
     /// <inheritdoc cref="ReplaceObject.HasPrecondition"/>
     internal bool HasPrecondition { get; init; }

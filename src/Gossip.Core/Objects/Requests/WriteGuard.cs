@@ -1,4 +1,3 @@
-using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
@@ -59,7 +58,7 @@ sealed class WriteGuard(IMemberList members, Catalog objects, WriteOrder order, 
         if (rows.Count > 0 && rows.TrueForAll(row => authority.IsUnshared(row.CreatedAt))) return null;
         var isSurviving = authority.State == AuthorityState.Surviving;
         var mayDelete = isSurviving && authority.MayDecide;
-        if (request is DeleteObject delete && !mayDelete && !IsOfNode(delete) && rows.Exists(row => !row.IsDeleting))
+        if (request is DeleteObject { NeedsNoMajority: false } && !mayDelete && rows.Exists(row => !row.IsDeleting))
             return WithoutMajority($"{name} cannot be deleted, because the other nodes may have changed it", locks.Side);
         return locks.HasPrecondition && !isSurviving
             ? WithoutMajority($"the precondition cannot be checked, because the other nodes may have changed {name}", locks.Side)
@@ -126,9 +125,6 @@ sealed class WriteGuard(IMemberList members, Catalog objects, WriteOrder order, 
             Before = locks.HasPrecondition ? sync.StatesOf(name) : [],
         };
     }
-
-    /// <summary>Deleting lost nodes is how a minority gets a majority. A node's conditions have no writer but that node.</summary>
-    static bool IsOfNode(DeleteObject delete) => delete.IsOfLostNode || delete.Name.Kind == NodeKind.ConditionsKind;
 
     Refused WithoutMajority(string problem, Authority side) =>
         Unavailable(FormattableString.Invariant($"{problem}. This node reaches {side.Live} of {side.Known} nodes: ")
