@@ -91,7 +91,7 @@ sealed class WriteOrder(IMemberList members, HomeClient client) : INodePart
         else write(turn);
     }
 
-    /// <summary>Locks the next nodes on the ring in place of silent homes, as a writer would that has already declared those dead.</summary>
+    /// <summary>Locks the next nodes on the ring in place of silent homes, as a writer does that has declared those dead.</summary>
     public void LockSubstitutes(ObjectName name, WriteLocks locks, Turn turn, Action<Turn> then)
     {
         var calls = locks.Calls;

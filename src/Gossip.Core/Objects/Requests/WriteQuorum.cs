@@ -57,7 +57,8 @@ sealed class WriteQuorum(IMemberList members, WriteOrder order, HomeClient clien
         {
             if (poll.Present.Contains(node.Id) || !poll.Asked.Add(node.Id)) continue;
             poll.Pending++;
-            client.Poll(poll.Name, node, poll.Delta, timeout + members.LagWith(node.Id), turn, (call, later) => OnFinished(poll, call, later));
+            var withLag = timeout + members.LagWith(node.Id);
+            client.Poll(poll.Name, node, poll.Delta, withLag, turn, (call, later) => OnFinished(poll, call, later));
         }
     }
 

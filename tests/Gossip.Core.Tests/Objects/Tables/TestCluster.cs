@@ -53,7 +53,8 @@ sealed class TestTables : ITables, IRowWriter
         Wait(
             row, () =>
                 Put(copy.Aggregate(
-                    rows[row], (edited, cell) => With(edited, cell.Field, (edited[cell.Field]?.Generation ?? 0) + step, cell.Value))), then);
+                    rows[row], (edited, cell) => With(edited, cell.Field, (edited[cell.Field]?.Generation ?? 0) + step, cell.Value))),
+            then);
     }
 
     public void Raise(Uid row, string field, uint to, ReadOnlyMemory<byte> value, Turn turn, WriteDone? then = null) =>

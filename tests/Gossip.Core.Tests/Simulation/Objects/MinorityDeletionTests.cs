@@ -8,7 +8,7 @@ using Gossip.Simulation.Time;
 
 namespace Gossip.Simulation.Tests;
 
-/// <summary>A minority of 0.6.0 may delete a workload while the majority changes the owners of its pods. Neither undoes the other.</summary>
+/// <summary>A minority of 0.6.0 may delete a workload while the majority changes the owners of its pods. Both take effect.</summary>
 public sealed class MinorityDeletionTests
 {
     const string Web = "ReplicaSet/web", Other = "ReplicaSet/other";

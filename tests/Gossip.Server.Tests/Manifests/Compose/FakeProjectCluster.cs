@@ -103,7 +103,8 @@ sealed class FakeProjectCluster : IProjectCluster, IObjectStore
 
     public Task<bool> CreateAsync(ObjectName name, JsonObject document, CancellationToken cancel) => throw new NotSupportedException();
 
-    public Task<bool> ReplaceAsync(ObjectName name, JsonObject document, bool hasPrecondition, CancellationToken cancel) => throw new NotSupportedException();
+    public Task<bool> ReplaceAsync(ObjectName name, JsonObject document, bool hasPrecondition, CancellationToken cancel) =>
+        throw new NotSupportedException();
 
     public Task<string?> CheckReplaceAsync(ObjectName name, JsonObject document, CancellationToken cancel) =>
         throw new NotSupportedException();
