@@ -5,6 +5,7 @@ using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
 using Gossip.Core.Tables;
+using Gossip.Core.Turns;
 using Gossip.Core.View;
 
 namespace Gossip.Simulation.Tests;
@@ -42,6 +43,16 @@ static class Sides
     {
         foreach (var node in lost)
             cluster.Send<Deleted>(through, new DeleteObject(NodeBook.NameOf(cluster.World.Nodes[node].Config.Card.Name), null));
+        return cluster;
+    }
+
+    /// <summary>Deletes a workload as a node of 0.6.0 does, which needs no majority for it.</summary>
+    public static Cluster DeleteUnchecked(this Cluster cluster, int node, string name)
+    {
+        var host = cluster.World.Nodes[node];
+        var workload = cluster.ObjectOn(node, name)!;
+        var staying = host.Machine!.Slots.Ownership.CellsAtDeletion(workload, orphans: false);
+        ObjectEnd.Begin(workload, grace: null, host.Machine.Tables, new Turn(host.Now, host), (_, _) => { }, staying: staying);
         return cluster;
     }
 

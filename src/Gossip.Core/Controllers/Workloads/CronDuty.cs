@@ -57,7 +57,7 @@ sealed class CronDuty(SlotTable slots, IMemberList members, IRowWriter writer, W
         if (last != stored.ToDateTimeOffset() && now - last < FutureTimes.ConfirmAfter) return turn.Monotonic + FutureTimes.ConfirmAfter;
         if (terms.LastWithin(last, now) is { } tick)
         {
-            var isUnshared = members.Authority.IsUnshared(cron.CreatedAt);
+            var isUnshared = PodWork.IsUnshared(cron, terms.Class, members);
             if (!members.MayStart(terms.Class, isUnshared)) return HoldBack(cron.Uid, turn);
             if (!isUnshared && !IsConfirmed(cron.Uid, turn)) return turn.Monotonic + ConfirmationPoll;
             Tick(cron, terms, tick, now, jobs, turn);

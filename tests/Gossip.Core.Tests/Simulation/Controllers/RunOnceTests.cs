@@ -122,6 +122,22 @@ public class RunOnceTests
         }
     }
 
+    /// <summary>The new object crosses the link, and each side takes the other for dead.</summary>
+    [Theory]
+    [InlineData(true, 2)]
+    [InlineData(true, 0)]
+    [InlineData(false, 2)]
+    [InlineData(false, 0)]
+    public void A_link_that_works_one_way_starts_no_second_run(bool isDeaf, int through)
+    {
+        var cluster = Voters();
+        _ = isDeaf ? cluster.OneWay(0, 2).OneWay(1, 2) : cluster.OneWay(2, 0).OneWay(2, 1);
+
+        for (var second = 0; second < 30; second += 3) cluster.ApplyOn(through, $"Pod/it-{second}", Script).For(3.Seconds());
+
+        Assert.Equal(10, Hosts(cluster.Heal().For(60.Seconds())).Length + cluster.View().Pods.Count(pod => pod.Phase == PodPhase.Failed));
+    }
+
     [Fact]
     public void A_StatefulSet_waits_for_a_silent_node_however_long_and_keeps_its_pod_when_the_node_returns()
     {
@@ -278,12 +294,17 @@ public class RunOnceTests
         {"schedule":"@every 10s","concurrencyPolicy":"{{policy}}","jobTemplate":{"spec":{{Workloads.Job(command, "\"backoffLimit\":3")}} } }
         """;
 
-    /// <summary>Three voters with one pod; also its node, and another.</summary>
-    static (Cluster, int Node, int Other) Running(string name, string spec, NodeTimings? timings = null)
+    static Cluster Voters(NodeTimings? timings = null)
     {
         var cluster = Cluster.Of(3).With(timings ?? NodeTimings.Lan).For(10.Seconds());
         cluster.Send<ObjectStored>(0, Scenarios.Manifests.Voters(["n00", "n01", "n02"]));
-        cluster.For(15.Seconds()).ApplyOn(0, name, spec).For(3.Seconds());
+        return cluster.For(15.Seconds());
+    }
+
+    /// <summary>Three voters with one pod; also its node, and another.</summary>
+    static (Cluster, int Node, int Other) Running(string name, string spec, NodeTimings? timings = null)
+    {
+        var cluster = Voters(timings).ApplyOn(0, name, spec).For(3.Seconds());
         var node = Assert.Single(Hosts(cluster));
         return (cluster, node, (node + 1) % 3);
     }

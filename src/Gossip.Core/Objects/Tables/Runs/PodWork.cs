@@ -55,9 +55,21 @@ static class PodWork
 
         // A bare Pod may be applied again with another node.
         if (isTiedHere && !PodKind.IsOf(slot.Workload)) return true;
-        if (objects.Find(slot.Id.Workload) is not { } workload) return false;
-        var source = ExclusiveOwnerOf(workload) is { } cron ? objects.Find(cron) : workload;
-        return source is not null && members.Authority.IsUnshared(source.CreatedAt);
+        return SourceOf(slot, objects) is { } source && IsUnshared(source, ClassOf(slot, objects), members);
+    }
+
+    /// <summary>
+    /// A link that works one way can bring this side a new object of the leading side. So for work that must never run twice, the object
+    /// itself must say that it was created off the leading side.
+    /// </summary>
+    public static bool IsUnshared(CatalogObject source, WorkClass work, IMemberList members) =>
+        members.Authority.IsUnshared(source.CreatedAt) && (work != WorkClass.NeverTwice || source.Birth.IsProvisional);
+
+    /// <summary>The object that its user wrote: its workload, or the CronJob whose Jobs must not overlap.</summary>
+    public static CatalogObject? SourceOf(Slot slot, Catalog objects)
+    {
+        var workload = objects.Find(slot.Id.Workload);
+        return workload is not null && ExclusiveOwnerOf(workload) is { } cron ? objects.Find(cron) : workload;
     }
 
     /// <summary>The CronJob that made the Job, if its Jobs must not overlap.</summary>
