@@ -223,6 +223,12 @@ internal sealed class World
         foreach (var checker in checkers) checker.Performed(node, command);
     }
 
+    public void Signalled(SimNode node, HostEvent hostEvent)
+    {
+        foreach (var checker in checkers) checker.Signalled(node, hostEvent);
+        node.Signalled?.Invoke(node, hostEvent);
+    }
+
     public void Prepared(SimNode node)
     {
         foreach (var checker in checkers) checker.Prepared(node);

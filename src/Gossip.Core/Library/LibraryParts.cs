@@ -25,6 +25,7 @@ sealed class LibraryParts
     readonly CrashGuard crashes;
     readonly LockPeers peers;
     readonly HolderWatch watch;
+    readonly ProcessExits exits;
 
     public LibraryParts(
         NodeConfig config, StoreContents contents, MembershipParts membership, TableParts tables, ObjectParts objects,
@@ -47,6 +48,7 @@ sealed class LibraryParts
         var ended = new EndedClaims(config, claims, swim, outbox);
         Locks = new LockClient(config, voting.Leases, voters, swim, epochs, peers, lookups, claims, outbox);
         watch = new HolderWatch(config, voting.Voter, Locks, swim);
+        exits = swim.Exits;
         var grantees = new GranteeLog(voting.Voter, swim, replicator.Own);
         var recovery = new GrantRecovery(config, contents.Processes, voting, grantees, voters, swim, outbox);
         scheduler = new Scheduler(new ScheduleContext(config.Card.Name, registers, Locks, peers, swim, groups), slots);
@@ -69,7 +71,7 @@ sealed class LibraryParts
             .. InstanceParts(objects, auction, swim, replicator, outbox),
             new LockVoter(voting.Voter, voters, swim, epochs, recovery, watch, outbox, ended, wasAlone),
             recovery, watch, claims, ended, Locks, lookups, hostLocks,
-            scheduler,
+            scheduler, exits,
             Queues, shards, State, new StateHandover(copies, State, partitions, shards, bids, instanceSync), crashes,
             new ReadinessGate(config, swim, voters, voting.Registers, Queues, State, instanceSync, outbox),
             new ReachabilityHealth(voters, swim), new WorkHealth(config, slots),
@@ -115,5 +117,9 @@ sealed class LibraryParts
         ];
     }
 
-    public void OnStreamFailed(NodeAddress peer, StreamFailure why, Turn turn) => watch.OnStreamFailed(peer, why, turn);
+    public void OnStreamFailed(NodeAddress peer, StreamFailure why, Turn turn)
+    {
+        watch.OnStreamFailed(peer, why, turn);
+        exits.OnStreamFailed(peer, why, turn);
+    }
 }

@@ -96,6 +96,8 @@ sealed class Swim : INodePart, IMemberList, IPiggyback, IReportObserver, ISendOb
     public bool IsExpected(NodeId node) => beliefs.Expected.Contains(node);
 
     public FormerMembers Former { get; } = new();
+    public ProcessExits Exits => field ??= new(this);
+
     public Roster Roster { get; }
     public RememberedAddresses Remembered => beliefs.RememberedAddresses;
 

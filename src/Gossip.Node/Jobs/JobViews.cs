@@ -82,7 +82,7 @@ static class JobViews
 
     static string? WaitReason(QueueItem item, QueueObstacle obstacle) => item switch
     {
-        { Stage: <= ItemStage.Running } when obstacle == QueueObstacle.Rejoining => obstacle.Explain(),
+        { Stage: <= ItemStage.Running } when obstacle is QueueObstacle.Rejoining or QueueObstacle.SilentHost => obstacle.Explain(),
         { Stage: ItemStage.Ready } => obstacle.Explain(),
         { IsAwaiting: true } => "it runs after other jobs, which have not ended or are dead letters",
         { Stage: ItemStage.Blocked } => "an earlier job with its key has not ended",

@@ -73,7 +73,14 @@ public sealed class QueueOptions : PlacementOptions
     /// <summary>An enqueue fails while fewer hosts can store the item. From 1 to <see cref="Copies"/>. Default: 1.</summary>
     public int MinCopies { get; set; } = QueueSpec.Default.MinCopies;
 
-    /// <summary>Lets at most so many items run at a time in the whole cluster. In a partition, each side has the whole limit.</summary>
+    /// <summary>
+    /// True by default: jobs with a key or a concurrency limit never overlap, so they wait for a majority and for hosts that are out of
+    /// reach. A minority leaves the backlog to the majority. If false, each side of a partition runs the jobs that it has, with keys and
+    /// limits of its own.
+    /// </summary>
+    public bool RequireMajority { get; set; } = true;
+
+    /// <summary>Lets at most so many items run at a time in the whole cluster. See <see cref="RequireMajority"/>.</summary>
     public QueueOptions LimitConcurrency(int items)
     {
         maxRunning = items;
@@ -138,6 +145,7 @@ public sealed class QueueOptions : PlacementOptions
         MaxBacklog, Math.Max(QueueCodec.Milliseconds(Retention), RefillTime))
     {
         MaxRunning = maxRunning ?? 0,
+        RequiresMajority = RequireMajority,
         Rate = rate?.Starts ?? 0,
         RatePeriod = QueueCodec.Milliseconds(rate?.Per ?? default),
         ExtraBurst = maxBurst - 1,

@@ -39,7 +39,7 @@ sealed partial class QueueRunner(string queue, QueueHandler handler, FeatureCont
 
     public void Start(QueueItem item)
     {
-        var run = new Run { IsExclusive = item.Details.KeyHash != 0 || policy.MaxRunning > 0 };
+        var run = new Run { IsExclusive = IsExclusive(item) };
         unreported[run] = item.Key;
         _ = PoolGuard.Run(context.App, async () =>
         {
@@ -87,6 +87,8 @@ sealed partial class QueueRunner(string queue, QueueHandler handler, FeatureCont
 
     public Task ExclusiveRuns() => EndOf(unreported.Keys.Where(run => run.IsExclusive));
 
+    bool IsExclusive(QueueItem item) => item.Details.KeyHash != 0 || policy.MaxRunning > 0;
+
     static Task EndOf(IEnumerable<Run> runs) => Task.WhenAll(runs.Select(run => run.Reported.Task));
 
     async Task WaitAsync(Task runs, TimeSpan timeout, CancellationToken cancel) =>
@@ -120,6 +122,7 @@ sealed partial class QueueRunner(string queue, QueueHandler handler, FeatureCont
                 LogEnd(item, attempt, end);
             },
             Timeout = handler.Options.Timeout,
+            MustNotOverlap = IsExclusive(item) && policy.RequiresMajority,
             Parent = QueueTracing.ParentOf(item),
 
             // During a shutdown an error may come from a service that has stopped, so it costs no attempt.

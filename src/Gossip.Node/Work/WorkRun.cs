@@ -24,6 +24,9 @@ sealed record WorkRun(WorkKind Kind, string Name, string Id, int Attempt, ILogge
 
     public required TimeSpan? Timeout { get; init; }
 
+    /// <summary>Code that ignores its timeout is not abandoned, because the next run would start beside it.</summary>
+    public bool MustNotOverlap { get; init; }
+
     /// <summary>Of a shard or a replica.</summary>
     public int Index { get; init; }
 

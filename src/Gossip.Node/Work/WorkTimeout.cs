@@ -41,6 +41,11 @@ static partial class WorkTimeout
             return;
         }
         app.Cancel(limited); // After a pause of the process, both timers fire at once, in any order.
+        if (!running.IsCompleted && run.MustNotOverlap)
+        {
+            LogAwaited(run.Logger, run.ToString(), Grace.TotalSeconds);
+            await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
         if (!running.IsCompleted) LogAbandoned(run.Logger, run.ToString(), Grace.TotalSeconds);
         throw new WorkTimeoutException(
             $"{run.KindName} {run.Name} timed out after {timeout}. Raise its Timeout if it needs longer",
@@ -50,4 +55,8 @@ static partial class WorkTimeout
     [LoggerMessage(111, LogLevel.Error,
         "{Work} still runs {Seconds} s after its timeout, and is abandoned. It may overlap with its next run: make it obey its token")]
     static partial void LogAbandoned(ILogger logger, string work, double seconds);
+
+    [LoggerMessage(119, LogLevel.Error,
+        "{Work} still runs {Seconds} s after its timeout. Runs that must not overlap with it wait until it returns or this host restarts")]
+    static partial void LogAwaited(ILogger logger, string work, double seconds);
 }

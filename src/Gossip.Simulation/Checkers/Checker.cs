@@ -60,6 +60,9 @@ internal abstract class Checker(World world, string rule)
     /// <summary>A container runs from now on.</summary>
     public virtual void ContainerRan(SimNode node, PodRun run) { }
 
+    /// <summary>The node tells its host app to do something.</summary>
+    public virtual void Signalled(SimNode node, HostEvent hostEvent) { }
+
     /// <summary>Every virtual second.</summary>
     public virtual void EverySecond() { }
 

@@ -10,6 +10,7 @@ internal static class LibraryScenarios
     public static readonly SortedDictionary<string, Func<ulong, IScenario>> ByName = new(StringComparer.Ordinal)
     {
         ["instances"] = seed => new HostAppScenario(seed, Replay("instances", seed), world => new InstanceUsers(world)),
+        ["jobs"] = seed => new JobPartitionScenario(seed, Replay("jobs", seed)),
         ["locks"] = seed => new HostAppScenario(seed, Replay("locks", seed), world => new LockUsers(world)),
         ["partitions"] = seed => new HostAppScenario(
             seed, Replay("partitions", seed), world => new StateUsers(world, StateUsers.Partitioned)),

@@ -385,7 +385,7 @@ internal sealed class SimNode : NodeEffects, ISimHost
         else Report(World.Load.Measure(call));
     }
 
-    public override void Signal(HostEvent hostEvent) => Signalled?.Invoke(this, hostEvent);
+    public override void Signal(HostEvent hostEvent) => World.Signalled(this, hostEvent);
 
     public override void Note(NodeNote note) => World.Noted(this, note);
 

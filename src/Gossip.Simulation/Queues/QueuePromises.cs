@@ -10,7 +10,8 @@ internal static class QueuePromises
     {
         var starts = 0;
         world.Health.Add(new Promise("an item has one copy", () => AnyWaiting(HasOneCopy), QueueHealth.SingleCopy, QueueHealth.ItemsLost));
-        world.Health.Add(new Promise("items are due, but none starts", IsStalled, QueueHealth.Unavailable, QueueHealth.ItemsLost));
+        world.Health.Add(new Promise("items are due, but none starts", IsStalled,
+            QueueHealth.Unavailable, QueueHealth.ItemsLost, PartitionHealth.Type));
 
         // A host that is down may hold the only copy of an item, and then no other host knows of it.
         bool AnyWaiting(Func<SimItem, bool> isAffected) => Array.TrueForAll(world.Nodes, node => node.IsUp)

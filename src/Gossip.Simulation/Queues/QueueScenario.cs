@@ -22,7 +22,7 @@ internal enum QueueFaultLevel
     Chaos,
 }
 
-/// <summary>One seed's run of two queues on three to five hosts. protocols/queues.md states the invariants Q1 to Q11.</summary>
+/// <summary>One seed's run of two queues on three to five hosts. protocols/queues.md states the invariants Q1 to Q13.</summary>
 internal sealed class QueueScenario : IScenario
 {
     static readonly TimeSpan Recovery = TimeSpan.FromSeconds(15), SettlesWithin = TimeSpan.FromMinutes(3);
@@ -38,7 +38,9 @@ internal sealed class QueueScenario : IScenario
         level = (QueueFaultLevel)(seed % 3);
         World = new World(3 + (int)(seed / 3 % 3), seed, NodeTimings.Lan, Card, () => replay, WorldFaults.None);
         var disks = new QueueDiskChecker(World);
-        World.Check([disks, new HealthChecker(World), new BusyLoopChecker(World)]);
+        // A sync may take 200 ms and a message 800 ms, and a home is overdue only after four round trips.
+        var repeats = new JobRepeatChecker(World, noticedWithin: TimeSpan.FromSeconds(level == QueueFaultLevel.Chaos ? 4 : 1));
+        World.Check([disks, new HealthChecker(World), new BusyLoopChecker(World), new JobOverlapChecker(World), repeats]);
         QueuePromises.Watch(World, items, disks);
         random = World.RandomStream.For("scenario");
         hosts = new SimHandlers(World, level, items);

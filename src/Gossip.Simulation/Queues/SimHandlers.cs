@@ -107,10 +107,6 @@ internal sealed class SimHandlers
         if (level == QueueFaultLevel.Chaos || item.Details.KeyHash == 0 || WasPausedWithin(node, TimeSpan.FromSeconds(1))) return;
         if (item.Predecessor is { Successes: 0, IsCancelRequested: false } earlier && earlier.FailedRuns < Policy.MaxAttempts)
             world.Violate("Q10", node, $"starts {item.Id} before {earlier.Id}, which has its key, has ended");
-        // A host that was paused may still run an item that was taken from it.
-        var beside = runs.Find(run => run.Item.SharesKeyWith(item)
-            && run.Node.IsUp && run.Life == run.Node.Life && !WasPausedWithin(run.Node, run.Item.Duration + TimeSpan.FromSeconds(1)));
-        if (beside is not null) world.Violate("Q10", node, $"starts {item.Id} while {beside.Item.Id}, which has its key, runs");
     }
 
     bool WasPausedWithin(SimNode node, TimeSpan time) => node.IsPaused || world.Elapsed - node.ResumedAt < time;

@@ -79,6 +79,6 @@ sealed class HolderWatch(NodeConfig config, Voter voter, LockClient client, IMem
     void Remove(Holder holder, Turn turn)
     {
         holders.Remove(holder.Node);
-        turn.Effects.Watch(holder.Address, isWatched: false);
+        if (members.Exits?.IsWatching(holder.Address) != true) turn.Effects.Watch(holder.Address, isWatched: false);
     }
 }

@@ -12,17 +12,20 @@ readonly record struct QueuePush(string Queue, ulong Tenure, ulong Number, KeyRa
     /// <summary>The slots that it is about.</summary>
     public QueueSlots Slots { get; init; } = QueueSlots.All;
 
+    /// <summary>The sender has <see cref="QueueReplica.Complete"/> for the slots, and with this push so has the receiver.</summary>
+    public bool IsComplete { get; init; }
+
     public static MessageKind Kind => MessageKind.QueuePush;
 
     public static void Write(ref MessagePackWriter writer, in QueuePush message)
     {
-        writer.WriteArrayHeader(Fields + message.Slots.Fields);
+        writer.WriteArrayHeader(Fields + (message.IsComplete ? 2 : message.Slots.Fields));
         writer.Write(message.Queue);
         writer.Write(message.Tenure);
         writer.Write(message.Number);
         QueueCodec.WriteList(ref writer, message.Expired);
         QueueCodec.WriteList(ref writer, message.Items);
-        message.Slots.WriteUnlessAll(ref writer);
+        message.Slots.WriteWithFlag(ref writer, message.IsComplete);
     }
 
     public static QueuePush Read(ref MessagePackReader reader)
@@ -31,7 +34,7 @@ readonly record struct QueuePush(string Queue, ulong Tenure, ulong Number, KeyRa
         var message = new QueuePush(
             QueueCodec.ReadName(ref reader), reader.ReadUInt64(), reader.ReadUInt64(), QueueCodec.ReadList<KeyRange>(ref reader),
             QueueCodec.ReadList<QueueItem>(ref reader));
-        message = message with { Slots = QueueSlots.ReadIfSent(ref reader, ref left) };
+        message = message with { Slots = QueueSlots.ReadIfSent(ref reader, ref left), IsComplete = left-- > 0 && reader.ReadBoolean() };
         Codec.SkipRest(ref reader, left);
         return message;
     }
@@ -46,15 +49,19 @@ readonly record struct QueuePushAck(string Queue, ulong Tenure, ulong Number) : 
     /// <summary>With more items, the sender could not work off its backlog.</summary>
     public bool IsFull { get; init; }
 
+    /// <summary>The sender's <see cref="QueuePlacement.Hash"/> when the push arrived; 0 from release 0.6.</summary>
+    public ulong Homes { get; init; }
+
     public static MessageKind Kind => MessageKind.QueuePushAck;
 
     public static void Write(ref MessagePackWriter writer, in QueuePushAck message)
     {
-        writer.WriteArrayHeader(message.IsFull ? Fields + 1 : Fields);
+        writer.WriteArrayHeader(Fields + (message.Homes != 0 ? 2 : message.IsFull ? 1 : 0));
         writer.Write(message.Queue);
         writer.Write(message.Tenure);
         writer.Write(message.Number);
-        if (message.IsFull) writer.Write(true);
+        if (message.IsFull || message.Homes != 0) writer.Write(message.IsFull);
+        if (message.Homes != 0) writer.Write(message.Homes);
     }
 
     public static QueuePushAck Read(ref MessagePackReader reader)
@@ -63,8 +70,9 @@ readonly record struct QueuePushAck(string Queue, ulong Tenure, ulong Number) : 
         var message = new QueuePushAck(QueueCodec.ReadName(ref reader), reader.ReadUInt64(), reader.ReadUInt64())
         {
             IsFull = fields > Fields && reader.ReadBoolean(),
+            Homes = fields > Fields + 1 ? reader.ReadUInt64() : 0,
         };
-        Codec.SkipRest(ref reader, fields - Fields - 1);
+        Codec.SkipRest(ref reader, fields - Fields - 2);
         return message;
     }
 }
@@ -77,46 +85,55 @@ readonly record struct QueueProbe(string Queue, ulong Tenure, ulong Number) : IW
     /// <summary>The slots that it is about.</summary>
     public QueueSlots Slots { get; init; } = QueueSlots.All;
 
+    /// <summary>The receiver responds in any case, with a <see cref="HostView"/>.</summary>
+    public bool WantsView { get; init; }
+
     public static MessageKind Kind => MessageKind.QueueProbe;
 
     public static void Write(ref MessagePackWriter writer, in QueueProbe message)
     {
-        writer.WriteArrayHeader(Fields + message.Slots.Fields);
+        writer.WriteArrayHeader(Fields + (message.WantsView ? 2 : message.Slots.Fields));
         writer.Write(message.Queue);
         writer.Write(message.Tenure);
         writer.Write(message.Number);
-        message.Slots.WriteUnlessAll(ref writer);
+        message.Slots.WriteWithFlag(ref writer, message.WantsView);
     }
 
     public static QueueProbe Read(ref MessagePackReader reader)
     {
         var left = Codec.ReadArray(ref reader, Fields, nameof(QueueProbe)) - Fields;
         var message = new QueueProbe(QueueCodec.ReadName(ref reader), reader.ReadUInt64(), reader.ReadUInt64());
-        message = message with { Slots = QueueSlots.ReadIfSent(ref reader, ref left) };
+        message = message with { Slots = QueueSlots.ReadIfSent(ref reader, ref left), WantsView = left-- > 0 && reader.ReadBoolean() };
         Codec.SkipRest(ref reader, left);
         return message;
     }
 }
 
-/// <summary>The response to a probe, if the sender has nothing left to hand over.</summary>
+/// <summary>The response to a probe, if the sender has nothing left to hand over, or was asked for its view.</summary>
 readonly record struct QueueDrained(string Queue, ulong Number) : IWireMessage<QueueDrained>
 {
     const int Fields = 2;
+
+    public HostView? View { get; init; }
 
     public static MessageKind Kind => MessageKind.QueueDrained;
 
     public static void Write(ref MessagePackWriter writer, in QueueDrained message)
     {
-        writer.WriteArrayHeader(Fields);
+        writer.WriteArrayHeader(message.View is null ? Fields : Fields + 1);
         writer.Write(message.Queue);
         writer.Write(message.Number);
+        message.View?.Write(ref writer);
     }
 
     public static QueueDrained Read(ref MessagePackReader reader)
     {
         var fields = Codec.ReadArray(ref reader, Fields, nameof(QueueDrained));
-        var message = new QueueDrained(QueueCodec.ReadName(ref reader), reader.ReadUInt64());
-        Codec.SkipRest(ref reader, fields - Fields);
+        var message = new QueueDrained(QueueCodec.ReadName(ref reader), reader.ReadUInt64())
+        {
+            View = fields > Fields ? HostView.Read(ref reader) : null,
+        };
+        Codec.SkipRest(ref reader, fields - Fields - 1);
         return message;
     }
 }

@@ -18,11 +18,14 @@ sealed class DispatchHealth(string queue)
 
     static readonly TimeSpan StalledAfter = TimeSpan.FromMinutes(5), FailingFor = TimeSpan.FromMinutes(5);
 
+    /// <summary>Longer than a round of probes, and than the search for proof that a process has exited.</summary>
+    static readonly TimeSpan WaitsForHostsAfter = TimeSpan.FromSeconds(3);
+
     /// <summary>A suspect is looked at again within 2 s.</summary>
     static readonly TimeSpan SuspectedFor = TimeSpan.FromSeconds(3);
 
     Instant progressAt, failedAt;
-    Instant? suspectWaitedAt;
+    Instant? suspectWaitedAt, waitsForHostsSince;
     int failures;
     string lastError = "";
     bool hasLogged;
@@ -51,6 +54,11 @@ sealed class DispatchHealth(string queue)
         failedAt = now;
         lastError = report.ExceptionType;
     }
+
+    /// <param name="waitsForHosts">Jobs wait for hosts that are out of reach.</param>
+    public void OnWaiting(bool waitsForHosts, Instant now) => waitsForHostsSince = waitsForHosts ? waitsForHostsSince ?? now : null;
+
+    public bool HasWaitedForHosts(Instant now) => now - waitsForHostsSince >= WaitsForHostsAfter;
 
     public void OnSuspectWaits(Instant now) => suspectWaitedAt = now;
 

@@ -78,7 +78,7 @@ sealed class FailingHosts(string queue, QueueHost host, QueueStore store, List<W
     {
         if (next.State != ItemState.Waiting) return;
         if (next.Failures > item.Failures && results.Jobs.ContainsKey(item.Key)) results.Jobs[item.Key]++;
-        var awaitsVerdict = cause == FailureCause.Unknown && next.Failures == item.Failures && !host.IsOutnumbered;
+        var awaitsVerdict = cause == FailureCause.Unknown && next.Failures == item.Failures && host.MayRunShared;
         if (awaitsVerdict) undecided.Add((results, new QueueRun(next.Key, next.Version)));
     }
 

@@ -9,6 +9,7 @@ namespace Gossip.Core.Queues;
 sealed class LastPeers(OwnRecords records)
 {
     const string PeersKey = "rejoin/peers", StoppedKey = "rejoin/stopped", WaitedKey = "rejoin/waited";
+    const string OutliversKey = "rejoin/outlivers";
 
     /// <summary>An empty value would delete the record, so each has a first byte that is not part of the list.</summary>
     const int HeaderBytes = 1;
@@ -23,17 +24,30 @@ sealed class LastPeers(OwnRecords records)
     }
 
     /// <summary>Null if the host had no queues, or an earlier release wrote the directory.</summary>
-    public NodeId[]? Read() => records.Held.TryGetValue(PeersKey, out var stored)
+    public NodeId[]? Read() => Read(PeersKey);
+
+    public void Write(IEnumerable<NodeId> peers, Turn turn) => Write(PeersKey, peers, turn);
+
+    /// <summary>The peers that may have gone on without counting this host, and that it has not met since.</summary>
+    public NodeId[] ReadOutlivers() => Read(OutliversKey) ?? [];
+
+    public void WriteOutlivers(NodeId[] peers, Turn turn)
+    {
+        if (peers.Length > 0) Write(OutliversKey, peers, turn);
+        else if (records.Held.ContainsKey(OutliversKey)) records.Keep(OutliversKey, default, turn);
+    }
+
+    NodeId[]? Read(string key) => records.Held.TryGetValue(key, out var stored)
         ? [.. stored[HeaderBytes..].ToArray().Chunk(sizeof(ulong)).Select(id => new NodeId(BinaryPrimitives.ReadUInt64LittleEndian(id)))]
         : null;
 
-    public void Write(IEnumerable<NodeId> peers, Turn turn)
+    void Write(string key, IEnumerable<NodeId> peers, Turn turn)
     {
         ulong[] ids = [.. peers.Select(peer => peer.Value).Order(Comparer<ulong>.Default)];
         var value = new byte[HeaderBytes + (ids.Length * sizeof(ulong))];
         foreach (var (index, id) in ids.Index())
             BinaryPrimitives.WriteUInt64LittleEndian(value.AsSpan(HeaderBytes + (index * sizeof(ulong))), id);
-        if (!records.Held.GetValueOrDefault(PeersKey).Span.SequenceEqual(value)) records.Keep(PeersKey, value, turn);
+        if (!records.Held.GetValueOrDefault(key).Span.SequenceEqual(value)) records.Keep(key, value, turn);
     }
 
     public void Delete(Turn turn)

@@ -1,10 +1,11 @@
+using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Turns;
 
 namespace Gossip.Core.Queues;
 
-/// <summary>Gives due items to the hosts with free slots, applies their reports, and takes items back from lost hosts.</summary>
-sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
+/// <summary>Gives due items to the hosts with free slots, and applies their reports.</summary>
+sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica, StartGate gate)
 {
     public const string SetAside = "QueueItemSetAside";
 
@@ -14,21 +15,31 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
     /// <summary>Workers take a moment to find a new owner.</summary>
     static readonly TimeSpan FirstPullTimeout = TimeSpan.FromSeconds(3);
 
+    /// <summary>November 2023. Seconds since then fit a version until 2087.</summary>
+    const long VersionEpoch = 1_700_000_000, MaxTimeVersion = 2_000_000_000;
+
     readonly QueueStore store = replica.Store;
     readonly List<WorkerSession> sessions = [];
     readonly ReadyItems ready = new(host, replica.Store);
     readonly RunOutcomes outcomes = new(host);
     readonly StartPacer pacer = new();
     Instant checkAt, resumedAt;
+    int maxRunning = int.MaxValue;
 
     /// <summary>All that waits are retries that want another host.</summary>
     bool hasOnlyDeferred;
+
+    Action<NodeId, QueueRun>? onRunning;
 
     public DispatchHealth Health { get; } = new(queue);
 
     public FailingHosts Failing => field ??= new FailingHosts(queue, host, store, sessions);
 
     WorkerChoice Choice => field ??= new WorkerChoice(host, store, sessions, Failing);
+
+    ReadyBypass Bypass => field ??= new ReadyBypass(host, store, ready, gate);
+
+    public LostRuns Lost => field ??= new LostRuns(queue, host, store, ready, gate, Failing);
 
     /// <summary>From the last pull.</summary>
     public QueuePolicy Policy { get; private set; } = queue == ScheduleQueue.Name ? ScheduleQueue.Policy : QueuePolicy.Default;
@@ -60,11 +71,33 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
         foreach (var session in sessions) session.HeardAt = turn.Monotonic;
         resumedAt = turn.Monotonic;
         pacer.Resume(store.Activity.LastStart);
+        gate.Confirmation.Restart();
         // A cancelled handler may still be stopping. Its host's first heartbeat tells.
         foreach (var item in store.KeysIn(ItemStage.Cancelled).Keys.Select(key => store.Index.Find(key)!.Item))
-            if (item.Details.Runs is [.., { Result: RunResult.Interrupted } run] && run.EndedAt == item.Since.UnixMilliseconds
-                && host.IsLive(NodeId.Of(run.Node)))
-                ready.OnStopping(item, SessionOf(NodeId.Of(run.Node), turn).Worker);
+            if (item.Details.Runs is [.., { Result: RunResult.Interrupted } run] && run.EndedAt == item.Since.UnixMilliseconds)
+                ready.OnStopping(item, NodeId.Of(run.Node), item.Details.RunnerBoot);
+    }
+
+    public void OnChanged(QueueItem item) => Bypass.OnChanged(item);
+
+    /// <summary>Reads what may start, before each <see cref="Assign"/> and <see cref="Send"/>.</summary>
+    /// <param name="isDrained">See <see cref="StartGate.Update"/>.</param>
+    public void Prepare(bool isDrained)
+    {
+        var before = gate.Now;
+        ReadLimits();
+        gate.Update(isDrained, onRunning ??= OnRunning);
+        if (gate.Now != before) checkAt = default; // Lost runs may have waited for this.
+        Bypass.ForgetIfStale();
+    }
+
+    /// <summary>Why a job waits, if a partition is the reason. Otherwise the queue's reason.</summary>
+    public QueueObstacle ObstacleOf(QueueItem item)
+    {
+        if (Lost.HoldsUp(item)) return QueueObstacle.SilentHost;
+        if (item.Stage == ItemStage.Ready && !IsPaused && !gate.MayStart(item)) return gate.ObstacleOf(item);
+        var isOfOtherJobs = Health.Obstacle.IsOfPartition() && (item.Stage != ItemStage.Ready || maxRunning == int.MaxValue);
+        return isOfOtherJobs ? QueueObstacle.None : Health.Obstacle;
     }
 
     /// <summary>The next owner must not take a grant that was never sent for a crash.</summary>
@@ -77,6 +110,7 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
     {
         var session = SessionOf(worker, turn);
         (Policy, session.HeardAt) = (pull.Policy, turn.Monotonic);
+        host.Members.Exits?.Watch(worker, turn);
         var isKnown = session.OnPull(pull);
         foreach (var report in pull.Reports)
         {
@@ -91,9 +125,8 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
 
     public void Cancel(QueueItem running)
     {
-        if (sessions.Find(session => session.Worker == running.Runner) is not { } session) return;
-        session.Cancel(new QueueRun(running.Key, running.Version));
-        ready.OnStopping(running, running.Runner);
+        sessions.Find(session => session.Worker == running.Runner)?.Cancel(new QueueRun(running.Key, running.Version));
+        ready.OnStopping(running, running.Runner, running.Details.RunnerBoot);
     }
 
     /// <param name="waitsForBackup">See <see cref="QueueSnapshots.IsFull"/>.</param>
@@ -107,14 +140,20 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
         hasOnlyDeferred = false;
         RateLimitedUntil = null;
         var obstacle = IsPaused ? QueueObstacle.Paused : waitsForBackup ? QueueObstacle.Backup : GrantReady(turn);
+        var awaitsHosts = Lost.AwaitedHosts.Count > 0;
+        if (awaitsHosts && obstacle is QueueObstacle.None or QueueObstacle.ConcurrencyLimit) obstacle = QueueObstacle.SilentHost;
         Health.OnAssigned(obstacle, turn);
+        Health.OnWaiting(obstacle.IsOfPartition() || awaitsHosts, turn.Monotonic);
+        gate.Flush(awaitsHosts, turn);
     }
 
-    public void Send(long safe, Turn turn)
+    /// <param name="mayStart">False during a takeover.</param>
+    public void Send(long safe, bool mayStart, Turn turn)
     {
         foreach (var session in sessions)
         {
-            var started = session.GrantStored(safe, store.Index);
+            if (mayStart && session.ReservedCount > 0) WithdrawForbidden(session, turn);
+            var started = mayStart ? session.GrantStored(safe, store.Index) : 0;
             pacer.OnStarted(started, turn.Wall.UnixMilliseconds);
             if (started > 0 && RateLimitedUntil is not null) host.FlushSoon(turn);
             var hasWaiting = Health.Obstacle is QueueObstacle.Busy or QueueObstacle.TooLarge
@@ -130,10 +169,11 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
     /// <returns>What keeps the next item from starting.</returns>
     QueueObstacle GrantReady(Turn turn)
     {
-        var maxRunning = ReadLimits();
-        var isLimited = maxRunning < int.MaxValue;
+        // Homes that have stopped confirming may be on the other side of a cut, where the same items are about to start.
+        var mustStore = maxRunning < int.MaxValue || replica.IsLagging(turn.Monotonic);
         var now = turn.Wall;
-        while ((Choice.NextDeferred(ready, turn) ?? ready.First(Policy.Retention, now)) is { } item)
+        var heldBack = QueueObstacle.None;
+        while (NextItem(ref heldBack, turn) is { } item)
         {
             if (store.Index.Running.Count + ready.Stopping >= maxRunning) return QueueObstacle.ConcurrencyLimit;
             RateLimitedUntil = pacer.WaitUntil(now.UnixMilliseconds, sessions.Sum(session => session.ReservedCount));
@@ -147,11 +187,21 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
             if (session is null) return WhyNoRoom(turn.Monotonic);
 
             session.Results.OnGranted(turn.Monotonic);
-            if (item.Interruptions > 0) GrantAfterLoss(item, session, isLimited, turn);
-            else Grant(item, RunRecord.Start(item, NameOf(session), session.Boot, now), session, isLimited, now);
+            if (item.Interruptions > 0) GrantAfterLoss(item, session, turn);
+            else Grant(item, RunRecord.Start(item, NameOf(session), session.Boot, now), session, mustStore, now);
         }
         hasOnlyDeferred = Choice.HasDeferred;
-        return hasOnlyDeferred ? QueueObstacle.Busy : QueueObstacle.None;
+        return hasOnlyDeferred ? QueueObstacle.Busy : heldBack;
+    }
+
+    /// <param name="heldBack">Set if the first in line may not start on this side.</param>
+    QueueItem? NextItem(ref QueueObstacle heldBack, Turn turn)
+    {
+        if (Choice.NextDeferred(ready, gate, turn) is { } retry) return retry;
+        var first = ready.First(Policy.Retention, turn.Wall);
+        if (first is null || gate.MayStart(first)) return first;
+        heldBack = gate.ObstacleOf(first);
+        return Bypass.Next(Policy.Retention, turn);
     }
 
     QueueObstacle WhyNoRoom(Instant now)
@@ -161,24 +211,25 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
     }
 
     /// <summary>The strictest limits of all workers count, so that they do not flap during a deployment.</summary>
-    /// <returns>How many items may run.</returns>
-    int ReadLimits()
+    void ReadLimits()
     {
-        var maxRunning = int.MaxValue;
+        maxRunning = int.MaxValue;
+        bool? requiresMajority = null;
         var extraBurst = int.MaxValue;
         var slowest = QueuePolicy.Default;
         foreach (var session in sessions)
         {
             var policy = session.Policy;
+            if (session.HasPulled) requiresMajority = requiresMajority == true || policy.RequiresMajority;
             if (policy.MaxRunning > 0) maxRunning = Math.Min(maxRunning, policy.MaxRunning);
             if (policy.StartInterval > slowest.StartInterval) slowest = policy;
             if (policy.Rate > 0) extraBurst = Math.Min(extraBurst, policy.ExtraBurst);
         }
         pacer.Limit(slowest.Rate, slowest.RatePeriod, extraBurst);
-        return maxRunning;
+        if (requiresMajority is { } isRequired) gate.Terms = new StartGate.QueueTerms(maxRunning < int.MaxValue, isRequired);
     }
 
-    void GrantAfterLoss(QueueItem item, WorkerSession offered, bool isLimited, Turn turn)
+    void GrantAfterLoss(QueueItem item, WorkerSession offered, Turn turn)
     {
         var now = turn.Wall;
         var session = ItemCrashRules.IsSuspect(item) ? TrialHost(item, offered, now) : offered;
@@ -188,8 +239,8 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
             store.Merge(item.To(ItemState.Waiting, now, 500 + host.Random.Below(1500)), now);
         }
         else if (ItemCrashRules.MustRunAlone(item))
-            Grant(item, item.Details with { Isolation = IsolationStep.Requested }, session, isLimited, now);
-        else Grant(item, RunRecord.Start(item, NameOf(session), session.Boot, now), session, isLimited, now);
+            Grant(item, item.Details with { Isolation = IsolationStep.Requested }, session, mustStore: true, now);
+        else Grant(item, RunRecord.Start(item, NameOf(session), session.Boot, now), session, mustStore: true, now);
     }
 
     /// <summary>Suspects share one host, so that several bad items do not crash all hosts at once.</summary>
@@ -208,12 +259,15 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
         sessions.Exists(other => other != session && host.IsLive(other.Worker))
         || ItemCrashRules.MayRunOnLastHost(item, NameOf(session), now);
 
-    void Grant(QueueItem item, JobDetails details, WorkerSession session, bool isLimited, WallTime now)
+    void Grant(QueueItem item, JobDetails details, WorkerSession session, bool mustStore, WallTime now)
     {
         item = item.To(ItemState.Running, now) with { Runner = session.Worker, Details = details };
+        // A host that is cut off may have made later versions, for a start that it could not store. They must not hide this run.
+        if (gate.HasMissingHosts && gate.ClassOf(item) == WorkClass.NeverTwice)
+            item = item with { Version = Math.Max(item.Version, (int)Math.Min(now.UnixMilliseconds / 1000 - VersionEpoch, MaxTimeVersion)) };
         store.Merge(item, now);
         // The next owner must know of a start to keep a key's order or a limit, and to count a crash that takes this owner along.
-        if (isLimited || details.KeyHash != 0 || session.Worker == host.Members.Self || item.Interruptions > 0)
+        if (mustStore || details.KeyHash != 0 || session.Worker == host.Members.Self)
         {
             session.Reserve(item, store.Changes);
             return;
@@ -233,7 +287,7 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
             if (item.State == ItemState.Cancelled)
             {
                 session.Cancel(run);
-                ready.OnStopping(item, session.Worker);
+                ready.OnStopping(item, session.Worker, session.Boot);
             }
             else if (isStopping && item.Runner == session.Worker && item.Details is { IsNone: false, IsRunnerStopping: false })
                 store.Merge(item.Revise(item.Details with { IsRunnerStopping = true }), now);
@@ -241,10 +295,14 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
                 && Math.Abs(now.UnixMilliseconds - item.Since.UnixMilliseconds) >= ItemCrashRules.WindowOf(item).TotalMilliseconds)
                 store.Merge(item.Revise(item.Details with { Isolation = IsolationStep.None }), now);
         }
-        if (store.Index.Running.Count + ready.Stopping == 0) return;
-        HashSet<Dot> held = [.. runs.Select(run => run.Key), .. session.Unseen];
-        ready.OnStoppedAllBut(held, session.Worker);
-        TakeBack(item => item.Runner == session.Worker && !held.Contains(item.Key), session.Boot, session, turn);
+        Lost.OnHeartbeat(session, [.. runs.Select(run => run.Key), .. session.Unseen], turn);
+    }
+
+    /// <summary>After a partition, an item's version from the other side may not show its run.</summary>
+    void OnRunning(NodeId worker, QueueRun run)
+    {
+        if (store.Peek(run.Key) is { State: not ItemState.Succeeded } item && item.Runner != worker)
+            ready.OnStopping(item, worker, host.Members.Find(worker)?.Incarnation.Boot ?? 0);
     }
 
     void Apply(WorkerSession session, in RunReport report, Turn turn)
@@ -259,7 +317,8 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
         {
             var isRetry = item.Details.Runs is [.., { IsFailure: true }, _];
             session.Results.OnSucceeded(isRetry, turn.Monotonic);
-            if (item.Runner != session.Worker && sessions.Exists(other => other.Worker == item.Runner)) ready.OnStopping(item, item.Runner);
+            if (item.State == ItemState.Running && item.Runner != session.Worker)
+                ready.OnStopping(item, item.Runner, item.Details.RunnerBoot);
             store.Merge(outcomes.After(report, item, Policy, now), now);
         }
         else if (item.Runner != session.Worker || item.Version != report.Version) return;
@@ -267,7 +326,7 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
         {
             var step = report.Value == (long)IsolationStep.Alone ? IsolationStep.Alone : IsolationStep.Crowded;
             var details = RunRecord.Start(item, NameOf(session), session.Boot, now) with { Isolation = step };
-            Grant(item, details, session, isLimited: false, now);
+            Grant(item, details, session, mustStore: true, now);
         }
         else if (report.Outcome == RunOutcome.Failed) ApplyFailure(session, report, item, turn);
         else store.Merge(outcomes.After(report, item, Policy, now), now);
@@ -289,12 +348,13 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
         checkAt = now + QueueHost.Heartbeat;
         // Items that an earlier owner granted keep running where they are.
         foreach (var entry in store.Index.Running) SessionOf(entry.Item.Runner, turn);
+        foreach (var worker in ready.StoppingWorkers) SessionOf(worker, turn);
+        Lost.BeginCheck();
         foreach (var lost in sessions.FindAll(session => !host.IsLive(session.Worker) || now - session.HeardAt > WorkerTimeout))
         {
             sessions.Remove(lost);
             Withdraw(lost, turn.Wall);
-            ready.OnStoppedAllBut([], lost.Worker);
-            TakeBack(item => item.Runner == lost.Worker, liveBoot: 0, lost, turn);
+            Lost.OnSilent(lost, turn);
         }
         Failing.ForgetOld(now);
     }
@@ -304,24 +364,14 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica)
         foreach (var unsent in session.Reserved) store.Merge(RunOutcomes.Unstarted(unsent, now), now);
     }
 
-    /// <param name="liveBoot">Of the worker's process, if it is there. What that process lacks, it never got.</param>
-    void TakeBack(Func<QueueItem, bool> isLost, ulong liveBoot, WorkerSession session, Turn turn)
+    /// <summary>This side may have lost the right to start an item while the start was being stored.</summary>
+    void WithdrawForbidden(WorkerSession session, Turn turn)
     {
-        var lost = store.Index.Running.Select(entry => entry.Item).Where(isLost).ToArray();
-        var suspects = lost.Count(ItemCrashRules.IsSuspect);
-        var firstStarted = Array.Find(lost, item => HasStarted(item) && !item.Details.IsRunnerStopping);
-        foreach (var item in lost)
+        foreach (var unsent in session.Unreserve(item => !gate.MayStart(item)))
         {
-            var taken = HasStarted(item) ? ItemCrashRules.AfterLoss(item, suspects, turn.Wall) : RunOutcomes.Unstarted(item, turn.Wall);
-            store.Merge(taken, turn.Wall);
-            if (taken.State == ItemState.Dead)
-                turn.Note(new NodeNote(NoteLevel.Warning, SetAside, queue, $"item {item.Id} is a dead letter: {taken.Error}"));
+            store.Merge(RunOutcomes.Unstarted(unsent, turn.Wall), turn.Wall);
+            host.FlushSoon(turn);
         }
-        // One crash is one failure, however many runs it has ended.
-        if (firstStarted is not null) Failing.OnFailed(session, firstStarted, "it is lost while they run", turn);
-
-        bool HasStarted(QueueItem item) =>
-            item.Details.Isolation != IsolationStep.Requested && (liveBoot == 0 || liveBoot != item.Details.RunnerBoot);
     }
 
     string NameOf(WorkerSession session) => host.NameOf(session.Worker);

@@ -16,7 +16,8 @@ static class QueueHealth
 
     /// <summary>Only a queue's owner finds these, but they concern every host that uses the queue.</summary>
     public static bool IsOfWholeQueue(string type) => type is Full or Blocked or ScheduleTicker.Failing or FailingHosts.Type
-        or DispatchHealth.NoHandler or DispatchHealth.Stalled or DispatchHealth.Failing or DispatchHealth.Suspected;
+        or DispatchHealth.NoHandler or DispatchHealth.Stalled or DispatchHealth.Failing or DispatchHealth.Suspected
+        or PartitionHealth.Type;
 
     public static void Check(IReadOnlyCollection<LocalQueue> queues, bool missesHosts, Now now, List<HealthProblem> problems)
     {

@@ -23,6 +23,8 @@ sealed class QueueHost(IMemberList members, OwnRecords records, Outbox outbox, R
 
     const long MinHeldBytes = 1 << 20;
     const ulong Soon = 0, Later = 1;
+    const int TagBits = 21;
+    const ulong TagMask = (1 << TagBits) - 1;
 
     bool isFlushPending;
     Instant? deadline;
@@ -49,7 +51,8 @@ sealed class QueueHost(IMemberList members, OwnRecords records, Outbox outbox, R
     public RunBudget Budget => field ??= new RunBudget(Load);
     public QueueRejoin Rejoin => field ??= new QueueRejoin(this, Timings, KnownPeers);
 
-    public bool IsOutnumbered => members.IsOutnumbered();
+    /// <summary>Whether this side may work on plain jobs that the other side of a partition may have too.</summary>
+    public bool MayRunShared => members.MayStart(WorkClass.AtLeastOnce);
 
     /// <summary>What <see cref="OwnerCalls"/> has for the clients. A call without an action is to be abandoned.</summary>
     public Queue<(CallQueue Call, Action<Reply, Turn>? Then)> OwnCalls { get; } = [];
@@ -104,6 +107,15 @@ sealed class QueueHost(IMemberList members, OwnRecords records, Outbox outbox, R
 
     /// <summary>A random number that is not 0.</summary>
     public ulong NewToken() => random.Next() | 1;
+
+    /// <summary>An owner's first key begins with the time, so keys sort by age. A tag of the process and 30 random bits follow.</summary>
+    public Dot NewFirstKey(WallTime now) =>
+        new(new WriterId(((ulong)now.UnixMilliseconds << TagBits) | KeyTag), (NewToken() >> 34 << 32) + 1);
+
+    /// <summary>Whether this process has given the item its key.</summary>
+    public bool HasAccepted(Dot key) => (key.Writer.Value & TagMask) == KeyTag;
+
+    ulong KeyTag => StableHash.Mix(members.Self.Value, Boot) & TagMask;
 
     /// <summary>Messages go by stream, because the protocol relies on their order.</summary>
     public void Send<TMessage>(NodeId to, in TMessage message, Turn turn) where TMessage : IWireMessage<TMessage> =>

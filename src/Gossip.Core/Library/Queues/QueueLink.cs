@@ -22,6 +22,9 @@ sealed class QueueLink
 
     static readonly TimeSpan OfferInterval = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>A push that takes four times as long as the last one is overdue, but not before this time.</summary>
+    static readonly TimeSpan MinOverdue = TimeSpan.FromMilliseconds(25);
+
     readonly string queue;
     readonly QueueHost host;
     readonly QueueStore store;
@@ -37,8 +40,9 @@ sealed class QueueLink
     long confirmed, lastChange;
     int bytesInFlight;
     Instant sendAt, offerAt;
+    TimeSpan lastRoundTrip;
     ulong peerTenure, offerNumber;
-    bool areKeysUnsent, hasOfferedAll;
+    bool areKeysUnsent, hasOfferedAll, hasSentComplete;
 
     /// <param name="earlier">The link to the same peer before the slots of either host changed.</param>
     /// <param name="safe">The store's changes after this one have responses waiting for them.</param>
@@ -88,6 +92,8 @@ sealed class QueueLink
 
     TimeSpan ResendAfter => host.Resend + pace.TransferTime(bytesInFlight);
 
+    public bool IsOverdue(Instant now) => now - WaitsSince is { } waited && waited > MinOverdue && waited > 4 * lastRoundTrip;
+
     /// <param name="isFromPeer">It needs no copy, though its own may not be durable yet.</param>
     public void OnChanged(QueueEntry entry, bool isNew, bool isFromPeer)
     {
@@ -136,6 +142,7 @@ sealed class QueueLink
         sendAt = turn.Monotonic + (inFlight.Count == 0 ? QueueHost.Heartbeat : ResendAfter);
         WaitsSince = inFlight.Count == 0 ? null : turn.Monotonic;
         IsPeerFull = ack.IsFull;
+        lastRoundTrip = turn.Monotonic - sent.At;
         pace.OnConfirmed(sent.BytesAhead + sent.Bytes, turn.Monotonic - sent.At);
         window.OnConfirmed(sent.BytesAhead + sent.Bytes, turn.Monotonic - sent.At);
         foreach (var item in sent.Push.Items)
@@ -155,21 +162,25 @@ sealed class QueueLink
     }
 
     /// <param name="needed">The change whose confirmation a response waits for.</param>
-    public void Flush(ulong tenure, long needed, Turn turn)
+    /// <param name="isComplete">This host has <see cref="QueueReplica.Complete"/> for the link's slots.</param>
+    public void Flush(ulong tenure, long needed, bool isComplete, Turn turn)
     {
         if (!HasCopied && store.Backlog.Count > 0 && turn.Monotonic >= offerAt) Offer(turn);
         // An empty push finds a peer that has dropped its copy while this host noticed no change.
         var isDue = turn.Monotonic >= sendAt && (inFlight.Count > 0 || store.HasItems || IsPeerFull);
-        if (inFlight.Count == 0 && (isDue || !IsDrained || Confirmed < needed)) SendNext(tenure, turn);
+        var hasNews = !IsDrained || Confirmed < needed || (isComplete && !hasSentComplete);
+        if (inFlight.Count == 0 && (isDue || hasNews)) SendNext(tenure, isComplete, turn);
         else if (isDue)
             foreach (var sent in inFlight) Send(sent.Push, tenure, turn);
-        while (UsesWindow && window.HasRoom(inFlight.Count, bytesInFlight)) SendNext(tenure, turn);
+        while (UsesWindow && window.HasRoom(inFlight.Count, bytesInFlight)) SendNext(tenure, isComplete, turn);
         if (inFlight.Count > 0 || store.HasItems || IsPeerFull) host.FlushAt(sendAt, turn);
     }
 
-    void SendNext(ulong tenure, Turn turn)
+    void SendNext(ulong tenure, bool isComplete, Turn turn)
     {
         var next = NextPush(turn);
+        hasSentComplete = isComplete && unsent.Count == 0 && copy is not { IsDone: false };
+        if (hasSentComplete) next = next with { Push = next.Push with { IsComplete = true } };
         inFlight.Enqueue(next);
         bytesInFlight += next.Bytes;
         Send(next.Push, tenure, turn);

@@ -8,13 +8,13 @@ namespace Gossip.Core.Queues;
 /// Executes the calls on the slots that this host owns. Each response waits until all homes have stored what it reports. Nothing here is
 /// durable: callers repeat their calls to the next owner.
 /// </summary>
-sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
+sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica, StartGate gate)
 {
     /// <summary>Messages kept during a takeover. Their senders repeat those beyond it.</summary>
     const int MaxDeferred = 256;
 
     readonly QueueStore store = replica.Store;
-    readonly QueueDispatcher dispatcher = new(queue, host, replica);
+    readonly QueueDispatcher dispatcher = new(queue, host, replica, gate);
     readonly QueueWatches watches = new(host, replica);
     readonly DeadLetterExpiry expiry = new(host, replica.Store);
     readonly ProvisionalItems provisional = new(replica.Store);
@@ -52,6 +52,7 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
     public void Place(QueuePlacement next, Turn turn)
     {
         if (lastKeys.Count > 0 && next.Shards.Length != placement.Shards.Length) lastKeys.Clear();
+        if (next.Hash != placement?.Hash) gate.Confirmation.Restart();
         dispatcher.IsPaused = next.IsPaused;
         Takeover.Place(placement = next, turn);
     }
@@ -81,8 +82,21 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
         else Defer(later => OnPull(worker, pull, later));
     }
 
+    public void OnDrained(NodeId sender, in QueueDrained response)
+    {
+        Takeover.OnDrained(sender, response);
+        gate.Confirmation.OnResponse(sender, response);
+    }
+
+    /// <inheritdoc cref="OwnerConfirmation.OnDisagreement"/>
+    public void OnDisagreement(NodeId home) => gate.Confirmation.OnDisagreement(home);
+
+    /// <summary>The other side of a partition has cancelled an item that runs on this one.</summary>
+    public void OnCancelledElsewhere(QueueItem running) => dispatcher.Cancel(running);
+
     public void OnChanged(QueueItem item)
     {
+        dispatcher.OnChanged(item);
         foreach (var (caller, result) in watches.End(item)) Respond(caller, result);
         Ticker?.OnChanged(item);
         Dependencies.OnChanged(item);
@@ -101,6 +115,7 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
             lastKeys.Clear(); // New keys must sort after those that another owner has given meanwhile.
             while (deferred.TryDequeue(out var message)) message(turn);
         }
+        dispatcher.Prepare(Takeover.IsDrained);
         if (!host.Rejoin.IsCurrent) return;
         Snapshots.Sweep(turn);
         Dependencies.Flush(turn);
@@ -116,6 +131,8 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
     {
         dispatcher.Health.Check(problems, store, now);
         dispatcher.Failing.CheckHealth(problems, now.Monotonic);
+        if (dispatcher.Health.HasWaitedForHosts(now.Monotonic))
+            problems.Add(PartitionHealth.Describe(queue, dispatcher.Health.Obstacle, dispatcher.Lost.AwaitedHosts, host.Members));
         if (CheckLimits(QueueCall.Of(QueueOperation.Enqueue, "")) is { } full)
             problems.Add(new HealthProblem(QueueHealth.Full, full.Explain(queue)));
         if (watches.WaitsForDeadLetter)
@@ -127,7 +144,7 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
         var safe = replica.Safe;
         // Until the takeover is done nothing waits, and what arrives meanwhile is no reason to hold up later responses.
         Responded = Takeover.IsDone || Needed >= 0 ? Math.Max(Responded, safe) : store.Changes;
-        dispatcher.Send(safe, turn);
+        dispatcher.Send(safe, Takeover.IsDone, turn);
         Dictionary<NodeId, Queue<QueueResult>>? ready = null;
         while (responses.TryPeek(out var response) && response.Change <= safe)
         {
@@ -174,7 +191,7 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
     }
 
     bool MayExecute(in QueueCall call, Turn turn) => host.Rejoin.IsCurrent
-        ? call.IsListing || call.Operation == QueueOperation.SetSchedule || Ticker is not { MustWait: true }
+        ? call.IsListing || call.Operation == QueueOperation.SetSchedule || Ticker is null || host.MayRunShared
         : RejoinCalls.MayExecute(queue, call, store, host.Rejoin, turn);
 
     void Respond(NodeId caller, QueueResult result, bool needsCopies = false) =>
@@ -230,13 +247,10 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
         };
     }
 
-    /// <summary>An owner's first key begins with the time, so keys sort by age. Its 50 random bits keep it from another owner's.</summary>
     Dot NewKey(int slot, WallTime now)
     {
         var shard = slot % placement.Shards.Length;
-        if (lastKeys.TryGetValue(shard, out var last)) return lastKeys[shard] = last with { Seq = last.Seq + 1 };
-        var random = host.NewToken();
-        return lastKeys[shard] = new Dot(new WriterId(((ulong)now.UnixMilliseconds << 21) | (random & 0x1FFFFF)), (random >> 34 << 32) + 1);
+        return lastKeys[shard] = lastKeys.TryGetValue(shard, out var last) ? last with { Seq = last.Seq + 1 } : host.NewFirstKey(now);
     }
 
     QueueResult OnSchedule(in QueueCall call, WallTime now)
@@ -260,7 +274,8 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
     {
         if (entry is null) return QueueResult.Of(call.Ticket, QueueStatus.NotFound) with { Slots = store.Index.Owned };
         replica.Expedite(entry);
-        return new QueueResult(call.Ticket, QueueStatus.Done, entry.Item.Key, (int)Obstacle, [entry.Item]);
+        var obstacle = host.Rejoin.IsCurrent ? dispatcher.ObstacleOf(entry.Item) : QueueObstacle.Rejoining;
+        return new QueueResult(call.Ticket, QueueStatus.Done, entry.Item.Key, (int)obstacle, [entry.Item]);
     }
 
     QueueResult Describe(in QueueCall call, WallTime now)
@@ -305,8 +320,7 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica)
             var next = (call.Operation, item.State) switch
             {
                 (QueueOperation.Cancel, < ItemState.Dead) when item.Details.Recurrence is not null => ScheduleEdits.Remove(item, now),
-                (QueueOperation.Cancel, ItemState.Waiting or ItemState.Running) =>
-                    RunRecord.End(item, RunResult.Interrupted, now).Finish(ItemState.Cancelled, now, retention),
+                (QueueOperation.Cancel, ItemState.Waiting or ItemState.Running) => RunOutcomes.Cancelled(item, retention, now),
                 (QueueOperation.RetryDead, ItemState.Dead) =>
                     ItemCrashRules.Acquit(item).To(ItemState.Waiting, now) with { Failures = 0 },
                 (QueueOperation.EndDelay, _) when item.Stage == ItemStage.Delayed => ItemCrashRules.Acquit(item).To(ItemState.Waiting, now),

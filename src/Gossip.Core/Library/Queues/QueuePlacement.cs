@@ -4,9 +4,6 @@ using Gossip.Core.Scheduling;
 
 namespace Gossip.Core.Queues;
 
-/// <summary>One process of a host. A restarted host is another peer, because it may have lost its disk.</summary>
-readonly record struct QueuePeer(NodeId Id, ulong Boot);
-
 /// <summary>Where a queue lives, by this node's member list and tables. The best bidders for each shard are its homes.</summary>
 /// <param name="Shards">The homes of each, its owner first. All are empty if no host meets the placement options.</param>
 /// <param name="Nearby">The other hosts that are likely to have been homes before.</param>
@@ -16,6 +13,10 @@ sealed record QueuePlacement(QueueSpec Spec, QueuePeer[][] Shards, NodeId[] Near
     const ulong OverQuota = 1UL << 63;
 
     public bool IsPaused { get; init; }
+
+    /// <summary>Equal on two hosts that see the same homes in the same order. It is never 0.</summary>
+    public ulong Hash { get; } = 1 | Shards.SelectMany(homes => homes)
+        .Aggregate((ulong)Shards.Length, (hash, home) => StableHash.Mix(StableHash.Mix(hash, home.Id.Value), home.Boot));
 
     public bool IsShort => Shards[0].Length < Spec.MinCopies;
 
@@ -33,7 +34,7 @@ sealed record QueuePlacement(QueueSpec Spec, QueuePeer[][] Shards, NodeId[] Near
     {
         var spec = host.SpecOf(queue);
         var bids = host.Auction.Candidates(queue, spec.Rules, host.IsStopping);
-        var eligible = bids.FindAll(bid => bid.Bid.Tier != BidTier.Rejected).ConvertAll(SlowBeforeStopping);
+        var eligible = bids.FindAll(bid => bid.Bid.Tier != BidTier.Rejected && !bid.Member.IsWitness).ConvertAll(SlowBeforeStopping);
         var nearby = Nearest(bids, spec.Shards > 1 ? MaxNearbyOfShards : MaxNearby).Union(Nearest(eligible, MaxNearby));
         var homes = Assign(spec, HostAges.PreferStarted(eligible));
         return new QueuePlacement(spec, homes, [.. nearby], [.. bids]) { IsPaused = host.IsPaused(queue) };

@@ -6,7 +6,7 @@ namespace Gossip.Core.Queues;
 /// <summary>What a handler's host has declared for its queue. The owner learns it from the pulls. Durations are milliseconds.</summary>
 sealed record QueuePolicy(int MaxAttempts, long RetryDelay, long MaxRetryDelay, int MaxBacklog, long Retention)
 {
-    const int Fields = 5, LimitFields = 8, AllFields = 12;
+    const int Fields = 5, LimitFields = 8, AllFields = 12, MajorityFields = 13;
 
     public static QueuePolicy Default { get; } = new(5, 1000, 300_000, QueueLimits.DefaultBacklog, 3_600_000);
 
@@ -30,7 +30,10 @@ sealed record QueuePolicy(int MaxAttempts, long RetryDelay, long MaxRetryDelay, 
     /// <summary>The host lacks the resources for even one item.</summary>
     public bool IsHostTooSmall { get; init; }
 
-    bool HasExtensions => ExtraBurst > 0 || DeadLetterRetention > 0 || PullsOnDemand || IsHostTooSmall;
+    /// <summary>If false, each side of a partition runs the jobs that it has, with keys and limits of its own.</summary>
+    public bool RequiresMajority { get; init; } = true;
+
+    bool HasExtensions => ExtraBurst > 0 || DeadLetterRetention > 0 || PullsOnDemand || IsHostTooSmall || !RequiresMajority;
 
     public double StartInterval => Rate == 0 ? 0 : (double)RatePeriod / Rate;
 
@@ -43,7 +46,7 @@ sealed record QueuePolicy(int MaxAttempts, long RetryDelay, long MaxRetryDelay, 
 
     public void Write(ref MessagePackWriter writer)
     {
-        writer.WriteArrayHeader(HasExtensions ? AllFields : HasLimits ? LimitFields : Fields);
+        writer.WriteArrayHeader(!RequiresMajority ? MajorityFields : HasExtensions ? AllFields : HasLimits ? LimitFields : Fields);
         writer.Write(MaxAttempts);
         writer.Write(RetryDelay);
         writer.Write(MaxRetryDelay);
@@ -58,6 +61,7 @@ sealed record QueuePolicy(int MaxAttempts, long RetryDelay, long MaxRetryDelay, 
         writer.Write(DeadLetterRetention);
         writer.Write(PullsOnDemand);
         writer.Write(IsHostTooSmall);
+        if (!RequiresMajority) writer.Write(false);
     }
 
     public static QueuePolicy Read(ref MessagePackReader reader)
@@ -80,8 +84,10 @@ sealed record QueuePolicy(int MaxAttempts, long RetryDelay, long MaxRetryDelay, 
                 DeadLetterRetention = QueueCodec.ReadDuration(ref reader),
                 PullsOnDemand = reader.ReadBoolean(),
                 IsHostTooSmall = reader.ReadBoolean(),
+                RequiresMajority = fields < MajorityFields || reader.ReadBoolean(),
             };
-        Codec.SkipRest(ref reader, fields - (fields >= AllFields ? AllFields : fields >= LimitFields ? LimitFields : Fields));
+        var known = fields >= AllFields ? MajorityFields : fields >= LimitFields ? LimitFields : Fields;
+        Codec.SkipRest(ref reader, fields - known);
         return policy;
     }
 }

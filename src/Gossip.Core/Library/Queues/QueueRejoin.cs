@@ -26,7 +26,7 @@ sealed class QueueRejoin(QueueHost host, NodeTimings timings, KnownPeers known)
     readonly LastPeers lastPeers = new(host.Records);
     readonly Dictionary<NodeId, RejoinState> reports = [];
     readonly Dictionary<NodeId, Instant> firstAsked = [];
-    NodeId[] awaited = [];
+    NodeId[] awaited = [], outlivers = [];
     bool wasAlone, hasJustStopped, hasConnected, hasLogged;
 
     /// <summary>It began without data, and has met no host that is up to date. So its word cannot end another's wait.</summary>
@@ -59,7 +59,12 @@ sealed class QueueRejoin(QueueHost host, NodeTimings timings, KnownPeers known)
         hasJustStopped = lastPeers.StoppedAloneWithin(shortWait, turn.Wall);
         if (stored is not null) awaited = stored;
         else if (hasItems) awaited = [.. known.InOrder().Where(peer => peer.Standing == PeerStanding.MayRunPods).Select(peer => peer.Node)];
+        // Without voters, peers also stop counting a host whose process they have seen exit.
+        outlivers = [.. lastPeers.ReadOutlivers().Union(host.Members.Roster is { Exists: true } ? [] : awaited)];
     }
+
+    /// <summary>Whether a peer that has not been met since this host's start may have led a side of its own. See the work rule.</summary>
+    public bool MayHaveRunAlone(NodeId peer) => outlivers.Contains(peer);
 
     /// <summary>Until then, a caller is better served by a delay than by old data.</summary>
     public bool IsInShortWait(Instant now) => now < startedAt + shortWait;
@@ -91,7 +96,9 @@ sealed class QueueRejoin(QueueHost host, NodeTimings timings, KnownPeers known)
         if (!IsCurrent) Advance(turn);
         if (!IsCurrent || storedVersion == host.Auction.Version) return;
         storedVersion = host.Auction.Version;
-        var peers = LivePeers().Select(peer => peer.Id);
+        var peers = LivePeers().Select(peer => peer.Id).ToArray();
+        outlivers = [.. outlivers.Intersect(host.Members.Missing().Select(member => member.Id))];
+        lastPeers.WriteOutlivers(host.IsStopping ? [.. outlivers.Union(peers).Union(lastPeers.ReadOutlivers())] : outlivers, turn);
         // Of hosts that stop together, each could see the others go first.
         lastPeers.Write(host.IsStopping ? peers.Union(lastPeers.Read() ?? []) : peers, turn);
     }

@@ -1,3 +1,4 @@
+using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Turns;
 
@@ -11,6 +12,7 @@ sealed class QueueReplica
 {
     readonly string queue;
     readonly QueueHost host;
+    readonly Dictionary<NodeId, WallTime> confirmedAt = [];
     QueueLink[] links = [];
     bool isReceiving;
 
@@ -34,6 +36,18 @@ sealed class QueueReplica
 
     /// <inheritdoc cref="QueuePush.Tenure"/>
     public ulong Tenure { get; private set; }
+
+    /// <summary>Set when the turn in which the node starts has settled.</summary>
+    public QueuePlacement Placement { get; private set; } = null!;
+
+    /// <inheritdoc cref="QueuePlacement.Hash"/>
+    public ulong Homes { get; private set; }
+
+    /// <summary>
+    /// The slots of which this host has every stored start. Homes pass that on with their items. A host loses it when others may have gone
+    /// on without it. See <see cref="HiddenRuns"/>.
+    /// </summary>
+    public QueueSlots Complete { get; set; }
 
     /// <summary>Set while this host owns a shard.</summary>
     public QueueOwner? Owner { get; private set; }
@@ -64,8 +78,22 @@ sealed class QueueReplica
     /// <summary>The slots that this host must hand over. The keys of expired items belong to all.</summary>
     QueueSlots Leftover => Held.IsEmpty && !Store.IsEmpty ? QueueSlots.All : Store.Counts.Occupied - Held;
 
+    /// <summary>A home of the owned slots has stopped confirming.</summary>
+    public bool IsLagging(Instant now)
+    {
+        foreach (var link in links)
+            if (link.Slots.Overlaps(Store.Index.Owned) && link.IsOverdue(now)) return true;
+        return false;
+    }
+
+    /// <summary>When a peer last confirmed a push. It may have what was accepted until then.</summary>
+    public WallTime LastConfirmedBy(NodeId peer) => confirmedAt.GetValueOrDefault(peer);
+
     public void Place(QueuePlacement placement, Turn turn)
     {
+        Placement = placement;
+        Homes = placement.Hash;
+        foreach (var peer in confirmedAt.Keys.Where(peer => host.Members.Find(peer) is null)) confirmedAt.Remove(peer);
         var (self, earlier, safe) = (host.Members.Self, links, Owner?.Responded ?? Store.Changes);
         var (held, owned) = (placement.HeldBy(self), placement.OwnedBy(self));
         Store.KeepsPayloads = placement.Spec.KeepsPayloads;
@@ -76,11 +104,12 @@ sealed class QueueReplica
             Store.Index.Own(owned);
             Store.Order.Own(owned);
             Store.Rows.ForgetOrder();
-            Owner = owned.IsEmpty ? null : new QueueOwner(queue, host, this);
+            Owner = owned.IsEmpty ? null : new QueueOwner(queue, host, this, new StartGate(queue, host, this));
         }
         if (held != Held)
         {
             if (!held.Covers(Held)) Offered.Flush(isHome: false, turn);
+            Complete -= held - Held;
             (Held, Tenure, links) = (held, held.IsEmpty ? 0 : host.NewToken(), []);
         }
         links =
@@ -92,12 +121,13 @@ sealed class QueueReplica
                        && placement.HeldBy(home.Id).Covers(link.Slots))
                    ?? new QueueLink(queue, home, slots, host, Store, Array.Find(earlier, link => link.Peer == home), safe),
         ];
+        foreach (var link in links) host.Members.Exits?.Watch(link.Peer.Id, turn);
         Owner?.Place(placement, turn);
     }
 
     public void OnPush(NodeId sender, in QueuePush push, Turn turn)
     {
-        var ack = new QueuePushAck(queue, Held.Covers(push.Slots) ? Tenure : 0, push.Number);
+        var ack = new QueuePushAck(queue, Held.Covers(push.Slots) ? Tenure : 0, push.Number) { Homes = Homes };
         if (ack.Tenure == 0)
         {
             host.Send(sender, ack, turn);
@@ -105,12 +135,16 @@ sealed class QueueReplica
         }
         LinkTo(sender, push.Tenure);
         var source = push.Tenure == 0 ? NodeId.None : sender;
+        QueueEntry[] running = push.Expired.Length == 0 ? [] : [.. Store.Index.Running];
         if (Store.MergeExpired(push.Expired))
             foreach (var link in links) link.OnKeysExpired(link.Peer.Id == source);
+        foreach (var entry in running)
+            if (entry.IsRemoved) Owner?.OnCancelledElsewhere(entry.Item);
         var changes = Owner is { Takeover.IsDone: false } ? Store.LastChangeIn(Store.Index.Owned) : long.MaxValue;
         isReceiving = true;
-        foreach (var item in push.Items) Store.Merge(item, turn.Wall, source);
+        foreach (var item in push.Items) Receive(item, source, turn);
         isReceiving = false;
+        if (push.IsComplete) Complete |= push.Slots;
         Offered.OnPush(push, turn);
         if (changes != long.MaxValue && Store.LastChangeIn(Store.Index.Owned) > changes) Owner!.Takeover.OnProgress(turn);
         Store.Save(turn);
@@ -131,7 +165,13 @@ sealed class QueueReplica
 
     public void OnInventory(NodeId sender, in QueueInventory inventory) => LinkTo(sender, inventory.Tenure)?.OnInventory(inventory);
 
-    public void OnAck(NodeId sender, in QueuePushAck ack, Turn turn) => LinkTo(sender, ack.Tenure)?.OnAck(ack, turn);
+    public void OnAck(NodeId sender, in QueuePushAck ack, Turn turn)
+    {
+        if (LinkTo(sender, ack.Tenure) is not { } link) return;
+        confirmedAt[sender] = turn.Wall;
+        if (ack.Homes != 0 && ack.Homes != Homes) Owner?.OnDisagreement(sender);
+        link.OnAck(ack, turn);
+    }
 
     /// <returns>Whether the sender has all that this host has of its slots, and this host does not act as their owner.</returns>
     public bool OnProbe(NodeId sender, in QueueProbe probe)
@@ -159,6 +199,7 @@ sealed class QueueReplica
 
     public void Flush(Turn turn)
     {
+        if (!Complete.IsEmpty) Complete = host.Members.MayStart(WorkClass.NeverTwice) ? Complete & (Held | Leftover) : QueueSlots.None;
         Owner?.Decide(turn);
         Offered.Flush(isHome: Tenure != 0, turn);
         if (!Leftover.IsEmpty && HasHandedOver(Leftover)) Store.KeepOnly(Held);
@@ -167,10 +208,19 @@ sealed class QueueReplica
         Store.Save(turn);
         foreach (var link in links)
             if (link.Slots.Overlaps(Held | Leftover))
-                link.Flush(Tenure, link.Slots.Overlaps(Store.Index.Owned) ? Owner!.Needed : -1, turn);
+                link.Flush(Tenure, link.Slots.Overlaps(Store.Index.Owned) ? Owner!.Needed : -1, Complete.Covers(link.Slots), turn);
         Owner?.Respond(turn);
         WasCutOff = Store.Backlog.Count > 0 && (IsAlone ? WasCutOff || host.Auction.MissesHosts : WasCutOff && IsCopying);
         if (Store.HasItems) host.FlushAt(turn.Monotonic + QueueHost.Heartbeat, turn);
+    }
+
+    void Receive(QueueItem item, NodeId source, Turn turn)
+    {
+        // This host may be the next owner, and must then know whether the runner has exited.
+        if (item.State == ItemState.Running) host.Members.Exits?.Watch(item.Runner, turn);
+        if (item.State == ItemState.Cancelled && Store.Index.Find(item.Key) is { } known && Store.Index.Running.Contains(known))
+            Owner?.OnCancelledElsewhere(known.Item);
+        Store.Merge(item, turn.Wall, source);
     }
 
     bool HasHandedOver(QueueSlots slots) =>

@@ -254,10 +254,7 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
                 queues.GetValueOrDefault(ack.Queue)?.Replica.OnAck(sender, ack, turn);
                 break;
             case MessageKind.QueueProbe:
-                var probe = Codec.Read<QueueProbe>(message.Body);
-                SendOptions(probe.Queue, sender, turn);
-                if (queues.GetValueOrDefault(probe.Queue)?.Replica.OnProbe(sender, probe) != false)
-                    host.Send(sender, new QueueDrained(probe.Queue, probe.Number), turn);
+                OnProbe(sender, Codec.Read<QueueProbe>(message.Body), turn);
                 break;
             case MessageKind.QueueOffer:
                 var offer = Codec.Read<QueueOffer>(message.Body);
@@ -272,7 +269,7 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
                 break;
             case MessageKind.QueueDrained:
                 var drained = Codec.Read<QueueDrained>(message.Body);
-                queues.GetValueOrDefault(drained.Queue)?.Replica.Owner?.Takeover.OnDrained(sender, drained);
+                queues.GetValueOrDefault(drained.Queue)?.Replica.Owner?.OnDrained(sender, drained);
                 break;
         }
         if (queues.Count > 0) host.FlushSoon(turn);
@@ -286,6 +283,16 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
     }
 
     static QueueResult NotOwner(QueueCall call) => QueueResult.Of(call.Ticket, QueueStatus.NotOwner);
+
+    void OnProbe(NodeId owner, in QueueProbe probe, Turn turn)
+    {
+        SendOptions(probe.Queue, owner, turn);
+        var queue = queues.GetValueOrDefault(probe.Queue);
+        var isDrained = queue?.Replica.OnProbe(owner, probe) != false;
+        if (!isDrained && !probe.WantsView) return;
+        var view = probe.WantsView ? HostView.Of(queue, probe, isDrained, host) : null;
+        host.Send(owner, new QueueDrained(probe.Queue, probe.Number) { View = view }, turn);
+    }
 
     /// <summary>A new home may be in the middle of its first sync.</summary>
     void SendOptions(string queue, NodeId home, Turn turn)
@@ -325,7 +332,11 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
 
     void RestartTakeovers(Turn turn)
     {
-        foreach (var queue in queues.Values) queue.Replica.Owner?.Takeover.Restart(turn);
+        foreach (var queue in queues.Values)
+        {
+            queue.Replica.Complete = QueueSlots.None;
+            queue.Replica.Owner?.Takeover.Restart(turn);
+        }
         host.FlushSoon(turn);
     }
 

@@ -19,6 +19,9 @@ sealed class QueueTakeover(string queue, QueueHost host, QueueSlots slots)
 
     public bool IsDone { get; private set; }
 
+    /// <summary>No peer was given up on.</summary>
+    public bool IsDrained => Array.TrueForAll(nearby, drained.Contains);
+
     public void Place(QueuePlacement placement, Turn turn) => (nearby, probeAt) = (placement.Nearby, turn.Monotonic);
 
     /// <summary>The others may have used another owner for a while.</summary>
@@ -39,7 +42,7 @@ sealed class QueueTakeover(string queue, QueueHost host, QueueSlots slots)
     {
         if (IsDone || !host.KnowsPeers(turn.Monotonic)) return;
         if (host.HasSynced) giveUpAt ??= turn.Monotonic + Timeout;
-        IsDone = Array.TrueForAll(nearby, drained.Contains) || turn.Monotonic >= giveUpAt;
+        IsDone = IsDrained || turn.Monotonic >= giveUpAt;
         IsDone &= host.HasSynced || Array.Exists(nearby, SendsOptions);
         IsDone &= host.Rejoin.IsCurrent || host.Rejoin.IsWaiting; // Otherwise it will know in a moment.
         if (IsDone) return;

@@ -98,7 +98,8 @@ sealed class QueueWorker(ServeQueue handler, QueueHost host, QueueClient client)
             channel.ReportedCredit--;
             channel.Credit = Math.Max(0, channel.Credit - 1);
             channel.GrantedBytes += item.Size;
-            Take(item, turn);
+            // The owner of the item's slot may already have been told that it does not run here.
+            if (channel.Slots.Has(item.Slot)) Take(item, turn);
         }
         foreach (var run in grant.Cancelled)
             if (running.ContainsKey(run.Key)) turn.Signal(new CancelRun(handler.Queue, run.Key));
@@ -167,8 +168,11 @@ sealed class QueueWorker(ServeQueue handler, QueueHost host, QueueClient client)
         return host.Budget.Limits(this) ? policy with { PullsOnDemand = true, IsHostTooSmall = host.Budget.IsTooSmallFor(this) } : policy;
     }
 
+    public IEnumerable<QueueRun> RunningIn(QueueSlots slots) =>
+        running.Where(run => slots.Has(run.Value.Slot)).Select(run => new QueueRun(run.Key, run.Value.Version));
+
     IEnumerable<QueueRun> RunsIn(QueueSlots slots) =>
-        running.Where(run => slots.Has(run.Value.Slot)).Select(run => new QueueRun(run.Key, run.Value.Version))
+        RunningIn(slots)
             .Concat(reports.Values.Where(one => slots.Has(one.Slot)).Select(one => new QueueRun(one.Report.Key, one.Report.Version)))
             .Concat(suspects.Values.Where(one => one.Until is null && slots.Has(one.Item.Slot))
                 .Select(one => new QueueRun(one.Item.Key, one.Item.Version)));

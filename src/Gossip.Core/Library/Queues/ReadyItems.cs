@@ -4,6 +4,9 @@ using Gossip.Core.Turns;
 
 namespace Gossip.Core.Queues;
 
+/// <param name="Boot">Of the worker's process.</param>
+readonly record struct StoppingRun(Dot Key, ulong KeyHash, ulong Boot);
+
 /// <summary>Decides which of an owner's items starts next: one that is due and first of its key, by priority and then by age.</summary>
 sealed class ReadyItems(QueueHost host, QueueStore store)
 {
@@ -13,21 +16,27 @@ sealed class ReadyItems(QueueHost host, QueueStore store)
     /// <summary>While memory is short, only this many are made ready ahead of the handlers.</summary>
     const int MinReady = 64;
 
-    /// <summary>Runs of items that have ended, such as cancelled ones. Each keeps its key until its handler has returned.</summary>
-    readonly Dictionary<(Dot Key, NodeId Worker), ulong> stopping = [];
+    /// <summary>Runs that their items do not show, such as cancelled ones. Each keeps its key until its handler has returned.</summary>
+    readonly Dictionary<(Dot Key, NodeId Worker), StoppingRun> stopping = [];
 
     public int Stopping => stopping.Count;
 
-    public void OnStopping(QueueItem item, NodeId worker) => stopping[(item.Key, worker)] = item.Details.KeyHash;
+    public NodeId[] StoppingWorkers => [.. stopping.Keys.Select(run => run.Worker).Distinct()];
+
+    /// <param name="boot">Of the worker's process.</param>
+    public void OnStopping(QueueItem item, NodeId worker, ulong boot) =>
+        stopping[(item.Key, worker)] = new StoppingRun(item.Key, item.Details.KeyHash, boot);
+
+    public bool IsStopping(Dot key) => stopping.Count > 0 && stopping.Values.Any(run => run.Key == key);
 
     public void OnStopped(Dot key, NodeId worker)
     {
-        if (stopping.Remove((key, worker), out var keyHash) && keyHash != 0) store.Order.Changed.Enqueue(keyHash);
+        if (stopping.Remove((key, worker), out var run) && run.KeyHash != 0) store.Order.Changed.Enqueue(run.KeyHash);
     }
 
-    public void OnStoppedAllBut(HashSet<Dot> held, NodeId worker)
+    public void OnStopped(NodeId worker, Func<StoppingRun, bool> hasStopped)
     {
-        foreach (var run in stopping.Keys.Where(run => run.Worker == worker && !held.Contains(run.Key))) OnStopped(run.Key, worker);
+        foreach (var (_, run) in stopping.Where(one => one.Key.Worker == worker && hasStopped(one.Value))) OnStopped(run.Key, worker);
     }
 
     /// <summary>Makes the items ready whose key is free or whose delay is over.</summary>
@@ -56,22 +65,25 @@ sealed class ReadyItems(QueueHost host, QueueStore store)
     public QueueItem? First(long retention, WallTime now)
     {
         while (store.First(BacklogKind.Ready, now) is { Item: var item })
-        {
-            if (item.Details.IsProvisional)
-            {
-                store.Merge(ProvisionalItems.CheckId(item, store, retention, now), now);
-                continue;
-            }
-            if (IsNextOfItsKey(item)) return item;
-            // A retried dead letter, or an item from the other side of a partition, has come before it.
-            SetHeld(item, true, now);
-        }
+            if (IsInOrder(item, retention, now)) return item;
         return null;
+    }
+
+    /// <summary>Whether a ready item is neither a duplicate nor behind another with its key. If false, it has a new version.</summary>
+    public bool IsInOrder(QueueItem item, long retention, WallTime now)
+    {
+        if (item.Details.IsProvisional) store.Merge(ProvisionalItems.CheckId(item, store, retention, now), now);
+        // A retried dead letter, or an item from the other side of a partition, has come before it.
+        else if (!IsNextOfItsKey(item)) SetHeld(item, true, now);
+        else if (IsStopping(item.Key)) store.Merge(item.To(ItemState.Waiting, now, (long)QueueHost.Heartbeat.TotalMilliseconds), now);
+        else return true;
+        return false;
     }
 
     public bool IsNextOfItsKey(QueueItem item) => item.Details.KeyHash == 0 || NextOf(item.Details.KeyHash) == item.Key;
 
-    Dot? NextOf(ulong keyHash) => stopping.Count > 0 && stopping.ContainsValue(keyHash) ? null : store.Order.Next(keyHash);
+    Dot? NextOf(ulong keyHash) =>
+        stopping.Count > 0 && stopping.Values.Any(run => run.KeyHash == keyHash) ? null : store.Order.Next(keyHash);
 
     void SetHeld(QueueItem item, bool isHeld, WallTime now) =>
         store.Merge(item with { Version = item.Version + 1, Details = item.Details with { IsHeld = isHeld } }, now);

@@ -12,6 +12,13 @@ sealed class RunOutcomes(QueueHost host)
         return RunRecord.End(item, null, now).To(ItemState.Waiting, since);
     }
 
+    /// <summary>The item keeps its runner's boot number, by which the next owner can tell that the handler has ended.</summary>
+    public static QueueItem Cancelled(QueueItem item, long retention, WallTime now)
+    {
+        var cancelled = RunRecord.End(item, RunResult.Interrupted, now).Finish(ItemState.Cancelled, now, retention);
+        return item.Details.IsNone ? cancelled : cancelled with { Details = cancelled.Details with { RunnerBoot = item.Details.RunnerBoot } };
+    }
+
     public QueueItem After(in RunReport report, QueueItem item, QueuePolicy policy, WallTime now, FailureCause cause = FailureCause.Job)
     {
         item = RunRecord.Annotate(item, report);
@@ -45,7 +52,7 @@ sealed class RunOutcomes(QueueHost host)
             return failed.To(ItemState.Waiting, now, policy.DelayAfter(failed.Failures, host.Random.Unit()));
 
         // The partition may be the cause. So the last attempt is repeated once it has healed, or this side may proceed.
-        if (host.IsOutnumbered) return item.To(ItemState.Waiting, now, (long)host.Timings.PartitionGrace.TotalMilliseconds);
+        if (!host.MayRunShared) return item.To(ItemState.Waiting, now, (long)host.Timings.PartitionGrace.TotalMilliseconds);
         return cause == FailureCause.Unknown
             ? item.To(ItemState.Waiting, now, FailingHosts.VerdictMilliseconds)
             : failed.To(ItemState.Dead, now);

@@ -34,12 +34,9 @@ sealed class ScheduleTicker(QueueHost host, QueueStore store, OwnerCalls calls)
     /// <summary>Why ticks are not enqueued, or null.</summary>
     public string? Problem => errors.Count == 0 ? null : errors.Values.First() + (errors.Count > 1 ? $" ({errors.Count} schedules)" : "");
 
-    /// <summary>The other side of a partition is likely to have the schedules too.</summary>
-    public bool MustWait => host.IsOutnumbered;
-
     public void Tick(Turn turn)
     {
-        if (turn.Now.IsWallUncertain || MustWait) return;
+        if (turn.Now.IsWallUncertain || !host.MayRunShared) return;
         if (host.Rejoin.HoldsTicks(turn.Monotonic)) return;
         while (twins.TryDequeue(out var name)) ScheduleQueue.Latest(name, store, turn.Wall);
         if (turn.Monotonic >= checkAt)

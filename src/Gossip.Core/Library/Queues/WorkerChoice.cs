@@ -32,10 +32,10 @@ sealed class WorkerChoice(QueueHost host, QueueStore store, List<WorkerSession> 
     public bool HasDeferredFor(WorkerSession session, Instant now) => deferred.Exists(retry => Accepts(retry, session, now));
 
     /// <summary>The first deferred retry that a host has room for now.</summary>
-    public QueueItem? NextDeferred(ReadyItems ready, Turn turn)
+    public QueueItem? NextDeferred(ReadyItems ready, StartGate gate, Turn turn)
     {
         if (deferred.Count == 0) return null;
-        deferred.RemoveAll(retry => Find(retry) is not { } item || !ready.IsNextOfItsKey(item));
+        deferred.RemoveAll(retry => Find(retry) is not { } item || !ready.IsNextOfItsKey(item) || !gate.MayStart(item));
         foreach (var retry in deferred)
         {
             var item = Find(retry)!;

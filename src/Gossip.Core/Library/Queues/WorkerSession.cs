@@ -30,6 +30,8 @@ sealed class WorkerSession(NodeId worker, ulong id, HostResults results)
     /// <inheritdoc cref="QueuePull.Boot"/>
     public ulong Boot { get; private set; }
 
+    public bool HasPulled { get; private set; }
+
     public QueuePolicy Policy { get; private set; } = QueuePolicy.Default;
 
     public bool HasRoom => free > unseen.Count + reserved.Count && unseenBytes + reservedBytes < MaxUnseenBytes;
@@ -45,6 +47,7 @@ sealed class WorkerSession(NodeId worker, ulong id, HostResults results)
     /// <returns>Whether the worker knows this session. If not, the next grant introduces it.</returns>
     public bool OnPull(in QueuePull pull)
     {
+        HasPulled = true;
         Boot = pull.Boot;
         Policy = pull.Policy;
         var isKnown = pull.Session == id;
@@ -66,6 +69,17 @@ sealed class WorkerSession(NodeId worker, ulong id, HostResults results)
     {
         reserved.Enqueue((change, item));
         reservedBytes += item.Size;
+    }
+
+    /// <returns>The items that are no longer reserved.</returns>
+    public QueueItem[] Unreserve(Func<QueueItem, bool> isWithdrawn)
+    {
+        if (!Reserved.Any(isWithdrawn)) return [];
+        var grants = reserved.ToLookup(grant => isWithdrawn(grant.Item));
+        reserved.Clear();
+        reservedBytes = 0;
+        foreach (var (change, item) in grants[false]) Reserve(item, change);
+        return [.. grants[true].Select(grant => grant.Item)];
     }
 
     /// <summary>Grants the reserved items whose start is stored, unless they have changed since.</summary>

@@ -31,11 +31,22 @@ static class WorkRule
         {
             WorkClass.Replicated => true,
             WorkClass.AtLeastOnce => !members.IsOutnumbered(),
-            _ => members.Authority.Leads,
+            _ => members.Leads(),
         };
     }
 
     /// <summary>The other side may be the larger, and the grace is not over. Nodes that have shut down are on neither side.</summary>
     public static bool IsOutnumbered(this IMemberList members) =>
         members.Authority is { IsOutnumbered: true, MayProceed: false } && Authority.AmongRunning(members).IsOutnumbered;
+
+    /// <summary>At most one side leads. A new node that has not reached its seeds cannot know which side it is on.</summary>
+    static bool Leads(this IMemberList members) =>
+        members.Authority is not { State: AuthorityState.Unjoined, Known: 1 } && (members.Authority.Leads || members.IsOnlySide());
+
+    /// <summary>All other nodes have shut down. Without voters nothing breaks a tie, so a process that has exited counts as such.</summary>
+    static bool IsOnlySide(this IMemberList members)
+    {
+        var hasVoters = members.Roster is { Exists: true };
+        return !members.ReachesNobody && members.Missing().All(member => member.IsGuest || (!hasVoters && members.HasExited(member)));
+    }
 }

@@ -9,6 +9,7 @@ namespace Gossip.Core.Membership;
 sealed class FormerMembers
 {
     readonly SortedDictionary<NodeId, Member> members = [];
+    readonly HashSet<NodeId> stopped = []; // looked up only
 
     /// <summary>Until the node has synced, a member that is missing may just not have been met yet.</summary>
     public bool AreListed { get; set; }
@@ -19,7 +20,18 @@ sealed class FormerMembers
 
     public Member? Find(NodeId node) => members.GetValueOrDefault(node);
 
+    public bool IsEmpty => members.Count == 0;
+
+    /// <summary>Whether it had shut down while this node was still running.</summary>
+    public bool HasStopped(NodeId node) => stopped.Contains(node);
+
     public void Add(Member member) => members[member.Id] = member;
 
-    public void Remove(NodeId node) => members.Remove(node);
+    public void OnStopped(NodeId node) => stopped.Add(node);
+
+    public void Remove(NodeId node)
+    {
+        members.Remove(node);
+        stopped.Remove(node);
+    }
 }

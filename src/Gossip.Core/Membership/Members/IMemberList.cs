@@ -53,6 +53,8 @@ interface IMemberList
 
     FormerMembers? Former => null;
 
+    ProcessExits? Exits => null;
+
     Roster? Roster => null;
 
     RememberedAddresses? Remembered => null;

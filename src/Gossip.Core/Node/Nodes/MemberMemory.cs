@@ -17,11 +17,15 @@ sealed class MemberMemory(NodeTimings timings, OwnRecords own, IMemberList membe
     public void Start(Turn turn)
     {
         foreach (var (key, value) in own.Held)
-            if (key.StartsWith(Prefix, StringComparison.Ordinal) && Read(value) is { } record && members.Find(record.Id) is null)
-                former.Add(new Member(record.Card, record.Incarnation, MemberState.Dead, turn.Monotonic, Capacity.Unknown)
-                {
-                    Release = record.Release,
-                });
+        {
+            if (!key.StartsWith(Prefix, StringComparison.Ordinal) || Read(value) is not { } record) continue;
+            if (members.Find(record.Id) is not null) continue;
+            former.Add(new Member(record.Card, record.Incarnation, MemberState.Dead, turn.Monotonic, Capacity.Unknown)
+            {
+                Release = record.Release,
+            });
+            if (record.State == MemberState.Away) former.OnStopped(record.Id);
+        }
         forgetAt = turn.Monotonic + timings.DeadRecord;
     }
 
@@ -50,9 +54,11 @@ sealed class MemberMemory(NodeTimings timings, OwnRecords own, IMemberList membe
         var buffer = Codec.Scratch();
         var writer = new MessagePackWriter(buffer);
 
-        // Only what stays the same throughout a life of the member, so that a suspicion writes nothing.
+        // Only what stays the same until the member stops, so that a suspicion writes nothing.
         var life = new Incarnation(member.Incarnation.Boot, 0);
-        var record = new MemberRecord(member.Card, life, MemberState.Dead, default, Capacity.Unknown);
+        // Of nodes that stop together, each could see the others go first.
+        var hasStoppedFirst = member.State == MemberState.Away && members.Find(members.Self) is { IsLive: true, Capacity.IsStopping: false };
+        var record = new MemberRecord(member.Card, life, hasStoppedFirst ? MemberState.Away : MemberState.Dead, default, Capacity.Unknown);
         MemberRecord.Write(ref writer, record with { Release = member.Release });
         writer.Flush();
         var key = Prefix + member.Id;

@@ -11,6 +11,9 @@ using Gossip.Core.Turns;
 
 namespace Gossip.Core.Nodes;
 
+/// <summary>Deletes a node that is not live, even if it is no longer listed. Answered by <see cref="Deleted"/>.</summary>
+sealed record RemoveNode(string Name) : Request;
+
 /// <summary>
 /// Deletes nodes that are down. The deletion is a <see cref="DeletedNodeKind"/> object, so it reaches every node and survives restarts.
 /// Each node then treats the member as one that left, and stops listing it. A deleted node that runs again simply rejoins.
@@ -23,16 +26,22 @@ sealed class NodeDeletion(Swim members, Catalog objects, VoterBook voters, IRowW
     bool hasSynced;
 
     /// <summary>For a live node, and for a name that no node has, a deletion only removes the operator's settings.</summary>
-    public bool IsFor(Request request) => request is DeleteObject { Name.Kind: NodeKind.Kind } delete && IsDown(delete.Name.Name);
+    public bool IsFor(Request request) =>
+        request is RemoveNode || (request is DeleteObject { Name.Kind: NodeKind.Kind } delete && IsDown(delete.Name.Name));
 
     public void OnQuestion(RequestId id, Request question, Turn turn)
     {
-        var name = ((DeleteObject)question).Name;
+        var name = question is RemoveNode remove ? NodeBook.NameOf(remove.Name) : ((DeleteObject)question).Name;
+        if (Find(name.Name) is { IsLive: true })
+        {
+            turn.Reply(id, new Refused(RefusedBecause.Conflict, $"{name.Name} is running. Stop it first"));
+            return;
+        }
         string[] kinds = [NodeKind.Kind, PodRangeKind.Kind, NodeKind.ConditionsKind, NodeStatusKind.Kind];
         foreach (var held in kinds.SelectMany(kind => objects.Every(name with { Kind = kind })).ToArray())
             if (!held.IsDeleting) ObjectEnd.Begin(held, grace: null, writer, turn, (_, _) => { });
         var birth = new ObjectBirth(DeletedNodeKind.NameOf(name.Name), "gossip.dev/v1");
-        var boot = Encoding.UTF8.GetBytes(Find(name.Name)!.Incarnation.Boot.ToString(CultureInfo.InvariantCulture));
+        var boot = Encoding.UTF8.GetBytes((Find(name.Name)?.Incarnation.Boot ?? 0).ToString(CultureInfo.InvariantCulture));
         writer.Create(
             RowKind.Object, [(Fields.Birth, birth.ToBytes()), (DeletedNodeKind.BootField, boot)], turn,
             (_, later) => later.Reply(id, new Deleted(name) { Warning = VoteWarning(name.Name) }));

@@ -23,7 +23,8 @@ sealed class HostCluster : Checker
 
     long lastLockId;
 
-    HostCluster(World world) : base(world, "") => world.Check([this]);
+    HostCluster(World world) : base(world, "") =>
+        world.Check([this, new JobOverlapChecker(world), new JobRepeatChecker(world, JobRepeatChecker.FastNetwork)]);
 
     public new World World => base.World;
 
@@ -35,11 +36,13 @@ sealed class HostCluster : Checker
     public Dictionary<int, long> LoggedBytes { get; } = [];
 
     /// <param name="zones">A letter for each host.</param>
+    /// <param name="guests">How many of the last hosts are guests.</param>
     /// <param name="absent">How many of the last hosts are not started.</param>
-    public static HostCluster Start(int hosts, string zones = "", long queueMemory = 16 << 20, bool hasVoters = false, int absent = 0)
+    public static HostCluster Start(int hosts, string zones = "", long queueMemory = 16 << 20, bool hasVoters = false, int absent = 0,
+        int guests = 0)
     {
         var faults = WorldFaults.None with { Seeds = 1, KeepsVoters = hasVoters };
-        var cluster = new HostCluster(new World(hosts, 1, NodeTimings.Lan, Card, () => "", faults));
+        var cluster = new HostCluster(new World(hosts, 1, NodeTimings.Lan, GuestOrCard, () => "", faults));
         foreach (var node in cluster.Nodes)
         {
             node.Config = node.Config with { QueueMemory = queueMemory };
@@ -48,6 +51,8 @@ sealed class HostCluster : Checker
         }
         cluster.Run(hasVoters ? 30 : 8);
         return cluster;
+
+        NodeCard GuestOrCard(int index) => index < hosts - guests ? Card(index) : GuestRole.CardOf(Card(index));
 
         NodeCard Card(int index) => Manifests.Node(index, 4) with
         {

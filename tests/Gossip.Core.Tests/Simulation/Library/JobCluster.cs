@@ -7,9 +7,9 @@ namespace Gossip.Simulation.Tests.Library;
 /// <summary>Hosts whose handlers take time, and are served again after a restart.</summary>
 sealed class JobCluster
 {
-    public JobCluster(int hosts)
+    public JobCluster(int hosts, bool hasVoters = false, int guests = 0)
     {
-        Hosts = HostCluster.Start(hosts);
+        Hosts = HostCluster.Start(hosts, hasVoters: hasVoters, guests: guests);
         foreach (var node in Nodes)
             node.Signalled += (_, hostEvent) =>
             {
@@ -54,13 +54,14 @@ sealed class JobCluster
         node.LosePower();
     }
 
-    public void CutOff(SimNode node)
+    public void CutOff(params SimNode[] side)
     {
-        foreach (var other in Nodes.Where(other => other != node))
-        {
-            Hosts.World.Network.Block(node.Index, other.Index, true);
-            Hosts.World.Network.Block(other.Index, node.Index, true);
-        }
+        foreach (var node in side)
+            foreach (var other in Nodes.Except(side))
+            {
+                Hosts.World.Network.Block(node.Index, other.Index, true);
+                Hosts.World.Network.Block(other.Index, node.Index, true);
+            }
     }
 
     public void Heal() => Hosts.World.Network.Heal();
