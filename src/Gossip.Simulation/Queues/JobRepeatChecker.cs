@@ -12,7 +12,7 @@ namespace Gossip.Simulation.Queues;
 /// Q13: within the grace, no job starts on both sides of a cut that leaves one side outnumbered. So only the jobs that had started before
 /// it run twice. It judges each cut that divides a healthy cluster in two, until the next fault.
 /// </summary>
-/// <param name="noticedWithin">How long an owner may go on granting before it finds a home's confirmation overdue.</param>
+/// <param name="noticedWithin">How long an owner may go on granting on a home's last confirmation.</param>
 internal sealed class JobRepeatChecker(World world, TimeSpan noticedWithin) : Checker(world, "Q13")
 {
     public static readonly TimeSpan FastNetwork = TimeSpan.FromMilliseconds(100);

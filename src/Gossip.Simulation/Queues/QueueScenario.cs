@@ -38,7 +38,7 @@ internal sealed class QueueScenario : IScenario
         level = (QueueFaultLevel)(seed % 3);
         World = new World(3 + (int)(seed / 3 % 3), seed, NodeTimings.Lan, Card, () => replay, WorldFaults.None);
         var disks = new QueueDiskChecker(World);
-        // A sync may take 200 ms and a message 800 ms, and a home is overdue only after four round trips.
+        // A sync may take 200 ms and a message 800 ms, and a home's confirmation counts for four round trips.
         var repeats = new JobRepeatChecker(World, noticedWithin: TimeSpan.FromSeconds(level == QueueFaultLevel.Chaos ? 4 : 1));
         World.Check([disks, new HealthChecker(World), new BusyLoopChecker(World), new JobOverlapChecker(World), repeats]);
         QueuePromises.Watch(World, items, disks);

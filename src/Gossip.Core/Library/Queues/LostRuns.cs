@@ -43,15 +43,17 @@ sealed class LostRuns(string queue, QueueHost host, QueueStore store, ReadyItems
         var worker = session.Worker;
         awaited.Remove(worker);
         ready.OnStopped(worker, run => gate.ClassOf(run.KeyHash != 0) != WorkClass.NeverTwice || IsOver(run.KeyHash, run.Boot));
-        TakeBack(item => item.Details.Isolation == IsolationStep.Requested || IsOver(item.Details.KeyHash, item.Details.RunnerBoot),
-            liveBoot: 0, session, turn);
+        TakeBack(IsLost, liveBoot: 0, session, turn);
+
+        bool IsLost(QueueItem item) => item.Details.Isolation == IsolationStep.Requested || gate.MayRepeat(item)
+            || IsOver(item.Details.KeyHash, item.Details.RunnerBoot);
 
         bool IsOver(ulong keyHash, ulong boot)
         {
-            var work = gate.ClassOf(keyHash != 0);
-            if (HasEnded(worker, boot, turn.Monotonic) || gate.MayRepeat(work)) return true;
+            if (HasEnded(worker, boot, turn.Monotonic)) return true;
             // Without a worker's pull, it is not known yet whether the queue has a limit.
-            if (work != WorkClass.NeverTwice || (gate.Terms is null && keyHash == 0)) return false;
+            var mustNotOverlap = gate.Terms is null ? keyHash != 0 : gate.ClassOf(keyHash != 0) == WorkClass.NeverTwice;
+            if (!mustNotOverlap) return false;
             if (awaited.TryGetValue(worker, out var keys)) keys.Add(keyHash);
             else awaited[worker] = [keyHash];
             return false;

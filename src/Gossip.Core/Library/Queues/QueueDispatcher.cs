@@ -15,9 +15,6 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica,
     /// <summary>Workers take a moment to find a new owner.</summary>
     static readonly TimeSpan FirstPullTimeout = TimeSpan.FromSeconds(3);
 
-    /// <summary>November 2023. Seconds since then fit a version until 2087.</summary>
-    const long VersionEpoch = 1_700_000_000, MaxTimeVersion = 2_000_000_000;
-
     readonly QueueStore store = replica.Store;
     readonly List<WorkerSession> sessions = [];
     readonly ReadyItems ready = new(host, replica.Store);
@@ -141,7 +138,7 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica,
         RateLimitedUntil = null;
         var obstacle = IsPaused ? QueueObstacle.Paused : waitsForBackup ? QueueObstacle.Backup : GrantReady(turn);
         var awaitsHosts = Lost.AwaitedHosts.Count > 0;
-        if (awaitsHosts && obstacle is QueueObstacle.None or QueueObstacle.ConcurrencyLimit) obstacle = QueueObstacle.SilentHost;
+        if (awaitsHosts && obstacle is (QueueObstacle.None or QueueObstacle.ConcurrencyLimit)) obstacle = QueueObstacle.SilentHost;
         Health.OnAssigned(obstacle, turn);
         Health.OnWaiting(obstacle.IsOfPartition() || awaitsHosts, turn.Monotonic);
         gate.Flush(awaitsHosts, turn);
@@ -169,8 +166,6 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica,
     /// <returns>What keeps the next item from starting.</returns>
     QueueObstacle GrantReady(Turn turn)
     {
-        // Homes that have stopped confirming may be on the other side of a cut, where the same items are about to start.
-        var mustStore = maxRunning < int.MaxValue || replica.IsLagging(turn.Monotonic);
         var now = turn.Wall;
         var heldBack = QueueObstacle.None;
         while (NextItem(ref heldBack, turn) is { } item)
@@ -188,7 +183,7 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica,
 
             session.Results.OnGranted(turn.Monotonic);
             if (item.Interruptions > 0) GrantAfterLoss(item, session, turn);
-            else Grant(item, RunRecord.Start(item, NameOf(session), session.Boot, now), session, mustStore, now);
+            else Grant(item, RunRecord.Start(item, NameOf(session), session.Boot, now), session, MustStore(item, session, turn), now);
         }
         hasOnlyDeferred = Choice.HasDeferred;
         return hasOnlyDeferred ? QueueObstacle.Busy : heldBack;
@@ -259,15 +254,24 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica,
         sessions.Exists(other => other != session && host.IsLive(other.Worker))
         || ItemCrashRules.MayRunOnLastHost(item, NameOf(session), now);
 
+    /// <summary>
+    /// The next owner must know of a start to keep a key's order or a limit, and to count a crash that takes this owner along. A stored
+    /// start also keeps a minority from working off the backlog in the seconds before it notices the cut.
+    /// </summary>
+    bool MustStore(QueueItem item, WorkerSession session, Turn turn)
+    {
+        if (maxRunning < int.MaxValue || item.Details.KeyHash != 0 || session.Worker == host.Members.Self) return true;
+        return gate.MayBeOutnumberedWithWorker && replica.MayBeBeyondCut(item, turn.Monotonic);
+    }
+
     void Grant(QueueItem item, JobDetails details, WorkerSession session, bool mustStore, WallTime now)
     {
         item = item.To(ItemState.Running, now) with { Runner = session.Worker, Details = details };
         // A host that is cut off may have made later versions, for a start that it could not store. They must not hide this run.
         if (gate.HasMissingHosts && gate.ClassOf(item) == WorkClass.NeverTwice)
-            item = item with { Version = Math.Max(item.Version, (int)Math.Min(now.UnixMilliseconds / 1000 - VersionEpoch, MaxTimeVersion)) };
+            item = item.WithVersionFrom(now);
         store.Merge(item, now);
-        // The next owner must know of a start to keep a key's order or a limit, and to count a crash that takes this owner along.
-        if (mustStore || details.KeyHash != 0 || session.Worker == host.Members.Self)
+        if (mustStore)
         {
             session.Reserve(item, store.Changes);
             return;

@@ -14,6 +14,9 @@ sealed record QueueItem(Dot Key, string Id) : IQueueElement<QueueItem>
 {
     const int Fields = 15;
 
+    /// <summary>In Unix seconds: November 2023. The seconds since then fit a version until 2087.</summary>
+    const long VersionEpoch = 1_700_000_000, MaxTimeVersion = 2_000_000_000;
+
     public ItemState State { get; init; }
 
     /// <summary>Grows with each change.</summary>
@@ -83,6 +86,10 @@ sealed record QueueItem(Dot Key, string Id) : IQueueElement<QueueItem>
     /// <summary>The next version.</summary>
     public QueueItem To(ItemState state, WallTime now, long wait = 0) =>
         this with { State = state, Version = Version + 1, Runner = NodeId.None, Since = now, Wait = wait };
+
+    /// <summary>A version that outranks the few which another side may have made some seconds ago.</summary>
+    public QueueItem WithVersionFrom(WallTime now) =>
+        this with { Version = (int)Math.Max(Version, Math.Min((now.UnixMilliseconds / 1000) - VersionEpoch, MaxTimeVersion)) };
 
     public QueueItem Finish(ItemState state, WallTime now, long retention, ReadOnlyMemory<byte> result = default) =>
         To(state, now, retention) with { Trace = "", Error = "", Body = result };

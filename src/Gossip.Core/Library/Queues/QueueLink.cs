@@ -22,8 +22,8 @@ sealed class QueueLink
 
     static readonly TimeSpan OfferInterval = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>A push that takes four times as long as the last one is overdue, but not before this time.</summary>
-    static readonly TimeSpan MinOverdue = TimeSpan.FromMilliseconds(25);
+    /// <summary>A confirmation is recent for four of its round trips, and at least for this time.</summary>
+    static readonly TimeSpan MinRecent = TimeSpan.FromMilliseconds(25);
 
     readonly string queue;
     readonly QueueHost host;
@@ -39,8 +39,7 @@ sealed class QueueLink
     ExpiredKeys peerHas = new();
     long confirmed, lastChange;
     int bytesInFlight;
-    Instant sendAt, offerAt;
-    TimeSpan lastRoundTrip;
+    Instant sendAt, offerAt, recentUntil;
     ulong peerTenure, offerNumber;
     bool areKeysUnsent, hasOfferedAll, hasSentComplete;
 
@@ -92,7 +91,7 @@ sealed class QueueLink
 
     TimeSpan ResendAfter => host.Resend + pace.TransferTime(bytesInFlight);
 
-    public bool IsOverdue(Instant now) => now - WaitsSince is { } waited && waited > MinOverdue && waited > 4 * lastRoundTrip;
+    public bool HasJustConfirmed(Instant now) => now < recentUntil;
 
     /// <param name="isFromPeer">It needs no copy, though its own may not be durable yet.</param>
     public void OnChanged(QueueEntry entry, bool isNew, bool isFromPeer)
@@ -142,7 +141,8 @@ sealed class QueueLink
         sendAt = turn.Monotonic + (inFlight.Count == 0 ? QueueHost.Heartbeat : ResendAfter);
         WaitsSince = inFlight.Count == 0 ? null : turn.Monotonic;
         IsPeerFull = ack.IsFull;
-        lastRoundTrip = turn.Monotonic - sent.At;
+        var recentFor = 4 * (turn.Monotonic - sent.At);
+        recentUntil = turn.Monotonic + (recentFor > MinRecent ? recentFor : MinRecent);
         pace.OnConfirmed(sent.BytesAhead + sent.Bytes, turn.Monotonic - sent.At);
         window.OnConfirmed(sent.BytesAhead + sent.Bytes, turn.Monotonic - sent.At);
         foreach (var item in sent.Push.Items)

@@ -78,11 +78,13 @@ sealed class QueueReplica
     /// <summary>The slots that this host must hand over. The keys of expired items belong to all.</summary>
     QueueSlots Leftover => Held.IsEmpty && !Store.IsEmpty ? QueueSlots.All : Store.Counts.Occupied - Held;
 
-    /// <summary>A home of the owned slots has stopped confirming.</summary>
-    public bool IsLagging(Instant now)
+    /// <summary>Whether a home may have the item, and may have been cut off from this host without its noticing.</summary>
+    public bool MayBeBeyondCut(QueueItem item, Instant now)
     {
+        var isNew = item.Version == 0 && Store.Index.Find(item.Key)?.ChangedAt > Safe;
+        if (isNew) return false;
         foreach (var link in links)
-            if (link.Slots.Overlaps(Store.Index.Owned) && link.IsOverdue(now)) return true;
+            if (link.Slots.Has(item.Slot) && !link.HasJustConfirmed(now)) return true;
         return false;
     }
 

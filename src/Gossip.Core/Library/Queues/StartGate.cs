@@ -29,6 +29,10 @@ sealed class StartGate(string queue, QueueHost host, QueueReplica replica)
 
     public bool HasMissingHosts { get; private set; }
 
+    /// <summary>Two regular nodes are outnumbered only among five or more. With a guest, any side can be.</summary>
+    public bool MayBeOutnumberedWithWorker =>
+        host.Members.Authority is var count && (count.Known > 4 || host.Members.Live.Length > count.Live);
+
     /// <inheritdoc cref="HiddenRuns.FindHosts"/>
     public IReadOnlyList<Member> HidingHosts { get; private set; } = [];
 
@@ -75,7 +79,7 @@ sealed class StartGate(string queue, QueueHost host, QueueReplica replica)
     }
 
     /// <summary>Whether a run is given up, although its host may still be at it.</summary>
-    public bool MayRepeat(WorkClass work) => work != WorkClass.NeverTwice && Allows(work);
+    public bool MayRepeat(QueueItem running) => ClassOf(running) != WorkClass.NeverTwice && MayStart(running);
 
     /// <summary>Why an item may not start.</summary>
     public QueueObstacle ObstacleOf(QueueItem item) => ClassOf(item) switch
