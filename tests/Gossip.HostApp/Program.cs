@@ -24,6 +24,11 @@ builder.Services.AddGossip(builder.Configuration.GetSection("Gossip"), gossip =>
         StateWriters.Declare(gossip);
         return;
     }
+    if (builder.Configuration["Gossip:Name"]!.StartsWith("keyed-", StringComparison.Ordinal))
+    {
+        KeyedJobs.Declare(gossip);
+        return;
+    }
 #endif
     if (builder.Configuration["Gossip:Name"] is ("crashing-shard" or "crashing-item") and var name)
     {
@@ -90,6 +95,7 @@ void ReadCommands()
         else if (command == "dead") _ = CrashingWork.ListDeadAsync(queues);
 #if !RELEASE_0_4
         else if (command == "wake") _ = StateWriters.WakeAsync(host.Services, number);
+        else if (command == "keyed") _ = KeyedJobs.EnqueueAsync(queues, number);
         else if (command == "ready") _ = StateWriters.ReportReadinessAsync(host.Services);
 #endif
         else if (command == "stop") host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();

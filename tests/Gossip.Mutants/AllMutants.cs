@@ -15,7 +15,7 @@ internal static class AllMutants
         .. SchedulingMutants.List, .. WorkloadMutants.List, .. PodMutants.List, .. NodeMutants.List, .. NetworkMutants.List,
         .. RegisterMutants.List, .. VoterMutants.List, .. LockMutants.List,
         .. HandoverMutants.List, .. AuthorityMutants.List,
-        .. InstanceMutants.List,
+        .. InstanceMutants.List, .. JobPartitionMutants.List,
         .. QueueMutants.List, .. ShardMutants.List, .. ImageMutants.List, .. LinkMutants.List, .. GroupMutants.List,
         .. VolumeMutants.List, .. SleepMutants.List, .. MoveMutants.List, .. RosterMutants.List,
     ];

@@ -16,7 +16,7 @@ public sealed partial class GossipNode
     public async Task RemoveHostAsync(string name, CancellationToken cancel = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
-        if (!NameGrammar.IsDnsLabel(name)) throw new ArgumentException($"'{name}' is not a host's name, which is a DNS label", nameof(name));
+        if (!NameGrammar.IsDnsLabel(name)) throw new ArgumentException($"'{name}' is not a DNS label, so no host has it", nameof(name));
         var reply = await AskAsync(new RemoveNode(name), cancel).ConfigureAwait(false);
         if (reply is Refused refused) throw new InvalidOperationException(refused.Message);
     }

@@ -28,7 +28,7 @@ sealed class DispatchHealth(string queue)
     Instant? suspectWaitedAt, waitsForHostsSince;
     int failures;
     string lastError = "";
-    bool hasLogged;
+    bool hasLogged, isWaitLogged;
 
     public QueueObstacle Obstacle { get; private set; }
 
@@ -56,7 +56,14 @@ sealed class DispatchHealth(string queue)
     }
 
     /// <param name="waitsForHosts">Jobs wait for hosts that are out of reach.</param>
-    public void OnWaiting(bool waitsForHosts, Instant now) => waitsForHostsSince = waitsForHosts ? waitsForHostsSince ?? now : null;
+    /// <returns>True once for each wait that lasts, so that it is logged.</returns>
+    public bool OnWaiting(bool waitsForHosts, Instant now)
+    {
+        waitsForHostsSince = waitsForHosts ? waitsForHostsSince ?? now : null;
+        var wasLogged = isWaitLogged;
+        isWaitLogged = HasWaitedForHosts(now);
+        return isWaitLogged && !wasLogged;
+    }
 
     public bool HasWaitedForHosts(Instant now) => now - waitsForHostsSince >= WaitsForHostsAfter;
 

@@ -28,6 +28,8 @@ sealed class OwnerConfirmation(string queue, QueueHost host, QueueReplica replic
     /// <summary>Every live host has agreed, and this owner knows all runs that must not overlap.</summary>
     public bool IsComplete { get; private set; }
 
+    public bool HasResponded(NodeId peer) => responded.Contains(peer);
+
     public void Restart()
     {
         number = host.NewToken();

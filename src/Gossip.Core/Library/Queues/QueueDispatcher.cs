@@ -1,4 +1,5 @@
 using Gossip.Core.Membership;
+using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Turns;
 
@@ -36,7 +37,7 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica,
 
     ReadyBypass Bypass => field ??= new ReadyBypass(host, store, ready, gate);
 
-    public LostRuns Lost => field ??= new LostRuns(queue, host, store, ready, gate, Failing);
+    LostRuns Lost => field ??= new LostRuns(queue, host, store, ready, gate, Failing);
 
     /// <summary>From the last pull.</summary>
     public QueuePolicy Policy { get; private set; } = queue == ScheduleQueue.Name ? ScheduleQueue.Policy : QueuePolicy.Default;
@@ -87,6 +88,8 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica,
         if (gate.Now != before) checkAt = default; // Lost runs may have waited for this.
         Bypass.ForgetIfStale();
     }
+
+    public HealthProblem DescribeWait() => PartitionHealth.Describe(queue, Health.Obstacle, Lost.AwaitedHosts, host.Members);
 
     /// <summary>Why a job waits, if a partition is the reason. Otherwise the queue's reason.</summary>
     public QueueObstacle ObstacleOf(QueueItem item)
@@ -140,7 +143,8 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica,
         var awaitsHosts = Lost.AwaitedHosts.Count > 0;
         if (awaitsHosts && obstacle is (QueueObstacle.None or QueueObstacle.ConcurrencyLimit)) obstacle = QueueObstacle.SilentHost;
         Health.OnAssigned(obstacle, turn);
-        Health.OnWaiting(obstacle.IsOfPartition() || awaitsHosts, turn.Monotonic);
+        if (Health.OnWaiting(obstacle.IsOfPartition() || awaitsHosts, turn.Monotonic))
+            turn.Note(new NodeNote(NoteLevel.Warning, PartitionHealth.Type, queue, DescribeWait().Message));
         gate.Flush(awaitsHosts, turn);
     }
 

@@ -12,7 +12,8 @@ static class QueueObstacles
     const string Remedy = "Restore the network, or remove a host that is gone for good with 'kubectl delete node NAME' or "
         + "GossipNode.RemoveHostAsync";
 
-    public static bool IsOfPartition(this QueueObstacle obstacle) => obstacle is >= QueueObstacle.Outnumbered and <= QueueObstacle.SilentHost;
+    public static bool IsOfPartition(this QueueObstacle obstacle) =>
+        obstacle is >= QueueObstacle.Outnumbered and <= QueueObstacle.SilentHost;
 
     /// <returns>Null for none, and for one of a later release.</returns>
     public static string? Explain(this QueueObstacle obstacle) => obstacle switch

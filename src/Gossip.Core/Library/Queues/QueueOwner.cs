@@ -131,8 +131,7 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica, Star
     {
         dispatcher.Health.Check(problems, store, now);
         dispatcher.Failing.CheckHealth(problems, now.Monotonic);
-        if (dispatcher.Health.HasWaitedForHosts(now.Monotonic))
-            problems.Add(PartitionHealth.Describe(queue, dispatcher.Health.Obstacle, dispatcher.Lost.AwaitedHosts, host.Members));
+        if (dispatcher.Health.HasWaitedForHosts(now.Monotonic)) problems.Add(dispatcher.DescribeWait());
         if (CheckLimits(QueueCall.Of(QueueOperation.Enqueue, "")) is { } full)
             problems.Add(new HealthProblem(QueueHealth.Full, full.Explain(queue)));
         if (watches.WaitsForDeadLetter)

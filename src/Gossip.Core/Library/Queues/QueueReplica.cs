@@ -88,8 +88,9 @@ sealed class QueueReplica
         return false;
     }
 
-    /// <summary>When a peer last confirmed a push. It may have what was accepted until then.</summary>
-    public WallTime LastConfirmedBy(NodeId peer) => confirmedAt.GetValueOrDefault(peer);
+    /// <summary>When such a peer last confirmed a push, in Unix milliseconds. It may have what was accepted until then.</summary>
+    public long LastConfirmedBy(Func<NodeId, bool> matches) =>
+        confirmedAt.Where(one => matches(one.Key)).Select(one => one.Value.UnixMilliseconds).DefaultIfEmpty().Max();
 
     public void Place(QueuePlacement placement, Turn turn)
     {

@@ -56,7 +56,7 @@ readonly record struct QueueSlots(ulong Bits)
         return new QueueSlots(reader.ReadUInt64());
     }
 
-    /// <summary>The last two fields of a message. The flag is written only if it is set, and the slots are then written in any case.</summary>
+    /// <summary>The last two fields of a message. The flag is written only if it is set, and then so are the slots.</summary>
     public void WriteWithFlag(ref MessagePackWriter writer, bool flag)
     {
         if (flag || this != All) writer.Write(Bits);

@@ -16,7 +16,8 @@ sealed class RunOutcomes(QueueHost host)
     public static QueueItem Cancelled(QueueItem item, long retention, WallTime now)
     {
         var cancelled = RunRecord.End(item, RunResult.Interrupted, now).Finish(ItemState.Cancelled, now, retention);
-        return item.Details.IsNone ? cancelled : cancelled with { Details = cancelled.Details with { RunnerBoot = item.Details.RunnerBoot } };
+        if (item.Details.IsNone) return cancelled;
+        return cancelled with { Details = cancelled.Details with { RunnerBoot = item.Details.RunnerBoot } };
     }
 
     public QueueItem After(in RunReport report, QueueItem item, QueuePolicy policy, WallTime now, FailureCause cause = FailureCause.Job)

@@ -12,7 +12,7 @@ sealed class StartGate(string queue, QueueHost host, QueueReplica replica)
 
     /// <summary>When this side lost the other, in Unix milliseconds.</summary>
     /// <param name="NoticedAt">That is seconds after the cut began.</param>
-    /// <param name="ConfirmedAt">When a missing home last confirmed a push. For what this host has accepted, that is more exact.</param>
+    /// <param name="ConfirmedAt">When a home that is out of reach last confirmed a push. For what this host has accepted, that is more exact.</param>
     public readonly record struct Cut(long NoticedAt, long ConfirmedAt);
 
     /// <summary>The strictest options of the workers.</summary>
@@ -54,10 +54,9 @@ sealed class StartGate(string queue, QueueHost host, QueueReplica replica)
         var mayComplete = leads && HidingHosts.Count == 0 && host.HasSynced && host.Rejoin.IsCurrent;
         Confirmation.Advance(mayComplete, onRunning);
         if (mayComplete && (isDrained || Confirmation.IsComplete)) replica.Complete |= owned;
-        var missing = members.Missing();
-        HasMissingHosts = missing.Count > 0;
+        HasMissingHosts = members.Missing().Count > 0;
         var mayStartShared = members.MayStart(WorkClass.AtLeastOnce) && (!HasMissingHosts || Confirmation.HasResponses);
-        Cut? cut = mayStartShared ? null : DateCut(missing);
+        Cut? cut = mayStartShared ? null : DateCut();
         Now = new Permits(Terms, members.MayStart(WorkClass.Replicated), mayStartShared, Confirmation.IsComplete, cut);
     }
 
@@ -112,11 +111,13 @@ sealed class StartGate(string queue, QueueHost host, QueueReplica replica)
     bool IsUnshared(QueueItem item) => Now.Cut is { } cut
         && (item.Details.EnqueuedAt > cut.NoticedAt || (item.Details.EnqueuedAt > cut.ConfirmedAt && host.HasAccepted(item.Key)));
 
-    Cut DateCut(IReadOnlyList<Member> missing)
+    Cut DateCut()
     {
         var authority = host.Members.Authority;
         var isApart = authority.State is not (AuthorityState.Connected or AuthorityState.Returning);
-        var confirmedAt = missing.Max(member => (long?)replica.LastConfirmedBy(member.Id).UnixMilliseconds);
-        return new Cut(isApart ? authority.Since.UnixMilliseconds : long.MaxValue, confirmedAt ?? long.MaxValue);
+        var confirmedAt = HasMissingHosts ? replica.LastConfirmedBy(MayBeCutOff) : long.MaxValue;
+        return new Cut(isApart ? authority.Since.UnixMilliseconds : long.MaxValue, confirmedAt);
     }
+
+    bool MayBeCutOff(NodeId peer) => !host.IsLive(peer) || !Confirmation.HasResponded(peer);
 }

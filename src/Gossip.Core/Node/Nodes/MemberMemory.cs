@@ -56,8 +56,10 @@ sealed class MemberMemory(NodeTimings timings, OwnRecords own, IMemberList membe
 
         // Only what stays the same until the member stops, so that a suspicion writes nothing.
         var life = new Incarnation(member.Incarnation.Boot, 0);
+
         // Of nodes that stop together, each could see the others go first.
-        var hasStoppedFirst = member.State == MemberState.Away && members.Find(members.Self) is { IsLive: true, Capacity.IsStopping: false };
+        var staysUp = members.Find(members.Self) is { IsLive: true, Capacity.IsStopping: false };
+        var hasStoppedFirst = member.State == MemberState.Away && staysUp;
         var record = new MemberRecord(member.Card, life, hasStoppedFirst ? MemberState.Away : MemberState.Dead, default, Capacity.Unknown);
         MemberRecord.Write(ref writer, record with { Release = member.Release });
         writer.Flush();
