@@ -72,7 +72,8 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica,
         gate.Confirmation.Restart();
         // A cancelled handler may still be stopping. Its host's first heartbeat tells.
         foreach (var item in store.KeysIn(ItemStage.Cancelled).Keys.Select(key => store.Index.Find(key)!.Item))
-            if (item.Details.Runs is [.., { Result: RunResult.Interrupted } run] && run.EndedAt == item.Since.UnixMilliseconds)
+            if (item.Details.Runs is [.., { Result: RunResult.Interrupted } run] && run.EndedAt == item.Since.UnixMilliseconds
+                && host.Members.FindListed(NodeId.Of(run.Node)) is not null)
                 ready.OnStopping(item, NodeId.Of(run.Node), item.Details.RunnerBoot);
     }
 
