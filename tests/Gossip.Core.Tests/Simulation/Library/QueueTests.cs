@@ -115,6 +115,7 @@ public sealed class QueueTests
             home.LoseDisk();
             world.RunFor(15.Seconds());
         }
+        world.RunFor(world.Timings.PartitionGrace); // The survivor cannot tell that the others are not just cut off.
         List<string> started = [];
         Serve(world, world.Nodes.Single(node => node.IsUp), item => started.Add(item.Id));
         world.RunFor(5.Seconds());

@@ -92,9 +92,9 @@ public sealed class JobOrderTests : JobTest
     }
 
     [Fact]
-    public async Task In_a_partition_each_side_keeps_keys_and_limits_by_itself_and_the_heal_merges_them()
+    public async Task Without_RequireMajority_each_side_keeps_keys_and_limits_by_itself_and_the_heal_merges_them()
     {
-        await StartAsync((_, context, stop) => Work(context, 10, stop), queue => queue.LimitConcurrency(1));
+        await StartAsync((_, context, stop) => Work(context, 10, stop), queue => queue.LimitConcurrency(1).RequireMajority = false);
         await Cluster.PartitionAsync(Cluster.Hosts[0]);
         await AdvanceAsync(30);
         foreach (var side in Cluster.Hosts.Take(2))
