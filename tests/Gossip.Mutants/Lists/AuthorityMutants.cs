@@ -45,8 +45,8 @@ internal static class AuthorityMutants
         new("gate: one half's failure overrules the other's success", "Workloads/JobDuty.RankOf",
             "end.Failure.Length == 0", "false", Workloads),
         new("gate: an outnumbered node makes a dead letter at once", "Queues/RunOutcomes.AfterFailure",
-            "host.IsOutnumbered", "false", Gates),
+            "!host.MayRunShared", "false", Gates),
         new("gate: an outnumbered node repeats an item for ever", "Queues/RunOutcomes.AfterFailure",
-            "host.IsOutnumbered", "host.Members.Authority.IsOutnumbered", Gates),
+            "!host.MayRunShared", "host.Members.Authority.IsOutnumbered", Gates),
     ];
 }

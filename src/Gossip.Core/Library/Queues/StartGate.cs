@@ -12,7 +12,7 @@ sealed class StartGate(string queue, QueueHost host, QueueReplica replica)
 
     /// <summary>When this side lost the other, in Unix milliseconds.</summary>
     /// <param name="NoticedAt">That is seconds after the cut began.</param>
-    /// <param name="ConfirmedAt">When a home that is out of reach last confirmed a push. For what this host has accepted, that is more exact.</param>
+    /// <param name="ConfirmedAt">The last confirmation from beyond the cut. It is more exact for what this host has accepted.</param>
     public readonly record struct Cut(long NoticedAt, long ConfirmedAt);
 
     /// <summary>The strictest options of the workers.</summary>
