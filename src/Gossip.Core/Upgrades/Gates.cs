@@ -3,11 +3,15 @@ namespace Gossip.Core.Upgrades;
 /// <summary>
 /// The gates of the next upgrade: what this release may do only if a peer is newer than <see cref="JoinCheck.OldestPeer"/>. Each is a
 /// method that takes the peer's release, and says what the older release would get wrong. A release deletes them all, together with the
-/// paths behind them. So far, this release needs none.
+/// paths behind them.
 /// </summary>
 /// <remarks>
 /// These serve 0.6.0 without asking for a peer's release, and go at the same time: the fields <c>oldHosts</c>, <c>exclude</c> and
 /// <c>ignoreExcludeLabel</c> in the responses about backups, the operation <c>backup.ready-to-check</c>, the wait of
 /// <see cref="MigrationSweep"/> after the switch, and the short form of a name query's response.
 /// </remarks>
-static class Gates;
+static class Gates
+{
+    /// <summary>A node of 0.6.0 would report the queues' fields for partitions as data that it cannot read.</summary>
+    public static bool ReadsQueueViews(string release) => release == Releases.Current || Releases.IsNewer(release, JoinCheck.OldestPeer);
+}

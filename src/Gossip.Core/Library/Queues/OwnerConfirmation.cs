@@ -76,12 +76,13 @@ sealed class OwnerConfirmation(string queue, QueueHost host, QueueReplica replic
         if (now >= probeAt)
         {
             probeAt = now + (now - startedAt < QuickFor ? host.Retry : QueueHost.Heartbeat);
-            var probe = new QueueProbe(queue, replica.Tenure, number) { Slots = replica.Store.Index.Owned, WantsView = true };
+            var probe = new QueueProbe(queue, replica.Tenure, number) { Slots = replica.Store.Index.Owned };
             foreach (var member in host.Members.Live)
             {
                 var isAwaited = !IsComplete && !agreed.ContainsKey(member.Id);
                 var mayKnowExit = awaitsExit && replica.Placement.Nearby.Contains(member.Id);
-                if (member.Id != host.Members.Self && (isAwaited || mayKnowExit)) host.Send(member.Id, probe, turn);
+                if (member.Id == host.Members.Self || !(isAwaited || mayKnowExit)) continue;
+                host.Send(member.Id, probe with { WantsView = host.ReadsViews(member.Id) }, turn);
             }
         }
         host.FlushAt(probeAt, turn);

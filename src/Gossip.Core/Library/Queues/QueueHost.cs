@@ -5,6 +5,7 @@ using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Scheduling;
 using Gossip.Core.Turns;
+using Gossip.Core.Upgrades;
 using Gossip.Core.Wire;
 
 namespace Gossip.Core.Queues;
@@ -104,6 +105,9 @@ sealed class QueueHost(IMemberList members, OwnRecords records, Outbox outbox, R
     public string NameOf(NodeId node) => members.Find(node)?.Name ?? "";
 
     public bool IsLive(NodeId node) => members.Find(node) is { IsLive: true };
+
+    /// <inheritdoc cref="Gates.ReadsQueueViews"/>
+    public bool ReadsViews(NodeId node) => members.Find(node) is { } member && Gates.ReadsQueueViews(member.Release);
 
     /// <summary>A random number that is not 0.</summary>
     public ulong NewToken() => random.Next() | 1;

@@ -168,6 +168,7 @@ sealed class QueueLink
         if (!HasCopied && store.Backlog.Count > 0 && turn.Monotonic >= offerAt) Offer(turn);
         // An empty push finds a peer that has dropped its copy while this host noticed no change.
         var isDue = turn.Monotonic >= sendAt && (inFlight.Count > 0 || store.HasItems || IsPeerFull);
+        isComplete = isComplete && host.ReadsViews(Peer.Id);
         var hasNews = !IsDrained || Confirmed < needed || (isComplete && !hasSentComplete);
         if (inFlight.Count == 0 && (isDue || hasNews)) SendNext(tenure, isComplete, turn);
         else if (isDue)

@@ -130,7 +130,8 @@ sealed class QueueReplica
 
     public void OnPush(NodeId sender, in QueuePush push, Turn turn)
     {
-        var ack = new QueuePushAck(queue, Held.Covers(push.Slots) ? Tenure : 0, push.Number) { Homes = Homes };
+        var ack = new QueuePushAck(queue, Held.Covers(push.Slots) ? Tenure : 0, push.Number);
+        if (host.ReadsViews(sender)) ack = ack with { Homes = Homes };
         if (ack.Tenure == 0)
         {
             host.Send(sender, ack, turn);

@@ -155,16 +155,17 @@ sealed class QueueWorker(ServeQueue handler, QueueHost host, QueueClient client)
             var batch = QueueLimits.TakeBatch(channel.Unsent, report => report.Size);
             QueueRun[] held = isHeartbeat ? [.. RunsIn(channel.Slots).Take(QueueLimits.BatchCount)] : [];
             var pull = new QueuePull(
-                handler.Queue, channel.Session, channel.Seen, channel.Credit, CurrentPolicy(), batch, isHeartbeat, held);
+                handler.Queue, channel.Session, channel.Seen, channel.Credit, PolicyFor(channel.Owner.Id), batch, isHeartbeat, held);
             host.Send(channel.Owner.Id, pull with { Slots = channel.Slots, Boot = host.Boot }, turn);
             (isHeartbeat, channel.ReportedCredit, channel.GrantedBytes) = (false, channel.Credit, 0);
         }
         host.FlushAt(channel.HeartbeatAt, turn);
     }
 
-    QueuePolicy CurrentPolicy()
+    QueuePolicy PolicyFor(NodeId owner)
     {
         var policy = handler.Policy;
+        if (!policy.RequiresMajority && !host.ReadsViews(owner)) policy = policy with { RequiresMajority = true }; // It is not sent.
         return host.Budget.Limits(this) ? policy with { PullsOnDemand = true, IsHostTooSmall = host.Budget.IsTooSmallFor(this) } : policy;
     }
 
