@@ -18,14 +18,17 @@ sealed class DispatchHealth(string queue)
 
     static readonly TimeSpan StalledAfter = TimeSpan.FromMinutes(5), FailingFor = TimeSpan.FromMinutes(5);
 
+    /// <summary>Longer than a round of probes, and than the search for proof that a process has exited.</summary>
+    static readonly TimeSpan WaitsForHostsAfter = TimeSpan.FromSeconds(3);
+
     /// <summary>A suspect is looked at again within 2 s.</summary>
     static readonly TimeSpan SuspectedFor = TimeSpan.FromSeconds(3);
 
     Instant progressAt, failedAt;
-    Instant? suspectWaitedAt;
+    Instant? suspectWaitedAt, waitsForHostsSince;
     int failures;
     string lastError = "";
-    bool hasLogged;
+    bool hasLogged, isWaitLogged;
 
     public QueueObstacle Obstacle { get; private set; }
 
@@ -51,6 +54,18 @@ sealed class DispatchHealth(string queue)
         failedAt = now;
         lastError = report.ExceptionType;
     }
+
+    /// <param name="waitsForHosts">Jobs wait for hosts that are out of reach.</param>
+    /// <returns>True once for each wait that lasts, so that it is logged.</returns>
+    public bool OnWaiting(bool waitsForHosts, Instant now)
+    {
+        waitsForHostsSince = waitsForHosts ? waitsForHostsSince ?? now : null;
+        var wasLogged = isWaitLogged;
+        isWaitLogged = HasWaitedForHosts(now);
+        return isWaitLogged && !wasLogged;
+    }
+
+    public bool HasWaitedForHosts(Instant now) => now - waitsForHostsSince >= WaitsForHostsAfter;
 
     public void OnSuspectWaits(Instant now) => suspectWaitedAt = now;
 

@@ -98,7 +98,8 @@ sealed class QueueWorker(ServeQueue handler, QueueHost host, QueueClient client)
             channel.ReportedCredit--;
             channel.Credit = Math.Max(0, channel.Credit - 1);
             channel.GrantedBytes += item.Size;
-            Take(item, turn);
+            // The owner of the item's slot may already have been told that it does not run here.
+            if (channel.Slots.Has(item.Slot)) Take(item, turn);
         }
         foreach (var run in grant.Cancelled)
             if (running.ContainsKey(run.Key)) turn.Signal(new CancelRun(handler.Queue, run.Key));
@@ -154,21 +155,25 @@ sealed class QueueWorker(ServeQueue handler, QueueHost host, QueueClient client)
             var batch = QueueLimits.TakeBatch(channel.Unsent, report => report.Size);
             QueueRun[] held = isHeartbeat ? [.. RunsIn(channel.Slots).Take(QueueLimits.BatchCount)] : [];
             var pull = new QueuePull(
-                handler.Queue, channel.Session, channel.Seen, channel.Credit, CurrentPolicy(), batch, isHeartbeat, held);
+                handler.Queue, channel.Session, channel.Seen, channel.Credit, PolicyFor(channel.Owner.Id), batch, isHeartbeat, held);
             host.Send(channel.Owner.Id, pull with { Slots = channel.Slots, Boot = host.Boot }, turn);
             (isHeartbeat, channel.ReportedCredit, channel.GrantedBytes) = (false, channel.Credit, 0);
         }
         host.FlushAt(channel.HeartbeatAt, turn);
     }
 
-    QueuePolicy CurrentPolicy()
+    QueuePolicy PolicyFor(NodeId owner)
     {
         var policy = handler.Policy;
+        if (!policy.RequiresMajority && !host.ReadsViews(owner)) policy = policy with { RequiresMajority = true }; // It is not sent.
         return host.Budget.Limits(this) ? policy with { PullsOnDemand = true, IsHostTooSmall = host.Budget.IsTooSmallFor(this) } : policy;
     }
 
+    public IEnumerable<QueueRun> RunningIn(QueueSlots slots) =>
+        running.Where(run => slots.Has(run.Value.Slot)).Select(run => new QueueRun(run.Key, run.Value.Version));
+
     IEnumerable<QueueRun> RunsIn(QueueSlots slots) =>
-        running.Where(run => slots.Has(run.Value.Slot)).Select(run => new QueueRun(run.Key, run.Value.Version))
+        RunningIn(slots)
             .Concat(reports.Values.Where(one => slots.Has(one.Slot)).Select(one => new QueueRun(one.Report.Key, one.Report.Version)))
             .Concat(suspects.Values.Where(one => one.Until is null && slots.Has(one.Item.Slot))
                 .Select(one => new QueueRun(one.Item.Key, one.Item.Version)));

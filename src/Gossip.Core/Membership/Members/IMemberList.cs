@@ -56,6 +56,8 @@ interface IMemberList
 
     FormerMembers? Former => null;
 
+    ProcessExits? Exits => null;
+
     Roster? Roster => null;
 
     RememberedAddresses? Remembered => null;
