@@ -45,6 +45,10 @@ sealed class OneTable : ITables, IRowWriter
                 turn.Effects, then));
     }
 
+    /// <summary>The benchmark has no partitions, so the step decides nothing.</summary>
+    public void Edit(Uid uid, ReadOnlySpan<(string Field, ReadOnlyMemory<byte> Value)> cells, uint step, Turn turn, WriteDone? then) =>
+        Edit(uid, cells, turn, then);
+
     public void Raise(Uid uid, string field, uint to, ReadOnlyMemory<byte> value, Turn turn, WriteDone? then = null)
     {
         var before = table.Find(uid) ?? writes.First(write => write.Uid == uid).Delta!; // it may have been made in this turn

@@ -11,7 +11,6 @@ using Gossip.Core.Pods;
 using Gossip.Core.Pods.Departures;
 using Gossip.Core.Pods.Ending;
 using Gossip.Core.Pods.Recovery;
-using Gossip.Core.Pods.RunOnce;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Requests;

@@ -88,9 +88,6 @@ sealed class Swim : INodePart, IMemberList, IPiggyback, IReportObserver, ISendOb
     public AuthorityWatch? AuthorityWatch { get; set; }
     public Authority Authority => AuthorityWatch?.Current ?? Authority.Count(this);
     public Instant? RegularHeardAt => AuthorityWatch?.RegularHeardAt;
-    public Authority CountAmong(Func<Member, bool> isPresent) => AuthorityWatch!.Count(isPresent);
-    public Func<NodeId, Instant, bool>? HoldsRunLocks { get; set; }
-    public bool IsAwaited(NodeId node, Instant now) => Roster.Awaits(node) || HoldsRunLocks?.Invoke(node, now) == true;
     public int Missed => beliefs.Missed;
     public Instant? LastMissedAck => probe.LastMissedAck;
     public bool ReachesNobody { get; private set; }

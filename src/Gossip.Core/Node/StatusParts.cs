@@ -21,9 +21,9 @@ sealed class StatusParts
             config, swim, objects.HasMetOthers, controllers.Alone.HadPeers, () => objects.Voters.List?.Ids ?? [])
         {
             IsCatchingUp = () => rows.IsCatchingUp,
+            HoldsRunLocks = objects.Slots.Locks.AreHeldBy,
         };
         swim.AuthorityWatch = Authority;
-        swim.HoldsRunLocks = objects.Slots.Locks.AreHeldBy;
         NewerData = new NewerDataWatch(config, rows.Table, objects.Slots.Objects, swim, auction.Room.Capacity);
         Conditions = [new LagAnnouncer(swim), NewerData, new OverflowWriter(config.Card, swim, objects.Slots, rows)];
         Deletion = new NodeDeletion(swim, objects.Slots.Objects, objects.Voters, rows);

@@ -4,6 +4,7 @@ using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
 using Gossip.Core.Templates;
+using Gossip.Core.Upgrades;
 using Gossip.Core.Workloads;
 using Gossip.Simulation.Machines;
 
@@ -27,7 +28,7 @@ internal sealed class NeverTwiceChecker(World world) : Checker(world, "C3")
         // The node's process may have died since it gave the command.
         var knower = World.Nodes.Prepend(node).FirstOrDefault(one => one.Machine?.Slots.Find(run.Pod) is not null)?.Machine;
         if (knower?.Slots.Find(run.Pod) is not { } slot || knower.Slots.Objects.Find(run.Pod.Workload) is not { } workload) return;
-        if (World.Nodes.Any(one => one.Config.Release != node.Config.Release)) return;
+        if (World.Nodes.Any(one => !Gates.ConfirmsStarts(one.Config.Release))) return;
         if (node.Disks > 0 && node.Machine?.Tables.HasSynced != true) return; // An old copy of a disk cannot know better by itself.
         if (MustNotRepeat(slot, workload)) CheckRepeat(node, run, slot);
         if (SourceOf(slot, workload, knower.Slots.Objects) is not { } source) return;

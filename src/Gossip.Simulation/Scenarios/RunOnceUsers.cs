@@ -24,8 +24,9 @@ internal sealed class RunOnceUsers(World world)
             Ask(new CreateObject(Set, "apps/v1", [.. SetFields()]));
             var policy = random.Chance(0.5) ? "Forbid" : "Replace";
             var job = $$"""{"spec":{"backoffLimit":{{random.Below(2)}},"template":{{Template("once", "Never")}} } }""";
+            var schedule = Field("spec.schedule", "\"@every 7s\"");
             Ask(new CreateObject(Cron, "batch/v1",
-                [Field("spec.schedule", "\"@every 7s\""), Field("spec.concurrencyPolicy", $"\"{policy}\""), Field("spec.jobTemplate", job)]));
+                [schedule, Field("spec.concurrencyPolicy", $"\"{policy}\""), Field("spec.jobTemplate", job)]));
         });
         for (var at = TimeSpan.FromSeconds(3); at < length; at += random.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(6)))
             world.After(at, Act);
@@ -55,7 +56,8 @@ internal sealed class RunOnceUsers(World world)
             default:
                 var job = new ObjectName(JobKind.Kind, "default", $"migration-{version}");
                 created.Add(job);
-                Ask(new CreateObject(job, "batch/v1", [Field("spec.backoffLimit", "0"), Field("spec.template", Template("once", "Never"))]));
+                var template = Field("spec.template", Template("once", "Never"));
+                Ask(new CreateObject(job, "batch/v1", [Field("spec.backoffLimit", "0"), template]));
                 break;
         }
     }
@@ -64,7 +66,8 @@ internal sealed class RunOnceUsers(World world)
 
     ObjectField[] SetFields() =>
     [
-        Field("spec.replicas", "2"), Field("spec.podManagementPolicy", "\"Parallel\""), Field("spec.template", Template("server", "Always")),
+        Field("spec.replicas", "2"), Field("spec.podManagementPolicy", "\"Parallel\""),
+        Field("spec.template", Template("server", "Always")),
     ];
 
     string Template(string command, string restartPolicy) => $$"""

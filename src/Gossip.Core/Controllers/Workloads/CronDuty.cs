@@ -3,9 +3,9 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
-using Gossip.Core.Pods.RunOnce;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
+using Gossip.Core.Requests;
 using Gossip.Core.Tables;
 using Gossip.Core.Tables.Quotas;
 using Gossip.Core.Turns;
@@ -57,8 +57,9 @@ sealed class CronDuty(SlotTable slots, IMemberList members, IRowWriter writer, W
         if (last != stored.ToDateTimeOffset() && now - last < FutureTimes.ConfirmAfter) return turn.Monotonic + FutureTimes.ConfirmAfter;
         if (terms.LastWithin(last, now) is { } tick)
         {
-            var isUnshared = PodWork.IsUnshared(cron, terms.Class, members);
-            if (!members.MayStart(terms.Class, isUnshared)) return HoldBack(cron.Uid, turn);
+            var work = terms.MayOverlap ? WorkClass.AtLeastOnce : WorkClass.NeverTwice;
+            var isUnshared = PodWork.IsUnshared(cron, work, members);
+            if (!members.MayStart(work, isUnshared)) return HoldBack(cron.Uid, turn);
             if (!isUnshared && !IsConfirmed(cron.Uid, turn)) return turn.Monotonic + ConfirmationPoll;
             Tick(cron, terms, tick, now, jobs, turn);
         }
@@ -159,8 +160,7 @@ sealed class CronDuty(SlotTable slots, IMemberList members, IRowWriter writer, W
             IsSinceV3 = true,
         };
         birth = birth.WithInitialFields(fields.Select(field => field.Path));
-        (string, ReadOnlyMemory<byte>)[] exclusive =
-            terms.Class == WorkClass.NeverTwice ? [(Fields.Exclusive, Encoding.UTF8.GetBytes(cron.Name.Name))] : [];
+        (string, ReadOnlyMemory<byte>)[] exclusive = terms.MayOverlap ? [] : [(Fields.Exclusive, Encoding.UTF8.GetBytes(cron.Name.Name))];
         writer.Create(
             RowKind.Object,
             [

@@ -1,8 +1,8 @@
 using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
-using Gossip.Core.Pods.RunOnce;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
+using Gossip.Core.Requests;
 using Gossip.Core.Tables;
 using Gossip.Core.Turns;
 

@@ -32,6 +32,9 @@ sealed class AuthorityWatch(
     /// <summary>A first sync of large tables takes longer than the comeback time.</summary>
     public required Func<bool> IsCatchingUp { get; init; }
 
+    /// <summary>Whether a node may still run work that must not overlap.</summary>
+    public Func<NodeId, Instant, bool>? HoldsRunLocks { get; init; }
+
     /// <summary>
     /// When this guest last got a message from a regular node. Null on other nodes, and after a cut until every peer that it wrongly
     /// holds dead has had time to refute that.

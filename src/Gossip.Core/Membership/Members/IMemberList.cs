@@ -19,8 +19,7 @@ interface IMemberList
     /// <summary>What this node may decide now.</summary>
     Authority Authority => Authority.Count(this);
 
-    /// <summary>The same count, if only those of the live members were there.</summary>
-    Authority CountAmong(Func<Member, bool> isPresent) => Authority.Of(this.LiveRegular().Count(isPresent), Authority.Known);
+    AuthorityWatch? AuthorityWatch => null;
 
     /// <summary>How many regular members of an earlier life of this node have not been heard of in this one.</summary>
     int Missed => 0;
@@ -62,9 +61,6 @@ interface IMemberList
 
     RememberedAddresses? Remembered => null;
 
-    /// <summary>Whether something waits for a dead node. It then stays listed, so that an operator can delete it.</summary>
-    bool IsAwaited(NodeId node, Instant now) => false;
-
     /// <summary>Whether an operator has deleted the node, and it has not come back.</summary>
     bool IsDeleted(NodeId node) => false;
 
@@ -86,6 +82,14 @@ static class MemberListExtensions
 
     /// <summary>Also finds a member of this node's earlier lives.</summary>
     public static Member? FindListed(this IMemberList members, NodeId node) => members.Find(node) ?? members.Former?.Find(node);
+
+    /// <summary>The node's <see cref="Authority"/>, if only those of the live members were there.</summary>
+    public static Authority CountAmong(this IMemberList members, Func<Member, bool> isPresent) =>
+        members.AuthorityWatch?.Count(isPresent) ?? Authority.Of(members.LiveRegular().Count(isPresent), members.Authority.Known);
+
+    /// <summary>Whether something waits for a dead node. It then stays listed, so that an operator can delete it.</summary>
+    public static bool IsAwaited(this IMemberList members, NodeId node, Instant now) =>
+        members.Roster?.Awaits(node) == true || members.AuthorityWatch?.HoldsRunLocks?.Invoke(node, now) == true;
 
     /// <summary>Sends by stream, for protocols that rely on the order of their messages.</summary>
     public static void SendInOrder<TMessage>(this IMemberList members, Outbox outbox, NodeId to, in TMessage message, Turn turn)

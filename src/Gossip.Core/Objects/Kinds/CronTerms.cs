@@ -3,7 +3,6 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cronos;
-using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Templates;
@@ -28,7 +27,8 @@ sealed record CronTerms(
     /// <summary>With the value <c>false</c>, a CronJob that forbids overlap prefers to go on in a partition.</summary>
     const string RequireMajorityAnnotation = "gossip.dev/require-majority";
 
-    public WorkClass Class { get; private init; }
+    /// <summary>Whether two of its Jobs may run side by side, at least in a partition.</summary>
+    public bool MayOverlap { get; private init; }
 
     public TimeZoneInfo Zone { get; private init; } = TimeZoneInfo.Utc;
 
@@ -73,7 +73,6 @@ sealed record CronTerms(
             "Replace" => CronConcurrency.Replace,
             _ => CronConcurrency.Allow,
         };
-        var mayOverlap = concurrency == CronConcurrency.Allow || requiresMajority == "false";
         var within = WorkloadSpec.ReadNumber(json("spec.startingDeadlineSeconds"), -1);
         return new CronTerms(
             timer is null ? next : timer.NextAfter, json("spec.suspend").Span.SequenceEqual("true"u8), concurrency,
@@ -81,7 +80,7 @@ sealed record CronTerms(
             WorkloadSpec.ReadNumber(json("spec.failedJobsHistoryLimit"), 1), json(JobField))
         {
             Zone = zone,
-            Class = mayOverlap ? WorkClass.AtLeastOnce : WorkClass.NeverTwice,
+            MayOverlap = concurrency == CronConcurrency.Allow || requiresMajority == "false",
         };
     }
 

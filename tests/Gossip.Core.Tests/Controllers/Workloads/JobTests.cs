@@ -1,6 +1,5 @@
 using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
-using Gossip.Core.Pods.RunOnce;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Requests;

@@ -1,5 +1,4 @@
 using Gossip.Core.Membership;
-using Gossip.Core.Pods.RunOnce;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Requests;

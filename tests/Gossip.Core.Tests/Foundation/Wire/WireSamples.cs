@@ -8,7 +8,6 @@ using Gossip.Core.Leases;
 using Gossip.Core.Links;
 using Gossip.Core.Locks;
 using Gossip.Core.Membership;
-using Gossip.Core.Pods.RunOnce;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Queues;

@@ -62,8 +62,12 @@ static class PodWork
     /// A link that works one way can bring this side a new object of the leading side. So for work that must never run twice, the object
     /// itself must say that it was created off the leading side.
     /// </summary>
-    public static bool IsUnshared(CatalogObject source, WorkClass work, IMemberList members) =>
-        members.Authority.IsUnshared(source.CreatedAt) && (work != WorkClass.NeverTwice || source.Birth.IsProvisional);
+    public static bool IsUnshared(CatalogObject source, WorkClass work, IMemberList members)
+    {
+        if (!members.Authority.IsUnshared(source.CreatedAt)) return false;
+        var noSideLeads = !members.Authority.IsOutnumbered && members.Roster is not { Exists: true };
+        return work != WorkClass.NeverTwice || source.Birth.IsProvisional || noSideLeads;
+    }
 
     /// <summary>The object that its user wrote: its workload, or the CronJob whose Jobs must not overlap.</summary>
     public static CatalogObject? SourceOf(Slot slot, Catalog objects)

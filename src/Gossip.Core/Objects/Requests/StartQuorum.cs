@@ -2,13 +2,12 @@ using System.Collections.Immutable;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
-using Gossip.Core.Requests;
 using Gossip.Core.Tables;
 using Gossip.Core.Turns;
 using Gossip.Core.Upgrades;
 using Gossip.Core.Wire;
 
-namespace Gossip.Core.Pods.RunOnce;
+namespace Gossip.Core.Requests;
 
 /// <summary>
 /// Has a majority store this node's intent to start, and reads back what they know. Any two majorities share a node, so of two nodes

@@ -1,11 +1,10 @@
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
-using Gossip.Core.Requests;
 using Gossip.Core.Tables;
 using Gossip.Core.Turns;
 using Gossip.Core.Wire;
 
-namespace Gossip.Core.Pods.RunOnce;
+namespace Gossip.Core.Requests;
 
 /// <summary>This node as a member of another's <see cref="StartQuorum"/>. It decides nothing: it stores rows and reports others.</summary>
 /// <remarks>Inputs: <see cref="StartRequest"/>. Outputs: <see cref="StartResponse"/>.</remarks>

@@ -1,10 +1,9 @@
 using Gossip.Core.Primitives;
-using Gossip.Core.Requests;
 using Gossip.Core.Tables;
 using Gossip.Core.Wire;
 using MessagePack;
 
-namespace Gossip.Core.Pods.RunOnce;
+namespace Gossip.Core.Requests;
 
 /// <summary>Asks a peer to store some rows, and then to send what could conflict with a start.</summary>
 /// <param name="Lock">The key of the run lock; 0 for a CronJob's tick.</param>
