@@ -1,4 +1,3 @@
-using Gossip.Core;
 using Gossip.Core.Groups;
 using Gossip.Core.Membership;
 using Gossip.Core.Ports;

@@ -59,8 +59,9 @@ sealed class CronDuty(SlotTable slots, IMemberList members, IRowWriter writer, W
         {
             var work = terms.MayOverlap ? WorkClass.AtLeastOnce : WorkClass.NeverTwice;
             var isUnshared = PodWork.IsUnshared(cron, work, members);
-            if (!members.MayStart(work, isUnshared)) return HoldBack(cron.Uid, turn);
-            if (!isUnshared && !IsConfirmed(cron.Uid, turn)) return turn.Monotonic + ConfirmationPoll;
+            var lacksQuorum = work == WorkClass.NeverTwice && !isUnshared && !quorum.CanConfirm;
+            if (lacksQuorum || !members.MayStart(work, isUnshared)) return HoldBack(cron.Uid, turn);
+            if (!isUnshared && quorum.CanConfirm && !IsConfirmed(cron.Uid, turn)) return turn.Monotonic + ConfirmationPoll;
             Tick(cron, terms, tick, now, jobs, turn);
         }
         EndConfirmation(cron.Uid);
@@ -80,7 +81,6 @@ sealed class CronDuty(SlotTable slots, IMemberList members, IRowWriter writer, W
     /// <summary>A node that takes its side for the leading one checks that first. The responses also bring the last tick.</summary>
     bool IsConfirmed(Uid cron, Turn turn)
     {
-        if (!members.MayStart(WorkClass.NeverTwice)) return true;
         if (!confirming.TryGetValue(cron, out var round)) confirming[cron] = round = quorum.Begin(PodId.WholeOf(cron), key: 0, [], turn);
         return round.IsConfirmed;
     }
@@ -180,7 +180,7 @@ sealed class CronDuty(SlotTable slots, IMemberList members, IRowWriter writer, W
                     .ThenByDescending(job => job.CreatedAt).Skip(Math.Max(0, kept)).Where(MayDelete), turn);
     }
 
-    bool MayReplace(CatalogObject job) => members.MayStart(WorkClass.NeverTwice) || members.Authority.MayProceedOn(job.CreatedAt);
+    bool MayReplace(CatalogObject job) => quorum.CanConfirm || members.Authority.MayProceedOn(job.CreatedAt);
 
     bool MayDelete(CatalogObject job) => members.Authority.MayDecideOn(job.CreatedAt);
 

@@ -38,6 +38,13 @@ sealed class LostRuns(string queue, QueueHost host, QueueStore store, ReadyItems
         TakeBack(item => !held.Contains(item.Key), session.Boot, session, turn);
     }
 
+    /// <summary>Stores that a cancelled handler has returned. Otherwise the next owner would wait for its host if that is lost.</summary>
+    public void OnEnded(QueueItem item, WorkerSession session, WallTime now)
+    {
+        var wasStopping = item.State == ItemState.Cancelled && item.Details.RunnerBoot == session.Boot;
+        if (wasStopping && gate.ClassOf(item) == WorkClass.NeverTwice) store.Merge(item.Revise(item.Details with { RunnerBoot = 0 }), now);
+    }
+
     public void OnSilent(WorkerSession session, Turn turn)
     {
         var worker = session.Worker;

@@ -1,4 +1,3 @@
-using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Turns;
 
@@ -29,6 +28,10 @@ sealed class OwnerConfirmation(string queue, QueueHost host, QueueReplica replic
     public bool IsComplete { get; private set; }
 
     public bool HasResponded(NodeId peer) => responded.Contains(peer);
+
+    /// <summary>The live hosts that have not agreed yet.</summary>
+    public IEnumerable<NodeId> Awaited =>
+        host.Members.Live.ToArray().Select(member => member.Id).Where(node => node != host.Members.Self && !agreed.ContainsKey(node));
 
     public void Restart()
     {

@@ -12,12 +12,18 @@ static class PartitionHealth
     const int MaxNames = 5;
 
     /// <param name="runners">The silent hosts with runs that must not overlap.</param>
-    public static HealthProblem Describe(string queue, QueueObstacle obstacle, IReadOnlyCollection<NodeId> runners, IMemberList members)
+    public static HealthProblem Describe(
+        string queue, QueueObstacle obstacle, IReadOnlyCollection<NodeId> runners, OwnerConfirmation confirmation, IMemberList members)
     {
         var cause = obstacle.IsOfPartition() ? obstacle : QueueObstacle.SilentHost;
-        var hosts = cause == QueueObstacle.SilentHost ? runners : members.Missing().Select(member => member.Id);
+        var hosts = cause switch
+        {
+            QueueObstacle.SilentHost => runners,
+            QueueObstacle.Unconfirmed => confirmation.Awaited,
+            _ => members.Missing().Select(member => member.Id),
+        };
         var names = string.Join(", ", hosts.Select(members.NameOf).Order(StringComparer.Ordinal).Take(MaxNames));
-        var awaited = names.Length == 0 || cause == QueueObstacle.Unconfirmed ? "" : $" for {names}";
+        var awaited = names.Length == 0 ? "" : $" for {names}";
         return new HealthProblem(Type, $"jobs of queue {queue} wait{awaited}, because {cause.Explain()}");
     }
 }

@@ -73,7 +73,7 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica,
         // A cancelled handler may still be stopping. Its host's first heartbeat tells.
         foreach (var item in store.KeysIn(ItemStage.Cancelled).Keys.Select(key => store.Index.Find(key)!.Item))
             if (item.Details.Runs is [.., { Result: RunResult.Interrupted } run] && run.EndedAt == item.Since.UnixMilliseconds
-                && host.Members.FindListed(NodeId.Of(run.Node)) is not null)
+                && host.Members.FindListed(NodeId.Of(run.Node)) is { } runner && (runner.IsLive || item.Details.RunnerBoot != 0))
                 ready.OnStopping(item, NodeId.Of(run.Node), item.Details.RunnerBoot);
     }
 
@@ -90,7 +90,8 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica,
         Bypass.ForgetIfStale();
     }
 
-    public HealthProblem DescribeWait() => PartitionHealth.Describe(queue, Health.Obstacle, Lost.AwaitedHosts, host.Members);
+    public HealthProblem DescribeWait() =>
+        PartitionHealth.Describe(queue, Health.Obstacle, Lost.AwaitedHosts, gate.Confirmation, host.Members);
 
     /// <summary>Why a job waits, if a partition is the reason. Otherwise the queue's reason.</summary>
     public QueueObstacle ObstacleOf(QueueItem item)
@@ -320,6 +321,7 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica,
         if (report.Outcome != RunOutcome.Progress) ready.OnStopped(report.Key, session.Worker);
         if (store.Find(report.Key, now) is not { } entry) return;
         replica.Expedite(entry);
+        if (report.Outcome != RunOutcome.Progress) Lost.OnEnded(entry.Item, session, now);
         if (entry.Item is not { IsFinal: false } item) return;
         // A success counts even if the item was taken back meanwhile.
         if (report.Outcome == RunOutcome.Succeeded)

@@ -12,6 +12,7 @@ static class MajorityAdvice
     public static string WhyWaiting(this IMemberList members) => members.Authority switch
     {
         { IsCutOffGuest: true } => $"the node is a guest that is cut off: {members.Remedy()}",
+        { State: AuthorityState.Unjoined, Known: 1 } => "the node has reached none of its seeds: start them, or remove them",
         { HasMajority: false, Live: var live, Known: var known } =>
             string.Create(CultureInfo.InvariantCulture, $"the node sees {live} of {known} nodes: {members.Remedy()}"),
         _ => "the node is catching up with its peers",

@@ -61,7 +61,7 @@ sealed record CronTerms(
                 $"metadata.annotations[{TimerSchedule.Key}]", "is not valid: write calendar events such as 'Mon *-*-* 08:00:30; hourly'");
             return null;
         }
-        var requiresMajority = Annotation(json(Fields.Annotations), RequireMajorityAnnotation);
+        var requiresMajority = RequiresMajority(json);
         if (requiresMajority is not (null or "true" or "false"))
         {
             problem = new TemplateProblem($"metadata.annotations[{RequireMajorityAnnotation}]", "is neither true nor false");
@@ -83,6 +83,10 @@ sealed record CronTerms(
             MayOverlap = concurrency == CronConcurrency.Allow || requiresMajority == "false",
         };
     }
+
+    /// <summary>The annotation's text; null if there is none.</summary>
+    public static string? RequiresMajority(Func<string, ReadOnlyMemory<byte>> json) =>
+        Annotation(json(Fields.Annotations), RequireMajorityAnnotation);
 
     /// <summary>Whether a schedule is valid here and not in Kubernetes.</summary>
     public static bool IsExtension(string schedule) =>

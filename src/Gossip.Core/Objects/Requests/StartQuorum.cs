@@ -40,6 +40,11 @@ sealed class StartQuorum(
 
     public ReadOnlySpan<NodeTimerKind> Timers => [NodeTimerKind.StartDue];
 
+    /// <summary>
+    /// Whether this side can confirm a start. It is not enough that the voters have shut down, because they may return behind a cut.
+    /// </summary>
+    public bool CanConfirm => members.MayStart(WorkClass.NeverTwice) && (members.Authority.Leads || members.Roster is not { Exists: true });
+
     /// <summary>It goes on until it is confirmed or cancelled.</summary>
     /// <param name="then">Runs when it is confirmed, unless this node is a majority by itself.</param>
     public Round Begin(PodId pod, ulong key, ImmutableArray<Uid> own, Turn turn, Action<Turn>? then = null)
@@ -90,7 +95,7 @@ sealed class StartQuorum(
         // A side that leads without a majority, such as the half with the voters, needs all of its nodes.
         var isEnough = members.Authority.HasMajority
             ? members.CountAmong(member => HasResponded(round, member)).HasMajority
-            : members.MayStart(WorkClass.NeverTwice) && members.LiveRegular().All(member => HasResponded(round, member));
+            : CanConfirm && members.LiveRegular().All(member => HasResponded(round, member));
         if (!isEnough) return false;
         var needsAll = MayHaveStartedAlone(round, now.Wall);
         foreach (var member in members.All)

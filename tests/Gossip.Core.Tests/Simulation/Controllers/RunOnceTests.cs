@@ -6,6 +6,7 @@ using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
 using Gossip.Core.Tables;
 using Gossip.Core.View;
+using Gossip.Simulation.Machines;
 using Gossip.Simulation.Time;
 
 namespace Gossip.Simulation.Tests;
@@ -288,6 +289,52 @@ public class RunOnceTests
 
         cluster.LoseMachine(node).Restart(node).For(40.Seconds());
         Assert.Equal([node], Hosts(cluster));
+    }
+
+    [Fact]
+    public void A_pod_whose_engine_is_gone_is_replaced_only_by_force_also_in_a_drain()
+    {
+        var (cluster, node, other) = Running("StatefulSet/it", Set);
+
+        cluster.World.Nodes[node].Runtime.LoseEngine(EngineFate.PodsVanish);
+        cluster.For(20.Seconds()).Drain(node).For(20.Seconds());
+        AssertWaits(cluster, other, "kubectl delete pod it-0 --force");
+
+        cluster.Send<Deleted>(other, new DeleteObject(Workloads.NameOf("Pod/it-0"), TimeSpan.Zero));
+        Assert.NotEqual(node, Assert.Single(Hosts(cluster.For(10.Seconds()))));
+    }
+
+    [Fact]
+    public void A_pod_that_still_waits_for_its_claim_survives_a_restart_and_a_backup_does_not_stop_it()
+    {
+        var volume = """ "volumes":[{"name":"data","persistentVolumeClaim":{"claimName":"data"}}],"containers" """;
+        var cluster = Sides.Connected(1).ApplyOn(0, "Pod/it", Script.Replace("\"containers\"", volume)).For(5.Seconds());
+        cluster.Kill(0).Restart(0).For(10.Seconds()).ApplyOn(0, "PersistentVolumeClaim/data", "{}").For(10.Seconds());
+        Assert.Single(Hosts(cluster));
+
+        cluster.Send<ClaimHeld>(0, new HoldClaim(cluster.ObjectOn(0, "PersistentVolumeClaim/data")!.Uid, "is being backed up"));
+        Assert.Single(Hosts(cluster.For(20.Seconds())));
+    }
+
+    [Fact]
+    public void A_voter_that_was_stopped_and_returns_behind_a_cut_is_the_only_one_to_run_a_CronJob()
+    {
+        var cluster = Sides.Connected(2).ChangeVoters(0, add: "n00").For(20.Seconds()).ApplyOn(0, "CronJob/it", Cron("Forbid", "once"));
+
+        cluster.For(3.Seconds()).Stop(0).For(5.Seconds()).Partition(0..1).Restart(0).For(10.Seconds());
+
+        cluster.Watch(90.Seconds(), _ => Assert.DoesNotContain(1, Hosts(cluster)));
+    }
+
+    [Fact]
+    public void Choosing_availability_ends_a_CronJobs_wait()
+    {
+        var cluster = Sides.Connected(3).ApplyOn(0, "CronJob/it", Cron("Forbid", "server"));
+        var node = Hosts(cluster.Until(() => Hosts(cluster).Length == 1).For(1.Seconds()))[0];
+        Assert.Empty(Hosts(cluster.LoseMachine(node).For(30.Seconds())));
+
+        var choice = new ObjectField("metadata.annotations", """{"gossip.dev/require-majority":"false"}"""u8.ToArray());
+        Assert.Single(Hosts(cluster.ApplyOn((node + 1) % 3, "CronJob/it", "{}", choice).For(5.Seconds())));
     }
 
     static string Cron(string policy, string command) => $$"""

@@ -43,7 +43,8 @@ static class PodWork
         var runsOnce = RunsOnce(slot, objects);
         if (slot.Template.IsSingleton && !runsOnce) return null;
         if (owner.Kind == StatefulSetKind.Kind) return KeyOf(owner, slot.Id.Key.Value);
-        if (objects.Find(slot.Id.Workload) is { } job && ExclusiveOwnerOf(job) is { } cron) return KeyOf(cron, 0);
+        if (objects.Find(slot.Id.Workload) is { } job && ExclusiveOwnerOf(job) is { } cron && !PrefersAvailability(cron, objects))
+            return KeyOf(cron, 0);
         if (!runsOnce) return null;
         return owner.Kind == PodKind.Kind ? KeyOf(owner, 0) : slot.Id.Hash();
     }
@@ -51,7 +52,9 @@ static class PodWork
     /// <summary>No other side of a partition can run it: it was created on this one, or only this node can have it.</summary>
     public static bool IsUnshared(Slot slot, Catalog objects, IMemberList members)
     {
-        var isTiedHere = slot.Home == members.Self || (slot.Template.NamesNode && NodeId.Of(slot.Template.NodeName) == members.Self);
+        // Each side can bind the claim of a pod that must not repeat, because that comes before its lock.
+        var hasVolumeHere = slot.Home == members.Self && !RunsOnce(slot, objects);
+        var isTiedHere = hasVolumeHere || (slot.Template.NamesNode && NodeId.Of(slot.Template.NodeName) == members.Self);
 
         // A bare Pod may be applied again with another node.
         if (isTiedHere && !PodKind.IsOf(slot.Workload)) return true;
@@ -80,6 +83,10 @@ static class PodWork
     static ObjectName? ExclusiveOwnerOf(CatalogObject job) => job.Row[Fields.Exclusive] is { IsNull: false } cell
         ? new ObjectName(CronJobKind.Kind, job.Name.Namespace, Encoding.UTF8.GetString(cell.Value.Span))
         : null;
+
+    /// <summary>That choice also frees a Job that is already waiting.</summary>
+    static bool PrefersAvailability(ObjectName cron, Catalog objects) =>
+        objects.Find(cron) is { } found && CronTerms.RequiresMajority(found.Json) == "false";
 
     static ulong KeyOf(ObjectName owner, ulong ordinal) =>
         StableHash.Mix(StableHash.Of($"{owner.Kind}/{owner.Namespace}/{owner.Name}"), ordinal);
