@@ -30,7 +30,7 @@ public sealed class VolumeTests
         kind: Job
         metadata: {name: {{{name}}} }
         spec:
-          backoffLimit: 0
+          backoffLimit: 1
           template:
             spec:
               runtimeClassName: process

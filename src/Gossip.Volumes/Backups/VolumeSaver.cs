@@ -180,6 +180,10 @@ sealed class VolumeSaver(VolumeContext context, Restic restic, string[] tags, Ba
             throw new VolumeSkippedException(FormattableString.Invariant($"its pods did not stop within {timeout.TotalSeconds:0} s: ")
                 + "check their preStop hooks, and give them a grace period of at most 10 minutes");
         }
+        catch (VolumeException rejected)
+        {
+            throw new VolumeSkippedException(rejected.Message);
+        }
     }
 
     async Task<SavedVolume> UploadAsync(Source source, string directory, string? whyStopped, CancellationToken cancel)

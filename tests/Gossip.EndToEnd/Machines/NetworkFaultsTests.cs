@@ -150,7 +150,7 @@ public sealed class NetworkFaultsTests : IClassFixture<FaultyMachines>
             var side = i == 0 ? 1 : 0;
             await Cluster.KubectlAsync(i, "create", "service", "clusterip", $"alone-{i}", "--tcp=80");
             await Cluster.KubectlAsync(side, "create", "service", "clusterip", $"both-{i}", "--tcp=80");
-            if (i > 0) await Cluster.KubectlAsync(i, "delete", "service", $"both-{i - 1}");
+            if (i > 0) await Cluster.KubectlAsync(side, "delete", "service", $"both-{i - 1}");
             if (i < 2) await machines.UntilLedToAsync(2, side);
             await Cluster.Link.PlugAsync(i, isIn: true);
             foreach (var machine in (int[])[0, 1, 2]) // the next round deletes one of them behind a cut

@@ -34,7 +34,10 @@ public sealed class ClaimTests
         var home = Assert.Single(cluster.Running("db-0"));
         var files = FilesOf(cluster);
         Change(cluster, 2, Set(1, onHeal: onHeal)).For(20.Seconds());
-        Assert.Equal([home, 2], cluster.Running("db-0"));
+        Assert.Equal([home], cluster.Running("db-0"));
+
+        // An operator wrongly takes the others for lost.
+        Assert.Equal([home, 2], cluster.DeleteNodes(2, 0, 1).For(20.Seconds()).Running("db-0"));
 
         cluster.Heal().ExpectRest();
         Assert.Equal(files, FilesOf(cluster));

@@ -312,7 +312,8 @@ public class RunOnceTests
         cluster.Kill(0).Restart(0).For(10.Seconds()).ApplyOn(0, "PersistentVolumeClaim/data", "{}").For(10.Seconds());
         Assert.Single(Hosts(cluster));
 
-        cluster.Send<ClaimHeld>(0, new HoldClaim(cluster.ObjectOn(0, "PersistentVolumeClaim/data")!.Uid, "is being backed up"));
+        var hold = new HoldClaim(cluster.ObjectOn(0, "PersistentVolumeClaim/data")!.Uid, "is being backed up");
+        Assert.Contains("pod it uses the volume", cluster.Send<Refused>(0, hold).Message);
         Assert.Single(Hosts(cluster.For(20.Seconds())));
     }
 

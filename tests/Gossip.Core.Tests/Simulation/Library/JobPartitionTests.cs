@@ -139,6 +139,27 @@ public sealed class JobPartitionTests
     }
 
     [Fact]
+    public void A_cancelled_job_whose_handler_has_returned_frees_its_key_also_when_its_host_is_lost()
+    {
+        var cluster = Start(3, served: 0);
+        cluster.Seconds = run => run.Item.Id == "long" ? 5 : 0.01;
+        Enqueue(cluster, cluster.Nodes[0], "long", "a");
+        var runner = cluster.Owner;
+        cluster.Serve(runner);
+        cluster.Run(1);
+        cluster.Serve([.. cluster.Nodes.Except([runner])]);
+        cluster.Call(runner, QueueOperation.Cancel, "long");
+        cluster.Run(10);
+
+        runner.LosePower();
+        cluster.Run(20);
+        Enqueue(cluster, cluster.Nodes.First(node => node != runner), "next", "a");
+        cluster.Run(5);
+
+        Assert.Equal(["long", "next"], cluster.Started);
+    }
+
+    [Fact]
     public void A_run_on_a_silent_host_keeps_its_place_in_the_limit()
     {
         var (cluster, runner) = StartLongRun(3, runsOnOwner: true, QueuePolicy.Default with { MaxRunning = 1 }, key: "");

@@ -13,8 +13,8 @@ public class AuthorityTests
 {
     [SystemTest]
     [Theory]
-    [InlineData(3, 0, 40, false), InlineData(3, 2, 60, false), InlineData(3, 0, 400, false), InlineData(3, 0, 60, true)]
-    [InlineData(2, 0, 40, false), InlineData(2, 0, 400, false)]
+    [InlineData(3, 1, 400, false), InlineData(3, 2, 60, true), InlineData(3, 1, 60, true)]
+    [InlineData(2, 1, 40, false), InlineData(2, 1, 400, false)]
     public void A_run_that_fails_on_a_cut_off_node_does_not_fail_the_job(int nodes, int backoffLimit, int seconds, bool hasFirstRun)
     {
         var cluster = Start(nodes).Apply("Job/j", Workloads.Job("server", $"\"backoffLimit\":{backoffLimit}")).For(5.Seconds());

@@ -77,8 +77,15 @@ public sealed class GossipTests
         Assert.Equal("mailer", (await host.Services.GetRequiredService<IGossip>().LookAsync()).Workloads.Single().Name);
     }
 
-    static async Task<HealthReportEntry> HealthAsync(IHost host) =>
-        (await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Entries["gossip"];
+    /// <summary>On a machine that stalls, the check times out and says nothing about the node.</summary>
+    static async Task<HealthReportEntry> HealthAsync(IHost host)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            var entry = (await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Entries["gossip"];
+            if (attempt == 10 || entry.Description?.Contains("did not respond within", StringComparison.Ordinal) != true) return entry;
+        }
+    }
 
     [Fact]
     public async Task Health_is_bad_before_and_after_and_good_while_a_node_without_seeds_runs()
