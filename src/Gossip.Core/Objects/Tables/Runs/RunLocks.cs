@@ -63,7 +63,11 @@ sealed class RunLocks(SlotTable slots, IMemberList members, NodeTimings timings)
 
     bool IsNodeGone(Admission placement, Instant now) => members.IsDeleted(placement.Node)
         ? members.Find(placement.Node) is not { IsLive: true }
-        : members.Find(placement.Node) is { State: MemberState.Left } left && !MayBeStopping(placement, left, now);
+        : members.Find(placement.Node) is { State: MemberState.Left } left && !MayBeStopping(placement, left, now)
+            && !IsOfLaterBoot(placement, left);
+
+    /// <summary>The node has joined again, and its rows have arrived here before its member record.</summary>
+    static bool IsOfLaterBoot(Admission placement, Member left) => placement.Status.ToldAs.Boot > left.Incarnation.Boot;
 
     /// <summary>The pod's replicated volume has a new owner, so a run on the silent node can write nothing that lasts.</summary>
     bool IsFenced(Admission placement, PodId pod) =>
