@@ -96,6 +96,8 @@ sealed class Swim : INodePart, IMemberList, IPiggyback, IReportObserver, ISendOb
     public bool IsExpected(NodeId node) => beliefs.Expected.Contains(node);
 
     public FormerMembers Former { get; } = new();
+    public ProcessExits Exits => field ??= new(this);
+
     public Roster Roster { get; }
     public RememberedAddresses Remembered => beliefs.RememberedAddresses;
 
@@ -273,7 +275,7 @@ sealed class Swim : INodePart, IMemberList, IPiggyback, IReportObserver, ISendOb
                 reunion.OnJoinRetry(timer, turn);
                 break;
             case NodeTimerKind.DeadRetry:
-                beliefs.Reap(Roster, turn.Now);
+                beliefs.Reap(this, turn.Now);
                 reunion.OnDeadRetry(Roster, turn);
                 break;
         }

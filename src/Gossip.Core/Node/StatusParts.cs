@@ -21,6 +21,7 @@ sealed class StatusParts
             config, swim, objects.HasMetOthers, controllers.Alone.HadPeers, () => objects.Voters.List?.Ids ?? [])
         {
             IsCatchingUp = () => rows.IsCatchingUp,
+            HoldsRunLocks = objects.Slots.Locks.AreHeldBy,
         };
         swim.AuthorityWatch = Authority;
         NewerData = new NewerDataWatch(config, rows.Table, objects.Slots.Objects, swim, auction.Room.Capacity);

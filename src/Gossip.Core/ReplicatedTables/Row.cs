@@ -22,7 +22,9 @@ enum RowKind : byte
 /// One register of a row: the greatest (generation, stamp, writer) wins, everywhere alike. A field taken out is a
 /// cell with an empty value, so that the removal wins too.
 /// </summary>
-/// <param name="Generation">1 + that of the cell it overwrote; or the value itself where the greatest value must win.</param>
+/// <param name="Generation">
+/// That of the cell it overwrote plus the write's step, usually 1; or the value itself where the greatest value must win.
+/// </param>
 readonly record struct Cell(string Field, Dot Dot, uint Generation, Stamp Stamp, ReadOnlyMemory<byte> Value)
 {
     public bool IsNull => Value.IsEmpty;
@@ -128,6 +130,9 @@ static class Fields
     public const string WithdrawnCodes = "gossip.recovery";
     public const string Skip = "gossip.skip";
 
+    /// <summary>Of an object: counts the writes that raise its generation and that no cell of its desired state counts.</summary>
+    public const string Raised = "gossip.generation";
+
     /// <summary>Of an object that is in a register of the voters: a copy, whose generation is the register's version.</summary>
     public const string Strong = "gossip.strong";
     public const string Template = "spec.template";
@@ -167,6 +172,12 @@ static class Fields
     public const string Defaults = "defaults";
     /// <summary>Of a Job: which CronJob made it.</summary>
     public const string Cron = "gossip.cron";
+    /// <summary>Of a Job that must not overlap with others of its CronJob: that CronJob's name.</summary>
+    public const string Exclusive = "gossip.exclusive";
+    /// <summary>Of a placement: the key of the run lock that it holds or asks for.</summary>
+    public const string RunLock = "lock";
+    /// <summary>Of a slot, followed by a placement's uid: that run of a pod that must not repeat may have started.</summary>
+    public const string BegunPrefix = "begun.";
     /// <summary>Of a claim, followed by a keeper's id and a time: the name of the PersistentVolume that it gave, as JSON.</summary>
     public const string Volume = "gossip.volume";
 

@@ -32,6 +32,9 @@ sealed class AuthorityWatch(
     /// <summary>A first sync of large tables takes longer than the comeback time.</summary>
     public required Func<bool> IsCatchingUp { get; init; }
 
+    /// <summary>Whether a node may still run work that must not overlap.</summary>
+    public Func<NodeId, Instant, bool>? HoldsRunLocks { get; init; }
+
     /// <summary>
     /// When this guest last got a message from a regular node. Null on other nodes, and after a cut until every peer that it wrongly
     /// holds dead has had time to refute that.
@@ -97,8 +100,8 @@ sealed class AuthorityWatch(
         {
             var grace = config.Timings.PartitionGrace.TotalSeconds;
             var waiting = Current.MayProceed
-                ? "run-once replicas, rollbacks, and assigning or deleting volumes wait"
-                : string.Create(CultureInfo.InvariantCulture, $"Job failures, cleanup and autoscaling wait for up to {grace:0} s");
+                ? "work that must never run twice, rollbacks, and assigning or deleting volumes wait"
+                : string.Create(CultureInfo.InvariantCulture, $"shared jobs, cleanup and autoscaling wait for up to {grace:0} s");
             problems.Add(new HealthProblem("Minority", string.Create(CultureInfo.InvariantCulture,
                 $"this node sees {Current.Live} of {Current.Known} nodes, so {waiting}: {members.Remedy()}, "
                 + $"or in a host app recover the voters")));
@@ -122,7 +125,8 @@ sealed class AuthorityWatch(
         }
         if (roster.NeedsVoters && count is { IsOutnumbered: false })
             count = Authority.Weaker(count, roster.Count(voters(), isPresent, ignoresStopped: false));
-        return count!.Value;
+        var presentVoters = voters().Count(id => members.Find(id) is { IsLive: true } voter && isPresent(voter));
+        return count!.Value with { HasVoters = 2 * presentVoters > voters().Length };
     }
 
     void Recount()

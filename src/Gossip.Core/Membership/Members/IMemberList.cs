@@ -19,6 +19,8 @@ interface IMemberList
     /// <summary>What this node may decide now.</summary>
     Authority Authority => Authority.Count(this);
 
+    AuthorityWatch? AuthorityWatch => null;
+
     /// <summary>How many regular members of an earlier life of this node have not been heard of in this one.</summary>
     int Missed => 0;
 
@@ -53,6 +55,8 @@ interface IMemberList
 
     FormerMembers? Former => null;
 
+    ProcessExits? Exits => null;
+
     Roster? Roster => null;
 
     RememberedAddresses? Remembered => null;
@@ -78,6 +82,14 @@ static class MemberListExtensions
 
     /// <summary>Also finds a member of this node's earlier lives.</summary>
     public static Member? FindListed(this IMemberList members, NodeId node) => members.Find(node) ?? members.Former?.Find(node);
+
+    /// <summary>The node's <see cref="Authority"/>, if only those of the live members were there.</summary>
+    public static Authority CountAmong(this IMemberList members, Func<Member, bool> isPresent) =>
+        members.AuthorityWatch?.Count(isPresent) ?? Authority.Of(members.LiveRegular().Count(isPresent), members.Authority.Known);
+
+    /// <summary>Whether something waits for a dead node. It then stays listed, so that an operator can delete it.</summary>
+    public static bool IsAwaited(this IMemberList members, NodeId node, Instant now) =>
+        members.Roster?.Awaits(node) == true || members.AuthorityWatch?.HoldsRunLocks?.Invoke(node, now) == true;
 
     /// <summary>Sends by stream, for protocols that rely on the order of their messages.</summary>
     public static void SendInOrder<TMessage>(this IMemberList members, Outbox outbox, NodeId to, in TMessage message, Turn turn)

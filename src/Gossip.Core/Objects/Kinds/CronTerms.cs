@@ -24,6 +24,12 @@ sealed record CronTerms(
     const string ScheduleField = "spec.schedule", ZoneField = "spec.timeZone", JobField = "spec.jobTemplate";
     const string ScheduledAnnotation = "batch.kubernetes.io/cronjob-scheduled-timestamp";
 
+    /// <summary>With the value <c>false</c>, a CronJob that forbids overlap prefers to go on in a partition.</summary>
+    const string RequireMajorityAnnotation = "gossip.dev/require-majority";
+
+    /// <summary>Whether two of its Jobs may run side by side, at least in a partition.</summary>
+    public bool MayOverlap { get; private init; }
+
     public TimeZoneInfo Zone { get; private init; } = TimeZoneInfo.Utc;
 
     /// <summary>When the CronJob was created. Intervals count from there.</summary>
@@ -55,18 +61,32 @@ sealed record CronTerms(
                 $"metadata.annotations[{TimerSchedule.Key}]", "is not valid: write calendar events such as 'Mon *-*-* 08:00:30; hourly'");
             return null;
         }
+        var requiresMajority = RequiresMajority(json);
+        if (requiresMajority is not (null or "true" or "false"))
+        {
+            problem = new TemplateProblem($"metadata.annotations[{RequireMajorityAnnotation}]", "is neither true nor false");
+            return null;
+        }
+        var concurrency = Text(json("spec.concurrencyPolicy")) switch
+        {
+            "Forbid" => CronConcurrency.Forbid,
+            "Replace" => CronConcurrency.Replace,
+            _ => CronConcurrency.Allow,
+        };
         var within = WorkloadSpec.ReadNumber(json("spec.startingDeadlineSeconds"), -1);
         return new CronTerms(
-            timer is null ? next : timer.NextAfter, json("spec.suspend").Span.SequenceEqual("true"u8),
-            Text(json("spec.concurrencyPolicy")) switch
-            {
-                "Forbid" => CronConcurrency.Forbid,
-                "Replace" => CronConcurrency.Replace,
-                _ => CronConcurrency.Allow,
-            },
+            timer is null ? next : timer.NextAfter, json("spec.suspend").Span.SequenceEqual("true"u8), concurrency,
             within >= 0 ? TimeSpan.FromSeconds(within) : null, WorkloadSpec.ReadNumber(json("spec.successfulJobsHistoryLimit"), 3),
-            WorkloadSpec.ReadNumber(json("spec.failedJobsHistoryLimit"), 1), json(JobField)) { Zone = zone };
+            WorkloadSpec.ReadNumber(json("spec.failedJobsHistoryLimit"), 1), json(JobField))
+        {
+            Zone = zone,
+            MayOverlap = concurrency == CronConcurrency.Allow || requiresMajority == "false",
+        };
     }
+
+    /// <summary>The annotation's text; null if there is none.</summary>
+    public static string? RequiresMajority(Func<string, ReadOnlyMemory<byte>> json) =>
+        Annotation(json(Fields.Annotations), RequireMajorityAnnotation);
 
     /// <summary>Whether a schedule is valid here and not in Kubernetes.</summary>
     public static bool IsExtension(string schedule) =>

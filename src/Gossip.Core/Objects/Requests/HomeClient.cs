@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
+using Gossip.Core.Replication;
 using Gossip.Core.Turns;
 using Gossip.Core.Wire;
 
@@ -19,6 +20,15 @@ sealed class HomeCall(ulong number, HomeOperation operation, ObjectName name, Me
 
     /// <summary>What the home has. Until it responds, what this node had before it wrote.</summary>
     public required ImmutableArray<RowState> States { get; set; }
+
+    /// <summary>What a <see cref="HomeClient.Poll"/> sends; null for other calls.</summary>
+    public ObjectDelta? Poll { get; init; }
+
+    /// <summary>Runs once, if the first response is overdue.</summary>
+    public Action<Turn>? OnLate { get; set; }
+
+    /// <summary>The home is within reach, even if it has only queued the request.</summary>
+    public bool HasResponded { get; set; }
 
     /// <summary>The home responded, or the deadline passed.</summary>
     public bool IsFinished { get; set; }
@@ -39,6 +49,8 @@ sealed class HomeClient(ObjectSync sync, IMemberList members, Outbox outbox) : I
     /// <summary>For a lock that other nodes hold. It ends well within the term of a lock that this node holds at the first home.</summary>
     static readonly TimeSpan QueuedTimeout = TimeSpan.FromSeconds(3);
 
+    const int LargeWrite = 16 << 10;
+
     static readonly TimeSpan MinRetry = TimeSpan.FromMilliseconds(50), MaxRetry = TimeSpan.FromMilliseconds(150);
 
     readonly Dictionary<ulong, HomeCall> calls = []; // never enumerated; a lock stays until it is released
@@ -51,7 +63,16 @@ sealed class HomeClient(ObjectSync sync, IMemberList members, Outbox outbox) : I
     public ReadOnlySpan<NodeTimerKind> Timers => [NodeTimerKind.HomeRetry];
 
     /// <param name="then">Runs once, when the catalog has what the home sent, or after the timeout.</param>
-    public void Call(HomeOperation operation, ObjectName name, Member home, TimeSpan timeout, Turn turn, Action<HomeCall, Turn> then)
+    public HomeCall Call(HomeOperation operation, ObjectName name, Member home, TimeSpan timeout, Turn turn, Action<HomeCall, Turn> then) =>
+        Start(operation, name, home, timeout, poll: null, turn, then);
+
+    /// <summary>A read that only needs the node to be within reach, and so does not wait for a write in progress there.</summary>
+    /// <param name="delta">What this node has of the object, and any rows that the other is to merge before it responds.</param>
+    public void Poll(ObjectName name, Member node, ObjectDelta delta, TimeSpan timeout, Turn turn, Action<HomeCall, Turn> then) =>
+        Start(HomeOperation.Read, name, node, timeout, delta, turn, then);
+
+    HomeCall Start(
+        HomeOperation operation, ObjectName name, Member home, TimeSpan timeout, ObjectDelta? poll, Turn turn, Action<HomeCall, Turn> then)
     {
         // The boot number keeps a response to an earlier process from matching.
         var call = new HomeCall(StableHash.Mix(outbox.StartId, ++sent), operation, name, home, then)
@@ -59,9 +80,11 @@ sealed class HomeClient(ObjectSync sync, IMemberList members, Outbox outbox) : I
             SentAt = turn.Monotonic,
             Deadline = turn.Monotonic + Timeouts.For(2 * members.RoundTrip(home.Id), silent.Contains(home.Id) ? ShortTimeout : timeout),
             States = sync.StatesOf(name),
+            Poll = poll,
         };
         calls.Add(call.Number, call);
         Send(call, MinRetry, turn);
+        return call;
     }
 
     /// <summary>Releases a lock, or withdraws the request for it, and gives the home what was written.</summary>
@@ -82,7 +105,8 @@ sealed class HomeClient(ObjectSync sync, IMemberList members, Outbox outbox) : I
             return;
         }
         if (call.IsFinished) return;
-        if (result == HomeResult.Queued)
+        call.HasResponded = true;
+        if (result == HomeResult.Queued && call.Poll is null)
         {
             if (call.Operation == HomeOperation.Lock) call.Deadline = call.SentAt + QueuedTimeout;
             return;
@@ -94,6 +118,8 @@ sealed class HomeClient(ObjectSync sync, IMemberList members, Outbox outbox) : I
     public void OnTimer(NodeTimer timer, Turn turn)
     {
         if (!calls.TryGetValue(timer.Subject, out var call) || call.IsFinished) return;
+        if (!call.HasResponded) call.OnLate?.Invoke(turn);
+        call.OnLate = null;
         if (turn.Monotonic < call.Deadline)
         {
             Send(call, MaxRetry, turn);
@@ -122,8 +148,10 @@ sealed class HomeClient(ObjectSync sync, IMemberList members, Outbox outbox) : I
 
     void Send(HomeCall call, TimeSpan retryAfter, Turn turn)
     {
-        var request = new HomeRequest(call.Number, call.Operation, call.Name, ObjectDelta.Empty with { States = call.States });
-        outbox.Send(call.Home.Address, request, turn);
+        var delta = call.Poll ?? ObjectDelta.Empty with { States = call.States };
+        outbox.Send(call.Home.Address, new HomeRequest(call.Number, call.Operation, call.Name, delta), turn);
+        // A large write goes over the stream, where an early retry would only queue behind it.
+        if (delta.Rows.Sum(RowCodec.Measure) > LargeWrite) retryAfter = Timeout;
         turn.Wake(new NodeTimer(NodeTimerKind.HomeRetry, call.Number), members.Timeout(call.Home.Id, retryAfter));
     }
 

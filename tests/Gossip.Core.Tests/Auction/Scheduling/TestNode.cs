@@ -7,6 +7,7 @@ using Gossip.Core.Pods.Departures;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
+using Gossip.Core.Requests;
 using Gossip.Core.Scheduling;
 using Gossip.Core.Tables;
 using Gossip.Core.Tables.Topology;
@@ -77,7 +78,7 @@ sealed class TestNode : NodeEffects, IMemberList
             config, Slots, Placed, typical, Room, ring, open, this, Tables, outbox, rules ?? SchedulingRules.Default);
         Keeper = new PodKeeper(
             config, Slots, Placed, services, new RangeBook(config.Card.Name), Hearsay, this, Tables, Tables, Room, new MoveReasons(),
-            new LeaseHolder(config, voters, this, outbox));
+            new LeaseHolder(config, voters, this, outbox), new StartQuorum(Timings, this, Slots, Tables, (_, _) => { }, outbox));
         parts = new NodeParts(Bidder, Keeper, Auctioneer);
     }
 
