@@ -1,6 +1,7 @@
 using System.Globalization;
 using Gossip.Core.Explain;
 using Gossip.Core.Kinds;
+using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
 using Gossip.Core.Templates;
@@ -30,6 +31,9 @@ internal static class RulesState
                 || !IsPlacedSingly(slot, observer))
                 continue;
             if (!isWhole && (slot.Template.IsSingleton || slot.Template.StopsAlone)) continue;
+            var waitsForLeadingSide = PodWork.ClassOf(slot, slots.Objects) == WorkClass.NeverTwice
+                && !observer.Machine.Members.MayStart(WorkClass.NeverTwice);
+            if (!isWhole && waitsForLeadingSide) continue;
             if (slot.Admissions.Any(admission => machines.Any(node => node.IsUp && node.Id == admission.Node))) continue;
             foreach (var node in machines)
                 if (node.IsUp && slot.MayGoTo(node.Id) && node.Machine!.Bidder.CouldTake(slot.Id))

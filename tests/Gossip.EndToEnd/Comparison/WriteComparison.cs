@@ -118,7 +118,12 @@ sealed class WriteComparison(ComparedServer kubernetes, ComparedServer gossip)
         (code, var after) = await server.SendAsync("GET", one.Path, isSameServer: true);
         last[(server, one.Path)] = code == 200 ? (after, true) : (before, false);
         bool Moves(string field) => !JsonNode.DeepEquals(before["metadata"]![field], after["metadata"]?[field]);
-        return new Outcome(written, $"{response["message"]}", Moves("resourceVersion"), Moves("generation"), code == 200);
+
+        // A controller may report progress between the two reads, which moves the version whatever the write did.
+        var hasOnlyProgressed = code == 200 && step.Below != "/status" && !JsonNode.DeepEquals(before["status"], after["status"])
+            && JsonNode.DeepEquals(Stored(before, one), Stored(after, one));
+        var movesVersion = Moves("resourceVersion") && !hasOnlyProgressed;
+        return new Outcome(written, $"{response["message"]}", movesVersion, Moves("generation"), code == 200);
     }
 
     /// <summary>Gossip may make one event of two quick changes, so the next write waits until the watchers have this one.</summary>
