@@ -305,6 +305,21 @@ public class RunOnceTests
     }
 
     [Fact]
+    public void A_pod_that_outlives_its_engine_and_the_nodes_process_is_replaced_only_when_the_engine_is_back()
+    {
+        var (cluster, node, other) = Running("StatefulSet/it", Set);
+        var runtime = cluster.World.Nodes[node].Runtime;
+
+        runtime.LoseEngine(EngineFate.PodsLiveOn);
+        cluster.Kill(node).For(15.Seconds()).Restart(node).For(20.Seconds());
+        AssertWaits(cluster, other, "kubectl delete pod it-0 --force");
+
+        runtime.ReturnEngine();
+        Assert.Single(Hosts(cluster.For(20.Seconds())));
+        Assert.Equal(PodPhase.Running, PodOn(cluster, other).Phase);
+    }
+
+    [Fact]
     public void A_pod_that_still_waits_for_its_claim_survives_a_restart_and_a_backup_does_not_stop_it()
     {
         var volume = """ "volumes":[{"name":"data","persistentVolumeClaim":{"claimName":"data"}}],"containers" """;
