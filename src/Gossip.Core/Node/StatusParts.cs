@@ -34,6 +34,7 @@ sealed class StatusParts
             new MemberMemory(config.Timings, rows.Own, swim, swim.Former), Deletion,
             new RosterController(config, swim, Authority, membership.Coordinator, objects.Voters, roster, membership.Outbox),
             new NodeRetirement(config.Timings, swim, membership.Coordinator, objects.Slots, ranges, objects.Claims, objects.Voters, rows),
+            new LossSettlement(swim, membership.Coordinator, objects.Slots.Objects, rows),
         ];
     }
 

@@ -84,6 +84,7 @@ static class GossipDocuments
             ["ignoresCordon"] = pod.Template.NamesNode || pod.Template.Tolerates(Taint.Cordon),
             ["hasEmptyDir"] = pod.Template.Volumes.Any(volume => volume is EmptyDirVolume),
             ["hasReplacement"] = pod.Admissions.Any(run => run.IsReplacing(held) && !run.Status.HasEnded),
+            ["mustNotRepeat"] = pod.MustNotRepeat,
             ["phase"] = held.Status.Phase.ToString(),
             ["ready"] = held.Status.Ready,
             ["leaves"] = other?.IsTerminating ?? (pod.Deleting || pod.Standing?.Uid != held.Uid),

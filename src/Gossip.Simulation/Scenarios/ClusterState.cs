@@ -135,6 +135,7 @@ internal static class ClusterState
                 return new Shortcoming("A4", observer, $"{slot.Name} is not desired and still admitted: {Tell(world, slot)}");
             // what ended stays written down
             if (!slot.IsDesired || slot.Succeeded || slot.Admissions.Any(admission => admission.Status.HasEnded)) continue;
+            if (slot.LacksVoters) continue; // The client gave up while no node was up.
             if (HasFailedOnce(slot) || WaitsForLostMachine(world, observer, slot)) continue;
             if (!FitsSomewhere(world, slot))
             {

@@ -32,8 +32,8 @@ sealed class PartitionBids(Catalog objects, IMemberList members)
     }
 
     string WhyHeldBack(WorkClass work) => work == WorkClass.Replicated
-        ? $"takes no new pods, as {members.WhyWaiting()}"
-        : $"it may run on another side, as {members.WhyWaiting()}";
+        ? $"takes no new pods because {members.WhyWaiting()}"
+        : $"it may run on another side because {members.WhyWaiting()}";
 
     Objection ObjectionAsGuest(Slot slot, Member self, bool isReturning)
     {

@@ -52,8 +52,8 @@ sealed class LostRunDuty(NodeTimings timings, SlotTable slots, IMemberList membe
     {
         if (run.IsInterrupted) return run.Birth.Says;
         var node = members.NameOf(run.Birth.Node);
-        if (!slots.Nodes.Answers(run.Birth.Node, slot.Template.LossGrace ?? timings.RunOnceGrace, now))
-            return BegunRun.Cause(PodReasons.NodeLost, $"node {node} was lost while the pod ran there, and it must not run again");
+        if (IsLost(run.Birth.Node, slot.Template.LossGrace, now))
+            return BegunRun.Cause(PodReasons.NodeLost, $"node {node} was lost, so the pod's outcome is unknown, and it must not run again");
         if (run.PlacementIn(slot) is not null || !tables.Covers(run.Placement)) return null;
 
         // A node that gives a pod up before its start says so, but that can arrive after the withdrawal.
@@ -61,6 +61,14 @@ sealed class LostRunDuty(NodeTimings timings, SlotTable slots, IMemberList membe
         return now < withdrawnSince[slot.Id.Workload] + timings.Comeback
             ? null
             : BegunRun.Cause(PodReasons.NodeLost, $"node {node} no longer has the pod, and it must not run again");
+    }
+
+    /// <summary>A node whose process was stopped has left its pods running, as for an upgrade, and gets far longer.</summary>
+    bool IsLost(NodeId node, TimeSpan? ownGrace, Instant now)
+    {
+        var mayReturn = ownGrace is null && members.Find(node) is { State: MemberState.Away, IsShuttingDown: false } stopped
+            && now < stopped.Since + timings.RunOnceAwayGrace;
+        return !mayReturn && !slots.Nodes.Answers(node, ownGrace ?? timings.RunOnceGrace, now);
     }
 
     /// <summary>A Job's own rules may allow another run after a disruption.</summary>

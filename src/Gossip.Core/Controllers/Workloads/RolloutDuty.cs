@@ -13,8 +13,8 @@ namespace Gossip.Core.Workloads;
 /// Leads the pods of workloads to their present templates: looks at what is available by this node's own tables, asks
 /// <see cref="RolloutPlan"/> for the next step, and writes it as a fact. (protocols/workloads.md)
 /// </summary>
-sealed class RolloutDuty(IMemberList members, Keepership keepership, IRowWriter writer, WorkloadFacts facts, OwnershipKeeper ownership)
-    : IDuty
+sealed class RolloutDuty(
+    Catalog objects, IMemberList members, Keepership keepership, IRowWriter writer, WorkloadFacts facts, OwnershipKeeper ownership) : IDuty
 {
     /// <summary>By then everybody who waits for a rollout has seen that it failed: only then it turns back.</summary>
     static readonly TimeSpan FailureShown = TimeSpan.FromSeconds(3);
@@ -37,7 +37,7 @@ sealed class RolloutDuty(IMemberList members, Keepership keepership, IRowWriter 
         }
         var authority = members.Authority;
         var changedAt = workload.Row[Fields.Template]?.Stamp ?? workload.CreatedAt;
-        if ((!authority.MayProceed && !authority.IsUnshared(changedAt)) || ownership.AwaitsMajority(workload))
+        if ((!authority.MayProceed && !authority.IsUnshared(changedAt)) || ownership.AwaitsMajority(workload) || CannotReplace(workload))
         {
             watches.Remove(uid); // the deadline starts again afterwards
             return null;
@@ -71,6 +71,10 @@ sealed class RolloutDuty(IMemberList members, Keepership keepership, IRowWriter 
             return Earlier(seen.ChangesAt, watch.GotOnAt + deadline);
         return seen.ChangesAt;
     }
+
+    /// <summary>A step would stop a pod that must not overlap, and this side could not start its successor.</summary>
+    bool CannotReplace(CatalogObject workload) => !members.MayStart(WorkClass.NeverTwice)
+        && workload.Slots.Any(slot => PodWork.LockOf(slot, objects) is not null && !PodWork.IsUnshared(slot, objects, members));
 
     /// <summary>Only after a rollout, since one that is under way may still have to roll back.</summary>
     void PruneHistory(CatalogObject workload, Turn turn)

@@ -69,11 +69,12 @@ sealed class DispatchHealth(string queue)
 
     public void OnSuspectWaits(Instant now) => suspectWaitedAt = now;
 
-    public void Check(List<HealthProblem> problems, QueueStore store, Now time)
+    /// <param name="isLive">A run on a silent host has a problem of its own, with another remedy.</param>
+    public void Check(List<HealthProblem> problems, QueueStore store, Func<NodeId, bool> isLive, Now time)
     {
         var now = time.Monotonic;
         if (FindStandstill(now) is { } standstill) problems.Add(standstill);
-        else if (store.Index.Running.Any(entry => HoldsUpItsKey(entry.Item, store, time.Wall)))
+        else if (store.Index.Running.Any(entry => isLive(entry.Item.Runner) && HoldsUpItsKey(entry.Item, store, time.Wall)))
             problems.Add(new HealthProblem(Stalled, $"jobs of queue {queue} wait for a run with their key, which has neither ended nor "
                 + $"reported progress in {StalledAfter.TotalMinutes:0} minutes. Cancel it, or give the queue a Timeout"));
         if (failures >= FailuresInARow && now - failedAt < FailingFor)

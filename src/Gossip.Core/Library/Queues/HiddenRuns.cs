@@ -16,7 +16,8 @@ static class HiddenRuns
         var missing = members.Missing();
         if (missing.All(member => member.IsWitness || members.HasExited(member))) return [];
         Member[] possibleHomes = [.. missing.Where(member => MayStore(member, host.Auction.BidOf(member, placement.Spec.Rules)))];
-        var mayHaveAllCopies = possibleHomes.Length >= placement.Spec.Copies
+        var lostTogether = possibleHomes.Count(member => placement.Spec.Copies == 1 || !host.IsSettledLoss(member));
+        var mayHaveAllCopies = lostTogether >= placement.Spec.Copies
             || (possibleHomes.Length > 0 && MayHaveHadFewerHomes(placement, members))
             || Array.Exists(possibleHomes, member => host.Rejoin.MayHaveRunAlone(member.Id));
         return mayHaveAllCopies ? [.. missing.Where(member => !member.IsWitness)] : [];

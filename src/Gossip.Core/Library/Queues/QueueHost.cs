@@ -43,6 +43,9 @@ sealed class QueueHost(IMemberList members, OwnRecords records, Outbox outbox, R
 
     public required Func<string, bool> IsPaused { get; init; }
 
+    /// <summary>Whether that missing member was lost alone, so that the other homes of its queues went on.</summary>
+    public required Func<Member, bool> IsSettledLoss { get; init; }
+
     /// <summary>Whether a pause may be among the rows that have yet to arrive.</summary>
     public Func<bool> IsCatchingUp { get; init; } = () => false;
 

@@ -244,8 +244,11 @@ sealed class QueueLink
         unsent.Clear();
         isUnsent.Clear();
         var owned = Slots & store.Index.Owned;
-        foreach (var entry in store.Index.All.Where(entry => entry.ChangedAt > safe && owned.Has(entry.Slot)))
+        foreach (var entry in store.Index.All)
         {
+            // A key that is taken must not wait for the whole backlog, in case this host is lost too.
+            var holdsKey = entry.Item.State == ItemState.Running && Slots.Has(entry.Slot);
+            if (!holdsKey && (entry.ChangedAt <= safe || !owned.Has(entry.Slot))) continue;
             unsent.Enqueue((entry, safe + 1));
             isUnsent.Add(entry);
         }

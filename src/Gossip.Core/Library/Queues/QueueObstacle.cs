@@ -28,8 +28,8 @@ static class QueueObstacles
         QueueObstacle.Backup => "a backup is written more slowly than the queue's jobs finish",
         QueueObstacle.Outnumbered => "the queue's host is cut off from most others, which may run the same jobs. It takes them over after "
             + $"the partition grace, unless it is a guest. {Remedy}",
-        QueueObstacle.NoMajority => $"jobs with a key or a limit need a majority, and the queue's host has none. "
-            + $"If it is new, start its seeds or remove them from its settings. {Remedy}",
+        QueueObstacle.NoMajority => $"jobs with a key or a limit need a majority, and the queue's host has none. {Remedy}. "
+            + "A host that has never joined needs one of its seeds",
         QueueObstacle.Unconfirmed => "the queue's host waits for the other hosts to confirm that it is the only owner. Check their network",
         QueueObstacle.HomesMissing =>
             $"hosts that may have stored the queue are out of reach, and may still run jobs with a key or a limit. {Remedy}",

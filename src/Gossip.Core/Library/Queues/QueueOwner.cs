@@ -129,7 +129,7 @@ sealed class QueueOwner(string queue, QueueHost host, QueueReplica replica, Star
 
     public void CheckHealth(List<HealthProblem> problems, Now now)
     {
-        dispatcher.Health.Check(problems, store, now);
+        dispatcher.Health.Check(problems, store, host.IsLive, now);
         dispatcher.Failing.CheckHealth(problems, now.Monotonic);
         if (dispatcher.Health.HasWaitedForHosts(now.Monotonic)) problems.Add(dispatcher.DescribeWait());
         if (CheckLimits(QueueCall.Of(QueueOperation.Enqueue, "")) is { } full)

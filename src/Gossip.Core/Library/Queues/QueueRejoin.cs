@@ -45,8 +45,8 @@ sealed class QueueRejoin(QueueHost host, NodeTimings timings, KnownPeers known)
     /// <summary>The owners on this host have begun without knowing all their peers.</summary>
     public bool HasWaited { get; private set; }
 
-    string Explanation => "jobs wait, because hosts that may have newer data have not been reached since the start. Start them, or "
-        + $"check the network. Without them, jobs go on within {timings.PartitionGrace.TotalSeconds:0} s";
+    string Explanation => "jobs wait, because hosts that may have newer data have not been reached since the start. Start them, check "
+        + $"the network, or remove them. Without them, jobs go on within {timings.PartitionGrace.TotalSeconds:0} s";
 
     /// <param name="hasItems">The data directory has queues.</param>
     public void Start(bool hasItems, Turn turn)

@@ -104,7 +104,7 @@ sealed class AuthorityWatch(
                 : string.Create(CultureInfo.InvariantCulture, $"shared jobs, cleanup and autoscaling wait for up to {grace:0} s");
             problems.Add(new HealthProblem("Minority", string.Create(CultureInfo.InvariantCulture,
                 $"this node sees {Current.Live} of {Current.Known} nodes, so {waiting}: {members.Remedy()}, "
-                + $"or in a host app recover the voters")));
+                + $"or in a host app with GossipNode.RemoveHostAsync")));
         }
     }
 

@@ -8,11 +8,11 @@ static class MajorityAdvice
     /// <summary>A pod's status has room for about three long names.</summary>
     const int MaxNames = 3;
 
-    /// <summary>The cause and the remedy, for the status of an object that waits.</summary>
+    /// <summary>The cause and the remedy, for the status of an object that waits. An auction's summary would cut it at a comma.</summary>
     public static string WhyWaiting(this IMemberList members) => members.Authority switch
     {
         { IsCutOffGuest: true } => $"the node is a guest that is cut off: {members.Remedy()}",
-        { State: AuthorityState.Unjoined, Known: 1 } => "the node has reached none of its seeds: start them, or remove them",
+        { State: AuthorityState.Unjoined, Known: 1 } => "the node has reached none of its seeds: start or remove them",
         { HasMajority: false, Live: var live, Known: var known } =>
             string.Create(CultureInfo.InvariantCulture, $"the node sees {live} of {known} nodes: {members.Remedy()}"),
         _ => "the node is catching up with its peers",
@@ -20,11 +20,11 @@ static class MajorityAdvice
 
     public static string Remedy(this IMemberList members)
     {
-        if (members.Authority.IsCutOffGuest) return "restore the network, or restart it with --guest=false";
+        if (members.Authority.IsCutOffGuest) return "restore the network or restart it with --guest=false";
         var lost = members.All.ToArray().Concat(members.Former?.Listed ?? [])
             .Where(member => member is { IsLive: false, IsGuest: false, State: not MemberState.Left } && !members.IsDeleted(member.Id))
             .Select(member => member.Name).Order(StringComparer.Ordinal).ToArray();
         var names = lost.Length is 0 or > MaxNames ? "NAME" : string.Join(' ', lost);
-        return $"restore the network, or remove lost nodes with 'kubectl delete node {names}'";
+        return $"restore the network or remove nodes that are off with 'kubectl delete node {names}'";
     }
 }

@@ -131,6 +131,9 @@ public sealed record NodeTimings
     /// <summary>From dead to failed, for a pod that must not repeat. That is final, so it outlasts a short cut.</summary>
     internal TimeSpan RunOnceGrace => 8 * LossGrace;
 
+    /// <summary>The same after its node's process was stopped. By default, that is the five minutes of Kubernetes.</summary>
+    internal TimeSpan RunOnceAwayGrace => 10 * AwayGrace;
+
     /// <summary>
     /// Whether a suspect's pods may be replaced early (<see cref="Tables.SlotHolders"/>). Not for those who raised a timeout because
     /// their hosts pause.

@@ -12,6 +12,7 @@ sealed class MemberMemory(NodeTimings timings, OwnRecords own, IMemberList membe
 {
     const string Prefix = "member/";
 
+    readonly HashSet<NodeId> storedExits = []; // looked up only
     Instant? forgetAt;
 
     public void Start(Turn turn)
@@ -35,6 +36,7 @@ sealed class MemberMemory(NodeTimings timings, OwnRecords own, IMemberList membe
     {
         var (before, after) = (change.Before, change.After);
         if (before is null) former.Remove(change.Node);
+        storedExits.Remove(change.Node);
         if (change.Node == members.Self || after is not null && (after.State, after.Incarnation) == (before?.State, before?.Incarnation))
             return;
         if (after is null or { State: MemberState.Left }) Forget(change.Node, turn);
@@ -43,10 +45,19 @@ sealed class MemberMemory(NodeTimings timings, OwnRecords own, IMemberList membe
 
     public void OnSettled(Turn turn)
     {
+        StoreExits(turn);
         if (forgetAt is not { } due || turn.Monotonic < due) return;
         foreach (var member in former.Listed.ToArray())
             if (!members.IsAwaited(member.Id, turn.Monotonic)) Forget(member.Id, turn);
         forgetAt = former.Listed.Any() ? turn.Monotonic + timings.DeadRetry : null;
+    }
+
+    /// <summary>The proof of an exit can come after the news of the death.</summary>
+    void StoreExits(Turn turn)
+    {
+        if (members.Exits is not { All.Count: > 0 } exits) return;
+        foreach (var node in exits.All.Keys)
+            if (storedExits.Add(node) && members.Find(node) is { State: MemberState.Dead } member) Store(member, turn);
     }
 
     void Store(Member member, Turn turn)
@@ -59,7 +70,8 @@ sealed class MemberMemory(NodeTimings timings, OwnRecords own, IMemberList membe
 
         // Of nodes that stop together, each could see the others go first.
         var staysUp = members.Find(members.Self) is { IsLive: true, Capacity.IsStopping: false };
-        var hasStoppedFirst = member.State == MemberState.Away && staysUp;
+        var exitCounts = members.Roster is not { Exists: true } && members.HasExited(member); // See WorkRule.IsOnlySide.
+        var hasStoppedFirst = (member.State == MemberState.Away || exitCounts) && staysUp;
         var record = new MemberRecord(member.Card, life, hasStoppedFirst ? MemberState.Away : MemberState.Dead, default, Capacity.Unknown);
         MemberRecord.Write(ref writer, record with { Release = member.Release });
         writer.Flush();

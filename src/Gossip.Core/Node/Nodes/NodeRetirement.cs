@@ -92,10 +92,17 @@ sealed class NodeRetirement(
         }
         foreach (var (node, deletion) in OfKind(DeletedNodeKind.Kind))
             if (AgeOf(deletion, now) >= timings.DeadRecord && !IsNamed(node)) yield return deletion.Uid;
+        foreach (var (node, loss) in OfKind(SettledLossKind.Kind))
+            if (IsOutdated(loss, members.FindListed(node), now)) yield return loss.Uid;
 
         leftAndForgotten.RemoveWhere(name => members.Find(NodeId.Of(name)) is not null || CordonOf(name) is null);
         foreach (var name in leftAndForgotten) yield return CordonOf(name)!.Uid;
     }
+
+    /// <summary>Other nodes may still list a lost node that this one has never met.</summary>
+    bool IsOutdated(CatalogObject loss, Member? member, Now now) => member is null
+        ? AgeOf(loss, now) >= timings.DeadRecord || members.IsDeleted(NodeId.Of(loss.Name.Name))
+        : member.State != MemberState.Dead || !SettledLossKind.Covers(loss, member);
 
     static TimeSpan AgeOf(CatalogObject row, Now now) =>
         TimeSpan.FromMilliseconds(now.Wall.UnixMilliseconds - row.CreatedAt.UnixMilliseconds);

@@ -43,8 +43,7 @@ sealed class JobKind : ReplicatedKind
     {
         var policy = template.RestartPolicy == PodRestartPolicy.Always ? PodRestartPolicy.Never : template.RestartPolicy;
         // Where failures are judged, a pod has ended before it is judged, and is judged before another takes its place.
-        var isReplacedOnceEnded = !json(FailurePolicy.Field).IsEmpty
-            || json("spec.podReplacementPolicy").Span.SequenceEqual("\"Failed\""u8);
+        var isReplacedOnceEnded = !json(FailurePolicy.Field).IsEmpty || JobTerms.ForbidsOverlap(json);
         var completed = template with { RestartPolicy = policy, StopsFirst = template.StopsFirst || isReplacedOnceEnded };
         if (!JobTerms.Read(json).IsIndexed) return completed;
         var index = new EnvironmentVariable(IndexVariable, "", $"metadata.annotations['{IndexAnnotation}']");

@@ -49,6 +49,10 @@ readonly record struct JobTerms(
     public static bool ForbidsRetries(Func<string, ReadOnlyMemory<byte>> json) =>
         json("spec.backoffLimit").Span.SequenceEqual("0"u8) || json("spec.backoffLimitPerIndex").Span.SequenceEqual("0"u8);
 
+    /// <summary>Its user asked that a pod is replaced only once it has ended.</summary>
+    public static bool ForbidsOverlap(Func<string, ReadOnlyMemory<byte>> json) =>
+        json("spec.podReplacementPolicy").Span.SequenceEqual("\"Failed\""u8);
+
     static TimeSpan? Seconds(ReadOnlyMemory<byte> json) =>
         WorkloadSpec.ReadNumber(json, -1) is >= 0 and var seconds ? TimeSpan.FromSeconds(seconds) : null;
 }

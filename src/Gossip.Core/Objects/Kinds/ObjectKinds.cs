@@ -31,6 +31,7 @@ static class ObjectKinds
         [NodeStatusKind.Kind] = new NodeStatusKind(),
         [FloatingPoolKind.Kind] = new FloatingPoolKind(),
         [DeletedNodeKind.Kind] = new DeletedNodeKind(),
+        [SettledLossKind.Kind] = new SettledLossKind(),
         [NamespaceKind.Kind] = new NamespaceKind(),
         [PodDisruptionBudgetKind.Kind] = new PodDisruptionBudgetKind(),
         [PriorityClassKind.Kind] = new PriorityClassKind(),

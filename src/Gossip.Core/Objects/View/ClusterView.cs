@@ -239,6 +239,9 @@ public sealed record PodView(
     /// <inheritdoc cref="Slot.IsSinceV6"/>
     internal bool IsOwnerSinceV6 { get; init; }
 
+    /// <summary>It has begun its only run, so it fails if it is stopped.</summary>
+    internal bool MustNotRepeat { get; init; }
+
     /// <inheritdoc cref="Slot.ShownOwnerUid"/>
     internal string ShownOwnerUid => OwnerUid.Shown(IsOwnerSinceV6);
 

@@ -166,6 +166,7 @@ sealed class PodViews(SlotTable slots, IMemberList members, Func<Slot, bool>? in
         {
             SlotName = name,
             IsOwnerSinceV6 = slot.IsSinceV6,
+            MustNotRepeat = !slot.Begun.IsEmpty,
             Others = slots.Runs.Beside(slot, standing),
             Gang = gang?.ToString() ?? "",
             Priority = standing?.Priority ?? slots.PriorityOf(slot),

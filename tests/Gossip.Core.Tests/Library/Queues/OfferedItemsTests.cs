@@ -23,6 +23,7 @@ public sealed class OfferedItemsTests
             Auction = null!,
             Load = null!,
             SpecOf = _ => QueueSpec.Default,
+            IsSettledLoss = _ => false,
             IsPaused = _ => false,
         };
         store = new QueueStore("mail", host);

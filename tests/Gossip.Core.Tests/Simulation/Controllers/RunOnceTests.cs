@@ -5,6 +5,7 @@ using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
 using Gossip.Core.Tables;
+using Gossip.Core.Tables.Jobs;
 using Gossip.Core.View;
 using Gossip.Simulation.Machines;
 using Gossip.Simulation.Time;
@@ -351,6 +352,60 @@ public class RunOnceTests
 
         var choice = new ObjectField("metadata.annotations", """{"gossip.dev/require-majority":"false"}"""u8.ToArray());
         Assert.Single(Hosts(cluster.ApplyOn((node + 1) % 3, "CronJob/it", "{}", choice).For(5.Seconds())));
+        var other = cluster.World.Nodes[(node + 1) % 3];
+        Assert.DoesNotContain(other.Machine!.View(other.Now).Pods, pod => pod.Standing?.Status.Reason == PodReasons.WaitingForLostNode);
+    }
+
+    [Theory]
+    [MemberData(nameof(OnceKinds))]
+    public void It_outlasts_a_stopped_node_process_for_minutes(string name, string spec)
+    {
+        var (cluster, node, other) = Running(name, spec);
+
+        cluster.Stop(node).For(240.Seconds()).Restart(node).For(20.Seconds());
+
+        Assert.Equal([node], Hosts(cluster));
+        Assert.Equal(PodPhase.Running, PodOn(cluster, other).Phase);
+    }
+
+    [Fact]
+    public void A_pod_that_waits_for_a_majority_has_not_begun_and_outlasts_a_reboot()
+    {
+        var cluster = Sides.Connected(2).ChangeVoters(0, add: "n00").For(20.Seconds());
+        var onSecond = """ "restartPolicy":"Never","nodeSelector":{"kubernetes.io/hostname":"n01"}, """;
+        cluster.ApplyOn(0, "Job/it", Workloads.Spec("\"backoffLimit\":0,\"completions\":60", "\"command\":[\"once\"]", onSecond));
+        cluster.For(2.Seconds()).Stop(0).For(20.Seconds());
+        Assert.Contains(
+            cluster.World.Nodes[1].Machine!.Slots.Slots.SelectMany(slot => slot.Admissions),
+            placement => placement.Status.Reason == PodReasons.WaitingForMajority);
+
+        cluster.LoseMachine(1).Restart(1).For(10.Seconds()).Restart(0).For(200.Seconds());
+
+        Assert.Equal("", cluster.ObjectOn(1, "Job/it")!.End!.Failure);
+    }
+
+    [Fact]
+    public void A_side_that_cannot_start_a_StatefulSets_pod_does_not_stop_it_for_a_rollout()
+    {
+        var (cluster, node, _) = Running("StatefulSet/it", Set);
+        var before = Assert.Single(cluster.Launches()).Pod;
+
+        cluster.Partition(node..(node + 1)).For(15.Seconds()).ApplyOn(node, "StatefulSet/it", Set.Replace("\"i\"", "\"j\"")).For(20.Seconds());
+        Assert.Equal(before, Assert.Single(cluster.Launches()).Pod);
+
+        Assert.NotEqual(before, Assert.Single(cluster.Heal().For(40.Seconds()).Launches()).Pod);
+    }
+
+    [Fact]
+    public void A_Job_that_replaces_only_failed_pods_waits_and_forcing_it_costs_no_retry()
+    {
+        var (cluster, node, other) = Running("Job/it", Workloads.Job("server", "\"backoffLimit\":1,\"podReplacementPolicy\":\"Failed\""));
+
+        AssertWaits(cluster.LoseMachine(node).For(30.Seconds()), other, "--force");
+        cluster.Send<Deleted>(other, new DeleteObject(Workloads.NameOf($"Pod/{PodOn(cluster, other).Name}"), TimeSpan.Zero));
+
+        Assert.Single(Hosts(cluster.For(3.Seconds())));
+        Assert.Equal(0, JobPods.FailuresOf(cluster.ObjectOn(other, "Job/it")!, cluster.World.Nodes[other].Machine!.Slots));
     }
 
     static string Cron(string policy, string command) => $$"""
@@ -385,6 +440,7 @@ public class RunOnceTests
         var pod = PodOn(cluster, node);
         Assert.Equal((PodPhase.Failed, reason), (pod.Phase, pod.Standing!.Status.Reason));
         Assert.Contains(message, pod.Standing.Status.Message);
+        Assert.Equal(ContainerStage.Terminated, Assert.Single(pod.Standing.Status.Containers).Stage);
     }
 
     static void AssertWaits(Cluster cluster, int node, string remedy)
@@ -392,5 +448,6 @@ public class RunOnceTests
         var pod = PodOn(cluster, node);
         Assert.Equal((PodPhase.Pending, PodReasons.WaitingForLostNode), (pod.Phase, pod.Standing!.Status.Reason));
         Assert.Contains(remedy, pod.Standing.Status.Message);
+        Assert.Equal(PodReasons.WaitingForLostNode, Assert.Single(pod.Standing.Status.Containers).Reason);
     }
 }

@@ -235,6 +235,56 @@ public sealed class JobPartitionTests
     }
 
     [Fact]
+    public void A_host_without_voters_remembers_that_its_peer_was_killed()
+    {
+        var cluster = Start(2);
+        var survivor = cluster.Nodes[0];
+        Enqueue(cluster, survivor, "first", "a");
+        cluster.Run(1);
+        cluster.Nodes[1].Kill();
+        cluster.Run(15);
+        cluster.Stop(survivor);
+        cluster.Serve(survivor);
+        cluster.Run(30);
+
+        Enqueue(cluster, survivor, "restarted", "a");
+        cluster.Run(5);
+        Assert.Equal(["first", "restarted"], cluster.Started);
+    }
+
+    [Theory]
+    [InlineData(30, true)]
+    [InlineData(0, false)]
+    public void Hosts_that_were_lost_one_at_a_time_hide_no_run_after_a_restart(int secondsApart, bool runs)
+    {
+        var cluster = Start(5, hasVoters: true);
+        foreach (var lost in cluster.Nodes[3..])
+        {
+            lost.LosePower();
+            cluster.Run(secondsApart);
+        }
+        cluster.Run(30);
+        foreach (var node in cluster.Nodes[..3]) node.LosePower();
+        cluster.Serve(cluster.Nodes[..3]);
+        cluster.Run(30);
+
+        Enqueue(cluster, cluster.Nodes[0], "keyed", "a");
+        cluster.Run(5);
+        Assert.Equal(runs, cluster.Started.Contains("keyed"));
+    }
+
+    [Fact]
+    public void A_run_on_a_silent_host_is_not_reported_as_one_to_cancel()
+    {
+        var (cluster, runner) = StartLongRun(3, runsOnOwner: false);
+        runner.LosePower();
+        cluster.Run(330);
+
+        Assert.Contains(PartitionHealth.Type, cluster.Hosts.Problems(cluster.Owner));
+        Assert.DoesNotContain(DispatchHealth.Stalled, cluster.Hosts.Problems(cluster.Owner));
+    }
+
+    [Fact]
     public void The_last_of_three_hosts_runs_keys_and_those_that_return_elsewhere_do_not()
     {
         var cluster = Start(3, hasVoters: true);

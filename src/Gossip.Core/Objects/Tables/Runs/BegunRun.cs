@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
+using Gossip.Core.Templates;
 using Gossip.Core.Wire;
 
 namespace Gossip.Core.Tables;
@@ -53,9 +54,18 @@ sealed record BegunRun(Uid Row, Uid Placement, AdmissionBirth Birth)
         var placement = PlacementIn(slot) ?? new Admission(Placement, Birth with { Says = "" }, AdmissionStatus.Admitted);
         if (placement.Status.HasEnded || CauseIn(slot) is not { } cause) return placement;
         var (reason, message) = SplitCause(cause);
-        ImmutableArray<ContainerState> containers = [.. placement.Status.Containers.Select(Ended)];
-        var status = placement.Status with { Phase = PodPhase.Failed, Ready = false, Draining = false, Containers = containers };
+        var last = placement.Status.Containers.IsEmpty ? Started(placement, slot.Template) : placement.Status;
+        ImmutableArray<ContainerState> containers = [.. last.Containers.Select(Ended)];
+        var status = last with { Phase = PodPhase.Failed, Ready = false, Draining = false, Containers = containers };
         return placement with { Status = status with { Reason = reason, Message = message } };
+    }
+
+    /// <summary>Stands in for the status that went with the placement.</summary>
+    static AdmissionStatus Started(Admission placement, PodTemplate template)
+    {
+        var at = new WallTime(placement.AdmittedAt.UnixMilliseconds);
+        var containers = template.Containers.Select(one => new ContainerState(one.Name, ContainerStage.Running, 0, at, 0, "", ""));
+        return placement.Status with { StartedAt = at, Containers = [.. containers] };
     }
 
     /// <summary>As the kubelet shows a container whose end it has not seen.</summary>

@@ -43,10 +43,10 @@ static class PodWork
         var runsOnce = RunsOnce(slot, objects);
         if (slot.Template.IsSingleton && !runsOnce) return null;
         if (owner.Kind == StatefulSetKind.Kind) return KeyOf(owner, slot.Id.Key.Value);
-        if (objects.Find(slot.Id.Workload) is { } job && ExclusiveOwnerOf(job) is { } cron && !PrefersAvailability(cron, objects))
-            return KeyOf(cron, 0);
-        if (!runsOnce) return null;
-        return owner.Kind == PodKind.Kind ? KeyOf(owner, 0) : slot.Id.Hash();
+        if (owner.Kind == PodKind.Kind) return runsOnce ? KeyOf(owner, 0) : null;
+        if (objects.Find(slot.Id.Workload) is not { } job) return null;
+        if (ExclusiveOwnerOf(job) is { } cron && !PrefersAvailability(cron, objects)) return KeyOf(cron, 0);
+        return runsOnce || JobTerms.ForbidsOverlap(job.Json) ? slot.Id.Hash() : null;
     }
 
     /// <summary>No other side of a partition can run it: it was created on this one, or only this node can have it.</summary>
