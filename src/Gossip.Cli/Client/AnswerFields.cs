@@ -18,6 +18,8 @@ static class AnswerFields
     public static string TextOrNone(this JsonNode? answer, string field) =>
         answer is JsonObject fields && fields[field] is null ? "" : answer.Text(field);
 
+    public static bool FlagOrFalse(this JsonNode? answer, string field) => answer.Fields()[field] is not null && answer.Flag(field);
+
     public static JsonNode Part(this JsonNode? answer, string field) =>
         answer is JsonObject fields && fields[field] is { } part ? part : throw Lacks(field, "value");
 

@@ -8,7 +8,8 @@ namespace Gossip.Core.Upgrades;
 /// <remarks>
 /// These serve 0.6.0 without asking for a peer's release, and go at the same time: the fields <c>oldHosts</c>, <c>exclude</c> and
 /// <c>ignoreExcludeLabel</c> in the responses about backups, the operation <c>backup.ready-to-check</c>, the wait of
-/// <see cref="MigrationSweep"/> after the switch, and the short form of a name query's response.
+/// <see cref="MigrationSweep"/> after the switch, the short form of a name query's response, and that a drain accepts a pod without
+/// <c>mustNotRepeat</c>.
 /// </remarks>
 static class Gates
 {

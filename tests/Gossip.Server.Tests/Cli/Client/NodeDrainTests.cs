@@ -22,6 +22,7 @@ public sealed class NodeDrainTests
         /// <summary>A daemon's pod, which belongs to the node.</summary>
         public string Daemon { get; init; } = "";
         public string WithEmptyDir { get; init; } = "";
+        public string RunsOnce { get; init; } = "";
 
         public List<string> Log { get; } = [];
         public Func<string, int, Answer> Evict { get; set; } = (_, _) => new Answer("{}", 201);
@@ -54,6 +55,7 @@ public sealed class NodeDrainTests
             {
                 uid = $"uid-{pod}", @namespace = "default", name = pod, leaves = leaving.Contains(pod), stays = pod == Daemon,
                 hasEmptyDir = pod == WithEmptyDir, slotName = pod, ignoresCordon = false, hasReplacement = true,
+                mustNotRepeat = pod == RunsOnce ? true : (bool?)null,
             }).ToList();
             there.RemoveAll(leaving.Contains);
             return new Answer(JsonSerializer.Serialize(new { state = DeadForLooks-- > 0 ? "Dead" : State, pods = shown }));
@@ -97,6 +99,16 @@ public sealed class NodeDrainTests
 
         Assert.Equal(
             ["pod/cache -n default gone: the files of its emptyDir were deleted", "pod/web -n default gone"],
+            drain.Pods.Select(pod => pod.ToString()));
+    }
+
+    [Fact]
+    public async Task A_pod_that_must_not_repeat_is_named_as_failed()
+    {
+        var (drain, _) = await DrainAsync(new Cluster("migrate", "web") { RunsOnce = "migrate" });
+
+        Assert.Equal(
+            ["pod/migrate -n default gone: it has failed, because it must not run a second time", "pod/web -n default gone"],
             drain.Pods.Select(pod => pod.ToString()));
     }
 
