@@ -10,21 +10,18 @@ static class JobsBench
 
     public static async Task<Row[]> ThroughputAsync(BenchRun run)
     {
-        var keyed = await RateAsync(KeyedHost);
-        List<Result> peers = [new("Gossip with history only", await RateAsync(ReplicatedQueueBench.GossipHost))];
-        // History cannot be turned off, so the baseline is a build that lacks it.
-        run.Program = BenchRun.Baseline;
-        if (run.Program is not null) peers.Add(new("Gossip without any", await RateAsync(ReplicatedQueueBench.GossipHost)));
-        return [new("Queue with history, keys and priorities: items a second", "/s", keyed, [.. peers])];
+        var keyed = await RateAsync(run, KeyedHost);
+        Result plain = new("Gossip with history only", await RateAsync(run, ReplicatedQueueBench.GossipHost));
+        return [new("Queue with history, keys and priorities: items a second", "/s", keyed, plain)];
+    }
 
-        async Task<double> RateAsync(string kind)
-        {
-            var cluster = await SteadyCluster.StartAsync(run, kind, GossipHosts.Arguments(run));
-            var rate = await cluster.RateAsync();
-            await cluster.DrainAsync();
-            run.Dispose();
-            return rate;
-        }
+    public static async Task<double> RateAsync(BenchRun run, string kind)
+    {
+        var cluster = await SteadyCluster.StartAsync(run, kind, GossipHosts.Arguments(run));
+        var rate = await cluster.RateAsync();
+        await cluster.DrainAsync();
+        run.Dispose();
+        return rate;
     }
 
     public static Task RunKeyedHostAsync(string[] args) => ReplicatedQueueBench.RunGossipHostAsync(

@@ -1,3 +1,5 @@
+using Gossip.Bench.Peers.Jobs;
+
 namespace Gossip.Bench.Peers.Queues;
 
 /// <summary>A queue's throughput and latency beside an earlier build. The two take turns, because a machine's speed drifts.</summary>
@@ -8,6 +10,8 @@ static class QueueBaselineBench
     sealed record Build(string? Program)
     {
         public List<double> Rates { get; } = [];
+
+        public List<double> KeyedRates { get; } = [];
 
         public List<double> Delays { get; } = [];
     }
@@ -22,6 +26,7 @@ static class QueueBaselineBench
         return
         [
             Compare("Queue: items a second, median of the rounds", "/s", build => Row.Percentile(build.Rates, 50)),
+            Compare("Queue with keys: items a second, median of the rounds", "/s", build => Row.Percentile(build.KeyedRates, 50)),
             Compare("Queue: enqueue to start when idle, p50", "ms", build => Row.Percentile(build.Delays, 50)),
             Compare("Queue: enqueue to start when idle, p99", "ms", build => Row.Percentile(build.Delays, 99)),
         ];
@@ -32,16 +37,16 @@ static class QueueBaselineBench
     static async Task MeasureAsync(BenchRun run, Build build)
     {
         run.Program = build.Program;
-        var cluster = await SteadyCluster.StartAsync(run, ReplicatedQueueBench.GossipHost, GossipHosts.Arguments(run));
-        var rate = await cluster.RateAsync();
-        await cluster.DrainAsync();
-        run.Dispose();
+        var rate = await JobsBench.RateAsync(run, ReplicatedQueueBench.GossipHost);
+        var keyed = await JobsBench.RateAsync(run, JobsBench.KeyedHost);
         var delays = await QueueBench.MeasureDelaysAsync(run, await run.StartAllAsync("gossip-queue", GossipHosts.Arguments(run)));
         run.Dispose();
 
         build.Rates.Add(rate);
+        build.KeyedRates.Add(keyed);
         build.Delays.AddRange(delays);
         var name = build.Program is null ? "This build" : Peer;
-        Console.Error.WriteLine($"{name}: {Row.Number(rate)} /s, p99 {Row.Number(Row.Percentile(delays, 99))} ms");
+        var p99 = Row.Percentile(delays, 99);
+        Console.Error.WriteLine($"{name}: {Row.Number(rate)} /s, with keys {Row.Number(keyed)} /s, p99 {Row.Number(p99)} ms");
     }
 }
