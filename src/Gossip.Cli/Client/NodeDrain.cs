@@ -171,7 +171,7 @@ sealed class NodeDrain(NodeClient client, string node)
     IEnumerable<string> LossesOf(JsonNode pod)
     {
         var leftGap = !pod.Flag("hasReplacement") && pod.Flag("ready") && !StopsFirst;
-        if (pod.FlagOrFalse("mustNotRepeat")) yield return "it has failed, because it must not run a second time";
+        if (pod.FlagOrFalse("mustNotRepeat")) yield return "it starts nowhere else, because it must not run a second time";
         else if (leftGap) yield return "it stopped before a replacement started";
         if (pod.Flag("hasEmptyDir")) yield return "the files of its emptyDir were deleted";
     }

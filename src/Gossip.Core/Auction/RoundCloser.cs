@@ -74,7 +74,8 @@ sealed class RoundCloser(
     {
         var slot = slots.Find(pod.Run.Pod)!;
         var mayRunElsewhere = slot.Home is null && (pod.UndeclinedAwards > 0 || pod.IsContestUnresolved
-            || slots.Tags.MayBeAwardedAlready(slot, now.Wall) || slots.Tags.MayHaveRival(slot, round.Missing, now));
+            || slots.Tags.MayBeAwardedAlready(slot, now.Wall)
+            || slots.Tags.MayHaveRival(slot, round.Missing, slots.Nodes.HasStrangers, now));
         return mayRunElsewhere ? slots.Tags.ForWinner(slot, winner) : slots.Tags.ForAward(slot, pod.Run.Epoch);
     }
 

@@ -52,7 +52,7 @@ static class Evictions
         };
         return await node.AskAsync(request, ct) switch
         {
-            Evicted { Run: { } run } when !options.DryRun => await AwaitEndAsync(pod, run, node, ct) with { Warnings = warnings },
+            Evicted { Run: { } run } when !options.DryRun => await FinishAsync(call, options, pod, run) with { Warnings = warnings },
             Evicted => Done() with { Warnings = warnings },
             Refused { Because: RefusedBecause.Disrupted } forbidden =>
                 Statuses.Disrupted("Cannot evict pod as it would violate the pod's disruption budget.", forbidden.Message),
@@ -62,6 +62,14 @@ static class Evictions
             Refused { Because: RefusedBecause.Conflict } other => Statuses.Conflict(path.Kind, path.Name, other.Message),
             var reply => Statuses.From((Refused)reply, path.Kind, path.Name),
         };
+    }
+
+    /// <summary>A bare Pod that must not repeat gets no next run, and kubectl would wait for ever for its uid to go.</summary>
+    static async Task<ApiAnswer> FinishAsync(ApiCall call, DeleteOptions options, PodView pod, PodRun run)
+    {
+        var endsHere = pod.MustNotRepeat && pod.Owner == call.Path.Kind.Name(pod.Namespace, pod.Name);
+        if (endsHere && await DeleteAsync(call, options with { Grace = null }) is { Code: not (201 or 404) } failure) return failure;
+        return await AwaitEndAsync(pod, run, call.Cluster, call.Gone);
     }
 
     /// <summary>What has run to its end is not moved: as in Kubernetes, an eviction deletes it.</summary>

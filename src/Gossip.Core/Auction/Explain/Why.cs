@@ -69,7 +69,7 @@ static class Why
         var diagnosis = (diagnoses ?? new Diagnoses(view)).Of(pod);
         return new WhyReport(
             $"{pod.Namespace}/{pod.Name}", pod.Owner.ToString(), pod.Phase, pod.NodeName, Headline(pod, diagnosis, NameOf), [.. answers],
-            [.. Remarks(pod, view, NameOf)], diagnosis);
+            [.. Remarks(pod, view, NameOf).Distinct(StringComparer.Ordinal)], diagnosis);
     }
 
     /// <summary>Null if no move has concerned its current run.</summary>

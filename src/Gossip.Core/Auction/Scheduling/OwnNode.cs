@@ -32,7 +32,12 @@ sealed class OwnNode(NodeConfig config, SlotTable slots, PlacedPods placed, Typi
         MindsPressure(slot.Template) ? "it is low on memory"
         : !IsHostServing && slot.Template.RuntimeClass == RuntimeNames.InProcess ? "its host app is still starting"
         : room.KeepsRestarting && slot.Template.RuntimeClass == RuntimeNames.InProcess ? "its host app keeps restarting"
+        : WouldWaitForGuest(slot) ? "it is a guest and the pod could not move while it is off"
         : room.Failures.Against(slot.Id, now);
+
+    /// <summary>A pod's own preference for nodes counts more.</summary>
+    bool WouldWaitForGuest(Slot slot) => GuestRole.Is(config.Card) && slot.Template.NodeAffinity.Preferred.IsEmpty
+        && PodWork.LockOf(slot, slots.Objects) is not null;
 
     bool MindsPressure(PodTemplate pod) => room.Load.IsMemoryLow && !pod.Tolerates(MemoryPressure);
 

@@ -37,12 +37,15 @@ sealed class JobDuty(SlotTable slots, IMemberList members, ITables tables, IRowW
         var due = terms.Deadline is { } deadline && start is { } from ? Wait(job, from.UnixMilliseconds, deadline, turn) : null;
         var isLate = terms.Deadline is not null && start is not null && due is null;
         if (JobRules.EndOf(terms, JobPods.ProgressOf(job, slots, members), isLate) is not var (failure, message)) return due;
-        if (failure.Length > 0 && !members.Authority.MayProceedOn(job.CreatedAt)) return null;
+        if (failure.Length > 0 && !members.Authority.MayProceedOn(job.CreatedAt) && !HasLostRun(job)) return null;
         writing.Add(job.Uid);
         var ended = new JobEnd(turn.Wall, failure, message);
         facts.Raise(job.Uid, Fields.Ended, RankOf(ended), ended.ToBytes(), turn, (_, _) => writing.Remove(job.Uid));
         return null;
     }
+
+    /// <summary>The leading side has failed a pod that must not repeat, and that is final.</summary>
+    static bool HasLostRun(CatalogObject job) => job.Slots.Any(slot => slot is { IsLost: true, Begun.IsEmpty: false });
 
     /// <summary>A deletion with orphaning takes the CronJob out of the Job's owners.</summary>
     static bool IsOwnedBy(CatalogObject job, Uid cron) =>

@@ -16,12 +16,16 @@ sealed class LostRunDuty(NodeTimings timings, SlotTable slots, IMemberList membe
     readonly HashSet<Uid> writing = []; // looked up only
     readonly Dictionary<Uid, Instant> withdrawnSince = []; // by workload; looked up only
 
+    /// <summary>By workload. Time in which no side could decide, as in an outage of the whole network, uses up no grace.</summary>
+    readonly Dictionary<Uid, Instant> decidingSince = []; // looked up only
+
     public bool IsFor(ObjectKind kind) => kind is PodKind or JobKind;
 
     public void Forget(Uid uid)
     {
         writing.Remove(uid);
         withdrawnSince.Remove(uid);
+        decidingSince.Remove(uid);
     }
 
     public Instant? Look(CatalogObject held, Turn turn)
@@ -30,9 +34,12 @@ sealed class LostRunDuty(NodeTimings timings, SlotTable slots, IMemberList membe
         if (doubtful.Length == 0)
         {
             withdrawnSince.Remove(held.Uid);
+            decidingSince.Remove(held.Uid);
             return null;
         }
         var mayDecide = members.MayStart(WorkClass.NeverTwice) && members.Authority.State != AuthorityState.Returning;
+        if (mayDecide) decidingSince.TryAdd(held.Uid, turn.Monotonic);
+        else decidingSince.Remove(held.Uid);
         if (!mayDecide || writing.Contains(held.Uid)) return turn.Monotonic + LookAgain;
         foreach (var slot in doubtful)
         {
@@ -52,7 +59,7 @@ sealed class LostRunDuty(NodeTimings timings, SlotTable slots, IMemberList membe
     {
         if (run.IsInterrupted) return run.Birth.Says;
         var node = members.NameOf(run.Birth.Node);
-        if (IsLost(run.Birth.Node, slot.Template.LossGrace, now))
+        if (IsLost(run.Birth.Node, slot, now))
             return BegunRun.Cause(PodReasons.NodeLost, $"node {node} was lost, so the pod's outcome is unknown, and it must not run again");
         if (run.PlacementIn(slot) is not null || !tables.Covers(run.Placement)) return null;
 
@@ -64,11 +71,17 @@ sealed class LostRunDuty(NodeTimings timings, SlotTable slots, IMemberList membe
     }
 
     /// <summary>A node whose process was stopped has left its pods running, as for an upgrade, and gets far longer.</summary>
-    bool IsLost(NodeId node, TimeSpan? ownGrace, Instant now)
+    bool IsLost(NodeId node, Slot slot, Instant now)
     {
-        var mayReturn = ownGrace is null && members.Find(node) is { State: MemberState.Away, IsShuttingDown: false } stopped
-            && now < stopped.Since + timings.RunOnceAwayGrace;
-        return !mayReturn && !slots.Nodes.Answers(node, ownGrace ?? timings.RunOnceGrace, now);
+        var member = members.Find(node);
+        var ownGrace = slot.Template.LossGrace;
+        if (slots.Nodes.Answers(node, ownGrace ?? timings.RunOnceGrace, now)) return false;
+        if (members.IsDeleted(node) || member is { State: MemberState.Left } or { IsShuttingDown: true }) return true;
+
+        // After its own restart, this node does not know how a former peer went.
+        var mayBeStopped = member is { State: MemberState.Away } || (member is null && members.Former?.Find(node) is not null);
+        var grace = ownGrace ?? (mayBeStopped ? timings.RunOnceAwayGrace : timings.RunOnceGrace);
+        return now >= decidingSince[slot.Id.Workload] + grace && (member is null || now >= member.Since + grace);
     }
 
     /// <summary>A Job's own rules may allow another run after a disruption.</summary>

@@ -88,15 +88,19 @@ readonly record struct QueueProbe(string Queue, ulong Tenure, ulong Number) : IW
     /// <summary>The receiver responds in any case, with a <see cref="HostView"/>.</summary>
     public bool WantsView { get; init; }
 
+    /// <summary>The processes that the owner knows to have exited, so that the proof outlasts it. Sent only with the flag.</summary>
+    public QueuePeer[] Exited { get; init; } = [];
+
     public static MessageKind Kind => MessageKind.QueueProbe;
 
     public static void Write(ref MessagePackWriter writer, in QueueProbe message)
     {
-        writer.WriteArrayHeader(Fields + (message.WantsView ? 2 : message.Slots.Fields));
+        writer.WriteArrayHeader(Fields + (message.WantsView ? 3 : message.Slots.Fields));
         writer.Write(message.Queue);
         writer.Write(message.Tenure);
         writer.Write(message.Number);
         message.Slots.WriteWithFlag(ref writer, message.WantsView);
+        if (message.WantsView) QueueCodec.WriteList(ref writer, message.Exited);
     }
 
     public static QueueProbe Read(ref MessagePackReader reader)
@@ -104,6 +108,7 @@ readonly record struct QueueProbe(string Queue, ulong Tenure, ulong Number) : IW
         var left = Codec.ReadArray(ref reader, Fields, nameof(QueueProbe)) - Fields;
         var message = new QueueProbe(QueueCodec.ReadName(ref reader), reader.ReadUInt64(), reader.ReadUInt64());
         message = message with { Slots = QueueSlots.ReadIfSent(ref reader, ref left), WantsView = left-- > 0 && reader.ReadBoolean() };
+        if (left-- > 0) message = message with { Exited = QueueCodec.ReadList<QueuePeer>(ref reader) };
         Codec.SkipRest(ref reader, left);
         return message;
     }

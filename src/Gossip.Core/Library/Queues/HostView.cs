@@ -17,9 +17,11 @@ sealed record HostView(ulong Homes, bool IsDrained, QueueRun[] Running, QueuePee
     public static HostView Of(LocalQueue? queue, in QueueProbe probe, bool isDrained, QueueHost host)
     {
         var placement = queue?.Placement ?? QueuePlacement.Of(probe.Queue, host);
-        var exited = host.Members.Exits?.All.Select(exit => new QueuePeer(exit.Key, exit.Value)).Take(QueueLimits.BatchCount);
-        return new HostView(placement.Hash, isDrained, [.. queue?.Worker?.RunningIn(probe.Slots) ?? []], [.. exited ?? []]);
+        return new HostView(placement.Hash, isDrained, [.. queue?.Worker?.RunningIn(probe.Slots) ?? []], ExitsKnownTo(host));
     }
+
+    public static QueuePeer[] ExitsKnownTo(QueueHost host) =>
+        [.. host.Members.Exits?.All.Select(exit => new QueuePeer(exit.Key, exit.Value)).Take(QueueLimits.BatchCount) ?? []];
 
     public void Write(ref MessagePackWriter writer)
     {

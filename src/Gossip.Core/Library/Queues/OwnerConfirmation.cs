@@ -79,7 +79,11 @@ sealed class OwnerConfirmation(string queue, QueueHost host, QueueReplica replic
         if (now >= probeAt)
         {
             probeAt = now + (now - startedAt < QuickFor ? host.Retry : QueueHost.Heartbeat);
-            var probe = new QueueProbe(queue, replica.Tenure, number) { Slots = replica.Store.Index.Owned };
+            var probe = new QueueProbe(queue, replica.Tenure, number)
+            {
+                Slots = replica.Store.Index.Owned,
+                Exited = HostView.ExitsKnownTo(host),
+            };
             foreach (var member in host.Members.Live)
             {
                 var isAwaited = !IsComplete && !agreed.ContainsKey(member.Id);

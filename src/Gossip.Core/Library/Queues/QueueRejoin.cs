@@ -46,7 +46,8 @@ sealed class QueueRejoin(QueueHost host, NodeTimings timings, KnownPeers known)
     public bool HasWaited { get; private set; }
 
     string Explanation => "jobs wait, because hosts that may have newer data have not been reached since the start. Start them, check "
-        + $"the network, or remove them. Without them, jobs go on within {timings.PartitionGrace.TotalSeconds:0} s";
+        + $"the network, or remove them. Without them, jobs go on within {timings.PartitionGrace.TotalSeconds:0} s, "
+        + "but those with a key or a limit also need a majority";
 
     /// <param name="hasItems">The data directory has queues.</param>
     public void Start(bool hasItems, Turn turn)

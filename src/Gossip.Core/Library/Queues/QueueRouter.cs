@@ -289,6 +289,7 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
     void OnProbe(NodeId owner, in QueueProbe probe, Turn turn)
     {
         SendOptions(probe.Queue, owner, turn);
+        foreach (var process in probe.Exited) host.Members.Exits?.Add(process.Id, process.Boot);
         var queue = queues.GetValueOrDefault(probe.Queue);
         var isDrained = queue?.Replica.OnProbe(owner, probe) != false;
         if (!isDrained && !probe.WantsView) return;

@@ -38,6 +38,12 @@ sealed class StartGate(string queue, QueueHost host, QueueReplica replica)
 
     public bool AllowsNothing => Terms is (IsLimited: true, RequiresMajority: true) && !Now.NeverTwice;
 
+    /// <summary>Without voters, a host that has exited is on neither side. A new owner learns of such exits only from its peers.</summary>
+    bool MayLeadByExits => !leads && HasMissingHosts && host.Members.Roster is not { Exists: true };
+
+    /// <summary>A newcomer needs them once this owner is gone, even if no job waits now.</summary>
+    bool HasExitsToTell => leads && !Confirmation.IsComplete && host.Members is { Roster: not { Exists: true }, Exits.All.Count: > 0 };
+
     /// <param name="isDrained">The takeover has heard from all earlier homes that are live.</param>
     /// <param name="onRunning">See <see cref="OwnerConfirmation.Advance"/>.</param>
     public void Update(bool isDrained, Action<NodeId, QueueRun> onRunning)
@@ -92,7 +98,7 @@ sealed class StartGate(string queue, QueueHost host, QueueReplica replica)
     /// <param name="awaitsExit">Runs on silent hosts hold up their keys.</param>
     public void Flush(bool awaitsExit, Turn turn)
     {
-        if (isProbeWanted || awaitsExit) Confirmation.Probe(awaitsExit || HidingHosts.Count > 0, turn);
+        if (isProbeWanted || awaitsExit || HasExitsToTell) Confirmation.Probe(awaitsExit || HidingHosts.Count > 0 || MayLeadByExits, turn);
         isProbeWanted = false;
     }
 
@@ -104,7 +110,7 @@ sealed class StartGate(string queue, QueueHost host, QueueReplica replica)
             WorkClass.AtLeastOnce => Now.AtLeastOnce,
             _ => Now.NeverTwice,
         };
-        isProbeWanted |= !isAllowed && (work == WorkClass.NeverTwice ? leads : !Confirmation.HasResponses);
+        isProbeWanted |= !isAllowed && (work == WorkClass.NeverTwice ? leads || MayLeadByExits : !Confirmation.HasResponses);
         return isAllowed;
     }
 

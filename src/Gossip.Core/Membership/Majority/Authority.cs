@@ -32,6 +32,9 @@ readonly record struct Authority(AuthorityState State, int Live, int Known, Wall
     /// <summary>This node is a guest that reaches no regular node. It never takes the others for lost.</summary>
     public bool IsCutOffGuest { get; init; }
 
+    /// <summary>It was told to expect other hosts, and has never met one. They may be at work behind a partition.</summary>
+    public bool AwaitsFirstPeer { get; init; }
+
     /// <summary>Neither half of an even split has one.</summary>
     public bool HasMajority => 2 * Live > Known;
 
@@ -62,8 +65,8 @@ readonly record struct Authority(AuthorityState State, int Live, int Known, Wall
     public bool MayProceedOn(Stamp written) => MayProceed || IsUnshared(written);
 
     /// <summary>It was written on this side after the others were lost, so they cannot depend on it.</summary>
-    public bool IsUnshared(Stamp written) =>
-        State is not (AuthorityState.Connected or AuthorityState.Returning) && written.UnixMilliseconds > Since.UnixMilliseconds;
+    public bool IsUnshared(Stamp written) => AwaitsFirstPeer
+        || (State is not (AuthorityState.Connected or AuthorityState.Returning) && written.UnixMilliseconds > Since.UnixMilliseconds);
 
     /// <summary>From the member list alone. <see cref="AuthorityWatch"/> adds the states that depend on time.</summary>
     /// <param name="ignoresStopped">Whether members that announced their shutdown count as having left.</param>

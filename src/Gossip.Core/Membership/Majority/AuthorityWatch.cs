@@ -98,14 +98,18 @@ sealed class AuthorityWatch(
         }
         else if (!Current.MayDecide && !Current.HasMajority)
         {
-            var grace = config.Timings.PartitionGrace.TotalSeconds;
-            var waiting = Current.MayProceed
-                ? "work that must never run twice, rollbacks, and assigning or deleting volumes wait"
-                : string.Create(CultureInfo.InvariantCulture, $"shared jobs, cleanup and autoscaling wait for up to {grace:0} s");
-            problems.Add(new HealthProblem("Minority", string.Create(CultureInfo.InvariantCulture,
-                $"this node sees {Current.Live} of {Current.Known} nodes, so {waiting}: {members.Remedy()}, "
-                + $"or in a host app with GossipNode.RemoveHostAsync")));
+            var cause = $"this node {members.DescribeCount()}, so {WhatWaits()}";
+            problems.Add(new HealthProblem("Minority", $"{cause}: {members.Remedy()}, or in a host app with GossipNode.RemoveHostAsync"));
         }
+    }
+
+    string WhatWaits()
+    {
+        var neverTwice = members.MayStart(WorkClass.NeverTwice) ? "" : "work that must never run twice, ";
+        if (Current.MayProceed) return $"{neverTwice}rollbacks, and assigning or deleting volumes wait";
+        var shared = members.IsOutnumbered() ? "shared jobs, " : "";
+        var grace = config.Timings.PartitionGrace.TotalSeconds;
+        return string.Create(CultureInfo.InvariantCulture, $"{shared}cleanup and autoscaling wait for up to {grace:0} s");
     }
 
     /// <summary>Counts the live members that match, against every set of nodes of which a majority is needed.</summary>
@@ -156,7 +160,8 @@ sealed class AuthorityWatch(
         // A newcomer to this side may bring rows that the other side has too.
         var isShared = state is AuthorityState.Connected or AuthorityState.Returning || !wasApart || reachable > wasReachable;
         wasReachable = reachable;
-        Current = counted with { State = state, Since = isShared ? turn.Wall : Current.Since };
+        var awaitsFirstPeer = config.ExpectedHosts > 1 && !hasJoined && !hasMetOthers && voters().IsEmpty;
+        Current = counted with { State = state, Since = isShared ? turn.Wall : Current.Since, AwaitsFirstPeer = awaitsFirstPeer };
     }
 
     AuthorityState StateAt(Instant now)

@@ -13,10 +13,19 @@ static class MajorityAdvice
     {
         { IsCutOffGuest: true } => $"the node is a guest that is cut off: {members.Remedy()}",
         { State: AuthorityState.Unjoined, Known: 1 } => "the node has reached none of its seeds: start or remove them",
-        { HasMajority: false, Live: var live, Known: var known } =>
-            string.Create(CultureInfo.InvariantCulture, $"the node sees {live} of {known} nodes: {members.Remedy()}"),
+        { AwaitsFirstPeer: true } => "the node has met none of the hosts that it expects: start them or check the network",
+        { HasMajority: false } => $"the node {members.DescribeCount()}: {members.Remedy()}",
         _ => "the node is catching up with its peers",
     };
+
+    /// <summary>A node that joins a minority does not count, so the number can even be zero.</summary>
+    public static string DescribeCount(this IMemberList members)
+    {
+        var count = members.Authority;
+        var hasNewcomers = !members.ReachesNobody && members.LiveRegular().Length > count.Live;
+        var remark = hasNewcomers ? " (new ones do not count yet)" : "";
+        return string.Create(CultureInfo.InvariantCulture, $"sees {count.Live} of {count.Known} nodes{remark}");
+    }
 
     public static string Remedy(this IMemberList members)
     {

@@ -37,6 +37,7 @@ sealed class NodeDeletion(Swim members, Catalog objects, VoterBook voters, IRowW
             turn.Reply(id, new Refused(RefusedBecause.Conflict, $"{name.Name} is running. Stop it first"));
             return;
         }
+        var wasKnown = Find(name.Name) is not null || members.IsDeleted(NodeId.Of(name.Name));
         string[] kinds = [NodeKind.Kind, PodRangeKind.Kind, NodeKind.ConditionsKind, NodeStatusKind.Kind];
         foreach (var held in kinds.SelectMany(kind => objects.Every(name with { Kind = kind })).ToArray())
             if (!held.IsDeleting) ObjectEnd.Begin(held, grace: null, writer, turn, (_, _) => { });
@@ -44,7 +45,7 @@ sealed class NodeDeletion(Swim members, Catalog objects, VoterBook voters, IRowW
         var boot = Encoding.UTF8.GetBytes((Find(name.Name)?.Incarnation.Boot ?? 0).ToString(CultureInfo.InvariantCulture));
         writer.Create(
             RowKind.Object, [(Fields.Birth, birth.ToBytes()), (DeletedNodeKind.BootField, boot)], turn,
-            (_, later) => later.Reply(id, new Deleted(name) { Warning = VoteWarning(name.Name) }));
+            (_, later) => later.Reply(id, new Deleted(name) { Warning = VoteWarning(name.Name), WasUnknown = !wasKnown }));
     }
 
     string VoteWarning(string name) =>

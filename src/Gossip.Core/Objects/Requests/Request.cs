@@ -165,6 +165,9 @@ public sealed record ObjectStored(ObjectView Object) : Reply
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Deleted(ObjectName Name) : Reply
 {
+    /// <summary>It was a node that is not listed.</summary>
+    internal bool WasUnknown { get; init; }
+
     /// <inheritdoc cref="ObjectStored.Warning"/>
     internal string Warning { get; init; } = "";
 }

@@ -21,6 +21,9 @@ sealed class NodeBook(Catalog catalog, IMemberList members, NodeTimings timings)
     readonly Dictionary<NodeId, NodeSettings> settings = [];
     readonly Dictionary<NodeId, Instant> strangersSince = [];
 
+    /// <summary>Some pod is, or was, on a node that this one has not met.</summary>
+    public bool HasStrangers => strangersSince.Count > 0;
+
     /// <summary>The number of the last change of each node that a reader would see.</summary>
     public Dictionary<NodeId, ulong> Versions { get; } = []; // looked up only
 

@@ -205,7 +205,7 @@ static class WireSamples
         Of(new QueueGrant("mail", 9, 3, [Item], [new QueueRun(Item.Key, 1)], [new QueueRun(Item.Key, 2)]) { HasWaiting = true }),
         Of(new QueuePush("mail", 9, 4, [new KeyRange(Item.Key, 8)], [Item]) { Slots = new(5), IsComplete = true }),
         Of(new QueuePushAck("mail", 9, 4) { IsFull = true, Homes = 11 }),
-        Of(new QueueProbe("mail", 9, 5) { Slots = new(5), WantsView = true }),
+        Of(new QueueProbe("mail", 9, 5) { Slots = new(5), WantsView = true, Exited = [new(new NodeId(7), 3)] }),
         Of(new QueueDrained("mail", 5) { View = new HostView(11, true, [new QueueRun(Item.Key, 3)], [new QueuePeer(new NodeId(2), 6)]) }),
         Of(new QueueOffer("mail", 6, [new KeyRange(new Dot(new WriterId(7), 1), 3)]) { Slots = new(5) }),
         Of(new QueueInventory("mail", 9, 6, [new KeyRange(new Dot(new WriterId(7), 1), 2)])),

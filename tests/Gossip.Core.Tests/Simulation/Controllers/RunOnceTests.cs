@@ -175,9 +175,10 @@ public class RunOnceTests
     [Theory]
     [InlineData("StatefulSet/it")]
     [InlineData("Pod/it")]
+    [InlineData("Job/it")]
     public void What_is_deleted_and_created_again_waits_for_the_run_behind_the_cut(string name)
     {
-        var spec = name == "Pod/it" ? Script : Set;
+        var spec = name switch { "Pod/it" => Script, "Job/it" => Migration, _ => Set };
         var (cluster, node, other) = Running(name, spec);
 
         cluster.Partition(node..(node + 1)).Send<Deleted>(other, new DeleteObject(Workloads.NameOf(name), null));
@@ -366,6 +367,44 @@ public class RunOnceTests
 
         Assert.Equal([node], Hosts(cluster));
         Assert.Equal(PodPhase.Running, PodOn(cluster, other).Phase);
+    }
+
+    [Theory]
+    [MemberData(nameof(OnceKinds))]
+    public void It_outlasts_a_stop_of_all_nodes_if_its_own_starts_last(string name, string spec)
+    {
+        var (cluster, node, other) = Running(name, spec);
+        var third = (node + 2) % 3;
+
+        cluster.Stop(other).Stop(third).Stop(node).Restart(other).Restart(third).For(120.Seconds()).Restart(node).For(20.Seconds());
+
+        Assert.Equal([node], Hosts(cluster));
+        Assert.Equal(PodPhase.Running, PodOn(cluster, other).Phase);
+    }
+
+    [Theory]
+    [MemberData(nameof(OnceKinds))]
+    public void An_outage_in_which_no_side_leads_uses_up_no_grace(string name, string spec)
+    {
+        var (cluster, node, other) = Running(name, spec);
+
+        cluster.Partition(..1).Partition(1..2).For(60.Seconds()).Heal().Partition(node..(node + 1));
+        cluster.Until(() => cluster.World.Nodes[other].Machine!.Members.Authority.HasMajority).For(15.Seconds()).Heal().For(60.Seconds());
+
+        Assert.Equal([node], Hosts(cluster));
+        Assert.Equal(PodPhase.Running, PodOn(cluster, other).Phase);
+    }
+
+    [Fact]
+    public void Of_two_machines_the_voter_fails_a_Job_together_with_its_lost_pod()
+    {
+        var cluster = Sides.Connected(2).ChangeVoters(0, add: "n00").For(20.Seconds());
+        var onSecond = """ "restartPolicy":"Never","nodeSelector":{"kubernetes.io/hostname":"n01"}, """;
+        cluster.ApplyOn(0, "Job/it", Workloads.Spec("\"backoffLimit\":0", pod: onSecond)).For(3.Seconds());
+
+        cluster.LoseMachine(1).For(60.Seconds());
+
+        Assert.Equal("BackoffLimitExceeded", cluster.ObjectOn(0, "Job/it")!.End?.Failure);
     }
 
     [Fact]

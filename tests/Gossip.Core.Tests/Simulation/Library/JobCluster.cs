@@ -7,9 +7,9 @@ namespace Gossip.Simulation.Tests.Library;
 /// <summary>Hosts whose handlers take time, and are served again after a restart.</summary>
 sealed class JobCluster
 {
-    public JobCluster(int hosts, bool hasVoters = false, int guests = 0)
+    public JobCluster(int hosts, bool hasVoters = false, int guests = 0, int absent = 0)
     {
-        Hosts = HostCluster.Start(hosts, hasVoters: hasVoters, guests: guests);
+        Hosts = HostCluster.Start(hosts, hasVoters: hasVoters, absent: absent, guests: guests);
         foreach (var node in Nodes)
             node.Signalled += (_, hostEvent) =>
             {

@@ -234,6 +234,50 @@ public sealed class JobPartitionTests
         Assert.Equal(["long", "long", "next"], cluster.Started);
     }
 
+    /// <summary>The last two hosts come in both orders, so that in one of them the owner has seen no exit.</summary>
+    [Theory]
+    [InlineData(2, 3)]
+    [InlineData(3, 2)]
+    public void A_new_owner_learns_from_its_peer_which_hosts_have_exited(int third, int fourth)
+    {
+        var cluster = new JobCluster(4, absent: 4);
+        var hosts = cluster.Nodes;
+        foreach (var host in hosts) host.Config = host.Config with { Seeds = [.. hosts.Select(seed => seed.Config.Card.Address)] };
+        cluster.Serve(hosts[..2]);
+        cluster.Run(20);
+        Enqueue(cluster, hosts[0], "first", "a");
+
+        foreach (var (killed, replacement) in new[] { (0, third), (1, fourth) })
+        {
+            cluster.Run(5);
+            hosts[killed].Kill();
+            cluster.Run(20);
+            cluster.Serve(hosts[replacement]);
+            cluster.Run(20);
+            Enqueue(cluster, hosts[replacement], $"after-{killed}", "a");
+        }
+
+        cluster.Run(5);
+        Assert.Equal(["first", "after-0", "after-1"], cluster.Started);
+    }
+
+    [Fact]
+    public void A_new_host_that_expects_others_runs_no_keys_until_it_has_met_one()
+    {
+        var cluster = new JobCluster(2, absent: 2);
+        foreach (var node in cluster.Nodes) node.Config = node.Config with { ExpectedHosts = 2 };
+        cluster.Serve(cluster.Nodes[0]);
+        cluster.Run(5);
+        Enqueue(cluster, cluster.Nodes[0], "plain");
+        Enqueue(cluster, cluster.Nodes[0], "keyed", "a");
+        cluster.Run(300);
+        Assert.Equal(["plain"], cluster.Started);
+
+        cluster.Serve(cluster.Nodes[1]);
+        cluster.Run(20);
+        Assert.Equal(["plain", "keyed"], cluster.Started);
+    }
+
     [Fact]
     public void A_host_without_voters_remembers_that_its_peer_was_killed()
     {

@@ -41,6 +41,16 @@ public sealed class GuestTests
     }
 
     [Fact]
+    public void Pods_that_would_wait_for_a_guest_go_to_a_server_that_has_room()
+    {
+        var site = Start(1, 2);
+        Apply(site, "StatefulSet/db", Spec(3));
+
+        Assert.Equal(3, PodsOn(site.Run(20), ..1).Length);
+        Assert.Empty(PodsOn(site, 1..));
+    }
+
+    [Fact]
     public void Guests_give_no_majority_to_the_server_on_their_side()
     {
         var site = Start(3, 4).Cut(2..).Run(60);

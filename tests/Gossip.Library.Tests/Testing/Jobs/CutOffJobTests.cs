@@ -16,7 +16,8 @@ public sealed class CutOffJobTests : JobTest
         Assert.Equal(["000"], Started);
         await Assert.ThrowsAsync<InvalidOperationException>(() => Cluster.RunAsync(node.RemoveHostAsync(other.Name, Cancel)));
 
-        await Cluster.RunAsync(node.RemoveHostAsync(silent.Name, Cancel));
+        Assert.False(await Cluster.RunAsync(node.RemoveHostAsync("mistyped", Cancel)));
+        Assert.True(await Cluster.RunAsync(node.RemoveHostAsync(silent.Name, Cancel)));
         await AdvanceAsync(5);
         Assert.Equal(["000", "000", "001"], Started);
     }

@@ -108,7 +108,7 @@ public sealed class NodeDrainTests
         var (drain, _) = await DrainAsync(new Cluster("migrate", "web") { RunsOnce = "migrate" });
 
         Assert.Equal(
-            ["pod/migrate -n default gone: it has failed, because it must not run a second time", "pod/web -n default gone"],
+            ["pod/migrate -n default gone: it starts nowhere else, because it must not run a second time", "pod/web -n default gone"],
             drain.Pods.Select(pod => pod.ToString()));
     }
 

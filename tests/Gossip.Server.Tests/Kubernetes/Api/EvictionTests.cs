@@ -83,6 +83,16 @@ public class EvictionTests
     }
 
     [Fact]
+    public async Task A_running_Pod_that_must_not_repeat_is_deleted_by_an_eviction()
+    {
+        await using var served = await ServedCluster.StartAsync(new FakeCluster().WithNode("n1", "process"));
+        await served.PostAsync(Pods, Pod.Replace("\"spec\":{", "\"spec\":{\"restartPolicy\":\"Never\","));
+        var (code, _) = await served.PostAsync($"{Pods}/p/eviction", Eviction($$$"""{"preconditions":{"uid":"{{{UidOf(served)}}}"}}"""));
+        Assert.Equal(HttpStatusCode.Created, code);
+        Assert.Empty(served.Cluster.View().Pods);
+    }
+
+    [Fact]
     public async Task What_has_run_to_its_end_is_deleted_by_an_eviction()
     {
         var cluster = new FakeCluster { Tells = status => status with { Phase = PodPhase.Succeeded } };

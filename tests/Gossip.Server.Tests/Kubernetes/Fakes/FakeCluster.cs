@@ -115,7 +115,7 @@ sealed class FakeCluster
                 if (evict.Uid.Length > 0 && evict.Uid != evicted.Uid)
                     return new Refused(RefusedBecause.Conflict, "the UID in the precondition does not match");
                 if (Evicts(evicted) is { } refusal) return refusal;
-                if (!evict.DryRun)
+                if (!evict.DryRun && !evicted.MustNotRepeat)
                     RaiseEpoch(evicted);
                 version++;
                 return new Evicted(evict.Name, evicted.Standing?.Run);
@@ -222,6 +222,7 @@ sealed class FakeCluster
             admission is null ? $"no node has runtime '{runtime}'" : "", null, admission is null ? [] : [admission, .. lingering])
         {
             NextEpoch = epoch,
+            MustNotRepeat = isPod && admission is not null && template.RestartPolicy == PodRestartPolicy.Never,
             Others = [.. lingering.Select(run => new OtherRun(run, $"{name}-run1", run.Run.Uid, node!.Member.Name, true, false))],
             InitialLabels = Core.Kinds.ObjectKinds.WorkloadOf(owner.Name) is { } kind
                 ? template.Labels.With(kind.SharedLabelsOf(owner.Name, owner.ShownUid, id))

@@ -61,12 +61,13 @@ sealed class RunTags(Catalog objects, IMemberList members)
     /// may never have heard of it.
     /// </summary>
     /// <param name="silent">The nodes that the round has asked in vain.</param>
-    public bool MayHaveRival(Slot slot, HashSet<NodeId> silent, Now now)
+    /// <param name="hasStrangers">See <see cref="NodeBook.HasStrangers"/>.</param>
+    public bool MayHaveRival(Slot slot, HashSet<NodeId> silent, bool hasStrangers, Now now)
     {
         if (slot.NextEpoch != Epoch.First) return false;
         var self = members.Find(members.Self)!;
         var age = now.Wall.UnixMilliseconds - 1000 * (long)self.Incarnation.Boot;
-        var missesNodes = silent.Count > 0 || members.Authority.Live < members.Authority.Known;
+        var missesNodes = silent.Count > 0 || hasStrangers || members.Authority.Live < members.Authority.Known;
         if (missesNodes && age < NewForMilliseconds) return true;
         var all = members.All;
         var first = MemberListExtensions.Successor(all, StableHash.Of(slot.Workload.Namespace));
