@@ -77,6 +77,7 @@ static class VotersVerb
         var names = answer.Texts("voters");
         Output.Line(names.Length == 0
             ? "no voters, so singletons cannot run and Leases cannot be written. Run: gossip voters add NODE NODE NODE"
+                + ", or start as many nodes as --expect names"
             : $"{string.Join(' ', names)} (version {answer["version"]}; a majority is {names.Length / 2 + 1} of {names.Length})");
         if (names.Length > 0 && names.Length % 2 == 0)
             Output.Line($"{names.Length} voters tolerate no more failures than {names.Length - 1}: add or remove one");

@@ -4,7 +4,7 @@ namespace Gossip.Core.Queues;
 enum QueueObstacle : byte
 {
     None, Paused, Rejoining, NoHandler, TooLarge, Busy, ConcurrencyLimit, RateLimit, Backup,
-    Outnumbered = 10, NoMajority, Unconfirmed, HomesMissing, SilentHost,
+    Outnumbered = 10, NoMajority, Unconfirmed, HomesMissing, SilentHost, NeverJoined, GuestCutOff,
 }
 
 static class QueueObstacles
@@ -13,7 +13,7 @@ static class QueueObstacles
         + "GossipNode.RemoveHostAsync";
 
     public static bool IsOfPartition(this QueueObstacle obstacle) =>
-        obstacle is >= QueueObstacle.Outnumbered and <= QueueObstacle.SilentHost;
+        obstacle is >= QueueObstacle.Outnumbered and <= QueueObstacle.GuestCutOff;
 
     /// <returns>Null for none, and for one of a later release.</returns>
     public static string? Explain(this QueueObstacle obstacle) => obstacle switch
@@ -27,9 +27,11 @@ static class QueueObstacles
         QueueObstacle.RateLimit => "as many jobs have started as LimitRate allows",
         QueueObstacle.Backup => "a backup is written more slowly than the queue's jobs finish",
         QueueObstacle.Outnumbered => "the queue's host is cut off from most others, which may run the same jobs. It takes them over after "
-            + $"the partition grace, unless it is a guest. {Remedy}",
-        QueueObstacle.NoMajority => $"jobs with a key or a limit need a majority, and the queue's host has none. {Remedy}. "
-            + "A host that has never joined needs one of its seeds",
+            + $"the partition grace. {Remedy}",
+        QueueObstacle.NoMajority => $"jobs with a key or a limit need a majority, and the queue's host has none. {Remedy}",
+        QueueObstacle.NeverJoined => "jobs with a key or a limit wait until the queue's host has met another. Start one and check the "
+            + "network. For a single host, remove Seeds and ExpectedHosts",
+        QueueObstacle.GuestCutOff => "the queue's host is a guest that is cut off. Restore the network",
         QueueObstacle.Unconfirmed => "the queue's host waits for the other hosts to confirm that it is the only owner. Check their network",
         QueueObstacle.HomesMissing =>
             $"hosts that may have stored the queue are out of reach, and may still run jobs with a key or a limit. {Remedy}",

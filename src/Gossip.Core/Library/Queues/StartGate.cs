@@ -89,8 +89,9 @@ sealed class StartGate(string queue, QueueHost host, QueueReplica replica)
     /// <summary>Why an item may not start.</summary>
     public QueueObstacle ObstacleOf(QueueItem item) => ClassOf(item) switch
     {
+        _ when host.Members.IsGuestApart() => QueueObstacle.GuestCutOff,
         not WorkClass.NeverTwice => host.Members.MayStart(WorkClass.AtLeastOnce) ? QueueObstacle.Unconfirmed : QueueObstacle.Outnumbered,
-        _ when !leads => QueueObstacle.NoMajority,
+        _ when !leads => host.Members.Authority.IsNewAndAlone ? QueueObstacle.NeverJoined : QueueObstacle.NoMajority,
         _ => HidingHosts.Count > 0 ? QueueObstacle.HomesMissing : QueueObstacle.Unconfirmed,
     };
 

@@ -35,6 +35,9 @@ readonly record struct Authority(AuthorityState State, int Live, int Known, Wall
     /// <summary>It was told to expect other hosts, and has never met one. They may be at work behind a partition.</summary>
     public bool AwaitsFirstPeer { get; init; }
 
+    /// <summary>It has met none of its peers yet, so it cannot know which side of a partition it is on.</summary>
+    public bool IsNewAndAlone => AwaitsFirstPeer || (State == AuthorityState.Unjoined && Known == 1);
+
     /// <summary>Neither half of an even split has one.</summary>
     public bool HasMajority => 2 * Live > Known;
 

@@ -26,6 +26,7 @@ sealed class AuthorityWatch(
     Instant lostAt, cutOffAt;
     Instant caughtUpAt;
     Instant lastTurn;
+    NodeId? lastStranger;
 
     public Authority Current { get; private set; } = new(AuthorityState.Unjoined, 1, 1, default);
 
@@ -41,11 +42,16 @@ sealed class AuthorityWatch(
     /// </summary>
     public Instant? RegularHeardAt { get; private set; }
 
+    public Instant StartedAt { get; private set; }
+
+    /// <summary>A node that this one does not list has sent it a message, so its list is incomplete.</summary>
+    public bool HasHeardStranger => lastStranger is { } stranger && members.Find(stranger) is null;
+
     bool SeeksSeeds => (hasSeeds || hasUnresolvedSeeds) && !hasMetOthers && voters().IsEmpty;
 
     public void Start(Turn turn)
     {
-        lostAt = lastTurn = turn.Monotonic;
+        lostAt = lastTurn = StartedAt = turn.Monotonic;
         Current = Current with { Since = turn.Wall };
         Recount();
         hasJoined = reachable > 1;
@@ -60,7 +66,9 @@ sealed class AuthorityWatch(
 
     public void OnHeard(NodeId sender, Instant now)
     {
-        if (!isGuest || members.Find(sender) is not { IsGuest: false }) return;
+        var member = members.Find(sender);
+        if (member is null) lastStranger = sender;
+        if (!isGuest || member is not { IsGuest: false }) return;
         if (now >= cutOffAt + config.Timings.DeadRetry) RegularHeardAt = now;
     }
 

@@ -29,7 +29,7 @@ static class MajorityAdvice
 
     public static string Remedy(this IMemberList members)
     {
-        if (members.Authority.IsCutOffGuest) return "restore the network or restart it with --guest=false";
+        if (members.Authority.IsCutOffGuest) return "restore the network or restart it with --guest=false or Guest = false";
         var lost = members.All.ToArray().Concat(members.Former?.Listed ?? [])
             .Where(member => member is { IsLive: false, IsGuest: false, State: not MemberState.Left } && !members.IsDeleted(member.Id))
             .Select(member => member.Name).Order(StringComparer.Ordinal).ToArray();

@@ -39,12 +39,8 @@ static class WorkRule
     public static bool IsOutnumbered(this IMemberList members) =>
         members.Authority is { IsOutnumbered: true, MayProceed: false } && Authority.AmongRunning(members).IsOutnumbered;
 
-    /// <summary>At most one side leads. A new node that has not met its peers cannot know which side it is on.</summary>
-    static bool Leads(this IMemberList members)
-    {
-        var isNewAndAlone = members.Authority is { State: AuthorityState.Unjoined, Known: 1 } or { AwaitsFirstPeer: true };
-        return !isNewAndAlone && (members.Authority.Leads || members.IsOnlySide());
-    }
+    /// <summary>At most one side leads.</summary>
+    static bool Leads(this IMemberList members) => !members.Authority.IsNewAndAlone && (members.Authority.Leads || members.IsOnlySide());
 
     /// <summary>All other nodes have shut down. Without voters nothing breaks a tie, so a process that has exited counts as such.</summary>
     static bool IsOnlySide(this IMemberList members)

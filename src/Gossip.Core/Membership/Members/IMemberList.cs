@@ -30,6 +30,12 @@ interface IMemberList
     /// <inheritdoc cref="AuthorityWatch.RegularHeardAt"/>
     Instant? RegularHeardAt => null;
 
+    /// <inheritdoc cref="AuthorityWatch.HasHeardStranger"/>
+    bool HasHeardStranger => false;
+
+    /// <summary>When this life of the node began.</summary>
+    Instant StartedAt => default;
+
     /// <summary>When a direct probe last got no response in time: a sign that the network loses datagrams.</summary>
     Instant? LastMissedAck => null;
 

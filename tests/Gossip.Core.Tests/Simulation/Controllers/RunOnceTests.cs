@@ -396,6 +396,21 @@ public class RunOnceTests
     }
 
     [Fact]
+    public void A_Job_that_is_applied_again_waits_for_any_pod_of_its_predecessor()
+    {
+        var cluster = Voters().ApplyOn(0, "Job/it", Workloads.Job("server", "\"backoffLimit\":0,\"completions\":3,\"parallelism\":3"));
+        var slots = cluster.For(3.Seconds()).World.Nodes[0].Machine!.Slots.Slots;
+        var first = Assert.Single(slots.Single(slot => slot.Id.Ordinal == 0).Admissions).Node;
+        var node = Hosts(cluster).First(index => cluster.World.Nodes[index].Id != first);
+        var other = (node + 1) % 3;
+
+        cluster.Partition(node..(node + 1)).Send<Deleted>(other, new DeleteObject(Workloads.NameOf("Job/it"), null));
+        cluster.For(20.Seconds()).ApplyOn(other, "Job/it", Migration).For(30.Seconds());
+
+        Assert.Equal([node], Hosts(cluster).Distinct());
+    }
+
+    [Fact]
     public void Of_two_machines_the_voter_fails_a_Job_together_with_its_lost_pod()
     {
         var cluster = Sides.Connected(2).ChangeVoters(0, add: "n00").For(20.Seconds());

@@ -272,6 +272,7 @@ public sealed class JobPartitionTests
         Enqueue(cluster, cluster.Nodes[0], "keyed", "a");
         cluster.Run(300);
         Assert.Equal(["plain"], cluster.Started);
+        Assert.Equal(QueueObstacle.NeverJoined, Why(cluster, cluster.Nodes[0], "keyed"));
 
         cluster.Serve(cluster.Nodes[1]);
         cluster.Run(20);

@@ -46,7 +46,7 @@ static class PodWork
         if (owner.Kind == PodKind.Kind) return runsOnce ? KeyOf(owner, 0) : null;
         if (objects.Find(slot.Id.Workload) is not { } job) return null;
         if (ExclusiveOwnerOf(job) is { } cron && !PrefersAvailability(cron, objects)) return KeyOf(cron, 0);
-        return runsOnce || JobTerms.ForbidsOverlap(job.Json) ? KeyOf(owner, slot.Id.Key.Value) : null;
+        return runsOnce || JobTerms.ForbidsOverlap(job.Json) ? KeyOf(owner, 0) : null;
     }
 
     /// <summary>No other side of a partition can run it: it was created on this one, or only this node can have it.</summary>

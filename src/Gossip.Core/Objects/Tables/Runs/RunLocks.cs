@@ -25,7 +25,7 @@ sealed class RunLocks(SlotTable slots, IMemberList members, NodeTimings timings)
         holders.Add(after);
     }
 
-    /// <summary>The placements with that lock which may be running. The pods of one Job share their CronJob's lock.</summary>
+    /// <summary>The placements with that lock which may be running. The pods of one Job share a lock.</summary>
     public IEnumerable<Admission> RivalsOf(PodId pod, ulong key, Instant now) =>
         from holder in byKey.GetValueOrDefault(key) ?? []
         let isSibling = holder.Run.Pod.Workload == pod.Workload && holder.Run.Pod.Key != pod.Key

@@ -66,8 +66,10 @@ sealed class RunTags(Catalog objects, IMemberList members)
     {
         if (slot.NextEpoch != Epoch.First) return false;
         var self = members.Find(members.Self)!;
-        var age = now.Wall.UnixMilliseconds - 1000 * (long)self.Incarnation.Boot;
-        var missesNodes = silent.Count > 0 || hasStrangers || members.Authority.Live < members.Authority.Known;
+
+        // The boot number cannot tell the age, because the node may have corrected its clock since.
+        var age = (now.Monotonic - members.StartedAt).TotalMilliseconds;
+        var missesNodes = silent.Count > 0 || hasStrangers || members.HasHeardStranger || members.Authority.Live < members.Authority.Known;
         if (missesNodes && age < NewForMilliseconds) return true;
         var all = members.All;
         var first = MemberListExtensions.Successor(all, StableHash.Of(slot.Workload.Namespace));
