@@ -11,6 +11,7 @@ pack() { # COMMIT DIRECTORY
   git -C "$root" cat-file -e "$1^{commit}" 2>/dev/null || fail "$1 is neither a directory nor a commit" 2
   mkdir "$2"
   git -C "$root" archive "$1" -- . ':!tests' ':!bench' | tar -x -C "$2"
+  cp "$root/global.json" "$2"
   for project in Gossip.Core Gossip.Node; do quietly pack "$2/src/$project" -o "$2"; done
 }
 
@@ -33,7 +34,7 @@ END
   cat >"$app/App.csproj" <<END
 <Project Sdk="Microsoft.NET.Sdk.Web">
   <PropertyGroup>
-    <TargetFramework>net10.0</TargetFramework>
+    <TargetFramework>net11.0</TargetFramework>
     <ImplicitUsings>enable</ImplicitUsings>
     <InvariantGlobalization>true</InvariantGlobalization>
     <ServerGarbageCollection>false</ServerGarbageCollection>

@@ -29,7 +29,7 @@ static class EngineDevices
         var own = names.IsEmpty ? string.Join(',', devices.Where(device => device.Kind == "gpu").Select(device => device.Number)) : "";
         recipe.Env =
         [
-            .. recipe.Env.Where(entry => !entry.StartsWith($"{Visible}=", StringComparison.Ordinal)),
+            .. (recipe.Env ?? []).Where(entry => !entry.StartsWith($"{Visible}=", StringComparison.Ordinal)),
             $"{Visible}={(own.Length > 0 ? own : "void")}",
         ];
     }

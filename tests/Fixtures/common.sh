@@ -43,7 +43,7 @@ run_app() { # ARGUMENT...: compiles the C# on standard input against the release
   cat >"$work/app/Program.cs"
   cat >"$work/app/app.csproj" <<END
 <Project Sdk="Microsoft.NET.Sdk.Web">
-  <PropertyGroup><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings></PropertyGroup>
+  <PropertyGroup><TargetFramework>net11.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings></PropertyGroup>
   <ItemGroup><Reference Include="$release/*.dll" Exclude="$release/gossip.dll" /></ItemGroup>
 </Project>
 END

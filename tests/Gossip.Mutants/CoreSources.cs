@@ -109,7 +109,7 @@ internal sealed class CoreSources
     {
         foreach (var configuration in (string[])["Debug", "Release"])
         {
-            var written = Path.Combine(folder, "obj", configuration, "net10.0");
+            var written = Path.Combine(folder, "obj", configuration, "net11.0");
             if (!Directory.Exists(written)) continue;
             var files = Directory.GetFiles(written, "*.cs");
             if (files.Length > 0) return files.Select(path => CSharpSyntaxTree.ParseText(File.ReadAllText(path), options, path));

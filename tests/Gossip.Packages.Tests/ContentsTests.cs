@@ -125,7 +125,7 @@ public sealed class ContentsTests(Workshop workshop)
         var unmarked =
             from package in Packages()
             where package.Metadata("packageTypes") is null
-            let library = package.Files[$"lib/net10.0/{AssemblyOf(package)}.dll"]
+            let library = package.Files[$"lib/net11.0/{AssemblyOf(package)}.dll"]
             where !Holds(library, "IsAotCompatible\u0004True") || !Holds(library, "IsTrimmable\u0004True")
             select package.Id;
 

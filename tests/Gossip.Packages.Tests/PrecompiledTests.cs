@@ -35,12 +35,12 @@ public sealed class PrecompiledTests(Workshop workshop)
     public void A_package_has_an_image_of_its_IL_for_each_architecture(string package, string assembly)
     {
         using var zip = ZipFile.OpenRead(Path.Combine(workshop.Feed, $"{package}.{workshop.Version}.nupkg"));
-        using var il = Open(zip, $"lib/net10.0/{assembly}.dll");
+        using var il = Open(zip, $"lib/net11.0/{assembly}.dll");
         Assert.Equal(CorFlags.ILOnly, il.PEHeaders.CorHeader!.Flags);
 
         foreach (var (runtime, machine) in new[] { ("linux-x64", Machine.Amd64), ("linux-arm64", Machine.Arm64) })
         {
-            using var image = Open(zip, $"runtimes/{runtime}/lib/net10.0/{assembly}.dll");
+            using var image = Open(zip, $"runtimes/{runtime}/lib/net11.0/{assembly}.dll");
             Assert.NotEqual(0, image.PEHeaders.CorHeader!.ManagedNativeHeaderDirectory.Size);
             Assert.Equal((int)machine ^ LinuxMask, (int)image.PEHeaders.CoffHeader.Machine);
             Assert.Equal(IdOf(il), IdOf(image));
@@ -63,7 +63,7 @@ public sealed class PrecompiledTests(Workshop workshop)
     }
 
     [Theory]
-    [InlineData("FirstPatchApp", "<RuntimeFrameworkVersion>10.0.0</RuntimeFrameworkVersion>")]
+    [InlineData("FirstPatchApp", "<RuntimeFrameworkVersion>11.0.0</RuntimeFrameworkVersion>")]
     [InlineData("TrimmedApp", "<PublishTrimmed>true</PublishTrimmed>")]
     [InlineData("ReadyToRunApp", "<PublishReadyToRun>true</PublishReadyToRun>")]
     public async Task Every_feature_runs_however_the_app_is_published(string name, string property)
@@ -85,7 +85,7 @@ public sealed class PrecompiledTests(Workshop workshop)
         await File.WriteAllTextAsync(Path.Combine(directory, "Library.csproj"), $"""
             <Project Sdk="Microsoft.NET.Sdk">
               <PropertyGroup>
-                <TargetFramework>net10.0</TargetFramework>
+                <TargetFramework>net11.0</TargetFramework>
                 <TreatWarningsAsErrors>true</TreatWarningsAsErrors>
                 <EmbeddedRuntimeVersion>{Repository.Property("EmbeddedRuntimeVersion")}</EmbeddedRuntimeVersion>
               </PropertyGroup>
@@ -102,7 +102,7 @@ public sealed class PrecompiledTests(Workshop workshop)
         Assert.Contains("packed as IL only", packed, StringComparison.Ordinal);
         Assert.Contains("Cannot restore the precompiler", failed, StringComparison.Ordinal);
         using var zip = ZipFile.OpenRead(Path.Combine(directory, "out", "Library.1.0.0.nupkg"));
-        Assert.Equal("lib/net10.0/Library.dll", Assert.Single(zip.Entries, entry => entry.Name == "Library.dll").FullName);
+        Assert.Equal("lib/net11.0/Library.dll", Assert.Single(zip.Entries, entry => entry.Name == "Library.dll").FullName);
     }
 
     static PEReader Open(ZipArchive zip, string path)

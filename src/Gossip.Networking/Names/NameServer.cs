@@ -4,6 +4,11 @@ using ARSoft.Tools.Net;
 using ARSoft.Tools.Net.Dns;
 using Gossip.Core.Network;
 using Gossip.Core.Primitives;
+using CNameRecord = ARSoft.Tools.Net.Dns.CNameRecord;
+using NsRecord = ARSoft.Tools.Net.Dns.NsRecord;
+using PtrRecord = ARSoft.Tools.Net.Dns.PtrRecord;
+using SrvRecord = ARSoft.Tools.Net.Dns.SrvRecord;
+using TxtRecord = ARSoft.Tools.Net.Dns.TxtRecord;
 
 namespace Gossip.Networking.Names;
 

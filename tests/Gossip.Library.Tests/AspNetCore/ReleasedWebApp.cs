@@ -23,7 +23,7 @@ sealed class ReleasedWebApp : IAsyncDisposable
         await File.WriteAllTextAsync(Path.Combine(directory, "Gossip.AspNetCore.csproj"), $"""
             <Project Sdk="Microsoft.NET.Sdk">
               <PropertyGroup>
-                <TargetFramework>net10.0</TargetFramework>
+                <TargetFramework>net11.0</TargetFramework>
                 <OutputType>Exe</OutputType>
                 <ImplicitUsings>enable</ImplicitUsings>
                 <Nullable>annotations</Nullable>

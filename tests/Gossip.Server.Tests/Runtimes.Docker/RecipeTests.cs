@@ -133,7 +133,7 @@ public sealed class RecipeTests
             launch, Spec(), start, image, new PodVolumes(new PodFolder("/data/run"), launch.Template, PodPolicy.Default), [], "pause",
             "run", ContainerLabels, Options);
 
-        Assert.Equal(sent, string.Join(' ', recipe.Env));
+        Assert.Equal(sent, string.Join(' ', recipe.Env!));
     }
 
     [Fact]

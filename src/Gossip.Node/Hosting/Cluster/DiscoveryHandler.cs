@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Net;
-using System.Net.Http.Json;
 using Gossip.Core.Membership;
 using Gossip.Node.Calls;
 using Gossip.Node.Instances;

@@ -29,7 +29,7 @@ public class CronDialectTests
     static NextOccurrence Ours(string text, CronSyntax syntax, TimeZoneInfo? zone = null) =>
         CronParser.Parse(CronParser.Split(text), zone ?? TimeZoneInfo.Utc, syntax);
 
-    static NextOccurrence RealQuartz(string text, TimeZoneInfo zone) => new Quartz.CronExpression(text) { TimeZone = zone }.GetTimeAfter;
+    static NextOccurrence RealQuartz(string text, TimeZoneInfo zone) => new Quartz.CronExpression(text, zone).GetNextValidTimeAfter;
 
     [Theory]
     [InlineData(0)]

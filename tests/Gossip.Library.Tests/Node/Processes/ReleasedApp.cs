@@ -13,7 +13,7 @@ static class ReleasedApp
         await File.WriteAllTextAsync(Path.Combine(directory, "Gossip.HostApp.csproj"), $"""
             <Project Sdk="Microsoft.NET.Sdk">
               <PropertyGroup>
-                <TargetFramework>net10.0</TargetFramework>
+                <TargetFramework>net11.0</TargetFramework>
                 <OutputType>Exe</OutputType>
                 <ImplicitUsings>enable</ImplicitUsings>
                 <RunAnalyzers>false</RunAnalyzers>

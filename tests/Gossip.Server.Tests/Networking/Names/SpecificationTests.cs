@@ -6,6 +6,11 @@ using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
 using Gossip.Networking.Names;
+using CNameRecord = ARSoft.Tools.Net.Dns.CNameRecord;
+using NsRecord = ARSoft.Tools.Net.Dns.NsRecord;
+using PtrRecord = ARSoft.Tools.Net.Dns.PtrRecord;
+using SrvRecord = ARSoft.Tools.Net.Dns.SrvRecord;
+using TxtRecord = ARSoft.Tools.Net.Dns.TxtRecord;
 
 namespace Gossip.Networking.Tests.Names;
 
