@@ -23,14 +23,27 @@ sealed record UpstreamTls(string ServerName, string CaBundle = "", bool SkipsVer
         var roots = SkipsVerification || CaBundle.Length == 0 ? [] : ReadBundle();
         if (roots.Count > 0) policy.TrustMode = X509ChainTrustMode.CustomRootTrust;
         policy.CustomTrustStore.AddRange(roots);
-        await stream.AuthenticateAsClientAsync(new SslClientAuthenticationOptions
+        string? fault = null;
+        var options = new SslClientAuthenticationOptions
         {
             TargetHost = ServerName,
             CertificateChainPolicy = policy,
             ClientCertificateContext = Client,
             AllowTlsResume = false, // A resumed session would skip the check against a changed bundle.
-            RemoteCertificateValidationCallback = (_, _, chain, errors) => SkipsVerification || Verify(chain, errors, roots),
-        }, ct);
+            RemoteCertificateValidationCallback = (_, _, chain, errors) =>
+            {
+                fault = SkipsVerification ? null : FindFault(chain, errors, roots);
+                return fault is null;
+            },
+        };
+        try
+        {
+            await stream.AuthenticateAsClientAsync(options, ct);
+        }
+        catch (AuthenticationException) when (fault is not null)
+        {
+            throw new AuthenticationException($"x509: {fault}");
+        }
     }
 
     X509Certificate2Collection ReadBundle()
@@ -47,12 +60,11 @@ sealed record UpstreamTls(string ServerName, string CaBundle = "", bool SkipsVer
         return roots.Count > 0 ? roots : throw new AuthenticationException("caBundle holds no PEM certificate");
     }
 
-    bool Verify(X509Chain? chain, SslPolicyErrors errors, X509Certificate2Collection roots)
+    string? FindFault(X509Chain? chain, SslPolicyErrors errors, X509Certificate2Collection roots)
     {
-        if (errors == SslPolicyErrors.None) return true;
-        if (errors != SslPolicyErrors.RemoteCertificateChainErrors)
-            throw new AuthenticationException($"x509: the certificate is not valid for {ServerName}");
-        if (TrustAnchors.FindFault(chain!, roots) is not { } fault) return true;
-        throw new AuthenticationException(fault == TrustAnchors.UnknownAuthority ? $"x509: {fault}: check caBundle" : $"x509: {fault}");
+        if (errors == SslPolicyErrors.None) return null;
+        if (errors != SslPolicyErrors.RemoteCertificateChainErrors) return $"the certificate is not valid for {ServerName}";
+        var fault = TrustAnchors.FindFault(chain!, roots);
+        return fault == TrustAnchors.UnknownAuthority ? $"{fault}: check caBundle" : fault;
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Gossip.Testing.Tests;
@@ -5,7 +6,7 @@ namespace Gossip.Testing.Tests;
 /// <summary>Every call that stores a payload rejects one that its reader could not create. Only the first host has handlers.</summary>
 public sealed class ReadBackTests
 {
-    static readonly Tagged Unreadable = new(new HashSet<string> { "new" });
+    static readonly Tagged Unreadable = new(["new"]);
 
     [Fact]
     public async Task An_item_is_rejected_unless_its_handler_reads_another_type()
@@ -70,7 +71,7 @@ public sealed class ReadBackTests
     static async Task RejectsAsync(TestCluster cluster, Task call) =>
         Assert.Contains("could not be read back", (await Assert.ThrowsAsync<NotSupportedException>(() => cluster.RunAsync(call))).Message);
 
-    sealed record Tagged(IReadOnlySet<string>? Tags);
+    sealed record Tagged(ConcurrentBag<string>? Tags);
 
     sealed record Listed(string[] Tags);
 }

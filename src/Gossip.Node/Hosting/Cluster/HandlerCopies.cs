@@ -18,6 +18,7 @@ static class HandlerCopies
         EnableMultipleHttp2Connections = original.EnableMultipleHttp2Connections,
         EnableMultipleHttp3Connections = original.EnableMultipleHttp3Connections,
         Expect100ContinueTimeout = original.Expect100ContinueTimeout,
+        InitialHttp2MaxConcurrentStreams = original.InitialHttp2MaxConcurrentStreams,
         InitialHttp2StreamWindowSize = original.InitialHttp2StreamWindowSize,
         KeepAlivePingDelay = original.KeepAlivePingDelay,
         KeepAlivePingPolicy = original.KeepAlivePingPolicy,

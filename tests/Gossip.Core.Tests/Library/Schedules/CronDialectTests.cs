@@ -15,7 +15,7 @@ public class CronDialectTests
         .. from day in "* 1 31 1/1 5/10 */7 28-3 27-5/3 1,15 L L-3 LW L-2W 1W 15W 28W".Split(' ') select $"0 15 10 {day} * ?",
         .. from month in "2 */3 2/5 11-2 10-4/2 JAN,JUL NOV-FEB".Split(' ') select $"0 0 0 29 {month} ?",
         .. from year in "* 2020 2031 2030-2032 2031,2035 2030/3 */4".Split(' ') select $"0 0 0 1 1,6 ? {year}",
-        .. from time in "* * *;0/15 /20 3;50-10/7 0 0;0 45-15/4 1;0 0 22-2;0 0 21-5/2;0 0/0 1,2;5,10-12 3/25 */5".Split(';')
+        .. from time in "* * *;0/15 /20 3;50-10/7 0 0;0 45-15/4 1;0 0 22-2;0 0 21-5/2;0 0 1,2;5,10-12 3/25 */5".Split(';')
            select $"{time} ? * WED",
     ];
 
@@ -41,6 +41,10 @@ public class CronDialectTests
 
         Assert.All(QuartzExpressions, text => Assert.Equal(Runs(RealQuartz(text, zone)), Runs(Ours(text, CronSyntax.Quartz, zone))));
     }
+
+    [Fact]
+    public void A_step_of_zero_is_no_step_as_in_Quartz_3() =>
+        Assert.Equal(Runs(Ours("0 0 1,2 ? * WED", CronSyntax.Quartz)), Runs(Ours("0 0/0 1,2 ? * WED", CronSyntax.Quartz)));
 
     [Fact]
     public void Exactly_what_Quartz_reads_differently_is_ambiguous() => Assert.All(

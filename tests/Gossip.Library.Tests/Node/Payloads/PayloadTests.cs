@@ -123,7 +123,7 @@ public abstract class PayloadTests(JsonSerializerOptions? options)
     public void A_value_that_its_reader_could_not_create_fails_the_write()
     {
         NotReadBack(new Price(42), "parameter 'cents'");
-        NotReadBack(new Box<IReadOnlySet<int>>(new HashSet<int> { 1 }), "IReadOnlySet");
+        Assert.Equal([1], Send(new Box<IReadOnlySet<int>>(new HashSet<int> { 1 })).Content);
         NotReadBack(new Box<ConcurrentBag<int>[]>([[1]]), "ConcurrentBag");
         NotReadBack(new Box<System.Net.Mail.MailAddress>(new("ann@example.com")), "MailAddress");
         Assert.Null(Send(new Box<Price?>(null)).Content);

@@ -45,9 +45,10 @@ public sealed class AccessTests : IAsyncLifetime
         string[] closed =
         [
             "/admin/../shop", "/admin%2F..%2Fshop", "/admin/%2e%2e/shop", "/shop/%2e%2e/admin", "/shop/..;/admin", "/admin;a=b/x",
-            "/shop\\..\\admin", "/%2561dmin", "/admin#/../shop", "/shop//../../admin", "/admin/open/../x", "/admin/x/../open", "/./admin",
+            "/shop\\..\\admin", "/%2561dmin", "/shop//../../admin", "/admin/open/../x", "/admin/x/../open", "/./admin",
         ];
         foreach (var path in closed) Assert.Equal((path, "403"), (path, await rig.StatusAsync(path)));
+        Assert.Equal("400", await rig.StatusAsync("/admin#/../shop"));
         foreach (var path in (string[])["/shop/a%2Fb", "/admin/open/a%20b;c", "/administer", "/shop?to=/../admin"])
             Assert.Equal((path, "200"), (path, await rig.StatusAsync(path)));
     }
