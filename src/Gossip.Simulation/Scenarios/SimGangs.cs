@@ -43,7 +43,8 @@ internal static class SimGangs
                 if (node.IsUp && ClusterState.Fits(node, slot))
                     room += node.Config.Card.Allocatable.Cpu.Value / slot.Template.Requests.Cpu.Value;
         }
-        return room >= min;
+        // The client gives up a create while no node is up, so a gang can lack members.
+        return room >= min && gang.Members.Values.Count(slot => slot.IsDesired) >= min;
     }
 
     /// <summary>Pods of the gang that runtimes run on machines that are up.</summary>

@@ -82,6 +82,7 @@ public class RandomScenarioTests
     [InlineData(3, 6, 3936UL)] // the simulator let a process that had died go on preparing a pod
     [InlineData(5, 12, 65UL)] // a new node that had not met the auctioneer gave a first run the same name
     [InlineData(5, 12, 217UL)] // a checker took a write that came back to a restored disk for a new one
+    [InlineData(5, 12, 948UL)] // a checker expected a gang to run although half of it was never created
     [InlineData(2, 2, 4UL)] // had no room for what every run makes
     public void What_was_found_once_in_clusters_of_other_sizes_stays_away(int nodes, int pods, ulong seed) =>
         Assert.Empty(SimulationRun.Run(new SimOptions(nodes, pods, Seeds: 1, FirstSeed: seed)).Violations);
