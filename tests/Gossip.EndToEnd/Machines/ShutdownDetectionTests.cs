@@ -10,7 +10,7 @@ public sealed class ShutdownDetectionTests
         kind: Job
         metadata: {name: long}
         spec:
-          backoffLimit: 0
+          backoffLimit: 1
           template:
             spec:
               runtimeClassName: process

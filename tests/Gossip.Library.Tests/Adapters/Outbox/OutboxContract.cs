@@ -284,7 +284,7 @@ public sealed class SqliteOutboxTests(Servers servers) : OutboxContract(Nodes.In
         Assert.Throws<ArgumentException>(() => Outbox.Enqueue(db, "Not a name", "x"));
         Assert.Equal(QueueError.TooLarge, Assert.Throws<QueueException>(() => Outbox.Enqueue(db, "mail", new byte[300_000])).Error);
         Assert.Throws<NotSupportedException>(() => Outbox.Enqueue(db, "mail", typeof(int)));
-        Assert.Throws<NotSupportedException>(() => Outbox.Enqueue(db, new QueueName<IReadOnlySet<int>>("sets"), new HashSet<int>()));
+        Assert.Throws<NotSupportedException>(() => Outbox.Enqueue(db, new QueueName<ConcurrentBag<int>>("bags"), new ConcurrentBag<int>()));
         Assert.Contains("AddGossipOutbox", Assert.Throws<InvalidOperationException>(() => Outbox.Enqueue(unregistered, "mail", 1)).Message);
         Assert.Equal(0, await db.SaveChangesAsync());
     }
