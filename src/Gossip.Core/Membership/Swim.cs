@@ -87,9 +87,6 @@ sealed class Swim : INodePart, IMemberList, IPiggyback, IReportObserver, ISendOb
     public TimeSpan LagWith(NodeId node) => Health.LagWith(node);
     public AuthorityWatch? AuthorityWatch { get; set; }
     public Authority Authority => AuthorityWatch?.Current ?? Authority.Count(this);
-    public Instant? RegularHeardAt => AuthorityWatch?.RegularHeardAt;
-    public Instant StartedAt => AuthorityWatch?.StartedAt ?? default;
-    public bool HasHeardStranger => AuthorityWatch?.HasHeardStranger == true;
     public int Missed => beliefs.Missed;
     public Instant? LastMissedAck => probe.LastMissedAck;
     public bool ReachesNobody { get; private set; }

@@ -5,6 +5,9 @@ internal static class AuthorityMutants
 {
     const string Gates = "AuthorityGateTests", Workloads = "WorkloadGateTests";
 
+    const string RolloutWaits =
+        "(!authority.MayProceed && !authority.IsUnshared(changedAt)) || ownership.AwaitsMajority(workload) || CannotReplace(workload)";
+
     public static readonly Mutant[] List =
     [
         new("stopped hosts outnumber the live ones", "Membership/AuthorityWatch.Count", "Math.Max(1, voters().Length / 2)", "99",
@@ -33,10 +36,7 @@ internal static class AuthorityMutants
         new("gate: a cut-off node's own rollout waits", "Workloads/RolloutDuty.Look",
             "!authority.IsUnshared(changedAt)", "true", Workloads),
         new("gate: a partition counts towards the progress deadline", "Workloads/RolloutDuty.Look",
-            "if ((!authority.MayProceed && !authority.IsUnshared(changedAt)) || ownership.AwaitsMajority(workload)) "
-            + "{ watches.Remove(uid); return null; }",
-            "if ((!authority.MayProceed && !authority.IsUnshared(changedAt)) || ownership.AwaitsMajority(workload)) return null;",
-            Workloads),
+            $"if ({RolloutWaits}) {{ watches.Remove(uid); return null; }}", $"if ({RolloutWaits}) return null;", Workloads),
         new("gate: half of a cluster rolls back", "Workloads/RolloutDuty.Look", "authority.HasMajority", "true", Workloads),
         new("gate: a stuck rollback is a busy loop", "Workloads/RolloutDuty.Look",
             "workload.Rollout is null or { Failed: 0 }", "workload.Rollout?.Failed != wish.Hash", Workloads),

@@ -15,7 +15,7 @@ internal static class JobPartitionMutants
         new("a silent host's key is given away", "Queues/StartGate.MayRepeat", "ClassOf(running) != WorkClass.NeverTwice", "true", Tests),
         new("a minority starts jobs with a key", "Queues/StartGate.MayStart", "work != WorkClass.NeverTwice", "true", Tests),
         new("a majority without any home starts jobs with a key", "Queues/HiddenRuns.FindHosts",
-            "possibleHomes.Length >= placement.Spec.Copies", "false", Tests),
+            "lostTogether >= placement.Spec.Copies", "false", Tests),
         new("hosts that return ignore the one that outlived them", "Queues/QueueRejoin.MayHaveRunAlone",
             "outlivers.Contains(peer)", "false", Tests),
         new("a killed process keeps its keys", "Queues/LostRuns.HasEnded", "members.HasExited(member)", "false", Tests),

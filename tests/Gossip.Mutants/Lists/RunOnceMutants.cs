@@ -15,6 +15,7 @@ internal static class RunOnceMutants
             "return attempt.Round.IsConfirmed;", "return attempt.Round is not null;", "RunOnceTests"),
         new("a pod that must not repeat starts again after a reboot", "Pods/RunOnce/RunLockGate.WhyNotHere",
             "isOfEarlierLife || pod.HasRunBefore || pod.HasStartedAny", "isOfEarlierLife && !pod.HasRunBefore", "RunOnceTests"),
-        new("a run lock goes with its object", "Tables/Garbage.Find", "!holdsLock(admission)", "holdsLock is not null", "RunOnceTests"),
+        new("a run lock goes with its object", "Tables/Garbage.Find", "!holdsLock(admission)", "holdsLock is not null",
+            "RunOverlapTests"),
     ];
 }

@@ -49,9 +49,9 @@ sealed class PartitionBids(Catalog objects, IMemberList members)
     /// <summary>A guest finds its peers dead one by one, so it takes the word of a regular node that it is not cut off itself.</summary>
     bool MayBeBehindPartition(NodeId node) => members.Find(node) switch
     {
-        null => members.RegularHeardAt is null,
+        null => members.AuthorityWatch?.RegularHeardAt is null,
         { State: MemberState.Suspect } => true,
-        { State: MemberState.Dead } dead => !(members.RegularHeardAt > dead.Since),
+        { State: MemberState.Dead } dead => !(members.AuthorityWatch?.RegularHeardAt > dead.Since),
         _ => false,
     };
 

@@ -1,5 +1,4 @@
 using Gossip.Core.Groups;
-using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
@@ -49,7 +48,7 @@ sealed class QueueRouter : INodePart, IMemberObserver, ISlotObserver
             Load = load,
             SpecOf = queue => queue == ScheduleQueue.Name ? ScheduleQueue.Spec : QueueSpec.Of(queue, objects),
             IsPaused = queue => QueuePause.Of(queue, objects),
-            IsSettledLoss = member => SettledLossKind.IsSettled(member, objects),
+            IsSettledLoss = member => SettledLosses.IsSettled(member, objects),
             IsCatchingUp = () => replicator.IsCatchingUp,
             Items = items,
             MemoryBytes = config.QueueMemory,

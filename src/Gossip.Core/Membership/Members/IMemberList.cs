@@ -27,15 +27,6 @@ interface IMemberList
     /// <summary>Whether a node ran pods when this one was migrated from data format 1. It is probably being upgraded as well.</summary>
     bool IsExpected(NodeId node) => false;
 
-    /// <inheritdoc cref="AuthorityWatch.RegularHeardAt"/>
-    Instant? RegularHeardAt => null;
-
-    /// <inheritdoc cref="AuthorityWatch.HasHeardStranger"/>
-    bool HasHeardStranger => false;
-
-    /// <summary>When this life of the node began.</summary>
-    Instant StartedAt => default;
-
     /// <summary>When a direct probe last got no response in time: a sign that the network loses datagrams.</summary>
     Instant? LastMissedAck => null;
 

@@ -34,7 +34,7 @@ sealed class LossSettlement(IMemberList members, Coordinator coordinator, Catalo
         if (found != candidate) (candidate, since) = (found, turn.Monotonic);
         if (lost is null || turn.Monotonic < since + SettlesAfter || !coordinator.IsSelf) return;
         since = turn.Monotonic; // The write may still be under way at the next look.
-        writer.Create(RowKind.Object, [.. SettledLossKind.CellsOf(lost)], turn);
+        writer.Create(RowKind.Object, [.. SettledLosses.CellsOf(lost)], turn);
     }
 
     Member? FindOnlyLoss()
@@ -43,7 +43,7 @@ sealed class LossSettlement(IMemberList members, Coordinator coordinator, Catalo
         if (missing.Count == 0 || !hasSynced || !members.Authority.IsConnected) return null;
         foreach (var member in members.Live)
             if (member.State == MemberState.Suspect || !Gates.ReadsQueueViews(member.Release)) return null;
-        return missing.Where(member => !member.IsWitness && !SettledLossKind.IsSettled(member, objects)).ToArray() is [var only]
+        return missing.Where(member => !member.IsWitness && !SettledLosses.IsSettled(member, objects)).ToArray() is [var only]
             ? only
             : null;
     }

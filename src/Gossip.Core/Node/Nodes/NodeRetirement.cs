@@ -102,7 +102,7 @@ sealed class NodeRetirement(
     /// <summary>Other nodes may still list a lost node that this one has never met.</summary>
     bool IsOutdated(CatalogObject loss, Member? member, Now now) => member is null
         ? AgeOf(loss, now) >= timings.DeadRecord || members.IsDeleted(NodeId.Of(loss.Name.Name))
-        : member.State != MemberState.Dead || !SettledLossKind.Covers(loss, member);
+        : member.State != MemberState.Dead || !SettledLosses.Covers(loss, member);
 
     static TimeSpan AgeOf(CatalogObject row, Now now) =>
         TimeSpan.FromMilliseconds(now.Wall.UnixMilliseconds - row.CreatedAt.UnixMilliseconds);

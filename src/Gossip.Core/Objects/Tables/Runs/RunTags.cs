@@ -68,8 +68,10 @@ sealed class RunTags(Catalog objects, IMemberList members)
         var self = members.Find(members.Self)!;
 
         // The boot number cannot tell the age, because the node may have corrected its clock since.
-        var age = (now.Monotonic - members.StartedAt).TotalMilliseconds;
-        var missesNodes = silent.Count > 0 || hasStrangers || members.HasHeardStranger || members.Authority.Live < members.Authority.Known;
+        var watch = members.AuthorityWatch;
+        var age = (now.Monotonic - (watch?.StartedAt ?? default)).TotalMilliseconds;
+        var missesNodes = silent.Count > 0 || hasStrangers || watch is { HasHeardStranger: true }
+            || members.Authority.Live < members.Authority.Known;
         if (missesNodes && age < NewForMilliseconds) return true;
         var all = members.All;
         var first = MemberListExtensions.Successor(all, StableHash.Of(slot.Workload.Namespace));
