@@ -9,7 +9,7 @@ namespace Gossip.Core.Queues;
 /// </summary>
 sealed class WorkerChoice(QueueHost host, QueueStore store, List<WorkerSession> sessions, FailingHosts failing)
 {
-    const int MaxDeferred = 256;
+    const int MaxDeferred = 256, MaxPagedOut = 100_000;
 
     /// <summary>The stored delay of a deferred retry. It matters to the next owner, and beyond <see cref="MaxDeferred"/>.</summary>
     const long DeferMilliseconds = 10_000;
@@ -24,6 +24,10 @@ sealed class WorkerChoice(QueueHost host, QueueStore store, List<WorkerSession> 
     sealed record DeferredRetry(Dot Key, int Run, NodeId[] Avoids, bool IsLastChance, Instant Since);
 
     readonly List<DeferredRetry> deferred = [];
+
+    /// <summary>Retries whose items have left memory. They keep their deadlines, or each return would begin the wait anew.</summary>
+    readonly Dictionary<Dot, DeferredRetry> pagedOut = []; // looked up only
+
     int next, nextForRetry;
     Instant movedAt;
 
@@ -35,6 +39,9 @@ sealed class WorkerChoice(QueueHost host, QueueStore store, List<WorkerSession> 
     public QueueItem? NextDeferred(ReadyItems ready, StartGate gate, Turn turn)
     {
         if (deferred.Count == 0) return null;
+        if (pagedOut.Count >= MaxPagedOut) pagedOut.Clear(); // Items that were cancelled on disk never return.
+        foreach (var retry in deferred)
+            if (store.Index.Find(retry.Key) is null) pagedOut[retry.Key] = retry;
         deferred.RemoveAll(retry => Find(retry) is not { } item || !ready.IsNextOfItsKey(item) || !gate.MayStart(item));
         foreach (var retry in deferred)
         {
@@ -55,7 +62,8 @@ sealed class WorkerChoice(QueueHost host, QueueStore store, List<WorkerSession> 
         if (BestForRetry(item, now) is not { } session) return null;
 
         var known = deferred.Find(retry => retry.Key == item.Key);
-        var retry = known ?? Defer(item, last, policy, now);
+        var hasReturned = pagedOut.Remove(item.Key, out var earlier) && earlier.Run == last.Number;
+        var retry = known ?? (hasReturned ? earlier! : Defer(item, last, policy, now));
         var hasPlace = known is not null || deferred.Count < MaxDeferred;
         if (!MustWait(retry, session, turn) || !(hasPlace || retry.IsLastChance))
         {

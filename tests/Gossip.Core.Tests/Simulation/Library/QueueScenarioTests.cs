@@ -17,6 +17,15 @@ public sealed class QueueScenarioTests
     [SystemTest]
     public void A_key_may_wait_for_the_retry_of_an_id_that_both_sides_accepted() => Run(84, 3);
 
+    [SystemTest]
+    [Fact]
+    public void A_last_attempt_that_waits_on_disk_for_another_host_starts_in_the_end()
+    {
+        var scenario = LibraryScenarios.ByName["queues"](149);
+        scenario.Run();
+        Assert.Empty(scenario.World.Violations);
+    }
+
     static void Run(ulong first, ulong count)
     {
         var seen = new Sometimes();
