@@ -13,7 +13,7 @@ static class Predecessor
     {
         try
         {
-            if (!await DataFolder.WaitUntilFreeAsync(options, logs.CreateLogger("Gossip.Node"), stop)) return true;
+            if (!await new FolderWait(options, logs.CreateLogger("Gossip.Node")).UntilFreeAsync(options.DataFolder, stop)) return true;
             await PortWait.UntilFreeAsync(api, stop); // It closes its API last.
             return true;
         }

@@ -26,8 +26,7 @@ public static class GossipOutboxExtensions
         if (services.Any(service => service.ImplementationInstance is OutboxSource added && added.ContextType == typeof(TContext)))
             return services;
 
-        var source = new OutboxSource(typeof(TContext), interval,
-            scope => scope.GetService<IDbContextFactory<TContext>>()?.CreateDbContext());
+        var source = new OutboxSource(AppContexts.Of<TContext>(), interval);
         services.TryAddSingleton<IGossipOutbox, GossipOutbox>();
         return services.AddSingleton(source).AddSingleton<IHealthSource>(source.Health)
             .ConfigureDbContext<TContext>(options => options.AddInterceptors(source.Commits))

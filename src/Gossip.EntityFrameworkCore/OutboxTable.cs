@@ -1,4 +1,3 @@
-using System.Transactions;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -54,14 +53,12 @@ sealed class OutboxTable(OutboxSource source, IServiceScopeFactory scopes, TimeP
         await gate.WaitAsync(cancel);
         try
         {
-            // The host may have been started within one of the app's transactions.
-            using var outside = new TransactionScope(TransactionScopeOption.Suppress, TransactionScopeAsyncFlowOption.Enabled);
             source.Health.SetQueryStart(time.GetTimestamp());
-            await using var scope = scopes.CreateAsyncScope();
-            await using var created = source.FromFactory(scope.ServiceProvider);
-            var context = created ?? (DbContext)scope.ServiceProvider.GetRequiredService(source.ContextType);
-            source.Location = OutboxLocation.Of(context);
-            return await use(context);
+            return await source.Contexts.UseAsync(scopes, context =>
+            {
+                source.Location = OutboxLocation.Of(context);
+                return use(context);
+            });
         }
         finally
         {

@@ -25,13 +25,14 @@ public static partial class IngressServices
     {
         if (http is null && https is null) throw new ArgumentException("Give an address for HTTP, for HTTPS, or for both.", nameof(http));
         services.PostConfigure<GossipOptions>(options => options.Labels.TryAdd(LoadBalancers.IngressLabel, "true"));
-        return services.AddHostedService(provider => new Hosted(() =>
+        return services.AddHostedService(provider => new Hosted(async () =>
         {
             var (node, logger) = (provider.GetRequiredService<GossipNode>(), provider.GetRequiredService<ILogger<IngressServer>>());
+            await node.StartedAsync(CancellationToken.None); // The old process of an overlapped restart has the ports too.
             var orders = acme is null
                 ? null
                 : new CertificateOrders(acme, node.AskAsync, (secret, why) => NoCertificate(logger, $"{secret}", why), node.ClusterTime);
-            return IngressServer.StartAsync(
+            return await IngressServer.StartAsync(
                 http, https, node.EndpointChangesSinceAsync, orders, traffic: node.Current?.Traffic,
                 expiry: new(warning => CertificateExpires(logger, warning), node.ClusterTime));
         }));

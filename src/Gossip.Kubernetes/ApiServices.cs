@@ -54,6 +54,7 @@ public static class ApiServices
 
         public async Task StartAsync(CancellationToken ct)
         {
+            await node.StartedAsync(ct); // The old process of an overlapped restart has the port too.
             var api = new KubernetesApi(
                 node.AskAsync, node.ClusterTime, pods: () => node.Pods, hosts: [new Uri(options.Value.ApiUrl).Authority],
                 changes: node.ChangesSinceAsync, security: new ApiSecurity(() => node.Keyring));

@@ -12,7 +12,7 @@ using Microsoft.Extensions.Http;
 namespace Gossip.Testing;
 
 /// <summary>Moves an app into its sandbox. Whatever this does not name stays as the app configured it.</summary>
-/// <param name="disk">Kept across restarts. Only an app that sets a data directory gets it.</param>
+/// <param name="disk">Kept across restarts. An app with temporary data does not get it.</param>
 sealed class HostSetup(TestHost host, Sandbox sandbox, Keyring keyring, string[] seeds, MemoryDisk disk, MemoryDisk temporaryDisk)
 {
     public void Apply(IServiceCollection services)
@@ -37,9 +37,11 @@ sealed class HostSetup(TestHost host, Sandbox sandbox, Keyring keyring, string[]
 
     void Apply(GossipOptions options)
     {
+        options.TemporaryData = options.HasTemporaryData; // It may follow from the key, which is replaced here.
         (options.Sandbox, options.Name, options.Keyring) = (sandbox, host.Name, keyring);
-        (sandbox.Timings, sandbox.Store) = (options.Timings, options.DataFolder is null ? temporaryDisk : disk);
+        (sandbox.Timings, sandbox.Store) = (options.Timings, options.HasTemporaryData ? temporaryDisk : disk);
         sandbox.Http = new MemoryHttp(host, sandbox.Time);
+        options.SeedSource = null;
         options.Seeds.Clear();
         foreach (var seed in seeds) options.Seeds.Add(seed);
 

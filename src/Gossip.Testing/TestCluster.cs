@@ -43,7 +43,7 @@ public sealed class TestCluster : IAsyncDisposable
     internal Driver Driver { get; }
     internal Timekeeper Timekeeper { get; }
     internal TestClusterOptions Options { get; }
-    internal Keyring Keyring { get; } = Keyring.Generate();
+    internal Keyring Keyring { get; } = Keyring.Parse(Keyring.Generate().Reveal());
 
     /// <summary>The host with this name.</summary>
     /// <exception cref="KeyNotFoundException">There is none.</exception>

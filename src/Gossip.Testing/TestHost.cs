@@ -104,7 +104,7 @@ public sealed class TestHost
     });
 
     /// <summary>Builds and starts the app again, a second later. A running host is stopped first, and a paused one is killed.</summary>
-    /// <param name="loseDisk">Starts with an empty data directory, as a host without <c>DataFolder</c> always does.</param>
+    /// <param name="loseDisk">Starts with an empty data directory, as a host with <c>TemporaryData</c> always does.</param>
     public Task RestartAsync(bool loseDisk = false) => ChangeAsync(() =>
     {
         if (State == TestHostState.Running) Stop();

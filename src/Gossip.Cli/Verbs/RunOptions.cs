@@ -184,7 +184,8 @@ sealed class RunOptions
     /// <exception cref="CliFailure">An option cannot be read; the message names it.</exception>
     public NodeHost.Settings Read(ParseResult parsed, ClusterKey? known = null)
     {
-        var options = new GossipOptions();
+        // Twice the time that an old process has to stop.
+        var options = new GossipOptions { TemporaryData = true, DataFolderTimeout = TimeSpan.FromMinutes(1) };
         if (parsed.GetValue(name) is { } given) options.Name = given;
         options.Cluster = parsed.GetValue(cluster)!;
         options.ExpectedHosts = parsed.GetValue(expect) ?? 0;

@@ -47,9 +47,7 @@ sealed class AbandonedNodes(Func<string, NodeId, IReadOnlyList<IPodRuntime>> run
         var (name, ended, problem) = (folder.Node, 0, "");
         try
         {
-            foreach (var runtime in runtimes(folder.Path, NodeId.Of(name)))
-                await using (runtime.ConfigureAwait(false))
-                    ended += await EndAsync(runtime, cancel).ConfigureAwait(false);
+            ended = await EndPodsAsync(folder.Path, name, cancel).ConfigureAwait(false);
         }
         catch (Exception fault) // a runtime may be the host app's own, and this is no reason not to start
         {
@@ -63,6 +61,16 @@ sealed class AbandonedNodes(Func<string, NodeId, IReadOnlyList<IPodRuntime>> run
             ? new NodeNote(
                 NoteLevel.Information, "AbandonedNodeEnded", name, $"it was killed; stopped its {ended} pods and removed {folder.Path}")
             : new NodeNote(NoteLevel.Warning, "AbandonedNodeRemains", name, $"it was killed, and {folder.Path} is still there: {problem}"));
+    }
+
+    /// <returns>How many pods the node had left running.</returns>
+    public async Task<int> EndPodsAsync(string folder, string node, CancellationToken cancel)
+    {
+        var ended = 0;
+        foreach (var runtime in runtimes(folder, NodeId.Of(node)))
+            await using (runtime.ConfigureAwait(false))
+                ended += await EndAsync(runtime, cancel).ConfigureAwait(false);
+        return ended;
     }
 
     public static async Task<int> EndAsync(IPodRuntime runtime, CancellationToken cancel)

@@ -1,63 +1,87 @@
-using System.Diagnostics;
-using System.Net;
 using Gossip.Node.Store;
-using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace Gossip.Node;
 
-/// <summary>Where a node remembers: a folder that it was given, or one of its own that goes with it.</summary>
-sealed partial class DataFolder : IDisposable
+/// <summary>Where a node keeps its data: the directory that it was given, a <see cref="DefaultFolder"/>, or a temporary one.</summary>
+sealed class DataFolder : IDisposable
 {
-    static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
+    DefaultFolder? claimed;
+    TemporaryFolder? temporary;
 
-    readonly TemporaryFolder? temporary;
+    /// <summary>Null for a temporary directory, which is made only when the node has its name.</summary>
+    public string? LastingPath { get; private init; }
 
-    /// <param name="node">The node's name, for who finds its folder without it.</param>
-    /// <exception cref="StoreFault">A temporary folder cannot be made.</exception>
-    public DataFolder(string? given, string node)
+    /// <summary>Null unless the host has no lasting directory, and its app has not said that the data is temporary.</summary>
+    public DataGate? Gate { get; private init; }
+
+    /// <summary>The other default directories of this cluster on this machine.</summary>
+    public IReadOnlyList<string> Siblings { get; private init; } = [];
+
+    /// <summary>Chooses the directory, and waits for an old process that still has it.</summary>
+    /// <exception cref="StoreFault">It is still in use after the timeout.</exception>
+    public static async Task<DataFolder> ChooseAsync(GossipOptions options, HostApp app, FolderWait wait, CancellationToken cancel)
     {
-        if (given is null) temporary = TemporaryFolder.Create(TemporaryFolder.DefaultParent, node);
-        Path = temporary?.Path ?? System.IO.Path.GetFullPath(given!);
+        if (options.DataFolder is { } given)
+        {
+            await wait.UntilFreeAsync(given, cancel).ConfigureAwait(false);
+            return new DataFolder { LastingPath = Path.GetFullPath(given) };
+        }
+        if (options.HasTemporaryData) return new DataFolder();
+
+        var environment = app.Services?.GetService<IHostEnvironment>();
+        var storage = options.Storage ?? LastingStorage.Find(environment?.IsDevelopment() == true, Environment.GetEnvironmentVariable);
+        if (storage.Path is not { } root) return new DataFolder { Gate = new DataGate(storage.Obstacle) };
+        try
+        {
+            var name = MachineFacts.ToLabel((environment?.ApplicationName ?? AppDomain.CurrentDomain.FriendlyName).Replace('.', '-'));
+            return await ClaimAsync(root, name, options, wait, cancel).ConfigureAwait(false);
+        }
+        catch (Exception error) when (error is (IOException or UnauthorizedAccessException) and not StoreFault)
+        {
+            return new DataFolder { Gate = new DataGate(LastingStorage.Unwritable(root, error).Obstacle) };
+        }
     }
 
-    public string Path { get; }
-    public bool IsTemporary => temporary is not null;
+    static async Task<DataFolder> ClaimAsync(string root, string app, GossipOptions options, FolderWait wait, CancellationToken cancel)
+    {
+        var all = DefaultFolder.List(root, options);
+        var own = all.FindAll(path => options.Name is { } name ? StoredName(path) == name : DefaultFolder.IsOf(app, path));
+
+        // Any host can take a directory of its own, but only one at a time can have a given name.
+        if (options.Name is not null) await wait.UntilFreeAsync(own.FirstOrDefault(), cancel).ConfigureAwait(false);
+        var claimed = own.Select(DefaultFolder.TryClaim).FirstOrDefault(folder => folder is not null)
+            ?? DefaultFolder.Create(root, app, options.Cluster);
+        return new DataFolder { claimed = claimed, LastingPath = claimed.Path, Siblings = all.FindAll(path => path != claimed.Path) };
+    }
+
+    /// <returns>The directory's path.</returns>
+    /// <param name="node">The node's name, for who finds a temporary directory without its node.</param>
+    /// <exception cref="StoreFault">A temporary directory cannot be made.</exception>
+    public string Open(string node) => LastingPath ?? (temporary = TemporaryFolder.Create(TemporaryFolder.DefaultParent, node)).Path;
 
     /// <summary>Removes a temporary folder. What of a pod still writes there is ended by the next node that starts.</summary>
-    public void Dispose() => temporary?.Remove();
+    public void Dispose()
+    {
+        temporary?.Remove();
+        claimed?.Dispose();
+        temporary = null;
+        claimed = null;
+    }
 
     /// <summary>The configured name, or else that of the node whose data the directory holds. Null if there is neither.</summary>
-    public static string? NodeName(GossipOptions options)
+    public static string? NodeName(GossipOptions options) => options.Name ?? StoredName(options.DataFolder);
+
+    public static string? StoredName(string? path)
     {
         try
         {
-            return options.Name ?? (options.DataFolder is { } path ? FolderCard.Read(path)?.Node : null);
+            return path is null ? null : FolderCard.Read(path)?.Node;
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
         {
             return null; // Opening the store reports it.
         }
     }
-
-    /// <summary>Waits for the old process of an overlapped restart. Call it before binding ports, which that process has too.</summary>
-    /// <returns>Whether the directory was in use.</returns>
-    /// <exception cref="StoreFault">It is still in use after the timeout.</exception>
-    public static async Task<bool> WaitUntilFreeAsync(GossipOptions options, ILogger logger, CancellationToken cancel)
-    {
-        if (options.DataFolder is not { } path || FolderLock.Conflict(path) is null) return false;
-        LogWaiting(logger, path, options.DataFolderTimeout.TotalSeconds);
-        var started = Stopwatch.GetTimestamp();
-        while (FolderLock.Conflict(path) is { } conflict)
-        {
-            if (Stopwatch.GetElapsedTime(started) >= options.DataFolderTimeout) throw conflict;
-            await Task.Delay(PollInterval, cancel).ConfigureAwait(false);
-        }
-        // Sockets can outlive the lock: in a process that is still dying, or in a child between its fork and its exec.
-        var address = IPAddress.TryParse(options.BindAddress, out var bind) ? bind : IPAddress.Loopback;
-        await PortWait.UntilFreeAsync(new IPEndPoint(address, options.Port ?? options.UsualPort), cancel).ConfigureAwait(false);
-        return true;
-    }
-
-    [LoggerMessage(171, LogLevel.Warning, "another node is using the data directory {Path}; waiting up to {Seconds} s for it to stop")]
-    static partial void LogWaiting(ILogger logger, string path, double seconds);
 }

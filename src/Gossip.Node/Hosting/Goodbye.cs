@@ -19,6 +19,8 @@ sealed class Goodbye(RunningNode node, GossipOptions options, InProcessRuntime? 
     HandoverLoop? handover; // Null until the stop is announced.
     Instant announcedAt;
 
+    public bool HasHandedOverData => handover is { IsComplete: true };
+
     public void BeginStop() => Announce(ShutdownPlan.Announcement(options.LeavesOnStop));
 
     /// <param name="hurry">The host's shutdown timeout.</param>
@@ -72,7 +74,7 @@ sealed class Goodbye(RunningNode node, GossipOptions options, InProcessRuntime? 
         {
             if (handover is not null) return;
             announcedAt = app.Now.Monotonic;
-            handover = new HandoverLoop(node.Loop, options, app);
+            handover = new HandoverLoop(node.Loop, options, app, node.LastingFolder);
             node.Loop.Leave(NodeInput.StopRequested());
             _ = node.Loop.AskAsync(step.Vote, CancellationToken.None);
             node.Features.BeginStop();

@@ -16,15 +16,14 @@ namespace Gossip.Node
     /// <param name="isReadiness">Checks only whether this host should get requests.</param>
     sealed class GossipHealthCheck(GossipNode node, bool isReadiness = false) : IHealthCheck
     {
-        const string NoVoters = $"the cluster has no voters yet: start as many hosts as {nameof(GossipOptions.ExpectedHosts)} says, "
-            + "set that option on every host, or run 'gossip voters add NODE'";
-
         /// <summary>A node answers within milliseconds; one that takes longer is no use to those who wait for it.</summary>
         static readonly TimeSpan AnswersWithin = TimeSpan.FromSeconds(2);
 
         public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancel = default)
         {
-            if (!node.IsRunning) return Bad(context, "the node is not running");
+            if (node.AwaitedFolder is { } folder)
+                return HealthCheckResult.Degraded($"calls to Gossip wait until the old process has stopped, which still has {folder}");
+            if (!node.IsRunning || node.Current is not { } running) return Bad(context, "the node is not running");
             using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancel);
             patience.CancelAfter(AnswersWithin);
             try
@@ -40,15 +39,18 @@ namespace Gossip.Node
                     return Bad(context, "the node is not running");
                 if (isReadiness)
                 {
-                    var why = WhyNotReady(view, members, problems) ?? await WhyNoHostMayStopAsync(patience.Token).ConfigureAwait(false);
+                    var why = WhyNotReady(running, view, members, problems)
+                        ?? await WhyNoHostMayStopAsync(patience.Token).ConfigureAwait(false);
                     return why is null ? HealthCheckResult.Healthy("ready", data) : Bad(context, why);
                 }
-                var causes = Describe([.. problems, .. node.App.CheckHealth(), .. ProblemsOfPeers(view)]);
-                if (members > 1 && view.Voters is null) causes.Insert(0, NoVoters);
+                var causes = Describe([.. problems, .. node.App.CheckHealth(), .. running.Poll?.CheckHealth() ?? [],
+                    .. ProblemsOfPeers(view)]);
+                if (view.Voters is null && (members > 1 || node.Options.HasSeeds)) causes.Insert(0, WhyNoVoters(running, view));
                 if (causes.Count > 0) return HealthCheckResult.Degraded(string.Join("; ", causes), data: data);
                 if (members > 1) return HealthCheckResult.Healthy($"{members} members", data);
-                return node.HasSeeds ? HealthCheckResult.Degraded("alone: no seed responds", data: data)
-                    : HealthCheckResult.Healthy("alone, without seeds", data);
+                if (running.Seeds?.ExpectsOthers ?? node.Options.HasSeeds)
+                    return HealthCheckResult.Degraded("alone: no seed responds", data: data);
+                return HealthCheckResult.Healthy(node.Options.HasSeeds ? "alone, and no other host is listed" : "alone, without seeds", data);
             }
             catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
             {
@@ -74,10 +76,21 @@ namespace Gossip.Node
             where QueueHealth.IsOfWholeQueue(condition.Type) || condition.Type is StateHealth.Lost or StateLosses.Accepted
             select new HealthProblem(condition.Type, condition.Message);
 
-        string? WhyNotReady(ClusterView view, int members, IReadOnlyList<HealthProblem> problems)
+        string WhyNoVoters(RunningNode running, ClusterView view)
+        {
+            const string Cause = "the cluster has no voters yet";
+            if (node.Options.ExpectedHosts > 1) return $"{Cause}: start as many hosts as ExpectedHosts says";
+            var live = view.Nodes.Where(seen => seen.Member.IsLive).Select(seen => seen.Member.Address);
+            var missing = running.Seeds?.Others.Except(live).ToList() is [_, ..] some ? $", and no host is known at {string.Join(", ", some)}" : "";
+            return $"{Cause}{missing}. They are chosen once every host has met most of its seeds. "
+                + "If a seed is a load balancer, or the hosts use Discover, set ExpectedHosts";
+        }
+
+        string? WhyNotReady(RunningNode running, ClusterView view, int members, IReadOnlyList<HealthProblem> problems)
         {
             // A lone host that has a voter list founded the cluster, or outlived its peers.
             if (members <= 1 && view.Voters is null) return "this host has not joined a cluster yet: check Seeds and the network";
+            if (view.Voters is null && VoterWork.Of(node.Options) is not null) return WhyNoVoters(running, view);
             if (!node.IsSynced) return "this host has not caught up with its peers yet";
             return problems.FirstOrDefault(problem => problem.FailsReadiness)?.Message;
         }

@@ -5,7 +5,6 @@ using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
 using Gossip.Core.View;
-using Gossip.Node.Configuration;
 using Gossip.Node.Instances;
 using Gossip.Node.Links;
 using Gossip.Node.Sealing;
@@ -27,6 +26,7 @@ public sealed partial class GossipNode : IHostedLifecycleService, IAsyncDisposab
     readonly ILogger logger;
     readonly IHostApplicationLifetime? host;
     readonly HostWait hostWait;
+    readonly NodeFailure failure;
     readonly Lock gate = new();
 
     /// <summary>Completes when the node or its host begins to start, or the node is stopped without a start.</summary>
@@ -40,7 +40,8 @@ public sealed partial class GossipNode : IHostedLifecycleService, IAsyncDisposab
     volatile Task? start;
     volatile Shutdown? shutdown;
     volatile Exception? startError;
-    Exception? fatalError;
+    volatile FolderWait? folderWait;
+    CancellationTokenSource stopAsked = new();
     bool startedEarly;
 
     /// <summary>A node that does not run yet.</summary>
@@ -57,6 +58,7 @@ public sealed partial class GossipNode : IHostedLifecycleService, IAsyncDisposab
         App = new HostApp(loggers, services) { Sandbox = this.options.Sandbox, Ready = ready.Task, Started = host?.ApplicationStarted };
         logger = App.Logger;
         hostWait = new HostWait(App);
+        failure = new NodeFailure(App, host);
     }
 
     internal HostApp App { get; }
@@ -78,7 +80,7 @@ public sealed partial class GossipNode : IHostedLifecycleService, IAsyncDisposab
     /// <summary>Looks into pods: logs, commands, files, what they use; wherever in the cluster they run.</summary>
     public PodAccess Pods => Running.Pods;
 
-    /// <summary>Where it remembers; removed at the end when none was given.</summary>
+    /// <summary>Its data directory.</summary>
     public string DataFolder => Running.Folder;
 
     /// <summary>Ends when the node does; faults when it could not go on, with what to do in the message.</summary>
@@ -93,8 +95,8 @@ public sealed partial class GossipNode : IHostedLifecycleService, IAsyncDisposab
     /// <summary>An exception from a call may now stop the app's start.</summary>
     internal bool IsHostStarting => host is { ApplicationStarted.IsCancellationRequested: false };
 
-    /// <summary>It was told where others are.</summary>
-    internal bool HasSeeds => options.Seeds.Count > 0 || options.Discover;
+    /// <summary>The data directory that an old process still has, while the app already runs; otherwise null.</summary>
+    internal string? AwaitedFolder => start is { IsCompleted: false } && folderWait?.Lasts is { IsCompleted: true } lasts ? lasts.Result : null;
 
     /// <exception cref="OptionsValidationException">Names each option that cannot be.</exception>
     /// <exception cref="GossipStartException">
@@ -111,7 +113,12 @@ public sealed partial class GossipNode : IHostedLifecycleService, IAsyncDisposab
             started = Start(cancellationToken);
             ready.TrySetResult();
         }
-        await started.WaitAsync(startedEarly ? cancellationToken : CancellationToken.None).ConfigureAwait(false);
+
+        // The old process may be stopped only once this app responds. Calls wait for the node meanwhile.
+        var unblocked = host is null || folderWait is null ? started : Task.WhenAny(started, folderWait.Lasts);
+        await unblocked.WaitAsync(startedEarly ? cancellationToken : CancellationToken.None).ConfigureAwait(false);
+        if (started.IsCompleted) await started.ConfigureAwait(false);
+        else _ = failure.WatchAsync(Name, started);
     }
 
     /// <summary>Begins the start unless it has begun. Called within the lock.</summary>
@@ -120,6 +127,7 @@ public sealed partial class GossipNode : IHostedLifecycleService, IAsyncDisposab
         if (start is not null) return start;
         shutdown = null;
         startError = null;
+        stopAsked = new CancellationTokenSource();
         start = StartNodeAsync(cancel);
         startAsked.TrySetResult();
         return start;
@@ -128,22 +136,28 @@ public sealed partial class GossipNode : IHostedLifecycleService, IAsyncDisposab
     async Task StartNodeAsync(CancellationToken cancel)
     {
         RunningNode started;
+        DataFolder? folder = null;
         try
         {
             var verdict = new GossipOptionsCheck().Validate(null, options);
             if (verdict.Failed) throw new OptionsValidationException(nameof(GossipOptions), typeof(GossipOptions), verdict.Failures);
-            if (App.Sandbox is null) await Node.DataFolder.WaitUntilFreeAsync(options, logger, cancel).ConfigureAwait(false);
-            if (App.Sandbox is null) OwnKey.Apply(options, logger);
-            started = running = await RunningNode.StartAsync(options, App, cancel).ConfigureAwait(false);
+            if (App.Sandbox is null)
+            {
+                using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, stopAsked.Token);
+                folderWait = new FolderWait(options, logger);
+                folder = await Node.DataFolder.ChooseAsync(options, App, folderWait, either.Token).ConfigureAwait(false);
+                folder.Gate?.CheckDeclared(options);
+                OwnKey.Apply(options, logger);
+            }
+            started = running = await RunningNode.StartAsync(options, App, folder, cancel).ConfigureAwait(false);
         }
         catch (Exception error)
         {
+            folder?.Dispose();
             startError = error;
             throw;
         }
-        Started(Name, started.Address, started.Folder);
-        if (started.IsClosed) Closed(started.Address);
-        foreach (var warning in IgnoredSettings.Of(Options, OperatingSystem.IsWindows())) SettingIgnored(warning);
+        StartLog.Write(logger, started, options);
         _ = WatchAsync(started);
     }
 
@@ -156,8 +170,7 @@ public sealed partial class GossipNode : IHostedLifecycleService, IAsyncDisposab
     public async Task StopAsync(CancellationToken cancellationToken)
     {
         await StopOnceAsync(cancellationToken).ConfigureAwait(false);
-        // A Main that returns 0 after Run would override the exit code.
-        if (Interlocked.Exchange(ref fatalError, null) is { } error) throw new InvalidOperationException("the node has failed", error);
+        failure.ThrowOnce();
     }
 
     /// <summary>A web server that stops closes its idle connections, which would lose the requests that are on their way.</summary>
@@ -200,6 +213,7 @@ public sealed partial class GossipNode : IHostedLifecycleService, IAsyncDisposab
             return;
         }
         startAsked.TrySetResult();
+        await stopAsked.CancelAsync().ConfigureAwait(false);
         try
         {
             if (start is { } starting) await starting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -360,39 +374,9 @@ public sealed partial class GossipNode : IHostedLifecycleService, IAsyncDisposab
     {
         // The web server stops before this service does, and one open response makes it use up the whole shutdown timeout.
         using var stopping = host?.ApplicationStopping.Register(started.BeginStop);
-        try
-        {
-            await started.Completion.ConfigureAwait(false);
-        }
-        catch (Exception fault)
-        {
-            CannotGoOn(started.Name, fault.Message, fault);
-            if (host is null) return;
-            // Supervisors restart only what has failed. The hosts of a test cluster share the test's process.
-            if (App.Sandbox is null)
-            {
-                fatalError = fault;
-                if (Environment.ExitCode == 0) Environment.ExitCode = 1;
-            }
-            host.StopApplication();
-        }
+        await failure.WatchAsync(started.Name, started.Completion).ConfigureAwait(false);
     }
-
-    [LoggerMessage(30, LogLevel.Information, "node {Name} listens on {Address}, data in {Folder}")]
-    partial void Started(string name, NodeAddress address, string folder);
-
-    [LoggerMessage(35, LogLevel.Warning, "{Warning}")]
-    partial void SettingIgnored(string warning);
 
     [LoggerMessage(31, LogLevel.Information, "node {Name} has stopped")]
     partial void Stopped(string name);
-
-    [LoggerMessage(32, LogLevel.Critical, "node {Name} failed and is stopping: {Reason}")]
-    partial void CannotGoOn(string name, string reason, Exception fault);
-
-    [LoggerMessage(
-        33, LogLevel.Information,
-            "only this machine can reach {Address}, since neither Seeds nor BindAddress is set; "
-        + "set BindAddress to 0.0.0.0 to let other machines join")]
-    partial void Closed(NodeAddress address);
 }

@@ -44,8 +44,8 @@ public sealed class GossipOptions
     public Keyring? Keyring { get; set; }
 
     /// <summary>
-    /// The IP address to listen on. Null: loopback while none of <see cref="Seeds"/>, <see cref="Discover"/> and <see cref="Advertise"/>
-    /// is set, so that a host that was told nothing is not opened to the network; else all addresses, with IPv6 if it needs that.
+    /// The IP address to listen on. Null: loopback while the host has no seeds of any kind and no <see cref="Advertise"/>,
+    /// so that a host that was told nothing is not opened to the network; else all addresses, with IPv6 if it needs that.
     /// </summary>
     public string? BindAddress { get; set; }
 
@@ -76,15 +76,23 @@ public sealed class GossipOptions
     public IList<string> Seeds { get; } = [];
 
     /// <summary>
+    /// Supplies more seeds while the host runs, and is told the host's own address. Gossip.EntityFrameworkCore has one that uses a table.
+    /// </summary>
+    public ISeedSource? SeedSource { get; set; }
+
+    /// <summary>The host was told where to look for others.</summary>
+    internal bool HasSeeds => Seeds.Count > 0 || Discover || SeedSource is not null;
+
+    /// <summary>
     /// Finds the nodes on the local network that have the same key and this option, by encrypted IPv4 multicast. Off by default. Such a
     /// node cannot know that it is the first, so it creates a list of voters only with <see cref="ExpectedHosts"/>.
     /// </summary>
     public bool Discover { get; set; }
 
     /// <summary>
-    /// For hosts that all have the same configuration: how many must have met before they create the cluster's first list of voters,
-    /// which Leases and singletons need. Use more than half of the hosts that you start with. It has no effect once a list exists.
-    /// 0, the default: the list is created by the host that has no seed but itself.
+    /// For hosts whose seeds do not name the hosts, as with <see cref="Discover"/> or a load balancer: how many must have met before they
+    /// create the cluster's first list of voters. Use more than half of the hosts that you start with. It has no effect once a list
+    /// exists. 0, the default: the seeds decide.
     /// </summary>
     public int ExpectedHosts { get; set; }
 
@@ -111,10 +119,25 @@ public sealed class GossipOptions
     public string? ServiceRange { get; set; }
 
     /// <summary>
-    /// Where the node remembers; null for a temporary folder, removed at the end. When the process is killed, the next node that this user
-    /// starts on this machine ends the pods that it left and removes the folder.
+    /// The data directory of a host that is expected back after it stops. Null: a directory in systemd's state directory or the user's
+    /// application data. Where neither lasts, as in a container, set this or <see cref="TemporaryData"/> to use jobs, instances or state.
     /// </summary>
     public string? DataFolder { get; set; }
+
+    /// <summary>
+    /// Keeps the data of a host without a <see cref="DataFolder"/> in a temporary directory. Jobs, instances and state then last only
+    /// while some host runs. False by default.
+    /// </summary>
+    public bool TemporaryData { get; set; }
+
+    /// <summary>Without its key, no later process could open a directory.</summary>
+    internal bool HasTemporaryData => DataFolder is null && (TemporaryData || Keyring is { IsOnlyInMemory: true });
+
+    /// <summary>What stands for the user's application data in tests.</summary>
+    internal LastingStorage? Storage { get; set; }
+
+    /// <summary>The node only empties a directory, inside a host that has a node of its own. See <see cref="FolderDrain"/>.</summary>
+    internal bool IsStandIn { get; set; }
 
     /// <summary>
     /// Gives up lost data instead of waiting for it. The node starts on a damaged <see cref="DataFolder"/> that no known node can repair,
@@ -198,8 +221,8 @@ public sealed class GossipOptions
 
     /// <summary>
     /// Whether stopping the host leaves the cluster and stops the node's pods. If not, processes run on for the node's next
-    /// start to adopt; workloads of the host app end either way, and others take them over. Null: only a node with a temporary data
-    /// folder leaves, since its next start would know nothing.
+    /// start to adopt; workloads of the host app end either way, and others take them over. Null: only a node without a
+    /// <see cref="DataFolder"/> leaves.
     /// </summary>
     public bool? LeaveOnStop { get; set; }
 
@@ -236,8 +259,11 @@ public sealed class GossipOptions
     /// <summary>What stands for <see cref="DefaultPort"/> in tests, which share a machine.</summary>
     internal int UsualPort { get; set; } = DefaultPort;
 
-    /// <summary>How long a start waits for a data directory in use: twice the default shutdown timeout of a host.</summary>
-    internal TimeSpan DataFolderTimeout { get; set; } = TimeSpan.FromMinutes(1);
+    /// <summary>How long a start waits for a data directory in use. IIS gives a new process 2 minutes, and the old one 90 s.</summary>
+    internal TimeSpan DataFolderTimeout { get; set; } = TimeSpan.FromMinutes(5);
+
+    /// <summary>How long that wait holds up the app's start. An old process that is stopping has usually ended by then.</summary>
+    internal TimeSpan StartWithoutFolderAfter { get; set; } = TimeSpan.FromSeconds(5);
 
     /// <summary>Set by <c>UseLidgren</c>, together with <see cref="CreateTransport"/>.</summary>
     internal TransportKind Transport { get; set; } = TransportKind.Sockets;

@@ -24,7 +24,7 @@ public sealed class GossipOptionsCheck : IValidateOptions<GossipOptions>
     }
 
     /// <summary>A cluster's first node has no seeds, and may still become a guest later.</summary>
-    internal static bool WouldCreateCluster(GossipOptions options) => options is { Seeds.Count: 0, Discover: false }
+    internal static bool WouldCreateCluster(GossipOptions options) => !options.HasSeeds
         && !(Directory.Exists(options.DataFolder) && Directory.EnumerateFiles(options.DataFolder).Any());
 
     static IEnumerable<string> GuestErrors(GossipOptions options)
@@ -71,6 +71,8 @@ public sealed class GossipOptionsCheck : IValidateOptions<GossipOptions>
             yield return $"Advertise: {unreachable}";
         if (options.RecoverVoters is { Length: > 0 } code && code.Split('-') is not [['v', _, ..], { Length: 8 }])
             yield return $"RecoverVoters: '{code}' is not a code such as v3-1a2b3c4d; copy it from the health check's message";
+        if (options.DataFolder is { } folder && string.IsNullOrWhiteSpace(folder))
+            yield return "DataFolder: is empty, as from an unset variable; name a directory, or remove the setting";
         if (options.ExpectedHosts < 0)
             yield return $"ExpectedHosts: {options.ExpectedHosts} must not be negative";
         if (options.Seeds.Count > MostSeeds)

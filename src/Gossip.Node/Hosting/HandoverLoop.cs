@@ -12,27 +12,33 @@ sealed class HandoverLoop
     readonly NodeLoop loop;
     readonly GossipOptions options;
     readonly HostApp app;
+    readonly string? directory; // Null if the data directory is temporary.
     readonly HandoverLog log;
     readonly TaskCompletionSource<Wait> begun = new(TaskCreationOptions.RunContinuationsAsynchronously);
     readonly Task<DataLeft?[]> lastCounts;
 
     /// <summary>Starts at the announcement, because the process may be killed before the plan gets to its data.</summary>
-    public HandoverLoop(NodeLoop loop, GossipOptions options, HostApp app)
+    public HandoverLoop(NodeLoop loop, GossipOptions options, HostApp app, string? directory)
     {
+        this.directory = directory;
         this.loop = loop;
         this.options = options;
         this.app = app;
-        log = new HandoverLog(app.Logger, options.DataFolder);
+        log = new HandoverLog(app.Logger, directory);
         lastCounts = Task.WhenAll(IDataHandover.All.Select(FollowAsync));
     }
+
+    /// <summary>Hosts that stay have all of this one's data.</summary>
+    public bool IsComplete { get; private set; }
 
     /// <param name="hurry">The host's shutdown timeout.</param>
     public async Task FinishAsync(ShutdownStep.HandOverData step, CancellationToken hurry)
     {
         begun.SetResult(new Wait(step, hurry));
         var counts = await lastCounts.ConfigureAwait(false);
-        var isLoss = counts.Any(left => left?.IsLoss(hasDataDirectory: options.DataFolder is not null) == true);
-        if (!isLoss) return;
+        IsComplete = Array.TrueForAll(counts, left => left is { OnlyHere: 0 });
+        var isLoss = counts.Any(left => left?.IsLoss(hasDataDirectory: directory is not null) == true);
+        if (!isLoss || options.IsStandIn) return;
         if (app.Sandbox is not null) return; // The hosts of a test cluster share the test's process.
         if (Environment.ExitCode == 0 && await IsClusteredAsync().ConfigureAwait(false)) Environment.ExitCode = 1;
     }
@@ -72,6 +78,6 @@ sealed class HandoverLoop
     }
 
     /// <summary>A host that runs alone on purpose, such as a tool or a developer's app, never had anywhere to put its data.</summary>
-    async Task<bool> IsClusteredAsync() => options is { Seeds.Count: > 0 } or { Discover: true } or { ExpectedHosts: > 0 }
+    async Task<bool> IsClusteredAsync() => options is { HasSeeds: true } or { ExpectedHosts: > 0 }
         || await loop.AskAsync(Look.WithoutPods, CancellationToken.None).ConfigureAwait(false) is Seen { View.Nodes.Length: > 1 };
 }

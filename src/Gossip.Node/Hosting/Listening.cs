@@ -14,22 +14,28 @@ namespace Gossip.Node;
 sealed record Listening(NetworkTransport Transport, string Name, Neighbours? Neighbours, bool IsClosed)
 {
     /// <exception cref="GossipStartException">It cannot listen there.</exception>
-    public static Listening Open(GossipOptions options, IReadOnlyList<Seed> seeds)
+    public static Listening Open(GossipOptions options, IReadOnlyList<Seed> seeds, DataFolder folder)
     {
-        var isClosed = options.BindAddress is null && options.Advertise is null && options.Seeds.Count == 0 && !options.Discover;
+        var isClosed = options.BindAddress is null && options.Advertise is null && !options.HasSeeds;
         var (address, advertised) = isClosed ? (IPAddress.Loopback, null) : AddressesOf(options, seeds);
-        var known = DataFolder.NodeName(options);
-        var name = known ?? MachineFacts.Name();
-        if (options.Port is { } port) return new Listening(Bind(options, address, port, advertised), name, null, isClosed);
+        var (transport, taken) = options.Port is { } port
+            ? (Bind(options, address, port, advertised), port)
+            : BindFirstFree(options, address, advertised);
+        var name = options.Name ?? DataFolder.StoredName(folder.LastingPath) ?? NewName(options, folder, transport.Address.Port, taken);
+        var neighbours = options.Port is null ? new Neighbours(options, address, LocalAddressOf(address, advertised), taken) : null;
+        return new Listening(transport, name, neighbours, isClosed);
+    }
 
-        var (transport, taken) = BindFirstFree(options, address, advertised);
-        if (taken != options.UsualPort)
-        {
-            // A name that is stored outlives the port, which another host may have by then.
-            var number = options.DataFolder is null ? transport.Address.Port : Random.Shared.Next(100_000, 1_000_000);
-            name = known ?? Numbered(name, number);
-        }
-        return new Listening(transport, name, new Neighbours(options, address, LocalAddressOf(address, advertised), taken), isClosed);
+    /// <summary>The machine's name, with a number wherever another host of the machine may have that.</summary>
+    static string NewName(GossipOptions options, DataFolder folder, int port, int requestedPort)
+    {
+        // A platform that assigns ports may put several replicas on one machine.
+        var mayShareMachine = options.Port is null || options.SeedSource is not null;
+        var isFirst = folder.Siblings.Count == 0 && (requestedPort == options.UsualPort || !mayShareMachine);
+        if (isFirst) return MachineFacts.Name();
+
+        // A name that is stored outlives the port, which another host may have by then.
+        return Numbered(MachineFacts.Name(), folder.LastingPath is null ? port : Random.Shared.Next(100_000, 1_000_000));
     }
 
     /// <summary>Whether the sender may be another app of this machine, which tries the same ports without being told to.</summary>

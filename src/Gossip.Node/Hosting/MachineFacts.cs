@@ -14,8 +14,8 @@ static class MachineFacts
 
     static readonly Lazy<Load> Size = new(ReadSize);
 
-    /// <summary>The machine's name made a DNS label.</summary>
-    public static string Name() => ToLabel(Environment.MachineName);
+    /// <summary>The machine's name made a DNS label. On Windows, <see cref="Environment.MachineName"/> has only 15 characters.</summary>
+    public static string Name() => ToLabel(Dns.GetHostName());
 
     public static string ToLabel(string text)
     {

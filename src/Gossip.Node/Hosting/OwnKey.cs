@@ -61,6 +61,7 @@ static partial class OwnKey
     static string? ClusterSetting(GossipOptions options, bool hasKey)
     {
         if (options.Seeds.Count > 0) return nameof(options.Seeds);
+        if (options.SeedSource is not null) return nameof(options.SeedSource);
         if (options.Discover) return nameof(options.Discover);
         if (options.ExpectedHosts > 0) return nameof(options.ExpectedHosts);
         // Such a host may be the seed of others. One that has its own key already is only being opened to them.

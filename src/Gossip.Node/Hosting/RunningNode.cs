@@ -9,7 +9,6 @@ using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
 using Gossip.Core.Templates;
 using Gossip.Core.View;
-using Gossip.Node.Beacons;
 using Gossip.Node.Features;
 using Gossip.Node.Loop;
 using Gossip.Node.Metrics;
@@ -55,10 +54,12 @@ sealed class RunningNode
     readonly ImmutableArray<NodeAddress> known; // where others were in an earlier life
     readonly ulong cluster;
     readonly Goodbye goodbye;
-    LanDiscovery? discovery;
+    readonly StartSeeds seeds;
 
-    RunningNode(GossipOptions options, HostApp app, Listening? listening, ImmutableArray<Seed> seeds)
+    RunningNode(GossipOptions options, HostApp app, DataFolder? folder, Listening? listening, StartSeeds seeds)
     {
+        this.folder = folder;
+        this.seeds = seeds;
         (this.options, this.app, ranges) = (options, app, new RangeOptions(options));
         (Sockets, Name, IsClosed) = (listening?.Transport, listening?.Name ?? options.Name!, listening?.IsClosed ?? false);
         Transport = Sockets ?? app.Sandbox!.Transport;
@@ -66,8 +67,8 @@ sealed class RunningNode
         var undo = new Stack<IDisposable>();
         try
         {
-            if (app.Sandbox is null) undo.Push(folder = new DataFolder(options.DataFolder, Name));
-            var files = folder is null ? null : new FileStore(Folder, Name, options.Keyring) { IsTemporary = folder.IsTemporary };
+            Folder = folder?.Open(Name) ?? InMemory;
+            var files = folder is null ? null : new FileStore(Folder, Name, options.Keyring) { IsTemporary = LastingFolder is null };
             undo.Push(store = files is null ? app.Sandbox!.Store : new SealedStore(files, Folder, options.Keyring!));
             var contents = store.Open();
             undo.Push(meter = new NodeMeter(Name));
@@ -88,11 +89,7 @@ sealed class RunningNode
             network = options.Network?.Invoke(facts with { SetCondition = conditions.Set, TakeoverCommand = options.TakeoverCommand });
             abandoned = new AbandonedNodes(
                 (path, dead) => Runtimes(options, facts with { Folder = path, Node = dead, Hidden = [path] }, inProcess: null), facts.Note);
-            var config = Config([.. seeds.SelectMany(seed => seed.Addresses)], own) with
-            {
-                HasUnresolvedSeeds = listening is not null && options.Discover || seeds.Any(seed => seed.Addresses.IsEmpty),
-                SeedHints = [.. seeds.Where(seed => seed.IsHint).SelectMany(seed => seed.Addresses)],
-            };
+            var config = seeds.ApplyTo(Config(own));
             var machine = new NodeMachine(config, contents, options.Scheduling.ToRules());
             CheckData(machine, config, contents.LossCode);
             known = [.. machine.KnownAddresses.Reverse()];
@@ -101,8 +98,9 @@ sealed class RunningNode
                 machine, Transport, store, options.CompactAt, Perform, OnCall,
                 meter, new RejectLog(app.Logger, from => listening?.MayBeOtherApp(options, from) == true), notes, app.Sandbox)
             {
-                Health = new HealthSampler(meter, conditions.Set) { App = app, CheckNat = CheckNat },
+                Health = new HealthSampler(meter, conditions.Set) { App = app, CheckNode = CheckHealth },
                 Items = contents.Items,
+                Gate = folder?.Gate,
             };
             Features = new(new FeatureContext(Name, options, app, Loop, meter, runner, Sockets ?? app.Sandbox!.Links, Traffic.Deaths));
             host = new HostRules(options.Scheduling, answer => Loop.Leave(NodeInput.HostAnswered(answer)), app.Sandbox is not null);
@@ -134,7 +132,8 @@ sealed class RunningNode
         (network as IProxyingNetwork)?.Attach(Traffic, Pods);
     }
 
-    IEnumerable<HealthProblem> CheckNat() => Traffic.Nat.CheckHealth(network, runsPods: options.ApiUrl.Length > 0 && !options.IsWitness);
+    IEnumerable<HealthProblem> CheckHealth() =>
+        [.. Traffic.Nat.CheckHealth(network, runsPods: options.ApiUrl.Length > 0 && !options.IsWitness), .. Poll?.CheckHealth() ?? []];
 
     PodRequestHandler CreateHandler(NodeMetrics metrics) => new(runtimes.RuntimeOf, AddressOfAsync, network, Images)
     {
@@ -183,37 +182,40 @@ sealed class RunningNode
     public IVolumeService? Volumes { get; }
     public Task Completion { get; private set; } = Task.CompletedTask;
     public NodeAddress Address => Transport.Address;
-    public string Folder => folder?.Path ?? InMemory;
+    public string Folder { get; }
+
+    /// <summary>Null if the data directory is temporary.</summary>
+    public string? LastingFolder => folder is not null ? folder.LastingPath : options.HasTemporaryData ? null : options.DataFolder ?? Folder;
+
+    public bool HasHandedOverData => goodbye.HasHandedOverData;
+    public SeedWatch? Seeds { get; private set; }
+    public SeedPoll? Poll { get; private set; }
     public bool IsClosed { get; }
 
     /// <inheritdoc cref="NameCheck.HasReachedPeer"/>
     public bool HasReachedPeer { get; private set; }
 
-    public static async Task<RunningNode> StartAsync(GossipOptions options, HostApp app, CancellationToken cancel)
+    /// <param name="folder">Null in a sandbox. The node disposes it.</param>
+    public static async Task<RunningNode> StartAsync(GossipOptions options, HostApp app, DataFolder? folder, CancellationToken cancel)
     {
-        var found = await Task.WhenAll(options.Seeds.Select(text => Seed.FindAsync(text, cancel))).ConfigureAwait(false);
-        var seeds = found.ToImmutableArray();
-        var listening = app.Sandbox is null ? Listening.Open(options, seeds) : null;
+        var seeds = await StartSeeds.ResolveAsync(options, cancel).ConfigureAwait(false);
+        var listening = folder is null ? null : Listening.Open(options, seeds.Fixed, folder);
         RunningNode? node = null;
-        LanDiscovery? discovery = null;
         try
         {
-            if (listening?.Neighbours is { } local) seeds = seeds.AddRange(await local.FindAsync(app.Logger, cancel).ConfigureAwait(false));
-            if (listening is not null && options.Discover) discovery = LanDiscovery.Open(listening.Transport, options.Cluster, app.Logger);
-            var nearby = discovery is null ? [] : await discovery.FindAsync(cancel).ConfigureAwait(false);
-            node = new RunningNode(options, app, listening, nearby.IsEmpty ? seeds : seeds.Add(new Seed("discovered", nearby)));
+            if (listening is not null) await seeds.FindNearbyAsync(listening, app.Logger, cancel).ConfigureAwait(false);
+            node = new RunningNode(options, app, folder, listening, seeds);
             // Before this node's own pods start: what is left of another node may hold their addresses.
             if (app.Sandbox is null) await node.abandoned.EndAsync(TemporaryFolder.DefaultParent, cancel).ConfigureAwait(false);
-            await node.CheckPeersAsync(seeds.SelectMany(seed => seed.Addresses).Concat(nearby), cancel).ConfigureAwait(false);
+            await node.CheckPeersAsync(cancel).ConfigureAwait(false);
         }
         catch
         {
-            discovery?.Dispose();
+            seeds.Dispose();
             if (node is not null) await node.AbandonAsync().ConfigureAwait(false);
             await (listening?.Transport ?? app.Sandbox!.Transport).DisposeAsync().ConfigureAwait(false);
             throw;
         }
-        node.discovery = discovery;
         if (node.driver is not null) node.Loop.Signalled += node.driver.OnEvent;
         node.Completion = node.Loop.RunAsync();
         app.ReportServing(node.Loop); // The node bids only after the adoption.
@@ -227,7 +229,7 @@ sealed class RunningNode
             }
             node.Begin(stop => node.ranges.WatchAsync(node.Loop, node.note, stop));
         }
-        if (node.Sockets is { } sockets) node.WatchMachine(sockets, seeds);
+        if (node.Sockets is { } sockets) node.WatchMachine(sockets);
         if (node.driver is { } driver)
             node.Begin(stop => Task.WhenAll(driver.RunAsync(stop), driver.PublishAsync(node.Name, stop)));
         node.Begin(stop => node.Traffic.RunAsync(node.network, stop));
@@ -236,18 +238,20 @@ sealed class RunningNode
         if (options.ApiUrl.Length > 0) node.conditions.Machine = MachineReport.Read();
         node.Begin(stop => node.conditions.RunAsync(node.Name, node.Loop, stop));
         if (node.inProcess is not null)
-            node.Begin(new WorkloadDeclarer(
-                node.Loop, options, seeds.Length > 0 || discovery is not null, node.workloads, NodeId.Of(node.Name), app).RunAsync);
+            node.Begin(new WorkloadDeclarer(node.Loop, options, seeds.Exist, node.workloads, NodeId.Of(node.Name), app).RunAsync);
         node.Features.Start(node.Completion);
         return node;
     }
 
-    async Task CheckPeersAsync(IEnumerable<NodeAddress> seeds, CancellationToken cancel)
+    async Task CheckPeersAsync(CancellationToken cancel)
     {
+        if (cluster == 0) seeds.CheckVotersAreDecided();
+        if (Sockets is not null && options.SeedSource is { } source) Poll = new SeedPoll(source, this, options, app.Logger);
+        if (Poll is not null) await Poll.StartAsync(hasVoters: cluster != 0, cancel).ConfigureAwait(false);
         var lists = new PeerListCheck(Loop, Transport, app.Time);
         var names = new NameCheck(lists, Transport, Name, app.Time);
         Transport.Start(names);
-        if (await names.FindHolderAsync(seeds.Concat(known), cancel).ConfigureAwait(false) is { } holder)
+        if (await names.FindHolderAsync([.. seeds.Addresses, .. Poll?.Current.Addresses ?? [], .. known], cancel).ConfigureAwait(false) is { } holder)
             throw new GossipStartException(nameof(GossipOptions.Name),
                 $"a node named '{Name}' is already running at {holder}; set another Name, or stop that node first");
         if (await lists.WhyRejectedAsync(names.Peers, cluster, cancel).ConfigureAwait(false) is { } reason)
@@ -255,15 +259,21 @@ sealed class RunningNode
         HasReachedPeer = names.HasReachedPeer;
     }
 
-    void WatchMachine(NetworkTransport sockets, ImmutableArray<Seed> seeds)
+    void WatchMachine(NetworkTransport sockets)
     {
         Begin(claims.RunAsync);
         Begin(stop => usage.RunAsync(Loop, conditions.Set, stop));
-        var watch = new SeedWatch(seeds, Name, sockets, Loop, options.Timings, app.Logger, options.Discover);
+        var watch = Seeds = new SeedWatch(seeds.Fixed, Name, sockets, Loop, options, app.Logger, Poll);
         var followed = options.BindAddress is null && sockets.IsDualStack ? watch : null;
         Begin(new AddressWatch(sockets, options.Advertise is not null, Loop, note) { FollowsSeeds = followed }.RunAsync);
-        if (seeds.Length > 0) Begin(watch.RunAsync);
-        if (discovery is not null) Begin(stop => discovery.RunAsync(() => Loop.LiveMembers, watch.OnDiscovered, stop));
+        if (seeds.Discovery is { } discovery)
+        {
+            watch.OnDiscovered(seeds.Discovered);
+            Begin(stop => discovery.RunAsync(() => Loop.LiveMembers, watch.OnDiscovered, stop));
+        }
+        if (seeds.Exist) Begin(watch.RunAsync);
+        Poll?.Begin(watch.ReportChanges);
+        if (folder!.Siblings is [_, ..] siblings) Begin(stop => new FolderDrain(this, options, abandoned, app.Logger).RunAsync(siblings, stop));
     }
 
     void Perform(PodCommand command)
@@ -297,7 +307,7 @@ sealed class RunningNode
         Images?.Dispose();
         store.Dispose();
         meter.Dispose();
-        folder?.Dispose();
+        if (Poll is not null) await Poll.StopAsync(removes: cluster == 0).ConfigureAwait(false);
     }
 
     void Begin(Func<CancellationToken, Task> work) => background.Add(Task.Run(() => work(stop.Token), CancellationToken.None));
@@ -311,7 +321,7 @@ sealed class RunningNode
     {
         await stop.CancelAsync().ConfigureAwait(false);
         await Task.WhenAll(background).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        discovery?.Dispose();
+        seeds.Dispose();
     }
 
     public Task WithdrawConditionsAsync(CancellationToken hurry) => conditions.WithdrawAsync(Name, Loop, hurry);
@@ -328,6 +338,10 @@ sealed class RunningNode
     public async Task EndAsync()
     {
         host.Stop();
+
+        // Data that only this host has needs its entry, so that no new host founds a cluster while this one restarts.
+        var isGone = options.LeavesOnStop && (LastingFolder is null || HasHandedOverData);
+        if (Poll is not null) await Poll.StopAsync(removes: isGone).ConfigureAwait(false);
         Loop.Stop();
         await Completion.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // its fault was told when it happened
         await runtimes.DisposeAsync().ConfigureAwait(false);
@@ -362,14 +376,14 @@ sealed class RunningNode
             ? found.Ip
             : throw new PodAccessException("the pod has no address: it is not running");
 
-    NodeConfig Config(ImmutableArray<NodeAddress> seeds, IEnumerable<IPodRuntime> own)
+    NodeConfig Config(IEnumerable<IPodRuntime> own)
     {
         var resources = folder is null ? options.Resources : MachineFacts.WithDisk(options.Resources, Folder);
         var card = OwnCard.Create(this, options, resources, own, network, note);
         Span<byte> randomSeed = stackalloc byte[8];
         RandomNumberGenerator.Fill(randomSeed);
         return new NodeConfig(
-            WorkloadCheck.Fit(card, options), seeds, options.Timings,
+            WorkloadCheck.Fit(card, options), [], options.Timings,
             app.Sandbox?.RandomSeed ?? BinaryPrimitives.ReadUInt64LittleEndian(randomSeed),
             (ulong)app.Time.GetUtcNow().ToUnixTimeSeconds())
         {

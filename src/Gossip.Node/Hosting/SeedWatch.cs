@@ -17,24 +17,35 @@ namespace Gossip.Node;
 /// five seconds for the first time, then each minute.
 /// </summary>
 sealed partial class SeedWatch(
-    ImmutableArray<Seed> seeds, string name, NetworkTransport transport, NodeLoop loop, NodeTimings timings, ILogger logger,
-    bool discovers)
+    ImmutableArray<Seed> seeds, string name, NetworkTransport transport, NodeLoop loop, GossipOptions options, ILogger logger,
+    SeedPoll? poll)
 {
     static readonly TimeSpan First = TimeSpan.FromSeconds(5), Again = TimeSpan.FromMinutes(1);
 
-    ImmutableArray<NodeAddress> told = [.. seeds.SelectMany(seed => seed.Addresses)];
     readonly Lock gate = new();
     ImmutableArray<NodeAddress> discovered = [];
     string lastTrouble = "";
-    bool hasTold;
+    string? lastReported;
+    bool hasTold, hasVoters;
 
     /// <summary>As last resolved.</summary>
     public ImmutableArray<Seed> Seeds => seeds;
 
     bool IsAlone => loop.LiveMembers <= 1;
 
+    /// <summary>Of all seeds but the node itself.</summary>
+    public IEnumerable<NodeAddress> Others => All.Where(seed => !seed.IsGuess).SelectMany(seed => HostsOf(seed))
+        .Where(address => address != transport.Address);
+
     /// <summary>Discovery is like a name that never resolves in full: there may always be nodes that it has not found.</summary>
-    bool HasUnresolved => discovers || seeds.Any(seed => seed.Addresses.IsEmpty);
+    bool HasUnresolved => options.Discover || All.Any(IsUnresolved);
+
+    /// <summary>A node that is alone should not be.</summary>
+    public bool ExpectsOthers => All.Any(IsUnresolved) || Others.Any() || options is { Discover: true, ExpectedHosts: not 1 };
+
+    ImmutableArray<Seed> All => poll is null ? seeds : seeds.Add(poll.Current);
+
+    static bool IsUnresolved(Seed seed) => seed.Addresses.IsEmpty || seed.Problem.Length > 0;
 
     /// <summary>The nodes that discovery has found are seeds too. Thread-safe.</summary>
     public void OnDiscovered(ImmutableArray<NodeAddress> found)
@@ -46,18 +57,55 @@ sealed partial class SeedWatch(
         }
     }
 
+    /// <summary>Tells the node if the seeds stand for other addresses now. Thread-safe.</summary>
+    public void ReportChanges()
+    {
+        lock (gate)
+        {
+            var current = string.Join(';', All.Select(seed => $"{string.Join(',', seed.Addresses)} {IsUnresolved(seed)} {transport.Address}"));
+            if (current != lastReported) Report("");
+            lastReported = current;
+        }
+    }
+
     void Report(string trouble)
     {
-        lock (gate) loop.Leave(NodeInput.SeedsReported(new SeedReport([.. told.Union(discovered)], lastTrouble = trouble, HasUnresolved)));
+        lock (gate)
+        {
+            lastTrouble = trouble;
+            var all = All;
+            var canCount = !options.Discover || options.ExpectedHosts > 0 || poll is not null;
+            var report = new SeedReport([.. all.SelectMany(seed => seed.Addresses).Union(discovered)], trouble, HasUnresolved)
+            {
+                Listed = canCount && !hasVoters ? [.. all.Where(seed => !seed.IsHint).Select(HostsOf)] : null,
+            };
+            loop.Leave(NodeInput.SeedsReported(report));
+        }
     }
+
+    /// <summary>One address for each host that a seed names, as the member list has it.</summary>
+    ImmutableArray<NodeAddress> HostsOf(Seed seed)
+    {
+        if (IsUnresolved(seed)) return [];
+        var own = transport.Address;
+        var addresses = seed.Addresses.Select(address => IsOwn(address) ? own : address).Distinct().ToList();
+        if (addresses.Exists(address => address.IsV4 == own.IsV4)) addresses.RemoveAll(address => address.IsV4 != own.IsV4);
+        return [.. addresses];
+    }
+
+    /// <summary>A machine's own name often resolves to 127.0.1.1, or to another of its interfaces.</summary>
+    bool IsOwn(NodeAddress address) => address.Port == transport.Address.Port && options.BindAddress is null or "0.0.0.0" or "::"
+        && MachineFacts.CanSendFrom(address.ToIPAddress());
 
     public async Task RunAsync(CancellationToken cancel)
     {
         try
         {
+            ReportChanges();
             for (var tellAt = Clocks.Read().Monotonic + First; ;)
             {
-                await Task.Delay(IsAlone ? timings.JoinRetry : timings.DeadRetry, cancel).ConfigureAwait(false);
+                hasVoters = hasVoters || await loop.AskAsync(Look.WithoutPods, cancel).ConfigureAwait(false) is Seen { View.Voters: not null };
+                await Task.Delay(IsAlone || !hasVoters ? options.Timings.JoinRetry : options.Timings.DeadRetry, cancel).ConfigureAwait(false);
                 await FindAgainAsync(cancel).ConfigureAwait(false);
                 if (!IsAlone || Clocks.Read().Monotonic < tellAt) continue;
                 if (!await HaveAllPeersLeftAsync(cancel).ConfigureAwait(false)) await TellAsync(cancel).ConfigureAwait(false);
@@ -79,15 +127,13 @@ sealed partial class SeedWatch(
     {
         seeds = [.. await Task.WhenAll(seeds.Select(seed => seed.IsGuess ? Task.FromResult(seed) : Seed.FindAsync(seed.Text, cancel)))
             .ConfigureAwait(false)];
-        ImmutableArray<NodeAddress> found = [.. seeds.SelectMany(seed => seed.Addresses)];
-        if (found.SequenceEqual(told)) return;
-        told = found;
-        Report("");
+        ReportChanges();
     }
 
     async Task TellAsync(CancellationToken cancel)
     {
-        var silent = seeds.Where(seed => !hasTold || !seed.IsGuess).Select(seed => DiagnoseAsync(seed, cancel));
+        var named = poll?.Current is { Problem: "" } listed ? seeds.Add(listed) : seeds; // The poll logs its own failures.
+        var silent = named.Where(seed => !hasTold || !seed.IsGuess).Select(seed => DiagnoseAsync(seed, cancel));
         var troubles = (await Task.WhenAll(silent).ConfigureAwait(false)).Where(trouble => trouble.Length > 0);
         hasTold = true;
         if (IsAlone) Report(string.Join("; ", troubles));
@@ -100,7 +146,7 @@ sealed partial class SeedWatch(
             ? $"its name cannot be resolved ({seed.Problem}): correct {nameof(GossipOptions.Seeds)} (--join)"
             : "";
         foreach (var address in seed.Addresses)
-            if (address != transport.Address) trouble = await DiagnoseAsync(address, cancel).ConfigureAwait(false);
+            if (address != transport.Address && !IsOwn(address)) trouble = await DiagnoseAsync(address, cancel).ConfigureAwait(false);
         if (trouble.Length == 0 || !IsAlone) return ""; // A busy node may have joined during the probe.
         if (seed.IsGuess)
         {

@@ -74,6 +74,7 @@ sealed class NodeLoop : IArrivals, IPodReports
     public TimeProvider Time { get; }
     public Core.Membership.ClockOffset ClockOffset => machine.Members.Clock.Offset;
     public HealthSampler? Health { get; init; }
+    public DataGate? Gate { get; init; }
     public IItemStore? Items { init => effects.ItemWriter = write => ItemWriter.Start(value, write, done => _ = AskAsync(done, default)); }
 
     /// <summary>True once the node's tables are as good as its peers', or it has none.</summary>
@@ -240,6 +241,7 @@ sealed class NodeLoop : IArrivals, IPodReports
     /// <summary>Waits for room, then for the answer. Refused when the node stops first.</summary>
     public async Task<Reply> AskAsync(Request question, CancellationToken cancel)
     {
+        Gate?.Check(question);
         var asker = new TaskCompletionSource<Reply>(TaskCreationOptions.RunContinuationsAsynchronously);
         var id = new RequestId(Interlocked.Increment(ref lastRequest));
         var arrival = new Arrival(ArrivalKind.Input, NodeInput.Asked(id, question), null, asker);

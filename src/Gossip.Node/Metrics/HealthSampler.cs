@@ -17,13 +17,13 @@ sealed class HealthSampler(NodeMeter meter, Action<NodeCondition> setCondition)
 
     public HostApp? App { get; init; }
 
-    public Func<IEnumerable<HealthProblem>>? CheckNat { get; init; }
+    public Func<IEnumerable<HealthProblem>>? CheckNode { get; init; }
 
     public void Sample(NodeMachine machine, Now now)
     {
         if (now.Monotonic < next) return;
         next = now.Monotonic + Interval;
-        Publish([.. machine.CheckHealth(now), .. App?.CheckHealth() ?? [], .. CheckNat?.Invoke() ?? []]);
+        Publish([.. machine.CheckHealth(now), .. App?.CheckHealth() ?? [], .. CheckNode?.Invoke() ?? []]);
     }
 
     public void Publish(List<HealthProblem> problems)

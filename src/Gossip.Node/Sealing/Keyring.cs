@@ -40,8 +40,11 @@ public sealed class Keyring
         return left.IsEmpty ? null : new Keyring(left);
     }
 
-    /// <summary>A ring of one fresh key.</summary>
-    public static Keyring Generate() => new([new ClusterKey(RandomNumberGenerator.GetBytes(ClusterKey.Length))]);
+    /// <summary>It was generated here and never revealed, so it ends with this process.</summary>
+    internal bool IsOnlyInMemory { get; private set; }
+
+    /// <summary>A ring of one fresh key. Unless the app <see cref="Reveal">reveals</see> it before the start, its data is temporary.</summary>
+    public static Keyring Generate() => new([new ClusterKey(RandomNumberGenerator.GetBytes(ClusterKey.Length))]) { IsOnlyInMemory = true };
 
     /// <exception cref="FormatException">Says which key is wrong, and how; never shows it.</exception>
     public static Keyring Parse(string text) => TryParse(text, out var keyring, out var error) ? keyring : throw new FormatException(error);
@@ -75,7 +78,11 @@ public sealed class Keyring
     }
 
     /// <summary>The text form, secrets included: for the file or variable that hands it to a node.</summary>
-    public string Reveal() => string.Join(',', Keys.Select(key => Convert.ToBase64String(key.Bytes.Span)));
+    public string Reveal()
+    {
+        IsOnlyInMemory = false;
+        return string.Join(',', Keys.Select(key => Convert.ToBase64String(key.Bytes.Span)));
+    }
 
     /// <summary>
     /// A secret for another purpose that follows from each key, the primary's first. It tells nothing about the key (HKDF, RFC 5869).

@@ -30,7 +30,7 @@ sealed class FolderLock : IDisposable
             OwnerOnly.Write(path + OwnerSuffix, Environment.ProcessId.ToString(CultureInfo.InvariantCulture));
             return new FolderLock(file);
         }
-        catch (IOException fault) when (file is null && fault.HResult is TakenOnLinux or TakenOnMac or TakenOnWindows)
+        catch (IOException fault) when (file is null && IsTaken(fault))
         {
             throw InUse(folder, path, fault);
         }
@@ -52,9 +52,12 @@ sealed class FolderLock : IDisposable
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            return error.HResult is TakenOnLinux or TakenOnMac or TakenOnWindows ? InUse(folder, path, error) : null;
+            return IsTaken(error) ? InUse(folder, path, error) : null;
         }
     }
+
+    /// <summary>Whether opening a file failed because another process has it.</summary>
+    public static bool IsTaken(Exception error) => error.HResult is TakenOnLinux or TakenOnMac or TakenOnWindows;
 
     /// <summary>Null if the lock proves nothing here. The leases of a crashed process then have to expire.</summary>
     public ProcessHistory? RecordProcess()

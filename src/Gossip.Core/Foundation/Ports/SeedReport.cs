@@ -7,4 +7,8 @@ namespace Gossip.Core.Ports;
 /// <param name="Addresses">Every address that their names stand for now.</param>
 /// <param name="Trouble">Why none of them answers, for people; empty while that is not known.</param>
 /// <param name="HasUnresolved">Some seed's name does not resolve.</param>
-sealed record SeedReport(ImmutableArray<NodeAddress> Addresses, string Trouble, bool HasUnresolved = false);
+sealed record SeedReport(ImmutableArray<NodeAddress> Addresses, string Trouble, bool HasUnresolved = false)
+{
+    /// <summary>The addresses of each seed that names hosts of this cluster. Null if the seeds cannot say who the hosts are.</summary>
+    public ImmutableArray<ImmutableArray<NodeAddress>>? Listed { get; init; }
+}

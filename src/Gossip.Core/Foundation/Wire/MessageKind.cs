@@ -42,7 +42,7 @@ enum MessageKind : byte
     HostQuery = 140, HostReport = 141, ReadinessQuery = 142, ReadinessReport = 143,
 
     // Identity of clusters and voters
-    Greeting = 150, VoteCount = 151, VoteCountAck = 152, VoterLeaving = 153, RosterSync = 154,
+    Greeting = 150, VoteCount = 151, VoteCountAck = 152, VoterLeaving = 153, RosterSync = 154, FoundingConsent = 155,
 
     // Links: 160 to 169
     LinkProbe = 160, Relayed = 161, Fragment = 162, FragmentAck = 163,

@@ -82,5 +82,5 @@ sealed class LockPeers(VoterBook voters, IMemberList members, Outbox outbox)
 
     string WhyNoVoters() => members.Live.Length > 1 && members.Find(members.Self)!.Capacity.Unready == Capacity.Starting
         ? "this host is still copying the cluster's data"
-        : "the cluster has no voters yet: if every host has Seeds or Discover, set ExpectedHosts to their number, and start that many";
+        : "the cluster has no voters yet: start the hosts that Seeds names. With Discover or a load balancer, set ExpectedHosts";
 }

@@ -96,7 +96,7 @@ sealed class ReadinessGate(
 
     string? WaitsFor()
     {
-        if (voters.List is null && config.ExpectedHosts > 0 && members.LiveRegular().Length >= config.ExpectedHosts)
+        if (voters.List is null && config.ExpectedHosts > 1 && members.LiveRegular().Length >= config.ExpectedHosts)
             return "the first voters are being chosen";
         if (HasMajority && voters.List is { } list)
         {

@@ -22,7 +22,8 @@ sealed class VoterParts
         Voter = new Voter(config, voters, members, outbox);
         var grants = new GrantTransfer(Voter, voters, members, outbox);
         var changes = new VoterChange(Voter, voters, members, rows, outbox);
-        Founder = new VoterFounder(config, objects.HasMetOthers, voters, members, rows, changes, outbox);
+        var agreement = new FoundingAgreement(config.Timings, members, members.Gate, outbox);
+        Founder = new VoterFounder(config, objects.HasMetOthers, voters, members, rows, changes, agreement, outbox);
         LastBoot = rows.IsDamaged ? 0 : Recovery.BootOf(contents);
         Saved = new SavedGrants(Voter, Registers, rows.Own, outbox, LastBoot);
         All =

@@ -39,6 +39,7 @@ static class OptionsReader
         [nameof(GossipOptions.PodRange)] = Text((options, text) => options.PodRange = text),
         [nameof(GossipOptions.ServiceRange)] = Text((options, text) => options.ServiceRange = text),
         [nameof(GossipOptions.DataFolder)] = Text((options, text) => options.DataFolder = text),
+        [nameof(GossipOptions.TemporaryData)] = Switch((options, isOn) => options.TemporaryData = isOn),
         [nameof(GossipOptions.Labels)] = (options, section) => EachOf(section, (key, text) => Set(() => options.Labels[key] = text)),
         [nameof(GossipOptions.Taints)] = List((options, text) =>
             TaintReader.TryParse(text, out var taint) ? Set(() => options.Taints.Add(taint))

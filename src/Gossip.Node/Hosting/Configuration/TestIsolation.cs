@@ -20,6 +20,7 @@ sealed class TestIsolation(IServiceCollection registered, IServiceProvider servi
     static string[] Describe(GossipOptions options) =>
     [
         .. options.Seeds.Select(seed => $"Seeds={seed}"),
+        $"SeedSource={options.SeedSource}",
         $"Discover={options.Discover}",
         $"Port={options.Port}",
         $"BindAddress={options.BindAddress}",
@@ -36,7 +37,9 @@ sealed class TestIsolation(IServiceCollection registered, IServiceProvider servi
             // The app's own key stays in its directory.
             if (options.DataFolder is not null) options.Keyring ??= Keyring.Generate();
             options.DataFolder = null;
+            options.TemporaryData = true;
         }
+        if (inCode.SeedSource is null) options.SeedSource = null;
         if (!inCode.Discover && !test.SetsKey(nameof(options.Discover))) options.Discover = false;
         foreach (var seed in options.Seeds.Where(seed => !inCode.Seeds.Contains(seed) && !test.Sets(seed)).ToList())
             options.Seeds.Remove(seed);
@@ -46,7 +49,7 @@ sealed class TestIsolation(IServiceCollection registered, IServiceProvider servi
         if (inCode.Port is null && !test.Sets($"{options.Port}") && !isOwnSeed) options.Port = 0;
         // Hosts that a test joins need different names. A data directory keeps the one that it has.
         if (options.Port == 0) options.Name = DataFolder.NodeName(options) ?? hostName;
-        if (options.Seeds.Count > 0 || options.Discover) return;
+        if (options.HasSeeds) return;
 
         if (inCode.BindAddress is null && !test.Sets(options.BindAddress)) options.BindAddress = "127.0.0.1";
         if (inCode.Advertise is null && !test.Sets(options.Advertise)) options.Advertise = null;

@@ -155,6 +155,7 @@ static class WireSamples
         Of(new VoteCount(5, 2)),
         Of(new VoteCountAck(5, 2, 3)),
         Of(new VoterLeaving(5)),
+        Of(new FoundingConsent(5)),
         Of(new RosterSync(new RosterVersion(3, [new(1), new(2)]), [new RosterVersion(4, [new(1), new(5)])], false, true)),
         Of(new LockRequest(new LockClaim(21, 22), LockStep.Renew, 3, 4, 7_000_001) { FastFailover = true }),
         Of(new LockResponse(new LockClaim(21, 22), 3, LockVerdict.Held, 7_000_002)

@@ -32,7 +32,7 @@ public sealed class AddressFamiliesTests
         Assert.SkipUnless(Socket.OSSupportsIPv6, "This machine has no IPv6.");
         var options = new GossipOptions { Keyring = Node.Sealing.Keyring.Generate(), Advertise = "::1", Port = 0 };
 
-        await using var transport = Listening.Open(options, []).Transport;
+        await using var transport = Listening.Open(options, [], new DataFolder()).Transport;
 
         Assert.True(transport.IsDualStack);
         Assert.Equal(IPAddress.IPv6Loopback, transport.Address.ToIPAddress());
