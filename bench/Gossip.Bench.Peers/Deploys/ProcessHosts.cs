@@ -56,6 +56,7 @@ sealed class ProcessHosts(BenchRun run, MatrixSizes sizes, string[] rows, Matrix
             gossip.HttpPort = httpPort;
             gossip.Keyring = Keyring.Parse(settings.Key);
             gossip.DataFolder = settings.Data;
+            gossip.TemporaryData = settings.Data is null;
             gossip.ExpectedHosts = 2;
             foreach (var seed in settings.Seeds) gossip.Seeds.Add($"127.0.0.1:{seed}");
         });

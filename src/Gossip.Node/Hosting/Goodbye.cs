@@ -1,6 +1,7 @@
 using System.Threading.Channels;
 using Gossip.Core;
 using Gossip.Core.Kinds;
+using Gossip.Core.Leases;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Shutdown;
@@ -15,6 +16,9 @@ namespace Gossip.Node;
 /// <param name="inProcess">Null for a node without code of its host app.</param>
 sealed class Goodbye(RunningNode node, GossipOptions options, InProcessRuntime? inProcess, HostApp app)
 {
+    /// <summary>Only a node whose loop hangs takes this long.</summary>
+    static readonly TimeSpan SaveTimeout = TimeSpan.FromSeconds(1);
+
     readonly Lock gate = new();
     HandoverLoop? handover; // Null until the stop is announced.
     Instant announcedAt;
@@ -44,6 +48,7 @@ sealed class Goodbye(RunningNode node, GossipOptions options, InProcessRuntime? 
             _ = runs.ContinueWith(_ => RunAsync(plan, CancellationToken.None), TaskScheduler.Default);
             return;
         }
+        if (node.LastingFolder is not null) await SendAsync(new(new SaveGrants(), SaveTimeout), CancellationToken.None).ConfigureAwait(false);
         await node.EndAsync().ConfigureAwait(false);
     }
 

@@ -26,6 +26,7 @@ sealed class HostApp : IAsyncDisposable
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Services.AddGossip(gossip =>
         {
+            gossip.TemporaryData = true;
             (gossip.Name, gossip.Cluster, gossip.Keyring) = (Name, "end-to-end", Keyring.Parse(File.ReadAllText(seed.KeyFile)));
             (gossip.BindAddress, gossip.Port, gossip.LeaveOnStop) = ("127.0.0.1", FreePorts.Take(), false);
             gossip.Seeds.Add($"127.0.0.1:{seed.Port}");

@@ -1,3 +1,4 @@
+using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Registers;
 using Gossip.Core.Replication;
@@ -6,6 +7,11 @@ using Gossip.Core.Wire;
 using MessagePack;
 
 namespace Gossip.Core.Leases;
+
+/// <summary>The node's last request. The response comes at once, and the record is on the disk when the store is closed.</summary>
+sealed record SaveGrants : Request;
+
+sealed record GrantsSaved : Reply;
 
 /// <summary>
 /// Carries a voter's grants over a graceful restart, so it need not be silent for a lease term afterwards. Otherwise a rolling restart
@@ -17,6 +23,15 @@ sealed class SavedGrants(Voter voter, RegisterBook registers, OwnRecords own, Ou
     const string Key = "grants";
 
     Instant? silentUntil;
+
+    public ReadOnlySpan<Type> Questions => new[] { typeof(SaveGrants) };
+
+    /// <summary>A node that leaves, or is alone, does not go away, and may still start on this directory again.</summary>
+    public void OnQuestion(RequestId id, Request question, Turn turn)
+    {
+        if (!voter.IsRetired) Save(turn);
+        turn.Reply(id, new GrantsSaved());
+    }
 
     public void Start(Turn turn)
     {

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Gossip.Core;
 using Gossip.Core.Membership;
 using Gossip.Core.Ports;
@@ -109,6 +110,76 @@ public sealed class FoundingTests
         }
     }
 
+    [Theory, MemberData(nameof(Seeds))]
+    public void A_list_of_all_hosts_needs_no_count_and_only_its_majority_founds(ulong seed)
+    {
+        StartWithSeeds(5, seed, _ => [[0], [1], [2], [3], [4]]);
+        world.Cut(0..2);
+
+        Run(30.Seconds());
+
+        Assert.Single(everFounded);
+        Assert.All(world.Nodes[..2], node => Assert.Null(node.Machine!.Voters.List));
+        Assert.All(world.Nodes[2..], node => Assert.NotNull(node.Machine!.Voters.List));
+    }
+
+    /// <summary>In a ring that is cut, one host of each side has met its seed, and the other has not.</summary>
+    [Theory, InlineData(false), InlineData(true)]
+    public void Hosts_that_each_name_another_found_only_when_all_have_met_theirs(bool isCut)
+    {
+        StartWithSeeds(4, seed: 1, index => [[(index + 1) % 4]]);
+        if (isCut) world.Cut(0..2);
+
+        Run(30.Seconds());
+
+        if (isCut) Assert.Empty(everFounded);
+        else AssertOneList(voters: 3);
+    }
+
+    [Fact]
+    public void Hosts_wait_for_the_first_one_that_their_seeds_lead_to()
+    {
+        StartWithSeeds(3, seed: 1, index => index == 0 ? [] : [[index - 1]]);
+        world.Cut(0..1);
+
+        Run(30.Seconds());
+
+        Assert.Single(everFounded);
+        Assert.All(world.Nodes[1..], node => Assert.Null(node.Machine!.Voters.List));
+    }
+
+    [Theory, InlineData(0), InlineData(1)]
+    public void A_name_for_all_hosts_counts_once_it_resolves_and_all_that_it_lists_have_met(int expected)
+    {
+        StartAll(3, seed: 1, config => config with { Seeds = [], HasUnresolvedSeeds = true, ExpectedHosts = expected });
+        world.Cut(0..1);
+        Report(_ => [[]]);
+        Run(20.Seconds());
+        Report(_ => [[0, 1, 2]]);
+        Run(20.Seconds());
+        Assert.Empty(everFounded);
+
+        world.Heal();
+        Run(30.Seconds());
+
+        AssertOneList(voters: 3);
+    }
+
+    [Fact]
+    public void A_host_founds_once_a_dead_one_is_no_longer_listed()
+    {
+        Create(2, seed: 1, config => config with { Seeds = [], HasUnresolvedSeeds = true });
+        world.Nodes[0].Start();
+        Report(_ => [[0, 1]]);
+        Run(20.Seconds());
+        Assert.Empty(everFounded);
+
+        Report(_ => [[0]]);
+        Run(10.Seconds());
+
+        Assert.Single(everFounded);
+    }
+
     [SystemTest]
     [Theory, MemberData(nameof(Restarts))]
     public void A_seed_host_that_restarts_without_its_data_joins_the_cluster_it_had(ulong seed, int secondsOff, bool isOwnSeed)
@@ -140,6 +211,23 @@ public sealed class FoundingTests
     {
         Create(nodes, seed, configure);
         foreach (var node in world.Nodes) node.Start();
+    }
+
+    /// <param name="seedsOf">For a node's index, the indexes of the nodes that each of its seeds stands for.</param>
+    void StartWithSeeds(int nodes, ulong seed, Func<int, int[][]> seedsOf)
+    {
+        StartAll(nodes, seed, config => config with { Seeds = [], HasUnresolvedSeeds = true });
+        Report(seedsOf);
+    }
+
+    void Report(Func<int, int[][]> seedsOf)
+    {
+        foreach (var (index, node) in world.Nodes.Index().Where(one => one.Item.IsUp))
+        {
+            var listed = seedsOf(index).Select(hosts => hosts.Select(host => world.Nodes[host].Address).ToImmutableArray()).ToImmutableArray();
+            var report = new SeedReport([.. listed.SelectMany(addresses => addresses)], "", listed.Any(addresses => addresses.IsEmpty));
+            world.Handle(node, NodeInput.SeedsReported(report with { Listed = listed }));
+        }
     }
 
     /// <summary>The seed name now stands for these nodes.</summary>

@@ -26,6 +26,7 @@ public abstract class Apps(Nodes nodes) : IAsyncDisposable
         gossip.Keyring = Keyring.Parse(Convert.ToBase64String("thirty-two bytes, only for tests"u8));
         gossip.BindAddress = "127.0.0.1";
         gossip.Port = 0;
+        gossip.TemporaryData = true;
     }
 
     public static async Task PollAsync(Func<bool> condition, [CallerArgumentExpression(nameof(condition))] string text = "")

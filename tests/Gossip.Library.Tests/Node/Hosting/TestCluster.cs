@@ -40,6 +40,7 @@ sealed class TestCluster : IAsyncDisposable
             Keyring = Keyring,
             BindAddress = "127.0.0.1",
             Port = 0,
+            TemporaryData = true,
             Timings = NodeTimings.Local,
         };
         if (Seed is not null) options.Seeds.Add(Seed);

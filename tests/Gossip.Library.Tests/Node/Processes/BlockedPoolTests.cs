@@ -16,6 +16,7 @@ public sealed class BlockedPoolTests
         string[] leased = ["singleton", "shard", "schedule", "lock"];
         string[] settings =
         [
+            "TemporaryData=true",
             $"Keyring={Keyring.Generate().Reveal()}", "BindAddress=127.0.0.1", "Port=0", "Timings:Profile=Local",
             "Timings:LeaseTerm=00:00:06",
         ];

@@ -115,6 +115,7 @@ public sealed class FailoverNetworkTests : IAsyncLifetime
         string[] settings =
         [
             $"Keyring={Keyring.Generate().Reveal()}", $"Port={Port}", $"Seeds:0={link.Machines[0].Address}:{Port}", "ExpectedHosts=3",
+            "TemporaryData=true",
         ];
         foreach (var (index, machine) in link.Machines.Index())
             hosts.Add(new AppProcess($"h{index}", [.. settings, $"BindAddress={machine.Address}"], OnReport, around: machine.Around));

@@ -12,7 +12,8 @@ public sealed class LastCopyTests
     {
         var saved = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var key = Convert.ToBase64String(RandomNumberGenerator.GetBytes(32));
-        using var host = new AppProcess("last", [$"Keyring={key}", "BindAddress=127.0.0.1", "Port=0", .. settings], (from, word, _) =>
+        string[] temporary = [$"Keyring={key}", "BindAddress=127.0.0.1", "Port=0", "TemporaryData=true"];
+        using var host = new AppProcess("last", [.. temporary, .. settings], (from, word, _) =>
         {
             if (word == "read") from.Send("value", 0);
             if (word == "saved") saved.TrySetResult();
