@@ -32,7 +32,8 @@ sealed class Inbox(
         }
         if (!identity.Screen(payload[Limits.EnvelopeHeader..], sender, boot, from, turn)) return;
         var verdict = swim.Admit(sender, boot, from, turn);
-        if (verdict != Reject.None) turn.Rejected(from, verdict);
+        var isOwn = sender == swim.Self && from == swim.Find(sender)?.Address; // A seed that is a load balancer may send it back.
+        if (verdict != Reject.None && !isOwn) turn.Rejected(from, verdict);
         if (verdict is not (Reject.None or Reject.StaleBoot)) return;
         swim.AuthorityWatch?.OnHeard(sender, turn.Monotonic);
         ReadMessages(payload[Limits.EnvelopeHeader..], sender, from, verdict == Reject.StaleBoot, turn);

@@ -61,10 +61,14 @@ sealed class AddressWatch(NetworkTransport transport, bool isAdvertiseSet, NodeL
         }
     }
 
-    /// <summary>Null unless the seeds need another family, and the machine has such an address.</summary>
-    IPAddress? InFamilyOfSeeds(IPAddress current) =>
-        FollowsSeeds is { } watch && AddressFamilies.OfSeeds(watch.Seeds) is { } family && family != current.AddressFamily
-        && LocalAddress.Rank(Read(family)) is [var best, ..] ? best.Address : null;
+    /// <summary>Null unless the seeds need another kind of address, and the machine has one.</summary>
+    IPAddress? InFamilyOfSeeds(IPAddress current)
+    {
+        if (FollowsSeeds?.Seeds is not { } seeds || AddressFamilies.Fits(seeds, current)) return null;
+        if (AddressFamilies.OfSeeds(seeds) is not { } family) return null;
+        if (AddressFamilies.AddressFor(seeds, LocalAddress.Rank(Read(family))) is not { } best) return null;
+        return family != current.AddressFamily || AddressFamilies.Fits(seeds, best) ? best : null;
+    }
 
     /// <summary>The address to use in place of a lost one; null if there is none yet.</summary>
     /// <param name="before">The machine's addresses when the node took the lost one, and the floating ones that came since.</param>

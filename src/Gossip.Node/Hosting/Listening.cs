@@ -79,7 +79,8 @@ sealed record Listening(NetworkTransport Transport, string Name, Neighbours? Nei
         var family = told?.AddressFamily ?? AddressFamilies.Choose(seeds, own);
         // A socket on all IPv6 addresses takes IPv4 too.
         var needsIPv6 = family == AddressFamily.InterNetworkV6 || told is null && AddressFamilies.IsUndecided(seeds, own);
-        return (needsIPv6 ? IPAddress.IPv6Any : IPAddress.Any, told ?? OwnOf(family));
+        told ??= AddressFamilies.AddressFor(seeds, own) is { } fitting ? new IPEndPoint(fitting, 0) : OwnOf(family);
+        return (needsIPv6 ? IPAddress.IPv6Any : IPAddress.Any, told);
 
         static IPEndPoint OwnOf(AddressFamily family) => new(MachineFacts.Address(family), 0);
     }

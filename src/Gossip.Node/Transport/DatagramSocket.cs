@@ -7,7 +7,7 @@ using Gossip.Node.Sealing;
 
 namespace Gossip.Node.Transport;
 
-delegate void RoutedArrived(NodeAddress endpoint, ReadOnlySpan<byte> packet);
+delegate void PacketArrived(NodeAddress endpoint, ReadOnlySpan<byte> packet);
 
 /// <summary>
 /// Sealed datagrams over one UDP socket. A send costs no allocation and neither does a receive; one buffer of each is
@@ -66,7 +66,7 @@ sealed class DatagramSocket : IDisposable
     public int Port { get; }
 
     /// <summary>Takes the routed packets of the sockets transport. They are sealed under their own label, apart from plain ones.</summary>
-    public RoutedArrived? OnRouted { private get; set; }
+    public PacketArrived? OnRouted { private get; set; }
 
     /// <summary>Seals with the new primary and opens with every key of the ring from the next datagram on.</summary>
     public void Use(Keyring next) => keyring = next;

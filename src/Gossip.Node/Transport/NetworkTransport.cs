@@ -24,14 +24,17 @@ sealed record TransportOwner(
 /// </summary>
 abstract class NetworkTransport(TransportKind kind, string cluster, Keyring keyring) : ITransport, ILinkTransport
 {
+    const int MaxCallers = 8192;
+
     readonly SealContext context = SealContext.ForDatagrams(cluster);
     readonly ReplayWindows replays = new(); // they outlive a change of address
-    readonly ConcurrentDictionary<NodeAddress, StreamToPeer> streams = [];
+    readonly ConcurrentDictionary<NodeAddress, bool> callers = []; // The addresses that peers have named as their own.
     readonly ConcurrentDictionary<NodeAddress, CancellationTokenSource> watches = [];
     volatile DatagramSocket datagrams = null!;
     volatile CancellationTokenSource stop = new(); // of all that uses the current address
     volatile StrongBox<NodeAddress> address = new();
     volatile Keyring keyring = keyring;
+    StreamPool streams = null!;
     IArrivals? arrivals, datagramArrivals;
     Task receiving = Task.CompletedTask, accepting = Task.CompletedTask;
 
@@ -65,7 +68,7 @@ abstract class NetworkTransport(TransportKind kind, string cluster, Keyring keyr
     public DatagramSocket Datagrams => datagrams;
 
     /// <summary>Ends all that uses the current address.</summary>
-    protected CancellationToken Stopping => stop.Token;
+    public CancellationToken Stopping => stop.Token;
 
     protected SealContext Context => context;
 
@@ -74,6 +77,9 @@ abstract class NetworkTransport(TransportKind kind, string cluster, Keyring keyr
 
     /// <inheritdoc cref="StreamListener.Bridges"/>
     protected virtual ServeBridge? Bridges => null;
+
+    /// <inheritdoc cref="StreamListener.Datagrams"/>
+    protected virtual PacketArrived? CarriedDatagrams => null;
 
     /// <summary>Takes another address, with the same port, and ends the connections of the old one. Not during disposal.</summary>
     /// <exception cref="SocketException">It cannot listen there; nothing has changed.</exception>
@@ -140,6 +146,10 @@ abstract class NetworkTransport(TransportKind kind, string cluster, Keyring keyr
     public void Start(IArrivals into)
     {
         (arrivals, datagramArrivals) = (into, OnStart(into));
+        streams = new StreamPool(to => new StreamToPeer(ConnectAsync, to, () => Address, context, () => keyring, into.StreamFailed)
+        {
+            NeedsNewConnection = frame => MayReachAnotherNode(to, frame.Span),
+        });
         Accept();
         receiving = datagrams.ReceiveAsync(datagramArrivals);
     }
@@ -150,29 +160,7 @@ abstract class NetworkTransport(TransportKind kind, string cluster, Keyring keyr
     public void SendFrame(NodeAddress to, ReadOnlySpan<byte> frame)
     {
         Check.That(frame.Length <= Limits.FramePayload);
-        while (!stop.IsCancellationRequested)
-        {
-            if (!streams.TryGetValue(to, out var stream))
-            {
-                stream = streams[to] = new StreamToPeer(ConnectAsync, to, () => Address, context, () => keyring, arrivals!);
-                var mine = stream;
-                _ = Task.Run(async () =>
-                {
-                    await mine.RunAsync(stop.Token).ConfigureAwait(false);
-                    streams.TryRemove(KeyValuePair.Create(to, mine));
-                });
-            }
-            switch (stream.TryQueue(frame))
-            {
-                case StreamToPeer.Queued.Yes: return;
-                case StreamToPeer.Queued.Closed:
-                    streams.TryRemove(KeyValuePair.Create(to, stream)); // it was idle too long
-                    continue;
-                case StreamToPeer.Queued.Full:
-                    arrivals!.StreamFailed(to, StreamFailure.Unreachable);
-                    return;
-            }
-        }
+        if (!streams.TrySend(to, frame, stop.Token)) arrivals!.StreamFailed(to, StreamFailure.Unreachable);
     }
 
     public void Watch(NodeAddress peer, bool isWatched)
@@ -187,6 +175,7 @@ abstract class NetworkTransport(TransportKind kind, string cluster, Keyring keyr
     public async ValueTask DisposeAsync()
     {
         foreach (var peer in watches.Keys) Watch(peer, isWatched: false);
+        await FlushAsync().ConfigureAwait(false);
         await stop.CancelAsync().ConfigureAwait(false);
         await CloseAsync().ConfigureAwait(false);
         datagrams.Dispose();
@@ -221,8 +210,24 @@ abstract class NetworkTransport(TransportKind kind, string cluster, Keyring keyr
 
     protected abstract ValueTask<IConnection> AcceptAsync(CancellationToken cancel);
 
+    /// <summary>Waits briefly for datagrams that have not left yet.</summary>
+    protected virtual Task FlushAsync() => Task.CompletedTask;
+
     /// <summary>Stops accepting connections. The UDP socket is still open. May be called twice.</summary>
     protected abstract ValueTask CloseAsync();
+
+    /// <summary>
+    /// An address that no node calls its own may be a load balancer's. A kept connection would lead to the same node for ever, which may
+    /// be this one. So each member list is sent there on a new connection.
+    /// </summary>
+    bool MayReachAnotherNode(NodeAddress to, ReadOnlySpan<byte> frame) =>
+        frame.Length > Limits.EnvelopeHeader && (MessageKind)frame[Limits.EnvelopeHeader] == MessageKind.MemberSync
+        && !callers.ContainsKey(to);
+
+    void OnCaller(NodeAddress from)
+    {
+        if (callers.TryAdd(from, true) && callers.Count > MaxCallers) callers.Clear();
+    }
 
     void Accept()
     {
@@ -231,6 +236,8 @@ abstract class NetworkTransport(TransportKind kind, string cluster, Keyring keyr
         {
             Links = LinkHandler,
             Bridges = Bridges,
+            Datagrams = CarriedDatagrams,
+            OnCaller = OnCaller,
         };
         Listener = listener;
         accepting = Task.Run(() => listener.AcceptAsync(cancel));

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Node.Sealing;
+using Gossip.Node.Transport.Fallback;
 using Gossip.Node.Transport.Nat;
 using Gossip.Node.Transport.Routing;
 
@@ -10,13 +11,14 @@ namespace Gossip.Node.Transport;
 
 /// <summary>
 /// UDP for datagrams and TCP for frames, on one port number; everything sealed. Where there is NAT, <see cref="RoutedDatagrams"/>
-/// get datagrams across it and the <see cref="PeerDialer"/> connections.
+/// get datagrams across it and the <see cref="PeerDialer"/> connections. Where UDP does not pass, <see cref="TcpFallback"/> carries datagrams.
 /// </summary>
 sealed class SocketTransport : NetworkTransport
 {
     readonly CallBacks calls;
     readonly PeerDialer dialer;
     readonly BridgeServer bridges;
+    readonly TcpFallback fallback;
     volatile Socket? listener;
 
     /// <param name="bind">Port 0 takes any that is free for both.</param>
@@ -30,6 +32,7 @@ sealed class SocketTransport : NetworkTransport
         Routing = new RoutedDatagrams(this, new RouterDriver(this) { OnMappingChanged = open.End }, calls);
         dialer = new PeerDialer(this, calls, open);
         bridges = new BridgeServer(this, dialer, calls, open);
+        fallback = new TcpFallback(this, Context);
         Listen(bind, advertise);
     }
 
@@ -40,7 +43,9 @@ sealed class SocketTransport : NetworkTransport
 
     protected override ServeBridge Bridges => bridges.ServeAsync;
 
-    public override void Send(NodeAddress to, ReadOnlySpan<byte> datagram) => Routing.Send(to, datagram);
+    protected override PacketArrived CarriedDatagrams => fallback.OnCarried;
+
+    public override void Send(NodeAddress to, ReadOnlySpan<byte> datagram) => fallback.Send(to, datagram);
 
     public async Task<TcpConnection> OpenBridgeAsync(NodeAddress endpoint, Bridge bridge, CancellationToken cancel)
     {
@@ -62,7 +67,9 @@ sealed class SocketTransport : NetworkTransport
 
     public override bool MayBeElsewhere(NodeAddress peer) => Routing.Driver.MayBeElsewhere(peer);
 
-    protected override IArrivals OnStart(IArrivals node) => Routing.DeliverTo(node);
+    protected override IArrivals OnStart(IArrivals node) => Routing.DeliverTo(fallback.DeliverTo(node));
+
+    protected override Task FlushAsync() => fallback.FlushAsync();
 
     protected override bool IsAtItsAddress(NodeAddress peer) => Routing.IsAtItsAddress(peer);
 

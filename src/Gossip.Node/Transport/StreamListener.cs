@@ -7,6 +7,7 @@ using Gossip.Core.Wire;
 using Gossip.Node.Links;
 using Gossip.Node.Sealing;
 using Gossip.Node.Streams;
+using Gossip.Node.Transport.Fallback;
 
 namespace Gossip.Node.Transport;
 
@@ -40,6 +41,12 @@ sealed class StreamListener(
 
     /// <summary>Null refuses connections that carry another.</summary>
     public ServeBridge? Bridges { get; init; }
+
+    /// <summary>Takes the frames of a connection that carries datagrams. If null, they count as frames.</summary>
+    public PacketArrived? Datagrams { get; init; }
+
+    /// <summary>Gets the address that the sender of frames names as its own.</summary>
+    public Action<NodeAddress>? OnCaller { get; init; }
 
     public async Task AcceptAsync(CancellationToken cancel)
     {
@@ -131,7 +138,7 @@ sealed class StreamListener(
 
             // The stream must be closed once the transport has stopped, or the peer's next frame would be lost in it.
             using var closing = cancel.Register(socket.Dispose);
-            while (why == Reject.None) why = await ServeFrameAsync(socket, reader, from, cancel).ConfigureAwait(false);
+            if (why == Reject.None) why = await ServeFramesAsync(socket, reader, from, cancel).ConfigureAwait(false);
             arrivals.Rejected(from, why);
         }
         catch (Exception ended) when (
@@ -173,23 +180,29 @@ sealed class StreamListener(
         }
     }
 
-    async Task<Reject> ServeFrameAsync(IConnection socket, FrameReader reader, NodeAddress from, CancellationToken cancel)
+    async Task<Reject> ServeFramesAsync(IConnection socket, FrameReader reader, NodeAddress from, CancellationToken cancel)
     {
-        var length = await AwaitFrameAsync(socket, reader).ConfigureAwait(false);
-        if (length is < 0 or > FrameWire.SealedMax) return Reject.TooLarge;
-        var isGreat = length > GreatFrame;
-        if (isGreat) await greatFrames.WaitAsync(cancel).ConfigureAwait(false);
-        try
+        OnCaller?.Invoke(from);
+        PacketArrived? datagrams = null;
+        for (var isFirst = true; ; isFirst = false)
         {
-            var (frame, why) = await reader.ReadBodyAsync(length, FrameWire.WholeFrame).ConfigureAwait(false);
-            if (why != Reject.None) return why;
-            await arrivals.FrameArrivedAsync(from, frame, cancel).ConfigureAwait(false);
-            return Reject.None;
-        }
-        finally
-        {
-            reader.Free();
-            if (isGreat) greatFrames.Release();
+            var length = await AwaitFrameAsync(socket, reader).ConfigureAwait(false);
+            if (length is < 0 or > FrameWire.SealedMax) return Reject.TooLarge;
+            var isGreat = length > GreatFrame;
+            if (isGreat) await greatFrames.WaitAsync(cancel).ConfigureAwait(false);
+            try
+            {
+                var (frame, why) = await reader.ReadBodyAsync(length, FrameWire.WholeFrame).ConfigureAwait(false);
+                if (why != Reject.None) return why;
+                if (isFirst && frame.Span.SequenceEqual(FallbackWire.Preamble)) datagrams = Datagrams;
+                if (datagrams is not null) datagrams(from, frame.Span);
+                else await arrivals.FrameArrivedAsync(from, frame, cancel).ConfigureAwait(false);
+            }
+            finally
+            {
+                reader.Free();
+                if (isGreat) greatFrames.Release();
+            }
         }
     }
 }

@@ -12,10 +12,11 @@ namespace Gossip.Node.Transport;
 /// fails too, all that wait are lost and the peer's address is told why.
 /// </summary>
 sealed class StreamToPeer(
-    Connect connect, NodeAddress to, Func<NodeAddress> self, SealContext context, Func<Keyring> keyring, IArrivals arrivals)
+    Connect connect, NodeAddress to, Func<NodeAddress> self, SealContext context, Func<Keyring> keyring,
+    Action<NodeAddress, StreamFailure> onFailed)
 {
-    /// <summary>Waiting for one peer: sixteen of the greatest frames. More means that it does not keep up.</summary>
-    public const int MostQueuedBytes = 16 * FrameWire.SealedMax;
+    /// <summary>Frames that follow each other within this time share a connection in any case, and so keep their order.</summary>
+    const int BurstMs = 100;
 
     /// <summary>A NAT that has forgotten a connection drops its packets silently, and only a new connection helps.</summary>
     static readonly TimeSpan StallBehindNat = TimeSpan.FromSeconds(4);
@@ -25,17 +26,38 @@ sealed class StreamToPeer(
     readonly Queue<(byte[] Rented, int Length)> queue = [];
     readonly SemaphoreSlim waiting = new(0);
     long bytes;
-    bool closed;
+    long writtenAt;
+    bool closed, isDelivering;
     NodeAddress greetedAs;
     IConnection? socket;
     Sealer? sealer;
+
+    /// <summary>Waiting for one peer: sixteen of the greatest frames. More means that it does not keep up.</summary>
+    public int MaxQueuedBytes { private get; init; } = 16 * FrameWire.SealedMax;
+
+    /// <summary>A connection whose bytes are not acknowledged for this long is replaced.</summary>
+    public TimeSpan MaxStall { private get; init; } = 2 * FrameWire.WholeFrame;
+
+    /// <summary>If set, it is the first frame of each connection.</summary>
+    public byte[]? Preamble { private get; init; }
+
+    /// <summary>Whether a frame must not use a connection that was kept from before.</summary>
+    public Func<ReadOnlyMemory<byte>, bool> NeedsNewConnection { private get; init; } = _ => false;
+
+    public bool IsBusy
+    {
+        get
+        {
+            lock (queue) return isDelivering || queue.Count > 0;
+        }
+    }
 
     public Queued TryQueue(ReadOnlySpan<byte> frame)
     {
         lock (queue)
         {
             if (closed) return Queued.Closed;
-            if (bytes + frame.Length > MostQueuedBytes) return Queued.Full;
+            if (bytes + frame.Length > MaxQueuedBytes) return Queued.Full;
             var rented = ArrayPool<byte>.Shared.Rent(frame.Length);
             frame.CopyTo(rented);
             queue.Enqueue((rented, frame.Length));
@@ -58,12 +80,13 @@ sealed class StreamToPeer(
                     if (await DeliverAsync(frame.Rented.AsMemory(0, frame.Length), cancel).ConfigureAwait(false) is { } failure)
                     {
                         LoseAll();
-                        arrivals.StreamFailed(to, failure);
+                        onFailed(to, failure);
                     }
                 }
                 finally
                 {
                     ArrayPool<byte>.Shared.Return(frame.Rented);
+                    lock (queue) isDelivering = false;
                 }
             }
         }
@@ -87,12 +110,14 @@ sealed class StreamToPeer(
             {
                 if (kept && socket!.IsReadable) Disconnect(); // the peer never speaks: it closed
                 if (greetedAs != self()) Disconnect(); // the peer would take the frames for another node's
+                if (Environment.TickCount64 - writtenAt > BurstMs && NeedsNewConnection(frame)) Disconnect();
                 if (socket is null)
                 {
                     kept = false;
                     await ConnectAsync(cancel).ConfigureAwait(false);
                 }
                 await WriteAsync(frame, FrameWire.WholeFrame, cancel).ConfigureAwait(false);
+                writtenAt = Environment.TickCount64;
                 return null;
             }
             catch (Exception failed) when (
@@ -113,7 +138,7 @@ sealed class StreamToPeer(
         deadline.CancelAfter(FrameWire.Connect);
         socket = await connect(to, deadline.Token).ConfigureAwait(false);
         deadline.CancelAfter(FrameWire.Handshake);
-        if (socket is TcpConnection tcp) tcp.LimitRetransmission(tcp.CrossesNat ? StallBehindNat : 2 * FrameWire.WholeFrame);
+        if (socket is TcpConnection tcp) tcp.LimitRetransmission(tcp.CrossesNat ? StallBehindNat : MaxStall);
         var challenge = new byte[SealContext.ChallengeLength];
         if (!await FrameWire.TryFillAsync(socket, challenge, deadline.Token).ConfigureAwait(false))
             throw new IOException("the stream ended before its challenge");
@@ -122,6 +147,7 @@ sealed class StreamToPeer(
         greetedAs = self();
         FrameWire.WriteHello(greetedAs, hello);
         await WriteAsync(hello, FrameWire.Handshake, cancel).ConfigureAwait(false);
+        if (Preamble is not null) await WriteAsync(Preamble, FrameWire.Handshake, cancel).ConfigureAwait(false);
     }
 
     async Task WriteAsync(ReadOnlyMemory<byte> frame, TimeSpan within, CancellationToken cancel)
@@ -146,6 +172,7 @@ sealed class StreamToPeer(
         {
             if (!queue.TryDequeue(out frame)) return false;
             bytes -= frame.Length;
+            isDelivering = !closed;
             return true;
         }
     }

@@ -44,7 +44,6 @@ sealed class RoutedDatagrams(SocketTransport transport, RouterDriver driver, Cal
 
     public void Send(NodeAddress to, ReadOnlySpan<byte> datagram)
     {
-        Check.That(datagram.Length <= Limits.DatagramPayload);
         if (!hasSeenRouting && Address.SharesNetworkWith(to))
         {
             transport.Datagrams.Send(to, datagram);

@@ -51,7 +51,7 @@ public sealed class SocketTransportTests : TransportContract
         using var stop = new CancellationTokenSource();
         var context = SealContext.ForDatagrams("home");
         var senders = Enumerable.Range(0, StreamListener.MostStreams + 200).Select(_ =>
-            new StreamToPeer(TcpConnection.OpenAsync, B.Address, () => A.Address, context, () => Keyring, AtA)).ToArray();
+            new StreamToPeer(TcpConnection.OpenAsync, B.Address, () => A.Address, context, () => Keyring, AtA.StreamFailed)).ToArray();
         var running = Array.ConvertAll(senders, sender => sender.RunAsync(stop.Token));
 
         foreach (var (number, sender) in senders.Append(senders[0]).Index())
