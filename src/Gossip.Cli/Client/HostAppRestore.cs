@@ -5,15 +5,18 @@ using Gossip.Node.Backup;
 
 namespace Gossip.Cli.Client;
 
+/// <param name="KeptNames">Empty if the node only counts them.</param>
+sealed record RestoredHostApps(BackupSummary Restored, int Kept, string[] KeptNames);
+
 /// <summary>Checks the queues, schedules and state in a backup against the cluster, and sends them to a node.</summary>
 /// <param name="node">Without a timeout: both steps take as long as there is data.</param>
 /// <param name="state">What to do with a state that has data in the cluster: keep, replace, or null if the user has not said.</param>
 sealed class HostAppRestore(BackupFile backup, NodeClient node, string? state, bool isQuiet)
 {
     /// <summary>Changes nothing.</summary>
-    /// <returns>What a restore would write, and how many states it would keep.</returns>
+    /// <returns>What a restore would write, and the states that it would keep.</returns>
     /// <exception cref="CliFailure">The file is damaged, or the cluster cannot take it.</exception>
-    public async Task<(BackupSummary Restored, int Kept)> CheckAsync(CancellationToken cancel)
+    public async Task<RestoredHostApps> CheckAsync(CancellationToken cancel)
     {
         var (summary, saved) = await StatusLine.ShowAsync(show => ReadAsync(show, cancel), isQuiet);
         var target = await node.GetAsync("gossip/v1/backup/target", cancel);
@@ -22,12 +25,12 @@ sealed class HostAppRestore(BackupFile backup, NodeClient node, string? state, b
             throw new CliFailure(
                 $"the cluster already has state for {GroupExplanation.Names(used)}. Nothing was changed.", 2,
                 "Pass '--state replace' to roll it back to the backup, or '--state keep' to restore everything else.");
-        var kept = state == "keep" ? used.Length : 0;
-        return (summary with { States = summary.States - kept }, kept);
+        var kept = state == "keep" ? used : [];
+        return new RestoredHostApps(summary with { States = summary.States - kept.Length }, kept.Length, kept);
     }
 
     /// <exception cref="CliFailure">A write failed.</exception>
-    public Task<(BackupSummary Restored, int Kept)> PerformAsync(CancellationToken cancel) => StatusLine.ShowAsync(async show =>
+    public Task<RestoredHostApps> PerformAsync(CancellationToken cancel) => StatusLine.ShowAsync(async show =>
     {
         using var request = new HttpRequestMessage(HttpMethod.Put, $"gossip/v1/backup?state={state ?? "replace"}");
         request.Content = new StreamContent(backup.ReadHostApps(() => show($"restoring the data of host apps: {backup.Percent}%")));
@@ -36,7 +39,8 @@ sealed class HostAppRestore(BackupFile backup, NodeClient node, string? state, b
         {
             using var response = await node.SendAsync(request, cancel);
             var counts = await NodeClient.ReadAsync(response, cancel);
-            return (HostAppDownload.SummaryOf(counts), counts.Number("keptStates"));
+            return new RestoredHostApps(
+                HostAppDownload.SummaryOf(counts), counts.Number("keptStates"), counts["keptStateNames"] is null ? [] : counts.Texts("keptStateNames"));
         }
         catch (Exception failed) when (failed is CliFailure || BackupFile.IsUnreadable(failed))
         {

@@ -4,6 +4,7 @@ using Gossip.Backups;
 using Gossip.Cli.Backups;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
+using Gossip.Kubernetes.Dashboard.Hosts;
 using Gossip.Volumes.Backups;
 
 namespace Gossip.Cli.Verbs;
@@ -86,7 +87,7 @@ sealed class RestoreVerb
         using var node = server.Connect(parsed);
         using var patient = server.Connect(parsed, Timeout.InfiniteTimeSpan);
         var hostApps = HostAppsOf(backup, patient, parsed);
-        var counts = hostApps is null ? default : await hostApps.CheckAsync(cancel);
+        var counts = hostApps is null ? null : await hostApps.CheckAsync(cancel);
         List<string> notes = [];
         VolumePlacement.Rename(backup.Objects.Documents, await SuccessorsAsync(parsed, node, cancel), notes);
         notes.AddRange(await EmptyDirectories.PrepareFileAsync(backup.Objects.Documents, node, cancel));
@@ -104,7 +105,7 @@ sealed class RestoreVerb
         foreach (var note in notes.Concat(warnings.Select(warning => $"warning: {warning}"))) Output.Note(note);
         var fields = new JsonObject { ["returningAccess"] = Texts(access) };
         if (warnings.Count > 0) fields["warnings"] = Texts(warnings);
-        Report(plan.Count, counts.Restored, counts.Kept, parsed, fields);
+        Report(plan.Count, counts, parsed, fields);
         return 0;
     }
 
@@ -121,7 +122,7 @@ sealed class RestoreVerb
             ?? throw new CliFailure($"backup {backup.Index.Id} has no {scope}. Leave out --backup to use the latest that has", 2);
         var volumes = await PlanVolumesAsync(parsed, node, client, backup, scope, selection, successors, cancel);
         var hostApps = scope.IsWhole ? HostAppsOf(backup.File, patient, parsed) : null;
-        var counts = hostApps is null ? default : await hostApps.CheckAsync(cancel);
+        var counts = hostApps is null ? null : await hostApps.CheckAsync(cancel);
         var objects = backup.File.Objects with { Documents = volumes.Documents };
         var plan = await RestorePlan.CheckAsync(objects, node, cancel, selection.Needed);
         var access = WarnOfAccess(plan, scope.IsWhole);
@@ -152,7 +153,7 @@ sealed class RestoreVerb
             if (hostApps is not null) counts = await hostApps.PerformAsync(cancel);
             if (takeover is not null) await takeover.PerformAsync(report, cancel);
         }
-        Report(plan.Count, counts.Restored, counts.Kept, parsed, new()
+        Report(plan.Count, counts, parsed, new()
         {
             ["backup"] = backup.Index.Id,
             ["images"] = scope.IsWhole ? backup.Index.Images : scope.Volumes.Length > 0 ? 0 : null,
@@ -249,18 +250,24 @@ sealed class RestoreVerb
     static JsonArray Texts(IEnumerable<string> texts) => [.. texts.Select(text => (JsonNode)text)];
 
     /// <param name="report">Further fields for JSON.</param>
-    void Report(int objects, BackupSummary? hostApps, int kept, ParseResult parsed, JsonObject report)
+    void Report(int objects, RestoredHostApps? hostApps, ParseResult parsed, JsonObject report)
     {
         var isDry = parsed.GetValue(dryRun);
         if (parsed.GetValue(json))
         {
             (report["dryRun"], report["objects"]) = (isDry, objects);
-            if (hostApps is not null) (report["hostApps"], report["keptStates"]) = (BackupVerb.ToJson(hostApps), kept);
+            if (hostApps is not null)
+            {
+                report["hostApps"] = BackupVerb.ToJson(hostApps.Restored);
+                report["keptStates"] = hostApps.Kept;
+                report["keptStateNames"] = Texts(hostApps.KeptNames);
+            }
             Output.Json(report.ToJsonString(ResponseJson.Default.Options));
             return;
         }
-        if (hostApps is not null) Output.Line($"{BackupVerb.Describe(hostApps)} {(isDry ? "can be restored" : "restored")}.");
-        if (kept > 0) Output.Line($"The cluster keeps its own state for {kept} of the singletons and shards.");
+        if (hostApps is not null) Output.Line($"{BackupVerb.Describe(hostApps.Restored)} {(isDry ? "can be restored" : "restored")}.");
+        if (hostApps?.Kept > 0) Output.Line($"The cluster keeps its own state for {hostApps.Kept} of the singletons and shards.");
+        if (hostApps?.KeptNames is [_, ..] names) Output.Line($"Kept: {GroupExplanation.Names(names)}");
         if (isDry) Output.Line($"{objects} objects can be restored. Nothing was changed.");
     }
 }

@@ -57,7 +57,8 @@ sealed class LibraryParts
         var bids = new OwnBids(groups, swim);
         var records = new GroupRecords(registers, slots.Objects);
         var followsCrash = contents.Processes?.Crashed.Length > 0 && !replicator.IsDamaged;
-        var shards = new ShardController(config, swim, voters, bids, outbox) { FollowsCrash = followsCrash };
+        var counts = new ShardCounts(registers);
+        var shards = new ShardController(config, swim, voters, bids, counts, outbox) { FollowsCrash = followsCrash };
         var server = new StateServer(swim, replicator.Own, outbox);
         var copies = new StateHost(config, swim, groups, records, server, replicator.Own, outbox);
         var partitions = new PartitionPlacement(copies, shards, new VoteHandover(voters, swim));
@@ -74,6 +75,7 @@ sealed class LibraryParts
             scheduler, exits,
             Queues, shards, State, new StateHandover(copies, State, partitions, shards, bids, instanceSync), crashes,
             new ReadinessGate(config, swim, voters, voting.Registers, Queues, State, instanceSync, outbox),
+            new ShardCountGuard(shards, counts, registers, records, slots.Objects),
             new ReachabilityHealth(voters, swim), new WorkHealth(config, slots),
             new Broadcaster(swim, outbox),
             new HostSurvey(swim, peers, hostLocks, scheduler, shards, Queues, placements, outbox),

@@ -16,6 +16,9 @@ static class Gates
     /// <summary>A node of 0.6.0 ignores the request, so a pod that needed its response would never start.</summary>
     public static bool ConfirmsStarts(string release) => Releases.IsNewer(release, JoinCheck.OldestPeer);
 
+    /// <summary>A node of 0.6.0 uses the state of shards under the count that it declares, and stores none.</summary>
+    public static bool StoresShardCounts(string release) => Releases.IsNewer(release, JoinCheck.OldestPeer);
+
     /// <summary>A node of 0.6.0 would report the queues' fields and records for partitions as data that it cannot read.</summary>
     public static bool ReadsQueueViews(string release) => release == Releases.Current || Releases.IsNewer(release, JoinCheck.OldestPeer);
 }

@@ -84,13 +84,15 @@ sealed class BackupEndpoints(ClusterAccess node, Authorizer authorizer)
         if (existing is not ("" or "keep" or "replace")) return Statuses.BadRequest("state: must be keep or replace");
         if (context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } size) size.MaxRequestBodySize = null;
         if (context.Features.Get<IHttpMinRequestBodyDataRateFeature>() is { } rate) rate.MinDataRate = null;
-        var kept = 0;
+        ConcurrentBag<string> kept = [];
         var used = new UsedStates(node, context.RequestAborted);
         try
         {
             var restorer = new BackupRestorer(new BackupNode(AskAsync, node.Clock));
             var restored = await restorer.RestoreAsync(context.Request.Body, context.RequestAborted);
-            return new ApiAnswer(200, Counts(restored with { States = restored.States - kept }).With("keptStates", kept));
+            var counts = Counts(restored with { States = restored.States - kept.Count }).With("keptStates", kept.Count);
+            JsonArray names = [.. kept.Order(StringComparer.Ordinal).Select(name => (JsonNode)name)];
+            return new ApiAnswer(200, counts.With("keptStateNames", names));
         }
         catch (Exception failed) when (failed is GossipRefusedException or InvalidDataException)
         {
@@ -110,7 +112,7 @@ sealed class BackupEndpoints(ClusterAccess node, Authorizer authorizer)
                 ? new StateKept()
                 : await node.AskAsync(import with { KeepsExisting = true }, cancel);
             if (reply is not StateKept) return reply;
-            Interlocked.Increment(ref kept);
+            kept.Add(import.Group);
             return StateResult.Empty;
         }
     }

@@ -71,7 +71,12 @@ sealed record HeaderLine(int Format) : BackupLine
 sealed record ScheduleLine(string Name, string Progress) : BackupLine;
 
 /// <summary>Followed by its entries.</summary>
-sealed record StateLine(string Group, int Entries) : BackupLine;
+sealed record StateLine(string Group, int Entries) : BackupLine
+{
+    /// <summary>For the state of a shard, the count that it was written under, if that is known.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? Shards { get; init; }
+}
 
 sealed record EntryLine(string Key, byte[] Value) : BackupLine;
 

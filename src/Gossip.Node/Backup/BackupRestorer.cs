@@ -17,7 +17,7 @@ sealed class BackupRestorer(BackupNode node)
     const int MaxOpenItems = 1024;
 
     /// <summary>A whole state.</summary>
-    sealed record StateContent(string Group, StateEntry[] Entries) : BackupLine;
+    sealed record StateContent(string Group, StateEntry[] Entries, int? Shards) : BackupLine;
 
     public static BackupSummary Count(BackupSummary summary, BackupLine line) => line switch
     {
@@ -51,7 +51,7 @@ sealed class BackupRestorer(BackupNode node)
             if (line is QueueLine item) open.Enqueue(RestoreAsync(item, cancel));
             else if (line is InstanceLine instance) open.Enqueue(RestoreAsync(instance, cancel));
             else if (line is PausedQueueLine paused) await PauseAsync(paused.Queue, cancel).ConfigureAwait(false);
-            else if (line is StateContent state) await states.AddAsync(state.Group, state.Entries).ConfigureAwait(false);
+            else if (line is StateContent state) await states.AddAsync(state.Group, state.Entries, state.Shards).ConfigureAwait(false);
             else if (line is ScheduleLine { Name: var name } schedule)
                 await node.AskAsync<ScheduleAccepted>(
                     new RestoreSchedule(name, ScheduleJson.Read(schedule.Progress)!), $"schedule {name}", cancel).ConfigureAwait(false);
@@ -106,7 +106,7 @@ sealed class BackupRestorer(BackupNode node)
             if (line is EntryLine && (bytes += entries[^1].Size) > StateLimits.GroupBytes)
                 throw new InvalidDataException($"the state of {state!.Group} exceeds {StateLimits.GroupBytes >> 20} MiB");
             if (state?.Entries != entries.Count) continue;
-            yield return new StateContent(state.Group, [.. entries]);
+            yield return new StateContent(state.Group, [.. entries], state.Shards);
             (state, entries) = (null, []);
         }
         if (!hasEnded) throw new InvalidDataException($"it ends after {number} lines, before its last. Use a complete backup");
@@ -118,13 +118,16 @@ sealed class BackupRestorer(BackupNode node)
         QueueLine item => item.IsValid(),
         PausedQueueLine paused => NameGrammar.IsDnsLabel(paused.Queue),
         ScheduleLine schedule => NameGrammar.IsDnsLabel(schedule.Name) && ScheduleJson.Read(schedule.Progress) is not null,
-        StateLine state => state.Entries >= 0 && IsGroup(state.Group),
+        StateLine state => state.Entries >= 0 && IsGroup(state.Group) && HasValidCount(state),
         EntryLine entry => Fits(entry.Key, StateLimits.KeyBytes) && entry.Value.Length is > 0 and <= StateLimits.ValueBytes,
         InstanceLine instance => NameGrammar.IsDnsLabel(instance.Name) && instance.Key.Length > 0
             && Fits(instance.Key, Instance.MaxKeyBytes) && instance.Argument.Length is > 0 and <= Instance.MaxArgumentBytes,
         EndLine end => end.Lines == linesBefore,
         _ => false,
     };
+
+    static bool HasValidCount(StateLine state) => state.Shards is not { } count
+        || (state.Group.Split('/') is ["shard", _, _] && count is > 0 and <= ShardLayout.MaxCount);
 
     static bool IsGroup(string name) => name.Split('/') switch
     {

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Gossip.Core.Instances;
 using Gossip.Core.Queues;
 using Gossip.Core.Schedules;
+using Gossip.Core.Shards;
 using Gossip.Core.State;
 using Gossip.Core.Survey;
 
@@ -42,9 +43,10 @@ sealed class BackupWriter(BackupNode node)
         foreach (var group in (await node.AskAsync<StateGroups>(new ListStateGroups(), "state", cancel).ConfigureAwait(false)).Names)
         {
             var state = await node.AskAsync<StateResult>(new ExportState(group), $"state of {group}", cancel).ConfigureAwait(false);
+            var shards = await ShardCountAsync(group, cancel).ConfigureAwait(false);
             foreach (var (name, entries) in Partitions.IsPartition(group) ? Partitions.Split(state.Entries) : [(group, state.Entries)])
             {
-                yield return new StateLine(name, entries.Length);
+                yield return new StateLine(name, entries.Length) { Shards = entries is [] ? null : shards };
                 foreach (var (key, value) in entries) yield return new EntryLine(key, value.ToArray());
             }
         }
@@ -65,6 +67,14 @@ sealed class BackupWriter(BackupNode node)
             if (!queues.IsLost) yield break;
         }
         throw new GossipRefusedException("the queues kept moving between hosts during the backup. Try again when the deployment is over");
+    }
+
+    async Task<int?> ShardCountAsync(string group, CancellationToken cancel)
+    {
+        if (!Partitions.IsPartition(group) || Partitions.SetOf(group) is not { } set) return null;
+        var request = new ReadShardCount(set, FromVoters: true);
+        var known = await node.AskAsync<ShardCountKnown>(request, $"shards {set}", cancel).ConfigureAwait(false);
+        return known.Count is { IsExact: true } stored ? stored.Count : null;
     }
 
     async IAsyncEnumerable<InstanceLine> ReadInstancesAsync([EnumeratorCancellation] CancellationToken cancel)

@@ -1,4 +1,7 @@
+using Gossip.Core.Ports;
+using Gossip.Core.Shards;
 using Gossip.Core.State;
+using Gossip.Node.Shards;
 
 namespace Gossip.Node.Backup;
 
@@ -13,11 +16,15 @@ sealed class StateRestorer(BackupNode node, CancellationToken cancel)
     /// <summary>One restored state of the instances, and one of each set of shards.</summary>
     readonly Dictionary<string, string> examples = [];
 
+    readonly HashSet<string> checkedSets = [];
+
     long openBytes;
 
     /// <summary>Returns when the restore has begun.</summary>
-    public async Task AddAsync(string group, StateEntry[] entries)
+    /// <param name="shards">See <see cref="StateLine.Shards"/>.</param>
+    public async Task AddAsync(string group, StateEntry[] entries, int? shards)
     {
+        if (shards is { } count) await ClaimCountAsync(Partitions.SetOf(Partitions.Of(group))!, count).ConfigureAwait(false);
         var bytes = entries.Sum(entry => (long)entry.Size);
         while (open.Count > 0 && (open.Count == MaxOpen || openBytes + bytes > MaxOpenBytes || openGroups.Contains(group)))
             await FinishOldestAsync().ConfigureAwait(false);
@@ -38,6 +45,27 @@ sealed class StateRestorer(BackupNode node, CancellationToken cancel)
     {
         foreach (var group in examples.Values)
             await node.AskAsync<StateResult>(new ReopenPartitions(group), "state", cancel).ConfigureAwait(false);
+    }
+
+    /// <summary>State of two counts must not mix, and hosts that declare another count must not run on what is restored.</summary>
+    async Task ClaimCountAsync(string set, int count)
+    {
+        if (!checkedSets.Add(set)) return;
+        var request = new ReadShardCount(set, FromVoters: true);
+        var known = await node.AskAsync<ShardCountKnown>(request, $"shards {set}", cancel).ConfigureAwait(false);
+        if (known.Declared is { } declared && declared != count)
+            throw new GossipRefusedException($"shards {set}: the backup has the state of {count} shards, and the hosts declare {declared}, "
+                + $"which would hide it. Deploy them with {count}, and restore again");
+
+        var reason = await new ShardCountCheck(set, count, node.Ask).ClaimAsync(cancel).ConfigureAwait(false) switch
+        {
+            null => null,
+            StateFailed { Failure: StateFailure.NotOwner } =>
+                $"the backup has the state of {count} shards, and the cluster has state of another count. Delete that state first",
+            StateFailed failed => failed.Message,
+            var other => ((Refused)other).Message,
+        };
+        if (reason is not null) throw new GossipRefusedException($"shards {set}: {reason}");
     }
 
     Task FinishOldestAsync()

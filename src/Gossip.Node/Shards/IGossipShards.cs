@@ -85,8 +85,8 @@ public sealed record ShardContext
     public required ILogger Logger { get; init; }
 
     /// <summary>
-    /// What the shard keeps from run to run, if the set is <see cref="ShardOptions.Exclusive"/>. It belongs to the index, whatever the
-    /// count. In a context that a test creates, it starts empty and is kept in memory.
+    /// What the shard keeps from run to run, if the set is <see cref="ShardOptions.Exclusive"/>. While there is any, the count cannot
+    /// change. In a context that a test creates, it starts empty and is kept in memory.
     /// </summary>
     public IDurableState State { get; init; } = Gossip.Node.State.DurableState.InMemory();
 

@@ -17,7 +17,7 @@ public static class ShardExtensions
     /// name again replaces the earlier one.
     /// </summary>
     /// <param name="name">A DNS label.</param>
-    /// <param name="count">From 1 to 4,096. Changing it changes the shard of most keys.</param>
+    /// <param name="count">From 1 to 4,096. Changing it changes the shard of most keys, so a set with state rejects that.</param>
     /// <param name="run">As <see cref="IShard.RunAsync"/>.</param>
     public static GossipOptions AddShards(
         this GossipOptions gossip, string name, int count, Func<ShardContext, CancellationToken, Task> run,
@@ -32,7 +32,7 @@ public static class ShardExtensions
 
     /// <summary>Spreads a fixed number of shards over the hosts that declare this name, with an instance of a class for each.</summary>
     /// <param name="name">A DNS label.</param>
-    /// <param name="count">From 1 to 4,096. Changing it changes the shard of most keys.</param>
+    /// <param name="count">From 1 to 4,096. Changing it changes the shard of most keys, so a set with state rejects that.</param>
     public static GossipOptions AddShards<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] T>(
         this GossipOptions gossip, string name, int count, Action<ShardOptions>? configure = null) where T : class, IShard =>
         gossip.AddShards(

@@ -12,10 +12,11 @@ namespace Gossip.Node.Shards;
 /// <summary>Starts and stops shard handlers as the node's <see cref="ShardController"/> decides, and keeps its tables of owners.</summary>
 sealed class ShardFeature(FeatureContext context, LockFeature locks, StateFeature state) : IHostFeature
 {
-    static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(200);
+    static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(200), ReviewDelay = TimeSpan.FromSeconds(5);
 
     readonly ConcurrentDictionary<string, ShardOwners> owners = new(StringComparer.Ordinal);
     readonly ConcurrentDictionary<(string Name, int Index), (ShardRun Run, Task Ended)> runs = [];
+    readonly ConcurrentDictionary<string, ShardCountCheck> counts = new(StringComparer.Ordinal);
     readonly CancellationTokenSource stopping = new();
     TaskCompletionSource ownersChanged = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -51,7 +52,7 @@ sealed class ShardFeature(FeatureContext context, LockFeature locks, StateFeatur
                 Interlocked.Exchange(ref ownersChanged, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
                 break;
             case StartShard start:
-                var run = new ShardRun(context, locks, state, context.Options.ShardSets[start.Name], start.Index);
+                var run = new ShardRun(context, locks, state, CountOf(start.Name), context.Options.ShardSets[start.Name], start.Index);
                 runs[(start.Name, start.Index)] = (run, context.App.Run(async () =>
                 {
                     await run.RunAsync(stopping.Token);
@@ -60,6 +61,13 @@ sealed class ShardFeature(FeatureContext context, LockFeature locks, StateFeatur
                 break;
             case StopShard stop:
                 runs[(stop.Name, stop.Index)].Run.Stop();
+                break;
+            case ShardCountInDoubt doubt:
+                _ = context.App.Run(async () =>
+                {
+                    while (!await CountOf(doubt.Name).TryReviewAsync() && !stopping.IsCancellationRequested)
+                        await Task.Delay(ReviewDelay, context.App.Time);
+                });
                 break;
         }
     }
@@ -78,6 +86,9 @@ sealed class ShardFeature(FeatureContext context, LockFeature locks, StateFeatur
         BeginStop();
         owners.Clear();
     }
+
+    ShardCountCheck CountOf(string set) =>
+        counts.GetOrAdd(set, name => new ShardCountCheck(name, context.Options.ShardSets[name].Count, context.Loop.AskAsync));
 
     /// <summary>A node with damaged data rejects requests until it has synced.</summary>
     async Task RequestAsync(Request request)

@@ -11,7 +11,8 @@ namespace Gossip.Node.Shards;
 
 /// <summary>Keeps one shard's handler running, under its lock if the set is exclusive, for as long as this host owns the shard.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "The token source has no timer, and Stop may come at any time.")]
-sealed partial class ShardRun(FeatureContext context, LockFeature locks, StateFeature state, ShardSet set, int index)
+sealed partial class ShardRun(
+    FeatureContext context, LockFeature locks, StateFeature state, ShardCountCheck count, ShardSet set, int index)
 {
     const int FailuresBeforeMove = 3;
 
@@ -90,7 +91,7 @@ sealed partial class ShardRun(FeatureContext context, LockFeature locks, StateFe
                     Node = context.Node,
                     Services = services,
                     Logger = logger,
-                    State = held is null ? DurableState.NotExclusive(set.Name) : state.Of(LockScope.Shard, held),
+                    State = StateOf(held),
                 };
                 return set.Run(shard, token);
             },
@@ -100,6 +101,10 @@ sealed partial class ShardRun(FeatureContext context, LockFeature locks, StateFe
                 else if (!stop.IsCancellationRequested) LogReturned(set.Name, index);
             },
         }, stop);
+
+    IDurableState StateOf(IGossipLock? held) => held is null
+        ? DurableState.NotExclusive(set.Name)
+        : state.Of(LockScope.Shard, held, new ShardStateCalls(count, context.Loop.AskAsync).AskAsync);
 
     [LoggerMessage(140, LogLevel.Debug, "shard {Name}/{Index} starting")]
     partial void LogStarting(string name, int index);

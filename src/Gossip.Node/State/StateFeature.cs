@@ -1,3 +1,4 @@
+using Gossip.Core.Ports;
 using Gossip.Node.Features;
 using Gossip.Node.Locks;
 using Gossip.Node.Queues;
@@ -11,8 +12,9 @@ sealed partial class StateFeature(FeatureContext context) : IHostFeature
     readonly Lazy<QueueJson> json = new(() => new QueueJson(context.Options.Queues.Json));
     readonly ILogger logger = context.App.Logger;
 
-    public IDurableState Of(LockScope scope, IGossipLock held) =>
-        new DurableState(LockFeature.FullName(scope, held.Name), held.FencingToken, json, context.Loop.AskAsync);
+    /// <param name="ask">Takes the calls in place of the node.</param>
+    public IDurableState Of(LockScope scope, IGossipLock held, Func<Request, CancellationToken, Task<Reply>>? ask = null) =>
+        new DurableState(LockFeature.FullName(scope, held.Name), held.FencingToken, json, ask ?? context.Loop.AskAsync);
 
     public void Start()
     {

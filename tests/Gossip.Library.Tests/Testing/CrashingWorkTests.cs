@@ -183,6 +183,47 @@ public sealed class CrashingWorkTests : IAsyncDisposable
         Assert.False(IsSetAside);
     }
 
+    [Theory]
+    [InlineData(8, 4)]
+    [InlineData(20, 4)]
+    [InlineData(40, 6)]
+    [InlineData(150, 7)]
+    public async Task Sound_work_and_queues_wait_under_a_minute_after_each_of_several_kills(int secondsBetween, int kills)
+    {
+        var done = 0;
+        await StartAsync(1, gossip => gossip.AddShards("sound", 8, (_, stop) => Clusters.Idle(stop))
+            .AddQueue<int>("mail", (_, _, _) => Task.FromResult(Interlocked.Increment(ref done))));
+        for (var kill = 1; kill <= kills; kill++)
+        {
+            await cluster.AdvanceAsync(TimeSpan.FromSeconds(secondsBetween));
+            await cluster.Hosts[0].KillAsync();
+            await cluster.Hosts[0].RestartAsync();
+            await cluster.RunAsync(cluster.Hosts[0].Get<IGossipQueues>().EnqueueAsync("mail", kill));
+
+            await cluster.AdvanceUntilAsync(() => Count("sound") == 8, TimeSpan.FromSeconds(55));
+        }
+        await cluster.RunAsync(cluster.Hosts[0].Get<IGossipQueues>().EnqueueAsync("mail", 0));
+
+        await cluster.AdvanceUntilAsync(() => done == kills + 1, TimeSpan.FromSeconds(40));
+        Assert.True(log.Has("WorkSuspected"));
+    }
+
+    [Fact]
+    public async Task The_last_host_soon_runs_sound_work_whose_two_hosts_were_killed()
+    {
+        await StartAsync(3, gossip => gossip.AddShards("sound", 1, (_, stop) => Clusters.Idle(stop)));
+        for (var kills = 0; kills < 2; kills++)
+        {
+            await cluster.AdvanceUntilAsync(() => Count("sound") == 1);
+            await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
+            await cluster.HostsRunning("sound")[0].KillAsync();
+        }
+
+        await cluster.AdvanceUntilAsync(() => Count("sound") == 1, TimeSpan.FromSeconds(55));
+
+        Assert.True(log.Has("WorkSuspected"));
+    }
+
     bool IsSetAside => log.Has("WorkSetAside");
 
     int Count(string name) => cluster.Hosts.Sum(host => host.IndexesOf(name).Count);

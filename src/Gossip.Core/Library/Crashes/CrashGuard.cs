@@ -201,13 +201,18 @@ sealed class CrashGuard(IMemberList members, WorkLedger ledger, Isolation isolat
 
         // A process that started after the crash shows that something restarts the hosts.
         if (members.Live.Length == 1 && history.Victim.Node != members.Self && startedAt <= history.At)
-            delay = Math.Max(delay, CrashHistory.LastHostWait);
+        {
+            // A host that dies within 5 s of starting the work is hardly chance.
+            var mayBeChance = history.IsWeak && ledger.HasLasted(suspect.Key);
+            delay = Math.Max(delay, mayBeChance ? CrashHistory.MaxWeakWait : CrashHistory.LastHostWait);
+        }
         var notBefore = suspect.After(history.At, delay);
 
         // One host at a time takes the risk. The other may be dead already, without anybody knowing yet.
-        return ledger.Active(suspect.Key) is { Status.State: WorkState.Running } other && other.Status.Host != ledger.Self
-            ? Math.Max(notBefore, Math.Min(other.At, suspect.Since + delay) + history.Probation + CrashHistory.BackOff)
-            : notBefore;
+        if (ledger.Active(suspect.Key) is not { Status.State: WorkState.Running } other || other.Status.Host == ledger.Self)
+            return notBefore;
+        var provenAt = Math.Min(other.At, suspect.Since + delay) + history.Probation + CrashHistory.BackOff;
+        return Math.Max(notBefore, Math.Min(provenAt, suspect.WaitsUntil));
     }
 
     /// <summary>Without this, a fault in all of 1,000 shards would take 2,000 crashes.</summary>

@@ -26,6 +26,9 @@ readonly record struct CrashHistory(
     public const int MaxCount = 1000;
     public const long BackOff = 10_000, LastHostWait = 600_000;
 
+    /// <summary>The back-off and three trials of 7.5 s fit, so suspects of instant crashes are still tried in four groups.</summary>
+    public const long MaxWeakWait = 35_000;
+
     const int LastQuickStage = 2;
     const long FirstRetry = 900_000, MaxRetry = 86_400_000;
 
@@ -38,6 +41,9 @@ readonly record struct CrashHistory(
     public bool NeedsTrial => Score >= 3 * Full;
 
     public bool IsSetAside => Strikes >= 2 * Full;
+
+    /// <summary>A few kills or power cuts would explain it, so it waits for <see cref="MaxWeakWait"/> at most.</summary>
+    public bool IsWeak => Score < 5 * Full && !IsSetAside;
 
     /// <summary>A run that lasts this long has clearly outlived those that were lost.</summary>
     public long Probation => StageEnds[Stage] * 3L / 2;
@@ -78,7 +84,7 @@ readonly record struct CrashHistory(
 
     /// <param name="isAlone">False if other work was too new to be ruled out, or queue items were still running.</param>
     public CrashHistory WithStrike(bool isAlone) =>
-        this with { Strikes = Math.Min(MaxCount, Strikes + (!isAlone ? 1 : Stage <= 1 ? Full : 2)) };
+        this with { Strikes = Math.Min(MaxCount, Strikes + (!isAlone ? 1 : Stage <= 1 || !IsWeak ? Full : 2)) };
 
     /// <summary>Suspects that were lost together are split in four, so 64 are told apart by two more crashes.</summary>
     public CrashHistory Among(int suspects) => NeedsTrial ? this with { TrialSize = (suspects + 3) / 4 } : this;

@@ -6,7 +6,8 @@ namespace Gossip.Core.Crashes;
 
 /// <summary>
 /// Runs a few suspects, and at last one, while this host takes no queue items. Other long-running work goes on: the trial waits until
-/// that has outlived the crashed runs, and then a crash is not held against it.
+/// that has outlived the crashed runs, and then a crash is not held against it. Weak suspects wait only briefly: then their trial
+/// starts anyway, or they join the one that runs.
 /// </summary>
 /// <param name="onIsolated">Called when the trial can start.</param>
 sealed class CrashTrial(Isolation isolation, Action<Turn> onIsolated)
@@ -30,10 +31,13 @@ sealed class CrashTrial(Isolation isolation, Action<Turn> onIsolated)
         var wakeAt = suspects.Count == 0 ? TryStart(ready, all, now, turn) : null;
         if (suspects.Count > 0)
         {
+            var joinAt = JoinOverdue(ready, now);
+
             // A tick is on trial until it ends, which may take hours, or a queue item that it waits for.
             var isolatedUntil = suspects.Max(work => work.Since + work.History.Probation);
-            if (now < isolatedUntil) wakeAt = isolatedUntil;
-            else End(turn);
+            if (now >= isolatedUntil) End(turn);
+            else wakeAt = Math.Min(isolatedUntil, Relax(now, turn));
+            if (joinAt != long.MaxValue) wakeAt = Math.Min(joinAt, wakeAt ?? joinAt);
         }
         isAlone = step == IsolationStep.Alone && all.Count(work => work.Step != WorkStep.Waiting && work.Since > provenSince) == 1;
         return wakeAt;
@@ -61,6 +65,7 @@ sealed class CrashTrial(Isolation isolation, Action<Turn> onIsolated)
         // Work that keeps restarting must not put off the trial for ever.
         var startAt = Math.Max(
             Math.Min(lastStart, next[0].Since + probation) + probation, all.Max(work => work.After(work.History.At, CrashHistory.BackOff)));
+        startAt = Math.Min(startAt, ready.Min(work => work.WaitsUntil));
         if (now < startAt)
         {
             End(turn);
@@ -76,6 +81,34 @@ sealed class CrashTrial(Isolation isolation, Action<Turn> onIsolated)
         suspects.UnionWith(next);
         foreach (var work in next) work.Record(now);
         return null;
+    }
+
+    /// <returns>When the next suspect has waited long enough.</returns>
+    long JoinOverdue(List<GuardedWork> ready, long now)
+    {
+        var next = long.MaxValue;
+        foreach (var work in ready.Where(work => work.Step == WorkStep.Waiting))
+        {
+            if (now < work.WaitsUntil)
+            {
+                next = Math.Min(next, work.WaitsUntil);
+                continue;
+            }
+            suspects.Add(work);
+            work.Record(now);
+        }
+        return next;
+    }
+
+    /// <summary>Queue items do not wait long for weak suspects either. Returns when they may run again.</summary>
+    long Relax(long now, Turn turn)
+    {
+        if (step == IsolationStep.None || !suspects.All(work => work.History.IsWeak)) return long.MaxValue;
+        var relaxAt = suspects.Min(work => work.Since) + CrashHistory.MaxWeakWait;
+        if (now < relaxAt) return relaxAt;
+        step = IsolationStep.Crowded;
+        isolation.AdmitItems(turn);
+        return long.MaxValue;
     }
 
     /// <summary>The likeliest culprits go first: until they are found, the host keeps dying under the others anyway.</summary>

@@ -30,6 +30,9 @@ sealed class GuardedWork(BeginWork first, long requestedAt)
 
     public bool IsEmpty => waiting.Count == 0 && running.Count == 0;
 
+    /// <summary>While it waits: when it has waited as long as the evidence against it allows.</summary>
+    public long WaitsUntil => History.IsWeak ? Since + CrashHistory.MaxWeakWait : long.MaxValue;
+
     /// <summary>Counts from the request at the latest, so a wrong clock of the victim cannot hold the work for longer.</summary>
     public long After(long crashedAt, long delay) => Math.Min(crashedAt, Since) + delay;
 

@@ -24,6 +24,7 @@ sealed class WorkLedger(IMemberList members, OwnRecords disk, Outbox outbox)
     readonly Dictionary<string, WorkRecord> records = new(StringComparer.Ordinal);
     readonly List<(WorkRecord Record, bool IsForAll)> unsent = [];
     readonly Dictionary<NodeId, long> acks = [];
+    readonly HashSet<string> lasted = new(StringComparer.Ordinal); // looked up only
     HostBoot[] peers = [];
     bool haveMembersChanged = true;
     long durableBatch, prunedAt;
@@ -51,6 +52,9 @@ sealed class WorkLedger(IMemberList members, OwnRecords disk, Outbox outbox)
     /// <summary>The record, if a live process runs the work or waits to.</summary>
     public WorkRecord? Active(string key) =>
         records.GetValueOrDefault(key) is { Status.State: not WorkState.Idle } record && IsAlive(record.Status.Host) ? record : null;
+
+    /// <summary>Whether this process has seen the work's latest run outlive its first stage.</summary>
+    public bool HasLasted(string key) => lasted.Contains(key);
 
     public CrashHistory HistoryOf(string key, long now)
     {
@@ -140,8 +144,14 @@ sealed class WorkLedger(IMemberList members, OwnRecords disk, Outbox outbox)
 
     void Store(WorkRecord record, Turn turn)
     {
+        var before = records.GetValueOrDefault(record.Key)?.Status;
         records[record.Key] = record;
         var status = record.Status;
+        if (status.State == WorkState.Running)
+        {
+            if (before?.State != WorkState.Running || before.Value.Host != status.Host) lasted.Remove(record.Key);
+            else if (status.IfLost.At > before.Value.IfLost.At) lasted.Add(record.Key);
+        }
         if (!status.History.IsSuspect && (status.Host.Node != members.Self || status.IfLost.Score == 0))
         {
             RemoveFromDisk(record.Key, turn);
@@ -169,6 +179,7 @@ sealed class WorkLedger(IMemberList members, OwnRecords disk, Outbox outbox)
             // A run may be months old when its host dies, and its record must last until the next host has read it.
             if (status.State != WorkState.Idle && members.Find(status.Host.Node) is not null) continue;
             records.Remove(key);
+            lasted.Remove(key);
             RemoveFromDisk(key, turn);
         }
     }

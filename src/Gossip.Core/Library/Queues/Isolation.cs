@@ -19,9 +19,9 @@ sealed class Isolation(QueueHost host)
 
     readonly List<Suspect> suspects = [];
     Instant? drainUntil;
-    bool hasStarted;
+    bool hasStarted, admitsItems;
 
-    public bool IsOn => suspects.Count > 0;
+    public bool IsOn => suspects.Count > (admitsItems ? 1 : 0);
 
     /// <summary>The items of all queues that run on this host.</summary>
     public int RunningItems { get; set; }
@@ -33,6 +33,13 @@ sealed class Isolation(QueueHost host)
         host.FlushSoon(turn);
     }
 
+    /// <summary>Items may run beside the suspect that has started. Other suspects still wait, so they are not blamed for it.</summary>
+    public void AdmitItems(Turn turn)
+    {
+        if (!admitsItems) host.FlushSoon(turn);
+        admitsItems = true;
+    }
+
     public void End(object token, Turn turn)
     {
         var index = suspects.FindIndex(suspect => suspect.Token.Equals(token));
@@ -41,7 +48,7 @@ sealed class Isolation(QueueHost host)
         suspects.RemoveAt(index);
         host.FlushSoon(turn);
         if (index > 0) return;
-        hasStarted = false;
+        hasStarted = admitsItems = false;
         drainUntil = null;
     }
 

@@ -15,7 +15,7 @@ namespace Gossip.Core.Shards;
 /// compute the same <see cref="ShardAssignment"/> from that. A host starts a shard only when no live host reports running it, so a
 /// shard that moves ends before it starts again. At rest it sends nothing and sets no timer.
 /// </summary>
-sealed class ShardController(NodeConfig config, IMemberList members, VoterBook voters, OwnBids bids, Outbox outbox)
+sealed class ShardController(NodeConfig config, IMemberList members, VoterBook voters, OwnBids bids, ShardCounts counts, Outbox outbox)
     : INodePart, IMemberObserver, IReportObserver
 {
     enum Stage : byte { Idle, Running, Stopping }
@@ -59,6 +59,17 @@ sealed class ShardController(NodeConfig config, IMemberList members, VoterBook v
     /// <summary>The node's last process is known to have crashed, and its data is intact.</summary>
     public bool FollowsCrash { get; init; }
 
+    public int DeclaredCount => own.Count;
+
+    public IEnumerable<(string Name, ShardLayout Layout)> Declared => own.Select(set => (set.Key, set.Value.Layout));
+
+    public void OnCountChanged(Turn turn)
+    {
+        if (published.Count == 0 && own.Count == 0) return;
+        isDirty = true;
+        OnSettled(turn);
+    }
+
     /// <summary>A sole voter that misses no peer has nobody to sync with, so its work need not wait for that to time out.</summary>
     public void Start(Turn turn) =>
         isSynced |= FollowsCrash && members.Missed == 0 && voters.List?.Ids is [var sole] && sole == members.Self;
@@ -70,6 +81,7 @@ sealed class ShardController(NodeConfig config, IMemberList members, VoterBook v
             problems.Add(new HealthProblem("NoMatchingHost", $"no live host meets the placement options of {string.Join(", ", unplaced)}. "
                 + "Start or label such a host; 'gossip why NAME' shows each host's reason"));
         string[] sets = [.. unownedSince.Where(set => now.Monotonic - set.Value >= ReportAfter).Select(set => set.Key)];
+        sets = Array.FindAll(sets, name => counts.Allows(name, own[name].Layout)); // A rejected count is a problem of its own.
         if (!sets.Except(unplaced).Any() || isLeaving) return;
         var cause = sets.Any(name => own[name].Layout.IsExclusive) && !HasMajority()
             ? "exclusive shards need a majority of the voters. Start the missing hosts"
@@ -201,7 +213,7 @@ sealed class ShardController(NodeConfig config, IMemberList members, VoterBook v
     public IEnumerable<ShardSetInfo> List() =>
         from set in HostsByName()
         where set.Value.Count > 0
-        let layout = ShardAssignment.ChooseLayout(set.Value) ?? set.Value[0].Set.Layout
+        let layout = ChooseLayout(set.Key, set.Value) ?? set.Value[0].Set.Layout
         let hosts = set.Value.Where(host => host.Set.Layout == layout)
             .Select(host => (Node: members.NameOf(host.Id), Enumerable.Range(0, layout.Count).Where(host.Set.Runs).ToArray()))
         select new ShardSetInfo(set.Key, layout, [.. hosts.OrderBy(host => host.Node, StringComparer.Ordinal)]);
@@ -244,14 +256,14 @@ sealed class ShardController(NodeConfig config, IMemberList members, VoterBook v
 
     void PlanSet(string name, List<ShardHost> hosts, Turn turn)
     {
-        var layout = ShardAssignment.ChooseLayout(hosts);
+        var layout = ChooseLayout(name, hosts);
         ShardHost[] takers = layout?.IsExclusive == true && !HasMajority()
             ? []
             : ShardAssignment.Winners([.. WithoutStarting(hosts.FindAll(host => !host.IsLeaving && host.Set.Layout == layout))]);
         NodeId[] owners = takers.Length == 0 ? [] : [.. ShardAssignment.Assign(takers).Select(at => takers[at].Id)];
         Publish(name, layout?.Count ?? 0, owners, takers, turn);
         if (!own.TryGetValue(name, out var set)) return;
-        WarnIfOverruled(name, set.Layout, layout ?? set.Layout, turn);
+        if (counts.Allows(name, set.Layout)) WarnIfOverruled(name, set.Layout, layout ?? set.Layout, turn);
 
         // Under another count the same keys belong to other shards, so all of those must end first.
         var isClear = mayStart && !hosts.Exists(host => host.Set.Layout != layout && host.Set.RunsAny);
@@ -276,6 +288,13 @@ sealed class ShardController(NodeConfig config, IMemberList members, VoterBook v
         bool Runs(int shard) => owners[shard] == members.Self ? set.Shards[shard] == Stage.Running : reported[owners[shard]].Runs(shard);
         if (owners.Length > 0 && Enumerable.Range(0, owners.Length).All(Runs)) unownedSince.Remove(name);
         else unownedSince.TryAdd(name, turn.Monotonic);
+    }
+
+    /// <summary>Hosts whose count would hide state have no say, however many they are.</summary>
+    ShardLayout? ChooseLayout(string name, List<ShardHost> hosts)
+    {
+        var allowed = hosts.Select(host => host.Set.Layout).Distinct().Where(layout => counts.Allows(name, layout)).ToHashSet();
+        return ShardAssignment.ChooseLayout(hosts.Where(host => allowed.Contains(host.Set.Layout)));
     }
 
     /// <summary>A large first sync takes many seconds. Running shards are not stopped for a host that cannot start them yet.</summary>

@@ -42,3 +42,26 @@ sealed record ShardOwners(string Name, int Count, ImmutableArray<ShardOwner> Own
 
 /// <summary>A shard set, and the shards that each of its live hosts runs now.</summary>
 sealed record ShardSetInfo(string Name, ShardLayout Layout, ImmutableArray<(string Node, int[] Shards)> Hosts);
+
+/// <summary>Answered by <see cref="ShardCountKnown"/>.</summary>
+/// <param name="FromVoters">If not, it is this node's gossiped copy, and says nothing of the state.</param>
+sealed record ReadShardCount(string Name, bool FromVoters) : DisklessRequest;
+
+/// <summary>Stores the count if the voters still have the expected one. Answered by <see cref="ShardCountKnown"/>.</summary>
+sealed record WriteShardCount(string Name, ShardCount? Expected, ShardCount Count) : DisklessRequest;
+
+/// <param name="Count">Null if none is stored.</param>
+sealed record ShardCountKnown(ShardCount? Count) : Reply
+{
+    /// <summary>The groups in which the set has had state, as far as this node knows.</summary>
+    public string[] Groups { get; init; } = [];
+
+    /// <summary>The count of a live host that uses state without storing the count.</summary>
+    public int? InUse { get; init; }
+
+    /// <summary>The count that the live hosts use or want for exclusive shards.</summary>
+    public int? Declared { get; init; }
+}
+
+/// <summary>This host's count is not the stored one, or the set has state and none is stored. The state must be looked at.</summary>
+sealed record ShardCountInDoubt(string Name) : HostEvent;

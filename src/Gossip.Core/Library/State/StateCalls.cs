@@ -24,7 +24,7 @@ sealed record ExportState(string Group) : DisklessRequest;
 /// <summary>On any node: replaces all entries of a group. Its owner gets a <see cref="StateTaken"/>.</summary>
 sealed record ImportState(string Group, StateEntry[] Entries) : Request
 {
-    /// <summary>A state that has entries stays, and the response is <see cref="StateKept"/>. What a loss has left does not count.</summary>
+    /// <summary>A state that has entries stays, and the response is <see cref="StateKept"/>.</summary>
     public bool KeepsExisting { get; init; }
 }
 

@@ -214,7 +214,7 @@ sealed class StateOwner
         if (recovery.Entries is not { } entries) return;
         Check.That(Copy.Sealed == claim.Epoch && recovery.Point.Epoch < claim.Epoch);
         FollowsLoss = recovery.Point < claim.Found.Floor;
-        HasKept = Import is { KeepsExisting: true } && entries.Count > 0 && !FollowsLoss;
+        HasKept = Import is { KeepsExisting: true } && entries.Count > 0;
         if (Import is not null && !HasKept) Copy.Replace(Import.Entries, LogPoint.Unknown);
         else if (Copy.Point != recovery.Point) Copy.Replace(entries, recovery.Point);
         recovery.Cancel();

@@ -1,11 +1,7 @@
-using Gossip.Core.Links;
 using Gossip.Core.Primitives;
 using Gossip.Core.Wire;
 
 namespace Gossip.Core.Membership;
-
-/// <summary>A request always gets a response from a live node, so a transport can tell from them whether datagrams pass.</summary>
-enum ProbeRole { None, Request, Response }
 
 /// <summary>What a driver does with datagrams before their turn, so that a busy node does not look dead. Any thread may call it.</summary>
 static class ProbeDatagrams
@@ -22,20 +18,6 @@ static class ProbeDatagrams
             is MessageKind.Ping or MessageKind.Ack or MessageKind.PingRequest or MessageKind.Nack
             or MessageKind.Member or MessageKind.Accusation;
 
-    /// <summary>By the first message of a datagram.</summary>
-    public static ProbeRole RoleOf(ReadOnlySpan<byte> payload) =>
-        payload.Length <= Limits.EnvelopeHeader ? ProbeRole.None : (MessageKind)payload[Limits.EnvelopeHeader] switch
-        {
-            MessageKind.Ping or MessageKind.NameQuery => ProbeRole.Request,
-            MessageKind.Ack or MessageKind.NameAnswer => ProbeRole.Response,
-            MessageKind.LinkProbe => Find<LinkProbe>(payload[Limits.EnvelopeHeader..].ToArray()) switch
-            {
-                { Path: LinkPaths.Datagrams } probe => probe.IsResponse ? ProbeRole.Response : ProbeRole.Request,
-                _ => ProbeRole.None,
-            },
-            _ => ProbeRole.None,
-        };
-
     /// <summary>The ack to send at once, if the datagram pings a node that is in a long turn. The datagram still gets its turn.</summary>
     /// <param name="busyFor">How long the node's current turn has taken so far.</param>
     public static byte[]? EarlyAck(ReadOnlySpan<byte> payload, NodeId self, ulong boot, TimeSpan busyFor)
@@ -50,7 +32,7 @@ static class ProbeDatagrams
         return ack.Written.ToArray();
     }
 
-    static TMessage? Find<TMessage>(ReadOnlyMemory<byte> messages) where TMessage : struct, IWireMessage<TMessage>
+    public static TMessage? Find<TMessage>(ReadOnlyMemory<byte> messages) where TMessage : struct, IWireMessage<TMessage>
     {
         try
         {

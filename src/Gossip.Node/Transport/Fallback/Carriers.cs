@@ -1,4 +1,4 @@
-using Gossip.Core.Membership;
+using Gossip.Core.Links;
 using Gossip.Core.Primitives;
 
 namespace Gossip.Node.Transport.Fallback;

@@ -1,4 +1,4 @@
-using Gossip.Core.Membership;
+using Gossip.Core.Links;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Wire;
@@ -50,7 +50,7 @@ sealed class TcpFallback : IArrivals
     public void Send(NodeAddress to, ReadOnlySpan<byte> datagram)
     {
         Check.That(datagram.Length <= Limits.DatagramPayload);
-        var carrier = carriers.Choose(to, ProbeDatagrams.RoleOf(datagram), Environment.TickCount64);
+        var carrier = carriers.Choose(to, ProbeRoles.Of(datagram), Environment.TickCount64);
 
         // Only UDP crosses NAT.
         var byTcp = carrier.ByTcp && Udp.IsAtItsAddress(to);

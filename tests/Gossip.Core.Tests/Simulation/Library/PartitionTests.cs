@@ -187,21 +187,28 @@ public sealed class PartitionTests
     }
 
     [Theory, InlineData(false), InlineData(true)]
-    public void A_restore_that_keeps_state_replaces_what_a_loss_has_left_unless_it_was_written_since(bool isWritten)
+    public void A_restore_that_keeps_state_keeps_what_a_loss_has_left(bool isSingleton)
     {
-        var run = new StateRun(cluster, cluster.Nodes[0], Room);
+        var group = isSingleton ? "singleton/importer" : Room;
+        var copied = isSingleton ? group : Partitions.Of(group);
+        var run = new StateRun(cluster, cluster.Nodes[0], group);
         run.Write("left");
-        var copy = cluster.OwnerOf(Room).State().Owners.Find(Partitions.Of(Room))!.Replica.Copy;
-        var changes = 0;
-        var states = new KeyStates(copy, _ => changes++, () => 0) { FollowsLoss = () => true };
-        var write = new KeyOperation(KeyAction.Write, Number: 2) { Changes = [StateRun.Entry("new")] };
-        if (isWritten) states.Execute(new KeyRequest(Room, run.Token, 1, [write]), run.Node.Id);
-        changes = 0;
+        cluster.Run(5);
+        var former = cluster.HoldersOf(copied).First(node => node != run.Node);
+        former.LosePower();
+        cluster.Run(30);
+        run.Write("lost");
+        run.End();
+        var holders = cluster.HoldersOf(copied);
+        foreach (var node in holders) node.LosePower();
+        cluster.Restart(former);
+        foreach (var node in holders) cluster.Restart(node, losesDisk: true);
+        cluster.Run(30);
 
-        var restore = new KeyOperation(KeyAction.Restore) { Changes = [StateRun.Entry("saved")], KeepsExisting = true };
-        states.Execute(new KeyRequest(Room, 7, null, [restore]), run.Node.Id);
+        var restore = cluster.Ask(former, new ImportState(group, [StateRun.Entry("saved")]) { KeepsExisting = true });
 
-        Assert.Equal(isWritten ? 0 : 1, changes);
+        Assert.IsType<StateKept>(restore);
+        Assert.Equal("left", new StateRun(cluster, former, group).Read());
     }
 
     [Fact]

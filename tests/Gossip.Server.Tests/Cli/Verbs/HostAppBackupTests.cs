@@ -62,7 +62,7 @@ public sealed class HostAppBackupTests : IDisposable
         var refused = await RestoreAsync(node);
         Assert.Contains("already has state for singleton/leader. Nothing was changed", refused.Error);
         Assert.Equal((2, ""), (refused.ExitCode, refused.Output));
-        Assert.Contains("keeps its own state for 1 ", (await RestoreAsync(node, "--state", "keep")).Output);
+        Assert.Matches(@"keeps its own state for 1 .*\s+Kept: singleton/leader", (await RestoreAsync(node, "--state", "keep")).Output);
         Assert.Equal(0, (await RestoreAsync(node, "--objects-only")).ExitCode);
         Assert.Equal(8, await state.GetAsync<int>("cursor"));
 

@@ -16,12 +16,6 @@ sealed class KeyStates(StateCopy copy, Action<StateEntry[]> append, Func<long> h
 
     readonly List<(long Id, List<StateEntry> Entries)> staged = [];
 
-    /// <summary>Kept only after a loss.</summary>
-    readonly HashSet<string> writtenSinceLoss = [];
-
-    /// <inheritdoc cref="StateOwner.FollowsLoss"/>
-    public Func<bool> FollowsLoss { get; init; } = () => false;
-
     public KeyHeader? HeaderOf(string group) => copy.Find(group) is { } entry ? KeyHeader.Read(entry.Value) : null;
 
     /// <summary>Stops after a failure, and when the response is full.</summary>
@@ -114,7 +108,6 @@ sealed class KeyStates(StateCopy copy, Action<StateEntry[]> append, Func<long> h
             return tooLarge;
         }
 
-        if (FollowsLoss()) writtenSinceLoss.Add(group);
         append([.. changes, (header with { Bytes = header.Bytes + growth }).ToEntry(group)]);
         return StateResult.Empty;
     }
@@ -142,8 +135,7 @@ sealed class KeyStates(StateCopy copy, Action<StateEntry[]> append, Func<long> h
             return StateResult.Empty;
         }
 
-        var isLeftByLoss = FollowsLoss() && !writtenSinceLoss.Contains(request.Group);
-        if (page.KeepsExisting && header is { Bytes: > 0 } && !isLeftByLoss) return Found(request.Group, header);
+        if (page.KeepsExisting && header is { Bytes: > 0 }) return Found(request.Group, header);
 
         var revoked = new KeyHeader(header?.Token ?? 0, header?.Host ?? NodeId.None) { RestoreId = id, IsRevoked = true };
         Replace(request.Group, revoked, entries);

@@ -34,10 +34,7 @@ sealed class PartitionOwner
         this.host = host;
         Seen = seen;
         Replica = new StateOwner(partition, token: null, GroupRules.None, host, (_, turn) => wake(this, turn), seen.Epoch);
-        states = new KeyStates(host.Server.CopyOf(partition), Replica.Append, () => host.Server.Bytes)
-        {
-            FollowsLoss = () => Replica.FollowsLoss,
-        };
+        states = new KeyStates(host.Server.CopyOf(partition), Replica.Append, () => host.Server.Bytes);
         Migration = host.Layout.MigrationInto(Replica, states, turn => wake(this, turn));
     }
 
