@@ -23,7 +23,7 @@ static class ProbeDatagrams
     public static byte[]? EarlyAck(ReadOnlySpan<byte> payload, NodeId self, ulong boot, TimeSpan busyFor)
     {
         if (busyFor < LongTurn || busyFor >= HungTurn || payload.Length < Limits.EnvelopeHeader) return null;
-        if (FindPing(payload[Limits.EnvelopeHeader..].ToArray()) is not { } ping || ping.Target != self) return null;
+        if (Find<Ping>(payload[Limits.EnvelopeHeader..].ToArray()) is not { } ping || ping.Target != self) return null;
         var ack = new WireBuffer(128);
         Envelope.WriteHeader(ack, self, boot);
 
@@ -32,12 +32,12 @@ static class ProbeDatagrams
         return ack.Written.ToArray();
     }
 
-    static Ping? FindPing(ReadOnlyMemory<byte> messages)
+    public static TMessage? Find<TMessage>(ReadOnlyMemory<byte> messages) where TMessage : struct, IWireMessage<TMessage>
     {
         try
         {
             while (Envelope.TryNext(ref messages, out var kind, out var body, out _))
-                if (kind == MessageKind.Ping) return Codec.Read<Ping>(body);
+                if (kind == TMessage.Kind) return Codec.Read<TMessage>(body);
         }
         catch (Exception malformed) when (Codec.IsMalformed(malformed))
         {
