@@ -21,54 +21,67 @@ sealed class HostTable(AppContexts contexts, IServiceScopeFactory scopes, Cancel
     public const string Name = "GossipHosts";
 
     const string Definition = "CREATE TABLE <table> (<Cluster> VARCHAR(32) NOT NULL, <Address> VARCHAR(64) NOT NULL, "
-        + "<Name> VARCHAR(63) NOT NULL, <Heartbeat> BIGINT NOT NULL, <IsExpectedBack> INTEGER NOT NULL, PRIMARY KEY (<Cluster>, <Address>))";
+        + "<Name> VARCHAR(63) NOT NULL, <Heartbeat> BIGINT NOT NULL, <IsExpectedBack> INTEGER NOT NULL, "
+        + "PRIMARY KEY (<Cluster>, <Address>))";
+
+    const string Insert =
+        "INSERT INTO <table> (<Cluster>, <Address>, <Name>, <Heartbeat>, <IsExpectedBack>) VALUES ({0}, {1}, {2}, {3}, {4})";
+
+    const string Update = "UPDATE <table> SET <Name> = {2}, <Heartbeat> = {3}, <IsExpectedBack> = {4} " + OneRow;
+    const string Select = "SELECT <Address>, <Heartbeat>, <IsExpectedBack> FROM <table> WHERE <Cluster> = {0} ORDER BY <Address>";
+    const string Delete = "DELETE FROM <table> " + OneRow;
+    const string OneRow = "WHERE <Cluster> = {0} AND <Address> = {1}";
 
     static readonly string[] Columns = ["Cluster", "Address", "Name", "Heartbeat", "IsExpectedBack"];
+
+    /// <summary>Of this process's last write.</summary>
+    long heartbeat;
 
     public override string ToString() => $"the table {Name} of {contexts.Type.Name}";
 
     /// <summary>Commits the host's row, and then reads those of its cluster. So of two hosts, at least one sees the other.</summary>
-    public Task<List<HostRow>> ExchangeAsync(SeedHost host, CancellationToken cancel) => UseAsync(async context =>
+    /// <returns>The rows, and whether another process had written the host's row last.</returns>
+    public Task<(List<HostRow> Rows, bool WasForeign)> ExchangeAsync(SeedHost host, CancellationToken cancel) => UseAsync(async context =>
     {
-        object[] row =
-        [
-            host.ClusterIds[0], $"{host.Address}", host.Name, Random.Shared.NextInt64(),
-            host is { IsExpectedBack: true, HasVoters: true } ? 1 : 0,
-        ];
-        const string Update = "UPDATE <table> SET <Name> = {2}, <Heartbeat> = {3}, <IsExpectedBack> = {4} "
-            + "WHERE <Cluster> = {0} AND <Address> = {1}";
-        var updated = 0;
+        var wasForeign = await WriteAsync(context, host, cancel);
+        List<HostRow> rows = [];
+        foreach (var cluster in host.ClusterIds)
+        {
+            await using var command = CommandOf(context, Select, [cluster]);
+            await using var reader = await command.ExecuteReaderAsync(cancel);
+            while (await reader.ReadAsync(cancel))
+                rows.Add(new HostRow(cluster, reader.GetString(0), reader.GetInt64(1), IsExpectedBack: reader.GetInt32(2) != 0));
+        }
+        return (rows, wasForeign);
+    }, cancel);
+
+    /// <returns>False if its host has reported since the row was read.</returns>
+    public Task<bool> DeleteAsync(HostRow row, CancellationToken cancel) => UseAsync(async context =>
+        await ExecuteAsync(context, Delete + " AND <Heartbeat> = {2}", [row.Cluster, row.Address, row.Heartbeat], cancel) > 0, cancel);
+
+    public Task DeleteAsync(SeedHost host, CancellationToken cancel) =>
+        UseAsync(context => ExecuteAsync(context, Delete + " AND <Name> = {2}", [host.ClusterIds[0], $"{host.Address}", host.Name], cancel),
+            cancel);
+
+    /// <returns>Whether it has replaced a row that another process wrote.</returns>
+    async Task<bool> WriteAsync(DbContext context, SeedHost host, CancellationToken cancel)
+    {
+        var previous = heartbeat;
+        heartbeat = Random.Shared.NextInt64();
+        var isExpectedBack = host is { IsExpectedBack: true, HasVoters: true };
+        object[] row = [host.ClusterIds[0], $"{host.Address}", host.Name, heartbeat, isExpectedBack ? 1 : 0];
         try
         {
-            updated = await ExecuteAsync(context, Update, row, cancel);
+            if (await ExecuteAsync(context, Update + " AND <Heartbeat> = {5}", [.. row, previous], cancel) > 0) return false;
+            if (await ExecuteAsync(context, Update, row, cancel) > 0) return true;
         }
         catch (DbException error) when (!error.IsTransient)
         {
             await CreateAsync(context, error, cancel);
         }
-        const string Insert = "INSERT INTO <table> (<Cluster>, <Address>, <Name>, <Heartbeat>, <IsExpectedBack>) VALUES ({0}, {1}, {2}, {3}, {4})";
-        if (updated == 0) await ExecuteAsync(context, Insert, row, cancel);
-
-        List<HostRow> rows = [];
-        foreach (var cluster in host.ClusterIds)
-        {
-            const string Select = "SELECT <Address>, <Heartbeat>, <IsExpectedBack> FROM <table> WHERE <Cluster> = {0} ORDER BY <Address>";
-            await using var command = CommandOf(context, Select, [cluster]);
-            await using var reader = await command.ExecuteReaderAsync(cancel);
-            while (await reader.ReadAsync(cancel)) rows.Add(new HostRow(cluster, reader.GetString(0), reader.GetInt64(1), reader.GetInt32(2) != 0));
-        }
-        return rows;
-    }, cancel);
-
-    /// <returns>False if its host has reported since the row was read.</returns>
-    public Task<bool> DeleteAsync(HostRow row, CancellationToken cancel) => UseAsync(async context =>
-    {
-        const string Delete = "DELETE FROM <table> WHERE <Cluster> = {0} AND <Address> = {1} AND <Heartbeat> = {2}";
-        return await ExecuteAsync(context, Delete, [row.Cluster, row.Address, row.Heartbeat], cancel) > 0;
-    }, cancel);
-
-    public Task DeleteAsync(SeedHost host, CancellationToken cancel) => UseAsync(context => ExecuteAsync(
-        context, "DELETE FROM <table> WHERE <Cluster> = {0} AND <Address> = {1}", [host.ClusterIds[0], $"{host.Address}"], cancel), cancel);
+        await ExecuteAsync(context, Insert, row, cancel);
+        return false;
+    }
 
     /// <param name="cause">Why the table seems to be missing. Providers have no common code for that.</param>
     async Task CreateAsync(DbContext context, DbException cause, CancellationToken cancel)
@@ -129,7 +142,8 @@ sealed class HostTable(AppContexts contexts, IServiceScopeFactory scopes, Cancel
     static string Translate(DbContext context, string statement)
     {
         var sql = context.GetService<ISqlGenerationHelper>();
-        foreach (var column in Columns) statement = statement.Replace($"<{column}>", sql.DelimitIdentifier(column), StringComparison.Ordinal);
+        foreach (var column in Columns)
+            statement = statement.Replace($"<{column}>", sql.DelimitIdentifier(column), StringComparison.Ordinal);
         return statement.Replace("<table>", sql.DelimitIdentifier(Name, context.Model.GetDefaultSchema()), StringComparison.Ordinal);
     }
 }

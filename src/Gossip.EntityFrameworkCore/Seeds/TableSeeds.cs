@@ -9,15 +9,16 @@ sealed class TableSeeds(HostTable table, TimeProvider time) : ISeedSource
     /// <summary>Six missed reports, and twice the term of a lease.</summary>
     static readonly TimeSpan GoneAfter = TimeSpan.FromSeconds(30);
 
-    /// <summary>A longer gap between two reads is an outage or a pause, in which the others may not have been able to report either.</summary>
+    /// <summary>A longer gap between two reads is an outage, which may have kept the others from reporting too.</summary>
     static readonly TimeSpan MaxGap = TimeSpan.FromSeconds(10);
 
     Dictionary<HostRow, long> unchangedSince = [];
     long lastRead;
+    long? contestedAt;
 
     public async Task<IReadOnlyList<string>> GetSeedsAsync(SeedHost host, CancellationToken cancel)
     {
-        var rows = await table.ExchangeAsync(host, cancel);
+        var (rows, wasForeign) = await table.ExchangeAsync(host, cancel);
         var now = time.GetTimestamp();
         if (time.GetElapsedTime(lastRead, now) > MaxGap) unchangedSince.Clear();
         lastRead = now;
@@ -26,6 +27,13 @@ sealed class TableSeeds(HostTable table, TimeProvider time) : ISeedSource
         List<string> listed = [];
         foreach (var row in rows)
             if (!IsGone(row, host, now) || !await table.DeleteAsync(row, cancel)) listed.Add(row.Address);
+        if (wasForeign) contestedAt = now;
+
+        // Hosts that all have one address would each take itself for the only one.
+        var isContested = contestedAt is { } since && time.GetElapsedTime(since, now) <= MaxGap;
+        if (isContested && listed.Count == 1 && !host.HasVoters)
+            throw new InvalidOperationException($"another host has reported the same address, {host.Address}. If this lasts, set Advertise "
+                + "to an address at which the other hosts reach this one. Without such an address, run one replica only");
         return listed;
     }
 

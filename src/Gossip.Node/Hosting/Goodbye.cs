@@ -48,7 +48,8 @@ sealed class Goodbye(RunningNode node, GossipOptions options, InProcessRuntime? 
             _ = runs.ContinueWith(_ => RunAsync(plan, CancellationToken.None), TaskScheduler.Default);
             return;
         }
-        if (node.LastingFolder is not null) await SendAsync(new(new SaveGrants(), SaveTimeout), CancellationToken.None).ConfigureAwait(false);
+        if (node.LastingFolder is not null)
+            await SendAsync(new ShutdownStep.Send(new SaveGrants(), SaveTimeout), CancellationToken.None).ConfigureAwait(false);
         await node.EndAsync().ConfigureAwait(false);
     }
 

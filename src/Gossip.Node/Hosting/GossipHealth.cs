@@ -50,7 +50,7 @@ namespace Gossip.Node
                 if (members > 1) return HealthCheckResult.Healthy($"{members} members", data);
                 if (running.Seeds?.ExpectsOthers ?? node.Options.HasSeeds)
                     return HealthCheckResult.Degraded("alone: no seed responds", data: data);
-                return HealthCheckResult.Healthy(node.Options.HasSeeds ? "alone, and no other host is listed" : "alone, without seeds", data);
+                return HealthCheckResult.Healthy(node.Options.HasSeeds ? "alone, as its seeds say" : "alone, without seeds", data);
             }
             catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
             {
@@ -81,7 +81,8 @@ namespace Gossip.Node
             const string Cause = "the cluster has no voters yet";
             if (node.Options.ExpectedHosts > 1) return $"{Cause}: start as many hosts as ExpectedHosts says";
             var live = view.Nodes.Where(seen => seen.Member.IsLive).Select(seen => seen.Member.Address);
-            var missing = running.Seeds?.Others.Except(live).ToList() is [_, ..] some ? $", and no host is known at {string.Join(", ", some)}" : "";
+            var unmet = string.Join(", ", running.Seeds?.Others.Except(live) ?? []);
+            var missing = unmet.Length > 0 ? $", and no host is known at {unmet}" : "";
             return $"{Cause}{missing}. They are chosen once every host has met most of its seeds. "
                 + "If a seed is a load balancer, or the hosts use Discover, set ExpectedHosts";
         }

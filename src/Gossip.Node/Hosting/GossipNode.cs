@@ -5,6 +5,7 @@ using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
 using Gossip.Core.View;
+using Gossip.Node.Configuration;
 using Gossip.Node.Instances;
 using Gossip.Node.Links;
 using Gossip.Node.Sealing;
@@ -96,7 +97,8 @@ public sealed partial class GossipNode : IHostedLifecycleService, IAsyncDisposab
     internal bool IsHostStarting => host is { ApplicationStarted.IsCancellationRequested: false };
 
     /// <summary>The data directory that an old process still has, while the app already runs; otherwise null.</summary>
-    internal string? AwaitedFolder => start is { IsCompleted: false } && folderWait?.Lasts is { IsCompleted: true } lasts ? lasts.Result : null;
+    internal string? AwaitedFolder =>
+        start is { IsCompleted: false } && folderWait?.Lasts is { IsCompleted: true } lasts ? lasts.Result : null;
 
     /// <exception cref="OptionsValidationException">Names each option that cannot be.</exception>
     /// <exception cref="GossipStartException">
@@ -139,6 +141,7 @@ public sealed partial class GossipNode : IHostedLifecycleService, IAsyncDisposab
         DataFolder? folder = null;
         try
         {
+            if (App.Sandbox is null) PlatformAddress.Apply(options, Environment.GetEnvironmentVariable);
             var verdict = new GossipOptionsCheck().Validate(null, options);
             if (verdict.Failed) throw new OptionsValidationException(nameof(GossipOptions), typeof(GossipOptions), verdict.Failures);
             if (App.Sandbox is null)

@@ -29,9 +29,6 @@ namespace Gossip.Node;
 /// <summary>The parts of a node between its start and its stop, joined; they come and go in the order of what needs what.</summary>
 sealed class RunningNode
 {
-    /// <summary>Stands for the data directory of a node in a sandbox, which touches no file.</summary>
-    const string InMemory = "(memory)";
-
     readonly HostApp app;
     readonly DataFolder? folder;
     readonly IStore store;
@@ -67,7 +64,7 @@ sealed class RunningNode
         var undo = new Stack<IDisposable>();
         try
         {
-            Folder = folder?.Open(Name) ?? InMemory;
+            Folder = folder?.Open(Name) ?? "(memory)"; // A node in a sandbox touches no file.
             var files = folder is null ? null : new FileStore(Folder, Name, options.Keyring) { IsTemporary = LastingFolder is null };
             undo.Push(store = files is null ? app.Sandbox!.Store : new SealedStore(files, Folder, options.Keyring!));
             var contents = store.Open();
@@ -185,7 +182,7 @@ sealed class RunningNode
     public string Folder { get; }
 
     /// <summary>Null if the data directory is temporary.</summary>
-    public string? LastingFolder => folder is not null ? folder.LastingPath : options.HasTemporaryData ? null : options.DataFolder ?? Folder;
+    public string? LastingFolder => (folder is null ? !options.HasTemporaryData : folder.LastingPath is not null) ? Folder : null;
 
     public bool HasHandedOverData => goodbye.HasHandedOverData;
     public SeedWatch? Seeds { get; private set; }
@@ -248,15 +245,8 @@ sealed class RunningNode
         if (cluster == 0) seeds.CheckVotersAreDecided();
         if (Sockets is not null && options.SeedSource is { } source) Poll = new SeedPoll(source, this, options, app.Logger);
         if (Poll is not null) await Poll.StartAsync(hasVoters: cluster != 0, cancel).ConfigureAwait(false);
-        var lists = new PeerListCheck(Loop, Transport, app.Time);
-        var names = new NameCheck(lists, Transport, Name, app.Time);
-        Transport.Start(names);
-        if (await names.FindHolderAsync([.. seeds.Addresses, .. Poll?.Current.Addresses ?? [], .. known], cancel).ConfigureAwait(false) is { } holder)
-            throw new GossipStartException(nameof(GossipOptions.Name),
-                $"a node named '{Name}' is already running at {holder}; set another Name, or stop that node first");
-        if (await lists.WhyRejectedAsync(names.Peers, cluster, cancel).ConfigureAwait(false) is { } reason)
-            throw new GossipStartException(nameof(GossipOptions.Seeds), reason);
-        HasReachedPeer = names.HasReachedPeer;
+        NodeAddress[] peers = [.. seeds.Addresses, .. Poll?.Current.Addresses ?? [], .. known];
+        HasReachedPeer = await PeerCheck.RunAsync(this, peers, cluster, app.Time, cancel).ConfigureAwait(false);
     }
 
     void WatchMachine(NetworkTransport sockets)
@@ -273,7 +263,7 @@ sealed class RunningNode
         }
         if (seeds.Exist) Begin(watch.RunAsync);
         Poll?.Begin(watch.ReportChanges);
-        if (folder!.Siblings is [_, ..] siblings) Begin(stop => new FolderDrain(this, options, abandoned, app.Logger).RunAsync(siblings, stop));
+        if (folder!.Siblings.Count > 0) Begin(stop => new FolderDrain(this, options, abandoned, app).RunAsync(folder.Siblings, stop));
     }
 
     void Perform(PodCommand command)

@@ -25,7 +25,8 @@ sealed partial class SeedWatch(
     readonly Lock gate = new();
     ImmutableArray<NodeAddress> discovered = [];
     string lastTrouble = "";
-    string? lastReported;
+    ImmutableArray<Seed> reported = [];
+    NodeAddress reportedAs;
     bool hasTold, hasVoters;
 
     /// <summary>As last resolved.</summary>
@@ -47,6 +48,9 @@ sealed partial class SeedWatch(
 
     static bool IsUnresolved(Seed seed) => seed.Addresses.IsEmpty || seed.Problem.Length > 0;
 
+    static bool IsUnchanged((Seed Now, Seed Before) seed) =>
+        seed.Now.Addresses.SequenceEqual(seed.Before.Addresses) && IsUnresolved(seed.Now) == IsUnresolved(seed.Before);
+
     /// <summary>The nodes that discovery has found are seeds too. Thread-safe.</summary>
     public void OnDiscovered(ImmutableArray<NodeAddress> found)
     {
@@ -62,9 +66,12 @@ sealed partial class SeedWatch(
     {
         lock (gate)
         {
-            var current = string.Join(';', All.Select(seed => $"{string.Join(',', seed.Addresses)} {IsUnresolved(seed)} {transport.Address}"));
-            if (current != lastReported) Report("");
-            lastReported = current;
+            var all = All;
+            var isSame = reportedAs == transport.Address && all.Length == reported.Length && all.Zip(reported).All(IsUnchanged);
+            if (isSame) return;
+            reported = all;
+            reportedAs = transport.Address;
+            Report("");
         }
     }
 
@@ -104,8 +111,10 @@ sealed partial class SeedWatch(
             ReportChanges();
             for (var tellAt = Clocks.Read().Monotonic + First; ;)
             {
-                hasVoters = hasVoters || await loop.AskAsync(Look.WithoutPods, cancel).ConfigureAwait(false) is Seen { View.Voters: not null };
-                await Task.Delay(IsAlone || !hasVoters ? options.Timings.JoinRetry : options.Timings.DeadRetry, cancel).ConfigureAwait(false);
+                if (!hasVoters)
+                    hasVoters = await loop.AskAsync(Look.WithoutPods, cancel).ConfigureAwait(false) is Seen { View.Voters: not null };
+                var interval = IsAlone || !hasVoters ? options.Timings.JoinRetry : options.Timings.DeadRetry;
+                await Task.Delay(interval, cancel).ConfigureAwait(false);
                 await FindAgainAsync(cancel).ConfigureAwait(false);
                 if (!IsAlone || Clocks.Read().Monotonic < tellAt) continue;
                 if (!await HaveAllPeersLeftAsync(cancel).ConfigureAwait(false)) await TellAsync(cancel).ConfigureAwait(false);

@@ -43,7 +43,7 @@ public sealed class Keyring
     /// <summary>It was generated here and never revealed, so it ends with this process.</summary>
     internal bool IsOnlyInMemory { get; private set; }
 
-    /// <summary>A ring of one fresh key. Unless the app <see cref="Reveal">reveals</see> it before the start, its data is temporary.</summary>
+    /// <summary>A ring of one fresh key. Unless the app reveals it before the start, its hosts' data is temporary.</summary>
     public static Keyring Generate() => new([new ClusterKey(RandomNumberGenerator.GetBytes(ClusterKey.Length))]) { IsOnlyInMemory = true };
 
     /// <exception cref="FormatException">Says which key is wrong, and how; never shows it.</exception>

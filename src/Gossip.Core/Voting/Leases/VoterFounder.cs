@@ -103,6 +103,7 @@ sealed class VoterFounder(
     {
         if (config.ExpectedHosts > 1) return regular.Length >= config.ExpectedHosts ? Basis.Count : Basis.None;
         if (!knowsOthers && !hasUnresolvedSeeds) return Basis.FirstNode;
+        if (config.ExpectedHosts == 1 && seeds is []) return Basis.Count; // Discovery names no hosts, so the count is all there is.
         return seeds is { } listed && agreement.HasMetSeeds(listed) ? Basis.Seeds : Basis.None;
     }
 

@@ -11,7 +11,7 @@ namespace Gossip.Node;
 /// Brings in the votes and data of this machine's default directories that no host has claimed, as when one host starts where three
 /// ran. Each gets a node without the app's code, which joins, hands everything over, and leaves. Only then is the directory deleted.
 /// </summary>
-sealed partial class FolderDrain(RunningNode host, GossipOptions options, AbandonedNodes abandoned, ILogger logger)
+sealed partial class FolderDrain(RunningNode host, GossipOptions options, AbandonedNodes abandoned, HostApp app)
 {
     static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
 
@@ -28,18 +28,18 @@ sealed partial class FolderDrain(RunningNode host, GossipOptions options, Abando
         {
             using var folder = DefaultFolder.TryClaim(path);
             if (folder is null) return;
-            LogBegun(logger, path);
+            LogBegun(app.Logger, path);
             if (await DrainAsync(path, stop).ConfigureAwait(false) is { } left)
             {
-                LogKept(logger, path, left);
+                LogKept(app.Logger, path, left);
                 return;
             }
             folder.Delete();
-            LogDone(logger, path);
+            LogDone(app.Logger, path);
         }
         catch (Exception error) when (!stop.IsCancellationRequested)
         {
-            LogKept(logger, path, error.Message);
+            LogKept(app.Logger, path, error.Message);
         }
     }
 
@@ -60,7 +60,7 @@ sealed partial class FolderDrain(RunningNode host, GossipOptions options, Abando
         return Directory.Exists(claims) && Directory.EnumerateFileSystemEntries(claims).Any() ? $"it has volumes in {claims}" : null;
     }
 
-    /// <summary>A vote can take longer to hand over than a shutdown waits, because voters are silent for a lease term after a crash.</summary>
+    /// <summary>After a crash, a vote can take longer to hand over than a shutdown waits.</summary>
     async Task<bool> MayLeaveAsync(GossipNode node, CancellationToken stop)
     {
         var view = await node.LookAsync(stop).ConfigureAwait(false);

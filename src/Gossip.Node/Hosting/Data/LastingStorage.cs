@@ -2,7 +2,7 @@ using Gossip.Node.Store;
 
 namespace Gossip.Node;
 
-/// <summary>Where the hosts without a <see cref="GossipOptions.DataFolder"/> keep their directories, if the machine has such a place.</summary>
+/// <summary>Where the hosts without a <see cref="GossipOptions.DataFolder"/> keep their directories.</summary>
 /// <param name="Path">Null if nothing lasts here.</param>
 /// <param name="Obstacle">Why nothing lasts; empty otherwise.</param>
 sealed record LastingStorage(string? Path, string Obstacle = "")
@@ -42,7 +42,8 @@ sealed record LastingStorage(string? Path, string Obstacle = "")
         }
     }
 
-    public static LastingStorage Unwritable(string path, Exception error) => None($"it cannot write to {path} ({error.Message.TrimEnd('.')})");
+    public static LastingStorage Unwritable(string path, Exception error) =>
+        None($"it cannot write to {path} ({error.Message.TrimEnd('.')})");
 
     static LastingStorage None(string obstacle) => new(null, obstacle);
 

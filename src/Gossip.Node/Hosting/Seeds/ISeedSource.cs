@@ -1,5 +1,4 @@
 using System.Net;
-using Gossip.Node.Sealing;
 
 namespace Gossip;
 
@@ -13,7 +12,7 @@ namespace Gossip;
 /// </remarks>
 public interface ISeedSource
 {
-    /// <summary>Records this host, and then lists all hosts. It is called every 5 s, and every second until the cluster has voters.</summary>
+    /// <summary>Records this host, and then lists all hosts. It is called every second until there are voters, and then every 5 s.</summary>
     /// <param name="host">The caller.</param>
     /// <param name="cancel">Cancelled after 10 s, and when the host stops.</param>
     /// <returns>Each as <c>host:port</c>, with or without the caller. An exception is logged, and the last result stays in use.</returns>
@@ -39,6 +38,6 @@ public sealed record SeedHost(string Name, IPEndPoint Address)
     /// <summary>It keeps its vote while it is stopped.</summary>
     internal bool IsExpectedBack { get; init; }
 
-    /// <summary>Tell its cluster from others in one registry. There is one for each key of its <see cref="Keyring"/>, the primary first.</summary>
+    /// <summary>They tell its cluster from others in one registry: one for each of its keys, the primary first.</summary>
     internal IReadOnlyList<string> ClusterIds { get; init; } = [];
 }

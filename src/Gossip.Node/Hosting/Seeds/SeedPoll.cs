@@ -73,7 +73,8 @@ sealed partial class SeedPoll(ISeedSource source, RunningNode node, GossipOption
         using var timeout = new LinkedTimeout(CallTimeout, TimeProvider.System, stop);
         try
         {
-            var listed = await Task.Run(() => source.GetSeedsAsync(host, timeout.Token), stop).WaitAsync(timeout.Token).ConfigureAwait(false);
+            var listing = Task.Run(() => source.GetSeedsAsync(host, timeout.Token), stop);
+            var listed = await listing.WaitAsync(timeout.Token).ConfigureAwait(false);
             var found = await Task.WhenAll(listed.Select(text => Seed.FindAsync(text, timeout.Token))).ConfigureAwait(false);
             var unresolved = Array.Find(found, seed => seed.Addresses.IsEmpty);
             var problem = unresolved is null ? "" : $"it lists {unresolved.Text}, which cannot be resolved ({unresolved.Problem})";

@@ -224,7 +224,8 @@ public sealed class FoundingTests
     {
         foreach (var (index, node) in world.Nodes.Index().Where(one => one.Item.IsUp))
         {
-            var listed = seedsOf(index).Select(hosts => hosts.Select(host => world.Nodes[host].Address).ToImmutableArray()).ToImmutableArray();
+            var listed = seedsOf(index).Select(hosts => hosts.Select(host => world.Nodes[host].Address).ToImmutableArray())
+                .ToImmutableArray();
             var report = new SeedReport([.. listed.SelectMany(addresses => addresses)], "", listed.Any(addresses => addresses.IsEmpty));
             world.Handle(node, NodeInput.SeedsReported(report with { Listed = listed }));
         }

@@ -74,6 +74,24 @@ public abstract class HostTableContract
     }
 
     [Fact]
+    public async Task A_host_does_not_take_itself_for_the_only_one_while_another_reports_its_address()
+    {
+        var database = await NewDatabaseAsync();
+        var (first, second) = (SeedsOf(database), SeedsOf(database));
+        var founder = First with { HasVoters = true };
+        await first.GetSeedsAsync(founder, default);
+
+        foreach (var isFirstAlive in (bool[])[true, true, true, false, false, false])
+        {
+            await Assert.ThrowsAsync<InvalidOperationException>(() => second.GetSeedsAsync(First, default));
+            if (isFirstAlive) await first.GetSeedsAsync(founder, default);
+            time.Advance(TimeSpan.FromSeconds(5));
+        }
+
+        Assert.Single(await second.GetSeedsAsync(First, default));
+    }
+
+    [Fact]
     public async Task An_outage_does_not_count_as_silence()
     {
         var seeds = SeedsOf(await NewDatabaseAsync());

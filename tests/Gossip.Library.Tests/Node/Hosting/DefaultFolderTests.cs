@@ -158,8 +158,8 @@ public sealed class DefaultFolderTests : IAsyncDisposable
         Assert.StartsWith("it cannot write to", At(file).Obstacle);
     }
 
-    static async Task EnqueueAsync(IHost host, string id) =>
-        await host.Services.GetRequiredService<IGossipQueues>().EnqueueAsync(Mail, id, new EnqueueOptions { Id = id, Delay = TimeSpan.FromHours(1) });
+    static async Task EnqueueAsync(IHost host, string id) => await host.Services.GetRequiredService<IGossipQueues>()
+        .EnqueueAsync(Mail, id, new EnqueueOptions { Id = id, Delay = TimeSpan.FromHours(1) });
 
     static Task<JobInfo?> FindAsync(IHost host, string id) => host.Services.GetRequiredService<IGossipJobs>().FindAsync(Mail.Name, id);
 }
