@@ -35,8 +35,9 @@ public sealed class InstanceRouteOptions
     internal Func<string, HttpContext, Task<StoreInstance>>? Start { get; private set; }
 
     /// <summary>
-    /// Runs all of this host's middleware around the forwarding. Set it on front hosts that check requests, if they differ from the hosts
-    /// of the instances only in their settings. A host that cannot run the instances warns until this is set, to either value.
+    /// True runs this host's middleware around the forwarding. False leaves the middleware after routing to the instance's host, if that
+    /// has the same application name. If it is not set, this host leaves it only to a host with the same settings, and only if it could run
+    /// the instance itself.
     /// </summary>
     public bool IsGateway { get => GatewaySetting == true; set => GatewaySetting = value; }
 

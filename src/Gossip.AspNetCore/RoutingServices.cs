@@ -18,7 +18,8 @@ static class RoutingServices
         services.TryAddSingleton(provider => new ClusterNames(provider.GetRequiredService<GossipNode>()));
         services.AddSingleton<InstanceDispatcher>().AddSingleton<PlainHttpForwarder>();
         services.AddSingleton<HostFinder>().AddSingleton<InstanceWaker>().AddSingleton<LinkForwarder>().AddSingleton<RoutingErrors>();
-        services.AddSingleton<KeyRingCheck>();
+        services.AddSingleton<AppIdentity>().AddSingleton<FrontHosts>().AddSingleton<KeyRingCheck>();
+        SharedProtection.AddTo(services);
         services.PostConfigure<MvcOptions>(mvc => mvc.Filters.Add(new StartFilter()));
         services.PostConfigure<HubOptions>(hubs => hubs.AddFilter(new LongPollingFilter()));
         services.AddSingleton<MatcherPolicy, InstanceMatcherPolicy>();

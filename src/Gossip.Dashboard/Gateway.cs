@@ -55,7 +55,8 @@ abstract class Gateway
     }
 
     /// <param name="redeem">Trades a link's code for a token; null if the code is not valid.</param>
-    protected static async Task<ApiAnswer> LogInAsync(HttpRequest request, Func<string, string?> redeem, string howToLogIn)
+    /// <param name="rejection">The message for such a code.</param>
+    protected static async Task<ApiAnswer> LogInAsync(HttpRequest request, Func<string, string?> redeem, string rejection)
     {
         var bytes = new byte[MaxLoginBytes + 1];
         var length = await request.Body.ReadAtLeastAsync(
@@ -66,7 +67,7 @@ abstract class Gateway
             using var body = JsonDocument.Parse(bytes.AsMemory(0, length));
             return redeem(body.RootElement.GetProperty("code").GetString() ?? "") is { } token
                 ? new ApiAnswer(200, new JsonObject { ["token"] = token })
-                : Statuses.Unauthorized($"This link was used or has expired. {howToLogIn}");
+                : Statuses.Unauthorized(rejection);
         }
         catch (Exception malformed) when (malformed is JsonException or KeyNotFoundException or InvalidOperationException)
         {

@@ -7,14 +7,14 @@ using Microsoft.AspNetCore.Http;
 namespace Gossip.AspNetCore;
 
 /// <summary>Surrounds the app's middleware. It records a request as it arrived, and afterwards forwards it if routing said so.</summary>
-sealed class ArrivalFilter(GossipNode node, RoutingErrors errors) : IStartupFilter
+sealed class ArrivalFilter(GossipNode node, AppIdentity identity, RoutingErrors errors) : IStartupFilter
 {
     public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app =>
     {
         app.Use(pipeline =>
         {
             var server = new LinkServer(node, app.ApplicationServices, errors, request => RunAsync(request, pipeline));
-            node.App.Web = new LinkedApp(new(() => AppIdentity.Of(app.ApplicationServices, pipeline)), server.ServeAsync);
+            node.App.Web = new LinkedApp(() => identity.Value, server.ServeAsync);
             return http => RunAsync(new ArrivedRequest(http, forwarded: null), pipeline);
         });
         next(app);

@@ -9,14 +9,20 @@ sealed class RequestPasses(HttpContext http, OriginalRequest original, Hop? hop)
     /// <summary>Whether this pass has yet to repeat a path rewrite that the sending host made before it forwarded the request.</summary>
     bool isBehindSender = hop?.Stage == RequestStage.Routed;
 
+    /// <summary>The furthest stage that the request reached on a host that handed it back.</summary>
+    RequestStage handedBackAt;
+
+    bool hasAsked, hidesOwnPass;
+
     /// <summary>On this host.</summary>
     public RequestStage Stage { get; private set; }
 
-    /// <summary>The furthest stage that the request reached on a host that handed it back.</summary>
-    public RequestStage HandedBackAt { get; private set; }
+    /// <summary>The furthest stage that the request has reached on any host whose pass counts as a first pass.</summary>
+    public RequestStage FurthestStage =>
+        Max(Max(hidesOwnPass ? RequestStage.Arrived : Stage, handedBackAt), hop?.Stage ?? RequestStage.Arrived);
 
-    /// <summary>The furthest stage that the request has reached on any host.</summary>
-    public RequestStage FurthestStage => Max(Max(Stage, HandedBackAt), hop?.Stage ?? RequestStage.Arrived);
+    /// <summary>This host has made checks that the next one may lack, so their headers and limits hold too.</summary>
+    public bool HasOwnChecks { get; private set; }
 
     /// <inheritdoc cref="ResponseHead.KeepsFirstPass"/>
     public bool KeepsFirstPass { get; set; }
@@ -36,6 +42,7 @@ sealed class RequestPasses(HttpContext http, OriginalRequest original, Hop? hop)
     /// <inheritdoc cref="InstanceEndpoints.IsSecondPass"/>
     public bool IsSecondPass()
     {
+        hasAsked = true;
         var reachedBefore = hop?.Stage ?? RequestStage.Arrived;
         // This host may not route the endpoint.
         if (http.GetEndpoint() is not null) OnRouted();
@@ -44,10 +51,18 @@ sealed class RequestPasses(HttpContext http, OriginalRequest original, Hop? hop)
         return hasRunBefore;
     }
 
+    /// <summary>The next host may have other middleware. It must not skip an effect that nothing has had here.</summary>
+    public void OnOwnChecks(bool isOtherApp)
+    {
+        HasOwnChecks = true;
+        KeepsFirstPass = true;
+        hidesOwnPass = isOtherApp || !hasAsked;
+    }
+
     /// <summary>This host's pass ends, because the request goes to another.</summary>
     public void End() => RewrittenTo = isBehindSender ? hop!.RewrittenTo : RewrittenTarget();
 
-    public void OnHandedBack(RequestStage reached) => HandedBackAt = Max(HandedBackAt, reached);
+    public void OnHandedBack(RequestStage reached) => handedBackAt = Max(handedBackAt, reached);
 
     static RequestStage Max(RequestStage one, RequestStage other) => one > other ? one : other;
 

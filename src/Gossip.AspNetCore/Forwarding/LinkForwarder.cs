@@ -32,7 +32,7 @@ sealed class LinkForwarder(GossipNode node, HostFinder finder, RoutingErrors err
     {
         var host = target.Host!.Name;
         var relay = new RequestRelay(request, host, node.App.Time, stopping, finder.OutOfTime) { Target = target };
-        var hop = new Hop(target.Id, HopReason.Gateway, 1, request.Waited, request.Passes.HandedBackAt);
+        var hop = new Hop(target.Id, HopReason.Gateway, 1, request.Waited, request.Passes.FurthestStage);
         var result = await relay.SendAsync(link, hop);
         if (relay.IsUnmapped) errors.WarnUnmapped(request, host);
         if (result == RelayResult.Done) return true;

@@ -181,9 +181,12 @@ sealed class RequestRelay(ArrivedRequest request, string host, TimeProvider time
 
     void ReadBody(LinkStream stream, BodyLimits limits)
     {
-        // A gateway's own limit holds too.
         if (request.SizeLimit is { IsReadOnly: false } size)
-            size.MaxRequestBodySize = Target is null ? limits.MaxSize : new[] { limits.MaxSize, size.MaxRequestBodySize }.Min();
+        {
+            // A gateway's limit holds too, and so does one that a front host has set for this request.
+            var keepsOwn = Target is not null || (request.Passes.HasOwnChecks && size.MaxRequestBodySize != request.Original.MaxBodySize);
+            size.MaxRequestBodySize = keepsOwn ? new[] { limits.MaxSize, size.MaxRequestBodySize }.Min() : limits.MaxSize;
+        }
         var original = request.Body!;
         // Once Kestrel is timing the body, it ignores a new rate, and its heartbeat throws if there is none.
         var takesRate = !original.WasRead && !original.IsUntimed;
@@ -203,7 +206,7 @@ sealed class RequestRelay(ArrivedRequest request, string host, TimeProvider time
     async ValueTask StartResponseAsync(LinkStream stream, ResponseHead head)
     {
         hasHead = true;
-        request.SetResponse(Target is null ? head : head with { KeepsFirstPass = true });
+        request.SetResponse(request.Passes.HasOwnChecks ? head with { KeepsFirstPass = true } : head);
         IsUnmapped = head.IsUnmapped;
         if (head.IsHttpsRedirect && Target is null) HttpsRedirect.UseOwnPort(http);
         if (head.MinRate is { } min) http.Features.Get<IHttpMinResponseDataRateFeature>()?.MinDataRate = min.Rate;

@@ -20,7 +20,7 @@ readonly record struct NextHost(InstanceLocation Location, CallLink? Link = null
 /// Finds the host that should run a request's middleware: the one where its instance runs, or will. The app has not authorized the request
 /// yet, so nothing here starts or wakes an instance.
 /// </summary>
-sealed class HostFinder(GossipNode node, IServiceProvider services)
+sealed class HostFinder(GossipNode node, FrontHosts fronts, IServiceProvider services)
 {
     /// <summary>Hosts that disagree on where an instance starts must not pass its request back and forth.</summary>
     const int MaxHopsToStarting = 3;
@@ -68,7 +68,7 @@ sealed class HostFinder(GossipNode node, IServiceProvider services)
                 try
                 {
                     var link = await ConnectAsync(request, links, host);
-                    var runsMiddleware = link is null || IsGatewayTo(link, route) || MustRedirectHere(request, link);
+                    var runsMiddleware = link is null || MustCheckHere(request, route, link) || MustRedirectHere(request, link);
                     return new NextHost(location, runsMiddleware ? null : link);
                 }
                 catch (IOException error)
@@ -86,17 +86,6 @@ sealed class HostFinder(GossipNode node, IServiceProvider services)
         var link = links.ToAsync(host);
         if (!link.IsCompleted) await TimeAsync(request, link.WaitAsync, LookupToken(request));
         return await link is { PeerApp.Length: > 0 } open ? open : null;
-    }
-
-    /// <summary>See <see cref="AppIdentity"/>.</summary>
-    public bool IsGatewayTo(CallLink? link, InstanceRouteOptions route)
-    {
-        if (route.IsGateway) return true;
-        var own = node.App.Web!.Identity.Value;
-        if (link is not null && AppIdentity.AreSame(link.PeerApp, own)) return false;
-        // Two versions of one app differ in their middleware too.
-        var hasOtherName = link is not null && !AppIdentity.NameIn(link.PeerApp).SequenceEqual(AppIdentity.NameIn(own));
-        return hasOtherName || InstanceHandler.Find(node.Options, route.Name) is null;
     }
 
     public static string Unreachable(Member host, IOException error) =>
@@ -129,6 +118,10 @@ sealed class HostFinder(GossipNode node, IServiceProvider services)
     /// <summary>A direct POST runs although its client has left. So the steps that every request needs go on, and only waits end.</summary>
     CancellationToken LookupToken(ArrivedRequest request) =>
         SendOnce.IsSafeMethod(request.Original.Method) ? request.Http.RequestAborted : OutOfTime;
+
+    /// <summary>Whether the request has yet to pass checks that the other host may lack.</summary>
+    bool MustCheckHere(ArrivedRequest request, InstanceRouteOptions route, CallLink link) =>
+        !request.Passes.HasOwnChecks && fronts.RoleFor(link, route) != ForwardingRole.Peer;
 
     /// <summary>Whether only this host's <c>UseHttpsRedirection</c> would keep the request from being served over plain HTTP.</summary>
     bool MustRedirectHere(ArrivedRequest request, CallLink link) =>

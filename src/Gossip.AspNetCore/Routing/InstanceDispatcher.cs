@@ -68,11 +68,11 @@ sealed class InstanceDispatcher(GossipNode node, HostFinder finder, InstanceWake
         }
     }
 
-    /// <summary>If the request will be forwarded, the filters are left to the other host. This one may even lack their services.</summary>
+    /// <summary>A host that will forward the request runs no more than the app's filters. It may lack a controller's services.</summary>
     RequestStage StartStageOf(RoutedEndpoint endpoint, InstanceLocation location)
     {
         var isPlacedElsewhere = location is { Kind: LocationKind.Running or LocationKind.Starting, Host: { } host } && host.Id != node.Id;
         var mayRunHere = !isPlacedElsewhere && InstanceHandler.Find(node.Options, location.Id.Set) is not null;
-        return mayRunHere || endpoint.StartsAt < endpoint.IsAuthorizedAt ? endpoint.StartsAt : endpoint.IsAuthorizedAt;
+        return mayRunHere || endpoint.StartsAt < endpoint.IsCheckedAt ? endpoint.StartsAt : endpoint.IsCheckedAt;
     }
 }

@@ -12,8 +12,7 @@ namespace Gossip.AspNetCore;
 /// <summary>
 /// Decides during routing whether a request belongs on another host. If so, it selects a placeholder that skips the rest of the middleware.
 /// </summary>
-sealed class InstanceMatcherPolicy(HostFinder finder, LinkForwarder forwarder, RoutingErrors errors)
-    : MatcherPolicy, IEndpointSelectorPolicy
+sealed class InstanceMatcherPolicy(HostFinder finder, LinkForwarder forwarder) : MatcherPolicy, IEndpointSelectorPolicy
 {
     /// <summary>No convention runs for an endpoint that has only the attribute, so it is replaced by a routed copy.</summary>
     readonly ConditionalWeakTable<Endpoint, Endpoint> copies = [];
@@ -62,7 +61,6 @@ sealed class InstanceMatcherPolicy(HostFinder finder, LinkForwarder forwarder, R
                 request.Located = (key, next.Location);
                 return;
             }
-            errors.WarnIfFrontHost(routed.Route);
             forwarder.ForwardLater(request, routed.Route, key, next);
         }
         catch (HostStoppingException) when (request.CanHandBack)

@@ -9,7 +9,8 @@ using Microsoft.AspNetCore.Http.Features;
 namespace Gossip.AspNetCore;
 
 /// <summary>Starts or wakes the instance of a request that the app has accepted, and follows it if it runs on another host.</summary>
-sealed class InstanceWaker(ClusterNames names, HostFinder finder, LinkForwarder forwarder, PlainHttpForwarder plain, RoutingErrors errors)
+sealed class InstanceWaker(
+    ClusterNames names, HostFinder finder, FrontHosts fronts, LinkForwarder forwarder, PlainHttpForwarder plain, RoutingErrors errors)
 {
     /// <returns>False if the request has been dealt with, and its handler must not run here.</returns>
     public async ValueTask<bool> TryWakeAsync(LocalRequest local)
@@ -105,7 +106,12 @@ sealed class InstanceWaker(ClusterNames names, HostFinder finder, LinkForwarder 
         }
 
         request.RequireForwardable();
-        var isGateway = finder.IsGatewayTo(link, local.Route);
+        var role = fronts.RoleFor(link, local.Route);
+        var isOtherApp = fronts.IsOtherApp(link, local.Route);
+        if (role != ForwardingRole.Peer) request.Passes.OnOwnChecks(isOtherApp);
+
+        // Both hosts of one app have the middleware of gRPC-Web, which would encode the response twice.
+        var isGateway = role == ForwardingRole.Gateway && (isOtherApp || !local.IsGrpc);
 
         // Otherwise the gateway would store its copy afterwards, over the endpoint's changes.
         if (isGateway && request.Http.Features.Get<ISessionFeature>() is { } sessions) await sessions.Session.CommitAsync();

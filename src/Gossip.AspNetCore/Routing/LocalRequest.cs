@@ -25,7 +25,7 @@ sealed class LocalRequest(ArrivedRequest request, RoutedEndpoint endpoint, Runni
     public bool IsAccepted => request.Instance!.Run is { IsOver: false } run && run.Id == Location.Id;
 
     /// <summary>Trailers come from HTTP/2 or 3, or from the middleware of gRPC-Web, which also changes the content type.</summary>
-    bool IsGrpc => endpoint.IsGrpc && request.Http.Features.Get<IHttpResponseTrailersFeature>() is not null
+    public bool IsGrpc => endpoint.IsGrpc && request.Http.Features.Get<IHttpResponseTrailersFeature>() is not null
         && GrpcStatus.IsGrpc(request.Http.Request.ContentType);
 
     /// <summary>Calls the route's <c>StartWith</c>, once.</summary>

@@ -31,15 +31,13 @@ sealed class RoutedEndpoint
         Handler = handler;
         var action = endpoint.Metadata.OfType<ActionDescriptor>().LastOrDefault();
         BindsAfter = action is null ? RequestStage.Endpoint : RequestStage.Authorized;
-        IsAuthorizedAt = action is not null && MvcAuthorization.IsOnlyGuard(endpoint.Metadata)
-            ? RequestStage.Authorized
-            : RequestStage.Endpoint;
         StartsAt = action switch
         {
             ControllerActionDescriptor or PageActionDescriptor => RequestStage.Handler,
             not null => RequestStage.Authorized,
             null => endpoint.Metadata.Contains(StartFilter.Marker) ? RequestStage.Handler : RequestStage.Endpoint,
         };
+        IsCheckedAt = action is null || MvcFilters.MayRunAfterBinding(action) ? StartsAt : RequestStage.Authorized;
     }
 
     public InstanceRouteOptions Route { get; }
@@ -49,7 +47,8 @@ sealed class RoutedEndpoint
     /// <summary>The last stage at which binding has not read the body.</summary>
     public RequestStage BindsAfter { get; }
 
-    public RequestStage IsAuthorizedAt { get; }
+    /// <summary>The first stage at which all of the app's own filters have run.</summary>
+    public RequestStage IsCheckedAt { get; }
 
     /// <summary>As late as possible, so that a request which a filter rejects starts nothing.</summary>
     public RequestStage StartsAt { get; set; }

@@ -1,8 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
 using Gossip.Node;
-using Gossip.Node.Instances;
-using Gossip.Node.Workloads;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.Logging;
@@ -13,7 +11,7 @@ namespace Gossip.AspNetCore;
 sealed partial class RoutingErrors(GossipNode node)
 {
     readonly ILogger logger = node.App.LoggerOf("Gossip.AspNetCore");
-    readonly ConcurrentDictionary<string, bool> unmappedRoutes = [], frontedSets = [];
+    readonly ConcurrentDictionary<string, bool> unmappedRoutes = [];
 
     /// <summary>The request has not reached its endpoint.</summary>
     public static RoutingException Unavailable(string cause) => new(StatusCodes.Status503ServiceUnavailable, cause);
@@ -52,22 +50,6 @@ sealed partial class RoutingErrors(GossipNode node)
         var route = (request.Http.GetEndpoint() as RouteEndpoint)?.RoutePattern.RawText ?? "";
         if (unmappedRoutes.TryAdd(route, true)) LogUnmapped(host, route);
     }
-
-    /// <summary>Once for each name, on a host that cannot run its instances. So it has other settings, and may check more.</summary>
-    public void WarnIfFrontHost(InstanceRouteOptions route)
-    {
-        if (route.GatewaySetting is not null || frontedSets.ContainsKey(route.Name) || !frontedSets.TryAdd(route.Name, true)) return;
-        var required = InstanceHandler.Find(node.Options, route.Name)?.Options.Workload.Placement.Required;
-        if (required is null || !required.TrueForAll(HasLabel)) LogFrontHost(route.Name);
-
-        bool HasLabel(HostLabel label) =>
-            node.Options.Labels.TryGetValue(label.Key, out var value) && (label.Values is [] || label.Values.Contains(value));
-    }
-
-    [LoggerMessage(310, LogLevel.Warning, "this host does not run instances of {Name}, and forwards their requests without running its "
-        + "middleware after routing. If its settings make it check more than their hosts, set IsGateway on the routes to true. "
-        + "Otherwise set it to false")]
-    partial void LogFrontHost(string name);
 
     [LoggerMessage(308, LogLevel.Warning,
         "the instance's host {Host} has no endpoint for the route {Route}, so clients get 404. Map it on every host that runs instances")]

@@ -7,7 +7,6 @@ using Microsoft.AspNetCore.OutputCaching;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.WebSockets;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 
@@ -20,7 +19,7 @@ public static class GossipDashboardExtensions
 
     /// <summary>
     /// Serves the dashboard of the cluster that <c>AddGossip</c> joins. If you call <c>RequireAuthorization</c> on the result, it admits
-    /// whoever meets that policy. Otherwise visitors need a login link from the app's log, except local ones in Development.
+    /// whoever meets that policy. Otherwise visitors need a link from <c>gossip ui-link</c>, except local ones in Development.
     /// </summary>
     /// <param name="endpoints">The host app.</param>
     /// <param name="path">Where the page is.</param>
@@ -37,12 +36,10 @@ public static class GossipDashboardExtensions
         var node = services.GetService<GossipNode>() ?? throw new InvalidOperationException(
             "MapGossipDashboard needs a node. Call builder.Services.AddGossip(...) before building the app.");
         var gateway = new HostGateway(node, isReadOnly, services);
-        services.GetRequiredService<IHostApplicationLifetime>().ApplicationStarted.Register(gateway.OnStarted);
         // The app need not call UseWebSockets for the terminal.
         var sockets = new WebSocketMiddleware(HandleAsync, Options.Create(ConsoleSocket.Options), NullLoggerFactory.Instance);
         return endpoints.Map($"{path.TrimEnd('/')}/{{**{Rest}}}", sockets.Invoke)
             .WithDisplayName("Gossip dashboard")
-            .WithMetadata(gateway)
             .WithMetadata(new OutputCacheAttribute { NoStore = true }) // The app's cache would answer without asking who may visit.
             .DisableRequestTimeout()
             .ExcludeFromDescription();

@@ -4,24 +4,17 @@ using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Security;
 using Gossip.Node;
 using Microsoft.AspNetCore.Authorization;
-using Microsoft.AspNetCore.Hosting.Server;
-using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
-using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 
 namespace Gossip.Dashboard.Hosting;
 
 /// <summary>The gateway in a host app. The app decides who may visit, and the app's own node answers, with no port of its own.</summary>
 sealed class HostGateway(GossipNode node, Func<HttpContext, bool>? isReadOnly, IServiceProvider services) : Gateway
 {
-    const string HowToLogIn = "Open the login link in the app's log; a visit adds a new one, at most once a minute. "
-        + "To use the app's own login instead, call MapGossipDashboard(...).RequireAuthorization(POLICY).";
-
     /// <summary>Behind a proxy on the same machine, every request comes from loopback.</summary>
     static readonly string[] ProxyHeaders =
         ["Forwarded", "Via", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "X-Original-For", "X-Original-Host", "X-Real-IP"];
@@ -29,30 +22,21 @@ sealed class HostGateway(GossipNode node, Func<HttpContext, bool>? isReadOnly, I
     readonly Lazy<KubernetesApi> api = new(() => new KubernetesApi(
         node.AskAsync, node.ClusterTime, () => node.Pods, changes: node.ChangesSinceAsync));
 
-    readonly LoginLinks logins = new(node, services.GetService<TimeProvider>() ?? TimeProvider.System,
-        services.GetRequiredService<ILoggerFactory>().CreateLogger("Gossip.Dashboard"));
+    readonly TimeProvider time = services.GetService<TimeProvider>() ?? TimeProvider.System;
 
     /// <summary>A proxy on the same machine can make any visitor look local, so only Development trusts that.</summary>
     bool AdmitsLocal => services.GetRequiredService<IHostEnvironment>().IsDevelopment();
 
-    /// <summary>Logs a login link, if visitors will need one.</summary>
-    public void OnStarted()
-    {
-        if (AdmitsLocal) return;
-        var endpoint = services.GetService<EndpointDataSource>()?.Endpoints.FirstOrDefault(one => one.Metadata.Contains(this));
-        if (endpoint is not null && !HasPolicy(endpoint)) logins.Log(UrlOf(endpoint), LogLevel.Information);
-    }
-
     protected override async Task<ApiAnswer?> AnswerAsync(HttpContext context, string path, string sessionToken)
     {
-        var endpoint = context.GetEndpoint();
+        var mount = MountOf(context.Request, path);
         if (path == "login" && HttpMethods.IsPost(context.Request.Method))
-            return await LogInAsync(context.Request, logins.Redeem, HowToLogIn);
-        if (!HasPolicy(endpoint) && !(AdmitsLocal && IsLocal(context)) && !logins.IsSession(sessionToken))
-        {
-            logins.Log(UrlOf(endpoint), LogLevel.Warning);
-            return Statuses.Unauthorized($"You are not logged in. {HowToLogIn}");
-        }
+            return await LogInAsync(context.Request, LinksOf(mount).Redeem,
+                $"This link has expired, or is for another URL or cluster key. {HowToLogIn(mount)}");
+        var hasPolicy = HasPolicy(context.GetEndpoint());
+        var needsLink = !hasPolicy && !(AdmitsLocal && IsLocal(context));
+        if (needsLink && !LinksOf(mount).IsSession(sessionToken))
+            return Statuses.Unauthorized($"You are not logged in. {HowToLogIn(mount)}");
         if (path == "session") return Session(isDemo: false, home: "host");
         var name = context.User.Identity?.Name is { Length: > 0 } known ? known : "local";
         var caller = new HostedCaller(Caller.Known(name, [Caller.Masters]), isReadOnly?.Invoke(context) ?? false);
@@ -61,23 +45,31 @@ sealed class HostGateway(GossipNode node, Func<HttpContext, bool>? isReadOnly, I
         if (caller.IsReadOnly && !isRead) return Statuses.Forbidden("You may look at this cluster, but not change it.");
         // Open streams would otherwise hold up the app's shutdown.
         await using var shutdown = services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping.Register(context.Abort);
-        await api.Value.HandleAsync(NodeContextOf(context, path, caller));
+        if (!LoginWatch.IsNeeded(context, path)) await ServeAsync();
+        else if (hasPolicy) await LoginWatch.ServeAsync(context, ServeAsync, new AppLogin(context, services).IsValidAsync, time);
+        else await LoginWatch.ServeAsync(context, ServeAsync, HasLinkAsync, time);
         return null;
+
+        Task ServeAsync() => api.Value.HandleAsync(NodeContextOf(context, path, caller));
+
+        Task<bool> HasLinkAsync() => Task.FromResult(!needsLink || LinksOf(mount).IsSession(sessionToken));
+    }
+
+    LoginLinks LinksOf(string mount) => new(node.Keyring, mount, time);
+
+    static string HowToLogIn(string mount) => $"Get a link with 'gossip ui-link URL'. The app sees this dashboard at {mount}. "
+        + "To use the app's own login instead, call MapGossipDashboard(...).RequireAuthorization(POLICY).";
+
+    /// <param name="path">The end of the request's path, after <c>api/</c>.</param>
+    static string MountOf(HttpRequest request, string path)
+    {
+        var whole = (request.PathBase + request.Path).Value!;
+        return LoginLinks.MountOf(request.Host, new PathString(whole[..whole.LastIndexOf($"/api/{path}", StringComparison.Ordinal)]));
     }
 
     /// <summary>ASP.NET Core has enforced the policy by now: it refuses to run an endpoint whose policy was not checked.</summary>
     static bool HasPolicy(Endpoint? endpoint) => endpoint?.Metadata is { } metadata
         && metadata.GetMetadata<IAuthorizeData>() is not null && metadata.GetMetadata<IAllowAnonymous>() is null;
-
-    /// <summary>The page at the address that the app listens on.</summary>
-    string UrlOf(Endpoint? endpoint)
-    {
-        var route = (endpoint as RouteEndpoint)?.RoutePattern.RawText ?? "";
-        var path = "/" + route[..(route.LastIndexOf('/') + 1)].TrimStart('/');
-        var listening = services.GetService<IServer>()?.Features.Get<IServerAddressesFeature>()?.Addresses.FirstOrDefault();
-        if (listening is null || BindingAddress.Parse(listening) is not { IsUnixPipe: false, IsNamedPipe: false } at) return path;
-        return $"{at.Scheme}://{(at.Host is "*" or "+" or "0.0.0.0" or "[::]" ? "localhost" : at.Host)}:{at.Port}{at.PathBase}{path}";
-    }
 
     static bool IsLocal(HttpContext context) =>
         context.Connection.RemoteIpAddress is { } remote && IPAddress.IsLoopback(remote)

@@ -17,7 +17,8 @@ sealed class LoopbackGateway(Sessions sessions, Func<NodeLink> findNode, Func<st
     protected override async Task<ApiAnswer?> AnswerAsync(HttpContext context, string path, string sessionToken)
     {
         var isPost = HttpMethods.IsPost(context.Request.Method);
-        if (path == "login" && isPost) return await LogInAsync(context.Request, sessions.Redeem, HowToLogIn);
+        if (path == "login" && isPost)
+            return await LogInAsync(context.Request, sessions.Redeem, $"This link was used or has expired. {HowToLogIn}");
         if (!sessions.IsValid(sessionToken)) return Statuses.Unauthorized($"You are not logged in. {HowToLogIn}");
         if (path == "session") return Session(isDemo: powerNode is not null);
         if (powerNode is not null && isPost && path.Split('/') is ["demo", "nodes", var name, var action and ("kill" or "start")])

@@ -71,7 +71,14 @@ sealed record HeaderLine(int Format) : BackupLine
 sealed record ScheduleLine(string Name, string Progress) : BackupLine;
 
 /// <summary>Followed by its entries.</summary>
-sealed record StateLine(string Group, int Entries) : BackupLine;
+sealed record StateLine(string Group, int Entries) : BackupLine
+{
+    /// <summary>Null unless its instance is stopped, and other spellings could not find the state without this.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public StoppedKey? Stopped { get; init; }
+}
+
+sealed record StoppedKey(string Name, string Key);
 
 sealed record EntryLine(string Key, byte[] Value) : BackupLine;
 

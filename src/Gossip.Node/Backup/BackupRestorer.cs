@@ -19,6 +19,8 @@ sealed class BackupRestorer(BackupNode node)
     /// <summary>A whole state.</summary>
     sealed record StateContent(string Group, StateEntry[] Entries) : BackupLine;
 
+    sealed record KeyContent(StoppedKey Stopped) : BackupLine;
+
     public static BackupSummary Count(BackupSummary summary, BackupLine line) => line switch
     {
         ItemLine => summary with { Items = summary.Items + 1 },
@@ -47,9 +49,11 @@ sealed class BackupRestorer(BackupNode node)
             summary = Count(summary, line);
 
             // An instance or a job that is restored must find its state.
-            if (line is not StateContent) await states.FinishAsync().ConfigureAwait(false);
+            if (line is not (StateContent or KeyContent)) await states.FinishAsync().ConfigureAwait(false);
             if (line is QueueLine item) open.Enqueue(RestoreAsync(item, cancel));
             else if (line is InstanceLine instance) open.Enqueue(RestoreAsync(instance, cancel));
+            else if (line is KeyContent { Stopped: var key })
+                open.Enqueue(node.AskAsync<InstanceWritten>(new RestoreStoppedKey(key.Name, key.Key), $"instances {key.Name}", cancel));
             else if (line is PausedQueueLine paused) await PauseAsync(paused.Queue, cancel).ConfigureAwait(false);
             else if (line is StateContent state) await states.AddAsync(state.Group, state.Entries).ConfigureAwait(false);
             else if (line is ScheduleLine { Name: var name } schedule)
@@ -101,6 +105,7 @@ sealed class BackupRestorer(BackupNode node)
                 throw new InvalidDataException($"line {number + 1} is out of place or has a bad value. Use an unedited backup");
             (number, hasEnded) = (number + 1, line is EndLine);
             if (line is QueueLine or PausedQueueLine or ScheduleLine or InstanceLine) yield return line;
+            if (line is StateLine { Stopped: { } stopped }) yield return new KeyContent(stopped);
             if (line is StateLine next) (state, bytes) = (next, 0);
             if (line is EntryLine entry) entries.Add(new StateEntry(entry.Key, entry.Value));
             if (line is EntryLine && (bytes += entries[^1].Size) > StateLimits.GroupBytes)
@@ -118,7 +123,8 @@ sealed class BackupRestorer(BackupNode node)
         QueueLine item => item.IsValid(),
         PausedQueueLine paused => NameGrammar.IsDnsLabel(paused.Queue),
         ScheduleLine schedule => NameGrammar.IsDnsLabel(schedule.Name) && ScheduleJson.Read(schedule.Progress) is not null,
-        StateLine state => state.Entries >= 0 && IsGroup(state.Group),
+        StateLine state => state.Entries >= 0 && IsGroup(state.Group)
+            && (state.Stopped is not { } key || (NameGrammar.IsDnsLabel(key.Name) && Fits(key.Key, Instance.MaxKeyBytes))),
         EntryLine entry => Fits(entry.Key, StateLimits.KeyBytes) && entry.Value.Length is > 0 and <= StateLimits.ValueBytes,
         InstanceLine instance => NameGrammar.IsDnsLabel(instance.Name) && instance.Key.Length > 0
             && Fits(instance.Key, Instance.MaxKeyBytes) && instance.Argument.Length is > 0 and <= Instance.MaxArgumentBytes,

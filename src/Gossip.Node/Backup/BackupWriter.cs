@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Gossip.Core.Instances;
+using Gossip.Core.Locks;
 using Gossip.Core.Queues;
 using Gossip.Core.Schedules;
 using Gossip.Core.State;
@@ -39,12 +40,14 @@ sealed class BackupWriter(BackupNode node)
     async IAsyncEnumerable<BackupLine> ReadAsync([EnumeratorCancellation] CancellationToken cancel)
     {
         yield return new HeaderLine(HeaderLine.Current);
+        var stopped = (await node.AskAsync<StoppedKeys>(new ListStoppedKeys(), "instances", cancel).ConfigureAwait(false)).Keys
+            .ToDictionary(one => LockNames.Instance + one.Key.Hash, one => new StoppedKey(one.Key.Set, one.Value));
         foreach (var group in (await node.AskAsync<StateGroups>(new ListStateGroups(), "state", cancel).ConfigureAwait(false)).Names)
         {
             var state = await node.AskAsync<StateResult>(new ExportState(group), $"state of {group}", cancel).ConfigureAwait(false);
             foreach (var (name, entries) in Partitions.IsPartition(group) ? Partitions.Split(state.Entries) : [(group, state.Entries)])
             {
-                yield return new StateLine(name, entries.Length);
+                yield return new StateLine(name, entries.Length) { Stopped = stopped.GetValueOrDefault(name) };
                 foreach (var (key, value) in entries) yield return new EntryLine(key, value.ToArray());
             }
         }

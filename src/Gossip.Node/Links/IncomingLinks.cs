@@ -25,12 +25,11 @@ sealed partial class IncomingLinks(FeatureContext context, LocalInstances instan
         var mayYetServeHttp = app is null && context.App.Started is { IsCancellationRequested: false };
         if (mayYetServeHttp) return;
 
-        var identity = Encoding.UTF8.GetBytes(app?.Identity.Value ?? "");
         var link = new CallLink(connection, context.App.Time, Serve);
         lock (links)
         {
             if (isStopping) return;
-            link.Writer.Write(new(0, PacketType.Welcome), identity);
+            link.Writer.Write(new(0, PacketType.Welcome), Encoding.UTF8.GetBytes(app?.Identity() ?? ""));
             links.Add(link);
         }
         await link.RunAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -62,6 +61,14 @@ sealed partial class IncomingLinks(FeatureContext context, LocalInstances instan
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await requests.WaitForZeroAsync().WaitAsync(timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (requests.Count is > 0 and var count) LogAbandoned(context.App.Logger, count);
+    }
+
+    /// <summary>Makes the clients open new links, which tell them the app's new identity. Running requests finish.</summary>
+    public void Reconnect()
+    {
+        CallLink[] open;
+        lock (links) open = [.. links];
+        foreach (var link in open) link.Drain();
     }
 
     public void OnLoopEnded() => CloseLinks();

@@ -53,6 +53,9 @@ sealed class HostApp : IAsyncDisposable
     /// <summary>An item fails the first time, and is mailed the second.</summary>
     public TaskCompletionSource<string> Mailed { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    /// <summary>New requests are rejected, and open ones go on, as when a sign-out has deleted the cookie.</summary>
+    public bool IsSignedOut { get; set; }
+
     public int OpenStreams => streams.Count;
 
     ConcurrentDictionary<string, bool> Seen { get; } = new();
@@ -79,6 +82,7 @@ sealed class HostApp : IAsyncDisposable
         try
         {
             if (isCut && streams.ContainsKey(context)) context.Abort();
+            else if (IsSignedOut) context.Response.StatusCode = StatusCodes.Status401Unauthorized;
             else await next(context);
         }
         finally

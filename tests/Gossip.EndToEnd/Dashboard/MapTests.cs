@@ -103,6 +103,24 @@ public sealed class MapTests(DashboardCluster cluster) : BrowserTest(cluster)
     }
 
     [Fact]
+    public async Task A_sign_out_ends_the_live_data_and_the_logs()
+    {
+        await OpenAsync($"{Cluster.Host.Dashboard}#/pods/default/talker/logs?container=second");
+        await Tab.SeeAsync(".log", "from the second container");
+
+        Cluster.Host.IsSignedOut = true;
+        try
+        {
+            await Tab.SeeAsync(".gate", "No access");
+            await LocalCluster.UntilAsync("the streams have ended", () => Task.FromResult(Cluster.Host.OpenStreams == 0));
+        }
+        finally
+        {
+            Cluster.Host.IsSignedOut = false;
+        }
+    }
+
+    [Fact]
     public async Task A_hidden_tab_holds_no_connection()
     {
         await OpenAsync($"{Cluster.Host.Dashboard}#/pods/default/talker/logs?container=second");

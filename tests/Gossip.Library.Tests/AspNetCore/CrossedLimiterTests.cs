@@ -62,7 +62,7 @@ public sealed class CrossedLimiterTests
         foreach (var owner in Hosts)
         {
             var endpoint = app.MapGet($"/{owner}/{{id}}", (HttpContext http) => http.GetInstance().Node);
-            endpoint.RouteToInstance(owner, "id", route => route.StartWith((_, _) => 0));
+            endpoint.RouteToInstance(owner, "id", WebCluster.StartAsPeer);
             if (!isBeforeRouting) endpoint.RequireRateLimiting("one");
         }
         app.Urls.Add($"http://127.0.0.1:{FreePorts.Take()}");

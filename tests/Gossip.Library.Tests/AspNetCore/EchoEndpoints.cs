@@ -8,7 +8,7 @@ static class EchoEndpoints
 {
     public static void Map(WebApplication app, string name)
     {
-        var group = app.MapGroup($"/{name}/{{id}}").RouteToInstance(name, "id", route => route.StartWith((_, _) => 0));
+        var group = app.MapGroup($"/{name}/{{id}}").RouteToInstance(name, "id", WebCluster.StartAsPeer);
         group.MapGet("/", (HttpContext http) => http.GetInstance().Node);
         group.MapPost("/", async (Stream body) =>
         {

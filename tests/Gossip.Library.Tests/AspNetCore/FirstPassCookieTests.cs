@@ -103,7 +103,7 @@ public sealed class FirstPassCookieTests(FirstPassCookieTests.Hosts hosts) : ICl
                 TempDataOf(http).Save();
             });
 
-            var routed = app.MapGroup("/c").RouteToInstance("room", http => http.User.Identity?.Name);
+            var routed = app.MapGroup("/c").RouteToInstance("room", http => http.User.Identity?.Name, WebCluster.AsPeer);
             routed.MapGet("/user", (HttpContext http) => http.User.Identity?.Name);
             routed.MapGet("/sign-out", http => http.SignOutAsync());
             routed.MapGet("/cookies", CookieNames);

@@ -86,7 +86,7 @@ public sealed class HandBackTests
             passes.Enqueue($"handler on {name} with cookie {http.Request.Cookies["pass"]}");
             using var reader = new StreamReader(http.Request.Body);
             await http.Response.WriteAsync(await reader.ReadToEndAsync());
-        }).RouteToInstance("room", "id");
+        }).RouteToInstance("room", "id", WebCluster.AsPeer);
         await cluster.StartAsync(app);
         return app;
     }

@@ -65,7 +65,7 @@ sealed class HostPair : IAsyncDisposable
     Task StartAsync(WebApplication app, Action<RouteGroupBuilder> map)
     {
         Use(app);
-        map(app.MapGroup("/{id}").RouteToInstance("room", "id"));
+        map(app.MapGroup("/{id}").RouteToInstance("room", "id", WebCluster.AsPeer));
         return Cluster.StartAsync(app);
     }
 }

@@ -25,25 +25,4 @@ public sealed class SetupWarningTests
 
         Assert.Equal(warnings, pair.Cluster.Warnings.Count(line => line.StartsWith("owner: this host lacks the Data Protection keys")));
     }
-
-    [Theory, InlineData(null, 1), InlineData(true, 0), InlineData(false, 0)]
-    public async Task A_front_host_warns_once_that_it_skips_its_middleware_unless_IsGateway_is_set(bool? isGateway, int warnings)
-    {
-        await using var pair = new HostPair
-        {
-            Use = app => app.MapGet("/front/{id}", () => "").RouteToInstance("room", "id", route =>
-            {
-                if (isGateway is { } value) route.IsGateway = value;
-            }),
-        };
-        await pair.StartAsync(_ => { });
-
-        foreach (var host in (WebApplication[])[pair.Owner, pair.Receiver, pair.Receiver])
-        {
-            using var client = WebCluster.ClientOf(HostPair.UrlOf(host));
-            await client.GetStringAsync("/front/a");
-        }
-
-        Assert.Equal(warnings, pair.Cluster.Warnings.Count(line => line.Contains("set IsGateway")));
-    }
 }

@@ -34,7 +34,7 @@ public sealed class StalledClientTests
             return next(http);
         });
         app.UseRouting();
-        app.MapGet("/{id}", FloodAsync).RouteToInstance("room", "id", route => route.StartWith((_, _) => 0));
+        app.MapGet("/{id}", FloodAsync).RouteToInstance("room", "id", WebCluster.StartAsPeer);
         await cluster.StartAsync(app);
         return app;
     }

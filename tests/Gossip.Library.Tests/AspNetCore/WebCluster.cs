@@ -44,6 +44,16 @@ sealed class WebCluster : IAsyncDisposable
     public static Task IdleAsync(int argument, InstanceContext run, CancellationToken stop) =>
         Task.Delay(System.Threading.Timeout.Infinite, stop);
 
+    /// <summary>For a host that stands for an equal one, and lacks the instances only so that it forwards every request.</summary>
+    public static void AsPeer(InstanceRouteOptions route) => route.IsGateway = false;
+
+    /// <inheritdoc cref="AsPeer"/>
+    public static void StartAsPeer(InstanceRouteOptions route)
+    {
+        AsPeer(route);
+        route.StartWith((_, _) => 0);
+    }
+
     public static HttpClient ClientOf(string url) =>
         new(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new Uri(url), Timeout = Timeout };
 

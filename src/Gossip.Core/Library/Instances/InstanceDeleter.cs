@@ -66,8 +66,8 @@ sealed class InstanceDeleter(SlotTable slots, IMemberList members, InstanceWrite
 
     void Finish(Deletion deletion, InstanceWritten result, Turn turn)
     {
-        if (slots.Instances.Spellings.AliasOf(deletion.Id) is null) turn.Reply(deletion.Request, result);
-        else writer.RemoveAlias(deletion.Id, (_, later) => later.Reply(deletion.Request, result));
+        if (!slots.Instances.Spellings.HasSpelling(deletion.Id)) turn.Reply(deletion.Request, result);
+        else writer.RemoveSpelling(deletion.Id, (_, later) => later.Reply(deletion.Request, result));
     }
 
     void Retry(Deletion deletion, Turn turn)

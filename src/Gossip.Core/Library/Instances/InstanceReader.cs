@@ -27,6 +27,8 @@ sealed class InstanceReader(SlotTable slots, IMemberList members)
         InstanceStatus Waiting(string reason) => new(instance, InstancePhase.Waiting, Reason: reason);
     }
 
+    public StoppedKeys ListStoppedKeys() => new(new(slots.Instances.Spellings.Stopped));
+
     public InstancePage List(ListInstances list, Instant now)
     {
         // '!' sorts before every hash, and '~' after.

@@ -25,6 +25,14 @@ sealed record AliasInstance(InstanceId Id, string Spelling) : Request;
 
 sealed record StopInstance(InstanceId Id) : Request;
 
+/// <summary>The unusual keys that stopped instances have left with their states. Backups keep them.</summary>
+sealed record ListStoppedKeys : DisklessRequest;
+
+sealed record StoppedKeys(Dictionary<InstanceId, string> Keys) : Reply;
+
+/// <summary>Does nothing if the key has a row.</summary>
+sealed record RestoreStoppedKey(string Set, string Key) : Request;
+
 /// <summary>Stops an instance, and deletes its durable state with its record.</summary>
 sealed record DeleteInstance(InstanceId Id) : Request;
 

@@ -10,7 +10,10 @@ namespace Gossip.Core.Instances;
 sealed class InstanceRouter(InstanceReader reader, InstanceWriter writer, KeyResolver keys, NodeId self) : INodePart
 {
     static readonly Type[] requests =
-        [typeof(StartInstance), typeof(AliasInstance), typeof(StopInstance), typeof(ListInstances), typeof(CountInstances)];
+    [
+        typeof(StartInstance), typeof(AliasInstance), typeof(StopInstance), typeof(ListInstances), typeof(CountInstances),
+        typeof(ListStoppedKeys), typeof(RestoreStoppedKey),
+    ];
 
     static readonly Refused full = new(RefusedBecause.TooLarge,
         "the cluster has 100,000 instances, which is the limit. Stop some, or serve several keys with one instance or with shards");
@@ -29,11 +32,17 @@ sealed class InstanceRouter(InstanceReader reader, InstanceWriter writer, KeyRes
                     (hasChanged, later) => later.Reply(id, new InstanceWritten(hasChanged)));
                 break;
             case StopInstance stop:
-                keys.NeedsAlias(stop.Id, turn, keepsAlias =>
-                    writer.Remove(stop.Id, keepsAlias, (hasChanged, later) => later.Reply(id, new InstanceWritten(hasChanged))));
+                keys.NeedsSpelling(stop.Id, turn, keepsSpelling =>
+                    writer.Remove(stop.Id, keepsSpelling, (hasChanged, later) => later.Reply(id, new InstanceWritten(hasChanged))));
                 break;
             case ListInstances list:
                 turn.Reply(id, reader.List(list, turn.Monotonic));
+                break;
+            case ListStoppedKeys:
+                turn.Reply(id, reader.ListStoppedKeys());
+                break;
+            case RestoreStoppedKey stopped:
+                writer.RestoreKey(stopped.Set, stopped.Key, (hasChanged, later) => later.Reply(id, new InstanceWritten(hasChanged)));
                 break;
             case CountInstances:
                 turn.Reply(id, reader.Count(turn.Monotonic));

@@ -19,7 +19,8 @@ sealed class InstanceWriter(SlotTable slots, IRowWriter writer, WriteOrder order
 
     sealed record Change(InstanceId Id, Func<Instance?, Turn, Instance?> Apply, Action<bool, Turn> Done)
     {
-        public bool KeepsAlias { get; init; } = true;
+        public bool KeepsSpelling { get; init; } = true;
+        public string? RestoredKey { get; init; }
     }
 
     readonly Dictionary<InstanceId, Queue<Change>> changes = []; // looked up only
@@ -44,13 +45,17 @@ sealed class InstanceWriter(SlotTable slots, IRowWriter writer, WriteOrder order
     public void Write(InstanceId id, Func<Instance?, Turn, Instance?> apply, Action<bool, Turn> done) =>
         Enqueue(new Change(id, apply, done));
 
-    /// <param name="keepsAlias">Whether a row that has an alias stays for it, so that the alias still leads to the durable state.</param>
-    public void Remove(InstanceId id, bool keepsAlias, Action<bool, Turn> done) =>
-        Enqueue(new Change(id, (_, _) => null, done) { KeepsAlias = keepsAlias });
+    /// <param name="keepsSpelling">Whether a row stays for its alias or unusual key, so that other spellings still find the state.</param>
+    public void Remove(InstanceId id, bool keepsSpelling, Action<bool, Turn> done) =>
+        Enqueue(new Change(id, (_, _) => null, done) { KeepsSpelling = keepsSpelling });
 
-    /// <summary>Removes a row that stayed for its alias, unless the instance was started again.</summary>
-    public void RemoveAlias(InstanceId id, Action<bool, Turn> done) =>
-        Enqueue(new Change(id, (latest, _) => latest, done) { KeepsAlias = false });
+    /// <summary>Removes a row that stayed for its spelling, unless the instance was started again.</summary>
+    public void RemoveSpelling(InstanceId id, Action<bool, Turn> done) =>
+        Enqueue(new Change(id, (latest, _) => latest, done) { KeepsSpelling = false });
+
+    /// <summary>Gives a restored state whose instance is stopped the row that leads other spellings to it.</summary>
+    public void RestoreKey(string set, string key, Action<bool, Turn> done) =>
+        Enqueue(new Change(InstanceId.Of(set, key), (latest, _) => latest, done) { RestoredKey = key });
 
     void Enqueue(Change change)
     {
@@ -79,24 +84,32 @@ sealed class InstanceWriter(SlotTable slots, IRowWriter writer, WriteOrder order
         // A partition may have left several rows of the name. The one that counts comes last.
         Uid[] rows = [.. slots.Objects.Every(name).OrderBy(row => !row.NameConflict).Select(row => row.Uid)];
         var isNew = rows.Length == 0;
-        var isOnlyAliasLeft = after is null && slots.Instances.Spellings.AliasOf(change.Id) is not null;
-        var dropsAlias = isOnlyAliasLeft && !change.KeepsAlias;
+        var unusualKey = after is null && before is not null && KeySpellings.IsUnusual(before.Key) ? before.Key : null;
+        var isOnlySpellingLeft = after is null && (unusualKey is not null || slots.Instances.Spellings.HasSpelling(change.Id));
+        var dropsSpelling = isOnlySpellingLeft && !change.KeepsSpelling;
 
-        if (ReferenceEquals(before, after) && !dropsAlias) Finish(false, turn);
-        else if (isOnlyAliasLeft && !dropsAlias)
-            foreach (var row in rows) writer.Edit(row, [Instance.StoppedCell], turn, row == rows[^1] ? OnStored : null);
+        if (isNew && change.RestoredKey is { } restored)
+            writer.Create(RowKind.Object, [BirthCell(), Instance.StoppedCellWith(restored)], turn, OnStored);
+        else if (ReferenceEquals(before, after) && !dropsSpelling) Finish(false, turn);
+        else if (isOnlySpellingLeft && !dropsSpelling)
+        {
+            var stopped = unusualKey is null ? Instance.StoppedCell : Instance.StoppedCellWith(unusualKey);
+            foreach (var row in rows) writer.Edit(row, [stopped], turn, row == rows[^1] ? OnStored : null);
+        }
         else if (after is null)
             foreach (var row in rows) writer.Remove(row, turn, row == rows[^1] ? OnStored : null);
         else if (isNew)
         {
             creating++;
-            var birth = new ObjectBirth(name, InstanceSetKind.ApiVersion) { IsProvisional = order.IsUnjoined };
             (string, ReadOnlyMemory<byte>)[] use = after.IsIdle ? [after.UseCell()] : [];
             (string, ReadOnlyMemory<byte>)[] alias = after.Alias is null ? [] : [after.Alias.Cell()];
-            writer.Create(RowKind.Object, [(Fields.Birth, birth.ToBytes()), after.SpecCell(), .. use, .. alias], turn, OnStored);
+            writer.Create(RowKind.Object, [BirthCell(), after.SpecCell(), .. use, .. alias], turn, OnStored);
         }
         else if (after.FirstSlot != before?.FirstSlot) writer.Edit(rows[^1], [after.SpecCell()], turn, OnStored);
         else writer.Edit(rows[^1], [after.Alias == before.Alias ? after.UseCell() : after.Alias!.Cell()], turn, OnStored);
+
+        (string, ReadOnlyMemory<byte>) BirthCell() =>
+            (Fields.Birth, new ObjectBirth(name, InstanceSetKind.ApiVersion) { IsProvisional = order.IsUnjoined }.ToBytes());
 
         void OnStored(Uid row, Turn now) => stored.Enqueue(later => Finish(!ReferenceEquals(before, after), later));
 

@@ -31,10 +31,11 @@ sealed class KeyResolver(InstanceIndex instances, StateRouter state)
     /// <summary>The same id, unless it is that of an alias.</summary>
     public InstanceId Resolve(InstanceId id) => FindAlias(id) is { } alias ? InstanceId.Of(id.Set, alias.Key) : id;
 
-    /// <summary>Whether a stopped instance's alias must stay, because it may lead to a state.</summary>
-    public void NeedsAlias(InstanceId id, Turn turn, Action<bool> done)
+    /// <summary>Whether a stopped instance's alias or unusual key must stay, because it may lead to a state.</summary>
+    public void NeedsSpelling(InstanceId id, Turn turn, Action<bool> done)
     {
-        var mustAsk = IsInPartitions(id.Set) && instances.Spellings.AliasOf(id) is not null && !HasRecord(id);
+        var hasSpelling = instances.Spellings.HasSpelling(id) || (instances.Find(id) is { } found && KeySpellings.IsUnusual(found.Key));
+        var mustAsk = IsInPartitions(id.Set) && hasSpelling && !HasRecord(id);
         if (mustAsk) state.Client.Find([GroupOf(id)], turn, (found, error, _) => done(found.Count > 0 || error is not null));
         else done(IsInPartitions(id.Set) || HasRecord(id));
     }
@@ -55,8 +56,9 @@ sealed class KeyResolver(InstanceIndex instances, StateRouter state)
         if (instances.Find(id) is not null || hasState(id)) return canonical;
 
         // The state of a stopped instance is known only by the hash of its key.
+        var candidates = instances.Spellings.FindStoppedKeys(set, canonical).Concat(KeySpellings.Usual(canonical, format));
         var stored = instances.Spellings.FindKey(set, canonical)
-            ?? KeySpellings.Usual(canonical, format).FirstOrDefault(spelling => hasState(InstanceId.Of(set, spelling)));
+            ?? candidates.FirstOrDefault(spelling => hasState(InstanceId.Of(set, spelling)));
         return stored ?? canonical;
     }
 

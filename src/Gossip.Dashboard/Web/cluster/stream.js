@@ -9,6 +9,7 @@ import { apply } from './store.js';
 // The node sends a frame every 2 s. After three missed frames the data is stale, and after eight the connection is given up.
 const STALE_AFTER = 6_000;
 const DEAD_AFTER = 16_000;
+const LOGIN_CHECK = 3_000;
 const MIN_RETRY = 250;
 const MAX_RETRY = 8_000;
 
@@ -36,7 +37,7 @@ export async function connect() {
     const started = Date.now();
     const error = await follow(signal).catch(error => error);
     if (signal.aborted) return;
-    set({ state: error.status === 401 || error.status === 403 ? 'denied' : 'stale', error: error.message });
+    set({ state: isDenial(error) ? 'denied' : 'stale', error: error.message });
     if (connection.lastFrame > started + MAX_RETRY) retry = MIN_RETRY;
     await sleep(retry * (1 + Math.random() / 2), signal);
     retry = Math.min(2 * retry, MAX_RETRY);
@@ -71,18 +72,33 @@ async function follow(abort) {
     // An address that names a page, the map included, is kept.
     if (!location.hash) location.replace(`#/${session.home ?? ''}`);
     let partial = '';
-    await readText(response, text => {
+    const reading = readText(response, text => {
       watch();
       const lines = text.split('\n');
       lines[0] = partial + lines[0];
       partial = lines.pop();
       lines.filter(Boolean).forEach(receive);
     });
+    // Only a host app has a sign-out.
+    await (session.home === 'host' ? Promise.race([reading, watchLogin(signal)]) : reading);
     throw new ApiError(0, 'The node closed the connection.');
   } finally {
     timers.forEach(clearTimeout);
     attempt.abort();
   }
+}
+
+/** Throws when the login has ended. A sign-out may only delete the browser's cookie, which the open stream cannot notice. */
+async function watchLogin(signal) {
+  while (!signal.aborted) {
+    await sleep(LOGIN_CHECK, signal);
+    const error = await get('session', signal).then(() => null, error => error);
+    if (error && isDenial(error)) throw error;
+  }
+}
+
+function isDenial(error) {
+  return error.status === 401 || error.status === 403;
 }
 
 function receive(line) {

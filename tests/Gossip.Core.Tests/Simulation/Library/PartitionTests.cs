@@ -264,6 +264,8 @@ public sealed class PartitionTests
     [Theory]
     [InlineData("007", "7")]
     [InlineData("-08", "-8")]
+    [InlineData("+7", "7")]
+    [InlineData("0000000000000000007", "7")]
     public void A_stopped_instances_state_is_found_under_another_spelling(string stored, string requested)
     {
         cluster.Fill([LockNames.Instance + InstanceId.Of("room", stored).Hash]);

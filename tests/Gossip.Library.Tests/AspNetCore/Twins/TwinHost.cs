@@ -27,9 +27,9 @@ sealed class TwinHost
 
         App = builder.Build();
         new TwinPipeline(App, hasExplicitRouting).Build();
-        var room = App.MapGroup("/rooms/{id}").RouteToInstance("room", "id", route => route.StartWith((_, _) => 0));
+        var room = App.MapGroup("/rooms/{id}").RouteToInstance("room", "id", WebCluster.StartAsPeer);
         room.Map("/text", Text);
-        App.MapGet("/file.txt", Text).RouteToInstance("room", "id", route => route.StartWith((_, _) => 0));
+        App.MapGet("/file.txt", Text).RouteToInstance("room", "id", WebCluster.StartAsPeer);
         SecurityRows.Map(App, room);
         MiddlewareRows.Map(App, room);
         ServerRows.Map(room);

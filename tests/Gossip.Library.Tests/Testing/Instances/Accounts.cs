@@ -14,6 +14,10 @@ sealed class Accounts : IAsyncDisposable
     public Action<IServiceCollection> AddServices { get; init; } = _ => { };
     public Func<TestHost, bool> Declares { get; init; } = _ => true;
     public Func<TestHost, string?> AppName { get; init; } = _ => null;
+
+    /// <summary>Only the second host has the label that the instances need.</summary>
+    public bool NeedsLabel { get; init; }
+
     public TimeSpan? IdleTimeout { get; init; }
     public ConcurrentQueue<string> Log { get; } = [];
 
@@ -74,6 +78,7 @@ sealed class Accounts : IAsyncDisposable
         builder.Services.AddGossip(gossip =>
         {
             gossip.DataFolder = "data";
+            if (NeedsLabel && host.Index == 1) gossip.Labels["accounts"] = "yes";
             if (Declares(host)) gossip.AddInstances<int>(Name, RunAsync, Configure);
         });
         return builder.Build();
@@ -83,6 +88,7 @@ sealed class Accounts : IAsyncDisposable
     {
         account.Exclusive = true;
         account.IdleTimeout = IdleTimeout;
+        if (NeedsLabel) account.OnHostsWith("accounts");
     }
 
     Task RunAsync(int argument, InstanceContext run, CancellationToken stop)

@@ -119,6 +119,37 @@ public sealed class LocationTests : IAsyncDisposable
         Assert.Equal("8", (await LocateAsync("08", KeyFormat.Integer)).Key);
     }
 
+    [Theory]
+    [InlineData("0F8Fad5b-d9cb-469f-a165-70867728950e", Lower, true), InlineData("+007", "7", false), InlineData(" 7", "07", false)]
+    public async Task An_unusual_spelling_leads_to_its_state_also_after_a_restore(string stored, string other, bool isGuid)
+    {
+        var cluster = await LaunchWithStateAsync();
+        var format = isGuid ? KeyFormat.Guid : KeyFormat.Integer;
+        await app.StartAsync(stored);
+        await app.AdvanceAsync(3);
+        await app.StopAsync(stored);
+        Assert.False(await app.StopAsync(stored));
+        await app.AdvanceAsync(3);
+
+        Assert.Empty(await app.ListAsync());
+        Assert.Equal(stored, (await LocateAsync(other, format)).Key);
+        Assert.Equal(other, (await LocateAsync(other)).Key);
+        using var backup = new MemoryStream();
+        await cluster.RunAsync(app.AnyHost.Get<IGossipBackup>().WriteAsync(backup));
+        await app.StartAsync(stored);
+        await app.AdvanceAsync(3);
+        Assert.Equal([1, 2], counts);
+
+        await cluster.RunAsync(app.AnyHost.Get<IGossipInstances>().DeleteAsync("camera", stored));
+        Assert.Equal(KeySpellings.Canonical(other, format), (await LocateAsync(other, format)).Key);
+
+        backup.Position = 0;
+        await cluster.RunAsync(app.AnyHost.Get<IGossipBackup>().RestoreAsync(backup));
+        await app.AdvanceAsync(1);
+        Assert.Equal(stored, (await LocateAsync(other, format)).Key);
+        Assert.Empty(await app.ListAsync());
+    }
+
     Task<TestCluster> LaunchWithStateAsync()
     {
         app.Options = options => options.Exclusive = true;

@@ -40,7 +40,8 @@ public sealed class RouteFilterTests : IAsyncDisposable
     {
         await app.LaunchAsync(2, Map);
         Assert.StartsWith("401", await app.PostAsync(0, "/accounts/a"));
-        Assert.StartsWith("400", await app.PostAsync(0, "/accounts/a/open?token&new=b", JsonContent.Create(-1)));
+        // A gateway creates no controller for validation alone.
+        Assert.StartsWith("400", await app.PostAsync(1, "/accounts/a/open?token&new=b", JsonContent.Create(-1)));
         Assert.Equal("401", await app.PostAsync(0, "/guarded/a"));
         Assert.Equal("400", await app.PostAsync(0, "/bound/a?page=1", JsonContent.Create("text")));
         Assert.Equal("400", await app.PostAsync(0, "/bound/a?page=one", JsonContent.Create(2)));
@@ -78,11 +79,10 @@ public sealed class RouteFilterTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_gateway_runs_only_the_filters_that_are_an_actions_only_guard()
+    public async Task A_gateway_runs_its_own_filters()
     {
         await app.LaunchAsync(2, (web, host) =>
         {
-            if (host.Index == 0) web.Use((http, next) => next(http));
             Map(web, host);
             web.MapPost("/counted/{id}", () => "done").AddEndpointFilter((call, next) =>
             {
@@ -94,7 +94,9 @@ public sealed class RouteFilterTests : IAsyncDisposable
         Assert.Equal("200 b=5", await app.PostAsync(0, "/accounts/b?token"));
         Assert.Equal("200 done", await app.PostAsync(0, "/counted/c"));
         Assert.Equal(["b", "c"], await app.KeysAsync());
-        Assert.Equal(["host-1"], app.Log);
+        Assert.Equal(["host-0", "host-1"], app.Log);
+        Assert.StartsWith("403", await app.PostAsync(0, "/accounts/b/front?token"));
+        Assert.Equal("200 b=5", await app.PostAsync(1, "/accounts/b/front?token"));
     }
 
     static void AddServices(IServiceCollection services)
@@ -130,6 +132,9 @@ public sealed class RouteFilterTests : IAsyncDisposable
 
         [HttpPost("open"), RouteToNewAccount]
         public string Open([FromBody, Range(0, 10)] int amount) => $"{Show()} {amount}";
+
+        [HttpPost("front"), RejectsOnFirstHost]
+        public string Front() => Show();
 
         [HttpPost("early"), ReadsInstance]
         public object? Early() => HttpContext.Items["read"];
@@ -173,6 +178,15 @@ public sealed class RouteFilterTests : IAsyncDisposable
         public void OnAuthorization(AuthorizationFilterContext context)
         {
             if (!context.HttpContext.Request.Query.ContainsKey("token")) context.Result = new UnauthorizedResult();
+        }
+    }
+
+    sealed class RejectsOnFirstHostAttribute : ActionFilterAttribute
+    {
+        public override void OnActionExecuting(ActionExecutingContext context)
+        {
+            var host = context.HttpContext.RequestServices.GetRequiredService<Node.IGossip>().Name;
+            if (host == "host-0") context.Result = new StatusCodeResult(403);
         }
     }
 

@@ -159,6 +159,7 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
         ("demo", "--json", "DemoTests.The_demo_holds_every_step_and_leaves_nothing"),
         ("demo", "--ui", "DemoTests"), ("demo", "--no-open", "DemoTests"),
         .. ((string[])["--port", "--no-open", "--server", "--json"]).Select(option => ("ui", option, "UiTests")),
+        ("ui-link", "--key-file", "UiLinkVerbTests"), ("ui-link", "--app-url", "UiLinkVerbTests"),
         ("chaos", "--nodes", "ChaosTests.Nothing_acknowledged_is_lost_and_everything_heals"),
         ("chaos", "--minutes", "ChaosTests.Nothing_acknowledged_is_lost_and_everything_heals"),
         ("chaos", "--seed", "ChaosTests.Nothing_acknowledged_is_lost_and_everything_heals"),

@@ -38,6 +38,31 @@ sealed record Instance(InstanceId Id, string Key, ReadOnlyMemory<byte> Argument,
     /// <summary>An empty array, which every release reads as no instance.</summary>
     public static (string, ReadOnlyMemory<byte>) StoppedCell => (SpecField, new[] { MessagePackCode.MinFixArray });
 
+    /// <summary>The same, followed by the key of the state that remains. An array of fewer than three fields is no instance.</summary>
+    public static (string, ReadOnlyMemory<byte>) StoppedCellWith(string key)
+    {
+        var buffer = new ArrayBufferWriter<byte>();
+        var writer = new MessagePackWriter(buffer);
+        writer.WriteArrayHeader(1);
+        writer.Write(key);
+        writer.Flush();
+        return (SpecField, buffer.WrittenMemory);
+    }
+
+    /// <summary>That of an instance, or of the state that a stopped one has left. Null if the row has none that can be read.</summary>
+    public static string? ReadKey(Row row)
+    {
+        try
+        {
+            var reader = new MessagePackReader(row[SpecField]?.Value ?? default);
+            return reader.ReadArrayHeader() == 0 ? null : Codec.ReadText(ref reader, MaxKeyBytes, "instance.key");
+        }
+        catch (Exception malformed) when (Codec.IsMalformed(malformed))
+        {
+            return null;
+        }
+    }
+
     public string PodName => field ??= Id.PodNameFor(Key);
 
     public (string, ReadOnlyMemory<byte>) SpecCell()
@@ -74,7 +99,7 @@ sealed record Instance(InstanceId Id, string Key, ReadOnlyMemory<byte> Argument,
 
     public static bool IsOf(Row row) => row[SpecField] is not null;
 
-    /// <summary>Null if the row cannot be read, or only keeps the alias of a stopped instance.</summary>
+    /// <summary>Null if the row cannot be read, or only keeps the alias or key of a stopped instance.</summary>
     public static Instance? Read(InstanceId id, Row row, KeyAlias? alias)
     {
         try

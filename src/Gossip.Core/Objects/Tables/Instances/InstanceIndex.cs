@@ -64,6 +64,7 @@ sealed class InstanceIndex(
         var after = row is null ? null : Instance.Read(id, row, Spellings.AliasOf(id));
         if (before is not null && before.Key != after?.Key) Spellings.Remove(before);
         if (after is not null && after.Key != before?.Key) Spellings.Add(after);
+        Spellings.SetStoppedKey(id, row is null || after is not null ? null : Instance.ReadKey(row));
         if (after is not null && instances.TryAdd(id.Hash, after)) Count++;
         if (instances.Count == 0) sets.Remove(id.Set);
 

@@ -9,12 +9,12 @@ using Microsoft.Extensions.Logging;
 namespace Gossip.AspNetCore;
 
 /// <summary>
-/// Warns if the hosts of an app do not share their Data Protection keys, since users would otherwise just seem to be signed out. Many apps
-/// have such keys and never use them, so the check waits for a request with a protected cookie or token.
+/// Warns if the app's key store is not shared by its hosts, since users would otherwise just seem to be signed out. Many apps never use
+/// their store, so the check waits for a request with a cookie or token from it. <see cref="ClusterProtector"/> needs no check.
 /// </summary>
 sealed partial class KeyRingCheck(GossipNode node, IServiceProvider services)
 {
-    /// <summary>How every protected payload begins in base64url.</summary>
+    /// <summary>How every payload from a key store begins in base64url.</summary>
     const string Magic = "CfDJ8";
 
     readonly ILogger logger = node.App.LoggerOf("Gossip.AspNetCore");
