@@ -8,13 +8,13 @@ namespace Gossip.Cli;
 /// <param name="standard">Prints the help of each single command.</param>
 sealed class RootHelp(SynchronousCommandLineAction standard) : SynchronousCommandLineAction
 {
-    const int RareInFirstLine = 9;
+    const int RareInFirstLine = 10;
 
     /// <summary>These are only named, in the last lines.</summary>
     static readonly string[] Rare =
     [
         "address", "attach", "boot", "chaos", "components", "convert", "cp", "dns", "hello", "key", "keygen", "net", "rebalance", "restore",
-        "rollback", "sim", "top", "uncordon", "units", "voters",
+        "rollback", "sim", "top", "ui-link", "uncordon", "units", "voters",
     ];
 
     public override bool ClearsParseErrors => true;
