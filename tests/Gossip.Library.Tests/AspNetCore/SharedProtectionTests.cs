@@ -13,7 +13,7 @@ using Microsoft.Extensions.Options;
 
 namespace Gossip.AspNetCore.Tests;
 
-/// <summary>Hosts with ASP.NET's default key store. Each has its own content root, so that store does not let them share payloads.</summary>
+/// <summary>Hosts with ASP.NET's default key store. Each has its own content root, so they share no payloads through it.</summary>
 public sealed class SharedProtectionTests : IDisposable
 {
     const string Purpose = "Microsoft.AspNetCore.Test";
