@@ -1,6 +1,7 @@
 using System.Threading.Channels;
 using Gossip.Core;
 using Gossip.Core.Kinds;
+using Gossip.Core.Leases;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Shutdown;
@@ -15,9 +16,14 @@ namespace Gossip.Node;
 /// <param name="inProcess">Null for a node without code of its host app.</param>
 sealed class Goodbye(RunningNode node, GossipOptions options, InProcessRuntime? inProcess, HostApp app)
 {
+    /// <summary>Only a node whose loop hangs takes this long.</summary>
+    static readonly TimeSpan SaveTimeout = TimeSpan.FromSeconds(1);
+
     readonly Lock gate = new();
     HandoverLoop? handover; // Null until the stop is announced.
     Instant announcedAt;
+
+    public bool HasHandedOverData => handover is { IsComplete: true };
 
     public void BeginStop() => Announce(ShutdownPlan.Announcement(options.LeavesOnStop));
 
@@ -42,6 +48,7 @@ sealed class Goodbye(RunningNode node, GossipOptions options, InProcessRuntime? 
             _ = runs.ContinueWith(_ => RunAsync(plan, CancellationToken.None), TaskScheduler.Default);
             return;
         }
+        if (node.LastingFolder is not null) await SendAsync(new(new SaveGrants(), SaveTimeout), CancellationToken.None).ConfigureAwait(false);
         await node.EndAsync().ConfigureAwait(false);
     }
 
@@ -72,7 +79,7 @@ sealed class Goodbye(RunningNode node, GossipOptions options, InProcessRuntime? 
         {
             if (handover is not null) return;
             announcedAt = app.Now.Monotonic;
-            handover = new HandoverLoop(node.Loop, options, app);
+            handover = new HandoverLoop(node.Loop, options, app, node.LastingFolder);
             node.Loop.Leave(NodeInput.StopRequested());
             _ = node.Loop.AskAsync(step.Vote, CancellationToken.None);
             node.Features.BeginStop();
