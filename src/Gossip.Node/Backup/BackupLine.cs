@@ -76,7 +76,13 @@ sealed record StateLine(string Group, int Entries) : BackupLine
     /// <summary>For the state of a shard, the count that it was written under, if that is known.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? Shards { get; init; }
+
+    /// <summary>Null unless its instance is stopped, and other spellings could not find the state without this.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public StoppedKey? Stopped { get; init; }
 }
+
+sealed record StoppedKey(string Name, string Key);
 
 sealed record EntryLine(string Key, byte[] Value) : BackupLine;
 
