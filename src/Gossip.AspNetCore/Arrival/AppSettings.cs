@@ -23,41 +23,46 @@ static partial class AppSettings
         | TERM | COLUMNS | LINES | STY | WINDOW | WINDOWID | GPG_TTY | SECURITYSESSIONID | TMUX                            # terminals
         | (TERM|ITERM|TMUX|SSH|SUDO|XDG|WT|WSL|VSCODE|GNOME|KONSOLE|KITTY)_.*
         | INVOCATION_ID | JOURNAL_STREAM | (SYSTEMD|LISTEN|WATCHDOG|MEMORY_PRESSURE)_.*                                    # systemd
-        | (MY_|K8S_)?(POD|NODE|HOST)_(NAME|IPS?|UID) | .*_SERVICE_(HOST|PORT.*) | .*_PORT_\d+_(TCP|UDP).*                  # Kubernetes
+        | (MY_|K8S_)?(POD|NODE|HOST)_(NAME|IPS?|UID) | .*_PORT_\d+_(TCP|UDP).*                                            # Kubernetes
         | (WEBSITE|CONTAINER_APP|MSI)_.* | IDENTITY_(ENDPOINT|HEADER)                                                      # Azure
         | (ECS|AWS_CONTAINER|FLY|NOMAD)_.* | DYNO )$
         """, RegexOptions.IgnorePatternWhitespace | RegexOptions.ExplicitCapture)]
     private static partial Regex PlatformVariable { get; }
 
+    [GeneratedRegex("_SERVICE_(HOST|PORT.*)$", RegexOptions.ExplicitCapture)]
+    private static partial Regex ServiceLink { get; }
+
     /// <param name="arguments">Those of the process, without the program.</param>
     public static string Hash(string? environment, IConfiguration? configuration, ReadOnlySpan<string> arguments)
     {
+        var isInPod = configuration?["KUBERNETES_SERVICE_HOST"] is not null;
         var settings =
             from setting in configuration?.AsEnumerable() ?? []
-            where setting.Value is not null && !IsPerHost(setting.Key, setting.Value)
+            where setting.Value is not null && !IsPerHost(setting.Key, setting.Value, isInPod)
             select $"{setting.Key.ToUpperInvariant()}={setting.Value}";
-        string?[] parts = [environment, .. settings.Order(StringComparer.Ordinal), .. FindBareArguments(arguments)];
+        string?[] parts = [environment, .. settings.Order(StringComparer.Ordinal), .. WithoutPerHost(arguments)];
         return Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\0', parts))), 0, 16);
     }
 
-    static bool IsPerHost(string key, string value)
+    static bool IsPerHost(string key, string value, bool isInPod)
     {
         // Kubernetes gives a pod one for each Service that existed when the pod started.
-        var isServiceLink = key.EndsWith("_PORT", StringComparison.Ordinal) && value.Contains("://", StringComparison.Ordinal);
+        var isServiceUrl = key.EndsWith("_PORT", StringComparison.Ordinal) && value.Contains("://", StringComparison.Ordinal);
+        var isServiceLink = isInPod && (isServiceUrl || ServiceLink.IsMatch(key));
         return isServiceLink || HostSetting.IsMatch(key) || PlatformVariable.IsMatch(key);
     }
 
-    /// <summary>The words that the configuration drops, such as <c>front</c>. Ports and paths differ between replicas.</summary>
-    static List<string> FindBareArguments(ReadOnlySpan<string> arguments)
+    /// <summary>The app may parse its arguments itself, so the configuration need not have them.</summary>
+    static List<string> WithoutPerHost(ReadOnlySpan<string> arguments)
     {
-        List<string> bare = [];
+        List<string> kept = [];
         for (var i = 0; i < arguments.Length; i++)
         {
-            if (arguments[i].Contains('=')) continue;
-            var hasValue = arguments[i].StartsWith("--", StringComparison.Ordinal) && i + 1 < arguments.Length;
-            if (hasValue) i++;
-            else if (arguments[i].All(letter => char.IsLetter(letter) || letter == '-')) bare.Add(arguments[i]);
+            var parts = arguments[i].TrimStart('-', '/').Split('=', 2);
+            var isOption = parts.Length == 2 || arguments[i].StartsWith("--", StringComparison.Ordinal);
+            if (!isOption || !HostSetting.IsMatch(parts[0])) kept.Add(arguments[i]);
+            else if (parts.Length == 1) i++; // The next word is its value.
         }
-        return bare;
+        return kept;
     }
 }

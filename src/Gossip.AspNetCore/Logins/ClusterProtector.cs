@@ -31,8 +31,8 @@ sealed class ClusterProtector(GossipNode node, string[] purposes, IDataProtector
     public byte[] Protect(byte[] plaintext)
     {
         ArgumentNullException.ThrowIfNull(plaintext);
-        // A host that generates its own key has none until it starts.
-        if (GetSecrets() is not [var primary, ..]) return local.Protect(plaintext);
+        // A host that generates its own key has none until it starts. One that ends with the process would sign users out at a restart.
+        if (node.Keyring is { IsOnlyInMemory: true } || GetSecrets() is not [var primary, ..]) return local.Protect(plaintext);
         var payload = new byte[HeaderLength + plaintext.Length];
         Marker.CopyTo(payload);
         RandomNumberGenerator.Fill(payload.AsSpan(MarkerLength, SaltLength));

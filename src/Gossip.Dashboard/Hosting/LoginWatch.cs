@@ -14,8 +14,7 @@ static class LoginWatch
     public static async Task ServeAsync(HttpContext context, Func<Task> serve, Func<Task<bool>> isLoggedIn, TimeProvider time)
     {
         using var timer = new PeriodicTimer(Interval, time);
-        // A login that only the app's middleware or the web server can check, such as Windows authentication, fails this at once.
-        var watching = await PassesAsync(isLoggedIn) ? WatchAsync(context, timer, isLoggedIn) : Task.CompletedTask;
+        var watching = WatchAsync(context, timer, isLoggedIn, hasPassed: await PassesAsync(isLoggedIn));
         try
         {
             await serve();
@@ -27,13 +26,14 @@ static class LoginWatch
         }
     }
 
-    static async Task WatchAsync(HttpContext context, PeriodicTimer timer, Func<Task<bool>> isLoggedIn)
+    /// <param name="hasPassed">A login that only the app's middleware or the web server can check never passes here.</param>
+    static async Task WatchAsync(HttpContext context, PeriodicTimer timer, Func<Task<bool>> isLoggedIn, bool hasPassed)
     {
         while (await timer.WaitForNextTickAsync())
         {
-            if (await PassesAsync(isLoggedIn)) continue;
-            context.Abort();
-            return;
+            var passes = await PassesAsync(isLoggedIn);
+            if (hasPassed && !passes) context.Abort();
+            hasPassed |= passes;
         }
     }
 

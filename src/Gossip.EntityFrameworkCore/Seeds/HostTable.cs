@@ -8,7 +8,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Gossip.EntityFrameworkCore;
 
 /// <param name="Heartbeat">Changes whenever the host reports. No clock is compared, so the hosts' clocks may differ.</param>
-/// <param name="IsExpectedBack">The host has the cluster's voter list in a directory that its app chose.</param>
+/// <param name="IsExpectedBack">The host has the cluster's voter list in a directory that outlasts it.</param>
 sealed record HostRow(string Cluster, string Address, long Heartbeat, bool IsExpectedBack);
 
 /// <summary>

@@ -15,6 +15,7 @@ sealed class TableSeeds(HostTable table, TimeProvider time) : ISeedSource
     Dictionary<HostRow, long> unchangedSince = [];
     long lastRead;
     long? contestedAt;
+    bool hasListed;
 
     public async Task<IReadOnlyList<string>> GetSeedsAsync(SeedHost host, CancellationToken cancel)
     {
@@ -29,11 +30,13 @@ sealed class TableSeeds(HostTable table, TimeProvider time) : ISeedSource
             if (!IsGone(row, host, now) || !await table.DeleteAsync(row, cancel)) listed.Add(row.Address);
         if (wasForeign) contestedAt = now;
 
-        // Hosts that all have one address would each take itself for the only one.
+        // Hosts that share addresses would each take their own for all. But the other host has usually crashed, so the first list
+        // still lets this one join a running cluster.
         var isContested = contestedAt is { } since && time.GetElapsedTime(since, now) <= MaxGap;
-        if (isContested && listed.Count == 1 && !host.HasVoters)
+        if (isContested && hasListed && !host.HasVoters)
             throw new InvalidOperationException($"another host has reported the same address, {host.Address}. If this lasts, set Advertise "
                 + "to an address at which the other hosts reach this one. Without such an address, run one replica only");
+        hasListed = true;
         return listed;
     }
 

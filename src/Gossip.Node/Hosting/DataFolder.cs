@@ -35,7 +35,9 @@ sealed class DataFolder : IDisposable
         if (storage.Path is not { } root) return new DataFolder { Gate = new DataGate(storage.Obstacle) };
         try
         {
-            var name = MachineFacts.ToLabel((environment?.ApplicationName ?? AppDomain.CurrentDomain.FriendlyName).Replace('.', '-'));
+            // One app may run several times on a machine, each on a port of its own.
+            var appName = (environment?.ApplicationName ?? AppDomain.CurrentDomain.FriendlyName).Replace('.', '-');
+            var name = MachineFacts.ToLabel(options.Port > 0 ? $"{options.Port}-{appName}" : appName);
             return await ClaimAsync(root, name, options, wait, cancel).ConfigureAwait(false);
         }
         catch (Exception error) when (error is (IOException or UnauthorizedAccessException) and not StoreFault)
@@ -46,12 +48,14 @@ sealed class DataFolder : IDisposable
 
     static async Task<DataFolder> ClaimAsync(string root, string app, GossipOptions options, FolderWait wait, CancellationToken cancel)
     {
-        var all = DefaultFolder.List(root, options);
-        var own = all.FindAll(path => options.Name is { } name ? StoredName(path) == name : DefaultFolder.IsOf(app, path));
+        var all = DefaultFolder.List(root, app, options);
+        var fitting = options.Name is { } name
+            ? all.FindAll(path => StoredName(path) == name)
+            : [.. all.OrderByDescending(path => DefaultFolder.IsOf(app, path))];
 
         // Any host can take a directory of its own, but only one at a time can have a given name.
-        if (options.Name is not null) await wait.UntilFreeAsync(own.FirstOrDefault(), cancel).ConfigureAwait(false);
-        var claimed = own.Select(DefaultFolder.TryClaim).FirstOrDefault(folder => folder is not null)
+        if (options.Name is not null) await wait.UntilFreeAsync(fitting.FirstOrDefault(), cancel).ConfigureAwait(false);
+        var claimed = fitting.Select(DefaultFolder.TryClaim).FirstOrDefault(folder => folder is not null)
             ?? DefaultFolder.Create(root, app, options.Cluster);
         return new DataFolder { claimed = claimed, LastingPath = claimed.Path, Siblings = all.FindAll(path => path != claimed.Path) };
     }

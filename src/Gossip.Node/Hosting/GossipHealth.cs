@@ -83,6 +83,8 @@ namespace Gossip.Node
             var live = view.Nodes.Where(seen => seen.Member.IsLive).Select(seen => seen.Member.Address);
             var unmet = string.Join(", ", running.Seeds?.Others.Except(live) ?? []);
             var missing = unmet.Length > 0 ? $", and no host is known at {unmet}" : "";
+            if (running.Poll is { Current.Text: var source })
+                return $"{Cause}{missing}. They are chosen once all hosts in {source} have met: start them, or remove those that are gone";
             return $"{Cause}{missing}. They are chosen once every host has met most of its seeds. "
                 + "If a seed is a load balancer, or the hosts use Discover, set ExpectedHosts";
         }

@@ -377,6 +377,7 @@ public sealed partial class GossipNode : IHostedLifecycleService, IAsyncDisposab
     {
         // The web server stops before this service does, and one open response makes it use up the whole shutdown timeout.
         using var stopping = host?.ApplicationStopping.Register(started.BeginStop);
+        if (host is not null) _ = failure.WatchAsync(started.Name, BalancerCheck.RunAsync(started, options));
         await failure.WatchAsync(started.Name, started.Completion).ConfigureAwait(false);
     }
 

@@ -136,8 +136,8 @@ public sealed class GossipOptions
     /// <summary>What stands for the user's application data in tests.</summary>
     internal LastingStorage? Storage { get; set; }
 
-    /// <summary>The node only empties a directory, inside a host that has a node of its own. See <see cref="FolderDrain"/>.</summary>
-    internal bool IsStandIn { get; set; }
+    /// <summary>Set on the node of a <see cref="FolderDrain"/>: the id of its host's cluster, or 0 for none yet.</summary>
+    internal ulong? StandInFor { get; set; }
 
     /// <summary>
     /// Gives up lost data instead of waiting for it. The node starts on a damaged <see cref="DataFolder"/> that no known node can repair,

@@ -38,7 +38,7 @@ sealed class HandoverLoop
         var counts = await lastCounts.ConfigureAwait(false);
         IsComplete = Array.TrueForAll(counts, left => left is { OnlyHere: 0 });
         var isLoss = counts.Any(left => left?.IsLoss(hasDataDirectory: directory is not null) == true);
-        if (!isLoss || options.IsStandIn) return;
+        if (!isLoss || options.StandInFor is not null) return;
         if (app.Sandbox is not null) return; // The hosts of a test cluster share the test's process.
         if (Environment.ExitCode == 0 && await IsClusteredAsync().ConfigureAwait(false)) Environment.ExitCode = 1;
     }

@@ -200,7 +200,7 @@ sealed class RunningNode
         RunningNode? node = null;
         try
         {
-            if (listening is not null) await seeds.FindNearbyAsync(listening, app.Logger, cancel).ConfigureAwait(false);
+            if (listening is not null) await seeds.FindNearbyAsync(listening, folder!, app.Logger, cancel).ConfigureAwait(false);
             node = new RunningNode(options, app, folder, listening, seeds);
             // Before this node's own pods start: what is left of another node may hold their addresses.
             if (app.Sandbox is null) await node.abandoned.EndAsync(TemporaryFolder.DefaultParent, cancel).ConfigureAwait(false);
@@ -242,7 +242,7 @@ sealed class RunningNode
 
     async Task CheckPeersAsync(CancellationToken cancel)
     {
-        if (cluster == 0) seeds.CheckVotersAreDecided();
+        seeds.CheckVoters(cluster);
         if (Sockets is not null && options.SeedSource is { } source) Poll = new SeedPoll(source, this, options, app.Logger);
         if (Poll is not null) await Poll.StartAsync(hasVoters: cluster != 0, cancel).ConfigureAwait(false);
         NodeAddress[] peers = [.. seeds.Addresses, .. Poll?.Current.Addresses ?? [], .. known];
@@ -253,17 +253,14 @@ sealed class RunningNode
     {
         Begin(claims.RunAsync);
         Begin(stop => usage.RunAsync(Loop, conditions.Set, stop));
-        var watch = Seeds = new SeedWatch(seeds.Fixed, Name, sockets, Loop, options, app.Logger, Poll);
+        var drain = new FolderDrain(folder!.Siblings, this, options, abandoned, app);
+        var watch = Seeds = new SeedWatch(seeds, Name, sockets, Loop, options, app.Logger, Poll) { Siblings = drain.HasMetAll };
         var followed = options.BindAddress is null && sockets.IsDualStack ? watch : null;
         Begin(new AddressWatch(sockets, options.Advertise is not null, Loop, note) { FollowsSeeds = followed }.RunAsync);
-        if (seeds.Discovery is { } discovery)
-        {
-            watch.OnDiscovered(seeds.Discovered);
-            Begin(stop => discovery.RunAsync(() => Loop.LiveMembers, watch.OnDiscovered, stop));
-        }
+        if (seeds.Discovery is { } discovery) Begin(stop => discovery.RunAsync(() => Loop.LiveMembers, watch.OnDiscovered, stop));
         if (seeds.Exist) Begin(watch.RunAsync);
         Poll?.Begin(watch.ReportChanges);
-        if (folder!.Siblings.Count > 0) Begin(stop => new FolderDrain(this, options, abandoned, app).RunAsync(folder.Siblings, stop));
+        Begin(drain.RunAsync);
     }
 
     void Perform(PodCommand command)

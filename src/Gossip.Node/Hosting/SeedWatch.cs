@@ -17,17 +17,21 @@ namespace Gossip.Node;
 /// five seconds for the first time, then each minute.
 /// </summary>
 sealed partial class SeedWatch(
-    ImmutableArray<Seed> seeds, string name, NetworkTransport transport, NodeLoop loop, GossipOptions options, ILogger logger,
+    StartSeeds start, string name, NetworkTransport transport, NodeLoop loop, GossipOptions options, ILogger logger,
     SeedPoll? poll)
 {
     static readonly TimeSpan First = TimeSpan.FromSeconds(5), Again = TimeSpan.FromMinutes(1);
 
     readonly Lock gate = new();
-    ImmutableArray<NodeAddress> discovered = [];
+    ImmutableArray<Seed> seeds = start.Fixed;
+    ImmutableArray<NodeAddress> discovered = start.Discovered;
     string lastTrouble = "";
     ImmutableArray<Seed> reported = [];
-    NodeAddress reportedAs;
+    (NodeAddress, bool HasMetSiblings) reportedAs;
     bool hasTold, hasVoters;
+
+    /// <inheritdoc cref="FolderDrain.HasMetAll"/>
+    public required Task Siblings { get; init; }
 
     /// <summary>As last resolved.</summary>
     public ImmutableArray<Seed> Seeds => seeds;
@@ -39,7 +43,7 @@ sealed partial class SeedWatch(
         .Where(address => address != transport.Address);
 
     /// <summary>Discovery is like a name that never resolves in full: there may always be nodes that it has not found.</summary>
-    bool HasUnresolved => options.Discover || All.Any(IsUnresolved);
+    bool HasUnresolved => options.Discover || !Siblings.IsCompleted || All.Any(IsUnresolved);
 
     /// <summary>A node that is alone should not be.</summary>
     public bool ExpectsOthers => All.Any(IsUnresolved) || Others.Any() || options is { Discover: true, ExpectedHosts: not 1 };
@@ -67,10 +71,10 @@ sealed partial class SeedWatch(
         lock (gate)
         {
             var all = All;
-            var isSame = reportedAs == transport.Address && all.Length == reported.Length && all.Zip(reported).All(IsUnchanged);
-            if (isSame) return;
+            var own = (transport.Address, Siblings.IsCompleted);
+            if (own == reportedAs && all.Length == reported.Length && all.Zip(reported).All(IsUnchanged)) return;
             reported = all;
-            reportedAs = transport.Address;
+            reportedAs = own;
             Report("");
         }
     }
@@ -81,7 +85,7 @@ sealed partial class SeedWatch(
         {
             lastTrouble = trouble;
             var all = All;
-            var canCount = !options.Discover || options.ExpectedHosts > 0 || poll is not null;
+            var canCount = Siblings.IsCompleted && (!options.Discover || options.ExpectedHosts > 0 || poll is not null);
             var report = new SeedReport([.. all.SelectMany(seed => seed.Addresses).Union(discovered)], trouble, HasUnresolved)
             {
                 Listed = canCount && !hasVoters ? [.. all.Where(seed => !seed.IsHint).Select(HostsOf)] : null,

@@ -19,7 +19,7 @@ public sealed class SharedProtectionTests : IDisposable
     const string Purpose = "Microsoft.AspNetCore.Test";
 
     readonly DirectoryInfo root = Directory.CreateTempSubdirectory("gossip-keys-");
-    readonly Keyring key = Keyring.Generate();
+    readonly Keyring key = Keyring.Parse(Keyring.Generate().Reveal());
     readonly List<IDisposable> hosts = [];
 
     public void Dispose()

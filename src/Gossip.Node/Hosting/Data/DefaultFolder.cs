@@ -24,9 +24,10 @@ sealed class DefaultFolder : IDisposable
     public string Path { get; }
 
     /// <summary>The directories of this cluster's hosts, whether they run or not. The one that was written last comes first.</summary>
-    public static List<string> List(string storage, GossipOptions options) =>
+    /// <exception cref="StoreFault">One that this app has made cannot be read, so its data would be hidden.</exception>
+    public static List<string> List(string storage, string app, GossipOptions options) =>
     [
-        .. Directory.GetDirectories(storage, $"*.{TagOf(options.Cluster)}.*").Where(path => Opens(path, options))
+        .. Directory.GetDirectories(storage, $"*.{TagOf(options.Cluster)}.*").Where(path => Opens(path, app, options))
             .OrderByDescending(path => File.GetLastWriteTimeUtc(new FolderFiles(path).Log)),
     ];
 
@@ -77,7 +78,7 @@ sealed class DefaultFolder : IDisposable
     static FileStream OpenClaim(string path) =>
         OwnerOnly.Open(System.IO.Path.Combine(path, ClaimFile), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
 
-    static bool Opens(string path, GossipOptions options)
+    static bool Opens(string path, string app, GossipOptions options)
     {
         try
         {
@@ -86,6 +87,11 @@ sealed class DefaultFolder : IDisposable
         catch (IOException missing) when (missing is FileNotFoundException or DirectoryNotFoundException)
         {
             return false; // It is being created or deleted.
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            if (!IsOf(app, path)) return false;
+            throw new StoreFault($"cannot read the data directory {path}: {error.Message} Give it to this user, or delete it", error);
         }
     }
 

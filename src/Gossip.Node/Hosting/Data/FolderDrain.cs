@@ -1,6 +1,8 @@
 using System.Net;
 using Gossip.Core.Primitives;
+using Gossip.Core.Requests;
 using Gossip.Core.Tables.Claims;
+using Gossip.Core.View;
 using Gossip.Node.Transport;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -11,21 +13,25 @@ namespace Gossip.Node;
 /// Brings in the votes and data of this machine's default directories that no host has claimed, as when one host starts where three
 /// ran. Each gets a node without the app's code, which joins, hands everything over, and leaves. Only then is the directory deleted.
 /// </summary>
-sealed partial class FolderDrain(RunningNode host, GossipOptions options, AbandonedNodes abandoned, HostApp app)
+sealed partial class FolderDrain(
+    IReadOnlyList<string> paths, RunningNode host, GossipOptions options, AbandonedNodes abandoned, HostApp app)
 {
     static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
 
-    public async Task RunAsync(IReadOnlyList<string> paths, CancellationToken stop)
-    {
-        // Hosts that start together, as after a reboot, get their own directories back.
-        await Task.Delay(options.Timings.SyncWait, stop).ConfigureAwait(false);
-        await Task.WhenAll(paths.Select(path => TryDrainAsync(path, stop))).ConfigureAwait(false);
-    }
+    /// <summary>One for each directory. It completes once the host has met the directory's node, or never will.</summary>
+    readonly Dictionary<string, TaskCompletionSource> meetings = paths.ToDictionary(path => path, _ => new TaskCompletionSource());
+
+    /// <summary>Until this completes, a directory may bring a voter list, so the host must not found one.</summary>
+    public Task HasMetAll => Task.WhenAll(meetings.Values.Select(meeting => meeting.Task));
+
+    public Task RunAsync(CancellationToken stop) => Task.WhenAll(meetings.Keys.Select(path => TryDrainAsync(path, stop)));
 
     async Task TryDrainAsync(string path, CancellationToken stop)
     {
         try
         {
+            // Hosts that start together, as after a reboot, get their own directories back.
+            await Task.Delay(options.Timings.SyncWait, stop).ConfigureAwait(false);
             using var folder = DefaultFolder.TryClaim(path);
             if (folder is null) return;
             LogBegun(app.Logger, path);
@@ -41,18 +47,28 @@ sealed partial class FolderDrain(RunningNode host, GossipOptions options, Abando
         {
             LogKept(app.Logger, path, error.Message);
         }
+        finally
+        {
+            meetings[path].TrySetResult();
+        }
     }
 
     /// <returns>What only the directory has; null if nothing.</returns>
     async Task<string?> DrainAsync(string path, CancellationToken stop)
     {
         await abandoned.EndPodsAsync(path, DataFolder.StoredName(path) ?? "", stop).ConfigureAwait(false);
-        await using var node = new GossipNode(Options.Create(StandInOptions(path)));
+        var reply = await host.Loop.AskAsync(Look.WithoutPods, stop).ConfigureAwait(false);
+        if (reply is not Seen { View: var view }) return "this host has stopped";
+        await using var node = new GossipNode(Options.Create(StandInOptions(path, view.Voters?.Cluster ?? 0)));
         await node.StartAsync(stop).ConfigureAwait(false);
         var running = node.Current!;
         await node.CaughtUpAsync(stop).ConfigureAwait(false);
         running.BeginStop();
-        while (!await MayLeaveAsync(node, stop).ConfigureAwait(false)) await Task.Delay(PollInterval, stop).ConfigureAwait(false);
+        await UntilAsync(node, HasMetHost, stop).ConfigureAwait(false);
+        meetings[path].TrySetResult();
+
+        // After a crash, a vote can take longer to hand over than a shutdown waits.
+        await UntilAsync(node, seen => HasMetHost(seen) && seen.Voters?.Has(seen.Self) == false, stop).ConfigureAwait(false);
         await node.StopAsync(stop).ConfigureAwait(false);
         stop.ThrowIfCancellationRequested();
         if (!running.HasHandedOverData) return "no other host could take all of its jobs and state";
@@ -60,15 +76,14 @@ sealed partial class FolderDrain(RunningNode host, GossipOptions options, Abando
         return Directory.Exists(claims) && Directory.EnumerateFileSystemEntries(claims).Any() ? $"it has volumes in {claims}" : null;
     }
 
-    /// <summary>After a crash, a vote can take longer to hand over than a shutdown waits.</summary>
-    async Task<bool> MayLeaveAsync(GossipNode node, CancellationToken stop)
+    bool HasMetHost(ClusterView view) => view.Nodes.Any(seen => seen.Member.IsLive && seen.Member.Id == NodeId.Of(host.Name));
+
+    static async Task UntilAsync(GossipNode node, Func<ClusterView, bool> condition, CancellationToken stop)
     {
-        var view = await node.LookAsync(stop).ConfigureAwait(false);
-        var hasMetHost = view.Nodes.Any(seen => seen.Member.IsLive && seen.Member.Id == NodeId.Of(host.Name));
-        return hasMetHost && view.Voters is { } voters && !voters.Has(view.Self);
+        while (!condition(await node.LookAsync(stop).ConfigureAwait(false))) await Task.Delay(PollInterval, stop).ConfigureAwait(false);
     }
 
-    GossipOptions StandInOptions(string path)
+    GossipOptions StandInOptions(string path, ulong cluster)
     {
         var standIn = new GossipOptions
         {
@@ -76,7 +91,7 @@ sealed partial class FolderDrain(RunningNode host, GossipOptions options, Abando
             Keyring = options.Keyring,
             DataFolder = path,
             LeaveOnStop = true,
-            IsStandIn = true,
+            StandInFor = cluster,
             BindAddress = host.IsClosed ? $"{IPAddress.Loopback}" : options.BindAddress,
             Advertise = host.IsClosed ? null : $"{host.Address.ToIPAddress()}",
             Port = 0,

@@ -18,7 +18,7 @@ public interface ISeedSource
     /// <returns>Each as <c>host:port</c>, with or without the caller. An exception is logged, and the last result stays in use.</returns>
     Task<IReadOnlyList<string>> GetSeedsAsync(SeedHost host, CancellationToken cancel);
 
-    /// <summary>The host has left its cluster. It is not called after a crash, or for a host that is expected back.</summary>
+    /// <summary>The host has left its cluster. It is not called after a crash, or for a host that is expected back or has the last copy of data.</summary>
     /// <param name="host">The caller.</param>
     /// <param name="cancel">Cancelled after 2 s.</param>
     Task RemoveAsync(SeedHost host, CancellationToken cancel);
@@ -35,7 +35,7 @@ public sealed record SeedHost(string Name, IPEndPoint Address)
     /// <summary>Its cluster has voters.</summary>
     internal bool HasVoters { get; init; }
 
-    /// <summary>It keeps its vote while it is stopped.</summary>
+    /// <summary>Its data outlasts it.</summary>
     internal bool IsExpectedBack { get; init; }
 
     /// <summary>They tell its cluster from others in one registry: one for each of its keys, the primary first.</summary>

@@ -95,7 +95,7 @@ sealed partial class SeedPoll(ISeedSource source, RunningNode node, GossipOption
     {
         Members = members,
         HasVoters = hasVoters,
-        IsExpectedBack = !options.LeavesOnStop,
+        IsExpectedBack = node.LastingFolder is not null,
         ClusterIds = [.. options.Keyring!.Derive($"gossip seeds {options.Cluster}", 16).Select(id => Convert.ToHexStringLower(id))],
     };
 

@@ -9,7 +9,7 @@ namespace Gossip.Node;
 /// <summary>Where a starting node looks for the others: its configured seeds, the hosts of its machine, and the local network.</summary>
 sealed class StartSeeds(GossipOptions options, ImmutableArray<Seed> configured) : IDisposable
 {
-    bool isOpenEnded;
+    bool isOpenEnded, hasSiblings;
 
     /// <summary>The configured seeds, and after <see cref="FindNearbyAsync"/> also the hosts of this machine.</summary>
     public ImmutableArray<Seed> Fixed { get; private set; } = configured;
@@ -21,14 +21,15 @@ sealed class StartSeeds(GossipOptions options, ImmutableArray<Seed> configured) 
     public ImmutableArray<NodeAddress> Addresses => [.. Fixed.SelectMany(seed => seed.Addresses), .. Discovered];
 
     /// <summary>Others may be found, now or later.</summary>
-    public bool Exist => Fixed.Length > 0 || isOpenEnded;
+    public bool Exist => Fixed.Length > 0 || isOpenEnded || hasSiblings;
 
     public static async Task<StartSeeds> ResolveAsync(GossipOptions options, CancellationToken cancel) =>
         new(options, [.. await Task.WhenAll(options.Seeds.Select(text => Seed.FindAsync(text, cancel))).ConfigureAwait(false)]);
 
-    public async Task FindNearbyAsync(Listening listening, ILogger logger, CancellationToken cancel)
+    public async Task FindNearbyAsync(Listening listening, DataFolder folder, ILogger logger, CancellationToken cancel)
     {
         isOpenEnded = options.Discover || options.SeedSource is not null;
+        hasSiblings = folder.Siblings.Count > 0;
         if (listening.Neighbours is { } local) Fixed = Fixed.AddRange(await local.FindAsync(logger, cancel).ConfigureAwait(false));
         if (!options.Discover) return;
         Discovery = LanDiscovery.Open(listening.Transport, options.Cluster, logger);
@@ -38,14 +39,19 @@ sealed class StartSeeds(GossipOptions options, ImmutableArray<Seed> configured) 
     public NodeConfig ApplyTo(NodeConfig config) => config with
     {
         Seeds = Addresses,
-        HasUnresolvedSeeds = isOpenEnded || Fixed.Any(seed => seed.Addresses.IsEmpty),
+        HasUnresolvedSeeds = isOpenEnded || hasSiblings || Fixed.Any(seed => seed.Addresses.IsEmpty),
         SeedHints = [.. Fixed.Where(seed => seed.IsHint).SelectMany(seed => seed.Addresses)],
     };
 
-    /// <summary>For a node without voters. Discovery cannot tell how many hosts there are, so it never entitles one to found.</summary>
+    /// <summary>Discovery cannot tell how many hosts there are, so it never entitles one to found.</summary>
     /// <exception cref="GossipStartException">The app's work needs voters, and nothing would ever choose them.</exception>
-    public void CheckVotersAreDecided()
+    /// <param name="cluster">The id of the cluster that the node's data belongs to; 0 if it has no voters.</param>
+    public void CheckVoters(ulong cluster)
     {
+        // Joining would merge the two clusters.
+        if (options.StandInFor is > 0 and var expected && cluster != 0 && cluster != expected)
+            throw new GossipStartException(nameof(GossipOptions.Cluster), "it belongs to another cluster with the same key and name");
+        if (cluster != 0) return;
         var isUndecided = Discovery is not null && Addresses.IsEmpty && options is { ExpectedHosts: 0, Guest: false, SeedSource: null };
         if (isUndecided && options.Seeds.Count == 0 && VoterWork.Of(options) is { } work)
             throw new GossipStartException(nameof(GossipOptions.ExpectedHosts), $"{work} needs voters, and Discover has found no cluster. "

@@ -80,6 +80,8 @@ public abstract class HostTableContract
         var (first, second) = (SeedsOf(database), SeedsOf(database));
         var founder = First with { HasVoters = true };
         await first.GetSeedsAsync(founder, default);
+        await SeedsOf(database).GetSeedsAsync(Second, default);
+        Assert.Equal(2, (await second.GetSeedsAsync(First, default)).Count);
 
         foreach (var isFirstAlive in (bool[])[true, true, true, false, false, false])
         {
@@ -88,7 +90,7 @@ public abstract class HostTableContract
             time.Advance(TimeSpan.FromSeconds(5));
         }
 
-        Assert.Single(await second.GetSeedsAsync(First, default));
+        Assert.Contains($"{First.Address}", await second.GetSeedsAsync(First, default));
     }
 
     [Fact]

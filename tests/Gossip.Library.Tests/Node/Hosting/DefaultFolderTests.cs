@@ -1,3 +1,4 @@
+using System.Threading.Channels;
 using Gossip.Node.Sealing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -64,16 +65,48 @@ public sealed class DefaultFolderTests : IAsyncDisposable
     [Fact]
     public async Task A_host_takes_over_the_directory_of_one_that_does_not_return()
     {
-        var first = await apps.StartAsync(options => options.Name = "first");
+        var starts = Channel.CreateUnbounded<int>();
+        Action<GossipOptions> Named(string name) => options =>
+        {
+            options.Name = name;
+            options.AddSingleton("counter", async (context, stop) =>
+            {
+                var count = await context.State.GetAsync<int>("starts", stop) + 1;
+                await context.State.SetAsync("starts", count, stop);
+                starts.Writer.TryWrite(count);
+                await Task.Delay(Timeout.Infinite, stop);
+            });
+        };
+        var first = await apps.StartAsync(Named("first"));
         await EnqueueAsync(first, "kept");
+        Assert.Equal(1, await starts.Reader.ReadAsync().AsTask().WaitAsync(TestTimeout.Hang));
         await first.StopAsync();
 
-        var second = await apps.StartAsync(options => options.Name = "second");
-        await apps.Log.AwaitAsync(line => line.Text.Contains("it is deleted", StringComparison.Ordinal));
+        var second = await apps.StartAsync(Named("second"));
 
+        Assert.Equal(2, await starts.Reader.ReadAsync().AsTask().WaitAsync(TestTimeout.Hang));
+        await apps.Log.AwaitAsync(line => line.Text.Contains("it is deleted", StringComparison.Ordinal));
         Assert.NotNull(await FindAsync(second, "kept"));
         Assert.Equal([LocalApps.NodeOf(second).DataFolder], Directory.GetDirectories(apps.Storage));
-        await using var held = await second.Services.GetRequiredService<IGossipLocks>().AcquireAsync("order", TestTimeout.Hang);
+    }
+
+    [Fact]
+    public async Task The_directory_of_a_separate_cluster_with_the_same_key_stays()
+    {
+        Action<GossipOptions> Named(string name) => options =>
+        {
+            options.Name = name;
+            options.Port = 0;
+        };
+        var (production, staging) = (await apps.StartAsync(Named("production")), await apps.StartAsync(Named("staging")));
+        foreach (var host in (IHost[])[production, staging])
+            await TestCluster.UntilAsync(LocalApps.NodeOf(host), view => view.Voters is not null);
+        await Task.WhenAll(production.StopAsync(), staging.StopAsync());
+
+        await apps.StartAsync(Named("staging"));
+
+        await apps.Log.AwaitAsync(line => line.Text.Contains("belongs to another cluster", StringComparison.Ordinal));
+        Assert.Equal(2, Directory.GetDirectories(apps.Storage).Length);
     }
 
     [Theory, InlineData(true), InlineData(false)]

@@ -1,5 +1,8 @@
 using System.Collections.Concurrent;
+using System.Net;
 using Gossip.Cli.Demo;
+using Gossip.Node.Tests.Transport;
+using Gossip.Node.Transport;
 
 namespace Gossip.Node.Tests.Hosting;
 
@@ -54,6 +57,26 @@ public sealed class SeedTests : IAsyncDisposable
         registry.IsDown = false;
 
         await LocalApps.UntilHealthAsync(third, "Healthy: 2 members");
+    }
+
+    [Fact]
+    public async Task A_load_balancer_as_the_seed_ends_the_check_with_the_setting_that_is_needed()
+    {
+        var own = new IPEndPoint(IPAddress.Loopback, FreePorts.Take());
+        using var balancer = new TcpProxy(() => own.ToNodeAddress());
+        await using var cluster = new TestCluster();
+        var node = await cluster.StartAsync("a", options =>
+        {
+            options.Port = own.Port;
+            options.Seeds.Add($"{balancer.EndPoint}");
+            options.Timings = options.Timings with { SyncWait = TimeSpan.FromSeconds(0.2), DigestInterval = TimeSpan.FromSeconds(0.1) };
+            options.AddSingleton("leader", (_, stop) => Task.Delay(Timeout.Infinite, stop));
+        });
+
+        var check = BalancerCheck.RunAsync(node.Current!, node.Options).WaitAsync(TestTimeout.Hang);
+
+        Assert.Equal("ExpectedHosts", (await Assert.ThrowsAsync<GossipStartException>(() => check)).Option);
+        Assert.Null((await node.LookAsync()).Voters);
     }
 
     [SystemTest] // It uses multicast.

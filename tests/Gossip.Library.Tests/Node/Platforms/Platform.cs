@@ -72,6 +72,7 @@ sealed class Platform(Link link) : IAsyncDisposable
             "dotnet", typeof(Platform).Assembly.Location, nameof(PlatformHost), $"--urls=http://127.0.0.1:{port}",
         ])
         {
+            WorkingDirectory = Files.FullName,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };

@@ -12,7 +12,8 @@ static class PlatformHost
     public static async Task<int> RunAsync(string[] args)
     {
         var builder = WebApplication.CreateSlimBuilder(args);
-        builder.Logging.AddConsole(console => console.LogToStandardErrorThreshold = LogLevel.Trace).AddFilter("Microsoft", LogLevel.Error);
+        builder.Logging.AddConsole(console => console.LogToStandardErrorThreshold = LogLevel.Trace).AddFilter("Microsoft", LogLevel.Error)
+            .AddFilter("Microsoft.Extensions.Diagnostics.HealthChecks", LogLevel.None);
         builder.Services.AddGossip(builder.Configuration.GetSection("Gossip"), gossip => gossip
             .AddQueue<int>("mail", (item, _, _) => Console.Out.WriteLineAsync($"done {item}"))
             .AddSingleton("leader", async (context, stop) =>
