@@ -194,15 +194,16 @@ public sealed class PartitionTests
         var run = new StateRun(cluster, cluster.Nodes[0], group);
         run.Write("left");
         cluster.Run(5);
-        var former = cluster.HoldersOf(copied).First(node => node != run.Node);
-        former.LosePower();
+        var holders = cluster.HoldersOf(copied);
+        var former = holders[0];
+        var snapshot = former.Store.Copy();
         cluster.Run(30);
         run.Write("lost");
+        cluster.Run(30);
         run.End();
-        var holders = cluster.HoldersOf(copied);
         foreach (var node in holders) node.LosePower();
-        cluster.Restart(former);
-        foreach (var node in holders) cluster.Restart(node, losesDisk: true);
+        former.Store.Restore(snapshot);
+        foreach (var node in holders) cluster.Restart(node, losesDisk: node != former);
         cluster.Run(30);
 
         var restore = cluster.Ask(former, new ImportState(group, [StateRun.Entry("saved")]) { KeepsExisting = true });
