@@ -39,8 +39,8 @@ sealed class HostAppRestore(BackupFile backup, NodeClient node, string? state, b
         {
             using var response = await node.SendAsync(request, cancel);
             var counts = await NodeClient.ReadAsync(response, cancel);
-            return new RestoredHostApps(
-                HostAppDownload.SummaryOf(counts), counts.Number("keptStates"), counts["keptStateNames"] is null ? [] : counts.Texts("keptStateNames"));
+            var names = counts["keptStateNames"] is null ? [] : counts.Texts("keptStateNames");
+            return new RestoredHostApps(HostAppDownload.SummaryOf(counts), counts.Number("keptStates"), names);
         }
         catch (Exception failed) when (failed is CliFailure || BackupFile.IsUnreadable(failed))
         {

@@ -11,7 +11,8 @@ namespace Gossip.Node.Transport;
 
 /// <summary>
 /// UDP for datagrams and TCP for frames, on one port number; everything sealed. Where there is NAT, <see cref="RoutedDatagrams"/>
-/// get datagrams across it and the <see cref="PeerDialer"/> connections. Where UDP does not pass, <see cref="TcpFallback"/> carries datagrams.
+/// get datagrams across it and the <see cref="PeerDialer"/> connections.
+/// Where UDP does not pass, <see cref="TcpFallback"/> carries datagrams.
 /// </summary>
 sealed class SocketTransport : NetworkTransport
 {
