@@ -60,6 +60,7 @@ static class DeployBench
                     await TimeAsync("filled", cluster.Value.Matrix.FillAsync);
                 }
                 results.Add(new($"{name}: passed after", "s", await TimeAsync(name, () => step(cluster.Value.Matrix))));
+                Console.Error.WriteLine($"{DateTime.Now:HH:mm:ss} at its end, {cluster.Value.Hosts.TakeWaits()}");
             }
             catch (Exception error) when (error is IOException or TimeoutException)
             {

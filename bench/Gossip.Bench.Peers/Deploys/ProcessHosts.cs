@@ -68,7 +68,7 @@ sealed class ProcessHosts(BenchRun run, MatrixSizes sizes, string[] rows, Matrix
     {
         var settings = all.GetValueOrDefault(host)?.Settings
             ?? new($"host-{host}", FreePorts.Take(), [], key, HaveDisks ? run.NewDirectory() : null, default, sizes, rows);
-        Console.Error.WriteLine($"{DateTime.Now:HH:mm:ss} starting host {host}; {StallProbes.TakeWaits(ledger)}");
+        Console.Error.WriteLine($"{DateTime.Now:HH:mm:ss} starting host {host}; {TakeWaits()}");
         var seeds = all.Values.Where(one => !one.Process.HasExited).Select(one => one.Settings.Port);
         var process = run.Start(Kind, JsonSerializer.Serialize(settings with { Seeds = [.. seeds], Delay = startDelay })).Process;
         var responses = Channel.CreateUnbounded<string>();
@@ -86,7 +86,7 @@ sealed class ProcessHosts(BenchRun run, MatrixSizes sizes, string[] rows, Matrix
     public async Task<bool> StopAsync(params int[] hosts)
     {
         var processes = Array.ConvertAll(hosts, host => all[host].Process);
-        Console.Error.WriteLine($"{DateTime.Now:HH:mm:ss} stopping hosts {string.Join(", ", hosts)}; {StallProbes.TakeWaits(ledger)}");
+        Console.Error.WriteLine($"{DateTime.Now:HH:mm:ss} stopping hosts {string.Join(", ", hosts)}; {TakeWaits()}");
         var clock = Stopwatch.StartNew();
         using var kill = Process.Start("kill", ["-TERM", .. processes.Select(process => $"{process.Id}")]);
         var exits = Task.WhenAll(processes.Select(process => process.WaitForExitAsync()));
@@ -94,9 +94,12 @@ sealed class ProcessHosts(BenchRun run, MatrixSizes sizes, string[] rows, Matrix
         var killed = Array.FindAll(processes, process => !process.HasExited);
         foreach (var process in killed) process.Kill();
         await exits;
-        Console.Error.WriteLine($"{DateTime.Now:HH:mm:ss} they have exited after {clock.Elapsed.TotalSeconds:F1} s");
+        Console.Error.WriteLine($"{DateTime.Now:HH:mm:ss} they have exited after {clock.Elapsed.TotalSeconds:F1} s; {TakeWaits()}");
         return processes.Except(killed).Any(process => process.ExitCode != 0);
     }
+
+    /// <inheritdoc cref="StallProbes.TakeWaits"/>
+    public string TakeWaits() => StallProbes.TakeWaits(ledger);
 
     public Task KillAsync(int host)
     {

@@ -31,8 +31,10 @@ sealed class GroupAuction(IMemberList members, SlotTable slots) : INodePart, IMe
         get
         {
             foreach (var member in members.All)
-                if (member is { IsLive: false, IsWitness: false, State: not MemberState.Left } && !members.IsDeleted(member.Id))
-                    return true;
+            {
+                if (member.IsWitness) continue;
+                if (member.IsLive ? IsHung(member) : member.State != MemberState.Left && !members.IsDeleted(member.Id)) return true;
+            }
             return members.Missed > 0;
         }
     }
@@ -41,10 +43,14 @@ sealed class GroupAuction(IMemberList members, SlotTable slots) : INodePart, IMe
     {
         if (change.Before is not { } before || change.After is not { } after || Facts(before) != Facts(after)) changes++;
 
-        static (bool, bool, bool, bool, ulong, BidTier) Facts(Member member) => (
+        static (bool, bool, bool, bool, ulong, bool, BidTier) Facts(Member member) => (
             member.IsLive, member.Capacity.HasStarted, member.Capacity.IsStopping, member.Capacity.IsNetworkSlow, member.Incarnation.Boot,
-            GroupBid.Best.ForCopy(member.Capacity).Tier);
+            member.Capacity.IsDiskHung, GroupBid.Best.ForCopy(member.Capacity).Tier);
     }
+
+    /// <summary>Whether the host counts as down for storing data. If all disks hang, moving would gain nothing.</summary>
+    public bool IsHung(Member member) =>
+        member.Capacity.IsDiskHung && members.Live.ToArray().Any(other => !other.IsWitness && !other.Capacity.IsDiskHung);
 
     public void OnSlots(List<PodId> pods, Turn turn)
     {
@@ -66,6 +72,7 @@ sealed class GroupAuction(IMemberList members, SlotTable slots) : INodePart, IMe
         if (KeepsRestarting(member.Id) && bid.Tier < BidTier.Leaving) bid = bid with { Tier = BidTier.Leaving, Why = "keeps restarting" };
         if (member.Capacity.IsNetworkSlow && bid.Tier != BidTier.Rejected)
             bid = bid with { Tier = BidTier.BadDisk, Why = "network is too slow" };
+        if (IsHung(member) && bid.Tier != BidTier.Rejected) bid = bid with { Tier = BidTier.BadDisk, Why = "disk hangs" };
         if (rules.Template.PodAffinity is not { IsNone: false } neighbours) return bid;
         watchesPods = true;
         if (neighbours.Required.FirstOrDefault(term => !Runs(member, term)) is { } missing)

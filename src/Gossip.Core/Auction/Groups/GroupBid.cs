@@ -17,7 +17,7 @@ enum BidTier : byte
     /// <summary>Stopping or restarting again and again, or its disk is slow.</summary>
     Leaving,
 
-    /// <summary>Its disk is full or failing, or its network is too slow.</summary>
+    /// <summary>Its disk is full, failing or hung, or its network is too slow.</summary>
     BadDisk,
 
     /// <summary>The group's placement options rule it out.</summary>

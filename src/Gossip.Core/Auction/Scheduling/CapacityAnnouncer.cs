@@ -21,7 +21,7 @@ sealed class CapacityAnnouncer(string node, Swim members, Books books, OwnLoad l
     public const int LoadStep = 50;
 
     Instant announcedAt;
-    bool isDue, isImpaired, isSlow, isShuttingDown, isLastResort;
+    bool isDue, isImpaired, isSlow, isShuttingDown, isLastResort, isDiskHung;
     string hostFault = "";
     Instant hostFaultAt;
 
@@ -68,6 +68,13 @@ sealed class CapacityAnnouncer(string node, Swim members, Books books, OwnLoad l
     public void NoteDisk(DiskState state, string why, Now now)
     {
         (disk, diskTrouble) = (state, why);
+        Announce(now);
+    }
+
+    public void FollowHungDisk(bool isHung, Now now)
+    {
+        if (isHung == isDiskHung) return;
+        isDiskHung = isHung;
         Announce(now);
     }
 
@@ -180,6 +187,7 @@ sealed class CapacityAnnouncer(string node, Swim members, Books books, OwnLoad l
             StoreDamage = StoreDamage,
             Alone = trouble,
             Disk = disk,
+            IsDiskHung = isDiskHung,
             IsLastResort = isLastResort,
             Load = LoadToAnnounce(),
             NewerData = NewerData,

@@ -28,7 +28,10 @@ sealed class DiskHealth
     /// <summary>A write waits for the CPU several times: behind the previous write, before and after the sync, and for its turn.</summary>
     const int WaitsPerWrite = 4;
 
-    static readonly TimeSpan StuckAfter = TimeSpan.FromSeconds(5), HungAfter = TimeSpan.FromSeconds(30);
+    static readonly TimeSpan StuckAfter = TimeSpan.FromSeconds(5), EvacuateAfter = TimeSpan.FromSeconds(30);
+
+    /// <summary>Longer than a compaction takes on a busy disk, and well within the 30 s for which calls wait.</summary>
+    static readonly TimeSpan HungAfter = TimeSpan.FromSeconds(10);
 
     /// <summary>
     /// A node has a turn at least at each tick of its gossip. Without one it was paused, and that is not the disk's fault.
@@ -51,7 +54,10 @@ sealed class DiskHealth
     public bool IsStuck => running > StuckAfter;
 
     /// <summary>It is more than one slow write: several in a row, or one that does not end.</summary>
-    public bool StaysSlow => slow >= SlowInARow || running > HungAfter;
+    public bool StaysSlow => slow >= SlowInARow || running > EvacuateAfter;
+
+    /// <summary>Other hosts should not wait for this disk. That lasts until a write ends without having been stuck.</summary>
+    public bool IsHung { get; private set; }
 
     /// <summary>What is wrong, a phrase; empty for a healthy disk.</summary>
     public string Why => State switch
@@ -81,7 +87,9 @@ sealed class DiskHealth
             var took = now - since - (WaitsPerWrite * lag);
             running = took;
             if (took > SlowAfter) BeSlow(took, isDone: confirmed.Value >= waited.Value);
+            IsHung |= took > HungAfter;
             if (confirmed.Value < waited.Value) return;
+            IsHung &= IsStuck;
             timed = null;
             isHanging = false;
             running = TimeSpan.Zero;
@@ -96,7 +104,7 @@ sealed class DiskHealth
     }
 
     /// <summary>It was slow, and nobody has written to it since: only a write can tell how it does now.</summary>
-    public bool WantsTry(Instant now) => isSlow && timed is null && now - confirmedAt >= TryEvery;
+    public bool WantsTry(Instant now) => isSlow && timed is null && (IsHung || now - confirmedAt >= TryEvery);
 
     void BeSlow(TimeSpan took, bool isDone)
     {

@@ -46,6 +46,7 @@ sealed class DiskWatch(string node, Replicator rows, CapacityAnnouncer capacity,
     {
         if (health.WantsTry(turn.Monotonic)) rows.TryLog(turn);
         health.Look(rows.Written, rows.Confirmed, turn.Monotonic, local.PeakLag);
+        capacity.FollowHungDisk(health.IsHung, turn.Now);
         if (health.State == shown) return;
         shown = health.State;
         if (shown == DiskState.Healthy) SickSince = null;

@@ -35,6 +35,7 @@ sealed record QueuePlacement(QueueSpec Spec, QueuePeer[][] Shards, NodeId[] Near
         var spec = host.SpecOf(queue);
         var bids = host.Auction.Candidates(queue, spec.Rules, host.IsStopping);
         var eligible = bids.FindAll(bid => bid.Bid.Tier != BidTier.Rejected && !bid.Member.IsWitness).ConvertAll(SlowBeforeStopping);
+        if (eligible.Exists(bid => !host.Auction.IsHung(bid.Member))) eligible.RemoveAll(bid => host.Auction.IsHung(bid.Member));
         var nearby = Nearest(bids, spec.Shards > 1 ? MaxNearbyOfShards : MaxNearby).Union(Nearest(eligible, MaxNearby));
         var homes = Assign(spec, HostAges.PreferStarted(eligible));
         return new QueuePlacement(spec, homes, [.. nearby], [.. bids]) { IsPaused = host.IsPaused(queue) };

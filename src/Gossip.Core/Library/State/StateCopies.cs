@@ -55,7 +55,11 @@ sealed class StateCopies(string group, GroupRules rules, StateClaim claim, State
     public bool IsAtRest => IsSettled && !WaitsForHost && floor == Acknowledged && links.TrueForAll(link => link.WaitsSince is null);
 
     /// <summary>For people: what it waits for.</summary>
-    public string Why => claim.Error ?? (wanted is null ? "this host's disk is slow" : $"{wanted.Peer.Name} has not stored its copy");
+    public string Why => claim.Error
+        ?? (Lagging is { } link ? $"{link.Peer.Name} has not stored its copy" : $"{host.Self.Name} has not written it to its disk");
+
+    /// <summary>The copy that has been silent longest. That may be the one that is being replaced.</summary>
+    StateLink? Lagging => links.Where(link => link.WaitsSince is not null).MinBy(link => link.WaitsSince!.Value.Ticks);
 
     public bool IsSettled => IsOpen && isRecordKnown && recorded == wanted;
 
@@ -181,7 +185,7 @@ sealed class StateCopies(string group, GroupRules rules, StateClaim claim, State
 
     Member? BestBidder(Predicate<Member> isUnfit)
     {
-        var bids = host.Auction.Candidates(group, rules);
+        var bids = host.Auction.Candidates(group, rules).FindAll(one => !host.Auction.IsHung(one.Member));
         var candidates = HostAges.PreferOtherHalf(bids, host.Members.Self)
             .Select(one => isUnfit(one.Member) ? Avoided(one) : one with { Rank = IsCurrent(one.Member.Id) ? 0 : one.Rank | 1 });
         return CopyCandidate.InOrder(candidates, [host.Auction.ZoneOf(host.Members.Self)])

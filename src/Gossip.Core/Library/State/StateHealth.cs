@@ -7,7 +7,7 @@ namespace Gossip.Core.State;
 /// <summary>Finds the state that is lost, does not respond, or has only one copy.</summary>
 static class StateHealth
 {
-    public const string Lost = "StateLost", Unavailable = "StateUnavailable", SingleCopy = "StateSingleCopy";
+    public const string Lost = "StateLost", Unavailable = "StateUnavailable", SingleCopy = "StateSingleCopy", NearLimit = "StateNearLimit";
 
     /// <summary>Longer than the replacement of a copy.</summary>
     static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(10);

@@ -1,5 +1,6 @@
 using Gossip.Core.Groups;
 using Gossip.Core.Membership;
+using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Turns;
@@ -40,7 +41,26 @@ sealed class StateHost(
 
     public StateHolders Holders => field ??= new StateHolders(this);
 
+    public HostQuota Quota => field ??= new HostQuota(this);
+
     public StateLosses Losses => field ??= new StateLosses(config, Holders, groups);
+
+    /// <summary>Null while this host's disk keeps up. Otherwise it is the likely cause of any wait here.</summary>
+    public string? DiskTrouble => Own.Capacity switch
+    {
+        { Disk: DiskState.Full } => $"the disk of {Self.Name} is full",
+        { IsDiskHung: true } => $"the disk of {Self.Name} hangs",
+        { Disk: not DiskState.Healthy } => $"the disk of {Self.Name} is slow",
+        _ => null,
+    };
+
+    /// <inheritdoc cref="GroupAuction.IsHung"/>
+    public bool IsHung => auction.IsHung(Own);
+
+    /// <summary>It hangs, and another host's is healthy. Disks that hang together find that out at different times.</summary>
+    public bool ShouldGiveWay => IsHung && members.Live.ToArray().Any(one => one is { IsWitness: false, Capacity.Disk: DiskState.Healthy });
+
+    Member Own => members.Find(members.Self)!;
 
     public static StateFailed TimedOut(string why) =>
         new(StateFailure.Unavailable, $"no response within {Timeout.TotalSeconds:0} s: {why}");

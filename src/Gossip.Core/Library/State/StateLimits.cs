@@ -14,6 +14,9 @@ static class StateLimits
     /// <summary>All copies on the owner's host.</summary>
     public const long HostBytes = 256 << 20;
 
+    /// <summary>See <see cref="HostQuota"/>. One host may get all copies of another.</summary>
+    public const long HostReserveBytes = HostBytes;
+
     /// <summary>A message or page takes whole batches or entries up to this size, and always one.</summary>
     public const int MessageBytes = BatchBytes;
 
@@ -26,15 +29,18 @@ static class StateLimits
     /// <summary>Counted for each entry besides its key and value. It also bounds the entries of a message.</summary>
     public const int EntryBytes = 64;
 
+    /// <summary>Health warns from 80% of a limit.</summary>
+    public static bool IsNear(long used, long limit) => used >= limit / 5 * 4;
+
     /// <summary>Null unless a write would exceed a limit.</summary>
-    public static StateFailed? Check(long growth, long stateBytes, long hostBytes)
+    public static StateFailed? Check(long growth, long stateBytes, long hostBytes, long maxHostBytes)
     {
         if (growth <= 0) return null;
         if (stateBytes + growth > GroupBytes)
             return new StateFailed(StateFailure.TooLarge, $"it would exceed {GroupBytes >> 20} MiB. Delete keys, or use more shards");
 
-        return hostBytes + growth > HostBytes
-            ? new StateFailed(StateFailure.TooLarge, $"all state on its host would exceed {HostBytes >> 20} MiB. Delete keys, or add hosts")
-            : null;
+        if (hostBytes + growth <= maxHostBytes) return null;
+        return new StateFailed(
+            StateFailure.TooLarge, $"all state on its host would exceed {maxHostBytes >> 20} MiB. Delete keys, or add hosts");
     }
 }

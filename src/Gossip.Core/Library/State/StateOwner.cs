@@ -95,7 +95,8 @@ sealed class StateOwner
     public Instant? WaitsSince { get; private set; }
 
     /// <summary>For people: what it waits for.</summary>
-    public string Why => copies?.Why ?? recovery?.Why ?? claim.Error ?? "the voters have not stored its owner yet";
+    public string Why => (IsMissing ? null : claim.Error ?? host.DiskTrouble)
+        ?? copies?.Why ?? recovery?.Why ?? "the voters have not stored its owner yet";
 
     public bool IsAtRest => Stage is OwnerStage.Unused or OwnerStage.Closed || (copies is { IsAtRest: true } && WaitsSince is null);
 
@@ -254,7 +255,7 @@ sealed class StateOwner
         if (call is ListState list) return StateResult.PageOf(Copy.List(list.Prefix, list.After));
 
         var changes = ((WriteState)call).Changes;
-        if (StateLimits.Check(Copy.Growth(changes), Copy.Bytes, host.Server.Bytes) is { } tooLarge) return tooLarge;
+        if (host.Quota.Check(Copy.Growth(changes), Copy.Bytes) is { } tooLarge) return tooLarge;
 
         Append(changes);
         return StateResult.Empty;
@@ -296,9 +297,11 @@ sealed class StateOwner
 
     void TimeOut(Turn turn)
     {
-        while (waiting.TryPeek(out var next) && turn.Monotonic >= next.Call.Deadline) Fail(waiting.Dequeue().Call);
-        while (unconfirmed.TryPeek(out var next) && turn.Monotonic >= next.Deadline) Fail(unconfirmed.Dequeue());
+        // A singleton cannot move to a sound host while its run waits for a call.
+        var isHung = host.ShouldGiveWay;
+        while (waiting.TryPeek(out var next) && (isHung || turn.Monotonic >= next.Call.Deadline)) Fail(waiting.Dequeue().Call);
+        while (unconfirmed.TryPeek(out var next) && (isHung || turn.Monotonic >= next.Deadline)) Fail(unconfirmed.Dequeue());
 
-        void Fail(Call call) => call.Reply?.Invoke(StateHost.TimedOut(Why), turn);
+        void Fail(Call call) => call.Reply?.Invoke(isHung ? new StateFailed(StateFailure.Unavailable, Why) : StateHost.TimedOut(Why), turn);
     }
 }

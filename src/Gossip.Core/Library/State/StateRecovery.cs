@@ -89,7 +89,7 @@ sealed class StateRecovery(string group, long epoch, GroupRecord record, StateHo
         return record.InSync.Select(holder => holder.Id).Append(host.Members.Self).Union(others);
 
         IEnumerable<NodeId> Nearest(string key) => host.Auction.Candidates(key, GroupRules.None)
-            .OrderBy(one => one.Rank).Take(MaxSearched).Select(one => one.Member.Id);
+            .Where(one => !host.Auction.IsHung(one.Member)).OrderBy(one => one.Rank).Take(MaxSearched).Select(one => one.Member.Id);
     }
 
     bool MayChoose(NodeId[] asked, Turn turn)

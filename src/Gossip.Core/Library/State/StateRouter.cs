@@ -158,6 +158,7 @@ sealed class StateRouter : INodePart, IMemberObserver, IRowObserver
         Client.OnSettled(turn);
         Owners.OnSettled(turn);
         host.Holders.Flush(turn);
+        host.Quota.OnSettled(turn);
         host.SendMessages(turn);
         if (placedAt == host.Auction.Version) return;
         placedAt = host.Auction.Version;
@@ -232,6 +233,7 @@ sealed class StateRouter : INodePart, IMemberObserver, IRowObserver
     {
         StateHealth.Check([.. InUse, .. Owners.All.Select(owner => owner.Replica)], host.Auction, now.Monotonic, problems);
         Owners.CheckHealth(problems);
+        host.Quota.CheckHealth(problems);
         host.Losses.CheckHealth(problems, now.Monotonic);
     }
 

@@ -116,6 +116,9 @@ public readonly record struct Capacity(ulong Boot, ulong Version, Resources Free
     /// <summary>How the node's disk does.</summary>
     public DiskState Disk { get; init; }
 
+    /// <summary>The node's writes do not end. Nodes of 0.6.0 see only that its disk is slow.</summary>
+    internal bool IsDiskHung { get; init; }
+
     /// <summary>What the node writes does not reach its rows now, so they may be stale.</summary>
     internal bool CannotWrite => Disk is DiskState.Slow or DiskState.Failing;
 

@@ -28,7 +28,7 @@ readonly record struct CapacityNews(NodeId Node, Capacity Capacity) : IWireMessa
     const ulong VersionMost = 1UL << 62;
 
     const int Fields = 2;
-    const int CapacityFields = 14, CapacityFieldsLeast = 4, TailMost = 8;
+    const int CapacityFields = 15, CapacityFieldsLeast = 4, TailMost = 9;
 
     /// <summary>In milliseconds; a hybrid stamp holds no more.</summary>
     const long ClockMost = 1L << 48;
@@ -71,6 +71,7 @@ readonly record struct CapacityNews(NodeId Node, Capacity Capacity) : IWireMessa
             : capacity.ClockAhead != TimeSpan.Zero ? 4 : capacity.Pressures != Pressures.None ? 3
             : capacity.Disk != default ? 2 : capacity.StoreDamage.Length > 0 ? 1 : 0;
         if (capacity.IsLastResort && capacity.StoreDamage.Length == 0) tail = 8;
+        if (capacity.IsDiskHung) tail = 9;
         writer.WriteArrayHeader(CapacityFields - TailMost + tail);
         writer.Write(capacity.Boot);
         writer.Write(capacity.Version);
@@ -84,8 +85,9 @@ readonly record struct CapacityNews(NodeId Node, Capacity Capacity) : IWireMessa
         if (tail > 3) writer.Write((long)capacity.ClockAhead.TotalMilliseconds);
         if (tail > 4) writer.Write((byte)capacity.NewerData);
         if (tail > 5) writer.Write((byte)(capacity.Lag / LagMeter.Unit));
-        if (tail > 6) capacity.Load.Write(ref writer);
+        if (tail > 6) (capacity.IsDiskHung ? default : capacity.Load).Write(ref writer); // It bids for nothing, and the flag needs the room.
         if (tail > 7) writer.Write(capacity.IsLastResort);
+        if (tail > 8) writer.Write(capacity.IsDiskHung);
     }
 
     public static Capacity ReadFields(ref MessagePackReader reader)
@@ -115,6 +117,7 @@ readonly record struct CapacityNews(NodeId Node, Capacity Capacity) : IWireMessa
             capacity = capacity with { Lag = LagMeter.Unit * Codec.ReadUpTo(ref reader, byte.MaxValue, "capacity.lag") };
         if (fields > CapacityFieldsLeast + 8) capacity = capacity with { Load = NodeLoad.Read(ref reader) };
         if (fields > CapacityFieldsLeast + 9) capacity = capacity with { IsLastResort = reader.ReadBoolean() };
+        if (fields > CapacityFieldsLeast + 10) capacity = capacity with { IsDiskHung = reader.ReadBoolean() };
         Codec.SkipRest(ref reader, fields - CapacityFields);
         return capacity;
     }

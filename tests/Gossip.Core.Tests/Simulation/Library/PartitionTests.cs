@@ -193,7 +193,7 @@ public sealed class PartitionTests
         run.Write("left");
         var copy = cluster.OwnerOf(Room).State().Owners.Find(Partitions.Of(Room))!.Replica.Copy;
         var changes = 0;
-        var states = new KeyStates(copy, _ => changes++, () => 0) { FollowsLoss = () => true };
+        var states = new KeyStates(copy, _ => changes++, (_, _) => null) { FollowsLoss = () => true };
         var write = new KeyOperation(KeyAction.Write, Number: 2) { Changes = [StateRun.Entry("new")] };
         if (isWritten) states.Execute(new KeyRequest(Room, run.Token, 1, [write]), run.Node.Id);
         changes = 0;
@@ -276,6 +276,6 @@ public sealed class PartitionTests
     KeyStates StatesOfOwner()
     {
         var replica = cluster.OwnerOf(Room).State().Owners.Find(Partitions.Of(Room))!.Replica;
-        return new KeyStates(replica.Copy, _ => Assert.Fail("the state was changed"), () => 0);
+        return new KeyStates(replica.Copy, _ => Assert.Fail("the state was changed"), (_, _) => null);
     }
 }

@@ -8,8 +8,8 @@ namespace Gossip.Core.State;
 /// perhaps to the next owner, so each takes effect once however often it is executed.
 /// </summary>
 /// <param name="append">Changes the copy, atomically.</param>
-/// <param name="hostBytes">Of all copies on this host.</param>
-sealed class KeyStates(StateCopy copy, Action<StateEntry[]> append, Func<long> hostBytes)
+/// <param name="checkSize">See <see cref="HostQuota.Check"/>.</param>
+sealed class KeyStates(StateCopy copy, Action<StateEntry[]> append, Func<long, long, StateFailed?> checkSize)
 {
     /// <summary>Restores that were given up leave their pages, so only the latest few are kept.</summary>
     const int MaxStaged = 8;
@@ -107,7 +107,7 @@ sealed class KeyStates(StateCopy copy, Action<StateEntry[]> append, Func<long> h
         StateEntry[] changes = [.. Wrap(group, write.Changes)];
         var growth = copy.Growth(changes);
         header = header with { Writes = write.Number };
-        if (StateLimits.Check(growth, header.Bytes, hostBytes()) is { } tooLarge)
+        if (checkSize(growth, header.Bytes) is { } tooLarge)
         {
             // The caller is told that nothing was written, so a repeat must not succeed either.
             append([(header with { Rejected = write.Number }).ToEntry(group)]);

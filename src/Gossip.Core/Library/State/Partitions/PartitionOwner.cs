@@ -34,7 +34,7 @@ sealed class PartitionOwner
         this.host = host;
         Seen = seen;
         Replica = new StateOwner(partition, token: null, GroupRules.None, host, (_, turn) => wake(this, turn), seen.Epoch);
-        states = new KeyStates(host.Server.CopyOf(partition), Replica.Append, () => host.Server.Bytes)
+        states = new KeyStates(host.Server.CopyOf(partition), Replica.Append, host.Quota.Check)
         {
             FollowsLoss = () => Replica.FollowsLoss,
         };

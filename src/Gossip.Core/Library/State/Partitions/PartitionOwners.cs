@@ -155,6 +155,11 @@ sealed class PartitionOwners(StateHost host, PartitionPlacement placement)
 
     public void CheckHealth(List<HealthProblem> problems)
     {
+        var fullest = owners.Values.Select(owner => owner.Replica.Copy).MaxBy(copy => copy.States);
+        if (fullest is not null && StateLimits.IsNear(fullest.States, StateLimits.StatesInPartition))
+            problems.Add(new HealthProblem(StateHealth.NearLimit, $"a partition has {fullest.States} states, and the limit is "
+                + $"{StateLimits.StatesInPartition}. Call DeleteAsync for keys that are not needed"));
+
         if (single.Count == 0) return;
         var remedy = host.Holders.Needed > 1 ? "Stop no host until it is repaired" : "Start a second host";
         problems.Add(new HealthProblem(
@@ -178,7 +183,7 @@ sealed class PartitionOwners(StateHost host, PartitionPlacement placement)
     {
         var isHandedOver = host.Server.Find(partition) is { IsFrozen: true };
         var isTooSoon = claimedAt.TryGetValue(partition, out var last) && turn.Monotonic < last + ClaimInterval;
-        if (isHandedOver || isTooSoon || !host.Layout.IsPartitioned) return null;
+        if (isHandedOver || isTooSoon || host.IsHung || !host.Layout.IsPartitioned) return null;
 
         claimedAt[partition] = turn.Monotonic;
         known.TryAdd(partition, GroupRecord.None);

@@ -91,7 +91,9 @@ sealed class PartitionPlacement(StateHost host, ShardController shards, VoteHand
         return isNextOwner ? others.OrderBy(one => one.Id != current) : others;
     }
 
-    public bool IsLive(NodeId node) => node == host.Members.Self || host.Members.Find(node) is { IsLive: true };
+    /// <summary>A host whose disk hangs counts as down, although it responds.</summary>
+    public bool IsLive(NodeId node) =>
+        host.Members.Find(node) is { } member && (member.IsLive || node == host.Members.Self) && !host.Auction.IsHung(member);
 
     public bool IsStaying(NodeId node) => IsLive(node) && !host.Holders.IsStopping(host.Members.Find(node)!);
 
@@ -117,7 +119,7 @@ sealed class PartitionPlacement(StateHost host, ShardController shards, VoteHand
     public void Refresh()
     {
         seenVersion = host.Auction.Version;
-        candidates = host.Auction.Candidates("", GroupRules.None).FindAll(one => !one.Member.IsWitness);
+        candidates = host.Auction.Candidates("", GroupRules.None).FindAll(one => !one.Member.IsWitness && !host.Auction.IsHung(one.Member));
         declaring = FindDeclaring();
         rankings.Clear();
         Version++;

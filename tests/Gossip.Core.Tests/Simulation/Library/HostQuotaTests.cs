@@ -1,0 +1,61 @@
+using Gossip.Core.State;
+using Gossip.Simulation.Machines;
+
+namespace Gossip.Simulation.Tests.Library;
+
+public sealed class HostQuotaTests
+{
+    readonly HostCluster cluster = HostCluster.Start(3, hasVoters: true);
+    int writes;
+
+    SimNode Host => cluster.Nodes[0];
+
+    [Theory, InlineData("singleton/importer"), InlineData("shard/tenants/0")]
+    public void The_limit_has_a_reserve_while_a_host_is_gone_and_health_warns_before_both_limits(string group)
+    {
+        var run = new StateRun(cluster, Host, group);
+        run.Write("1");
+        AssertAt(run, 200, mayGrow: true, warns: false);
+        AssertAt(run, 210, mayGrow: true, warns: true);
+        AssertAt(run, 256, mayGrow: false, warns: true);
+
+        cluster.Nodes[2].LosePower();
+        cluster.Run(20);
+        AssertAt(run, 250, mayGrow: true, warns: false);
+        AssertAt(run, 510, mayGrow: true, warns: true);
+        AssertAt(run, 512, mayGrow: false, warns: true);
+
+        cluster.Restart(cluster.Nodes[2]);
+        cluster.Run(60);
+        AssertAt(run, 300, mayGrow: true, warns: true);
+        cluster.Run(600);
+        AssertAt(run, 300, mayGrow: false, warns: true);
+    }
+
+    [Fact]
+    public void The_reserve_survives_a_restart()
+    {
+        var first = new StateRun(cluster, Host, "singleton/importer");
+        first.Write("1");
+        cluster.Cordon(cluster.Nodes[2]);
+        cluster.Run(5);
+
+        cluster.Restart(Host);
+        cluster.Run(700);
+
+        AssertAt(new StateRun(cluster, Host, first.Group), 300, mayGrow: true, warns: true);
+    }
+
+    void AssertAt(StateRun run, int mebibytes, bool mayGrow, bool warns)
+    {
+        // The entries share one value and are never saved, so they cost the test no memory.
+        var value = new byte[(1 << 20) - StateLimits.EntryBytes - 3];
+        StateEntry[] ballast = [.. Enumerable.Range(0, mebibytes).Select(key => new StateEntry($"{key:D3}", value))];
+        foreach (var node in cluster.Up()) node.State().Host.Server.CopyOf("singleton/ballast").Replace(ballast, default);
+
+        var failure = run.TryWrite(StateRun.Entry("more", key: $"{++writes}")) as StateFailed;
+
+        Assert.Equal(mayGrow ? null : StateFailure.TooLarge, failure?.Failure);
+        Assert.Equal(warns, cluster.Problems(Host).Contains(StateHealth.NearLimit));
+    }
+}
