@@ -295,6 +295,12 @@ sealed class NodeMachine
         };
     }
 
+    /// <summary>
+    /// What a compaction is not expected to free. Copies that have just moved away count too, because a compaction would stop all writes
+    /// for seconds in the middle of a deploy.
+    /// </summary>
+    internal long LiveBytes(Instant now) => Tables.Own.Bytes + library.State.Host.Server.DroppedBytes(now);
+
     /// <summary>Everything that must survive a restart, for <see cref="IStore.Compact"/>.</summary>
     public void WriteSnapshot(IBufferWriter<byte> into) => Tables.WriteSnapshot(into);
 

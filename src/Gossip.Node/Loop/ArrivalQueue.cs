@@ -9,7 +9,7 @@ namespace Gossip.Node.Loop;
 
 /// <summary>
 /// The inputs that wait for a node's loop. Probes have a queue of their own, so that an ack never waits behind thousands of rows.
-/// Other inputs pass a backlog of frames in turns, so that leases are renewed during a bulk transfer.
+/// Other inputs and urgent frames pass a backlog of frames in turns, so that leases and calls go on during a bulk transfer.
 /// Any thread may add; only the loop takes.
 /// </summary>
 sealed class ArrivalQueue(TimeProvider time)
@@ -46,7 +46,7 @@ sealed class ArrivalQueue(TimeProvider time)
         while (passing > 0 && others.Reader.TryRead(out arrival))
         {
             passing--;
-            if (!IsFrame(arrival) && arrival.Kind != ArrivalKind.Stop) return true;
+            if (MayPass(arrival)) return true;
             passed.Enqueue(arrival);
         }
         if (!passed.TryDequeue(out arrival) && !others.Reader.TryRead(out arrival)) return false;
@@ -87,6 +87,9 @@ sealed class ArrivalQueue(TimeProvider time)
     }
 
     public void Close() => others.Writer.TryComplete();
+
+    static bool MayPass(in Arrival arrival) =>
+        IsFrame(arrival) ? UrgentFrames.IsUrgent(arrival.Input.Bytes) : arrival.Kind != ArrivalKind.Stop;
 
     static bool IsFrame(in Arrival arrival) => arrival is { Kind: ArrivalKind.Input, Input.Kind: NodeInputKind.FrameArrived };
 

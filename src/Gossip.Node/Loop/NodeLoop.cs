@@ -362,7 +362,7 @@ sealed class NodeLoop : IArrivals, IPodReports
         effects.Now = now.Monotonic;
         effects.WaitingSince = waitsSince > startedAt ? waitsSince.Value : now.Monotonic; // nothing waits before the loop runs
         machine.Handle(input, now, effects);
-        log.LiveBytes = machine.Tables.Own.Bytes;
+        log.LiveBytes = machine.LiveBytes(now.Monotonic);
     }
 
     /// <summary>The log can keep nothing any more.</summary>

@@ -5,8 +5,8 @@ namespace Gossip.Node.Sealing;
 /// <summary>Bytes at rest under AES-256-GCM with a random nonce: a mark, the nonce, the tag and the text.</summary>
 static class SealedBytes
 {
-    public const int KeyLength = 32, TagLength = 16;
-    const int NonceLength = 12, HeadLength = 4 + NonceLength + TagLength;
+    public const int KeyLength = 32, TagLength = 16, HeadLength = 4 + NonceLength + TagLength;
+    const int NonceLength = 12;
 
     /// <summary>A call to the system's generator costs more than encrypting a small record.</summary>
     const int NoncesPerDraw = 64;
@@ -38,13 +38,19 @@ static class SealedBytes
     public static byte[] Close(AesGcm cipher, ReadOnlySpan<byte> text)
     {
         var closed = new byte[HeadLength + text.Length];
+        Close(cipher, text, closed);
+        return closed;
+    }
+
+    /// <param name="closed">Exactly <see cref="HeadLength"/> bytes longer than the text.</param>
+    public static void Close(AesGcm cipher, ReadOnlySpan<byte> text, Span<byte> closed)
+    {
         Mark.CopyTo(closed);
-        var nonce = closed.AsSpan(Mark.Length, NonceLength);
+        var nonce = closed.Slice(Mark.Length, NonceLength);
         if (unusedNonces == 0) RandomNumberGenerator.Fill(nonces ??= new byte[NonceLength * NoncesPerDraw]);
         unusedNonces = (unusedNonces + NoncesPerDraw - 1) % NoncesPerDraw;
         nonces.AsSpan(unusedNonces * NonceLength, NonceLength).CopyTo(nonce);
-        cipher.Encrypt(nonce, text, closed.AsSpan(HeadLength), closed.AsSpan(Mark.Length + NonceLength, TagLength));
-        return closed;
+        cipher.Encrypt(nonce, text, closed[HeadLength..], closed.Slice(Mark.Length + NonceLength, TagLength));
     }
 
     public static byte[]? TryOpen(AesGcm cipher, ReadOnlySpan<byte> closed)

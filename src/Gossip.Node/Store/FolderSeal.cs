@@ -65,6 +65,9 @@ sealed class FolderSeal : IDisposable
 
     public byte[] Close(ReadOnlySpan<byte> text) => SealedBytes.Close(cipher, text);
 
+    /// <inheritdoc cref="SealedBytes.Close(AesGcm, ReadOnlySpan{byte}, Span{byte})"/>
+    public void Close(ReadOnlySpan<byte> text, Span<byte> closed) => SealedBytes.Close(cipher, text, closed);
+
     /// <summary>A key for other files of the directory. It stays the same when the cluster key is rotated.</summary>
     public byte[] Derive(ReadOnlySpan<byte> purpose) => HKDF.Expand(HashAlgorithmName.SHA256, key, KeyLength, purpose.ToArray());
 

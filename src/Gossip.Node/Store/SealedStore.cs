@@ -1,4 +1,5 @@
 using Gossip.Core.Ports;
+using Gossip.Core.Wire;
 using Gossip.Node.Sealing;
 
 namespace Gossip.Node.Store;
@@ -6,6 +7,7 @@ namespace Gossip.Node.Store;
 /// <summary>A store whose records and snapshot are sealed on the disk: see <see cref="FolderSeal"/>.</summary>
 sealed class SealedStore(IStore inner, string folder, Keyring keyring) : IStore
 {
+    readonly WireBuffer buffer = new();
     FolderSeal? seal;
     SqliteItemStore? items;
 
@@ -44,7 +46,15 @@ sealed class SealedStore(IStore inner, string folder, Keyring keyring) : IStore
         }
     }
 
-    public void Append(ReadOnlySpan<byte> record) => inner.Append(seal!.Close(record));
+    public void Append(ReadOnlySpan<byte> record)
+    {
+        // An array for each page of a move would fill the large object heap, and cause full collections.
+        var length = SealedBytes.HeadLength + record.Length;
+        var closed = buffer.GetSpan(length)[..length];
+        seal!.Close(record, closed);
+        inner.Append(closed);
+    }
+
     public void Compact(ReadOnlySpan<byte> snapshot) => inner.Compact(seal!.Close(snapshot));
     public void Sync() => inner.Sync();
     public void Verify() => inner.Verify();

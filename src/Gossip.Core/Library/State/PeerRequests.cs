@@ -33,12 +33,14 @@ sealed class PeerRequests(Action<OpenRequest, Turn> send)
     const int WindowBytes = 4 << 20;
 
     /// <summary>Requests up to this size pass the line, so that a small write does not wait for a whole move.</summary>
-    const int SmallBytes = 2 << 10;
+    public const int SmallBytes = 2 << 10;
 
     static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(8);
 
     readonly Queue<OpenRequest> unsent = [];
-    (long Place, Instant At) lastResponse;
+
+    /// <summary>Small messages pass large ones in both directions, so responses come in order only within each of four lanes.</summary>
+    readonly (long Place, Instant At)[] lastResponses = new (long, Instant)[4];
     long sends;
     int bytesInFlight;
 
@@ -64,9 +66,11 @@ sealed class PeerRequests(Action<OpenRequest, Turn> send)
 
     public void OnResponse(OpenRequest request, in StateResponse response, Instant now)
     {
-        lastResponse = (Math.Max(lastResponse.Place, request.FirstSend.Place), now);
+        var isLarge = request.Bundle is not null || request.Message.IsLarge;
+        ref var last = ref lastResponses[(isLarge ? 2 : 0) + (response.IsLarge ? 1 : 0)];
+        last = (Math.Max(last.Place, request.FirstSend.Place), now);
         if (request.Message.Step == StateStep.Read)
-            pageBytes = Math.Max(pageBytes / 8 * 7, response.Entries.Sum(entry => entry.Size) + (2 * SmallBytes));
+            pageBytes = Math.Max(pageBytes / 8 * 7, response.Size + (2 * SmallBytes));
     }
 
     /// <summary>The peer has the request, so its silence counts from now.</summary>
@@ -76,9 +80,14 @@ sealed class PeerRequests(Action<OpenRequest, Turn> send)
         request.LastSend = request.FirstSend = (0, now);
     }
 
-    /// <summary>Responses come in order, so the wait for one begins with the response before it.</summary>
-    public Instant WaitsSince((long Place, Instant At) sent) =>
-        lastResponse.Place < sent.Place && lastResponse.At > sent.At ? lastResponse.At : sent.At;
+    /// <summary>The wait for a response begins with the last one that may have been ahead of it in its lane.</summary>
+    public Instant WaitsSince((long Place, Instant At) sent)
+    {
+        var since = sent.At;
+        foreach (var last in lastResponses)
+            if (last.Place < sent.Place && last.At > since) since = last.At;
+        return since;
+    }
 
     public void Flush(Turn turn)
     {
@@ -102,7 +111,7 @@ sealed class PeerRequests(Action<OpenRequest, Turn> send)
 
     /// <summary>A frozen copy never responds to a change, and must not hold up the reads of other copies.</summary>
     bool IsIgnored(OpenRequest request, Instant now) =>
-        lastResponse.Place > request.FirstSend.Place || now >= WaitsSince(request.FirstSend) + MaxSilence;
+        lastResponses.Any(last => last.Place > request.FirstSend.Place) || now >= WaitsSince(request.FirstSend) + MaxSilence;
 
     void FreeWindow(OpenRequest request)
     {
@@ -110,10 +119,5 @@ sealed class PeerRequests(Action<OpenRequest, Turn> send)
         request.Bytes = 0;
     }
 
-    int SizeOf(OpenRequest request) => request.Message switch
-    {
-        { Step: StateStep.Read } => pageBytes,
-        { Call: { } call } => call.Operations.Sum(operation => operation.Size),
-        var message => message.Entries.Sum(entry => entry.Size),
-    };
+    int SizeOf(OpenRequest request) => request.Message.Step == StateStep.Read ? pageBytes : request.Message.Size;
 }

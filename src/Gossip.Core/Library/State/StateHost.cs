@@ -22,7 +22,7 @@ sealed class StateHost(
     readonly SortedDictionary<ulong, OpenRequest> open = [];
     readonly SortedDictionary<NodeId, PeerRequests> peers = [];
     readonly Dictionary<NodeId, Instant> respondedAt = []; // looked up only
-    readonly MessageBatch<StateRequest> requests = new(members, outbox);
+    readonly MessageBatch<StateRequest> requests = new(members, outbox, request => request.IsLarge);
     readonly RandomStream random = new RandomStream(outbox.StartId).For("state");
     ulong numbers = outbox.StartId >> 1;
     bool isFlushPending, isTickPending;

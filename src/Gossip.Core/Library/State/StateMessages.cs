@@ -47,6 +47,11 @@ readonly record struct StateRequest(StateStep Step, string Group, long Epoch, ul
 
     public KeyRequest? Call { get; init; }
 
+    /// <summary>Of its entries or operations.</summary>
+    public int Size => Call?.Operations.Sum(operation => operation.Size) ?? Entries.Sum(entry => entry.Size);
+
+    public bool IsLarge => Size > PeerRequests.SmallBytes;
+
     public static MessageKind Kind => MessageKind.StateRequest;
 
     public static void Write(ref MessagePackWriter writer, in StateRequest message)
@@ -122,6 +127,12 @@ readonly record struct StateResponse(ulong Number, ulong Start, StateVerdict Ver
 
     /// <summary>Of a <see cref="StateStep.Call"/>.</summary>
     public KeyResponse? Outcome { get; init; }
+
+    /// <summary>Of its entries, or those of its results.</summary>
+    public int Size => Outcome?.Results.Sum(result => (result as StateResult)?.Entries.Sum(entry => entry.Size) ?? 0)
+        ?? Entries.Sum(entry => entry.Size);
+
+    public bool IsLarge => Size > PeerRequests.SmallBytes;
 
     public static MessageKind Kind => MessageKind.StateResponse;
 

@@ -10,10 +10,14 @@ sealed class StateServer(IMemberList members, OwnRecords records, Outbox outbox)
 {
     sealed record Transfer(LogPoint Point, List<StateEntry> Entries);
 
+    /// <summary>Longer than the pauses between the moves of a deploy.</summary>
+    static readonly TimeSpan MovesEndAfter = TimeSpan.FromMinutes(2);
+
     readonly Dictionary<string, StateCopy> copies = new(StringComparer.Ordinal);
     readonly Dictionary<ObjectName, List<StateCopy>> byRegister = [];
     readonly Dictionary<(NodeId Peer, string Group, StateStep Step), Transfer> transfers = [];
-    readonly MessageBatch<StateResponse> responses = new(members, outbox);
+    readonly MessageBatch<StateResponse> responses = new(members, outbox, response => response.IsLarge);
+    (long Bytes, Instant At) dropped;
 
     /// <summary>The copies, by the register that has their records. Some are empty.</summary>
     public IReadOnlyDictionary<ObjectName, List<StateCopy>> ByRegister => byRegister;
@@ -24,6 +28,9 @@ sealed class StateServer(IMemberList members, OwnRecords records, Outbox outbox)
     public long Bytes { get; private set; }
 
     Action<long> OnGrowth => field ??= growth => Bytes += growth;
+
+    /// <summary>Of the copies that it has dropped in moves that may still be going on.</summary>
+    public long DroppedBytes(Instant now) => now < dropped.At + MovesEndAfter ? dropped.Bytes : 0;
 
     public StateCopy? Find(string group) => copies.GetValueOrDefault(group);
 
@@ -103,6 +110,7 @@ sealed class StateServer(IMemberList members, OwnRecords records, Outbox outbox)
         var isCurrent = copy.Point >= record.Floor || record.Lists(members.Self);
         if (copy.Point != default && (!isCurrent || record.Deleted.Contains(copy.Point)))
         {
+            dropped = (Math.Min(DroppedBytes(turn.Monotonic) + copy.Bytes, StateLimits.HostBytes), turn.Monotonic);
             copy.Replace([], default);
             copy.Save(turn);
         }

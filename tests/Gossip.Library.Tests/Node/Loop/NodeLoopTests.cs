@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Diagnostics.Metrics;
 using System.Text;
 using Gossip.Core;
@@ -227,6 +228,31 @@ public sealed class NodeLoopTests : IAsyncDisposable
         while (arrivals.Count > 0 && arrivals.TryTake(out var next)) lengths.Add(next.Input.Bytes.Length);
 
         Assert.Equal([200_000, 3, 200_001, 5, 200_002, 0], lengths);
+    }
+
+    [Fact]
+    public void Small_messages_of_state_and_the_pages_of_voters_pass_a_backlog_of_frames()
+    {
+        var arrivals = new ArrivalQueue(TimeProvider.System);
+        Add(MessageKind.StateRequest, 200_000);
+        Add(MessageKind.StateRequest, 50_000);
+        Add(MessageKind.QueuePush, 10);
+        Add(MessageKind.StateResponse, 20);
+        Add(MessageKind.GrantPage, 100_000);
+        Add(MessageKind.StateRequest, 30);
+
+        List<int> lengths = [];
+        while (arrivals.TryTake(out var next)) lengths.Add(next.Input.Bytes.Length - Limits.EnvelopeHeader - Limits.MessageHeader);
+
+        Assert.Equal([200_000, 20, 100_000, 30, 50_000, 10], lengths);
+
+        void Add(MessageKind kind, int length)
+        {
+            var frame = new byte[Limits.EnvelopeHeader + Limits.MessageHeader + length];
+            frame[Limits.EnvelopeHeader] = (byte)kind;
+            BinaryPrimitives.WriteInt32LittleEndian(frame.AsSpan(Limits.EnvelopeHeader + 1), length);
+            arrivals.Add(new Arrival(ArrivalKind.Input, NodeInput.FrameArrived(NodeAddress.None, frame)));
+        }
     }
 
     [Fact]
