@@ -21,7 +21,8 @@ sealed class RowTable
     /// <summary>128 hashes of 8 bytes fill one datagram together with a context's hash.</summary>
     public const int Shards = 128;
 
-    readonly record struct Held(Row Row, ulong Version);
+    /// <param name="Mark">Each session of a repair compares those of all rows, in one turn.</param>
+    readonly record struct Held(Row Row, ulong Version, ulong Mark);
 
     readonly SortedList<Uid, Held>[] shards = new SortedList<Uid, Held>[Shards]; // each is small: an array is nearer than a tree
     readonly ulong[] hashes = new ulong[Shards];
@@ -50,7 +51,7 @@ sealed class RowTable
     public RowSketch Sketch { get; } = new();
 
     /// <summary>The rows of a shard with their marks, in order of uid.</summary>
-    public IEnumerable<(Uid Uid, ulong Mark)> Shard(int shard) => shards[shard].Values.Select(held => (held.Row.Uid, held.Row.Mark()));
+    public IEnumerable<(Uid Uid, ulong Mark)> Shard(int shard) => shards[shard].Select(one => (one.Key, one.Value.Mark));
 
     public int CountOf(int shard) => shards[shard].Count;
 
@@ -107,7 +108,7 @@ sealed class RowTable
         Toggle(shard, row.Uid, mark);
         if (before is null) Count++;
         else Toggle(shard, row.Uid, before.Mark());
-        shards[shard][row.Uid] = new Held(row, ++Version);
+        shards[shard][row.Uid] = new Held(row, ++Version, mark);
         return row;
     }
 

@@ -46,6 +46,22 @@ public sealed class HostQuotaTests
         AssertAt(new StateRun(cluster, Host, first.Group), 300, mayGrow: true, warns: true);
     }
 
+    [Fact]
+    public void A_copy_that_has_moved_away_is_no_reason_for_a_compaction_at_once()
+    {
+        var run = new StateRun(cluster, Host, "singleton/importer");
+        run.Write(new string('x', 10_000));
+        var holder = Assert.Single(cluster.HoldersOf(run.Group), node => node != Host);
+
+        cluster.Cordon(holder);
+        cluster.Run(10);
+        Assert.DoesNotContain(holder, cluster.HoldersOf(run.Group));
+        var duringMoves = holder.Machine!.LiveBytes(holder.Now.Monotonic);
+        cluster.Run(120);
+
+        Assert.InRange(duringMoves - holder.Machine.LiveBytes(holder.Now.Monotonic), 9_000, 11_000);
+    }
+
     void AssertAt(StateRun run, int mebibytes, bool mayGrow, bool warns)
     {
         // The entries share one value and are never saved, so they cost the test no memory.

@@ -185,6 +185,31 @@ public sealed class InstanceLocationTests
     InstanceLocation Locate(SimNode node, string key, KeyFormat format = KeyFormat.Text) =>
         Assert.IsType<InstanceLocation>(cluster.Ask(node, new LocateInstance(Set, key, format)));
 
+    [Theory, InlineData(0), InlineData(600)]
+    public void An_instance_leaves_a_host_whose_disk_hangs_and_stays_away(int idleSeconds)
+    {
+        Launch(3, idleSeconds);
+        var (sound, hung) = (Nodes[1], Nodes[0]);
+        Start(hung, "k");
+        cluster.Run(2);
+        Assert.Equal(hung.Id, Locate(sound, "k").Host?.Id);
+
+        hung.SyncDelay = TimeSpan.FromHours(1);
+        hung.Ask(new BeginInstanceUse(InstanceId.Of(Set, "k"), PrefersSelf: true), _ => { });
+        Start(sound, "other"); // Its row is written to each disk.
+        cluster.Run(20);
+
+        var moved = Locate(sound, "k");
+        Assert.Equal(LocationKind.Running, moved.Kind);
+        Assert.NotEqual(hung.Id, moved.Host!.Id);
+        Assert.DoesNotContain(hung.Runtime.Pods.Values, pod => pod.IsAnythingUp);
+
+        hung.SyncDelay = sound.SyncDelay;
+        hung.EndSync();
+        cluster.Run(10);
+        Assert.All(Nodes, node => Assert.Equal(moved.Host.Id, Locate(node, "k").Host?.Id));
+    }
+
     void Launch(int hosts, int idleSeconds = 0)
     {
         cluster = HostCluster.Start(hosts);
