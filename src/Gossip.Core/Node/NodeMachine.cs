@@ -295,11 +295,15 @@ sealed class NodeMachine
         };
     }
 
+    /// <summary>Less than the row of a sleeping instance. A first sync of 100,000 of them must not look like garbage.</summary>
+    const long SmallRowBytes = 160;
+
     /// <summary>
     /// What a compaction is not expected to free. Copies that have just moved away count too, because a compaction would stop all writes
     /// for seconds in the middle of a deploy.
     /// </summary>
-    internal long LiveBytes(Instant now) => Tables.Own.Bytes + library.State.Host.Server.DroppedBytes(now);
+    internal long LiveBytes(Instant now) =>
+        Tables.Own.Bytes + (SmallRowBytes * Tables.Table.Count) + library.State.Host.Server.DroppedBytes(now);
 
     /// <summary>Everything that must survive a restart, for <see cref="IStore.Compact"/>.</summary>
     public void WriteSnapshot(IBufferWriter<byte> into) => Tables.WriteSnapshot(into);

@@ -17,7 +17,9 @@ sealed class BackupRestorer(BackupNode node)
     const int MaxOpenItems = 1024;
 
     /// <summary>A whole state.</summary>
-    sealed record StateContent(string Group, StateEntry[] Entries) : BackupLine;
+    sealed record StateContent(string Group, StateEntry[] Entries, int? Shards) : BackupLine;
+
+    sealed record KeyContent(StoppedKey Stopped) : BackupLine;
 
     public static BackupSummary Count(BackupSummary summary, BackupLine line) => line switch
     {
@@ -47,11 +49,13 @@ sealed class BackupRestorer(BackupNode node)
             summary = Count(summary, line);
 
             // An instance or a job that is restored must find its state.
-            if (line is not StateContent) await states.FinishAsync().ConfigureAwait(false);
+            if (line is not (StateContent or KeyContent)) await states.FinishAsync().ConfigureAwait(false);
             if (line is QueueLine item) open.Enqueue(RestoreAsync(item, cancel));
             else if (line is InstanceLine instance) open.Enqueue(RestoreAsync(instance, cancel));
+            else if (line is KeyContent { Stopped: var key })
+                open.Enqueue(node.AskAsync<InstanceWritten>(new RestoreStoppedKey(key.Name, key.Key), $"instances {key.Name}", cancel));
             else if (line is PausedQueueLine paused) await PauseAsync(paused.Queue, cancel).ConfigureAwait(false);
-            else if (line is StateContent state) await states.AddAsync(state.Group, state.Entries).ConfigureAwait(false);
+            else if (line is StateContent state) await states.AddAsync(state.Group, state.Entries, state.Shards).ConfigureAwait(false);
             else if (line is ScheduleLine { Name: var name } schedule)
                 await node.AskAsync<ScheduleAccepted>(
                     new RestoreSchedule(name, ScheduleJson.Read(schedule.Progress)!), $"schedule {name}", cancel).ConfigureAwait(false);
@@ -101,12 +105,13 @@ sealed class BackupRestorer(BackupNode node)
                 throw new InvalidDataException($"line {number + 1} is out of place or has a bad value. Use an unedited backup");
             (number, hasEnded) = (number + 1, line is EndLine);
             if (line is QueueLine or PausedQueueLine or ScheduleLine or InstanceLine) yield return line;
+            if (line is StateLine { Stopped: { } stopped }) yield return new KeyContent(stopped);
             if (line is StateLine next) (state, bytes) = (next, 0);
             if (line is EntryLine entry) entries.Add(new StateEntry(entry.Key, entry.Value));
             if (line is EntryLine && (bytes += entries[^1].Size) > StateLimits.GroupBytes)
                 throw new InvalidDataException($"the state of {state!.Group} exceeds {StateLimits.GroupBytes >> 20} MiB");
             if (state?.Entries != entries.Count) continue;
-            yield return new StateContent(state.Group, [.. entries]);
+            yield return new StateContent(state.Group, [.. entries], state.Shards);
             (state, entries) = (null, []);
         }
         if (!hasEnded) throw new InvalidDataException($"it ends after {number} lines, before its last. Use a complete backup");
@@ -118,13 +123,17 @@ sealed class BackupRestorer(BackupNode node)
         QueueLine item => item.IsValid(),
         PausedQueueLine paused => NameGrammar.IsDnsLabel(paused.Queue),
         ScheduleLine schedule => NameGrammar.IsDnsLabel(schedule.Name) && ScheduleJson.Read(schedule.Progress) is not null,
-        StateLine state => state.Entries >= 0 && IsGroup(state.Group),
+        StateLine state => state.Entries >= 0 && IsGroup(state.Group) && HasValidCount(state)
+            && (state.Stopped is not { } key || (NameGrammar.IsDnsLabel(key.Name) && Fits(key.Key, Instance.MaxKeyBytes))),
         EntryLine entry => Fits(entry.Key, StateLimits.KeyBytes) && entry.Value.Length is > 0 and <= StateLimits.ValueBytes,
         InstanceLine instance => NameGrammar.IsDnsLabel(instance.Name) && instance.Key.Length > 0
             && Fits(instance.Key, Instance.MaxKeyBytes) && instance.Argument.Length is > 0 and <= Instance.MaxArgumentBytes,
         EndLine end => end.Lines == linesBefore,
         _ => false,
     };
+
+    static bool HasValidCount(StateLine state) => state.Shards is not { } count
+        || (state.Group.Split('/') is ["shard", _, _] && count is > 0 and <= ShardLayout.MaxCount);
 
     static bool IsGroup(string name) => name.Split('/') switch
     {

@@ -30,7 +30,8 @@ sealed class OpenRequest(NodeId peer, StateRequest message, Action<StateResponse
 /// </summary>
 sealed class PeerRequests(Action<OpenRequest, Turn> send)
 {
-    const int WindowBytes = 4 << 20;
+    /// <summary>Four pages. Whatever is in flight delays the calls that follow it on the stream.</summary>
+    const int WindowBytes = 2 << 20;
 
     /// <summary>Requests up to this size pass the line, so that a small write does not wait for a whole move.</summary>
     public const int SmallBytes = 2 << 10;
@@ -69,7 +70,7 @@ sealed class PeerRequests(Action<OpenRequest, Turn> send)
         var isLarge = request.Bundle is not null || request.Message.IsLarge;
         ref var last = ref lastResponses[(isLarge ? 2 : 0) + (response.IsLarge ? 1 : 0)];
         last = (Math.Max(last.Place, request.FirstSend.Place), now);
-        if (request.Message.Step == StateStep.Read)
+        if (ReadsPage(request.Message) && response.Verdict != StateVerdict.Pending)
             pageBytes = Math.Max(pageBytes / 8 * 7, response.Size + (2 * SmallBytes));
     }
 
@@ -119,5 +120,9 @@ sealed class PeerRequests(Action<OpenRequest, Turn> send)
         request.Bytes = 0;
     }
 
-    int SizeOf(OpenRequest request) => request.Message.Step == StateStep.Read ? pageBytes : request.Message.Size;
+    int SizeOf(OpenRequest request) => request.Message.Size + (ReadsPage(request.Message) ? pageBytes : 0);
+
+    /// <summary>Thousands of shards list their states when they start, and that is as much data as a move.</summary>
+    static bool ReadsPage(in StateRequest request) =>
+        request.Step == StateStep.Read || request.Call?.Operations.Any(operation => operation.Action == KeyAction.List) == true;
 }

@@ -55,8 +55,12 @@ sealed class StateCopies(string group, GroupRules rules, StateClaim claim, State
     public bool IsAtRest => IsSettled && !WaitsForHost && floor == Acknowledged && links.TrueForAll(link => link.WaitsSince is null);
 
     /// <summary>For people: what it waits for.</summary>
-    public string Why => claim.Error
-        ?? (Lagging is { } link ? $"{link.Peer.Name} has not stored its copy" : $"{host.Self.Name} has not written it to its disk");
+    public string Why => claim.Error ?? (Lagging, isWriting) switch
+    {
+        ({ } link, _) => $"{link.Peer.Name} has not stored its copy",
+        (null, true) => "the voters have not stored its record yet",
+        _ => $"{host.Self.Name} has not written it to its disk",
+    };
 
     /// <summary>The copy that has been silent longest. That may be the one that is being replaced.</summary>
     StateLink? Lagging => links.Where(link => link.WaitsSince is not null).MinBy(link => link.WaitsSince!.Value.Ticks);

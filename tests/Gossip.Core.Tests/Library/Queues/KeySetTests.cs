@@ -6,6 +6,16 @@ namespace Gossip.Core.Tests.Queues;
 public sealed class KeySetTests
 {
     [Fact]
+    public void A_range_spans_words_up_to_its_maximum_length()
+    {
+        var keys = new KeySet();
+        foreach (var seq in Enumerable.Range(60, 200).Append(300)) keys.Add(new Dot(new WriterId(1), (ulong)seq));
+
+        Assert.Equal([(60UL, 259UL), (300UL, 300UL)], keys.Ranges().Select(range => (range.First.Seq, range.Last)));
+        Assert.Equal([(60UL, 159UL), (160UL, 259UL), (300UL, 300UL)], keys.Ranges(100).Select(range => (range.First.Seq, range.Last)));
+    }
+
+    [Fact]
     public void It_agrees_with_a_sorted_set()
     {
         var random = new RandomStream(1);

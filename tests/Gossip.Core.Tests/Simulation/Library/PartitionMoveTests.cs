@@ -16,6 +16,25 @@ public sealed class PartitionMoveTests
     static readonly string[] Rooms = [.. Enumerable.Range(1, 40).Select(StateRun.GroupOf)];
 
     [Fact]
+    public void A_write_does_not_wait_for_the_lists_of_all_shards_that_start()
+    {
+        var cluster = HostCluster.Start(2, hasVoters: true);
+        string[] shards = [.. Enumerable.Range(0, 400).Select(shard => $"shard/tenants/{shard}")];
+        cluster.Fill(shards, bytes: 50_000);
+        var runs = Array.ConvertAll(shards, shard => new StateRun(cluster, cluster.Nodes[0], shard));
+        var writer = Array.Find(runs, run => cluster.OwnerOf(run.Group) == cluster.Nodes[1])!;
+        var counter = writer.Count();
+        cluster.World.Network.StreamBytesPerSecond = 2_000_000;
+
+        List<Reply> lists = [];
+        foreach (var run in runs.Except([writer])) run.Node.Ask(new ListState(run.Group, run.Token, "", After: null), lists.Add);
+        cluster.Run(10);
+
+        Assert.Equal(shards.Length - 1, lists.OfType<StateResult>().Count());
+        Assert.InRange(counter.LongestWait.TotalSeconds, 0, 2.5);
+    }
+
+    [Fact]
     public void New_hosts_are_ready_when_they_have_a_copy_of_everything()
     {
         var cluster = HostCluster.Start(6, hasVoters: true, absent: 3);

@@ -207,7 +207,7 @@ sealed class PartitionOwners(StateHost host, PartitionPlacement placement)
         }
 
         string[] partitions = [.. changed];
-        var waitsForVotes = placement.Votes.IsUnderWay(turn.Monotonic);
+        var waitsForVotes = placement.Votes.DelaysMoves(turn.Monotonic);
         TakeOver(partitions, waitsForVotes, turn);
         changed.Clear();
 
