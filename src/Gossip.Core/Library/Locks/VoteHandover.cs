@@ -1,3 +1,4 @@
+using Gossip.Core.Leases;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
@@ -16,12 +17,33 @@ sealed class VoteHandover(VoterBook voters, IMemberList members)
     /// <summary>A list of this size keeps voters that are expected back.</summary>
     const int SmallestList = 3;
 
-    Instant? since;
+    /// <summary>Hosts that stop together hear of each other within this time.</summary>
+    static readonly TimeSpan MaxReplacementWait = TimeSpan.FromSeconds(3);
+
+    Instant? since, replacingSince;
 
     public bool IsUnderWay(Instant now)
     {
         since = NeedsChange() ? since ?? now : null;
         return now < since + MaxWait;
+    }
+
+    /// <summary>Also while a single voter is about to be replaced. A call to a partition that began to move would wait for that.</summary>
+    public bool DelaysMoves(Instant now)
+    {
+        replacingSince = HasReplaceableVoter() ? replacingSince ?? now : null;
+        return IsUnderWay(now) || now < replacingSince + MaxReplacementWait;
+    }
+
+    bool HasReplaceableVoter()
+    {
+        if (voters.List is not { } list) return false;
+        var isAnyStopping = false;
+        var hasSpare = list.Ids.Length > SmallestList && list.Ids.Length % 2 == 0;
+        foreach (var member in members.Live)
+            if (list.Has(member.Id)) isAnyStopping |= member.Capacity.IsStopping;
+            else hasSpare |= VoterPlan.CanVote(member);
+        return isAnyStopping && hasSpare;
     }
 
     bool NeedsChange()

@@ -74,17 +74,31 @@ sealed class KeySet
     public IEnumerable<KeyRange> Ranges(ulong maxLength = ulong.MaxValue)
     {
         KeyRange? open = null;
-        foreach (var key in Keys)
+        foreach (var run in RunsInWords())
         {
-            if (open is { } range && range.First.Writer == key.Writer && range.Last + 1 == key.Seq && key.Seq - range.First.Seq < maxLength)
+            var continues = open is { } before && before.First.Writer == run.First.Writer && before.Last + 1 == run.First.Seq;
+            if (!continues && open is { } ended) yield return ended;
+            var range = continues ? open!.Value with { Last = run.Last } : run;
+            while (range.Last - range.First.Seq >= maxLength)
             {
-                open = range with { Last = key.Seq };
-                continue;
+                yield return range with { Last = range.First.Seq + maxLength - 1 };
+                range = range with { First = range.First with { Seq = range.First.Seq + maxLength } };
             }
-            if (open is { } ended) yield return ended;
-            open = new KeyRange(key, key.Seq);
+            open = range;
         }
         if (open is { } last) yield return last;
+    }
+
+    /// <summary>A moving queue lists its ranges twice a second, so this takes up to 64 keys in a step.</summary>
+    IEnumerable<KeyRange> RunsInWords()
+    {
+        foreach (var first in firsts)
+            for (var bits = words[first]; bits != 0; bits &= (bits | (bits - 1)) + 1)
+            {
+                var start = BitOperations.TrailingZeroCount(bits);
+                var length = BitOperations.TrailingZeroCount(~(bits >> start));
+                yield return new KeyRange(first with { Seq = first.Seq + (ulong)start }, first.Seq + (ulong)(start + length - 1));
+            }
     }
 
     bool AddBits(Dot first, ulong bits)

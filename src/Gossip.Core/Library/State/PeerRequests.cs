@@ -30,15 +30,18 @@ sealed class OpenRequest(NodeId peer, StateRequest message, Action<StateResponse
 /// </summary>
 sealed class PeerRequests(Action<OpenRequest, Turn> send)
 {
-    const int WindowBytes = 4 << 20;
+    /// <summary>Four pages. Whatever is in flight delays the calls that follow it on the stream.</summary>
+    const int WindowBytes = 2 << 20;
 
     /// <summary>Requests up to this size pass the line, so that a small write does not wait for a whole move.</summary>
-    const int SmallBytes = 2 << 10;
+    public const int SmallBytes = 2 << 10;
 
     static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(8);
 
     readonly Queue<OpenRequest> unsent = [];
-    (long Place, Instant At) lastResponse;
+
+    /// <summary>Small messages pass large ones in both directions, so responses come in order only within each of four lanes.</summary>
+    readonly (long Place, Instant At)[] lastResponses = new (long, Instant)[4];
     long sends;
     int bytesInFlight;
 
@@ -64,9 +67,11 @@ sealed class PeerRequests(Action<OpenRequest, Turn> send)
 
     public void OnResponse(OpenRequest request, in StateResponse response, Instant now)
     {
-        lastResponse = (Math.Max(lastResponse.Place, request.FirstSend.Place), now);
-        if (request.Message.Step == StateStep.Read)
-            pageBytes = Math.Max(pageBytes / 8 * 7, response.Entries.Sum(entry => entry.Size) + (2 * SmallBytes));
+        var isLarge = request.Bundle is not null || request.Message.IsLarge;
+        ref var last = ref lastResponses[(isLarge ? 2 : 0) + (response.IsLarge ? 1 : 0)];
+        last = (Math.Max(last.Place, request.FirstSend.Place), now);
+        if (ReadsPage(request.Message) && response.Verdict != StateVerdict.Pending)
+            pageBytes = Math.Max(pageBytes / 8 * 7, response.Size + (2 * SmallBytes));
     }
 
     /// <summary>The peer has the request, so its silence counts from now.</summary>
@@ -76,9 +81,14 @@ sealed class PeerRequests(Action<OpenRequest, Turn> send)
         request.LastSend = request.FirstSend = (0, now);
     }
 
-    /// <summary>Responses come in order, so the wait for one begins with the response before it.</summary>
-    public Instant WaitsSince((long Place, Instant At) sent) =>
-        lastResponse.Place < sent.Place && lastResponse.At > sent.At ? lastResponse.At : sent.At;
+    /// <summary>The wait for a response begins with the last one that may have been ahead of it in its lane.</summary>
+    public Instant WaitsSince((long Place, Instant At) sent)
+    {
+        var since = sent.At;
+        foreach (var last in lastResponses)
+            if (last.Place < sent.Place && last.At > since) since = last.At;
+        return since;
+    }
 
     public void Flush(Turn turn)
     {
@@ -102,7 +112,7 @@ sealed class PeerRequests(Action<OpenRequest, Turn> send)
 
     /// <summary>A frozen copy never responds to a change, and must not hold up the reads of other copies.</summary>
     bool IsIgnored(OpenRequest request, Instant now) =>
-        lastResponse.Place > request.FirstSend.Place || now >= WaitsSince(request.FirstSend) + MaxSilence;
+        lastResponses.Any(last => last.Place > request.FirstSend.Place) || now >= WaitsSince(request.FirstSend) + MaxSilence;
 
     void FreeWindow(OpenRequest request)
     {
@@ -110,10 +120,9 @@ sealed class PeerRequests(Action<OpenRequest, Turn> send)
         request.Bytes = 0;
     }
 
-    int SizeOf(OpenRequest request) => request.Message switch
-    {
-        { Step: StateStep.Read } => pageBytes,
-        { Call: { } call } => call.Operations.Sum(operation => operation.Size),
-        var message => message.Entries.Sum(entry => entry.Size),
-    };
+    int SizeOf(OpenRequest request) => request.Message.Size + (ReadsPage(request.Message) ? pageBytes : 0);
+
+    /// <summary>Thousands of shards list their states when they start, and that is as much data as a move.</summary>
+    static bool ReadsPage(in StateRequest request) =>
+        request.Step == StateStep.Read || request.Call?.Operations.Any(operation => operation.Action == KeyAction.List) == true;
 }

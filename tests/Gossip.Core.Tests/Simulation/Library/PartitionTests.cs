@@ -286,6 +286,6 @@ public sealed class PartitionTests
     KeyStates StatesOfOwner()
     {
         var replica = cluster.OwnerOf(Room).State().Owners.Find(Partitions.Of(Room))!.Replica;
-        return new KeyStates(replica.Copy, _ => Assert.Fail("the state was changed"), () => 0);
+        return new KeyStates(replica.Copy, _ => Assert.Fail("the state was changed"), (_, _) => null);
     }
 }
