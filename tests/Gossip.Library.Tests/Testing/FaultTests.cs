@@ -98,13 +98,20 @@ public class FaultTests
     }
 
     [Theory]
-    [InlineData("data", false, 5)]
-    [InlineData("data", true, 1)]
-    [InlineData(null, false, 1)]
-    public async Task A_restart_keeps_the_disk_of_a_host_with_a_data_directory(string? directory, bool loseDisk, int replicas)
+    [InlineData("data", false, false, 5)]
+    [InlineData("data", false, true, 1)]
+    [InlineData(null, false, false, 5)]
+    [InlineData(null, true, false, 1)]
+    public async Task A_restart_keeps_data_that_is_not_temporary(string? directory, bool isTemporary, bool loseDisk, int replicas)
     {
         await using var cluster = await Clusters.StartAsync(
-            gossip => gossip.AddWorkload("mailer", 1, Clusters.Idle).DataFolder = directory, hosts: 1);
+            gossip =>
+            {
+                gossip.AddWorkload("mailer", 1, Clusters.Idle);
+                gossip.DataFolder = directory;
+                gossip.TemporaryData = isTemporary;
+            },
+            hosts: 1);
         var host = cluster.Hosts[0];
         await host.Get<IGossip>().ScaleAsync("mailer", 5);
 

@@ -51,7 +51,7 @@ public class ShutdownTests
     [Fact]
     public async Task Hosts_that_all_stop_without_a_data_directory_log_how_many_items_are_lost()
     {
-        await using var cluster = await StartAsync(2, _ => { });
+        await using var cluster = await StartAsync(2, gossip => gossip.TemporaryData = true);
         for (var item = 0; item < 7; item++) await cluster.RunAsync(cluster.Hosts[0].Get<IGossipQueues>().EnqueueAsync("work", item));
 
         foreach (var host in cluster.Hosts) host.Get<IHostApplicationLifetime>().StopApplication();

@@ -26,6 +26,7 @@ public sealed class FirstReleaseTests
         });
 
         builder.Services.Configure<GossipOptions>(options => (options.BindAddress, options.Port) = ("127.0.0.1", 0));
+        builder.Services.Configure<GossipOptions>(options => options.TemporaryData = true);
         using var host = builder.Build();
         await host.StartAsync();
         for (var replica = 0; replica < 3; replica++) Assert.True(await started.WaitAsync(TimeSpan.FromMinutes(1)));

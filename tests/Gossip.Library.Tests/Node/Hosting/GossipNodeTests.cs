@@ -94,8 +94,12 @@ public sealed class GossipNodeTests : IDisposable
         var names = Enumerable.Range(0, Things).Select(i => $"thing-{i}-{new string('x', 200)}");
         await Task.WhenAll(names.Select(name => StoreAsync(keeper, thing with { Name = name })));
         await TestCluster.UntilAsync(forgetful, view => Count(view) == Things);
+        var filler = (await StoreAsync(forgetful, thing with { Kind = "Secret" })).Object.Name;
         for (var i = 0; !File.Exists(Path.Combine(folder, "snapshot")); i++)
-            await StoreAsync(forgetful, new ObjectName("Lease", "default", $"filler-{i}"));
+        {
+            var value = new ObjectField("data.a", Encoding.UTF8.GetBytes($"\"{i:d1000}\""));
+            Assert.IsType<ObjectStored>(await forgetful.AskAsync(new ReplaceObject(filler, 0, [value])));
+        }
         await forgetful.StopAsync(CancellationToken.None);
         var seen = await StoreAsync(keeper, thing);
         foreach (var edit in (string[])["\"c\"", "\"d\""]) // the first of the two is in no row any more

@@ -22,7 +22,7 @@ public class VisibleTypesTests
         "IGossipQueues", "IGossipJob", "IQueueHandler", "QueueContext", "QueueOptions", "EnqueueOptions", "DeadLetter",
         "QueueException", "QueueError",
         "IDurableState", "StateBatch", "StateError", "StateException", "PlacementOptions", "SingletonOptions", "IGossipBackup",
-        "BackupSummary", "QueueName", "IQueueName", "EnqueueContext",
+        "BackupSummary", "QueueName", "IQueueName", "EnqueueContext", "ISeedSource", "SeedHost",
     ];
 
     static readonly Type[] Visible =

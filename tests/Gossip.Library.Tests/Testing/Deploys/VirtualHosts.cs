@@ -83,6 +83,7 @@ sealed class VirtualHosts : IMatrixHosts, IAsyncDisposable
         return app.Build(WebApplication.CreateEmptyBuilder(new()), gossip =>
         {
             gossip.DataFolder = HaveDisks ? "data" : null;
+            gossip.TemporaryData = !HaveDisks;
             Configure(gossip);
         });
     }
