@@ -89,6 +89,8 @@ sealed class QueueLink
 
     bool UsesWindow => host.IsStopping && copy is { IsDone: false };
 
+    bool HasRoom => UsesWindow && window.HasRoom(inFlight.Count, bytesInFlight);
+
     TimeSpan ResendAfter => host.Resend + pace.TransferTime(bytesInFlight);
 
     public bool HasJustConfirmed(Instant now) => now < recentUntil;
@@ -173,7 +175,10 @@ sealed class QueueLink
         if (inFlight.Count == 0 && (isDue || hasNews)) SendNext(tenure, isComplete, turn);
         else if (isDue)
             foreach (var sent in inFlight) Send(sent.Push, tenure, turn);
-        while (UsesWindow && window.HasRoom(inFlight.Count, bytesInFlight)) SendNext(tenure, isComplete, turn);
+
+        // One push in a turn, because reading a whole window from the disk would hold up votes and calls for seconds.
+        if (HasRoom) SendNext(tenure, isComplete, turn);
+        if (HasRoom) host.FlushSoon(turn);
         if (inFlight.Count > 0 || store.HasItems || IsPeerFull) host.FlushAt(sendAt, turn);
     }
 

@@ -159,7 +159,7 @@ public sealed class FoundingTests
         Run(20.Seconds());
         Assert.Empty(everFounded);
 
-        world.Heal();
+        world.Network.Heal();
         Run(30.Seconds());
 
         AssertOneList(voters: 3);
