@@ -10,6 +10,7 @@ sealed partial class HostProcess : IAsyncDisposable
     const int Sigterm = 15;
 
     readonly Process process;
+    readonly DirectoryInfo state = Directory.CreateTempSubdirectory("gossip-state-");
     readonly Channel<string> lines = Channel.CreateUnbounded<string>();
     readonly List<string> all = []; // what it printed
     readonly List<string> seen = []; // what was read of it
@@ -19,6 +20,7 @@ sealed partial class HostProcess : IAsyncDisposable
     {
         process = new Process { StartInfo = Command.Plan(folder, environment, file, arguments) };
         process.StartInfo.RedirectStandardInput = true;
+        process.StartInfo.Environment["STATE_DIRECTORY"] = state.FullName; // Apps share a key, and must not find each other's data.
         process.OutputDataReceived += (_, said) => Take(said.Data);
         process.ErrorDataReceived += (_, said) => Take(said.Data);
         process.Start();
@@ -107,6 +109,7 @@ sealed partial class HostProcess : IAsyncDisposable
     {
         await KillAsync();
         process.Dispose();
+        state.Delete(recursive: true);
     }
 
     public string Printed() => string.Join("\n", Lines);

@@ -68,6 +68,7 @@ sealed class WebCluster : IAsyncDisposable
         {
             gossip.Name = name;
             gossip.Keyring = Keyring;
+            gossip.TemporaryData = true;
             gossip.BindAddress = "127.0.0.1";
             gossip.Port = 0;
             if (Seed is not null) gossip.Seeds.Add(Seed);

@@ -37,6 +37,7 @@ sealed class ServedNode : IAsyncDisposable
             Name = DataFixture.NodeName,
             Keyring = DataFixture.Keyring,
             DataFolder = data?.Folder,
+            TemporaryData = true,
             BindAddress = "127.0.0.1",
             Port = 0,
             Timings = NodeTimings.Local with { SyncWait = TimeSpan.FromMilliseconds(100) },
