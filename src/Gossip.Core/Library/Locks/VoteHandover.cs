@@ -21,6 +21,7 @@ sealed class VoteHandover(VoterBook voters, IMemberList members)
     static readonly TimeSpan MaxReplacementWait = TimeSpan.FromSeconds(3);
 
     Instant? since, replacingSince;
+    VoterList? seenList;
 
     public bool IsUnderWay(Instant now)
     {
@@ -28,9 +29,11 @@ sealed class VoteHandover(VoterBook voters, IMemberList members)
         return now < since + MaxWait;
     }
 
-    /// <summary>Also while a single voter is about to be replaced. A call to a partition that began to move would wait for that.</summary>
+    /// <summary>Also while a single voter is about to be replaced or removed. A call to a moving partition would wait for that.</summary>
     public bool DelaysMoves(Instant now)
     {
+        if (!ReferenceEquals(seenList, voters.List)) replacingSince = null;
+        seenList = voters.List;
         replacingSince = HasReplaceableVoter() ? replacingSince ?? now : null;
         return IsUnderWay(now) || now < replacingSince + MaxReplacementWait;
     }
@@ -38,6 +41,8 @@ sealed class VoteHandover(VoterBook voters, IMemberList members)
     bool HasReplaceableVoter()
     {
         if (voters.List is not { } list) return false;
+        if (list.Ids.Any(id => members.Find(id) is { State: MemberState.Left })) return true;
+
         var isAnyStopping = false;
         var hasSpare = list.Ids.Length > SmallestList && list.Ids.Length % 2 == 0;
         foreach (var member in members.Live)

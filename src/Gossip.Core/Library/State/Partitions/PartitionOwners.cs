@@ -253,7 +253,7 @@ sealed class PartitionOwners(StateHost host, PartitionPlacement placement)
         {
             if (owner is not { } current || current == host.Members.Self || !placement.IsLive(current)) return true;
             var isUrgent = !placement.IsStaying(current);
-            if (waitsForVotes || (placement.IsAnyStarting && !isUrgent)) return false;
+            if (waitsForVotes || (placement.DelaysBalancing(turn.Monotonic) && !isUrgent)) return false;
 
             opening ??= owners.Values.Count(one => !one.Replica.IsOpen && !one.Replica.IsMissing);
             return opening++ < (isUrgent ? MaxUrgentMoves : MaxMoves);
@@ -283,7 +283,7 @@ sealed class PartitionOwners(StateHost host, PartitionPlacement placement)
         var formerHolders = owner.Seen.InSync.Select(holder => holder.Id).Where(node => node != host.Members.Self);
         var current = replica.IsOpen ? replica.Partner : formerHolders.FirstOrDefault(placement.IsLive);
         Member[] best = [.. placement.PartnersOf(replica.Group, current)];
-        var waitsForHosts = placement.IsAnyStarting && placement.IsStaying(current) && !replica.IsSending;
+        var waitsForHosts = placement.DelaysBalancing(turn.Monotonic) && placement.IsStaying(current) && !replica.IsSending;
 
         // A new epoch opens with the copy that exists, because calls would wait for a new one.
         var staysPut = !replica.IsOpen || !mayMove || waitsForHosts;

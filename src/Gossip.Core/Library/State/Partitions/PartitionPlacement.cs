@@ -15,6 +15,9 @@ sealed class PartitionPlacement(StateHost host, ShardController shards, VoteHand
     /// <summary>Two homes, and two more in case those are silent.</summary>
     const int Ranked = 4;
 
+    /// <summary>The default shutdown timeout. New hosts are not ready before they have their share, and must not wait for ever.</summary>
+    static readonly TimeSpan MaxStopTime = TimeSpan.FromSeconds(30);
+
     readonly Dictionary<string, Member[]> rankings = new(StringComparer.Ordinal);
     HashSet<(string? Set, NodeId Host)> declaring = []; // looked up only
     List<CopyCandidate> candidates = [];
@@ -100,8 +103,12 @@ sealed class PartitionPlacement(StateHost host, ShardController shards, VoteHand
     /// <summary>Until its first sync has ended, a host is too busy to respond quickly.</summary>
     public bool HasStarted(NodeId node) => host.Members.Find(node) is { Capacity.HasStarted: true };
 
-    /// <summary>Whether a host is starting. More may be about to, so moves that nothing waits for would be made in vain.</summary>
-    public bool IsAnyStarting => candidates.Exists(one => !one.Member.Capacity.HasStarted);
+    /// <summary>
+    /// Whether moves between staying hosts should wait. While a host starts, more may be about to, so they would be made in vain.
+    /// While one stops, they would take the time that its own moves need.
+    /// </summary>
+    public bool DelaysBalancing(Instant now) =>
+        candidates.Exists(one => !one.Member.Capacity.HasStarted) || (IsAnyStopping && now < host.Holders.ChangedAt + MaxStopTime);
 
     public bool IsAnyStopping => candidates.Exists(one => host.Holders.IsStopping(one.Member));
 
