@@ -8,13 +8,16 @@ using Microsoft.Extensions.Primitives;
 namespace Gossip.AspNetCore;
 
 /// <summary>
-/// What a host tells those that forward requests to it: its application name, and a hash of its settings. One program with the same
-/// settings makes the same checks, so only then may a host leave them to another. Thread-safe.
+/// What a host tells those that forward requests to it: its application name, and a hash of its code and settings. One build with
+/// the same settings makes the same checks, so only then may a host leave them to another. Thread-safe.
 /// </summary>
 sealed class AppIdentity : IDisposable
 {
     /// <summary>Ends the identity of a host without an HTTPS port, whose <c>UseHttpsRedirection</c> lets all requests pass.</summary>
     const char LacksHttpsPortMark = '!';
+
+    /// <summary>Read at the start, because a deploy may replace the files of a process that still runs.</summary>
+    readonly string build = AppBuild.Id;
 
     readonly GossipNode node;
     readonly IServiceProvider services;
@@ -48,7 +51,7 @@ sealed class AppIdentity : IDisposable
     {
         var environment = services.GetService<IHostEnvironment>();
         var settings = AppSettings.Hash(environment?.EnvironmentName, configuration, Environment.GetCommandLineArgs().AsSpan(1));
-        var identity = $"{environment?.ApplicationName} {settings}";
+        var identity = $"{environment?.ApplicationName} {build}{settings}";
         return HttpsRedirect.FindPort(services) is null ? identity + LacksHttpsPortMark : identity;
     }
 

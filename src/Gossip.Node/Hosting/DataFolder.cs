@@ -23,27 +23,37 @@ sealed class DataFolder : IDisposable
     /// <exception cref="StoreFault">It is still in use after the timeout.</exception>
     public static async Task<DataFolder> ChooseAsync(GossipOptions options, HostApp app, FolderWait wait, CancellationToken cancel)
     {
+        var environment = app.Services?.GetService<IHostEnvironment>();
+
+        // One app may run several times on a machine, each on a port of its own.
+        var appName = (environment?.ApplicationName ?? AppDomain.CurrentDomain.FriendlyName).Replace('.', '-');
+        var name = MachineFacts.ToLabel(options.Port > 0 ? $"{options.Port}-{appName}" : appName);
         if (options.DataFolder is { } given)
         {
             await wait.UntilFreeAsync(given, cancel).ConfigureAwait(false);
-            return new DataFolder { LastingPath = Path.GetFullPath(given) };
+            var path = Path.GetFullPath(given);
+            return new DataFolder { LastingPath = path, Siblings = FormerDefaults(name, options).FindAll(other => other != path) };
         }
         if (options.HasTemporaryData) return new DataFolder();
 
-        var environment = app.Services?.GetService<IHostEnvironment>();
         var storage = options.Storage ?? LastingStorage.Find(environment?.IsDevelopment() == true, Environment.GetEnvironmentVariable);
         if (storage.Path is not { } root) return new DataFolder { Gate = new DataGate(storage.Obstacle) };
         try
         {
-            // One app may run several times on a machine, each on a port of its own.
-            var appName = (environment?.ApplicationName ?? AppDomain.CurrentDomain.FriendlyName).Replace('.', '-');
-            var name = MachineFacts.ToLabel(options.Port > 0 ? $"{options.Port}-{appName}" : appName);
             return await ClaimAsync(root, name, options, wait, cancel).ConfigureAwait(false);
         }
         catch (Exception error) when (error is (IOException or UnauthorizedAccessException) and not StoreFault)
         {
             return new DataFolder { Gate = new DataGate(LastingStorage.Unwritable(root, error).Obstacle) };
         }
+    }
+
+    /// <summary>The app may have run without a <see cref="GossipOptions.DataFolder"/> before.</summary>
+    static List<string> FormerDefaults(string app, GossipOptions options)
+    {
+        if (options.TemporaryData || options.Keyring is null) return [];
+        var root = options.Storage is { } given ? given.Path : LastingStorage.PathOf(Environment.GetEnvironmentVariable);
+        return Directory.Exists(root) ? DefaultFolder.List(root, app, options) : [];
     }
 
     static async Task<DataFolder> ClaimAsync(string root, string app, GossipOptions options, FolderWait wait, CancellationToken cancel)
@@ -55,10 +65,19 @@ sealed class DataFolder : IDisposable
 
         // Any host can take a directory of its own, but only one at a time can have a given name.
         if (options.Name is not null) await wait.UntilFreeAsync(fitting.FirstOrDefault(), cancel).ConfigureAwait(false);
+        else if (RunningHostOf(app, all) is { } old && await KnownPort.IsNeededAsync(options, cancel).ConfigureAwait(false))
+        {
+            await wait.UntilReplacedAsync(old, cancel).ConfigureAwait(false);
+            fitting = [old, .. fitting];
+        }
         var claimed = fitting.Select(DefaultFolder.TryClaim).FirstOrDefault(folder => folder is not null)
             ?? DefaultFolder.Create(root, app, options.Cluster);
         return new DataFolder { claimed = claimed, LastingPath = claimed.Path, Siblings = all.FindAll(path => path != claimed.Path) };
     }
+
+    /// <summary>Null unless exactly one host of the app runs on this machine. Several are no overlapped restart.</summary>
+    static string? RunningHostOf(string app, List<string> all) =>
+        all.FindAll(path => DefaultFolder.IsOf(app, path) && FolderLock.Conflict(path) is not null) is [var only] ? only : null;
 
     /// <returns>The directory's path.</returns>
     /// <param name="node">The node's name, for who finds a temporary directory without its node.</param>

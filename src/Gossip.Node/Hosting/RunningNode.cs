@@ -325,10 +325,7 @@ sealed class RunningNode
     public async Task EndAsync()
     {
         host.Stop();
-
-        // Data that only this host has needs its entry, so that no new host founds a cluster while this one restarts.
-        var isGone = options.LeavesOnStop && (LastingFolder is null || HasHandedOverData);
-        if (Poll is not null) await Poll.StopAsync(removes: isGone).ConfigureAwait(false);
+        if (Poll is not null) await Poll.StopAsync(removes: await Poll.IsHostGoneAsync().ConfigureAwait(false)).ConfigureAwait(false);
         Loop.Stop();
         await Completion.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // its fault was told when it happened
         await runtimes.DisposeAsync().ConfigureAwait(false);

@@ -30,6 +30,23 @@ public sealed class AppSettingsTests
     public void A_word_on_the_command_line_counts(string arguments, bool isSame) =>
         Assert.Equal(isSame, AppSettings.Hash("", null, arguments.Split(' ')) == AppSettings.Hash("", null, []));
 
+    [Fact]
+    public void Another_build_of_the_program_or_of_a_library_sets_a_host_apart()
+    {
+        var directory = Directory.CreateTempSubdirectory("gossip-build-");
+        string With(Type library, Guid program = default)
+        {
+            File.Copy(library.Assembly.Location, Path.Combine(directory.FullName, "Checks.dll"), overwrite: true);
+            return AppBuild.Of(program, directory.FullName);
+        }
+
+        string[] ids = [With(typeof(AppBuild)), With(typeof(AppBuild)), With(typeof(Uri)), With(typeof(AppBuild), Guid.NewGuid())];
+        directory.Delete(recursive: true);
+
+        Assert.Equal(ids[0], ids[1]);
+        Assert.Equal(3, ids.Distinct().Count());
+    }
+
     static string Hash(string key, string? value, string? kubernetes = null) => AppSettings.Hash(
         "Production",
         new ConfigurationBuilder().AddInMemoryCollection([new(key, value), new("KUBERNETES_SERVICE_HOST", kubernetes)]).Build(), []);

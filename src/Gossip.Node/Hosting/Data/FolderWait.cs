@@ -21,15 +21,30 @@ sealed partial class FolderWait(GossipOptions options, ILogger logger)
     /// <summary>Call it before binding ports, which the old process has too.</summary>
     /// <returns>Whether the directory was in use.</returns>
     /// <exception cref="StoreFault">It is still in use after the timeout.</exception>
-    public async Task<bool> UntilFreeAsync(string? path, CancellationToken cancel)
+    public Task<bool> UntilFreeAsync(string? path, CancellationToken cancel) => UntilFreeAsync(path, options.DataFolderTimeout, cancel);
+
+    /// <summary>For a process that may instead be a second host of the machine, which then starts beside the first.</summary>
+    public async Task UntilReplacedAsync(string path, CancellationToken cancel)
+    {
+        try
+        {
+            await UntilFreeAsync(path, options.DataFolderTimeout / 5, cancel).ConfigureAwait(false);
+        }
+        catch (StoreFault)
+        {
+            // The other process stays.
+        }
+    }
+
+    async Task<bool> UntilFreeAsync(string? path, TimeSpan timeout, CancellationToken cancel)
     {
         if (path is null || FolderLock.Conflict(path) is null) return false;
-        LogWaiting(logger, path, options.DataFolderTimeout.TotalSeconds);
+        LogWaiting(logger, path, timeout.TotalSeconds);
         var started = Stopwatch.GetTimestamp();
         while (FolderLock.Conflict(path) is { } conflict)
         {
             var waited = Stopwatch.GetElapsedTime(started);
-            if (waited >= options.DataFolderTimeout) throw conflict;
+            if (waited >= timeout) throw conflict;
             if (waited >= options.StartWithoutFolderAfter) lasts.TrySetResult(path);
             await Task.Delay(PollInterval, cancel).ConfigureAwait(false);
         }

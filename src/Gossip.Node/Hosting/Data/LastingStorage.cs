@@ -25,12 +25,7 @@ sealed record LastingStorage(string? Path, string Obstacle = "")
         foreach (var (name, platform) in isDevelopment ? [] : Platforms)
             if (variable(name) is { Length: > 0 } and not "false") return None($"it runs {platform}, whose own files go with it");
 
-        // systemd lists all of a unit's state directories.
-        var parent = variable("STATE_DIRECTORY")?.Split(':')[0] is { Length: > 0 } state
-            ? state
-            : Environment.GetFolderPath(Environment.SpecialFolder.LocalApplicationData, Environment.SpecialFolderOption.DoNotVerify);
-        if (!System.IO.Path.IsPathRooted(parent)) return None("its user has no directory for application data");
-        var path = System.IO.Path.Combine(parent, DirectoryName);
+        if (PathOf(variable) is not { } path) return None("its user has no directory for application data");
         try
         {
             OwnerOnly.CreateFolder(path);
@@ -40,6 +35,16 @@ sealed record LastingStorage(string? Path, string Obstacle = "")
         {
             return Unwritable(path, error);
         }
+    }
+
+    /// <summary>Where the directories would be. It checks and creates nothing.</summary>
+    public static string? PathOf(Func<string, string?> variable)
+    {
+        // systemd lists all of a unit's state directories.
+        var parent = variable("STATE_DIRECTORY")?.Split(':')[0] is { Length: > 0 } state
+            ? state
+            : Environment.GetFolderPath(Environment.SpecialFolder.LocalApplicationData, Environment.SpecialFolderOption.DoNotVerify);
+        return System.IO.Path.IsPathRooted(parent) ? System.IO.Path.Combine(parent, DirectoryName) : null;
     }
 
     public static LastingStorage Unwritable(string path, Exception error) =>

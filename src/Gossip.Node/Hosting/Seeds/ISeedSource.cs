@@ -18,7 +18,7 @@ public interface ISeedSource
     /// <returns>Each as <c>host:port</c>, with or without the caller. An exception is logged, and the last result stays in use.</returns>
     Task<IReadOnlyList<string>> GetSeedsAsync(SeedHost host, CancellationToken cancel);
 
-    /// <summary>The host has left its cluster. It is not called after a crash, or for a host that is expected back or has the last copy of data.</summary>
+    /// <summary>The host has left its cluster. It is not called after a crash, or while its directory is still needed.</summary>
     /// <param name="host">The caller.</param>
     /// <param name="cancel">Cancelled after 2 s.</param>
     Task RemoveAsync(SeedHost host, CancellationToken cancel);

@@ -34,6 +34,14 @@ sealed partial class SeedPoll(ISeedSource source, RunningNode node, GossipOption
     /// <param name="onResult">Called after each call of the source.</param>
     public void Begin(Action onResult) => polling = Task.Run(() => RunAsync(onResult, stop.Token));
 
+    /// <summary>While a stopped host's directory has a vote or the last copy of data, no new host may found a cluster.</summary>
+    public async Task<bool> IsHostGoneAsync()
+    {
+        if (!options.LeavesOnStop || node.LastingFolder is null) return options.LeavesOnStop;
+        var reply = await node.Loop.AskAsync(Look.WithoutPods, CancellationToken.None).ConfigureAwait(false);
+        return node.HasHandedOverData && reply is Seen { View: var view } && view.Voters?.Has(view.Self) != true;
+    }
+
     public async Task StopAsync(bool removes)
     {
         await stop.CancelAsync().ConfigureAwait(false);

@@ -91,6 +91,19 @@ public sealed class DefaultFolderTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_host_that_gets_a_DataFolder_keeps_its_jobs()
+    {
+        var first = await apps.StartAsync();
+        await EnqueueAsync(first, "kept");
+        await first.StopAsync();
+
+        var second = await apps.StartAsync(options => options.DataFolder = Path.Combine(apps.Storage, "chosen"));
+        await apps.Log.AwaitAsync(line => line.Text.Contains("it is deleted", StringComparison.Ordinal));
+
+        Assert.NotNull(await FindAsync(second, "kept"));
+    }
+
+    [Fact]
     public async Task The_directory_of_a_separate_cluster_with_the_same_key_stays()
     {
         Action<GossipOptions> Named(string name) => options =>

@@ -1,3 +1,4 @@
+using Gossip.Cli.Demo;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Gossip.Node.Tests.Hosting;
@@ -9,13 +10,15 @@ public sealed class OverlappedStartTests : IAsyncDisposable
 
     public ValueTask DisposeAsync() => apps.DisposeAsync();
 
-    [Theory, InlineData(true), InlineData(false)]
-    public async Task The_new_app_starts_and_its_calls_wait_for_the_directory(bool hasDataFolder)
+    [Theory, InlineData("DataFolder"), InlineData("Name"), InlineData("Port")]
+    public async Task The_new_app_starts_and_its_calls_wait_for_the_directory(string setting)
     {
+        var port = FreePorts.Take();
         void Configure(GossipOptions options)
         {
-            if (hasDataFolder) options.DataFolder = apps.Storage;
-            else options.Name = "web";
+            if (setting == "DataFolder") options.DataFolder = apps.Storage;
+            else if (setting == "Name") options.Name = "web";
+            else options.Port = port;
             options.StartWithoutFolderAfter = TimeSpan.Zero;
         }
         var old = await apps.StartAsync(Configure);

@@ -60,6 +60,23 @@ public sealed class SeedTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task The_last_voter_stays_listed_if_its_directory_lasts()
+    {
+        var registry = new Registry();
+        var host = await apps.StartAsync(options =>
+        {
+            OnLoopback(options);
+            options.TemporaryData = false;
+            options.SeedSource = registry;
+        });
+        await LocalApps.UntilHealthAsync(host, "Healthy: alone");
+
+        await host.StopAsync();
+
+        Assert.Single(registry.Hosts);
+    }
+
+    [Fact]
     public async Task A_load_balancer_as_the_seed_ends_the_check_with_the_setting_that_is_needed()
     {
         var own = new IPEndPoint(IPAddress.Loopback, FreePorts.Take());

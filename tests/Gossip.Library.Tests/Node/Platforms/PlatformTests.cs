@@ -124,13 +124,13 @@ public sealed class PlatformTests(Servers servers)
     }
 
     /// <summary>The new worker process has the same directory and port, and the old one is stopped when the new one responds.</summary>
-    [Fact]
-    public async Task IIS_recycles_with_overlap()
+    [Theory, InlineData("Gossip__DataFolder"), InlineData("STATE_DIRECTORY")]
+    public async Task IIS_recycles_with_overlap(string directory)
     {
         FullRun.Require(FullRun.Costly);
         await using var platform = await CreateAsync(2, "Gossip__Seeds=192.0.2.1:7373,192.0.2.2:7373");
         foreach (var machine in platform.Machines) await Platform.AdmitAsync(machine, GossipOptions.DefaultPort);
-        Replica Start(int server) => platform.Start(server, $"Gossip__DataFolder={platform.Files.FullName}/data{server}");
+        Replica Start(int server) => platform.Start(server, $"{directory}={platform.Files.FullName}/data{server}");
         Replica[] workers = [Start(0), Start(1)];
         await platform.ServeAsync(workers);
 
