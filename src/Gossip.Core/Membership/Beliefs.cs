@@ -238,6 +238,9 @@ sealed class Beliefs(NodeConfig config, ulong boot, Outbox outbox, List<MemberCh
     {
         if (turn.Monotonic < namesakeAgain) return;
         namesakeAgain = turn.Monotonic + NamesakeEvery;
+
+        // If the other has the later boot, no member would tell it. Any message under its own name does.
+        outbox.SendAlone(at, new RecordQuery(), turn);
         turn.Note(
             new NodeNote(
                 NoteLevel.Warning, "SameName", Own.Name, $"another node at {at} has the same name: rename one of them (Name, --name)"));

@@ -138,6 +138,7 @@ public sealed class AloneTests
     {
         await using var cluster = new TestCluster();
         var first = await cluster.StartAsync("a");
+        await Task.Delay(TimeSpan.FromSeconds(1)); // Boots count seconds, and members keep the record with the later one.
         var log = new LogCapture();
         var options = cluster.OptionsOf("a");
         options.Seeds.Clear();
