@@ -18,8 +18,6 @@ sealed class StateHandover(
     /// <summary>Of a copy that a staying host has too.</summary>
     const int KeptRank = 2;
 
-    const int MaxRereads = 32;
-
     static readonly Type[] requests = [typeof(HandOverState), typeof(CountStateLeft)];
     static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
 
@@ -29,8 +27,6 @@ sealed class StateHandover(
     /// <summary>While some copies wait for their owners. A plan visits all copies, so a host with 100,000 makes one in 3 s.</summary>
     static readonly TimeSpan PlanDelayPerCopy = TimeSpan.FromMicroseconds(30);
 
-    static readonly TimeSpan RereadInterval = TimeSpan.FromSeconds(1);
-
     readonly List<BundleSender> senders = [];
     readonly List<RequestId> waiting = [];
     readonly Dictionary<(string Group, long Epoch), Instant> inUseSince = []; // looked up only
@@ -38,8 +34,6 @@ sealed class StateHandover(
     readonly HashSet<NodeId> stoppedEarlier = []; // looked up only
     HashSet<string> declared = [];
     Instant? replanAt;
-    Instant rereadAt;
-    int openReads;
 
     /// <summary>The partitions that needed this host at the last plan, and when that number last changed.</summary>
     (int Count, Instant Since) partitionsLeft;
@@ -131,7 +125,7 @@ sealed class StateHandover(
     {
         BeginPlan(turn.Monotonic);
         var pending = 0;
-        List<ObjectName> partitions = [];
+        var partitions = 0;
         List<string> onlyHere = [];
         foreach (var (register, copies) in host.Server.ByRegister)
         {
@@ -144,7 +138,7 @@ sealed class StateHandover(
                 var kept = isRecorded ? host.Holders.Count(record, HolderStatus.Staying) : 0;
                 if (kept >= Math.Max(1, host.Holders.Needed)) continue;
 
-                if (Partitions.IsPartition(copy.Group)) partitions.Add(register);
+                if (Partitions.IsPartition(copy.Group)) partitions++;
                 var homes = HomesOf(copy.Group);
                 if (isRecorded) homes = OwnShare(homes, record);
                 var isOnOwner = !isRecorded && IsFromStayingHost(copy);
@@ -154,24 +148,10 @@ sealed class StateHandover(
                 if (kept + delivered == 0 && !isOnOwner && copy.Bytes > 0) onlyHere.AddRange(copy.Groups);
             }
         }
-        if (partitions.Count != partitionsLeft.Count) partitionsLeft = (partitions.Count, turn.Monotonic);
-        else Reread(partitions, turn);
+        if (partitions != partitionsLeft.Count) partitionsLeft = (partitions, turn.Monotonic);
         foreach (var sender in senders) sender.Flush(turn);
         var unshared = instances.CountUnshared([.. Staying], turn);
         return new StateLeft(Staying.Any() ? pending + unshared : pending, onlyHere, unshared);
-    }
-
-    /// <summary>Gossip may have missed the record of a move, and tables are not repaired during a burst. A read updates the copy.</summary>
-    void Reread(List<ObjectName> registers, Turn turn)
-    {
-        var isStalled = turn.Monotonic >= partitionsLeft.Since + RereadInterval && turn.Monotonic >= rereadAt;
-        if (!isStalled || openReads > 0 || placement.Votes.DelaysMoves(turn.Monotonic) || !Staying.Any()) return;
-        rereadAt = turn.Monotonic + RereadInterval;
-        foreach (var register in registers.Take(MaxRereads))
-        {
-            openReads++;
-            host.Records.Read(register, turn, (_, _, _) => openReads--);
-        }
     }
 
     bool IsFromStayingHost(StateCopy copy) =>
