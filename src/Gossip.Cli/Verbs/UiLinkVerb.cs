@@ -45,5 +45,6 @@ static class UiLinkVerb
     static Uri ReadUrl(string text) =>
         Uri.TryCreate(text, UriKind.Absolute, out var url) && url is { Scheme: "http" or "https", UserInfo: "" }
             ? url
-            : throw new CliFailure("give the dashboard's URL without a password, such as https://shop.example.com/gossip", 2);
+            : throw new CliFailure(
+                "give the dashboard's URL with http:// or https:// and without a password, such as https://shop.example.com/gossip", 2);
 }

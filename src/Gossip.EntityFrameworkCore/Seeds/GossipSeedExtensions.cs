@@ -2,7 +2,6 @@ using Gossip.EntityFrameworkCore;
 using Gossip.Node;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 
 namespace Gossip;
 
@@ -15,13 +14,8 @@ public static class GossipSeedExtensions
     /// <typeparam name="TContext">Registered as a service, a pool or a factory.</typeparam>
     public static IServiceCollection AddGossipSeeds<TContext>(this IServiceCollection services) where TContext : DbContext
     {
-        services.AddOptions<GossipOptions>().Configure<IServiceProvider>((options, provider) =>
-        {
-            var started = provider.GetService<IHostApplicationLifetime>()?.ApplicationStarted ?? new CancellationToken(canceled: true);
-            var contexts = AppContexts.Of<TContext>();
-            var table = new HostTable(contexts, provider.GetRequiredService<IServiceScopeFactory>(), started);
-            options.SeedSource = new TableSeeds(table, TimeProvider.System);
-        });
+        services.AddOptions<GossipOptions>().Configure<IServiceScopeFactory>((options, scopes) =>
+            options.SeedSource = new TableSeeds(new HostTable(AppContexts.Of<TContext>(), scopes), TimeProvider.System));
         return services;
     }
 }

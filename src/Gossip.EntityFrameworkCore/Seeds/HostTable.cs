@@ -15,8 +15,7 @@ sealed record HostRow(string Cluster, string Address, long Heartbeat, bool IsExp
 /// The statements on the table <c>GossipHosts</c>. They are plain SQL on the context's connection, so the app's model and migrations
 /// need no change, and its log gets no entry for each poll.
 /// </summary>
-/// <param name="appStarted">Cancelled when the app has started.</param>
-sealed class HostTable(AppContexts contexts, IServiceScopeFactory scopes, CancellationToken appStarted)
+sealed class HostTable(AppContexts contexts, IServiceScopeFactory scopes)
 {
     public const string Name = "GossipHosts";
 
@@ -87,9 +86,8 @@ sealed class HostTable(AppContexts contexts, IServiceScopeFactory scopes, Cancel
     async Task CreateAsync(DbContext context, DbException cause, CancellationToken cancel)
     {
         // EnsureCreated leaves out the app's tables if the database has any table at all.
-        var mayCreateSchema = !appStarted.IsCancellationRequested && context.Model.GetEntityTypes().Any();
-        if (mayCreateSchema && !await context.GetService<IRelationalDatabaseCreator>().HasTablesAsync(cancel))
-            throw new InvalidOperationException("the database is empty, so the table is created when the app has started");
+        if (context.Model.GetEntityTypes().Any() && !await context.GetService<IRelationalDatabaseCreator>().HasTablesAsync(cancel))
+            throw new InvalidOperationException("the database is empty. The table is created once the app has migrated or created its own");
         try
         {
             await ExecuteAsync(context, Definition, [], cancel);

@@ -1,11 +1,11 @@
 using Gossip.Node.Store;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 
 namespace Gossip.Node;
 
 /// <summary>Where a node keeps its data: the directory that it was given, a <see cref="DefaultFolder"/>, or a temporary one.</summary>
-sealed class DataFolder : IDisposable
+sealed partial class DataFolder : IDisposable
 {
     DefaultFolder? claimed;
     TemporaryFolder? temporary;
@@ -23,7 +23,7 @@ sealed class DataFolder : IDisposable
     /// <exception cref="StoreFault">It is still in use after the timeout.</exception>
     public static async Task<DataFolder> ChooseAsync(GossipOptions options, HostApp app, FolderWait wait, CancellationToken cancel)
     {
-        var environment = app.Services?.GetService<IHostEnvironment>();
+        var environment = app.Environment;
 
         // One app may run several times on a machine, each on a port of its own.
         var appName = (environment?.ApplicationName ?? AppDomain.CurrentDomain.FriendlyName).Replace('.', '-');
@@ -40,7 +40,10 @@ sealed class DataFolder : IDisposable
         if (storage.Path is not { } root) return new DataFolder { Gate = new DataGate(storage.Obstacle) };
         try
         {
-            return await ClaimAsync(root, name, options, wait, cancel).ConfigureAwait(false);
+            var folder = await ClaimAsync(root, name, options, wait, cancel).ConfigureAwait(false);
+            var isNew = StoredName(folder.LastingPath) is null && folder.Siblings.Count == 0;
+            if (isNew && DefaultFolder.OfOtherKey(root, name, options) is { } other) LogOtherKey(app.Logger, other);
+            return folder;
         }
         catch (Exception error) when (error is (IOException or UnauthorizedAccessException) and not StoreFault)
         {
@@ -107,4 +110,8 @@ sealed class DataFolder : IDisposable
             return null; // Opening the store reports it.
         }
     }
+
+    [LoggerMessage(185, LogLevel.Warning, "this host starts without data, because {Path} was written with another key. "
+        + "To keep that data, add its key to Keyring. Otherwise delete the directory")]
+    static partial void LogOtherKey(ILogger logger, string path);
 }

@@ -44,7 +44,7 @@ namespace Gossip.Node
                     return why is null ? HealthCheckResult.Healthy("ready", data) : Bad(context, why);
                 }
                 var causes = Describe([.. problems, .. node.App.CheckHealth(), .. running.Poll?.CheckHealth() ?? [],
-                    .. ProblemsOfPeers(view)]);
+                    .. ProblemsOfPeers(view), .. HungDisks(view)]);
                 if (view.Voters is null && (members > 1 || node.Options.HasSeeds)) causes.Insert(0, WhyNoVoters(running, view));
                 if (causes.Count > 0) return HealthCheckResult.Degraded(string.Join("; ", causes), data: data);
                 if (members > 1) return HealthCheckResult.Healthy($"{members} members", data);
@@ -75,6 +75,12 @@ namespace Gossip.Node
             from condition in ReportedConditions.Of(peer.Member.Name, view)
             where QueueHealth.IsOfWholeQueue(condition.Type) || condition.Type is StateHealth.Lost or StateLosses.Accepted
             select new HealthProblem(condition.Type, condition.Message);
+
+        /// <summary>Such a host can neither vote nor keep a copy, though it counts as alive.</summary>
+        static IEnumerable<HealthProblem> HungDisks(ClusterView view) =>
+            from peer in view.Nodes
+            where peer.Member is { IsLive: true, Capacity.IsDiskHung: true } && peer.Member.Id != view.Self
+            select new HealthProblem("PeerDiskHung", $"the disk of {peer.Member.Name} hangs. Repair or stop that host before any other");
 
         string WhyNoVoters(RunningNode running, ClusterView view)
         {

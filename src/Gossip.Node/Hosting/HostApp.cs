@@ -4,6 +4,7 @@ using Gossip.Core.Primitives;
 using Gossip.Node.Links;
 using Gossip.Node.Loop;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -16,6 +17,8 @@ sealed record HostApp(ILoggerFactory? Loggers = null, IServiceProvider? Services
     readonly IHealthSource[] healthSources = [.. Services?.GetService<IEnumerable<IHealthSource>>() ?? []];
 
     public ILogger Logger { get; } = Loggers?.CreateLogger("Gossip.Node") ?? NullLogger.Instance;
+
+    public IHostEnvironment? Environment { get; } = Services?.GetService<IHostEnvironment>();
 
     /// <summary>Null outside of a test cluster.</summary>
     public ISandbox? Sandbox { get; init; }

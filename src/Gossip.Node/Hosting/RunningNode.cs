@@ -146,7 +146,7 @@ sealed class RunningNode
     WorkRunner CreateRunner() => new(Name, app, meter)
     {
         Middleware = [.. options.Middleware],
-        Crashes = options.CountCrashes ? new CrashGate(options.Deployment, (request, cancel) => Loop.AskAsync(request, cancel)) : null,
+        Crashes = CrashGate.For(options, app, (request, cancel) => Loop.AskAsync(request, cancel)),
     };
 
     ClusterLink Link(PodQuestion service) => new(

@@ -2,6 +2,7 @@ using System.Reflection;
 using Gossip.Core.Crashes;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Microsoft.Extensions.Hosting;
 
 namespace Gossip.Node.Work;
 
@@ -13,6 +14,14 @@ sealed class CrashGate(long deployment, Func<Request, CancellationToken, Task<Re
         Assembly.GetEntryAssembly()?.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? ""));
 
     long lastId;
+
+    /// <summary>Null where crashes are not counted. A developer's debugger kills a lone host at every stop, which is no crash.</summary>
+    public static CrashGate? For(GossipOptions options, HostApp app, Func<Request, CancellationToken, Task<Reply>> ask)
+    {
+        var isLoneDefault = options.DataFolder is null && !options.HasSeeds && app.Sandbox is null;
+        var isUnderDevelopment = isLoneDefault && app.Environment?.IsDevelopment() == true;
+        return options.CountCrashes && !isUnderDevelopment ? new CrashGate(options.Deployment, ask) : null;
+    }
 
     public async Task<WorkResult> RunAsync(WorkRun run, Func<WorkRun, CancellationToken, Task<WorkResult>> start, CancellationToken stop)
     {

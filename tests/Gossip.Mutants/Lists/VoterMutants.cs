@@ -5,11 +5,14 @@ internal static class VoterMutants
 {
     public static readonly Mutant[] List =
     [
-        new("a node founds while its seed does not resolve", "Leases/VoterFounder.IsEligible",
+        new("a node founds while its seed does not resolve", "Leases/VoterFounder.BasisAmong",
             "!hasUnresolvedSeeds", "true", "FoundingTests"),
-        new("every expected host founds", "Leases/VoterFounder.IsEligible", "regular[0].Id == members.Self", "true", "FoundingTests"),
-        new("too few hosts found", "Leases/VoterFounder.IsEligible",
+        new("every expected host founds", "Leases/VoterFounder.OnSettled", "regular[0].Id == members.Self", "true", "FoundingTests"),
+        new("too few hosts found", "Leases/VoterFounder.BasisAmong",
             "regular.Length >= config.ExpectedHosts", "regular.Length > 0", "FoundingTests"),
+        new("a minority of the seeds founds", "Leases/FoundingAgreement.HasMetSeeds", "hosts.Count > missing", "true", "FoundingTests"),
+        new("the first on the ring founds without consent", "Leases/FoundingAgreement.Consent",
+            "HasConsented(member.Id, hash, now)", "true", "FoundingTests"),
         new("a lost seed is not retried", "Membership/Reunion.RetryLostSeeds", "!config.KeepsVoters", "true", "FoundingTests"),
         new("a new voter ignores the grants that it copied", "Leases/InheritedGrants.Conflict",
             "now < grant.Until", "false", "VoterChangeTests"),

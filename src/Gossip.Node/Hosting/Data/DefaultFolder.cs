@@ -31,6 +31,11 @@ sealed class DefaultFolder : IDisposable
             .OrderByDescending(path => File.GetLastWriteTimeUtc(new FolderFiles(path).Log)),
     ];
 
+    /// <summary>A directory of this app and cluster name whose data the host's keys do not open; null if there is none.</summary>
+    public static string? OfOtherKey(string storage, string app, GossipOptions options) => Array.Find(
+        Directory.GetDirectories(storage, $"{app}.{TagOf(options.Cluster)}.*"),
+        path => File.Exists(FolderSeal.PathIn(path)) && !Opens(path, app, options));
+
     /// <summary>A host prefers the directories that its own app has made.</summary>
     public static bool IsOf(string app, string path) => System.IO.Path.GetFileName(path).StartsWith($"{app}.", StringComparison.Ordinal);
 

@@ -106,10 +106,10 @@ public abstract class HostTableContract
     }
 
     [Fact]
-    public async Task The_table_does_not_keep_a_starting_app_from_creating_its_own()
+    public async Task The_table_does_not_keep_the_app_from_creating_its_own()
     {
         var database = await NewDatabaseAsync();
-        var seeds = SeedsOf(database, hasStarted: false);
+        var seeds = SeedsOf(database, createsSchema: false);
 
         await Assert.ThrowsAsync<InvalidOperationException>(() => seeds.GetSeedsAsync(First, default));
         await using var db = ShopDb.Open(database);
@@ -120,11 +120,12 @@ public abstract class HostTableContract
 
     static SeedHost HostAt(int port) => new($"host-{port}", new IPEndPoint(IPAddress.IPv6Loopback, port)) { ClusterIds = ["key"] };
 
-    TableSeeds SeedsOf(string database, bool hasStarted = true)
+    TableSeeds SeedsOf(string database, bool createsSchema = true)
     {
+        if (createsSchema) ShopDb.Open(database).Dispose();
         var services = new ServiceCollection().AddDbContext<ShopDb>(options => ShopDb.Configure(options, database)).BuildServiceProvider();
         var scopes = services.GetRequiredService<IServiceScopeFactory>();
-        return new TableSeeds(new HostTable(AppContexts.Of<ShopDb>(), scopes, new CancellationToken(hasStarted)), time);
+        return new TableSeeds(new HostTable(AppContexts.Of<ShopDb>(), scopes), time);
     }
 
     sealed class ManualTime : TimeProvider

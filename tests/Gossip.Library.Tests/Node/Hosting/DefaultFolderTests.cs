@@ -57,6 +57,7 @@ public sealed class DefaultFolderTests : IAsyncDisposable
             else options.Cluster = "other";
         });
         Assert.Null(await FindAsync(other, "kept"));
+        Assert.Equal(differs == "key", apps.Log.Lines.Any(line => line.Text.Contains("was written with another key")));
         await other.StopAsync();
 
         Assert.NotNull(await FindAsync(await apps.StartAsync(), "kept"));

@@ -1,3 +1,4 @@
+using Gossip.Adapters.Tests.Outbox;
 using Gossip.Adapters.Tests.Support;
 using Gossip.EndToEnd.Machines;
 
@@ -153,5 +154,10 @@ public sealed class PlatformTests(Servers servers)
         return platform;
     }
 
-    async Task<string> TableAsync() => $"ConnectionStrings__Shop={await servers.NewPostgresAsync()}";
+    async Task<string> TableAsync()
+    {
+        var database = await servers.NewPostgresAsync();
+        await ShopDb.Open(database).DisposeAsync();
+        return $"ConnectionStrings__Shop={database}";
+    }
 }
