@@ -39,7 +39,8 @@ sealed class HostSetup(TestHost host, Sandbox sandbox, Keyring keyring, string[]
     {
         options.TemporaryData = options.HasTemporaryData; // It may follow from the key, which is replaced here.
         (options.Sandbox, options.Name, options.Keyring) = (sandbox, host.Name, keyring);
-        (sandbox.Timings, sandbox.Store) = (options.Timings, options.HasTemporaryData ? temporaryDisk : disk);
+        sandbox.Timings = options.Timings;
+        sandbox.Store = options.HasTemporaryData ? temporaryDisk : disk;
         sandbox.Http = new MemoryHttp(host, sandbox.Time);
         options.SeedSource = null;
         options.Seeds.Clear();

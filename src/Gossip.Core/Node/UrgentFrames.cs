@@ -12,7 +12,7 @@ static class UrgentFrames
     /// <summary>Twice the largest small message of state, which leaves room for its fields. Those have frames of their own.</summary>
     const int MaxStateBytes = 2 * PeerRequests.SmallBytes;
 
-    /// <summary>Judges by the first message. None of these protocols relies on the order of its messages.</summary>
+    /// <summary>Judges by the first message. Except for deletions, none of these protocols relies on the order of its messages.</summary>
     public static bool IsUrgent(ReadOnlyMemory<byte> frame)
     {
         if (frame.Length < Limits.EnvelopeHeader) return false;
@@ -20,12 +20,31 @@ static class UrgentFrames
         if (!Envelope.TryNext(ref messages, out var kind, out var body, out _)) return false;
         return kind switch
         {
-            MessageKind.StateRequest or MessageKind.StateResponse => body.Length <= MaxStateBytes,
+            MessageKind.StateRequest or MessageKind.StateResponse =>
+                body.Length <= MaxStateBytes && !HasDeletion(frame[Limits.EnvelopeHeader..]),
 
             // No lock is granted and no record is written until a new list of voters has exchanged these.
             MessageKind.RegisterPage or MessageKind.GrantPage => true,
             MessageKind.RegisterAsk or MessageKind.RegisterReply or MessageKind.ShardReport => true,
             _ => false,
         };
+    }
+
+    /// <summary>If a deletion passed the repeat of a run's first write, that write would create the state again.</summary>
+    static bool HasDeletion(ReadOnlyMemory<byte> messages)
+    {
+        try
+        {
+            while (Envelope.TryNext(ref messages, out var kind, out var body, out _))
+            {
+                var call = kind == MessageKind.StateRequest ? Codec.Read<StateRequest>(body).Call : null;
+                if (call is not null && call.Operations.Any(operation => operation.Action == KeyAction.Delete)) return true;
+            }
+        }
+        catch (Exception malformed) when (Codec.IsMalformed(malformed))
+        {
+            // The inbox reports it.
+        }
+        return false;
     }
 }

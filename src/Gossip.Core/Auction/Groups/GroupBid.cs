@@ -50,7 +50,7 @@ readonly record struct GroupBid(BidTier Tier, int Penalty, string Why)
 
     /// <summary>For storing data, the host's disk and its shutdown count as well.</summary>
     public GroupBid ForCopy(in Capacity capacity, bool isStopping = false) =>
-        Tier == BidTier.Rejected ? this
+        Tier >= BidTier.BadDisk ? this
         : capacity.Disk is DiskState.Full or DiskState.Failing ? this with { Tier = BidTier.BadDisk, Why = "disk is full or failing" }
         : capacity.IsStopping || isStopping ? this with { Tier = BidTier.Leaving, Why = "node is stopping" }
         : capacity.Disk == DiskState.Slow ? this with { Tier = BidTier.Leaving, Why = "disk is slow" }

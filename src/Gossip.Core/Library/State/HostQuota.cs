@@ -34,12 +34,15 @@ sealed class HostQuota(StateHost host)
         seenVersion = host.Auction.Version;
 
         // The peak is stored, because this host may restart while another is gone.
-        var hosts = (ulong)host.Auction.Candidates("", GroupRules.None).Count(TakesCopies);
+        var candidates = host.Auction.Candidates("", GroupRules.None);
+        var hosts = (ulong)candidates.Count(TakesCopies);
         var peak = host.Log.Number(PeakKey);
         if (hosts > peak) host.Log.KeepNumber(PeakKey, hosts, turn);
 
-        if (isShort && hosts >= peak) reserveUntil = turn.Monotonic + ReserveAfterReturn;
-        isShort = hosts < peak;
+        // A host that is new has no peak from the time before another went.
+        var wasShort = isShort;
+        isShort = hosts < peak || host.Auction.MissesHosts || candidates.Exists(one => one.Member.Capacity.IsStopping);
+        if (wasShort && !isShort) reserveUntil = turn.Monotonic + ReserveAfterReturn;
     }
 
     public void CheckHealth(List<HealthProblem> problems)

@@ -230,7 +230,9 @@ sealed class StateOwner
     void Serve(Turn turn)
     {
         copies!.Choose(Copy.Point, turn);
-        while (IsOpen && waiting.TryDequeue(out var next))
+
+        // Calls that are about to fail must not pile up behind the hung write.
+        while (IsOpen && !host.ShouldGiveWay && waiting.TryDequeue(out var next))
         {
             calls++;
             var result = next.Execute();

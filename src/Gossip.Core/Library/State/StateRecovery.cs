@@ -96,7 +96,7 @@ sealed class StateRecovery(string group, long epoch, GroupRecord record, StateHo
     {
         var hasRecent = responses.Values.Any(response => response.Point >= record.Floor);
         if (hasRecent && Array.Exists(record.InSync, HasCopyOf)) return true;
-        if (!Array.TrueForAll(asked, responses.ContainsKey)) return false;
+        if (!Array.TrueForAll(asked, node => responses.ContainsKey(node) || IsHung(node))) return false;
         var missing = string.Join(", ", record.InSync.Where(holder => !responses.ContainsKey(holder.Id)).Select(holder => holder.Name));
         if (missing == "" && hasRecent) return true;
         if (!isSearching)
@@ -186,6 +186,8 @@ sealed class StateRecovery(string group, long epoch, GroupRecord record, StateHo
     }
 
     bool IsLive(NodeId node) => node == host.Members.Self || host.Members.Find(node) is { IsLive: true };
+
+    bool IsHung(NodeId node) => host.Members.Find(node) is { } member && host.Auction.IsHung(member);
 
     bool MayReturn(NodeId node) => !host.Members.IsDeleted(node) && host.Members.Find(node)?.State != MemberState.Left;
 }

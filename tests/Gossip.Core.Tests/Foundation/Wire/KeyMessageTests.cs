@@ -31,6 +31,21 @@ public sealed class KeyMessageTests
             Render(new StateResponse(9, 7, StateVerdict.Pending, default) { Outcome = outcome }));
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public void A_frame_with_a_deletion_passes_no_other(bool deletes)
+    {
+        byte[] frame = [.. new byte[Limits.EnvelopeHeader], .. Call(KeyAction.Get), .. Call(deletes ? KeyAction.Delete : KeyAction.Get)];
+
+        Assert.Equal(!deletes, UrgentFrames.IsUrgent(frame));
+
+        static byte[] Call(KeyAction action)
+        {
+            var call = new KeyRequest("shard/set/7", 5, null, [new KeyOperation(action, "a")]);
+            var body = BytesOf(new StateRequest(StateStep.Call, "partition/set/7", 0, 9) { Call = call });
+            return [(byte)MessageKind.StateRequest, .. BitConverter.GetBytes(body.Length), .. body];
+        }
+    }
+
     static string Render<T>(T message) where T : IWireMessage<T>
     {
         var body = BytesOf(message);

@@ -1,3 +1,4 @@
+using Gossip.Core.Ports;
 using Gossip.Core.State;
 using Gossip.Simulation.Machines;
 
@@ -30,6 +31,31 @@ public sealed class HostQuotaTests
         AssertAt(run, 300, mayGrow: true, warns: true);
         cluster.Run(600);
         AssertAt(run, 300, mayGrow: false, warns: true);
+    }
+
+    [Fact]
+    public void A_host_whose_disk_hangs_counts_as_gone()
+    {
+        var run = new StateRun(cluster, Host, "singleton/importer");
+        run.Write("1");
+
+        cluster.Nodes[2].SyncDelay = TimeSpan.FromHours(1);
+        cluster.Nodes[2].Ask(new ImportState("singleton/other", []), _ => { });
+        cluster.Run(20);
+
+        AssertAt(run, 300, mayGrow: true, warns: true);
+    }
+
+    [Fact]
+    public void A_host_that_gets_its_first_state_while_another_is_gone_has_the_reserve()
+    {
+        cluster.Nodes[2].LosePower();
+        cluster.Run(20);
+
+        var run = new StateRun(cluster, Host, "singleton/importer");
+        run.Write("1");
+
+        AssertAt(run, 300, mayGrow: true, warns: true);
     }
 
     [Fact]

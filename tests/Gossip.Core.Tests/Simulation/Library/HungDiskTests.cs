@@ -72,6 +72,36 @@ public sealed class HungDiskTests
     }
 
     [Fact]
+    public void State_is_recovered_from_a_restarted_host_while_its_other_copy_hangs()
+    {
+        var cluster = HostCluster.Start(5, hasVoters: true);
+        var run = new StateRun(cluster, cluster.Nodes[0], Singleton);
+        run.Write("stored");
+        var bad = Assert.Single(cluster.HoldersOf(Singleton), node => node != run.Node);
+
+        Hang(bad);
+        bad.Ask(new ImportState("singleton/other", []), _ => { });
+        cluster.Restart(run.Node);
+        cluster.Run(15);
+
+        Assert.Equal("stored", new StateRun(cluster, run.Node, Singleton).Read());
+    }
+
+    [Fact]
+    public void A_stopping_host_hands_its_copy_to_a_sound_one()
+    {
+        var cluster = HostCluster.Start(3, hasVoters: true);
+        Hang(cluster.Nodes[2]);
+        cluster.Nodes[2].Ask(new ImportState("singleton/other", []), _ => { });
+        cluster.Run(20);
+
+        var homes = cluster.Nodes[0].State().Host.Holders;
+        homes.Refresh(cluster.Nodes[0].Now.Monotonic);
+
+        Assert.DoesNotContain(homes.HomesOf(Singleton, GroupRules.None), home => home.Id == cluster.Nodes[2].Machine!.Members.Self);
+    }
+
+    [Fact]
     public void Singletons_and_shards_leave_it_and_schedules_go_on()
     {
         var cluster = HostCluster.Start(3, hasVoters: true);
