@@ -66,7 +66,7 @@ public static class InstanceEndpoints
         endpoints.Add(endpoint =>
         {
             endpoint.Metadata.Add(route);
-            StartFilter.AddTo(endpoint, route);
+            StartEndpointFilter.AddTo(endpoint, route);
         });
         endpoints.Finally(RoutedEndpoint.Apply);
         return endpoints;

@@ -22,9 +22,9 @@ static partial class AppSettings
         ^( _ | HOME | HOSTNAME | COMPUTERNAME | PATH | Path | PWD | OLDPWD | SHLVL | TMPDIR | TEMP | TMP | USER | LOGNAME   # shells
         | TERM | COLUMNS | LINES | STY | WINDOW | WINDOWID | GPG_TTY | SECURITYSESSIONID | TMUX                            # terminals
         | (TERM|ITERM|TMUX|SSH|SUDO|XDG|WT|WSL|VSCODE|GNOME|KONSOLE|KITTY)_.*
-        | INVOCATION_ID | JOURNAL_STREAM | (SYSTEMD|LISTEN|WATCHDOG|MEMORY_PRESSURE)_.*                                    # systemd
+        | INVOCATION_ID | JOURNAL_STREAM | STATE_DIRECTORY | (SYSTEMD|LISTEN|WATCHDOG|MEMORY_PRESSURE)_.*                  # systemd
         | (MY_|K8S_)?(POD|NODE|HOST)_(NAME|IPS?|UID) | .*_PORT_\d+_(TCP|UDP).*                                            # Kubernetes
-        | (WEBSITE|CONTAINER_APP|MSI)_.* | IDENTITY_(ENDPOINT|HEADER)                                                      # Azure
+        | (CONTAINER_APP|MSI)_.* | IDENTITY_(ENDPOINT|HEADER)                                                              # Azure
         | (ECS|AWS_CONTAINER|FLY|NOMAD)_.* | DYNO )$
         """, RegexOptions.IgnorePatternWhitespace | RegexOptions.ExplicitCapture)]
     private static partial Regex PlatformVariable { get; }
@@ -36,9 +36,11 @@ static partial class AppSettings
     public static string Hash(string? environment, IConfiguration? configuration, ReadOnlySpan<string> arguments)
     {
         var isInPod = configuration?["KUBERNETES_SERVICE_HOST"] is not null;
+        var isOnAppService = configuration?["WEBSITE_INSTANCE_ID"] is not null;
         var settings =
             from setting in configuration?.AsEnumerable() ?? []
             where setting.Value is not null && !IsPerHost(setting.Key, setting.Value, isInPod)
+            where !isOnAppService || !setting.Key.StartsWith("WEBSITE_", StringComparison.Ordinal)
             select $"{setting.Key.ToUpperInvariant()}={setting.Value}";
         string?[] parts = [environment, .. settings.Order(StringComparer.Ordinal), .. WithoutPerHost(arguments)];
         return Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\0', parts))), 0, 16);

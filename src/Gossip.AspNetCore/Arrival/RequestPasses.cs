@@ -30,6 +30,9 @@ sealed class RequestPasses(HttpContext http, OriginalRequest original, Hop? hop)
     /// <inheritdoc cref="Hop.RewrittenTo"/>
     public string? RewrittenTo { get; private set; }
 
+    /// <summary>Set while <see cref="LaterFilters"/> run. On the next host, they cannot tell that they have run before.</summary>
+    public bool LeavesEffectsToNextHost { get; set; }
+
     /// <summary>Routing has selected an endpoint.</summary>
     public void OnRouted()
     {
@@ -42,6 +45,7 @@ sealed class RequestPasses(HttpContext http, OriginalRequest original, Hop? hop)
     /// <inheritdoc cref="InstanceEndpoints.IsSecondPass"/>
     public bool IsSecondPass()
     {
+        if (LeavesEffectsToNextHost) return true;
         hasAsked = true;
         var reachedBefore = hop?.Stage ?? RequestStage.Arrived;
         // This host may not route the endpoint.

@@ -90,6 +90,20 @@ sealed class InstanceWaker(
         await store(finder.Instances, local.Key.Text);
     }
 
+    static async Task<bool> PassesLaterFiltersAsync(ArrivedRequest request, bool isOtherApp)
+    {
+        if (request.Http.Features.Get<LaterFilters>() is not { } filters) return true;
+        request.Passes.LeavesEffectsToNextHost = !isOtherApp;
+        try
+        {
+            return await filters.PassAsync();
+        }
+        finally
+        {
+            request.Passes.LeavesEffectsToNextHost = false;
+        }
+    }
+
     /// <returns>False if the call is to try again.</returns>
     async Task<bool> TryForwardAsync(LocalRequest local, ServiceCall call, InstanceTarget target)
     {
@@ -108,6 +122,7 @@ sealed class InstanceWaker(
         request.RequireForwardable();
         var role = fronts.RoleFor(link, local.Route);
         var isOtherApp = fronts.IsOtherApp(link, local.Route);
+        if (role != ForwardingRole.Peer && !await PassesLaterFiltersAsync(request, isOtherApp)) return true;
         if (role != ForwardingRole.Peer) request.Passes.OnOwnChecks(isOtherApp);
 
         // Both hosts of one app have the middleware of gRPC-Web, which would encode the response twice.

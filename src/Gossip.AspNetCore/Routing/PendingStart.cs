@@ -32,6 +32,7 @@ sealed class PendingStart(LocalRequest local, RoutedEndpoint endpoint, RequestSt
         finally
         {
             http.Features.Set<PendingStart>(null);
+            http.Features.Set<LaterFilters>(null);
         }
         if (outcome is null) return;
         http.Features.Set(body);
@@ -52,6 +53,7 @@ sealed class PendingStart(LocalRequest local, RoutedEndpoint endpoint, RequestSt
     public void StartNow()
     {
         if (isInStartWith) return;
+        if (http.Features.Get<LaterFilters>() is { IsRunning: true } filters) filters.LeaveToInstanceHost();
         if (request.Passes.Stage < endpoint.StartsAt) endpoint.StartsAt = request.Passes.Stage;
         // In a scoped service's factory, this thread holds the lock that StartWith needs for a scoped service of its own.
         BlockingContext.Run(MakeArgumentAsync);
@@ -71,6 +73,8 @@ sealed class PendingStart(LocalRequest local, RoutedEndpoint endpoint, RequestSt
     async Task<bool> StartAsync()
     {
         if (await waker.TryWakeAsync(local)) return true;
+        if (http.Features.Get<LaterFilters>() is { HasRejected: true }) return false;
+
         // The filters that have begun still return, and must not wrap a 404 or a 503 in a success.
         outcome = new ResponseHead(http.Response.StatusCode, null, http.Response.Headers.ToArray());
         http.Features.Set<IHttpResponseBodyFeature>(new StreamResponseBodyFeature(Stream.Null));

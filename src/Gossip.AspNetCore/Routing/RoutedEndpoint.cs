@@ -35,7 +35,7 @@ sealed class RoutedEndpoint
         {
             ControllerActionDescriptor or PageActionDescriptor => RequestStage.Handler,
             not null => RequestStage.Authorized,
-            null => endpoint.Metadata.Contains(StartFilter.Marker) ? RequestStage.Handler : RequestStage.Endpoint,
+            null => endpoint.Metadata.Contains(StartEndpointFilter.Marker) ? RequestStage.Handler : RequestStage.Endpoint,
         };
         IsCheckedAt = action is null || MvcFilters.MayRunAfterBinding(action) ? StartsAt : RequestStage.Authorized;
     }

@@ -19,8 +19,9 @@ sealed class HostAppRestore(BackupFile backup, NodeClient node, string? state, b
     public async Task<RestoredHostApps> CheckAsync(CancellationToken cancel)
     {
         var (summary, saved) = await StatusLine.ShowAsync(show => ReadAsync(show, cancel), isQuiet);
-        var target = await node.GetAsync("gossip/v1/backup/target", cancel);
-        string[] used = [.. target.Texts("states").Where(saved.Contains)];
+        var counts = saved.Where(one => one.Value is not null).Select(one => $"shards={one.Key.Split('/')[1]}:{one.Value}").Distinct();
+        var target = await node.GetAsync($"gossip/v1/backup/target?{string.Join('&', counts)}", cancel);
+        string[] used = [.. target.Texts("states").Where(saved.ContainsKey)];
         if (used.Length > 0 && state is null)
             throw new CliFailure(
                 $"the cluster already has state for {GroupExplanation.Names(used)}. Nothing was changed.", 2,
@@ -50,15 +51,18 @@ sealed class HostAppRestore(BackupFile backup, NodeClient node, string? state, b
         }
     }, isQuiet);
 
-    async Task<(BackupSummary Summary, HashSet<string> States)> ReadAsync(Action<string> show, CancellationToken cancel)
+    /// <returns>The states have their <see cref="StateLine.Shards"/>.</returns>
+    async Task<(BackupSummary Summary, Dictionary<string, int?> States)> ReadAsync(Action<string> show, CancellationToken cancel)
     {
         try
         {
             await using var all = backup.ReadHostApps(() => show($"checking the backup: {backup.Percent}%"));
             var summary = await BackupRestorer.CheckAsync(all, cancel);
             await using var again = backup.ReadHostApps(() => { });
-            var states = BackupLine.ReadAllAsync(again, cancel).OfType<StateLine>().Take(summary.States).Select(line => line.Group);
-            return (summary, await states.ToHashSetAsync(StringComparer.Ordinal, cancel));
+            Dictionary<string, int?> states = [];
+            await foreach (var line in BackupLine.ReadAllAsync(again, cancel).OfType<StateLine>().Take(summary.States))
+                states[line.Group] = line.Shards;
+            return (summary, states);
         }
         catch (Exception unreadable) when (BackupFile.IsUnreadable(unreadable))
         {

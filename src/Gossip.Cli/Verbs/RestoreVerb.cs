@@ -266,7 +266,8 @@ sealed class RestoreVerb
             return;
         }
         if (hostApps is not null) Output.Line($"{BackupVerb.Describe(hostApps.Restored)} {(isDry ? "can be restored" : "restored")}.");
-        if (hostApps?.Kept > 0) Output.Line($"The cluster keeps its own state for {hostApps.Kept} of the singletons and shards.");
+        if (hostApps?.Kept > 0)
+            Output.Line($"The cluster keeps its own state for {hostApps.Kept} of the singletons, shards and instances.");
         if (hostApps?.KeptNames is [_, ..] names) Output.Line($"Kept: {GroupExplanation.Names(names)}");
         if (isDry) Output.Line($"{objects} objects can be restored. Nothing was changed.");
     }

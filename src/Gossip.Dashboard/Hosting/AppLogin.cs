@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Authorization.Policy;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Gossip.Dashboard.Hosting;
@@ -12,6 +13,16 @@ sealed class AppLogin(HttpContext context, IServiceProvider services)
 {
     readonly Endpoint endpoint = context.GetEndpoint()!;
     readonly ITlsConnectionFeature? tls = context.Features.Get<ITlsConnectionFeature>();
+    readonly RouteValueDictionary routeValues = new(context.Request.RouteValues);
+
+    readonly HttpConnectionFeature connection = new()
+    {
+        ConnectionId = context.Connection.Id,
+        RemoteIpAddress = context.Connection.RemoteIpAddress,
+        RemotePort = context.Connection.RemotePort,
+        LocalIpAddress = context.Connection.LocalIpAddress,
+        LocalPort = context.Connection.LocalPort,
+    };
 
     readonly HttpRequestFeature request = new()
     {
@@ -19,6 +30,7 @@ sealed class AppLogin(HttpContext context, IServiceProvider services)
         Scheme = context.Request.Scheme,
         PathBase = context.Request.PathBase.Value ?? "",
         Path = context.Request.Path.Value ?? "",
+        QueryString = context.Request.QueryString.Value ?? "",
         Headers = new HeaderDictionary(context.Request.Headers.ToDictionary(StringComparer.OrdinalIgnoreCase)),
     };
 
@@ -29,7 +41,9 @@ sealed class AppLogin(HttpContext context, IServiceProvider services)
         var scoped = scope.ServiceProvider;
         var check = new DefaultHttpContext { RequestServices = scoped };
         check.Features.Set<IHttpRequestFeature>(request);
+        check.Features.Set<IHttpConnectionFeature>(connection);
         check.Features.Set(tls);
+        check.Request.RouteValues = routeValues;
         check.SetEndpoint(endpoint);
 
         var policies = scoped.GetRequiredService<IAuthorizationPolicyProvider>();

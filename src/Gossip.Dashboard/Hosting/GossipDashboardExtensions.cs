@@ -3,6 +3,7 @@ using Gossip.Dashboard.Hosting;
 using Gossip.Kubernetes.Api.Pods;
 using Gossip.Node;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.HttpLogging;
 using Microsoft.AspNetCore.OutputCaching;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.WebSockets;
@@ -41,6 +42,7 @@ public static class GossipDashboardExtensions
         return endpoints.Map($"{path.TrimEnd('/')}/{{**{Rest}}}", sockets.Invoke)
             .WithDisplayName("Gossip dashboard")
             .WithMetadata(new OutputCacheAttribute { NoStore = true }) // The app's cache would answer without asking who may visit.
+            .WithHttpLogging(HttpLoggingFields.RequestProperties | HttpLoggingFields.ResponseStatusCode) // Bodies hold logins.
             .DisableRequestTimeout()
             .ExcludeFromDescription();
 

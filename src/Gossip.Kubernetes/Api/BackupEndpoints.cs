@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Gossip.Core.Ports;
 using Gossip.Core.State;
 using Gossip.Core.Survey;
+using Gossip.Core.Templates;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Api.Pods;
 using Gossip.Kubernetes.Dashboard;
@@ -120,6 +121,7 @@ sealed class BackupEndpoints(ClusterAccess node, Authorizer authorizer)
     /// <summary>What a restore must know before it changes anything.</summary>
     async Task<ApiAnswer?> DescribeTargetAsync(HttpContext context)
     {
+        if (await RejectShardCountsAsync(context) is { } rejection) return rejection;
         var reply = await node.AskAsync(new ListStateGroups(), context.RequestAborted);
         if (reply is StateFailed migrating) return Statuses.Unavailable(migrating.Message);
         if (reply is not StateGroups groups) return Statuses.Unavailable(((Refused)reply).Message);
@@ -141,6 +143,26 @@ sealed class BackupEndpoints(ClusterAccess node, Authorizer authorizer)
             ["states"] = Json.Texts(used.Order(StringComparer.Ordinal)),
             ["oldHosts"] = new JsonArray(), // The CLI of 0.6.0 requires the field.
         });
+    }
+
+    /// <summary>The query has the backup's count for each set of shards, as <c>shards=SET:COUNT</c>.</summary>
+    async Task<ApiAnswer?> RejectShardCountsAsync(HttpContext context)
+    {
+        var target = new BackupNode((request, cancel) => node.AskAsync(request, cancel), node.Clock);
+        try
+        {
+            foreach (var pair in context.Request.Query["shards"])
+            {
+                if (pair?.Split(':') is not [var set, var text] || !NameGrammar.IsDnsLabel(set) || !int.TryParse(text, out var count))
+                    return Statuses.BadRequest("shards: must be SET:COUNT");
+                await StateRestorer.CheckDeclaredCountAsync(target, set, count, context.RequestAborted);
+            }
+            return null;
+        }
+        catch (GossipRefusedException refused)
+        {
+            return Statuses.BadRequest($"{refused.Message}. Nothing was changed");
+        }
     }
 
     static JsonObject Counts(BackupSummary summary) =>

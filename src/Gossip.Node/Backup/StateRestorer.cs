@@ -20,6 +20,17 @@ sealed class StateRestorer(BackupNode node, CancellationToken cancel)
 
     long openBytes;
 
+    /// <summary>Changes nothing.</summary>
+    /// <exception cref="GossipRefusedException">The hosts declare another count of shards.</exception>
+    public static async Task CheckDeclaredCountAsync(BackupNode node, string set, int count, CancellationToken cancel)
+    {
+        var request = new ReadShardCount(set, FromVoters: true);
+        var known = await node.AskAsync<ShardCountKnown>(request, $"shards {set}", cancel).ConfigureAwait(false);
+        if (known.Declared is { } declared && declared != count)
+            throw new GossipRefusedException($"shards {set}: the backup has the state of {count} shards, and the hosts declare {declared}, "
+                + $"which would hide it. Deploy them with {count} before they write state, or restore into a new cluster");
+    }
+
     /// <summary>Returns when the restore has begun.</summary>
     /// <param name="shards">See <see cref="StateLine.Shards"/>.</param>
     public async Task AddAsync(string group, StateEntry[] entries, int? shards)
@@ -51,17 +62,12 @@ sealed class StateRestorer(BackupNode node, CancellationToken cancel)
     async Task ClaimCountAsync(string set, int count)
     {
         if (!checkedSets.Add(set)) return;
-        var request = new ReadShardCount(set, FromVoters: true);
-        var known = await node.AskAsync<ShardCountKnown>(request, $"shards {set}", cancel).ConfigureAwait(false);
-        if (known.Declared is { } declared && declared != count)
-            throw new GossipRefusedException($"shards {set}: the backup has the state of {count} shards, and the hosts declare {declared}, "
-                + $"which would hide it. Deploy them with {count}, and restore again");
-
+        await CheckDeclaredCountAsync(node, set, count, cancel).ConfigureAwait(false);
         var reason = await new ShardCountCheck(set, count, node.Ask).ClaimAsync(cancel).ConfigureAwait(false) switch
         {
             null => null,
             StateFailed { Failure: StateFailure.NotOwner } =>
-                $"the backup has the state of {count} shards, and the cluster has state of another count. Delete that state first",
+                $"the backup has the state of {count} shards, and the cluster has state of another count. Restore into a new cluster",
             StateFailed failed => failed.Message,
             var other => ((Refused)other).Message,
         };

@@ -7,7 +7,7 @@ public sealed class AppSettingsTests
     [Theory]
     [InlineData("ApiKey"), InlineData("API_KEY"), InlineData("ROLE"), InlineData("Auth:Required"), InlineData("AllowedHosts")]
     [InlineData("Kestrel:Endpoints:Https:ClientCertificateMode"), InlineData("ADMIN_PORT"), InlineData("User")]
-    [InlineData("AUTH_SERVICE_HOST")]
+    [InlineData("AUTH_SERVICE_HOST"), InlineData("WEBSITE_API_KEY")]
     public void A_setting_of_the_app_sets_a_host_apart(string key)
     {
         Assert.NotEqual(Hash(key, "a"), Hash(key, "b"));

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Configuration;
@@ -46,6 +47,45 @@ public sealed class FrontHostTests
 
         static bool Lacks(HttpContext http, string check) => http.Request.Query["lacks"] == check;
     }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task A_filter_that_was_added_after_the_route_is_not_skipped(bool isDeclaredOnFront)
+    {
+        await using var app = new Accounts { Declares = host => host.Index == 1 || isDeclaredOnFront };
+        await app.LaunchAsync(2, (web, host) =>
+        {
+            web.Configuration["ApiKey"] = host.Name;
+            var group = web.MapGroup("/{id}").RouteToInstance(Accounts.Name, "id", Accounts.Start);
+            group.MapPost("/", () => "done").AddEndpointFilter(async (call, next) =>
+            {
+                var http = call.HttpContext;
+                if (http.Request.Query["lacks"] == $"{host.Index}") return Results.Text("no key", statusCode: 401);
+                if (!http.IsSecondPass()) app.Log.Enqueue("billed");
+                return $"[{await next(call)}]";
+            });
+            group.MapPost("/reads", () => "done").AddEndpointFilter((call, _) => new(call.HttpContext.GetInstance<string>()));
+            group.MapPost("/plain", (int page) => page);
+            group.MapPost("/card", () => new Card(1));
+            web.MapPost("/local/card/twin", () => new Card(1));
+        });
+        var key = await app.StartOnAsync(1);
+        app.TakeLog();
+
+        Assert.Equal("401 no key", await app.PostAsync(0, $"/{key}?lacks=0"));
+        Assert.Equal("401 no key", await app.PostAsync(0, $"/{key}?lacks=1"));
+        for (var i = 0; i < 4; i++) Assert.Equal("401 no key", await app.PostAsync(0, $"/new{i}?lacks=0"));
+        app.TakeLog();
+        Assert.Equal("200 [done]", await app.PostAsync(0, $"/{key}"));
+        Assert.Equal(["billed"], app.TakeLog());
+        Assert.StartsWith($"200 {key}=", await app.PostAsync(0, $"/{key}/reads"));
+        Assert.Equal("400", await app.PostAsync(0, $"/{key}/plain?page=one"));
+        Assert.Equal(await app.PostAsync(0, "/local/card/twin"), await app.PostAsync(0, $"/{key}/card"));
+    }
+
+    [JsonDerivedType(typeof(Card), "card")]
+    public record Payment;
+
+    public sealed record Card(int Amount) : Payment;
 
     [Fact]
     public async Task A_host_skips_its_middleware_only_while_the_settings_are_the_same()

@@ -95,6 +95,28 @@ public sealed class HostAppBackupTests : IDisposable
 
     [Fact]
     [SystemTest]
+    public async Task A_dry_run_finds_another_count_of_shards()
+    {
+        await using var source = await StartWithShardsAsync(1);
+        await (await started.Reader.ReadAsync().AsTask().WaitAsync(TestTimeout.Hang)).SetAsync("cursor", 7);
+        await BackUpAsync(source);
+        await using var target = await StartWithShardsAsync(2);
+        await started.Reader.ReadAsync().AsTask().WaitAsync(TestTimeout.Hang);
+
+        var result = await RestoreAsync(target, "--dry-run");
+
+        Assert.Matches("the state of 1 shards, and the hosts declare 2.*Nothing was changed", result.Error);
+
+        Task<ServedNode> StartWithShardsAsync(int count) => ServedNode.StartAsync(configure: options =>
+            options.AddShards("orders", count, (context, stop) =>
+            {
+                started.Writer.TryWrite(context.State);
+                return Task.Delay(Timeout.Infinite, stop);
+            }, set => set.Exclusive = true));
+    }
+
+    [Fact]
+    [SystemTest]
     public async Task A_cut_or_edited_backup_changes_nothing()
     {
         await using var source = await StartFilledAsync();

@@ -9,6 +9,7 @@ using Gossip.Node.Sealing;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -132,6 +133,7 @@ public sealed class HostGatewayTests(HostGatewayTests.App app) : IClassFixture<H
             builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
             builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = TimeSpan.FromHours(1));
             builder.Services.AddRouting().AddCors().AddAuthorization().AddOutputCache(cache => cache.AddBasePolicy(all => all.Cache()));
+            builder.Services.AddHttpLogging();
             builder.Services.AddWebEncoders().AddAuthenticationCore(schemes => schemes.AddScheme<RoleHeader>("role", null));
             builder.Services.AddGossip(gossip =>
                 (gossip.Name, gossip.Keyring, gossip.BindAddress, gossip.Port, gossip.Timings) =
@@ -144,11 +146,15 @@ public sealed class HostGatewayTests(HostGatewayTests.App app) : IClassFixture<H
                     context.Connection.RemoteIpAddress = IPAddress.TryParse(address, out var parsed) ? parsed : null;
                 return next(context);
             });
+            Web.UseHttpLogging();
             Web.UseCors(cors => cors.SetIsOriginAllowed(_ => true).AllowAnyHeader().AllowCredentials()).UseOutputCache();
             Web.MapGossipDashboard("/gossip");
             Web.MapGossipDashboard("/anonymous/").RequireAuthorization().AllowAnonymous();
             Web.MapGroup("/ops").MapGossipDashboard(isReadOnly: context => !context.User.IsInRole("admin"))
                 .RequireAuthorization(policy => policy.RequireRole("admin", "support"));
+            Web.MapGossipDashboard("/t/{tenant}/gossip").RequireAuthorization(policy => policy.RequireRole("admin").RequireAssertion(
+                check => check.Resource is HttpContext { Connection.RemoteIpAddress: not null } http
+                    && http.Request.RouteValues["tenant"] is "shop"));
             await Web.StartAsync();
             await Web.Services.GetRequiredService<IGossip>().JoinedAsync();
         }

@@ -5,6 +5,7 @@ using Gossip.Dashboard.Hosting;
 using Gossip.Node.Sealing;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.HttpLogging;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -92,12 +93,12 @@ public sealed class HostLoginTests : IAsyncDisposable, IClaimsTransformation, IL
         await AssertEndsAsync(stream);
     }
 
-    [Fact]
-    public async Task The_live_data_ends_when_the_app_revokes_the_login()
+    [Theory, InlineData("ops"), InlineData("t/shop")]
+    public async Task The_live_data_ends_when_the_app_revokes_the_login(string group)
     {
         var app = await StartAsync(key);
         using var page = new PageClient(app.Url);
-        using var stream = await page.SendAsync("ops/gossip/api/stream", null, "Test-Role: admin");
+        using var stream = await page.SendAsync($"{group}/gossip/api/stream", null, "Test-Role: admin");
         Assert.Equal(OK, stream.StatusCode);
 
         isSignedOut = true;
@@ -123,6 +124,7 @@ public sealed class HostLoginTests : IAsyncDisposable, IClaimsTransformation, IL
             Environment = Environments.Production,
             Key = keyring,
             Configure = builder => builder.Services.AddSingleton<TimeProvider>(time).AddSingleton<IClaimsTransformation>(this)
+                .AddHttpLogging(http => http.LoggingFields = HttpLoggingFields.All)
                 .AddLogging(logging => logging.AddProvider(this).SetMinimumLevel(LogLevel.Trace)),
         };
         await app.InitializeAsync();
