@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 
@@ -9,8 +10,13 @@ sealed class StartEndpointFilter(EndpointBuilder endpoint, InstanceRouteOptions 
     /// <summary>In the metadata of an endpoint that runs it.</summary>
     public static readonly object Marker = new();
 
-    public static void AddTo(EndpointBuilder endpoint, InstanceRouteOptions route) =>
-        endpoint.FilterFactories.Add(new StartEndpointFilter(endpoint, route).Create);
+    public static void AddTo(EndpointBuilder endpoint, InstanceRouteOptions route)
+    {
+        // A trimmed app has generated handlers, which write results differently even after a factory that adds no filter.
+        var isTrimmed = !JsonSerializer.IsReflectionEnabledByDefault;
+        var filter = new StartEndpointFilter(endpoint, route);
+        if (filter.HasEarlierFilters || !isTrimmed) endpoint.FilterFactories.Add(filter.Create);
+    }
 
     bool HasEarlierFilters { get; } = endpoint.FilterFactories.Any(factory => factory.Target is not StartEndpointFilter);
 
