@@ -112,7 +112,8 @@ sealed class LibraryParts
         idle.Written = uses.Signal;
         return
         [
-            new InstanceRouter(reader, writer, keys, swim.Self), idle, new InstanceEvacuator(slots, swim, auction.Groups, writer, likely.Of),
+            new InstanceRouter(reader, writer, keys, swim.Self), idle,
+            new InstanceEvacuator(slots, swim, auction.Groups, writer, likely.Of),
             writer, new InstanceHealth(slots, swim, reader),
             uses, new InstanceDrainer(slots, swim, uses, outbox), // Callers hear of a change before the drain that follows from it.
             new InstanceSweeper(slots, swim, replicator, replicator), new InstanceDeleter(slots, swim, writer, State, Locks),

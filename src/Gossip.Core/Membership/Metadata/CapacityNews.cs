@@ -85,7 +85,7 @@ readonly record struct CapacityNews(NodeId Node, Capacity Capacity) : IWireMessa
         if (tail > 3) writer.Write((long)capacity.ClockAhead.TotalMilliseconds);
         if (tail > 4) writer.Write((byte)capacity.NewerData);
         if (tail > 5) writer.Write((byte)(capacity.Lag / LagMeter.Unit));
-        if (tail > 6) (capacity.IsDiskHung ? default : capacity.Load).Write(ref writer); // It bids for nothing, and the flag needs the room.
+        if (tail > 6) (capacity.IsDiskHung ? default : capacity.Load).Write(ref writer); // The flag needs the room.
         if (tail > 7) writer.Write(capacity.IsLastResort);
         if (tail > 8) writer.Write(capacity.IsDiskHung);
     }

@@ -12,7 +12,7 @@ namespace Gossip;
 /// </remarks>
 public interface ISeedSource
 {
-    /// <summary>Records this host, and then lists all hosts. It is called every second until there are voters, and then every 5 s.</summary>
+    /// <summary>Records this host and lists all hosts. It is called every second until there are voters, and then every 5 s.</summary>
     /// <param name="host">The caller.</param>
     /// <param name="cancel">Cancelled after 10 s, and when the host stops.</param>
     /// <returns>Each as <c>host:port</c>, with or without the caller. An exception is logged, and the last result stays in use.</returns>
