@@ -306,6 +306,8 @@ public sealed class GossipOptions
 
     internal QueueHandlers Queues { get; } = new();
 
+    internal SortedDictionary<string, Node.Pods.DeclaredKind> PodKinds { get; } = new(StringComparer.Ordinal);
+
     internal SortedDictionary<string, ShardSet> ShardSets { get; } = new(StringComparer.Ordinal);
 
     /// <summary>What a configuration section said that cannot be.</summary>

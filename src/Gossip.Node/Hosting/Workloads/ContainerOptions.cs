@@ -8,6 +8,8 @@ namespace Gossip;
 /// <summary>A container or a process, for <c>AddContainer</c> and <c>AddProcess</c>. Texts are passed as written.</summary>
 public sealed class ContainerOptions : WorkloadOptions
 {
+    const int MaxPriority = 1000;
+
     readonly List<(int Port, int? HostPort, ProtocolType Protocol)> ports = [];
     readonly SortedDictionary<string, string> environment = new(StringComparer.Ordinal);
     readonly ResourceAmounts limits = new();
@@ -22,6 +24,28 @@ public sealed class ContainerOptions : WorkloadOptions
     public TimeSpan? IdleTimeout { get; set; }
 
     internal IReadOnlyList<(int Port, int? HostPort, ProtocolType Protocol)> Ports => ports;
+
+    internal TimeSpan? Deadline { get; private set; }
+
+    internal int Priority { get; private set; }
+
+    /// <summary>Stops a pod of <c>AddPods</c> when it has been on its host for this long, in whole seconds.</summary>
+    public ContainerOptions WithDeadline(TimeSpan time)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(time, TimeSpan.Zero);
+        Deadline = time;
+        return this;
+    }
+
+    /// <summary>Of the pods of <c>AddPods</c> that wait, those with a higher priority start first. It stops no running pod.</summary>
+    /// <param name="priority">From 0, the default, to 1,000.</param>
+    public ContainerOptions WithPriority(int priority)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(priority);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(priority, MaxPriority);
+        Priority = priority;
+        return this;
+    }
 
     /// <summary>Sets <see cref="IdleTimeout"/>.</summary>
     public ContainerOptions WithIdleTimeout(TimeSpan timeout)
