@@ -141,7 +141,8 @@ static class AdmissionCodec
         var use = cut.Notes == NotesMax ? status.Use : null;
         var hasOrigins = use is not null;
         foreach (var container in containers) hasOrigins |= cut.Notes == NotesMax && HasOrigin(container);
-        writer.WriteArrayHeader(StatusFields + (hasOrigins ? 1 : 0) + (use is null ? 0 : 2));
+        var hasPorts = !status.Ports.IsEmpty;
+        writer.WriteArrayHeader(StatusFields + (hasOrigins || hasPorts ? 1 : 0) + (use is null ? 0 : 2) + (hasPorts ? 1 : 0));
         writer.Write(status.Rank);
         writer.Write(status.Draining);
         writer.Write((byte)status.Phase);
@@ -168,7 +169,9 @@ static class AdmissionCodec
         writer.Write(status.ToldAs.Boot);
         writer.Write(status.ToldAs.Refutation);
         if (hasOrigins) WriteOrigins(ref writer, containers);
+        else if (hasPorts) WriteEmptyOrigins(ref writer, containers.Length);
         if (use is not null) NodeLoad.WriteLoad(ref writer, use.Value);
+        if (hasPorts) FreePorts.Write(ref writer, status.Ports);
         writer.Flush();
         return buffer.Written.ToArray();
     }
@@ -222,8 +225,12 @@ static class AdmissionCodec
             ToldAs = fields < StatusFields ? default : new Incarnation(reader.ReadUInt64(), reader.ReadUInt32()),
             Containers = fields > StatusFields ? ReadOrigins(ref reader, status.Containers) : status.Containers,
             Use = fields >= StatusFields + 3 ? NodeLoad.ReadLoad(ref reader) : null,
+            Ports = HasPorts(fields) ? FreePorts.Read(ref reader) : [],
         };
     }
+
+    /// <summary>The ports follow the origins, and the two fields of the use if there are any. Release 0.6.0 stops before them.</summary>
+    static bool HasPorts(int fields) => fields is StatusFields + 2 or >= StatusFields + 4;
 
     /// <summary>A container's origin is its ids and the starts of its ended runs. A full status drops it early.</summary>
     static bool HasOrigin(in ContainerState container) =>
@@ -238,6 +245,18 @@ static class AdmissionCodec
             Codec.WriteText(ref writer, container.ImageId, IdMax);
             writer.Write(container.StartedAt.UnixMilliseconds);
             writer.Write(container.Last?.StartedAt.UnixMilliseconds ?? 0);
+        }
+    }
+
+    static void WriteEmptyOrigins(ref MessagePackWriter writer, int containers)
+    {
+        writer.WriteArrayHeader(containers * OriginFields);
+        for (var i = 0; i < containers; i++)
+        {
+            writer.Write("");
+            writer.Write("");
+            writer.Write(0);
+            writer.Write(0);
         }
     }
 

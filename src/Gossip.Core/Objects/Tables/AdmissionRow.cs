@@ -149,9 +149,13 @@ public sealed record AdmissionStatus(
     /// <summary>The forecast of its use, to within a quarter. Null while unknown, and for a pod that has always used little.</summary>
     internal Load? Use { get; init; }
 
+    /// <inheritdoc cref="FreePorts.Of"/>
+    internal ImmutableArray<ChosenPort> Ports { get; init; } = [];
+
     /// <summary>Says the same, whenever it was told; records compare arrays by reference.</summary>
     public bool SaysTheSame(AdmissionStatus other) =>
-        this with { Containers = [], Notes = [], ToldAs = default } == other with { Containers = [], Notes = [], ToldAs = default }
+        this with { Containers = other.Containers, Notes = other.Notes, Ports = other.Ports, ToldAs = other.ToldAs } == other
+        && Ports.AsSpan().SequenceEqual(other.Ports.AsSpan())
         && Containers.AsSpan().SequenceEqual(other.Containers.AsSpan()) && Notes.AsSpan().SequenceEqual(other.Notes.AsSpan());
 }
 
