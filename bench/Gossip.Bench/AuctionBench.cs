@@ -34,21 +34,21 @@ public class AuctionBench
         members = new FixedMembers([.. Enumerable.Range(0, Nodes).Select(Samples.Member).OrderBy(member => member.Id.Value)]);
 
     [Benchmark(Baseline = true)]
-    public NodeId AskEverybody()
+    public ulong AskEverybody()
     {
         var round = new Round(this);
         foreach (var member in members.Live) round.Ask(member);
-        return round.Winner;
+        return round.Winner.Value;
     }
 
     [Benchmark]
-    public NodeId AskAFew()
+    public ulong AskAFew()
     {
         var round = new Round(this);
         var width = Candidates.Width(Nodes, emptyRounds: 0);
         for (var i = 0; i < width; i++)
             round.Ask(members.Live[members.Successor(StableHash.Mix(round.Run.Pod.Hash(), (ulong)i))]);
-        return round.Winner;
+        return round.Winner.Value;
     }
 
     struct Round(AuctionBench bench)

@@ -34,7 +34,7 @@ public class WireCodecBench
     public string MemberAsJson() => JsonSerializer.Deserialize<PlainMember>(JsonSerializer.SerializeToUtf8Bytes(plain))!.State;
 
     [Benchmark]
-    public MemberState Member() => RoundTrip(record).State;
+    public int Member() => (int)RoundTrip(record).State;
 
     [Benchmark]
     public ulong PingMessage() => RoundTrip(ping).Seq;

@@ -8,7 +8,7 @@ var port = int.Parse(args.FirstOrDefault("5001"));
 var builder = WebApplication.CreateBuilder();
 builder.Services.AddGossip(builder.Configuration.GetSection("Gossip"), gossip =>
 {
-    gossip.Keyring = Gossip.Node.Sealing.Keyring.Parse(builder.Configuration["GOSSIP_KEY"]!);
+    gossip.Keyring = Keyring.Parse(builder.Configuration["GOSSIP_KEY"]!);
     gossip.BindAddress = "127.0.0.1";
     gossip.AddInstances<string>("match", (_, _, stop) => Task.Delay(Timeout.Infinite, stop), match =>
     {

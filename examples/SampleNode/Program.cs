@@ -8,11 +8,7 @@
 // Three replicas of "mailer" are spread over the hosts. Stop either host, and the other takes over its replicas. Start it again, and
 // one moves back. Across machines, give every host a seed: SampleNode NAME PORT SEED-HOST:PORT.
 
-using Gossip.Core.Scheduling;
-using Gossip.Core.Scheduling.Filters;
-using Gossip.Core.Templates;
-using Gossip.Node;
-using Gossip.Node.Sealing;
+using Gossip;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;

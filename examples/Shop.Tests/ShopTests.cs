@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Http.Json;
 using Gossip;
-using Gossip.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Shop.Tests;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using Gossip.AspNetCore;
 using Gossip.Node.Instances;
@@ -8,7 +7,6 @@ using Microsoft.AspNetCore.Http;
 namespace Gossip;
 
 /// <summary>Runs endpoints on the host of an instance.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public static class InstanceEndpoints
 {
     /// <summary>

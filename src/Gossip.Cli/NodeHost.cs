@@ -96,7 +96,7 @@ static class NodeHost
         await Task.Yield();
         var options = settings.Options.IsWitness ? settings.Options : settings.Options.UseImages();
         options.RestrictsPods = settings.PodSecurity != SecurityLevel.Privileged;
-        ProcessRuntime.ProtectNode();
+        ProcessPodRuntime.ProtectNode();
         using var input = settings.UntilInputEnds ? new InputEnd(stop) : null;
         using var machine = new MachineShutdownWatch(input?.Token ?? stop);
         stop = machine.Token;
@@ -149,7 +149,7 @@ static class NodeHost
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
             await StopAsync(started, options, machine);
-            if (input is { HasEnded: true } && options.DataFolder is { } data) await ProcessRuntime.EndAllAsync(data);
+            if (input is { HasEnded: true } && options.DataFolder is { } data) await ProcessPodRuntime.EndAllAsync(data);
             return 0;
         }
         catch (Exception fault) when (fault is IOException or StoreFault)

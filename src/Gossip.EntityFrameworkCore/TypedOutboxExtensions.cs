@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.EntityFrameworkCore;
 
 namespace Gossip;
 
 /// <summary>The calls of <see cref="IGossipOutbox"/> for a <see cref="QueueName{TItem}"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 [SuppressMessage("ApiDesign", "RS0026", Justification = "The overloads differ in their required parameters or type arguments.")]
 public static class TypedOutboxExtensions
 {

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Gossip.Core.Ports;
 using Gossip.Images;
 using Gossip.Node;
@@ -7,7 +6,6 @@ using Gossip.Node.Streams;
 namespace Gossip;
 
 /// <summary>Gives a host app's node an image store.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public static class GossipImages
 {
     /// <summary>

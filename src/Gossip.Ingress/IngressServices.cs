@@ -1,4 +1,5 @@
 using System.Net;
+using Gossip;
 using Gossip.Core.Network;
 using Gossip.Ingress;
 using Gossip.Ingress.Acme;

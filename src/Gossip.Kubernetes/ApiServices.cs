@@ -1,15 +1,16 @@
 using System.Net;
+using Gossip;
 using Gossip.Core.Ports;
+using Gossip.Kubernetes;
 using Gossip.Kubernetes.Aggregation;
 using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Security;
 using Gossip.Kubernetes.Security.Tokens;
 using Gossip.Node;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 
-namespace Gossip.Kubernetes;
+namespace Microsoft.Extensions.DependencyInjection;
 
 /// <summary>Gives a host app's node the API that kubectl talks to.</summary>
 public static class ApiServices

@@ -4,12 +4,13 @@ using System.Net.Sockets;
 using Gossip.Core.Network;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Networking;
 using Gossip.Networking.Names;
 using Gossip.Networking.Proxies;
 using Gossip.Node;
 using Gossip.Node.Traffic;
 
-namespace Gossip.Networking;
+namespace Gossip;
 
 /// <summary>
 /// The network of a node that is not root. Linux lets anybody listen on any address of 127.0.0.0/8, so a service with the address 10.96.7.1

@@ -6,6 +6,7 @@ using Gossip.Core.Network;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
+using Gossip.Networking;
 using Gossip.Networking.Floating;
 using Gossip.Networking.Machine;
 using Gossip.Networking.Names;
@@ -16,7 +17,7 @@ using Gossip.Networking.Tracking;
 using Gossip.Node;
 using Gossip.Node.Traffic;
 
-namespace Gossip.Networking;
+namespace Gossip;
 
 /// <summary>
 /// The network of a machine whose node is root: the kernel sends connections to services on to pods (nftables), and the node answers DNS

@@ -11,7 +11,7 @@ namespace Gossip.Runtimes.Docker;
 /// <param name="Endpoint"><c>unix:///var/run/docker.sock</c>, <c>tcp://…</c></param>
 /// <param name="HostAddress">The address of pods with the host's network.</param>
 /// <param name="Note">Takes what a person watching the node would want to read.</param>
-public sealed record DockerRuntimeOptions(string Folder, NodeId Node, Uri Endpoint, string HostAddress, Action<NodeNote>? Note = null)
+sealed record DockerRuntimeOptions(string Folder, NodeId Node, Uri Endpoint, string HostAddress, Action<NodeNote>? Note = null)
 {
     /// <summary><see cref="RuntimeNames.Docker"/>, or <see cref="RuntimeNames.Podman"/> for Podman's Docker-compatible socket.</summary>
     public string Name { get; init; } = RuntimeNames.Docker;

@@ -1,12 +1,13 @@
-using System.ComponentModel;
+using System.Net;
+using Gossip.Core.Ports;
 using Gossip.Core.Templates;
 using Gossip.Node;
 using Gossip.Runtimes.Docker;
+using Gossip.Runtimes.Pods;
 
 namespace Gossip;
 
 /// <summary>Declares containers in a host app's code.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public static class GossipContainers
 {
     /// <summary>
@@ -30,4 +31,25 @@ public static class GossipContainers
         : Uri.TryCreate(dockerHost, UriKind.Absolute, out var engine) && engine.Scheme is "unix" or "tcp" or "http" ? engine
         : throw new GossipStartException(nameof(GossipOptions.Docker),
             $"DOCKER_HOST is '{dockerHost}', which is not a unix:// or tcp:// address. Correct it, or set the option Docker");
+}
+
+/// <summary>Runs pods on a container engine. See docs/reference/docker-runtime.md.</summary>
+public static class DockerRuntime
+{
+    /// <summary>For <c>GossipOptions.Runtimes</c>: runs pods on a Docker Engine. Several nodes may share one.</summary>
+    /// <param name="endpoint">Where it answers: <c>unix:///var/run/docker.sock</c>, <c>tcp://…</c></param>
+    public static Func<RuntimeFacts, IPodRuntime?> At(Uri endpoint) => At(endpoint, RuntimeNames.Docker);
+
+    /// <summary>For <c>GossipOptions.Runtimes</c>: runs pods on Podman by its Docker-compatible API.</summary>
+    /// <param name="endpoint">Where it answers: <c>unix:///run/podman/podman.sock</c>.</param>
+    public static Func<RuntimeFacts, IPodRuntime?> AtPodman(Uri endpoint) => At(endpoint, RuntimeNames.Podman);
+
+    static Func<RuntimeFacts, IPodRuntime?> At(Uri endpoint, string name) => facts => new DockerPodRuntime(
+        new DockerRuntimeOptions(
+            Path.Combine(facts.Folder, name), facts.Node, endpoint, IPAddress.Parse(facts.Address.Host).ToString(), facts.Note)
+        {
+            Name = name,
+            Images = facts.Images,
+            Policy = PodPolicy.Of(facts),
+        });
 }

@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using Gossip.Node;
 using Gossip.Runtimes.Oci;
 
 namespace Gossip;
 
 /// <summary>Lets a host app's node run containers without an engine.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public static class GossipOci
 {
     /// <summary>

@@ -71,7 +71,7 @@ static class OciRuntime
         return Off(facts);
     }
 
-    static ProcessRuntime Create(ProcessRuntimeOptions options, IImageSource? images) =>
+    static ProcessPodRuntime Create(ProcessRuntimeOptions options, IImageSource? images) =>
         new(options, context => new ImageDriver(context, images));
 
     static ProcessRuntimeOptions OptionsOf(RuntimeFacts facts, string? runc) =>

@@ -1,12 +1,14 @@
-using System.ComponentModel;
+using System.Net;
+using Gossip.Core.Ports;
 using Gossip.Core.Templates;
 using Gossip.Node;
+using Gossip.Runtimes.Pods;
 using Gossip.Runtimes.Processes;
+using Gossip.Runtimes.Processes.Network;
 
 namespace Gossip;
 
 /// <summary>Declares processes in a host app's code.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public static class GossipProcesses
 {
     /// <summary>
@@ -23,4 +25,23 @@ public static class GossipProcesses
         configure?.Invoke(options);
         return gossip.AddOnRuntime(name, copies, image: null, options, RuntimeNames.Process, ProcessRuntime.OnThisMachine());
     }
+}
+
+/// <summary>Runs pods as processes of this machine. See docs/reference/process-runtime.md.</summary>
+public static class ProcessRuntime
+{
+    /// <summary>
+    /// For <c>GossipOptions.Runtimes</c>: runs pods of class <c>process</c> on the node's own machine. Where that cannot be, the node's
+    /// log and its <c>ProcessIsolation</c> condition say why, and the node does without.
+    /// </summary>
+    public static Func<RuntimeFacts, IPodRuntime?> OnThisMachine(ProcessIsolation isolation = ProcessIsolation.Auto) => facts =>
+        ProcessPodRuntime.TryCreate(new ProcessRuntimeOptions(Path.Combine(facts.Folder, "pods"), facts.Node, facts.Note)
+        {
+            Isolation = isolation,
+            HostAddress = IPAddress.Parse(facts.Address.Host).ToString(),
+            Hidden = facts.Hidden,
+            Policy = PodPolicy.Of(facts),
+            SetCondition = facts.SetCondition,
+            Addresses = PodAddresses.Of(facts),
+        });
 }

@@ -3,11 +3,12 @@ using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using Gossip.Node.Sealing;
+using Gossip.Testing;
 using Gossip.Testing.Driving;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
-namespace Gossip.Testing;
+namespace Gossip;
 
 /// <summary>
 /// Several hosts of an app in one process, on an in-memory network, with in-memory disks and a fake clock. The clock moves only when the

@@ -1,6 +1,7 @@
+using Gossip.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace Gossip.Testing;
+namespace Gossip;
 
 /// <summary>Settings of a <see cref="TestCluster"/>.</summary>
 public sealed class TestClusterOptions

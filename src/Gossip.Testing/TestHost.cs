@@ -2,13 +2,14 @@ using System.Net;
 using Gossip.Core.Primitives;
 using Gossip.Node;
 using Gossip.Node.Transport;
+using Gossip.Testing;
 using Gossip.Testing.Driving;
 using Gossip.Testing.Machines;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.TestHost;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace Gossip.Testing;
+namespace Gossip;
 
 /// <summary>One machine of a <see cref="TestCluster"/>. It keeps its name, address and disk when its app is restarted.</summary>
 public sealed class TestHost

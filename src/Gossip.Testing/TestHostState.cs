@@ -1,4 +1,6 @@
-namespace Gossip.Testing;
+using Gossip.Testing;
+
+namespace Gossip;
 
 /// <summary>The state of a <see cref="TestHost"/>'s process.</summary>
 public enum TestHostState

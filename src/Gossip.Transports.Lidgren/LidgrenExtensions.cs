@@ -1,7 +1,8 @@
+using Gossip.Node;
 using Gossip.Node.Transport;
 using Gossip.Transports.Lidgren;
 
-namespace Gossip.Node;
+namespace Gossip;
 
 /// <summary>Selects the Lidgren transport.</summary>
 public static class LidgrenExtensions

@@ -135,7 +135,7 @@ public sealed class LocalCluster : IAsyncDisposable
     {
         foreach (var node in everStarted)
             await node.DisposeAsync();
-        await ProcessRuntime.EndAllAsync(Folder);
+        await ProcessPodRuntime.EndAllAsync(Folder);
         folder.Delete(recursive: true);
     }
 }

@@ -130,7 +130,7 @@ public sealed class NodeProcess : IAsyncDisposable
     public async Task LoseAsync()
     {
         await KillAsync();
-        Assert.True(await ProcessRuntime.EndAllAsync(Setup.Data), $"a pod of {Name} could not be killed");
+        Assert.True(await ProcessPodRuntime.EndAllAsync(Setup.Data), $"a pod of {Name} could not be killed");
     }
 
     /// <summary>The last lines of its output and its errors, in the order in which they came.</summary>

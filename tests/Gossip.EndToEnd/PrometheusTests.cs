@@ -62,7 +62,7 @@ public sealed class PrometheusTests : IAsyncDisposable
         foreach (var program in programs) await StopAsync(program);
         foreach (var node in nodes) await node.DisposeAsync();
         prometheus.Dispose();
-        await ProcessRuntime.EndAllAsync(directory.FullName);
+        await ProcessPodRuntime.EndAllAsync(directory.FullName);
         directory.Delete(recursive: true);
     }
 

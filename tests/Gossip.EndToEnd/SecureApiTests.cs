@@ -16,7 +16,7 @@ public sealed class SecureApiTests : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         foreach (var node in nodes) await node.DisposeAsync();
-        await ProcessRuntime.EndAllAsync(folder.FullName);
+        await ProcessPodRuntime.EndAllAsync(folder.FullName);
         folder.Delete(recursive: true);
     }
 

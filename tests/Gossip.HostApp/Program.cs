@@ -1,5 +1,6 @@
 // Reports what it runs on standard output, a line each. The test that started it plays the protected store, on standard input.
 using System.Globalization;
+using System.Net;
 using System.Threading.Channels;
 using Gossip;
 using Gossip.HostApp;
@@ -75,9 +76,11 @@ builder.Services.AddGossip(builder.Configuration.GetSection("Gossip"), gossip =>
 });
 using var host = builder.Build();
 await host.StartAsync();
-Console.WriteLine($"listening {host.Services.GetRequiredService<Gossip.Node.GossipNode>().Address.Port}");
+var cluster = host.Services.GetRequiredService<IGossip>();
+var self = (await cluster.LookAsync()).Members.Single(member => member.IsSelf);
+Console.WriteLine($"listening {IPEndPoint.Parse(self.Address).Port}");
 new Thread(ReadCommands) { IsBackground = true }.Start();
-await host.Services.GetRequiredService<Gossip.Node.IGossip>().JoinedAsync();
+await cluster.JoinedAsync();
 Console.WriteLine("joined");
 await host.WaitForShutdownAsync();
 

@@ -12,13 +12,13 @@ namespace Gossip.Tests.Runtimes;
 public abstract class PodAccessContract : PodRuntimeContract
 {
     /// <summary>A container that runs a script of <c>sh</c>, where the usual small programs are found.</summary>
-    protected abstract ContainerSpec Shell(string name, string script);
+    private protected abstract ContainerSpec Shell(string name, string script);
 
     /// <summary>How a script names the place of a mount.</summary>
     protected virtual string At(string mountPath) => mountPath;
 
     /// <summary>All of a container's output that is kept; empty when it has none yet.</summary>
-    protected async Task<string> LogAsync(PodRun pod, string container, LogQuery? query = null)
+    private protected async Task<string> LogAsync(PodRun pod, string container, LogQuery? query = null)
     {
         var output = new MemoryStream();
         try
@@ -33,7 +33,7 @@ public abstract class PodAccessContract : PodRuntimeContract
     }
 
     /// <returns>The whole log.</returns>
-    protected async Task<string> UntilSaidAsync(PodRun pod, string container, string text)
+    private protected async Task<string> UntilSaidAsync(PodRun pod, string container, string text)
     {
         using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
         while (true)
@@ -44,7 +44,7 @@ public abstract class PodAccessContract : PodRuntimeContract
         }
     }
 
-    protected async Task<int> RunInAsync(PodRun pod, string container, string script, Stream? output = null) =>
+    private protected async Task<int> RunInAsync(PodRun pod, string container, string script, Stream? output = null) =>
         await Runtime.ExecAsync(pod, container, ["sh", "-c", script], new PodConsole(null, output ?? Stream.Null, Stream.Null, null), default);
 
     async Task<PodLaunch> RunShellAsync(string script, bool stdin = false)

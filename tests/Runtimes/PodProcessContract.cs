@@ -11,7 +11,7 @@ namespace Gossip.Tests.Runtimes;
 /// </summary>
 public abstract class PodProcessContract : PodAccessContract
 {
-    protected override ContainerSpec Container(string name, Behaviour behaviour) => Shell(name, behaviour switch
+    private protected override ContainerSpec Container(string name, Behaviour behaviour) => Shell(name, behaviour switch
     {
         Behaviour.RunsUntilAsked => "trap 'exit 143' TERM; echo ready; while :; do sleep 0.05; done",
         Behaviour.IgnoresBeingAsked => "trap '' TERM; echo ready; while :; do sleep 1000; done",
@@ -19,7 +19,7 @@ public abstract class PodProcessContract : PodAccessContract
         _ => "exit 3",
     });
 
-    protected override Task UntilReadyAsync(PodRun pod, string container) => UntilSaidAsync(pod, container, "ready\n");
+    private protected override Task UntilReadyAsync(PodRun pod, string container) => UntilSaidAsync(pod, container, "ready\n");
 
     [Fact]
     public async Task With_stdinOnce_a_container_reads_the_end_of_its_input_also_after_a_restart_of_the_node()

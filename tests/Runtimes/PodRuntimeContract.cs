@@ -28,17 +28,17 @@ public abstract class PodRuntimeContract : IAsyncLifetime
     int pods;
 
     protected IPodRuntime Runtime { get; private set; } = null!;
-    protected Reports Reports { get; private set; } = null!;
-    protected ImmutableArray<SurvivingPod> Survivors { get; private set; }
+    private protected Reports Reports { get; private set; } = null!;
+    private protected ImmutableArray<SurvivingPod> Survivors { get; private set; }
 
     /// <summary>A runtime over the same state each time it is called.</summary>
     protected abstract IPodRuntime Create();
 
     /// <summary>A container that does as named.</summary>
-    protected abstract ContainerSpec Container(string name, Behaviour behaviour);
+    private protected abstract ContainerSpec Container(string name, Behaviour behaviour);
 
     /// <summary>Completes when the container is past its own preparations, such as ignoring a signal.</summary>
-    protected abstract Task UntilReadyAsync(PodRun pod, string container);
+    private protected abstract Task UntilReadyAsync(PodRun pod, string container);
 
     /// <summary>Exit code of <see cref="Behaviour.Fails"/>.</summary>
     protected virtual int FailureCode => 3;
@@ -65,7 +65,7 @@ public abstract class PodRuntimeContract : IAsyncLifetime
         Survivors = await Runtime.AdoptAsync(Reports, default);
     }
 
-    protected PodLaunch Launch(params ContainerSpec[] containers)
+    private protected PodLaunch Launch(params ContainerSpec[] containers)
     {
         var workload = new Uid(0x60551b, (ulong)++pods);
         var template = new PodTemplate(
@@ -76,14 +76,14 @@ public abstract class PodRuntimeContract : IAsyncLifetime
     }
 
     /// <returns>The pod's address.</returns>
-    protected async Task<string> PrepareAsync(PodLaunch launch, params VolumeFiles[] files)
+    private protected async Task<string> PrepareAsync(PodLaunch launch, params VolumeFiles[] files)
     {
         prepared.Add(launch.Pod);
         await Runtime.PrepareAsync(launch, [.. files], default);
         return addresses[launch.Pod] = (await Reports.Await<PodPrepared>(report => report.Pod == launch.Pod)).Ip;
     }
 
-    protected async Task StartAsync(PodLaunch launch, int attempt = 0)
+    private protected async Task StartAsync(PodLaunch launch, int attempt = 0)
     {
         foreach (var container in launch.Template.Containers)
             await Runtime.StartContainerAsync(launch.Pod, new ContainerStart(container.Name, attempt,
@@ -93,7 +93,7 @@ public abstract class PodRuntimeContract : IAsyncLifetime
                 ], []), default);
     }
 
-    protected async Task<PodLaunch> RunAsync(Behaviour behaviour)
+    private protected async Task<PodLaunch> RunAsync(Behaviour behaviour)
     {
         var launch = Launch(Container("main", behaviour));
         await PrepareAsync(launch);
@@ -101,7 +101,7 @@ public abstract class PodRuntimeContract : IAsyncLifetime
         return launch;
     }
 
-    protected async Task<PodLaunch> RunUntilReadyAsync(Behaviour behaviour)
+    private protected async Task<PodLaunch> RunUntilReadyAsync(Behaviour behaviour)
     {
         var launch = await RunAsync(behaviour);
         await UntilReadyAsync(launch.Pod, "main");

@@ -8,7 +8,7 @@ namespace Gossip.Tests.Runtimes;
 /// <summary>Volumes: what one container writes the next one reads, and files change under the feet of those who run.</summary>
 public abstract class PodVolumesContract : PodProcessContract
 {
-    protected static PodLaunch With(PodLaunch launch, params Volume[] volumes) =>
+    private protected static PodLaunch With(PodLaunch launch, params Volume[] volumes) =>
         launch with { Template = launch.Template with { Volumes = [.. volumes] } };
 
     static VolumeFiles Files(string volume, params (string Path, string Content)[] files) =>

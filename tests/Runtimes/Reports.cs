@@ -3,7 +3,7 @@ using Gossip.Core.Ports;
 namespace Gossip.Tests.Runtimes;
 
 /// <summary>Everything a runtime reported, in order, and a way to await what it has yet to.</summary>
-public sealed class Reports : IPodReports
+sealed class Reports : IPodReports
 {
     static readonly TimeSpan Patience = TimeSpan.FromSeconds(30); // a bound for broken code, not a measure
 

@@ -47,7 +47,7 @@ static class StartBench
         }
         finally
         {
-            await ProcessRuntime.EndAllAsync(directory.FullName);
+            await ProcessPodRuntime.EndAllAsync(directory.FullName);
             directory.Delete(recursive: true);
         }
     }

@@ -42,7 +42,7 @@ sealed class DemoCluster : IAsyncDisposable
             cluster = new DemoCluster(TemporaryFolder.Create(Parent, "demo")) { firstPort = firstPort };
             OwnerOnly.Write(cluster.KeyFile, cluster.key.Reveal());
             var ports = firstPort == 0 ? FreePorts.Take(size) : [.. Enumerable.Range(firstPort, size)];
-            if (ProcessRuntime.Obstacle(ProcessIsolation.None) is null && ProcessRuntime.Obstacle() is { } problem)
+            if (ProcessPodRuntime.Obstacle(ProcessIsolation.None) is null && ProcessPodRuntime.Obstacle() is { } problem)
             {
                 // The demo runs only its own programs, so it can do without.
                 Output.Note($"warning: the demo's pods run without isolation: {problem}");
@@ -105,7 +105,7 @@ sealed class DemoCluster : IAsyncDisposable
     /// <summary>Ends what still runs from a demo's folder, and removes it; the folder above as well when no other demo is in it.</summary>
     static async Task EndAsync(TemporaryFolder folder)
     {
-        await ProcessRuntime.EndAllAsync(folder.Path);
+        await ProcessPodRuntime.EndAllAsync(folder.Path);
         if (!folder.Remove()) Output.Note($"cannot delete all of {folder.Path}; the next demo tries again");
         try
         {

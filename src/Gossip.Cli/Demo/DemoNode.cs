@@ -74,7 +74,7 @@ sealed class DemoNode : IAsyncDisposable
     {
         IsLost = true;
         if (!process.HasExited) process.Kill();
-        if (!await ProcessRuntime.EndAllAsync(data)) Output.Note($"a pod of {Name} is stuck in the kernel and did not end");
+        if (!await ProcessPodRuntime.EndAllAsync(data)) Output.Note($"a pod of {Name} is stuck in the kernel and did not end");
     }
 
     CliFailure Died()
@@ -117,7 +117,7 @@ sealed class DemoNode : IAsyncDisposable
         {
             Output.Note($"process {process.Id} ({Name}) did not end after SIGKILL");
         }
-        await ProcessRuntime.EndAllAsync(data); // what it started between the first look and its end
+        await ProcessPodRuntime.EndAllAsync(data); // what it started between the first look and its end
         process.Dispose();
     }
 }

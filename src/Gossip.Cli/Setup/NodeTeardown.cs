@@ -61,7 +61,7 @@ static class NodeTeardown
         }
         // A crash can leave a pod's processes or mounts without its record.
         if (((string[])["pods", "oci"]).Any(root => DataDirectory.Entries(Path.Combine(node.Data, root)).OfType<DirectoryInfo>().Any())
-            && !await ProcessRuntime.EndAllAsync(node.Data))
+            && !await ProcessPodRuntime.EndAllAsync(node.Data))
             Output.Note("warning: a pod's process is stuck in the kernel and did not end");
     }
 

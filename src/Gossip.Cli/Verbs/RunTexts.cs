@@ -3,9 +3,9 @@ using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
 using Gossip.Kubernetes.Security.Tokens;
 using Microsoft.AspNetCore.Http;
-using NodeDevices = Gossip.Core.Primitives.Devices;
+using NodeDevices = Gossip.Devices;
 using NodeDuration = Gossip.Core.Primitives.Duration;
-using NodeResources = Gossip.Core.Primitives.Resources;
+using NodeResources = Gossip.Resources;
 
 namespace Gossip.Cli.Verbs;
 

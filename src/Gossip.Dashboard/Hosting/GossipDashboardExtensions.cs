@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Gossip;
 using Gossip.Dashboard.Hosting;
 using Gossip.Kubernetes.Api.Pods;
 using Gossip.Node;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Gossip;
 using Gossip.Formats.Hosting;
 using Gossip.Kubernetes.Embedding;
@@ -7,7 +6,6 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 namespace Microsoft.Extensions.DependencyInjection;
 
 /// <summary>Lets a host app apply manifests.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public static class GossipManifestServices
 {
     /// <summary>

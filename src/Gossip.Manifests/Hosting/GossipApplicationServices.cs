@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Gossip;
 using Gossip.Formats.Hosting;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -6,7 +5,6 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 namespace Microsoft.Extensions.DependencyInjection;
 
 /// <summary>Lets a host app apply Compose files, units, Score workloads and manifests.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public static class GossipApplicationServices
 {
     /// <summary>Adds <see cref="IGossipApplications"/> for the node that <c>AddGossip</c> adds.</summary>

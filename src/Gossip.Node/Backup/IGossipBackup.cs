@@ -1,7 +1,7 @@
 namespace Gossip;
 
 /// <summary>Saves and restores the cluster's queues, schedules, instances and durable state, from any host and while it runs.</summary>
-/// <remarks>Both calls throw <see cref="Node.GossipRefusedException"/> if a part cannot be read or stored.</remarks>
+/// <remarks>Both calls throw <see cref="GossipRefusedException"/> if a part cannot be read or stored.</remarks>
 public interface IGossipBackup
 {
     /// <summary>

@@ -1,4 +1,4 @@
-using System.ComponentModel;
+using Gossip;
 using Gossip.Core.Ports;
 using Gossip.Core.Queues;
 using Gossip.Core.State;
@@ -119,7 +119,6 @@ namespace Gossip.Node
 namespace Microsoft.Extensions.DependencyInjection
 {
     /// <summary>Adds Gossip's health check to an app's.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
     public static class GossipHealth
     {
         /// <summary>

@@ -2,8 +2,9 @@ using Gossip.Core.Nodes;
 using Gossip.Core.Ports;
 using Gossip.Core.Requests;
 using Gossip.Core.Templates;
+using Gossip.Node;
 
-namespace Gossip.Node;
+namespace Gossip;
 
 public sealed partial class GossipNode
 {

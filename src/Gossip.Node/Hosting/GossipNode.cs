@@ -5,22 +5,23 @@ using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
 using Gossip.Core.View;
+using Gossip.Node;
 using Gossip.Node.Configuration;
 using Gossip.Node.Instances;
 using Gossip.Node.Links;
+using Gossip.Node.Loop;
 using Gossip.Node.Sealing;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
-namespace Gossip.Node;
+namespace Gossip;
 
 /// <summary>
 /// A node of a cluster, in this process. Starts and stops with the host, or by hand. Thread-safe; between
 /// <see cref="StartAsync"/> and <see cref="StopAsync"/> everything may be called, outside of it the calls throw
 /// <see cref="InvalidOperationException"/>. Host apps mostly want <see cref="IGossip"/>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class GossipNode : IHostedLifecycleService, IAsyncDisposable
 {
     readonly GossipOptions options;
@@ -63,7 +64,7 @@ public sealed partial class GossipNode : IHostedLifecycleService, IAsyncDisposab
     }
 
     internal HostApp App { get; }
-    internal TimeProvider ClusterTime => field ??= new Loop.ClusterTime(() => running?.Loop);
+    internal TimeProvider ClusterTime => field ??= new ClusterTime(() => running?.Loop);
     internal GossipOptions Options => options;
 
     /// <summary>For calls that cannot wait for the start. Null before it and after the stop.</summary>
@@ -73,13 +74,13 @@ public sealed partial class GossipNode : IHostedLifecycleService, IAsyncDisposab
     public string Name => running?.Name ?? Node.DataFolder.NodeName(options) ?? MachineFacts.Name();
 
     /// <summary>The name's hash, by which the protocol knows the node.</summary>
-    public NodeId Id => NodeId.Of(Name);
+    internal NodeId Id => NodeId.Of(Name);
 
     /// <summary>Where other nodes reach this one.</summary>
-    public NodeAddress Address => Running.Address;
+    internal NodeAddress Address => Running.Address;
 
     /// <summary>Looks into pods: logs, commands, files, what they use; wherever in the cluster they run.</summary>
-    public PodAccess Pods => Running.Pods;
+    internal PodAccess Pods => Running.Pods;
 
     /// <summary>Its data directory.</summary>
     public string DataFolder => Running.Folder;
@@ -104,7 +105,7 @@ public sealed partial class GossipNode : IHostedLifecycleService, IAsyncDisposab
     /// <exception cref="GossipStartException">
     /// The port is taken, the address is not this machine's; names the option that mends it.
     /// </exception>
-    /// <exception cref="Store.StoreFault">The data folder cannot be used.</exception>
+    /// <exception cref="IOException">The data folder cannot be used.</exception>
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         Task started;
@@ -240,10 +241,12 @@ public sealed partial class GossipNode : IHostedLifecycleService, IAsyncDisposab
     public async ValueTask DisposeAsync() => await StopOnceAsync(new CancellationToken(canceled: true)).ConfigureAwait(false);
 
     /// <summary>Asks this node. A write is answered when it is durable here; refused Unavailable when the node stops first.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Task<Reply> AskAsync(Request request, CancellationToken cancel = default) => Running.Loop.AskAsync(request, cancel);
 
     /// <summary>Everything this node knows, as of now.</summary>
     /// <exception cref="InvalidOperationException">The node has stopped.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public async Task<ClusterView> LookAsync(CancellationToken cancel = default) =>
         await AskAsync(Look.Around, cancel).ConfigureAwait(false) is Seen seen ? Show(seen.View) : throw NotRunning();
 
@@ -277,7 +280,7 @@ public sealed partial class GossipNode : IHostedLifecycleService, IAsyncDisposab
     /// every 50 ms: what happens in between is in the next.
     /// </summary>
     /// <exception cref="InvalidOperationException">The node has stopped.</exception>
-    public async Task<ClusterView> ChangesSinceAsync(ulong version, CancellationToken cancel = default)
+    internal async Task<ClusterView> ChangesSinceAsync(ulong version, CancellationToken cancel = default)
     {
         try
         {

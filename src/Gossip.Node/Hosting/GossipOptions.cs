@@ -6,15 +6,17 @@ using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Shutdown;
 using Gossip.Core.Templates;
+using Gossip.Node;
 using Gossip.Node.Configuration;
 using Gossip.Node.Queues;
 using Gossip.Node.Schedules;
 using Gossip.Node.Sealing;
 using Gossip.Node.Shards;
+using Gossip.Node.Streams;
 using Gossip.Node.Transport;
 using Gossip.Node.Workloads;
 
-namespace Gossip.Node;
+namespace Gossip;
 
 /// <summary>
 /// What a node is told before it starts. Checked when it starts; see <see cref="GossipOptionsCheck"/> and docs/reference/options.md.
@@ -38,7 +40,7 @@ public sealed class GossipOptions
     public string Cluster { get; set; } = "gossip";
 
     /// <summary>
-    /// The cluster's secret. Make one with <see cref="Sealing.Keyring.Generate"/> or <c>gossip keygen</c>. It may be null only for a host
+    /// The cluster's secret. Make one with <see cref="Keyring.Generate"/> or <c>gossip keygen</c>. It may be null only for a host
     /// with a <see cref="DataFolder"/> and no cluster settings, which then runs alone and keeps a key of its own there.
     /// </summary>
     public Keyring? Keyring { get; set; }
@@ -285,10 +287,10 @@ public sealed class GossipOptions
     internal ISandbox? Sandbox { get; set; }
 
     /// <summary>Set by <c>UseImages</c>.</summary>
-    internal Streams.IImageSettings? Images { get; set; }
+    internal IImageSettings? Images { get; set; }
 
     /// <summary>Set by the executable.</summary>
-    internal Func<RuntimeFacts, Streams.ClusterLink, Streams.IVolumeService>? Volumes { get; set; }
+    internal Func<RuntimeFacts, ClusterLink, IVolumeService>? Volumes { get; set; }
 
     /// <summary>What pods show to the API; whoever serves one with users sets it.</summary>
     internal IPodCredentials? Credentials { get; set; }

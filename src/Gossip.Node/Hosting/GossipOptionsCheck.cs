@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Text;
 using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
@@ -11,8 +10,7 @@ using Microsoft.Extensions.Options;
 namespace Gossip.Node;
 
 /// <summary>Names every option that cannot be, with what would be right.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class GossipOptionsCheck : IValidateOptions<GossipOptions>
+sealed class GossipOptionsCheck : IValidateOptions<GossipOptions>
 {
     const int MostSeeds = 64;
 

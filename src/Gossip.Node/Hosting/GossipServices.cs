@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using Gossip;
 using Gossip.Node;
@@ -16,7 +15,6 @@ using Microsoft.Extensions.Options;
 namespace Microsoft.Extensions.DependencyInjection;
 
 /// <summary>Puts a Gossip node into a host app.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public static class GossipServices
 {
     // By name, so that a worker needs no ASP.NET. The trimmer follows constant type names.

@@ -1,4 +1,6 @@
-namespace Gossip.Node;
+using Gossip.Node;
+
+namespace Gossip;
 
 /// <summary>The node cannot start, for a reason outside of it: what is wrong, and which option mends it.</summary>
 /// <param name="option">The name of the option in <see cref="GossipOptions"/>.</param>

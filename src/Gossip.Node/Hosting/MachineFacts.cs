@@ -41,7 +41,7 @@ static class MachineFacts
     public static Resources WithDisk(in Resources named, string folder) =>
         named.Disk.Value > 0 || Store.Reserve.DriveOf(folder) is not { } drive
             ? named
-            : named with { Disk = new Bytes(Math.Min(drive.TotalSize / 10 * 9, Core.Primitives.Resources.Greatest)) };
+            : named with { Disk = new Bytes(Math.Min(drive.TotalSize / 10 * 9, Gossip.Resources.Greatest)) };
 
     /// <summary>Whether the address is loopback, or belongs to an interface of this machine.</summary>
     public static bool HasAddress(IPAddress address) => IPAddress.IsLoopback(address) || NetworkDevices.All()

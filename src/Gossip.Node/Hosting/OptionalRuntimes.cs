@@ -14,10 +14,10 @@ static class OptionalRuntimes
 
     // The trimmer follows constant type names, and keeps the methods when the app references the package.
     [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicMethods)]
-    static Type? ProcessRuntime => Type.GetType("Gossip.Runtimes.Processes.ProcessRuntime, Gossip.Runtimes.Processes");
+    static Type? ProcessRuntime => Type.GetType("Gossip.ProcessRuntime, Gossip.Runtimes.Processes");
 
     [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicMethods)]
-    static Type? DockerRuntime => Type.GetType("Gossip.Runtimes.Docker.DockerRuntime, Gossip.Runtimes.Docker");
+    static Type? DockerRuntime => Type.GetType("Gossip.DockerRuntime, Gossip.Runtimes.Docker");
 
     /// <summary>One error for each option whose package the app does not reference.</summary>
     public static IEnumerable<string> Errors(GossipOptions options)

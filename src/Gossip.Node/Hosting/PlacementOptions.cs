@@ -18,7 +18,7 @@ public abstract class PlacementOptions
 
     private protected PlacementOptions() { }
 
-    /// <summary>Only hosts that have this label in <see cref="Node.GossipOptions.Labels"/>. Every call must be satisfied.</summary>
+    /// <summary>Only hosts that have this label in <see cref="GossipOptions.Labels"/>. Every call must be satisfied.</summary>
     /// <param name="values">The label must have one of these; with none, any value will do.</param>
     public PlacementOptions OnHostsWith(string label, params string[] values)
     {

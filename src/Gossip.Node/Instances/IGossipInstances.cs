@@ -10,7 +10,7 @@ public interface IGossipInstances
     /// <param name="key">Any text of 1 to 1,024 bytes in UTF-8. Case matters.</param>
     /// <param name="argument">At most 4 KiB as JSON.</param>
     /// <exception cref="ArgumentException">The name, key or argument is outside of its limits.</exception>
-    /// <exception cref="Node.GossipRefusedException">The cluster has 100,000 instances, or this host cannot write.</exception>
+    /// <exception cref="GossipRefusedException">The cluster has 100,000 instances, or this host cannot write.</exception>
     Task StartAsync<T>(string name, string key, T argument, CancellationToken cancel = default);
 
     /// <summary>Removes an instance, and returns without waiting for its run to end. Its durable state stays.</summary>
@@ -22,7 +22,7 @@ public interface IGossipInstances
     /// on another host to end. Cancelling the token ends only the wait.
     /// </summary>
     /// <returns>False if there was neither an instance nor state.</returns>
-    /// <exception cref="Node.GossipRefusedException">
+    /// <exception cref="GossipRefusedException">
     /// The voters do not respond, or the key was started again meanwhile.
     /// </exception>
     Task<bool> DeleteAsync(string name, string key, CancellationToken cancel = default);
@@ -62,7 +62,7 @@ public sealed class InstanceInfo
     /// <summary>Why it waits; null if it does not.</summary>
     public string? Reason { get; init; }
 
-    /// <summary>Its name for <c>kubectl</c> and <see cref="Node.IGossip.WhyAsync"/>, while it is awake.</summary>
+    /// <summary>Its name for <c>kubectl</c> and <see cref="IGossip.WhyAsync"/>, while it is awake.</summary>
     public string PodName { get; init; } = "";
 
     /// <inheritdoc/>

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Gossip.Node;
 using Gossip.Node.Instances;
 using Gossip.Node.Workloads;
@@ -6,7 +5,6 @@ using Gossip.Node.Workloads;
 namespace Gossip;
 
 /// <summary>Declares instances, and routes HTTP requests to them.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public static class InstanceExtensions
 {
     internal static readonly HttpRequestOptionsKey<string> InstanceKey = new("Gossip.InstanceKey");

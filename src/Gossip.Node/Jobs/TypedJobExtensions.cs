@@ -1,10 +1,8 @@
-using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 
 namespace Gossip;
 
 /// <summary>The calls of <see cref="IGossipJobs"/> for a <see cref="QueueName{TItem}"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 [SuppressMessage("ApiDesign", "RS0026", Justification = "The overloads differ in their required parameters or type arguments.")]
 public static class TypedJobExtensions
 {

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using Gossip.Node;
@@ -7,7 +6,6 @@ using Gossip.Node.Queues;
 namespace Gossip;
 
 /// <summary>Registers the handlers of queues.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 [SuppressMessage("ApiDesign", "RS0026", Justification = "The overloads differ in their required parameters or type arguments.")]
 public static class GossipQueueExtensions
 {

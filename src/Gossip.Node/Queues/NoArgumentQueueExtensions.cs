@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using Gossip.Node;
@@ -6,7 +5,6 @@ using Gossip.Node;
 namespace Gossip;
 
 /// <summary><c>AddQueue</c>, enqueues and schedules for a <see cref="QueueName"/>, whose jobs have no argument.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 [SuppressMessage("ApiDesign", "RS0026", Justification = "The overloads differ in their required parameters or type arguments.")]
 public static class NoArgumentQueueExtensions
 {

@@ -20,7 +20,7 @@ public sealed class QueueOptions : PlacementOptions
 
     /// <summary>
     /// This host's free slot goes to the queue with the highest priority that has a job ready, and equal ones share. The slots are
-    /// <see cref="Node.GossipOptions.MaxConcurrentJobs"/>, which must be set unless the queues use <see cref="Requests"/>. Default: 0.
+    /// <see cref="GossipOptions.MaxConcurrentJobs"/>, which must be set unless the queues use <see cref="Requests"/>. Default: 0.
     /// </summary>
     public int Priority { get; set; }
 
@@ -108,7 +108,7 @@ public sealed class QueueOptions : PlacementOptions
     }
 
     /// <summary>
-    /// Starts an item only on a host that has so much of its <see cref="Node.GossipOptions.Resources"/> left, beside its workloads and
+    /// Starts an item only on a host that has so much of its <see cref="GossipOptions.Resources"/> left, beside its workloads and
     /// other jobs. It is not a limit on what the handler uses.
     /// </summary>
     /// <param name="cpu">Cores, such as <c>2</c> or <c>500m</c>.</param>

@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using Gossip.Node;
 
 namespace Gossip;
 
 /// <summary><c>AddQueue</c> and the calls of <see cref="IGossipQueues"/> for a <see cref="QueueName{TItem}"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 [SuppressMessage("ApiDesign", "RS0026", Justification = "The overloads differ in their required parameters or type arguments.")]
 public static class TypedQueueExtensions
 {

@@ -6,23 +6,23 @@ namespace Gossip;
 public interface IGossipSchedules
 {
     /// <summary>Adds a tick that is due now, and returns its <see cref="ScheduleTick.Id"/> once the voters have stored it.</summary>
-    /// <exception cref="Node.GossipRefusedException">
+    /// <exception cref="GossipRefusedException">
     /// There is no such schedule, 64 triggered ticks wait, or no majority of the voters responds.
     /// </exception>
     Task<string> TriggerAsync(string schedule, CancellationToken cancel = default);
 
     /// <summary>The last and the next run, as far as gossip has told this host.</summary>
-    /// <exception cref="Node.GossipRefusedException">This host knows no such schedule.</exception>
+    /// <exception cref="GossipRefusedException">This host knows no such schedule.</exception>
     Task<ScheduleStatus> GetStatusAsync(string schedule, CancellationToken cancel = default);
 
     /// <summary>Lets no tick come due until <see cref="ResumeAsync"/>. A tick that has started goes on, and triggers still work.</summary>
-    /// <exception cref="Node.GossipRefusedException">
+    /// <exception cref="GossipRefusedException">
     /// There is no such schedule, or no majority of the voters responds.
     /// </exception>
     Task PauseAsync(string schedule, CancellationToken cancel = default);
 
     /// <summary>Ends a pause. The ticks that fell into it do not run.</summary>
-    /// <exception cref="Node.GossipRefusedException">There is no such schedule, or no majority of the voters responds.</exception>
+    /// <exception cref="GossipRefusedException">There is no such schedule, or no majority of the voters responds.</exception>
     Task ResumeAsync(string schedule, CancellationToken cancel = default);
 }
 

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using Gossip.Node;
 using Gossip.Node.Schedules;
@@ -6,7 +5,6 @@ using Gossip.Node.Schedules;
 namespace Gossip;
 
 /// <summary>Declares schedules. The same name again replaces the earlier one.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 [SuppressMessage("ApiDesign", "RS0026", Justification = "The overloads differ in a required parameter.")]
 public static class ScheduleDeclarations
 {

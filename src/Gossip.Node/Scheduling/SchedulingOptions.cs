@@ -1,16 +1,15 @@
-using System.ComponentModel;
 using Gossip.Core.Scheduling;
 using Gossip.Core.Scheduling.Filters;
 using Gossip.Core.Scheduling.Scores;
 using Gossip.Core.Wire;
+using Gossip.Node;
 
-namespace Gossip.Node;
+namespace Gossip;
 
 /// <summary>
 /// How this node judges itself when it bids for pods: what the built-in scores weigh, and rules of the host app's own. Every
 /// node bids by its own settings, so give all the same unless you mean otherwise.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SchedulingOptions
 {
     readonly List<(string Score, int Weight)> weights = [];

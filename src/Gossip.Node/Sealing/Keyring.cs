@@ -3,8 +3,10 @@ using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
+using Gossip.Node;
+using Gossip.Node.Sealing;
 
-namespace Gossip.Node.Sealing;
+namespace Gossip;
 
 /// <summary>
 /// The secrets of a cluster: the primary key seals, every key opens. To rotate without a pause: give all nodes the
@@ -97,19 +99,4 @@ public sealed class Keyring
 
     /// <summary>The ids only: a key is never shown.</summary>
     public override string ToString() => $"keyring of {Keys.Length}, primary {Primary.Id:x8}";
-}
-
-/// <summary>One key and the name that travels with what it sealed: a hash, so that a receiver need not try them all.</summary>
-sealed class ClusterKey
-{
-    public const int Length = 32;
-
-    public ClusterKey(ReadOnlyMemory<byte> bytes)
-    {
-        Bytes = bytes;
-        Id = SealHeader.Tag("gossip key", bytes.Span);
-    }
-
-    public ReadOnlyMemory<byte> Bytes { get; }
-    public uint Id { get; }
 }

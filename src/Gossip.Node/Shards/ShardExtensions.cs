@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using Gossip.Node;
 using Gossip.Node.Shards;
@@ -6,7 +5,6 @@ using Gossip.Node.Shards;
 namespace Gossip;
 
 /// <summary>Declares shard sets, and routes HTTP requests to them.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 [SuppressMessage("ApiDesign", "RS0026", Justification = "T cannot be inferred, so no call fits both overloads.")]
 public static class ShardExtensions
 {

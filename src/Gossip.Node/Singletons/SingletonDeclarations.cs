@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using Gossip.Node;
 using Gossip.Node.Singletons;
@@ -6,7 +5,6 @@ using Gossip.Node.Singletons;
 namespace Gossip;
 
 /// <summary>Declares singletons.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 [SuppressMessage("ApiDesign", "RS0026", Justification = "T cannot be inferred, so no call fits both overloads.")]
 public static class SingletonDeclarations
 {

@@ -59,7 +59,7 @@ public enum StateError
     /// <summary>No response came, or the run lost its lock during the call. A write may have taken effect.</summary>
     Unavailable,
 
-    /// <summary>No disk has the latest writes. Restore a backup, or set <see cref="Node.GossipOptions.AcceptStateLoss"/>.</summary>
+    /// <summary>No disk has the latest writes. Restore a backup, or set <see cref="GossipOptions.AcceptStateLoss"/>.</summary>
     Lost,
 }
 

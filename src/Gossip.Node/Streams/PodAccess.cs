@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
-using System.ComponentModel;
 using System.Diagnostics;
 using Gossip.Core.Membership;
 using Gossip.Core.Moves;
@@ -21,8 +20,7 @@ namespace Gossip.Node;
 /// What cannot be had is a <see cref="PodAccessException"/> whose message says what to do; what the caller's own streams
 /// throw is thrown as it is.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PodAccess
+sealed class PodAccess
 {
     /// <summary>Like kubectl: which container is meant when there are several.</summary>
     const string DefaultContainer = "kubectl.kubernetes.io/default-container";

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.ComponentModel;
 using System.Net;
 using System.Net.Sockets;
 using Gossip.Core.Primitives;
@@ -7,8 +6,7 @@ using Gossip.Core.Primitives;
 namespace Gossip.Node.Transport;
 
 /// <summary><see cref="NodeAddress"/> to and from what sockets speak. IPv4 and its mapped form are one address.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Addresses
+static class Addresses
 {
     /// <summary>The node address of an IP endpoint.</summary>
     public static NodeAddress ToNodeAddress(this IPEndPoint point) => ToNodeAddress(point.Address, (ushort)point.Port);

@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using Gossip.Node;
 
 namespace Gossip;
 
 /// <summary>Adds middleware. The first that is added is the outermost.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public static class WorkMiddlewareExtensions
 {
     /// <summary>Calls a delegate around each run of a queue item, tick, singleton, shard or in-process workload.</summary>

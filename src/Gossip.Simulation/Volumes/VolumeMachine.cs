@@ -41,7 +41,7 @@ sealed class VolumeMachine(string name, DurabilityChecker checker, Func<VolumeMa
     /// <summary>e2fsck gives up on this copy.</summary>
     public bool IsBeyondRepair { get; set; }
 
-    public CopyState State => new()
+    public CopyStatus State => new()
     {
         HasFiles = Disk is not null,
         Version = Version,
@@ -51,8 +51,8 @@ sealed class VolumeMachine(string name, DurabilityChecker checker, Func<VolumeMa
         Mount = Mount,
         HasErrors = HasErrors && Mount == MountState.Broken,
         NeedsCheck = HasErrors && Mount == MountState.Unmounted,
-        Writer = Writer is null ? null : Writer.Peers.FirstOrDefault()?.Endpoint.Session ?? CopyState.None,
-        SecondWriter = Writer?.Peers.ElementAtOrDefault(1)?.Endpoint.Session ?? CopyState.None,
+        Writer = Writer is null ? null : Writer.Peers.FirstOrDefault()?.Endpoint.Session ?? CopyStatus.None,
+        SecondWriter = Writer?.Peers.ElementAtOrDefault(1)?.Endpoint.Session ?? CopyStatus.None,
         IsWaiting = IsWaiting,
         Freeze = Freeze,
         IsClean = IsClean,
@@ -205,7 +205,7 @@ sealed class VolumeMachine(string name, DurabilityChecker checker, Func<VolumeMa
         {
             if (FreeSpace < size - Size) return "its disk has no room";
             if (Disk is null) Cache = new int[Blocks];
-            Version = CopyState.None;
+            Version = CopyStatus.None;
             Size = size;
             HasErrors = false;
             Sync();

@@ -42,7 +42,7 @@ sealed class DataPath : IDisposable
     public QemuMonitor? Monitor { get; private set; }
 
     public long? Writer => writer is { IsRunning: true } ? QemuArguments.SessionsOf(writer).FirstOrDefault() : null;
-    public long SecondWriter => writer is { IsRunning: true } ? QemuArguments.SessionsOf(writer).ElementAtOrDefault(1) : CopyState.None;
+    public long SecondWriter => writer is { IsRunning: true } ? QemuArguments.SessionsOf(writer).ElementAtOrDefault(1) : CopyStatus.None;
     public ReplicaEndpoint? Endpoint => replica is { IsRunning: true } daemon ? QemuArguments.EndpointOf(daemon, replicaKey) : null;
     public bool HasClient => replica?.Sockets().Length > Listeners;
 
@@ -61,7 +61,7 @@ sealed class DataPath : IDisposable
         Mount.Adopt();
 
         // QEMU reports a failed write only to a node that is running, so ext4's warnings stand in for the time before.
-        mayHaveMissedWrite = Mount.HasWarned && Writer > CopyState.None;
+        mayHaveMissedWrite = Mount.HasWarned && Writer > CopyStatus.None;
         replicaKey = Daemon.TextOf(Path.Combine(Directory, QemuArguments.KeyFile))?.Trim().Split(':')[^1] ?? "";
     }
 

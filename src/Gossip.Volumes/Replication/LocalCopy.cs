@@ -77,12 +77,12 @@ sealed class LocalCopy(VolumeStore store, LocalVolume volume)
     }
 
     /// <summary>A copy that cannot be read counts as worthless.</summary>
-    public CopyState Observe(bool isMounted)
+    public CopyStatus Observe(bool isMounted)
     {
         try
         {
             var header = HasImage ? ImageHeader.Read(Image) : default;
-            return new CopyState
+            return new CopyStatus
             {
                 HasFiles = HasFiles,
                 Version = Version,
@@ -94,7 +94,7 @@ sealed class LocalCopy(VolumeStore store, LocalVolume volume)
         }
         catch (Exception failed) when (failed is IOException or UnauthorizedAccessException)
         {
-            return new CopyState { HasFiles = true, Version = CopyState.None };
+            return new CopyStatus { HasFiles = true, Version = CopyStatus.None };
         }
     }
 
@@ -121,7 +121,7 @@ sealed class LocalCopy(VolumeStore store, LocalVolume volume)
         if (!isNew && Version is null) throw new VolumeException($"{Image} is not a replica: move it away");
         if (new DriveInfo(Path.GetDirectoryName(Image)!).AvailableFreeSpace < size - (isNew ? 0 : Size))
             throw new VolumeException($"its disk has no room for {size >> 20} MiB");
-        StoreVersion(CopyState.None);
+        StoreVersion(CopyStatus.None);
         using (var file = OwnerOnly.Open(Image, FileMode.OpenOrCreate, FileAccess.Write, FileShare.ReadWrite)) file.SetLength(size);
         FileCalls.Allocate(Image, size);
         FileCalls.Sync(Image);
@@ -140,7 +140,7 @@ sealed class LocalCopy(VolumeStore store, LocalVolume volume)
 
     public void Remove()
     {
-        StoreVersion(CopyState.None);
+        StoreVersion(CopyStatus.None);
         File.Delete(Image);
         File.Delete(versionFile);
     }

@@ -25,7 +25,7 @@ static class ReplicaWire
     /// <summary>Null for an operation of a later release.</summary>
     public static ReplicaRequest? ReadRequest(string name, JsonObject json) => Enum.GetValues<ReplicaOperation>()
         .Where(operation => NameOf(operation) == name)
-        .Select(operation => new ReplicaRequest(ClaimOf(json), operation, (long?)json["session"] ?? CopyState.None)
+        .Select(operation => new ReplicaRequest(ClaimOf(json), operation, (long?)json["session"] ?? CopyStatus.None)
         {
             Size = (long?)json["size"] ?? 0,
             Version = (long?)json["version"] ?? 0,

@@ -17,7 +17,7 @@ sealed class SessionTasks(VolumeContext context, Uid claim, DataPath path, strin
 
     public void Follow(VolumeOrders orders)
     {
-        foreach (var ended in sessions.Keys.Where(session => session != CopyState.None).Except(orders.Sessions).ToArray())
+        foreach (var ended in sessions.Keys.Where(session => session != CopyStatus.None).Except(orders.Sessions).ToArray())
         {
             sessions[ended].Cancel();
             sessions.Remove(ended);

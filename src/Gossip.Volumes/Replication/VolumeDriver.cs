@@ -79,7 +79,7 @@ sealed class VolumeDriver : IAsyncDisposable
         return Task.CompletedTask;
     }
 
-    CopyState Observe()
+    CopyStatus Observe()
     {
         var mount = path.State;
         return copy.Observe(isMounted: mount != MountState.Unmounted) with

@@ -151,7 +151,7 @@ public sealed class BurstTests
     [Theory, InlineData(false, 350), InlineData(true, 100)]
     public void Children_that_keep_up_get_more_batches_in_a_second_than_busy_ones(bool areBusy, int expected)
     {
-        var limit = new PushLimit(Core.Membership.NodeTimings.Lan);
+        var limit = new PushLimit(NodeTimings.Lan);
         var sent = 0;
         for (var now = default(Instant); now.Ticks < TimeSpan.TicksPerSecond; now = limit.SendsFrom ?? now, sent++)
             limit.Spend(1, areBusy, now);

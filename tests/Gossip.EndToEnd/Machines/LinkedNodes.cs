@@ -82,7 +82,7 @@ public sealed class LinkedNodes(Link link) : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         foreach (var node in started) await node.DisposeAsync();
-        await ProcessRuntime.EndAllAsync(folder.FullName);
+        await ProcessPodRuntime.EndAllAsync(folder.FullName);
         foreach (var machine in hidden) await machine.DisposeAsync();
         folder.Delete(recursive: true);
     }

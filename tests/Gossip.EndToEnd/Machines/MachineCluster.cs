@@ -125,7 +125,7 @@ public sealed class MachineCluster : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         foreach (var node in everStarted) await node.DisposeAsync();
-        await ProcessRuntime.EndAllAsync(Folder);
+        await ProcessPodRuntime.EndAllAsync(Folder);
         folder.Delete(recursive: true);
     }
 }

@@ -155,7 +155,7 @@ sealed class Shop : IAsyncDisposable
         foreach (var machine in Machines)
         {
             await machine.PowerOffAsync();
-            await ProcessRuntime.EndAllAsync(machine.Data);
+            await ProcessPodRuntime.EndAllAsync(machine.Data);
             if (File.Exists(machine.Log))
                 TestContext.Current.TestOutputHelper?.WriteLine(
                     $"--- {machine.Name} ---\n{string.Join('\n', File.ReadLines(machine.Log).TakeLast(150))}");

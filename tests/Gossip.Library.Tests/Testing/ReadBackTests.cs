@@ -65,7 +65,7 @@ public sealed class ReadBackTests
         Assert.Equal(["new"], (await cluster.RunAsync(other.ReadAllAsync().FirstAsync().AsTask())).Tags);
     }
 
-    static Task<TestCluster> StartAsync(Action<Node.GossipOptions> first) =>
+    static Task<TestCluster> StartAsync(Action<GossipOptions> first) =>
         TestCluster.StartAsync(hosts: 2, (host, services) => services.AddGossip(host.Index == 0 ? first : _ => { }));
 
     static async Task RejectsAsync(TestCluster cluster, Task call) =>

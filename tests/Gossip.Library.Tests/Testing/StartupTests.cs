@@ -59,7 +59,7 @@ public class StartupTests
     public async Task A_waiting_call_fails_when_the_host_is_disposed_without_a_start()
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddGossip(gossip => gossip.Keyring = Node.Sealing.Keyring.Generate());
+        builder.Services.AddGossip(gossip => gossip.Keyring = Keyring.Generate());
         var host = builder.Build();
         var joined = host.Services.GetRequiredService<IGossip>().JoinedAsync();
 

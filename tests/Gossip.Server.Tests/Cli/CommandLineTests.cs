@@ -45,7 +45,7 @@ public sealed class CommandLineTests
     public async Task A_fresh_key_is_a_key_and_another_each_time()
     {
         var (first, second) = (await VerbRun.RunAsync(null, "keygen"), await VerbRun.RunAsync(null, "keygen"));
-        Assert.True(Node.Sealing.Keyring.TryParse(first.Output.Trim(), out _, out var error), error);
+        Assert.True(Keyring.TryParse(first.Output.Trim(), out _, out var error), error);
         Assert.NotEqual(first.Output, second.Output);
     }
 }

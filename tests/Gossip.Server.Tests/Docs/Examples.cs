@@ -11,8 +11,7 @@ namespace Gossip.Docs.Tests;
 /// <summary>
 /// Compiles each C# block of a page on its own, unchanged, as the Program.cs of a <c>dotnet new web</c> project. Warnings are errors.
 /// Every block may use the variables <c>builder</c>, <c>app</c> and <c>options</c> without declaring them. A block with no <c>using</c>
-/// directive is a fragment and gets <c>using Gossip;</c>; one with any must list all that it needs, except what the package adds to
-/// that line.
+/// directive is a fragment and gets <c>using Gossip;</c>; one with any must list all that it needs.
 /// </summary>
 static partial class Examples
 {
@@ -36,15 +35,15 @@ static partial class Examples
         {
             public static WebApplicationBuilder builder => null!;
             public static WebApplication app => null!;
-            public static Gossip.Node.GossipOptions options => null!;
+            public static Gossip.GossipOptions options => null!;
         }
         """);
 
     static readonly SyntaxTree FragmentUsings = CSharpSyntaxTree.ParseText("global using Gossip;");
 
     static readonly SyntaxTree PackageUsings = CSharpSyntaxTree.ParseText(string.Concat(
-        XDocument.Load(Path.Combine(AppContext.BaseDirectory, "Gossip.targets")).Descendants("Using").Select(item =>
-            $"global using {(item.Attribute("Alias") is { } alias ? $"{alias.Value} = " : "")}{item.Attribute("Include")!.Value};")));
+        XDocument.Load(Path.Combine(AppContext.BaseDirectory, "Gossip.targets")).Descendants("Using")
+            .Select(item => $"global using {item.Attribute("Include")!.Value};")));
 
     // The frameworks and Gossip's packages. The test's own libraries are left out, because a user does not have them.
     static readonly MetadataReference[] References =
@@ -55,18 +54,25 @@ static partial class Examples
             .Select(file => MetadataReference.CreateFromFile(file)),
     ];
 
-    public static IEnumerable<string> Problems(Page page) => page.Document.Descendants<CodeBlock>().SelectMany(block => Check(page, block));
+    /// <summary>Today's manual must not depend on the package's global usings, which a project can turn off.</summary>
+    public static IEnumerable<string> Problems(Page page) => Problems(page, []);
+
+    /// <summary>As in a project that references the package, and leaves its global usings on.</summary>
+    public static IEnumerable<string> ProblemsWithPackageUsings(Page page) => Problems(page, [PackageUsings]);
+
+    static IEnumerable<string> Problems(Page page, SyntaxTree[] usings) =>
+        page.Document.Descendants<CodeBlock>().SelectMany(block => Check(page, block, usings));
 
     public static bool IsCSharp(CodeBlock block) => Language(block) is "csharp" or "cs" or "c#";
 
     static string Language(CodeBlock block) => (block as FencedCodeBlock)?.Info?.ToLowerInvariant() ?? "";
 
-    static IEnumerable<string> Check(Page page, CodeBlock block)
+    static IEnumerable<string> Check(Page page, CodeBlock block, SyntaxTree[] usings)
     {
         var code = block.Lines.ToString();
         if (IsCSharp(block))
         {
-            return Compile(code).Select(error => page.Problem(
+            return Compile(code, usings).Select(error => page.Problem(
                 block.Line + 1 + error.Location.GetLineSpan().StartLinePosition.Line,
                 $"{error.Id}: {error.GetMessage(CultureInfo.InvariantCulture)}"));
         }
@@ -77,14 +83,12 @@ static partial class Examples
             : [];
     }
 
-    static IEnumerable<Diagnostic> Compile(string code)
+    static IEnumerable<Diagnostic> Compile(string code, SyntaxTree[] usings)
     {
         var tree = CSharpSyntaxTree.ParseText(code);
         var root = tree.GetCompilationUnitRoot();
         var kind = root.Members.OfType<GlobalStatementSyntax>().Any() ? OutputKind.ConsoleApplication : OutputKind.DynamicallyLinkedLibrary;
-        SyntaxTree[] usings = root.Usings.Count == 0 ? [FragmentUsings, PackageUsings]
-            : root.Usings.Any(directive => directive.Name?.ToString() == "Gossip") ? [PackageUsings]
-            : [];
+        if (root.Usings.Count == 0) usings = [FragmentUsings, .. usings];
         var compilation = CSharpCompilation.Create(
             "Example", [Preamble, .. usings, tree], References,
             new CSharpCompilationOptions(kind, nullableContextOptions: NullableContextOptions.Enable));

@@ -15,7 +15,7 @@ public sealed class HostedApiTests
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddGossip(options =>
         {
-            options.Keyring = Node.Sealing.Keyring.Generate();
+            options.Keyring = Keyring.Generate();
             options.BindAddress = "127.0.0.1";
             options.Port = 0;
         });

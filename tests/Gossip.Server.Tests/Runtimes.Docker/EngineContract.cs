@@ -6,7 +6,6 @@ using Gossip.Core.Templates;
 using Gossip.Tests.Engines;
 using Gossip.Tests.Runtimes;
 using ContainerSpec = Gossip.Core.Templates.ContainerSpec;
-using Resources = Gossip.Core.Primitives.Resources;
 
 namespace Gossip.Runtimes.Docker.Tests;
 
@@ -25,7 +24,7 @@ public abstract class EngineContract(EngineFixture fixture) : PodPolicyContract
     protected EngineFixture Fixture => fixture;
 
     /// <summary>What the runtime measures of the disk that holds the images.</summary>
-    protected DiskRoom Disk { get; set; } = new(new Bytes(1L << 40), new Bytes(1L << 40));
+    private protected DiskRoom Disk { get; set; } = new(new Bytes(1L << 40), new Bytes(1L << 40));
 
     private protected IImageSource? ImageSource { get; set; }
 
@@ -44,7 +43,7 @@ public abstract class EngineContract(EngineFixture fixture) : PodPolicyContract
 
     protected override IPodRuntime Create() => Create(Folder, "node-1");
 
-    protected DockerRuntime Create(string folder, string node) =>
+    private protected DockerPodRuntime Create(string folder, string node) =>
         new(new DockerRuntimeOptions(folder, NodeId.Of(node), engine.Endpoint, "127.0.0.1", Log)
     {
         Name = EngineName,
@@ -55,10 +54,10 @@ public abstract class EngineContract(EngineFixture fixture) : PodPolicyContract
 
     void Log(NodeNote note) => output?.WriteLine(note.ToString());
 
-    protected override ContainerSpec Shell(string name, string script) =>
+    private protected override ContainerSpec Shell(string name, string script) =>
         new(name, TestImage.Tools, ["/bin/sh", "-c", script], [], [], "", [], Resources.Zero, Resources.Zero);
 
-    protected async Task<PodLaunch> RunAsync(params ContainerSpec[] containers)
+    private protected async Task<PodLaunch> RunAsync(params ContainerSpec[] containers)
     {
         var launch = Launch(containers);
         await PrepareAsync(launch);
@@ -250,7 +249,7 @@ public abstract class EngineContract(EngineFixture fixture) : PodPolicyContract
     [InlineData("127.0.0.1:1/absent:1", PullPolicy.Always, "ErrImagePull")]
     [InlineData("Not A Name", PullPolicy.IfNotPresent, "InvalidImageName")]
     [InlineData("UPPER/case", PullPolicy.IfNotPresent, "InvalidImageName")]
-    public async Task An_image_that_cannot_be_had_keeps_its_container_from_starting(string image, PullPolicy policy, string reason)
+    internal async Task An_image_that_cannot_be_had_keeps_its_container_from_starting(string image, PullPolicy policy, string reason)
     {
         var launch = await RunAsync(Shell("main", "") with { Image = image, PullPolicy = policy });
         var not = await Reports.Await<ContainerNotStarted>();
@@ -347,7 +346,7 @@ public abstract class EngineContract(EngineFixture fixture) : PodPolicyContract
     public async Task An_engine_that_is_not_there_at_the_start_is_told_at_once()
     {
         var reports = new Reports();
-        await using var runtime = new DockerRuntime(new DockerRuntimeOptions(
+        await using var runtime = new DockerPodRuntime(new DockerRuntimeOptions(
             Folder, NodeId.Of("node-1"), new Uri($"unix://{Folder}/nobody.sock"), "127.0.0.1") { Name = EngineName });
         var survivors = await runtime.AdoptAsync(reports, default);
 
@@ -355,10 +354,10 @@ public abstract class EngineContract(EngineFixture fixture) : PodPolicyContract
         Assert.Equal(EngineName, Assert.IsType<RuntimeLost>(Assert.Single(reports.All)).Runtime);
     }
 
-    protected async Task<string> IdAsync(PodLaunch launch, string container) => (await ListAsync(launch)).Single(
+    private protected async Task<string> IdAsync(PodLaunch launch, string container) => (await ListAsync(launch)).Single(
         one => (one.Labels!.TryGetValue("gossip.container", out var name) ? name : "") == container).ID;
 
-    protected async Task<IList<ContainerListResponse>> ListAsync(PodLaunch launch)
+    private protected async Task<IList<ContainerListResponse>> ListAsync(PodLaunch launch)
     {
         var run = Path.GetFileName(Gossip.Runtimes.Pods.PodFolder.Of(Folder, launch.Pod).Path);
         return await engine.Client.Containers.ListContainersAsync(new ContainersListParameters

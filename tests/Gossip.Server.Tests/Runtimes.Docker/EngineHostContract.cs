@@ -9,14 +9,13 @@ using Gossip.Runtimes.Volumes;
 using Gossip.Tests.Engines;
 using Gossip.Tests.Runtimes;
 using ContainerSpec = Gossip.Core.Templates.ContainerSpec;
-using Resources = Gossip.Core.Primitives.Resources;
 
 namespace Gossip.Runtimes.Docker.Tests;
 
 /// <summary>The rest of the engine contract: the machine's addresses, cores, registries and disk.</summary>
 public abstract class EngineHostContract(EngineFixture fixture) : EngineLeaseContract(fixture)
 {
-    protected ContainerSpec Server => Shell("main", "echo hello > /tmp/page; exec httpd -f -p 8080 -h /tmp");
+    private protected ContainerSpec Server => Shell("main", "echo hello > /tmp/page; exec httpd -f -p 8080 -h /tmp");
 
     [Fact]
     public async Task The_check_names_the_engine_and_finds_it_usable()
@@ -117,12 +116,12 @@ public abstract class EngineHostContract(EngineFixture fixture) : EngineLeaseCon
         Assert.Equal(["Pulling", "Pulled"], Reports.All.OfType<ContainerProgress>().Select(progress => progress.Reason).TakeLast(2));
 
         Disk = new DiskRoom(new Bytes(0), new Bytes(1L << 40));
-        await ((DockerRuntime)Runtime).CollectImagesAsync();
+        await ((DockerPodRuntime)Runtime).CollectImagesAsync();
         var before = await Runtime.ImagesAsync(default);
         Assert.Contains(before, one => one.Name == image);
         await Runtime.StopAsync(launch.Pod, TimeSpan.Zero, default);
         await RestartRuntimeAsync();
-        await ((DockerRuntime)Runtime).CollectImagesAsync();
+        await ((DockerPodRuntime)Runtime).CollectImagesAsync();
 
         Assert.Equal(
             before.Select(one => one.Name).Where(name => !name.StartsWith($"{registry.Host}/private/", StringComparison.Ordinal))
@@ -131,7 +130,7 @@ public abstract class EngineHostContract(EngineFixture fixture) : EngineLeaseCon
     }
 
     /// <summary>Runs a web server on the bridge of the node's range, with the rules that a node gives its machine.</summary>
-    protected async Task<(PodLaunch Launch, string Ip)> RunInRangeAsync()
+    private protected async Task<(PodLaunch Launch, string Ip)> RunInRangeAsync()
     {
         var launch = Launch(Server) with { Range = EngineFixture.Range };
         launch = launch with { Template = launch.Template with { Sysctls = [new("net.ipv4.conf.eth0.log_martians", "1")] } };

@@ -57,7 +57,7 @@ public abstract class EngineLeaseContract(EngineFixture fixture) : EngineImagesC
         Assert.Equal(2, (await ListAsync(launch)).Count);
     }
 
-    protected async Task<PodLaunch> RunSingletonAsync(params string[] containers)
+    private protected async Task<PodLaunch> RunSingletonAsync(params string[] containers)
     {
         var launch = await PrepareSingletonAsync(containers);
         Runtime.Lease(launch.Pod, () => TimeSpan.FromHours(1));

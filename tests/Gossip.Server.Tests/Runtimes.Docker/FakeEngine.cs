@@ -29,7 +29,7 @@ sealed class FakeEngine : IAsyncDisposable
 
     public ConcurrentQueue<StubRequest> Requests { get; } = new();
     public ConcurrentQueue<NodeNote> Notes { get; } = new();
-    public DockerRuntime Runtime { get; private set; } = null!;
+    public DockerPodRuntime Runtime { get; private set; } = null!;
     public Reports Reports { get; private set; } = new();
     public int ContainerCount => containers.Count;
 
@@ -39,7 +39,7 @@ sealed class FakeEngine : IAsyncDisposable
     public async Task<IReadOnlyList<SurvivingPod>> StartAsync()
     {
         if (Runtime is not null) await Runtime.DisposeAsync();
-        Runtime = new DockerRuntime(new DockerRuntimeOptions(Folder, NodeId.Of("node-1"), Endpoint, "127.0.0.1", Notes.Enqueue)
+        Runtime = new DockerPodRuntime(new DockerRuntimeOptions(Folder, NodeId.Of("node-1"), Endpoint, "127.0.0.1", Notes.Enqueue)
         {
             KillTimeout = TimeSpan.FromMilliseconds(200),
             ResyncInterval = TimeSpan.FromMilliseconds(50),

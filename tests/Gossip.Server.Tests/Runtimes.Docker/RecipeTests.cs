@@ -5,7 +5,6 @@ using Gossip.Core.Templates;
 using Gossip.Runtimes.Pods;
 using Gossip.Runtimes.Volumes;
 using ContainerSpec = Gossip.Core.Templates.ContainerSpec;
-using Resources = Gossip.Core.Primitives.Resources;
 
 namespace Gossip.Runtimes.Docker.Tests;
 

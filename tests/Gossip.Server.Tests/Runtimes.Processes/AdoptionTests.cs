@@ -101,9 +101,9 @@ public sealed class AdoptionTests : ProcessRuntimeFixture
         var family = Array.ConvertAll(Log(launch.Pod, "main").TrimEnd().Split('\n'), Process);
         await Runtime.DisposeAsync();
 
-        Assert.True(await ProcessRuntime.EndAllAsync(Folder[..^1])); // begins alike, and is another
+        Assert.True(await ProcessPodRuntime.EndAllAsync(Folder[..^1])); // begins alike, and is another
         Assert.All(family, process => Assert.True(IsAlive(process)));
-        Assert.True(await ProcessRuntime.EndAllAsync(Folder + "/"));
+        Assert.True(await ProcessPodRuntime.EndAllAsync(Folder + "/"));
         Assert.All(family, process => Assert.False(IsAlive(process)));
         await RestartRuntimeAsync();
     }

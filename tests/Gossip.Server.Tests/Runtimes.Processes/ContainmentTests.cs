@@ -38,10 +38,10 @@ public sealed class ContainmentTests : IDisposable
         return lines[..^1].Select(number => WaysOut[int.Parse(number, System.Globalization.CultureInfo.InvariantCulture)]);
     }
 
-    Task<string> RunAsync(PodLaunch launch, ContainerStart? start = null, Func<ProcessRuntime, string, Task>? meanwhile = null) =>
+    Task<string> RunAsync(PodLaunch launch, ContainerStart? start = null, Func<ProcessPodRuntime, string, Task>? meanwhile = null) =>
         IsolatedPod.RunAsync(folder.FullName, [], launch, start, meanwhile);
 
-    static Task EndAsync(ProcessRuntime runtime, PodLaunch launch) =>
+    static Task EndAsync(ProcessPodRuntime runtime, PodLaunch launch) =>
         runtime.ExecAsync(launch.Pod, "main", ["touch", "/tmp/end"], new PodConsole(null, Stream.Null, Stream.Null, null), default);
 
     [Fact]

@@ -21,7 +21,7 @@ public sealed class DescriptorTests
         TestSystem.RequireLinux(TestSystem.ProcessPods);
         var data = Directory.CreateTempSubdirectory("gossip-descriptors-");
         var options = new ProcessRuntimeOptions(data.FullName, NodeId.Of("node-1")) { Isolation = isolation };
-        await using var runtime = new ProcessRuntime(options);
+        await using var runtime = new ProcessPodRuntime(options);
         await runtime.AdoptAsync(new Reports(), default);
         var before = Pipes();
         Assert.True(GC.TryStartNoGCRegion(200 << 20)); // a collection would close what was leaked
@@ -33,12 +33,12 @@ public sealed class DescriptorTests
         finally
         {
             GC.EndNoGCRegion();
-            await ProcessRuntime.EndAllAsync(data.FullName);
+            await ProcessPodRuntime.EndAllAsync(data.FullName);
             data.Delete(recursive: true);
         }
     }
 
-    static async Task UsePodAsync(ProcessRuntime runtime)
+    static async Task UsePodAsync(ProcessPodRuntime runtime)
     {
         var launch = IsolatedPod.Of(["sleep", "1000"]);
         launch = launch with { Template = launch.Template with { Containers = [launch.Template.Containers[0] with { Stdin = true }] } };

@@ -24,11 +24,11 @@ public sealed class FailClosedTests : IAsyncLifetime
 
     public async ValueTask DisposeAsync()
     {
-        await ProcessRuntime.EndAllAsync(data.FullName);
+        await ProcessPodRuntime.EndAllAsync(data.FullName);
         data.Delete(recursive: true);
     }
 
-    ProcessRuntime? Create(ProcessIsolation isolation, string? runc) => ProcessRuntime.TryCreate(
+    ProcessPodRuntime? Create(ProcessIsolation isolation, string? runc) => ProcessPodRuntime.TryCreate(
         new ProcessRuntimeOptions(Pods, NodeId.Of("node-1")) { Isolation = isolation, Runc = runc, SetCondition = conditions.Add });
 
     string BrokenRunc()
@@ -68,7 +68,7 @@ public sealed class FailClosedTests : IAsyncLifetime
     {
         await using var runtime = Create(ProcessIsolation.Auto, IsolationTools.Runc)!;
 
-        Assert.Equal("namespaces", runtime.NodeLabels[ProcessRuntime.IsolationLabel]);
+        Assert.Equal("namespaces", runtime.NodeLabels[ProcessPodRuntime.IsolationLabel]);
         Assert.Empty(conditions);
     }
 
@@ -82,7 +82,7 @@ public sealed class FailClosedTests : IAsyncLifetime
         Assert.Null(Create(ProcessIsolation.Namespaces, runc: null));
         Assert.Contains("install runc", Assert.Single(conditions).Message, StringComparison.Ordinal);
 
-        static string? Label(ProcessRuntime? runtime) => runtime?.NodeLabels[ProcessRuntime.IsolationLabel];
+        static string? Label(ProcessPodRuntime? runtime) => runtime?.NodeLabels[ProcessPodRuntime.IsolationLabel];
     }
 
     [Theory]

@@ -104,7 +104,7 @@ static class Helper
         var launch = PodFile.TryRead(file)!.Launch;
         File.Delete(file);
         var options = new ProcessRuntimeOptions(folder, NodeId.Of("node-1")) { Isolation = isolation, Hidden = [.. hidden] };
-        await using var runtime = new ProcessRuntime(options);
+        await using var runtime = new ProcessPodRuntime(options);
         var reports = new Reports();
         await runtime.AdoptAsync(reports, default);
         await runtime.PrepareAsync(launch, [], default);

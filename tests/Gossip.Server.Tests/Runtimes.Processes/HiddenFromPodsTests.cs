@@ -114,7 +114,7 @@ public sealed class HiddenFromPodsTests : IAsyncDisposable
         {
             process.Kill();
             await process.WaitForExitAsync();
-            await ProcessRuntime.EndAllAsync(real);
+            await ProcessPodRuntime.EndAllAsync(real);
         }
     }
 

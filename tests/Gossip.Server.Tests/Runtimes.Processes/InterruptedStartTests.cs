@@ -36,7 +36,7 @@ public sealed class InterruptedStartTests : IAsyncLifetime
 
     public async ValueTask DisposeAsync()
     {
-        await ProcessRuntime.EndAllAsync(data.FullName);
+        await ProcessPodRuntime.EndAllAsync(data.FullName);
         data.Delete(recursive: true);
     }
 
@@ -53,7 +53,7 @@ public sealed class InterruptedStartTests : IAsyncLifetime
             Runc = Runc,
         };
         var reports = new Reports();
-        await using var runtime = new ProcessRuntime(options);
+        await using var runtime = new ProcessPodRuntime(options);
         await runtime.AdoptAsync(reports, default);
         await runtime.PrepareAsync(launch, [], default);
         runtime.Lease(launch.Pod, () => TimeSpan.FromHours(1));

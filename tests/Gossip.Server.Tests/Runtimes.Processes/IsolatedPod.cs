@@ -28,9 +28,9 @@ static class IsolatedPod
     /// <returns>What the pod's container said.</returns>
     public static async Task<string> RunAsync(
         string data, ImmutableArray<string> hidden, PodLaunch launch, ContainerStart? start = null,
-        Func<ProcessRuntime, string, Task>? meanwhile = null)
+        Func<ProcessPodRuntime, string, Task>? meanwhile = null)
     {
-        await using var runtime = new ProcessRuntime(new ProcessRuntimeOptions(Path.Combine(data, "pods"), NodeId.Of("node-1"))
+        await using var runtime = new ProcessPodRuntime(new ProcessRuntimeOptions(Path.Combine(data, "pods"), NodeId.Of("node-1"))
         {
             Isolation = ProcessIsolation.Namespaces, Hidden = hidden,
         });

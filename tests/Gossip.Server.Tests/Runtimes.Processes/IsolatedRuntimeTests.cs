@@ -25,7 +25,7 @@ public class IsolatedRuntimeTests : ProcessRuntimeContract
     protected override long? AnotherUser => 4711;
 
     [Fact]
-    public void The_node_says_that_it_isolates() => Assert.Equal("namespaces", Runtime.NodeLabels[ProcessRuntime.IsolationLabel]);
+    public void The_node_says_that_it_isolates() => Assert.Equal("namespaces", Runtime.NodeLabels[ProcessPodRuntime.IsolationLabel]);
 
     [Fact]
     public async Task Two_pods_listen_on_port_80_and_the_node_and_each_other_reach_them()
@@ -304,7 +304,7 @@ public class IsolatedRuntimeTests : ProcessRuntimeContract
         var ip = (await Reports.Await<PodPrepared>()).Ip;
         await Runtime.DisposeAsync();
 
-        Assert.True(await ProcessRuntime.EndAllAsync(Folder));
+        Assert.True(await ProcessPodRuntime.EndAllAsync(Folder));
         await UntilAsync(() => !Directory.Exists($"/sys/class/net/{PodNetwork.Device(ip)}")); // the kernel takes it away in its own time
         AssertNothingLeft(ip);
         await RestartRuntimeAsync();

@@ -17,11 +17,11 @@ public abstract class ProcessRuntimeFixture : PodPolicyContract
     protected ProcessRuntimeFixture() => TestSystem.RequireLinux(TestSystem.ProcessPods);
 
     protected string Folder => folder.FullName;
-    protected List<NodeNote> Notes { get; } = [];
-    protected new ProcessRuntime Runtime => (ProcessRuntime)base.Runtime;
+    private protected List<NodeNote> Notes { get; } = [];
+    private protected new ProcessPodRuntime Runtime => (ProcessPodRuntime)base.Runtime;
 
     protected override IPodRuntime Create() =>
-        new ProcessRuntime(
+        new ProcessPodRuntime(
             // With the same node id, tests that run in parallel would reuse each other's addresses and device names.
             new ProcessRuntimeOptions(folder.FullName, NodeId.Of(folder.Name), Notes.Add, LogLimit: 100_000)
             {
@@ -37,17 +37,17 @@ public abstract class ProcessRuntimeFixture : PodPolicyContract
     protected override string At(string mountPath) => "$GOSSIP_ROOT" + mountPath;
 
     /// <summary>The shell is to see every dollar, which in a manifest takes two.</summary>
-    protected override ContainerSpec Shell(string name, string script) =>
+    private protected override ContainerSpec Shell(string name, string script) =>
         Command(name, "sh", "-c", script.Replace("$", "$$", StringComparison.Ordinal));
 
-    protected static ContainerSpec Command(string name, params ImmutableArray<string> command) =>
+    private protected static ContainerSpec Command(string name, params ImmutableArray<string> command) =>
         new(name, "", command, [], [], "", [], Resources.Zero, Resources.Zero);
 
-    protected string Log(PodRun pod, string container) =>
+    private protected string Log(PodRun pod, string container) =>
         File.Exists(Runtime.LogPath(pod, container)) ? File.ReadAllText(Runtime.LogPath(pod, container)) : "";
 
     /// <returns>The whole log.</returns>
-    protected async Task<string> UntilLoggedAsync(PodRun pod, string container, string text)
+    private protected async Task<string> UntilLoggedAsync(PodRun pod, string container, string text)
     {
         await UntilAsync(() => Log(pod, container).Contains(text, StringComparison.Ordinal));
         return Log(pod, container);
@@ -61,7 +61,7 @@ public abstract class ProcessRuntimeFixture : PodPolicyContract
     }
 
     /// <summary>Runs a pod of one container to its end.</summary>
-    protected async Task<(ContainerExited End, string Log)> RunToEndAsync(ContainerSpec container)
+    private protected async Task<(ContainerExited End, string Log)> RunToEndAsync(ContainerSpec container)
     {
         var launch = Launch(container);
         await PrepareAsync(launch);
@@ -77,7 +77,7 @@ public abstract class ProcessRuntimeFixture : PodPolicyContract
         ProcessTable.Find(process.Pid) is { IsAlive: true } now && now.StartTime == process.StartTime;
 
     /// <summary>A node's process runs the pod and is killed.</summary>
-    protected async Task RunAndKillNodeAsync(PodLaunch launch, string umask = "022")
+    private protected async Task RunAndKillNodeAsync(PodLaunch launch, string umask = "022")
     {
         string[] command = ["-c", $"umask {umask}; exec \"$@\"", "sh", .. Helper.Host(Folder, launch, Isolation)];
         using var node = System.Diagnostics.Process.Start(new ProcessStartInfo("sh", command) { RedirectStandardOutput = true })!;

@@ -4,7 +4,7 @@ namespace Gossip.Core.Scheduling;
 
 /// <summary>
 /// How many pods a node's domains have of those that soft spread constraints count. For pods that spread first
-/// (<see cref="Templates.PodTemplate.SpreadsFirst"/>) the node with the fewest wins, whatever it scores.
+/// (<see cref="PodTemplate.SpreadsFirst"/>) the node with the fewest wins, whatever it scores.
 /// </summary>
 static class SpreadCount
 {

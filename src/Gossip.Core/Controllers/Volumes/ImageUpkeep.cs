@@ -30,7 +30,7 @@ sealed class ImageUpkeep
         KeepsOwner = false;
     }
 
-    public void Observe(CopyState copy, Instant now)
+    public void Observe(CopyStatus copy, Instant now)
     {
         if (!copy.HasErrors || needsCheck) return;
         needsCheck = true;
@@ -38,11 +38,11 @@ sealed class ImageUpkeep
         KeepsOwner = now < ownedSince + SettleTime;
     }
 
-    public bool Grows(LocalVolume volume, CopyState copy, ReplicaSession? replica) =>
+    public bool Grows(LocalVolume volume, CopyStatus copy, ReplicaSession? replica) =>
         IsSmall(volume, copy) && WhyNotGrow(volume, copy, replica) is null && replica?.Peer.State != ReplicaState.Unknown;
 
     /// <summary>The volume could grow if its replica were on another node.</summary>
-    public static bool OutgrowsReplica(LocalVolume volume, CopyState copy, ReplicaSession replica) =>
+    public static bool OutgrowsReplica(LocalVolume volume, CopyStatus copy, ReplicaSession replica) =>
         IsSmall(volume, copy) && volume.Size - copy.Size is var more && copy.FreeSpace > more && replica.FreeSpace <= more;
 
     /// <summary>Null while it has to wait.</summary>
@@ -66,16 +66,16 @@ sealed class ImageUpkeep
     }
 
     /// <summary>For the claim's status; empty if all is well.</summary>
-    public string Obstacle(LocalVolume volume, CopyState copy, ReplicaSession? replica, Instant now) =>
+    public string Obstacle(LocalVolume volume, CopyStatus copy, ReplicaSession? replica, Instant now) =>
         now < recurredAt + SettleTime ? "its file system had errors again after a check with e2fsck: check the disk, or restore a backup"
         : needsCheck ? "its file system has errors, and is checked with e2fsck"
         : IsSmall(volume, copy) && WhyNotGrow(volume, copy, replica) is { } why ? $"it cannot grow to {volume.Size >> 20} MiB: {why}"
         : "";
 
-    static bool IsSmall(LocalVolume volume, CopyState copy) => copy.Size > 0 && volume.Size > copy.Size;
+    static bool IsSmall(LocalVolume volume, CopyStatus copy) => copy.Size > 0 && volume.Size > copy.Size;
 
     /// <summary>A size that only this disk can hold would cost the second copy.</summary>
-    string? WhyNotGrow(LocalVolume volume, CopyState copy, ReplicaSession? replica) =>
+    string? WhyNotGrow(LocalVolume volume, CopyStatus copy, ReplicaSession? replica) =>
         failedGrowth?.Size == volume.Size ? failedGrowth.Value.Why
         : copy.FreeSpace <= volume.Size - copy.Size ? $"free some space on node {volume.Node}"
         : replica?.FreeSpace <= volume.Size - copy.Size ? $"free some space on node {replica.Node}"

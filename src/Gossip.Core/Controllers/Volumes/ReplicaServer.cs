@@ -19,7 +19,7 @@ sealed class ReplicaServer(IMemberList members, VolumeRegister register)
     static readonly ServerStep Wait = default, ReadRecord = new(UsesRegister: true);
 
     readonly Queue<(RequestId Id, IEnumerator<ServerStep> Steps)> requests = [];
-    CopyState copy = new();
+    CopyStatus copy = new();
     Instant now;
     Reply? response;
     ReportTask? ended;
@@ -28,7 +28,7 @@ sealed class ReplicaServer(IMemberList members, VolumeRegister register)
 
     Member Self => members.Find(members.Self)!;
 
-    public static ReplicaResponse Describe(CopyState copy, long session) => new(copy.Serving == session)
+    public static ReplicaResponse Describe(CopyStatus copy, long session) => new(copy.Serving == session)
     {
         IsMounted = copy.Mount == MountState.Mounted,
         IsClean = copy.IsClean,
@@ -44,10 +44,10 @@ sealed class ReplicaServer(IMemberList members, VolumeRegister register)
         _ => Check(request),
     }).GetEnumerator()));
 
-    public void OnEnded(ReportTask report) => ended = report.Task.Session == CopyState.None ? report : ended;
+    public void OnEnded(ReportTask report) => ended = report.Task.Session == CopyStatus.None ? report : ended;
 
     /// <summary>Null when all requests are served.</summary>
-    public ServerStep? Next(CopyState observed, Turn turn)
+    public ServerStep? Next(CopyStatus observed, Turn turn)
     {
         copy = observed;
         now = turn.Monotonic;

@@ -35,7 +35,7 @@ sealed class ReplicaSession(Uid claim, string node, long number)
         checking is not null || now < checkAt ? null : checking = new CallReplica(node, Request(ReplicaOperation.Check), CheckTimeout);
 
     /// <summary>The task for a step of the rules; null while another runs. The rules repeat the step until it is done.</summary>
-    public SessionTask? Begin(VolumeStep step, CopyState copy, Instant now)
+    public SessionTask? Begin(VolumeStep step, CopyStatus copy, Instant now)
     {
         if (working is not null || now < workAt) return null;
         return working = step.Action switch

@@ -69,11 +69,11 @@ sealed class ReplicaSessions(Uid claim)
     /// <summary>A new session restarts the writer, which would hide a deadlock.</summary>
     public bool HaveWritesWaited(Instant now) => now > progressAt + SilentStall;
 
-    public Peers Observe(CopyState copy, Instant now)
+    public Peers Observe(CopyStatus copy, Instant now)
     {
         if (!copy.IsWaiting || progressAt is null) progressAt = now;
         var stall = now - (progressAt.Value > writerStartedAt ? progressAt.Value : writerStartedAt);
-        var isAlone = copy.Writer == CopyState.None;
+        var isAlone = copy.Writer == CopyStatus.None;
 
         // If both respond, the successor is given up first.
         var slowLimit = Successor is null ? MaxStall : MaxStall + SilentStall;
@@ -83,7 +83,7 @@ sealed class ReplicaSessions(Uid claim)
     }
 
     /// <summary>The checks that are due, of the peers that the writer sends to.</summary>
-    public IEnumerable<SessionTask> Check(CopyState copy, Instant now) => All
+    public IEnumerable<SessionTask> Check(CopyStatus copy, Instant now) => All
         .Where(session => session.Number == copy.Writer || session.Number == copy.SecondWriter)
         .Select(session => session.Check(now)).OfType<SessionTask>();
 }

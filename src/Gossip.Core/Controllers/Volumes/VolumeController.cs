@@ -42,7 +42,7 @@ sealed class VolumeController
     readonly ImageUpkeep upkeep = new();
     readonly List<SessionTask> tasks = [];
     LocalVolume volume;
-    CopyState? copy;
+    CopyStatus? copy;
     VolumeGoals goals = new();
     RequestId? parked;
     VolumeCommand? running;
@@ -150,7 +150,7 @@ sealed class VolumeController
         turn.Reply(id, orders);
     }
 
-    VolumeGoals Plan(CopyState copy, Instant now)
+    VolumeGoals Plan(CopyStatus copy, Instant now)
     {
         if (sessions.Replica is { } replica && ImageUpkeep.OutgrowsReplica(volume, copy, replica)) planner.OnTooSmall(replica.Node, now);
         var planned = planner.Plan(volume, Record, copy, now);
@@ -164,7 +164,7 @@ sealed class VolumeController
         };
     }
 
-    void Publish(CatalogObject claim, CopyState copy, Peers peers, Turn turn)
+    void Publish(CatalogObject claim, CopyStatus copy, Peers peers, Turn turn)
     {
         var awaitsReplica = turn.Monotonic < firstSyncEnds && (Record is null || !Record.IsInSync && goals.Replica != "");
         if (copy.Mount == MountState.Mounted && (Record?.Owner ?? Self) == Self && !awaitsReplica) claims.Usable.Add(volume.Uid);
@@ -176,7 +176,7 @@ sealed class VolumeController
     }
 
     /// <returns>How long to wait for the next report, if there is nothing to do.</returns>
-    TimeSpan Decide(CopyState copy, Peers peers, Turn turn)
+    TimeSpan Decide(CopyStatus copy, Peers peers, Turn turn)
     {
         if (register.IsBusy) return LookEvery;
         isServerStep = false;
@@ -210,7 +210,7 @@ sealed class VolumeController
     }
 
     /// <summary>Null if the step needs none, or not yet.</summary>
-    VolumeCommand? CommandFor(VolumeStep step, CopyState copy, Turn turn)
+    VolumeCommand? CommandFor(VolumeStep step, CopyStatus copy, Turn turn)
     {
         switch (step.Action)
         {

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Gossip.Core.Ports;
 
 /// <summary>How the disk does that a node writes to.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum DiskState : byte
+enum DiskState : byte
 {
     /// <summary>Writes are durable within a moment.</summary>
     Healthy,
@@ -22,5 +19,4 @@ public enum DiskState : byte
 /// <summary>What a store's driver tells of its disk. That it is slow a node sees by itself.</summary>
 /// <param name="State">Healthy: there is room again.</param>
 /// <param name="Why">In the words of the system; empty for a healthy one.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DiskReport(DiskState State, string Why);
+sealed record DiskReport(DiskState State, string Why);

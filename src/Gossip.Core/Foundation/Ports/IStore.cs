@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Gossip.Core.Ports;
 
 /// <summary>
@@ -61,8 +59,7 @@ interface IStore : IDisposable
 }
 
 /// <summary>The disk has no room. Unlike other failures of a disk it leaves what was written as it was.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class DiskFull(string message, Exception? cause = null) : IOException(message, cause);
+sealed class DiskFull(string message, Exception? cause = null) : IOException(message, cause);
 
 /// <param name="Snapshot">Null when there is none.</param>
 /// <param name="Records">In order of appending, after the snapshot.</param>

@@ -1,33 +1,27 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using Gossip.Core.Primitives;
 
 namespace Gossip.Core.Ports;
 
 /// <summary>What one runtime's pods use of the machine, and what the machine has left. Told every few seconds.</summary>
 /// <param name="Runtime">The runtime's first class.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MachineUsed(string Runtime, RuntimeUse Use, ProcessRoom Processes) : PodReport;
+sealed record MachineUsed(string Runtime, RuntimeUse Use, ProcessRoom Processes) : PodReport;
 
 /// <summary>What a runtime's pods use, and the room of the disk that they use it of.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RuntimeUse(DiskRoom Disk, ImmutableArray<PodUse> Pods);
+sealed record RuntimeUse(DiskRoom Disk, ImmutableArray<PodUse> Pods);
 
 /// <summary>What one pod uses.</summary>
 /// <param name="Disk">Its volumes that are no memory, its logs, and what its containers wrote beside their images.</param>
 /// <param name="Volumes">The part of each such volume.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PodUse(PodRun Pod, Bytes Disk, ImmutableArray<VolumeUse> Volumes, int Processes);
+sealed record PodUse(PodRun Pod, Bytes Disk, ImmutableArray<VolumeUse> Volumes, int Processes);
 
 /// <summary>What is in one volume of a pod.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct VolumeUse(string Volume, Bytes Used);
+readonly record struct VolumeUse(string Volume, Bytes Used);
 
 /// <summary>The room on a disk that pods write to.</summary>
 /// <param name="Free">What is left for whoever is no superuser.</param>
 /// <param name="Size">Of the file system.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct DiskRoom(Bytes Free, Bytes Size)
+readonly record struct DiskRoom(Bytes Free, Bytes Size)
 {
     const long MostLeast = 1L << 30;
 
@@ -43,8 +37,7 @@ public readonly record struct DiskRoom(Bytes Free, Bytes Size)
 
 /// <summary>The processes and threads that the machine can still start.</summary>
 /// <param name="Most">What the kernel allows in all.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ProcessRoom(long Free, long Most)
+readonly record struct ProcessRoom(long Free, long Most)
 {
     const long MostLeast = 1_000;
 
@@ -60,8 +53,7 @@ public readonly record struct ProcessRoom(long Free, long Most)
 
 /// <summary>What a machine is short of. A node under pressure bids for nothing.</summary>
 [Flags]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum Pressures : byte
+enum Pressures : byte
 {
     /// <summary>Nothing.</summary>
     None = 0,

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using System.Security.Cryptography;
 using System.Text;
 using Gossip.Core.Primitives;
@@ -61,8 +60,7 @@ sealed record RestPod(PodRun Pod, string Runtime) : PodCommand(Pod, Runtime);
 sealed record LeasePod(PodRun Pod, string Runtime, Instant Until) : PodCommand(Pod, Runtime);
 
 /// <summary>All that a runtime needs to know to run a pod; it keeps it beside the pod, to adopt it later. Holds no secret.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PodLaunch(
+sealed record PodLaunch(
     PodRun Pod, string Name, string Namespace, string Uid, string NodeName, PodTemplate Template)
 {
     /// <summary>What its containers find as <c>/etc/resolv.conf</c>; empty for the machine's own.</summary>
@@ -82,8 +80,7 @@ public sealed record PodLaunch(
 /// <param name="Attempt">From 0; grows with each restart.</param>
 /// <param name="Environment">Resolved and expanded, each name once, in the order in which they were declared.</param>
 /// <param name="Credentials">For registries, when the image has to be pulled.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ContainerStart(
+sealed record ContainerStart(
     string Container, int Attempt, ImmutableArray<KeyValuePair<string, string>> Environment, ImmutableArray<RegistryCredential> Credentials)
 {
     /// <summary>What it is, for a container that came to the pod after it was prepared; null for those of its template.</summary>
@@ -113,8 +110,7 @@ public sealed record ContainerStart(
 }
 
 /// <param name="Registry">Host, with its port where it has one. <c>*</c> stands for any part of one DNS label.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RegistryCredential(string Registry, string User, string Password)
+sealed record RegistryCredential(string Registry, string User, string Password)
 {
     /// <summary>The prefix of the repositories that it is for, such as <c>team/app</c>; empty for all.</summary>
     public string Path { get; init; } = "";
@@ -127,17 +123,14 @@ public sealed record RegistryCredential(string Registry, string User, string Pas
 }
 
 /// <summary>Everything that one volume of files holds.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record VolumeFiles(string Volume, ImmutableArray<VolumeFile> Files);
+sealed record VolumeFiles(string Volume, ImmutableArray<VolumeFile> Files);
 
 /// <param name="Path">Relative to the volume, with <c>/</c>, without <c>..</c>.</param>
 /// <param name="Mode">As in chmod.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record VolumeFile(string Path, ReadOnlyMemory<byte> Content, int Mode);
+sealed record VolumeFile(string Path, ReadOnlyMemory<byte> Content, int Mode);
 
 /// <summary>What a <see cref="RunAction"/> is for.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ActionPurpose : byte
+enum ActionPurpose : byte
 {
     /// <summary>The startup probe.</summary>
     Startup,

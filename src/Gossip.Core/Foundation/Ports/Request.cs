@@ -12,16 +12,14 @@ public abstract record Reply;
 
 /// <summary>The answer is no.</summary>
 /// <param name="Field">What of the input is to blame, as a path; empty when it is not one field.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Refused(RefusedBecause Because, string Message, string Field = "") : Reply
+sealed record Refused(RefusedBecause Because, string Message, string Field = "") : Reply
 {
     /// <summary>The node is catching up with its peers, so the same request may succeed in a few seconds.</summary>
     internal bool IsCatchingUp { get; init; }
 }
 
 /// <summary>Why a request is refused.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum RefusedBecause : byte
+enum RefusedBecause : byte
 {
     /// <summary>The object does not exist.</summary>
     NotFound,

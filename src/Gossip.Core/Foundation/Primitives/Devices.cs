@@ -1,51 +1,14 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using System.Globalization;
 using System.Numerics;
+using Gossip.Core;
+using Gossip.Core.Primitives;
 
-namespace Gossip.Core.Primitives;
-
-/// <summary>What a pod asks of its node's devices: a share of one, or so many whole ones.</summary>
-/// <param name="Kind">As <c>gpu</c> in the resource <c>gossip.dev/gpu</c>.</param>
-/// <param name="Count">How many devices; 1 for a share.</param>
-/// <param name="Milli">Of each, in thousandths: <see cref="Whole"/>, or less for a share.</param>
-/// <param name="Models">Those allowed, in ordinal order; empty for any.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DeviceRequest(string Kind, int Count, int Milli, ImmutableArray<string> Models)
-{
-    /// <summary>Thousandths in one whole device.</summary>
-    public const int Whole = 1000;
-
-    /// <summary>Whether a group is of the kind and of one of the models that are asked for.</summary>
-    public bool Allows(in DeviceGroup group) =>
-        string.Equals(Kind, group.Kind, StringComparison.Ordinal)
-            && (Models.IsDefaultOrEmpty || Models.Contains(group.Model, StringComparer.Ordinal));
-
-    /// <inheritdoc/>
-    public bool Equals(DeviceRequest? other) =>
-        other is not null && Kind == other.Kind && Count == other.Count && Milli == other.Milli && SpanOf(Models)
-            .SequenceEqual(SpanOf(other.Models));
-
-    /// <inheritdoc/>
-    public override int GetHashCode() =>
-        (int)StableHash.Mix(StableHash.Of(Kind), ((ulong)Count << 32) + (ulong)Milli) ^ SpanOf(Models).Length;
-
-    /// <inheritdoc/>
-    public override string ToString()
-    {
-        var amount = Milli == Whole
-            ? string.Create(CultureInfo.InvariantCulture, $"{Count} whole {Kind}")
-            : string.Create(CultureInfo.InvariantCulture, $"{Milli}/1000 of one {Kind}");
-        return Models.IsDefaultOrEmpty ? amount : $"{amount} of {string.Join('|', Models)}";
-    }
-
-    static ReadOnlySpan<string> SpanOf(ImmutableArray<string> items) => items.IsDefault ? [] : items.AsSpan();
-}
+namespace Gossip;
 
 /// <summary>The devices of one kind and model on a node.</summary>
 /// <param name="Free">Thousandths free of each. On the node itself by device; by hearsay in descending order, those that are full left
 /// out.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct DeviceGroup(string Kind, string Model, ImmutableArray<int> Free)
 {
     /// <inheritdoc/>
@@ -54,32 +17,20 @@ public readonly record struct DeviceGroup(string Kind, string Model, ImmutableAr
     public override int GetHashCode() => (int)StableHash.Of(Model) ^ Free.Length;
 }
 
-/// <summary>Which devices a pod got.</summary>
-/// <param name="Group">Index into <see cref="Devices.Groups"/>.</param>
-/// <param name="Mask">Bit i for the group's device i.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct DeviceGrant(int Group, ulong Mask);
-
-/// <summary>One device of a node.</summary>
-/// <param name="Index">Among those of its model.</param>
-/// <param name="Number">Among those of its kind, in the order in which the node declares them.</param>
-readonly record struct NodeDevice(string Kind, string Model, int Index, int Number);
-
 /// <summary>
 /// What is free of a node's devices, device by device: a share fits on one of them or not at all, so a sum would not do.
 /// Immutable. Which device a pod gets is no choice: of those that fit the fullest, and of these the first.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Devices(ImmutableArray<DeviceGroup> groups) : IEquatable<Devices>
 {
     /// <summary>Those that manifests can ask for.</summary>
-    public static readonly ImmutableArray<string> Kinds = ["gpu", "npu", "fpga"];
+    internal static readonly ImmutableArray<string> Kinds = ["gpu", "npu", "fpga"];
 
     /// <summary>How many groups a node tells at most.</summary>
-    public const int GroupsMost = 4;
+    internal const int GroupsMost = 4;
 
     /// <summary>In a group: the bits of a <see cref="DeviceGrant"/>.</summary>
-    public const int InGroupMost = 64;
+    internal const int InGroupMost = 64;
 
     /// <summary>No device.</summary>
     public static readonly Devices None = new([]);
@@ -88,7 +39,7 @@ public sealed class Devices(ImmutableArray<DeviceGroup> groups) : IEquatable<Dev
     public ImmutableArray<DeviceGroup> Groups => groups;
 
     /// <summary>Whether there is no group.</summary>
-    public bool IsNone => groups.IsEmpty;
+    internal bool IsNone => groups.IsEmpty;
 
     /// <summary>Devices of one model that nobody uses.</summary>
     public static Devices WholeOnes(string kind, string model, int count) =>
@@ -98,10 +49,10 @@ public sealed class Devices(ImmutableArray<DeviceGroup> groups) : IEquatable<Dev
     public Devices With(Devices others) => new([.. groups, .. others.Groups]);
 
     /// <summary>Whether a request can be granted now.</summary>
-    public bool Fits(DeviceRequest request) => Choose(request) is not null;
+    internal bool Fits(DeviceRequest request) => Choose(request) is not null;
 
     /// <summary>The devices that a pod would get; null when it does not fit.</summary>
-    public DeviceGrant? Choose(DeviceRequest request)
+    internal DeviceGrant? Choose(DeviceRequest request)
     {
         for (var g = 0; g < groups.Length; g++)
         {
@@ -113,7 +64,7 @@ public sealed class Devices(ImmutableArray<DeviceGroup> groups) : IEquatable<Dev
     }
 
     /// <summary>Whether exactly those are (still) free for it.</summary>
-    public bool Have(DeviceGrant grant, DeviceRequest request)
+    internal bool Have(DeviceGrant grant, DeviceRequest request)
     {
         // of a life in which the node had other devices
         if (grant.Group >= groups.Length || !request.Allows(groups[grant.Group])) return false;
@@ -127,7 +78,7 @@ public sealed class Devices(ImmutableArray<DeviceGroup> groups) : IEquatable<Dev
     /// <summary>
     /// The granted devices for people and pods, as <c>gpu:T4:0,gpu:T4:3</c>: kind, model, and the place among those of that model.
     /// </summary>
-    public string NamesOf(DeviceGrant grant)
+    internal string NamesOf(DeviceGrant grant)
     {
         var names = Of(grant).Select(one => string.Create(CultureInfo.InvariantCulture, $"{one.Kind}:{one.Model}:{one.Index}"));
         return string.Join(',', names);
@@ -146,13 +97,13 @@ public sealed class Devices(ImmutableArray<DeviceGroup> groups) : IEquatable<Dev
     }
 
     /// <summary>What is free once a grant is in use. <paramref name="milli"/> is in thousandths of one device.</summary>
-    public Devices Take(DeviceGrant grant, int milli) => Change(grant, -milli);
+    internal Devices Take(DeviceGrant grant, int milli) => Change(grant, -milli);
 
     /// <summary>What is free once a grant has ended. <paramref name="milli"/> is in thousandths of one device.</summary>
-    public Devices Give(DeviceGrant grant, int milli) => Change(grant, milli);
+    internal Devices Give(DeviceGrant grant, int milli) => Change(grant, milli);
 
     /// <summary>Thousandths of all devices together; what is in debt counts as none.</summary>
-    public long Free
+    internal long Free
     {
         get
         {
@@ -173,7 +124,7 @@ public sealed class Devices(ImmutableArray<DeviceGroup> groups) : IEquatable<Dev
     }
 
     /// <summary>Whether something may fit here that does not fit there.</summary>
-    public bool HasMoreThan(Devices other)
+    internal bool HasMoreThan(Devices other)
     {
         if (ReferenceEquals(this, other)) return false;
         if (groups.Length != other.Groups.Length) return true;

@@ -1,12 +1,10 @@
 using System.Buffers.Binary;
-using System.ComponentModel;
 using System.Globalization;
 
 namespace Gossip.Core.Primitives;
 
 /// <summary>A node, for as long as its name lives: the stable hash of the name. It is also its place on the ring.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct NodeId(ulong Value) : IComparable<NodeId>
+readonly record struct NodeId(ulong Value) : IComparable<NodeId>
 {
     /// <summary>Nobody.</summary>
     public static readonly NodeId None;
@@ -26,8 +24,7 @@ public readonly record struct NodeId(ulong Value) : IComparable<NodeId>
 /// </summary>
 /// <param name="Boot">Grows with each start of the node process.</param>
 /// <param name="Refutation">Grows with each suspicion refuted within one boot.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Incarnation(ulong Boot, uint Refutation) : IComparable<Incarnation>
+readonly record struct Incarnation(ulong Boot, uint Refutation) : IComparable<Incarnation>
 {
     /// <inheritdoc/>
     public int CompareTo(Incarnation other) =>
@@ -45,8 +42,7 @@ public readonly record struct Incarnation(ulong Boot, uint Refutation) : ICompar
 }
 
 /// <summary>One log of writes. A node keeps its writer across clean restarts and takes a new one after any doubt.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct WriterId(ulong Value) : IComparable<WriterId>
+readonly record struct WriterId(ulong Value) : IComparable<WriterId>
 {
     /// <inheritdoc/>
     public int CompareTo(WriterId other) => Value.CompareTo(other.Value);
@@ -55,8 +51,7 @@ public readonly record struct WriterId(ulong Value) : IComparable<WriterId>
 }
 
 /// <summary>One durable write: the <paramref name="Seq"/>-th (from 1) of its writer.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Dot(WriterId Writer, ulong Seq) : IComparable<Dot>
+readonly record struct Dot(WriterId Writer, ulong Seq) : IComparable<Dot>
 {
     /// <summary>No event.</summary>
     public static readonly Dot None;
@@ -68,8 +63,7 @@ public readonly record struct Dot(WriterId Writer, ulong Seq) : IComparable<Dot>
 }
 
 /// <summary>A row's identity: the dot of the write that created it. Unique for ever, and never reused.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Uid(Dot Birth) : IComparable<Uid>
+readonly record struct Uid(Dot Birth) : IComparable<Uid>
 {
     /// <summary>No object.</summary>
     public static readonly Uid None;
@@ -100,8 +94,7 @@ public readonly record struct Uid(Dot Birth) : IComparable<Uid>
 /// <summary>
 /// Which of a workload's pods one is: the ordinal of a copy, or the node that a daemon belongs to. A workload has keys of one sort.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct SlotKey(ulong Value) : IComparable<SlotKey>
+readonly record struct SlotKey(ulong Value) : IComparable<SlotKey>
 {
     /// <summary>No pod: facts under it speak of the workload as a whole.</summary>
     public static readonly SlotKey Whole = new(ulong.MaxValue);
@@ -131,8 +124,7 @@ public readonly record struct SlotKey(ulong Value) : IComparable<SlotKey>
 /// <param name="Workload">The object it derives from.</param>
 /// <param name="Key">Which of the workload's pods it is.</param>
 /// <param name="Template">Stable hash of the pod template's canonical bytes.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct PodId(Uid Workload, SlotKey Key, ulong Template) : IComparable<PodId>
+readonly record struct PodId(Uid Workload, SlotKey Key, ulong Template) : IComparable<PodId>
 {
     /// <summary>Not a pod: what the tables say of a workload as a whole stands under it.</summary>
     internal static PodId WholeOf(Uid workload) => new(workload, SlotKey.Whole, 0);
@@ -168,8 +160,7 @@ public readonly record struct PodId(Uid Workload, SlotKey Key, ulong Template) :
 }
 
 /// <summary>One attempt at running a pod, from 1. Asks, bids and awards of an older epoch are void.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Epoch(uint Value) : IComparable<Epoch>
+readonly record struct Epoch(uint Value) : IComparable<Epoch>
 {
     /// <summary>No epoch: nothing has run yet.</summary>
     public static readonly Epoch None;
@@ -197,8 +188,7 @@ public readonly record struct Epoch(uint Value) : IComparable<Epoch>
 }
 
 /// <summary>One run of one pod on one node: what a runtime starts, stops and reports on.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct PodRun(PodId Pod, Epoch Epoch)
+readonly record struct PodRun(PodId Pod, Epoch Epoch)
 {
     /// <summary>A pod's uid for people: another for each epoch, as a recreated pod's is in Kubernetes.</summary>
     public string Uid => StableHash.GuidText(Pod.Hash(), Epoch.Value);
@@ -210,8 +200,7 @@ public readonly record struct PodRun(PodId Pod, Epoch Epoch)
 }
 
 /// <summary>Kind, namespace and name: how people address an object. Cluster-wide kinds have an empty namespace.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ObjectName(string Kind, string Namespace, string Name) : IComparable<ObjectName>
+readonly record struct ObjectName(string Kind, string Namespace, string Name) : IComparable<ObjectName>
 {
     /// <inheritdoc/>
     public int CompareTo(ObjectName other)
@@ -230,8 +219,7 @@ public readonly record struct ObjectName(string Kind, string Namespace, string N
 /// Where a node listens, datagrams and streams on one port: an IPv6 address (IPv4 in its mapped form) and a port.
 /// A value, not a <c>System.Net.IPEndPoint</c>, so that a datagram costs no allocation.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct NodeAddress(ulong High, ulong Low, ushort Port) : IComparable<NodeAddress>
+readonly record struct NodeAddress(ulong High, ulong Low, ushort Port) : IComparable<NodeAddress>
 {
     /// <summary>No address.</summary>
     public static readonly NodeAddress None;

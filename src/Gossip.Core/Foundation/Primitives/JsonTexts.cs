@@ -39,7 +39,7 @@ static class JsonTexts
         Member(of, name, JsonValueKind.Array) is { } items ? [.. items.EnumerateArray().Select(Scalar)] : [];
 
     public static Labels Labels(JsonElement of, string name) =>
-        Member(of, name, JsonValueKind.Object) is { } map && TryReadLabels(map) is { } labels ? labels : Primitives.Labels.Empty;
+        Member(of, name, JsonValueKind.Object) is { } map && TryReadLabels(map) is { } labels ? labels : Gossip.Labels.Empty;
 
     /// <summary>A map of texts; null when a value is not a text, number or truth.</summary>
     public static Labels? TryReadLabels(JsonElement map)
@@ -51,7 +51,7 @@ static class JsonTexts
             if (pair.Value.ValueKind is JsonValueKind.Object or JsonValueKind.Array or JsonValueKind.Null) return null;
             pairs.Add(KeyValuePair.Create(pair.Name, Scalar(pair.Value)));
         }
-        return Primitives.Labels.Of(pairs);
+        return Gossip.Labels.Of(pairs);
     }
 
     /// <summary>A text as it is, a number or truth as it was written: manifests often forget the quotes.</summary>

@@ -1,11 +1,11 @@
 using System.Collections;
 using System.Collections.Immutable;
-using System.ComponentModel;
+using Gossip.Core;
+using Gossip.Core.Primitives;
 
-namespace Gossip.Core.Primitives;
+namespace Gossip;
 
 /// <summary>A small immutable map of text to text in ordinal order of keys: labels, selectors, environment.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Labels : IEquatable<Labels>, IEnumerable<KeyValuePair<string, string>>
 {
     /// <summary>No label.</summary>

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Gossip.Core.Primitives;
 
 /// <summary>How much a note matters.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum NoteLevel : byte
+enum NoteLevel : byte
 {
     /// <summary>For who looks for a fault.</summary>
     Debug,
@@ -18,5 +15,4 @@ public enum NoteLevel : byte
 /// <param name="Event">What happened, as one word in PascalCase.</param>
 /// <param name="Subject">To whom: a pod, a node, a file.</param>
 /// <param name="Detail">A sentence for people.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct NodeNote(NoteLevel Level, string Event, string Subject, string Detail);
+readonly record struct NodeNote(NoteLevel Level, string Event, string Subject, string Detail);

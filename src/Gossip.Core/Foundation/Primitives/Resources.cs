@@ -1,19 +1,17 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using System.Globalization;
+using Gossip.Core;
+using Gossip.Core.Primitives;
 
-namespace Gossip.Core.Primitives;
+namespace Gossip;
 
 /// <summary>Thousandths of a core.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct MilliCpu(long Value);
 
 /// <summary>Bytes of memory or disk.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Bytes(long Value);
 
 /// <summary>A count of an extended resource such as <c>example.com/fpga</c>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ExtendedResource(string Name, long Count);
 
 /// <summary>
@@ -22,7 +20,6 @@ public readonly record struct ExtendedResource(string Name, long Count);
 /// </summary>
 /// <param name="Pods">How many pods: 1 in a request.</param>
 /// <param name="Extended">Ordered by name, ordinally; zero counts may be left out.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Resources(
     MilliCpu Cpu, Bytes Memory, Bytes Disk, int Pods, ImmutableArray<ExtendedResource> Extended)
 {
@@ -33,7 +30,7 @@ public readonly record struct Resources(
     public Devices Devices { get => field ?? Devices.None; init; }
 
     /// <summary>2^53: what JSON numbers carry exactly. 1,024 of them still fit a long.</summary>
-    public const long Greatest = 1L << 53;
+    internal const long Greatest = 1L << 53;
 
     /// <summary>
     /// Bits a second, counted and not shaped. A node that does not name it has no limit that anybody knows of, and takes every pod as
@@ -51,10 +48,10 @@ public readonly record struct Resources(
     public static Resources operator -(in Resources a, in Resources b) => Combine(a, b, -1);
 
     /// <summary>What is free once a pod has gone: a sum, but bandwidth that this does not name stays without limit.</summary>
-    public Resources GivenBack(in Resources by) => Combine(this, by, 1, isFree: true);
+    internal Resources GivenBack(in Resources by) => Combine(this, by, 1, isFree: true);
 
     /// <summary>The greater of each part.</summary>
-    public static Resources Max(in Resources a, in Resources b) => new(
+    internal static Resources Max(in Resources a, in Resources b) => new(
         new MilliCpu(Math.Max(a.Cpu.Value, b.Cpu.Value)),
         new Bytes(Math.Max(a.Memory.Value, b.Memory.Value)),
         new Bytes(Math.Max(a.Disk.Value, b.Disk.Value)),
@@ -80,7 +77,7 @@ public readonly record struct Resources(
     }
 
     /// <summary>Whether so many of an extended resource are there; of bandwidth that is not named, always.</summary>
-    public bool HasRoomFor(in ExtendedResource asked)
+    internal bool HasRoomFor(in ExtendedResource asked)
     {
         if (!Extended.IsDefaultOrEmpty)
             foreach (var resource in Extended)
@@ -89,7 +86,7 @@ public readonly record struct Resources(
     }
 
     /// <summary>True when no part is below zero.</summary>
-    public bool IsWhole
+    internal bool IsWhole
     {
         get
         {

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace Gossip.Core.Primitives;
 
 /// <summary>A point on a node's monotonic clock, in ticks of 100 ns from an origin that only that node knows.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Instant(long Ticks) : IComparable<Instant>
+readonly record struct Instant(long Ticks) : IComparable<Instant>
 {
     /// <summary>The instant after this one by a span.</summary>
     public static Instant operator +(Instant at, TimeSpan after) => new(at.Ticks + after.Ticks);
@@ -25,8 +22,7 @@ public readonly record struct Instant(long Ticks) : IComparable<Instant>
 }
 
 /// <summary>The wall clock, in milliseconds since 1970 UTC.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct WallTime(long UnixMilliseconds)
+readonly record struct WallTime(long UnixMilliseconds)
 {
     /// <summary>As .NET writes a time, in UTC.</summary>
     public DateTimeOffset ToDateTimeOffset() => DateTimeOffset.FromUnixTimeMilliseconds(UnixMilliseconds);
@@ -54,8 +50,7 @@ readonly record struct Now(Instant Monotonic, WallTime Wall)
 /// A hybrid logical stamp: 48 bits of wall milliseconds, 16 bits of a counter. Ordered as a plain number.
 /// Source: Kulkarni et al., "Logical Physical Clocks", 2014.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Stamp(ulong Value) : IComparable<Stamp>
+readonly record struct Stamp(ulong Value) : IComparable<Stamp>
 {
     /// <summary>Before every write.</summary>
     public static readonly Stamp Zero;

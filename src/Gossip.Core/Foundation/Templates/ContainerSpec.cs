@@ -1,13 +1,11 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using System.Text.Json.Serialization;
 using Gossip.Core.Primitives;
 
 namespace Gossip.Core.Templates;
 
 /// <summary>What a container is to its pod.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ContainerRole : byte
+enum ContainerRole : byte
 {
     /// <summary>What the pod is for. All of them run at once.</summary>
     Main,
@@ -30,8 +28,7 @@ public enum ContainerRole : byte
 /// <summary>
 /// When an image is fetched. The default is <see cref="Always"/> for the tag <c>latest</c> or none, else <see cref="IfNotPresent"/>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum PullPolicy : byte
+enum PullPolicy : byte
 {
     /// <summary>When the node does not hold it.</summary>
     IfNotPresent,
@@ -44,8 +41,7 @@ public enum PullPolicy : byte
 }
 
 /// <summary>A port that a container listens on; <paramref name="HostPort"/> 0 means none on the host.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ContainerPort(string Name, ushort Number, ushort HostPort, PortProtocol Protocol)
+readonly record struct ContainerPort(string Name, ushort Number, ushort HostPort, PortProtocol Protocol)
 {
     /// <summary>The host address on which <see cref="HostPort"/> is published, as written in the manifest; null for all.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] // the pod file stays as earlier releases wrote it
@@ -57,8 +53,7 @@ public readonly record struct ContainerPort(string Name, ushort Number, ushort H
 /// when the container starts (<c>Pods/Configuration</c>), so runtimes see names and values only.
 /// </summary>
 /// <param name="FieldPath">metadata.name, metadata.labels['x'], status.podIP, spec.nodeName …</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct EnvironmentVariable(string Name, string Value, string? FieldPath)
+readonly record struct EnvironmentVariable(string Name, string Value, string? FieldPath)
 {
     /// <summary>A key of a ConfigMap or Secret.</summary>
     public ConfigKey? Key { get; init; }
@@ -70,22 +65,19 @@ public readonly record struct EnvironmentVariable(string Name, string Value, str
 /// <summary>A container's end after which it starts again.</summary>
 /// <param name="Codes">Exit codes.</param>
 /// <param name="IsOther">Any code but these.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct RestartRule(ImmutableArray<int> Codes, bool IsOther)
+readonly record struct RestartRule(ImmutableArray<int> Codes, bool IsOther)
 {
     /// <summary>Whether it is about an end with this code.</summary>
     public bool Fits(int exitCode) => Codes.Contains(exitCode) != IsOther;
 }
 
 /// <summary>All keys of a ConfigMap or Secret as variables, each behind a prefix.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct EnvironmentSource(ConfigRef From, string Prefix);
+readonly record struct EnvironmentSource(ConfigRef From, string Prefix);
 
 /// <summary>A volume of the pod as one container sees it.</summary>
 /// <param name="Path">Absolute, where it appears.</param>
 /// <param name="SubPath">The part of the volume that appears there; empty for the whole.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct VolumeMount(string Volume, string Path, string SubPath, bool ReadOnly)
+readonly record struct VolumeMount(string Volume, string Path, string SubPath, bool ReadOnly)
 {
     /// <summary>The sub path names variables of the container, as <c>$(POD_NAME)</c>.</summary>
     public bool IsExpanded { get; init; }
@@ -99,8 +91,7 @@ public readonly record struct VolumeMount(string Volume, string Path, string Sub
 }
 
 /// <summary>As whom and with which rights a container runs; the container's own settings over the pod's.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SecuritySettings
+sealed record SecuritySettings
 {
     internal const string NoAppArmorProfile = "unconfined";
 
@@ -145,8 +136,7 @@ public sealed record SecuritySettings
 /// <summary>One container of a pod, as far as placing, starting and watching it goes.</summary>
 /// <param name="Requests">What placement counts; limits where only limits were given.</param>
 /// <param name="Limits">What the runtime enforces where it can; zero parts mean none.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ContainerSpec(
+sealed record ContainerSpec(
     string Name,
     string Image,
     ImmutableArray<string> Command,

@@ -1,13 +1,11 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using System.Globalization;
 using Gossip.Core.Primitives;
 
 namespace Gossip.Core.Templates;
 
 /// <summary>Kubernetes' operators on a node's labels. <see cref="Gt"/> and <see cref="Lt"/> compare whole numbers.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum NodeOperator : byte
+enum NodeOperator : byte
 {
     /// <summary>The value is one of these.</summary>
     In,
@@ -29,8 +27,7 @@ public enum NodeOperator : byte
 }
 
 /// <summary>One requirement of a node: of a label, or of the field <c>metadata.name</c>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct NodeRequirement(string Key, NodeOperator Operator, ImmutableArray<string> Values)
+readonly record struct NodeRequirement(string Key, NodeOperator Operator, ImmutableArray<string> Values)
 {
     /// <param name="value">Null when the node has no such label. A node without it fulfils NotIn and DoesNotExist only.</param>
     public bool Matches(string? value) => Operator switch
@@ -60,8 +57,7 @@ public readonly record struct NodeRequirement(string Key, NodeOperator Operator,
 
 /// <summary>Requirements that a node must fulfil all of. One without any matches no node, as in Kubernetes.</summary>
 /// <param name="Names">Those of <c>matchFields</c>, which know <c>metadata.name</c> only.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct NodeTerm(ImmutableArray<NodeRequirement> Labels, ImmutableArray<NodeRequirement> Names)
+readonly record struct NodeTerm(ImmutableArray<NodeRequirement> Labels, ImmutableArray<NodeRequirement> Names)
 {
     /// <summary>Whether a node of these labels and this name meets every requirement.</summary>
     public bool Matches(Labels labels, string name)
@@ -79,13 +75,11 @@ public readonly record struct NodeTerm(ImmutableArray<NodeRequirement> Labels, I
 }
 
 /// <param name="Weight">1 to 100.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct PreferredNodeTerm(int Weight, NodeTerm Term);
+readonly record struct PreferredNodeTerm(int Weight, NodeTerm Term);
 
 /// <summary>Which nodes a pod must have, and which it would like.</summary>
 /// <param name="Required">A node must match one of them; default when any node will do. Empty: no node matches.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NodeAffinity(ImmutableArray<NodeTerm> Required, ImmutableArray<PreferredNodeTerm> Preferred)
+sealed record NodeAffinity(ImmutableArray<NodeTerm> Required, ImmutableArray<PreferredNodeTerm> Preferred)
 {
     /// <summary>Every node will do.</summary>
     public static readonly NodeAffinity None = new(default, []);

@@ -1,20 +1,17 @@
 using System.Collections.Frozen;
-using System.ComponentModel;
 using Gossip.Core.Primitives;
 
 namespace Gossip.Core.Templates;
 
 /// <summary>An image that an engine has. One with several names is there under each.</summary>
 /// <param name="Name">As the engine writes it: <c>redis:7</c>, <c>registry.example/team/app@sha256:…</c>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct HeldImage(string Name, long Bytes);
+readonly record struct HeldImage(string Name, long Bytes);
 
 /// <summary>
 /// The images that a node's engines have, for the node itself to score by; nobody else hears of them. Immutable. Names are
 /// normalised and hashed, so that asking costs no text.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class NodeImages
+sealed class NodeImages
 {
     /// <summary>The largest count: small ones are fetched in no time, and a machine of builders has thousands.</summary>
     public const int Most = 500;

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace Gossip.Core.Templates;
 
@@ -7,8 +6,7 @@ namespace Gossip.Core.Templates;
 /// The JSON of a pod template and what was read of it. Whoever checks a submission hands it on, and those behind read nothing twice:
 /// they take it where its bytes are those that they hold, so that it can never stand for another template.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ParsedTemplate
+sealed class ParsedTemplate
 {
     readonly ReadOnlyMemory<byte> json;
     readonly PodTemplateReader.Identity identity;

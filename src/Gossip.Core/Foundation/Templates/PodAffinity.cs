@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using Gossip.Core.Primitives;
 
 namespace Gossip.Core.Templates;
@@ -7,8 +6,7 @@ namespace Gossip.Core.Templates;
 /// <summary>Which pods a rule of placement speaks of.</summary>
 /// <param name="Selector">Null, as in Kubernetes, matches no pod at all; an empty one matches all.</param>
 /// <param name="Namespaces">Empty, and no <see cref="NamespaceSelector"/>: the namespace of the pod that has the rule.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PodSet(Selector? Selector, ImmutableArray<string> Namespaces, bool AllNamespaces)
+sealed record PodSet(Selector? Selector, ImmutableArray<string> Namespaces, bool AllNamespaces)
 {
     /// <summary>Namespaces by their labels, beside those that are named; null: only those.</summary>
     public Selector? NamespaceSelector { get; init; }
@@ -32,16 +30,13 @@ public sealed record PodSet(Selector? Selector, ImmutableArray<string> Namespace
 }
 
 /// <summary>Pods, and the label of nodes within whose equal values one is together with them.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PodTerm(PodSet Pods, string TopologyKey);
+sealed record PodTerm(PodSet Pods, string TopologyKey);
 
 /// <param name="Weight">1 to 100.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PreferredPodTerm(int Weight, PodTerm Term);
+sealed record PreferredPodTerm(int Weight, PodTerm Term);
 
 /// <summary>Beside which pods a pod must be or would like to be, and beside which not.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PodAffinity(
+sealed record PodAffinity(
     ImmutableArray<PodTerm> Required, ImmutableArray<PreferredPodTerm> Preferred,
     ImmutableArray<PodTerm> RequiredAnti, ImmutableArray<PreferredPodTerm> PreferredAnti)
 {
@@ -58,6 +53,5 @@ public sealed record PodAffinity(
 /// <param name="MinDomains">With fewer domains the fewest counts as 0.</param>
 /// <param name="HonorsAffinity">Only nodes that the pod's node selector and required node affinity let it on are domains.</param>
 /// <param name="HonorsTaints">Only nodes whose taints the pod tolerates are.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TopologySpread(
+sealed record TopologySpread(
     int MaxSkew, string TopologyKey, bool IsHard, PodSet Pods, int MinDomains, bool HonorsAffinity, bool HonorsTaints);

@@ -1,13 +1,11 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using System.Text.Json;
 using Gossip.Core.Primitives;
 
 namespace Gossip.Core.Templates;
 
 /// <summary>Whom a pod's programs ask for addresses.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum DnsPolicy : byte
+enum DnsPolicy : byte
 {
     /// <summary>The cluster; a pod with the node's network asks whom the node asks.</summary>
     ClusterFirst,
@@ -24,8 +22,7 @@ public enum DnsPolicy : byte
 
 /// <summary><c>dnsPolicy</c> and <c>dnsConfig</c> of a pod.</summary>
 /// <param name="Options">As in resolv.conf: <c>ndots:2</c>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PodDns(
+sealed record PodDns(
     DnsPolicy Policy, ImmutableArray<string> Nameservers, ImmutableArray<string> Searches, ImmutableArray<string> Options)
 {
     /// <summary>What a pod has that says nothing of it.</summary>
@@ -33,8 +30,7 @@ public sealed record PodDns(
 }
 
 /// <summary>A line of a pod's <c>/etc/hosts</c>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record HostAlias(string Ip, ImmutableArray<string> Names);
+sealed record HostAlias(string Ip, ImmutableArray<string> Names);
 
 /// <summary>What a pod is called, and how it finds others by their names, as <see cref="PodTemplateReader"/> reads it.</summary>
 sealed class NamesReader(TemplateFaults faults)

@@ -1,86 +1,88 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using System.Text.Json.Serialization;
+using Gossip.Core;
 using Gossip.Core.Primitives;
+using Gossip.Core.Templates;
 
-namespace Gossip.Core.Templates;
-
-/// <summary>When the containers of a pod start again.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum PodRestartPolicy : byte
-{
-    /// <summary>Whenever they end.</summary>
-    Always,
-
-    /// <summary>When they end badly.</summary>
-    OnFailure,
-
-    /// <summary>Never.</summary>
-    Never,
-}
-
-/// <summary>The protocol of a port.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum PortProtocol : byte
-{
-    /// <summary>TCP.</summary>
-    Tcp,
-
-    /// <summary>UDP.</summary>
-    Udp,
-
-    /// <summary>SCTP.</summary>
-    Sctp,
-}
-
-/// <summary>A port of the host that at most one pod on a node may have.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct HostPort(ushort Number, PortProtocol Protocol)
-{
-    /// <summary>The only address of the host on which the pod has it; null for all.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public string? Ip { get; init; }
-
-    /// <summary>Whether it cannot be on one node with any of these.</summary>
-    internal bool ConflictsWith(IEnumerable<HostPort> others)
-    {
-        foreach (var other in others)
-            if (other.Number == Number && other.Protocol == Protocol && (Ip is null || other.Ip is null || other.Ip == Ip)) return true;
-        return false;
-    }
-}
+namespace Gossip;
 
 /// <summary>
-/// The typed view of a pod template: what the core decides by. The manifest's own JSON stays in the object's cells,
-/// with everything that this view does not know.
+/// A pod as the scheduler sees it. A host app gets one in <see cref="IFilter"/> and <see cref="IScore"/>.
 /// </summary>
-/// <param name="Hash">Stable hash of the template's canonical bytes; part of every pod's id.</param>
-/// <param name="Requests">Of the whole pod: containers summed, one pod.</param>
-/// <param name="RuntimeClass">Which runtime runs it; <see cref="RuntimeNames.Containers"/> when the manifest names none.</param>
-/// <param name="NodeName">The only node it may run on, or empty.</param>
-/// <param name="LossGrace">How long after its node's death it is replaced; null for the cluster's default. Annotation
-/// <c>gossip.dev/loss-grace</c>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PodTemplate(
-    ulong Hash,
-    Labels Labels,
-    Labels Annotations,
-    ImmutableArray<ContainerSpec> Containers,
-    Resources Requests,
-    Labels NodeSelector,
-    ImmutableArray<Toleration> Tolerations,
-    ImmutableArray<HostPort> HostPorts,
-    string RuntimeClass,
-    string NodeName,
-    PodRestartPolicy RestartPolicy,
-    TimeSpan TerminationGrace,
-    TimeSpan? LossGrace)
+// The manifest's own JSON stays in the object's cells, with everything that this view does not know.
+// Runtimes store a running pod's template as JSON: its public properties, and the internal ones that have [JsonInclude].
+public sealed record PodTemplate
 {
+    [JsonConstructor]
+    internal PodTemplate(
+        ulong Hash, Labels Labels, Labels Annotations, ImmutableArray<ContainerSpec> Containers, Resources Requests,
+        Labels NodeSelector, ImmutableArray<Toleration> Tolerations, ImmutableArray<HostPort> HostPorts, string RuntimeClass,
+        string NodeName, PodRestartPolicy RestartPolicy, TimeSpan TerminationGrace, TimeSpan? LossGrace)
+    {
+        this.Hash = Hash;
+        this.Labels = Labels;
+        this.Annotations = Annotations;
+        this.Containers = Containers;
+        this.Requests = Requests;
+        this.NodeSelector = NodeSelector;
+        this.Tolerations = Tolerations;
+        this.HostPorts = HostPorts;
+        this.RuntimeClass = RuntimeClass;
+        this.NodeName = NodeName;
+        this.RestartPolicy = RestartPolicy;
+        this.TerminationGrace = TerminationGrace;
+        this.LossGrace = LossGrace;
+    }
+
+    /// <summary>Stable hash of the template's canonical bytes; part of every pod's id.</summary>
+    [JsonInclude]
+    internal ulong Hash { get; init; }
+
+    /// <summary>The pod's labels.</summary>
+    public Labels Labels { get; init; }
+
+    /// <summary>The pod's annotations.</summary>
+    public Labels Annotations { get; init; }
+
+    [JsonInclude]
+    internal ImmutableArray<ContainerSpec> Containers { get; init; }
+
+    /// <summary>Of the whole pod: containers summed, one pod.</summary>
+    public Resources Requests { get; init; }
+
+    /// <summary>The labels that its node must have.</summary>
+    public Labels NodeSelector { get; init; }
+
+    [JsonInclude]
+    internal ImmutableArray<Toleration> Tolerations { get; init; }
+
+    [JsonInclude]
+    internal ImmutableArray<HostPort> HostPorts { get; init; }
+
+    /// <summary>Which runtime runs it; <c>containers</c> when the manifest names none.</summary>
+    public string RuntimeClass { get; init; }
+
+    /// <summary>The only node it may run on, or empty.</summary>
+    public string NodeName { get; init; }
+
+    [JsonInclude]
+    internal PodRestartPolicy RestartPolicy { get; init; }
+
+    /// <summary>How long its containers have between SIGTERM and SIGKILL.</summary>
+    public TimeSpan TerminationGrace { get; init; }
+
+    /// <summary>
+    /// How long after its node's death it is replaced; null for the cluster's default. Annotation <c>gossip.dev/loss-grace</c>.
+    /// </summary>
+    public TimeSpan? LossGrace { get; init; }
+
     /// <summary>In the order in which they start: init containers and sidecars.</summary>
-    public ImmutableArray<ContainerSpec> InitContainers { get; init; } = [];
+    [JsonInclude]
+    internal ImmutableArray<ContainerSpec> InitContainers { get; init; } = [];
 
     /// <summary>What came to one run of the pod later. No workload's template has any.</summary>
-    public ImmutableArray<ContainerSpec> EphemeralContainers { get; init; } = [];
+    [JsonInclude]
+    internal ImmutableArray<ContainerSpec> EphemeralContainers { get; init; } = [];
 
     /// <summary>The service account that it is at the API.</summary>
     public string ServiceAccount { get; init; } = "default";
@@ -93,32 +95,40 @@ public sealed record PodTemplate(
 
     /// <summary>Types of conditions that others must set to True before it is ready. A default array for none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public ImmutableArray<string> ReadinessGates { get; init; }
+    [JsonInclude]
+    internal ImmutableArray<string> ReadinessGates { get; init; }
 
     /// <summary><c>shareProcessNamespace</c>: its containers see each other's processes.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool SharesProcesses { get; init; }
+    [JsonInclude]
+    internal bool SharesProcesses { get; init; }
 
     /// <summary>The volumes that its containers mount.</summary>
-    public ImmutableArray<Volume> Volumes { get; init; } = [];
+    [JsonInclude]
+    internal ImmutableArray<Volume> Volumes { get; init; } = [];
 
     /// <summary>Which nodes will do, and which are better.</summary>
-    public NodeAffinity NodeAffinity { get; init; } = NodeAffinity.None;
+    [JsonInclude]
+    internal NodeAffinity NodeAffinity { get; init; } = NodeAffinity.None;
 
     /// <summary>Which pods it must or would be near to, or away from.</summary>
-    public PodAffinity PodAffinity { get; init; } = PodAffinity.None;
+    [JsonInclude]
+    internal PodAffinity PodAffinity { get; init; } = PodAffinity.None;
 
     /// <summary>How its copies spread over zones or nodes.</summary>
-    public ImmutableArray<TopologySpread> TopologySpread { get; init; } = [];
+    [JsonInclude]
+    internal ImmutableArray<TopologySpread> TopologySpread { get; init; } = [];
 
     /// <summary>Names of what it waits for: while there is any, nobody is asked to run it.</summary>
-    public ImmutableArray<string> SchedulingGates { get; init; } = [];
+    [JsonInclude]
+    internal ImmutableArray<string> SchedulingGates { get; init; } = [];
 
     /// <summary>Empty: the default's, if there is one.</summary>
     public string PriorityClassName { get; init; } = "";
 
     /// <summary>Whether it may have pods of lower priority evicted when it fits nowhere; null: as its class says.</summary>
-    public bool? MayPreempt { get; init; }
+    [JsonInclude]
+    internal bool? MayPreempt { get; init; }
 
     /// <summary>The pod's name unless the manifest says otherwise.</summary>
     public string Hostname { get; init; } = "";
@@ -128,28 +138,35 @@ public sealed record PodTemplate(
 
     /// <summary><c>setHostnameAsFQDN</c>: its machine's name is its whole name below the subdomain.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool HasFullHostname { get; init; }
+    [JsonInclude]
+    internal bool HasFullHostname { get; init; }
 
     /// <summary>Whom its programs ask for addresses.</summary>
-    public PodDns Dns { get; init; } = PodDns.Usual;
+    [JsonInclude]
+    internal PodDns Dns { get; init; } = PodDns.Usual;
 
     /// <summary>Names that it knows without asking.</summary>
-    public ImmutableArray<HostAlias> HostAliases { get; init; } = [];
+    [JsonInclude]
+    internal ImmutableArray<HostAlias> HostAliases { get; init; } = [];
 
     /// <summary>Its containers are told of services in their environment.</summary>
-    public bool HasServiceVariables { get; init; } = true;
+    [JsonInclude]
+    internal bool HasServiceVariables { get; init; } = true;
 
     /// <summary>It has the node's network instead of its own.</summary>
     public bool HostNetwork { get; init; }
 
     /// <summary>Its containers see the node's processes, and may do to them what their user may.</summary>
-    public bool HostProcesses { get; init; }
+    [JsonInclude]
+    internal bool HostProcesses { get; init; }
 
     /// <summary>It has the node's shared memory, semaphores and queues.</summary>
-    public bool HostIpc { get; init; }
+    [JsonInclude]
+    internal bool HostIpc { get; init; }
 
     /// <summary>Settings of the kernel for its own network and memory, as <c>net.core.somaxconn</c>.</summary>
-    public ImmutableArray<KeyValuePair<string, string>> Sysctls { get; init; } = [];
+    [JsonInclude]
+    internal ImmutableArray<KeyValuePair<string, string>> Sysctls { get; init; } = [];
 
     /// <summary>Why its pods cannot start; mostly empty.</summary>
     internal ImmutableArray<TemplateProblem> Obstacles { get; init; } = [];
@@ -158,7 +175,8 @@ public sealed record PodTemplate(
     internal ImmutableArray<TemplateProblem> Warnings { get; init; } = [];
 
     /// <summary>Group that owns the volumes.</summary>
-    public long? FsGroup { get; init; }
+    [JsonInclude]
+    internal long? FsGroup { get; init; }
 
     /// <summary><c>fsGroupChangePolicy: OnRootMismatch</c>. Not stored with a running pod.</summary>
     internal bool ChangesGroupOnRootMismatch { get; init; }
@@ -167,23 +185,28 @@ public sealed record PodTemplate(
     public TimeSpan? ActiveDeadline { get; init; }
 
     /// <summary>Secrets of type <c>kubernetes.io/dockerconfigjson</c> with which images are pulled.</summary>
-    public ImmutableArray<string> PullSecrets { get; init; } = [];
+    [JsonInclude]
+    internal ImmutableArray<string> PullSecrets { get; init; } = [];
 
     /// <summary>Of each container that an engine runs: <see cref="NodeImages.IdOf"/> its image.</summary>
-    public ImmutableArray<ulong> Images { get; init; } = [];
+    [JsonInclude]
+    internal ImmutableArray<ulong> Images { get; init; } = [];
 
     /// <summary>
     /// Shares of a device, or whole ones; null for none. Resources <c>gossip.dev/gpu</c> and <c>gossip.dev/gpu-milli</c>.
     /// </summary>
-    public DeviceRequest? Device { get; init; }
+    [JsonInclude]
+    internal DeviceRequest? Device { get; init; }
 
     /// <summary>Processes and threads a pod may have. Annotation <c>gossip.dev/pids-limit</c>.</summary>
-    public int PidsLimit { get; init; } = DefaultPidsLimit;
+    [JsonInclude]
+    internal int PidsLimit { get; init; } = DefaultPidsLimit;
 
     /// <summary>
     /// Services of its namespace without a ready endpoint of which it does not start. Annotation <c>gossip.dev/depends-on</c>.
     /// </summary>
-    public ImmutableArray<string> DependsOn { get; init; } = [];
+    [JsonInclude]
+    internal ImmutableArray<string> DependsOn { get; init; } = [];
 
     /// <summary>Jobs of its namespace that must succeed before it starts. Annotation <c>gossip.dev/after-jobs</c>.</summary>
     internal ImmutableArray<string> AfterJobs { get; init; } = [];
@@ -197,10 +220,12 @@ public sealed record PodTemplate(
     internal bool HasDependencies => !DependsOn.IsEmpty || !AfterJobs.IsEmpty || !AfterStarted.IsEmpty;
 
     /// <summary>Its containers start anew when such a service was lost. Annotation <c>gossip.dev/on-dependency-loss: restart</c>.</summary>
-    public bool RestartsWithDependencies { get; init; }
+    [JsonInclude]
+    internal bool RestartsWithDependencies { get; init; }
 
     /// <summary>It starts together with others or not at all; null for a pod on its own.</summary>
-    public GangTerms? Gang { get; init; }
+    [JsonInclude]
+    internal GangTerms? Gang { get; init; }
 
     /// <summary>
     /// It never runs twice at any instant: only with leases of a majority of the voters. Annotation <c>gossip.dev/singleton</c>.
@@ -210,27 +235,32 @@ public sealed record PodTemplate(
     /// <summary>
     /// Of two copies that meet when a partition heals the later admitted stays. Annotation <c>gossip.dev/on-heal: newest</c>.
     /// </summary>
-    public bool KeepsNewest { get; init; }
+    [JsonInclude]
+    internal bool KeepsNewest { get; init; }
 
     /// <summary>It ends on a node that sees no majority of those it knew. Annotation <c>gossip.dev/when-alone: stop</c>.</summary>
-    public bool StopsAlone { get; init; }
+    [JsonInclude]
+    internal bool StopsAlone { get; init; }
 
     /// <summary>
     /// It may be stopped where it runs well and started elsewhere to even out the load. Annotation <c>gossip.dev/rebalance: "true"</c>.
     /// </summary>
-    public bool MayMove { get; init; }
+    [JsonInclude]
+    internal bool MayMove { get; init; }
 
     /// <summary>
     /// Its soft spread constraints come before all other preferences, and pods are moved to keep to them. Annotation <c>gossip.dev/spread:
     /// first</c>.
     /// </summary>
-    public bool SpreadsFirst { get; init; }
+    [JsonInclude]
+    internal bool SpreadsFirst { get; init; }
 
     /// <summary>
     /// A run does not start before an earlier run of the same pod, on a live node, has ended. Annotation <c>gossip.dev/handover:
     /// stop-first</c>.
     /// </summary>
-    public bool StopsFirst { get; init; }
+    [JsonInclude]
+    internal bool StopsFirst { get; init; }
 
     /// <summary>Not stored with a running pod, so read it from the slot's template.</summary>
     internal PodRelations Relations { get; init; } = PodRelations.None;
@@ -256,16 +286,17 @@ public sealed record PodTemplate(
     internal bool NamesNode => NodeName.Length > 0;
 
     /// <summary>Many for a service, few for a machine of thousands of pods, and a fork bomb ends at it.</summary>
-    public const int DefaultPidsLimit = 1024;
+    internal const int DefaultPidsLimit = 1024;
 
     /// <summary>Init containers and sidecars first, in the order in which they start; ephemeral ones, which wait for none, last.</summary>
-    public IEnumerable<ContainerSpec> AllContainers => InitContainers.Concat(Containers).Concat(EphemeralContainers);
+    [JsonInclude]
+    internal IEnumerable<ContainerSpec> AllContainers => InitContainers.Concat(Containers).Concat(EphemeralContainers);
 
     /// <summary>
     /// For how long it tolerates a taint, by the first toleration that speaks of it: zero when none does, <see cref="TimeSpan.MaxValue"/>
     /// for ever.
     /// </summary>
-    public TimeSpan ToleratedFor(in Taint taint)
+    internal TimeSpan ToleratedFor(in Taint taint)
     {
         if (!Tolerations.IsDefaultOrEmpty)
             foreach (var toleration in Tolerations)
@@ -278,7 +309,7 @@ public sealed record PodTemplate(
     public bool Tolerates(in Taint taint) => ToleratedFor(taint) > TimeSpan.Zero;
 
     /// <summary>The container of a name; null when there is none.</summary>
-    public ContainerSpec? Find(string container)
+    internal ContainerSpec? Find(string container)
     {
         foreach (var spec in InitContainers)
             if (string.Equals(spec.Name, container, StringComparison.Ordinal)) return spec;
@@ -299,21 +330,4 @@ public sealed record PodTemplate(
     /// <summary>With one more ephemeral container; itself when it has one of the name.</summary>
     internal PodTemplate With(ContainerSpec added) =>
         Find(added.Name) is null ? this with { EphemeralContainers = EphemeralContainers.Add(added) } : this;
-}
-
-/// <summary>The runtimes that this build knows by name. A node advertises those it has.</summary>
-static class RuntimeNames
-{
-    /// <summary>Pods with images and no runtime class: any container engine, or the OCI runtime.</summary>
-    public const string Containers = "containers";
-    public const string Docker = "docker";
-    public const string Podman = "podman";
-    public const string Oci = "oci";
-    public const string Process = "process";
-    public const string InProcess = "in-process";
-
-    public static readonly ImmutableArray<string> All = [Containers, Docker, Podman, Oci, Process, InProcess];
-
-    /// <summary>Whether pods of this class run from images.</summary>
-    public static bool RunsImages(string runtime) => runtime is Containers or Docker or Podman or Oci;
 }

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using System.Text.Json;
 using Gossip.Core.Primitives;
 
@@ -9,8 +8,7 @@ namespace Gossip.Core.Templates;
 /// From a pod template's JSON, <c>{metadata, spec}</c>, to what the core decides by. It forgives what it does not
 /// know and refuses what it would misunderstand; it never throws.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PodTemplateReader
+sealed class PodTemplateReader
 {
     /// <summary>What a status row has room for at least to name.</summary>
     const int ContainersMax = 64;
@@ -19,7 +17,6 @@ public sealed class PodTemplateReader
     const int GatesMax = 64;
 
     /// <summary>What a template is identified by: a pod's own labels may change while it runs, a workload's make new pods.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
     public enum Identity : byte
     {
         /// <summary>Labels and annotations too.</summary>

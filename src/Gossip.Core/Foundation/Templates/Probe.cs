@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using System.Text.Json.Serialization;
 
 namespace Gossip.Core.Templates;
@@ -14,42 +13,34 @@ namespace Gossip.Core.Templates;
 [JsonDerivedType(typeof(TcpSocketAction), "tcp")]
 [JsonDerivedType(typeof(GrpcAction), "grpc")]
 [JsonDerivedType(typeof(SleepAction), "sleep")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record PodAction
+abstract record PodAction
 {
     /// <summary>It names a port that its container does not declare.</summary>
     internal bool HasUnknownPort => this is HttpGetAction { Port: 0 } or TcpSocketAction { Port: 0 } or GrpcAction { Port: 0 };
 }
 
 /// <summary>A command inside the container; 0 passes.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ExecAction(ImmutableArray<string> Command) : PodAction;
+sealed record ExecAction(ImmutableArray<string> Command) : PodAction;
 
 /// <summary>A GET; 200 to 399 passes.</summary>
 /// <param name="Host">Empty for the pod's own address.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record HttpGetAction(bool Tls, string Host, ushort Port, string Path, ImmutableArray<HttpHeader> Headers) : PodAction;
+sealed record HttpGetAction(bool Tls, string Host, ushort Port, string Path, ImmutableArray<HttpHeader> Headers) : PodAction;
 
 /// <summary>A connection; being accepted passes.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TcpSocketAction(string Host, ushort Port) : PodAction;
+sealed record TcpSocketAction(string Host, ushort Port) : PodAction;
 
 /// <summary>A call of <c>grpc.health.v1.Health/Check</c>; SERVING passes.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GrpcAction(ushort Port, string Service) : PodAction;
+sealed record GrpcAction(ushort Port, string Service) : PodAction;
 
 /// <summary>Only of hooks: waits.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SleepAction(TimeSpan For) : PodAction;
+sealed record SleepAction(TimeSpan For) : PodAction;
 
 /// <summary>A header of an HTTP probe or hook.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct HttpHeader(string Name, string Value);
+readonly record struct HttpHeader(string Name, string Value);
 
 /// <summary>A probe with Kubernetes' defaults.</summary>
 /// <param name="Failures">How many in a row count as failed.</param>
 /// <param name="Successes">How many in a row count as passed, after a failure.</param>
 /// <param name="Grace">Of a liveness or startup probe: replaces the pod's termination grace.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Probe(
+sealed record Probe(
     PodAction Action, TimeSpan InitialDelay, TimeSpan Period, TimeSpan Timeout, int Failures, int Successes, TimeSpan? Grace);

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using System.Globalization;
 using System.Text.Json;
 using Gossip.Core.Primitives;
@@ -7,8 +6,7 @@ using Gossip.Core.Primitives;
 namespace Gossip.Core.Templates;
 
 /// <summary>How a term reads a label.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum SelectorOperator : byte
+enum SelectorOperator : byte
 {
     /// <summary>The value is one of these.</summary>
     In,
@@ -30,8 +28,7 @@ public enum SelectorOperator : byte
 }
 
 /// <summary>One of a selector's <c>matchExpressions</c>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct SelectorTerm(string Key, SelectorOperator Operator, ImmutableArray<string> Values)
+readonly record struct SelectorTerm(string Key, SelectorOperator Operator, ImmutableArray<string> Values)
 {
     /// <summary>Whether the labels meet this term.</summary>
     public bool Matches(Labels labels)
@@ -63,8 +60,7 @@ public readonly record struct SelectorTerm(string Key, SelectorOperator Operator
 }
 
 /// <summary>Which labels an object speaks of. Matches what has every pair and fulfils every term; an empty one matches all.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Selector(Labels Pairs, ImmutableArray<SelectorTerm> Terms)
+sealed record Selector(Labels Pairs, ImmutableArray<SelectorTerm> Terms)
 {
     const string NoSelector = "is not a selector: neither {matchLabels, matchExpressions} nor a map of labels";
 

@@ -1,6 +1,7 @@
-using System.ComponentModel;
+using Gossip.Core;
+using Gossip.Core.Templates;
 
-namespace Gossip.Core.Templates;
+namespace Gossip;
 
 /// <summary>What a taint does to pods that do not tolerate it.</summary>
 public enum TaintEffect : byte
@@ -23,21 +24,4 @@ public readonly record struct Taint(string Key, string Value, TaintEffect Effect
 
     /// <inheritdoc/>
     public override string ToString() => Value.Length == 0 ? $"{Key}:{Effect}" : $"{Key}={Value}:{Effect}";
-}
-
-/// <summary>
-/// A pod's consent to a taint. An empty key with <see cref="Exists"/> tolerates every taint; no effect, every effect.
-/// </summary>
-/// <param name="Exists">True for operator Exists, false for Equal.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Toleration(string Key, bool Exists, string Value, TaintEffect? Effect)
-{
-    /// <summary>For how long a taint of NoExecute is tolerated; null for ever. Zero or less is not at all.</summary>
-    public TimeSpan? For { get; init; }
-
-    /// <summary>Whether this tolerates the taint.</summary>
-    public bool Tolerates(in Taint taint) =>
-        (Effect is null || Effect == taint.Effect)
-        && (Key.Length == 0 ? Exists : string.Equals(Key, taint.Key, StringComparison.Ordinal))
-        && (Exists || string.Equals(Value, taint.Value, StringComparison.Ordinal));
 }

@@ -1,13 +1,11 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using System.Text.Json;
 using Gossip.Core.Primitives;
 
 namespace Gossip.Core.Templates;
 
 /// <param name="Field">The path below the template: <c>spec.containers[0].resources.requests.cpu</c>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct TemplateProblem(string Field, string Message)
+readonly record struct TemplateProblem(string Field, string Message)
 {
     /// <inheritdoc/>
     public override string ToString() => Field.Length == 0 ? Message : $"{Field}: {Message}";

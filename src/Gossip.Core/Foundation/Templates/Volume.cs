@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using System.Text.Json.Serialization;
 using Gossip.Core.Primitives;
 
@@ -12,8 +11,7 @@ namespace Gossip.Core.Templates;
 [JsonDerivedType(typeof(FilesVolume), "files")]
 [JsonDerivedType(typeof(ClaimVolume), "claim")]
 [JsonDerivedType(typeof(NfsVolume), "nfs")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record Volume(string Name)
+abstract record Volume(string Name)
 {
     /// <summary>No mount of it can be written.</summary>
     public bool ReadOnly { get; init; }
@@ -27,13 +25,11 @@ public abstract record Volume(string Name)
 
 /// <param name="InMemory">A tmpfs; what is in it counts as the containers' memory.</param>
 /// <param name="SizeLimit">Beyond it the pod is evicted; null for none.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record EmptyDirVolume(string Name, bool InMemory, Bytes? SizeLimit) : Volume(Name);
+sealed record EmptyDirVolume(string Name, bool InMemory, Bytes? SizeLimit) : Volume(Name);
 
 /// <param name="Type">As in Kubernetes: empty, <c>Directory</c>, <c>DirectoryOrCreate</c>, <c>File</c>, <c>FileOrCreate</c>, <c>Socket</c>
 /// …</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record HostPathVolume(string Name, string Path, string Type) : Volume(Name)
+sealed record HostPathVolume(string Name, string Path, string Type) : Volume(Name)
 {
     /// <summary>In a launch: a <c>local</c> PersistentVolume, to which <c>fsGroup</c> applies.</summary>
     internal bool IsLocalVolume { get; init; }
@@ -41,8 +37,7 @@ public sealed record HostPathVolume(string Name, string Path, string Type) : Vol
 
 /// <summary>A PersistentVolumeClaim's volume: it outlives the pod, on the node that first ran one with it.</summary>
 /// <param name="Claim">The claim's name; to a runtime its path, <c>NAMESPACE/FOLDER</c>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClaimVolume(string Name, string Claim) : Volume(Name)
+sealed record ClaimVolume(string Name, string Claim) : Volume(Name)
 {
     /// <summary>Each pod has one of its own: <c>VOLUME-POD</c>.</summary>
     public bool IsOfPod { get; init; }
@@ -54,8 +49,7 @@ public sealed record ClaimVolume(string Name, string Claim) : Volume(Name)
 /// <summary>A folder of a file server, mounted by the system's own tool while the pod is there.</summary>
 /// <param name="Server">Its name or address.</param>
 /// <param name="Path">The folder's, on the server.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NfsVolume(string Name, string Server, string Path) : Volume(Name)
+sealed record NfsVolume(string Name, string Server, string Path) : Volume(Name)
 {
     /// <summary>As for mount(8).</summary>
     public ImmutableArray<string> Options { get; init; } = [];
@@ -67,8 +61,7 @@ public sealed record NfsVolume(string Name, string Server, string Path) : Volume
 /// </summary>
 /// <param name="Mode">Of files that name none, as in chmod.</param>
 /// <param name="InMemory">It holds secrets: a tmpfs where the runtime can.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FilesVolume(string Name, int Mode, bool InMemory, ImmutableArray<FileSource> Sources) : Volume(Name)
+sealed record FilesVolume(string Name, int Mode, bool InMemory, ImmutableArray<FileSource> Sources) : Volume(Name)
 {
     /// <summary>In a launch: a <c>projected</c> or <c>downwardAPI</c> volume, which has the mode of a tmpfs.</summary>
     internal bool IsProjected { get; init; }
@@ -79,16 +72,13 @@ public sealed record FilesVolume(string Name, int Mode, bool InMemory, Immutable
 [JsonDerivedType(typeof(ConfigSource), "config")]
 [JsonDerivedType(typeof(FieldSource), "field")]
 [JsonDerivedType(typeof(TokenSource), "token")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record FileSource;
+abstract record FileSource;
 
 /// <param name="Items">Which keys become which files; empty for every key under its own name.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ConfigSource(ConfigRef From, ImmutableArray<ConfigItem> Items) : FileSource;
+sealed record ConfigSource(ConfigRef From, ImmutableArray<ConfigItem> Items) : FileSource;
 
 /// <summary>One file of the downward API: a field of the pod, or an amount that a container may have.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FieldSource(string Path, int? Mode, string? FieldPath, ResourceField? Resource) : FileSource;
+sealed record FieldSource(string Path, int? Mode, string? FieldPath, ResourceField? Resource) : FileSource;
 
 /// <summary>One file with a token by which the pod shows who it is. It is written anew in good time before it ends.</summary>
 /// <param name="Audience">For whom it is; empty for the cluster's API.</param>
@@ -99,20 +89,16 @@ sealed record TokenSource(string Path, int? Mode, string Audience, TimeSpan Life
 }
 
 /// <param name="Path">Relative to the volume, without <c>..</c>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ConfigItem(string Key, string Path, int? Mode);
+readonly record struct ConfigItem(string Key, string Path, int? Mode);
 
 /// <param name="Optional">A pod may start without it; otherwise it waits for it.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ConfigRef(bool IsSecret, string Name, bool Optional);
+readonly record struct ConfigRef(bool IsSecret, string Name, bool Optional);
 
 /// <summary>One key of a ConfigMap or Secret.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ConfigKey(ConfigRef From, string Key);
+readonly record struct ConfigKey(ConfigRef From, string Key);
 
 /// <summary>Kubernetes' <c>resourceFieldRef</c>.</summary>
 /// <param name="Container">Whose; in a container's own variables it may be empty for itself.</param>
 /// <param name="Resource"><c>limits.cpu</c>, <c>requests.memory</c> …</param>
 /// <param name="Divisor">In thousandths: 1 for <c>1m</c>, 1000 for <c>1</c>. The answer is rounded up.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ResourceField(string Container, string Resource, long Divisor);
+readonly record struct ResourceField(string Container, string Resource, long Divisor);

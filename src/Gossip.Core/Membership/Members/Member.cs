@@ -9,8 +9,7 @@ using Gossip.Core.Upgrades;
 namespace Gossip.Core.Membership;
 
 /// <summary>What this node believes of another. At one incarnation a later state overrides an earlier one.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum MemberState : byte
+enum MemberState : byte
 {
     /// <summary>It answers, or somebody says so.</summary>
     Alive,
@@ -36,8 +35,7 @@ public enum MemberState : byte
 /// <param name="Allocatable">What pods may take of it.</param>
 /// <param name="Runtimes">Ordinally ordered; an in-process workload appears as <c>in-process/NAME</c>.</param>
 /// <param name="ApiUrl">Where its HTTP API answers, or empty.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NodeCard(
+sealed record NodeCard(
     string Name,
     NodeAddress Address,
     Labels Labels,
@@ -66,8 +64,7 @@ public sealed record NodeCard(
 /// something is freed, so that a refusal can be compared with it.
 /// </summary>
 /// <param name="Unready">Conditions that keep pods away, such as a lost runtime; empty when all is well.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Capacity(ulong Boot, ulong Version, Resources Free, string Unready)
+readonly record struct Capacity(ulong Boot, ulong Version, Resources Free, string Unready)
 {
     /// <summary>What is believed of a node before it has told.</summary>
     public static readonly Capacity Unknown = new(0, 0, Resources.Zero, "");
@@ -188,15 +185,36 @@ public readonly record struct Capacity(ulong Boot, ulong Version, Resources Free
 }
 
 /// <summary>A member as this node sees it now. Immutable: a change replaces it.</summary>
-/// <param name="Since">When this node came to believe <paramref name="State"/>, on its own monotonic clock.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Member(NodeCard Card, Incarnation Incarnation, MemberState State, Instant Since, Capacity Capacity)
+public sealed record Member
 {
+    internal Member(NodeCard Card, Incarnation Incarnation, MemberState State, Instant Since, Capacity Capacity)
+    {
+        this.Card = Card;
+        this.Incarnation = Incarnation;
+        this.State = State;
+        this.Since = Since;
+        this.Capacity = Capacity;
+        Id = Card.Id;
+        LiveSince = Since;
+    }
+
+    internal NodeCard Card { get; init; }
+
+    internal Incarnation Incarnation { get; init; }
+
+    internal MemberState State { get; init; }
+
+    /// <summary>When this node came to believe <see cref="State"/>, on its own monotonic clock.</summary>
+    internal Instant Since { get; init; }
+
+    internal Capacity Capacity { get; init; }
+
     /// <summary>The card's id.</summary>
-    public NodeId Id { get; } = Card.Id;
+    internal NodeId Id { get; }
 
     /// <summary>When this node came to believe that it lives. A suspicion that was refuted is no return.</summary>
-    internal Instant LiveSince { get; init; } = Since;
+    internal Instant LiveSince { get; init; }
 
     /// <summary>The version of Gossip that it runs. Only the code in <c>Upgrades</c> decides by it.</summary>
     internal string Release { get; init; } = Releases.Current;
@@ -223,7 +241,7 @@ public sealed record Member(NodeCard Card, Incarnation Incarnation, MemberState 
     public string Name => Card.Name;
 
     /// <summary>Where the card says that the node listens.</summary>
-    public NodeAddress Address => Card.Address;
+    internal NodeAddress Address => Card.Address;
 
     /// <summary>Pods on it count, it may be asked, probed and gossiped to. A suspect still is.</summary>
     public bool IsLive => State is MemberState.Alive or MemberState.Suspect;
@@ -235,7 +253,7 @@ public sealed record Member(NodeCard Card, Incarnation Incarnation, MemberState 
     internal bool HasStopped => State == MemberState.Away || (State == MemberState.Dead && Capacity.IsStopping);
 
     /// <summary>As far as anybody knows its pods run, and are as ready as they were: it lives, or only its process is away.</summary>
-    public bool HasPods => IsLive || (State == MemberState.Away && !IsShuttingDown);
+    internal bool HasPods => IsLive || (State == MemberState.Away && !IsShuttingDown);
 }
 
 /// <summary>

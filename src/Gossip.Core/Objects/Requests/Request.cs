@@ -9,8 +9,7 @@ using Gossip.Core.View;
 namespace Gossip.Core.Requests;
 
 /// <summary>Answered by <see cref="ObjectStored"/>, or refused AlreadyExists, TooLarge, Invalid.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CreateObject(ObjectName Name, string ApiVersion, ImmutableArray<ObjectField> Fields) : Request
+sealed record CreateObject(ObjectName Name, string ApiVersion, ImmutableArray<ObjectField> Fields) : Request
 {
     /// <summary>What its template was read as already; null to have it read.</summary>
     public ParsedTemplate? Template { get; init; }
@@ -29,8 +28,7 @@ public sealed record CreateObject(ObjectName Name, string ApiVersion, ImmutableA
 /// Answered by <see cref="ObjectStored"/>, or refused NotFound, Conflict.
 /// </summary>
 /// <param name="IfVersion">The resource version it was read at on this node; 0 for whatever it is now.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReplaceObject(ObjectName Name, ulong IfVersion, ImmutableArray<ObjectField> Fields) : Request
+sealed record ReplaceObject(ObjectName Name, ulong IfVersion, ImmutableArray<ObjectField> Fields) : Request
 {
     /// <inheritdoc cref="CreateObject.Template"/>
     public ParsedTemplate? Template { get; init; }
@@ -54,8 +52,7 @@ public sealed record ReplaceObject(ObjectName Name, ulong IfVersion, ImmutableAr
 /// finalizers stays until they are taken out. Answered by <see cref="Deleted"/>, or refused NotFound, Conflict.
 /// </summary>
 /// <param name="Grace">Null for the pod's own.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DeleteObject(ObjectName Name, TimeSpan? Grace) : Request
+sealed record DeleteObject(ObjectName Name, TimeSpan? Grace) : Request
 {
     /// <summary>No user asked for it: it rests on no member having the workload, so it needs a node that may decide.</summary>
     internal bool IsRetirement { get; init; }
@@ -102,8 +99,7 @@ sealed record RefreshObject(ObjectName Name) : Request;
 /// </summary>
 /// <param name="Uid">The pod's as shown, which must still be its own; empty for any.</param>
 /// <param name="DryRun">Only says whether.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record EvictPod(ObjectName Name, string Uid = "", bool DryRun = false) : Request
+sealed record EvictPod(ObjectName Name, string Uid = "", bool DryRun = false) : Request
 {
     /// <summary>Where the workload allows it, its replacement starts first. The request is rejected until that has taken over.</summary>
     internal bool StartsFirst { get; init; }
@@ -136,8 +132,7 @@ public sealed record ChangeVoters(ImmutableArray<string> Add, ImmutableArray<str
 sealed record FoundVoters(ImmutableArray<string> Names) : Request;
 
 /// <summary>Answered by <see cref="Seen"/>: everything this node knows now.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Look : Request
+sealed record Look : Request
 {
     /// <summary>The one instance.</summary>
     public static readonly Look Around = new();
@@ -154,16 +149,14 @@ public sealed record Look : Request
 }
 
 /// <summary>The object was created or changed: as it is shown now.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ObjectStored(ObjectView Object) : Reply
+sealed record ObjectStored(ObjectView Object) : Reply
 {
     /// <summary>Why a concurrent write through another node may have been missed. Empty in a connected cluster.</summary>
     internal string Warning { get; init; } = "";
 }
 
 /// <summary>The object was deleted, or is on its way out.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Deleted(ObjectName Name) : Reply
+sealed record Deleted(ObjectName Name) : Reply
 {
     /// <summary>It was a node that is not listed.</summary>
     internal bool WasUnknown { get; init; }
@@ -176,8 +169,7 @@ public sealed record Deleted(ObjectName Name) : Reply
 sealed record Refreshed : Reply;
 
 /// <param name="Run">Which run ends: it is gone once no view shows an admission of it. Null when none ran.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Evicted(ObjectName Name, PodRun? Run) : Reply;
+sealed record Evicted(ObjectName Name, PodRun? Run) : Reply;
 
 /// <summary>The pod's node hears of them next.</summary>
 sealed record ContainersAdded(ObjectName Name) : Reply;
@@ -187,5 +179,4 @@ sealed record ContainersAdded(ObjectName Name) : Reply;
 public sealed record VotersAre(uint Version, ImmutableArray<string> Names) : Reply;
 
 /// <summary>The view that was asked for.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Seen(ClusterView View) : Reply;
+sealed record Seen(ClusterView View) : Reply;

@@ -100,7 +100,7 @@ static class AdmissionCodec
         };
         if (fields < BirthFields + 2) return birth;
         var devices = new DeviceGrant(
-            (int)Codec.ReadUpTo(ref reader, Primitives.Devices.GroupsMost, "admission.devices"), reader.ReadUInt64());
+            (int)Codec.ReadUpTo(ref reader, Gossip.Devices.GroupsMost, "admission.devices"), reader.ReadUInt64());
         return birth with
         {
             Devices = devices.Mask == 0 ? null : devices,

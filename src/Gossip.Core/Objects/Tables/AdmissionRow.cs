@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
-using System.ComponentModel;
 using System.Text;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
@@ -9,8 +8,7 @@ using Gossip.Core.Templates;
 namespace Gossip.Core.Tables;
 
 /// <summary>The phase of a pod, as Kubernetes names it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum PodPhase : byte
+enum PodPhase : byte
 {
     /// <summary>It is admitted, and not all of its containers have started.</summary>
     Pending,
@@ -28,8 +26,7 @@ public enum PodPhase : byte
 /// <summary>How one container does: init containers, sidecars and main ones alike, which it is says the template.</summary>
 /// <param name="Since">When its present stage began: for a running one when it started, for a terminated one when it ended.</param>
 /// <param name="Reason">As Kubernetes has it: <c>PodInitializing</c>, <c>CrashLoopBackOff</c>, <c>Completed</c> …</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ContainerState(
+readonly record struct ContainerState(
     string Name, ContainerStage Stage, int Restarts, WallTime Since, int ExitCode, string Reason, string Message)
 {
     /// <summary>It runs, has started, and its readiness probe passes; of an init container: it succeeded.</summary>
@@ -52,8 +49,7 @@ public readonly record struct ContainerState(
 }
 
 /// <summary>How a container ended.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ContainerEnd(int ExitCode, string Reason, WallTime At)
+readonly record struct ContainerEnd(int ExitCode, string Reason, WallTime At)
 {
     /// <inheritdoc cref="ContainerState.StartedAt"/>
     public WallTime StartedAt { get; init; }
@@ -68,16 +64,14 @@ public readonly record struct ContainerEnd(int ExitCode, string Reason, WallTime
 /// </summary>
 /// <param name="Reason"><c>Unhealthy</c>, <c>Pulled</c>, <c>FailedPostStartHook</c> …</param>
 /// <param name="Container">Empty for the pod.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct PodNote(string Reason, string Container, string Message, int Count)
+readonly record struct PodNote(string Reason, string Container, string Message, int Count)
 {
     /// <summary>What makes two notes of a reason different; what follows it may differ each time.</summary>
     public string Subject => Message.IndexOf(": ", StringComparison.Ordinal) is > 0 and var end ? Message[..end] : Message;
 }
 
 /// <summary>Where a container is in its life.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ContainerStage : byte
+enum ContainerStage : byte
 {
     /// <summary>It has not started, or waits to start again.</summary>
     Waiting,
@@ -91,8 +85,7 @@ public enum ContainerStage : byte
 
 /// <summary>The birth cell of an admission: fixed for ever.</summary>
 /// <param name="Says">What else there is to say of it for <c>why</c>: whom it evicted. Mostly empty.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AdmissionBirth(NodeId Node, PodRun Run, Stamp AdmittedAt, string Says)
+sealed record AdmissionBirth(NodeId Node, PodRun Run, Stamp AdmittedAt, string Says)
 {
     /// <summary>Null when it was not auctioned.</summary>
     public Victory? Won { get; init; }
@@ -120,8 +113,7 @@ public sealed record AdmissionBirth(NodeId Node, PodRun Run, Stamp AdmittedAt, s
 /// <param name="Rank">0, or raised once a ready copy had to outrank an unready first.</param>
 /// <param name="Draining">Final: an earlier admission stands and is ready.</param>
 /// <param name="StartedAt">When the pod was prepared; 0 before.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AdmissionStatus(
+sealed record AdmissionStatus(
     uint Rank, bool Draining, PodPhase Phase, bool Ready, string Ip, WallTime StartedAt,
     ImmutableArray<ContainerState> Containers, string Reason, string Message)
 {
@@ -163,8 +155,7 @@ public sealed record AdmissionStatus(
 /// An admission as the tables hold it: what is asked of it all the time, and its row for the rest, which would be in every
 /// node's memory twice.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Admission
+sealed record Admission
 {
     readonly bool hasDevices;
     readonly uint tag;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Globalization;
 using System.Text;
 using Gossip.Core.Primitives;
@@ -9,8 +8,7 @@ namespace Gossip.Core.Tables;
 /// <summary>
 /// That somebody deletes an object: since when, and how long its pods have to end. A later deletion can only be more urgent.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Deletion(WallTime At, TimeSpan Grace)
+readonly record struct Deletion(WallTime At, TimeSpan Grace)
 {
     /// <summary>When the grace is over.</summary>
     public WallTime Due => new(At.UnixMilliseconds + (long)Grace.TotalMilliseconds);

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Gossip.Core.Templates;
 
 namespace Gossip.Core.Tables;
@@ -45,8 +44,7 @@ sealed record DisruptionBudget(Selector? Selector, Share? MinAvailable, Share? M
 /// <summary>How a budget stands, as its status shows it.</summary>
 /// <param name="CurrentHealthy">Of the expected ones, those that stand on a live node, are ready and are not on their way out.</param>
 /// <param name="ExpectedPods">That its workloads want, whether or not anybody runs them.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct BudgetStatus(int CurrentHealthy, int DesiredHealthy, int ExpectedPods)
+readonly record struct BudgetStatus(int CurrentHealthy, int DesiredHealthy, int ExpectedPods)
 {
     /// <summary>How many of its pods may be evicted now.</summary>
     public int DisruptionsAllowed => ExpectedPods == 0 ? 0 : Math.Max(0, CurrentHealthy - DesiredHealthy);

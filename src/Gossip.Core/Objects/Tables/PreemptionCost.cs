@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Globalization;
 using Gossip.Core.Primitives;
 
@@ -14,8 +13,7 @@ namespace Gossip.Core.Tables;
 /// <param name="Sum">Of the victims' priorities, each counted from the least there is, so that a victim more never makes it
 /// smaller.</param>
 /// <param name="Since">When the first of the most important victims was admitted.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PreemptionCost(int Violations, int Greatest, long Sum, int Victims, Stamp Since) : IComparable<PreemptionCost>
+sealed record PreemptionCost(int Violations, int Greatest, long Sum, int Victims, Stamp Since) : IComparable<PreemptionCost>
 {
     /// <summary>Nobody has to go: only those who are going already.</summary>
     public static readonly PreemptionCost None = new(0, int.MinValue, 0, 0, Stamp.Zero);

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using Gossip.Core.Primitives;
 
 namespace Gossip.Core.Tables;
@@ -7,8 +6,7 @@ namespace Gossip.Core.Tables;
 /// <summary>One node's answer in a round: a bid with its score, or a refusal with its reason.</summary>
 /// <param name="Score">Of a bid; -1 for a refusal.</param>
 /// <param name="Says">A refusal's reason; of a bid what its host app's scores say, mostly nothing.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct RoundAnswer(NodeId Node, int Score, string Says)
+readonly record struct RoundAnswer(NodeId Node, int Score, string Says)
 {
     /// <summary>Whether the node bid; otherwise it refused.</summary>
     public bool IsBid => Score >= 0;
@@ -37,8 +35,7 @@ readonly record struct NodeRefusal(NodeId Node, string Why);
 /// The last round of a pod's auction, as its auctioneer published it: what <c>why</c> shows on every node. It is held as the
 /// bytes of its cell, and read when somebody asks: there is one for each pod in every node's memory.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RoundSummary
+sealed class RoundSummary
 {
     /// <summary>16 answers of about 60 bytes fill a datagram.</summary>
     public const int AnswersMax = 16;
@@ -108,5 +105,4 @@ public sealed class RoundSummary
 
 /// <param name="Bids">How many bid, whether or not their answers are shown.</param>
 /// <param name="Winner">Who was awarded and admitted, or <see cref="NodeId.None"/> while it is pending.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct RoundHead(PodRun Run, NodeId Auctioneer, uint Round, int Asked, int Bids, NodeId Winner, Stamp At);
+readonly record struct RoundHead(PodRun Run, NodeId Auctioneer, uint Round, int Asked, int Bids, NodeId Winner, Stamp At);

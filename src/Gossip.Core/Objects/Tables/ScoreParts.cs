@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Runtime.CompilerServices;
@@ -14,8 +13,7 @@ namespace Gossip.Core.Tables;
 /// (<see cref="ScoreNames"/>), so a node of another build may bid with one that has no name here.
 /// </summary>
 /// <remarks>On the wire an array of integers, value x 64 + number: three bytes each.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public struct ScoreParts : IEquatable<ScoreParts>
+struct ScoreParts : IEquatable<ScoreParts>
 {
     /// <summary>Nine scores and the fragmentation, and a little room for what is still to come.</summary>
     public const int Most = 12;

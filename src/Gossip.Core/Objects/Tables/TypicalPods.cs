@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
 
@@ -9,8 +8,7 @@ namespace Gossip.Core.Tables;
 /// tables hold, so that no central view is needed. Bounded, and settled: what is read changes only when the number of pods
 /// has by a sixteenth, so that bids of one round are scored alike.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TypicalPods : ITableObserver
+sealed class TypicalPods : ITableObserver
 {
     /// <summary>Shapes that are counted. A cluster with more has no typical pods anyway; the later ones are left out.</summary>
     const int CountedMost = 1024;
@@ -84,5 +82,4 @@ public sealed class TypicalPods : ITableObserver
 /// <summary>
 /// A shape of pods that is frequent in the cluster, and how many have it. <paramref name="Cpu"/> is in thousandths of a core.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct TypicalPod(long Cpu, DeviceRequest? Device, int Count);
+readonly record struct TypicalPod(long Cpu, DeviceRequest? Device, int Count);

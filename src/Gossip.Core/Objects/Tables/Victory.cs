@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Globalization;
 using MessagePack;
 
@@ -8,8 +7,7 @@ namespace Gossip.Core.Tables;
 /// <param name="Score">Of the bid that won.</param>
 /// <param name="Others">Bids that it won over.</param>
 /// <param name="FitNowhere">It had to evict others: there was no room anywhere.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Victory(int Score, int Others, bool FitNowhere = false)
+readonly record struct Victory(int Score, int Others, bool FitNowhere = false)
 {
     /// <summary>Of the array around it.</summary>
     internal const int Fields = 3;

@@ -13,36 +13,51 @@ namespace Gossip.Core.View;
 /// What one node knows at one moment: immutable, complete, cheap to hand around. Lists are in ordinal order of
 /// namespace and name. Built when somebody looks and nothing newer was built.
 /// </summary>
-/// <param name="Version">Grows whenever anything in it changed; the API's resource version.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClusterView(
-    ulong Version,
-    WallTime At,
-    NodeId Self,
-    ImmutableArray<NodeView> Nodes,
-    ImmutableArray<ObjectView> Objects,
-    ImmutableArray<PodView> Pods,
-    ImmutableArray<EndpointsView> Endpoints,
-    ImmutableArray<EventView> Events)
+public sealed record ClusterView
 {
+    internal ClusterView(
+        ulong Version, WallTime At, NodeId Self, ImmutableArray<NodeView> Nodes, ImmutableArray<ObjectView> Objects,
+        ImmutableArray<PodView> Pods, ImmutableArray<EndpointsView> Endpoints, ImmutableArray<EventView> Events)
+    {
+        this.Version = Version;
+        this.At = At;
+        this.Self = Self;
+        this.Nodes = Nodes;
+        ObjectIndex = ObjectIndex.Of(Objects);
+        PodIndex = PodIndex.Of(Pods);
+        EndpointIndex = EndpointIndex.Of(Endpoints);
+        LazyEvents = new(Events);
+    }
+
+    /// <summary>Grows whenever anything in it changed; the API's resource version.</summary>
+    internal ulong Version { get; init; }
+
+    internal WallTime At { get; init; }
+
+    internal NodeId Self { get; init; }
+
+    /// <summary>Every node that this one knows.</summary>
+    public ImmutableArray<NodeView> Nodes { get; init; }
+
     /// <summary>Every object. The array is made when it is first read.</summary>
-    public ImmutableArray<ObjectView> Objects { get => ObjectIndex.ToArray(); init => ObjectIndex = ObjectIndex.Of(value); }
+    internal ImmutableArray<ObjectView> Objects { get => ObjectIndex.ToArray(); init => ObjectIndex = ObjectIndex.Of(value); }
 
     /// <summary>Every pod. The array is made when it is first read.</summary>
-    public ImmutableArray<PodView> Pods { get => PodIndex.ToArray(); init => PodIndex = PodIndex.Of(value); }
+    internal ImmutableArray<PodView> Pods { get => PodIndex.ToArray(); init => PodIndex = PodIndex.Of(value); }
 
     /// <summary>The endpoints of every Service with a selector. The array is made when it is first read.</summary>
-    public ImmutableArray<EndpointsView> Endpoints { get => EndpointIndex.ToArray(); init => EndpointIndex = EndpointIndex.Of(value); }
+    internal ImmutableArray<EndpointsView> Endpoints { get => EndpointIndex.ToArray(); init => EndpointIndex = EndpointIndex.Of(value); }
 
     /// <summary>What happened lately, oldest first. The array is made when it is first read.</summary>
-    public ImmutableArray<EventView> Events { get => LazyEvents.Value; init => LazyEvents = new(value); }
+    internal ImmutableArray<EventView> Events { get => LazyEvents.Value; init => LazyEvents = new(value); }
 
-    internal Lazy<ImmutableArray<EventView>> LazyEvents { get; init; } = new(Events);
+    internal Lazy<ImmutableArray<EventView>> LazyEvents { get; init; }
 
     // Code that runs for every change or request reads these, which one view shares with the next, and not the arrays.
-    internal ObjectIndex ObjectIndex { get; init; } = ObjectIndex.Of(Objects);
-    internal PodIndex PodIndex { get; init; } = PodIndex.Of(Pods);
-    internal EndpointIndex EndpointIndex { get; init; } = EndpointIndex.Of(Endpoints);
+    internal ObjectIndex ObjectIndex { get; init; }
+    internal PodIndex PodIndex { get; init; }
+    internal EndpointIndex EndpointIndex { get; init; }
 
     internal SleeperIndex Sleepers { get; init; } = SleeperIndex.Empty;
 
@@ -54,7 +69,7 @@ public sealed record ClusterView(
         (ObjectIndex.Find(workload)?.Adopted?.Sources ?? []).SelectMany(PodIndex.OfOwner).Where(pod => pod.Adopter?.Uid == workload));
 
     /// <summary>How each disruption budget stands.</summary>
-    public ImmutableArray<BudgetView> Budgets { get; init; } = [];
+    internal ImmutableArray<BudgetView> Budgets { get; init; } = [];
 
     /// <summary>Grows when an unwanted pod changes or goes. For those who follow <see cref="ViewScope.NoPods"/>.</summary>
     internal ulong UnwantedPodChanges { get; init; }
@@ -68,16 +83,37 @@ public sealed record ClusterView(
 
 /// <summary>A PodDisruptionBudget as this node's tables fulfil it.</summary>
 /// <param name="Problem">Why it cannot be read, and so forbids everything; empty when it can.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct BudgetView(Uid Uid, BudgetStatus Status, string Problem);
+readonly record struct BudgetView(Uid Uid, BudgetStatus Status, string Problem);
 
 /// <summary>A node: what it says of itself, what the operator says of it, and what this node believes of it.</summary>
-/// <param name="Labels">Its own, overlaid with the operator's.</param>
-/// <param name="Settings">The operator's Node object, when there is one.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NodeView(
-    Member Member, Labels Labels, ImmutableArray<Taint> Taints, bool Unschedulable, ObjectView? Settings, ulong Version)
+public sealed record NodeView
 {
+    internal NodeView(Member Member, Labels Labels, ImmutableArray<Taint> Taints, bool Unschedulable, ObjectView? Settings, ulong Version)
+    {
+        this.Member = Member;
+        this.Labels = Labels;
+        this.Taints = Taints;
+        this.Unschedulable = Unschedulable;
+        this.Settings = Settings;
+        this.Version = Version;
+    }
+
+    /// <summary>What this node believes of it.</summary>
+    public Member Member { get; init; }
+
+    /// <summary>Its own, overlaid with the operator's.</summary>
+    internal Labels Labels { get; init; }
+
+    internal ImmutableArray<Taint> Taints { get; init; }
+
+    internal bool Unschedulable { get; init; }
+
+    /// <summary>The operator's Node object, when there is one.</summary>
+    internal ObjectView? Settings { get; init; }
+
+    internal ulong Version { get; init; }
+
     /// <inheritdoc cref="NodeSettings.Extended"/>
     internal ImmutableArray<ExtendedResource>? Extended { get; init; }
 
@@ -92,8 +128,7 @@ public sealed record NodeView(
 /// <param name="Fields">In ordinal order of path; null cells left out.</param>
 /// <param name="Deletion">Null while nobody deletes it.</param>
 /// <param name="NameConflict">An object of the same name, made in another partition, counts instead.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ObjectView(
+sealed record ObjectView(
     Uid Uid, ObjectName Name, string ApiVersion, Stamp CreatedAt, ulong Generation, ulong Version,
     Deletion? Deletion, bool NameConflict, ImmutableArray<ObjectField> Fields)
 {
@@ -183,8 +218,7 @@ sealed record Adopter(ObjectName Name, Uid Uid, string ShownUid)
 /// <param name="Failures">Runs that failed and were followed by others.</param>
 /// <param name="EndedAt">Null while it goes on.</param>
 /// <param name="Failure">Why it failed, in one word; empty when it did not.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record JobView(int Failures, WallTime? EndedAt, string Failure, string Message)
+sealed record JobView(int Failures, WallTime? EndedAt, string Failure, string Message)
 {
     /// <summary>The indexes that failed for good, as <c>1,3-5</c>.</summary>
     public string FailedIndexes { get; init; } = "";
@@ -207,8 +241,7 @@ public sealed record JobView(int Failures, WallTime? EndedAt, string Failure, st
 /// <param name="Template">Its hash, as in the ids of its pods.</param>
 /// <param name="Json">As it was sent, UTF-8.</param>
 /// <param name="Cause">What the user said of the change (annotation <c>kubernetes.io/change-cause</c>).</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RevisionView(uint Number, ulong Template, ReadOnlyMemory<byte> Json, string Cause)
+sealed record RevisionView(uint Number, ulong Template, ReadOnlyMemory<byte> Json, string Cause)
 {
     /// <summary>Zero if it counts as being as old as its workload.</summary>
     internal Stamp CreatedAt { get; init; }
@@ -219,16 +252,14 @@ public sealed record RevisionView(uint Number, ulong Template, ReadOnlyMemory<by
 /// <param name="IsWhole">All pods have it, and all were available at a time.</param>
 /// <param name="Failed">The hash of the template whose rollout did not get on in time; 0 when none did.</param>
 /// <param name="Failure">Why it did not.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RolloutView(ulong Target, bool IsWhole, ulong Failed, string Failure);
+sealed record RolloutView(ulong Target, bool IsWhole, ulong Failed, string Failure);
 
 /// <summary>A pod, wanted or still running: the slot, its owner among the admissions, and how that one does.</summary>
 /// <param name="Uid">Differs from epoch to epoch, as a recreated pod's does in Kubernetes.</param>
 /// <param name="Owner">The object it derives from; a bare Pod's own name.</param>
 /// <param name="Standing">The admission that counts, or null while it is pending.</param>
 /// <param name="PendingBecause">Why nobody runs it; empty when somebody does.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PodView(
+sealed record PodView(
     PodId Id, string Name, string Namespace, string Uid, ObjectName Owner, Uid OwnerUid, PodTemplate Template,
     WallTime CreatedAt, ulong Version, bool Deleting, Admission? Standing, string NodeName,
     PodPhase Phase, string PendingBecause, RoundSummary? Summary, ImmutableArray<Admission> Admissions)
@@ -334,8 +365,7 @@ public sealed record PodView(
 }
 
 /// <summary>The addresses behind a Service: every ready pod that it selects, on a live node.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record EndpointsView(
+sealed record EndpointsView(
     ObjectName Service, ulong Version, ImmutableArray<EndpointView> Ready, ImmutableArray<EndpointView> NotReady)
 {
     /// <summary>Runs that are ending, and are in neither of the other lists.</summary>
@@ -346,8 +376,7 @@ public sealed record EndpointsView(
 }
 
 /// <summary>A pod behind a service: what an endpoint tells of it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct EndpointView(string Ip, string PodName, string NodeName, string PodUid)
+readonly record struct EndpointView(string Ip, string PodName, string NodeName, string PodUid)
 {
     /// <summary>Its own name below the Service's; empty for none.</summary>
     internal string Hostname { get => field ?? ""; init; }
@@ -357,8 +386,7 @@ public readonly record struct EndpointView(string Ip, string PodName, string Nod
 }
 
 /// <summary>Something that happened to an object, as this node saw it. Every node derives its own from the rows it sees change.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record EventView(
+sealed record EventView(
     ulong Number, ObjectName About, string AboutUid, bool Warning, string Reason, string Message, WallTime First, WallTime Last, int Count)
 {
     /// <summary>Of what a pod's own node reports: that node. Null for other events.</summary>

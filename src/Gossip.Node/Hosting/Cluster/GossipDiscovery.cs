@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Gossip;
 using Gossip.Node;
 using Gossip.Node.Calls;
@@ -10,7 +9,6 @@ using Microsoft.Extensions.Options;
 namespace Microsoft.Extensions.DependencyInjection;
 
 /// <summary>Lets an <see cref="HttpClient"/> call workloads, Services and shards by name.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public static class GossipDiscovery
 {
     /// <summary>

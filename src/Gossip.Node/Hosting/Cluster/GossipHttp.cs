@@ -1,12 +1,11 @@
-using System.ComponentModel;
+using Gossip.Node;
 using Gossip.Node.Calls;
 using Gossip.Node.Cluster;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace Gossip.Node;
+namespace Gossip;
 
 /// <summary>HTTP from one host app to another by the names of the cluster: <c>http://mailer/</c>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public static class GossipHttp
 {
     /// <summary>As long as names of the cluster may be believed: then calls go to who is ready by now.</summary>

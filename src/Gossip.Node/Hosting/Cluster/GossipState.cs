@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
+using Gossip.Node;
 
-namespace Gossip.Node;
+namespace Gossip;
 
 /// <summary>What one host knows of its cluster at one moment.</summary>
 /// <param name="Joined">Its tables are as good as the others', or it stands alone.</param>

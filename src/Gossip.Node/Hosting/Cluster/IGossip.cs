@@ -1,4 +1,6 @@
-namespace Gossip.Node;
+using Gossip.Node;
+
+namespace Gossip;
 
 /// <summary>
 /// The cluster as this host sees it. Thread-safe. Small on purpose, and over plain records, so that an app's tests can have their own.

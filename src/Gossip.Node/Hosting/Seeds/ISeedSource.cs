@@ -3,7 +3,7 @@ using System.Net;
 namespace Gossip;
 
 /// <summary>
-/// Tells a host where the others are, from a registry that all of them share. Set it as <see cref="Node.GossipOptions.SeedSource"/>.
+/// Tells a host where the others are, from a registry that all of them share. Set it as <see cref="GossipOptions.SeedSource"/>.
 /// It only introduces hosts: they find out by themselves who is alive, and a cluster that has formed runs on while its source fails.
 /// </summary>
 /// <remarks>

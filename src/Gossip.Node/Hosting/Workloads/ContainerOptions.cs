@@ -19,7 +19,7 @@ public sealed class ContainerOptions : WorkloadOptions
     /// <summary>
     /// Stops the replicas after this long without a call, from 1 second to 30 days. The next call starts them, and waits. Null, the
     /// default, keeps them running. It needs a TCP port from <see cref="WithPort"/>. A host port is then open on every host, and needs
-    /// <see cref="Node.GossipOptions.Network"/>.
+    /// <see cref="GossipOptions.Network"/>.
     /// </summary>
     public TimeSpan? IdleTimeout { get; set; }
 

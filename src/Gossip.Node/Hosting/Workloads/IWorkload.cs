@@ -1,4 +1,6 @@
-namespace Gossip.Node;
+using Gossip.Node;
+
+namespace Gossip;
 
 /// <summary>
 /// Code that the cluster places and keeps running. A new object is made for each run, from a scope of the app's services that ends with

@@ -1,4 +1,6 @@
-namespace Gossip.Node;
+using Gossip.Node;
+
+namespace Gossip;
 
 /// <summary>What follows when a workload's code ends by itself. The loss of its host is followed by another run in any case.</summary>
 public enum RestartPolicy : byte

@@ -1,6 +1,7 @@
+using Gossip.Node;
 using Microsoft.Extensions.Logging;
 
-namespace Gossip.Node;
+namespace Gossip;
 
 /// <summary>What one run of one copy of a workload is told. Immutable; tests may make their own.</summary>
 public sealed record WorkloadContext

@@ -7,7 +7,6 @@ using Gossip.Node.Workloads;
 namespace Gossip;
 
 /// <summary>Declares more kinds of workloads.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 [SuppressMessage("ApiDesign", "RS0026", Justification = "T cannot be inferred, so no call fits both overloads.")]
 public static class WorkloadExtensions
 {

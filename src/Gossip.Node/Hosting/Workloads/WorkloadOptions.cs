@@ -1,6 +1,7 @@
+using Gossip.Node;
 using Gossip.Node.Workloads;
 
-namespace Gossip.Node;
+namespace Gossip;
 
 /// <summary>How the cluster keeps a workload. It is part of what the code declares: the last deployed counts.</summary>
 public class WorkloadOptions

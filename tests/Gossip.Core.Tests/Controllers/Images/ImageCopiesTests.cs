@@ -67,7 +67,7 @@ public sealed class ImageCopiesTests
     [InlineData(MemberState.Suspect, false)]
     [InlineData(MemberState.Dead, true)]
     [InlineData(MemberState.Left, true)]
-    public void A_copy_is_replaced_only_when_its_node_is_gone(MemberState state, bool isReplaced) =>
+    internal void A_copy_is_replaced_only_when_its_node_is_gone(MemberState state, bool isReplaced) =>
         Assert.Equal(isReplaced ? TimeSpan.Zero : null, Copies(Node(Names[0], state), Names[0], Names[5]).TakesAfter(Names[1]));
 
     [Fact]
@@ -94,7 +94,7 @@ public sealed class ImageCopiesTests
     [InlineData(MemberState.Dead, true, true)]
     [InlineData(MemberState.Left, true, false)]
     [InlineData(MemberState.Alive, false, false)]
-    public void One_copy_is_enough_only_without_another_store(MemberState state, bool hasStore, bool needsSecond) =>
+    internal void One_copy_is_enough_only_without_another_store(MemberState state, bool hasStore, bool needsSecond) =>
         Assert.Equal(needsSecond, ImageCopies.NeedsSecond([Node("a"), Node("b", state, hasStore: hasStore)], "a"));
 
     [Fact]

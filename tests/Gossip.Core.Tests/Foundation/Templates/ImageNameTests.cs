@@ -17,7 +17,7 @@ public class ImageNameTests
     [InlineData("[::1]:5000/app:1", "[::1]:5000", "app", "1", "", PullPolicy.IfNotPresent)]
     [InlineData("registry.k8s.io/redis@" + Digest, "registry.k8s.io", "redis", "", Digest, PullPolicy.IfNotPresent)]
     [InlineData("x/a__b-c.d/e---f:T_1", "", "x/a__b-c.d/e---f", "T_1", "", PullPolicy.IfNotPresent)]
-    public void Names_are_taken_apart(string text, string registry, string repository, string tag, string digest, PullPolicy policy)
+    internal void Names_are_taken_apart(string text, string registry, string repository, string tag, string digest, PullPolicy policy)
     {
         Assert.True(ImageName.TryRead(text, out var name));
         Assert.Equal(new ImageName(registry, repository, tag, digest), name);

@@ -161,7 +161,7 @@ public class SlotTableTests
     [Theory]
     [InlineData(PodPhase.Succeeded)]
     [InlineData(PodPhase.Failed)]
-    public void A_pod_that_has_ended_stays_closed_wherever_its_node_is(PodPhase phase)
+    internal void A_pod_that_has_ended_stays_closed_wherever_its_node_is(PodPhase phase)
     {
         cluster.Create(new ObjectName("Pod", "default", "once"), Field("spec.containers", """[{"name":"a"}]"""), Field("spec.restartPolicy", "\"Never\""));
         cluster.Admit(cluster.Wanted[0], "n1", status: status => status with { Phase = phase, Ready = false });

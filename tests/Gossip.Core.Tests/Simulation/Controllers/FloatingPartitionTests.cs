@@ -152,7 +152,7 @@ public sealed class FloatingPartitionTests
     void Start(int nodes, ulong seed)
     {
         var faults = WorldFaults.None with { Seeds = 1, KeepsVoters = true };
-        world = new(nodes, seed, Core.Membership.NodeTimings.Lan, at => Manifests.Node(at, 4), () => "", faults);
+        world = new(nodes, seed, NodeTimings.Lan, at => Manifests.Node(at, 4), () => "", faults);
         var random = world.RandomStream.For("arp");
         foreach (var node in world.Nodes)
         {

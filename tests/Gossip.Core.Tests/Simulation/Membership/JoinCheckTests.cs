@@ -53,7 +53,7 @@ public sealed class JoinCheckTests
     [InlineData(MemberState.Away, "kubectl delete node ghost")]
     [InlineData(MemberState.Dead, "kubectl delete node ghost")]
     [InlineData(MemberState.Left, null)]
-    public void A_peer_that_lists_an_old_node_is_joined_only_once_that_node_has_left(MemberState state, string? reason)
+    internal void A_peer_that_lists_an_old_node_is_joined_only_once_that_node_has_left(MemberState state, string? reason)
     {
         var site = new Site(2, isOneCluster: false).Configure(..1, Running(JoinCheck.OldestPeer)).Configure(..1, Listing(state));
 

@@ -30,7 +30,7 @@ public sealed class PodOwnerTests
     static DeleteObject Orphan(string name) => new(Workloads.NameOf(name), null) { Orphans = true };
 
     static SetPodOwners Relabel(PodView pod, string app) =>
-        new(pod.Owner, pod.Id, pod.Labels.With(Core.Primitives.Labels.Of(("app", app))), default);
+        new(pod.Owner, pod.Id, pod.Labels.With(Gossip.Labels.Of(("app", app))), default);
 
     static string Images(Cluster cluster) =>
         string.Join(' ', cluster.Launches().Select(pod => pod.Template.Containers[0].Image).Order(StringComparer.Ordinal));

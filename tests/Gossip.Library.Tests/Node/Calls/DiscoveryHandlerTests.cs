@@ -42,19 +42,19 @@ public sealed class DiscoveryHandlerTests
         await Assert.ThrowsAsync<HttpRequestException>(() => PostAsync(cluster["a"], outlivesNode: false).WaitAsync(TestTimeout.Hang));
     }
 
-    static async Task<TestCluster> StartAsync()
+    static async Task<NodeCluster> StartAsync()
     {
-        var cluster = new TestCluster();
+        var cluster = new NodeCluster();
         await cluster.StartAsync("a");
         await cluster.StartAsync("b");
-        await TestCluster.UntilAsync(cluster["a"], view => view.Nodes.Count(node => node.Member.IsLive) == 2);
+        await NodeCluster.UntilAsync(cluster["a"], view => view.Nodes.Count(node => node.Member.IsLive) == 2);
         return cluster;
     }
 
-    static async Task KillAsync(TestCluster cluster)
+    static async Task KillAsync(NodeCluster cluster)
     {
         cluster["b"].Current!.Loop.Stop();
-        await TestCluster.UntilAsync(cluster["a"], view => view.Nodes.Any(node => node.Member.State == MemberState.Dead));
+        await NodeCluster.UntilAsync(cluster["a"], view => view.Nodes.Any(node => node.Member.State == MemberState.Dead));
     }
 
     async Task<HttpResponseMessage> PostAsync(GossipNode caller, bool outlivesNode)

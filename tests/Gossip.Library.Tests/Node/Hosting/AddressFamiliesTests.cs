@@ -45,7 +45,7 @@ public sealed class AddressFamiliesTests
     public async Task An_advertised_IPv6_address_needs_no_bind_address()
     {
         Assert.SkipUnless(Socket.OSSupportsIPv6, "This machine has no IPv6.");
-        var options = new GossipOptions { Keyring = Node.Sealing.Keyring.Generate(), Advertise = "::1", Port = 0 };
+        var options = new GossipOptions { Keyring = Keyring.Generate(), Advertise = "::1", Port = 0 };
 
         await using var transport = Listening.Open(options, [], new DataFolder()).Transport;
 

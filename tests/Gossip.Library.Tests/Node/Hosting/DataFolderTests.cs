@@ -13,7 +13,7 @@ public sealed class DataFolderTests : IDisposable
     [Fact]
     public async Task A_second_node_waits_for_the_directory_and_takes_the_name_and_port_of_the_first()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         var old = await cluster.StartAsync("container-1", options => options.DataFolder = directory);
         var address = old.Address;
 
@@ -47,7 +47,7 @@ public sealed class DataFolderTests : IDisposable
     [Fact]
     public async Task The_wait_ends_with_an_error_that_names_the_other_process()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         using var held = FolderLock.Take(directory);
 
         var error = await Assert.ThrowsAsync<StoreFault>(() => cluster.StartAsync("a", options =>

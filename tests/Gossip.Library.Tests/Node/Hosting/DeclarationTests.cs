@@ -14,7 +14,7 @@ public sealed class DeclarationTests
     [Fact]
     public async Task Copies_follow_a_rolling_deploy_and_a_rollback_and_the_older_hosts_say_that_they_are()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         var copies = new Copies();
         var old = await cluster.StartAsync("a", options => options.AddWorkload("mailer", 3, copies.RunAsync));
         await copies.UntilAsync(now => now.Count == 3);
@@ -38,7 +38,7 @@ public sealed class DeclarationTests
     [Fact]
     public async Task A_greater_deployment_number_counts_whenever_its_host_started()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         var copies = new Copies();
         await cluster.StartAsync("a", options =>
         {
@@ -59,14 +59,14 @@ public sealed class DeclarationTests
     [Fact]
     public async Task What_was_scaled_by_hand_stays_until_the_code_says_something_else()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         var copies = new Copies();
         var a = await cluster.StartAsync("a", options => options.AddWorkload("mailer", 2, copies.RunAsync));
         await copies.UntilAsync(now => now.Count == 2);
         await new NodeGossip(a).ScaleAsync("mailer", 4);
         await copies.UntilAsync(now => now.Count == 4);
         var b = await cluster.StartAsync("b", options => options.AddWorkload("mailer", 2, copies.RunAsync)); // the same code
-        await TestCluster.UntilAsync(b, view => view.Pods.Count(pod => pod.Ready) == 4);
+        await NodeCluster.UntilAsync(b, view => view.Pods.Count(pod => pod.Ready) == 4);
         await copies.UntilAsync(now => now.Count == 4 && now.ByNode.Count == 2); // and it takes part
         await cluster.StartAsync("c", options => options.AddWorkload("mailer", 1, copies.RunAsync));
         await copies.UntilAsync(now => now.Count == 1);
@@ -76,7 +76,7 @@ public sealed class DeclarationTests
     [Fact]
     public async Task A_renamed_workload_runs_under_its_new_name_and_the_old_one_is_retired()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         var (before, after) = (new Copies(), new Copies());
         var a = await cluster.StartAsync("a", options => options.AddWorkload("mailer", 2, before.RunAsync));
         await before.UntilAsync(now => now.Count == 2);
@@ -84,7 +84,7 @@ public sealed class DeclarationTests
         await after.UntilAsync(now => now.Count == 2);
         Assert.Equal(2, before.Count); // one host still has it
         await a.StopAsync(default);
-        await TestCluster.UntilAsync(b, view =>
+        await NodeCluster.UntilAsync(b, view =>
             view.Objects.Count(held => held.Name.Kind == "Deployment") == 1 && view.Pods.All(pod => pod.Owner.Name == "postman"));
         await cluster.Log.AwaitAsync(line => line.Text == "workload mailer: no host registers it any more, so it is removed");
         Assert.Equal(2, after.Count);
@@ -94,7 +94,7 @@ public sealed class DeclarationTests
     [Fact]
     public async Task A_host_that_is_expected_back_keeps_its_names_and_one_that_left_does_not()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         var copies = new Copies();
         Task StartAsync(string name, string workload, bool leaves) => cluster.StartAsync(name, options =>
         {
@@ -111,7 +111,7 @@ public sealed class DeclarationTests
         await cluster.StopAsync("c");
         await cluster.Log.AwaitAsync(line => line.Text == "workload postman: no host registers it any more, so it is removed");
         // The line may be from the other host.
-        var view = await TestCluster.UntilAsync(
+        var view = await NodeCluster.UntilAsync(
             cluster["a"], seen => !seen.Objects.Any(held => held is { Name.Name: "postman", Deleting: false }));
         Assert.Equal(["mailer", "stays"], view.Objects
             .Where(held => held.Name.Kind == "Deployment" && !held.Deleting).Select(held => held.Name.Name).Order(StringComparer.Ordinal));
@@ -120,24 +120,24 @@ public sealed class DeclarationTests
     [Fact]
     public async Task Labels_follow_and_what_others_added_stays()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         var copies = new Copies();
         var a = await cluster.StartAsync("a", options => options.AddWorkload("mailer", 1, copies.RunAsync));
-        var view = await TestCluster.UntilAsync(a, view => view.Objects.Any(held => held.Name.Name == "mailer"));
+        var view = await NodeCluster.UntilAsync(a, view => view.Objects.Any(held => held.Name.Name == "mailer"));
         var held = view.Objects.Single(held => held.Name.Name == "mailer");
         Assert.IsType<ObjectStored>(
             await a.AskAsync(
                 new ReplaceObject(held.Name, held.Version, [.. held.Fields, new ObjectField("spec.note", "\"mine\""u8.ToArray())])));
         var b = await cluster.StartAsync("b", options =>
             options.AddWorkload("mailer", 1, copies.RunAsync, workload => workload.Labels["team"] = "post"));
-        await TestCluster.UntilAsync(b, view => view.Pods.Any(pod => pod.Ready && pod.Template.Labels["team"] == "post"));
+        await NodeCluster.UntilAsync(b, view => view.Pods.Any(pod => pod.Ready && pod.Template.Labels["team"] == "post"));
         Assert.NotNull((await b.LookAsync()).Objects.Single(held => held.Name.Name == "mailer")["spec.note"]);
     }
 
     [Fact]
     public async Task A_deployment_of_somebody_else_is_left_alone()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         var a = await cluster.StartAsync("a");
         var name = new ObjectName("Deployment", "default", "mailer");
         Assert.IsType<ObjectStored>(await a.AskAsync(new CreateObject(name, "apps/v1",
@@ -157,20 +157,20 @@ public sealed class DeclarationTests
     [Fact]
     public async Task A_deleted_one_starts_anew()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         var copies = new Copies();
         var a = await cluster.StartAsync("a", options => options.AddWorkload("mailer", 1, copies.RunAsync));
         await copies.UntilAsync(now => now.Count == 1);
         var first = (await a.LookAsync()).Objects.Single(held => held.Name.Name == "mailer").Uid;
         Assert.IsType<Deleted>(await a.AskAsync(new DeleteObject(Declaration.NameOf("mailer"), null)));
-        await TestCluster.UntilAsync(a, view => view.Objects.Any(held => held.Name.Name == "mailer" && held.Uid != first));
+        await NodeCluster.UntilAsync(a, view => view.Objects.Any(held => held.Name.Name == "mailer" && held.Uid != first));
         await copies.UntilAsync(now => now.Count == 1);
     }
 
     [Fact]
     public async Task Of_two_that_hosts_declared_apart_one_is_left_when_they_meet()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         var copies = new Copies();
         var a = await cluster.StartAsync("a", options => options.AddWorkload("mailer", 2, copies.RunAsync));
         var data = Directory.CreateTempSubdirectory("gossip-apart-");
@@ -188,7 +188,7 @@ public sealed class DeclarationTests
             options.AddWorkload("mailer", 2, copies.RunAsync);
         });
         foreach (var node in (GossipNode[])[a, b])
-            await TestCluster.UntilAsync(
+            await NodeCluster.UntilAsync(
                 node, view => view.Nodes.Length == 2 && view.Objects.Count(held => held.Name.Name == "mailer") == 1);
         await copies.UntilAsync(now => now.Count == 2);
         await b.StopAsync(CancellationToken.None);

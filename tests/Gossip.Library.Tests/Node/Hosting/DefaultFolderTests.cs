@@ -114,7 +114,7 @@ public sealed class DefaultFolderTests : IAsyncDisposable
         };
         var (production, staging) = (await apps.StartAsync(Named("production")), await apps.StartAsync(Named("staging")));
         foreach (var host in (IHost[])[production, staging])
-            await TestCluster.UntilAsync(LocalApps.NodeOf(host), view => view.Voters is not null);
+            await NodeCluster.UntilAsync(LocalApps.NodeOf(host), view => view.Voters is not null);
         await Task.WhenAll(production.StopAsync(), staging.StopAsync());
 
         await apps.StartAsync(Named("staging"));

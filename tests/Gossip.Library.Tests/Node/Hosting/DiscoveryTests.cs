@@ -269,7 +269,7 @@ public sealed class DiscoveryTests(DiscoveryTests.Hosts hosts) : IClassFixture<D
 
     public sealed class Hosts : IAsyncLifetime
     {
-        internal TestCluster Cluster { get; } = new();
+        internal NodeCluster Cluster { get; } = new();
 
         public static IPAddress AddressOf(string name) => new([127, 0, 0, (byte)(name[0] - 'a' + 1)]);
 
@@ -284,7 +284,7 @@ public sealed class DiscoveryTests(DiscoveryTests.Hosts hosts) : IClassFixture<D
                     options.AddOnEveryHost("mailer", (_, stop) => Task.Delay(Timeout.Infinite, stop));
                     options.AddShards("tenants", 6, (_, stop) => Task.Delay(Timeout.Infinite, stop));
                 });
-            await TestCluster.UntilAsync(Cluster["a"], view => view.Pods.Count(pod => pod.Ready) == 3);
+            await NodeCluster.UntilAsync(Cluster["a"], view => view.Pods.Count(pod => pod.Ready) == 3);
         }
 
         public ValueTask DisposeAsync() => Cluster.DisposeAsync();

@@ -15,7 +15,7 @@ public sealed class FirstReleaseTests
         var key = Keyring.Generate().Reveal();
         using var started = new SemaphoreSlim(0);
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         await cluster.StartAsync("seed", options => options.Keyring = Keyring.Parse(key));
 
         builder.Services.AddGossip(options =>
@@ -44,7 +44,7 @@ public sealed class FirstReleaseTests
     public async Task A_method_group_that_fits_both_overloads_gets_the_context()
     {
         var mailer = new Mailer();
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         await cluster.StartAsync("a", options => options.AddWorkload("mailer", 1, mailer.RunAsync));
 
         Assert.Equal("mailer", await mailer.Workload.Task.WaitAsync(TimeSpan.FromMinutes(1)));

@@ -22,7 +22,7 @@ public sealed class FirstRunTests
     [Fact]
     public async Task A_port_that_was_set_and_is_taken_fails_the_start_with_the_option()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         using var taken = Taken(0);
         var port = ((IPEndPoint)taken.LocalEndPoint!).Port;
         var fault = await Assert.ThrowsAsync<GossipStartException>(() => cluster.StartAsync("a", options => options.Port = port));
@@ -34,7 +34,7 @@ public sealed class FirstRunTests
     [Fact]
     public async Task An_address_of_another_machine_fails_the_start_with_the_option()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         Assert.Equal("BindAddress",
             (await Assert.ThrowsAsync<GossipStartException>(() => cluster.StartAsync("a", options => options.BindAddress = "192.0.2.1")))
                 .Option);
@@ -43,7 +43,7 @@ public sealed class FirstRunTests
     [Fact]
     public async Task Two_hosts_of_one_machine_with_nothing_set_but_the_key_find_each_other()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         var usual = FreePorts.Take();
         void Nothing(GossipOptions options)
         {
@@ -58,13 +58,13 @@ public sealed class FirstRunTests
         Assert.NotEqual(usual, second.Address.Port);
         Assert.Equal($"{first.Name}-{second.Address.Port}", second.Name);
         foreach (var node in new[] { first, second })
-            await TestCluster.UntilAsync(node, view => view.Nodes.Count(seen => seen.Member.IsLive) == 2);
+            await NodeCluster.UntilAsync(node, view => view.Nodes.Count(seen => seen.Member.IsLive) == 2);
     }
 
     [Fact]
     public async Task A_host_that_was_told_nothing_listens_on_the_loopback_only_and_says_so()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         var node = await cluster.StartAsync("a", options => options.BindAddress = null);
         Assert.StartsWith("127.0.0.1:", node.Address.ToString(), StringComparison.Ordinal);
         Assert.Contains(cluster.Log.Lines, line => line.Text.Contains("set BindAddress to 0.0.0.0", StringComparison.Ordinal));
@@ -74,13 +74,13 @@ public sealed class FirstRunTests
     [Fact]
     public async Task A_host_with_seeds_listens_on_every_address()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         var first = await cluster.StartAsync("a", options => options.BindAddress = "0.0.0.0");
         var second = await cluster.StartAsync("b", options => options.BindAddress = null);
         Assert.DoesNotContain(cluster.Log.Lines, line => line.Text.Contains("only this machine can reach", StringComparison.Ordinal));
         using var client = new TcpClient();
         await client.ConnectAsync(IPAddress.Parse("127.0.0.2"), second.Address.Port); // not the address that it advertises
-        await TestCluster.UntilAsync(first, view => view.Nodes.Count(seen => seen.Member.IsLive) == 2);
+        await NodeCluster.UntilAsync(first, view => view.Nodes.Count(seen => seen.Member.IsLive) == 2);
     }
 
     [Fact]
@@ -91,7 +91,7 @@ public sealed class FirstRunTests
         builder.Services.AddGossip(options =>
         {
             (options.Name, options.Keyring, options.Port, options.Timings) = ("both",
-                Gossip.Node.Sealing.Keyring.Generate(), 0, NodeTimings.Local);
+                Keyring.Generate(), 0, NodeTimings.Local);
             options.AddWorkload("one", 1, one.RunAsync);
         });
         builder.Services.AddGossip(options => options.AddWorkload("two", 1, two.RunAsync));
@@ -110,7 +110,7 @@ public sealed class FirstRunTests
         builder.Services.AddGossip(options =>
         {
             (options.Name, options.Keyring, options.Port, options.Timings) = ("a",
-                Gossip.Node.Sealing.Keyring.Generate(), 0, NodeTimings.Local);
+                Keyring.Generate(), 0, NodeTimings.Local);
             options.AddWorkload("bad", 1, (_, _) => throw new InvalidOperationException("no mail today"));
             options.AddWorkload("worse", 1, (_, stop) =>
             {

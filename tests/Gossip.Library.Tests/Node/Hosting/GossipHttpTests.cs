@@ -19,7 +19,7 @@ public sealed class GossipHttpTests
     public async Task A_host_app_calls_the_copies_of_a_workload_and_the_pods_of_a_service_by_name()
     {
         TestSystem.RequireLinux(TestSystem.LoopbackRange);
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         var port = FreePorts.Take();
         using var listening = new SemaphoreSlim(0);
         async Task AnswerAsync(WorkloadContext context, CancellationToken stop)
@@ -41,7 +41,7 @@ public sealed class GossipHttpTests
                 options.AddOnEveryHost("mailer", AnswerAsync);
             });
         for (var i = 0; i < 2; i++) Assert.True(await listening.WaitAsync(TimeSpan.FromSeconds(60))); // ready does not mean listening
-        await TestCluster.UntilAsync(
+        await NodeCluster.UntilAsync(
             cluster["a"], view => view.Pods.Where(pod => pod.Ready).Select(pod => pod.NodeName).Distinct().Count() == 2);
 
         var services = new ServiceCollection().AddSingleton(cluster["a"]);
@@ -57,7 +57,7 @@ public sealed class GossipHttpTests
             new("spec.ports", Encoding.UTF8.GetBytes($$"""[{"port":80,"targetPort":{{port}}}]""")),
         ];
         await cluster["b"].AskAsync(new CreateObject(new ObjectName("Service", "default", "post"), "v1", [.. fields]));
-        await TestCluster.UntilAsync(cluster["a"], view => view.Endpoints.Any(one => one.Ready.Length == 2));
+        await NodeCluster.UntilAsync(cluster["a"], view => view.Endpoints.Any(one => one.Ready.Length == 2));
         Assert.Equal(["a", "b"], await CallersOf(mail, "http://post/"));
         Assert.Equal("a", await mail.GetStringAsync($"http://127.0.0.1:{port}/"));
         var refused = await Assert.ThrowsAsync<HttpRequestException>(() => mail.GetStringAsync("http://post:81/"));
@@ -67,7 +67,7 @@ public sealed class GossipHttpTests
     [Fact]
     public async Task A_name_resolves_as_soon_as_the_app_has_seen_it()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         var node = await cluster.StartAsync("a");
         var names = new Gossip.Node.Cluster.ClusterNames(node);
         ObjectField[] fields = [new("spec.selector", """{"app":"none"}"""u8.ToArray()), new("spec.ports", """[{"port":80}]"""u8.ToArray())];

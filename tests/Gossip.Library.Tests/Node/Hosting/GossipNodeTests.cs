@@ -29,14 +29,14 @@ public sealed class GossipNodeTests : IDisposable
     [Fact]
     public async Task Three_nodes_find_each_other_and_share_what_one_was_told()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         GossipNode[] nodes = [await cluster.StartAsync("a"), await cluster.StartAsync("b"), await cluster.StartAsync("c")];
-        foreach (var node in nodes) await TestCluster.UntilAsync(node, view => view.Nodes.Count(seen => seen.Member.IsLive) == 3);
+        foreach (var node in nodes) await NodeCluster.UntilAsync(node, view => view.Nodes.Count(seen => seen.Member.IsLive) == 3);
 
         var stored = await StoreAsync(nodes[1], thing);
         foreach (var node in nodes)
         {
-            var view = await TestCluster.UntilAsync(node, view => view.Objects.Any(held => held.Uid == stored.Object.Uid));
+            var view = await NodeCluster.UntilAsync(node, view => view.Objects.Any(held => held.Uid == stored.Object.Uid));
             Assert.Equal(
                 "\"b\"", Encoding.UTF8.GetString(view.Objects.Single(held => held.Uid == stored.Object.Uid)["data.a"]!.Value.Span));
         }
@@ -45,7 +45,7 @@ public sealed class GossipNodeTests : IDisposable
     [Fact]
     public async Task A_node_restarted_on_its_folder_remembers()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         var first = await cluster.StartAsync("a", options => options.DataFolder = folder);
         var stored = await StoreAsync(first, thing);
         await first.StopAsync(CancellationToken.None);
@@ -61,7 +61,7 @@ public sealed class GossipNodeTests : IDisposable
     [Fact]
     public async Task A_log_that_grew_is_replaced_by_a_snapshot_and_nothing_is_lost()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         var first = await cluster.StartAsync("a", options => (options.DataFolder, options.CompactAt) = (folder, 64 * 1024));
         await Task.WhenAll(
             Enumerable.Range(0, 300).Select(i => StoreAsync(first, thing with { Name = $"thing-{i}-{new string('x', 200)}" })));
@@ -84,7 +84,7 @@ public sealed class GossipNodeTests : IDisposable
     public async Task A_node_whose_snapshot_is_damaged_gets_everything_back_and_deletes_nothing(string snapshot)
     {
         const int Things = 60;
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         var keeper = await cluster.StartAsync("keeper");
         Task<GossipNode> ForgetfulAsync() =>
             cluster.StartAsync("forgetful", options => (options.DataFolder, options.CompactAt) = (folder, 64 * 1024));
@@ -93,7 +93,7 @@ public sealed class GossipNodeTests : IDisposable
         var forgetful = await ForgetfulAsync();
         var names = Enumerable.Range(0, Things).Select(i => $"thing-{i}-{new string('x', 200)}");
         await Task.WhenAll(names.Select(name => StoreAsync(keeper, thing with { Name = name })));
-        await TestCluster.UntilAsync(forgetful, view => Count(view) == Things);
+        await NodeCluster.UntilAsync(forgetful, view => Count(view) == Things);
         var filler = (await StoreAsync(forgetful, thing with { Kind = "Secret" })).Object.Name;
         for (var i = 0; !File.Exists(Path.Combine(folder, "snapshot")); i++)
         {
@@ -108,7 +108,7 @@ public sealed class GossipNodeTests : IDisposable
             Assert.IsType<ObjectStored>(await keeper.AskAsync(replace));
         }
         forgetful = await ForgetfulAsync();
-        await TestCluster.UntilAsync(forgetful, view => view.Objects.Any(held => held.Uid == seen.Object.Uid));
+        await NodeCluster.UntilAsync(forgetful, view => view.Objects.Any(held => held.Uid == seen.Object.Uid));
         while (!Stored.Records(folder, cluster.Keyring).Any(record => record.Span[1] == (byte)JournalKind.Context))
             await Task.Delay(20, TestContext.Current.CancellationToken); // another thread writes it
         await forgetful.StopAsync(CancellationToken.None);
@@ -117,7 +117,7 @@ public sealed class GossipNodeTests : IDisposable
         if (snapshot == "gone") File.Delete(path);
         else Stored.Flip(path);
         forgetful = await ForgetfulAsync();
-        await TestCluster.UntilAsync(forgetful, view => Count(view) == Things + 1);
+        await NodeCluster.UntilAsync(forgetful, view => Count(view) == Things + 1);
         Assert.Equal(Things + 1, Count(await keeper.LookAsync()));
     }
 
@@ -125,13 +125,13 @@ public sealed class GossipNodeTests : IDisposable
     public async Task A_workload_is_declared_once_and_runs_as_often_as_asked_for()
     {
         var copies = new Copies();
-        await using (var cluster = new TestCluster())
+        await using (var cluster = new NodeCluster())
         {
             var a = await cluster.StartAsync("a", options => options.AddWorkload("mailer", 3, copies.RunAsync));
             var b = await cluster.StartAsync("b", options => options.AddWorkload("mailer", 3, copies.RunAsync));
             // Also where both declared it because they had not met yet: one of the two declarations counts.
             foreach (var node in new[] { a, b })
-                await TestCluster.UntilAsync(node, view => view.Pods.Length == 3 && view.Pods.All(pod => pod.Ready));
+                await NodeCluster.UntilAsync(node, view => view.Pods.Length == 3 && view.Pods.All(pod => pod.Ready));
             // A replica stops while it moves to the second host, so the count holds only once they are spread.
             await copies.UntilAsync(now => now.Count == 3 && now.ByNode.Count == 2);
         }
@@ -141,18 +141,18 @@ public sealed class GossipNodeTests : IDisposable
     [Fact]
     public async Task A_node_that_is_asked_to_leave_has_left_before_it_stops()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         var a = await cluster.StartAsync("a");
         var b = await cluster.StartAsync("b", options => options.LeaveOnStop = true);
-        foreach (var node in new[] { a, b }) await TestCluster.UntilAsync(node, view => view.Nodes.Count(seen => seen.Member.IsLive) == 2);
+        foreach (var node in new[] { a, b }) await NodeCluster.UntilAsync(node, view => view.Nodes.Count(seen => seen.Member.IsLive) == 2);
         await b.StopAsync(CancellationToken.None);
-        await TestCluster.UntilAsync(a, view => view.Nodes.Any(seen => seen.Member is { Name: "b", State: MemberState.Left }));
+        await NodeCluster.UntilAsync(a, view => view.Nodes.Any(seen => seen.Member is { Name: "b", State: MemberState.Left }));
     }
 
     [Fact]
     public async Task A_temporary_folder_goes_with_its_node()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         var node = await cluster.StartAsync("a");
         var temporary = node.DataFolder;
         Assert.True(Directory.Exists(temporary));
@@ -164,7 +164,7 @@ public sealed class GossipNodeTests : IDisposable
     [Fact]
     public async Task A_second_node_on_a_folder_does_not_start_and_leaves_the_first_alone()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         var first = await cluster.StartAsync("a", options => options.DataFolder = folder);
         await Assert.ThrowsAsync<StoreFault>(() =>
             cluster.StartAsync("b", options => (options.DataFolder, options.DataFolderTimeout) = (folder, TimeSpan.Zero)));
@@ -178,7 +178,7 @@ public sealed class GossipNodeTests : IDisposable
         builder.ConfigureServices(services => services.AddGossip(options =>
         {
             options.Name = "embedded";
-            options.Keyring = Gossip.Node.Sealing.Keyring.Generate();
+            options.Keyring = Keyring.Generate();
             options.Port = 0;
         }));
         using var host = builder.Build();

@@ -18,7 +18,7 @@ public sealed class GossipTests
         builder.Services.AddGossip(options =>
         {
             (options.Name, options.Keyring, options.Port, options.Timings) = ("a",
-                Gossip.Node.Sealing.Keyring.Generate(), 0, NodeTimings.Local);
+                Keyring.Generate(), 0, NodeTimings.Local);
             options.BindAddress = "127.0.0.1";
             configure(options);
         });
@@ -28,7 +28,7 @@ public sealed class GossipTests
     [Fact]
     public async Task A_host_sees_scales_and_asks_why()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         var copies = new Copies();
         void Configure(GossipOptions options) => options.AddWorkload("mailer", 2, copies.RunAsync);
         IGossip gossip = new NodeGossip(await cluster.StartAsync("a", Configure));
@@ -116,7 +116,7 @@ public sealed class GossipTests
     public async Task A_host_is_ready_only_once_it_has_reached_its_seed()
     {
         var port = FreePorts.Take();
-        var key = Gossip.Node.Sealing.Keyring.Generate();
+        var key = Keyring.Generate();
         var builder = Builder(options =>
         {
             options.Name = "joiner";
@@ -146,7 +146,7 @@ public sealed class GossipTests
     [Fact]
     public async Task Gauges_are_live_without_anybody_looking_and_histograms_have_seconds()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         var copies = new Copies();
         var name = $"meter-{Guid.NewGuid():N}"[..20];
         var units = new Dictionary<string, string?>(StringComparer.Ordinal);
@@ -191,7 +191,7 @@ public sealed class GossipTests
     [Fact]
     public async Task Starts_and_stops_are_activities_and_a_run_has_no_current_one()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         var workload = $"w{Guid.NewGuid():N}"[..20];
         var seen = new System.Collections.Concurrent.ConcurrentQueue<string>();
         using var listener = new ActivityListener

@@ -11,7 +11,7 @@ namespace Gossip.Node.Tests.Hosting;
 /// <summary>Apps that share a machine, each with nothing set but its key.</summary>
 public sealed class NeighboursTests : IAsyncDisposable
 {
-    readonly TestCluster shop = new(), blog = new();
+    readonly NodeCluster shop = new(), blog = new();
     readonly int usual = FreePorts.Take();
 
     public async ValueTask DisposeAsync()
@@ -131,7 +131,7 @@ public sealed class NeighboursTests : IAsyncDisposable
     static bool IsAboutStranger(LogLine line) => line.Level >= LogLevel.Warning
         && (line.Text.Contains("dropped a message", StringComparison.Ordinal) || line.Text.Contains("alone:", StringComparison.Ordinal));
 
-    Task<GossipNode> StartAsync(TestCluster app, Action<GossipOptions>? configure = null) => app.StartAsync("", options =>
+    Task<GossipNode> StartAsync(NodeCluster app, Action<GossipOptions>? configure = null) => app.StartAsync("", options =>
     {
         options.Name = options.BindAddress = null;
         options.Port = null;
@@ -144,7 +144,7 @@ public sealed class NeighboursTests : IAsyncDisposable
     static async Task<Uid> AssertClusterAsync(params GossipNode[] hosts)
     {
         var views = await Task.WhenAll(hosts.Select(host =>
-            TestCluster.UntilAsync(host, view => view.Voters is not null && view.Nodes.Count(seen => seen.Member.IsLive) == hosts.Length)));
+            NodeCluster.UntilAsync(host, view => view.Voters is not null && view.Nodes.Count(seen => seen.Member.IsLive) == hosts.Length)));
         using var timeout = new CancellationTokenSource(TestTimeout.Hang);
         foreach (var host in hosts)
             while (await HealthAsync(host) != HealthStatus.Healthy) await Task.Delay(50, timeout.Token);

@@ -15,19 +15,19 @@ public sealed class NodeConditionTests
     };
 
     static Task<ClusterView> UntilShownAsync(GossipNode observer, params NodeCondition[] expected) =>
-        TestCluster.UntilAsync(observer, view => ReportedConditions.Of("b", view).SequenceEqual(expected));
+        NodeCluster.UntilAsync(observer, view => ReportedConditions.Of("b", view).SequenceEqual(expected));
 
     [Fact]
     public async Task Other_nodes_see_a_condition_until_it_is_cleared_or_its_node_leaves()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         var observer = await cluster.StartAsync("a");
         Action<NodeCondition> set = _ => { };
         await cluster.StartAsync("b", options => options.Runtimes.Add(NoRuntime(facts => (set = facts.SetCondition)(Broken))));
         await UntilShownAsync(observer, Broken);
 
         set(Broken with { Message = new string('x', 5000) });
-        await TestCluster.UntilAsync(observer, view => ReportedConditions.Of("b", view).Single().Message.Length is > 1000 and <= 1024);
+        await NodeCluster.UntilAsync(observer, view => ReportedConditions.Of("b", view).Single().Message.Length is > 1000 and <= 1024);
         set(Broken with { Message = "" });
         await UntilShownAsync(observer);
         set(Broken);
@@ -39,7 +39,7 @@ public sealed class NodeConditionTests
     [Fact]
     public async Task A_condition_keeps_its_time_until_its_status_changes()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         Action<NodeCondition> set = _ => { };
         var node = await cluster.StartAsync("b", options => options.Runtimes.Add(NoRuntime(facts => set = facts.SetCondition)));
         async Task<long> SetAsync(NodeCondition condition)
@@ -61,7 +61,7 @@ public sealed class NodeConditionTests
     public async Task A_restart_without_the_problem_clears_its_condition()
     {
         var data = Directory.CreateTempSubdirectory("gossip-conditions-");
-        await using (var cluster = new TestCluster())
+        await using (var cluster = new NodeCluster())
         {
             var before = await cluster.StartAsync("b", options =>
             {

@@ -13,7 +13,7 @@ namespace Gossip.Node.Tests.Hosting;
 public sealed class OwnKeyTests : IAsyncDisposable
 {
     readonly string root = Directory.CreateTempSubdirectory("gossip-own-key-").FullName;
-    readonly TestCluster cluster = new();
+    readonly NodeCluster cluster = new();
     readonly int usual = FreePorts.Take();
 
     string Data => Path.Combine(root, "data");
@@ -150,5 +150,5 @@ public sealed class OwnKeyTests : IAsyncDisposable
     }
 
     static async Task<Uid> ListOfAsync(GossipNode host) =>
-        (await TestCluster.UntilAsync(host, view => view.Voters is not null)).Voters!.Row;
+        (await NodeCluster.UntilAsync(host, view => view.Voters is not null)).Voters!.Row;
 }

@@ -70,7 +70,7 @@ public sealed class PlacementTests
     [Fact]
     public async Task Forty_workloads_run_and_only_on_hosts_that_register_them()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         var ran = new ConcurrentDictionary<string, string>();
         foreach (var host in (string[])["a", "b"])
             await cluster.StartAsync(host, options =>
@@ -83,7 +83,7 @@ public sealed class PlacementTests
                     });
             });
 
-        await TestCluster.UntilAsync(cluster["a"], view => view.Pods.Count(pod => pod.Ready) == 80);
+        await NodeCluster.UntilAsync(cluster["a"], view => view.Pods.Count(pod => pod.Ready) == 80);
 
         Assert.All(ran, run => Assert.StartsWith(run.Value, run.Key, StringComparison.Ordinal));
     }
@@ -91,7 +91,7 @@ public sealed class PlacementTests
     [Fact]
     public async Task Too_many_workloads_stop_the_start_with_the_limit()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
 
         var error = await Assert.ThrowsAsync<GossipStartException>(() => cluster.StartAsync("a", options =>
         {
@@ -116,7 +116,7 @@ public sealed class PlacementTests
     [Fact]
     public async Task A_declared_program_adds_its_runtime_once()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         var created = 0;
         var node = await cluster.StartAsync("a", options =>
         {

@@ -10,9 +10,9 @@ public sealed class RangeOptionsTests
     [Fact]
     public async Task A_joining_node_adopts_the_ranges_and_one_that_names_others_does_not_start()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         await cluster.StartAsync("a", options => (options.PodRange, options.ServiceRange) = ("10.200.0.0/16", "10.201.0.0/24"));
-        var view = await TestCluster.UntilAsync(await cluster.StartAsync("b"), view => RangesRecord.Of(view) is not null);
+        var view = await NodeCluster.UntilAsync(await cluster.StartAsync("b"), view => RangesRecord.Of(view) is not null);
         Assert.Equal("10.201.0.10", RangesRecord.RangesOf(view).Resolver.ToString());
 
         var error = await Assert.ThrowsAsync<GossipStartException>(
@@ -31,7 +31,7 @@ public sealed class RangeOptionsTests
     [InlineData(null, "10.201.0.0/25", "from /12 to /24")]
     public async Task A_bad_range_is_rejected(string? pods, string? services, string reason)
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         var error = await Assert.ThrowsAsync<OptionsValidationException>(
             () => cluster.StartAsync("a", options => (options.PodRange, options.ServiceRange) = (pods, services)));
         Assert.Contains(reason, error.Message, StringComparison.Ordinal);

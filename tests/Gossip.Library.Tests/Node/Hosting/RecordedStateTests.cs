@@ -31,7 +31,7 @@ public sealed class RecordedStateTests
     {
         var found = new ConcurrentDictionary<string, string?>();
         var written = new ConcurrentDictionary<string, bool>();
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         foreach (var name in (string[])["n02", "n01", "n00"])
             await cluster.StartAsync(name, options =>
             {

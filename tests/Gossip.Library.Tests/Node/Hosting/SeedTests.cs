@@ -30,7 +30,7 @@ public sealed class SeedTests : IAsyncDisposable
         Assert.StartsWith("Unhealthy", await LocalApps.HealthAsync(first, "gossip-ready"));
         await apps.StartAsync(At(1));
 
-        await TestCluster.UntilAsync(LocalApps.NodeOf(first), view => view.Voters is not null);
+        await NodeCluster.UntilAsync(LocalApps.NodeOf(first), view => view.Voters is not null);
     }
 
     [Fact]
@@ -81,7 +81,7 @@ public sealed class SeedTests : IAsyncDisposable
     {
         var own = new IPEndPoint(IPAddress.Loopback, FreePorts.Take());
         using var balancer = new TcpProxy(() => own.ToNodeAddress());
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         var node = await cluster.StartAsync("a", options =>
         {
             options.Port = own.Port;

@@ -16,7 +16,7 @@ public sealed class SpreadTests
     [Theory, MemberData(nameof(Starts))]
     public async Task Three_hosts_that_start_at_once_have_a_copy_each(int start)
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         var copies = new Copies();
         var seed = $"127.0.0.1:{FreePorts.Take()}";
         void Configure(GossipOptions options)
@@ -41,7 +41,7 @@ public sealed class SpreadTests
     [Fact]
     public async Task Three_copies_that_are_scaled_to_six_are_two_on_each_of_three_hosts()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         var copies = new Copies();
         void Configure(GossipOptions options) => options.AddWorkload("mailer", 3, copies.RunAsync);
         IGossip gossip = new NodeGossip(await cluster.StartAsync("a", Configure));
@@ -55,7 +55,7 @@ public sealed class SpreadTests
     [Fact]
     public async Task Six_copies_spread_again_over_hosts_that_come_later_and_none_runs_twice()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         var copies = new Copies();
         void Configure(GossipOptions options) => options.AddWorkload("mailer", 6, copies.RunAsync);
         foreach (var name in new[] { "a", "b", "c" }) await cluster.StartAsync(name, Configure);

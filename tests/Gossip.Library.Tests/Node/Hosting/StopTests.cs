@@ -16,7 +16,7 @@ public sealed class StopTests : IDisposable
     [Fact]
     public async Task Code_that_ignores_its_token_is_given_up_within_the_grace()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         using var never = new ManualResetEventSlim();
         var begun = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var node = await cluster.StartAsync("a", options =>
@@ -42,7 +42,7 @@ public sealed class StopTests : IDisposable
     [Theory, InlineData(false), InlineData(true)]
     public async Task The_next_run_starts_after_the_clean_up_and_then_at_once(bool hasFolder)
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         var copies = new Copies();
         var cleanUp = TimeSpan.FromSeconds(2);
         void Configure(GossipOptions options)
@@ -69,7 +69,7 @@ public sealed class StopTests : IDisposable
     [Fact]
     public async Task A_host_alone_stops_as_soon_as_its_code_has_ended()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         var copies = new Copies();
         var node = await cluster.StartAsync("a", options =>
         {
@@ -84,7 +84,7 @@ public sealed class StopTests : IDisposable
     [Fact]
     public async Task A_second_stop_waits_for_the_first()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         var cleanUp = new TaskCompletionSource();
         var node = await StartSingletonAsync(cluster, cleanUp.Task);
 
@@ -101,7 +101,7 @@ public sealed class StopTests : IDisposable
     [Fact]
     public async Task Disposing_cuts_a_stop_short_and_waits_for_it()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         var node = await StartSingletonAsync(cluster, new TaskCompletionSource().Task);
 
         var stopping = node.StopAsync(default);
@@ -111,7 +111,7 @@ public sealed class StopTests : IDisposable
         await stopping;
     }
 
-    static async Task<GossipNode> StartSingletonAsync(TestCluster cluster, Task work)
+    static async Task<GossipNode> StartSingletonAsync(NodeCluster cluster, Task work)
     {
         var begun = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var node = await cluster.StartAsync("a", options =>

@@ -12,7 +12,7 @@ public sealed class UpgradedHostTests
     public async Task The_pods_of_the_host_that_returns_last_wait_for_it_and_the_workload_then_follows_the_code()
     {
         using DataFixture first = new("format-1/host"), second = new("format-1/host-peer");
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         var copies = new Copies();
         Task<GossipNode> StartAsync(string name, DataFixture? data, int replicas) => cluster.StartAsync(name, options =>
         {
@@ -29,11 +29,11 @@ public sealed class UpgradedHostTests
 
         var node = await StartAsync(DataFixture.NodeName, first, replicas: 2);
         var stored = await node.LookAsync();
-        await TestCluster.UntilAsync(
+        await NodeCluster.UntilAsync(
             node, view => view.Nodes[0].Member.Capacity.Unready.Contains("its own pods", StringComparison.Ordinal));
 
         await StartAsync("newcomer", data: null, replicas: 2);
-        await TestCluster.UntilAsync(node, view => Declaration.Read(Mailer(view)) is not null);
+        await NodeCluster.UntilAsync(node, view => Declaration.Read(Mailer(view)) is not null);
         Assert.Equal(0, copies.Count);
 
         await StartAsync("peer", second, replicas: 2);
@@ -44,7 +44,7 @@ public sealed class UpgradedHostTests
         Assert.Equal(Mailer(stored)["spec.template"]!.Value.ToArray(), Mailer(claimed)["spec.template"]!.Value.ToArray());
 
         await StartAsync("later", data: null, replicas: 3);
-        await TestCluster.UntilAsync(node, view => Mailer(view)["spec.replicas"]!.Value.Span.SequenceEqual("3"u8));
+        await NodeCluster.UntilAsync(node, view => Mailer(view)["spec.replicas"]!.Value.Span.SequenceEqual("3"u8));
     }
 
     static ObjectView Mailer(ClusterView view) => view.Objects.Single(stored => stored.Name == Declaration.NameOf("mailer"));

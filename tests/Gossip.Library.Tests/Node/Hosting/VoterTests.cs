@@ -14,7 +14,7 @@ public sealed class VoterTests
     [Fact]
     public async Task Hosts_with_the_same_configuration_get_one_list_and_report_the_loss_of_its_majority()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         var ports = FreePorts.Take(3);
         Task<GossipNode> StartAsync(int at) => cluster.StartAsync($"host-{at}", options =>
         {
@@ -24,16 +24,16 @@ public sealed class VoterTests
         });
 
         GossipNode[] hosts = [await StartAsync(0), await StartAsync(1)];
-        await TestCluster.UntilAsync(hosts[0], view => Alive(view) == 2);
+        await NodeCluster.UntilAsync(hosts[0], view => Alive(view) == 2);
         Assert.Contains("ExpectedHosts", await DegradedAsync(hosts[0]));
 
         hosts = [.. hosts, await StartAsync(2)];
-        var views = await Task.WhenAll(hosts.Select(host => TestCluster.UntilAsync(host, view => view.Voters is not null)));
+        var views = await Task.WhenAll(hosts.Select(host => NodeCluster.UntilAsync(host, view => view.Voters is not null)));
         Assert.Single(views.Select(view => view.Voters!.Row).Distinct());
         Assert.Equal(["host-0", "host-1", "host-2"], views[0].Voters!.Names.ToArray());
 
         foreach (var host in hosts[1..]) await host.DisposeAsync(); // at once, with no time to hand over a vote
-        await TestCluster.UntilAsync(hosts[0], view => Alive(view) == 1);
+        await NodeCluster.UntilAsync(hosts[0], view => Alive(view) == 1);
         Assert.Contains("start or reconnect host-1, host-2", await DegradedAsync(hosts[0]));
     }
 
@@ -41,7 +41,7 @@ public sealed class VoterTests
     [Theory, InlineData(1, 3, true), InlineData(3, 3, false)]
     public async Task A_lease_survives_the_replacement_of_every_host(int hosts, int replacements, bool startsFirst)
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         var (running, started) = (new Queue<GossipNode>(), 0);
         async Task StartAsync() => running.Enqueue(await cluster.StartAsync($"host-{started++}", options =>
         {
@@ -49,7 +49,7 @@ public sealed class VoterTests
             foreach (var host in running) options.Seeds.Add(host.Address.ToString());
         }));
         for (var i = 0; i < hosts; i++) await StartAsync();
-        await TestCluster.UntilAsync(running.Peek(), view => view.Voters?.Names.Length == hosts);
+        await NodeCluster.UntilAsync(running.Peek(), view => view.Voters?.Names.Length == hosts);
         var name = new ObjectName("Lease", "default", "leader");
         var cancel = TestContext.Current.CancellationToken;
         var created = await running.Peek().AskAsync(new CreateObject(name, "coordination.k8s.io/v1", []), cancel);
@@ -62,7 +62,7 @@ public sealed class VoterTests
         }
 
         string[] names = [.. running.Select(host => host.Name)];
-        await TestCluster.UntilAsync(running.Peek(), view => view.Voters?.Names.SequenceEqual(names) == true);
+        await NodeCluster.UntilAsync(running.Peek(), view => view.Voters?.Names.SequenceEqual(names) == true);
         var read = await running.Peek().AskAsync(new ReadObject(name), cancel);
         Assert.Equal(Assert.IsType<ObjectStored>(created).Object.Uid, Assert.IsType<ObjectStored>(read).Object.Uid);
     }

@@ -39,7 +39,7 @@ public sealed class WorkloadTests
         builder.Services.AddGossip(options =>
         {
             (options.Name, options.Keyring, options.Port, options.Timings) = ("a",
-                Gossip.Node.Sealing.Keyring.Generate(), 0, NodeTimings.Local);
+                Keyring.Generate(), 0, NodeTimings.Local);
             options.AddWorkload<MailSender>(copies: 2);
         });
         using (var host = builder.Build())
@@ -63,7 +63,7 @@ public sealed class WorkloadTests
     [Fact]
     public async Task An_exception_is_logged_with_its_stack_under_the_workloads_own_category_and_followed_by_another_run()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         var restarts = new ConcurrentQueue<int>();
         await cluster.StartAsync("a", options =>
         {
@@ -89,7 +89,7 @@ public sealed class WorkloadTests
     /// <summary>Counts the runs of a workload that throws at first and returns after that.</summary>
     static async Task<int> RunsAsync(RestartPolicy policy, int throws, Func<int, bool> areEnough)
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         var runs = 0;
         var node = await cluster.StartAsync("a", options =>
         {
@@ -125,7 +125,7 @@ public sealed class WorkloadTests
     [Fact]
     public async Task What_ran_once_does_not_run_again_when_its_host_leaves()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         var runs = 0;
         void Once(GossipOptions options) => options.AddWorkload("task", 1, (_, _) =>
         {
@@ -134,11 +134,11 @@ public sealed class WorkloadTests
         }, workload => workload.RestartPolicy = RestartPolicy.Once);
         var a = await cluster.StartAsync("a", Once);
         var b = await cluster.StartAsync("b", Once);
-        var done = await TestCluster.UntilAsync(a, view => view.Pods.Any(pod => pod.Phase == Gossip.Core.Tables.PodPhase.Failed));
-        await TestCluster.UntilAsync(b, view => view.Pods.Any(pod => pod.Phase == Gossip.Core.Tables.PodPhase.Failed));
+        var done = await NodeCluster.UntilAsync(a, view => view.Pods.Any(pod => pod.Phase == Gossip.Core.Tables.PodPhase.Failed));
+        await NodeCluster.UntilAsync(b, view => view.Pods.Any(pod => pod.Phase == Gossip.Core.Tables.PodPhase.Failed));
         var (leaves, stays) = done.Pods.Single().NodeName == "a" ? (a, b) : (b, a);
         await leaves.StopAsync(default);
-        await TestCluster.UntilAsync(stays, view => view.Nodes.Count(node => node.Member.IsLive) == 1);
+        await NodeCluster.UntilAsync(stays, view => view.Nodes.Count(node => node.Member.IsLive) == 1);
         await Task.Delay(1000); // an auction takes a fifth of that
         Assert.Equal(1, Volatile.Read(ref runs));
         var copy = (await new Gossip.Node.Cluster.NodeGossip(stays).LookAsync()).Workloads.Single().Running.Single();

@@ -10,7 +10,7 @@ public sealed class LockTests
     [Fact]
     public async Task Hosts_take_turns_with_growing_tokens_and_a_singleton_moves_when_its_host_stops()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         var runs = Channel.CreateUnbounded<(string Node, long Token, CancellationToken Stop)>();
         void Declare(GossipOptions options) => options.AddSingleton("outbox", (context, stop) =>

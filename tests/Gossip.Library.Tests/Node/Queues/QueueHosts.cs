@@ -7,7 +7,7 @@ namespace Gossip.Node.Tests.Queues;
 /// <summary>Three real hosts that the queue tests share. Two have the handlers, and the third only enqueues.</summary>
 public sealed class QueueHosts : IAsyncLifetime
 {
-    readonly TestCluster cluster = new();
+    readonly NodeCluster cluster = new();
     readonly List<ServiceProvider> hosts = [];
     readonly ConcurrentDictionary<string, Func<QueueContext, CancellationToken, Task>> scripts = [];
 
@@ -40,7 +40,7 @@ public sealed class QueueHosts : IAsyncLifetime
             await node.StartAsync(CancellationToken.None);
             seed ??= $"127.0.0.1:{node.Address.Port}";
         }
-        foreach (var host in hosts) await TestCluster.UntilAsync(host.GetRequiredService<GossipNode>(), view => view.Nodes.Length == 3);
+        foreach (var host in hosts) await NodeCluster.UntilAsync(host.GetRequiredService<GossipNode>(), view => view.Nodes.Length == 3);
     }
 
     public async ValueTask DisposeAsync()

@@ -202,7 +202,7 @@ public sealed class QueueTests(QueueHosts hosts) : IClassFixture<QueueHosts>, ID
     [Fact]
     public void Bad_options_are_named_at_the_start()
     {
-        var options = new TestCluster().OptionsOf("a").AddQueue<int>("Mail", (_, _, _) => Task.CompletedTask, queue =>
+        var options = new NodeCluster().OptionsOf("a").AddQueue<int>("Mail", (_, _, _) => Task.CompletedTask, queue =>
             (queue.Concurrency, queue.MaxAttempts, queue.MaxBacklog, queue.Retention) = (0, 0, 0, TimeSpan.Zero));
 
         var errors = new GossipOptionsCheck().Validate(null, options).Failures!.ToArray();

@@ -18,7 +18,7 @@ public sealed class SpanNameTests
             ActivityStarted = spans.Enqueue,
         };
         ActivitySource.AddActivityListener(listener);
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         var node = await cluster.StartAsync("one", options => options.AddQueue<int>("named", (_, _, _) => Task.CompletedTask));
 
         await (await new GossipQueues(node).EnqueueAsync("named", 1)).WaitAsync();

@@ -36,11 +36,11 @@ public sealed class InProcessRuntimeTests : PodRuntimeContract
 
     static Workload Of(string name, Func<WorkloadContext, CancellationToken, Task> run) => new(name, 1, new WorkloadOptions(), run);
 
-    protected override ContainerSpec Container(string name, Behaviour behaviour) => Workload(name, behaviour.ToString());
+    private protected override ContainerSpec Container(string name, Behaviour behaviour) => Workload(name, behaviour.ToString());
 
     static ContainerSpec Workload(string name, string image) => new(name, image, [], [], [], "", [], Resources.Zero, Resources.Zero);
 
-    protected override Task UntilReadyAsync(PodRun pod, string container) => begun.Task.WaitAsync(TimeSpan.FromSeconds(30));
+    private protected override Task UntilReadyAsync(PodRun pod, string container) => begun.Task.WaitAsync(TimeSpan.FromSeconds(30));
 
     [Fact]
     public async Task A_pod_has_the_address_of_its_node() =>

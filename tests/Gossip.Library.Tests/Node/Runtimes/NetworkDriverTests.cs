@@ -24,7 +24,7 @@ public sealed class NetworkDriverTests
     [Fact]
     public async Task Where_there_are_policies_nothing_of_a_pod_runs_before_the_machine_knows_it()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         await cluster.StartAsync("a");
         await cluster["a"].AskAsync(new CreateObject(new ObjectName("NetworkPolicy", "default", "closed"), "networking.k8s.io/v1", []));
         var (network, copies) = (new SlowNetwork(), new Copies());
@@ -33,7 +33,7 @@ public sealed class NetworkDriverTests
             options.Network = _ => network;
             options.AddWorkload("mailer", 1, copies.RunAsync);
         });
-        await TestCluster.UntilAsync(cluster["b"], view => view.Pods.Any(pod => pod.Ip.Length > 0));
+        await NodeCluster.UntilAsync(cluster["b"], view => view.Pods.Any(pod => pod.Ip.Length > 0));
         Assert.Equal(0, copies.Count);
         network.Written.SetResult();
         await copies.UntilAsync(now => now.Count == 1);

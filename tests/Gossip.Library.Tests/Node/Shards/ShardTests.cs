@@ -34,7 +34,7 @@ public sealed class ShardTests
     [InlineData(true)]
     public async Task A_new_host_takes_its_share_and_a_stopping_host_hands_over_without_overlap(bool exclusive)
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new NodeCluster();
         void Declare(GossipOptions options) => options.AddShards("tenants", 12, ServeAsync, shards => shards.Exclusive = exclusive);
         var client = new GossipShards(await cluster.StartAsync("client"));
         await cluster.StartAsync("a", Declare);

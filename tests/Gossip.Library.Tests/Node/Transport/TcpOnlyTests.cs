@@ -11,7 +11,7 @@ namespace Gossip.Node.Tests.Transport;
 /// <summary>Real nodes on networks that pass no UDP.</summary>
 public sealed class TcpOnlyTests : IAsyncDisposable
 {
-    readonly TestCluster cluster = new();
+    readonly NodeCluster cluster = new();
     readonly List<TcpProxy> proxies = [];
 
     public async ValueTask DisposeAsync()
@@ -29,11 +29,11 @@ public sealed class TcpOnlyTests : IAsyncDisposable
         var second = await StartBehindProxyAsync("b", rejectsUdp);
         await StartBehindProxyAsync("c", rejectsUdp);
 
-        await TestCluster.UntilAsync(second, view => view.Voters?.Ids.Length == 3
+        await NodeCluster.UntilAsync(second, view => view.Voters?.Ids.Length == 3
             && view.Nodes.All(node => node.Member is { State: MemberState.Alive, DownPaths: LinkPaths.None }));
         await cluster.StopAsync("c");
 
-        await TestCluster.UntilAsync(first, view => view.Nodes.Any(node => node.Member is { Name: "c", State: MemberState.Left }));
+        await NodeCluster.UntilAsync(first, view => view.Nodes.Any(node => node.Member is { Name: "c", State: MemberState.Left }));
     }
 
     [Fact]
@@ -50,7 +50,7 @@ public sealed class TcpOnlyTests : IAsyncDisposable
             options.Seeds[0] = proxies[0].EndPoint.ToString();
         });
 
-        await TestCluster.UntilAsync(newcomer, view => view.Nodes.Count(node => node.Member.IsLive) == 2);
+        await NodeCluster.UntilAsync(newcomer, view => view.Nodes.Count(node => node.Member.IsLive) == 2);
         Assert.DoesNotContain(cluster.Log.Lines, line => line.Level == LogLevel.Warning && line.Text.Contains("dropped a message"));
     }
 

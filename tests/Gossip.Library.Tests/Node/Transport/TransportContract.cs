@@ -49,14 +49,14 @@ public abstract class TransportContract : IAsyncLifetime
         return bytes;
     }
 
-    protected static void Same(NodeAddress from, byte[] bytes, (NodeAddress From, byte[] Bytes) arrived)
+    private protected static void Same(NodeAddress from, byte[] bytes, (NodeAddress From, byte[] Bytes) arrived)
     {
         Assert.Equal(from, arrived.From);
         Assert.Equal(bytes, arrived.Bytes);
     }
 
     /// <summary>An address where nobody listens (any more).</summary>
-    protected async Task<NodeAddress> NobodyAsync()
+    private protected async Task<NodeAddress> NobodyAsync()
     {
         await using var gone = Create(Keyring);
         return gone.Address;

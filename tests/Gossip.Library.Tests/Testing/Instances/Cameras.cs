@@ -15,7 +15,7 @@ sealed class Cameras : IAsyncDisposable
 
     public Action<InstanceOptions> Options { get; set; } = _ => { };
 
-    public Action<Node.GossipOptions> Configure { get; set; } = _ => { };
+    public Action<GossipOptions> Configure { get; set; } = _ => { };
 
     public Func<TestHost, bool> Declares { get; set; } = _ => true;
 

@@ -185,7 +185,7 @@ public sealed class RouteFilterTests : IAsyncDisposable
     {
         public override void OnActionExecuting(ActionExecutingContext context)
         {
-            var host = context.HttpContext.RequestServices.GetRequiredService<Node.IGossip>().Name;
+            var host = context.HttpContext.RequestServices.GetRequiredService<IGossip>().Name;
             if (host == "host-0") context.Result = new StatusCodeResult(403);
         }
     }

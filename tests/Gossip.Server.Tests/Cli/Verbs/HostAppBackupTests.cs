@@ -142,7 +142,7 @@ public sealed class HostAppBackupTests : IDisposable
             Assert.Equal((2, ""), (run.ExitCode, run.Output));
         }
         File.WriteAllText(PathOf("backup"), text);
-        SecretFile.Replace(PathOf("key"), Node.Sealing.Keyring.Generate().Reveal());
+        SecretFile.Replace(PathOf("key"), Keyring.Generate().Reveal());
         Assert.Contains("encrypted with another key", (await RestoreAsync(target)).Error);
         Assert.Empty(await target.StoredAsync());
 

@@ -231,7 +231,7 @@ public sealed class RunOptionsTests : IDisposable
                 data.FullName, NodeId.Of("a"), NodeAddress.V4(0x7F000001, 1), [], note => notes.Add(note.Event));
             var runtime = create(facts);
             if (runtime is null) continue;
-            texts.Add($"{runtime.Classes[0]} {runtime.NodeLabels[ProcessRuntime.IsolationLabel]}");
+            texts.Add($"{runtime.Classes[0]} {runtime.NodeLabels[ProcessPodRuntime.IsolationLabel]}");
             runtime.DisposeAsync().AsTask().GetAwaiter().GetResult();
         }
         data.Delete(recursive: true);

@@ -60,7 +60,7 @@ public class EvictionTests
     [Theory]
     [InlineData(RefusedBecause.Unavailable, 429)]
     [InlineData(RefusedBecause.Invalid, 500)]
-    public async Task Kubectl_tries_again_when_nobody_can_say_and_gives_up_on_several_budgets(RefusedBecause because, int code)
+    internal async Task Kubectl_tries_again_when_nobody_can_say_and_gives_up_on_several_budgets(RefusedBecause because, int code)
     {
         await using var served = await ServeAsync(new FakeCluster { Evicts = _ => new Refused(because, "why") }.WithNode("n1", "process"));
         var (got, status) = await served.PostAsync($"{Pods}/p/eviction", Eviction());

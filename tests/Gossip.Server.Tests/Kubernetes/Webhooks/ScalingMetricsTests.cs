@@ -122,7 +122,7 @@ public sealed class ScalingMetricsTests : IAsyncLifetime
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddGossip(options =>
         {
-            options.Keyring = Node.Sealing.Keyring.Generate();
+            options.Keyring = Keyring.Generate();
             options.BindAddress = "127.0.0.1";
             options.Port = 0;
         });

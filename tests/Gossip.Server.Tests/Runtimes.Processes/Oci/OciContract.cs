@@ -38,10 +38,10 @@ public abstract class OciContract : PodPolicyContract
         return OciRuntime.TryCreate(Facts, Runc, Policy) ?? throw new InvalidOperationException(Conditions.Last().Message);
     }
 
-    protected override ContainerSpec Shell(string name, string script) =>
+    private protected override ContainerSpec Shell(string name, string script) =>
         Of(DirectoryImages.Busybox, name) with { Command = ["sh", "-c", script.Replace("$", "$$", StringComparison.Ordinal)] };
 
-    protected static ContainerSpec Of(string image, string name = "main") =>
+    private protected static ContainerSpec Of(string image, string name = "main") =>
         new(name, image, [], [], [], "", [], Resources.Zero, Resources.Zero);
 
     public override async ValueTask DisposeAsync()

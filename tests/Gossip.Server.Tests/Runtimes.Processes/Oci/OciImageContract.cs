@@ -14,7 +14,7 @@ public abstract class OciImageContract : OciContract
         ("/etc/group", "app:x:102:\nlogs:x:4:other,app\n"),
     ];
 
-    protected async Task<(ContainerExited End, string Log)> RunToEndAsync(PodLaunch launch)
+    private protected async Task<(ContainerExited End, string Log)> RunToEndAsync(PodLaunch launch)
     {
         await PrepareAsync(launch);
         await StartAsync(launch);

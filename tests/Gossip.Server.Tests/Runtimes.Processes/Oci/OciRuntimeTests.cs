@@ -190,7 +190,7 @@ public class OciRuntimeTests : OciImageContract
         var launch = await RunAsync(Launch(Shell("main", $"until wget -qO- {ip} 2>/dev/null; do sleep 0.05; done; {Forever}")));
 
         Assert.Equal("process\nready\n", await LogAsync(launch.Pod, "main"));
-        Assert.True(await ProcessRuntime.EndAllAsync(Data));
+        Assert.True(await ProcessPodRuntime.EndAllAsync(Data));
         await Task.WhenAll(Reports.Await<ContainerExited>(), theirs.Await<ContainerExited>());
         await processes.StopAsync(other.Pod, TimeSpan.Zero, default);
     }

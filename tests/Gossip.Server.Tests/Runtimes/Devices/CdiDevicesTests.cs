@@ -13,8 +13,8 @@ public sealed class CdiDevicesTests : IDisposable
     [Fact]
     public void Devices_are_numbered_across_the_models_of_their_kind()
     {
-        var node = Core.Primitives.Devices.WholeOnes("gpu", "T4", 2).With(Core.Primitives.Devices.WholeOnes("npu", "X", 4))
-            .With(Core.Primitives.Devices.WholeOnes("gpu", "A10", 2));
+        var node = Gossip.Devices.WholeOnes("gpu", "T4", 2).With(Gossip.Devices.WholeOnes("npu", "X", 4))
+            .With(Gossip.Devices.WholeOnes("gpu", "A10", 2));
         Write("a.json", "a.com/gpu", "0", "1", "2", "3");
         Write("b.json", "a.com/npu", "2", "3");
 

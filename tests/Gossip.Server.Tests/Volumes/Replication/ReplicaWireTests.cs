@@ -31,7 +31,7 @@ public sealed class ReplicaWireTests
     public void What_release_0_3_leaves_out_reads_as_unknown()
     {
         Assert.Equal(new ReplicaResponse(true), ReplicaWire.ReadResponse(Parse("""{"serving":true,"mounted":false}"""), 7));
-        Assert.Equal(CopyState.None, ReplicaWire.ReadRequest("replica.check", Parse($$"""{"claim":"{{Claim}}"}"""))!.Session);
+        Assert.Equal(CopyStatus.None, ReplicaWire.ReadRequest("replica.check", Parse($$"""{"claim":"{{Claim}}"}"""))!.Session);
         Assert.Null(ReplicaWire.ReadRequest("replica.later", []));
     }
 

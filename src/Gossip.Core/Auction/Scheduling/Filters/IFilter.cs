@@ -1,12 +1,13 @@
-using System.ComponentModel;
+using Gossip.Core;
+using Gossip.Core.Scheduling;
+using Gossip.Core.Scheduling.Filters;
 using Gossip.Core.Templates;
 
-namespace Gossip.Core.Scheduling.Filters;
+namespace Gossip;
 
 /// <summary>
 /// One hard rule of placement. The built-in ones are pure and allocate only to say no; a host app's own runs at the edge.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IFilter
 {
     /// <summary>The name that `why` shows.</summary>
@@ -24,7 +25,6 @@ public interface IFilter
 /// <param name="Cause">The same of many nodes, so that alike ones can be counted: <c>lack cpu</c>, <c>are cordoned</c>.</param>
 /// <param name="Near">By how much the node misses, where nodes differ in that: <c>lacks 0.5 cpu</c>.</param>
 /// <param name="Miss">The same as a number that puts the nodes of one cause in order, the nearest first.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct FilterVerdict(string? Reason, string? Cause = null, string? Near = null, long Miss = 0)
 {
     /// <summary>The pod may run there.</summary>

@@ -1,13 +1,14 @@
-using System.ComponentModel;
+using Gossip.Core;
+using Gossip.Core.Scheduling;
+using Gossip.Core.Scheduling.Scores;
 using Gossip.Core.Templates;
 
-namespace Gossip.Core.Scheduling.Scores;
+namespace Gossip;
 
 /// <summary>
 /// One preference of placement, in integers, so that every machine computes the same. Its weight is for
 /// <see cref="SchedulingRules"/> to say. The built-in ones are pure and allocate nothing; a host app's own runs at the edge.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IScore
 {
     /// <summary>The name that `why` and weights use.</summary>

@@ -22,7 +22,7 @@ enum ReplicaOperation
 }
 
 /// <summary>What one node asks of another about its copy. The response is <see cref="ReplicaResponse"/>, or a rejection.</summary>
-sealed record ReplicaRequest(Uid Claim, ReplicaOperation Operation, long Session = CopyState.None) : VolumeRequest(Claim)
+sealed record ReplicaRequest(Uid Claim, ReplicaOperation Operation, long Session = CopyStatus.None) : VolumeRequest(Claim)
 {
     /// <summary>Of the owner's image, for <see cref="ReplicaOperation.Serve"/>.</summary>
     public long Size { get; init; }
@@ -39,7 +39,7 @@ sealed record ReplicaResponse(bool IsServing) : Reply
 {
     public bool IsMounted { get; init; }
 
-    /// <inheritdoc cref="CopyState.IsClean"/>
+    /// <inheritdoc cref="CopyStatus.IsClean"/>
     public bool IsClean { get; init; }
 
     /// <summary>Of its disk.</summary>

@@ -27,7 +27,7 @@ abstract record VolumeRequest(Uid Claim) : DisklessRequest;
 /// is something to do or it is time to look again.
 /// </summary>
 /// <param name="Error">Why the last order failed; null if none did.</param>
-sealed record ReportCopy(Uid Claim, CopyState Copy, string? Error) : VolumeRequest(Claim);
+sealed record ReportCopy(Uid Claim, CopyStatus Copy, string? Error) : VolumeRequest(Claim);
 
 /// <param name="Tasks">To begin in the background. Each ends with a <see cref="ReportTask"/>.</param>
 /// <param name="Sessions">Tasks of other sessions are cancelled.</param>

@@ -56,7 +56,7 @@ sealed class ReplicaPlanner(IMemberList members, SlotTable slots, ClaimBook clai
         return error;
     }
 
-    public VolumeGoals Plan(LocalVolume volume, VolumeRecord? record, CopyState copy, Instant now)
+    public VolumeGoals Plan(LocalVolume volume, VolumeRecord? record, CopyStatus copy, Instant now)
     {
         IsNeededByOwner = false;
         if (wish?.HasLapsed(now) == true) wish = null;
@@ -67,7 +67,7 @@ sealed class ReplicaPlanner(IMemberList members, SlotTable slots, ClaimBook clai
         return AsOther(record, group, copy, now);
     }
 
-    VolumeGoals AsOther(VolumeRecord record, VolumeGroup group, CopyState copy, Instant now)
+    VolumeGoals AsOther(VolumeRecord record, VolumeGroup group, CopyStatus copy, Instant now)
     {
         var owner = Find(record.Owner);
         if (Self.IsShuttingDown)

@@ -11,29 +11,29 @@ namespace Gossip.Core.Volumes;
 static class VolumeRules
 {
     public static VolumeStep Next(
-        string self, LocalVolume volume, VolumeRecord? record, CopyState copy, Peers peers, VolumeGoals goals) =>
+        string self, LocalVolume volume, VolumeRecord? record, CopyStatus copy, Peers peers, VolumeGoals goals) =>
         record is null ? goals.Stops ? Stop(copy) : Found(self, volume, copy)
         : record.Owner == self ? AsOwner(record, copy, peers, goals)
         : AsOther(self, record, copy, goals);
 
     /// <summary>Whether a node lets the owner overwrite its copy. The record must have been read after the request arrived.</summary>
-    public static bool MayServe(string self, VolumeRecord? record, CopyState copy, long session) =>
+    public static bool MayServe(string self, VolumeRecord? record, CopyStatus copy, long session) =>
         record?.SessionOf(self) == session && !(record.IsInSync && record.Replica == self) && copy.Serving != session;
 
     /// <summary>Whether a former owner goes on as the replica without catching up. The record must be as fresh.</summary>
-    public static bool MayServeAsItIs(string self, VolumeRecord? record, CopyState copy, long session) =>
+    public static bool MayServeAsItIs(string self, VolumeRecord? record, CopyStatus copy, long session) =>
         record is { IsInSync: true } && record.Replica == self && record.Session == session && copy.IsClean;
 
     /// <summary>A daemon that has ended may have lost writes that were not synced yet.</summary>
-    public static bool MayConfirm(CopyState copy, long session) => copy.Serving == session;
+    public static bool MayConfirm(CopyStatus copy, long session) => copy.Serving == session;
 
     /// <summary>For an operator who accepts the loss of the writes that this copy lacks; null if it is not whole.</summary>
-    public static VolumeRecord? Force(string self, LocalVolume volume, VolumeRecord? record, CopyState copy) =>
-        copy is { HasFiles: true, Version: > CopyState.None }
+    public static VolumeRecord? Force(string self, LocalVolume volume, VolumeRecord? record, CopyStatus copy) =>
+        copy is { HasFiles: true, Version: > CopyStatus.None }
             ? new VolumeRecord((record?.Epoch ?? volume.Epoch) + 1, (record?.Version ?? copy.Version.Value) + 1, self)
             : null;
 
-    static VolumeStep Found(string self, LocalVolume volume, CopyState copy)
+    static VolumeStep Found(string self, LocalVolume volume, CopyStatus copy)
     {
         if (volume.Node != self) return VolumeAction.Nothing;
 
@@ -43,13 +43,13 @@ static class VolumeRules
         if (copy.Version is null && (copy.HasFiles || volume.State == FilesState.New)) return VolumeAction.Create;
 
         // If the record was lost, a replica may have taken over before that, unless there was none.
-        var isOnlyCopy = copy is { Version: 1 } or { Mount: MountState.Mounted, Writer: CopyState.None };
+        var isOnlyCopy = copy is { Version: 1 } or { Mount: MountState.Mounted, Writer: CopyStatus.None };
         return isOnlyCopy && copy is { HasFiles: true, Version: { } version }
             ? Swap(new VolumeRecord(volume.Epoch + 1, version, self))
             : VolumeAction.WaitForOperator;
     }
 
-    static VolumeStep AsOther(string self, VolumeRecord record, CopyState copy, VolumeGoals goals)
+    static VolumeStep AsOther(string self, VolumeRecord record, CopyStatus copy, VolumeGoals goals)
     {
         if (copy.Mount != MountState.Unmounted) return VolumeAction.Unmount;
         if (copy.Serving is { } session && (session != record.SessionOf(self) || goals.Stops)) return VolumeAction.StopServing;
@@ -59,7 +59,7 @@ static class VolumeRules
         return record.IsInSync && copy.HasFiles && copy.Version < record.Version ? VolumeAction.RemoveCopy : VolumeAction.Nothing;
     }
 
-    static VolumeStep AsOwner(VolumeRecord record, CopyState copy, Peers peers, VolumeGoals goals)
+    static VolumeStep AsOwner(VolumeRecord record, CopyStatus copy, Peers peers, VolumeGoals goals)
     {
         if (copy.Serving is not null) return VolumeAction.StopServing;
         if (copy.Mount == MountState.Unmounted) return Recover(record, copy, peers.Replica, goals);
@@ -71,7 +71,7 @@ static class VolumeRules
     }
 
     /// <summary>A replica whose daemon kept running has every write, whatever happened to this disk. So it is preferred.</summary>
-    static VolumeStep Recover(VolumeRecord record, CopyState copy, PeerState replica, VolumeGoals goals)
+    static VolumeStep Recover(VolumeRecord record, CopyStatus copy, PeerState replica, VolumeGoals goals)
     {
         if (record.IsInSync)
         {
@@ -91,18 +91,18 @@ static class VolumeRules
         return record.Replica != "" ? Change(record.Alone, copy) : VolumeAction.Mount;
     }
 
-    static VolumeStep Alone(VolumeRecord record, CopyState copy, Peers peers, VolumeGoals goals)
+    static VolumeStep Alone(VolumeRecord record, CopyStatus copy, Peers peers, VolumeGoals goals)
     {
-        if (copy.Writer != CopyState.None) return VolumeAction.WriteAlone;
+        if (copy.Writer != CopyStatus.None) return VolumeAction.WriteAlone;
         if (peers.IsStalled) return VolumeAction.Unmount;
         if (goals.Grows || goals.Stops) return Stop(copy);
         if (goals.Replica != "") return Change(record.With(goals.Replica), copy);
         return goals.IsVersionDue ? Change(record.Next, copy) : VolumeAction.Nothing;
     }
 
-    static VolumeStep CatchingUp(VolumeRecord record, CopyState copy, PeerState replica, VolumeGoals goals)
+    static VolumeStep CatchingUp(VolumeRecord record, CopyStatus copy, PeerState replica, VolumeGoals goals)
     {
-        var isNew = copy.Writer == CopyState.None;
+        var isNew = copy.Writer == CopyStatus.None;
         if (goals.Grows || !isNew && copy.Writer != record.Session) return Change(record.Alone, copy);
         if (goals.Stops) return Stop(copy);
         if (isNew) return replica.Endpoint is null ? VolumeAction.Serve : VolumeAction.Connect;
@@ -110,7 +110,7 @@ static class VolumeRules
         return ChangeBoth(record.Next with { IsInSync = true }, copy, replica);
     }
 
-    static VolumeStep InSync(VolumeRecord record, CopyState copy, Peers peers, VolumeGoals goals)
+    static VolumeStep InSync(VolumeRecord record, CopyStatus copy, Peers peers, VolumeGoals goals)
     {
         var (replica, successor, _) = peers;
 
@@ -121,7 +121,7 @@ static class VolumeRules
         if (copy.Writer != record.Session && copy.SecondWriter != record.Session) return Change(record.Alone, copy);
 
         // It still sends to a node that the record has dropped.
-        if (copy.SecondWriter != CopyState.None && copy.SecondWriter != record.SuccessorSession) return VolumeAction.StopWriter;
+        if (copy.SecondWriter != CopyStatus.None && copy.SecondWriter != record.SuccessorSession) return VolumeAction.StopWriter;
         if (goals.Grows) return copy.Freeze == FreezeState.Done ? Change(record.Alone, copy) : VolumeAction.Quiesce;
         if (goals.HandsOver || goals.Stops) return Stop(copy);
         if (goals.Successor != record.Successor)
@@ -131,7 +131,7 @@ static class VolumeRules
     }
 
     /// <summary>The replica gets every write until the one swap that gives its place to the successor.</summary>
-    static VolumeStep Replacing(VolumeRecord record, CopyState copy, Peers peers)
+    static VolumeStep Replacing(VolumeRecord record, CopyStatus copy, Peers peers)
     {
         var successor = peers.Successor;
         if (copy.SecondWriter != record.SuccessorSession)
@@ -145,18 +145,18 @@ static class VolumeRules
         return ChangeBoth(record.Succeeded, copy, successor) with { IsForSuccessor = true };
     }
 
-    static bool IsCurrent(CopyState copy, VolumeRecord record) => copy.HasFiles && copy.Version >= record.Version;
+    static bool IsCurrent(CopyStatus copy, VolumeRecord record) => copy.HasFiles && copy.Version >= record.Version;
 
-    static VolumeStep Stop(CopyState copy) =>
+    static VolumeStep Stop(CopyStatus copy) =>
         copy.Mount == MountState.Unmounted ? VolumeAction.Nothing
         : copy.Freeze == FreezeState.Done ? VolumeAction.Unmount
         : VolumeAction.Quiesce;
 
     /// <summary>For a record in which the peer is in sync.</summary>
-    static VolumeStep ChangeBoth(VolumeRecord next, CopyState copy, PeerState peer) =>
+    static VolumeStep ChangeBoth(VolumeRecord next, CopyStatus copy, PeerState peer) =>
         peer.Confirmed < next.Version ? new VolumeStep(VolumeAction.Confirm, next) : Change(next, copy);
 
-    static VolumeStep Change(VolumeRecord next, CopyState copy) =>
+    static VolumeStep Change(VolumeRecord next, CopyStatus copy) =>
         copy.Version >= next.Version ? Swap(next) : new VolumeStep(VolumeAction.StoreVersion, next);
 
     static VolumeStep Swap(VolumeRecord next) => new(VolumeAction.Swap, next);

@@ -122,7 +122,7 @@ sealed record PodOwnership(PodId Pod, PodTemplate Template, ReadOnlyMemory<byte>
         List<KeyValuePair<string, string>> pairs = [];
         for (var left = Codec.ReadCount(ref reader, MaxCount, Field) / 2; left > 0; left--)
             pairs.Add(new(Codec.ReadText(ref reader, Limits.ObjectBytes, Field), Codec.ReadText(ref reader, Limits.ObjectBytes, Field)));
-        return Primitives.Labels.Of(pairs);
+        return Gossip.Labels.Of(pairs);
     }
 
     static byte[] ReadBytes(ref MessagePackReader reader) => reader.ReadBytes() is { } bytes ? bytes.ToArray() : [];
@@ -162,7 +162,7 @@ sealed record PodOwnership(PodId Pod, PodTemplate Template, ReadOnlyMemory<byte>
         writer.Write(Owners.Span);
         if (Labels is null) writer.WriteNil();
         else writer.WriteArrayHeader(2 * Labels.Count);
-        foreach (var (key, value) in Labels ?? Primitives.Labels.Empty)
+        foreach (var (key, value) in Labels ?? Gossip.Labels.Empty)
         {
             writer.Write(key);
             writer.Write(value);

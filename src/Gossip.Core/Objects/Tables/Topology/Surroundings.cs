@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Gossip.Core.Primitives;
 
 namespace Gossip.Core.Tables.Topology;
@@ -7,8 +6,7 @@ namespace Gossip.Core.Tables.Topology;
 /// The pods around, as one pod that is to be placed sees them: its rules, and every count without itself, for a pod
 /// that is moved must not stand in its own way. The default one knows of no rules.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Surroundings
+readonly record struct Surroundings
 {
     readonly PlacedPods? placed;
     readonly Slot? slot;

@@ -144,22 +144,19 @@ public class VictimSelectionTests
         Assert.Equal(PreemptionCost.None, plan.Cost);
     }
 
-    public static TheoryData<string, PreemptionCost, PreemptionCost> Orders()
+    [Fact]
+    public void The_better_bid_is_the_one_with_the_cheaper_victims()
     {
         var cost = new PreemptionCost(1, 100, 1000, 3, new Stamp(50));
-        return new()
-        {
-            { "fewer violations", cost with { Violations = 0, Greatest = 999 }, cost },
-            { "lower greatest victim", cost with { Greatest = 99, Sum = 9999 }, cost },
-            { "smaller sum", cost with { Sum = 999, Victims = 9 }, cost },
-            { "fewer victims", cost with { Victims = 2, Since = new Stamp(1) }, cost },
-            { "greatest victims admitted later", cost with { Since = new Stamp(51) }, cost },
-        };
+
+        AssertBetter("fewer violations", cost with { Violations = 0, Greatest = 999 }, cost);
+        AssertBetter("lower greatest victim", cost with { Greatest = 99, Sum = 9999 }, cost);
+        AssertBetter("smaller sum", cost with { Sum = 999, Victims = 9 }, cost);
+        AssertBetter("fewer victims", cost with { Victims = 2, Since = new Stamp(1) }, cost);
+        AssertBetter("greatest victims admitted later", cost with { Since = new Stamp(51) }, cost);
     }
 
-    [Theory]
-    [MemberData(nameof(Orders))]
-    public void The_better_bid_is_the_one_with(string what, PreemptionCost better, PreemptionCost worse)
+    static void AssertBetter(string what, PreemptionCost better, PreemptionCost worse)
     {
         Assert.True(better.CompareTo(worse) < 0, what);
         Assert.True(worse.CompareTo(better) > 0, what);

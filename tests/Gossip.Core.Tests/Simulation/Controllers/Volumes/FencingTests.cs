@@ -36,7 +36,7 @@ public class FencingTests
     [Fact]
     public void A_restarted_owner_prefers_a_replica_that_kept_running_to_its_own_disk()
     {
-        var copy = new CopyState { HasFiles = true, Version = 5 };
+        var copy = new CopyStatus { HasFiles = true, Version = 5 };
         var peers = Peers.None with { Replica = new PeerState { State = ReplicaState.Serving } };
 
         Assert.Equal("b", VolumeRules.Next("a", Volume, Paired, copy, peers, new VolumeGoals()).Record?.Owner);
@@ -45,7 +45,7 @@ public class FencingTests
     [Fact]
     public void A_replica_that_missed_a_write_is_dropped_before_the_owner_unmounts()
     {
-        var copy = new CopyState { HasFiles = true, Version = 6, Mount = MountState.Broken, Writer = 3, ReplicaMissedWrite = true };
+        var copy = new CopyStatus { HasFiles = true, Version = 6, Mount = MountState.Broken, Writer = 3, ReplicaMissedWrite = true };
 
         var step = VolumeRules.Next("a", Volume, Paired, copy, Peers.None, new VolumeGoals());
 
@@ -56,7 +56,7 @@ public class FencingTests
     public void A_successor_is_dropped_before_a_new_writer_starts_without_it()
     {
         var record = Paired.WithSuccessor("c");
-        var copy = new CopyState { HasFiles = true, Version = 7, Mount = MountState.Mounted };
+        var copy = new CopyStatus { HasFiles = true, Version = 7, Mount = MountState.Mounted };
         var peers = Peers.None with { Replica = new PeerState { State = ReplicaState.Serving, Confirmed = 7 } };
 
         var step = VolumeRules.Next("a", Volume, record, copy, peers, new VolumeGoals { Replica = "b", Successor = "c" });
@@ -66,10 +66,10 @@ public class FencingTests
 
     [Theory]
     [InlineData(4L, true)]
-    [InlineData(CopyState.None, false)]
+    [InlineData(CopyStatus.None, false)]
     public void A_stale_copy_is_promoted_only_by_an_operator_and_only_if_it_is_whole(long version, bool mayBeForced)
     {
-        var copy = new CopyState { HasFiles = true, Version = version };
+        var copy = new CopyStatus { HasFiles = true, Version = version };
 
         foreach (var record in (VolumeRecord[])[Paired, Paired.Alone, Paired.Alone.With("b")])
         {
@@ -82,7 +82,7 @@ public class FencingTests
     [Fact]
     public void A_used_volume_without_files_is_not_created_again()
     {
-        var step = VolumeRules.Next("a", Volume, null, new CopyState(), Peers.None, new VolumeGoals());
+        var step = VolumeRules.Next("a", Volume, null, new CopyStatus(), Peers.None, new VolumeGoals());
 
         Assert.Equal(VolumeAction.WaitForOperator, step.Action);
     }

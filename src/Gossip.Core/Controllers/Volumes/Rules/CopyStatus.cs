@@ -15,7 +15,7 @@ sealed record ReplicaEndpoint(long Session, string Address, int Port, string Key
 /// <summary>
 /// What a machine observes of its own copy of a volume. After the node's restart, the daemons that survived tell most of it.
 /// </summary>
-sealed record CopyState
+sealed record CopyStatus
 {
     /// <summary>The <see cref="Version"/> of a copy that is being overwritten, and the <see cref="Writer"/> without a replica.</summary>
     public const long None = 0;

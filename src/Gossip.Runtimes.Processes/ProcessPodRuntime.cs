@@ -18,7 +18,7 @@ namespace Gossip.Runtimes.Processes;
 /// machine's files and processes, and limits of cpu and memory are counted by the scheduler but not enforced.
 /// </summary>
 /// <remarks>Disposing it leaves the pods running, as does the death of the node. See <c>docs/reference/process-runtime.md</c>.</remarks>
-public sealed class ProcessRuntime : IPodRuntime, IPodStatistics
+sealed class ProcessPodRuntime : IPodRuntime, IPodStatistics
 {
     /// <summary>The label by which a node says how far it isolates: <c>none</c> or <c>namespaces</c>.</summary>
     public const string IsolationLabel = "gossip.dev/process-isolation";
@@ -34,10 +34,10 @@ public sealed class ProcessRuntime : IPodRuntime, IPodStatistics
 
     /// <summary>Finds out whether the machine can isolate pods.</summary>
     /// <exception cref="PlatformNotSupportedException">This machine cannot; ask <see cref="Obstacle"/> first.</exception>
-    public ProcessRuntime(ProcessRuntimeOptions options) : this(options, context => new ProgramDriver(context)) { }
+    public ProcessPodRuntime(ProcessRuntimeOptions options) : this(options, context => new ProgramDriver(context)) { }
 
     /// <summary>The OCI runtime is this one with another driver.</summary>
-    internal ProcessRuntime(ProcessRuntimeOptions options, Func<ProcessContext, IContainerDriver> createDriver)
+    internal ProcessPodRuntime(ProcessRuntimeOptions options, Func<ProcessContext, IContainerDriver> createDriver)
     {
         if (ContainerShell.Obstacle() is { } obstacle) throw new PlatformNotSupportedException(obstacle);
         context = new ProcessContext(options);
@@ -50,29 +50,14 @@ public sealed class ProcessRuntime : IPodRuntime, IPodStatistics
         statistics = new PodStatisticsReader(context);
     }
 
-    /// <summary>
-    /// For <c>GossipOptions.Runtimes</c>: runs pods of class <c>process</c> on the node's own machine. Where that cannot be, the node's
-    /// log and its <c>ProcessIsolation</c> condition say why, and the node does without.
-    /// </summary>
-    public static Func<RuntimeFacts, IPodRuntime?> OnThisMachine(ProcessIsolation isolation = ProcessIsolation.Auto) => facts =>
-        TryCreate(new ProcessRuntimeOptions(Path.Combine(facts.Folder, "pods"), facts.Node, facts.Note)
-        {
-            Isolation = isolation,
-            HostAddress = IPAddress.Parse(facts.Address.Host).ToString(),
-            Hidden = facts.Hidden,
-            Policy = PodPolicy.Of(facts),
-            SetCondition = facts.SetCondition,
-            Addresses = PodAddresses.Of(facts),
-        });
-
     /// <inheritdoc cref="OomScores.ProtectNode"/>
     internal static void ProtectNode() => OomScores.ProtectNode();
 
-    internal static ProcessRuntime? TryCreate(ProcessRuntimeOptions options)
+    internal static ProcessPodRuntime? TryCreate(ProcessRuntimeOptions options)
     {
         try
         {
-            return new ProcessRuntime(options);
+            return new ProcessPodRuntime(options);
         }
         catch (PlatformNotSupportedException cannot)
         {
@@ -81,7 +66,7 @@ public sealed class ProcessRuntime : IPodRuntime, IPodStatistics
             options.Note?.Invoke(new NodeNote(NoteLevel.Warning, "RuntimeMissing", RuntimeNames.Process, why));
             options.SetCondition?.Invoke(
                 new NodeCondition("ProcessIsolation", "False", reason, why) { MissingRuntime = RuntimeNames.Process });
-            if (isSupported) LeftoverPods.Stop(options, plain => new ProcessRuntime(plain));
+            if (isSupported) LeftoverPods.Stop(options, plain => new ProcessPodRuntime(plain));
             return null;
         }
     }

@@ -9,7 +9,7 @@ using Microsoft.Extensions.Options;
 namespace Gossip.Node.Tests.Hosting;
 
 /// <summary>Real nodes in this process, over the loopback; all are stopped at the end.</summary>
-sealed class TestCluster : IAsyncDisposable
+sealed class NodeCluster : IAsyncDisposable
 {
     static readonly TimeSpan Patience = TestTimeout.Hang;
 

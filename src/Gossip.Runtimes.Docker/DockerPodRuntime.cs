@@ -16,7 +16,7 @@ namespace Gossip.Runtimes.Docker;
 /// is the engine's to know: this keeps little more than the pods' folders and follows the engine's events.
 /// </summary>
 /// <remarks>Disposing it leaves the pods running, as does the death of the node. See <c>docs/reference/docker-runtime.md</c>.</remarks>
-public sealed class DockerRuntime : IPodRuntime, IPodStatistics, IEngineImages
+sealed class DockerPodRuntime : IPodRuntime, IPodStatistics, IEngineImages
 {
     readonly DockerRuntimeOptions options;
     readonly string root;
@@ -37,7 +37,7 @@ public sealed class DockerRuntime : IPodRuntime, IPodStatistics, IEngineImages
     readonly LeaseWatchdog watchdog;
 
     /// <summary>Asks the engine nothing yet: one that is away is reported when the node starts.</summary>
-    public DockerRuntime(DockerRuntimeOptions options)
+    public DockerPodRuntime(DockerRuntimeOptions options)
     {
         this.options = options;
         root = Path.TrimEndingDirectorySeparator(Path.GetFullPath(options.Folder));
@@ -55,23 +55,6 @@ public sealed class DockerRuntime : IPodRuntime, IPodStatistics, IEngineImages
         access = new PodAccess(pods, new ContainerAccess(engine));
         meter = new PodUseMeter(root, engine, labels, pods, access);
     }
-
-    /// <summary>For <c>GossipOptions.Runtimes</c>: runs pods on a Docker Engine. Several nodes may share one.</summary>
-    /// <param name="endpoint">Where it answers: <c>unix:///var/run/docker.sock</c>, <c>tcp://…</c></param>
-    public static Func<RuntimeFacts, IPodRuntime?> At(Uri endpoint) => At(endpoint, RuntimeNames.Docker);
-
-    /// <summary>For <c>GossipOptions.Runtimes</c>: runs pods on Podman by its Docker-compatible API.</summary>
-    /// <param name="endpoint">Where it answers: <c>unix:///run/podman/podman.sock</c>.</param>
-    public static Func<RuntimeFacts, IPodRuntime?> AtPodman(Uri endpoint) => At(endpoint, RuntimeNames.Podman);
-
-    static Func<RuntimeFacts, IPodRuntime?> At(Uri endpoint, string name) => facts => new DockerRuntime(
-        new DockerRuntimeOptions(
-            Path.Combine(facts.Folder, name), facts.Node, endpoint, IPAddress.Parse(facts.Address.Host).ToString(), facts.Note)
-        {
-            Name = name,
-            Images = facts.Images,
-            Policy = PodPolicy.Of(facts),
-        });
 
     /// <inheritdoc/>
     public ImmutableArray<string> Classes => [options.Name, RuntimeNames.Containers];
