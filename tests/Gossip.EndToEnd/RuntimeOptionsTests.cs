@@ -1,6 +1,5 @@
-using Gossip.Node;
-using Gossip.Node.Sealing;
-using Microsoft.Extensions.Options;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Gossip.EndToEnd;
 
@@ -8,12 +7,17 @@ namespace Gossip.EndToEnd;
 public sealed class RuntimeOptionsTests
 {
     [Fact]
-    public async Task Each_option_adds_its_runtime()
+    public async Task Each_option_in_configuration_adds_its_runtime()
     {
         TestSystem.RequireLinux(TestSystem.ProcessPods);
-        var engine = new Uri($"unix://{Path.GetTempPath()}{Guid.NewGuid():N}.sock"); // A node also starts while its engine is down.
-        var options = new GossipOptions { Keyring = Keyring.Generate(), Port = 0, RunProcesses = true, Docker = engine, Podman = engine };
-        await using var node = new GossipNode(Options.Create(options));
+        var engine = $"unix://{Path.GetTempPath()}{Guid.NewGuid():N}.sock"; // A node also starts while its engine is down.
+        var configuration = new ConfigurationBuilder().AddCommandLine(
+        [
+            $"--Gossip:Keyring={Keyring.Generate().Reveal()}", "--Gossip:Port=0", "--Gossip:TemporaryData=true",
+            "--Gossip:RunProcesses=true", $"--Gossip:Docker={engine}", $"--Gossip:Podman={engine}",
+        ]).Build();
+        await using var services = new ServiceCollection().AddGossip(configuration.GetSection("Gossip")).BuildServiceProvider();
+        var node = services.GetRequiredService<GossipNode>();
         await node.StartAsync(CancellationToken.None);
 
         var runtimes = Assert.Single((await node.LookAsync()).Nodes).Member.Card.Runtimes;

@@ -19,12 +19,14 @@ static class OptionalRuntimes
     [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicMethods)]
     static Type? DockerRuntime => Type.GetType("Gossip.DockerRuntime, Gossip.Runtimes.Docker");
 
-    /// <summary>One error for each option whose package the app does not reference.</summary>
+    /// <summary>One error for each option whose package the app does not reference, or whose address is no engine's.</summary>
     public static IEnumerable<string> Errors(GossipOptions options)
     {
         if (options.RunProcesses && ProcessRuntime is null) yield return Missing(nameof(options.RunProcesses), ProcessesPackage);
         if (options.Docker is not null && DockerRuntime is null) yield return Missing(nameof(options.Docker), DockerPackage);
         if (options.Podman is not null && DockerRuntime is null) yield return Missing(nameof(options.Podman), DockerPackage);
+        if (options.Docker is { } docker && !IsEngine(docker)) yield return NoEngine(nameof(options.Docker), docker);
+        if (options.Podman is { } podman && !IsEngine(podman)) yield return NoEngine(nameof(options.Podman), podman);
     }
 
     /// <summary>Adds each runtime that is turned on, unless the list has it already: two of a kind would adopt the same pods.</summary>
@@ -42,6 +44,12 @@ static class OptionalRuntimes
             if (!runtimes.Exists(other => other.Classes.Contains(name)) && create(facts) is { } runtime) runtimes.Add(runtime);
         }
     }
+
+    // On Linux, a bare path parses as a file:// URL.
+    static bool IsEngine(Uri address) => address is { IsAbsoluteUri: true, IsFile: false };
+
+    static string NoEngine(string option, Uri address) =>
+        $"{option}: '{address.OriginalString}' is not an engine's address, such as unix:///var/run/docker.sock or tcp://10.0.0.7:2375";
 
     static string Missing(string option, string package) => $"{option}: needs the package {package}. Run: dotnet add package {package}";
 

@@ -35,6 +35,7 @@ static class OptionsReader
             Whole((options, number) => options.ExpectedHosts = (int)Math.Clamp(number, int.MinValue, int.MaxValue)),
         [nameof(GossipOptions.Guest)] = Switch((options, isOn) => options.Guest = isOn),
         [nameof(GossipOptions.RecoverVoters)] = Text((options, text) => options.RecoverVoters = text),
+        [nameof(GossipOptions.AcceptLoss)] = Switch((options, isOn) => options.AcceptLoss = isOn),
         [nameof(GossipOptions.AcceptStateLoss)] = Text((options, text) => options.AcceptStateLoss = text),
         [nameof(GossipOptions.PodRange)] = Text((options, text) => options.PodRange = text),
         [nameof(GossipOptions.ServiceRange)] = Text((options, text) => options.ServiceRange = text),
@@ -48,6 +49,10 @@ static class OptionsReader
         [nameof(GossipOptions.Scheduling)] = ReadScheduling,
         [nameof(GossipOptions.Timings)] = ReadTimings,
         [nameof(GossipOptions.ApiUrl)] = Text((options, text) => options.ApiUrl = text),
+        [nameof(GossipOptions.RunProcesses)] = Switch((options, isOn) => options.RunProcesses = isOn),
+        [nameof(GossipOptions.Docker)] = Url((options, engine) => options.Docker = engine),
+        [nameof(GossipOptions.Podman)] = Url((options, engine) => options.Podman = engine),
+        [nameof(GossipOptions.HiddenFromPods)] = List((options, path) => Set(() => options.HiddenFromPods.Add(path))),
         [nameof(GossipOptions.LeaveOnStop)] = Switch((options, leaves) => options.LeaveOnStop = leaves),
         [nameof(GossipOptions.MaxConcurrentJobs)] =
             Whole((options, number) => options.MaxConcurrentJobs = (int)Math.Clamp(number, int.MinValue, int.MaxValue)),
@@ -56,6 +61,12 @@ static class OptionsReader
         [nameof(GossipOptions.CompactAt)] = Whole((options, number) => options.CompactAt = number),
         [nameof(GossipOptions.CountCrashes)] = Switch((options, isOn) => options.CountCrashes = isOn),
         [nameof(GossipOptions.Deployment)] = Whole((options, number) => options.Deployment = number),
+    };
+
+    /// <summary>The options whose values are objects, which no text can describe.</summary>
+    static readonly HashSet<string> codeOnly = new(StringComparer.OrdinalIgnoreCase)
+    {
+        nameof(GossipOptions.SeedSource), nameof(GossipOptions.Runtimes), nameof(GossipOptions.Network),
     };
 
     /// <summary>What is wrong goes to the options' faults, which stop the start.</summary>
@@ -68,6 +79,7 @@ static class OptionsReader
         {
             if (hasEmptyParents && child.Value == "" && child.GetChildren().Any()) child.Value = null;
             var fault = readers.TryGetValue(child.Key, out var read) ? read(options, child)
+                : codeOnly.Contains(child.Key) ? "this option can be set only in code"
                 : $"unknown option; the options are {string.Join(", ", readers.Keys)}";
             if (fault is not null) options.ConfigurationFaults.Add($"{path}{child.Key}: {fault}");
         }
@@ -89,6 +101,10 @@ static class OptionsReader
         (options, section) =>
             long.TryParse(section.Value, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
                 ? Set(() => set(options, number)) : $"'{section.Value}' is not a whole number";
+
+    static Reader Url(Action<GossipOptions, Uri> set) => (options, section) =>
+        Uri.TryCreate(section.Value, UriKind.Absolute, out var url) ? Set(() => set(options, url))
+            : $"'{section.Value}' is not a URL such as unix:///var/run/docker.sock";
 
     /// <summary>A list, or one text with commas: what an environment variable can say.</summary>
     static Reader List(Func<GossipOptions, string, string?> add) => (options, section) =>

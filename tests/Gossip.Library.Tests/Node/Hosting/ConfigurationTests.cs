@@ -115,7 +115,7 @@ public sealed class ConfigurationTests
     [Theory]
     [InlineData("Gossip:Legacy", "shared-images", "Gossip:Legacy: unknown option")]
     [InlineData("Gossip:Legacy:0", "shared-images", "Gossip:Legacy: unknown option")]
-    [InlineData("Gossip:Prot", "7373", "Gossip:Prot: unknown option; the options are AcceptStateLoss, Advertise, ")]
+    [InlineData("Gossip:Prot", "7373", "Gossip:Prot: unknown option; the options are AcceptLoss, AcceptStateLoss, Advertise, ")]
     [InlineData("Gossip:Port", "many", "Gossip:Port: 'many' is not a whole number")]
     [InlineData("Gossip:Port", "99999999999", "Port: 2147483647 is not a port")]
     [InlineData("Gossip:Keyring", "secret", "Gossip:Keyring: keyring: key 1 is not 32 bytes in base64")]
@@ -129,6 +129,9 @@ public sealed class ConfigurationTests
     [InlineData("Gossip:Timings:ProbeInterval", "5", "Gossip:Timings: ProbeInterval: '5' is not a duration such as 00:00:05 or 5s")]
     [InlineData("Gossip:LeaveWithin", "5", "Gossip:LeaveWithin: '5' is not a duration such as 00:00:05 or 5s")]
     [InlineData("Gossip:Scheduling:Weights:no-such", "5", "Scheduling: unknown score 'no-such'")]
+    [InlineData("Gossip:Docker", "docker.sock", "Gossip:Docker: 'docker.sock' is not a URL such as unix://")]
+    [InlineData("Gossip:Podman", "file:///run/x", "Podman: 'file:///run/x' is not an engine's address")]
+    [InlineData("Gossip:Runtimes:0", "docker", "Gossip:Runtimes: this option can be set only in code")]
     public void What_cannot_be_is_named(string key, string value, string fault)
     {
         var verdict = Assert.Throws<OptionsValidationException>(() =>
