@@ -30,10 +30,10 @@ public sealed class FreshAppTests(Workshop workshop)
         await host.EndsAsync(Grace);
 
         Assert.Empty(Unexpected(Path.Combine(app, "out"), name));
-        // The global usings do not depend on the SDK's implicit ones, and can be turned off.
+        // The global using does not depend on the SDK's implicit ones, and can be turned off.
         var (setting, isAdded) = template == "web" ? ("ImplicitUsings=disable", true) : ("GossipGlobalUsings=false", false);
         var usings = await workshop.DotnetAsync(app, "msbuild", "-t:GenerateGlobalUsings", "-getItem:Using", $"-p:{setting}");
-        Assert.Equal(isAdded, usings.Contains("\"Gossip.Node\"", StringComparison.Ordinal));
+        Assert.Equal(isAdded, usings.Contains("\"Identity\": \"Gossip\"", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -59,17 +59,44 @@ public sealed class FreshAppTests(Workshop workshop)
     }
 
     [Fact]
+    public async Task A_program_with_only_the_using_lines_of_0_6_compiles()
+    {
+        var app = await workshop.NewAppAsync("worker", "OldUsingsApp", """
+            using Gossip.Core.Primitives;
+            using Gossip.Core.Scheduling;
+            using Gossip.Core.Scheduling.Filters;
+            using Gossip.Core.Scheduling.Scores;
+            using Gossip.Core.Templates;
+
+            Host.CreateApplicationBuilder(args).Services.AddGossip(options =>
+            {
+                options.Resources = options.Resources with { Devices = Devices.WholeOnes("gpu", "T4", 2) };
+                options.Scheduling.Filter(new Rule()).Score(new Rule(), weight: 3);
+            });
+
+            sealed class Rule : IFilter, IScore
+            {
+                public string Name => "rule";
+                public FilterVerdict Check(PodTemplate pod, in NodeFacts node) => FilterVerdict.Yes;
+                public int Score(PodTemplate pod, in NodeFacts node) => pod.Labels.With(pod.Annotations).Count;
+            }
+            """);
+
+        await workshop.DotnetAsync(app, "build", "--nologo", "-v", "quiet", "-warnaserror");
+    }
+
+    [Fact]
     public async Task An_app_keeps_its_own_SQLite_and_its_own_names()
     {
         var app = await workshop.NewAppAsync("console", "SqliteApp", """
             SQLitePCL.Batteries_V2.Init();
             Console.WriteLine(SQLitePCL.raw.sqlite3_libversion().utf8_to_string());
             """);
-        // An app without "using Gossip;" gets no global usings, so its own names stay unambiguous.
+        // An app that turns off the global using keeps its own names unambiguous.
         await File.WriteAllTextAsync(Path.Combine(app, "Own.cs"),
             "using Own; class UsesOwn : IWorkload; namespace Own { interface IWorkload; }");
         await workshop.DotnetAsync(app, "add", "package", "SQLitePCLRaw.bundle_e_sqlite3", "--version", "3.0.3", "--no-restore");
-        await workshop.DotnetAsync(app, "publish", "--nologo", "-v", "quiet", "-o", "out", Repository.NoAnalyzers);
+        await workshop.DotnetAsync(app, "publish", "--nologo", "-v", "quiet", "-o", "out", Repository.NoAnalyzers, "-p:GossipGlobalUsings=false");
 
         Assert.Equal("3.50.4", (await workshop.DotnetAsync(app, "out/SqliteApp.dll")).Trim());
     }

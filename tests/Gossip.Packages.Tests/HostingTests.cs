@@ -14,7 +14,7 @@ public sealed class HostingTests(Workshop workshop)
         "AloneTests", "FirstRunTests", "SpreadTests", "StopTests", "DeclarationTests", "WorkloadTests", "ConfigurationTests", "GossipTests",
     ];
 
-    static readonly string[] Helpers = ["TestCluster", "Copies", "LogCapture", "../../AssemblyInfo"];
+    static readonly string[] Helpers = ["NodeCluster", "Copies", "LogCapture", "../../AssemblyInfo"];
 
     [Fact]
     public async Task Hosts_start_spread_stop_and_follow_their_code_with_the_packed_library()

@@ -6,21 +6,45 @@ namespace Gossip.EndToEnd.Compatibility;
 
 /// <summary>
 /// The packages keep the names and defaults that the last release's manual shows. Other public members may change.
-/// <c>ReleasedManualTests</c> compiles that manual's examples, which checks the signatures.
+/// <c>ReleasedManualTests</c> compiles that manual's examples, which checks the signatures and namespaces.
 /// </summary>
 [SystemTest]
 public sealed partial class PublicApiTests
 {
+    /// <summary>The manual has these words only for something else, such as an event's reason, a status or another type's member.</summary>
+    static readonly string[] Homonyms =
+    [
+        "DiskFull", "Evicted", "Uid", "GossipNode.Address", "GossipNode.Id", "GossipNode.Pods", "GossipNode.LookAsync",
+        "NodeFacts.Images", "PodTemplate.Images", "PodTemplate.RestartPolicy", "RuntimeFacts.Address", "RuntimeFacts.Node",
+        "IPodRuntime.StopAsync", "DockerRuntime.StopAsync", "ProcessRuntime.StopAsync",
+        // It names these types, but never constructs one.
+        "PodTemplate.PodTemplate", "DockerRuntime.DockerRuntime", "ProcessRuntime.ProcessRuntime",
+    ];
+
     [Fact]
     public void Every_type_and_member_that_the_manual_shows_is_still_declared()
     {
         var shown = Shown(Declarations(Releases.Latest));
 
-        ReleasedFacts.AssertKept(shown, Declarations().Select(declaration => declaration.FullName));
-        Assert.Contains("Gossip.Node.GossipOptions.DataFolder", shown);
-        Assert.Contains("Microsoft.Extensions.DependencyInjection.GossipServices.AddGossip", shown);
-        Assert.DoesNotContain("Gossip.Node.GossipNode.ChangesSinceAsync", shown);
-        Assert.DoesNotContain("Gossip.Core.Membership.Member.Capacity", shown);
+        ReleasedFacts.AssertKept(shown, Declarations().Select(declaration => declaration.Key));
+        Assert.Contains("GossipOptions.DataFolder", shown);
+        Assert.Contains("GossipServices.AddGossip", shown);
+        Assert.DoesNotContain("GossipNode.ChangesSinceAsync", shown);
+        Assert.DoesNotContain("Member.Capacity", shown);
+    }
+
+    [Fact]
+    public void Every_public_type_is_in_scope_after_using_Gossip_unless_users_never_name_it()
+    {
+        string[] neverNamed =
+        [
+            "ChangeVoters", "ClusterView", "IPodNetwork", "IPodRuntime", "Member", "NodeView", "Reply", "Request", "RuntimeFacts",
+            "VotersAre",
+        ];
+
+        var elsewhere = Declarations().Where(one => one.IsType && one.Owner.StartsWith("Gossip.", StringComparison.Ordinal));
+
+        Assert.Equal(neverNamed, elsewhere.Select(type => type.Name).Order(StringComparer.Ordinal));
     }
 
     [Fact]
@@ -36,7 +60,8 @@ public sealed partial class PublicApiTests
     /// <param name="Uses">The types in its signature.</param>
     sealed record Declaration(string Owner, string Name, bool IsType, bool IsExtension, string[] Uses)
     {
-        public string FullName => $"{Owner}.{Name}";
+        /// <summary>Without the namespace, because a type may move to <c>Gossip</c>.</summary>
+        public string Key => IsType ? Name : $"{LastPart(Owner)}.{Name}";
     }
 
     /// <summary>
@@ -45,15 +70,15 @@ public sealed partial class PublicApiTests
     /// </summary>
     static HashSet<string> Shown(Declaration[] declarations)
     {
-        var named = Array.FindAll(declarations, declaration => ReleasedManual.Shows(declaration.Name));
-        var types = named.Where(declaration => declaration.IsType).Select(type => type.FullName).ToHashSet();
+        var named = Array.FindAll(declarations, one => ReleasedManual.Shows(one.Name) && !Homonyms.Contains(one.Key));
+        var types = named.Where(declaration => declaration.IsType).Select(type => type.Key).ToHashSet();
         HashSet<string> shown = [.. types];
         for (var before = -1; before != types.Count;)
         {
             before = types.Count;
-            foreach (var member in named.Where(one => one.IsExtension || types.Contains(one.Owner)))
+            foreach (var member in named.Where(one => one.IsExtension || types.Contains(LastPart(one.Owner))))
             {
-                shown.Add(member.FullName);
+                shown.Add(member.Key);
                 types.UnionWith(member.Uses);
             }
         }
@@ -69,8 +94,10 @@ public sealed partial class PublicApiTests
            select new Declaration(
                match.Groups["owner"].Value, match.Groups["name"].Value, IsType: match.Groups["rest"].Length == 0,
                IsExtension: line.Contains("(this ", StringComparison.Ordinal),
-               [.. GossipType().Matches(match.Groups["rest"].Value).Select(type => type.Value)]),
+               [.. GossipType().Matches(match.Groups["rest"].Value).Select(type => LastPart(type.Value))]),
     ];
+
+    static string LastPart(string name) => name[(name.LastIndexOf('.') + 1)..];
 
     static string[] Defaults(string directory)
     {

@@ -51,6 +51,7 @@ static partial class Examples
         .. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
             .Where(file => !file.StartsWith(AppContext.BaseDirectory, StringComparison.Ordinal)
                 || UserAssembly().IsMatch(Path.GetFileName(file)))
+            .Where(file => file != typeof(Examples).Assembly.Location)
             .Select(file => MetadataReference.CreateFromFile(file)),
     ];
 
