@@ -1,4 +1,3 @@
-using Gossip.Node;
 using Gossip.Node.Cluster;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Mvc;

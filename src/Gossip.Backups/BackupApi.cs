@@ -6,7 +6,6 @@ using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Kubernetes.Security.Access;
-using Gossip.Node;
 using Gossip.Volumes;
 using Gossip.Volumes.Backups;
 using Microsoft.AspNetCore.Http;

@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Ports;
 using Gossip.Images;
-using Gossip.Node;
 using Gossip.Node.Streams;
 using Gossip.Volumes;
 using Gossip.Volumes.Backups;

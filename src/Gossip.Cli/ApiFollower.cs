@@ -5,7 +5,6 @@ using Gossip.Core.Network;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Security;
-using Gossip.Node;
 using Gossip.Node.Transport;
 
 namespace Gossip.Cli;

@@ -1,7 +1,6 @@
 using System.Net;
 using Gossip.Cli.Display;
 using Gossip.Cli.Setup;
-using Gossip.Node.Sealing;
 
 namespace Gossip.Cli;
 

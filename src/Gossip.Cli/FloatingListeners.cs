@@ -6,7 +6,6 @@ using Gossip.Core.Primitives;
 using Gossip.Core.View;
 using Gossip.Ingress;
 using Gossip.Kubernetes.Api;
-using Gossip.Node;
 
 namespace Gossip.Cli;
 

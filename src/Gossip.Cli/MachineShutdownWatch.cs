@@ -3,7 +3,6 @@ using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Gossip.Cli.Display;
 using Gossip.Core.Pods;
-using Gossip.Node;
 
 namespace Gossip.Cli;
 

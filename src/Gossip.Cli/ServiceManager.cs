@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Net.Sockets;
 using System.Text;
 using Gossip.Core.Requests;
-using Gossip.Node;
 
 namespace Gossip.Cli;
 

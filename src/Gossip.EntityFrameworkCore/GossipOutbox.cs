@@ -1,7 +1,6 @@
 using System.Text;
 using Gossip.Core.Primitives;
 using Gossip.Core.Queues;
-using Gossip.Node;
 using Gossip.Node.Queues;
 using Microsoft.EntityFrameworkCore;
 

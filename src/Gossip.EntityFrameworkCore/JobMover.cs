@@ -2,7 +2,6 @@ using System.Diagnostics.Metrics;
 using System.Text;
 using Gossip.Core.Primitives;
 using Gossip.Core.Queues;
-using Gossip.Node;
 using Gossip.Node.Queues;
 using Microsoft.Extensions.Logging;
 

@@ -1,6 +1,5 @@
 using Gossip.Core.Ports;
 using Gossip.Images;
-using Gossip.Node;
 using Gossip.Node.Streams;
 
 namespace Gossip;

@@ -12,7 +12,6 @@ using Gossip.Images.Pulling;
 using Gossip.Images.Pushed;
 using Gossip.Images.Registries;
 using Gossip.Images.Storage;
-using Gossip.Node;
 using Gossip.Node.Streams;
 
 namespace Gossip.Images;

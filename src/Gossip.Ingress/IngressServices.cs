@@ -3,7 +3,6 @@ using Gossip;
 using Gossip.Core.Network;
 using Gossip.Ingress;
 using Gossip.Ingress.Acme;
-using Gossip.Node;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 

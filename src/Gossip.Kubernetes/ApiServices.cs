@@ -1,12 +1,10 @@
 using System.Net;
 using Gossip;
 using Gossip.Core.Ports;
-using Gossip.Kubernetes;
 using Gossip.Kubernetes.Aggregation;
 using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Security;
 using Gossip.Kubernetes.Security.Tokens;
-using Gossip.Node;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 

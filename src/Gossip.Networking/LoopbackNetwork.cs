@@ -4,7 +4,6 @@ using System.Net.Sockets;
 using Gossip.Core.Network;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
-using Gossip.Networking;
 using Gossip.Networking.Names;
 using Gossip.Networking.Proxies;
 using Gossip.Node;

@@ -6,7 +6,6 @@ using Gossip.Core.Network;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
-using Gossip.Networking;
 using Gossip.Networking.Floating;
 using Gossip.Networking.Machine;
 using Gossip.Networking.Names;

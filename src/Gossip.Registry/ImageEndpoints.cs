@@ -7,7 +7,6 @@ using Gossip.Images.Pushed;
 using Gossip.Kubernetes.Security;
 using Gossip.Kubernetes.Security.Access;
 using Gossip.Kubernetes.Security.Tokens;
-using Gossip.Node;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 

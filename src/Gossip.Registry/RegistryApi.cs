@@ -3,7 +3,6 @@ using Gossip.Images.Pushed;
 using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Security.Access;
-using Gossip.Node;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 

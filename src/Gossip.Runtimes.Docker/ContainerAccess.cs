@@ -6,7 +6,6 @@ using System.Threading.Channels;
 using Docker.DotNet;
 using Docker.DotNet.Models;
 using Gossip.Core.Ports;
-using Gossip.Core.Primitives;
 
 namespace Gossip.Runtimes.Docker;
 

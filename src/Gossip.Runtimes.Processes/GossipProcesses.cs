@@ -1,7 +1,6 @@
 using System.Net;
 using Gossip.Core.Ports;
 using Gossip.Core.Templates;
-using Gossip.Node;
 using Gossip.Runtimes.Pods;
 using Gossip.Runtimes.Processes;
 using Gossip.Runtimes.Processes.Network;

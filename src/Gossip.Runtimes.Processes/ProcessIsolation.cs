@@ -1,13 +1,3 @@
-using System.Collections.Immutable;
-using Gossip.Core.Ports;
-using Gossip.Core.Primitives;
-using Gossip.Runtimes;
-using Gossip.Runtimes.Pods;
-using Gossip.Runtimes.Processes;
-using Gossip.Runtimes.Processes.Isolation;
-using Gossip.Runtimes.Processes.Logs;
-using Gossip.Runtimes.Processes.Network;
-
 namespace Gossip;
 
 /// <summary>What stands between process pods, and between them and their machine.</summary>

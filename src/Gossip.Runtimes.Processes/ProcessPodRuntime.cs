@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Net;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
@@ -7,7 +6,6 @@ using Gossip.Runtimes.Pods;
 using Gossip.Runtimes.Processes.Containers;
 using Gossip.Runtimes.Processes.Isolation;
 using Gossip.Runtimes.Processes.Kernel;
-using Gossip.Runtimes.Processes.Network;
 using Gossip.Runtimes.Volumes;
 
 namespace Gossip.Runtimes.Processes;

@@ -1,4 +1,3 @@
-using Gossip.Node;
 using Microsoft.Extensions.Primitives;
 using Microsoft.Extensions.ServiceDiscovery;
 

@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using Gossip.Node;
 using Gossip.Node.Broadcasts;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.AspNetCore.SignalR.Protocol;

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using Gossip.Core.Membership;
 using Gossip.Simulation.Checkers;
 using Gossip.Simulation.Scenarios;
 

@@ -1,7 +1,5 @@
-using Gossip.Core.Primitives;
 using Gossip.Node;
 using Gossip.Node.Cluster;
-using Gossip.Node.Sealing;
 using Gossip.Testing.Machines;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.TestHost;

@@ -2,8 +2,6 @@ using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
-using Gossip.Node.Sealing;
-using Gossip.Testing;
 using Gossip.Testing.Driving;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;

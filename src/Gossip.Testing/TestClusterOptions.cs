@@ -1,4 +1,3 @@
-using Gossip.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Gossip;

@@ -1,6 +1,5 @@
 using System.Net;
 using Gossip.Core.Primitives;
-using Gossip.Node;
 using Gossip.Node.Transport;
 using Gossip.Testing;
 using Gossip.Testing.Driving;

@@ -1,5 +1,3 @@
-using Gossip.Testing;
-
 namespace Gossip;
 
 /// <summary>The state of a <see cref="TestHost"/>'s process.</summary>

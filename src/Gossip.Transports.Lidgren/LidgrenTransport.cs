@@ -3,8 +3,6 @@ using System.Net.Sockets;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Wire;
-using Gossip.Node;
-using Gossip.Node.Sealing;
 using Gossip.Node.Transport;
 using Gossip.Node.Transport.Routing;
 using Gossip.Transports.Lidgren.Streams;

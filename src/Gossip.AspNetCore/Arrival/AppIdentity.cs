@@ -1,4 +1,3 @@
-using Gossip.Node;
 using Gossip.Node.Links;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;

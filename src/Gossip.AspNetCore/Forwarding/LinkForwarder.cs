@@ -1,5 +1,4 @@
 using Gossip.Core.Instances;
-using Gossip.Node;
 using Gossip.Node.Calls;
 using Gossip.Node.Instances;
 using Gossip.Node.Links;

@@ -1,7 +1,5 @@
 using System.Collections.Immutable;
 using System.Security.Cryptography;
-using Gossip.Node;
-using Gossip.Node.Sealing;
 using Microsoft.AspNetCore.DataProtection;
 
 namespace Gossip.AspNetCore;

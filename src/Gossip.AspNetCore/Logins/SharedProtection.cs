@@ -1,5 +1,4 @@
 using Gossip.Core.Primitives;
-using Gossip.Node;
 using Microsoft.AspNetCore.Antiforgery;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.AspNetCore.DataProtection.Infrastructure;

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Gossip.Node;
 using Gossip.Node.Instances;
 using Gossip.Node.Links;
 using Gossip.Node.Workloads;

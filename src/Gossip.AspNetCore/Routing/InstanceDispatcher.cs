@@ -1,6 +1,5 @@
 using Gossip.Core.Instances;
 using Gossip.Core.Tables.Instances;
-using Gossip.Node;
 using Gossip.Node.Instances;
 using Microsoft.AspNetCore.Antiforgery;
 using Microsoft.AspNetCore.Http;

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Net;
-using Gossip.Node;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.Logging;

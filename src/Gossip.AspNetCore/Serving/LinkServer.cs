@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Gossip.Node;
 using Gossip.Node.Instances;
 using Gossip.Node.Links;
 using Microsoft.AspNetCore.Hosting.Server;

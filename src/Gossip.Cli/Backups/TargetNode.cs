@@ -1,7 +1,5 @@
 using System.Text.Json.Nodes;
 using Gossip.Cli.Client;
-using Gossip.Core.Primitives;
-using Gossip.Core.Templates;
 using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Cli.Backups;

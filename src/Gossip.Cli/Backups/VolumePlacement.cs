@@ -2,7 +2,6 @@ using System.Text.Json.Nodes;
 using Gossip.Backups;
 using Gossip.Core.Survival;
 using Gossip.Core.Tables.Claims;
-using Gossip.Core.Templates;
 using Gossip.Formats;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Volumes.Backups;

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Text.Json.Nodes;
-using Gossip.Node.Sealing;
 
 namespace Gossip.Cli.Chaos;
 

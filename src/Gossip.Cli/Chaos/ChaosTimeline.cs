@@ -1,5 +1,4 @@
 using System.Globalization;
-using Gossip.Core.Membership;
 
 namespace Gossip.Cli.Chaos;
 

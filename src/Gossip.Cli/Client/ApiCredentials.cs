@@ -2,7 +2,6 @@ using System.Net.Http.Headers;
 using System.Security.Cryptography.X509Certificates;
 using Gossip.Kubernetes.Security;
 using Gossip.Node.Calls;
-using Gossip.Node.Sealing;
 
 namespace Gossip.Cli.Client;
 

@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using Gossip.Cli.Display;
 using Gossip.Formats.Applying;
-using Gossip.Node;
 
 namespace Gossip.Cli.Client;
 

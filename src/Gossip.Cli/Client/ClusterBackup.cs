@@ -9,7 +9,6 @@ using Gossip.Formats;
 using Gossip.Kubernetes.Bounds;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
-using Gossip.Node.Sealing;
 
 namespace Gossip.Cli.Client;
 

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Text.Json.Nodes;
 using Gossip.Kubernetes.Manifests;
-using Gossip.Node.Sealing;
 
 namespace Gossip.Cli.Client;
 

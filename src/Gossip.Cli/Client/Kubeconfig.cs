@@ -3,7 +3,6 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Kubernetes.Security;
-using Gossip.Node.Sealing;
 
 namespace Gossip.Cli.Client;
 

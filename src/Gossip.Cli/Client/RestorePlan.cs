@@ -6,7 +6,6 @@ using Gossip.Formats.Applying;
 using Gossip.Kubernetes.CustomKinds;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Manifests;
-using Gossip.Node;
 
 namespace Gossip.Cli.Client;
 

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Gossip.Cli.Display;
-using Gossip.Node;
 using Gossip.Node.Queues;
 
 namespace Gossip.Cli.Demo;

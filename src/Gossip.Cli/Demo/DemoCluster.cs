@@ -1,7 +1,6 @@
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
 using Gossip.Node;
-using Gossip.Node.Sealing;
 using Gossip.Runtimes.Processes;
 
 namespace Gossip.Cli.Demo;

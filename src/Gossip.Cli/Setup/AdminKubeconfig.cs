@@ -1,7 +1,6 @@
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
 using Gossip.Kubernetes.Security;
-using Gossip.Node.Sealing;
 
 namespace Gossip.Cli.Setup;
 

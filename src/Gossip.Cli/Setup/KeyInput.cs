@@ -1,6 +1,5 @@
 using System.Text;
 using Gossip.Cli.Display;
-using Gossip.Node.Sealing;
 
 namespace Gossip.Cli.Setup;
 

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
 using Gossip.Cli.Doctor;
-using Gossip.Node;
 using Gossip.Node.Transport;
 
 namespace Gossip.Cli.Setup;

@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Sockets;
 using Gossip.Core.Primitives;
 using Gossip.Node;
-using Gossip.Node.Sealing;
 using Gossip.Node.Transport;
 
 namespace Gossip.Cli.Setup;

@@ -3,7 +3,6 @@ using Gossip.Cli.Display;
 using Gossip.Cli.Doctor;
 using Gossip.Cli.Verbs;
 using Gossip.Node;
-using Gossip.Node.Sealing;
 using Gossip.Node.Transport;
 
 namespace Gossip.Cli.Setup;

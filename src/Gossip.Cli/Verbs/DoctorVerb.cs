@@ -6,7 +6,6 @@ using Gossip.Cli.Display;
 using Gossip.Cli.Doctor;
 using Gossip.Cli.Setup;
 using Gossip.Core.Ports;
-using Gossip.Node.Sealing;
 using Gossip.Node.Store;
 
 namespace Gossip.Cli.Verbs;

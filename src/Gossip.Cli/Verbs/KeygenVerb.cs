@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Gossip.Cli.Display;
-using Gossip.Node.Sealing;
 
 namespace Gossip.Cli.Verbs;
 

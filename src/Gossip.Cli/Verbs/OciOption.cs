@@ -1,5 +1,4 @@
 using Gossip.Core.Templates;
-using Gossip.Node;
 using Gossip.Runtimes.Oci;
 
 namespace Gossip.Cli.Verbs;

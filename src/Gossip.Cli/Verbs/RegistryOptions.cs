@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Gossip.Node;
 
 namespace Gossip.Cli.Verbs;
 

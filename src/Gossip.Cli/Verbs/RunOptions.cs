@@ -1,17 +1,12 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Net;
-using Gossip.Core.Membership;
 using Gossip.Core.Network;
 using Gossip.Core.Ports;
-using Gossip.Core.Primitives;
 using Gossip.Formats;
-using Gossip.Networking;
 using Gossip.Node;
 using Gossip.Node.Transport;
-using Gossip.Runtimes.Docker;
 using Gossip.Runtimes.Oci;
-using Gossip.Runtimes.Processes;
 
 namespace Gossip.Cli.Verbs;
 

@@ -2,7 +2,6 @@ using System.Diagnostics.CodeAnalysis;
 using Gossip;
 using Gossip.Dashboard.Hosting;
 using Gossip.Kubernetes.Api.Pods;
-using Gossip.Node;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.HttpLogging;
 using Microsoft.AspNetCore.OutputCaching;

@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using Gossip.Kubernetes.Security.Tokens;
-using Gossip.Node.Sealing;
 using Microsoft.AspNetCore.Http;
 
 namespace Gossip.Dashboard.Hosting;

@@ -1,5 +1,4 @@
 using Gossip.EntityFrameworkCore;
-using Gossip.Node;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 

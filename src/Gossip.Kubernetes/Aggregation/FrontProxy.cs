@@ -2,7 +2,6 @@ using System.Net.Http.Headers;
 using System.Net.Security;
 using System.Text.Json.Nodes;
 using Gossip.Kubernetes.Security;
-using Gossip.Node.Sealing;
 
 namespace Gossip.Kubernetes.Aggregation;
 

@@ -11,7 +11,6 @@ using Gossip.Kubernetes.Dashboard.Hosts;
 using Gossip.Kubernetes.Dashboard.Rows;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Kubernetes.Security.Access;
-using Gossip.Node;
 using Gossip.Node.Backup;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;

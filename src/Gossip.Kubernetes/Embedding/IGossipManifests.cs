@@ -1,5 +1,3 @@
-using Gossip.Node;
-
 namespace Gossip;
 
 /// <summary>Applies Kubernetes manifests through this host's node, with all rights and without an API server. Thread-safe.</summary>

@@ -1,7 +1,6 @@
 using Gossip.Formats.Hosting;
 using Gossip.Formats.Input;
 using Gossip.Kubernetes.Manifests;
-using Gossip.Node;
 using Gossip.Node.Cluster;
 
 namespace Gossip.Kubernetes.Embedding;

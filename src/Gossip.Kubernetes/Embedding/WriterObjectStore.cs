@@ -8,7 +8,6 @@ using Gossip.Kubernetes.Applying;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
-using Gossip.Node;
 
 namespace Gossip.Kubernetes.Embedding;
 

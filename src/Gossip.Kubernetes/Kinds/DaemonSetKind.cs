@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Gossip.Core.Templates;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Kinds.Showing;

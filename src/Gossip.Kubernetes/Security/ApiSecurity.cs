@@ -1,5 +1,4 @@
 using Gossip.Kubernetes.Security.Tokens;
-using Gossip.Node.Sealing;
 
 namespace Gossip.Kubernetes.Security;
 

@@ -3,7 +3,6 @@ using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Kubernetes.Aggregation;
 using Gossip.Kubernetes.Security.Tokens;
-using Gossip.Node.Sealing;
 
 namespace Gossip.Kubernetes.Security;
 

@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Manifests;
-using Gossip.Node.Sealing;
 using Microsoft.AspNetCore.Http;
 
 namespace Gossip.Kubernetes.Security;

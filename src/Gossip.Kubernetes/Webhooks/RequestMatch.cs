@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Manifests;

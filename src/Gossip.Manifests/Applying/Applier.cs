@@ -2,7 +2,6 @@ using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables.Claims;
 using Gossip.Kubernetes.Manifests;
-using Gossip.Node;
 
 namespace Gossip.Formats.Applying;
 

@@ -4,7 +4,6 @@ using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
 using Gossip.Core.Wire;
 using Gossip.Kubernetes.Manifests;
-using Gossip.Node;
 
 namespace Gossip.Formats.Applying;
 

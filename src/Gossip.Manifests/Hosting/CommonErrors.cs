@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Kinds;
-using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
 using Gossip.Formats.Score;
 using Gossip.Kubernetes.Manifests;

@@ -2,7 +2,6 @@ using Gossip.Formats.Applying;
 using Gossip.Formats.Compose.Lookup;
 using Gossip.Formats.Input;
 using Gossip.Kubernetes.Manifests;
-using Gossip.Node;
 using Gossip.Node.Cluster;
 using Microsoft.Extensions.Logging;
 

@@ -10,7 +10,6 @@ using Gossip.Core.Tables;
 using Gossip.Formats.Applying;
 using Gossip.Formats.Score;
 using Gossip.Kubernetes.Manifests;
-using Gossip.Node;
 
 namespace Gossip.Formats.Hosting;
 

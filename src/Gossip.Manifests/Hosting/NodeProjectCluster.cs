@@ -1,7 +1,6 @@
 using Gossip.Core.Ports;
 using Gossip.Formats.Applying;
 using Gossip.Formats.Compose.Lookup;
-using Gossip.Node;
 
 namespace Gossip.Formats.Hosting;
 

@@ -2,7 +2,6 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text;
-using Gossip.Node.Sealing;
 
 namespace Gossip.Node.Calls;
 

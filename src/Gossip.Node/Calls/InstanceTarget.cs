@@ -7,7 +7,6 @@ using Gossip.Core.Tables.Instances;
 using Gossip.Node.Cluster;
 using Gossip.Node.Instances;
 using Gossip.Node.Links;
-using Gossip.Node.Sealing;
 using Gossip.Node.Transport;
 
 namespace Gossip.Node.Calls;

@@ -2,7 +2,6 @@ using Gossip.Core.Nodes;
 using Gossip.Core.Ports;
 using Gossip.Core.Requests;
 using Gossip.Core.Templates;
-using Gossip.Node;
 
 namespace Gossip;
 

@@ -10,7 +10,6 @@ using Gossip.Node.Configuration;
 using Gossip.Node.Instances;
 using Gossip.Node.Links;
 using Gossip.Node.Loop;
-using Gossip.Node.Sealing;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;

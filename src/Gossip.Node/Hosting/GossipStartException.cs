@@ -1,5 +1,3 @@
-using Gossip.Node;
-
 namespace Gossip;
 
 /// <summary>The node cannot start, for a reason outside of it: what is wrong, and which option mends it.</summary>

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Text;
-using Gossip.Node.Sealing;
 using Gossip.Node.Store;
 using Microsoft.Extensions.Logging;
 

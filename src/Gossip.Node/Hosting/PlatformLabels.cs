@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
 
 namespace Gossip.Node;

@@ -14,7 +14,6 @@ using Gossip.Node.Loop;
 using Gossip.Node.Metrics;
 using Gossip.Node.Runtimes;
 using Gossip.Node.Scaling;
-using Gossip.Node.Sealing;
 using Gossip.Node.Store;
 using Gossip.Node.Streams;
 using Gossip.Node.Traffic;

@@ -1,5 +1,3 @@
-using Gossip.Node;
-
 namespace Gossip;
 
 /// <summary>How and where the instances of a name run.</summary>

@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using Gossip.Node;
 
 namespace Gossip;
 

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Gossip.Core.Scheduling;
-using Gossip.Core.Templates;
 
 namespace Gossip.Node.Scheduling;
 

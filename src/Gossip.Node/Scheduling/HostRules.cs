@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Threading.Channels;
 using Gossip.Core.Scheduling;
-using Gossip.Core.Scheduling.Filters;
 
 namespace Gossip.Node.Scheduling;
 

@@ -1,8 +1,5 @@
 using Gossip.Core.Scheduling;
-using Gossip.Core.Scheduling.Filters;
-using Gossip.Core.Scheduling.Scores;
 using Gossip.Core.Wire;
-using Gossip.Node;
 
 namespace Gossip;
 

@@ -1,9 +1,3 @@
-using System.Collections.Immutable;
-using System.Diagnostics.CodeAnalysis;
-using System.Globalization;
-using System.Security.Cryptography;
-using System.Text;
-
 namespace Gossip.Node.Sealing;
 
 /// <summary>One key and the name that travels with what it sealed: a hash, so that a receiver need not try them all.</summary>

@@ -3,7 +3,6 @@ using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
-using Gossip.Node;
 using Gossip.Node.Sealing;
 
 namespace Gossip;

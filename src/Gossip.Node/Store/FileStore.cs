@@ -3,7 +3,6 @@ using System.Security.Cryptography;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Wire;
-using Gossip.Node.Sealing;
 
 namespace Gossip.Node.Store;
 

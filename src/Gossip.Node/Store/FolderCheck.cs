@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
-using Gossip.Node.Sealing;
 
 namespace Gossip.Node.Store;
 

@@ -3,7 +3,6 @@ using System.Globalization;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Upgrades;
-using Gossip.Node.Sealing;
 
 namespace Gossip.Node.Store;
 

@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Sockets;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
-using Gossip.Node.Sealing;
 using Gossip.Node.Transport.Fallback;
 using Gossip.Node.Transport.Nat;
 using Gossip.Node.Transport.Routing;

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using Gossip.Core.Ports;
-using Gossip.Core.Primitives;
 using Gossip.Runtimes.Processes.Kernel;
 
 namespace Gossip.Runtimes.Processes.Isolation;

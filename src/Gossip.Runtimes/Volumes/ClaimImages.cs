@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Gossip.Core.Primitives;
 
 namespace Gossip.Runtimes.Volumes;
 

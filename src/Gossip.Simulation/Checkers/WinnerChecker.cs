@@ -3,7 +3,6 @@ using Gossip.Core.Scheduling;
 using Gossip.Core.Scheduling.Filters;
 using Gossip.Core.Tables;
 using Gossip.Core.Tables.Topology;
-using Gossip.Core.Templates;
 using Gossip.Core.Wire;
 using Gossip.Simulation.Machines;
 

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Gossip.Core.Kinds;
-using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
 using Gossip.Core.View;

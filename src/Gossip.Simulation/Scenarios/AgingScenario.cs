@@ -1,5 +1,4 @@
 using System.Globalization;
-using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Requests;

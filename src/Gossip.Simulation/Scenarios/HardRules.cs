@@ -1,5 +1,4 @@
 using System.Globalization;
-using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
 using Gossip.Core.Templates;
 using Gossip.Simulation.Machines;

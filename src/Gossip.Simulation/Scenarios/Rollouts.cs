@@ -1,6 +1,5 @@
 using Gossip.Core.Kinds;
 using Gossip.Core.Tables;
-using Gossip.Core.Templates;
 
 namespace Gossip.Simulation.Scenarios;
 

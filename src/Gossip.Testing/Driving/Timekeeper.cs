@@ -1,4 +1,3 @@
-using Gossip.Core.Membership;
 using Gossip.Testing.Machines;
 
 namespace Gossip.Testing.Driving;

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Turns;

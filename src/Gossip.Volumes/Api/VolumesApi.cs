@@ -3,7 +3,6 @@ using Gossip.Core.Primitives;
 using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Security.Access;
-using Gossip.Node;
 using Microsoft.AspNetCore.Http;
 
 namespace Gossip.Volumes.Api;

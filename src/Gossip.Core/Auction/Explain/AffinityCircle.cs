@@ -1,5 +1,4 @@
 using Gossip.Core.Tables;
-using Gossip.Core.Templates;
 
 namespace Gossip.Core.Explain;
 

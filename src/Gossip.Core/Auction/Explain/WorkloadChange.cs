@@ -2,7 +2,6 @@ using Gossip.Core.Kinds;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Tables;
-using Gossip.Core.Templates;
 using Gossip.Core.View;
 
 namespace Gossip.Core.Explain;

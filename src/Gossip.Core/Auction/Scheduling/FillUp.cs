@@ -1,6 +1,5 @@
 using Gossip.Core.Scheduling.Scores;
 using Gossip.Core.Tables;
-using Gossip.Core.Templates;
 
 namespace Gossip.Core.Scheduling;
 

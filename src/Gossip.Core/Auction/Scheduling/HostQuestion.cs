@@ -1,5 +1,4 @@
 using Gossip.Core.Ports;
-using Gossip.Core.Templates;
 
 namespace Gossip.Core.Scheduling;
 

@@ -1,4 +1,3 @@
-using Gossip.Core.Templates;
 using Gossip.Core.Turns;
 
 namespace Gossip.Core.Scheduling;

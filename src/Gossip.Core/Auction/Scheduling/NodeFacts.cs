@@ -1,8 +1,6 @@
 using System.Collections.Immutable;
-using Gossip.Core;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
-using Gossip.Core.Scheduling;
 using Gossip.Core.Tables;
 using Gossip.Core.Tables.Topology;
 using Gossip.Core.Templates;

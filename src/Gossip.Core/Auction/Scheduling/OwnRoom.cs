@@ -5,7 +5,6 @@ using Gossip.Core.Scheduling.Filters;
 using Gossip.Core.Scheduling.Preemption;
 using Gossip.Core.Tables;
 using Gossip.Core.Tables.Topology;
-using Gossip.Core.Templates;
 using Gossip.Core.Turns;
 
 namespace Gossip.Core.Scheduling;

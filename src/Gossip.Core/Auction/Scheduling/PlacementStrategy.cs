@@ -1,6 +1,4 @@
-using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
-using Gossip.Core.Templates;
 
 namespace Gossip.Core.Scheduling;
 

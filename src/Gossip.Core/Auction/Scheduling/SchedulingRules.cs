@@ -3,7 +3,6 @@ using System.Globalization;
 using Gossip.Core.Primitives;
 using Gossip.Core.Scheduling.Scores;
 using Gossip.Core.Tables;
-using Gossip.Core.Templates;
 
 namespace Gossip.Core.Scheduling;
 

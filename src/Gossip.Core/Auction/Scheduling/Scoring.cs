@@ -1,5 +1,4 @@
 using Gossip.Core.Scheduling.Scores;
-using Gossip.Core.Templates;
 
 namespace Gossip.Core.Scheduling;
 

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
 using Gossip.Core.Tables.Topology;
-using Gossip.Core.Templates;
 
 namespace Gossip.Core.Scheduling;
 

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
-using Gossip.Core.Scheduling;
 using Gossip.Core.Tables;
 
 namespace Gossip.Core.Moves;

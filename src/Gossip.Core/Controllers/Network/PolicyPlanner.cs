@@ -4,7 +4,6 @@ using Gossip.Core.Kinds;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
-using Gossip.Core.Templates;
 using Gossip.Core.View;
 
 namespace Gossip.Core.Network;

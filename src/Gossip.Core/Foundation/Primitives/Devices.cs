@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Numerics;
-using Gossip.Core;
 using Gossip.Core.Primitives;
 
 namespace Gossip;

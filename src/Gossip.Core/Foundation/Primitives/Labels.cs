@@ -1,6 +1,5 @@
 using System.Collections;
 using System.Collections.Immutable;
-using Gossip.Core;
 using Gossip.Core.Primitives;
 
 namespace Gossip;

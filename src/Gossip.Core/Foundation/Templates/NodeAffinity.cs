@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Globalization;
-using Gossip.Core.Primitives;
 
 namespace Gossip.Core.Templates;
 

@@ -1,7 +1,3 @@
-using System.Collections.Immutable;
-using System.Text.Json.Serialization;
-using Gossip.Core.Primitives;
-
 namespace Gossip.Core.Templates;
 
 /// <summary>When the containers of a pod start again.</summary>

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Text.Json.Serialization;
-using Gossip.Core;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
 

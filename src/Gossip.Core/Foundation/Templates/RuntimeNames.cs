@@ -1,7 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
-using System.Text.Json.Serialization;
-using Gossip.Core.Primitives;
 
 namespace Gossip.Core.Templates;
 

@@ -1,6 +1,3 @@
-using Gossip.Core;
-using Gossip.Core.Templates;
-
 namespace Gossip;
 
 /// <summary>What a taint does to pods that do not tolerate it.</summary>

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Gossip.Core.Primitives;
 
 namespace Gossip.Core.Templates;
 

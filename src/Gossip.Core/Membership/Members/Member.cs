@@ -3,7 +3,6 @@ using System.ComponentModel;
 using System.Globalization;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
-using Gossip.Core.Templates;
 using Gossip.Core.Upgrades;
 
 namespace Gossip.Core.Membership;

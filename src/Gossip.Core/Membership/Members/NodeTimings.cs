@@ -1,10 +1,3 @@
-using System.Collections.Immutable;
-using Gossip.Core;
-using Gossip.Core.Membership;
-using Gossip.Core.Ports;
-using Gossip.Core.Primitives;
-using Gossip.Core.Upgrades;
-
 namespace Gossip;
 
 /// <summary>

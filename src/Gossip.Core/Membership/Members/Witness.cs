@@ -1,6 +1,3 @@
-using Gossip.Core.Primitives;
-using Gossip.Core.Templates;
-
 namespace Gossip.Core.Membership;
 
 /// <summary>A member that only votes, so that either of two machines may fail. It gets no pods and no copies of users' data.</summary>

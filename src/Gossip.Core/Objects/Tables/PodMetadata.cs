@@ -1,5 +1,3 @@
-using Gossip.Core.Primitives;
-
 namespace Gossip.Core.Tables;
 
 /// <summary>All labels and annotations of one instance of a derived pod, once somebody has written to them.</summary>

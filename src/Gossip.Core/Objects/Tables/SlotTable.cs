@@ -6,7 +6,6 @@ using Gossip.Core.Tables.Instances;
 using Gossip.Core.Tables.Owners;
 using Gossip.Core.Tables.Rollouts;
 using Gossip.Core.Tables.Topology;
-using Gossip.Core.Templates;
 using Gossip.Core.Turns;
 
 namespace Gossip.Core.Tables;

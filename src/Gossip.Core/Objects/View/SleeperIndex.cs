@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
-using Gossip.Core.Templates;
 
 namespace Gossip.Core.View;
 

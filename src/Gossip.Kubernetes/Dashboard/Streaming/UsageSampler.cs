@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Gossip.Core.Membership;
 using Gossip.Core.Pods.Access;
-using Gossip.Core.Primitives;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Api;
 

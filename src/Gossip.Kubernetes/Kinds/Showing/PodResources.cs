@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Tables.Quotas;
-using Gossip.Core.Templates;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Manifests;
 

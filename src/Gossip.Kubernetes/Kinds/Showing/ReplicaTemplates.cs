@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Gossip.Core.Templates;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Manifests;
 

@@ -1,8 +1,6 @@
 using System.Text.Json.Nodes;
-using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Tables;
-using Gossip.Core.Templates;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Kinds.Showing;

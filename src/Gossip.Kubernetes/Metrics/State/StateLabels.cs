@@ -1,6 +1,5 @@
 using System.Text;
 using System.Text.Json.Nodes;
-using Gossip.Core.Primitives;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Node.Metrics;
 

@@ -1,5 +1,4 @@
 using Gossip;
-using Gossip.Node;
 using Gossip.Node.Calls;
 using Gossip.Node.Cluster;
 using Microsoft.Extensions.DependencyInjection.Extensions;

@@ -1,4 +1,3 @@
-using Gossip.Node;
 using Gossip.Node.Calls;
 using Gossip.Node.Cluster;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,8 +1,5 @@
 using System.ComponentModel;
 using System.Globalization;
-using Gossip.Core.Membership;
-using Gossip.Core.Primitives;
-using Gossip.Node.Sealing;
 
 namespace Gossip.Node.Configuration;
 

@@ -1,9 +1,7 @@
 using System.Globalization;
 using System.Reflection;
-using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
-using Gossip.Node.Sealing;
 using Microsoft.Extensions.Configuration;
 
 namespace Gossip.Node.Configuration;

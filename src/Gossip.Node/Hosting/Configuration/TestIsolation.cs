@@ -1,4 +1,3 @@
-using Gossip.Node.Sealing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 

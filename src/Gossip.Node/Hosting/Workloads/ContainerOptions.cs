@@ -1,6 +1,5 @@
 using System.Net.Sockets;
 using System.Text.Json.Nodes;
-using Gossip.Node;
 using Gossip.Node.Workloads;
 
 namespace Gossip;

@@ -1,5 +1,3 @@
-using Gossip.Node;
-
 namespace Gossip;
 
 /// <summary>What follows when a workload's code ends by itself. The loss of its host is followed by another run in any case.</summary>

@@ -1,4 +1,3 @@
-using Gossip.Node;
 using Gossip.Node.Workloads;
 
 namespace Gossip;

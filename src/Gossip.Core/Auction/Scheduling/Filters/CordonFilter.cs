@@ -1,5 +1,3 @@
-using Gossip.Core.Templates;
-
 namespace Gossip.Core.Scheduling.Filters;
 
 /// <summary>A cordoned node takes no new pods, but those that tolerate it: the taint that Kubernetes knows it by.</summary>

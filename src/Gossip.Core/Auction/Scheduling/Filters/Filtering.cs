@@ -1,5 +1,3 @@
-using Gossip.Core.Templates;
-
 namespace Gossip.Core.Scheduling.Filters;
 
 /// <summary>Every filter there is, the ones that no waiting can help first.</summary>

@@ -1,8 +1,3 @@
-using Gossip.Core;
-using Gossip.Core.Scheduling;
-using Gossip.Core.Scheduling.Filters;
-using Gossip.Core.Templates;
-
 namespace Gossip;
 
 /// <summary>

@@ -1,5 +1,3 @@
-using Gossip.Core.Templates;
-
 namespace Gossip.Core.Scheduling.Filters;
 
 /// <summary>Every label that the pod selects by must be on the node.</summary>

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 using Gossip.Core.Tables.Topology;
-using Gossip.Core.Templates;
 
 namespace Gossip.Core.Scheduling.Filters;
 

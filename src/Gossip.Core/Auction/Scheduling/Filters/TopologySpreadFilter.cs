@@ -1,6 +1,5 @@
 using System.Globalization;
 using Gossip.Core.Tables.Topology;
-using Gossip.Core.Templates;
 
 namespace Gossip.Core.Scheduling.Filters;
 

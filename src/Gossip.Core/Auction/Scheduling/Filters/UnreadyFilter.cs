@@ -1,5 +1,3 @@
-using Gossip.Core.Templates;
-
 namespace Gossip.Core.Scheduling.Filters;
 
 /// <summary>A node that says it is not ready takes no new pod, whatever is tolerated.</summary>

@@ -4,7 +4,6 @@ using Gossip.Core.Primitives;
 using Gossip.Core.Scheduling.Filters;
 using Gossip.Core.Tables;
 using Gossip.Core.Tables.Instances;
-using Gossip.Core.Templates;
 
 namespace Gossip.Core.Scheduling;
 

@@ -2,7 +2,6 @@ using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Scheduling.Filters;
 using Gossip.Core.Tables;
-using Gossip.Core.Templates;
 
 namespace Gossip.Core.Scheduling.Preemption;
 

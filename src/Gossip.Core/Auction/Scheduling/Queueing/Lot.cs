@@ -1,4 +1,3 @@
-using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
 

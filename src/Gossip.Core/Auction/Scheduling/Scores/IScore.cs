@@ -1,7 +1,4 @@
-using Gossip.Core;
 using Gossip.Core.Scheduling;
-using Gossip.Core.Scheduling.Scores;
-using Gossip.Core.Templates;
 
 namespace Gossip;
 

@@ -1,5 +1,4 @@
 using Gossip.Core.Tables.Topology;
-using Gossip.Core.Templates;
 
 namespace Gossip.Core.Scheduling.Scores;
 

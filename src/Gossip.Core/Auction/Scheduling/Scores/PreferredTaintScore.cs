@@ -1,5 +1,3 @@
-using Gossip.Core.Templates;
-
 namespace Gossip.Core.Scheduling.Scores;
 
 /// <summary>Prefers the node with the fewest <c>PreferNoSchedule</c> taints that the pod does not tolerate.</summary>

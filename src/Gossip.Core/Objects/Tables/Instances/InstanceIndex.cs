@@ -2,7 +2,6 @@ using System.Runtime.InteropServices;
 using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
-using Gossip.Core.Templates;
 
 namespace Gossip.Core.Tables.Instances;
 

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Gossip.Core.Kinds;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables.Jobs;
-using Gossip.Core.Templates;
 
 namespace Gossip.Core.Tables.Rollouts;
 

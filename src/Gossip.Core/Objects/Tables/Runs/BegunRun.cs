@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
-using Gossip.Core.Templates;
 using Gossip.Core.Wire;
 
 namespace Gossip.Core.Tables;

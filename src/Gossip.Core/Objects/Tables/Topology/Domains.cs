@@ -1,5 +1,3 @@
-using Gossip.Core.Templates;
-
 namespace Gossip.Core.Tables.Topology;
 
 /// <summary>
