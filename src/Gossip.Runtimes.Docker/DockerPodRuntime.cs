@@ -16,7 +16,7 @@ namespace Gossip.Runtimes.Docker;
 /// is the engine's to know: this keeps little more than the pods' folders and follows the engine's events.
 /// </summary>
 /// <remarks>Disposing it leaves the pods running, as does the death of the node. See <c>docs/reference/docker-runtime.md</c>.</remarks>
-sealed class DockerPodRuntime : IPodRuntime, IPodStatistics, IEngineImages
+sealed class DockerPodRuntime : IPodRuntime, IPodStatistics, IPodSockets, IEngineImages
 {
     readonly DockerRuntimeOptions options;
     readonly string root;
@@ -164,14 +164,16 @@ sealed class DockerPodRuntime : IPodRuntime, IPodStatistics, IEngineImages
                 .Add((spec.MessagePath, MessageFile.Make(pod.Folder.ContainerPath(name))));
             pod.IsLabelled ??= (await engine.InspectAsync(pod.Pause, cancel).ConfigureAwait(false)).IsLabelled;
             pod.Volumes.RenewTmpfs(spec);
+            var directory = spec.WorkingDirectory.Length > 0 ? spec.WorkingDirectory : image.Config?.WorkingDir ?? "";
+            var expanded = InlineFiles.InDirectory(PodVolumes.Expand(spec, asked), directory);
             var recipe = Recipe.Container(
-                pod.Launch, PodVolumes.Expand(spec, asked), asked, image, pod.Volumes, files, pod.Pause, pod.Run, labels, options,
+                pod.Launch, expanded, asked, image, pod.Volumes, files, pod.Pause, pod.Run, labels, options,
                 relabel: pod.IsLabelled.Value, await engine.VersionAsync(cancel).ConfigureAwait(false));
             recipe.Image = imageName;
             await EngineDevices.AddAsync(recipe, asked, image, engine, options.Policy, Tell, cancel).ConfigureAwait(false);
             if (!pod.Launch.Template.HostProcesses && pod.Find(spec.Target) is { End: null } target)
                 recipe.HostConfig!.PidMode = $"container:{target.Id}";
-            await VolumeFiller.FillAsync(engine, pod, PodVolumes.Expand(spec, asked), image, recipe, cancel).ConfigureAwait(false);
+            await VolumeFiller.FillAsync(engine, pod, expanded, image, recipe, cancel).ConfigureAwait(false);
             var id = await engine.CreateAsync(recipe, warning => Warn(pod, name, attempt, warning), cancel).ConfigureAwait(false);
             var container = new DockerContainer(name, attempt, id) { Image = image.ID };
             if (new[] { spec.StopSignal, image.Config?.StopSignal }.FirstOrDefault(one => !string.IsNullOrEmpty(one)) is { } signal)
@@ -258,6 +260,13 @@ sealed class DockerPodRuntime : IPodRuntime, IPodStatistics, IEngineImages
 
     /// <inheritdoc/>
     public Task<ImmutableArray<ContainerUsage>> UsageAsync(PodRun pod, CancellationToken cancel) => access.UsageAsync(pod, cancel);
+
+    async Task<int?> IPodSockets.FindNetworkProcessAsync(PodRun run, CancellationToken cancel)
+    {
+        if (!pods.TryGetValue(run, out var pod) || pod.Pause.Length == 0) return null;
+        var pause = await engine.InspectAsync(pod.Pause, cancel).ConfigureAwait(false);
+        return LocalCgroup.Find(pod.Pause, pause.Pid).IsHere ? pause.Pid : null;
+    }
 
     Task<ImmutableArray<PodStatistics>> IPodStatistics.ReadStatisticsAsync(CancellationToken cancel) =>
         new PodStatisticsReader(pods, new ContainerAccess(engine)).ReadAsync(cancel);

@@ -25,6 +25,9 @@ sealed class LocalCgroup(string? directory, int pid)
         return named < 0 ? null : $"/sys/fs/cgroup{(ofVersion1 is null ? "" : "/memory")}{string.Join('/', parts[..(named + 1)])}";
     }
 
+    /// <summary>The container runs on this machine, and this process sees it.</summary>
+    public bool IsHere => directory is not null;
+
     public MemoryStat ReadMemory() => MemoryStat.Parse(directory is null ? "" : Read($"{directory}/memory.stat"));
 
     /// <summary>The bytes in the container's <c>/dev/shm</c>; 0 if this process cannot see it.</summary>

@@ -100,8 +100,7 @@ sealed class PodAdopter(ProcessContext context, PodRemover remover, ContainerLiv
         if (!folder.Rests) context.Addresses.Keep(file.Ip);
         try
         {
-            pod.HostPorts = HostPorts.Open(
-                file.Launch.Template, file.Ip, context.Options.HostAddress, context.Options.PublishesEverywhere, context.Options.Note);
+            if (!folder.Rests) pod.HostPorts = HostPorts.Open(pod, context.Options.HostAddress, context.Options);
         }
         catch (HostPortError error)
         {

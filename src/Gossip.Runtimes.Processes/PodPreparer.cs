@@ -39,9 +39,7 @@ sealed class PodPreparer(ProcessContext context, PodRemover remover, IContainerD
                 if (pod.Sandbox is { } sandbox)
                     await DockerResolver.RedirectAsync(launch, sandbox.HolderPid, pod.Ip, context.Reports).ConfigureAwait(false);
                 pod.Volumes.Create(files);
-                pod.HostPorts = HostPorts.Open(
-                    launch.Template, pod.Ip, launch.HostIp ?? context.Options.HostAddress, context.Options.PublishesEverywhere,
-                    context.Options.Note);
+                pod.HostPorts = HostPorts.Open(pod, launch.HostIp ?? context.Options.HostAddress, context.Options);
             }
             catch
             {

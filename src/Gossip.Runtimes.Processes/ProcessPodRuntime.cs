@@ -16,7 +16,7 @@ namespace Gossip.Runtimes.Processes;
 /// machine's files and processes, and limits of cpu and memory are counted by the scheduler but not enforced.
 /// </summary>
 /// <remarks>Disposing it leaves the pods running, as does the death of the node. See <c>docs/reference/process-runtime.md</c>.</remarks>
-sealed class ProcessPodRuntime : IPodRuntime, IPodStatistics
+sealed class ProcessPodRuntime : IPodRuntime, IPodStatistics, IPodSockets
 {
     /// <summary>The label by which a node says how far it isolates: <c>none</c> or <c>namespaces</c>.</summary>
     public const string IsolationLabel = "gossip.dev/process-isolation";
@@ -136,6 +136,7 @@ sealed class ProcessPodRuntime : IPodRuntime, IPodStatistics
     public async Task RestAsync(PodRun run, CancellationToken cancel)
     {
         if (!context.Pods.TryGetValue(run, out var pod)) return;
+        pod.HostPorts?.Dispose();
         await remover.RestAsync(pod.Folder, pod.Ip).ConfigureAwait(false);
         driver.Images?.Release(run);
         if (pod.Sandbox is null) context.ReportPlainPods();
@@ -205,6 +206,9 @@ sealed class ProcessPodRuntime : IPodRuntime, IPodStatistics
 
     /// <inheritdoc/>
     public Task<ImmutableArray<ContainerUsage>> UsageAsync(PodRun run, CancellationToken cancel) => access.UsageAsync(run, cancel);
+
+    Task<int?> IPodSockets.FindNetworkProcessAsync(PodRun run, CancellationToken cancel) =>
+        Task.FromResult<int?>(context.Pods.TryGetValue(run, out var pod) ? pod.Sandbox?.HolderPid ?? Environment.ProcessId : null);
 
     Task<ImmutableArray<PodStatistics>> IPodStatistics.ReadStatisticsAsync(CancellationToken cancel) => Task.FromResult(statistics.Read());
 

@@ -95,6 +95,7 @@ sealed class RunOptions
     {
         Description = "Bits per second available to pods, such as 1G. Used for scheduling, not enforced; default: no limit",
     };
+    readonly Option<string[]> offer = new("--offer") { Description = "A resource of your own for pods, such as licence=2; repeatable" };
     readonly Option<string[]> weight = new("--score-weight")
     {
         Description = "The weight of a scheduling score, as NAME=N with N from 0 (off) to 100; repeatable",
@@ -158,7 +159,7 @@ sealed class RunOptions
     [
         name, cluster, bind, port, advertise, join, discover, transport, expect, api, apiName, insecureApi, tokenFile, podSecurity,
         auditLog, ingress, ingressTls, acme, data, acceptLoss, key, keyFile, profile, partitionGrace,
-        label, taint, cpu, memory, device, pods, bandwidth, weight,
+        label, taint, cpu, memory, device, pods, bandwidth, offer, weight,
         docker, podman, oci, isolation, network, podRange, serviceRange, encrypt, takeover, witness, guest,
         .. registries.All, untilInputEnds,
     ];
@@ -344,6 +345,7 @@ sealed class RunOptions
         {
             Devices = (parsed.GetValue(device) ?? []).Aggregate(Devices.None, (all, text) => all.With(RunTexts.Devices(text))),
         };
+        foreach (var (resource, amount) in (parsed.GetValue(offer) ?? []).Select(RunTexts.Offer)) options.Offer(resource, amount);
     }
 
     static IPEndPoint ApiAddress(string text, bool hasNoUsers)

@@ -69,6 +69,13 @@ static class RunTexts
         return machine with { Pods = pods ?? machine.Pods };
     }
 
+    public static (string Resource, long Amount) Offer(string text)
+    {
+        if (text.Split('=') is not [var resource, var count] || !long.TryParse(count, CultureInfo.InvariantCulture, out var amount))
+            throw Wrong("--offer", $"'{text}' is not NAME=COUNT, such as licence=2");
+        return Node.Workloads.ResourceName.OfferError(resource, amount) is { } error ? throw Wrong("--offer", error) : (resource, amount);
+    }
+
     static CliFailure Wrong(string option, string problem) => new($"{option}: {problem}", 2);
 
     public static StaticTokens Tokens(string file)

@@ -194,14 +194,14 @@ sealed class Beliefs(NodeConfig config, ulong boot, Outbox outbox, List<MemberCh
         var apiUrl = own.Card.ApiUrl.Replace($"//{UrlHost(own.Address)}:", $"//{UrlHost(to)}:", StringComparison.Ordinal);
         var card = own.Card with { Address = to, ApiUrl = apiUrl };
         outbox.Address = to;
-        Restate(own with
-        {
-            Card = CardCodec.Fits(card) ? card : card with { ApiUrl = "" },
-            Incarnation = own.Incarnation with { Refutation = own.Incarnation.Refutation + 1 },
-        }, now);
+        Redeclare(CardCodec.Fits(card) ? card : card with { ApiUrl = "" }, now);
 
         static string UrlHost(NodeAddress address) => address.Host.Contains(':') ? $"[{address.Host}]" : address.Host;
     }
+
+    /// <summary>Peers take new metadata only with a greater incarnation.</summary>
+    public void Redeclare(NodeCard card, Now now) =>
+        Restate(Own with { Card = card, Incarnation = Own.Incarnation with { Refutation = Own.Incarnation.Refutation + 1 } }, now);
 
     /// <summary>Tells this node's own record to whoever comes along.</summary>
     public void SpreadOwn(Now now) => Offer(self.Value, MemberRecord.Of(Own, now));

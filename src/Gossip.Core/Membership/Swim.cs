@@ -148,6 +148,9 @@ sealed class Swim : INodePart, IMemberList, IPiggyback, IReportObserver, ISendOb
         reunion.Join(turn);
     }
 
+    /// <summary>Replaces this node's metadata.</summary>
+    public void Redeclare(NodeCard card, Turn turn) => beliefs.Redeclare(card, turn.Now);
+
     /// <summary>Begins to probe, to gossip, and to join through the seeds.</summary>
     public void Start(Turn turn)
     {

@@ -1,6 +1,7 @@
 using Gossip.Core.Membership;
 using Gossip.Core.Network;
 using Gossip.Core.Nodes;
+using Gossip.Core.Pods;
 using Gossip.Core.Turns;
 using Gossip.Core.Upgrades;
 
@@ -25,7 +26,11 @@ sealed class StatusParts
         };
         swim.AuthorityWatch = Authority;
         NewerData = new NewerDataWatch(config, rows.Table, objects.Slots.Objects, swim, auction.Room.Capacity);
-        Conditions = [new LagAnnouncer(swim), NewerData, new OverflowWriter(config.Card, swim, objects.Slots, rows)];
+        Conditions =
+        [
+            new LagAnnouncer(swim), NewerData, new HostControl(swim, objects.Slots, auction.Room),
+            new OverflowWriter(swim, objects.Slots, rows),
+        ];
         Deletion = new NodeDeletion(swim, objects.Slots.Objects, objects.Voters, rows);
         var roster = new RosterStore(swim.Roster, rows.Own, membership.Outbox);
         roster.Load(lastBoot);
@@ -44,7 +49,7 @@ sealed class StatusParts
     public NewerDataWatch NewerData { get; }
     public NodeDeletion Deletion { get; }
 
-    /// <summary>The parts that tell peers when this node is overloaded or has data that it cannot read, and its other labels.</summary>
+    /// <summary>The parts that tell peers when this node is overloaded or has data that it cannot read, and its labels and offer.</summary>
     public INodePart[] Conditions { get; }
 
     /// <summary>The parts that track dead and deleted members, and retire them.</summary>

@@ -117,8 +117,7 @@ sealed class TargetGuard
             return owners.All(one => Allows(one.Pod, Traffic.Ingress, at.Port));
         var behindHostPort =
             from one in pods.Value.SelectMany(same => same)
-            where !one.Pod.Template!.HostPorts.IsDefaultOrEmpty
-            from port in one.Pod.Template!.AllContainers.SelectMany(container => container.Ports)
+            from port in one.Pod.PublishedPorts
             where port.HostPort == at.Port && port.Protocol == PortProtocol.Tcp && IsAddressOf(one.Machine, at.Address)
             select Allows(one.Pod, Traffic.Ingress, port.Number);
         return !behindHostPort.Contains(false);
@@ -148,7 +147,8 @@ sealed class TargetGuard
             let address = Ipv4.TryParse(run.Status.Ip)
             // Another machine's loopback address means a different pod here.
             where address is not null && run.Status.Ip != machine && (machine == here || !ClusterRanges.IsSpecial(address.Value))
-            select (new Party(pod.Namespace, pod.LabelsOf(run.Run.Epoch), address.Value, pod.Template, machine == here), machine);
+            let party = new Party(pod.Namespace, pod.LabelsOf(run.Run.Epoch), address.Value, pod.Template, machine == here)
+            select (party with { Chosen = FreePorts.Of(run) }, machine);
         return all.ToLookup(one => one.Item1.Address.ToString(), StringComparer.Ordinal);
     }
 }

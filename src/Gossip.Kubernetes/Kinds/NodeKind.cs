@@ -162,7 +162,6 @@ sealed class NodeKind : ServedKind
         metadata["labels"] = new JsonObject(node.Labels.Select(pair => KeyValuePair.Create(pair.Key, (JsonNode?)pair.Value)));
         if (root["spec"] is not JsonObject spec) root["spec"] = spec = [];
         if (node.Taints.Length > 0) spec["taints"] = new JsonArray([.. node.Taints.Select(TaintReader.ToJson)]);
-        if (node.Unschedulable) spec["unschedulable"] = true;
         var machine = ReportedConditions.MachineOf(card.Name, cluster.View);
         root["status"] = new JsonObject
         {
@@ -213,9 +212,11 @@ sealed class NodeKind : ServedKind
     {
         var ready = (node.Below("status", "conditions") as JsonArray)?.FirstOrDefault(one => one.Below("type").AsText() == "Ready");
         var status = ready.Below("status").AsText() == "True" ? "Ready" : "NotReady";
-        return node.Below("spec", "unschedulable") is JsonValue cordoned && cordoned.TryGetValue<bool>(out var yes) && yes
-            ? $"{status},SchedulingDisabled"
-            : status;
+        var isCordoned = node.Below("spec", "unschedulable") is JsonValue cordoned && cordoned.TryGetValue<bool>(out var yes) && yes;
+
+        // A node's own cordon is not in its spec, because 'kubectl cordon' would then write nothing.
+        var hasCordonedItself = node.Below("metadata", "labels", Core.Membership.CardEdits.CordonLabel) is not null;
+        return isCordoned || hasCordonedItself ? $"{status},SchedulingDisabled" : status;
     }
 
     static string RolesOf(JsonObject node)

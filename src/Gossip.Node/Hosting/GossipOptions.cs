@@ -167,6 +167,19 @@ public sealed class GossipOptions
     /// </summary>
     public Resources Resources { get; set; } = MachineFacts.Resources();
 
+    /// <summary>By full name. They are kept apart from <see cref="Resources"/>, so that setting that does not drop them.</summary>
+    internal SortedDictionary<string, long> Offers { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>Declares how much this host has of a resource of the app's own, which pods reserve with <c>Requests</c>.</summary>
+    /// <param name="resource">Such as <c>licence</c>, which stands for <c>app.gossip.dev/licence</c>.</param>
+    /// <exception cref="ArgumentException">The name or the amount is not valid.</exception>
+    public GossipOptions Offer(string resource, long amount)
+    {
+        if (ResourceName.OfferError(resource, amount) is { } error) throw new ArgumentException($"Offer: {error}.");
+        Offers[ResourceName.InFull(resource)] = amount;
+        return this;
+    }
+
     /// <summary>What the scores weigh when this node bids for pods, and the host app's own rules.</summary>
     public SchedulingOptions Scheduling { get; } = new();
 

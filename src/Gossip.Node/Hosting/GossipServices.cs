@@ -33,6 +33,7 @@ public static class GossipServices
             provider => new TestIsolation(services, provider)));
         services.TryAddSingleton<GossipNode>();
         services.TryAddSingleton<IGossip, NodeGossip>();
+        services.TryAddSingleton<IGossipHost, GossipHost>();
         services.TryAddSingleton<Subscriptions>();
         services.TryAddSingleton<IGossipBroadcast, GossipBroadcast>();
         services.TryAddSingleton<IGossipShards, Gossip.Node.Shards.GossipShards>();

@@ -36,6 +36,8 @@ static class OwnCard
         var flags = Queues.ItemWriter.LabelsOf(options).ToList();
         if (node.Images is not null) flags.Add(ImageNodes.Label);
         if (card.Runtimes.Contains(RuntimeNames.Containers)) flags.Add(ContainerAnnotations.NodeLabel);
+        if (card.Runtimes.Any(runtime => runtime is RuntimeNames.Containers or RuntimeNames.Process))
+            flags.Add(ContainerAnnotations.PortsAndFilesLabel);
         if (node.Volumes is { CanReplicate: true }) flags.Add(ReplicaNodes.Label);
         var labels = Labels.Of([.. flags.Select(flag => (flag, "true"))])
             .With(PlatformLabels.All)
@@ -57,7 +59,9 @@ static class OwnCard
                 + $"{card.Overflow.Labels}. Give it a shorter name, or fewer of the others"));
 
         // Voters and replicas are spread by zone as soon as a node joins.
-        var others = labels.Where(label => !Abilities.Contains(label.Key)).OrderBy(label => label.Key != Siblings.ZoneLabel);
+        var others = labels.Where(label => !Abilities.Contains(label.Key))
+            .OrderBy(label => label.Key != Siblings.ZoneLabel)
+            .ThenBy(label => label.Key == ContainerAnnotations.PortsAndFilesLabel);
         return CardOverflow.AddTo(card, taints, others);
     }
 }

@@ -103,7 +103,11 @@ sealed class RunningNode
             claims = new ClaimSweeper(Folder, Loop, facts.Note);
             driver = network is null ? null : new NetworkDriver(Loop, network, Traffic, options);
             var kills = new OomKills(Loop);
-            runtimes = new RuntimeHost(own, kills, app.Logger, driver is null ? null : driver.IsolateAsync) { Time = app.Time };
+            runtimes = new RuntimeHost(own, kills, app.Logger, driver is null ? null : driver.IsolateAsync)
+            {
+                Time = app.Time,
+                IsInSandbox = app.Sandbox is not null,
+            };
             usage = new UsageHistory(own, runtimes.ExternalPods);
             Readings = new MetricReader(Loop, Traffic, new PodCalls(OpenSessionAsync), options.MetricsApi, note);
             var handler = CreateHandler(new NodeMetrics(Name, meter, own, kills, LookAsync));
@@ -362,6 +366,7 @@ sealed class RunningNode
     NodeConfig Config(IEnumerable<IPodRuntime> own)
     {
         var resources = folder is null ? options.Resources : MachineFacts.WithDisk(options.Resources, Folder);
+        foreach (var (resource, amount) in options.Offers) resources = resources.WithCount(resource, amount);
         var card = OwnCard.Create(this, options, resources, own, network, note);
         Span<byte> randomSeed = stackalloc byte[8];
         RandomNumberGenerator.Fill(randomSeed);

@@ -30,6 +30,7 @@ sealed partial class RuntimeHost : IAsyncDisposable
     readonly ConcurrentDictionary<string, string> lost = new(StringComparer.Ordinal); // runtimes by their first class, and why
     readonly Prober prober = new();
     readonly PreparationQueue preparations = new();
+    readonly PortReservations ports = new();
     readonly CancellationTokenSource stop = new();
     readonly TaskCompletionSource adopted = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -44,6 +45,9 @@ sealed partial class RuntimeHost : IAsyncDisposable
     }
 
     public TimeProvider Time { private get; init; } = TimeProvider.System;
+
+    /// <summary>Nothing is really bound there: every port is free, and a container that has started listens.</summary>
+    public bool IsInSandbox { private get; init; }
 
     Now Now => Loop.Clocks.Read(Time);
 
@@ -61,7 +65,7 @@ sealed partial class RuntimeHost : IAsyncDisposable
                 Broken(runtime.Classes[0], "adopt", fault);
             }
         lock (gate)
-            foreach (var pod in surviving) LaneOf(pod.Launch.Pod, pod.Runtime);
+            foreach (var pod in surviving) TakeOver(pod);
         reports.Report(new PodsSurvived(surviving.DrainToImmutable()));
         adopted.TrySetResult();
         var engines = runtimes.Where(runtime => runtime.Classes.Contains(RuntimeNames.Containers, StringComparer.Ordinal)).ToArray();
@@ -191,7 +195,17 @@ sealed partial class RuntimeHost : IAsyncDisposable
                 Broken(runtime.Classes[0], "close", fault);
             }
         prober.Dispose();
+        ports.Dispose();
     }
+
+    void TakeOver(SurvivingPod pod)
+    {
+        LaneOf(pod.Launch.Pod, pod.Runtime);
+        if (!IsInSandbox) ports.Restore(pod.Launch.Pod, FreePortAnnotation.ChosenIn(pod.Launch.Template));
+    }
+
+    bool TryReservePorts(PreparePod prepare) =>
+        IsInSandbox || ports.TryReserve(prepare.Pod, FreePortAnnotation.ChosenIn(prepare.Launch.Template));
 
     PodLane LaneOf(PodRun pod, string runtime)
     {
@@ -221,6 +235,11 @@ sealed partial class RuntimeHost : IAsyncDisposable
         try
         {
             if (cancel.IsCancellationRequested) return; // the stop that comes behind it is its answer
+            if (command is PreparePod preparing && !TryReservePorts(preparing))
+            {
+                reports.Report(new PortsTaken(preparing));
+                return;
+            }
             if (command is StartContainer && isolate is not null) await isolate(command.Pod, cancel.Token).ConfigureAwait(false);
             await (command switch
             {
@@ -232,6 +251,7 @@ sealed partial class RuntimeHost : IAsyncDisposable
                 StopPod end => runtime.StopAsync(end.Pod, end.Grace, cancel.Token),
                 _ => throw new InvariantBroken($"no runtime does {command.GetType().Name}"),
             }).ConfigureAwait(false);
+            if (command is RestPod) ports.Release(command.Pod);
         }
         catch (OperationCanceledException) when (cancel.IsCancellationRequested)
         {
@@ -260,7 +280,9 @@ sealed partial class RuntimeHost : IAsyncDisposable
     async Task ActAfterAsync(Task before, RunAction action)
     {
         await before.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        var outcome = await prober.ActAsync(action, RuntimeOf(action.Runtime), stop.Token).ConfigureAwait(false);
+        var outcome = IsInSandbox && action.Action is ListenAction
+            ? new Outcome(true, "")
+            : await prober.ActAsync(action, RuntimeOf(action.Runtime), stop.Token).ConfigureAwait(false);
         if (!stop.IsCancellationRequested)
             reports.Report(new ActionEnded(action.Pod, action.Container, action.Attempt, action.Purpose, outcome.Passed, outcome.Message));
     }
@@ -280,7 +302,7 @@ sealed partial class RuntimeHost : IAsyncDisposable
         if (report is RuntimeReturned back)
         {
             lock (gate)
-                foreach (var pod in back.Pods) LaneOf(pod.Launch.Pod, pod.Runtime);
+                foreach (var pod in back.Pods) TakeOver(pod);
             lost.TryRemove(back.Runtime, out _);
         }
         return report;
@@ -294,7 +316,11 @@ sealed partial class RuntimeHost : IAsyncDisposable
     void Forget(PodRun pod, Task stopped)
     {
         lock (gate)
-            if (lanes.TryGetValue(pod, out var lane) && lane.EndsWith(stopped)) lanes.Remove(pod);
+        {
+            if (!lanes.TryGetValue(pod, out var lane) || !lane.EndsWith(stopped)) return;
+            lanes.Remove(pod);
+            ports.Release(pod);
+        }
     }
 
     [LoggerMessage(20, LogLevel.Error, "runtime {Runtime} failed to {Action}")]

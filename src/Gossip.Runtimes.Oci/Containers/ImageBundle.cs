@@ -36,6 +36,7 @@ static class ImageBundle
             ContainerAnnotations.Groups(template.Annotations, spec.Name));
         var hostname = template.HostNetwork ? System.Net.Dns.GetHostName() : PodHostname.Of(pod.Launch);
         var command = ImageCommand.Of(spec, start, image.Settings, hostname, user.Home);
+        spec = InlineFiles.InDirectory(spec, command.Directory);
         var mounts = new ImageMounts(pod, spec, files, scratch, staging).Make(image.Settings.Volumes, hostname);
         var namespaces = IsolatedContainer.Entered(pod, spec).Where(shared => !(template.HostNetwork && shared.Type == "uts"));
         var security = spec.Security with { RunAsUser = user.User, RunAsGroup = user.Group, Groups = user.Groups };

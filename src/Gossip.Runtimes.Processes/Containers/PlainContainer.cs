@@ -22,9 +22,13 @@ static class PlainContainer
         CleanStart.AddAliases(variables);
         var directory = Directory(spec, folder);
         string[] words = [.. OwnProgram.Resolve([Expansion.Expand(spec.Command[0], variables)])];
-        var program = Executable.Find(words[0], variables["PATH"], directory);
         var privileges = Privileges.Plain(spec.Security);
-        foreach (var mount in spec.Mounts) Link(folder.WorkPath + "/" + mount.Path.Trim('/'), pod.Volumes.Source(mount), mount);
+        CheckInlineFiles(spec);
+        foreach (var mount in InlineFiles.InDirectory(spec, "/").Mounts)
+            Link(folder.WorkPath + "/" + mount.Path.Trim('/'), pod.Volumes.Source(mount), mount);
+
+        // The program may be one of the files that were just linked.
+        var program = Executable.Find(words[0], variables["PATH"], directory);
         System.IO.Directory.CreateDirectory(Path.GetDirectoryName(folder.WorkPath + spec.MessagePath)!);
         var command = CleanStart.Of([program, .. words[1..], .. ContainerShell.Arguments(spec, variables)], variables);
         await ContainerShell.StartPlainAsync(
@@ -56,6 +60,20 @@ static class PlainContainer
             if (new DateTimeOffset(File.GetLastWriteTimeUtc(path)).ToUnixTimeMilliseconds() >= startedAt.UnixMilliseconds
                 && MessageFile.ReadEnd(path) is { Length: > 0 } said) return said;
         return "";
+    }
+
+    /// <summary>Outside its own directory, a file would have to be written among the machine's, where other pods would see it.</summary>
+    static void CheckInlineFiles(ContainerSpec spec)
+    {
+        foreach (var mount in spec.Mounts.Where(mount => mount.Volume == InlineFiles.Volume))
+        {
+            var remedy = !InlineFiles.IsRelative(mount) ? "use a relative path"
+                : spec.WorkingDirectory.Length > 0 ? "set no working directory"
+                : null;
+            if (remedy is null) continue;
+            var path = InlineFiles.PathOf(mount);
+            throw new StartError(StartError.NotUsable, $"a plain process can have files only in its own directory: {remedy} for '{path}'");
+        }
     }
 
     static void Link(string link, string target, VolumeMount mount)

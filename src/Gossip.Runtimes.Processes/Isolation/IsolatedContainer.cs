@@ -53,6 +53,7 @@ static class IsolatedContainer
     public static async Task StartAsync(
         ContainerStart asked, ContainerSpec spec, ContainerFolder folder, ProcessPod pod, Cgroup group, ProcessContext context)
     {
+        spec = InlineFiles.InDirectory(spec, DirectoryOf(spec, folder));
         var variables = PodEnvironment.Build(pod.Launch, asked, folder.Path, root: "");
         CleanStart.AddAliases(variables);
         string[] own = [.. OwnProgram.Resolve([Expansion.Expand(spec.Command[0], variables)])];

@@ -15,6 +15,15 @@ sealed class HostPorts(Action<NodeNote>? note) : IDisposable
     readonly List<IDisposable> listeners = [];
     readonly CancellationTokenSource closed = new();
 
+    /// <summary>A plain process binds its free ports on the machine by itself, so they get no proxy.</summary>
+    /// <exception cref="HostPortError">One cannot be had.</exception>
+    public static HostPorts Open(ProcessPod pod, string machine, ProcessRuntimeOptions options)
+    {
+        var template = pod.Launch.Template;
+        if (pod.Sandbox is null) template = FreePortAnnotation.WithoutChosen(template);
+        return Open(template, pod.Ip, machine, options.PublishesEverywhere, options.Note);
+    }
+
     /// <param name="isEverywhere">A TCP port is on all IPv4 addresses, not only on loopback and <paramref name="machine"/>.</param>
     /// <exception cref="HostPortError">One cannot be had.</exception>
     public static HostPorts Open(PodTemplate template, string ip, string machine, bool isEverywhere, Action<NodeNote>? note = null)

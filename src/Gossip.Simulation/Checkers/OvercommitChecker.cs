@@ -43,7 +43,8 @@ internal sealed class OvercommitChecker(World world) : Checker(world, "A1")
             var template = pod.Launch.Template;
             if (template.Device is { } asks && grants.TryGetValue((node.Index, run), out var grant))
                 devices = devices.Take(grant, asks.Milli);
-            foreach (var port in template.HostPorts)
+            var chosen = FreePortAnnotation.ChosenIn(template).Select(port => new HostPort(port.Number, port.Protocol));
+            foreach (var port in template.HostPorts.Concat(chosen))
                 if (!ports.Add(port)) Violated(node, $"runs {pod.Launch.Name}, and host port {port.Number} is another's too");
         }
         foreach (var group in devices.Groups)

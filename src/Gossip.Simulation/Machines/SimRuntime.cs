@@ -40,6 +40,9 @@ internal sealed class SimRuntime(SimNode node, RandomStream random, Sometimes so
     /// <summary>The paths of claims whose files were here and are gone.</summary>
     public HashSet<string> LostVolumes { get; } = [];
 
+    /// <summary>Ports on which other programs of the machine listen.</summary>
+    public HashSet<int> BusyPorts { get; } = [];
+
     public void Perform(PodCommand command)
     {
         switch (command)
@@ -126,6 +129,11 @@ internal sealed class SimRuntime(SimNode node, RandomStream random, Sometimes so
             node.Report(new PodFailed(prepare.Pod, IsLost ? "RuntimeLost" : "PrepareError", Why));
             return;
         }
+        if (FreePortAnnotation.ChosenIn(prepare.Launch.Template).Any(port => BusyPorts.Contains(port.Number)))
+        {
+            node.Report(new PortsTaken(prepare));
+            return;
+        }
         foreach (var claim in prepare.Launch.Template.Volumes.OfType<ClaimVolume>())
         {
             if (!claim.MustExist || !LostVolumes.Contains(claim.Claim)) continue;
@@ -206,7 +214,7 @@ internal sealed class SimRuntime(SimNode node, RandomStream random, Sometimes so
     void Act(RunAction action)
     {
         var runs = !IsLost && pods.TryGetValue(action.Pod, out var pod) && pod.Find(action.Container) is { ExitCode: null };
-        var isRefused = action.Action is TcpSocketAction && runs && node.World.Elapsed < pods[action.Pod].ListensAt;
+        var isRefused = action.Action is TcpSocketAction or ListenAction && runs && node.World.Elapsed < pods[action.Pod].ListensAt;
         var passed = runs && !isRefused && !(Faults.ActionFails > 0 && random.Chance(Faults.ActionFails));
         sometimes.Count($"{action.Purpose} {(passed ? "passes" : "fails")}");
         node.Report(new ActionEnded(action.Pod, action.Container, action.Attempt, action.Purpose, passed, Why));

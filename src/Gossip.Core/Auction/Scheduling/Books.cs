@@ -27,8 +27,8 @@ sealed class Books(Resources allocatable, PlacedPods? placed = null, NodeId node
     public Resources Allocatable => allocatable;
     public Resources Free => (allocatable - inUse) with { Devices = devices };
 
-    /// <summary>Sets the node's extended resources. Pods keep what they have, even if that is more than there is now.</summary>
-    public void SetExtended(ImmutableArray<ExtendedResource> all) => allocatable = allocatable with { Extended = all };
+    /// <summary>Sets what the node offers. Pods keep what they have, even if that is more than there is now.</summary>
+    public void SetAllocatable(Resources offered) => allocatable = offered;
 
     /// <summary>Without the resources that the node no longer has, whose names would pile up in its announcements.</summary>
     public Resources Announced => Free is { Extended.IsDefaultOrEmpty: false } free
@@ -110,8 +110,17 @@ sealed class Books(Resources allocatable, PlacedPods? placed = null, NodeId node
         SetUse(claim, default);
         if (claim.Devices is { } grant) devices = devices.Give(grant, claim.Template.Device!.Milli);
         foreach (var port in PortsOf(claim.Template)) ports.Remove(port);
+        HoldPorts(claim, []);
         if (--workloads[run.Pod.Workload] is 0) workloads.Remove(run.Pod.Workload);
         return true;
+    }
+
+    /// <summary>Counts a pod's free ports among the host ports, in place of those that it had.</summary>
+    public void HoldPorts(Claim claim, ImmutableArray<ChosenPort> chosen)
+    {
+        foreach (var port in claim.Ports) ports.Remove(new HostPort(port.Number, port.Protocol));
+        foreach (var port in chosen) ports.Add(new HostPort(port.Number, port.Protocol));
+        claim.Ports = chosen;
     }
 
     static ReadOnlySpan<HostPort> PortsOf(PodTemplate template) =>

@@ -1,4 +1,6 @@
+using System.Collections.Immutable;
 using Gossip.Core.Primitives;
+using Gossip.Core.Templates;
 
 namespace Gossip.Core.Scheduling;
 
@@ -11,6 +13,9 @@ sealed class Claim
 
     /// <summary>Which devices it has; null when it asked for none, or runs although there was no room.</summary>
     public DeviceGrant? Devices { get; internal set; }
+
+    /// <summary>Its free ports, once they are chosen. <see cref="Books.HoldPorts"/> sets them.</summary>
+    public ImmutableArray<ChosenPort> Ports { get; internal set; } = [];
 
     /// <summary>What it is expected to use. <see cref="Books.SetUse"/> keeps the sums.</summary>
     public Load Use { get; internal set; }

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Scheduling.Filters;
@@ -18,12 +17,12 @@ sealed class OwnRoom
     const int HeldBackMost = 4096;
 
     readonly Dictionary<PodId, Instant> heldBack = []; // looked up only
-    readonly ImmutableArray<ExtendedResource> declared;
-    ImmutableArray<ExtendedResource>? written;
+    readonly Swim members;
+    NodeSettings? followed;
 
     public OwnRoom(NodeConfig config, PlacedPods placed, Swim members)
     {
-        declared = config.Card.Allocatable.Extended;
+        this.members = members;
         Books = new Books(config.Card.Allocatable, placed, config.Card.Id);
         Load = new OwnLoad(Books);
         Failures = new StartFailures(Books);
@@ -53,12 +52,15 @@ sealed class OwnRoom
     /// <summary>Room that others are to make.</summary>
     public PreemptionCommands Preemptions { get; } = new();
 
-    /// <summary>Takes in the extended resources that clients wrote to this node's status.</summary>
+    /// <summary>Takes in what the node's metadata offers now, and the extended resources that clients wrote to its status.</summary>
     public void Follow(NodeSettings settings, Turn turn)
     {
-        if (settings.Extended == written) return;
-        written = settings.Extended;
-        Books.SetExtended(written ?? declared);
+        if (ReferenceEquals(settings, followed)) return;
+        followed = settings;
+        var declared = members.Find(members.Self)!.Card.Allocatable;
+        var offered = declared with { Extended = settings.Extended ?? declared.Extended };
+        if (offered == Books.Allocatable) return;
+        Books.SetAllocatable(offered);
         Capacity.Changed(turn);
     }
 

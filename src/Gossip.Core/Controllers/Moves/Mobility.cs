@@ -44,7 +44,7 @@ readonly struct Mobility(Slot slot, CatalogObject? workload)
 
     /// <summary>Why clients or other pods may expect it on this node.</summary>
     public string? WhyExpectedHere =>
-        Pod.HostNetwork || !Pod.HostPorts.IsDefaultOrEmpty ? "it uses its node's ports"
+        Pod.HostNetwork || !Pod.HostPorts.IsDefaultOrEmpty || FreePortAnnotation.IsOn(Pod) ? "it uses its node's ports"
         : Pod.Device is not null ? "it has a device"
         : slot.Rules?.DrawnBy.Exists(tally => tally.Weight > 0) == true ? "other pods were placed beside it"
         : null;

@@ -40,9 +40,9 @@ static class NodeTraffic
     public static ImmutableArray<GuardedPort> HostPorts(IEnumerable<Party> parties, ImmutableArray<IsolatedPods> isolated) =>
     [
         .. from pod in parties
-           where pod is { IsHere: true, Template.HostPorts.IsDefaultOrEmpty: false }
-           from port in pod.Template!.AllContainers.SelectMany(container => container.Ports)
-           where port is { HostPort: not 0, Protocol: not PortProtocol.Sctp }
+           where pod.IsHere
+           from port in pod.PublishedPorts
+           where port.Protocol != PortProtocol.Sctp
            let guarded = Guard(pod.Address, port, isolated)
            where guarded.Callers is not null || !guarded.Denied.IsEmpty
            select guarded,

@@ -11,6 +11,20 @@ namespace Gossip.Core.Network;
 /// <param name="IsHere">On this machine.</param>
 readonly record struct Party(string Namespace, Labels Labels, Ipv4 Address, PodTemplate? Template, bool IsHere)
 {
+    /// <summary>The free ports of its run.</summary>
+    public ImmutableArray<ChosenPort> Chosen { get; init; } = [];
+
+    /// <summary>Those that lead to it from its machine's address.</summary>
+    public IEnumerable<ContainerPort> PublishedPorts
+    {
+        get
+        {
+            var chosen = Chosen.Select(port => port.AsPublished());
+            if (Template is not { HostPorts.IsDefaultOrEmpty: false }) return chosen;
+            return Template.AllContainers.SelectMany(container => container.Ports).Where(port => port.HostPort != 0).Concat(chosen);
+        }
+    }
+
     /// <summary>
     /// Each node answers for names itself, and no pod. It goes by the labels that manifests let their pods ask names by, so that these do
     /// here what they do elsewhere.

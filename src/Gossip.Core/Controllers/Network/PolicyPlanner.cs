@@ -143,7 +143,10 @@ sealed class PolicyPlanner
                 if (run.Status.Ip == node.Address.Host) continue; // runs in a host app, on a machine inside the pod range
                 var isHere = here.Contains(node.Name);
                 if (isHere || node.HasPods)
-                    parties.Add(new Party(pod.Namespace, pod.LabelsOf(run.Run.Epoch), address, pod.Template, isHere));
+                    parties.Add(new Party(pod.Namespace, pod.LabelsOf(run.Run.Epoch), address, pod.Template, isHere)
+                    {
+                        Chosen = FreePorts.Of(run),
+                    });
             }
         }
         return parties;

@@ -25,7 +25,7 @@ sealed class SleepObstacles(Catalog catalog, ServiceBook services, IMemberList m
     /// <summary>The cause and the remedy; empty if it may sleep.</summary>
     public string Of(Sleeper sleeper, Instant now)
     {
-        if (sleeper.Template.HostNetwork || !sleeper.Template.HostPorts.IsDefaultOrEmpty)
+        if (sleeper.Template.HostNetwork || !sleeper.Template.HostPorts.IsDefaultOrEmpty || FreePortAnnotation.IsOn(sleeper.Template))
             return "a connection to a host port could not wake it; publish its ports with a Service";
         var hasAddress = false;
         foreach (var name in sleeper.Services)

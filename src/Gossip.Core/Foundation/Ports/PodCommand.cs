@@ -15,8 +15,8 @@ namespace Gossip.Core.Ports;
 abstract record PodCommand(PodRun Pod, string Runtime);
 
 /// <summary>
-/// Give the pod its address, its volumes and whatever else its containers share. Answered by <see cref="PodPrepared"/> or <see
-/// cref="PodFailed"/>.
+/// Give the pod its address, its volumes and whatever else its containers share. Answered by <see cref="PodPrepared"/>,
+/// <see cref="PodFailed"/> or <see cref="PortsTaken"/>.
 /// </summary>
 sealed record PreparePod(PodRun Pod, string Runtime, PodLaunch Launch, ImmutableArray<VolumeFiles> Files) : PodCommand(Pod, Runtime);
 

@@ -75,6 +75,14 @@ public readonly record struct Resources(
         return 0;
     }
 
+    /// <summary>With so many of an extended resource. None is left out, except for bandwidth, which would then have no limit.</summary>
+    internal Resources WithCount(string name, long count)
+    {
+        var all = SpanOf(Extended).ToArray().Where(resource => resource.Name != name);
+        if (count > 0 || name == Bandwidth) all = all.Append(new ExtendedResource(name, count));
+        return this with { Extended = [.. all.OrderBy(resource => resource.Name, StringComparer.Ordinal)] };
+    }
+
     /// <summary>Whether so many of an extended resource are there; of bandwidth that is not named, always.</summary>
     internal bool HasRoomFor(in ExtendedResource asked)
     {

@@ -21,6 +21,9 @@ static class ContainerAnnotations
     /// <summary>A label of the nodes that act on these annotations.</summary>
     public const string NodeLabel = "gossip.dev/compose";
 
+    /// <summary>A label of the nodes that act on <see cref="FreePortAnnotation"/> and <see cref="InlineFiles"/>.</summary>
+    public const string PortsAndFilesLabel = "gossip.dev/ports-files";
+
     /// <summary>Each is followed by a container's name.</summary>
     public const string UserPrefix = "user.gossip.dev/", GroupsPrefix = "groups.gossip.dev/";
 

@@ -82,6 +82,7 @@ sealed class PodTemplateReader
             (volumes, init, main) = (volumes.Add(ApiAccess.Volume), ApiAccess.Mount(init), ApiAccess.Mount(main));
         TemplateRules.Check(init, main, volumes, faults);
         CheckAnnotations(annotations, volumes);
+        FreePortAnnotation.Check(annotations, init.AddRange(main), faults);
         faults.RefuseIf(
             runtime == RuntimeNames.InProcess && volumes.Length > 0, "spec.volumes",
             "are not supported with runtimeClassName in-process: the pod shares its app's files");

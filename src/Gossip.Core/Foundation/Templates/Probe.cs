@@ -29,6 +29,9 @@ sealed record HttpGetAction(bool Tls, string Host, ushort Port, string Path, Imm
 /// <summary>A connection; being accepted passes.</summary>
 sealed record TcpSocketAction(string Host, ushort Port) : PodAction;
 
+/// <summary>Passes when the pod listens on all of these. It is in no manifest, so it is never stored.</summary>
+sealed record ListenAction(ImmutableArray<ChosenPort> Ports) : PodAction;
+
 /// <summary>A call of <c>grpc.health.v1.Health/Check</c>; SERVING passes.</summary>
 sealed record GrpcAction(ushort Port, string Service) : PodAction;
 

@@ -7,7 +7,7 @@ using Gossip.Core.Turns;
 namespace Gossip.Core.Nodes;
 
 /// <summary>Keeps this node's <see cref="CardOverflow"/> in its Node object, and removes that of an earlier start.</summary>
-sealed class OverflowWriter(NodeCard card, IMemberList members, SlotTable slots, IRowWriter writer) : INodePart
+sealed class OverflowWriter(IMemberList members, SlotTable slots, IRowWriter writer) : INodePart
 {
     ulong? seenChanges;
     bool hasSynced, isWriting;
@@ -17,7 +17,8 @@ sealed class OverflowWriter(NodeCard card, IMemberList members, SlotTable slots,
     public void OnSettled(Turn turn)
     {
         if (!hasSynced || isWriting || seenChanges == slots.Nodes.SettingsChanges) return;
-        if (members.Authority.State == AuthorityState.Unjoined || members.Find(members.Self) is not { IsLive: true }) return;
+        if (members.Authority.State == AuthorityState.Unjoined) return;
+        if (members.Find(members.Self) is not { IsLive: true, Card: var card }) return;
         seenChanges = slots.Nodes.SettingsChanges;
         var name = NodeBook.NameOf(card.Name);
         if (slots.Objects.Every(name).FirstOrDefault(HasLostName) is { } loser)

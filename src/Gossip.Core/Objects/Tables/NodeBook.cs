@@ -70,12 +70,13 @@ sealed class NodeBook(Catalog catalog, IMemberList members, NodeTimings timings)
         var stored = operators is null ? CardOverflow.None : StoredOverflow.Read(operators);
         // This node's own are in effect before it has stored them.
         var overflow = member.Id == members.Self ? member.Card.Overflow : stored;
-        var (labels, taints, unschedulable) = (member.Card.Labels, member.Card.Taints, false);
+        var (labels, taints) = (member.Card.Labels, member.Card.Taints);
         if (!overflow.IsEmpty)
         {
             labels = overflow.Labels.With(labels);
             taints = [.. taints.Union(overflow.Taints)];
         }
+        var unschedulable = labels[CardEdits.CordonLabel] is not null;
         if (labels[HostnameLabel] is null) labels = labels.With(Labels.Of((HostnameLabel, member.Name)));
         if (member.IsGuest) labels = labels.With(Labels.Of((GuestRole.RoleLabel, "")));
         // Older charts select by the deprecated names, which would not fit in the card as well.
@@ -85,7 +86,7 @@ sealed class NodeBook(Catalog catalog, IMemberList members, NodeTimings timings)
         {
             labels = labels.With(StoredOverflow.OperatorLabels(operators, stored));
             taints = [.. taints.Union(StoredOverflow.OperatorTaints(operators, stored))];
-            unschedulable = operators.Json("spec.unschedulable").Span.SequenceEqual("true"u8);
+            unschedulable |= operators.Json("spec.unschedulable").Span.SequenceEqual("true"u8);
         }
         return new NodeSettings(labels, taints.IsDefault ? [] : taints, unschedulable)
         {
@@ -171,7 +172,7 @@ sealed class NodeBook(Catalog catalog, IMemberList members, NodeTimings timings)
 }
 
 /// <param name="Labels">Card and operator together.</param>
-/// <param name="Unschedulable">Cordoned.</param>
+/// <param name="Unschedulable">Cordoned, by an operator or by itself.</param>
 sealed record NodeSettings(Labels Labels, ImmutableArray<Taint> Taints, bool Unschedulable)
 {
     /// <summary>The card's extended resources with those that clients wrote; null if the card's are all.</summary>

@@ -14,7 +14,7 @@ static class PodReasons
     // What a pod waits for before it starts
     public const string WaitingForHandover = "WaitingForHandover", BackOff = "BackOff";
     public const string WaitingForGang = "WaitingForGang", WaitingForLease = "WaitingForLease", WaitingForRoom = "WaitingForRoom",
-        WaitingForDependencies = "WaitingForDependencies", FailedMount = "FailedMount";
+        WaitingForDependencies = "WaitingForDependencies", FailedMount = "FailedMount", NoFreePort = "NoFreePort";
 
     // What happened to it, or to a container of it
     public const string WaitingForMajority = "WaitingForMajority";

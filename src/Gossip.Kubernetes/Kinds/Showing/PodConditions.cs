@@ -53,7 +53,7 @@ static class PodConditions
         var message = $"containers with unready status: {waits}";
         var ready = Condition("Ready", pod.Ready, since);
         var gates = $"readiness gates that are not True: [{string.Join(' ', closed)}]";
-        return new JsonArray(
+        var conditions = new JsonArray(
             Condition("PodReadyToStartContainers", pod.Ip.Length > 0 && !hasEnded, prepared),
             Initialized(pod, status, prepared),
             isGated ? Because(ready, "ReadinessGatesNotReady", gates, hasEnded)
@@ -61,6 +61,16 @@ static class PodConditions
             : Because(ready, why, message, hasEnded),
             Because(Condition("ContainersReady", pod.Ready || isGated || isOnTrial, since), why, message, hasEnded),
             Condition("PodScheduled", true, admitted));
+        if (!status.Ports.IsEmpty) conditions.Add(PortsChosen(status, prepared));
+        return conditions;
+    }
+
+    /// <summary>A Pod's status has no field for ports.</summary>
+    static JsonNode PortsChosen(AdmissionStatus status, WallTime since)
+    {
+        var condition = Condition("gossip.dev/FreePorts", true, since);
+        condition["message"] = string.Join(',', status.Ports);
+        return condition;
     }
 
     public static string Unplaced(PodView pod) => pod.Template.SchedulingGates.IsEmpty ? "Unschedulable" : "SchedulingGated";

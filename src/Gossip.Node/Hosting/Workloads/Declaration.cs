@@ -41,7 +41,7 @@ sealed class Declaration
         if (Rebalances) text["rebalance"] = true;
         // A hash, because the text is logged and the environment may hold secrets.
         if (workload.Program is { } program)
-            text[program.RuntimeClass] = StableHash.Of(Container().ToJsonString()).ToString("x16", CultureInfo.InvariantCulture);
+            text[program.RuntimeClass] = StableHash.Of(ProgramText()).ToString("x16", CultureInfo.InvariantCulture);
         if (options is ContainerOptions { IdleTimeout: { } idle } container)
         {
             text[IdleTimeoutKey] = IdleTimeout.Format(idle);
@@ -155,6 +155,7 @@ sealed class Declaration
             ["terminationGracePeriodSeconds"] = Seconds(options.StopWithin),
             ["containers"] = new JsonArray(Container()),
         };
+        (options as ContainerOptions)?.WriteTo(annotations, spec);
         if (options.Placement.ToAffinity() is { } affinity) spec["affinity"] = affinity;
         if (options.Spread && !workload.IsOnEveryHost)
         {
@@ -172,6 +173,16 @@ sealed class Declaration
             ["metadata"] = new JsonObject { ["labels"] = labels.DeepClone(), ["annotations"] = annotations },
             ["spec"] = spec,
         };
+    }
+
+    /// <summary>Without free ports and files it is the text of earlier releases, so an upgrade replaces no replica.</summary>
+    string ProgramText()
+    {
+        if (workload.Options is not ContainerOptions { HasFreePortsOrFiles: true } options) return Container().ToJsonString();
+        JsonObject annotations = [];
+        var spec = new JsonObject { ["containers"] = new JsonArray(Container()) };
+        options.WriteTo(annotations, spec);
+        return new JsonArray(annotations, spec).ToJsonString();
     }
 
     JsonObject Container()

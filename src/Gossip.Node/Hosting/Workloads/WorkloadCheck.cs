@@ -48,6 +48,10 @@ static class WorkloadCheck
         if (WorkTimeout.Error(workload.Options.Timeout) is { } timeout) yield return timeout;
         if (workload is { Program: not null, Options.Timeout: not null })
             yield return "Timeout: applies only to code of the app; limit the time in the container's or process's command";
+        if (workload.Options is ContainerOptions { Deadline: not null })
+            yield return "WithDeadline: applies only to pods of AddPods, because a replica is restarted; remove the call";
+        if (workload.Options is ContainerOptions { Priority: > 0 })
+            yield return "WithPriority: applies only to pods of AddPods; remove the call";
         if (workload.Program?.Image is { } image && !ImageName.TryRead(image, out _))
             yield return $"'{image}' is not an image name, such as redis:7 or example.com/team/app:1.2";
         foreach (var error in (workload.Options as ContainerOptions)?.Errors(needsCommand: workload.Program?.Image is null) ?? [])

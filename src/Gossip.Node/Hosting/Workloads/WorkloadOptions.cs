@@ -6,7 +6,10 @@ namespace Gossip;
 public class WorkloadOptions
 {
     /// <summary>What follows when its code ends by itself.</summary>
-    public RestartPolicy RestartPolicy { get; set; }
+    public RestartPolicy RestartPolicy { get => ChosenRestartPolicy ?? default; set => ChosenRestartPolicy = value; }
+
+    /// <summary>Null unless the app has set it.</summary>
+    internal RestartPolicy? ChosenRestartPolicy { get; private set; }
 
     /// <summary>
     /// How long a copy may take to end once its token is cancelled; then it is given up, which is logged. At most a day, in whole seconds.
@@ -20,7 +23,10 @@ public class WorkloadOptions
     public TimeSpan? Timeout { get; set; }
 
     /// <summary>Whether its copies go to the hosts with the fewest of them before anything else counts, and move when hosts come.</summary>
-    public bool Spread { get; set; } = true;
+    public bool Spread { get => ChosenSpread ?? true; set => ChosenSpread = value; }
+
+    /// <summary>Null unless the app has set it.</summary>
+    internal bool? ChosenSpread { get; private set; }
 
     /// <summary>Labels of the Deployment and of its pods, beside <c>app</c>. To change them starts every copy anew.</summary>
     public IDictionary<string, string> Labels { get; } = new SortedDictionary<string, string>(StringComparer.Ordinal);

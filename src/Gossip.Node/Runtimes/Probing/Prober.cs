@@ -65,7 +65,9 @@ sealed class Prober : IDisposable
         HttpGetAction get => http.ActAsync(get, action.Ip, cancel),
         TcpSocketAction tcp => TcpProbe.ActAsync(tcp, action.Ip, cancel),
         GrpcAction call => grpc.ActAsync(call, action.Ip, cancel),
-        ExecAction _ when runtime is null => Task.FromResult(new Outcome(false, $"this node has no runtime {action.Runtime}")),
+        ExecAction or ListenAction when runtime is null =>
+            Task.FromResult(new Outcome(false, $"this node has no runtime {action.Runtime}")),
+        ListenAction listen => ListenProbe.ActAsync(listen, action, runtime!, cancel),
         ExecAction exec => ExecProbe.ActAsync(exec, action, runtime!, cancel),
         _ => throw new InvariantBroken($"no prober does {action.Action.GetType().Name}"),
     };

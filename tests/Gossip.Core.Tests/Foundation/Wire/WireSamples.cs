@@ -267,6 +267,8 @@ static class WireSamples
             [new ContainerState("web", ContainerStage.Terminated, 2, new WallTime(4), 137, "Error", "killed") { Ready = true,
             Started = true, Last = new(1, "OOMKilled", new WallTime(3)) }],
             "Evicted", "drained") { ReadySince = new WallTime(6), Notes = [new PodNote("Unhealthy", "web", "says no", 8)] })),
+        ("Admission \"status\"",
+        AdmissionCodec.Write(AdmissionStatus.Admitted with { Ports = [new ChosenPort("game", 20_001, PortProtocol.Udp)] })),
         ("Summary \"round\"", new RoundSummary(Run, Node, 2, 5, 2, Node, new Stamp(8),
             [new RoundAnswer(Node, 710, "") { Parts = Parts },
             new RoundAnswer(Node, 1, "warmth 500") { Evicts = new PreemptionCost(1, 1000, 0, 2, Stamp.Zero) },

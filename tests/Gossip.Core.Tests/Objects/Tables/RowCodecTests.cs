@@ -1,5 +1,6 @@
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
+using Gossip.Core.Templates;
 using MessagePack;
 
 namespace Gossip.Core.Tests.Tables;
@@ -39,6 +40,27 @@ public class RowCodecTests
             Notes = [new("Unhealthy", "web", "Readiness probe failed", 8)],
         };
         Assert.True(status.SaysTheSame(AdmissionCodec.ReadStatus(AdmissionCodec.Write(status))));
+    }
+
+    [Theory, InlineData(false, 0), InlineData(true, 0), InlineData(true, 5000)]
+    public void A_status_keeps_its_ports_and_its_exit_code_however_full_it_is(bool hasUse, int text)
+    {
+        var container = new ContainerState(
+            new string('n', 63), ContainerStage.Terminated, 0, new WallTime(1L << 41), 3, new string('r', text), new string('m', text));
+        var ports = Enumerable.Range(0, FreePort.MaxCount)
+            .Select(index => new ChosenPort($"{index}".PadLeft(FreePort.MaxNameLength, 'p'), ushort.MaxValue, PortProtocol.Udp));
+        var status = new AdmissionStatus(
+            0, false, PodPhase.Failed, false, new string('1', text), default, [container], new string('r', text), new string('m', text))
+        {
+            Ports = [.. ports],
+            Use = hasUse ? new Load(1000, 1 << 30) : null,
+        };
+
+        var read = AdmissionCodec.ReadStatus(AdmissionCodec.Write(status));
+
+        Assert.Equal(ports, read.Ports);
+        Assert.Equal(3, Assert.Single(read.Containers).ExitCode);
+        Assert.True(text > 0 || status.SaysTheSame(read));
     }
 
     [Theory]

@@ -26,6 +26,7 @@ public class VisibleTypesTests
         "IDurableState", "StateBatch", "StateError", "StateException", "PlacementOptions", "SingletonOptions", "IGossipBackup",
         "BackupSummary", "QueueName", "IQueueName", "EnqueueContext", "ISeedSource", "SeedHost",
         "PodKind", "PodKindOptions", "PodBuilder", "Bid",
+        "IGossipHost",
     ];
 
     // These are in signatures, but a user never writes their names.

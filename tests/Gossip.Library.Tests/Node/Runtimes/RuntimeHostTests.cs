@@ -10,6 +10,12 @@ public sealed class RuntimeHostTests
 {
     static PodRun Pod(int ordinal) => new(new PodId(new Uid(1, 1), ordinal, 7), Epoch.First);
 
+    static PodTemplate Of(string runtimeClass) =>
+        new(7, Labels.Empty, Labels.Empty, [], Resources.Zero, Labels.Empty, [], [], runtimeClass, "", default, default, null);
+
+    static SurvivingPod Survivor(int ordinal, string runtimeClass) =>
+        new("own", new PodLaunch(Pod(ordinal), "", "", "", "", Of(runtimeClass)), "", []);
+
     readonly ScriptedRuntime runtime = new();
     readonly PodReports reports = new();
     readonly RuntimeHost host;
@@ -36,10 +42,6 @@ public sealed class RuntimeHostTests
     [Fact]
     public async Task A_survivor_whose_class_another_runtime_serves_now_is_stopped_and_never_reported()
     {
-        static PodTemplate Of(string runtimeClass) =>
-            new(7, Labels.Empty, Labels.Empty, [], Resources.Zero, Labels.Empty, [], [], runtimeClass, "", default, default, null);
-        static SurvivingPod Survivor(int ordinal, string runtimeClass) =>
-            new("own", new PodLaunch(Pod(ordinal), "", "", "", "", Of(runtimeClass)), "", []);
         var second = new ScriptedRuntime { Classes = ["own", "scripted"], Survivors = [Survivor(1, "scripted"), Survivor(2, "own")] };
         await using var both = new RuntimeHost([runtime, second], reports, NullLogger.Instance);
         runtime.MayAdopt.SetResult();
@@ -192,7 +194,7 @@ public sealed class RuntimeHostTests
     public async Task A_runtime_that_throws_fails_its_pod_and_nothing_else()
     {
         await BeginAsync();
-        host.Perform(new PreparePod(Pod(1), "scripted", null!, []));
+        host.Perform(new PreparePod(Pod(1), "scripted", Survivor(1, "scripted").Launch, []));
         Assert.Equal(new PodFailed(Pod(1), "RuntimeError", "broken on purpose"), await reports.NextAsync());
     }
 

@@ -112,6 +112,7 @@ public sealed class RunOptionsTests : IDisposable
             ["--device"] = (["gpu:T4:2"], settings => $"{settings.Options.Resources.Devices.Groups.Length}"),
             ["--pods"] = (["7"], settings => settings.Options.Resources.Pods.ToString(CultureInfo.InvariantCulture)),
             ["--bandwidth"] = (["1G"], settings => string.Join(' ', settings.Options.Resources.Extended)),
+            ["--offer"] = (["licence=2"], settings => string.Join(' ', settings.Options.Offers)),
             ["--score-weight"] = (["least-allocated=0"], settings => string.Join(' ', settings.Options.Scheduling.ToRules().Weights)),
             ["--docker"] = (["tcp://engine:1"], Runtimes),
             ["--podman"] = (["unix:///podman"], Runtimes),
@@ -171,6 +172,8 @@ public sealed class RunOptionsTests : IDisposable
     [InlineData("--cpu", "many", "--cpu: ")]
     [InlineData("--memory", "much", "--memory: ")]
     [InlineData("--bandwidth", "fast", "--bandwidth: ")]
+    [InlineData("--offer", "licence", "--offer: 'licence' is not NAME=COUNT")]
+    [InlineData("--offer", "cpu=2", "--offer: 'cpu' is a built-in resource")]
     [InlineData("--pods", "-1", "--pods -1: must not be negative")]
     [InlineData("--device", "gpu:T4", "--device 'gpu:T4' is not KIND:MODEL:COUNT")]
     [InlineData("--device", "gpu:T4:0", "--device 'gpu:T4:0' is not KIND:MODEL:COUNT")]
