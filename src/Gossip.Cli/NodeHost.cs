@@ -11,6 +11,7 @@ using Gossip.Ingress.Acme;
 using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Security;
 using Gossip.Kubernetes.Security.Tokens;
+using Gossip.Networking;
 using Gossip.Node;
 using Gossip.Node.Store;
 using Gossip.Node.Transport;

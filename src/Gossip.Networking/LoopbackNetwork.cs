@@ -9,7 +9,7 @@ using Gossip.Networking.Proxies;
 using Gossip.Node;
 using Gossip.Node.Traffic;
 
-namespace Gossip;
+namespace Gossip.Networking;
 
 /// <summary>
 /// The network of a node that is not root. Linux lets anybody listen on any address of 127.0.0.0/8, so a service with the address 10.96.7.1

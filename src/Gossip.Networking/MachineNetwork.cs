@@ -16,7 +16,7 @@ using Gossip.Networking.Tracking;
 using Gossip.Node;
 using Gossip.Node.Traffic;
 
-namespace Gossip;
+namespace Gossip.Networking;
 
 /// <summary>
 /// The network of a machine whose node is root: the kernel sends connections to services on to pods (nftables), and the node answers DNS

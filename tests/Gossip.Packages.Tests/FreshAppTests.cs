@@ -91,12 +91,12 @@ public sealed class FreshAppTests(Workshop workshop)
         var app = await workshop.NewAppAsync("console", "SqliteApp", """
             SQLitePCL.Batteries_V2.Init();
             Console.WriteLine(SQLitePCL.raw.sqlite3_libversion().utf8_to_string());
-            """);
+            """, "<GossipGlobalUsings>false</GossipGlobalUsings>");
         // An app that turns off the global using keeps its own names unambiguous.
         await File.WriteAllTextAsync(Path.Combine(app, "Own.cs"),
             "using Own; class UsesOwn : IWorkload; namespace Own { interface IWorkload; }");
         await workshop.DotnetAsync(app, "add", "package", "SQLitePCLRaw.bundle_e_sqlite3", "--version", "3.0.3", "--no-restore");
-        await workshop.DotnetAsync(app, "publish", "--nologo", "-v", "quiet", "-o", "out", Repository.NoAnalyzers, "-p:GossipGlobalUsings=false");
+        await workshop.DotnetAsync(app, "publish", "--nologo", "-v", "quiet", "-o", "out", Repository.NoAnalyzers);
 
         Assert.Equal("3.50.4", (await workshop.DotnetAsync(app, "out/SqliteApp.dll")).Trim());
     }

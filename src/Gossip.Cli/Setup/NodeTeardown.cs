@@ -1,6 +1,7 @@
 using Gossip.Cli.Display;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Networking;
 using Gossip.Node;
 using Gossip.Runtimes.Processes;
 

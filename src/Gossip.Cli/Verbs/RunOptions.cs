@@ -4,6 +4,7 @@ using System.Net;
 using Gossip.Core.Network;
 using Gossip.Core.Ports;
 using Gossip.Formats;
+using Gossip.Networking;
 using Gossip.Node;
 using Gossip.Node.Transport;
 using Gossip.Runtimes.Oci;

@@ -227,7 +227,7 @@ public sealed class GossipOptions
 
     /// <summary>
     /// What makes services and their names reachable from this machine's pods; null for nothing. The package Gossip.Networking has one:
-    /// <c>options.Network = MachineNetwork.OnThisMachine()</c>.
+    /// <c>options.UseMachineNetwork()</c>.
     /// </summary>
     public Func<RuntimeFacts, IPodNetwork?>? Network { get; set; }
 

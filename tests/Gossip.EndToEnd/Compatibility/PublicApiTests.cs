@@ -18,7 +18,7 @@ public sealed partial class PublicApiTests
         "NodeFacts.Images", "PodTemplate.Images", "PodTemplate.RestartPolicy", "RuntimeFacts.Address", "RuntimeFacts.Node",
         "IPodRuntime.StopAsync", "DockerRuntime.StopAsync", "ProcessRuntime.StopAsync",
         // It names these types, but never constructs one.
-        "PodTemplate.PodTemplate", "DockerRuntime.DockerRuntime", "ProcessRuntime.ProcessRuntime",
+        "PodTemplate.PodTemplate", "NodeFacts.NodeFacts", "DockerRuntime.DockerRuntime", "ProcessRuntime.ProcessRuntime",
     ];
 
     [Fact]
@@ -36,15 +36,17 @@ public sealed partial class PublicApiTests
     [Fact]
     public void Every_public_type_is_in_scope_after_using_Gossip_unless_users_never_name_it()
     {
-        string[] neverNamed =
+        string[] expected =
         [
             "ChangeVoters", "ClusterView", "IPodNetwork", "IPodRuntime", "Member", "NodeView", "Reply", "Request", "RuntimeFacts",
             "VotersAre",
+            // The manual of 0.6.0 writes the full name. Today's calls UseMachineNetwork and UseLoopbackNetwork.
+            "LoopbackNetwork", "MachineNetwork",
         ];
 
         var elsewhere = Declarations().Where(one => one.IsType && one.Owner.StartsWith("Gossip.", StringComparison.Ordinal));
 
-        Assert.Equal(neverNamed, elsewhere.Select(type => type.Name).Order(StringComparer.Ordinal));
+        Assert.Equal(expected.Order(), elsewhere.Select(type => type.Name).Order());
     }
 
     [Fact]

@@ -8,7 +8,7 @@ public sealed class CheckerTests
     [InlineData("options.Seeds.Add();", "CS7036")]
     [InlineData("options.Port = 7373", "CS1002")]
     [InlineData("options.Cluster = null;", "CS8625")]
-    [InlineData("_ = typeof(Listening);", "CS0122")] // internal types are not for users
+    [InlineData("_ = typeof(Gossip.Node.Listening);", "CS0122")] // internal types are not for users
     [InlineData("using Gossip.Node; options.Keyring = Keyring.Generate();", "CS0103")] // a program must list its namespaces
     [InlineData("sealed class Mailer : IWorkload;", "CS0535")]
     public void A_broken_example_is_reported(string code, string error)

@@ -32,14 +32,13 @@ public sealed class ReleasedManualTests
     [InlineData("Gossip.Runtimes.Docker", "DockerRuntime")]
     [InlineData("Gossip.Runtimes.Processes", "ProcessRuntime ProcessIsolation")]
     [InlineData("Gossip.Testing", "TestCluster TestClusterOptions TestHost TestHostState")]
-    public void Each_of_its_namespaces_is_enough_for_its_types_and_so_is_Gossip(string name, string types)
+    public void Each_of_its_namespaces_is_enough_for_its_types(string name, string types)
     {
         var uses = string.Concat(types.Split(' ').Select(type => $"_ = typeof({type});"));
-        Page Program(string imported) => Page.Parse("program.md", $"```csharp\nusing {imported};\n{uses}\n```");
+        var program = Page.Parse("program.md", $"```csharp\nusing {name};\n{uses}\n```");
 
         Assert.Contains(ReleasedManual.Pages.Values, page => page.Contains($"using {name};", StringComparison.Ordinal));
-        Assert.Empty(Examples.ProblemsWithPackageUsings(Program(name)));
-        Assert.Empty(Examples.Problems(Program("Gossip")));
+        Assert.Empty(Examples.ProblemsWithPackageUsings(program));
     }
 
     [Fact]

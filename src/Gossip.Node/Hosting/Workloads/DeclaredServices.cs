@@ -39,7 +39,7 @@ static class DeclaredServices
             if (!OperatingSystem.IsLinux()) yield return "IdleTimeout: a host port wakes it only on Linux; remove it, and call it by name";
             else if (host.Network is null)
                 yield return "IdleTimeout: this host must listen on the host port while it sleeps; add the package Gossip.Networking, "
-                    + "and set options.Network = LoopbackNetwork.OnThisMachine()";
+                    + "and call options.UseLoopbackNetwork()";
         }
         foreach (var port in hostPorts)
             if (LoadBalancers.IsNodePort(port) || port == host.Port || LoadBalancers.ReservedBy([]).Keys.Any(taken => taken.Item1 == port))

@@ -4,7 +4,6 @@ using System.Text.Json.Nodes;
 using Gossip.Cli.Demo;
 using Gossip.Core.Primitives;
 using Gossip.Ingress;
-using Gossip.Networking;
 using Gossip.Node;
 using Gossip.Node.Traffic;
 using Microsoft.Extensions.DependencyInjection;
@@ -83,7 +82,7 @@ sealed class CallRig : IAsyncDisposable
         node = await ServedNode.StartAsync(configure: options =>
         {
             options.Runtimes.Add(_ => new ScriptedContainers());
-            options.Network = LoopbackNetwork.OnThisMachine();
+            options.UseLoopbackNetwork();
             options.AddShards("shard", 1, (_, stop) => Task.Delay(Timeout.Infinite, stop));
             options.AddInstances<int>("instance", (_, _, stop) => Task.Delay(Timeout.Infinite, stop));
         });
