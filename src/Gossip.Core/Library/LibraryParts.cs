@@ -1,6 +1,7 @@
 using Gossip.Core.Broadcasts;
 using Gossip.Core.Crashes;
 using Gossip.Core.Instances;
+using Gossip.Core.KindPods;
 using Gossip.Core.Leases;
 using Gossip.Core.Locks;
 using Gossip.Core.Membership;
@@ -67,8 +68,10 @@ sealed class LibraryParts
         var hostLocks = new HostLocks(Locks, peers) { OwnerChanged = State.OnLock };
         var placements = new GroupPlacements(swim, groups, shards, Queues, records);
         crashes = new CrashGuard(swim, new WorkLedger(swim, replicator.Own, outbox), Queues.Isolation);
+        Pods = new KindPodParts(config, slots, swim, replicator, objects.WriteOrder, outbox);
         All =
         [
+            .. Pods.All,
             .. InstanceParts(objects, auction, swim, replicator, outbox),
             new LockVoter(voting.Voter, voters, swim, epochs, recovery, watch, outbox, ended, wasAlone),
             recovery, watch, claims, ended, Locks, lookups, hostLocks,
@@ -83,6 +86,7 @@ sealed class LibraryParts
     }
 
     public INodePart[] All { get; }
+    public KindPodParts Pods { get; }
     public LockClient Locks { get; }
     public QueueRouter Queues { get; }
     public StateRouter State { get; }

@@ -4,6 +4,7 @@ using Gossip.Node.Broadcasts;
 using Gossip.Node.Instances;
 using Gossip.Node.Links;
 using Gossip.Node.Locks;
+using Gossip.Node.Pods;
 using Gossip.Node.Queues;
 using Gossip.Node.Schedules;
 using Gossip.Node.Shards;
@@ -34,6 +35,7 @@ sealed class HostFeatures
             new QueueFeature(context),
             new ShardFeature(context, locks, state),
             new BroadcastFeature(context),
+            new PodFeature(context),
             instances, new InstanceFeature(context, locks, state, instances), new InstanceRoutes(context), new InstanceLocations(),
             links, new OutgoingLinks(context, links),
         ];

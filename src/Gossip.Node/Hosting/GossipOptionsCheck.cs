@@ -102,6 +102,7 @@ sealed class GossipOptionsCheck : IValidateOptions<GossipOptions>
         if (options.ApiUrl.Length > 0 && !Uri.TryCreate(options.ApiUrl, UriKind.Absolute, out _))
             yield return $"ApiUrl: '{options.ApiUrl}' is not an absolute URL";
         foreach (var error in Workloads.WorkloadCheck.Errors(options)) yield return error;
+        foreach (var error in Pods.DeclaredKind.Errors(options)) yield return error;
         foreach (var error in Shards.ShardSet.Errors(options.ShardSets.Values)) yield return error;
         foreach (var workload in options.Workloads.Values)
         {

@@ -38,6 +38,7 @@ public static class GossipServices
         services.TryAddSingleton<IGossipBroadcast, GossipBroadcast>();
         services.TryAddSingleton<IGossipShards, Gossip.Node.Shards.GossipShards>();
         services.TryAddSingleton<IGossipInstances, Gossip.Node.Instances.GossipInstances>();
+        services.TryAddSingleton<IGossipPods, Gossip.Node.Pods.GossipPods>();
         services.TryAddSingleton<IGossipLocks, GossipLocks>();
         services.TryAddSingleton<IGossipSchedules, GossipSchedules>();
         services.TryAddSingleton<IGossipJobs, Gossip.Node.Jobs.GossipJobs>();

@@ -1,4 +1,5 @@
 using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
 using Gossip.Node.Links;
 using Gossip.Node.Loop;
 
@@ -15,6 +16,9 @@ interface ISandbox
 
     /// <summary>Reaches the other hosts' web servers.</summary>
     HttpMessageHandler Http { get; }
+
+    /// <summary>Stands in for the stream to a pod's node. Throws <see cref="PodAccessException"/> as that does.</summary>
+    Task ReadLogsAsync(NodeAddress host, PodRun run, LogQuery query, Stream output, CancellationToken cancel);
 
     /// <summary>Takes over the calls of <see cref="NodeLoop.Step"/>. Returns what the loop calls when it has new work.</summary>
     Action Drive(NodeLoop loop);

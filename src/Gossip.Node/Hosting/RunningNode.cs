@@ -237,7 +237,7 @@ sealed class RunningNode
         if (node.Volumes is { } volumes) node.Begin(volumes.RunAsync);
         if (options.ApiUrl.Length > 0) node.conditions.Machine = MachineReport.Read();
         node.Begin(stop => node.conditions.RunAsync(node.Name, node.Loop, stop));
-        if (node.inProcess is not null)
+        if (node.inProcess is not null || options.PodKinds.Values.Any(kind => kind.Pool is not null))
             node.Begin(new WorkloadDeclarer(node.Loop, options, seeds.Exist, node.workloads, NodeId.Of(node.Name), app).RunAsync);
         node.Features.Start(node.Completion);
         return node;

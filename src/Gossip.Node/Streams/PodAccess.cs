@@ -74,6 +74,11 @@ sealed class PodAccess
         string ns, string pod, string? container, LogQuery query, Stream output, CancellationToken cancel = default) =>
         AskAsync(ns, pod, container, (at, name) => new LogsQuestion(at, name, query), Only(output), cancel);
 
+    /// <summary>The same for a caller that knows the run and its node, and so needs no view of the cluster.</summary>
+    internal Task ReadLogsAsync(Member node, LogsQuestion question, Stream output, CancellationToken cancel) => node.Id == self
+        ? handler.PerformAsync(question, Only(output), cancel)
+        : calls.AskAsync(node.Name, node.Address, question, Only(output), cancel);
+
     /// <summary>Runs a command in a running container.</summary>
     /// <returns>Its exit code.</returns>
     /// <param name="cancel">Ends the command.</param>

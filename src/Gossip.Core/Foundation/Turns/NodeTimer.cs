@@ -84,6 +84,12 @@ enum NodeTimerKind : byte
 
     /// <summary>To see whether an instance whose state is to be deleted has ended.</summary>
     StateDeletionDue,
+
+    /// <summary>To see what the warm pools need.</summary>
+    PoolDue,
+
+    /// <summary>To repeat a request for a warm pod, or to give its host up.</summary>
+    PodClaimRetry,
 }
 
 /// <summary>

@@ -58,4 +58,7 @@ enum MessageKind : byte
 
     // Floating addresses
     AddressReport = 200,
+
+    // Warm pools
+    PodClaimRequest = 210, PodClaimResponse = 211,
 }

@@ -72,13 +72,13 @@ sealed record ObjectDelta(ImmutableArray<RowState> States, ImmutableArray<Row> R
         return count % width == 0 ? count / width : throw Codec.Bad(field, "has a partial entry");
     }
 
-    static void WriteUid(ref MessagePackWriter writer, Uid uid)
+    public static void WriteUid(ref MessagePackWriter writer, Uid uid)
     {
         writer.Write(uid.Birth.Writer.Value);
         writer.Write(uid.Birth.Seq);
     }
 
-    static Uid ReadUid(ref MessagePackReader reader)
+    public static Uid ReadUid(ref MessagePackReader reader)
     {
         var uid = new Uid(reader.ReadUInt64(), Codec.ReadUpTo(ref reader, CausalContext.SeqMost, "delta.uid"));
         return uid.Birth.Seq > 0 ? uid : throw Codec.Bad("delta.uid", "out of range");

@@ -4,6 +4,7 @@ using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Tables;
+using Gossip.Core.Tables.Jobs;
 using Gossip.Core.Tables.Owners;
 using Gossip.Core.Turns;
 
@@ -45,6 +46,8 @@ sealed class PodStatusWriter(SlotTable slots, ITables tables, IRowWriter writer)
         List<(string, ReadOnlyMemory<byte>)> cells =
             [.. write.Conditions.Select(condition => (WrittenStatus.ConditionField(epoch, condition.Path), condition.Json))];
         if (!write.Failure.IsEmpty) cells.Add((WrittenStatus.FailureField(epoch), write.Failure));
+        if (kind is PodKind && LossOf(write.Failure) is { } loss && slot is { Succeeded: false, IsLost: false })
+            cells.Add((Fields.Lost, loss.ToBytes()));
         foreach (var cell in stored?.Cells ?? [])
             if (!cell.IsNull && cell.Field.StartsWith(Fields.WrittenPrefix, StringComparison.Ordinal) && !IsOfRun(cell.Field))
                 cells.Add((cell.Field, default));
@@ -53,4 +56,9 @@ sealed class PodStatusWriter(SlotTable slots, ITables tables, IRowWriter writer)
         bool IsOfRun(string field) => slot.Admissions.Select(held => held.Run.Epoch).Append(epoch).Append(slot.NextEpoch)
             .Any(run => field.StartsWith(WrittenStatus.PrefixOf(run), StringComparison.Ordinal));
     }
+
+    /// <summary>A bare Pod that has failed gets no auction and no further run, also if it is still waiting.</summary>
+    static CompletionLoss? LossOf(ReadOnlyMemory<byte> failure) => JsonTexts.TryParse(failure) is { } json
+        ? new(IsOfJob: false, BegunRun.Cause(JsonTexts.Text(json, "reason") ?? "", JsonTexts.Text(json, "message") ?? ""))
+        : null;
 }

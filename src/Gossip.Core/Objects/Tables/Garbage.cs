@@ -16,7 +16,7 @@ sealed class Garbage(ITables tables, Catalog catalog, FactsBook facts, PodOwners
     readonly SortedSet<PodId> strays = []; // without a slot: a workload knows those of its own
     readonly SortedSet<PodId> orphans = [];
     readonly SortedDictionary<Uid, Uid> parentless = []; // objects whose namespace has no row here: not yet, or not any more
-    readonly Dictionary<Uid, HashSet<Uid>> children = []; // by namespace; their order never matters
+    readonly Dictionary<Uid, HashSet<Uid>> children = []; // by namespace or pod; their order never matters
 
     public OwnerBook Owners { get; } = new(tables, catalog, pods);
     public Contents Contents { get; } = new(catalog);
@@ -66,8 +66,8 @@ sealed class Garbage(ITables tables, Catalog catalog, FactsBook facts, PodOwners
         if (!gone && !held.IsDeleting && held.Birth.Parent != Uid.None && tables.Find(held.Birth.Parent) is null)
             parentless[held.Uid] = held.Birth.Parent;
         else if (parentless.Count > 0) parentless.Remove(held.Uid);
-        if (ObjectKinds.RoleOf(held.Name) != KindRole.NamespaceLabels) return;
-        foreach (var child in children.GetValueOrDefault(held.Uid) ?? []) NoteParent(catalog.Find(child)!, gone: false);
+        if (!children.TryGetValue(held.Uid, out var own)) return;
+        foreach (var child in own) NoteParent(catalog.Find(child)!, gone: false);
     }
 
     void IndexChild(CatalogObject child, bool gone)

@@ -14,7 +14,10 @@ readonly record struct ObjectBirth(ObjectName Name, string ApiVersion)
 {
     const int Fields = 4, FieldsWithParent = 6, FieldsOfCopy = 7, FieldsOfProvisional = 8, FieldsOfMarked = 9, FieldsSinceV6 = 10;
 
-    /// <summary>The very namespace that it was made in: it goes with that one, and is no part of a later one of the same name.</summary>
+    /// <summary>
+    /// The very namespace that it was made in: it goes with that one, and is no part of a later one of the same name. The parent of a
+    /// warm pod's claim is the pod.
+    /// </summary>
     public Uid Parent { get; init; }
 
     /// <summary>The row only shows what a register of the voters holds.</summary>

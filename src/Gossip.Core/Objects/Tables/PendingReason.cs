@@ -23,6 +23,7 @@ static class PendingReason
     public static string Of(Slot slot, Func<NodeId, string> nodeName)
     {
         if (slot.Forbidden is { } why) return Forbidden + why;
+        if (PodOutcome.FailureOf(slot) is { } cause) return $"has failed: {cause}";
         if (slot.IsLost) return "has failed, and its Job does not replace it";
         if (slot.IsGated) return Gated + string.Join(", ", slot.Template.SchedulingGates);
         if (slot.Summary is not { } round || round.Head is var head && head.Run.Epoch < slot.NextEpoch) return NoAuction;

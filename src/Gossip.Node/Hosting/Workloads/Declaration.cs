@@ -11,7 +11,7 @@ using Gossip.Core.View;
 namespace Gossip.Node.Workloads;
 
 /// <summary>What a host app's code says of one workload, and the Deployment or DaemonSet that it makes of it.</summary>
-sealed class Declaration
+sealed class Declaration : IDeclaration
 {
     public const string TextAnnotation = "gossip.dev/declaration", StampAnnotation = "gossip.dev/declared-at";
     public const string Kind = "Deployment", EveryHostKind = DaemonSetKind.Kind, Namespace = "default";

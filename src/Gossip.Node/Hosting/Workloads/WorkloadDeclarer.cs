@@ -7,6 +7,7 @@ using Gossip.Core.Templates;
 using Gossip.Core.View;
 using Gossip.Core.Workloads;
 using Gossip.Node.Loop;
+using Gossip.Node.Pods;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip.Node.Workloads;
@@ -27,7 +28,7 @@ sealed partial class WorkloadDeclarer
     readonly TimeSpan retireAfter;
     readonly TimeSpan lookAgain; // once everything is declared
     readonly DeclarationStamp started;
-    readonly List<Declaration> declarations;
+    readonly List<IDeclaration> declarations;
     readonly Dictionary<string, DeclarationStamp> stamps = new(StringComparer.Ordinal); // of this host, decided at first sight
     readonly Dictionary<string, string> said = new(StringComparer.Ordinal);
     readonly Dictionary<Uid, Instant> unhad = []; // declared by hosts, and no host has the name since
@@ -40,7 +41,7 @@ sealed partial class WorkloadDeclarer
         retireAfter = 30 * options.Timings.JoinRetry; // half a minute by default: a host that restarts is back by then
         lookAgain = retireAfter / 6;
         started = new DeclarationStamp(options.Deployment, app.Now.Wall.UnixMilliseconds);
-        declarations = [.. workloads.All.Select(workload => new Declaration(workload))];
+        declarations = [.. workloads.All.Select(workload => new Declaration(workload)), .. PoolDeclaration.AllOf(options)];
     }
 
     /// <summary>Until the node stops. A fault is logged and looked past: the next look may do better.</summary>
@@ -90,12 +91,14 @@ sealed partial class WorkloadDeclarer
     bool HasSettled(ClusterView view) =>
         gate.IsOpen([.. view.Nodes.Select(node => node.Member).Where(member => member.IsLive)], app.Now.Monotonic);
 
-    async Task DeclareAsync(Declaration declaration, ClusterView view, CancellationToken cancel)
+    async Task DeclareAsync(IDeclaration declaration, ClusterView view, CancellationToken cancel)
     {
         var held = view.ObjectIndex.Find(declaration.ObjectName);
-        if (view.ObjectIndex.Find(declaration.OtherObjectName) is { Deleting: false } other && Declaration.Read(other) is { } before)
+        var workload = declaration as Declaration;
+        var other = workload is null ? null : view.ObjectIndex.Find(workload.OtherObjectName);
+        if (other is { Deleting: false } && Declaration.Read(other) is { } before)
         {
-            await ChangeKindAsync(declaration, held, other, before, cancel).ConfigureAwait(false);
+            await ChangeKindAsync(workload!, held, other, before, cancel).ConfigureAwait(false);
             return;
         }
         if (held is null)
@@ -108,7 +111,7 @@ sealed partial class WorkloadDeclarer
         if (Declaration.Read(held) is not { } found)
         {
             stamps.TryAdd(declaration.Name, started);
-            if (declaration.TryClaim(started, held) is { } claimed)
+            if (workload?.TryClaim(started, held) is { } claimed)
                 await loop.AskAsync(new ReplaceObject(held.Name, held.Version, claimed), cancel).ConfigureAwait(false);
             else Say(declaration.Name, "foreign", () => Foreign(declaration.Name));
             return;
@@ -132,7 +135,7 @@ sealed partial class WorkloadDeclarer
     async Task DeclareServicesAsync(CancellationToken cancel)
     {
         if (await loop.AskAsync(Look.AtObjects, cancel).ConfigureAwait(false) is not Seen { View: var view }) return;
-        foreach (var declaration in declarations)
+        foreach (var declaration in declarations.OfType<Declaration>())
         {
             if (view.ObjectIndex.Find(declaration.ObjectName) is not { Deleting: false } stored
                 || Declaration.Read(stored)?.Text != declaration.Text) continue;
@@ -142,15 +145,15 @@ sealed partial class WorkloadDeclarer
         }
     }
 
-    async Task<bool> CreateAsync(Declaration declaration, CancellationToken cancel)
+    async Task<bool> CreateAsync(IDeclaration declaration, CancellationToken cancel)
     {
         var created = await loop.AskAsync(
             new CreateObject(declaration.ObjectName, declaration.ApiVersion, declaration.ToFields(stamps[declaration.Name])), cancel)
                 .ConfigureAwait(false);
         if (created is Refused { Because: not RefusedBecause.AlreadyExists } refused) Refused(declaration.Name, refused.Message);
-        else if (created is ObjectStored && declaration.Workload.IsOnEveryHost) DeclaredOnEveryHost(declaration.Name);
-        else if (created is ObjectStored && declaration.Workload.Instances is null)
-            Declared(declaration.Name, declaration.Workload.Copies);
+        else if (created is ObjectStored && declaration is Declaration { Workload.IsOnEveryHost: true }) DeclaredOnEveryHost(declaration.Name);
+        else if (created is ObjectStored && declaration is Declaration { Workload: { Instances: null } workload })
+            Declared(declaration.Name, workload.Copies);
         return created is ObjectStored;
     }
 

@@ -27,7 +27,8 @@ static class PodWork
     /// <summary>It must not repeat: a bare Pod that never restarts, or the pod of a Job without retries.</summary>
     public static bool RunsOnce(Slot slot, Catalog objects) => slot.Workload.Kind switch
     {
-        PodKind.Kind => slot.Template.RestartPolicy == PodRestartPolicy.Never,
+        PodKind.Kind =>
+            slot.Template.RestartPolicy == PodRestartPolicy.Never && slot.Template.Annotations[KindPod.RunAgainAnnotation] != "true",
         JobKind.Kind => objects.Find(slot.Id.Workload) is { } job && JobTerms.ForbidsRetries(job.Json),
         _ => false,
     };
