@@ -1,6 +1,9 @@
+using System.Collections.Immutable;
 using Gossip.Node;
 using Gossip.Node.Cluster;
+using Gossip.Node.Queues;
 using Gossip.Testing.Machines;
+using Gossip.Testing.Pods;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.TestHost;
 using Microsoft.Extensions.DependencyInjection;
@@ -45,12 +48,20 @@ sealed class HostSetup(TestHost host, Sandbox sandbox, Keyring keyring, string[]
         foreach (var seed in seeds) options.Seeds.Add(seed);
 
         // A test must not start processes or containers, or change the machine's network.
+        var classes = ScriptedRuntime.ClassesOf(options);
         options.Runtimes.Clear();
+        if (!classes.IsEmpty) options.Runtimes.Add(_ => CreateRuntime(options, classes));
         (options.RunProcesses, options.Docker, options.Podman, options.Network) = (false, null, null, null);
 
         // What fits on a host must not depend on the machine that runs the test.
         var machine = MachineFacts.Resources();
         if (options.Resources.Cpu == machine.Cpu && options.Resources.Memory == machine.Memory)
             options.Resources = options.Resources with { Cpu = new MilliCpu(8000), Memory = new Bytes(32L << 30) };
+    }
+
+    ScriptedRuntime CreateRuntime(GossipOptions options, ImmutableArray<string> classes)
+    {
+        host.Pods.Json = new QueueJson(options.Queues.Json);
+        return new ScriptedRuntime(host.Pods, classes);
     }
 }

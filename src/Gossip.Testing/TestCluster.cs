@@ -2,7 +2,10 @@ using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
+using Gossip.Core.Primitives;
 using Gossip.Testing.Driving;
+using Gossip.Testing.Machines;
+using Gossip.Testing.Pods;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -31,6 +34,11 @@ public sealed class TestCluster : IAsyncDisposable
         (this.runApp, Options) = (runApp, options);
         Driver = new Driver(options.StartTime);
         Timekeeper = new Timekeeper(Driver, options.SkipIdleTime);
+
+        // Pods go on while their host's app is stopped or paused, so their timers belong to no host.
+        var pods = new Sandbox(Driver.Clock, Driver.Network, NodeAddress.None, Driver.Wake);
+        Driver.Sandboxes.Add(pods);
+        PodTime = pods.AppTime;
     }
 
     /// <summary>Every host that was ever added, whatever its state.</summary>
@@ -39,6 +47,12 @@ public sealed class TestCluster : IAsyncDisposable
     /// <summary>The time that every host's <see cref="TimeProvider"/> shows.</summary>
     public DateTimeOffset Now => Driver.Clock.UtcNow;
 
+    /// <summary>The containers and processes that are running now, on all hosts, by name.</summary>
+    public IReadOnlyList<TestPod> Pods =>
+        [.. hosts.SelectMany(host => host.Pods.Running).OrderBy(pod => pod.PodName, StringComparer.Ordinal)];
+
+    internal TimeProvider PodTime { get; }
+    internal PodScripts Scripts { get; } = new();
     internal Driver Driver { get; }
     internal Timekeeper Timekeeper { get; }
     internal TestClusterOptions Options { get; }
@@ -108,6 +122,31 @@ public sealed class TestCluster : IAsyncDisposable
     /// </summary>
     public IReadOnlyList<TestHost> HostsRunning(string name) =>
         [.. hosts.SelectMany(host => host.Running.Where(running => running == name).Select(_ => host))];
+
+    /// <summary>
+    /// Says what the pods of a kind do in place of their program, from now on. Those that run without a script, as warm ones may, begin
+    /// it now. Without a script, a pod runs until it is stopped.
+    /// </summary>
+    /// <param name="script">
+    /// Returns the exit code. Its token is cancelled in place of SIGTERM. An exception goes to the pod's log, with exit code 1.
+    /// </param>
+    public void ScriptPods<T>(PodKind<T> kind, Func<T, TestPod, CancellationToken, Task<int>> script)
+    {
+        ArgumentNullException.ThrowIfNull(kind);
+        ArgumentNullException.ThrowIfNull(script);
+        Driver.Pool.FollowCaller();
+        Scripts.Set(kind, script);
+        foreach (var pod in Pods) Scripts.Run(pod, pod.Host.Pods.Json);
+    }
+
+    /// <summary>The running pod that a handle follows.</summary>
+    /// <exception cref="InvalidOperationException">It is not running.</exception>
+    public TestPod PodOf(PodHandle handle)
+    {
+        ArgumentNullException.ThrowIfNull(handle);
+        return Pods.FirstOrDefault(pod => pod.PodName == handle.Info.PodName) ?? throw new InvalidOperationException(
+            $"The pod {handle.Id} is not running. If it has just been started, first await RunAsync(handle.WaitUntilReadyAsync()).");
+    }
 
     /// <summary>Cuts these hosts off from all others. They still reach each other. A further call makes a further side.</summary>
     public Task PartitionAsync(params IEnumerable<TestHost> side)

@@ -1,9 +1,11 @@
 using System.Net;
+using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Node.Transport;
 using Gossip.Testing;
 using Gossip.Testing.Driving;
 using Gossip.Testing.Machines;
+using Gossip.Testing.Pods;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.TestHost;
 using Microsoft.Extensions.DependencyInjection;
@@ -26,6 +28,7 @@ public sealed class TestHost
     {
         (Cluster, Index, Name) = (cluster, index, $"host-{index}");
         Address = new IPAddress([192, 0, 2, (byte)(index + 1)]); // Reserved for documentation, so it is no real machine's.
+        Pods = new PodMachine(this, cluster.PodTime, cluster.Scripts);
     }
 
     /// <summary>Its position in <see cref="TestCluster.Hosts"/>, from 0.</summary>
@@ -60,6 +63,7 @@ public sealed class TestHost
     public IReadOnlyList<string> Running => IsAlive ? [.. sandbox.Running.Select(run => run.Name).Order(StringComparer.Ordinal)] : [];
 
     internal TestCluster Cluster { get; }
+    internal PodMachine Pods { get; }
     internal NodeAddress NodeAddress => Addresses.ToNodeAddress(Address, GossipOptions.DefaultPort);
     internal bool IsAlive => State is TestHostState.Running or TestHostState.Paused;
     internal TestServer? Server => IsAlive && app.HasStarted ? Services.GetService<IServer>() as TestServer : null;
@@ -76,6 +80,7 @@ public sealed class TestHost
         Server?.CreateClient() ?? throw new InvalidOperationException($"{Name} has no web server: it is {State}, or no ASP.NET app.");
 
     /// <summary>Like <c>kill -9</c>: its port closes and its timers never fire. No token is cancelled, and no cleanup runs.</summary>
+    /// <remarks>Its containers and processes end with it, as when its machine is lost.</remarks>
     public Task KillAsync() => ChangeAsync(() =>
     {
         Require(IsAlive, "kill");
@@ -110,6 +115,7 @@ public sealed class TestHost
         if (State == TestHostState.Running) Stop();
         else if (State == TestHostState.Paused) Kill();
         if (loseDisk) disk = null;
+        if (loseDisk) Pods.PowerOff();
         Cluster.Timekeeper.Advance(TimeSpan.FromSeconds(1), () => false);
         Launch();
         AwaitStart();
@@ -125,6 +131,7 @@ public sealed class TestHost
         sandbox = new Sandbox(Driver.Clock, Driver.Network, NodeAddress, Driver.Wake)
         {
             RandomSeed = StableHash.Mix((ulong)Cluster.Options.Seed, ((ulong)Index << 32) + (ulong)processes.Count),
+            ReadLogs = ReadLogsAsync,
         };
         var setup = new HostSetup(this, sandbox, Cluster.Keyring, seeds, disk ??= NewDisk(), NewDisk());
         app = new AppProcess(services =>
@@ -154,6 +161,7 @@ public sealed class TestHost
     internal Task ShutDownAll()
     {
         foreach (var (process, _) in processes) process.Stop();
+        Pods.PowerOff();
         Driver.Settle();
         foreach (var (_, box) in processes) box.IsFrozen = false;
         if (state == TestHostState.Paused) state = TestHostState.Running;
@@ -168,6 +176,21 @@ public sealed class TestHost
     {
         (state, sandbox.IsFrozen) = (TestHostState.Killed, true);
         sandbox.Disconnect();
+        Pods.PowerOff();
+    }
+
+    Task ReadLogsAsync(NodeAddress address, PodRun run, bool follow, Stream output, CancellationToken cancel)
+    {
+        var peer = Cluster.Hosts.First(host => host.NodeAddress == address);
+        CheckReach();
+        var pod = peer.Pods.PodsOf(run).FirstOrDefault() ?? throw new PodAccessException("the log has been removed");
+        return pod.Program.Log.CopyToAsync(output, follow, CheckReach, cancel);
+
+        void CheckReach()
+        {
+            var isInReach = peer.State == TestHostState.Running && Driver.Network.Connects(NodeAddress, address);
+            if (!isInReach) throw new PodAccessException($"{peer} is out of reach");
+        }
     }
 
     void Stop()

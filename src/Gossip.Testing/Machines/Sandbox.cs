@@ -37,6 +37,7 @@ sealed class Sandbox : ISandbox
     public ILinkTransport Links => port.Links;
     public IStore Store { get; set; } = null!;
     public ulong RandomSeed { get; init; }
+    public Func<NodeAddress, PodRun, bool, Stream, CancellationToken, Task> ReadLogs { get; init; } = null!;
     public NodeTimings Timings { get; set; } = NodeTimings.Lan;
 
     /// <summary>Paused, killed or exited: neither its loop nor its timers run.</summary>
@@ -54,14 +55,18 @@ sealed class Sandbox : ISandbox
         loop?.Stepped.Timers is { } timers
         && (timers.Has(NodeTimerKind.PodDue) || timers.Has(NodeTimerKind.AloneDue) || timers.Has(NodeTimerKind.InstanceIdle));
 
-    /// <summary>The wall times of the node's next tick and of its next delayed queue item.</summary>
+    /// <summary>The wall times of the node's next tick, its next delayed queue item, and its next removal of a pod.</summary>
     public IEnumerable<long> Appointments()
     {
         if (loop?.Stepped.Machine.Library is not { } library) yield break;
-        foreach (var due in new[] { library.NextTick, library.NextCrashCheck, library.NextQueueItem(Clocks.Read(Time).Wall) })
+        var nextItem = library.NextQueueItem(Clocks.Read(Time).Wall);
+        foreach (var due in new[] { library.NextTick, library.NextCrashCheck, nextItem, library.Pods.NextRemoval })
             if (due is { } at && at.UnixMilliseconds <= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds())
                 yield return DateTimeOffset.FromUnixTimeMilliseconds(at.UnixMilliseconds).UtcTicks;
     }
+
+    public Task ReadLogsAsync(NodeAddress host, PodRun run, LogQuery query, Stream output, CancellationToken cancel) =>
+        ReadLogs(host, run, query.Follow, output, cancel);
 
     public Action Drive(NodeLoop started)
     {
