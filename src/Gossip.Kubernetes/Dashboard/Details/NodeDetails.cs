@@ -49,7 +49,7 @@ static class NodeDetails
             ["key"] = PodRow.KeyOf(pod),
             ["workload"] = pod.Owner.ToString(),
             ["state"] = row.StateName,
-            ["drain"] = Stays(pod) ? "stays" : row.State == PodState.Terminating ? "leaving" : "evict",
+            ["drain"] = Stays(pod) ? "stays" : row.State == PodRowState.Terminating ? "leaving" : "evict",
         }.With("localData", pod.Template.Volumes.Any(volume => volume is EmptyDirVolume) ? true : null);
     }
 }

@@ -28,7 +28,7 @@ static class PodDetails
             ["workload"] = pod.Owner.ToString(),
             ["state"] = row.StateName,
             ["reason"] = row.Reason,
-            ["message"] = row.State == PodState.Pending ? cluster.WhyPending(pod) : row.Message,
+            ["message"] = row.State == PodRowState.Pending ? cluster.WhyPending(pod) : row.Message,
             ["node"] = pod.NodeName,
             ["ip"] = pod.Ip,
             ["createdAt"] = pod.CreatedAt.UnixMilliseconds,

@@ -98,9 +98,9 @@ static class ServiceDetails
                where !listed.Contains(pod.Uid) && selector.Matches(pod.Labels)
                select new Entry(PodRow.KeyOf(pod), pod.NodeName, pod.Ip, false, PodRow.Of(pod, cluster) switch
                {
-                   { State: PodState.Pending } => $"pending: {pod.PendingBecause}",
-                   { State: PodState.Terminating } => "terminating",
-                   { State: PodState.Succeeded or PodState.Failed } => "it has ended",
+                   { State: PodRowState.Pending } => $"pending: {pod.PendingBecause}",
+                   { State: PodRowState.Terminating } => "terminating",
+                   { State: PodRowState.Succeeded or PodRowState.Failed } => "it has ended",
                    { Reason: PodRow.NodeLost } lost => lost.Message,
                    _ => Explain("it has no address yet", pod, cluster),
                });
@@ -109,7 +109,7 @@ static class ServiceDetails
     static string Explain(string state, PodView pod, ClusterIndex cluster) => PodRow.Of(pod, cluster) switch
     {
         { Message: { Length: > 0 } message } => $"{state}: {message}",
-        { State: PodState.Starting } => $"{state}: it is starting",
+        { State: PodRowState.Starting } => $"{state}: it is starting",
         _ when pod.Standing?.Status.Notes.LastOrDefault(note => note.Reason == "Unhealthy").Message is { } probe => $"{state}: {probe}",
         _ => state,
     };

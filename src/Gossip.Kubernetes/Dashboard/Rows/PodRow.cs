@@ -8,16 +8,16 @@ using Gossip.Kubernetes.Kinds.Showing;
 
 namespace Gossip.Kubernetes.Dashboard.Rows;
 
-enum PodState : byte { Pending, Starting, Ready, Unready, Failing, Terminating, Succeeded, Failed }
+enum PodRowState : byte { Pending, Starting, Ready, Unready, Failing, Terminating, Succeeded, Failed }
 
 /// <summary>How a pod is doing.</summary>
 /// <param name="Reason">One word, as in kubectl's STATUS column, or empty.</param>
 /// <param name="Message">Empty for a pod without a node: its diagnosis is too costly for a row.</param>
-readonly record struct PodRow(PodState State, string Reason = "", string Message = "")
+readonly record struct PodRow(PodRowState State, string Reason = "", string Message = "")
 {
     public const string NodeLost = "NodeLost";
 
-    static readonly string[] StateNames = [.. Enum.GetNames<PodState>().Select(name => name.ToLowerInvariant())];
+    static readonly string[] StateNames = [.. Enum.GetNames<PodRowState>().Select(name => name.ToLowerInvariant())];
 
     public string StateName => StateNames[(int)State];
 
@@ -41,18 +41,18 @@ readonly record struct PodRow(PodState State, string Reason = "", string Message
     public static PodRow Of(PodView pod, ClusterIndex cluster)
     {
         // First, because a container that ends on SIGTERM has an exit code, and that is no failure.
-        if (pod.Deleting || pod.Standing is { Status.Draining: true }) return new(PodState.Terminating);
-        if (pod.Phase == PodPhase.Succeeded) return new(PodState.Succeeded, PodReasons.Completed);
+        if (pod.Deleting || pod.Standing is { Status.Draining: true }) return new(PodRowState.Terminating);
+        if (pod.Phase == PodPhase.Succeeded) return new(PodRowState.Succeeded, PodReasons.Completed);
         if (pod.Phase == PodPhase.Failed) return OfFailed(pod);
         if (pod.Standing is not { Status: var status } placement)
-            return new(PodState.Pending, IsHeldBack(pod) ? PodConditions.Unplaced(pod) : "");
+            return new(PodRowState.Pending, IsHeldBack(pod) ? PodConditions.Unplaced(pod) : "");
         if (cluster.Node(placement.Node) is not { Member.HasPods: true })
-            return new(PodState.Unready, NodeLost, $"its node {pod.NodeName} does not respond");
-        if (status.Ready) return new(PodState.Ready);
+            return new(PodRowState.Unready, NodeLost, $"its node {pod.NodeName} does not respond");
+        if (status.Ready) return new(PodRowState.Ready);
         foreach (var container in status.Containers)
             if (IsFailing(container) && pod.Template.Find(container.Name) is not { Role: ContainerRole.Ephemeral })
-                return new(PodState.Failing, ReasonOf(container), Describe(container));
-        return new(pod.Phase == PodPhase.Pending ? PodState.Starting : PodState.Unready, status.Reason, status.Message);
+                return new(PodRowState.Failing, ReasonOf(container), Describe(container));
+        return new(pod.Phase == PodPhase.Pending ? PodRowState.Starting : PodRowState.Unready, status.Reason, status.Message);
     }
 
     public static string Describe(in ContainerState container) => container switch
@@ -71,11 +71,11 @@ readonly record struct PodRow(PodState State, string Reason = "", string Message
 
     static PodRow OfFailed(PodView pod)
     {
-        if (pod.Error is { } error) return new(PodState.Failed, PodReasons.Error, error);
-        if (pod.Standing?.Status is { Reason.Length: > 0 } status) return new(PodState.Failed, status.Reason, status.Message);
+        if (pod.Error is { } error) return new(PodRowState.Failed, PodReasons.Error, error);
+        if (pod.Standing?.Status is { Reason.Length: > 0 } status) return new(PodRowState.Failed, status.Reason, status.Message);
         foreach (var container in pod.Standing?.Status.Containers ?? [])
-            if (IsFailing(container)) return new(PodState.Failed, ReasonOf(container), Describe(container));
-        return new(PodState.Failed, PodReasons.Error, "it has failed");
+            if (IsFailing(container)) return new(PodRowState.Failed, ReasonOf(container), Describe(container));
+        return new(PodRowState.Failed, PodReasons.Error, "it has failed");
     }
 
     static string ReasonOf(in ContainerState container) => container.Reason.Length > 0 ? container.Reason : PodReasons.Error;

@@ -39,8 +39,8 @@ sealed class PodProblems
     {
         if (pods.Remove(id, out var known)) Remove(known);
         var row = pod is null ? default : PodRow.Of(pod, cluster);
-        if (pod is null || row.State is PodState.Succeeded or PodState.Terminating
-            || row.State == PodState.Ready && CrashingIn(pod, now) is null) return;
+        if (pod is null || row.State is PodRowState.Succeeded or PodRowState.Terminating
+            || row.State == PodRowState.Ready && CrashingIn(pod, now) is null) return;
         var since = known is not null && known.Row.State == row.State ? known.Since
             : !isFirstSight || pod is { Standing: null, HasFailedScheduling: false, IsForbidden: false } ? now
             : Math.Max(pod.CreatedAt.UnixMilliseconds, pod.Standing?.Status.ReadySince.UnixMilliseconds ?? 0);
@@ -101,15 +101,15 @@ sealed class PodProblems
     static ProblemKind? KindOf(Suspect suspect, long now) => suspect.Row switch
     {
         { HasImageError: true } => ProblemKind.Image,
-        { State: PodState.Failing, Reason: var reason } when reason.StartsWith("Create", StringComparison.Ordinal) => ProblemKind.Config,
-        { State: PodState.Failing } => ProblemKind.CrashLoop,
+        { State: PodRowState.Failing, Reason: var reason } when reason.StartsWith("Create", StringComparison.Ordinal) => ProblemKind.Config,
+        { State: PodRowState.Failing } => ProblemKind.CrashLoop,
         // A Job may try again, and is a problem itself once it gives up.
-        { State: PodState.Failed } => suspect.Pod.Owner.Kind == Core.Kinds.JobKind.Kind ? null : ProblemKind.Failed,
+        { State: PodRowState.Failed } => suspect.Pod.Owner.Kind == Core.Kinds.JobKind.Kind ? null : ProblemKind.Failed,
         { Reason: PodRow.NodeLost } => ProblemKind.Unready,
         _ when CrashingIn(suspect.Pod, now) is not null => ProblemKind.CrashLoop,
-        { State: PodState.Pending } or { State: PodState.Starting, Message.Length: > 0 } when now - suspect.Since >= PendingFor =>
+        { State: PodRowState.Pending } or { State: PodRowState.Starting, Message.Length: > 0 } when now - suspect.Since >= PendingFor =>
             ProblemKind.Pending,
-        { State: PodState.Unready } when now - suspect.Since >= UnreadyFor => ProblemKind.Unready,
+        { State: PodRowState.Unready } when now - suspect.Since >= UnreadyFor => ProblemKind.Unready,
         _ => null,
     };
 

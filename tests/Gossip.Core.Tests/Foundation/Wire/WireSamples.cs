@@ -135,6 +135,8 @@ static class WireSamples
         Of(new Core.Tables.Instances.DrainRequest(new("camera", "3fa9"), 9)),
         Of(new Core.Tables.Instances.DrainResponse(9)),
         Of(new Core.Tables.Instances.InstanceAwaited(new("camera", "3fa9"))),
+        Of(new KindPods.PodClaimRequest(9, "server", "match-1", 1000, [new Uid(7, 3)])),
+        Of(new KindPods.PodClaimResponse(9, IsFinal: true, Core.Requests.ObjectDelta.Empty)),
         Of(new Floating.AddressReport(7, 9, WantsReply: true,
             [new(new Ipv4(0xC000_0232), 3, 2, WasIsolated: false), new(new Ipv4(0xC000_0233), 4, 0, false) { Reach = new(5, true) }])),
         Of(new VoteAsk(4, new Ballot(2, Node, 5), ["a", "b"])),
