@@ -28,7 +28,7 @@ public sealed class TestPod
                  from volume in volumes
                  from file in volume.Files
                  where volume.Volume == mount.Volume && file.Path == mount.SubPath
-                 select (Path: mount.Path, Text: Encoding.UTF8.GetString(file.Content.Span)))
+                 select (Path: PathOf(mount.Path), Text: Encoding.UTF8.GetString(file.Content.Span)))
             .ToDictionary(file => file.Path, file => file.Text, StringComparer.Ordinal);
     }
 
@@ -73,4 +73,7 @@ public sealed class TestPod
 
     /// <summary>Its id or name, and its host.</summary>
     public override string ToString() => $"{Id ?? PodName} on {Host}";
+
+    static string PathOf(string mount) =>
+        mount.StartsWith(InlineFiles.WorkingDirectory, StringComparison.Ordinal) ? mount[InlineFiles.WorkingDirectory.Length..] : mount;
 }

@@ -46,7 +46,7 @@ sealed partial class RuntimeHost : IAsyncDisposable
 
     public TimeProvider Time { private get; init; } = TimeProvider.System;
 
-    /// <summary>Nothing is really bound there: every port is free, and a container that has started listens.</summary>
+    /// <summary>Nothing is really bound there: every port is free, and a container that has started passes its probes.</summary>
     public bool IsInSandbox { private get; init; }
 
     Now Now => Loop.Clocks.Read(Time);
@@ -280,7 +280,7 @@ sealed partial class RuntimeHost : IAsyncDisposable
     async Task ActAfterAsync(Task before, RunAction action)
     {
         await before.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        var outcome = IsInSandbox && action.Action is ListenAction
+        var outcome = IsInSandbox && action.Runtime != RuntimeNames.InProcess
             ? new Outcome(true, "")
             : await prober.ActAsync(action, RuntimeOf(action.Runtime), stop.Token).ConfigureAwait(false);
         if (!stop.IsCancellationRequested)

@@ -59,8 +59,8 @@ export function apply(frame) {
   updated.emit({ nodes, pods, first, changed: Boolean(frame.changed || frame.reset), ...followSlots(pods) });
 }
 
-const toPod = ([key, workload, node, state, reason, restarts, move, slot = key]) =>
-  ({ key, workload, node, state, reason, restarts, move, slot });
+const toPod = ([key, workload, node, state, reason, restarts, move, slot = key, ofKind]) =>
+  ({ key, workload, node, state, reason, restarts, move, slot, ofKind });
 
 const keyOf = row => row.key ?? row.name;
 

@@ -22,6 +22,7 @@
  * @property {'pending'|'starting'|'ready'|'unready'|'failing'|'terminating'|'succeeded'|'failed'} state
  * @property {string} reason
  * @property {number} restarts
+ * @property {[kind: string, id: string]} [ofKind] Of a pod that a host app has started. The id of an unclaimed warm pod is empty.
  * @property {{state: 'moving'|'moved'|'stayed', from: string, to: string, why: string, message: string}} [move]
  */
 

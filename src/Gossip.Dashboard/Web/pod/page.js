@@ -83,6 +83,7 @@ const Overview = ({ pod }) => html`
       <${Card} title="Details">
         <${Facts} facts=${{
           Workload: kindOf(pod.workload) !== 'Pod' && workloadLink(pod.workload),
+          Kind: pod.ofKind?.[0], Id: pod.ofKind && (pod.ofKind[1] || 'None: warm, and not claimed'),
           Node: nodeLink(pod.node), Address: pod.ip, Runtime: pod.runtime,
           Requests: requests(pod.requests),
           Priority: pod.priority || '', Created: time(pod.createdAt), Started: time(pod.startedAt), Labels: labels(pod.labels),

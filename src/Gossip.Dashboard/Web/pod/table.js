@@ -7,7 +7,7 @@ import { PodBadge } from '../ui/status.js';
 const all = {
   Name: pod => podLink(pod.key),
   State: pod => html`<${PodBadge} pod=${pod} />`,
-  Workload: pod => workloadLink(pod.workload),
+  Workload: pod => pod.ofKind ? `${pod.ofKind[0]}: ${pod.ofKind[1] || 'warm'}` : workloadLink(pod.workload),
   Node: pod => nodeLink(pod.node),
   Restarts: pod => pod.restarts,
   Namespace: pod => namespaceOf(pod.key),

@@ -26,7 +26,8 @@ export function useFilter() {
 }
 
 export const matchesPod = (filter, pod) =>
-  !filter.active || filter.has(pod.key) && filter.matches(`${pod.key} ${pod.workload} ${pod.node} ${pod.state} ${pod.reason}`);
+  !filter.active || filter.has(pod.key) &&
+    filter.matches(`${pod.key} ${pod.workload} ${pod.node} ${pod.state} ${pod.reason} ${pod.ofKind?.[1] ?? ''}`);
 
 function namespaces(current) {
   const keys = [...cluster.workloads.keys(), ...cluster.services.keys()];

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Explain;
+using Gossip.Core.KindPods;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
 using Gossip.Core.Templates;
@@ -19,7 +20,7 @@ static class PodDetails
         if (PodInstances.Find(name, cluster) is not { } pod) return null;
         var (row, template) = (PodRow.Of(pod, cluster), pod.Template);
         var hasProcess = template.RuntimeClass != RuntimeNames.InProcess;
-        return new JsonObject
+        var page = new JsonObject
         {
             ["key"] = PodRow.KeyOf(pod),
             ["name"] = pod.Name,
@@ -47,6 +48,8 @@ static class PodDetails
                 ["evict"] = !pod.Deleting && visitor.MayAct(On("create", "eviction")),
             },
         }.With("startedAt", TimeOf(pod.Standing?.Status.StartedAt));
+        if (PodIds.Of(pod, cluster.View) is var (kind, id)) page["ofKind"] = new JsonArray(kind, id);
+        return page;
 
         Permission On(string verb, string below) => Visitor.On(verb, PodKind.Instance, name.Namespace, name.Name, below);
     }

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Gossip.Core.KindPods;
 using Gossip.Core.Ports;
 using Gossip.Core.Tables;
 using Gossip.Core.Templates;
@@ -33,8 +34,10 @@ readonly record struct PodRow(PodRowState State, string Reason = "", string Mess
         var json = new JsonArray(KeyOf(pod), pod.Owner.ToString(), pod.NodeName, row.StateName, row.Reason, RestartsOf(pod));
         JsonNode? move = MoveDocuments.Move(pod, cluster.View);
         var hasOwnName = pod.Name != pod.SlotName;
-        if (move is not null || hasOwnName) json.Add(move);
-        if (hasOwnName) json.Add((JsonNode)$"{pod.Namespace}/{pod.SlotName}");
+        var ofKind = PodIds.Of(pod, cluster.View);
+        if (move is not null || hasOwnName || ofKind is not null) json.Add(move);
+        if (hasOwnName || ofKind is not null) json.Add((JsonNode)$"{pod.Namespace}/{pod.SlotName}");
+        if (ofKind is var (kind, id)) json.Add((JsonNode)new JsonArray(kind, id));
         return json;
     }
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json.Nodes;
+using Gossip.Core.KindPods;
 using Gossip.Core.Network;
 using Gossip.Core.Primitives;
 using Gossip.Core.View;
@@ -80,7 +81,8 @@ sealed class Summary(Visitor visitor, ClusterIndex first)
         var onThoseNodes = lostOrBack.Count == 0
             ? []
             : after.View.PodIndex.Placed.Where(pod => pod.Admissions.Any(held => lostOrBack.Contains(held.Node)));
-        PodView[] pods = [.. change.Pods.Concat(onThoseNodes)];
+        var claimed = change.Names(PodClaim.Kind).SelectMany(claim => PodIds.ClaimedBy(claim, after.View));
+        PodView[] pods = [.. change.Pods.Concat(onThoseNodes).Concat(claimed)];
 
         var owners = DashboardRoute.WorkloadKinds.SelectMany(kind => change.Names(kind.Kind)).Union(pods.Select(pod => pod.Owner));
         foreach (var owner in owners) AddWorkload(owner, before, after);
