@@ -34,7 +34,8 @@ sealed record PodOutcome(string Reason, string Message, int? ExitCode = null)
     public static PodOutcome? Of(Slot slot)
     {
         if (slot.Succeeded) return Success;
-        return FailureOf(slot) is { } cause ? FromCause(cause) : null;
+        var interruption = slot.Begun is [{ IsInterrupted: true } only] ? only.Birth.Says : null;
+        return (FailureOf(slot) ?? interruption) is { } cause ? FromCause(cause) : null;
     }
 
     /// <summary>Why a bare Pod must not run any more, as <see cref="BegunRun.Cause"/> writes it. Null for other pods.</summary>

@@ -1,0 +1,29 @@
+using BuildFarm;
+using Gossip;
+
+if (args is [ArtifactStore.Verb, var port])
+{
+    await ArtifactStore.ServeAsync(port);
+    return;
+}
+
+var builder = WebApplication.CreateBuilder(args);
+builder.Services.AddSingleton<PackageCache>();
+builder.Services.AddGossip(builder.Configuration.GetSection("Gossip"), gossip =>
+{
+    gossip.Offer("build-slot", builder.Configuration.GetValue("Slots", 2));
+    gossip.AddPods(Build.Kind, Build.Describe)
+        .Bid<PackageCache>((build, cache) => build.Packages().Count(cache.Has))
+        .RunAgainIfHostIsLost();
+    gossip.AddPods(ArtifactStore.Kind, ArtifactStore.Describe).KeepWarm(1, TimeSpan.FromHours(8));
+});
+
+var app = builder.Build();
+app.MapBuilds();
+app.MapPut("/stores/{pipeline}", async (string pipeline, IGossipPods pods, CancellationToken gone) =>
+    $"http://{(await pods.ClaimAsync(ArtifactStore.Kind, pipeline, gone)).Endpoint("http")}/");
+app.MapPost("/drain", (IGossipHost host, CancellationToken gone) => host.DrainAsync(gone));
+app.Run();
+
+/// <summary>Internal, so that a test project can reference this app beside another.</summary>
+internal sealed partial class Program;
