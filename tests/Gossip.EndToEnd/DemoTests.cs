@@ -23,6 +23,7 @@ public class DemoTests
         using var report = JsonDocument.Parse(outcome.Output);
         Assert.All(report.RootElement.GetProperty("steps").EnumerateArray(), step =>
             Assert.True(step.GetProperty("held").GetBoolean(), step.ToString()));
+        Assert.Contains("runs on the best bidder", outcome.Output);
         Assert.Contains("one request wakes it", outcome.Output);
         Assert.Contains("replicas move to a new node", outcome.Output);
         Assert.Equal(0, outcome.ExitCode);

@@ -12,10 +12,11 @@ static class Readme
     /// <summary>With the other builder that the comment beside it names.</summary>
     public static string ConsoleProgram { get; } = WebProgram.Replace($"= {Web}", $"= {Console}", StringComparison.Ordinal);
 
-    // The first C# block.
+    // The first C# block of its section.
     static string Program()
     {
         var block = File.ReadLines(Path.Combine(Repository.Root, "README.md"))
+            .SkipWhile(each => each != "## Use it as a library")
             .SkipWhile(each => each != $"{Fence}csharp")
             .Skip(1)
             .TakeWhile(each => each != Fence);

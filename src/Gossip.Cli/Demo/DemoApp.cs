@@ -22,7 +22,14 @@ static class DemoApp
         settings.Options.AddSchedule("report", Interval, (tick, _) => ReportAsync(DemoWork.Schedule, tick.ScheduledAt));
         settings.Options.AddQueue<string>(Queue, (enqueuedAt, _, _) =>
             ReportAsync(DemoWork.Queue, DateTimeOffset.Parse(enqueuedAt, CultureInfo.InvariantCulture)));
-        return NodeHost.RunAsync(settings with { OnStarted = node => _ = ProduceAsync(node, shutdown) }, shutdown);
+        DemoBuild.Declare(settings.Options);
+        return NodeHost.RunAsync(settings with { OnStarted = OnStarted }, shutdown);
+
+        void OnStarted(GossipNode node)
+        {
+            _ = ProduceAsync(node, shutdown);
+            _ = DemoBuild.RunWhenOrderedAsync(node, settings.Options.DataFolder!, shutdown);
+        }
     }
 
     /// <summary>What a line of a node's output reports, and when that work became due. Null for any other line.</summary>

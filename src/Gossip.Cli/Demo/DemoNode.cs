@@ -37,6 +37,11 @@ sealed class DemoNode : IAsyncDisposable
     /// <summary>The node's API URL, once it listens.</summary>
     public Task<string> Ready => ready.Task;
 
+    /// <summary>How the build that it was ordered to start has ended; null until then.</summary>
+    public string? BuildResult { get; private set; }
+
+    public void OrderBuild() => File.WriteAllText(Path.Combine(data, DemoBuild.OrderFile), "");
+
     /// <summary>Whether its <see cref="DemoApp"/> has done work of this kind that became due after the given time.</summary>
     public bool HasDone(DemoWork work, DateTimeOffset after) => latestWork.GetValueOrDefault(work) > after;
 
@@ -98,6 +103,7 @@ sealed class DemoNode : IAsyncDisposable
             latestWork.AddOrUpdate(work, dueAt, (_, known) => known > dueAt ? known : dueAt);
             return;
         }
+        BuildResult ??= DemoBuild.Parse(line);
         lock (lastLines)
         {
             lastLines.Enqueue(line);

@@ -31,6 +31,7 @@ sealed class DemoScript(DemoCluster cluster, DemoScreen screen, CancellationToke
             var runsPods = await RunsPodsAsync();
             if (runsPods)
             {
+                await BuildAsync();
                 await PlaceAsync();
                 await AnswerAsync("requests through the service's endpoints");
                 await ApplyAsync("sleepy.yaml");
@@ -120,6 +121,15 @@ sealed class DemoScript(DemoCluster cluster, DemoScreen screen, CancellationToke
             if (work == DemoWork.Singleton) leader = host;
             Tell(what, isDone, isDone ? $"on {host!.Name}" : "on no node");
         }
+    }
+
+    async Task BuildAsync()
+    {
+        screen.Doing($"the host app on {talkingTo.Name} starts a process, for which {DemoBuild.BestHost} bids highest");
+        talkingTo.OrderBuild();
+        await UntilAsync(() => Task.FromResult(talkingTo.BuildResult is not null));
+        var result = talkingTo.BuildResult ?? "it has not ended";
+        Tell("a process started from C# runs on the best bidder", result == DemoBuild.Expected, result);
     }
 
     async Task PlaceAsync()
