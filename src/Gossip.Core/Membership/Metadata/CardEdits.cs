@@ -1,5 +1,3 @@
-using Gossip.Core.Primitives;
-
 namespace Gossip.Core.Membership;
 
 /// <summary>Changes to the metadata of a node that runs. Each returns null if the result would be too large.</summary>

@@ -1,7 +1,6 @@
 using Gossip.Core.Membership;
 using Gossip.Core.Pods;
 using Gossip.Core.Ports;
-using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
 using Gossip.Node.Workloads;
 
