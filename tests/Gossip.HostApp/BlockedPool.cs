@@ -1,4 +1,4 @@
-using Gossip;
+using Gossip.Node;
 
 namespace Gossip.HostApp;
 

@@ -1,5 +1,5 @@
 #if !RELEASE_0_4
-using Gossip;
+using Gossip.Node;
 
 namespace Gossip.HostApp;
 

@@ -4,6 +4,7 @@ using System.Net;
 using System.Threading.Channels;
 using Gossip;
 using Gossip.HostApp;
+using Gossip.Node; // This app is also compiled against 0.6.0, which has IGossip there.
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;

@@ -1,6 +1,6 @@
 #if !RELEASE_0_4
 using System.Globalization;
-using Gossip;
+using Gossip.Node;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
