@@ -3,7 +3,6 @@ using Gossip.Core.Pods.Configuration;
 using Gossip.Core.Ports;
 using Gossip.Core.Tables;
 using Gossip.Core.Templates;
-using Gossip.Testing;
 using Gossip.Testing.Pods;
 
 namespace Gossip;
