@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json;
 using Gossip;
@@ -25,7 +26,7 @@ public sealed class FactoryTests : IDisposable
     public async Task A_host_stays_alone_whatever_the_settings_of_the_app_say(bool usesKestrel)
     {
         await using var first = new ShopFactory(key, _ => { });
-        var address = NodeOf(first).Address;
+        var address = await AddressOfAsync(first);
         var settings = new { Seeds = $"{address}", address.Port, DataFolder = Data };
         var log = new LogCapture();
         await using var second = new ShopFactory(
@@ -37,8 +38,8 @@ public sealed class FactoryTests : IDisposable
 
         response.EnsureSuccessStatusCode();
         Assert.NotEqual(GossipOptions.DefaultPort, address.Port);
-        Assert.Single((await NodeOf(first).LookAsync()).Nodes);
-        Assert.Single((await NodeOf(second).LookAsync()).Nodes);
+        Assert.Single(await MembersOfAsync(first));
+        Assert.Single(await MembersOfAsync(second));
         Assert.False(Directory.Exists(Data));
         var warning = Assert.Single(log.Lines, line => line.Text.Contains("IsolateInTests", StringComparison.Ordinal));
         Assert.Contains($"ignores Seeds={address}, Port={address.Port}, ExpectedHosts=3, DataFolder={Data}.", warning.Text);
@@ -48,7 +49,7 @@ public sealed class FactoryTests : IDisposable
     public async Task A_test_can_join_hosts_and_keep_their_data(string way)
     {
         await using var first = new ShopFactory(key, _ => { });
-        var seed = $"{NodeOf(first).Address}";
+        var seed = $"{await AddressOfAsync(first)}";
         await using var second = new ShopFactory(key, host => _ = way switch
         {
             "setting" => host.UseSetting("Gossip:Seeds:0", seed).UseSetting("Gossip:DataFolder", Data),
@@ -60,7 +61,7 @@ public sealed class FactoryTests : IDisposable
         var met = second.Services.GetRequiredService<IGossip>().WatchAsync().FirstAsync(state => state.Members.Length == 2);
 
         await met.AsTask().WaitAsync(TimeSpan.FromMinutes(1));
-        Assert.Equal(Data, NodeOf(second).DataFolder);
+        Assert.Equal(Data, second.Services.GetRequiredService<GossipNode>().DataFolder);
     }
 
     [Fact]
@@ -69,11 +70,15 @@ public sealed class FactoryTests : IDisposable
         await using var factory = new ShopFactory(key, host => AddAppSettings(host, new { DataFolder = Data })
             .ConfigureTestServices(services => services.Configure<GossipOptions>(gossip => gossip.Keyring = null)));
 
-        Assert.Single((await NodeOf(factory).LookAsync()).Nodes);
+        Assert.Single(await MembersOfAsync(factory));
         Assert.False(Directory.Exists(Data));
     }
 
-    static GossipNode NodeOf(ShopFactory factory) => factory.Services.GetRequiredService<GossipNode>();
+    static async Task<ClusterMember[]> MembersOfAsync(ShopFactory factory) =>
+        [.. (await factory.Services.GetRequiredService<IGossip>().LookAsync()).Members];
+
+    static async Task<IPEndPoint> AddressOfAsync(ShopFactory factory) =>
+        IPEndPoint.Parse((await MembersOfAsync(factory)).Single(member => member.IsSelf).Address);
 
     IWebHostBuilder AddAppSettings(IWebHostBuilder host, object gossip)
     {
