@@ -8,6 +8,7 @@ using Gossip.Bench.Peers.Instances;
 using Gossip.Bench.Peers.Jobs;
 using Gossip.Bench.Peers.Kubernetes;
 using Gossip.Bench.Peers.Locks;
+using Gossip.Bench.Peers.Pods;
 using Gossip.Bench.Peers.Queues;
 using Gossip.Bench.Peers.Schedules;
 using Gossip.Bench.Peers.Singletons;
@@ -32,6 +33,7 @@ Dictionary<string, Func<string[], Task>> hosts = new()
     ["orleans-grains"] = InstanceBench.RunOrleansHostAsync,
     [CounterHosts.Gossip] = CounterHosts.RunGossipAsync,
     [CounterHosts.Orleans] = CounterHosts.RunOrleansAsync,
+    [PodHosts.Kind] = PodHosts.RunHostAsync,
     ["gossip-lock"] = LockBench.RunGossipHostAsync,
     ["peer-lock"] = LockBench.RunPeerHostAsync,
     ["gossip-singleton"] = SingletonBench.RunGossipHostAsync,
@@ -65,6 +67,10 @@ Dictionary<string, Func<BenchRun, Task<Row[]>>> benchmarks = new()
     ["handover"] = DeployBench.HandoverAsync,
     ["docker-stop"] = DeployBench.DockerStopAsync,
     ["matrix"] = DeployBench.MatrixAsync,
+    ["dispatch"] = DispatchBench.RunAsync,
+    ["dispatch-alone"] = DispatchBench.RunAloneAsync,
+    ["bids"] = PodHosts.BidsAsync,
+    ["claims"] = PodHosts.ClaimsAsync,
     ["lock"] = LockBench.RunAsync,
     ["singleton"] = SingletonBench.RunAsync,
     ["takeover"] = SingletonBench.RunTakeoversAsync,
@@ -72,7 +78,7 @@ Dictionary<string, Func<BenchRun, Task<Row[]>>> benchmarks = new()
     ["idle"] = IdleBench.RunAsync,
     ["idle-shards"] = IdleShardsBench.RunAsync,
 };
-string[] isolated = ["replicated-throughput", "replicated-latency", "idle-shards"];
+string[] isolated = ["replicated-throughput", "replicated-latency", "idle-shards", "dispatch", "dispatch-alone", "bids", "claims"];
 
 if (args is ["host", var kind, .. var rest])
 {
@@ -102,6 +108,7 @@ if (!names.All(benchmarks.ContainsKey))
 
 if (names.Count == 0) names.AddRange(benchmarks.Keys);
 // While it boots, Erlang binds sockets to every address, whatever its settings. And idle-shards counts all traffic on loopback.
+// Pods would outlive their hosts, and Nomad and Ray must reach no other machine.
 if (!ConvergenceCommand.IsInNamespace && names.Intersect(isolated).Any()) return await ConvergenceCommand.EnterNamespaceAsync(args);
 
 var failed = false;
