@@ -16,8 +16,8 @@ namespace Gossip.Core.Scheduling;
 /// <remarks>
 /// A pod passes <see cref="OpenPods"/>, <see cref="AuctionQueue"/>, <see cref="RoundPlanner"/>, <see cref="BidCollector"/>,
 /// <see cref="RoundCloser"/> and <see cref="AwardTracker"/>. Inputs only record what happened; rounds move on when the turn has settled.
-/// Inputs: <see cref="BidResponse"/>, <see cref="AwardResponse"/>, open pods, members. Outputs: <see cref="BidRequest"/>,
-/// <see cref="AwardRequest"/>, summary rows.
+/// Inputs: <see cref="BidResponse"/>, <see cref="RatingsDone"/>, <see cref="AwardResponse"/>, open pods, members.
+/// Outputs: <see cref="BidRequest"/>, <see cref="AwardRequest"/>, summary rows.
 /// </remarks>
 sealed class Auctioneer : INodePart, IMemberObserver
 {
@@ -32,6 +32,7 @@ sealed class Auctioneer : INodePart, IMemberObserver
     readonly BidCollector bids;
     readonly RoundCloser closer;
     readonly AwardTracker awards;
+    readonly RatingWaits ratings;
     readonly Dictionary<ulong, Round> rounds = [];
     readonly HashSet<Round> changed = [];
     ulong lastNumber;
@@ -49,13 +50,14 @@ sealed class Auctioneer : INodePart, IMemberObserver
         distrust = open.Distrust;
         queue = new AuctionQueue(timings, slots, placed, members, open, ring, hearsay, random);
         pacer = new RoundPacer(members);
+        ratings = new RatingWaits(open);
         planner = new RoundPlanner(
             rules, slots, placed, members, open, ring, new Candidates(members, hearsay, rules), distrust, typical.Use,
-            new WakePlacement(members, placed, hearsay), timings);
+            new WakePlacement(members, placed, hearsay), new ReservationPlanner(slots, members, hearsay), timings);
         bids = new BidCollector(slots, members, tables, outbox, ring, distrust, pacer);
         closer = new RoundCloser(
             timings, rules, slots, placed, members, open, queue, hearsay, new Contests(timings, members, ring),
-            new RoundSummaries(slots, members, writer), new SpentBudgets(budgets, open), random);
+            new RoundSummaries(slots, members, writer), new SpentBudgets(budgets, open), ratings, random);
         awards = new AwardTracker(timings, members, outbox, open, distrust, pacer, random);
     }
 
@@ -64,12 +66,15 @@ sealed class Auctioneer : INodePart, IMemberObserver
 
     internal OpenPods Open => open;
 
+    /// <summary>Some pod waits behind a reservation, which time alone may end. So a test cluster must not skip ahead.</summary>
+    internal bool HasHeldBackPods => queue.HasHeldBackPods;
+
     internal int AuctionCount => open.Count;
 
     /// <summary>For the slot table: what others said of epochs since the machine last looked; it clears the list.</summary>
     internal List<EpochReport> Reports => bids.Reports;
 
-    public ReadOnlySpan<MessageKind> Messages => [MessageKind.BidResponse, MessageKind.AwardResponse];
+    public ReadOnlySpan<MessageKind> Messages => [MessageKind.BidResponse, MessageKind.AwardResponse, MessageKind.RatingsDone];
 
     public ReadOnlySpan<NodeTimerKind> Timers => [NodeTimerKind.AuctionRound, NodeTimerKind.AuctionWindow];
 
@@ -81,6 +86,13 @@ sealed class Auctioneer : INodePart, IMemberObserver
 
     public void OnMessage(in Message message, Turn turn)
     {
+        if (message.Kind == MessageKind.RatingsDone)
+        {
+            var rated = Codec.Read<RatingsDone>(message.Body).Round;
+            rounds.GetValueOrDefault(rated)?.Rated.Add(message.Sender);
+            ratings.OnDone(message.Sender, rated, turn.Monotonic);
+            return;
+        }
         BidResponse? bid = message.Kind == MessageKind.BidResponse ? Codec.Read<BidResponse>(message.Body) : null;
         AwardResponse? award = bid is null ? Codec.Read<AwardResponse>(message.Body) : null;
         var number = bid?.Round ?? award!.Value.Round;
@@ -104,7 +116,8 @@ sealed class Auctioneer : INodePart, IMemberObserver
     /// <summary>A member came, went, or has other capacity: the ring may have turned, a pod may fit now.</summary>
     public void OnMember(in MemberChange change, Turn turn)
     {
-        if (ring.OnMember(change, turn.Monotonic)) queue.OnRingChanged();
+        if (ring.OnMember(change, turn.Monotonic)) queue.OnRingChanged(turn.Monotonic);
+        open.OnMember(change, turn);
         if (change.ChangesPods || !ReferenceEquals(change.Before?.Card, change.After?.Card)) open.Siblings.Clear();
         if (change.After is null)
         {
@@ -112,8 +125,16 @@ sealed class Auctioneer : INodePart, IMemberObserver
             hearsay.Forget(change.Node);
             distrust.Forget(change.Node);
         }
-        else if (change.After.IsLive && (change.ChangesLiveness || !ReferenceEquals(change.Before!.Card, change.After.Card)
-            || Hearsay.Grew(change.Before.Capacity, change.After.Capacity))) queue.OnCapacityGrew(change.Node, turn);
+        else if (change.After.IsLive) OnLiveMember(change.Before, change.After, turn);
+    }
+
+    void OnLiveMember(Member? before, Member after, Turn turn)
+    {
+        var isNew = before is not { IsLive: true } || !ReferenceEquals(before.Card, after.Card)
+            || before.Capacity.Unready.Length > 0 && after.Capacity.Unready.Length == 0;
+        if (isNew) queue.OnNewNode(after.Id, turn);
+        else if (after.Capacity != before!.Capacity)
+            queue.OnCapacity(after.Id, Hearsay.Grew(before.Capacity, after.Capacity), turn);
     }
 
     public void OnSettled(Turn turn)

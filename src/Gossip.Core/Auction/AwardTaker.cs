@@ -12,7 +12,7 @@ namespace Gossip.Core.Scheduling;
 /// <summary>Turns an award into placements. The bid reserved nothing, so each pod is checked against what is true now.</summary>
 sealed class AwardTaker(
     NodeConfig config, SlotTable slots, IRowWriter writer, OwnRoom room, OwnNode node, OpenBids open, Objections objections,
-    Preemptions preemptions, Outbox outbox)
+    Preemptions preemptions, Reservations reservations, Outbox outbox)
 {
     static readonly Objection Expired = new(Rejection.Expired, "the bid has expired");
     static readonly Objection Outdated = new(Rejection.Outdated, "has taken other pods since its bid");
@@ -27,6 +27,7 @@ sealed class AwardTaker(
             return;
         }
         bid.IsAwarded = true;
+        reservations.Refresh(turn);
 
         var results = ImmutableArray.CreateBuilder<Rejection>(award.Pods.Length);
         var accepted = new List<(Claim Claim, AwardedPod Pod)>();
@@ -45,6 +46,8 @@ sealed class AwardTaker(
 
             PreemptionPlan? plan = null;
             if (objection.IsNone) objection = Recheck(slot!, bid.OfferFor(run), mayEvict: award.Pods.Length == 1, out plan);
+            if (objection.IsNone && plan is null && reservations.WhyKept(slot!, books.Free, bid, turn.Now.Wall) is { } kept)
+                objection = new Objection(Rejection.Reserved, kept);
             if (plan is not null)
             {
                 room.Preemptions.Ask(preemptions.CommandFor(run, slot!.Template, plan, award, from));
@@ -70,6 +73,7 @@ sealed class AwardTaker(
     {
         var claim = books.Admit(run, slot.Template, checkRoom: true);
         books.SetUse(claim, bid.UseOf(run));
+        reservations.OnAdmitted(slot);
         if (bid.IsMove) claim.ReplacesSince = slot.Admissions.Max(old => old.AdmittedAt);
         return claim;
     }
@@ -110,6 +114,8 @@ sealed class AwardTaker(
         if (accepted.Count == 0) outbox.Send(to.Address, response, turn);
         foreach (var (claim, pod) in accepted)
         {
+            claim.Since = turn.Now.Wall;
+
             // Whatever the clocks say, the running copy comes first until its replacement is ready.
             var at = new Stamp(Math.Max(writer.Tick(turn.Now).Value, claim.ReplacesSince?.Value + 1 ?? 0));
             var birth = new AdmissionBirth(config.Card.Id, claim.Run, at, losers)

@@ -113,6 +113,10 @@ sealed class BidCollector(
             // It may have cheaper victims, or need none.
             if (isSilent && lot.Request.MayEvict && round.BidsFor(index).Any(one => one.Bid.Evicts is not null)) return true;
 
+            // Nothing predicts what a host app bids.
+            var lacksBid = isSilent || round.BidsFor(index).Any(one => one.Node == node && one.Bid.Rejection == Rejection.Behind);
+            if (lot is { IsRated: true, Invitation.LooksFeasible: true } && lacksBid && !lot.Consulted.Contains(node)) return true;
+
             // A pod that keeps failing must not hold up each round of its namespace.
             if (lot.IsRetry || !lot.Invitation.LooksFeasible || lot.Consulted.Contains(node)) continue;
             if (isSilent && lot.Invitation.PreferredHosts.Contains(node)) return true;

@@ -10,14 +10,18 @@ namespace Gossip.Core.Scheduling;
 /// <summary>Responds to a request with a bid or a reason for each lot, from this node's exact accounting.</summary>
 sealed class BidMaker(
     SchedulingRules rules, SlotTable slots, OwnRoom room, OwnNode node, OpenBids open, Objections objections, Precedence precedence,
-    Preemptions preemptions, SleepingNeighbours sleeping, Outbox outbox)
+    Preemptions preemptions, SleepingNeighbours sleeping, Ratings ratings, Reservations reservations, Outbox outbox)
 {
     const string NobodyToEvict = "; evicting pods of lower priority would not help";
+    const string KeepsCapacity = "; keeps what it frees for this pod";
 
-    readonly HostRules hostRules = new();
+    static readonly LotBid BeingRated = new(Rejection.Rating, "its host app's rules have not answered yet");
 
     /// <summary>Requests that overtook their workloads, each with the position of the first lot that is still unknown.</summary>
     readonly List<(OpenBid Bid, int Lot)> parked = [];
+
+    /// <summary>Whether the response under way rests on a rating that the next placement here outdates.</summary>
+    bool takesOnePod;
 
     public void OnRequest(in BidRequest request, BidCaller from, Turn turn)
     {
@@ -30,7 +34,7 @@ sealed class BidMaker(
             else Respond(bid, turn);
             return;
         }
-        if (bid.IsAwarded || bid.Questions > 0) return;
+        if (bid.IsAwarded || AwaitsRatings(bid)) return;
         parked.RemoveAll(waiting => waiting.Bid == bid);
         Respond(bid, turn);
     }
@@ -56,8 +60,14 @@ sealed class BidMaker(
     public void OnHostAnswer(HostAnswer answer, Turn turn)
     {
         room.Capacity.NoteHostFault(answer.Fault, turn);
-        if (hostRules.Take(answer) is { Questions: 0, IsAwarded: false } bid && turn.Monotonic < bid.Expires) Respond(bid, turn);
+        foreach (var bid in ratings.Take(answer, turn))
+        {
+            if (bid.Request.AsksAgain) outbox.Send(bid.Caller.Address, new RatingsDone(bid.Request.Round), turn);
+            else if (!bid.IsAwarded && turn.Monotonic < bid.Expires) Respond(bid, turn);
+        }
     }
+
+    static bool AwaitsRatings(OpenBid bid) => bid.Questions > 0 && !bid.Request.AsksAgain;
 
     int? FirstUnknown(in BidRequest request, int from)
     {
@@ -73,10 +83,13 @@ sealed class BidMaker(
 
     void Respond(OpenBid bid, Turn turn)
     {
+        reservations.OnRequest(bid.Request, turn);
+        bid.Served.Clear();
+        takesOnePod = false;
         var lots = ImmutableArray.CreateBuilder<LotBid>(bid.Request.Lots.Length);
-        for (var lot = 0; lot < bid.Request.Lots.Length; lot++) lots.Add(BidFor(bid, lot, turn));
-        if (bid.Questions > 0) return; // all lots are judged again with the host app's answers
-        var response = new BidResponse(bid.Request.Round, FreeFor(bid.Request), lots.MoveToImmutable(), rules.AskHost)
+        for (var lot = 0; lot < bid.Request.Lots.Length; lot++) lots.Add(WithReservation(BidFor(bid, lot, turn), bid.Request.Lots[lot]));
+        if (AwaitsRatings(bid)) return; // all lots are judged again with the host app's answers
+        var response = new BidResponse(bid.Request.Round, FreeFor(bid.Request), lots.MoveToImmutable(), takesOnePod)
         {
             Load = room.Load.Now,
         };
@@ -91,9 +104,18 @@ sealed class BidMaker(
             ? room.Books.Announced
             : room.Books.Announced - room.Jobs.InUse;
 
+    LotBid WithReservation(LotBid bid, RequestedLot lot)
+    {
+        if (lot.ReservedOn != node.Id || slots.Find(lot.First.Pod) is not { } slot || !reservations.IsKeptFor(slot)) return bid;
+        var says = bid.Rejection == Rejection.DoesNotFit ? bid.Says + KeepsCapacity : bid.Says;
+        return bid with { IsReserved = true, Says = says };
+    }
+
     LotBid BidFor(OpenBid bid, int lot, Turn turn)
     {
         var requested = bid.Request.Lots[lot];
+        if (slots.Find(requested.First.Pod) is { } sample && ratings.IsByKey(sample) && requested.Count > 1)
+            return BidForEach(bid, lot, turn);
         if (objections.AcceptsWhole(requested, bid.Caller.Id, turn.Monotonic))
             return Judge(bid, lot, slots.Find(requested.First.Pod)!, turn);
 
@@ -112,11 +134,33 @@ sealed class BidMaker(
                 continue;
             }
             if (first.IsNone) first = objection;
-            except.Add(new PodRejection(run.Pod.Key, objection.Kind, objection.Kind == Rejection.StaleEpoch ? slot!.NextEpoch : default));
+            except.Add(RejectionOf(run, slot, objection.Kind));
         }
         var result = acceptable is null ? new LotBid(first.Kind, first.Why) : Judge(bid, lot, acceptable, turn);
         return except.Count == 0 ? result : result with { Except = except.DrainToImmutable() };
     }
+
+    /// <summary>Instances with rules share a lot only if their auctioneer does not know of the rules. Declines still count.</summary>
+    LotBid BidForEach(OpenBid bid, int lot, Turn turn)
+    {
+        var except = ImmutableArray.CreateBuilder<PodRejection>(0);
+        var rivalOf = objections.RivalsOf(bid.Caller.Id, slots.Find(bid.Request.Lots[lot].First.Pod)!, turn.Monotonic);
+        LotBid? result = null;
+        var isBeingRated = false;
+        foreach (var run in bid.Request.Lots[lot].Runs)
+        {
+            var slot = slots.Find(run.Pod);
+            var objection = objections.To(run, slot, rivalOf(run), mover: null, turn.Monotonic);
+            var one = objection.IsNone ? Judge(bid, lot, slot!, turn) : new LotBid(objection.Kind, objection.Why);
+            isBeingRated |= one.Rejection == Rejection.Rating;
+            if (!one.IsOffer) except.Add(RejectionOf(run, slot, one.Rejection));
+            if (result is not { IsOffer: true }) result = one;
+        }
+        return (isBeingRated ? BeingRated : result!) with { Except = except.DrainToImmutable() };
+    }
+
+    static PodRejection RejectionOf(PodRun run, Slot? slot, Rejection why) =>
+        new(run.Pod.Key, why, why == Rejection.StaleEpoch ? slot!.NextEpoch : default);
 
     /// <summary>Filters and scores one pod, which stands for its lot.</summary>
     LotBid Judge(OpenBid bid, int lot, Slot slot, Turn turn)
@@ -142,13 +186,26 @@ sealed class BidMaker(
 
         if (!facts.IsWakingHere && precedence.MustWaitForMove(slot, turn.Monotonic))
             return new LotBid(Rejection.HeldBack, "keeps its free capacity until a pod that is moving away has been placed");
+        if (plan is null && reservations.WhyKept(slot, facts.Free, bid, turn.Now.Wall) is { } kept)
+            return new LotBid(Rejection.Reserved, kept);
+
         HostAnswer? host = null;
-        if (rules.AskHost && !bid.HostAnswers.TryGetValue(lot, out host))
+        if (ratings.Apply(slot))
         {
-            hostRules.TryAsk(bid, lot, template, facts, turn);
-            return new LotBid(Rejection.NotReady, "its host app's scheduling rules are too slow"); // sent only if it could not ask
+            host = ratings.Find(slot, facts, bid, auctionBegan: bid.Received - bid.Request.Lots[lot].RatedFor, turn);
+            takesOnePod |= host is { ReadsUsage: true, Refusal: null };
+            if (host?.Refusal is { } refusal && !facts.IsWakingHere)
+            {
+                reservations.OnDeclined(slot, turn.Monotonic);
+                return new LotBid(Rejection.DoesNotFit, refusal);
+            }
+            if (host is null)
+            {
+                reservations.OnServed(slot, bid, isRating: true);
+                return BeingRated;
+            }
         }
-        if (host?.Refusal is { } refusal && !facts.IsWakingHere) return new LotBid(Rejection.DoesNotFit, refusal);
+        reservations.OnServed(slot, bid, isRating: false);
 
         var score = rules.Score(template, facts, host?.Score ?? 0, out var parts);
         var drawback = node.WhyLastResort(slot, turn.Monotonic) ?? sleeping.WhyLastResort(slot, facts);
@@ -159,6 +216,7 @@ sealed class BidMaker(
             Score = score,
             Parts = parts,
             HostScore = host?.Score ?? 0,
+            HostBid = host?.Bid,
             OfWorkload = facts.OfWorkload,
             Evicts = plan?.Cost,
         };

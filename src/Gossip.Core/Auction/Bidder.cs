@@ -11,12 +11,12 @@ using Gossip.Core.Wire;
 namespace Gossip.Core.Scheduling;
 
 /// <summary>
-/// This node's side of every auction. It bids from its exact accounting, reserves nothing, and checks each awarded pod again. Nobody
+/// This node's side of every auction. It bids from its exact accounting, and checks each awarded pod again. Nobody
 /// else decides what runs here, so the node is never overcommitted, whatever the others believe.
 /// </summary>
 /// <remarks>
 /// Inputs: <see cref="BidRequest"/>, <see cref="AwardRequest"/>. Outputs: <see cref="BidResponse"/>, <see cref="AwardResponse"/>,
-/// placement rows, capacity.
+/// <see cref="RatingsDone"/>, <see cref="HostQuestion"/>, placement rows, capacity.
 /// </remarks>
 sealed class Bidder : INodePart, IReportObserver, ICommandStep
 {
@@ -26,6 +26,9 @@ sealed class Bidder : INodePart, IReportObserver, ICommandStep
     readonly OpenBids open = new();
     readonly BidMaker bids;
     readonly AwardTaker awards;
+    readonly Ratings ratings;
+    readonly Reservations reservations;
+    readonly FreedCapacity freed;
 
     public Bidder(
         NodeConfig config, SlotTable slots, PlacedPods placed, TypicalPods typical, OwnRoom room, AuctionRing ring, OpenPods pods,
@@ -38,8 +41,12 @@ sealed class Bidder : INodePart, IReportObserver, ICommandStep
         var sleeping = new SleepingNeighbours(slots, placed, members);
         var preemptions = new Preemptions(config, slots, room, sleeping);
         var precedence = new Precedence(slots, pods, room, node);
-        bids = new BidMaker(rules, slots, room, node, open, objections, precedence, preemptions, sleeping, outbox);
-        awards = new AwardTaker(config, slots, writer, room, node, open, objections, preemptions, outbox);
+        ratings = new Ratings(rules, room, pods);
+        reservations = new Reservations(slots, pods, room, node);
+        freed = new FreedCapacity(room, reservations, pods, ring, members, outbox);
+        bids = new BidMaker(rules, slots, room, node, open, objections, precedence, preemptions, sleeping, ratings, reservations, outbox);
+        awards = new AwardTaker(config, slots, writer, room, node, open, objections, preemptions, reservations, outbox);
+        room.Capacity.RuleBits = rules.RuleBits;
     }
 
     /// <summary>For checkers.</summary>
@@ -47,7 +54,8 @@ sealed class Bidder : INodePart, IReportObserver, ICommandStep
 
     public ReadOnlySpan<MessageKind> Messages => [MessageKind.BidRequest, MessageKind.AwardRequest];
 
-    public ReadOnlySpan<NodeTimerKind> Timers => [NodeTimerKind.BidExpires, NodeTimerKind.CapacityDue];
+    public ReadOnlySpan<NodeTimerKind> Timers =>
+        [NodeTimerKind.BidExpires, NodeTimerKind.CapacityDue, NodeTimerKind.ReservationsDue, NodeTimerKind.FreedCapacityDue];
 
     public void Start(Turn turn) => room.Capacity.Announce(turn.Now);
 
@@ -56,6 +64,8 @@ sealed class Bidder : INodePart, IReportObserver, ICommandStep
         room.Capacity.FollowLinks(turn.Now);
         room.Capacity.FollowLastResort(!node.IsHostServing || room.Load.IsMemoryLow || room.KeepsRestarting, turn.Now);
         bids.RespondToParked(turn);
+        reservations.Refresh(turn);
+        freed.OnSettled(turn);
     }
 
     public void OnReport(PodReport report, Turn turn)
@@ -91,8 +101,22 @@ sealed class Bidder : INodePart, IReportObserver, ICommandStep
 
     public void OnTimer(NodeTimer timer, Turn turn)
     {
-        if (timer.Kind == NodeTimerKind.BidExpires) open.OnTimer(turn);
-        else room.Capacity.OnDue(turn.Now);
+        switch (timer.Kind)
+        {
+            case NodeTimerKind.BidExpires:
+                open.OnTimer(turn);
+                ratings.Sweep(turn.Monotonic);
+                break;
+            case NodeTimerKind.ReservationsDue:
+                reservations.OnTimer(turn);
+                break;
+            case NodeTimerKind.FreedCapacityDue:
+                freed.OnTimer();
+                break;
+            default:
+                room.Capacity.OnDue(turn.Now);
+                break;
+        }
     }
 
     /// <inheritdoc cref="BidMaker.OnHostAnswer"/>

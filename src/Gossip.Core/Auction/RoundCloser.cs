@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Globalization;
 using System.Runtime.InteropServices;
 using Gossip.Core.Membership;
@@ -13,7 +14,7 @@ namespace Gossip.Core.Scheduling;
 /// <summary>Ends the bidding: hands the pods that are still this node's to <see cref="Assignment"/>, and acts on its results.</summary>
 sealed class RoundCloser(
     NodeTimings timings, SchedulingRules rules, SlotTable slots, PlacedPods placed, IMemberList members, OpenPods open, AuctionQueue queue,
-    Hearsay hearsay, Contests contests, RoundSummaries summaries, SpentBudgets budgets, RandomStream random)
+    Hearsay hearsay, Contests contests, RoundSummaries summaries, SpentBudgets budgets, RatingWaits ratings, RandomStream random)
 {
     /// <summary>A node keeps an award unless other rounds have made it so many thousandths fuller than the runner-up.</summary>
     const int LeadTolerance = 30;
@@ -25,6 +26,9 @@ sealed class RoundCloser(
     sealed record ClosingLot(int Index, Slot Sample, List<OpenPod> Pods, GangDemand? Gang)
     {
         public Lot Lot => Pods[0].Lot;
+
+        /// <inheritdoc cref="LotBids.Raters"/>
+        public ImmutableArray<NodeId> Raters { get; init; }
     }
 
     /// <summary>Fills <see cref="Round.Awards"/>.</summary>
@@ -39,14 +43,16 @@ sealed class RoundCloser(
                 bid.Key, hearsay.Of(members.Find(bid.Key)!, default) with { Free = bid.Value.Free, Load = bid.Value.Load },
                 bid.Value.TakesOnePod));
         var needs = new Dictionary<GangDemand, GangNeed>(ReferenceEqualityComparer.Instance);
-        var results = Assignment.Of([.. lots.Select(lot => ToBids(round, lot, nodes, needs))], rules);
+        var outside = ratings.Outside(round.Plan.Namespace, lots.Select(lot => lot.Lot), turn.Monotonic);
+        var bids = lots.Select(lot => ToBids(round, lot, nodes, needs) with { Ahead = Ahead(lot.Lot, outside) });
+        var results = Assignment.Of([.. bids], rules);
 
         var awards = new Dictionary<NodeId, List<AwardedPod>>();
         var jitter = random.Unit();
         var explainedGangs = new HashSet<GangDemand>(ReferenceEqualityComparer.Instance);
         foreach (var (lot, result) in lots.Zip(results))
         {
-            if (result.Leftover != Leftover.Deferred || !result.Awards.IsEmpty) lot.Lot.Rounds++;
+            if (!IsUndecided(result) || !result.Awards.IsEmpty) lot.Lot.Rounds++;
             var use = round.Plan.Lots[lot.Index].Request.Use;
             foreach (var (pod, award) in lot.Pods.Zip(result.Awards))
             {
@@ -60,14 +66,33 @@ sealed class RoundCloser(
             }
             if (!result.Awards.IsEmpty) summaries.AddWon(round, lot.Index, lot.Lot, result, turn);
             lot.Lot.WasDeferred = result.Leftover == Leftover.Deferred;
-            if (result.Leftover == Leftover.None) lot.Lot.Succeed();
+            if (result.Leftover != Leftover.AwaitsRatings) ratings.Remove(lot.Lot);
+            if (result.Leftover == Leftover.None) Succeed(lot.Lot);
+            else if (result.Leftover == Leftover.AwaitsRatings) ratings.Add(lot.Lot, round, lot.Raters, result.Pending, turn.Monotonic);
             else if (result.Leftover == Leftover.Deferred) Defer(lot.Lot, result, turn.Monotonic);
             else Fail(round, lot, result, jitter, explainedGangs, turn);
         }
         summaries.Write(turn);
 
         foreach (var (node, pods) in awards) round.Awards.Add(node, new AwardRequest(round.Plan.Number, [.. pods]));
-        return results.Any(result => result.Leftover == Leftover.Deferred);
+        return results.Any(IsUndecided);
+    }
+
+    static bool IsUndecided(LotResult result) => result.Leftover is Leftover.Deferred or Leftover.AwaitsRatings;
+
+    static ImmutableArray<PendingPods> Ahead(Lot lot, Queue<RatingWait> outside)
+    {
+        if (outside.Count == 0) return [];
+        var position = lot.Position;
+        var ahead = ImmutableArray.CreateBuilder<PendingPods>(0);
+        while (outside.TryPeek(out var wait) && wait.Position.IsAheadOf(position)) ahead.Add(outside.Dequeue().Pods);
+        return ahead.DrainToImmutable();
+    }
+
+    void Succeed(Lot lot)
+    {
+        lot.Succeed();
+        queue.LeaveLine(lot);
     }
 
     uint TagOf(OpenPod pod, NodeId winner, Round round, Now now)
@@ -114,8 +139,12 @@ sealed class RoundCloser(
             pods.RemoveAll(pod => pod.Stage != AuctionStage.Waiting || slots.Find(pod.Run.Pod) is not { } slot || !slots.IsOpen(slot, now));
             if (pods.Count == 0) continue;
             var sample = slots.Find(pods[0].Run.Pod)!;
+            var lot = pods[0].Lot;
             contests.RemoveContested(round, index, sample, pods, now);
-            if (pods.Count > 0) lots.Add(new ClosingLot(index, sample, UnwantedLast(round, index, pods), schedule.DemandOf(sample)));
+            if (pods.Count == 0) queue.LeaveLine(lot);
+            if (pods.Count == 0) continue;
+            var raters = RatingWaits.RatersOf(round, index, lot, now);
+            lots.Add(new ClosingLot(index, sample, UnwantedLast(round, index, pods), schedule.DemandOf(sample)) { Raters = raters });
         }
 
         // A gang that has come apart meanwhile, or whose pods are contested, is planned anew.
@@ -143,6 +172,7 @@ sealed class RoundCloser(
         return new LotBids(lot.Sample.Template, slots.PriorityOf(lot.Sample), [.. pods], [.. offers])
         {
             Siblings = planned.Siblings,
+            Raters = lot.Raters,
             Use = planned.Request.Use,
             Allowance = planned.Request.MayEvict && lot.Lot.BudgetWaits < MaxBudgetWaits ? budgets.AllowanceOf : null,
             MayWiden = lot.Lot.Widenings < MaxWidenings,
@@ -168,11 +198,15 @@ sealed class RoundCloser(
         {
             // An early replacement does not count: nobody is preempted for a pause, and no back-off delays it after the grace.
             lot.Lot.Postpone(turn.Monotonic + timings.RoundBackoffLeast);
+            queue.LeaveLine(lot.Lot);
             return;
         }
         var isTransient = round.BidsFor(lot.Index).Any(one => IsTransient(round.Plan.Lots[lot.Index], lot.Sample, one.Node, one.Bid));
         var isLasting = lot.Lot.Fail(isTransient, round.Plan.StartedAt, turn.Monotonic, jitter, timings);
-        queue.OnRejected(lot.Lot, turn);
+        lot.Lot.WasHeldBack = round.BidsFor(lot.Index).Any(one => one.Bid.Rejection == Rejection.Reserved);
+        if (ReservationPlanner.OnFailed(lot.Lot, round, lot.Index)) lot.Lot.Postpone(turn.Monotonic);
+        if (isTransient) queue.LeaveLine(lot.Lot);
+        queue.OnRejected(lot.Lot, Declined(round, lot), turn);
         var mayBeBehind = members.Find(members.Self)?.Capacity.Unready == Capacity.Starting; // the pods may be placed by now
         if (!isLasting || mayBeBehind || result.Leftover != Leftover.NoRoom) return;
         if (lot.Gang is not { State: var gang } demand || result.GangFit is not { } fit)
@@ -185,10 +219,20 @@ sealed class RoundCloser(
         }
     }
 
+    /// <summary>The nodes that have room and reject the lot all the same. One that was not asked again counts as before.</summary>
+    static ImmutableArray<NodeId> Declined(Round round, ClosingLot lot)
+    {
+        var bids = round.BidsFor(lot.Index);
+        var earlier = (lot.Lot.Line?.Declined ?? []).Except(bids.Select(one => one.Node));
+        var now = bids.Where(one => one.Bid.Rejection is not (Rejection.None or Rejection.Reserved))
+            .Where(one => ResourceFilter.Fits(lot.Sample.Template, round.Bids[one.Node].Free));
+        return [.. earlier.Concat(now.Select(one => one.Node)).Order()];
+    }
+
     bool IsTransient(PlannedLot lot, Slot sample, NodeId node, LotBid bid) => !lot.Consulted.Contains(node) && bid.Rejection switch
     {
         Rejection.None => !IsValid(bid) || !bid.Except.IsEmpty,
-        Rejection.DoesNotFit or Rejection.NotWanted => false,
+        Rejection.DoesNotFit or Rejection.NotWanted or Rejection.Reserved => false,
 
         // A rule that this node knows to be in the way does not pass by news that the other has yet to hear.
         Rejection.Neighbours => members.Find(node) is { } member

@@ -10,8 +10,10 @@ namespace Gossip.Core.Scheduling;
 /// <summary>Makes the plan of a round: for each lot whom to invite, and whether it may evict.</summary>
 sealed class RoundPlanner(
     SchedulingRules rules, SlotTable slots, PlacedPods placed, IMemberList members, OpenPods open, AuctionRing ring, Candidates candidates,
-    Distrust distrust, UseEstimates estimates, WakePlacement wakes, NodeTimings timings)
+    Distrust distrust, UseEstimates estimates, WakePlacement wakes, ReservationPlanner reservations, NodeTimings timings)
 {
+    const string OlderPodsFirst = "its free capacity goes to older pods first";
+
     /// <inheritdoc cref="Search.Planned"/>
     readonly Dictionary<NodeId, Load> planned = [];
 
@@ -19,6 +21,7 @@ sealed class RoundPlanner(
     public RoundPlan Plan(ulong number, List<DueLot> due, int slowdown, LotSchedule schedule, Now now)
     {
         planned.Clear();
+        reservations.BeginRound();
         var podsByWorkload = due.AggregateBy(lot => lot.Lot.Key.Workload, 0, (sum, lot) => sum + lot.Pods.Count).ToDictionary();
         var lots = due.Select(lot => Plan(
             lot, SiblingsOf(lot.Sample), podsByWorkload[lot.Lot.Key.Workload], sharesRound: due.Count > 1, schedule, now))
@@ -34,7 +37,8 @@ sealed class RoundPlanner(
             asked => asked.Key,
             asked => new NodeRequest(
                 members.Find(asked.Key)!.Address,
-                new BidRequest(number, timeouts.Validity, [.. asked.Value.Select(lot => lots[lot].Request)]), [.. asked.Value]));
+                new BidRequest(number, timeouts.Validity, [.. asked.Value.Select(lot => lots[lot].Request)]) { AsksAgain = true },
+                [.. asked.Value]));
         return new RoundPlan(number, due[0].Lot.Namespace, now.Monotonic, timeouts, lots, requests);
     }
 
@@ -58,13 +62,16 @@ sealed class RoundPlanner(
             Around = placed.Around(slot),
             Siblings = siblings,
             CountsConstraints = rules.CountsConstraints(slot),
-            IsRepeated = isGang || lot.FruitlessRounds > 0,
+            IsRepeated = isGang || lot is { FruitlessRounds: > 0, HasMovedUp: false },
             WhyNot = Both(distrust.At(now), slot.Claims?.ObjectionsTo(slot)),
         };
 
         // The wait for a silent node would make the bids outdated again.
         if (pods[0].Declines > 0 && !lot.IsRetry) search = search with { WhyNot = Both(search.WhyNot, WhySuspect) };
-        var invitation = candidates.Choose(search);
+        var invitation = due.NodesAhead is { } ahead ? ChooseBehind(search, ahead) : candidates.Choose(search);
+        var isRated = open.Rules.Rate(slot);
+        if (isRated && invitation.LooksFeasible && search.Home is null)
+            invitation = candidates.WithRaters(invitation, Barring(search, due.NodesAhead), RuleNames.BitsOf(slot));
         var mayEvict = !isGang && MayEvict(lot, slot, invitation);
         if (mayEvict && returnsTo is null) invitation = candidates.ChooseToEvict(slot, search, invitation);
         if (!isGang && (returnsTo is not null || !invitation.LooksFeasible) && wakes.LastNodeOf(slot) is { IsLive: true } last
@@ -75,26 +82,56 @@ sealed class RoundPlanner(
             invitation = new Invitation(
                 [.. invitation.Nodes.Union([last.Id])], invitation.PassedOver.RemoveAll(other => other.Node == last.Id), true, true);
         }
-        if (slot.Instance is not null && invitation.LooksFeasible) invitation = WithPreferredHosts(invitation, pods, now);
-        var lostZones = invitation.LooksFeasible && search.Home is null ? LostZonesOf(pods) : null;
+        if (slot.Instance is not null && invitation.LooksFeasible && due.NodesAhead is null)
+            invitation = WithPreferredHosts(invitation, pods, now);
+        var lostZones = invitation.LooksFeasible && search.Home is null && due.NodesAhead is null ? LostZonesOf(pods) : null;
         if (lostZones is not null) invitation = WithNodesOf(lostZones, invitation, search);
         foreach (var node in invitation.LooksFeasible ? invitation.Nodes.Take(pods.Count) : [])
             planned[node] = planned.GetValueOrDefault(node) + search.Weight;
+
+        var mayWait = due.IsNextInLine || lot.Line is null && (lot.IsRetry || !invitation.LooksFeasible);
+        if (mayWait && due.NodesAhead is null) invitation = WithReservation(invitation, due, search);
 
         // A node that did not answer an award may have accepted it all the same.
         var point = ring.PointOf(slot);
         var earlierWinners = pods.Select(pod => pod.Node).Where(node => node != NodeId.None && members.Find(node) is { IsLive: true });
         var consulted = slot.Home is null ? ring.ToConsult(point, now.Monotonic).Select(member => member.Id).Concat(earlierWinners) : [];
-        var request = RequestedLot.Of(pods.ConvertAll(pod => pod.Run), mayEvict) with { Use = use };
+        var request = RequestedLot.Of(pods.ConvertAll(pod => pod.Run), mayEvict) with
+        {
+            Use = use,
+            RatedFor = now.Monotonic - lot.RatingWait?.Since ?? TimeSpan.Zero,
+            ReservedOn = invitation.Nodes.Contains(lot.ReservedOn) ? lot.ReservedOn : NodeId.None,
+        };
         return new PlannedLot(request, invitation, point, members.RankOfSelf(point))
         {
             Consulted = consulted.Any() ? [.. consulted.Except(invitation.Nodes)] : [],
             Siblings = siblings,
             LostZones = lostZones,
             IsRetry = lot.IsRetry,
+            IsRated = isRated,
             HasHome = slot.Home is not null,
         };
     }
+
+    /// <summary>The node that had the reservation before is invited too, so that it gives it up.</summary>
+    Invitation WithReservation(Invitation invitation, DueLot due, in Search search)
+    {
+        var before = due.Lot.ReservedOn;
+        reservations.Choose(due.Lot, due.Sample, search.WhyNot);
+        HashSet<NodeId> nodes = [before, due.Lot.ReservedOn];
+        nodes.RemoveWhere(node => members.Find(node) is not { IsLive: true } || !due.Sample.MayGoTo(node));
+        return nodes.Count == 0 ? invitation : invitation.With(nodes);
+    }
+
+    /// <summary>For a lot behind others of its shape. A node that looks full keeps that as its reason.</summary>
+    Invitation ChooseBehind(Search search, Predicate<NodeId> ahead)
+    {
+        var withRoom = Barring(search, node => ahead(node) && Hearsay.MayHaveRoom(members.Find(node)!, search.Template));
+        return candidates.Choose(withRoom with { IsRepeated = false });
+    }
+
+    static Search Barring(in Search search, Predicate<NodeId>? ahead) =>
+        ahead is null ? search : search with { WhyNot = Both(search.WhyNot, node => ahead(node) ? OlderPodsFirst : null) };
 
     Invitation WithPreferredHosts(Invitation invitation, List<OpenPod> pods, Now now)
     {

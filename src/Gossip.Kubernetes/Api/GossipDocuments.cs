@@ -123,6 +123,7 @@ static class GossipDocuments
             ["answers"] = new JsonArray([.. report.Answers.Select(answer => (JsonNode)new JsonObject
             {
                 ["node"] = answer.Node,
+                ["bid"] = answer.Bid,
                 ["score"] = answer.Score,
                 ["won"] = answer.Won,
                 ["why"] = answer.Why,

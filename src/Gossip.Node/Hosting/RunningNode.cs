@@ -86,7 +86,7 @@ sealed class RunningNode
             abandoned = new AbandonedNodes(
                 (path, dead) => Runtimes(options, facts with { Folder = path, Node = dead, Hidden = [path] }, inProcess: null), facts.Note);
             var config = seeds.ApplyTo(Config(own));
-            var machine = new NodeMachine(config, contents, options.Scheduling.ToRules());
+            var machine = new NodeMachine(config, contents, HostRules.Declare(options));
             CheckData(machine, config, contents.LossCode);
             known = [.. machine.KnownAddresses.Reverse()];
             cluster = machine.Voters.List?.Cluster ?? 0;
@@ -99,7 +99,7 @@ sealed class RunningNode
                 Gate = folder?.Gate,
             };
             Features = new(new FeatureContext(Name, options, app, Loop, meter, runner, Sockets ?? app.Sandbox!.Links, Traffic.Deaths));
-            host = new HostRules(options.Scheduling, answer => Loop.Leave(NodeInput.HostAnswered(answer)), app.Sandbox is not null);
+            host = new HostRules(options, app, answer => Loop.Leave(NodeInput.HostAnswered(answer)), stop.Token);
             claims = new ClaimSweeper(Folder, Loop, facts.Note);
             driver = network is null ? null : new NetworkDriver(Loop, network, Traffic, options);
             var kills = new OomKills(Loop);
@@ -291,7 +291,6 @@ sealed class RunningNode
     /// <summary>It never began: nothing runs, and nothing is to be said to anybody.</summary>
     async Task AbandonAsync()
     {
-        host.Stop();
         await runtimes.DisposeAsync().ConfigureAwait(false);
         if (network is not null) await network.DisposeAsync().ConfigureAwait(false);
         Images?.Dispose();
@@ -327,7 +326,6 @@ sealed class RunningNode
     /// <summary>After the shutdown's last stage.</summary>
     public async Task EndAsync()
     {
-        host.Stop();
         if (Poll is not null) await Poll.StopAsync(removes: await Poll.IsHostGoneAsync().ConfigureAwait(false)).ConfigureAwait(false);
         Loop.Stop();
         await Completion.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // its fault was told when it happened

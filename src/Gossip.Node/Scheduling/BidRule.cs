@@ -14,7 +14,18 @@ delegate Task<Bid> BidRule(BidSubject subject, IServiceProvider services, Cancel
 /// <summary>The rules of one kind of pods, or of one name of instances.</summary>
 sealed class BidRules
 {
+    static readonly TimeSpan MaxTimeout = TimeSpan.FromMinutes(1);
+
     public List<BidRule> All { get; } = [];
 
-    public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(1);
+    public TimeSpan Timeout
+    {
+        get;
+        set
+        {
+            ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(value, TimeSpan.Zero, "timeout");
+            ArgumentOutOfRangeException.ThrowIfGreaterThan(value, MaxTimeout, "timeout");
+            field = value;
+        }
+    } = TimeSpan.FromSeconds(1);
 }

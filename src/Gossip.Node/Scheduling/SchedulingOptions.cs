@@ -13,7 +13,7 @@ public sealed class SchedulingOptions
     readonly List<IFilter> filters = [];
     readonly List<(IScore Score, int Weight)> scores = [];
 
-    /// <summary>How long one of the host app's rules may take for a pod. Well within an auction's window, or the bid comes late.</summary>
+    /// <summary>How long one of the host app's filters or scores may take for a pod, at most a minute. Default: 50 ms.</summary>
     public TimeSpan HostRuleWithin { get; set; } = TimeSpan.FromMilliseconds(50);
 
     /// <summary>Has a built-in score (<c>least-allocated</c>, <c>spread</c> …) weigh so much beside the others, 0 (off) to 100.</summary>
@@ -24,7 +24,7 @@ public sealed class SchedulingOptions
     }
 
     /// <summary>
-    /// Has a rule of the host app refuse this node to pods that every built-in filter lets pass. It is called on a thread of its own,
+    /// Has a rule of the host app refuse this node to pods that every built-in filter lets pass. It is called off the thread pool,
     /// by one caller at a time, with a copy of what the node knows of itself (nothing of other pods). One that throws or takes too
     /// long refuses the pod; the node's conditions name it.
     /// </summary>

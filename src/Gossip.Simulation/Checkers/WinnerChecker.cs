@@ -10,10 +10,10 @@ namespace Gossip.Simulation.Checkers;
 
 /// <summary>
 /// A2: the awards follow from the bids, and not from their order. Each pod goes to a node that offered to take it, within the capacity of
-/// that bid. The round's first pod goes to the best bid: the least cost to others, then the greatest score, then the emptier node, then
-/// the hash of pod, epoch and node; or to a node with fewer siblings. Without preferences, the siblings end up even. Overloaded nodes and
-/// last resorts may be passed over, and so may a node with fewer siblings for a preferred one. A lost pod may pass over the nodes
-/// outside its zone.
+/// that bid. The round's first pod goes to the best bid: the least cost to others, then the highest bid of a host app, then the greatest
+/// score, then the emptier node, then the hash of pod, epoch and node; or to a node with fewer siblings. Without preferences, the siblings
+/// end up even. Overloaded nodes and last resorts may be passed over, and so may a node with fewer siblings for a preferred one. A lost pod
+/// may pass over the nodes outside its zone.
 /// </summary>
 internal sealed class WinnerChecker(World world) : Checker(world, "A2")
 {
@@ -65,6 +65,10 @@ internal sealed class WinnerChecker(World world) : Checker(world, "A2")
         var lot = round.Plan.Lots[0];
         var run = lot.Request.First;
         if (Array.Find(offers, one => one.Node == winner) is not { Bid: not null } won) return;
+        foreach (var (node, bid) in offers.Where(other => other.Bid is { Evicts: null, IsLastResort: false }))
+            if ((bid.HostBid ?? 0) > (won.Bid.HostBid ?? 0))
+                Violated(auctioneer, $"awards {run} to {NameOf(winner)}, and the rules of {NameOf(node)} bid more");
+        offers = Array.FindAll(offers, other => (other.Bid.HostBid ?? 0) >= (won.Bid.HostBid ?? 0) || other.Bid.Evicts is not null);
         var lostZone = lot.LostZones?.GetValueOrDefault(run.Pod);
         var staysInZone = won.Bid.Evicts is null && ZoneOf(auctioneer, winner) == lostZone;
         foreach (var other in offers.Where(other => !staysInZone || ZoneOf(auctioneer, other.Node) == lostZone))
@@ -117,6 +121,7 @@ internal sealed class WinnerChecker(World world) : Checker(world, "A2")
 
     static bool HasPreferences(SimNode auctioneer, Slot slot, (NodeId Node, LotBid Bid)[] offers) =>
         auctioneer.Machine!.Typical.HaveDevices || !slot.Template.NodeAffinity.Preferred.IsEmpty
+        || offers.Any(one => one.Bid.HostBid is not null || one.Bid.HostScore > 0)
         || offers.SelectMany(one => auctioneer.Machine.Slots.SettingsOf(one.Node).Taints)
             .Any(taint => taint.Effect == TaintEffect.PreferNoSchedule);
 

@@ -140,7 +140,7 @@ internal sealed class SimNode : NodeEffects, ISimHost
         Clock.Correct();
         var wall = (ulong)Math.Max(1, Now.Wall.UnixMilliseconds / 1000);
         var config = template with { BootAtLeast = wall, Seed = StableHash.Mix(template.Seed, (ulong)Life), AcceptsLoss = AcceptsLoss };
-        Machine = new NodeMachine(config, Store.Open(), liar is null ? null : SimLiar.Rules, World.TraceOf(this), shared);
+        Machine = new NodeMachine(config, Store.Open(), liar is null ? Rules?.Declared : SimLiar.Rules, World.TraceOf(this), shared);
         Refusal = Machine.Refusal;
         if (Refusal is not null)
         {
@@ -378,11 +378,13 @@ internal sealed class SimNode : NodeEffects, ISimHost
         _ => "a datagram is rejected",
     });
 
-    /// <summary>Besides the autoscaler only a liar's rules ask, and nobody answers them.</summary>
+    /// <summary>Set before its start. Nobody answers a liar's rules.</summary>
+    public SimHostRules? Rules { get; set; }
+
     public override void AskHost(HostCall question)
     {
-        if (question is not UsageCall call) Check.That(liar is not null);
-        else Report(World.Load.Measure(call));
+        if (question is UsageCall call) Report(World.Load.Measure(call));
+        else if (liar is null) Rules!.Ask(World, this, question);
     }
 
     public override void Signal(HostEvent hostEvent) => World.Signalled(this, hostEvent);

@@ -205,6 +205,10 @@ internal sealed class SimRuntime(SimNode node, RandomStream random, Sometimes so
         pod.ListensAt = node.World.Elapsed + pod.Program.ListensAfter;
         if (pod.Program.CrashesAfter is { } life) node.World.After(life, WhilePowered(() => Exit(start.Pod, name, attempt, 1)));
         var spec = start.Start.Added ?? pod.Launch.Template.Find(name)!;
+        if (spec.Command is ["run-for", var milliseconds])
+            node.World.After(
+                TimeSpan.FromMilliseconds(int.Parse(milliseconds, CultureInfo.InvariantCulture)),
+                WhilePowered(() => Exit(start.Pod, name, attempt, 0)));
         var crashes = spec.Command is ["fail"] || Faults.Exits > 0 && random.Chance(Faults.Exits);
         if (!crashes && spec.Role != ContainerRole.Init && spec.Command is not ["once"]) return;
         var code = !crashes ? 0 : random.Chance(0.5) ? 1 : 137;

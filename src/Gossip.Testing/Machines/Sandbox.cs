@@ -50,10 +50,11 @@ sealed class Sandbox : ISandbox
     /// <summary>The protocol time of its next work.</summary>
     public long NextStep => Math.Min(ProtocolTimers.Next, loop?.Stepped.Next?.Ticks ?? long.MaxValue);
 
-    /// <summary>A replica waits for its restart, or the node for its peers. Both take minutes, and count in protocol time.</summary>
+    /// <summary>A replica waits for its restart, a pod behind a reservation, or the node for its peers. That takes minutes.</summary>
     public bool HasLongWait =>
         loop?.Stepped.Timers is { } timers
-        && (timers.Has(NodeTimerKind.PodDue) || timers.Has(NodeTimerKind.AloneDue) || timers.Has(NodeTimerKind.InstanceIdle));
+        && (timers.Has(NodeTimerKind.PodDue) || timers.Has(NodeTimerKind.AloneDue) || timers.Has(NodeTimerKind.InstanceIdle))
+        || loop?.Stepped.Machine.Auctioneer.HasHeldBackPods == true;
 
     /// <summary>The wall times of the node's next tick, its next delayed queue item, and its next removal of a pod.</summary>
     public IEnumerable<long> Appointments()

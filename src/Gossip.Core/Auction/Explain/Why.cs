@@ -12,7 +12,16 @@ namespace Gossip.Core.Explain;
 
 /// <summary>One node's answer in the last round, with its name.</summary>
 /// <param name="Score">Of a bid; -1 for a refusal.</param>
-sealed record WhyAnswer(string Node, int Score, bool Won, string Why);
+sealed record WhyAnswer(string Node, int Score, bool Won, string Why)
+{
+    /// <summary>What its host app's rules bid, which outranks the score. Null if no node has rules for the pod.</summary>
+    public int? Bid { get; init; }
+
+    public string Verdict() =>
+        Score < 0 ? "rejected"
+        : Bid is null ? string.Create(CultureInfo.InvariantCulture, $"bid {Score}")
+        : string.Create(CultureInfo.InvariantCulture, $"bid {Bid}, score {Score}");
+}
 
 enum MoveState : byte { Moving, Moved, Stayed }
 
@@ -47,7 +56,7 @@ sealed record WhyReport(
             text.Append(
                 CultureInfo.InvariantCulture,
                 $"\n  {(answer.Won ? '*' : ' ')} {answer.Node.PadRight(width)}  "
-                + $"{(answer.Score < 0 ? "rejected" : $"bid {answer.Score}")}{(answer.Why.Length == 0 ? "" : $": {answer.Why}")}");
+                + $"{answer.Verdict()}{(answer.Why.Length == 0 ? "" : $": {answer.Why}")}");
         foreach (var remark in Remarks) text.Append("\n  ").Append(remark);
         return text.ToString();
     }
@@ -63,9 +72,13 @@ static class Why
     {
         string NameOf(NodeId node) => NameIn(view, node);
         var owner = pod.Standing?.Node ?? NodeId.None;
+        int? noBid = AnswersOf(pod).Any(answer => answer.HostBid is not null) ? 0 : null;
         var answers = AnswersOf(pod)
             .OrderByDescending(RankOf).ThenBy(answer => NameOf(answer.Node), StringComparer.Ordinal)
-            .Select(answer => new WhyAnswer(NameOf(answer.Node), answer.Score, IsOfThisRun(pod) && answer.Node == owner, answer.Why));
+            .Select(answer => new WhyAnswer(NameOf(answer.Node), answer.Score, IsOfThisRun(pod) && answer.Node == owner, answer.Why)
+            {
+                Bid = answer.IsBid ? answer.HostBid ?? noBid : null,
+            });
         var diagnosis = (diagnoses ?? new Diagnoses(view)).Of(pod);
         return new WhyReport(
             $"{pod.Namespace}/{pod.Name}", pod.Owner.ToString(), pod.Phase, pod.NodeName, Headline(pod, diagnosis, NameOf), [.. answers],
@@ -98,7 +111,8 @@ static class Why
 
     static bool IsLastResort(RoundAnswer bid) => bid.Says.StartsWith(LotBid.LastResortPrefix, StringComparison.Ordinal);
 
-    static (bool, int) RankOf(RoundAnswer answer) => (answer.IsBid && !IsLastResort(answer), answer.Score);
+    static (bool, bool, int, int) RankOf(RoundAnswer answer) =>
+        (answer.IsBid, answer.IsBid && !IsLastResort(answer), answer.HostBid ?? 0, answer.Score);
 
     /// <summary>A summary of many pods has no room for all their winners, so the pod's own comes from its placement.</summary>
     static IEnumerable<RoundAnswer> AnswersOf(PodView pod)
@@ -141,7 +155,11 @@ static class Why
         if (mine is not { } bid) return headline;
         if (next is not { } second) return $"{headline}; no other node bid";
         if (IsLastResort(second) && !IsLastResort(bid))
-            return $"{headline}; {nameOf(second.Node)} bid {second.Score}, but only as a {second.Says}";
+            return $"{headline}; {nameOf(second.Node)} bid {second.HostBid ?? second.Score}, but only as a {second.Says}";
+        if ((bid.HostBid ?? 0) > (second.HostBid ?? 0))
+            return string.Create(
+                CultureInfo.InvariantCulture,
+                $"{headline}; its rules bid {bid.HostBid ?? 0}, and next best was {nameOf(second.Node)} with {second.HostBid ?? 0}");
         if (bid.Says.EndsWith(OfferRanking.SpreadReason, StringComparison.Ordinal))
             return $"{headline}; {nameOf(second.Node)} bid {second.Score}, but this node spreads the workload's replicas better";
         return bid.Score > second.Score ? $"{headline}; next best was {nameOf(second.Node)} with {second.Score}"

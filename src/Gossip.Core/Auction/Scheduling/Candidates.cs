@@ -75,6 +75,27 @@ sealed class Candidates(IMemberList members, Hearsay hearsay, SchedulingRules ru
         return new Invitation(nodes, feasible.PassedOver.RemoveAll(other => nodes.Contains(other.Node)), true, IsComplete: false);
     }
 
+    /// <summary>
+    /// Adds the nodes whose host apps may bid highest. In a small cluster that is every node, also one that gossip still shows as full.
+    /// In a larger one it is those with room and rules, and a few without rules, which all bid 0.
+    /// </summary>
+    /// <param name="rules">See <see cref="RuleNames.BitsOf"/>.</param>
+    public Invitation WithRaters(Invitation invitation, in Search search, ushort rules)
+    {
+        var isSmall = members.Live.Length <= Sample;
+        List<NodeId> raters = [], others = [];
+        foreach (var member in Walk(search))
+        {
+            var mayRate = isSmall || (member.Capacity.RuleBits & rules) != 0;
+            if (raters.Count == MaxExactNodes) break;
+            if (!mayRate && others.Count == AskedAnyway || search.WhyNot?.Invoke(member.Id) is not null) continue;
+            var facts = hearsay.Of(member, default);
+            if (!Filtering.PassesFixed(search.Template, facts) || !isSmall && !ResourceFilter.Fits(search.Template, facts.Free)) continue;
+            (mayRate ? raters : others).Add(member.Id);
+        }
+        return invitation.With([.. raters, .. others]) with { IsComplete = invitation.IsComplete || isSmall };
+    }
+
     /// <summary>One for each pod, and as many again, but at most 128, to choose from.</summary>
     static int NodesFor(int pods) => pods + Math.Min(pods, MaxExactNodes / 2);
 

@@ -39,6 +39,9 @@ sealed class CapacityAnnouncer(string node, Swim members, Books books, OwnLoad l
     /// <summary>Runtime classes whose engines are gone, as <see cref="Capacity.LostText"/> writes them; empty for none.</summary>
     public string LostRuntimes { get; private set; } = "";
 
+    /// <inheritdoc cref="Capacity.RuleBits"/>
+    public ushort RuleBits { get; set; }
+
     /// <summary>What was wrong with the store when the node started; empty when nothing was.</summary>
     public string StoreDamage { get; private set; } = "";
 
@@ -189,6 +192,7 @@ sealed class CapacityAnnouncer(string node, Swim members, Books books, OwnLoad l
             Disk = disk,
             IsDiskHung = isDiskHung,
             IsLastResort = isLastResort,
+            RuleBits = RuleBits,
             Load = LoadToAnnounce(),
             NewerData = NewerData,
             Pressures = IsUnderPressure ? pressure.Now : Pressures.None, // what Unready tells of

@@ -11,6 +11,9 @@ sealed class Claim
 
     public required PodTemplate Template { get; init; }
 
+    /// <summary>When this process admitted or adopted it. It is wall time, which also passes while a test cluster skips ahead.</summary>
+    public WallTime Since { get; set; }
+
     /// <summary>Which devices it has; null when it asked for none, or runs although there was no room.</summary>
     public DeviceGrant? Devices { get; internal set; }
 

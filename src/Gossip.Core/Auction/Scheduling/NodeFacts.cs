@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
+using Gossip.Core.Scheduling;
 using Gossip.Core.Tables;
 using Gossip.Core.Tables.Topology;
 using Gossip.Core.Templates;
@@ -48,7 +49,7 @@ public readonly record struct NodeFacts
     public Resources Allocatable { get; init; }
 
     /// <summary>What is left after its pods' requests.</summary>
-    public Resources Free { get; init; }
+    public Resources Free { get => Observed(field); init; }
 
     internal string Unready { get; init; }
 
@@ -56,7 +57,7 @@ public readonly record struct NodeFacts
     internal HashSet<HostPort>? Taken { get; init; }
 
     /// <summary>How many pods of the same workload it has; 0 by hearsay.</summary>
-    public int OfWorkload { get; init; }
+    public int OfWorkload { get => Observed(field); init; }
 
     /// <summary>What pods usually ask for; null where nobody counts.</summary>
     internal TypicalPods? Typical { get; init; }
@@ -80,4 +81,13 @@ public readonly record struct NodeFacts
 
     /// <summary>What the pod that is to be placed is expected to use. It weighs that or its requests, whichever is more.</summary>
     internal Load PodUse { get; init; }
+
+    /// <summary>Set only in the copy that a host app's filters and scores get.</summary>
+    internal UsageProbe? Probe { get; init; }
+
+    T Observed<T>(T usage)
+    {
+        Probe?.WasRead = true;
+        return usage;
+    }
 }

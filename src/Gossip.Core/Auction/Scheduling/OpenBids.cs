@@ -7,7 +7,7 @@ namespace Gossip.Core.Scheduling;
 readonly record struct BidCaller(NodeId Id, NodeAddress Address);
 
 /// <summary>A request that this node remembers until it expires, so that it can recognise the award. It holds no capacity.</summary>
-sealed class OpenBid(BidCaller caller, BidRequest request, Instant expires)
+sealed class OpenBid(BidCaller caller, BidRequest request, Instant received)
 {
     ILookup<Uid, int>? lotsByWorkload;
 
@@ -15,7 +15,9 @@ sealed class OpenBid(BidCaller caller, BidRequest request, Instant expires)
     public BidRequest Request => request;
 
     /// <summary>On this node's clock. A later award is declined, so the auctioneer knows when it may choose another node.</summary>
-    public Instant Expires => expires;
+    public Instant Expires => received + request.Validity;
+
+    public Instant Received => received;
 
     /// <summary>The last response; null while there is none yet.</summary>
     public BidResponse? Response { get; set; }
@@ -28,8 +30,8 @@ sealed class OpenBid(BidCaller caller, BidRequest request, Instant expires)
     /// <summary>Its award came. A copy of that award must not place pods that the first one declined.</summary>
     public bool IsAwarded { get; set; }
 
-    /// <summary>What the host app's rules said, by the lot's position in the request.</summary>
-    public Dictionary<int, HostAnswer> HostAnswers => field ??= [];
+    /// <summary>The lots with a reservation here that the response has room for.</summary>
+    public List<Lot> Served => field ??= [];
 
     /// <summary>Questions to the host app that it waits for.</summary>
     public int Questions { get; set; }
@@ -69,7 +71,7 @@ sealed class OpenBids
     public OpenBid Add(BidCaller caller, in BidRequest request, Turn turn)
     {
         ScheduleSweep(turn);
-        return bids[(caller.Id, request.Round)] = new OpenBid(caller, request, turn.Monotonic + request.Validity);
+        return bids[(caller.Id, request.Round)] = new OpenBid(caller, request, turn.Monotonic);
     }
 
     /// <summary>The lots of a workload that other auctioneers may still award to this node.</summary>

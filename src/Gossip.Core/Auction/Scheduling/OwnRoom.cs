@@ -35,6 +35,8 @@ sealed class OwnRoom
 
     public StartFailures Failures { get; }
 
+    public RunTimes RunTimes { get; } = new();
+
     /// <summary>Its peers have seen this node's process end every few seconds, and the host app's code with it.</summary>
     public bool KeepsRestarting { get; set; }
 
@@ -84,7 +86,9 @@ sealed class OwnRoom
         if (Has(run)) return true;
         if (!runs && !ResourceFilter.Fits(template, Books.Free)) return false;
         if (!runs && devices is { } grant && template.Device is { } request && !Books.Free.Devices.Have(grant, request)) return false;
-        Books.Admit(run, template, checkRoom: !runs, template.Device is null ? null : devices).IsDurable = true;
+        var claim = Books.Admit(run, template, checkRoom: !runs, template.Device is null ? null : devices);
+        claim.IsDurable = true;
+        claim.Since = turn.Now.Wall;
         Capacity.Changed(turn);
         return true;
     }
@@ -105,7 +109,9 @@ sealed class OwnRoom
     /// <summary>Takes a pod of which nothing is left out of the books.</summary>
     public void Free(PodRun run, Turn turn)
     {
-        if (!Books.Remove(run)) return;
+        if (Books.Find(run) is not { } claim) return;
+        Books.Remove(run);
+        RunTimes.OnEnded(claim, turn.Now.Wall);
         Jobs.Forget(run);
         Failures.Forget(run);
         Frees++;

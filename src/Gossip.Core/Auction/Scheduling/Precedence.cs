@@ -67,8 +67,9 @@ sealed class Precedence(SlotTable slots, OpenPods open, OwnRoom room, OwnNode no
     }
 
     IEnumerable<(Lot, Slot, int)> RivalsOf(string @namespace) =>
-        from lot in open.Lots
-        where lot.Namespace != @namespace
+        from others in open.Groups
+        where others.Key.Namespace != @namespace
+        from lot in others.Value
         let sample = open.SampleOf(lot)
         where sample is not null && (sample.Gang is not null || sample.LastRound?.Winner == NodeId.None)
         select (lot, sample, slots.PriorityOf(sample));

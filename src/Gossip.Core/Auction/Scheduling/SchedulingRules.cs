@@ -27,7 +27,7 @@ sealed class SchedulingRules
         (new ImageLocalityScore(), 1),
     ];
 
-    public static readonly SchedulingRules Default = new(BuiltIn, [], []);
+    public static readonly SchedulingRules Default = new(BuiltIn, [], [], []);
 
     readonly ImmutableArray<(IScore Score, int Weight)> scores;
     readonly (IScore Score, int Weight, int Number)[] counted; // those that weigh anything
@@ -37,12 +37,13 @@ sealed class SchedulingRules
 
     SchedulingRules(
         ImmutableArray<(IScore Score, int Weight)> scores, ImmutableArray<string> hostFilters,
-        ImmutableArray<(string Name, int Weight)> hostScores)
+        ImmutableArray<(string Name, int Weight)> hostScores, ImmutableHashSet<string> bidRules)
     {
         this.scores = scores;
         counted = [.. scores.Select((one, number) => (one.Score, one.Weight, number)).Where(one => one.Weight > 0)];
         HostFilters = hostFilters;
         HostScores = hostScores;
+        BidRules = bidRules;
         weights = counted.Sum(one => one.Weight) + hostScores.Sum(one => one.Weight);
         preferences = [.. scores.Where(one => one.Weight > 0 && one.Score is NodeAffinityScore or PreferredTaintScore or PodAffinityScore)];
         var rival = Math.Max(
@@ -66,8 +67,18 @@ sealed class SchedulingRules
     /// <summary>The weights turn the default spread off.</summary>
     public bool PacksPods => !spreadsByDefault;
 
-    /// <summary>A bid needs the host app's word.</summary>
-    public bool AskHost => HostFilters.Length + HostScores.Length > 0;
+    /// <summary>The <see cref="RuleNames">names</see> of the host app's bid rules.</summary>
+    public ImmutableHashSet<string> BidRules { get; }
+
+    /// <summary>The host app has filters or scores.</summary>
+    public bool JudgesEveryPod => HostFilters.Length + HostScores.Length > 0;
+
+    /// <summary>What the node gossips of its host app's rules.</summary>
+    public ushort RuleBits =>
+        (ushort)BidRules.Aggregate(JudgesEveryPod ? RuleNames.AllPods : 0, (bits, name) => bits | RuleNames.BitOf(name));
+
+    /// <summary>The name of the bid rules that the host app has for a pod; null for none.</summary>
+    public string? BidRulesOf(Slot slot) => !BidRules.IsEmpty && RuleNames.Of(slot) is { } name && BidRules.Contains(name) ? name : null;
 
     /// <summary>Has a built-in score weigh <paramref name="weight"/>, from 0 (off) to <see cref="WeightMost"/>.</summary>
     /// <exception cref="ArgumentException">There is no such score, or no such weight; the message says what there is.</exception>
@@ -75,7 +86,7 @@ sealed class SchedulingRules
     {
         for (var i = 0; i < scores.Length; i++)
             if (string.Equals(scores[i].Score.Name, score, StringComparison.Ordinal))
-                return new SchedulingRules(scores.SetItem(i, (scores[i].Score, Bounded(score, weight))), HostFilters, HostScores);
+                return new(scores.SetItem(i, (scores[i].Score, Bounded(score, weight))), HostFilters, HostScores, BidRules);
         throw new ArgumentException($"unknown score '{score}'; use one of {string.Join(", ", scores.Select(one => one.Score.Name))}");
     }
 
@@ -83,7 +94,7 @@ sealed class SchedulingRules
     public SchedulingRules WithHostFilter(string name)
     {
         Check.That(HostFilters.Length < HostRulesMost);
-        return new SchedulingRules(scores, HostFilters.Add(name), HostScores);
+        return new SchedulingRules(scores, HostFilters.Add(name), HostScores, BidRules);
     }
 
     /// <summary>Has a host app's score count among the others.</summary>
@@ -91,8 +102,11 @@ sealed class SchedulingRules
     public SchedulingRules WithHostScore(string name, int weight)
     {
         Check.That(HostScores.Length < HostRulesMost);
-        return new SchedulingRules(scores, HostFilters, HostScores.Add((name, Bounded(name, weight))));
+        return new SchedulingRules(scores, HostFilters, HostScores.Add((name, Bounded(name, weight))), BidRules);
     }
+
+    /// <summary>Has the host app bid for the pods of that <see cref="RuleNames">name</see>.</summary>
+    public SchedulingRules WithBidRules(string name) => new(scores, HostFilters, HostScores, BidRules.Add(name));
 
     /// <summary>
     /// How good a node is for a pod: the weighted mean of every score, 0 to <see cref="Scoring.Greatest"/>. Where pods ask for devices

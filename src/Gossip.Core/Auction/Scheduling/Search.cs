@@ -56,4 +56,7 @@ sealed record Invitation(ImmutableArray<NodeId> Nodes, ImmutableArray<NodeRefusa
 
     /// <summary>Those of them that are the preferred host of some pod, or in its lost zone. The round waits for each.</summary>
     public ImmutableArray<NodeId> PreferredHosts { get; init; } = [];
+
+    public Invitation With(HashSet<NodeId> more) =>
+        this with { Nodes = [.. Nodes.Union(more)], PassedOver = PassedOver.RemoveAll(other => more.Contains(other.Node)) };
 }

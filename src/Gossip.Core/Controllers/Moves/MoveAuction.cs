@@ -66,7 +66,8 @@ sealed class MoveAuction(
         Check.That(current is null && pod.Placement.Node == members.Self); // A node offers only its own pods, and one at a time.
 
         // Only the host app knows what its own rules make of this node.
-        NodeId[] bidders = [.. move.Targets.Select(site => site.Node), .. rules.AskHost ? [members.Self] : Array.Empty<NodeId>()];
+        var isRated = rules.JudgesEveryPod || rules.BidRulesOf(pod.Slot) is not null;
+        NodeId[] bidders = [.. move.Targets.Select(site => site.Node), .. isRated ? [members.Self] : Array.Empty<NodeId>()];
 
         // The new run must listen wherever this one does, and need not where it does not.
         var ports = pod.StopsFirst ? [] : targets.Of(pod.Slot);
@@ -197,17 +198,25 @@ sealed class MoveAuction(
     {
         var isUrgent = move.Cause.TakesAnyNode() || move.Cause == MoveCause.Overload || move.Pod.Slot.Template.SpreadsFirst;
         var minHostScore = !isUrgent && round.Bids.TryGetValue(members.Self, out var own) ? own.Lots[0].HostScore : 0;
+        var minHostBid = isUrgent ? int.MinValue : OwnBid(move, round);
         var better = (
             from site in move.Targets
             where round.Bids.ContainsKey(site.Node)
             let bid = round.Bids[site.Node]
-            where bid.Lots[0] is { IsOffer: true } offer && offer.HostScore >= minHostScore
+            where bid.Lots[0] is { IsOffer: true } offer && offer.HostScore >= minHostScore && (offer.HostBid ?? 0) >= minHostBid
             let facts = site.Facts with { Free = bid.Free, Load = bid.Load, OfWorkload = bid.Lots[0].OfWorkload }
             let exact = site with { Facts = facts, HasBid = true }
             where !criteria.LacksFigures(move.Cause, move.Pod, exact) && criteria.IsBetter(move.Cause, move.Pod, move.Holder, exact)
             select exact).ToLookup(site => round.Bids[site.Node].Lots[0].IsLastResort);
         var lastResorts = move.Cause == MoveCause.Drain ? better[true] : [];
         return criteria.InOrder(move.Pod, better[false]).Concat(criteria.InOrder(move.Pod, lastResorts)).FirstOrDefault();
+    }
+
+    /// <summary>A pod does not leave for a lower bid, nor while this node's is unknown: its next auction would bring it back.</summary>
+    int OwnBid(Move move, MoveRound round)
+    {
+        if (rules.BidRulesOf(move.Pod.Slot) is null) return 0;
+        return round.Bids.TryGetValue(members.Self, out var own) ? own.Lots[0].HostBid ?? int.MaxValue : int.MaxValue;
     }
 
     void Award(Attempt attempt, Turn turn)

@@ -8,7 +8,7 @@ enum NodeTimerKind : byte
     // Replication
     DigestTick, SessionEnds, RowGossipTick, PushDue, JournalDue,
     // Scheduling
-    AuctionRound, AuctionWindow, BidExpires, CapacityDue,
+    AuctionRound, AuctionWindow, BidExpires, CapacityDue, ReservationsDue, FreedCapacityDue,
     // Pods
     PodDue, PodDeadline, PodTick,
     // Disruption

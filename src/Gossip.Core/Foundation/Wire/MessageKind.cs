@@ -14,7 +14,7 @@ enum MessageKind : byte
     RowPush = 25, RowPushAck = 26, TableHash = 27, TableSketch = 28, TableDiff = 29,
     // Scheduling. 40 to 46 are retired.
     BidRequest = 47, BidResponse = 48, AwardRequest = 49, AwardResponse = 50,
-    StartRequest = 51, StartResponse = 52,
+    StartRequest = 51, StartResponse = 52, RatingsDone = 53,
     // Disruption
     EvictionAsk = 60, EvictionReply = 61, SurgeRequest = 62, ReplaceRequest = 63,
     // Singletons

@@ -158,6 +158,9 @@ readonly record struct Capacity(ulong Boot, ulong Version, Resources Free, strin
     /// <summary>Its host app is still starting or low on memory, so it gets the app's pods only if no other node has room.</summary>
     internal bool IsLastResort { get; init; }
 
+    /// <summary>A Bloom filter of the pods that its host app has rules for; 0 for none.</summary>
+    internal ushort RuleBits { get; init; }
+
     /// <summary>Such as <c>3 days ahead of</c> or <c>1.5 s behind</c>.</summary>
     internal static string Tell(TimeSpan clockAhead)
     {

@@ -28,7 +28,7 @@ readonly record struct CapacityNews(NodeId Node, Capacity Capacity) : IWireMessa
     const ulong VersionMost = 1UL << 62;
 
     const int Fields = 2;
-    const int CapacityFields = 15, CapacityFieldsLeast = 4, TailMost = 9;
+    const int CapacityFields = 16, CapacityFieldsLeast = 4, TailMost = 10;
 
     /// <summary>In milliseconds; a hybrid stamp holds no more.</summary>
     const long ClockMost = 1L << 48;
@@ -71,6 +71,7 @@ readonly record struct CapacityNews(NodeId Node, Capacity Capacity) : IWireMessa
             : capacity.ClockAhead != TimeSpan.Zero ? 4 : capacity.Pressures != Pressures.None ? 3
             : capacity.Disk != default ? 2 : capacity.StoreDamage.Length > 0 ? 1 : 0;
         if (capacity.IsLastResort && capacity.StoreDamage.Length == 0) tail = 8;
+        if (capacity.RuleBits != 0 && capacity.StoreDamage.Length == 0) tail = 10;
         if (capacity.IsDiskHung) tail = 9;
         writer.WriteArrayHeader(CapacityFields - TailMost + tail);
         writer.Write(capacity.Boot);
@@ -88,6 +89,7 @@ readonly record struct CapacityNews(NodeId Node, Capacity Capacity) : IWireMessa
         if (tail > 6) (capacity.IsDiskHung ? default : capacity.Load).Write(ref writer); // The flag needs the room.
         if (tail > 7) writer.Write(capacity.IsLastResort);
         if (tail > 8) writer.Write(capacity.IsDiskHung);
+        if (tail > 9) writer.Write(capacity.RuleBits);
     }
 
     public static Capacity ReadFields(ref MessagePackReader reader)
@@ -118,6 +120,7 @@ readonly record struct CapacityNews(NodeId Node, Capacity Capacity) : IWireMessa
         if (fields > CapacityFieldsLeast + 8) capacity = capacity with { Load = NodeLoad.Read(ref reader) };
         if (fields > CapacityFieldsLeast + 9) capacity = capacity with { IsLastResort = reader.ReadBoolean() };
         if (fields > CapacityFieldsLeast + 10) capacity = capacity with { IsDiskHung = reader.ReadBoolean() };
+        if (fields > CapacityFieldsLeast + 11) capacity = capacity with { RuleBits = reader.ReadUInt16() };
         Codec.SkipRest(ref reader, fields - CapacityFields);
         return capacity;
     }

@@ -17,6 +17,9 @@ readonly record struct RoundAnswer(NodeId Node, int Score, string Says)
     /// <summary>What a bid costs others, as far as its words need it: without sum and time. Null when it evicts nobody.</summary>
     public PreemptionCost? Evicts { get; init; }
 
+    /// <summary>What its host app's rules bid, which outranks <see cref="Score"/>. Null if it has none for the pod.</summary>
+    internal int? HostBid { get; init; }
+
     /// <summary>For people: a bid's cost and its scores by name, a refusal's reason.</summary>
     public string Why
     {

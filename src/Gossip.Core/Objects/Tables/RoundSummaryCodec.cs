@@ -8,8 +8,8 @@ namespace Gossip.Core.Tables;
 /// <summary>
 /// The round cell of a summary row as MessagePack, at most <see cref="BytesMax"/> bytes, so that the row fits a
 /// datagram: reasons are cut to what <see cref="RoundSummary.AnswersMax"/> answers leave each. An answer is
-/// [node, -1, reason] or [node, score, parts], then what the host app says and what it costs, where there is any of
-/// that. The row's birth cell is <see cref="PodCodec.SlotBirth"/>. A summary of several pods has their keys as a tenth field; its
+/// [node, -1, reason] or [node, score, parts], then what the host app says, what it costs and the host app's bid, where there is
+/// any of that. The row's birth cell is <see cref="PodCodec.SlotBirth"/>. A summary of several pods has their keys as a tenth field; its
 /// birth and head name the first of them.
 /// </summary>
 static class RoundSummaryCodec
@@ -77,22 +77,28 @@ static class RoundSummaryCodec
 
     static void Write(ref MessagePackWriter writer, in RoundAnswer answer, int whyMax)
     {
-        writer.WriteArrayHeader(
-            !answer.IsBid
-                ? AnswerFields
-                : answer.Evicts is not null
-                ? AnswerFields + 1 + CostFields
-                : answer.Says.Length > 0
-                ? AnswerFields + 1
-                : AnswerFields);
+        if (!answer.IsBid)
+        {
+            writer.WriteArrayHeader(AnswerFields);
+            writer.Write(answer.Node.Value);
+            writer.Write(answer.Score);
+            Codec.WriteText(ref writer, answer.Says, whyMax);
+            return;
+        }
+        var tail = (answer.Evicts is null ? 0 : CostFields) + (answer.HostBid is null ? 0 : 1);
+        var hasText = tail > 0 || answer.Says.Length > 0;
+        writer.WriteArrayHeader(hasText ? AnswerFields + 1 + tail : AnswerFields);
         writer.Write(answer.Node.Value);
         writer.Write(answer.Score);
-        if (answer.IsBid) answer.Parts.Write(ref writer);
-        if (!answer.IsBid || answer.Says.Length > 0 || answer.Evicts is not null) Codec.WriteText(ref writer, answer.Says, whyMax);
-        if (!answer.IsBid || answer.Evicts is not { } cost) return;
-        writer.Write(cost.Violations);
-        writer.Write(cost.Greatest);
-        writer.Write(cost.Victims);
+        answer.Parts.Write(ref writer);
+        if (hasText) Codec.WriteText(ref writer, answer.Says, whyMax);
+        if (answer.Evicts is { } cost)
+        {
+            writer.Write(cost.Violations);
+            writer.Write(cost.Greatest);
+            writer.Write(cost.Victims);
+        }
+        if (answer.HostBid is { } bid) writer.Write(bid);
     }
 
     /// <summary>Looks through all of it, so that nothing is malformed any more when it is read later.</summary>
@@ -171,6 +177,11 @@ static class RoundSummaryCodec
                 var (violations, greatest, victims) = (reader.ReadInt32(), reader.ReadInt32(), reader.ReadInt32());
                 answer = answer with { Evicts = new PreemptionCost(violations, greatest, 0, victims, Stamp.Zero) };
                 read += CostFields;
+            }
+            if (fields > read)
+            {
+                answer = answer with { HostBid = reader.ReadInt32() };
+                read++;
             }
         }
         Codec.SkipRest(ref reader, fields - read);

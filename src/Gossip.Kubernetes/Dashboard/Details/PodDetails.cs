@@ -117,6 +117,10 @@ static class PodDetails
         ["won"] = bid.Won,
         ["parts"] = Json.Array(Enumerable.Range(0, sent.Parts.Count).Select(at => sent.Parts[at])
             .Select(part => new JsonObject { ["name"] = ScoreNames.Of(part.Number) ?? $"score-{part.Number}", ["value"] = part.Value })),
-        ["note"] = sent.Parts.Count == 0 ? bid.Why : (sent with { Parts = default }).Why,
+        ["note"] = NoteOf(bid, sent.Parts.Count == 0 ? bid.Why : (sent with { Parts = default }).Why),
     };
+
+    static string NoteOf(WhyAnswer answer, string why) => answer.Bid is { } bid
+        ? FormattableString.Invariant($"its rules bid {bid}{(why.Length == 0 ? "" : ", ")}{why}")
+        : why;
 }

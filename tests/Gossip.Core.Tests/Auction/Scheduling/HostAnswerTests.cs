@@ -7,21 +7,23 @@ public class HostAnswerTests
 {
     readonly TestNode node = new TestNode(rank: 3, replicas: 100, rules: SchedulingRules.Default.WithHostFilter("mine")).Start().Sync();
 
-    BidResponse Answered(ulong question, string? refusal = null, string fault = "")
+    BidResponse Answered(ulong question, string? refusal = null, string fault = "", bool readsUsage = false)
     {
-        node.Answer(question, refusal, fault);
+        node.Answer(question, refusal, fault, readsUsage);
         return Assert.Single(node.Take<BidResponse>()).Message;
     }
 
-    [Fact]
-    public void A_lot_waits_for_the_host_app_which_is_asked_once_and_then_the_node_takes_one_pod()
+    [Theory, InlineData(true), InlineData(false)]
+    public void An_auctioneer_of_0_6_gets_its_response_once_the_host_app_has_answered(bool readsUsage)
     {
         Assert.Empty(node.Ask(node.Ring[0], 1, node.FirstRuns(100)));
         Assert.Empty(node.Ask(node.Ring[0], 1, node.FirstRuns(100)));
 
-        var response = Answered(Assert.Single(node.Asked).Number);
+        var response = Answered(Assert.Single(node.Asked).Number, readsUsage: readsUsage);
 
-        Assert.True(response is { TakesOnePod: true, Lots: [{ IsOffer: true }] });
+        Assert.True(response.Lots is [{ IsOffer: true }]);
+        Assert.Equal(readsUsage, response.TakesOnePod);
+        Assert.Empty(node.Take<RatingsDone>());
         Assert.Equal(response.Lots[0].Score, Assert.Single(node.Ask(node.Ring[0], 1, node.FirstRuns(100))).Lots[0].Score);
         Assert.Single(node.Asked);
     }
@@ -50,12 +52,31 @@ public class HostAnswerTests
     }
 
     [Fact]
-    public void A_host_app_that_is_behind_is_not_asked_more_and_the_node_rejects_only_for_now()
+    public void Requests_for_the_pods_of_one_template_share_one_call()
     {
-        var responses = node.FirstRuns(65).SelectMany((run, round) => node.Ask(node.Ring[0], (ulong)round + 1, run)).ToArray();
-        Assert.Equal(64, node.Asked.Count);
-        var bid = Assert.Single(responses).Lots[0];
-        Assert.Equal((Rejection.NotReady, "its host app's scheduling rules are too slow"), (bid.Rejection, bid.Says));
+        Assert.Empty(node.FirstRuns(65).SelectMany((run, round) => node.Ask(node.Ring[0], (ulong)round + 1, run)));
+        node.Answer(Assert.Single(node.Asked).Number);
+        Assert.Equal(65, node.Take<BidResponse>().Length);
+    }
+
+    [Fact]
+    public void An_auctioneer_that_asks_again_is_answered_at_once_and_a_rating_lasts_for_one_auction()
+    {
+        Rejection Ask(ulong round, int ratedFor = 0)
+        {
+            var lot = RequestedLot.Of([node.Run]) with { RatedFor = TimeSpan.FromMilliseconds(ratedFor) };
+            node.Hear(node.Ring[0], new BidRequest(round, TestRounds.Validity, [lot]) { AsksAgain = true });
+            return Assert.Single(node.Take<BidResponse>()).Message.Lots[0].Rejection;
+        }
+
+        Assert.Equal(Rejection.Rating, Ask(1));
+        node.Answer(Assert.Single(node.Asked).Number);
+        Assert.Equal(1UL, Assert.Single(node.Take<RatingsDone>()).Message.Round);
+        Assert.Equal(Rejection.None, Ask(2));
+        node.Pass(5000);
+        Assert.Equal(Rejection.None, Ask(3, ratedFor: 5000));
+        Assert.Equal(Rejection.Rating, Ask(4));
+        Assert.Equal(2, node.Asked.Count);
     }
 
     [Fact]
@@ -65,7 +86,7 @@ public class HostAnswerTests
         {
             node.Ask(node.Ring[0], (ulong)node.Asked.Count + 1, node.Run);
             Answered(node.Asked[^1].Number, fault.Length > 0 ? fault : null, fault);
-            node.Pass(200);
+            node.Pass(1100);
         }
 
         Round("host filter mine failed: no disk");

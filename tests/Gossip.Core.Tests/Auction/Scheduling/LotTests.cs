@@ -6,7 +6,7 @@ namespace Gossip.Core.Tests.Scheduling;
 
 public class LotTests
 {
-    readonly Lot lot = new(default, "default", 0, default);
+    readonly Lot lot = new(default, "default", 0);
 
     static Instant At(double seconds) => new Instant(TimeSpan.TicksPerHour) + TimeSpan.FromSeconds(seconds);
 

@@ -142,8 +142,8 @@ sealed class TestNode : NodeEffects, IMemberList
     }
 
     /// <summary>The host app's rules answer.</summary>
-    public void Answer(ulong question, string? refusal = null, string fault = "") =>
-        Turn(() => Bidder.OnHostAnswer(new HostAnswer(question, refusal, 0, "", fault), new Turn(Now, this)));
+    public void Answer(ulong question, string? refusal = null, string fault = "", bool readsUsage = false) =>
+        Turn(() => Bidder.OnHostAnswer(new HostAnswer(question, refusal, 0, "", fault) { ReadsUsage = readsUsage }, new Turn(Now, this)));
 
     public void RenewCredentials() => Turn(() => Keeper.OnQuestion(default, new RenewCredentials(), new Turn(Now, this)));
 
@@ -278,6 +278,7 @@ sealed class TestNode : NodeEffects, IMemberList
                 MessageKind.BidResponse => Codec.Read<BidResponse>(body),
                 MessageKind.AwardRequest => Codec.Read<AwardRequest>(body),
                 MessageKind.AwardResponse => Codec.Read<AwardResponse>(body),
+                MessageKind.RatingsDone => Codec.Read<RatingsDone>(body),
                 MessageKind.LeaseAsk => Codec.Read<LeaseAsk>(body),
                 _ => kind,
             }));

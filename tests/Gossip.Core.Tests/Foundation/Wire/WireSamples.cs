@@ -90,7 +90,8 @@ static class WireSamples
         Of(new TableSketch(7, new byte[RowSketch.Bytes])),
         Of(new TableDiff(IsFirst: true, [new RowProgress(Row.Uid, 3)], [Row.Uid.Birth.Writer], 7, Context())),
         Of(new BidRequest(9, TimeSpan.FromMilliseconds(2500),
-            [RequestedLot.Of([Run], mayEvict: true), RequestedLot.Of([Run]) with { Use = new Load(100, 2048), IsMove = true }])),
+            [RequestedLot.Of([Run], mayEvict: true), RequestedLot.Of([Run]) with { Use = new Load(100, 2048), IsMove = true },
+            RequestedLot.Of([Run]) with { RatedFor = TimeSpan.FromMilliseconds(40), ReservedOn = new NodeId(7) }]) { AsksAgain = true }),
         Of(new BidResponse(9, Resources.Zero, TakesOnePod: true, Lots:
         [
             new LotBid(Rejection.None, "warmth 500")
@@ -101,9 +102,11 @@ static class WireSamples
             },
             new LotBid(Rejection.DoesNotFit, "needs 2 cpu, 1.5 free"),
             LotBid.Of(1) with { IsLastResort = true, Spends = [new Uid(17, 1)] },
+            LotBid.Of(1) with { IsReserved = true, HostBid = -5 },
         ]) { Load = new NodeLoad(new Load(1, 2048), new Load(3, 4096)) }),
         Of(new AwardRequest(9, [new AwardedPod(Run, new Victory(710, 3, true)) { Lead = 30 }])),
         Of(new AwardResponse(9, [Rejection.None, Rejection.Expired], "the bid has expired")),
+        Of(new RatingsDone(9)),
         Of(new StartRequest(9, new PodId(new Uid(7, 3), 2, 5), 11, ObjectDelta.Empty)),
         Of(new StartResponse(9, ObjectDelta.Empty)),
         Of(new EvictionAsk(9, Run, true, true)),

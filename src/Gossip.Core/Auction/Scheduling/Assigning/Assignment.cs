@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
 
 namespace Gossip.Core.Scheduling;
@@ -19,6 +20,7 @@ static class Assignment
         while (results.Count < lots.Length)
         {
             var lot = lots[results.Count];
+            foreach (var ahead in lot.Ahead) ledger.AddPending(ahead);
 
             // A deferred pod must find its capacity again in the next round.
             if (lot.Priority < deferredPriority) results.Add(new LotResult([], Leftover.Deferred));
@@ -34,7 +36,9 @@ static class Assignment
     static LotResult[] AssignGang(GangNeed gang, IEnumerable<LotBids> next, RoundLedger ledger, SchedulingRules rules)
     {
         var before = ledger.Count;
-        var results = next.TakeWhile(lot => lot.Gang == gang).Select(lot => Assign(lot, ledger, rules)).ToArray();
+        var lots = next.TakeWhile(lot => lot.Gang == gang).ToArray();
+        if (lots.Any(lot => !lot.Raters.IsEmpty)) return Array.ConvertAll(lots, lot => AwaitRatings(lot, [], ledger));
+        var results = Array.ConvertAll(lots, lot => Assign(lot, ledger, rules));
         var fit = ledger.Count - before;
         if (fit >= gang.Pods) return results;
         ledger.RollBackTo(before);
@@ -48,6 +52,7 @@ static class Assignment
 
     static LotResult Assign(LotBids lot, RoundLedger ledger, SchedulingRules rules)
     {
+        if (!lot.Raters.IsEmpty) return AwaitRatings(lot, [], ledger);
         var ranking = new OfferRanking(lot, ledger, rules);
         var awards = ImmutableArray.CreateBuilder<PodAward>(lot.Pods.Length);
         var leftover = Leftover.None;
@@ -62,6 +67,9 @@ static class Assignment
                 closing = ranking.Explain(pod, winner: null);
                 break;
             }
+
+            if (lot.Gang is null && best.Bid.Evicts is null && ledger.MayRunOut(best.Node, lot.Template))
+                return AwaitRatings(lot, awards.DrainToImmutable(), ledger) with { Opening = opening };
 
             // A gang cannot wait for a later round, so it takes the node's word for all its pods.
             var needsNewBid = best.Node.Bidder.TakesOnePod && best.Node.Pods > 0 && lot.Gang is null;
@@ -89,6 +97,16 @@ static class Assignment
             AwaitsBudget = awaitsBudget,
             NeedsMoreBidders = needsMoreBidders,
         };
+    }
+
+    /// <summary>Leaves the rest of a lot undecided, and keeps later lots from taking the capacity that it may need.</summary>
+    static LotResult AwaitRatings(LotBids lot, ImmutableArray<PodAward> awards, RoundLedger ledger)
+    {
+        var requests = Resources.Zero;
+        for (var left = lot.Pods.Length - awards.Length; left > 0; left--) requests += lot.Template.Requests;
+        var pending = new PendingPods(requests, [.. lot.Offers.Select(offer => offer.Node.Id).Concat(lot.Raters).Order()]);
+        ledger.AddPending(pending);
+        return new LotResult(awards, Leftover.AwaitsRatings) { Pending = pending };
     }
 
     /// <summary>

@@ -16,6 +16,9 @@ readonly record struct LotOffer(BiddingNode Node, LotBid Bid, Departures? Evicta
 /// <param name="LostZone">The zone of the node that it was lost with. Its nodes win in the same way. Null for none.</param>
 readonly record struct LotPod(PodRun Run, Surroundings Around = default, NodeId PreferredHost = default, string? LostZone = null);
 
+/// <summary>Pods whose node is not decided yet: what they request together, and the nodes that they may go to.</summary>
+readonly record struct PendingPods(Resources Requests, ImmutableArray<NodeId> Nodes);
+
 /// <summary>How many more pods a gang needs at once. Its lots share one instance, and follow each other.</summary>
 sealed class GangNeed(int pods)
 {
@@ -45,6 +48,12 @@ sealed record LotBids(PodTemplate Template, int Priority, ImmutableArray<LotPod>
 
     /// <summary>Null unless its gang is still to be placed together.</summary>
     public GangNeed? Gang { get; init; }
+
+    /// <summary>The nodes whose host apps have not rated it yet. Any of them may have the best bid.</summary>
+    public ImmutableArray<NodeId> Raters { get; init; } = [];
+
+    /// <summary>Pods outside the round that wait for ratings, and come between the previous lot and this one.</summary>
+    public ImmutableArray<PendingPods> Ahead { get; init; } = [];
 }
 
 /// <summary>What becomes of the pods of a lot that were not awarded.</summary>
@@ -54,6 +63,9 @@ enum Leftover : byte
 
     /// <summary>Another round follows at once, with new bids.</summary>
     Deferred,
+
+    /// <summary>Their ratings are still to come, or those of pods ahead that may take the same capacity.</summary>
+    AwaitsRatings,
 
     /// <summary>No bid has room for them.</summary>
     NoRoom,
@@ -86,6 +98,9 @@ sealed record LotResult(ImmutableArray<PodAward> Awards, Leftover Leftover)
 
     /// <summary>It is deferred because the best bid is a last resort.</summary>
     public bool NeedsMoreBidders { get; init; }
+
+    /// <summary>The pods that await ratings.</summary>
+    public PendingPods Pending { get; init; }
 
     /// <summary>Of a gang that does not fit: how many of its pods did.</summary>
     public int? GangFit { get; init; }

@@ -11,6 +11,7 @@ sealed class RankedOffer(LedgerNode node, LotBid bid, Departures? evictable)
 {
     public LedgerNode Node => node;
     public LotBid Bid => bid;
+    public int HostBid { get; } = bid.HostBid ?? 0;
 
     public Departures? Evictable => evictable;
     public HashSet<SlotKey>? Except { get; } = bid.Except.IsEmpty ? null : [.. bid.Except.Select(rejection => rejection.Pod)];
@@ -196,7 +197,12 @@ sealed class OfferRanking(LotBids lot, RoundLedger ledger, SchedulingRules rules
                 : offer.Node.Zone == pod.LostZone ? LostZoneReason
                 : SpreadReason;
             var says = !wonBySpread ? offer.Bid.Says : offer.Bid.Says.Length == 0 ? reason : $"{offer.Bid.Says}, {reason}";
-            return new RoundAnswer(offer.Node.Bidder.Id, offer.Score, says) { Parts = offer.Bid.Parts, Evicts = offer.Bid.Evicts };
+            return new RoundAnswer(offer.Node.Bidder.Id, offer.Score, says)
+            {
+                Parts = offer.Bid.Parts,
+                Evicts = offer.Bid.Evicts,
+                HostBid = offer.Bid.HostBid,
+            };
         });
         var rejections = offers.Where(offer => !offer.IsEligible).OrderBy(offer => offer.Node.Bidder.Id).Take(RoundSummary.AnswersMax)
             .Select(offer => new RoundAnswer(offer.Node.Bidder.Id, -1, WhyNot(offer, pod)));
@@ -282,7 +288,7 @@ sealed class OfferRanking(LotBids lot, RoundLedger ledger, SchedulingRules rules
 
     static bool SuitsAsWell(RankedOffer offer, RankedOffer other) =>
         offer.IsEligible && offer.Bid.Evicts is null && (other.Bid.IsLastResort || !offer.Bid.IsLastResort)
-        && offer.Preference >= other.Preference && offer.Bid.HostScore >= other.Bid.HostScore;
+        && offer.HostBid >= other.HostBid && offer.Preference >= other.Preference && offer.Bid.HostScore >= other.Bid.HostScore;
 
     Crowding CrowdingOf(RankedOffer offer, in LotPod pod) =>
         siblings?.CrowdingOf(pod.Run.Pod, offer.Node.Bidder.Id, offer.Node.Zone, offer.Constrained)
@@ -290,8 +296,8 @@ sealed class OfferRanking(LotBids lot, RoundLedger ledger, SchedulingRules rules
 
     int Compare(ulong seed, RankedOffer one, RankedOffer other)
     {
-        if ((one.Bid.Evicts ?? other.Bid.Evicts) is not null || one.Bid.IsLastResort != other.Bid.IsLastResort)
-            return CompareBids(seed, one, other);
+        var differInRank = one.Bid.IsLastResort != other.Bid.IsLastResort || one.HostBid != other.HostBid;
+        if ((one.Bid.Evicts ?? other.Bid.Evicts) is not null || differInRank) return CompareBids(seed, one, other);
         if (lot.Template.SpreadsFirst && one.Constrained != other.Constrained) return other.Constrained.CompareTo(one.Constrained);
 
         // Among thousands of instances, the spread score no longer tells nodes apart.
@@ -307,6 +313,8 @@ sealed class OfferRanking(LotBids lot, RoundLedger ledger, SchedulingRules rules
         if (one.Bid.Evicts is null == other.Bid.Evicts is null)
         {
             if (one.Bid.IsLastResort != other.Bid.IsLastResort) return one.Bid.IsLastResort ? -1 : 1;
+            var costsTheSame = one.Bid.Evicts?.CompareTo(other.Bid.Evicts) is null or 0;
+            if (one.HostBid != other.HostBid && costsTheSame) return one.HostBid.CompareTo(other.HostBid);
             if (one.Score == other.Score && one.Fullness != other.Fullness) return other.Fullness.CompareTo(one.Fullness);
         }
         return BidOrder.Compare(seed, one.Node.Bidder.Id, one.Score, one.Bid.Evicts, other.Node.Bidder.Id, other.Score, other.Bid.Evicts);

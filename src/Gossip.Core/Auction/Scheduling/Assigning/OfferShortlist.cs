@@ -13,7 +13,7 @@ sealed class OfferShortlist
     /// <param name="Domains">The node's zone, and its other labels that rules between pods count by.</param>
     /// <param name="Alone">An offer that excepts some pods must not hide others, so it is a group by itself.</param>
     sealed record Group(
-        string Domains, long Preference, int HostScore, int Constrained, bool WasEligible, bool IsLastResort, bool Evicts,
+        string Domains, long Preference, int HostBid, int HostScore, int Constrained, bool WasEligible, bool IsLastResort, bool Evicts,
         RankedOffer? Alone, bool IsOverloaded = false);
 
     /// <summary>What an offer is sorted by, as of its last award.</summary>
@@ -46,7 +46,7 @@ sealed class OfferShortlist
             var domains = offer.Node.Zone;
             foreach (var key in keys) domains += $",{offer.Node.Bidder.Facts.Labels[key]}";
             Add(offer, new Group(
-                domains, offer.Preference, offer.Bid.HostScore, offer.Constrained, offer.IsEligible, offer.Bid.IsLastResort,
+                domains, offer.Preference, offer.HostBid, offer.Bid.HostScore, offer.Constrained, offer.IsEligible, offer.Bid.IsLastResort,
                 offer.Bid.Evicts is not null, offer.Except is null ? null : offer));
         }
     }

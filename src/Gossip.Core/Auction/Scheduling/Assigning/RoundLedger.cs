@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
+using Gossip.Core.Scheduling.Filters;
 using Gossip.Core.Tables.Topology;
 using Gossip.Core.Templates;
 
@@ -33,6 +34,7 @@ sealed class RoundLedger
     readonly Dictionary<Siblings, Siblings> siblings = [];
     readonly List<Entry> entries = [];
     readonly List<Uid> spent = [];
+    readonly Dictionary<NodeId, Resources> pending = [];
 
     public Arrivals Arrivals { get; } = new();
 
@@ -55,6 +57,15 @@ sealed class RoundLedger
             if (spent.Concat(bid.Spends).Count(budget.Equals) > lot.Allowance?.Invoke(budget)) return true;
         return false;
     }
+
+    public void AddPending(in PendingPods pods)
+    {
+        foreach (var node in pods.Nodes) pending[node] = pending.GetValueOrDefault(node, Resources.Zero) + pods.Requests;
+    }
+
+    /// <summary>Whether the node would lack room for a pod if all pending pods that may go there did.</summary>
+    public bool MayRunOut(LedgerNode node, PodTemplate pod) =>
+        pending.TryGetValue(node.Bidder.Id, out var requests) && !ResourceFilter.Fits(pod.Requests, node.Free - requests);
 
     public void Add(LotBids lot, in LotPod pod, LedgerNode node, LotBid bid)
     {

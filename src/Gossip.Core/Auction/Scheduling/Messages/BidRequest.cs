@@ -17,12 +17,16 @@ readonly record struct BidRequest(ulong Round, TimeSpan Validity, ImmutableArray
 
     public static MessageKind Kind => MessageKind.BidRequest;
 
+    /// <summary>The sender knows <see cref="Rejection.Rating"/>. Moves and 0.6.0 do not, so their responses wait.</summary>
+    public bool AsksAgain { get; init; }
+
     public static void Write(ref MessagePackWriter writer, in BidRequest message)
     {
-        writer.WriteArrayHeader(Fields);
+        writer.WriteArrayHeader(Fields + 1);
         writer.Write(message.Round);
         writer.Write(Math.Min((ulong)message.Validity.TotalMilliseconds, MaxValidityMilliseconds));
         AuctionCodec.WriteList(ref writer, message.Lots, RequestedLot.Write);
+        writer.Write(message.AsksAgain);
     }
 
     public static BidRequest Read(ref MessagePackReader reader)
@@ -33,7 +37,8 @@ readonly record struct BidRequest(ulong Round, TimeSpan Validity, ImmutableArray
             TimeSpan.FromMilliseconds((long)Codec.ReadUpTo(ref reader, MaxValidityMilliseconds, "bidRequest.validity")),
             AuctionCodec.ReadList(ref reader, "bidRequest.lots", RequestedLot.Read));
         if (request.Lots.Sum(lot => (long)lot.Count) > AuctionCodec.MaxPods) throw Codec.Bad("bidRequest.lots", "too many pods");
-        Codec.SkipRest(ref reader, fields - Fields);
+        if (fields > Fields) request = request with { AsksAgain = reader.ReadBoolean() };
+        Codec.SkipRest(ref reader, fields - Fields - 1);
         return request;
     }
 }
@@ -61,13 +66,19 @@ readonly record struct RunRange(SlotRange Keys, Epoch Epoch)
 /// <param name="MayEvict">They fit nowhere, so the node also bids if pods of lower priority would have to go.</param>
 sealed record RequestedLot(Uid Workload, ulong Template, ImmutableArray<RunRange> Ranges, bool MayEvict = false)
 {
-    const int Fields = 5, FieldsWithUse = 8;
+    const int Fields = 5, FieldsWithUse = 8, AllFields = 10;
 
     /// <summary>What each pod is expected to use.</summary>
     public Load Use { get; init; }
 
     /// <summary>The pod runs on the node that asks, which looks for a better place for it.</summary>
     public bool IsMove { get; init; }
+
+    /// <summary>For how long the auctioneer has been waiting for its ratings.</summary>
+    public TimeSpan RatedFor { get; init; }
+
+    /// <summary>The node that is to keep its capacity for the lot. Any other that does so stops.</summary>
+    public NodeId ReservedOn { get; init; }
 
     public int Count => Ranges.Sum(range => range.Keys.Count);
 
@@ -105,7 +116,8 @@ sealed record RequestedLot(Uid Workload, ulong Template, ImmutableArray<RunRange
 
     public static void Write(ref MessagePackWriter writer, in RequestedLot lot)
     {
-        writer.WriteArrayHeader(FieldsWithUse);
+        var hasTail = lot.RatedFor > TimeSpan.Zero || lot.ReservedOn != NodeId.None;
+        writer.WriteArrayHeader(hasTail ? AllFields : FieldsWithUse);
         writer.Write(lot.Workload.Birth.Writer.Value);
         writer.Write(lot.Workload.Birth.Seq);
         writer.Write(lot.Template);
@@ -113,6 +125,9 @@ sealed record RequestedLot(Uid Workload, ulong Template, ImmutableArray<RunRange
         writer.Write(lot.MayEvict);
         NodeLoad.WriteLoad(ref writer, lot.Use);
         writer.Write(lot.IsMove);
+        if (!hasTail) return;
+        writer.Write((uint)lot.RatedFor.TotalMilliseconds);
+        writer.Write(lot.ReservedOn.Value);
     }
 
     public static RequestedLot Read(ref MessagePackReader reader)
@@ -122,7 +137,9 @@ sealed record RequestedLot(Uid Workload, ulong Template, ImmutableArray<RunRange
             new Uid(reader.ReadUInt64(), reader.ReadUInt64()), reader.ReadUInt64(),
             AuctionCodec.ReadList(ref reader, "lot.runs", RunRange.Read), reader.ReadBoolean());
         if (fields >= FieldsWithUse) lot = lot with { Use = NodeLoad.ReadLoad(ref reader), IsMove = reader.ReadBoolean() };
-        Codec.SkipRest(ref reader, fields - (fields >= FieldsWithUse ? FieldsWithUse : Fields));
+        if (fields >= AllFields)
+            lot = lot with { RatedFor = TimeSpan.FromMilliseconds(reader.ReadUInt32()), ReservedOn = new NodeId(reader.ReadUInt64()) };
+        Codec.SkipRest(ref reader, fields - (fields >= AllFields ? AllFields : fields >= FieldsWithUse ? FieldsWithUse : Fields));
         return lot.Ranges.IsEmpty ? throw Codec.Bad("lot.runs", "is empty") : lot;
     }
 

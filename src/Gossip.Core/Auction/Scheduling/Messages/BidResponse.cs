@@ -11,7 +11,7 @@ namespace Gossip.Core.Scheduling;
 /// Node to auctioneer: a score or a rejection for each lot, and the free capacity that all its bids share. It reserves nothing.
 /// </summary>
 /// <param name="Lots">In the order of the request.</param>
-/// <param name="TakesOnePod">Its host app's rules have judged the node as it is now, so they hold for one more pod only.</param>
+/// <param name="TakesOnePod">A rule of its host app has read what its pods use, so the bids hold for one more pod only.</param>
 readonly record struct BidResponse(ulong Round, Resources Free, ImmutableArray<LotBid> Lots, bool TakesOnePod = false)
     : IWireMessage<BidResponse>
 {
@@ -62,6 +62,12 @@ sealed record LotBid(Rejection Rejection, string Says)
     /// <summary>The weighted sum of the host app's scores. The default spread never lowers it.</summary>
     public int HostScore { get; init; }
 
+    /// <summary>The sum of the host app's bid rules, which outranks every score. Null without rules, which counts as 0.</summary>
+    public int? HostBid { get; init; }
+
+    /// <summary>The node keeps its capacity for the lot, as <see cref="RequestedLot.ReservedOn"/> asked.</summary>
+    public bool IsReserved { get; init; }
+
     /// <summary>How many pods of the workload the node has.</summary>
     public int OfWorkload { get; init; }
 
@@ -81,8 +87,8 @@ sealed record LotBid(Rejection Rejection, string Says)
 
     public static void Write(ref MessagePackWriter writer, in LotBid bid)
     {
-        var hasTail = bid.IsLastResort || !bid.Spends.IsEmpty;
-        writer.WriteArrayHeader(hasTail ? Fields + 2 : Fields);
+        var tail = bid.HostBid is not null ? 4 : bid.IsReserved ? 3 : bid.IsLastResort || !bid.Spends.IsEmpty ? 2 : 0;
+        writer.WriteArrayHeader(Fields + tail);
         writer.Write((byte)bid.Rejection);
         Codec.WriteText(ref writer, bid.Says, Limits.Why);
         writer.Write(bid.Score);
@@ -92,9 +98,11 @@ sealed record LotBid(Rejection Rejection, string Says)
         writer.WriteArrayHeader(bid.Evicts is null ? 0 : CostFields);
         if (bid.Evicts is { } cost) AuctionCodec.WriteCost(ref writer, cost);
         AuctionCodec.WriteList(ref writer, bid.Except, PodRejection.Write);
-        if (!hasTail) return;
+        if (tail == 0) return;
         writer.Write(bid.IsLastResort);
         AuctionCodec.WriteList(ref writer, bid.Spends, AuctionCodec.WriteUid);
+        if (tail > 2) writer.Write(bid.IsReserved);
+        if (bid.HostBid is { } hostBid) writer.Write(hostBid);
     }
 
     public static LotBid Read(ref MessagePackReader reader)
@@ -110,8 +118,10 @@ sealed record LotBid(Rejection Rejection, string Says)
             Except = AuctionCodec.ReadList(ref reader, "lotBid.except", PodRejection.Read),
             IsLastResort = fields > Fields && reader.ReadBoolean(),
             Spends = fields > Fields + 1 ? AuctionCodec.ReadList(ref reader, "lotBid.spends", AuctionCodec.ReadUid) : [],
+            IsReserved = fields > Fields + 2 && reader.ReadBoolean(),
+            HostBid = fields > Fields + 3 ? reader.ReadInt32() : null,
         };
-        Codec.SkipRest(ref reader, fields - Fields - 2);
+        Codec.SkipRest(ref reader, fields - Fields - 4);
         return bid;
     }
 }

@@ -15,7 +15,7 @@ enum Rejection : byte
     /// <summary>Only a rule between pods says no, and the node may have missed that a neighbour came or went.</summary>
     Neighbours,
 
-    /// <summary>The node is starting, leaving or under pressure, or its host app's rules are busy.</summary>
+    /// <summary>The node is starting, leaving or under pressure.</summary>
     NotReady,
 
     /// <summary>The node's tables lack the pod, or show it as gated.</summary>
@@ -44,6 +44,12 @@ enum Rejection : byte
 
     /// <summary>Other awards have filled the node since its bid, so it may not be the best any more.</summary>
     Outdated,
+
+    /// <summary>The node has room, and its host app's rules have not answered yet. <see cref="RatingsDone"/> follows.</summary>
+    Rating,
+
+    /// <summary>The node keeps its free capacity for a pod that comes first.</summary>
+    Reserved,
 }
 
 /// <summary>A node rejects one pod of a lot, whatever it bids for the others.</summary>

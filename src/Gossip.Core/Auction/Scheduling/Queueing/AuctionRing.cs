@@ -98,6 +98,8 @@ sealed class AuctionRing(NodeTimings timings, IMemberList members, ITables table
         return false;
     }
 
+    public Member OwnerOf(string @namespace) => members.Live[members.Successor(StableHash.Of(@namespace))];
+
     NodeId OwnerOf(ulong point) => members.Live[members.Successor(point)].Id;
 
     IEnumerable<Member> Ahead(ulong point, int count)

@@ -10,11 +10,13 @@ readonly record struct LotKey(Uid Workload, ulong Template, ulong Part, bool IsS
     /// <summary>A node may reject a pod for its own home, claims or last sleep, which says nothing of the others.</summary>
     public static LotKey Of(Slot slot) => slot is { Home: null, Claims: null, Wake: null }
         ? new LotKey(slot.Id.Workload, slot.Id.Template, slot.Id.Key.Value / Chunk.Size, IsSingle: false)
-        : new LotKey(slot.Id.Workload, slot.Id.Template, slot.Id.Key.Value, IsSingle: true);
+        : Single(slot);
+
+    public static LotKey Single(Slot slot) => new(slot.Id.Workload, slot.Id.Template, slot.Id.Key.Value, IsSingle: true);
 }
 
 /// <summary>Interchangeable pods that nobody holds. They get the same bids, so they share their rounds and their back-off.</summary>
-sealed class Lot(LotKey key, string @namespace, int priority, Instant opened)
+sealed class Lot(LotKey key, string @namespace, int priority)
 {
     /// <summary>Of the rounds that fail only for passing reasons, each fourth counts as a failure.</summary>
     const int TransientPerFailure = 4;
@@ -24,13 +26,45 @@ sealed class Lot(LotKey key, string @namespace, int priority, Instant opened)
 
     public LotKey Key => key;
     public string Namespace => @namespace;
-    public Instant Opened => opened;
 
     /// <summary>As of its opening.</summary>
     public int Priority => priority;
     public HashSet<OpenPod> Pods { get; } = [];
 
+    /// <summary>That of its first pod. It must have one.</summary>
+    public QueuePosition Position => Pods.Min(pod => pod.Position);
+
     public Instant NextRound { get; private set; }
+
+    /// <summary>Null unless this node auctions it, and it is in a line. Written by <see cref="WaitingLines"/>.</summary>
+    public WaitingLine? Line { get; set; }
+
+    /// <summary>Its <see cref="Position"/> when it joined its line.</summary>
+    public QueuePosition LinePosition { get; set; }
+
+    /// <summary>It has no next round until the lots before it in its line have gone, or there is room for it too.</summary>
+    public bool IsParked { get; set; }
+
+    /// <summary>It is due because its line has moved, and not because its back-off has ended.</summary>
+    public bool HasMovedUp { get; private set; }
+
+    /// <summary>Null unless its last round lacked ratings. Written by <see cref="RatingWaits"/>.</summary>
+    public RatingWait? RatingWait { get; set; }
+
+    /// <summary>The node that was last asked to keep its capacity for it.</summary>
+    public NodeId ReservedOn { get; set; }
+
+    /// <summary>The nodes that cannot keep capacity for it, until all have been tried.</summary>
+    public HashSet<NodeId> CannotReserve => field ??= [];
+
+    /// <summary>How often a node did not keep its capacity for it.</summary>
+    public int ReservationTries { get; set; }
+
+    /// <summary>In its last round, some node kept its capacity for another pod.</summary>
+    public bool WasHeldBack { get; set; }
+
+    /// <summary>The count of capacity news when it last joined a round.</summary>
+    public long SeenNews { get; set; }
 
     /// <summary>Rounds that were decided.</summary>
     public uint Rounds { get; set; }
@@ -86,6 +120,7 @@ sealed class Lot(LotKey key, string @namespace, int priority, Instant opened)
     public bool Fail(bool isTransient, Instant roundStarted, Instant now, double jitter, NodeTimings timings)
     {
         YieldsSince = null;
+        HasMovedUp = false;
         if (!isTransient || ++transientRounds % TransientPerFailure == 0)
         {
             EmptyRounds++;
@@ -103,10 +138,19 @@ sealed class Lot(LotKey key, string @namespace, int priority, Instant opened)
 
     public void Postpone(Instant until) => NextRound = until;
 
+    /// <summary>Makes it due, because its line has moved.</summary>
+    public void MoveUp(Instant now)
+    {
+        NextRound = now;
+        IsParked = false;
+        HasMovedUp = true;
+    }
+
     /// <summary>Something changed that may let its pods in: the back-off ends by <paramref name="at"/>.</summary>
     public void Hasten(Instant at, Instant now)
     {
         hastenedAt = now;
+        IsParked = false;
         if (at >= NextRound) return;
         NextRound = at;
         EmptyRounds = 0;

@@ -70,7 +70,7 @@ sealed class LotOrder(SlotTable slots, OpenPods open, Instant now)
         var maySpendSameBudgets = own.Lot.IsRetry && CanEvict(own.Lot, own.Sample);
         if (other.Rank <= own.OwnRank && !Excludes(own, other) && !maySpendSameBudgets) return false;
         // One round takes the lots of a namespace in order, if they are due together.
-        return other.Lot.Namespace != own.Lot.Namespace || other.Lot.NextRound > now
+        return other.Lot.Namespace != own.Lot.Namespace || other.Lot.NextRound > now && other.Lot.RatingWait is null
             || other.Lot.Pods.Any(pod => pod is { Declines: > 0, Stage: AuctionStage.Waiting }) || Yields(other);
     }
 

@@ -7,7 +7,14 @@ using Gossip.Core.Tables;
 namespace Gossip.Core.Scheduling;
 
 /// <summary>A lot with those of its pods that are to join the next round, in order of their keys.</summary>
-sealed record DueLot(Lot Lot, Slot Sample, List<OpenPod> Pods);
+sealed record DueLot(Lot Lot, Slot Sample, List<OpenPod> Pods)
+{
+    /// <summary>It is the first of its line that there seems to be no room for.</summary>
+    public bool IsNextInLine { get; init; }
+
+    /// <summary>The nodes whose capacity goes to older pods of its shape; null for none.</summary>
+    public Predicate<NodeId>? NodesAhead { get; init; }
+}
 
 /// <summary>Says which pods of a lot this node is to auction now, and when to look again. One instance serves one moment.</summary>
 sealed class LotSchedule(NodeTimings timings, SlotTable slots, IMemberList members, OpenPods open, AuctionRing ring, Instant now)
@@ -32,7 +39,7 @@ sealed class LotSchedule(NodeTimings timings, SlotTable slots, IMemberList membe
     /// <returns>The pods that are due, or null; and when others may become due, or null.</returns>
     public (DueLot? Due, Instant? Next) Check(Lot lot)
     {
-        if (open.SampleOf(lot) is not { } sample) return default;
+        if (lot.IsParked || open.SampleOf(lot) is not { } sample) return default;
         var point = ring.PointOf(sample);
         var rank = members.RankOfSelf(point);
         if (rank < 0) return default;

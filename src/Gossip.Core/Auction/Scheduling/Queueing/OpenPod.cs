@@ -18,11 +18,12 @@ enum AuctionStage : byte
 }
 
 /// <summary>The next run of a slot that no live node holds.</summary>
-sealed class OpenPod(PodRun run, Lot lot, Instant opened)
+sealed class OpenPod(PodRun run, Lot lot, Instant opened, QueuePosition position)
 {
     public PodRun Run => run;
     public Lot Lot => lot;
     public Instant Opened => opened;
+    public QueuePosition Position { get; set; } = position;
     public AuctionStage Stage { get; private set; }
 
     /// <summary>It joins no round before that.</summary>

@@ -22,6 +22,11 @@ sealed class OpenPods(NodeTimings timings, SlotTable slots, PlacedPods placed, I
 
     public SiblingIndex Siblings => field ??= new(slots, members, this);
 
+    public ClusterRules Rules { get; } = new(members);
+
+    /// <summary>Lots that were in a <see cref="WaitingLine"/> when their pod went. <see cref="AuctionQueue"/> empties it.</summary>
+    public List<Lot> Emptied { get; } = [];
+
     public int Count => pods.Count;
 
     public int LotCount => lots.Count;
@@ -65,10 +70,10 @@ sealed class OpenPods(NodeTimings timings, SlotTable slots, PlacedPods placed, I
         }
         var isNew = known is null;
         var summaries = slot.Facts?.Rounds ?? [];
-        if (known is null || known.Run.Epoch != slot.NextEpoch || known.Stage == AuctionStage.Waiting && known.Lot.Key != LotKey.Of(slot))
+        if (known is null || known.Run.Epoch != slot.NextEpoch || known.Stage == AuctionStage.Waiting && known.Lot.Key != KeyOf(slot))
         {
             if (known is not null) Remove(known);
-            known = Open(slot, isNextRun: known is not null || slot.WasPlaced, turn.Monotonic);
+            known = Open(slot, isNextRun: known is not null || slot.WasPlaced, turn.Now);
         }
         else if (known.SeenSummaries.SequenceEqual(summaries))
         {
@@ -77,8 +82,19 @@ sealed class OpenPods(NodeTimings timings, SlotTable slots, PlacedPods placed, I
         }
         else known.Lot.ProgressAt = turn.Monotonic;
         known.SeenSummaries = summaries;
+        known.Position = known.Position with { Priority = slots.PriorityOf(slot) };
         if (!isNew || !IsReviewedBeforeTakeover(known.Lot, slot, turn.Monotonic)) Touch(known.Lot, slot);
     }
+
+    /// <summary>Instances have lots of their own only while some live node has rules for them.</summary>
+    public void OnMember(in MemberChange change, Turn turn)
+    {
+        if (!Rules.OnMember(change)) return;
+        foreach (var pod in pods.Values.ToArray())
+            if (slots.Find(pod.Run.Pod) is { } slot && pod.Lot.Key != KeyOf(slot)) OnSlot(slot.Id, turn);
+    }
+
+    LotKey KeyOf(Slot slot) => Rules.RateByKey(slot) ? LotKey.Single(slot) : LotKey.Of(slot);
 
     /// <summary>A review looks at all pods of a lot, and on every node. Pods that come one by one must not each cause one.</summary>
     bool IsReviewedBeforeTakeover(Lot lot, Slot slot, Instant now)
@@ -142,15 +158,19 @@ sealed class OpenPods(NodeTimings timings, SlotTable slots, PlacedPods placed, I
         || slots.Holders.Holding(slot, now) is { } holder && members.Find(holder.Node) is { IsLive: true }
         && !slots.Holders.MayBeReplacedEarly(slot, holder);
 
-    OpenPod Open(Slot slot, bool isNextRun, Instant now)
+    OpenPod Open(Slot slot, bool isNextRun, Now at)
     {
-        var key = LotKey.Of(slot);
+        var now = at.Monotonic;
+        var key = KeyOf(slot);
         if (!lots.TryGetValue(key, out var lot))
         {
-            lots[key] = lot = new Lot(key, slot.Workload.Namespace, slots.PriorityOf(slot), now);
+            lots[key] = lot = new Lot(key, slot.Workload.Namespace, slots.PriorityOf(slot));
             (CollectionsMarshal.GetValueRefOrAddDefault(Groups, (lot.Namespace, lot.Priority), out _) ??= []).Add(lot);
         }
-        var pod = new OpenPod(new PodRun(slot.Id, slot.NextEpoch), lot, now) { MayBePlaced = isNextRun && EndedForNoKnownReason(slot) };
+        var pod = new OpenPod(new PodRun(slot.Id, slot.NextEpoch), lot, now, QueuePosition.Of(slot, slots, at.Wall))
+        {
+            MayBePlaced = isNextRun && EndedForNoKnownReason(slot),
+        };
 
         // A pod that could not be prepared on one node gets to the next ever later, or it would run round the cluster.
         if (!slot.FailedEpochs.IsEmpty) pod.NotBefore = now + RoundBackoff.Of(slot.FailedEpochs.Length, timings);
@@ -204,6 +224,7 @@ sealed class OpenPods(NodeTimings timings, SlotTable slots, PlacedPods placed, I
     void Remove(Lot lot)
     {
         lots.Remove(lot.Key);
+        if (lot.Line is not null) Emptied.Add(lot);
         var group = Groups[(lot.Namespace, lot.Priority)];
         group.Remove(lot);
         if (group.Count == 0) Groups.Remove((lot.Namespace, lot.Priority));

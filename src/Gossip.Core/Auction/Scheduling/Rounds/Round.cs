@@ -39,6 +39,9 @@ sealed class Round(RoundPlan plan)
     /// <summary>The nodes that were sent rows that they lacked.</summary>
     public HashSet<NodeId> Updated { get; } = [];
 
+    /// <summary>The nodes whose <see cref="RatingsDone"/> came before the round closed.</summary>
+    public HashSet<NodeId> Rated { get; } = [];
+
     /// <summary>The awards without a response.</summary>
     public Dictionary<NodeId, AwardRequest> Awards { get; } = [];
 

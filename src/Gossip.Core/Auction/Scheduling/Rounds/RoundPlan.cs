@@ -23,6 +23,9 @@ sealed record PlannedLot(RequestedLot Request, Invitation Invitation, ulong Poin
     /// <summary>An earlier round found no node for it.</summary>
     public bool IsRetry { get; init; }
 
+    /// <summary>Host apps have rules for it, so any node may have the best bid.</summary>
+    public bool IsRated { get; init; }
+
     /// <summary>Only one node can take it, so no other can be placing it.</summary>
     public bool HasHome { get; init; }
 }

@@ -23,9 +23,12 @@ sealed class RoundSummaries(SlotTable slots, IMemberList members, IRowWriter wri
     {
         var winners = result.Awards.Select(award => award.Node).ToHashSet();
         var bids = result.Opening.RemoveAll(answer => !answer.IsBid);
-        var best = bids.Where((bid, rank) => rank < RoundSummary.AnswersOfPlaced || winners.Contains(bid.Node));
+
+        // Only the summary shows what each host app said.
+        var shown = round.Plan.Lots[index].IsRated ? RoundSummary.AnswersMax : RoundSummary.AnswersOfPlaced;
+        var best = bids.Where((bid, rank) => rank < shown || winners.Contains(bid.Node));
         var answers = best.Take(RoundSummary.AnswersMax).ToList();
-        answers.AddRange(Rejections(round, index, result.Opening).Take(RoundSummary.AnswersOfPlaced - answers.Count));
+        answers.AddRange(Rejections(round, index, result.Opening).Take(shown - answers.Count));
 
         var head = HeadOf(round, index, lot, turn) with { Bids = bids.Length };
         Add(result.Awards.Select(award => (award.Run, award.Node)), head, [.. answers], gang: "");
