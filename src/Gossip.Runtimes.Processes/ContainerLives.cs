@@ -105,7 +105,7 @@ sealed class ContainerLives(ProcessContext context, IContainerDriver driver)
     {
         try
         {
-            var exit = await container.EndAsync(context.Watcher, context.Logs).ConfigureAwait(false);
+            var exit = await container.EndAsync(context.Watcher, context.Logs, context.Leftovers).ConfigureAwait(false);
             context.Reports.Report(ExitOf(run, container, exit));
             container.MarkReported();
         }

@@ -88,10 +88,18 @@ sealed class PodAccess(ProcessContext context, IContainerDriver driver)
         foreach (var (run, pod) in context.Pods)
         {
             cancel.ThrowIfCancellationRequested();
-            var use = DiskMeter.Measure(run, pod.Folder, pod.Launch.Template, default, countsProcesses ? ProcessesOf(pod) : 0);
-            used.Add(use with { Disk = new Bytes(Math.Max(0, use.Disk.Value - DroppedLogBytes(pod))) });
+            used.Add(pod.FinalUse ?? Measure(run, pod, countsProcesses));
         }
         return Task.FromResult<RuntimeUse?>(new RuntimeUse(DiskMeter.RoomOf(context.Root), used.DrainToImmutable()));
+    }
+
+    PodUse Measure(PodRun run, ProcessPod pod, bool countsProcesses)
+    {
+        var hasEnded = pod.Folder.Rests;
+        var use = DiskMeter.Measure(run, pod.Folder, pod.Launch.Template, default, countsProcesses ? ProcessesOf(pod) : 0);
+        use = use with { Disk = new Bytes(Math.Max(0, use.Disk.Value - DroppedLogBytes(pod))) };
+        if (hasEnded) pod.FinalUse = use;
+        return use;
     }
 
     /// <summary>A log's length includes the hole at its start and what is kept for slow readers. The pod pays for neither.</summary>

@@ -89,7 +89,7 @@ sealed class PodAdopter(ProcessContext context, PodRemover remover, ContainerLiv
             }
             else
             {
-                var exit = await process.EndAsync(context.Watcher, context.Logs).ConfigureAwait(false);
+                var exit = await process.EndAsync(context.Watcher, context.Logs, context.Leftovers).ConfigureAwait(false);
                 process.MarkReported();
                 survivors.Add(new SurvivingContainer(spec.Name, start.Attempt, start.At, exit.Code)
                 {

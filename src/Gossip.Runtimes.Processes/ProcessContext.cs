@@ -61,6 +61,8 @@ sealed class ProcessContext : IDisposable
     /// </summary>
     public SemaphoreSlim Turns { get; } = new(2 * Environment.ProcessorCount);
 
+    public LeftoverCheck Leftovers { get; } = new();
+
     /// <exception cref="StartError">It was uninstalled while isolated pods ran.</exception>
     public string Runc => Options.Runc ?? throw new StartError(StartError.NotFound, "this isolated pod needs `runc`; install runc");
 

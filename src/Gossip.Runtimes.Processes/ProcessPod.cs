@@ -27,6 +27,9 @@ sealed class ProcessPod(PodLaunch launch, string ip, PodFolder folder, PodSandbo
     /// <summary>The first process of the namespace that its containers share; null if each has its own.</summary>
     public int? SharedInit { get; set; }
 
+    /// <summary>What it takes of the disk once it has ended for good, so that a node need not keep walking many such pods.</summary>
+    public PodUse? FinalUse { get; set; }
+
     /// <summary>Null before they are open.</summary>
     public HostPorts? HostPorts { get; set; }
 

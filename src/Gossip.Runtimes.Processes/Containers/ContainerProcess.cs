@@ -86,7 +86,7 @@ sealed class ContainerProcess(
     }
 
     /// <summary>Waits for the command's end, then for the end of all that it left behind: nothing outlives a container.</summary>
-    public async Task<RecordedExit> EndAsync(ProcessWatcher watcher, LogWatcher logs)
+    public async Task<RecordedExit> EndAsync(ProcessWatcher watcher, LogWatcher logs, LeftoverCheck leftovers)
     {
         if (Image is { SharesPids: true })
         {
@@ -96,7 +96,9 @@ sealed class ContainerProcess(
             await KillAsync(watcher).ConfigureAwait(false);
         }
         if (first is { } leader) await watcher.EndOf(leader).ConfigureAwait(false);
-        await KillAsync(watcher).ConfigureAwait(false);
+        var mayHaveLeftovers = group is not null || first is null
+            || await leftovers.AreAnyAsync(first.Value, folder.Path).ConfigureAwait(false);
+        if (mayHaveLeftovers) await KillAsync(watcher).ConfigureAwait(false);
         if (log is not null) logs.Remove(log);
         return Exit = folder.ReadExit() ?? new RecordedExit(KilledCode, new WallTime(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()));
     }

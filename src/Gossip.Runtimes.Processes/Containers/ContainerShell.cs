@@ -8,7 +8,7 @@ using Gossip.Runtimes.Processes.Kernel;
 namespace Gossip.Runtimes.Processes.Containers;
 
 /// <summary>
-/// Starts a container as a child that outlives the node: <c>setsid</c> gives it a session of its own, and a small
+/// Starts a container as a child that outlives the node: it has a session of its own, and a small
 /// shell stays beside the command, because only a parent learns an exit code and the node may be gone by then. The
 /// shell survives the signals sent to its group and uses nothing but what is built into it.
 /// </summary>
@@ -17,28 +17,28 @@ static class ContainerShell
     public const string ShellPath = "/bin/sh";
 
     // Of the outer shell only: the command finds caught signals as they were, since it runs in a subshell. A pipe that is
-    // opened for both ways waits for nobody and never ends.
+    // opened for both ways waits for nobody and never ends. The variables have a prefix, or they would overwrite the command's own.
     const string Record = """
-        folder=$1 attempt=$2 input=$3 lease=$4 members=$5
-        shift 5
+        gossip_folder=$1 gossip_attempt=$2 gossip_input=$3 gossip_lease=$4 gossip_members=$5 gossip_score=$6
+        shift 6
         umask 077
         trap : HUP INT QUIT TERM USR1 USR2 ALRM PIPE
-        read -r boot </proc/sys/kernel/random/boot_id
-        read -r self </proc/$$/stat
-        printf '%s\n%s\n%s\n' "$attempt" "$boot" "$self" >"$folder/pid" || exit 126
-        exec <>"$input" 3>>"$folder/log"
-        kill_group() { while read -r member; do kill -KILL "$member"; done <"$members"; } 2>/dev/null
+        read -r gossip_boot </proc/sys/kernel/random/boot_id
+        read -r gossip_self </proc/$$/stat
+        printf '%s\n%s\n%s\n' "$gossip_attempt" "$gossip_boot" "$gossip_self" >"$gossip_folder/pid" || exit 126
+        exec <>"$gossip_input" 3>>"$gossip_folder/log"
+        kill_group() { while read -r member; do kill -KILL "$member"; done <"$gossip_members"; } 2>/dev/null
 
         """;
 
     // With stdinOnce the command only reads the pipe. The end for writing is held by a copy of the shell, until a line arrives in a second
     // pipe: from the node when the first client has ended its input, or from this shell when the container has ended.
     const string InputOnce = """
-        if [ -p "$input.end" ]; then
-          exec 6<>"$input" 7<>"$input.end" <"$input"
+        if [ -p "$gossip_input.end" ]; then
+          exec 6<>"$gossip_input" 7<>"$gossip_input.end" <"$gossip_input"
           ( exec >/dev/null 2>&1 3>&-; read -r _ <&7 ) &
           exec 6>&- 7>&-
-          trap '[ ! -p "$input.end" ] || echo 1<>"$input.end"' EXIT
+          trap '[ ! -p "$gossip_input.end" ] || echo 1<>"$gossip_input.end"' EXIT
         fi
 
         """;
@@ -46,7 +46,10 @@ static class ContainerShell
     // Of a singleton: a process beside the command that goes by the machine's clock and kills all of the container when its lease
     // is over, also while the node is paused or gone. It is deaf to SIGTERM, and holds none of the shell's outputs open. SIGUSR2 ends it.
     const string Guard = """
-        leased() { read -r until 2>/dev/null <"$lease" && read -r up _ </proc/uptime && [ "${up%.*}${up#*.}" -lt "$until" ]; }
+        leased() {
+            read -r gossip_until 2>/dev/null <"$gossip_lease" && read -r gossip_up gossip_idle </proc/uptime &&
+                [ "${gossip_up%.*}${gossip_up#*.}" -lt "$gossip_until" ]
+        }
         leased || { echo 'its lease is over' >&2; exit 125; }
         (
             trap '' HUP INT QUIT TERM USR1 ALRM PIPE
@@ -57,7 +60,7 @@ static class ContainerShell
             read -r me _ </proc/self/stat
             for round in 1 2 3; do
                 kill_group
-                for process in $(grep -lsF "GOSSIP_CONTAINER=$folder" /proc/[0-9]*/environ); do
+                for process in $(grep -lsF "GOSSIP_CONTAINER=$gossip_folder" /proc/[0-9]*/environ); do
                     process=${process#/proc/} process=${process%/environ}
                     [ "$process" = "$me" ] || [ "$process" = "$$" ] || kill -KILL "$process" # the shell writes down the end
                 done
@@ -72,7 +75,7 @@ static class ContainerShell
     // ("Terminated") do not.
     const string RunPlain = """
         exec >/dev/null 2>&1
-        (umask 022; exec "$@" >&3 2>&3 3>&-)
+        (umask 022; [ -z "$gossip_score" ] || echo "$gossip_score" >/proc/self/oom_score_adj; exec "$@" >&3 2>&3 3>&-)
         code=$?
 
         """;
@@ -85,7 +88,7 @@ static class ContainerShell
         code=$(umask 022; { "$@" 4>&3 3>&1 >&5 5>&- || kill_group; } | head -c 3)
         case $code in '' | *[!0-9]*) code=137 ;; esac
         kill_group
-        [ -z "$lease" ] || { kill -USR2 0; wait; } # the guard; the container is not in this group
+        [ -z "$gossip_lease" ] || { kill -USR2 0; wait; } # the guard; the container is not in this group
 
         """;
 
@@ -93,7 +96,7 @@ static class ContainerShell
     // is killed, so is the container, before the guard is.
     const string RunImage = RunPlain + """
         kill_group
-        [ -z "$lease" ] || { kill -USR2 0; wait; }
+        [ -z "$gossip_lease" ] || { kill -USR2 0; wait; }
 
         """;
 
@@ -106,7 +109,7 @@ static class ContainerShell
         """;
 
     const string Conclude = """
-        printf '%s\n' "$code" >"$folder/exit"
+        printf '%s\n' "$code" >"$gossip_folder/exit"
         exit "$code"
         """;
 
@@ -134,12 +137,13 @@ static class ContainerShell
     /// <param name="words">The program by its full path, and its arguments.</param>
     /// <param name="input">What it reads.</param>
     /// <param name="lease">The file that says until when it may live; empty for as long as it likes.</param>
+    /// <param name="oomScore">Of the command, which would otherwise inherit the node's.</param>
     /// <exception cref="StartError">The command cannot run here.</exception>
     /// <exception cref="IOException">What it needs cannot be made, now.</exception>
     public static Task StartPlainAsync(
         ContainerFolder folder, int attempt, IEnumerable<string> words, string directory, string input,
-        Dictionary<string, string> variables, string lease) =>
-        StartAsync(folder, attempt, words, directory, input, variables, lease, members: "", RunPlain);
+        Dictionary<string, string> variables, string lease, int oomScore) =>
+        StartAsync(folder, attempt, words, directory, input, variables, lease, members: "", RunPlain, oomScore);
 
     /// <inheritdoc cref="StartPlainAsync"/>
     /// <param name="words">What makes the container, and passes on two descriptors: 3 for the exit code, 4 for the log.</param>
@@ -164,11 +168,12 @@ static class ContainerShell
 
     static async Task StartAsync(
         ContainerFolder folder, int attempt, IEnumerable<string> words, string directory, string input,
-        Dictionary<string, string> variables, string lease, string members, string run)
+        Dictionary<string, string> variables, string lease, string members, string run, int? oomScore = null)
     {
         var isIsolated = run == RunIsolated;
-        var start = new ProcessStartInfo(Setsid!)
+        var start = new ProcessStartInfo(ShellPath)
         {
+            StartDetached = true,
             WorkingDirectory = directory,
             UseShellExecute = false,
             RedirectStandardInput = true,
@@ -176,9 +181,10 @@ static class ContainerShell
             RedirectStandardError = true,
             ArgumentList =
             {
-                ShellPath, "-c", Record + InputOnce + (lease.Length > 0 ? Guard : "") + run + Conclude,
+                "-c", Record + InputOnce + (lease.Length > 0 ? Guard : "") + run + Conclude,
                 "gossip-container",
                 folder.Path, attempt.ToString(CultureInfo.InvariantCulture), input, lease, members,
+                oomScore?.ToString(CultureInfo.InvariantCulture) ?? "",
             },
         };
         foreach (var word in words) start.ArgumentList.Add(word);

@@ -32,11 +32,11 @@ static class PlainContainer
         System.IO.Directory.CreateDirectory(Path.GetDirectoryName(folder.WorkPath + spec.MessagePath)!);
         var command = CleanStart.Of([program, .. words[1..], .. ContainerShell.Arguments(spec, variables)], variables);
         await ContainerShell.StartPlainAsync(
-            folder, asked.Attempt, [.. WithOomScore(pod, spec), .. privileges, .. command], directory, folder.Input(spec), variables,
-            PodLease.Of(pod)).ConfigureAwait(false);
+            folder, asked.Attempt, [.. privileges, .. command], directory, folder.Input(spec), variables, PodLease.Of(pod),
+            OomScores.OfChild(pod.Launch.Template, spec)).ConfigureAwait(false);
     }
 
-    /// <summary>The words before a command that runc does not start, which would otherwise inherit the node's score.</summary>
+    /// <summary>The words before a command of <c>exec</c> that runc does not start, which would otherwise inherit the node's score.</summary>
     public static string[] WithOomScore(ProcessPod pod, ContainerSpec spec) =>
         [ContainerShell.ShellPath, "-c", SetScore, OomScores.OfChild(pod.Launch.Template, spec).ToString(CultureInfo.InvariantCulture)];
 

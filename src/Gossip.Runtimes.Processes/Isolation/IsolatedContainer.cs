@@ -20,18 +20,18 @@ static class IsolatedContainer
     // or it would not hear SIGTERM without having asked for it. Descriptor 3 is for the exit code, 4 is the log. What the shell has built
     // in ('true', 'echo') is not meant: a program of that name is.
     const string First = """
-        work=$1 program=$2
+        gossip_work=$1 gossip_program=$2
         shift 2
         fail() { echo "$2" >&2; printf %s "$1" >&3; exit "$1"; }
-        cd "$work" 2>/dev/null || fail 126 "workingDir '$work' is not a directory in the container"
+        cd "$gossip_work" 2>/dev/null || fail 126 "workingDir '$gossip_work' is not a directory in the container"
         find() (
           case $1 in */*) [ -e "$1" ] && echo "$1"; exit; esac
           IFS=:
           for folder in $PATH; do [ -x "$folder/$1" ] && [ ! -d "$folder/$1" ] && echo "$folder/$1" && exit; done
           exit 1
         )
-        found=$(find "$program") || fail 127 "'$program' was not found in the container (PATH is $PATH)"
-        [ -x "$found" ] && [ ! -d "$found" ] || fail 126 "'$found' is not a program that can be executed"
+        gossip_found=$(find "$gossip_program") || fail 127 "'$gossip_program' was not found in the container (PATH is $PATH)"
+        [ -x "$gossip_found" ] && [ ! -d "$gossip_found" ] || fail 126 "'$gossip_found' is not a program that can be executed"
         trap : HUP INT QUIT TERM USR1 USR2 ALRM PIPE
         echo ready
         exec >/dev/null 2>&1

@@ -108,12 +108,13 @@ static class ProcessTable
     }
 
     /// <summary>Every living process with the value of one of its variables: one pass finds the members of all families.</summary>
-    public static List<(ProcessStat Process, string? Value)> WithVariable(string name)
+    /// <param name="since">Leaves out those that started earlier, in clock ticks.</param>
+    public static List<(ProcessStat Process, string? Value)> WithVariable(string name, ulong since = 0)
     {
         var all = new List<(ProcessStat, string?)>();
         foreach (var folder in Directory.EnumerateDirectories("/proc"))
             if (int.TryParse(Path.GetFileName(folder.AsSpan()), NumberStyles.None, CultureInfo.InvariantCulture, out var pid)
-                && Find(pid) is { IsAlive: true } stat)
+                && Find(pid) is { IsAlive: true } stat && stat.StartTime >= since)
                 all.Add((stat, Variables(pid).GetValueOrDefault(name)));
         return all;
     }
