@@ -132,14 +132,15 @@ public abstract class PodProcessContract : PodAccessContract
         Assert.Equal("hi\n", await LogAsync(launch.Pod, "main"));
     }
 
-    /// <summary>A shell between the node and the program would drop such names.</summary>
+    /// <summary>A shell between the node and the program would drop some names, and overwrite those of its own variables.</summary>
     [Fact]
     public async Task Programs_get_variables_of_any_name_also_those_run_beside()
     {
         const string Tell = @"tr '\0' '\n' </proc/self/environ; echo told";
+        string[] names = ["log-level", "input", "folder", "program", "attempt", "work"];
         var launch = Launch(Shell("main", Tell + "; sleep 1000") with
         {
-            Environment = [new("http.port", "80 81", null), new("log-level", "debug", null)],
+            Environment = [new("http.port", "80 81", null), .. names.Select(name => new EnvironmentVariable(name, "mine", null))],
         });
         await PrepareAsync(launch);
         await StartAsync(launch);
@@ -150,7 +151,7 @@ public abstract class PodProcessContract : PodAccessContract
         foreach (var told in (string[])[said, System.Text.Encoding.UTF8.GetString(beside.ToArray())])
         {
             Assert.Contains("http.port=80 81\n", told, StringComparison.Ordinal);
-            Assert.Contains("log-level=debug\n", told, StringComparison.Ordinal);
+            Assert.All(names, name => Assert.Contains($"{name}=mine\n", told, StringComparison.Ordinal));
             Assert.Contains($"HOSTNAME={launch.Name}\n", told, StringComparison.Ordinal);
         }
     }
