@@ -9,7 +9,7 @@ namespace Gossip.Docs.Tests;
 public sealed partial class OptionsPageTests
 {
     static readonly string[] Rows = File.ReadAllText(Path.Combine(Page.Root, "docs/reference/options.md"))
-        .Split("\n## ")[0].Split('\n').Where(line => line.StartsWith("| `", StringComparison.Ordinal)).ToArray();
+        .Split("\n## ")[0].Split('\n').Where(IsOptionRow).ToArray();
 
     [Fact]
     public void The_page_lists_every_option() =>
@@ -31,6 +31,9 @@ public sealed partial class OptionsPageTests
     [Fact]
     public void An_option_for_code_says_so_when_it_is_in_configuration() => Assert.All(Rows.Where(IsCodeOnly).SelectMany(NamesIn), name =>
         Assert.Equal([$"{name}: this option can be set only in code"], Read((name, "x")).ConfigurationFaults));
+
+    // The table also has methods, which it writes with their parameters.
+    static bool IsOptionRow(string line) => line.StartsWith("| `", StringComparison.Ordinal) && !line.Split('|')[1].Contains('(');
 
     static bool IsCodeOnly(string row) => row.Contains("Set in code.", StringComparison.Ordinal);
 

@@ -26,7 +26,7 @@ public class VisibleTypesTests
         "IDurableState", "StateBatch", "StateError", "StateException", "PlacementOptions", "SingletonOptions", "IGossipBackup",
         "BackupSummary", "QueueName", "IQueueName", "EnqueueContext", "ISeedSource", "SeedHost",
         "PodKind", "PodKindOptions", "PodBuilder", "Bid",
-        "IGossipHost",
+        "IGossipHost", "IGossipPods", "PodHandle", "PodInfo", "PodState", "PodEndpoint", "PodExit", "PodExitCause", "PodEndedException",
     ];
 
     // These are in signatures, but a user never writes their names.
