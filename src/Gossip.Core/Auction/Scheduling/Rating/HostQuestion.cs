@@ -1,7 +1,6 @@
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables.Instances;
-using Gossip.Core.Templates;
 
 namespace Gossip.Core.Scheduling;
 
