@@ -277,6 +277,7 @@ static class WireSamples
         ("Summary \"round\"", new RoundSummary(Run, Node, 2, 5, 2, Node, new Stamp(8),
             [new RoundAnswer(Node, 710, "") { Parts = Parts },
             new RoundAnswer(Node, 1, "warmth 500") { Evicts = new PreemptionCost(1, 1000, 0, 2, Stamp.Zero) },
+            new RoundAnswer(Node, 2, "") { HostBid = -5 },
             new RoundAnswer(Node, -1, "full")]).Cell.ToArray()),
         ("Summary \"round\"",
         new RoundSummary(Run, Node, 2, 5, 0, NodeId.None, new Stamp(8), [], "gang a needs 2 together, 1 fit").Cell.ToArray()),
