@@ -6,6 +6,7 @@ using Gossip.Core.Scheduling.Filters;
 using Gossip.Core.Tables;
 using Gossip.Core.Tables.Topology;
 using Gossip.Core.Turns;
+using Gossip.Core.Upgrades;
 using Gossip.Core.Wire;
 
 namespace Gossip.Core.Scheduling;
@@ -18,7 +19,7 @@ namespace Gossip.Core.Scheduling;
 /// Inputs: <see cref="BidRequest"/>, <see cref="AwardRequest"/>. Outputs: <see cref="BidResponse"/>, <see cref="AwardResponse"/>,
 /// <see cref="RatingsDone"/>, <see cref="HostQuestion"/>, placement rows, capacity.
 /// </remarks>
-sealed class Bidder : INodePart, IReportObserver, ICommandStep
+sealed class Bidder : INodePart, IReportObserver, IMemberObserver, ICommandStep
 {
     readonly SlotTable slots;
     readonly OwnRoom room;
@@ -26,6 +27,8 @@ sealed class Bidder : INodePart, IReportObserver, ICommandStep
     readonly OpenBids open = new();
     readonly BidMaker bids;
     readonly AwardTaker awards;
+    readonly IMemberList members;
+    readonly SchedulingRules rules;
     readonly Ratings ratings;
     readonly Reservations reservations;
     readonly FreedCapacity freed;
@@ -36,6 +39,8 @@ sealed class Bidder : INodePart, IReportObserver, ICommandStep
     {
         this.slots = slots;
         this.room = room;
+        this.members = members;
+        this.rules = rules;
         node = new OwnNode(config, slots, placed, typical, room);
         var objections = new Objections(slots, members, room, ring, open);
         var sleeping = new SleepingNeighbours(slots, placed, members);
@@ -46,7 +51,7 @@ sealed class Bidder : INodePart, IReportObserver, ICommandStep
         freed = new FreedCapacity(room, reservations, pods, ring, members, outbox);
         bids = new BidMaker(rules, slots, room, node, open, objections, precedence, preemptions, sleeping, ratings, reservations, outbox);
         awards = new AwardTaker(config, slots, writer, room, node, open, objections, preemptions, reservations, outbox);
-        room.Capacity.RuleBits = rules.RuleBits;
+        room.Capacity.RuleBits = RuleBitsToAnnounce();
     }
 
     /// <summary>For checkers.</summary>
@@ -66,6 +71,22 @@ sealed class Bidder : INodePart, IReportObserver, ICommandStep
         bids.RespondToParked(turn);
         reservations.Refresh(turn);
         freed.OnSettled(turn);
+    }
+
+    public void OnMember(in MemberChange change, Turn turn)
+    {
+        if (!rules.JudgesEveryPod || !change.ChangesLiveness && change.Before?.Release == change.After?.Release) return;
+        var bits = RuleBitsToAnnounce();
+        if (bits == room.Capacity.RuleBits) return;
+        room.Capacity.RuleBits = bits;
+        room.Capacity.Changed(turn);
+    }
+
+    /// <summary>Filters and scores exist in 0.6.0 too, so they alone must not make its nodes report newer data during an upgrade.</summary>
+    ushort RuleBitsToAnnounce()
+    {
+        var areAllCurrent = members.Live.Length > 1 && members.Live.ToArray().All(member => Gates.ReadsRatings(member.Release));
+        return areAllCurrent ? rules.RuleBits : (ushort)(rules.RuleBits & ~RuleNames.AllPods);
     }
 
     public void OnReport(PodReport report, Turn turn)

@@ -4,6 +4,7 @@ using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
 using Gossip.Core.Tables.Topology;
+using Gossip.Core.Upgrades;
 
 namespace Gossip.Core.Scheduling;
 
@@ -35,11 +36,17 @@ sealed class RoundPlanner(
         var timeouts = RoundTimeouts.Of(timings, members, lotsByNode.Keys, due.Sum(lot => lot.Pods.Count), slowdown);
         var requests = lotsByNode.OrderBy(asked => asked.Key.Value).ToDictionary(
             asked => asked.Key,
-            asked => new NodeRequest(
-                members.Find(asked.Key)!.Address,
-                new BidRequest(number, timeouts.Validity, [.. asked.Value.Select(lot => lots[lot].Request)]) { AsksAgain = true },
-                [.. asked.Value]));
+            asked => RequestTo(members.Find(asked.Key)!, asked.Value));
         return new RoundPlan(number, due[0].Lot.Namespace, now.Monotonic, timeouts, lots, requests);
+
+        NodeRequest RequestTo(Member node, List<int> asked)
+        {
+            var isCurrent = Gates.ReadsRatings(node.Release);
+            var requested = asked.Select(lot => lots[lot].Request);
+            if (!isCurrent) requested = requested.Select(lot => lot with { RatedFor = TimeSpan.Zero, ReservedOn = NodeId.None });
+            var message = new BidRequest(number, timeouts.Validity, [.. requested]) { AsksAgain = isCurrent };
+            return new NodeRequest(node.Address, message, [.. asked]);
+        }
     }
 
     PlannedLot Plan(DueLot due, Siblings? siblings, int ofWorkload, bool sharesRound, LotSchedule schedule, Now now)

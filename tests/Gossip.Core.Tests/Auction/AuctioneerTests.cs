@@ -22,6 +22,20 @@ public class AuctioneerTests
     static RoundSummary Summary(TestNode node, int pod = 0) => node.Slots.Find(node.Pods[pod])!.Summary!;
 
     [Fact]
+    public void A_node_of_0_6_gets_its_request_in_the_form_that_it_knows()
+    {
+        var node = new TestNode(nodes: 4).Start();
+        var old = node.Others[0];
+        node.Respond(node.Requests(), TestRounds.Full);
+        node.Change(old, member => member with { Release = "0.6.0" });
+
+        var requests = node.NextRequests(TimeSpan.FromSeconds(1));
+
+        Assert.Equal([old], requests.Where(request => !request.Message.AsksAgain).Select(request => request.To));
+        Assert.Equal(NodeId.None, requests.Single(request => request.To == old).Message.Lots[0].ReservedOn);
+    }
+
+    [Fact]
     public void The_best_bid_is_awarded_once_all_have_responded()
     {
         var node = new TestNode().Start();

@@ -22,11 +22,11 @@ readonly record struct BidRequest(ulong Round, TimeSpan Validity, ImmutableArray
 
     public static void Write(ref MessagePackWriter writer, in BidRequest message)
     {
-        writer.WriteArrayHeader(Fields + 1);
+        writer.WriteArrayHeader(message.AsksAgain ? Fields + 1 : Fields);
         writer.Write(message.Round);
         writer.Write(Math.Min((ulong)message.Validity.TotalMilliseconds, MaxValidityMilliseconds));
         AuctionCodec.WriteList(ref writer, message.Lots, RequestedLot.Write);
-        writer.Write(message.AsksAgain);
+        if (message.AsksAgain) writer.Write(true);
     }
 
     public static BidRequest Read(ref MessagePackReader reader)

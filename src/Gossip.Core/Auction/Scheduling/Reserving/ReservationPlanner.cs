@@ -2,6 +2,7 @@ using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Scheduling.Filters;
 using Gossip.Core.Tables;
+using Gossip.Core.Upgrades;
 
 namespace Gossip.Core.Scheduling;
 
@@ -64,7 +65,7 @@ sealed class ReservationPlanner(SlotTable slots, IMemberList members, Hearsay he
         foreach (var member in members.Live)
         {
             var isLargeEnough = ResourceFilter.Fits(pod.Requests with { Extended = [] }, member.Card.Allocatable);
-            if (!isLargeEnough || slot.HasHomeOtherThan(member.Id)) continue;
+            if (!isLargeEnough || slot.HasHomeOtherThan(member.Id) || !Gates.ReadsRatings(member.Release)) continue;
             var facts = hearsay.Of(member, default);
             if (whyNot?.Invoke(member.Id) is not null || !Filtering.PassesFixed(pod, facts)) continue;
             var lacks = Load.Of(pod.Requests).Above(Load.Of(facts.Free)).SharesOf(Load.Of(facts.Allocatable)).Max;
