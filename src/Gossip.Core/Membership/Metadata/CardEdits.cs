@@ -1,3 +1,5 @@
+using Gossip.Core.Wire;
+
 namespace Gossip.Core.Membership;
 
 /// <summary>Changes to the metadata of a node that runs. Each returns null if the result would be too large.</summary>
@@ -24,7 +26,9 @@ static class CardEdits
         if (value is null) return without;
 
         var labelled = without with { Labels = without.Labels.With(Labels.Of((name, value))) };
-        if (CardCodec.Fits(labelled)) return labelled;
+
+        // A label's name may be longer than peers accept in the metadata.
+        if (name.Length <= Limits.Name && CardCodec.Fits(labelled)) return labelled;
         if (IsNeededAtOnce(name) && Shrink(labelled) is { } shrunk) return shrunk;
 
         // A host must always be able to cordon itself, so that label may pass the limit.

@@ -1,4 +1,5 @@
 using Gossip.Core.Templates;
+using Gossip.Core.Wire;
 
 namespace Gossip.Node.Workloads;
 
@@ -16,7 +17,7 @@ static class ResourceName
     {
         if (BuiltIn.Contains(name, StringComparer.OrdinalIgnoreCase))
             return $"'{name}' is a built-in resource; use the parameters cpu and memory, or the option Resources";
-        if (name is null || !NameGrammar.IsLabelKey(InFull(name)))
+        if (name is null || name.Length > Limits.Name || !NameGrammar.IsLabelKey(InFull(name)))
             return $"'{name}' is not a resource name, such as licence or example.com/licence";
         var isInRange = amount is >= 0 and <= Resources.Greatest;
         return isInRange ? null : FormattableString.Invariant($"{amount} of {name} is not an amount; use 0 to 2^53");

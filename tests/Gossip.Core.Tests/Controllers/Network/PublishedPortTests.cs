@@ -2,6 +2,7 @@ using Gossip.Core.Membership;
 using Gossip.Core.Network;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Core.Templates;
 using Gossip.Core.Tests.Tables;
 using static Gossip.Core.Tests.Tables.TestCluster;
 
@@ -106,5 +107,18 @@ public class PublishedPortTests
             new ObjectName("NetworkPolicy", "default", "closed"), Field("spec.podSelector", "{}"),
             Field("spec.policyTypes", """["Egress"]"""));
         Assert.Equal("", Plan.DockerPeers[0].Servers);
+    }
+
+    [Fact]
+    public void An_ingress_policy_guards_a_free_port_like_a_host_port()
+    {
+        cluster.Create("game", 1, """{"spec":{"containers":[{"name":"game","image":"game"}]}}""");
+        var address = $"{Plan.Ranges.Pods[3]}";
+        var game = cluster.Wanted.Single(slot => slot.Workload.Name == "game");
+        cluster.Admit(game, "n0", status: status => status with { Ip = address, Ports = [new("game", 20_001, PortProtocol.Udp)] });
+
+        cluster.Create(new ObjectName("NetworkPolicy", "default", "closed"), Field("spec.podSelector", "{}"));
+
+        Assert.Equal([8001, 8002, 20_001], Plan.HostPorts.Select(port => (int)port.Port).Order());
     }
 }

@@ -95,6 +95,17 @@ public sealed class HostControlTests
     }
 
     [Fact]
+    public void A_label_with_the_longest_name_reaches_every_node()
+    {
+        var name = $"{string.Join('.', Enumerable.Repeat(new string('a', 60), 4))}/{new string('b', 20)}";
+
+        Ask(1, new SetOwnLabel(name, "c"));
+
+        cluster.Run(3);
+        Assert.All(SeenByAll(1), node => Assert.Equal("c", node.Labels[name]));
+    }
+
+    [Fact]
     public void What_does_not_fit_is_rejected_and_changes_nothing()
     {
         FillUntilRejected(index => new SetOwnOffer(null, null, new ExtendedResource($"example.com/resource-{index}", 1)));

@@ -63,10 +63,13 @@ sealed class ScriptedRuntime : IPodRuntime
         Reports!.Report(new PodStopped(pod));
     }
 
+    public string ExecOutput { get; init; } = "";
+
     public async Task<int> ExecAsync(
         PodRun pod, string container, ImmutableArray<string> command, PodConsole console, CancellationToken cancel)
     {
         await DoAsync($"exec {container}", cancel);
+        await console.Output.WriteAsync(System.Text.Encoding.UTF8.GetBytes(ExecOutput), cancel);
         return 0;
     }
 

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
+using Gossip.Core.Templates;
 using Gossip.Kubernetes.Tests.Fakes;
 
 namespace Gossip.Kubernetes.Tests.Api;
@@ -138,6 +139,28 @@ public class PodStatusTests
             (initialized, ready, ready), (Condition(pod, "Initialized"), Condition(pod, "Ready"), Condition(pod, "ContainersReady")));
         Assert.Equal("True", Condition(pod, "PodScheduled"));
         Assert.Equal(life == "done" ? "False" : "True", Condition(pod, "PodReadyToStartContainers"));
+    }
+
+    [Fact]
+    public async Task A_condition_names_the_free_ports()
+    {
+        await using var served = await ServeAsync(told => Life("runs", told) with
+        {
+            Ports = [new("game", 20_001, PortProtocol.Udp), new("admin", 20_002, PortProtocol.Tcp)],
+        });
+        var (_, pod) = await served.GetAsync($"{Pods}/p");
+        Assert.Equal("True  game=20001/UDP,admin=20002/TCP", Condition(pod, "gossip.dev/FreePorts"));
+    }
+
+    [Fact]
+    public async Task A_nodes_own_cordon_is_listed_and_leaves_the_spec_to_the_operator()
+    {
+        var cluster = new FakeCluster().WithNode("n1", "process", labels: Labels.Of(("gossip.dev/cordoned", "true")));
+        await using var served = await ServedCluster.StartAsync(cluster);
+        var (_, table) = await served.GetAsync("/api/v1/nodes/n1", Table);
+        var (_, node) = await served.GetAsync("/api/v1/nodes/n1");
+        Assert.Equal("Ready,SchedulingDisabled", (string)table["rows"]![0]!["cells"]![1]!);
+        Assert.Null(node["spec"]!["unschedulable"]);
     }
 
     [Fact]

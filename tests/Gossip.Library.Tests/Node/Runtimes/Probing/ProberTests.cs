@@ -139,11 +139,41 @@ public sealed class ProberTests : IAsyncDisposable
         Assert.Equal(new Outcome(false, ""), await ActAsync(new SleepAction(Long), TimeSpan.FromMilliseconds(1)));
     }
 
-    Task<Outcome> ActAsync(PodAction action, TimeSpan? within = null) => prober.ActAsync(
+    [Theory, InlineData(20_001, true), InlineData(20_002, false)]
+    public async Task The_sockets_of_a_remote_container_are_listed_inside_it(ushort port, bool listens)
+    {
+        var remote = new ScriptedRuntime { ExecOutput = "  sl  local_address rem_address   st\n   0: 00000000:4E21 00000000:0000 07 0\n" };
+        remote.Let("exec main");
+
+        var outcome = await ActAsync(new ListenAction([new ChosenPort("game", port, PortProtocol.Udp)]), runtime: remote);
+
+        Assert.Equal(listens, outcome.Passed);
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_remote_container_that_cannot_list_its_sockets_is_called(bool isUdp)
+    {
+        var remote = new ScriptedRuntime();
+        remote.Let("exec main");
+        using var program = new Socket(AddressFamily.InterNetwork, isUdp ? SocketType.Dgram : SocketType.Stream, ProtocolType.Unspecified);
+        program.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        var port = (ushort)((IPEndPoint)program.LocalEndPoint!).Port;
+        var listen = new ListenAction([new ChosenPort("game", port, isUdp ? PortProtocol.Udp : PortProtocol.Tcp)]);
+
+        if (!isUdp) program.Listen();
+        Assert.True((await ActAsync(listen, runtime: remote)).Passed);
+
+        // It keeps the UDP port from other tests, and the kernel rejects datagrams from anybody but that peer.
+        if (isUdp) program.Connect(program.LocalEndPoint);
+        else program.Dispose();
+        Assert.False((await ActAsync(listen, runtime: remote)).Passed);
+    }
+
+    Task<Outcome> ActAsync(PodAction action, TimeSpan? within = null, ScriptedRuntime? runtime = null) => prober.ActAsync(
         new RunAction(
             new PodRun(new PodId(new Uid(1, 1), 0, 7), Epoch.First), "scripted", "main", 0, ActionPurpose.Liveness, action, "127.0.0.1",
             within ?? Long),
-        new ScriptedRuntime(), CancellationToken.None);
+        runtime ?? new ScriptedRuntime(), CancellationToken.None);
 
     async Task<ushort> ServeAsync(HttpProtocols protocols, RequestDelegate answer)
     {
