@@ -112,11 +112,12 @@ sealed class Swim : INodePart, IMemberList, IPiggyback, IReportObserver, ISendOb
     public bool ExpectsNewcomer(Instant now) => now < newcomer.Until && Find(newcomer.Node) is not { IsLive: true };
 
     public bool HasRejectedPeer(Instant now) => beliefs.Rejected.HasRecent(now);
-
     public bool IsSeed(NodeId node) => Gate.IsSeed(node);
 
     /// <summary>The capacity this node last announced; at first, all that its card allows.</summary>
     public Capacity OwnCapacity => beliefs.Own.Capacity;
+
+    public void Redeclare(NodeCard card, Turn turn) => beliefs.Redeclare(card, turn.Now);
 
     public ReadOnlySpan<MessageKind> Messages =>
     [
@@ -147,9 +148,6 @@ sealed class Swim : INodePart, IMemberList, IPiggyback, IReportObserver, ISendOb
         reunion.Greet(turn);
         reunion.Join(turn);
     }
-
-    /// <summary>Replaces this node's metadata.</summary>
-    public void Redeclare(NodeCard card, Turn turn) => beliefs.Redeclare(card, turn.Now);
 
     /// <summary>Begins to probe, to gossip, and to join through the seeds.</summary>
     public void Start(Turn turn)

@@ -103,11 +103,7 @@ sealed class RunningNode
             claims = new ClaimSweeper(Folder, Loop, facts.Note);
             driver = network is null ? null : new NetworkDriver(Loop, network, Traffic, options);
             var kills = new OomKills(Loop);
-            runtimes = new RuntimeHost(own, kills, app.Logger, driver is null ? null : driver.IsolateAsync)
-            {
-                Time = app.Time,
-                IsInSandbox = app.Sandbox is not null,
-            };
+            runtimes = CreateRuntimeHost(own, kills);
             usage = new UsageHistory(own, runtimes.ExternalPods);
             Readings = new MetricReader(Loop, Traffic, new PodCalls(OpenSessionAsync), options.MetricsApi, note);
             var handler = CreateHandler(new NodeMetrics(Name, meter, own, kills, LookAsync));
@@ -145,6 +141,13 @@ sealed class RunningNode
             .First(node => node.Member.Name == Name).Member.Card.ApiUrl,
         Ask = (request, cancel) => Loop!.AskAsync(request, cancel),
     };
+
+    RuntimeHost CreateRuntimeHost(List<IPodRuntime> own, IPodReports reports) =>
+        new(own, reports, app.Logger, driver is null ? null : driver.IsolateAsync)
+        {
+            Time = app.Time,
+            IsInSandbox = app.Sandbox is not null,
+        };
 
     WorkRunner CreateRunner() => new(Name, app, meter)
     {
