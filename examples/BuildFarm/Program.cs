@@ -24,6 +24,3 @@ app.MapPut("/stores/{pipeline}", async (string pipeline, IGossipPods pods, Cance
     $"http://{(await pods.ClaimAsync(ArtifactStore.Kind, pipeline, gone)).Endpoint("http")}/");
 app.MapPost("/drain", (IGossipHost host, CancellationToken gone) => host.DrainAsync(gone));
 app.Run();
-
-/// <summary>Internal, so that a test project can reference this app beside another.</summary>
-internal sealed partial class Program;

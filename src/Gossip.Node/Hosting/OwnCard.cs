@@ -23,7 +23,8 @@ static class OwnCard
     {
         var oci = own.Where(runtime => runtime.Classes[0] == RuntimeNames.Oci).ToList();
         var names = own.Except(oci).SelectMany(runtime => runtime.Classes)
-            .Concat(options.Workloads.Keys.Concat(Pods.PoolDeclaration.NamesOf(options)).Select(name => $"{RuntimeNames.InProcess}/{name}"));
+            .Concat(options.Workloads.Keys.Concat(Pods.PoolDeclaration.NamesOf(options))
+                .Select(name => $"{RuntimeNames.InProcess}/{name}"));
         var card = new NodeCard(
             node.Name, node.Address, Labels.Empty, [], resources,
             [.. names.Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)], options.ApiUrl)

@@ -36,7 +36,7 @@ static class PlainContainer
             OomScores.OfChild(pod.Launch.Template, spec)).ConfigureAwait(false);
     }
 
-    /// <summary>The words before a command of <c>exec</c> that runc does not start, which would otherwise inherit the node's score.</summary>
+    /// <summary>The words before a command of <c>exec</c> that runc does not start, or it would inherit the node's score.</summary>
     public static string[] WithOomScore(ProcessPod pod, ContainerSpec spec) =>
         [ContainerShell.ShellPath, "-c", SetScore, OomScores.OfChild(pod.Launch.Template, spec).ToString(CultureInfo.InvariantCulture)];
 

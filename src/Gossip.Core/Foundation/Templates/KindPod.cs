@@ -1,10 +1,6 @@
-using System.Security.Cryptography;
-using System.Text;
-using Gossip.Core.Primitives;
-
 namespace Gossip.Core.Templates;
 
-/// <summary>The name, label and annotations of a bare Pod that a host app has started with <c>IGossipPods</c>.</summary>
+/// <summary>The label and annotations of a bare Pod that a host app has started with <c>IGossipPods</c>.</summary>
 static class KindPod
 {
     public const string Namespace = "default";
@@ -31,16 +27,7 @@ static class KindPod
     public const int MaxIdBytes = 1024;
     public const int MaxArgumentBytes = 16 << 10;
 
-    const int HashBytes = 10;
-
     public static string? KindOf(PodTemplate pod) => pod.Labels[KindLabel];
 
     public static bool IsWarm(PodTemplate pod) => pod.Annotations[PoolAnnotation] is not null;
-
-    /// <summary>The hash is cryptographic, because an id may come from a user, who must not be able to name another's pod.</summary>
-    public static ObjectName NameOf(string kind, string id)
-    {
-        var hash = SHA256.HashData(Encoding.UTF8.GetBytes(id));
-        return new ObjectName("Pod", Namespace, $"{kind}-{Convert.ToHexStringLower(hash, 0, HashBytes)}");
-    }
 }

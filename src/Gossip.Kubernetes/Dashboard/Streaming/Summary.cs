@@ -81,7 +81,7 @@ sealed class Summary(Visitor visitor, ClusterIndex first)
         var onThoseNodes = lostOrBack.Count == 0
             ? []
             : after.View.PodIndex.Placed.Where(pod => pod.Admissions.Any(held => lostOrBack.Contains(held.Node)));
-        var claimed = change.Names(PodClaim.Kind).SelectMany(claim => PodIds.ClaimedBy(claim, after.View));
+        var claimed = change.Names(Core.Kinds.PodClaimKind.Kind).SelectMany(claim => PodIds.ClaimedBy(claim, after.View));
         PodView[] pods = [.. change.Pods.Concat(onThoseNodes).Concat(claimed)];
 
         var owners = DashboardRoute.WorkloadKinds.SelectMany(kind => change.Names(kind.Kind)).Union(pods.Select(pod => pod.Owner));

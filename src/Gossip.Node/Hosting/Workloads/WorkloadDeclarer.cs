@@ -151,7 +151,8 @@ sealed partial class WorkloadDeclarer
             new CreateObject(declaration.ObjectName, declaration.ApiVersion, declaration.ToFields(stamps[declaration.Name])), cancel)
                 .ConfigureAwait(false);
         if (created is Refused { Because: not RefusedBecause.AlreadyExists } refused) Refused(declaration.Name, refused.Message);
-        else if (created is ObjectStored && declaration is Declaration { Workload.IsOnEveryHost: true }) DeclaredOnEveryHost(declaration.Name);
+        else if (created is ObjectStored && declaration is Declaration { Workload.IsOnEveryHost: true })
+            DeclaredOnEveryHost(declaration.Name);
         else if (created is ObjectStored && declaration is Declaration { Workload: { Instances: null } workload })
             Declared(declaration.Name, workload.Copies);
         return created is ObjectStored;

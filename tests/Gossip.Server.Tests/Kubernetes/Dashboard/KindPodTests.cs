@@ -15,12 +15,13 @@ public sealed class KindPodTests(TwoNodes nodes)
         await CreateAsync("warm", "");
         await page.WatchAsync(() => KindOf("started") == "build <b>main</b>" && KindOf("warm") == "build ");
         var node = nodes.Cluster[0];
-        var claim = Core.KindPods.PodClaim.NameOf(Core.Templates.KindPod.NameOf("build", "match"));
+        var claim = Core.KindPods.PodClaim.NameOf(Core.KindPods.PodIds.NameOf("build", "match"));
         await node.AskAsync(new Core.Requests.CreateObject(claim, "gossip.dev/v1",
             [new("spec.pod", "\"warm\""u8.ToArray()), new("spec.id", "\"match\""u8.ToArray())]));
 
         await page.WatchAsync(() => KindOf("warm") == "build match");
-        foreach (var name in (string[])["started", "warm"]) await node.AskAsync(new Core.Requests.DeleteObject(new("Pod", "default", name), null));
+        foreach (var name in (string[])["started", "warm"])
+            await node.AskAsync(new Core.Requests.DeleteObject(new("Pod", "default", name), null));
 
         string? KindOf(string name) => page.Pods.GetValueOrDefault($"default/{name}")?[8] is { } pair ? $"{pair[0]} {pair[1]}" : null;
 
