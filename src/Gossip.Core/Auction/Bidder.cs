@@ -75,7 +75,7 @@ sealed class Bidder : INodePart, IReportObserver, IMemberObserver, ICommandStep
 
     public void OnMember(in MemberChange change, Turn turn)
     {
-        if (!rules.JudgesEveryPod || !change.ChangesLiveness && change.Before?.Release == change.After?.Release) return;
+        if (!rules.JudgesEveryPod || !change.ChangesLiveness && ReadsRatings(change.Before) == ReadsRatings(change.After)) return;
         var bits = RuleBitsToAnnounce();
         if (bits == room.Capacity.RuleBits) return;
         room.Capacity.RuleBits = bits;
@@ -85,9 +85,11 @@ sealed class Bidder : INodePart, IReportObserver, IMemberObserver, ICommandStep
     /// <summary>Filters and scores exist in 0.6.0 too, so they alone must not make its nodes report newer data during an upgrade.</summary>
     ushort RuleBitsToAnnounce()
     {
-        var areAllCurrent = members.Live.Length > 1 && members.Live.ToArray().All(member => Gates.ReadsRatings(member.Release));
+        var areAllCurrent = members.Live.Length > 1 && members.Live.ToArray().All(ReadsRatings);
         return areAllCurrent ? rules.RuleBits : (ushort)(rules.RuleBits & ~RuleNames.AllPods);
     }
+
+    static bool ReadsRatings(Member? member) => member is not null && Gates.ReadsRatings(member.Release);
 
     public void OnReport(PodReport report, Turn turn)
     {
