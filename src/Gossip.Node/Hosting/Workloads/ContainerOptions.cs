@@ -104,7 +104,9 @@ public sealed class ContainerOptions : WorkloadOptions
     /// Has its host choose a free port, and publish it at the host's address. The program reads the number from the variable
     /// <c>PORT_NAME</c> or from <see cref="PodBuilder.Port"/>, and must listen on it on all addresses. It is ready once it does.
     /// </summary>
-    /// <param name="name">At most 15 lower-case letters, digits and hyphens. <c>admin-api</c> gives <c>PORT_ADMIN_API</c>.</param>
+    /// <param name="name">
+    /// At most 15 lower-case letters, digits and hyphens, with at least one letter. <c>admin-api</c> gives <c>PORT_ADMIN_API</c>.
+    /// </param>
     /// <param name="protocol">TCP or UDP.</param>
     public ContainerOptions WithFreePort(string name, ProtocolType protocol = ProtocolType.Tcp)
     {

@@ -30,7 +30,7 @@ sealed class FreePortList
         {
             if (!NameGrammar.IsPortName(name))
                 yield return $"WithFreePort: '{name}' is not a port name, such as game or admin-api; "
-                    + $"use at most {FreePort.MaxNameLength} lower-case letters, digits and hyphens";
+                    + $"use at most {FreePort.MaxNameLength} lower-case letters, digits and single inner hyphens, with at least one letter";
             if (protocol is not (ProtocolType.Tcp or ProtocolType.Udp)) yield return $"WithFreePort: {protocol} is neither Tcp nor Udp";
             if (variables.Contains(FreePort.VariableOf(name)))
                 yield return $"WithEnvironment: {FreePort.VariableOf(name)} holds the free port '{name}'; rename one of them";
