@@ -120,6 +120,17 @@ public abstract class PodProcessContract : PodAccessContract
         Assert.Equal("hello you||\n", await LogAsync(launch.Pod, "main"));
     }
 
+    [Fact]
+    public async Task Opening_an_output_by_its_name_keeps_the_log_so_far()
+    {
+        var launch = Launch(Shell("main", "echo one; echo two >/dev/stdout; echo three | tee /dev/stdout; echo four >/dev/stderr"));
+        await PrepareAsync(launch);
+        await StartAsync(launch);
+        await Reports.Await<ContainerExited>();
+
+        Assert.Equal("one\ntwo\nthree\nthree\nfour\n", await LogAsync(launch.Pod, "main"));
+    }
+
     /// <summary>Shells have an echo of their own, and say so when they are asked where it is.</summary>
     [Fact]
     public async Task A_command_that_shells_have_built_in_is_the_program_of_that_name()

@@ -11,6 +11,7 @@ namespace Gossip.Runtimes.Processes.Containers;
 /// What is kept of a container: <c>pid</c> (attempt, boot id of the machine, the first process's line of /proc) and
 /// <c>exit</c> (the code), both written by the container's own shell; <c>log</c>, what it said, with <c>times</c>, when,
 /// and both of the attempt before as <c>*.previous</c>; <c>work</c>, where it runs unless its manifest says otherwise;
+/// <c>root</c>, a plain process's mounts; <c>copier</c>, the pid of its <see cref="LogCopier"/>;
 /// <c>stdin</c>, a pipe, when the manifest wants one; <c>message</c>, its last words, when it is isolated.
 /// </summary>
 /// <remarks>
@@ -31,6 +32,9 @@ sealed class ContainerFolder(string path)
     public string InputPath => System.IO.Path.Combine(path, "stdin");
     string InputEndPath => InputPath + ".end";
     public string WorkPath => System.IO.Path.Combine(path, "work");
+    public string RootPath => System.IO.Path.Combine(path, "root");
+    public string OutputPath => System.IO.Path.Combine(path, "output");
+    string CopierPath => System.IO.Path.Combine(path, "copier");
     string PidPath => System.IO.Path.Combine(path, "pid");
     string ExitPath => System.IO.Path.Combine(path, "exit");
 
@@ -71,6 +75,10 @@ sealed class ContainerFolder(string path)
         ReadLines(ExitPath, out var at) is [var code] && int.TryParse(code, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
             ? new RecordedExit(number, at)
             : null;
+
+    /// <summary>0 for an image's container, and for one that an earlier release started.</summary>
+    public int ReadCopier() =>
+        ReadLines(CopierPath, out _) is [var pid] && int.TryParse(pid, CultureInfo.InvariantCulture, out var number) ? number : 0;
 
     /// <summary>Makes room for the next attempt: the last one's output is kept, its end forgotten.</summary>
     public void Begin()

@@ -20,6 +20,7 @@ sealed class ContainerProcess(
     static readonly TimeSpan CommandPollInterval = TimeSpan.FromMilliseconds(5);
 
     readonly TaskCompletionSource reported = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    readonly int copier = folder.ReadCopier();
 
     public string Name => spec.Name;
     public int Attempt => attempt;
@@ -76,13 +77,14 @@ sealed class ContainerProcess(
 
     /// <summary>
     /// The oldest child of the container's shell that runs another program. The shell's other children are copies of itself, such as a
-    /// singleton's guard, and orphans of the command. Nothing is recorded, so this also works for containers of earlier releases.
+    /// singleton's guard, the log's copier, and orphans of the command. This also works for containers of earlier releases.
     /// </summary>
     ProcessStat? FindCommand()
     {
         if ((group is not null ? group.First : SessionStillOurs() ? first!.Value.Pid : null) is not { } shell) return null;
         var script = ProcessTable.CommandLine(shell);
-        return ProcessTable.Oldest(ProcessTable.Children(shell).Where(child => ProcessTable.CommandLine(child.Pid) != script));
+        return ProcessTable.Oldest(
+            ProcessTable.Children(shell).Where(child => child.Pid != copier && ProcessTable.CommandLine(child.Pid) != script));
     }
 
     /// <summary>Waits for the command's end, then for the end of all that it left behind: nothing outlives a container.</summary>
@@ -97,8 +99,9 @@ sealed class ContainerProcess(
         }
         if (first is { } leader) await watcher.EndOf(leader).ConfigureAwait(false);
         var mayHaveLeftovers = group is not null || first is null
-            || await leftovers.AreAnyAsync(first.Value, folder.Path).ConfigureAwait(false);
+            || await leftovers.AreAnyAsync(first.Value, folder.Path, copier).ConfigureAwait(false);
         if (mayHaveLeftovers) await KillAsync(watcher).ConfigureAwait(false);
+        if (first is { } shell) await LogCopier.DrainAsync(copier, shell.Pid, watcher).ConfigureAwait(false);
         if (log is not null) logs.Remove(log);
         return Exit = folder.ReadExit() ?? new RecordedExit(KilledCode, new WallTime(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()));
     }
@@ -110,10 +113,11 @@ sealed class ContainerProcess(
         ProcessTable.Members(SessionStillOurs() ? first!.Value.Pid : 0, $"{PodEnvironment.Mark}={folder.Path}");
 
     /// <summary>Kills whatever is in its session or carries its mark, and waits until it is gone. Also what is forked meanwhile.</summary>
+    /// <remarks>The log's copier is spared, and ends by itself once it has copied the rest.</remarks>
     /// <returns>False when something could not be killed in time.</returns>
     public Task<bool> KillAsync(ProcessWatcher watcher) => group is not null
         ? group.KillAsync()
-        : Kernel.Family.KillAsync(watcher, SessionStillOurs() ? first!.Value.Pid : 0, folder.Path);
+        : Kernel.Family.KillAsync(watcher, SessionStillOurs() ? first!.Value.Pid : 0, folder.Path, spared: copier);
 
     /// <summary>
     /// A session keeps its number as long as it has members: if the number now names another process, then ours is

@@ -19,8 +19,8 @@ static class ContainerShell
     // Of the outer shell only: the command finds caught signals as they were, since it runs in a subshell. A pipe that is
     // opened for both ways waits for nobody and never ends. The variables have a prefix, or they would overwrite the command's own.
     const string Record = """
-        gossip_folder=$1 gossip_attempt=$2 gossip_input=$3 gossip_lease=$4 gossip_members=$5 gossip_score=$6
-        shift 6
+        gossip_folder=$1 gossip_attempt=$2 gossip_input=$3 gossip_lease=$4 gossip_members=$5 gossip_score=$6 gossip_tee=$7
+        shift 7
         umask 077
         trap : HUP INT QUIT TERM USR1 USR2 ALRM PIPE
         read -r gossip_boot </proc/sys/kernel/random/boot_id
@@ -88,7 +88,7 @@ static class ContainerShell
         code=$(umask 022; { "$@" 4>&3 3>&1 >&5 5>&- || kill_group; } | head -c 3)
         case $code in '' | *[!0-9]*) code=137 ;; esac
         kill_group
-        [ -z "$gossip_lease" ] || { kill -USR2 0; wait; } # the guard; the container is not in this group
+        [ -z "$gossip_lease" ] || { kill -USR2 0; wait $!; } # the guard; the container is not in this group
 
         """;
 
@@ -122,6 +122,7 @@ static class ContainerShell
         if (!OperatingSystem.IsLinux()) return "the process runtime works on Linux only";
         if (!File.Exists(ShellPath)) return $"the process runtime needs {ShellPath}; install a shell, such as dash or busybox";
         if (Setsid is null) return "the process runtime needs `setsid`; install util-linux (or busybox)";
+        if (LogCopier.Tee is null) return "the process runtime needs `tee`; install coreutils (or busybox)";
         if (ProcessTable.BootId.Length == 0) return "the process runtime needs /proc; mount it";
         var self = Libc.OpenPid(Environment.ProcessId);
         if (self < 0) return "the process runtime needs pidfd_open; use Linux 5.3 or newer";
@@ -143,14 +144,16 @@ static class ContainerShell
     public static Task StartPlainAsync(
         ContainerFolder folder, int attempt, IEnumerable<string> words, string directory, string input,
         Dictionary<string, string> variables, string lease, int oomScore) =>
-        StartAsync(folder, attempt, words, directory, input, variables, lease, members: "", RunPlain, oomScore);
+        LogCopier.WithPipeAsync(
+            folder, () => StartAsync(folder, attempt, words, directory, input, variables, lease, members: "", RunPlain, oomScore));
 
     /// <inheritdoc cref="StartPlainAsync"/>
     /// <param name="words">What makes the container, and passes on two descriptors: 3 for the exit code, 4 for the log.</param>
     /// <param name="members">The file that lists the processes of its cgroup.</param>
     public static Task StartIsolatedAsync(
         ContainerFolder folder, int attempt, IEnumerable<string> words, string members, string input, string lease) =>
-        StartAsync(folder, attempt, words, "/", input, Outside(folder.Path), lease, members, RunIsolated);
+        LogCopier.WithPipeAsync(
+            folder, () => StartAsync(folder, attempt, words, "/", input, Outside(folder.Path), lease, members, RunIsolated));
 
     /// <summary>Returns once the container is recorded on disk and runc is about to run.</summary>
     /// <param name="words">The shim or runc, which exits when the container does.</param>
@@ -181,10 +184,10 @@ static class ContainerShell
             RedirectStandardError = true,
             ArgumentList =
             {
-                "-c", Record + InputOnce + (lease.Length > 0 ? Guard : "") + run + Conclude,
+                "-c", Record + (run == RunImage ? "" : LogCopier.Script) + InputOnce + (lease.Length > 0 ? Guard : "") + run + Conclude,
                 "gossip-container",
                 folder.Path, attempt.ToString(CultureInfo.InvariantCulture), input, lease, members,
-                oomScore?.ToString(CultureInfo.InvariantCulture) ?? "",
+                oomScore?.ToString(CultureInfo.InvariantCulture) ?? "", LogCopier.Tee ?? "",
             },
         };
         foreach (var word in words) start.ArgumentList.Add(word);

@@ -9,7 +9,7 @@ namespace Gossip.Runtimes.Processes.Containers;
 
 /// <summary>
 /// A container as a plain process of the machine. Its mounts cannot appear where the manifest says, so they appear
-/// below its working folder: <c>/data</c> is <c>$GOSSIP_ROOT/data</c>, in isolated pods as well, where the variable is empty.
+/// below a directory of its own: <c>/data</c> is <c>$GOSSIP_ROOT/data</c>, in isolated pods as well, where the variable is empty.
 /// </summary>
 static class PlainContainer
 {
@@ -18,18 +18,22 @@ static class PlainContainer
     /// <exception cref="StartError">It cannot be started here.</exception>
     public static async Task StartAsync(ContainerStart asked, ContainerSpec spec, ContainerFolder folder, ProcessPod pod)
     {
-        var variables = PodEnvironment.Build(pod.Launch, asked, folder.Path, folder.WorkPath);
+        var variables = PodEnvironment.Build(pod.Launch, asked, folder.Path, folder.RootPath);
         CleanStart.AddAliases(variables);
         var directory = Directory(spec, folder);
         string[] words = [.. OwnProgram.Resolve([Expansion.Expand(spec.Command[0], variables)])];
         var privileges = Privileges.Plain(spec.Security);
         CheckInlineFiles(spec);
-        foreach (var mount in InlineFiles.InDirectory(spec, "/").Mounts)
-            Link(folder.WorkPath + "/" + mount.Path.Trim('/'), pod.Volumes.Source(mount), mount);
+        OwnerOnly.CreateFolder(folder.RootPath);
+        foreach (var mount in spec.Mounts)
+        {
+            if (InlineFiles.IsRelative(mount)) Copy(pod.Volumes.Source(mount), $"{folder.WorkPath}/{InlineFiles.PathOf(mount)}");
+            else Link($"{folder.RootPath}/{mount.Path.Trim('/')}", pod.Volumes.Source(mount), mount);
+        }
 
-        // The program may be one of the files that were just linked.
+        // The program may be one of the files that were just copied.
         var program = Executable.Find(words[0], variables["PATH"], directory);
-        System.IO.Directory.CreateDirectory(Path.GetDirectoryName(folder.WorkPath + spec.MessagePath)!);
+        System.IO.Directory.CreateDirectory(Path.GetDirectoryName(folder.RootPath + spec.MessagePath)!);
         var command = CleanStart.Of([program, .. words[1..], .. ContainerShell.Arguments(spec, variables)], variables);
         await ContainerShell.StartPlainAsync(
             folder, asked.Attempt, [.. privileges, .. command], directory, folder.Input(spec), variables, PodLease.Of(pod),
@@ -51,12 +55,14 @@ static class PlainContainer
     }
 
     /// <summary>
-    /// What it wrote since it started into the file for its last words: below its working folder, like its mounts, or where the manifest
+    /// What it wrote since it started into the file for its last words: below its own root, like its mounts, or where the manifest
     /// says, which any process of the machine may write to. It runs as the node's user, so it has the node read nothing that it may not.
     /// </summary>
     public static string LastWords(ContainerSpec spec, ContainerFolder folder, WallTime startedAt)
     {
-        foreach (var path in (ReadOnlySpan<string>)[folder.WorkPath + spec.MessagePath, spec.MessagePath])
+        // A container that an earlier release started has its working directory as its root.
+        var root = System.IO.Directory.Exists(folder.RootPath) ? folder.RootPath : folder.WorkPath;
+        foreach (var path in (ReadOnlySpan<string>)[root + spec.MessagePath, spec.MessagePath])
             if (new DateTimeOffset(File.GetLastWriteTimeUtc(path)).ToUnixTimeMilliseconds() >= startedAt.UnixMilliseconds
                 && MessageFile.ReadEnd(path) is { Length: > 0 } said) return said;
         return "";
@@ -74,6 +80,14 @@ static class PlainContainer
             var path = InlineFiles.PathOf(mount);
             throw new StartError(StartError.NotUsable, $"a plain process can have files only in its own directory: {remedy} for '{path}'");
         }
+    }
+
+    /// <summary>A link would not do, because programs look for their other files beside its target. The copy keeps the mode.</summary>
+    static void Copy(string source, string path)
+    {
+        System.IO.Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+        File.Delete(path); // The last attempt's copy is read-only.
+        File.Copy(source, path);
     }
 
     static void Link(string link, string target, VolumeMount mount)

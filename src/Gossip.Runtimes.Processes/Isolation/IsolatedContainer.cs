@@ -19,7 +19,7 @@ static class IsolatedContainer
     // The first process of the container: starts the command, waits for it and for orphans. The command is not the first process itself,
     // or it would not hear SIGTERM without having asked for it. Descriptor 3 is for the exit code, 4 is the log. What the shell has built
     // in ('true', 'echo') is not meant: a program of that name is.
-    const string First = """
+    const string First = $$"""
         gossip_work=$1 gossip_program=$2
         shift 2
         fail() { echo "$2" >&2; printf %s "$1" >&3; exit "$1"; }
@@ -31,7 +31,11 @@ static class IsolatedContainer
           exit 1
         )
         gossip_found=$(find "$gossip_program") || fail 127 "'$gossip_program' was not found in the container (PATH is $PATH)"
-        [ -x "$gossip_found" ] && [ ! -d "$gossip_found" ] || fail 126 "'$gossip_found' is not a program that can be executed"
+        [ ! -d "$gossip_found" ] || fail 126 "'$gossip_program' is a directory, not a program"
+        [ -x "$gossip_found" ] || fail 126 "'$gossip_program' {{Executable.NotExecutable}}"
+        needs() { [ -e "${1:-/}" ] || fail 126 "'$gossip_program' needs the interpreter '$1', {{Executable.NoInterpreter}}"; }
+        [ ! -f "$gossip_found" ] || read -r gossip_line 2>/dev/null <"$gossip_found"
+        case $gossip_line in '#!'*) needs ${gossip_line#??} ;; esac
         trap : HUP INT QUIT TERM USR1 USR2 ALRM PIPE
         echo ready
         exec >/dev/null 2>&1

@@ -13,11 +13,12 @@ static class Family
     /// <summary>Kills it, and what it forks meanwhile, and waits until it is gone.</summary>
     /// <param name="session">0 for none.</param>
     /// <param name="folder">The container's, or one above it.</param>
+    /// <param name="spared">The pid of a member that is left running; 0 for none.</param>
     /// <returns>False when something could not be killed in time.</returns>
-    public static async Task<bool> KillAsync(ProcessWatcher watcher, int session, string folder)
+    public static async Task<bool> KillAsync(ProcessWatcher watcher, int session, string folder, int spared = 0)
     {
         using var patience = new CancellationTokenSource(Patience);
-        while (ProcessTable.Members(session, Mark(folder)) is { Count: > 0 } members)
+        while (ProcessTable.Members(session, Mark(folder)).FindAll(member => member.Pid != spared) is { Count: > 0 } members)
         {
             var ends = members.ConvertAll(watcher.EndOf);
             foreach (var member in members) Libc.Signal(member.Pid, Libc.Kill);

@@ -22,10 +22,12 @@ sealed class LeftoverCheck
 
     /// <param name="leader">The container's first process. Only later ones can have come of it.</param>
     /// <param name="folder">The container's.</param>
-    public async Task<bool> AreAnyAsync(ProcessStat leader, string folder)
+    /// <param name="copier">The pid of the log's copier, which ends by itself.</param>
+    public async Task<bool> AreAnyAsync(ProcessStat leader, string folder, int copier)
     {
         var processes = await NextPassAsync(leader.StartTime).ConfigureAwait(false);
-        return processes.Exists(one => one.Process.Session == leader.Pid || one.Mark?.StartsWith(folder, StringComparison.Ordinal) == true);
+        return processes.Exists(one => one.Process.Pid != copier
+            && (one.Process.Session == leader.Pid || one.Mark?.StartsWith(folder, StringComparison.Ordinal) == true));
     }
 
     /// <summary>A pass that has begun may have missed a process that was forked since, so the caller gets the next.</summary>

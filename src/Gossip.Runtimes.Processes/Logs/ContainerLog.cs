@@ -5,8 +5,8 @@ using Microsoft.Win32.SafeHandles;
 namespace Gossip.Runtimes.Processes.Logs;
 
 /// <summary>
-/// The output of a running attempt. The container appends to the file itself, so that no pump costs a copy of every byte
-/// and dies with the node. What is over the limit is given back to the disk at the file's head, by punching a hole:
+/// The output of a running attempt. A process beside the container appends to the file, so that it grows
+/// while the node is down. What is over the limit is given back to the disk at the file's head, by punching a hole:
 /// offsets stay as they are, and the writer loses no line. What a reader has yet to read is kept for longer; if it falls too far
 /// behind, the lines that it misses are counted before they go.
 /// </summary>

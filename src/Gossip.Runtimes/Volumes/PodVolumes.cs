@@ -109,9 +109,7 @@ sealed class PodVolumes(PodFolder folder, PodTemplate template, PodPolicy policy
         if (VolumeCalls.Resolve(part) is null && volume is FilesVolume) return AbsentKey(volume);
         if (VolumeCalls.Resolve(part) is null && volume is not FilesVolume) Guard(volume, () => CreatePart(whole, mount.SubPath));
 
-        // A plain process has links to its inline files, which must not dangle when a restarted node writes the files again.
-        var mustOutlastUpdates = Directory.Exists(part) || volume.Name == InlineFiles.Volume;
-        if (volume is FilesVolume && mustOutlastUpdates) Guard(volume, () => FileTree.KeepCurrent(whole));
+        if (volume is FilesVolume && Directory.Exists(part)) Guard(volume, () => FileTree.KeepCurrent(whole));
         var (root, found) = (VolumeCalls.Resolve(whole), VolumeCalls.Resolve(part));
         if (found is null) throw new VolumeError($"volume '{volume.Name}' has no '{mount.SubPath}'");
         return root is not null && HiddenPaths.Below(found, root) is not null

@@ -16,6 +16,69 @@ public abstract class ProcessRuntimeContract : ProcessRuntimeFixture
         return plain with { Template = plain.Template with { IsSingleton = true } };
     }
 
+    /// <summary>Runs a pod to its end, with files as <c>WithFile</c> declares them.</summary>
+    async Task<(ContainerExited End, string Log)> RunWithFilesAsync(
+        ContainerSpec container, params (string Path, string Text, bool IsExecutable)[] files)
+    {
+        var mounts = files.Select((file, at) =>
+            new VolumeMount(InlineFiles.Volume, InlineFiles.WorkingDirectory + file.Path, $"{at}", true));
+        var contents = files.Select((file, at) =>
+            new VolumeFile($"{at}", System.Text.Encoding.UTF8.GetBytes(file.Text), file.IsExecutable ? 0b101_101_101 : 0b100_100_100));
+        var launch = With(Launch(container with { Mounts = [.. mounts] }), new FilesVolume(InlineFiles.Volume, 0b110_100_100, false, []));
+        await PrepareAsync(launch, new VolumeFiles(InlineFiles.Volume, [.. contents]));
+        await StartAsync(launch);
+        return (await Reports.Await<ContainerExited>(), Log(launch.Pod, container.Name));
+    }
+
+    [Fact]
+    public async Task The_working_directory_is_empty() => Assert.Equal(".\n..\n", (await RunToEndAsync(Command("main", "ls", "-a"))).Log);
+
+    [Fact]
+    public async Task Inline_files_are_real_and_read_only()
+    {
+        var (_, log) = await RunWithFilesAsync(
+            Command("main", "./run.sh"),
+            ("run.sh", "#! /bin/sh -e\nstat -c '%n %A' * in/*.json | grep -v '^in '; cat in/job.json", true), ("in/job.json", "{}", false));
+
+        Assert.Equal("run.sh -r-xr-xr-x\nin/job.json -r--r--r--\n{}", log);
+    }
+
+    [Theory]
+    [InlineData("#!/bin/sh\n", false, "'./s.sh' is not executable; run chmod +x on it, or pass executable: true to WithFile")]
+    [InlineData("#!/nope -x\n", true, "'./s.sh' needs the interpreter '/nope', which does not exist")]
+    public async Task A_script_that_cannot_run_is_a_start_error_that_says_why(string text, bool isExecutable, string expected)
+    {
+        var (end, _) = await RunWithFilesAsync(Command("main", "./s.sh"), ("s.sh", text, isExecutable));
+
+        Assert.Equal((126, "StartError"), (end.ExitCode, end.Reason));
+        Assert.StartsWith(expected, end.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_log_is_whole_at_the_end_though_a_child_holds_the_output_and_the_group_was_signalled()
+    {
+        const string Script = "trap '' TERM; kill 0; sleep 1000 & seq 15000 >/dev/stderr";
+        var (_, log) = await RunToEndAsync(Shell("main", Script) with { Security = new SecuritySettings { RunAsUser = AnotherUser } });
+
+        Assert.Equal(string.Concat(Enumerable.Range(1, 15_000).Select(line => $"{line}\n")), log);
+    }
+
+    [Fact]
+    public async Task Only_a_plain_process_changes_the_machines_files()
+    {
+        var path = $"/var/tmp/gossip-{Guid.NewGuid():N}";
+        await File.WriteAllTextAsync(path, "old\n");
+        try
+        {
+            Assert.Equal("old\nnew\n", (await RunToEndAsync(Shell("main", $"echo new >>{path}; cat {path}"))).Log);
+            Assert.Equal(HasOwnFiles ? "old\n" : "old\nnew\n", await File.ReadAllTextAsync(path));
+        }
+        finally
+        {
+            File.Delete(path);
+        }
+    }
+
     /// <summary>Every user of the machine can read command lines.</summary>
     [Fact]
     public async Task No_value_of_a_variable_is_in_a_command_line()
