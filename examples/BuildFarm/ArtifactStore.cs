@@ -8,7 +8,7 @@ static class ArtifactStore
 {
     public const string Verb = "store";
 
-    /// <summary>The argument is how long a store lives.</summary>
+    /// <summary>The argument is how long a store lives after its claim.</summary>
     public static readonly PodKind<TimeSpan> Kind = new("store");
 
     public static void Describe(TimeSpan life, PodBuilder pod) => pod

@@ -39,7 +39,14 @@ static class BuildEndpoints
     static async Task<IResult> FollowAsync(PodHandle pod, HttpResponse response, CancellationToken gone)
     {
         response.ContentType = "text/plain; charset=utf-8";
-        await foreach (var line in pod.ReadLogsAsync(follow: true, gone)) await response.WriteAsync($"{line}\n", gone);
+        try
+        {
+            await foreach (var line in pod.ReadLogsAsync(follow: true, gone)) await response.WriteAsync($"{line}\n", gone);
+        }
+        catch (GossipRefusedException lost)
+        {
+            await response.WriteAsync($"{lost.Message}\n", gone);
+        }
         await response.WriteAsync($"{await pod.WaitForExitAsync(gone)}\n", gone);
         return Results.Empty;
     }

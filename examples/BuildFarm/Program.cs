@@ -21,6 +21,11 @@ builder.Services.AddGossip(builder.Configuration.GetSection("Gossip"), gossip =>
 var app = builder.Build();
 app.MapBuilds();
 app.MapPut("/stores/{pipeline}", async (string pipeline, IGossipPods pods, CancellationToken gone) =>
-    $"http://{(await pods.ClaimAsync(ArtifactStore.Kind, pipeline, gone)).Endpoint("http")}/");
+{
+    var store = await pods.ClaimAsync(ArtifactStore.Kind, pipeline, gone);
+    return store.Info.Exit is { } exit
+        ? Results.Text($"The store has ended: {exit}", statusCode: StatusCodes.Status410Gone)
+        : Results.Text($"http://{store.Endpoint("http")}/");
+});
 app.MapPost("/drain", (IGossipHost host, CancellationToken gone) => host.DrainAsync(gone));
 app.Run();

@@ -179,12 +179,19 @@ public sealed class TestHost
         Pods.PowerOff();
     }
 
-    Task ReadLogsAsync(NodeAddress address, PodRun run, bool follow, Stream output, CancellationToken cancel)
+    async Task ReadLogsAsync(NodeAddress address, PodRun run, bool follow, Stream output, CancellationToken cancel)
     {
         var peer = Cluster.Hosts.First(host => host.NodeAddress == address);
         CheckReach();
         var pod = peer.Pods.PodsOf(run).FirstOrDefault() ?? throw new PodAccessException("the log has been removed");
-        return pod.Program.Log.CopyToAsync(output, follow, CheckReach, cancel);
+        try
+        {
+            await pod.Program.Log.CopyToAsync(output, follow, CheckReach, cancel).ConfigureAwait(false);
+        }
+        catch (PodAccessException) when (peer.State == TestHostState.Stopped)
+        {
+            // A real host that stops in order ends its streams too.
+        }
 
         void CheckReach()
         {

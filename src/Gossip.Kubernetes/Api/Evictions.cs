@@ -46,12 +46,17 @@ static class Evictions
             : ["evicted pods use their own terminationGracePeriodSeconds: the given grace period is ignored"];
         if (pod is { IsPinned: true, Standing: { } placed } && cluster.Node(placed.Node) is { Unschedulable: true })
             warnings = [.. warnings, Kinds.NodeKind.CannotMove(pod)];
+        var handover = root.Below("metadata", "annotations", AnnotationReader.Handover).AsText();
         var request = new EvictPod(path.Kind.Name(path.Namespace, path.Name), options.Uid, options.DryRun)
         {
-            StartsFirst = root.Below("metadata", "annotations", AnnotationReader.Handover).AsText() == "start-first",
+            StartsFirst = handover == "start-first",
         };
+
+        // Gossip's own clients name a handover, and do not wait for the Pod to go. So its app can still read how it has ended.
+        var keepsRecord = handover.Length > 0 && PodOutcome.IsKept(pod.Template);
         return await node.AskAsync(request, ct) switch
         {
+            Evicted { Run: { } run } when !options.DryRun && keepsRecord => await AwaitEndAsync(pod, run, node, ct),
             Evicted { Run: { } run } when !options.DryRun => await FinishAsync(call, options, pod, run) with { Warnings = warnings },
             Evicted => Done() with { Warnings = warnings },
             Refused { Because: RefusedBecause.Disrupted } forbidden =>

@@ -75,7 +75,12 @@ sealed record DashboardAction(string Verb, ServedKind Kind, ObjectName Subject)
 
     static JsonObject Annotation(string key, string? value) => new() { ["annotations"] = new JsonObject { [key] = value } };
 
-    JsonObject Metadata() => new() { ["name"] = Subject.Name, ["namespace"] = Subject.Namespace };
+    JsonObject Metadata() => new()
+    {
+        ["name"] = Subject.Name,
+        ["namespace"] = Subject.Namespace,
+        ["annotations"] = new JsonObject { [Core.Templates.AnnotationReader.Handover] = "stop-first" },
+    };
 
     async Task<JsonObject> RolloutAsync(JsonObject sent, ClusterAccess node, Visitor visitor, CancellationToken cancel)
     {

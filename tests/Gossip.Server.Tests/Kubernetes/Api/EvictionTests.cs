@@ -93,6 +93,20 @@ public class EvictionTests
     }
 
     [Fact]
+    public async Task A_drain_by_gossip_keeps_the_record_of_a_kinds_pod()
+    {
+        await using var served = await ServedCluster.StartAsync(new FakeCluster().WithNode("n1", "process"));
+        await served.PostAsync(Pods, Pod.Replace("\"spec\":{", "\"spec\":{\"restartPolicy\":\"Never\",")
+            .Replace("\"labels\"", "\"annotations\":{\"gossip.dev/keep-for\":\"1h\"},\"labels\""));
+        var eviction = Eviction().Replace("\"namespace\"", "\"annotations\":{\"gossip.dev/handover\":\"start-first\"},\"namespace\"");
+
+        var (code, _) = await served.PostAsync($"{Pods}/p/eviction", eviction);
+
+        Assert.Equal(HttpStatusCode.Created, code);
+        Assert.Single(served.Cluster.View().Pods);
+    }
+
+    [Fact]
     public async Task What_has_run_to_its_end_is_deleted_by_an_eviction()
     {
         var cluster = new FakeCluster { Tells = status => status with { Phase = PodPhase.Succeeded } };
