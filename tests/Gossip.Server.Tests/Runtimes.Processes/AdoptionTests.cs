@@ -25,16 +25,16 @@ public sealed class AdoptionTests : ProcessRuntimeFixture
     }
 
     [Fact]
-    public async Task An_exit_code_is_kept_while_no_node_is_there_to_take_it()
+    public async Task The_output_and_the_exit_code_are_kept_while_no_node_is_there_to_take_them()
     {
-        var launch = Launch(Shell("main", "echo $PPID; until [ -e go ]; do sleep 0.01; done; exit 7"));
+        var launch = Launch(Shell("main", "echo $PPID; until [ -e go ]; do sleep 0.01; done; echo later >/dev/stderr; exit 7"));
         await PrepareAsync(launch);
         await StartAsync(launch);
         var shell = Process((await UntilLoggedAsync(launch.Pod, "main", "\n")).TrimEnd());
         var work = Path.Combine(Path.GetDirectoryName(Runtime.LogPath(launch.Pod, "main"))!, "work");
         await Runtime.DisposeAsync();
         File.WriteAllText(Path.Combine(work, "go"), "");
-        await UntilAsync(() => !IsAlive(shell));
+        await UntilAsync(() => !IsAlive(shell) && File.ReadAllText(Path.Combine(work, "../log")) == $"{shell.Pid}\nlater\n");
         await RestartRuntimeAsync();
 
         Assert.Equal(7, Assert.Single(Assert.Single(Survivors).Containers).ExitCode);

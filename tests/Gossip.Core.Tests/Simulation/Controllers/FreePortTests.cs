@@ -1,3 +1,4 @@
+using Gossip.Core.KindPods;
 using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
 using Gossip.Core.Tables;
@@ -27,6 +28,22 @@ public sealed class FreePortTests
                 Assert.Equal([PortProtocol.Udp, PortProtocol.Tcp], published.Select(port => port.Protocol));
                 Assert.Equal(published, FreePorts.Of(placement).Select(port => port.AsPublished()));
             }
+    }
+
+    [Fact]
+    public void A_pod_of_a_kind_that_does_not_listen_is_told_that_loopback_does_not_count()
+    {
+        var farm = new PodFarm(nodes: 1, cores: 4);
+        var node = farm.World.Nodes[0];
+        node.Runtime.Program = new SimProgram(ListensAfter: TimeSpan.FromSeconds(90));
+        var annotations = $$"""{ {{TwoPorts}}, "{{KindPod.ArgumentAnnotation}}": "0" }""";
+        farm.Start("game", spec: ("metadata.annotations", annotations)).Run(TimeSpan.FromSeconds(5));
+
+        KindPodPage? page = null;
+        node.Ask(new ListKindPods(PodFarm.Kind), reply => page = (KindPodPage)reply);
+        farm.Until(() => page is not null);
+
+        Assert.Equal("it does not listen on its ports yet; loopback does not count", Assert.Single(page!.Pods).Reason);
     }
 
     [Fact]
