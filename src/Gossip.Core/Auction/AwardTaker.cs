@@ -46,7 +46,7 @@ sealed class AwardTaker(
 
             PreemptionPlan? plan = null;
             if (objection.IsNone) objection = Recheck(slot!, bid.OfferFor(run), mayEvict: award.Pods.Length == 1, out plan);
-            if (objection.IsNone && plan is null && reservations.WhyKept(slot!, books.Free, bid, turn.Now.Wall) is { } kept)
+            if (objection.IsNone && plan is null && reservations.WhyKept(slot!, books.Free, bid, turn) is { } kept)
                 objection = new Objection(Rejection.Reserved, kept);
             if (plan is not null)
             {

@@ -175,6 +175,8 @@ sealed class BidMaker(
         if (!Filtering.Passes(template, facts))
         {
             plan = mayEvict ? preemptions.Plan(slot.Id, facts) : null;
+            if (plan is null && bid.Request.AsksAgain && reservations.WhyDeclined(slot) is { } declined)
+                return new LotBid(Rejection.WouldDecline, declined);
             if (plan is null)
                 return new LotBid(
                     Filtering.PassesAlone(template, facts) ? Rejection.Neighbours : Rejection.DoesNotFit,
@@ -186,7 +188,7 @@ sealed class BidMaker(
 
         if (!facts.IsWakingHere && precedence.MustWaitForMove(slot, turn.Monotonic))
             return new LotBid(Rejection.HeldBack, "keeps its free capacity until a pod that is moving away has been placed");
-        if (plan is null && reservations.WhyKept(slot, facts.Free, bid, turn.Now.Wall) is { } kept)
+        if (plan is null && reservations.WhyKept(slot, facts.Free, bid, turn) is { } kept)
             return new LotBid(Rejection.Reserved, kept);
 
         HostAnswer? host = null;

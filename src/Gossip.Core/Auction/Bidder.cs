@@ -47,7 +47,7 @@ sealed class Bidder : INodePart, IReportObserver, IMemberObserver, ICommandStep
         var preemptions = new Preemptions(config, slots, room, sleeping);
         var precedence = new Precedence(slots, pods, room, node);
         ratings = new Ratings(rules, room, pods);
-        reservations = new Reservations(slots, pods, room, node);
+        reservations = new Reservations(slots, pods, room, node, ratings);
         freed = new FreedCapacity(room, reservations, pods, ring, members, outbox);
         bids = new BidMaker(rules, slots, room, node, open, objections, precedence, preemptions, sleeping, ratings, reservations, outbox);
         awards = new AwardTaker(config, slots, writer, room, node, open, objections, preemptions, reservations, outbox);
@@ -143,7 +143,11 @@ sealed class Bidder : INodePart, IReportObserver, IMemberObserver, ICommandStep
     }
 
     /// <inheritdoc cref="BidMaker.OnHostAnswer"/>
-    public void OnHostAnswer(HostAnswer answer, Turn turn) => bids.OnHostAnswer(answer, turn);
+    public void OnHostAnswer(HostAnswer answer, Turn turn)
+    {
+        bids.OnHostAnswer(answer, turn);
+        reservations.OnHostAnswer(turn);
+    }
 
     /// <summary>For checkers: every filter lets the pod in now, by the exact books.</summary>
     internal bool CouldTake(PodId pod) => slots.Find(pod) is { } slot && Filtering.Passes(slot.Template, node.Facts(slot));

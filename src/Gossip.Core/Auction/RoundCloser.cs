@@ -219,20 +219,21 @@ sealed class RoundCloser(
         }
     }
 
-    /// <summary>The nodes that have room and reject the lot all the same. One that was not asked again counts as before.</summary>
+    /// <summary>The nodes that reject the lot even if they have room. One that was not asked again counts as before.</summary>
     static ImmutableArray<NodeId> Declined(Round round, ClosingLot lot)
     {
         var bids = round.BidsFor(lot.Index);
         var earlier = (lot.Lot.Line?.Declined ?? []).Except(bids.Select(one => one.Node));
         var now = bids.Where(one => one.Bid.Rejection is not (Rejection.None or Rejection.Reserved))
-            .Where(one => ResourceFilter.Fits(lot.Sample.Template, round.Bids[one.Node].Free));
+            .Where(one => one.Bid.Rejection == Rejection.WouldDecline
+                || ResourceFilter.Fits(lot.Sample.Template, round.Bids[one.Node].Free));
         return [.. earlier.Concat(now.Select(one => one.Node)).Order()];
     }
 
     bool IsTransient(PlannedLot lot, Slot sample, NodeId node, LotBid bid) => !lot.Consulted.Contains(node) && bid.Rejection switch
     {
         Rejection.None => !IsValid(bid) || !bid.Except.IsEmpty,
-        Rejection.DoesNotFit or Rejection.NotWanted or Rejection.Reserved => false,
+        Rejection.DoesNotFit or Rejection.NotWanted or Rejection.Reserved or Rejection.WouldDecline => false,
 
         // A rule that this node knows to be in the way does not pass by news that the other has yet to hear.
         Rejection.Neighbours => members.Find(node) is { } member

@@ -130,11 +130,11 @@ sealed class RoundPlanner(
         return nodes.Count == 0 ? invitation : invitation.With(nodes);
     }
 
-    /// <summary>For a lot behind others of its shape. A node that looks full keeps that as its reason.</summary>
+    /// <summary>For a lot behind others of its shape. A node that could not take it anyway keeps that as its reason.</summary>
     Invitation ChooseBehind(Search search, Predicate<NodeId> ahead)
     {
-        var withRoom = Barring(search, node => ahead(node) && Hearsay.MayHaveRoom(members.Find(node)!, search.Template));
-        return candidates.Choose(withRoom with { IsRepeated = false });
+        var behind = Barring(search, node => ahead(node) && candidates.LooksFeasible(members.Find(node)!, search));
+        return candidates.Choose(behind with { IsRepeated = false });
     }
 
     static Search Barring(in Search search, Predicate<NodeId>? ahead) =>

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Explain;
+using Gossip.Core.KindPods;
 using Gossip.Core.Kinds;
 using Gossip.Core.Moves;
 using Gossip.Core.Primitives;
@@ -110,7 +111,7 @@ static class GossipDocuments
     /// <param name="mobility">Null if the node has not said.</param>
     public static JsonObject Explain(PodView pod, ClusterIndex cluster, MoveExplained? mobility)
     {
-        var report = Why.Explain(pod, cluster.View, cluster.FreshDiagnoses);
+        var report = Why.Explain(pod, cluster.View, cluster.FreshDiagnoses) with { Id = PodIds.Of(pod, cluster.View)?.Id };
         if (mobility is { WhyNot: { } why }) report = report with { Remarks = report.Remarks.Add($"it is not rebalanced: {why}") };
         return new JsonObject
         {

@@ -17,10 +17,12 @@ sealed record WhyAnswer(string Node, int Score, bool Won, string Why)
     /// <summary>What its host app's rules bid, which outranks the score. Null if no node has rules for the pod.</summary>
     public int? Bid { get; init; }
 
-    public string Verdict() =>
-        Score < 0 ? "rejected"
-        : Bid is null ? string.Create(CultureInfo.InvariantCulture, $"bid {Score}")
-        : string.Create(CultureInfo.InvariantCulture, $"bid {Bid}, score {Score}");
+    public string Verdict() => Score < 0 ? "rejected" : Offer(Bid, Score);
+
+    /// <summary>Where no node has rules for the pod, the score is the bid.</summary>
+    public static string Offer(int? bid, int score) => bid is null
+        ? string.Create(CultureInfo.InvariantCulture, $"bid {score}")
+        : string.Create(CultureInfo.InvariantCulture, $"bid {bid}, score {score}");
 }
 
 enum MoveState : byte { Moving, Moved, Stayed }
@@ -47,10 +49,17 @@ sealed record WhyReport(
     string Pod, string Owner, PodPhase Phase, string Node, string Headline, ImmutableArray<WhyAnswer> Answers,
     ImmutableArray<string> Remarks, Diagnosis? Diagnosis)
 {
+    /// <summary>Null unless a host app has started the pod as one of a kind.</summary>
+    public string? Kind { get; init; }
+
+    /// <summary>The id within its kind. That of a warm pod is in its claim, which the auction does not read, so callers add it.</summary>
+    public string? Id { get; init; }
+
     /// <summary>The report as indented lines, without a colour or an end of line at the end.</summary>
     public string ToText()
     {
-        var text = new StringBuilder(Pod).Append(" of ").Append(Owner).Append('\n').Append("  ").Append(Headline);
+        var subject = Kind is null ? $"{Pod} of {Owner}" : $"{Pod} of kind {Kind}{(string.IsNullOrEmpty(Id) ? "" : $", id {Id}")}";
+        var text = new StringBuilder(subject).Append('\n').Append("  ").Append(Headline);
         var width = Answers.IsEmpty ? 0 : Answers.Max(answer => answer.Node.Length);
         foreach (var answer in Answers)
             text.Append(
@@ -72,7 +81,8 @@ static class Why
     {
         string NameOf(NodeId node) => NameIn(view, node);
         var owner = pod.Standing?.Node ?? NodeId.None;
-        int? noBid = AnswersOf(pod).Any(answer => answer.HostBid is not null) ? 0 : null;
+        var kind = PodKind.IsOf(pod.Owner) && pod.Namespace == KindPod.Namespace ? KindPod.KindOf(pod.Template) : null;
+        int? noBid = AnswersOf(pod).Any(answer => answer.HostBid is not null) || HasRules(kind, view) ? 0 : null;
         var answers = AnswersOf(pod)
             .OrderByDescending(RankOf).ThenBy(answer => NameOf(answer.Node), StringComparer.Ordinal)
             .Select(answer => new WhyAnswer(NameOf(answer.Node), answer.Score, IsOfThisRun(pod) && answer.Node == owner, answer.Why)
@@ -81,9 +91,17 @@ static class Why
             });
         var diagnosis = (diagnoses ?? new Diagnoses(view)).Of(pod);
         return new WhyReport(
-            $"{pod.Namespace}/{pod.Name}", pod.Owner.ToString(), pod.Phase, pod.NodeName, Headline(pod, diagnosis, NameOf), [.. answers],
-            [.. Remarks(pod, view, NameOf).Distinct(StringComparer.Ordinal)], diagnosis);
+            $"{pod.Namespace}/{pod.Name}", pod.Owner.ToString(), pod.Phase, pod.NodeName, Headline(pod, diagnosis, noBid, NameOf),
+            [.. answers], [.. Remarks(pod, view, NameOf).Distinct(StringComparer.Ordinal)], diagnosis)
+        {
+            Kind = kind,
+            Id = pod.Template.Annotations[KindPod.IdAnnotation],
+        };
     }
+
+    /// <summary>The round does not tell if all hosts with rules have rejected the pod.</summary>
+    static bool HasRules(string? kind, ClusterView view) =>
+        kind is not null && view.Nodes.Any(node => (node.Member.Capacity.RuleBits & RuleNames.BitOf(kind)) != 0);
 
     /// <summary>Null if no move has concerned its current run.</summary>
     public static WhyMove? MoveOf(PodView pod, ClusterView view)
@@ -130,10 +148,12 @@ static class Why
 
     static bool IsOfThisRun(PodView pod) => pod.Standing is { } standing && pod.Summary?.Run.Epoch == standing.Run.Epoch;
 
-    static string Headline(PodView pod, Diagnosis? diagnosis, Func<NodeId, string> nameOf)
+    static string Headline(PodView pod, Diagnosis? diagnosis, int? noBid, Func<NodeId, string> nameOf)
     {
         if (pod.Standing is not { } standing)
-            return pod.Phase == PodPhase.Pending
+            return pod.PendingBecause == PendingReason.Cancelled
+                ? PendingReason.Cancelled
+                : pod.Phase == PodPhase.Pending
                 ? $"pending: {Pending(pod, diagnosis)}"
                 : pod.Phase == PodPhase.Succeeded
                 ? "has completed"
@@ -154,18 +174,19 @@ static class Why
         if (pod.Summary.Pods > 1) return $"{headline}; one round placed several replicas, and the bids shown are those for its first";
         if (mine is not { } bid) return headline;
         if (next is not { } second) return $"{headline}; no other node bid";
-        if (IsLastResort(second) && !IsLastResort(bid))
-            return $"{headline}; {nameOf(second.Node)} bid {second.HostBid ?? second.Score}, but only as a {second.Says}";
+        var rival = $"{nameOf(second.Node)} {WhyAnswer.Offer(second.HostBid ?? noBid, second.Score)}";
+        if (IsLastResort(second) && !IsLastResort(bid)) return $"{headline}; {rival}, but only as a {second.Says}";
         if ((bid.HostBid ?? 0) > (second.HostBid ?? 0))
             return string.Create(
                 CultureInfo.InvariantCulture,
                 $"{headline}; its rules bid {bid.HostBid ?? 0}, and next best was {nameOf(second.Node)} with {second.HostBid ?? 0}");
         if (bid.Says.EndsWith(OfferRanking.SpreadReason, StringComparison.Ordinal))
-            return $"{headline}; {nameOf(second.Node)} bid {second.Score}, but this node spreads the workload's replicas better";
-        return bid.Score > second.Score ? $"{headline}; next best was {nameOf(second.Node)} with {second.Score}"
+            return $"{headline}; {rival}, but this node spreads the workload's replicas better";
+        var score = noBid is null ? $"{second.Score}" : $"score {second.Score}";
+        return bid.Score > second.Score ? $"{headline}; next best was {nameOf(second.Node)} with {score}"
             : bid.Score == second.Score
                 ? $"{headline}; {nameOf(second.Node)} bid the same, and a tie goes to the emptier node, then by a hash"
-            : $"{headline}; {nameOf(second.Node)} bid {second.Score}, but another round placed the pod";
+            : $"{headline}; {rival}, but another round placed the pod";
     }
 
     /// <summary>Of bids that evict what they cost decides, and the score only among equals.</summary>

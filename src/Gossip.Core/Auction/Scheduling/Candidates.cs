@@ -61,6 +61,9 @@ sealed class Candidates(IMemberList members, Hearsay hearsay, SchedulingRules ru
         return later with { Nodes = [.. now.Nodes.Union(later.Nodes)] };
     }
 
+    public bool LooksFeasible(Member member, in Search search) =>
+        Hearsay.MayHaveRoom(member, search.Template) && Filtering.Passes(search.Template, FactsOf(member, search));
+
     /// <summary>Adds the nodes that might fit the pod without those of lower priority.</summary>
     public Invitation ChooseToEvict(Slot slot, Search search, Invitation feasible)
     {

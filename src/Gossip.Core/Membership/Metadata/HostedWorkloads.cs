@@ -42,6 +42,10 @@ static class HostedWorkloads
         return false;
     }
 
+    /// <summary>Whether an entry of a node's runtimes lists workloads, and is no runtime class.</summary>
+    public static bool IsEntry(string runtime) =>
+        runtime.StartsWith(Named, StringComparison.Ordinal) || runtime.StartsWith(Hashed, StringComparison.Ordinal);
+
     /// <summary>The card with as few names hashed as possible, the longest first. Null if it is too large even with all hashed.</summary>
     public static NodeCard? Fit(NodeCard card)
     {

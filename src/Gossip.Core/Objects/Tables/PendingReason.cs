@@ -10,6 +10,8 @@ static class PendingReason
 {
     public const string NoAuction = "waiting for an auction";
 
+    public const string Cancelled = "was cancelled";
+
     /// <summary>How the reason of a gated pod begins; its gates' names follow.</summary>
     public const string Gated = "held by scheduling gates: ";
 
@@ -23,7 +25,8 @@ static class PendingReason
     public static string Of(Slot slot, Func<NodeId, string> nodeName)
     {
         if (slot.Forbidden is { } why) return Forbidden + why;
-        if (PodOutcome.FailureOf(slot) is { } cause) return $"has failed: {cause}";
+        if (PodOutcome.FailureOf(slot) is { } cause)
+            return BegunRun.SplitCause(cause).Reason == PodOutcome.Cancelled ? Cancelled : $"has failed: {cause}";
         if (slot.IsLost) return "has failed, and its Job does not replace it";
         if (slot.IsGated) return Gated + string.Join(", ", slot.Template.SchedulingGates);
         if (slot.Summary is not { } round || round.Head is var head && head.Run.Epoch < slot.NextEpoch) return NoAuction;

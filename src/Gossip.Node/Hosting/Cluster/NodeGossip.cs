@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using Gossip.Core.Crashes;
 using Gossip.Core.Explain;
+using Gossip.Core.KindPods;
 using Gossip.Core.Kinds;
 using Gossip.Core.Ports;
 using Gossip.Core.Replication;
@@ -91,7 +92,7 @@ sealed class NodeGossip(GossipNode node) : IGossip
         var view = await ViewAsync(cancel).ConfigureAwait(false);
         var pod = view.Pods.FirstOrDefault(pod => pod.Name == podName && pod.Namespace == Declaration.Namespace)
             ?? throw new GossipRefusedException($"there is no replica {podName}");
-        return Why.Explain(pod, view).ToText();
+        return (Why.Explain(pod, view) with { Id = PodIds.Of(pod, view)?.Id }).ToText();
     }
 
     async Task<ClusterView> ViewAsync(CancellationToken cancel)

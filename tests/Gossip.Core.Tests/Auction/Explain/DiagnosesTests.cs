@@ -41,7 +41,7 @@ public class DiagnosesTests
         { "terms", """ "affinity":{"nodeAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[{"matchExpressions":[{"key":"cores","operator":"Gt","values":["8"]}]}]}}} """, "5 do not match node affinity cores Gt [8]" },
         { "memory", """ "containers":[{"name":"a","resources":{"requests":{"memory":"5Gi"}}}] """, "1 lacks memory (nearest: n1 lacks 1024Mi memory); 4 are not in zone a" },
         { "two resources", """ "containers":[{"name":"a","resources":{"requests":{"cpu":"5","memory":"5Gi"}}}] """, "1 lacks cpu and memory (nearest: n1 lacks 1 cpu and 1024Mi memory); 4 are not in zone a" },
-        { "extended", """ "containers":[{"name":"a","resources":{"requests":{"example.com/fpga":"2"}}}] """, "1 lacks example.com/fpga (nearest: n1 lacks 2 example.com/fpga); 4 are not in zone a" },
+        { "extended", """ "containers":[{"name":"a","resources":{"requests":{"example.com/fpga":"2"}}}] """, "1 does not offer example.com/fpga; 4 are not in zone a" },
         { "device", """ "containers":[{"name":"a","resources":{"requests":{"gossip.dev/gpu":"2"}}}] """, "1 lacks gpu (nearest: n1 lacks 2 whole gpu); 4 are not in zone a" },
         { "port", """ "containers":[{"name":"a","ports":[{"containerPort":80,"hostPort":8080}]}] """,
             "1 has host port 8080/tcp in use; 4 are not in zone a" },

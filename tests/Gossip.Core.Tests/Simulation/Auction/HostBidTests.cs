@@ -53,6 +53,16 @@ public class HostBidTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public void Why_tells_bid_from_score_also_if_only_nodes_without_rules_have_bid()
+    {
+        var farm = new PodFarm(
+            3, cores: 4, (_, _, question) => Declines(question), node => node == 2 ? SchedulingRules.Default.WithBidRules(Kind) : null);
+        var why = farm.Start("b").Run(2.Seconds()).WhyOf("b");
+        Assert.Contains("n00  bid 0, score ", why);
+        Assert.Contains("n01  bid 0, score ", why);
+    }
+
+    [Fact]
     public void A_slow_rule_is_waited_for_and_delays_no_pod_of_another_kind()
     {
         var farm = new PodFarm(3, cores: 4, (node, _, question) => Bids(question, node, node == 2 ? 20_000 : 1));

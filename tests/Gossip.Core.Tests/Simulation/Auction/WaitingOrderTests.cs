@@ -1,5 +1,6 @@
 using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
+using Gossip.Core.Scheduling;
 using Gossip.Simulation.Scenarios;
 using Gossip.Simulation.Time;
 
@@ -117,14 +118,65 @@ public class WaitingOrderTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_large_pod_that_the_host_declines_drains_it_only_now_and_then()
+    public void A_large_pod_that_the_host_declines_only_once_there_is_room_drains_it_only_now_and_then()
     {
-        var farm = new PodFarm(1, cores: 4, (_, pod, question) => pod == "large" ? PodFarm.Declines(question) : PodFarm.Bids(question, 0));
+        var calls = 0;
+        var farm = new PodFarm(
+            1, cores: 4, (_, pod, question) => pod == "large" && calls++ > 0 ? PodFarm.Declines(question) : PodFarm.Bids(question, 0));
         farm.Start("early", seconds: 2).Run(1.Seconds()).Start("large", 4000);
         for (var i = 0; i < 100; i++) farm.Start($"later-{i:000}", seconds: 1 + i % 3);
 
         // Without it they take 50 s.
         Assert.InRange(farm.Until(() => farm.Placed.Count == 101), 45.Seconds(), 58.Seconds());
+    }
+
+    [Fact]
+    public void A_host_keeps_nothing_for_a_pod_while_its_rule_declines_it()
+    {
+        var declines = true;
+        var farm = new PodFarm(
+            1, cores: 8, (_, pod, question) => declines && pod == "large" ? PodFarm.Declines(question) : PodFarm.Bids(question, 0));
+        farm.Start("early", seconds: 58).Run(2.Seconds()).Start("large", 8000).Run(2.Seconds());
+        for (var i = 0; i < 4; i++)
+            Assert.InRange(farm.Run(5.Seconds()).Start($"b-{i}", seconds: 1).UntilPlaced($"b-{i}"), TimeSpan.Zero, 300.Milliseconds());
+        Assert.Contains("n00  rejected: declined: no checkout", farm.WhyOf("large"));
+
+        declines = false;
+        farm.Run(30.Seconds()).Start("later").UntilPlaced("large");
+        Assert.False(farm.IsPlaced("later"));
+    }
+
+    [Fact]
+    public void A_declined_large_pod_leaves_the_reservation_to_the_next_of_its_size()
+    {
+        var farm = new PodFarm(1, cores: 4, (_, pod, question) => pod == "bad" ? PodFarm.Declines(question) : PodFarm.Bids(question, 0));
+        farm.Start("early", seconds: 2).Run(1.Seconds()).Start("bad", 4000).Start("large", 4000);
+        for (var i = 0; i < 100; i++) farm.Start($"later-{i:000}", seconds: 1 + i % 3);
+        farm.UntilPlaced("large", maxSeconds: 10);
+    }
+
+    [Fact]
+    public void A_filter_judges_a_reservation_by_the_capacity_that_will_be_free_and_is_asked_twice()
+    {
+        static (HostAnswer, TimeSpan) NeedsRoom(int node, string pod, HostQuestion question)
+        {
+            var refusal = question.Node.Free.Cpu.Value >= question.Pod.Requests.Cpu.Value ? null : "too full";
+            return (new HostAnswer(question.Number, refusal, 0, "", "") { ReadsUsage = true }, 1.Milliseconds());
+        }
+
+        var farm = new PodFarm(1, cores: 4, NeedsRoom, _ => SchedulingRules.Default.WithHostFilter("room"));
+        farm.Start("early", seconds: 30).Run(1.Seconds()).Start("large", 4000, seconds: 1).Start("later").UntilPlaced("later");
+        Assert.Equal(["early", "large", "later"], farm.Placed.Select(one => one.Pod));
+        Assert.Equal(2, farm.Calls.Count(call => call.Pod == "large"));
+    }
+
+    [Fact]
+    public void Pods_that_fit_no_host_all_give_the_true_reason()
+    {
+        var farm = new PodFarm(3, cores: 4);
+        for (var i = 0; i < 5; i++) farm.Start($"b-{i}", spec: ("spec.nodeSelector", """{"shelf":"top"}"""));
+        farm.Run(5.Seconds());
+        for (var i = 0; i < 5; i++) Assert.Contains("n00  rejected: needs label shelf=top, not set", farm.WhyOf($"b-{i}"));
     }
 
     [Fact]

@@ -17,6 +17,7 @@ sealed class ResourceFilter : IFilter
         var asked = pod.Requests;
         var free = node.Free;
         if (Fits(pod, free)) return FilterVerdict.Yes;
+        if (NotOffered(asked, node) is { } name) return FilterVerdict.No($"does not offer {name}", $"do not offer {name}");
         var lacks = new Shortage();
         if (Lacks(asked.Pods, free.Pods))
             lacks.Add(
@@ -50,6 +51,19 @@ sealed class ResourceFilter : IFilter
             foreach (var part in asked.Extended)
                 if (!free.HasRoomFor(part)) return false;
         return true;
+    }
+
+    /// <summary>What is offered at run time is not in the node's metadata, but its free capacity lists it, also at zero.</summary>
+    static string? NotOffered(in Resources asked, in NodeFacts node)
+    {
+        if (asked.Extended.IsDefaultOrEmpty) return null;
+        var free = node.Free;
+        foreach (var part in asked.Extended)
+        {
+            var isListed = !free.Extended.IsDefault && free.Extended.Any(resource => resource.Name == part.Name);
+            if (!isListed && !free.HasRoomFor(part) && node.Allocatable.CountOf(part.Name) == 0) return part.Name;
+        }
+        return null;
     }
 
     static void AddDevices(ref Shortage lacks, DeviceRequest request, Devices devices)

@@ -50,6 +50,9 @@ enum Rejection : byte
 
     /// <summary>The node keeps its free capacity for a pod that comes first.</summary>
     Reserved,
+
+    /// <summary>The node lacks room, and its host app would decline the pod even with room.</summary>
+    WouldDecline,
 }
 
 /// <summary>A node rejects one pod of a lot, whatever it bids for the others.</summary>

@@ -8,7 +8,7 @@ using Gossip.Core.Tables;
 namespace Gossip.Core.Scheduling;
 
 /// <summary>Lots of one pod that wait for the same capacity, in their order.</summary>
-/// <param name="declined">The nodes that rejected them although they had room, in order of their ids.</param>
+/// <param name="declined">The nodes that reject them even if they have room, in order of their ids.</param>
 sealed class WaitingLine(LineShape shape, ImmutableArray<NodeId> declined)
 {
     public LineShape Shape => shape;

@@ -28,7 +28,7 @@ sealed class Ratings(SchedulingRules rules, OwnRoom room, OpenPods open)
     public HostAnswer? Find(Slot slot, in NodeFacts facts, OpenBid bid, Instant auctionBegan, Turn turn)
     {
         var name = rules.BidRulesOf(slot);
-        var ofRules = CollectionsMarshal.GetValueRefOrAddDefault(calls, name ?? "", out _) ??= new RuleCalls();
+        var ofRules = CallsOf(name);
         var key = IsByKey(slot) ? slot.Id : slot.Id with { Key = default };
         var rating = CollectionsMarshal.GetValueRefOrAddDefault(ratings, key, out _) ??= new Rating(ofRules);
         if (rating.IsFresh(auctionBegan, room)) return rating.Answer;
@@ -46,6 +46,18 @@ sealed class Ratings(SchedulingRules rules, OwnRoom room, OpenPods open)
         rating.Waiters.Add(bid);
         bid.Questions++;
         return null;
+    }
+
+    /// <summary>Asks what the host app would say with other free capacity. No bid may rest on that, so the caller keeps it.</summary>
+    /// <param name="earlier">Its answer holds until the next one has come.</param>
+    public Rating Preview(Slot slot, in NodeFacts facts, Rating? earlier, Turn turn)
+    {
+        var name = rules.BidRulesOf(slot);
+        var rating = earlier ?? new Rating(CallsOf(name));
+        if (rating.Question is not null) return rating;
+        if (rating.Calls.Failure(turn.Monotonic) is { } failure) rating.End(failure, turn.Monotonic);
+        else Ask(rating, slot, facts, name, turn);
+        return rating;
     }
 
     /// <summary>Stores an answer, and returns the requests that now wait for no other.</summary>
@@ -75,6 +87,8 @@ sealed class Ratings(SchedulingRules rules, OwnRoom room, OpenPods open)
             if (isUnused && now - rating.AnsweredAt >= Rating.MaxAge) ratings.Remove(key);
         }
     }
+
+    RuleCalls CallsOf(string? name) => CollectionsMarshal.GetValueRefOrAddDefault(calls, name ?? "", out _) ??= new RuleCalls();
 
     void Ask(Rating rating, Slot slot, in NodeFacts facts, string? name, Turn turn)
     {

@@ -9,7 +9,7 @@ namespace Gossip.Core.Scheduling;
 /// The capacity that this node keeps for waiting pods, so that smaller ones cannot starve them. Pods that come later in the queue get only
 /// what is left over, as in backfilling (Lifka, 1995). An auctioneer names the node, and the node decides whether the wait can succeed.
 /// </summary>
-sealed class Reservations(SlotTable slots, OpenPods open, OwnRoom room, OwnNode node)
+sealed class Reservations(SlotTable slots, OpenPods open, OwnRoom room, OwnNode node, Ratings ratings)
 {
     const int MaxCount = 4;
 
@@ -19,8 +19,11 @@ sealed class Reservations(SlotTable slots, OpenPods open, OwnRoom room, OwnNode 
     /// <summary>If a pod fits for so long and is not awarded, something else keeps it away.</summary>
     static readonly TimeSpan MaxUnused = TimeSpan.FromSeconds(3);
 
-    /// <summary>The host app is asked only once there is room, so the node was drained in vain if it declines. The pause doubles.</summary>
+    /// <summary>If the host app declines only once there is room, the node was drained in vain. The pause doubles.</summary>
     static readonly TimeSpan FirstPause = TimeSpan.FromMinutes(1);
+
+    /// <summary>After this time, a renewal asks a host app again that would decline the pod.</summary>
+    static readonly TimeSpan MaxAgeOfPreview = TimeSpan.FromSeconds(10);
 
     static readonly TimeSpan ReviewInterval = TimeSpan.FromSeconds(1);
 
@@ -36,6 +39,10 @@ sealed class Reservations(SlotTable slots, OpenPods open, OwnRoom room, OwnNode 
 
     readonly List<Reservation> all = [];
     readonly Dictionary<Lot, (int Count, Instant PauseEnds)> declines = [];
+
+    /// <summary>What the host app would say of a lot once there is room. It is asked when the lot first holds a pod back.</summary>
+    readonly Dictionary<Lot, Rating> previews = [];
+
     (long Admitted, long Frees) reviewedUsage;
     bool isReviewDue;
 
@@ -51,7 +58,7 @@ sealed class Reservations(SlotTable slots, OpenPods open, OwnRoom room, OwnNode 
             var isNamed = requested.ReservedOn == node.Id;
             if (!isNamed && all.Count == 0 || requested.IsMove) continue;
             if (open.Find(requested.First.Pod)?.Lot is not { } lot || open.SampleOf(lot) is not { } pod) continue;
-            if (isNamed) Renew(lot, pod, turn.Monotonic);
+            if (isNamed) Renew(lot, pod, turn);
             else Remove(Find(lot));
             hasChanged |= isNamed;
         }
@@ -72,12 +79,21 @@ sealed class Reservations(SlotTable slots, OpenPods open, OwnRoom room, OwnNode 
         Review(turn);
     }
 
+    public void OnHostAnswer(Turn turn)
+    {
+        if (all.Exists(one => one.IsActive && WhyDeclined(one.Lot) is not null)) Review(turn);
+    }
+
+    /// <summary>Why the host app would decline the pod once there is room; null if it would not, or has not said.</summary>
+    public string? WhyDeclined(Slot slot) => previews.Count > 0 && open.Find(slot.Id) is { } pod ? WhyDeclined(pod.Lot) : null;
+
     public bool IsKeptFor(Slot slot) => Find(slot) is { IsActive: true };
 
     /// <summary>Why a pod that fits may not have the capacity; null if it may.</summary>
-    public string? WhyKept(Slot slot, in Resources free, OpenBid bid, WallTime now)
+    public string? WhyKept(Slot slot, in Resources free, OpenBid bid, Turn turn)
     {
         if (all.Count == 0 || HasNoChoice(slot)) return null;
+        var now = turn.Now.Wall;
         var lot = open.Find(slot.Id)?.Lot;
         var position = open.Find(slot.Id)?.Position ?? QueuePosition.Of(slot, slots, now) with { Since = Stamp.At(now) };
         var left = free;
@@ -88,8 +104,17 @@ sealed class Reservations(SlotTable slots, OpenPods open, OwnRoom room, OwnNode 
             // The auctioneer keeps the order within a round, and among pods of one size. It may have placed the pod a moment ago.
             if (bid.Served.Contains(ahead.Lot) || AreAlike(ahead.Pod, slot)) continue;
             var kept = ahead.Pod.Template;
-            left = (left - kept.Requests) with { Devices = kept.Device is null ? left.Devices : Devices.None };
-            if (!ResourceFilter.Fits(slot.Template, left))
+            var rest = (left - kept.Requests) with { Devices = kept.Device is null ? left.Devices : Devices.None };
+            if (ResourceFilter.Fits(slot.Template, rest))
+            {
+                left = rest;
+                continue;
+            }
+
+            // The capacity is kept while the rules run, as it is for a pod that has room.
+            foreach (var one in all.TakeWhile(one => one != ahead).Append(ahead))
+                if (one.IsActive && previews.GetValueOrDefault(one.Lot)?.Answer is null) Preview(one.Lot, one.Pod, turn);
+            if (WhyDeclined(ahead.Lot) is null)
                 return $"keeps its free capacity for {ahead.Pod.Workload.Namespace}/{ahead.Pod.Name} which comes first";
         }
         return null;
@@ -123,8 +148,21 @@ sealed class Reservations(SlotTable slots, OpenPods open, OwnRoom room, OwnNode 
 
     Reservation? Find(Lot lot) => all.Find(one => one.Lot == lot);
 
-    void Renew(Lot lot, Slot pod, Instant now)
+    string? WhyDeclined(Lot lot) => previews.GetValueOrDefault(lot)?.Answer?.Refusal;
+
+    /// <summary>Filters see the capacity that the wait would free. A pod that fits already is rated by its auction.</summary>
+    void Preview(Lot lot, Slot pod, Turn turn)
     {
+        if (!ratings.Apply(pod)) return;
+        var facts = node.Facts(pod);
+        if (facts.IsWakingHere || Filtering.Passes(pod.Template, facts)) return;
+        previews[lot] = ratings.Preview(pod, facts with { Free = FreeOnceEnded(turn.Now.Wall) }, previews.GetValueOrDefault(lot), turn);
+    }
+
+    void Renew(Lot lot, Slot pod, Turn turn)
+    {
+        var now = turn.Monotonic;
+        if (WhyDeclined(lot) is not null && now - previews[lot].AnsweredAt >= MaxAgeOfPreview) Preview(lot, pod, turn);
         if (declines.TryGetValue(lot, out var declined) && now < declined.PauseEnds) return;
         var reservation = Find(lot);
         if (reservation is null) all.Add(reservation = new Reservation(lot, pod));
@@ -150,6 +188,8 @@ sealed class Reservations(SlotTable slots, OpenPods open, OwnRoom room, OwnNode 
         reviewedUsage = (room.Books.Admitted, room.Frees);
         foreach (var lot in declines.Keys)
             if (lot.Pods.Count == 0) declines.Remove(lot);
+        foreach (var lot in previews.Keys)
+            if (lot.Pods.Count == 0) previews.Remove(lot);
         foreach (var reservation in all.ToArray())
         {
             if (now < reservation.Expires && open.SampleOf(reservation.Lot) is { } pod) Update(reservation, pod, turn.Now);
@@ -173,7 +213,7 @@ sealed class Reservations(SlotTable slots, OpenPods open, OwnRoom room, OwnNode 
         var canSucceed = fits
             ? now.Monotonic - reservation.FitsSince < MaxUnused
             : Filtering.Passes(pod.Template, facts with { Free = FreeOnceEnded(now.Wall) });
-        SetActive(reservation, canSucceed);
+        SetActive(reservation, canSucceed && WhyDeclined(reservation.Lot) is null);
     }
 
     Resources FreeOnceEnded(WallTime now)
