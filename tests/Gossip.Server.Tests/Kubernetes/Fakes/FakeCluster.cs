@@ -115,7 +115,7 @@ sealed class FakeCluster
                 if (evict.Uid.Length > 0 && evict.Uid != evicted.Uid)
                     return new Refused(RefusedBecause.Conflict, "the UID in the precondition does not match");
                 if (Evicts(evicted) is { } refusal) return refusal;
-                if (!evict.DryRun && !evicted.MustNotRepeat)
+                if (!evict.DryRun && (!evicted.MustNotRepeat || PodOutcome.IsKept(evicted.Template)))
                     RaiseEpoch(evicted);
                 version++;
                 return new Evicted(evict.Name, evicted.Standing?.Run);
