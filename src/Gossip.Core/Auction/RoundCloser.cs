@@ -227,7 +227,7 @@ sealed class RoundCloser(
         var now = bids.Where(one => one.Bid.Rejection is not (Rejection.None or Rejection.Reserved))
             .Where(one => one.Bid.Rejection == Rejection.WouldDecline
                 || ResourceFilter.Fits(lot.Sample.Template, round.Bids[one.Node].Free));
-        return [.. earlier.Concat(now.Select(one => one.Node)).Order()];
+        return [.. earlier.Concat(now.Select(one => one.Node)).Order(Comparer<NodeId>.Default)];
     }
 
     bool IsTransient(PlannedLot lot, Slot sample, NodeId node, LotBid bid) => !lot.Consulted.Contains(node) && bid.Rejection switch

@@ -27,7 +27,7 @@ sealed class SchedulingRules
         (new ImageLocalityScore(), 1),
     ];
 
-    public static readonly SchedulingRules Default = new(BuiltIn, [], [], []);
+    public static readonly SchedulingRules Default = new(BuiltIn, [], [], ImmutableSortedSet.Create<string>(StringComparer.Ordinal));
 
     readonly ImmutableArray<(IScore Score, int Weight)> scores;
     readonly (IScore Score, int Weight, int Number)[] counted; // those that weigh anything
@@ -37,7 +37,7 @@ sealed class SchedulingRules
 
     SchedulingRules(
         ImmutableArray<(IScore Score, int Weight)> scores, ImmutableArray<string> hostFilters,
-        ImmutableArray<(string Name, int Weight)> hostScores, ImmutableHashSet<string> bidRules)
+        ImmutableArray<(string Name, int Weight)> hostScores, ImmutableSortedSet<string> bidRules)
     {
         this.scores = scores;
         counted = [.. scores.Select((one, number) => (one.Score, one.Weight, number)).Where(one => one.Weight > 0)];
@@ -68,7 +68,7 @@ sealed class SchedulingRules
     public bool PacksPods => !spreadsByDefault;
 
     /// <summary>The <see cref="RuleNames">names</see> of the host app's bid rules.</summary>
-    public ImmutableHashSet<string> BidRules { get; }
+    public ImmutableSortedSet<string> BidRules { get; }
 
     /// <summary>The host app has filters or scores.</summary>
     public bool JudgesEveryPod => HostFilters.Length + HostScores.Length > 0;

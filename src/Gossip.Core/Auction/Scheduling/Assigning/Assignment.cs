@@ -103,7 +103,8 @@ static class Assignment
     {
         var requests = Resources.Zero;
         for (var left = lot.Pods.Length - awards.Length; left > 0; left--) requests += lot.Template.Requests;
-        var pending = new PendingPods(requests, [.. lot.Offers.Select(offer => offer.Node.Id).Concat(lot.Raters).Order()]);
+        var nodes = lot.Offers.Select(offer => offer.Node.Id).Concat(lot.Raters);
+        var pending = new PendingPods(requests, [.. nodes.Order(Comparer<NodeId>.Default)]);
         ledger.AddPending(pending);
         return new LotResult(awards, Leftover.AwaitsRatings) { Pending = pending };
     }
