@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
 
 namespace Gossip.Core.Scheduling;
