@@ -11,7 +11,7 @@ static class MatrixRows
     const int ValueBytes = 250_000, MaxWakes = 500, BurstJobs = 200;
 
     public static MatrixRow[] Of(MatrixSizes sizes) =>
-        [.. Running(sizes), .. Instances(sizes), .. Jobs(sizes), .. Calls(), .. HttpRows.All];
+        [.. Running(sizes), .. Instances(sizes), .. Jobs(sizes), .. Calls(), .. HttpRows.All, .. PodRows.All];
 
     static MatrixRow[] Running(MatrixSizes sizes) =>
     [
@@ -249,7 +249,7 @@ static class MatrixRows
                 await Task.Delay(TimeSpan.FromMilliseconds(200), row.Get<TimeProvider>(), cancel);
         });
 
-    static void Expect<T>(T expected, T found)
+    public static void Expect<T>(T expected, T found)
     {
         if (!Equals(expected, found)) throw new InvalidDataException($"expected {expected}, and found {found}");
     }
