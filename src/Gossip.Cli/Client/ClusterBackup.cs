@@ -4,6 +4,7 @@ using Gossip.Core.Backups;
 using Gossip.Core.Kinds;
 using Gossip.Core.Moves;
 using Gossip.Core.Primitives;
+using Gossip.Core.Templates;
 using Gossip.Core.Upgrades;
 using Gossip.Formats;
 using Gossip.Kubernetes.Bounds;
@@ -181,11 +182,20 @@ sealed record ClusterBackup(IReadOnlyList<JsonObject> Documents)
         ];
     }
 
+    /// <summary>A pod of a kind that has ended or was cancelled must not run after a restore, and a pool makes its own pods.</summary>
+    static bool MustNotRunAgain(JsonObject pod)
+    {
+        var annotations = pod.Below("metadata", "annotations");
+        var hasEnded = pod.Below("status", "phase").AsText() is "Succeeded" or "Failed";
+        return annotations?[KindPod.PoolAnnotation] is not null || hasEnded && annotations?[KindPod.KeepForAnnotation] is not null;
+    }
+
     /// <summary>Null for what the cluster made by itself.</summary>
     static JsonObject? Wanted(JsonObject shown, string apiVersion, string kind, HashSet<string> pinned)
     {
         var metadata = shown.Part("metadata").Fields();
         if (metadata["deletionTimestamp"] is not null || DerivedObjects.Includes(shown, apiVersion, kind)) return null;
+        if (kind == PodKind.Kind && apiVersion == "v1" && MustNotRunAgain(shown)) return null;
         // A copy of the cluster must not write to the original's repository, and age its backups out.
         var name = new ObjectName(kind, metadata.TextOrNone("namespace"), metadata.TextOrNone("name"));
         if (name == BackupSchedule.Settings || name == BackupStatus.Name) return null;

@@ -58,7 +58,13 @@ public sealed class ChartTests
     /// <summary>A status that changes between kubectl's read and its dry run looks like a difference, so that diff is repeated.</summary>
     static async Task<string> DiffAsync(RealCluster cluster, Kubectl kubectl, string arguments)
     {
-        async Task<string> StateAsync() => string.Join(' ', (await cluster[0].LookAsync()).Pods.Select(pod => $"{pod.Phase}{pod.Ready}"));
+        async Task<string> StateAsync()
+        {
+            var view = await cluster[0].LookAsync();
+            var autoscalers = view.Objects.Where(one => one.Name.Kind == "HorizontalPodAutoscaler").Select(one => $"{one.Version}");
+            return string.Join(' ', view.Pods.Select(pod => $"{pod.Phase}{pod.Ready}").Concat(autoscalers));
+        }
+
         while (true)
         {
             var before = await StateAsync();
