@@ -20,8 +20,8 @@ static class ThroughputPart
 
     static readonly End[] Ends =
     [
-        new("pod1", "machine1", "192.0.2.1", new(ClusterRanges.Legacy.Pods[0], AddressPlan.PodRangeBits)),
-        new("pod2", "machine2", "192.0.2.2", new(ClusterRanges.Legacy.Pods[512], AddressPlan.PodRangeBits)),
+        new("pod1", "machine1", "10.0.2.1", new(ClusterRanges.Legacy.Pods[0], AddressPlan.PodRangeBits)),
+        new("pod2", "machine2", "10.0.2.2", new(ClusterRanges.Legacy.Pods[512], AddressPlan.PodRangeBits)),
     ];
 
     sealed record End(string Pod, string Machine, string Address, Ipv4Range Range);
@@ -57,7 +57,7 @@ static class ThroughputPart
                     await ShellAsync($"""
                         ip -n {end.Machine} address flush dev eth0
                         ip -n {end.Machine} address add {end.Address}/32 dev eth0
-                        ip -n {end.Machine} route add 192.0.2.0/24 dev eth0
+                        ip -n {end.Machine} route add 10.0.2.0/24 dev eth0
                         """);
             await JoinAsync(way == Encrypted);
             await NetworkBench.CompareAsync(

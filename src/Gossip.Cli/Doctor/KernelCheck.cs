@@ -10,6 +10,8 @@ static class KernelCheck
 
     const string PrivilegeFix = "If this is a container, run it privileged.";
 
+    const string NoPublicPath = "pods cannot reach other machines, because traffic at public or IPv6 addresses must be encrypted";
+
     const string Rules = """
         table ip probe {
             chain out {
@@ -28,9 +30,10 @@ static class KernelCheck
         """;
 
     /// <param name="isEncrypted">The node has <c>--encrypt</c>.</param>
-    public static async Task<IReadOnlyList<Finding>> RunAsync(bool isEncrypted)
+    /// <param name="isPublic">Only WireGuard may connect it to its peers, because of its address or theirs.</param>
+    public static async Task<IReadOnlyList<Finding>> RunAsync(bool isEncrypted, bool isPublic)
     {
-        var findings = Programs(isEncrypted).ToList();
+        var findings = Programs(isEncrypted, isPublic).ToList();
         if (SystemTool.Find("unshare") is not { } unshare || findings.Exists(finding => finding.Status == Severity.Error)) return findings;
         async Task<string> TryAsync(string input, params string[] command) =>
             (await unshare.RunAsync(["--net", .. command], input)).Problem;
@@ -45,6 +48,9 @@ static class KernelCheck
             ("vxlan", "pods cannot reach machines on other links", TryAsync("", ip, "link", "add", "probe", "type", "vxlan", "id", "1")),
             ("nftables NAT", "Services do not work", TryAsync(Rules, nft, "-f", "-")),
         ];
+        var needsModule = (isEncrypted || isPublic) && SystemTool.Find("wireguard-go") is null;
+        if (needsModule && await TryAsync("", ip, "link", "add", "probe", "type", "wireguard") is { Length: > 0 })
+            findings.Add(Finding.Warning("kernel", $"no WireGuard, so {NoPublicPath}", $"Install wireguard-go. {ModuleFix}"));
         List<string> present = [];
         foreach (var (feature, loss, problem) in features)
         {
@@ -68,7 +74,7 @@ static class KernelCheck
         }
     }
 
-    static IEnumerable<Finding> Programs(bool isEncrypted)
+    static IEnumerable<Finding> Programs(bool isEncrypted, bool isPublic)
     {
         foreach (var (program, package) in ((string, string)[])[("ip", "iproute2"), ("nft", "nftables")])
             if (SystemTool.Find(program) is null)
@@ -77,6 +83,8 @@ static class KernelCheck
             yield return Finding.Warning("programs", "conntrack is missing, so connections to deleted pods hang", "Install conntrack.");
         if (isEncrypted && SystemTool.Find("wg") is null)
             yield return Finding.Error("programs", "wg is missing, so --encrypt does not work", "Install wireguard-tools.");
+        else if (isPublic && SystemTool.Find("wg") is null)
+            yield return Finding.Warning("programs", $"wg is missing, so {NoPublicPath}", "Install wireguard-tools on every machine.");
         else if (SystemTool.Find("wg") is null)
             yield return Finding.Warning(
                 "programs", "wg is missing, so pod traffic can neither cross NAT nor be encrypted", "Install wireguard-tools.");

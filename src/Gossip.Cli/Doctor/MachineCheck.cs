@@ -63,5 +63,9 @@ static class MachineCheck
     }
 
     static async Task<IReadOnlyList<Finding>> NetworkAsync(RunFlags flags, NodeHost.Settings node) =>
-        [.. await KernelCheck.RunAsync(flags.Has("--encrypt")), KernelCheck.Forwarding(), .. await NetworkCheck.RunAsync(flags, node)];
+    [
+        .. await KernelCheck.RunAsync(flags.Has("--encrypt"), NetworkCheck.NeedsWireGuard(node.Options)),
+        KernelCheck.Forwarding(),
+        .. await NetworkCheck.RunAsync(flags, node),
+    ];
 }

@@ -1,3 +1,4 @@
+using System.Net;
 using Gossip.Cli.Client;
 using Gossip.Cli.Setup;
 using Gossip.Core.Ports;
@@ -25,6 +26,17 @@ static class NetworkCheck
             yield return Finding.Warning(Check, $"more pairs of nodes with such a problem: {pairs.Count - MaxListed}", "See 'gossip net'.");
     }
 
+    /// <summary>The node or one of its seeds has a public or an IPv6 address.</summary>
+    public static bool NeedsWireGuard(GossipOptions options)
+    {
+        foreach (var text in options.Seeds.Append(options.Advertise ?? options.BindAddress ?? ""))
+        {
+            if (!IPEndPoint.TryParse(text, out var at) || IPAddress.IsLoopback(at.Address) || at.Address.Equals(IPAddress.Any)) continue;
+            if (Ipv4.TryParse(at.Address.ToString()) is not { } address || NodeAddress.V4(address.Value, 0).IsPublicIpv4()) return true;
+        }
+        return false;
+    }
+
     public static async Task<IReadOnlyList<Finding>> RunAsync(RunFlags flags, NodeHost.Settings node)
     {
         var (options, routes) = (node.Options, await MachineRoutes.ReadAsync());
@@ -38,7 +50,7 @@ static class NetworkCheck
         var isPublic = Ipv4.TryParse((flags["--advertise"] ?? flags["--bind"])?.Split(':')[0]) is { } address
             && NodeAddress.V4(address.Value, 0).IsPublicIpv4();
         int?[] tcp = [options.Port, isPublic ? null : node.Api.Port, node.Ingress?.Port, node.IngressTls?.Port];
-        int[] udp = [options.Port!.Value, isPublic || flags.Has("--encrypt") ? WireGuardPort : VxlanPort];
+        int[] udp = [options.Port!.Value, NeedsWireGuard(options) || flags.Has("--encrypt") ? WireGuardPort : VxlanPort];
         var firewalls = (await Firewalls.InspectAsync(ranges, tcp.OfType<int>(), udp)).Select(report => report.Problem.Length == 0
             ? Finding.Ok("firewall", $"{report.Name} allows pods and the node's ports")
             : Finding.Error("firewall", report.Problem + guess, report.Command));

@@ -304,7 +304,7 @@ sealed class PathMonitor(SystemTool ip, WireGuard? wireGuard, RuntimeFacts facts
         {
             null => "none",
             PathKind.Relay => $"relay {path.Relay}",
-            { } exposed when path.Options.IsExposed(exposed) => "vxlan, unencrypted",
+            { } exposed when path.Options.IsExposed(exposed) => $"{NetworkStatusJson.NameOf(exposed)}, unencrypted",
             { } other => NetworkStatusJson.NameOf(other),
         };
         var about = string.Create(CultureInfo.InvariantCulture, $"path to {path.Peer.Name} ({kind}, MTU {path.Mtu})");

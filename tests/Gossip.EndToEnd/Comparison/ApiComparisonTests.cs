@@ -18,7 +18,7 @@ public sealed class ApiComparisonTests
         Assert.SkipWhen(RealKubernetes.Obstacle is not null, RealKubernetes.Obstacle ?? "");
         var objects = ReadObjects();
         Assert.Empty(ServedKinds.All.Except(objects.Select(ServedKinds.Of)).Select(kind => kind!.Kind));
-        await using var link = await Link.CreateAsync(1);
+        await using var link = await Link.CreateAsync(1, Link.Internet);
         await using var kubernetes = new RealKubernetes(link.Machines[0], registry: null);
         await using var gossip = await MachineCluster.StartAsync(link, network: "none");
         using var ours = new HttpClient(RealKubernetes.HandlerFor(link.Machines[0])) { BaseAddress = new Uri("http://127.0.0.1:8080") };

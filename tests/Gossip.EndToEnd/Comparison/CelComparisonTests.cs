@@ -17,7 +17,7 @@ public sealed partial class CelComparisonTests
     public async Task Rules_policies_and_match_conditions_give_the_same_codes_messages_and_warnings()
     {
         Assert.SkipWhen(RealKubernetes.Obstacle is not null, RealKubernetes.Obstacle ?? "");
-        await using var link = await Link.CreateAsync(1);
+        await using var link = await Link.CreateAsync(1, Link.Internet);
         await using var kubernetes = new RealKubernetes(link.Machines[0], registry: null);
         await using var gossip = await MachineCluster.StartAsync(link, network: "none");
         using var node = new HttpClient(RealKubernetes.HandlerFor(link.Machines[0])) { BaseAddress = new Uri("http://127.0.0.1:8080") };

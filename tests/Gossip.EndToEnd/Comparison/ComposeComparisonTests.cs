@@ -42,8 +42,8 @@ public sealed class ComposeComparisonTests
     {
         Assert.SkipWhen(DockerComposeRunner.Obstacle is not null, DockerComposeRunner.Obstacle ?? "");
         // Both machines have the same address, and so have their clients.
-        await using var theirs = await Link.CreateAsync(1);
-        await using var ours = await Link.CreateAsync(1);
+        await using var theirs = await Link.CreateAsync(1, Link.Internet);
+        await using var ours = await Link.CreateAsync(1, Link.Internet);
         await using var engine = new DockerEngine(theirs.Machines[0].Enter)
         {
             Options = ["--default-address-pool", "base=172.20.0.0/16,size=24"],

@@ -57,7 +57,7 @@ public sealed class CutComparisonTests
     {
         FullRun.Require(FullRun.Costly);
         Assert.SkipWhen(RealKubernetes.Obstacle is not null, RealKubernetes.Obstacle ?? "");
-        await using var link = await Link.CreateAsync(1);
+        await using var link = await Link.CreateAsync(1, Link.Internet);
         await using var registry = await FakeRegistry.StartAsync();
         using var forward = link.Machines[0].Forward(registry.Url.Port);
         var files = new TarBuilder().File("sleep", await File.ReadAllBytesAsync("/bin/busybox"), "755");

@@ -20,8 +20,8 @@ public sealed class KubeletComparisonTests
     public async Task A_process_and_a_watch_see_the_same_as_with_the_kubelet()
     {
         Assert.SkipWhen(RealKubernetes.Obstacle is not null, RealKubernetes.Obstacle ?? "");
-        await using var link = await Link.CreateAsync(1);
-        await using var other = await Link.CreateAsync(1);
+        await using var link = await Link.CreateAsync(1, Link.Internet);
+        await using var other = await Link.CreateAsync(1, Link.Internet);
         await using var registry = await FakeRegistry.StartAsync();
         using var forward = link.Machines[0].Forward(registry.Url.Port);
         using var otherForward = other.Machines[0].Forward(registry.Url.Port);

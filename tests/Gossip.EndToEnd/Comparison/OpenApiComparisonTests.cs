@@ -49,7 +49,7 @@ public sealed class OpenApiComparisonTests
     public async Task Models_have_the_names_types_and_markers_that_Kubernetes_gives_them()
     {
         Assert.SkipWhen(RealKubernetes.Obstacle is not null, RealKubernetes.Obstacle ?? "");
-        await using var link = await Link.CreateAsync(1);
+        await using var link = await Link.CreateAsync(1, Link.Internet);
         await using var twins = new ApiTwins(link);
         await twins.StartAsync();
         await twins.DefineAsync("Open", Version("""{"type": "object", "x-kubernetes-preserve-unknown-fields": true}"""));

@@ -50,7 +50,7 @@ public sealed class PrinterColumnComparisonTests
     public async Task Every_path_and_type_gives_the_cell_that_Kubernetes_gives()
     {
         Assert.SkipWhen(RealKubernetes.Obstacle is not null, RealKubernetes.Obstacle ?? "");
-        await using var link = await Link.CreateAsync(1);
+        await using var link = await Link.CreateAsync(1, Link.Internet);
         await using var twins = new ApiTwins(link);
         await twins.StartAsync();
         string[] types = ["string", "integer", "number", "boolean", "date"];

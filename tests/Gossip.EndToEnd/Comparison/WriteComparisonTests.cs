@@ -44,7 +44,7 @@ public sealed class WriteComparisonTests
     static async Task<List<Difference>> CompareAsync(ComparedObject[] objects, JsonObject[] definitions)
     {
         Assert.SkipWhen(RealKubernetes.Obstacle is not null, RealKubernetes.Obstacle ?? "");
-        await using var link = await Link.CreateAsync(3);
+        await using var link = await Link.CreateAsync(3, Link.Internet);
         await using var kubernetes = new RealKubernetes(link.Machines[0], registry: null);
         // No node has room for a pod, so no status changes by itself.
         await using var gossip = await MachineCluster.StartAsync(link, _ => ["--docker", "none", "--taint", "full=yes:NoSchedule"], "none");

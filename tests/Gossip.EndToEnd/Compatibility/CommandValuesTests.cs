@@ -71,7 +71,7 @@ public sealed class CommandValuesTests
 
     static async Task<List<string>> RecordAsync(string session, string? release)
     {
-        await using var link = await Link.CreateAsync(1);
+        await using var link = await Link.CreateAsync(1, Link.Internet);
         await using var machine = await FreshMachine.StartAsync(link.Machines[0], release: release);
         var prelude = $"REPOSITORY='{Releases.Repository}' PATH=$PATH:'{BackupTools.Programs}'; . '{Sessions}/prelude.sh'";
         List<string> facts = [];

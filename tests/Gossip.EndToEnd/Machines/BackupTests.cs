@@ -89,7 +89,7 @@ public sealed class BackupTests
         await BoxImage.WriteAsync(Path.Combine(folder.FullName, "box.tar"), "box:1");
         await ShellAsync(link, $"""
             umask 077; echo correct horse >password; echo '{BackupTools.Credentials}' >credentials
-            echo '{HostApps}' >items; gossip restore --from items; gossip address add 192.0.2.200
+            echo '{HostApps}' >items; gossip restore --from items; gossip address add 10.0.2.200
             gossip image push box.tar box:1; gossip apply -f compose.yaml --wait; gossip exec -n shop files -- sh -ec '{Files}'
             """);
         await UntilAnswersAsync(link);
@@ -127,7 +127,7 @@ public sealed class BackupTests
             """);
         var output = await ShellAsync(link, $"gossip restore {Options} 2>&1");
         Assert.Contains("gossip backup --schedule @yearly", output.Replace("'", ""));
-        Assert.DoesNotContain("192.0.2.200", await ShellAsync(link, "gossip address 2>&1"));
+        Assert.DoesNotContain("10.0.2.200", await ShellAsync(link, "gossip address 2>&1"));
         Assert.Matches("volume .* restored earlier", output);
         Assert.Contains("1 queue item, 0 schedules and 0 states restored", output);
 
@@ -148,7 +148,7 @@ public sealed class BackupTests
 
         await ShellAsync(link, "gossip restore --backup latest --existing-volumes keep --take-over yes");
         Assert.Contains("at '@yearly'", await ShellAsync(link, "gossip backup list 2>&1"));
-        Assert.Contains("192.0.2.200", await ShellAsync(link, "gossip address"));
+        Assert.Contains("10.0.2.200", await ShellAsync(link, "gossip address"));
     }
 
     async Task<string> ShowFilesAsync(Link link)

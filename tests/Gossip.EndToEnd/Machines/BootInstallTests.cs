@@ -20,7 +20,7 @@ public sealed class BootInstallTests
         var key = Keyring.Generate().Reveal();
 
         await machine.OkAsync(
-            $"cd {engine.Folder}; GOSSIP_KEY={key} gossip boot install -- --bind 192.0.2.1 --data=node --docker {engine.Endpoint}");
+            $"cd {engine.Folder}; GOSSIP_KEY={key} gossip boot install -- --bind 10.0.2.1 --data=node --docker {engine.Endpoint}");
 
         var unit = await machine.OkAsync("cat /etc/systemd/system/gossip.service");
         Assert.Contains($"\"--data\" \"{data}\"", unit, StringComparison.Ordinal);
@@ -46,7 +46,7 @@ public sealed class BootInstallTests
             END
             """);
         await machine.UntilAsync("gossip logs client", "connected");
-        await Assert.ThrowsAsync<IOException>(() => link.Machines[0].ConnectAsync("192.0.2.1", 8080)); // not opened to the network
+        await Assert.ThrowsAsync<IOException>(() => link.Machines[0].ConnectAsync("10.0.2.1", 8080)); // not opened to the network
         await machine.OkAsync("kubectl delete pod client; systemctl stop");
     }
 }

@@ -11,7 +11,7 @@ public sealed class DoctorTests
     [Fact]
     public async Task Each_problem_comes_with_its_fix_and_nothing_is_left_behind()
     {
-        await using var link = await Link.CreateAsync(1);
+        await using var link = await Link.CreateAsync(1, Link.Internet);
         await using var machine = await FreshMachine.StartAsync(link.Machines[0]);
 
         var healthy = await machine.JsonAsync("gossip doctor --json");

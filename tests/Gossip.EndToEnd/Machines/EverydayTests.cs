@@ -29,7 +29,7 @@ public sealed class EverydayTests
         END
         """;
 
-    const string NewAddress = "ip address flush dev eth0; ip address add 192.0.2.9/24 dev eth0";
+    const string NewAddress = "ip address flush dev eth0; ip address add 10.0.2.9/24 dev eth0";
 
     public EverydayTests() => Assert.SkipWhen(Link.Obstacle is not null, Link.Obstacle ?? "");
 
@@ -43,7 +43,7 @@ public sealed class EverydayTests
         await a.OkAsync(Shop);
         await b.OkAsync($"mkdir .kube; cat >.kube/config <<'END'\n{await a.OkAsync("gossip kubeconfig --user bob")}\nEND", asAnn: true);
 
-        Assert.Matches(@"shop +shop +web +running +2/2 +0 +192\.0\.2\.\d:8080->80", await b.OkAsync("gossip ps", asAnn: true));
+        Assert.Matches(@"shop +shop +web +running +2/2 +0 +10\.0\.2\.\d:8080->80", await b.OkAsync("gossip ps", asAnn: true));
         Assert.Matches(@"^(web-\S+ \| started\n){2}$", await b.OkAsync("gossip logs web", asAnn: true));
         await b.OkAsync("gossip logs -f --no-prefix front >log 2>&1 & gossip ui --json >ui 2>&1 </dev/null &", asAnn: true);
         await b.UntilAsync("grep -c started /var/lib/ann/log", "2");
@@ -52,10 +52,10 @@ public sealed class EverydayTests
         await a.OkAsync("ip link set eth0 down");
 
         Assert.Equal("hello\n", await b.OkAsync("gossip exec web -- echo hello", asAnn: true));
-        Assert.Contains("running", await b.OkAsync("gossip ps --server https://192.0.2.2:6443", asAnn: true), StringComparison.Ordinal);
+        Assert.Contains("running", await b.OkAsync("gossip ps --server https://10.0.2.2:6443", asAnn: true), StringComparison.Ordinal);
         await b.OkAsync("kubectl scale deployment web -n shop --replicas 3");
         await b.UntilAsync("grep -c started /var/lib/ann/log", "3");
-        await b.UntilAsync("cat /var/lib/ann/ui", "so https://192.0.2.2:6443 is used");
+        await b.UntilAsync("cat /var/lib/ann/ui", "so https://10.0.2.2:6443 is used");
         Assert.Contains("\"user\":\"bob\"", await b.OkAsync("""
             link=$(grep -o 'http://[^"]*' /var/lib/ann/ui); call() { curl -sN --noproxy '*' -H "Gossip-Session: $token" "$@"; }
             token=none; token=$(call --json "{\"code\":\"${link#*=}\"}" "${link%#*}api/login" | cut -d'"' -f4)
@@ -74,11 +74,11 @@ public sealed class EverydayTests
         await a.OkAsync($"systemctl stop; {NewAddress}; systemctl enable");
         await a.UntilAsync("kubectl get nodes -o name", "node/a\nnode/b");
         await a.UntilAsync("HOME=/var/lib/ann kubectl get nodes -o name --cache-dir /run/cache", "node/a\nnode/b");
-        await b.UntilAsync("gossip members | grep Alive", "192.0.2.9:7373");
+        await b.UntilAsync("gossip members | grep Alive", "10.0.2.9:7373");
 
         // Without a service manager the user repeats the command, and on another device must name the address.
         await b.OkAsync("kill -9 $(cat /var/lib/data/lock.pid); ip link set eth0 down; ip link set eth0 name eth1; "
-            + "ip address flush dev eth1; ip address add 192.0.2.8/24 dev eth1; ip link set eth1 up");
+            + "ip address flush dev eth1; ip address add 10.0.2.8/24 dev eth1; ip link set eth1 up");
         var join = await AdviceAsync(b, "gossip init", "run '(gossip join [^']+)'");
         await b.OkAsync($"{join} {await AdviceAsync(b, join, "again with (--bind [0-9.]+)")}");
         await b.OkAsync("kubectl create configmap moved");
@@ -104,7 +104,7 @@ public sealed class EverydayTests
     {
         await using var link = await Link.CreateAsync(1);
         await using var machine = await FreshMachine.StartAsync(link.Machines[0]);
-        await machine.OkAsync(await AdviceAsync(machine, "gossip run --bind 192.0.2.1", "'(gossip keygen [^']+)'"));
+        await machine.OkAsync(await AdviceAsync(machine, "gossip run --bind 10.0.2.1", "'(gossip keygen [^']+)'"));
         await machine.OkAsync("mv cluster.key 'my key'; chmod 644 'my key'");
         const string Init = "gossip init --name a --data /var/lib/first --profile local --key-file 'my key'";
         await machine.OkAsync($"{await AdviceAsync(machine, Init, "Run: (.+)")}; {Init}");
@@ -119,7 +119,7 @@ public sealed class EverydayTests
 
         await machine.OkAsync("""
             for n in 1 2 3; do
-              gossip run --name n$n --bind 192.0.2.1 --port 740$n --api 192.0.2.1:650$n --join 192.0.2.1 --key-file 'my key' \
+              gossip run --name n$n --bind 10.0.2.1 --port 740$n --api 10.0.2.1:650$n --join 10.0.2.1 --key-file 'my key' \
                 --profile local --network none --docker none --oci off --process-isolation none >/dev/null 2>&1 &
               echo $! >n$n.pid
             done
@@ -143,6 +143,6 @@ public sealed class EverydayTests
     {
         await a.OkAsync($"{variables} gossip init --name a --data /var/lib/first");
         var key = (await a.OkAsync("cat /etc/gossip/cluster.key")).Trim();
-        await b.OkAsync($"echo {key} | gossip join 192.0.2.1 --name b --data /var/lib/data");
+        await b.OkAsync($"echo {key} | gossip join 10.0.2.1 --name b --data /var/lib/data");
     }
 }

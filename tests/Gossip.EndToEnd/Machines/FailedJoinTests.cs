@@ -52,7 +52,7 @@ public sealed class FailedJoinTests
     {
         await server.OkAsync($"gossip init --name server --docker none --data /var/lib/{test}-server");
         var key = (await server.OkAsync("cat /etc/gossip/cluster.key")).Trim();
-        return $"echo {key} | gossip join 192.0.2.1 --name home --docker none --data /var/lib/{test}-home";
+        return $"echo {key} | gossip join 10.0.2.1 --name home --docker none --data /var/lib/{test}-home";
     }
 
     static async Task AssertFailsAsync(FreshMachine server, FreshMachine home, string join, string cause)

@@ -4,7 +4,7 @@ namespace Gossip.EndToEnd.Machines;
 [SystemTest]
 public sealed class FloatingAddressTests
 {
-    const string First = "192.0.2.50", Second = "192.0.2.51";
+    const string First = "10.0.2.50", Second = "10.0.2.51";
 
     const string Takeover = """
         printf '#!/bin/sh\necho "$@" >>/var/log/takeovers\ntest ! -e /run/broken\n' >/run/bin/takeover; chmod +x /run/bin/takeover
@@ -59,7 +59,7 @@ public sealed class FloatingAddressTests
         const string Options = "--docker none --oci off --takeover-command /run/bin/takeover";
         await a.OkAsync($"{Takeover}; gossip init --name a --data /var/lib/fa {Options} --ingress 0.0.0.0:80 --floating-address {First}");
         var key = (await a.OkAsync("cat /etc/gossip/cluster.key")).Trim();
-        await b.OkAsync($"{Takeover}; echo {key} | gossip join 192.0.2.1 --name b --data /var/lib/fb {Options} --ingress 192.0.2.2:80 "
+        await b.OkAsync($"{Takeover}; echo {key} | gossip join 10.0.2.1 --name b --data /var/lib/fb {Options} --ingress 10.0.2.2:80 "
             + $"--floating-address {First}");
         foreach (var machine in (FreshMachine[])[a, b]) Assert.Contains($"https://{First}:6443", await machine.OkAsync("cat .kube/config"));
         await a.UntilAsync("cat /var/log/takeovers", $"{First} eth0");
@@ -69,7 +69,7 @@ public sealed class FloatingAddressTests
         await a.OkAsync($"gossip address add {Second}");
         await a.UntilAsync("kubectl get svc/empty svc/web ingress/web -o jsonpath={..ingress..ip}", $"{First} {Second} {First}");
         await UntilServedAsync(link);
-        Assert.Equal("hello\n", await link.Machines[2].Browser.GetStringAsync("http://192.0.2.2:9000"));
+        Assert.Equal("hello\n", await link.Machines[2].Browser.GetStringAsync("http://10.0.2.2:9000"));
         await Assert.ThrowsAsync<HttpRequestException>(() => link.Machines[2].Browser.GetStringAsync($"http://{Second}:9000"));
 
         await AssertNoIngressLeadsToTheApiAsync(b, link);
@@ -85,7 +85,7 @@ public sealed class FloatingAddressTests
         await UntilServedAsync(link);
         await a.OkAsync("kubectl get nodes");
         await link.PlugAsync(1, isIn: true);
-        await b.UntilAsync("gossip members -s https://192.0.2.2:6443 | grep -c Alive", "2");
+        await b.UntilAsync("gossip members -s https://10.0.2.2:6443 | grep -c Alive", "2");
 
         await a.OkAsync(": >/var/log/gossip.log; gossip init --label restarted=yes");
         Assert.Contains("b holds it now", await a.OkAsync("cat /var/log/gossip.log"));
@@ -98,10 +98,10 @@ public sealed class FloatingAddressTests
         await b.UntilAsync("gossip members || true", "AddressTakeoverFailed");
         await UntilServedAsync(link);
 
-        await b.OkAsync("ip address del 192.0.2.2/24 dev eth0; ip address add 192.0.2.22/24 dev eth0");
-        await b.UntilAsync("gossip members || true", "192.0.2.22:7373");
+        await b.OkAsync("ip address del 10.0.2.2/24 dev eth0; ip address add 10.0.2.22/24 dev eth0");
+        await b.UntilAsync("gossip members || true", "10.0.2.22:7373");
         await b.OkAsync($"gossip address remove {First} {Second}; kubectl get nodes");
-        Assert.Contains("https://192.0.2.22:6443", await b.OkAsync("cat .kube/config"));
+        Assert.Contains("https://10.0.2.22:6443", await b.OkAsync("cat .kube/config"));
     }
 
     static async Task AssertNoIngressLeadsToTheApiAsync(FreshMachine standby, Link link)
@@ -112,7 +112,7 @@ public sealed class FloatingAddressTests
             """);
         await LocalCluster.UntilAsync("the Ingress rejects the backend", async () =>
         {
-            using var response = await link.Machines[2].Browser.GetAsync("http://192.0.2.2/api");
+            using var response = await link.Machines[2].Browser.GetAsync("http://10.0.2.2/api");
             return (await response.Content.ReadAsStringAsync()).Contains("which no Ingress may lead to", StringComparison.Ordinal);
         });
     }

@@ -131,10 +131,10 @@ public sealed class GettingStartedTests
         await LocalCluster.UntilAsync("every image has two copies again", async () =>
             (await machine.JsonAsync("gossip image list --json")).AsArray() is { Count: > 0 } all
                 && all.All(each => (int)each!["copies"]! >= 2));
-        await machine.UntilAsync("curl -m 5 http://192.0.2.3:8000", text);
+        await machine.UntilAsync("curl -m 5 http://10.0.2.3:8000", text);
     }
 
     /// <summary>The first shell block under a heading.</summary>
-    static string Commands(string heading, string address = "192.0.2.1") =>
+    static string Commands(string heading, string address = "10.0.2.1") =>
         Guide.Split($"\n## {heading}\n")[1].Split("```sh\n")[1].Split("\n```")[0].Replace("10.0.0.5", address, StringComparison.Ordinal);
 }

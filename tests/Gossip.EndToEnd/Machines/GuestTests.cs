@@ -14,18 +14,18 @@ public sealed class GuestTests
         Assert.Contains("cannot create a cluster", (await g.RunAsync("gossip init --guest")).Error);
         await a.OkAsync("gossip init --name a --data /var/lib/ga --docker none --oci off");
         var join = $"echo {(await a.OkAsync("cat /etc/gossip/cluster.key")).Trim()} | gossip join";
-        Assert.Contains("--witness", (await g.RunAsync($"{join} 192.0.2.1 --guest --witness")).Error);
-        Assert.Contains("--expect", (await g.RunAsync($"{join} 192.0.2.1 --guest --expect 2")).Error);
+        Assert.Contains("--witness", (await g.RunAsync($"{join} 10.0.2.1 --guest --witness")).Error);
+        Assert.Contains("--expect", (await g.RunAsync($"{join} 10.0.2.1 --guest --expect 2")).Error);
 
         var labels = string.Join(' ', Enumerable.Range(0, 30).Select(at => $"--label example.com/label-{at}=value"));
-        await g.OkAsync($"{join} --guest 192.0.2.1 --name g --data /var/lib/gg --docker none --oci off {labels}");
+        await g.OkAsync($"{join} --guest 10.0.2.1 --name g --data /var/lib/gg --docker none --oci off {labels}");
 
         Assert.Contains("g (guest)", await a.OkAsync("gossip members"));
         await a.UntilAsync("kubectl get nodes -l example.com/label-9=value", "guest");
         Assert.Contains("never votes", (await a.RunAsync("gossip voters add g")).Error);
         Assert.Contains("only guests would be left", (await a.RunAsync("gossip leave")).Error);
 
-        await g.OkAsync("gossip join 192.0.2.1 --guest=false");
+        await g.OkAsync("gossip join 10.0.2.1 --guest=false");
         await a.UntilAsync("gossip voters add g || true", "a g ");
     }
 }

@@ -64,16 +64,16 @@ public sealed class GuestbookOverMachinesTests
     /// <summary>GOSSIP_SCREENSHOT names a file for what the browser shows in the end.</summary>
     static async Task BrowseAsync(MachineCluster cluster, int port)
     {
-        const string Message = "Typed at 192.0.2.1";
+        const string Message = "Typed at 10.0.2.1";
         var machine = cluster.Link.Machines[1];
         await using var browser = await Chromium.StartAsync(Path.Combine(cluster.Folder, "browser"), machine.Around, machine.Browser);
         await using var tab = await browser.OpenTabAsync();
         await tab.ResizeAsync(640, 300);
-        await VisitAsync($"http://192.0.2.1:{port}/form.php", "Guestbook");
+        await VisitAsync($"http://10.0.2.1:{port}/form.php", "Guestbook");
         await tab.ClickAsync("input");
         await tab.EnterAsync(Message);
-        await tab.UntilAsync($"location.href != 'http://192.0.2.1:{port}/form.php'");
-        await VisitAsync($"http://192.0.2.3:{port}/form.php", Message);
+        await tab.UntilAsync($"location.href != 'http://10.0.2.1:{port}/form.php'");
+        await VisitAsync($"http://10.0.2.3:{port}/form.php", Message);
         if (Environment.GetEnvironmentVariable("GOSSIP_SCREENSHOT") is { } file) await tab.SaveAsync(file);
 
         Task VisitAsync(string url, string text) => LocalCluster.UntilAsync($"{url} shows {text}", async () =>
@@ -104,7 +104,7 @@ public sealed class GuestbookOverMachinesTests
             "sh", "-ec", $"export HOME={cluster.Folder}; cd; helm-3 create shop; helm-3 install shop shop --set ingress.enabled=true");
         await LocalCluster.UntilAsync("the chart's page is there", async () =>
         {
-            using var request = new HttpRequestMessage(HttpMethod.Get, "http://192.0.2.2/") { Headers = { Host = "chart-example.local" } };
+            using var request = new HttpRequestMessage(HttpMethod.Get, "http://10.0.2.2/") { Headers = { Host = "chart-example.local" } };
             using var answer = await cluster.Link.Machines[0].Browser.SendAsync(request);
             return await answer.Content.ReadAsStringAsync() == "Welcome";
         });

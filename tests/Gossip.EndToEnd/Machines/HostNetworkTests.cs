@@ -42,18 +42,18 @@ public sealed class HostNetworkTests
         Assert.SkipWhen(WebPods.Obstacle is not null, WebPods.Obstacle ?? "");
         await using var link = await Link.CreateAsync(2);
         await using var cluster = await MachineCluster.StartAsync(
-            link, node => ["--docker", "none", .. node == 0 ? (string[])["--pod-range=192.0.0.0/16", "--service-range=10.7.0.0/24"] : []]);
+            link, node => ["--docker", "none", .. node == 0 ? (string[])["--pod-range=10.0.0.0/16", "--service-range=10.7.0.0/24"] : []]);
         await cluster.CreateWebPodsAsync();
         await cluster.UntilPodCallsAsync(1, 0);
         Assert.StartsWith("nameserver 10.7.0.10", await cluster.InPodAsync(1, "cat /etc/resolv.conf"), StringComparison.Ordinal);
         var pods = await cluster.ReadyPodsAsync();
-        Assert.All(pods, pod => Assert.StartsWith("192.0.", pod.Ip, StringComparison.Ordinal));
-        Assert.Contains("the pod range 192.0.0.0/16 overlaps", cluster.Nodes[1].Said(), StringComparison.Ordinal);
+        Assert.All(pods, pod => Assert.StartsWith("10.0.", pod.Ip, StringComparison.Ordinal));
+        Assert.Contains("the pod range 10.0.0.0/16 overlaps", cluster.Nodes[1].Said(), StringComparison.Ordinal);
 
-        await link.Machines[1].MoveAsync("192.0.2.22", isAlone: false);
+        await link.Machines[1].MoveAsync("10.0.2.22", isAlone: false);
 
         await LocalCluster.UntilAsync("the other machine routes to the new address", async () =>
-            (await link.Machines[0].RunAsync("ip", "route", "get", pods[1].Ip)).Contains("via 192.0.2.22 ", StringComparison.Ordinal));
+            (await link.Machines[0].RunAsync("ip", "route", "get", pods[1].Ip)).Contains("via 10.0.2.22 ", StringComparison.Ordinal));
         await Task.WhenAll(cluster.UntilPodCallsAsync(0, 1), cluster.UntilPodCallsAsync(1, 0));
         Assert.Empty(await cluster.NetworkProblemsAsync());
         Assert.Equal(pods, await cluster.ReadyPodsAsync());

@@ -60,13 +60,13 @@ public sealed class InstallTests
         await using var b = await FreshMachine.StartAsync(await network.AddBehindNatAsync(1, isSymmetric: true));
 
         Assert.Contains(
-            "gossip join 192.0.2.1 --transport lidgren", await a.OkAsync("gossip init --transport lidgren --discover"),
+            "gossip join 10.0.2.1 --transport lidgren", await a.OkAsync("gossip init --transport lidgren --discover"),
             StringComparison.Ordinal);
         var join = $"echo {(await a.OkAsync("cat /etc/gossip/cluster.key")).Trim()} | gossip join --name home --data /var/lib/data";
-        await FailsAsync(b, "Run this again with --transport lidgren", $"{join} 192.0.2.1");
+        await FailsAsync(b, "Run this again with --transport lidgren", $"{join} 10.0.2.1");
         await FailsAsync(b, "connection refused", $"{join} {Link.Outside} --transport lidgren");
-        await FailsAsync(b, "does not respond", $"{join} 192.0.2.77 --transport lidgren");
-        Assert.Contains("has 2 nodes", await b.OkAsync($"{join} 192.0.2.1 --transport lidgren"), StringComparison.Ordinal);
+        await FailsAsync(b, "does not respond", $"{join} 10.0.2.77 --transport lidgren");
+        Assert.Contains("has 2 nodes", await b.OkAsync($"{join} 10.0.2.1 --transport lidgren"), StringComparison.Ordinal);
         await b.UntilAsync("gossip voters | cut -d' ' -f1", "host");
 
         await b.OkAsync("ip address flush dev eth0; ip address add 192.168.1.3/24 dev eth0; ip route add default via 192.168.1.1");
@@ -85,7 +85,7 @@ public sealed class InstallTests
         var printed = await a.OkAsync("SUDO_USER=ann gossip init --profile local");
         var key = (await a.OkAsync("cat /etc/gossip/cluster.key")).Trim();
         var join = printed.Split('\n').Single(line => line.Contains("gossip join", StringComparison.Ordinal)).Trim();
-        Assert.Equal("sudo gossip join 192.0.2.1", join);
+        Assert.Equal("sudo gossip join 10.0.2.1", join);
         Assert.DoesNotContain(key, printed, StringComparison.Ordinal);
         Assert.Contains("enable --now gossip.service", await a.OkAsync("cat /var/log/systemctl"), StringComparison.Ordinal);
         Assert.Equal("node/host\n", await a.OkAsync("kubectl get nodes -o name", asAnn: true));
@@ -93,22 +93,22 @@ public sealed class InstallTests
         await a.OkAsync("gossip doctor | grep 'by themselves: replicas'");
         await a.OkAsync("kubectl -n kube-system delete configmap gossip-rebalance && SUDO_USER=ann gossip init");
 
-        await FailsAsync(b, "rejected the key", $"echo {Keyring.Generate().Reveal()} | gossip join 192.0.2.1");
+        await FailsAsync(b, "rejected the key", $"echo {Keyring.Generate().Reveal()} | gossip join 10.0.2.1");
         await FailsAsync(b, "connection refused", $"echo {key} | gossip join {Link.Outside}");
-        await FailsAsync(b, "already named host", $"echo {key} | gossip join 192.0.2.1 --name host");
-        await FailsAsync(b, "the node did not start", $"echo {key} | gossip join 192.0.2.1 --data /var/lib/data --audit-log /no/log");
+        await FailsAsync(b, "already named host", $"echo {key} | gossip join 10.0.2.1 --name host");
+        await FailsAsync(b, "the node did not start", $"echo {key} | gossip join 10.0.2.1 --data /var/lib/data --audit-log /no/log");
         Assert.Equal("", await b.TracesAsync());
 
         var joined = await b.JsonAsync($"echo {key} | {join["sudo ".Length..]} --data /var/lib/data --profile local --json");
-        Assert.Equal(("host-192-0-2-2", 2, "none"), ((string?)joined["node"], (int)joined["members"]!, (string?)joined["service"]));
-        Assert.Equal("node/host\nnode/host-192-0-2-2\n", await b.OkAsync("kubectl get nodes -o name"));
+        Assert.Equal(("host-10-0-2-2", 2, "none"), ((string?)joined["node"], (int)joined["members"]!, (string?)joined["service"]));
+        Assert.Equal("node/host\nnode/host-10-0-2-2\n", await b.OkAsync("kubectl get nodes -o name"));
         await b.UntilAsync("kubectl logs client", "pod/client");
         await b.OkAsync("gossip doctor | grep 'by themselves: none'");
         await Task.WhenAll(KeyIsPrivateAsync(a), KeyIsPrivateAsync(b));
 
         // The first node is the only voter and runs the pod: both must move.
         var left = await a.JsonAsync("SUDO_USER=ann gossip leave --json");
-        Assert.Equal(("host-192-0-2-2", null), ((string?)left["voters"]!.AsArray().Single(), (string?)left["keptData"]));
+        Assert.Equal(("host-10-0-2-2", null), ((string?)left["voters"]!.AsArray().Single(), (string?)left["keptData"]));
         Assert.Equal("", await a.TracesAsync());
         Assert.Equal("", await a.OkAsync("kubectl config get-contexts -o name", asAnn: true));
         await b.UntilAsync("kubectl get node host -o json", "NodeLeft");
@@ -131,12 +131,12 @@ public sealed class InstallTests
         // An ordinary user, on a machine with two addresses.
         await a.OkAsync("ip link add second type bridge; ip address add 198.51.100.1/24 dev second; ip link set second up");
         var created = await a.JsonAsync("gossip init --name a --port 7400 --api 0.0.0.0:7443 --json", asAnn: true);
-        Assert.Equal("gossip join 192.0.2.1:7400", (string?)created["joinCommand"]);
+        Assert.Equal("gossip join 10.0.2.1:7400", (string?)created["joinCommand"]);
         Assert.Equal("unchanged", (string?)(await a.JsonAsync("gossip init --json", asAnn: true))["status"]);
         await b.OkAsync($"umask 077; echo {(await a.OkAsync($"cat {created["keyFile"]}")).Trim()} >key");
-        await b.OkAsync("gossip join 192.0.2.1:7400 --name b --key-file=key --bind 192.0.2.2");
+        await b.OkAsync("gossip join 10.0.2.1:7400 --name b --key-file=key --bind 10.0.2.2");
         await b.OkAsync(Claim);
-        Assert.Equal("updated", (string?)(await b.JsonAsync("gossip join 192.0.2.1:7400 --label disk=ssd --json"))["status"]);
+        Assert.Equal("updated", (string?)(await b.JsonAsync("gossip join 10.0.2.1:7400 --label disk=ssd --json"))["status"]);
         await b.UntilAsync("gossip logs writer", "runs: 1");
 
         await FailsAsync(b, "Add --move-volumes to move them, or --keep-volumes", "gossip leave");
@@ -144,7 +144,7 @@ public sealed class InstallTests
         Assert.Contains("default/notes", await b.OkAsync("gossip leave --keep-volumes"), StringComparison.Ordinal);
         Assert.Equal("/etc/gossip\n/var/lib/gossip\n/var/log/gossip.log\n", await b.TracesAsync());
         await FailsAsync(b, "holds data from the cluster", "gossip init");
-        await b.OkAsync("gossip join 192.0.2.1:7400 --label disk=ssd");
+        await b.OkAsync("gossip join 10.0.2.1:7400 --label disk=ssd");
         await b.UntilAsync("gossip logs writer", "runs: 2");
 
         await b.OkAsync("kill -9 $(cat /var/lib/gossip/lock.pid)");

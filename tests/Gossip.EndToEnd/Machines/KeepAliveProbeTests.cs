@@ -17,7 +17,7 @@ public sealed class KeepAliveProbeTests
         await node.RunAsync("sh", "-c", "echo 1 >/proc/sys/net/ipv4/ip_forward");
         await node.RunAsync("nft", """
             table ip test {
-              chain in { type nat hook prerouting priority -100; tcp dport 80 dnat to 192.0.2.3:8000; }
+              chain in { type nat hook prerouting priority -100; tcp dport 80 dnat to 10.0.2.3:8000; }
               chain out { type nat hook postrouting priority 100; masquerade; }
             }
             """);

@@ -27,14 +27,14 @@ public sealed class LanDiscoveryTests
 
         await UntilAliveAsync(2, link.Machines[0], link.Machines[1]);
         await LocalCluster.UntilAsync("both report the mismatch", () => Task.FromResult(
-            first.Said().Contains("discovered 192.0.2.4:7373, but it uses the transport lidgren", StringComparison.Ordinal)
+            first.Said().Contains("discovered 10.0.2.4:7373, but it uses the transport lidgren", StringComparison.Ordinal)
             && others[1].Said().Contains("but it uses the transport sockets", StringComparison.Ordinal)));
         Assert.Single(await AliveAsync(link.Machines[2]));
-        Assert.DoesNotContain("192.0.2.1", others[0].Said(), StringComparison.Ordinal);
+        Assert.DoesNotContain("10.0.2.1", others[0].Said(), StringComparison.Ordinal);
 
         var twin = await GossipProgram.RunAsync(link.Machines[4].Around(GossipProgram.With(
             "run", "--discover", "--name", "a", "--key-file", nodes.KeyFile, "--network", "none", "--docker", "none")));
-        Assert.Contains("a node named 'a' is already running at 192.0.2.1:7373", twin.Error, StringComparison.Ordinal);
+        Assert.Contains("a node named 'a' is already running at 10.0.2.1:7373", twin.Error, StringComparison.Ordinal);
     }
 
     static async Task MeetAsync(string transport)

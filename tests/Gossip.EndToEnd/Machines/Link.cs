@@ -3,8 +3,11 @@ namespace Gossip.EndToEnd.Machines;
 /// <summary>Some machines on one link, all made of network namespaces. Nothing of it touches the network of this machine.</summary>
 public sealed class Link : IAsyncDisposable
 {
-    /// <summary>A host that has no route to pods, and refuses every connection.</summary>
-    public const string Outside = "192.0.2.253";
+    /// <summary>The first three bytes of a link's addresses. Those of the Internet are public, so pod traffic needs WireGuard.</summary>
+    public const string Private = "10.0.2", Internet = "192.0.2";
+
+    /// <summary>A host on a private link that has no route to pods, and refuses every connection.</summary>
+    public const string Outside = $"{Private}.253";
 
     static int links;
 
@@ -23,7 +26,7 @@ public sealed class Link : IAsyncDisposable
             !((string[])["/usr/sbin", "/sbin", "/usr/bin", "/bin"]).Any(folder => File.Exists(Path.Combine(folder, tool)))) is { } missing
             ? $"'{missing}' is not installed" : null;
 
-    public static async Task<Link> CreateAsync(int machines)
+    public static async Task<Link> CreateAsync(int machines, string network = Private)
     {
         var link = new Link();
         try
@@ -32,8 +35,8 @@ public sealed class Link : IAsyncDisposable
             await Command.OkAsync("ip", "netns", "add", link.name);
             await Command.OkAsync("ip", "-n", link.name, "link", "add", "switch", "type", "bridge");
             await Command.OkAsync("ip", "-n", link.name, "link", "set", "switch", "up");
-            await Command.OkAsync("ip", "-n", link.name, "address", "add", $"{Outside}/24", "dev", "switch");
-            for (var i = 1; i <= machines; i++) await link.AddAsync(i);
+            await Command.OkAsync("ip", "-n", link.name, "address", "add", $"{network}.253/24", "dev", "switch");
+            for (var i = 1; i <= machines; i++) await link.AddAsync(network, i);
             return link;
         }
         catch
@@ -43,16 +46,16 @@ public sealed class Link : IAsyncDisposable
         }
     }
 
-    async Task AddAsync(int number)
+    async Task AddAsync(string network, int number)
     {
-        var machine = await NetworkNamespace.CreateAsync($"{name}m{number}", $"192.0.2.{number}");
+        var machine = await NetworkNamespace.CreateAsync($"{name}m{number}", $"{network}.{number}");
         machines.Add(machine);
         var port = $"port{number}";
         await Command.OkAsync("ip", "-n", name, "link", "add", port, "type", "veth", "peer", "name", "eth0", "netns", machine.Name);
         await Command.OkAsync("ip", "-n", name, "link", "set", port, "master", "switch", "up");
         await Command.OkAsync("ip", "-n", machine.Name, "address", "add", $"{machine.Address}/24", "dev", "eth0");
         await Command.OkAsync("ip", "-n", machine.Name, "link", "set", "eth0", "up");
-        await Command.OkAsync("ip", "-n", machine.Name, "route", "add", "default", "via", "192.0.2.254"); // where nobody is
+        await Command.OkAsync("ip", "-n", machine.Name, "route", "add", "default", "via", $"{network}.254"); // where nobody is
     }
 
     /// <summary>Pulls the cable of a machine, or puts it back.</summary>

@@ -17,7 +17,7 @@ public sealed class NatCallTests
     [Fact]
     public async Task The_Ingress_reaches_a_pod_behind_NAT_and_not_a_stranger_at_its_address_and_a_condition_names_what_fails()
     {
-        await using var link = await Link.CreateAsync(3);
+        await using var link = await Link.CreateAsync(3, Link.Internet);
         await using var nodes = await CreateAsync(link);
         var server = link.Machines[0];
         var (home, office) = (await nodes.AddBehindNatAsync(1, isSymmetric: false), await nodes.AddBehindNatAsync(2, isSymmetric: true));
@@ -59,7 +59,7 @@ public sealed class NatCallTests
     [Fact]
     public async Task The_server_rotates_the_key_of_two_homes_and_resumes_after_a_failure()
     {
-        await using var link = await Link.CreateAsync(3);
+        await using var link = await Link.CreateAsync(3, Link.Internet);
         await using var nodes = await CreateAsync(link);
         nodes.HasTls = true;
         var server = link.Machines[0];

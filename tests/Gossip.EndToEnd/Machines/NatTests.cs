@@ -20,7 +20,7 @@ public sealed class NatTests
     public async Task Membership_writes_pods_logs_and_exec_work_through_a_symmetric_NAT_between_equal_private_addresses(string? chosen)
     {
         transport = chosen;
-        await using var link = await Link.CreateAsync(3);
+        await using var link = await Link.CreateAsync(3, Link.Internet);
         await using var nodes = await CreateAsync(link);
         var (home, office) = (await nodes.AddBehindNatAsync(1, isSymmetric: false), await nodes.AddBehindNatAsync(2, isSymmetric: true));
 
@@ -36,7 +36,7 @@ public sealed class NatTests
     [Fact]
     public async Task Nodes_outlast_a_new_public_address_and_the_loss_of_their_relay_and_introduced_ones_need_none()
     {
-        await using var link = await Link.CreateAsync(5);
+        await using var link = await Link.CreateAsync(5, Link.Internet);
         await using var nodes = await CreateAsync(link);
         var (a, b) = (await nodes.AddBehindNatAsync(2, isSymmetric: false), await nodes.AddBehindNatAsync(3, isSymmetric: false));
         var office = await nodes.AddBehindNatAsync(4, isSymmetric: true);
@@ -76,7 +76,7 @@ public sealed class NatTests
     public async Task By_default_two_homes_outlast_a_new_public_address_and_need_no_member_for_their_streams()
     {
         transport = null;
-        await using var link = await Link.CreateAsync(3);
+        await using var link = await Link.CreateAsync(3, Link.Internet);
         await using var nodes = await CreateAsync(link);
         var (a, b) = (await nodes.AddBehindNatAsync(1, isSymmetric: false), await nodes.AddBehindNatAsync(2, isSymmetric: false));
         var seed = await StartAsync(nodes, "seed", link.Machines[0]);
@@ -96,7 +96,7 @@ public sealed class NatTests
     [Fact]
     public async Task A_node_whose_seed_has_the_other_transport_says_so_and_so_does_the_seed()
     {
-        await using var link = await Link.CreateAsync(2);
+        await using var link = await Link.CreateAsync(2, Link.Internet);
         await using var nodes = await CreateAsync(link);
         var both = await Task.WhenAll(
             nodes.StartAsync("a", link.Machines[0], "--bind", "192.0.2.1", "--join", "192.0.2.2", "--transport", "lidgren"),
@@ -114,7 +114,7 @@ public sealed class NatTests
     public async Task A_clone_with_the_same_name_and_address_behind_another_NAT_does_not_start(string? chosen)
     {
         transport = chosen;
-        await using var link = await Link.CreateAsync(3);
+        await using var link = await Link.CreateAsync(3, Link.Internet);
         await using var nodes = await CreateAsync(link);
         var (home, office) = (await nodes.AddBehindNatAsync(1, isSymmetric: false), await nodes.AddBehindNatAsync(2, isSymmetric: false));
         await Task.WhenAll(StartAsync(nodes, "seed", link.Machines[0]), StartAsync(nodes, "pi", home));
@@ -132,7 +132,7 @@ public sealed class NatTests
     [Fact]
     public async Task Nodes_meet_on_a_machine_that_has_only_loopback()
     {
-        await using var link = await Link.CreateAsync(1);
+        await using var link = await Link.CreateAsync(1, Link.Internet);
         await using var nodes = await CreateAsync(link);
         var machine = link.Machines[0];
         await machine.RunAsync("ip", "link", "delete", "eth0");

@@ -168,7 +168,7 @@ public sealed class NetworkFaultsTests : IClassFixture<FaultyMachines>
     {
         await Cluster.KubectlAsync(0, "expose", "service/web", "--name=shop", "--type=LoadBalancer", "--port=81", "--target-port=8080");
         var told = await Cluster.KubectlAsync(0, "get", "service/shop", "-o", "jsonpath={.status.loadBalancer.ingress[*].ip}");
-        Assert.Equal("192.0.2.1 192.0.2.2 192.0.2.3", told);
+        Assert.Equal("10.0.2.1 10.0.2.2 10.0.2.3", told);
         foreach (var address in told.Split(' '))
             await LocalCluster.UntilAsync($"{address} answers", async () =>
                 (await machines[1].Browser.GetStringAsync($"http://{address}:81/")).StartsWith("web-", StringComparison.Ordinal));
@@ -261,7 +261,7 @@ public sealed class NetworkFaultsTests : IClassFixture<FaultyMachines>
         await LocalCluster.UntilAsync("the pod runs", async () => (await Cluster.ReadyPodsAsync()).Length == 4);
         var ips = (await Cluster.ReadyPodsAsync()).ToDictionary(pod => pod.Name == "liar" ? "liar" : pod.Node, pod => pod.Ip);
         var (own, called) = (ips["liar"], ips["node-3"]);
-        string[] sources = [own, ips["node-1"], ips["node-2"], "192.0.2.1", "192.0.2.2"];
+        string[] sources = [own, ips["node-1"], ips["node-2"], "10.0.2.1", "10.0.2.2"];
 
         // Counted where the machine sends on what it has let in.
         var counters = sources.Select(source => $"ip daddr {called} udp dport 9 ip saddr {source} counter comment \"{source}\";");

@@ -139,8 +139,8 @@ public sealed partial class NetworkNamespace : IAsyncDisposable
     public Task MoveAsync(string address, bool isAlone) => RunAsync("sh", "-ec", $"""
         ip address flush dev eth0
         ip address add {Address = address}/{(isAlone ? 32 : 24)} dev eth0
-        ip route replace 192.0.2.0/24 dev eth0
-        ip route replace default via 192.0.2.254
+        ip route replace {address[..address.LastIndexOf('.')]}.0/24 dev eth0
+        ip route replace default via {address[..address.LastIndexOf('.')]}.254
         """);
 
     public async ValueTask DisposeAsync()

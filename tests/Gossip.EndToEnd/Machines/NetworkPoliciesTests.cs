@@ -64,7 +64,7 @@ public sealed class NetworkPoliciesTests
             """));
         await UntilReachedBy("friend machine-2");
         await CreateAsync("block", Policy(
-            "block", "podSelector: {}, ingress: [{from: [{ipBlock: {cidr: 192.0.2.0/24, except: [192.0.2.2/32]}}]}]"));
+            "block", "podSelector: {}, ingress: [{from: [{ipBlock: {cidr: 10.0.2.0/24, except: [10.0.2.2/32]}}]}]"));
         await UntilReachedBy("friend machine-1 machine-2");
 
         await CreateAsync("egress", Policy("egress", "podSelector: {matchLabels: {app: friend}}, policyTypes: [Egress]"));

@@ -35,7 +35,7 @@ public sealed class NodeTrafficTests
         + Pod("ledger", "bank", 2, "echo hello >index.html; exec /bin/busybox httpd -f -p 8080", "{containerPort: 8080, hostPort: 8099}")
         + Pod("far", "default", 1, "exec sleep 1000") + Pod("near", "default", 2, "exec sleep 1000")
         + Route("name", "ledger.bank.svc.cluster.local", 80) + Route("cluster-ip", "10.96.0.77", 80)
-        + Route("host-port", "192.0.2.2", 8099) + Route("node-port", "192.0.2.2", 30080) + Route("gossip", "192.0.2.2", 7373) + """
+        + Route("host-port", "10.0.2.2", 8099) + Route("node-port", "10.0.2.2", 30080) + Route("gossip", "10.0.2.2", 7373) + """
         apiVersion: v1
         kind: Service
         metadata: {name: ledger, namespace: bank}
@@ -45,16 +45,16 @@ public sealed class NodeTrafficTests
     /// <summary>Each is a caller, a URL's authority and a Host header.</summary>
     static readonly Dictionary<string, (string Caller, string At, string Host)> Paths = new()
     {
-        ["pod-host-port"] = ("near", "192.0.2.2:8099", "x"),
-        ["machine-host-port"] = ("", "192.0.2.2:8099", "x"),
-        ["pod-node-port"] = ("far", "192.0.2.1:30080", "x"),
-        ["machine-node-port"] = ("", "192.0.2.2:30080", "x"),
-        ["pod-ingress"] = ("near", "192.0.2.2", "name"),
-        ["remote-ingress"] = ("", "192.0.2.1", "name"),
-        ["name"] = ("", "192.0.2.2", "name"),
-        ["cluster-ip"] = ("", "192.0.2.2", "cluster-ip"),
-        ["host-port"] = ("", "192.0.2.2", "host-port"),
-        ["node-port"] = ("", "192.0.2.2", "node-port"),
+        ["pod-host-port"] = ("near", "10.0.2.2:8099", "x"),
+        ["machine-host-port"] = ("", "10.0.2.2:8099", "x"),
+        ["pod-node-port"] = ("far", "10.0.2.1:30080", "x"),
+        ["machine-node-port"] = ("", "10.0.2.2:30080", "x"),
+        ["pod-ingress"] = ("near", "10.0.2.2", "name"),
+        ["remote-ingress"] = ("", "10.0.2.1", "name"),
+        ["name"] = ("", "10.0.2.2", "name"),
+        ["cluster-ip"] = ("", "10.0.2.2", "cluster-ip"),
+        ["host-port"] = ("", "10.0.2.2", "host-port"),
+        ["node-port"] = ("", "10.0.2.2", "node-port"),
     };
 
     const string ByIngress = "remote-ingress name cluster-ip host-port node-port";
@@ -69,7 +69,7 @@ public sealed class NodeTrafficTests
         await cluster.CreateAsync(Objects);
         await LocalCluster.UntilAsync("the callers run", async () => (await cluster.ReadyPodsAsync()).Length == 2);
         await UntilOpenAsync(string.Join(' ', Paths.Keys));
-        Assert.Contains("API or gossip port", await GetAsync(("", "192.0.2.2", "gossip")), StringComparison.Ordinal);
+        Assert.Contains("API or gossip port", await GetAsync(("", "10.0.2.2", "gossip")), StringComparison.Ordinal);
 
         await AllowAsync("closed", "bank", "policyTypes: [Ingress]");
         await UntilOpenAsync("");

@@ -16,7 +16,7 @@ public sealed class OwnAddressTests
     public async Task At_the_start_it_is_no_address_of_a_Service_or_an_engine_and_no_floating_one(string addresses, string own)
     {
         Assert.SkipWhen(Link.Obstacle is not null, Link.Obstacle ?? "");
-        await using var link = await Link.CreateAsync(1);
+        await using var link = await Link.CreateAsync(1, Link.Internet);
         await link.Machines[0].RunAsync("sh", "-ec", $"add() {{ ip address add \"$@\"; }}; ip address flush dev eth0; {addresses}");
 
         await using var cluster = await StartAsync(link);
@@ -28,7 +28,7 @@ public sealed class OwnAddressTests
     public async Task A_node_that_loses_its_address_waits_for_the_next_and_leaves_the_floating_ones()
     {
         Assert.SkipWhen(Link.Obstacle is not null, Link.Obstacle ?? "");
-        await using var link = await Link.CreateAsync(1);
+        await using var link = await Link.CreateAsync(1, Link.Internet);
         await using var cluster = await StartAsync(link);
 
         await link.Machines[0].RunAsync("sh", "-ec", """

@@ -51,7 +51,7 @@ public sealed class PodNetworkContract
             && (await here.RunAsync("ip", "route", "get", pod.Ip)).Contains(route, StringComparison.Ordinal));
 
         var before = there.Address;
-        await there.MoveAsync("192.0.2.22", isAlone: way != Way.Routes);
+        await there.MoveAsync("10.0.2.22", isAlone: way != Way.Routes);
         await cluster.RestartAsync(1, words => words.Select(word => word == before ? there.Address : word));
         await UntilServedAsync("after the pod's machine got another address", here, $"{address}:8000");
         // The old route can still carry that call, while the neighbour cache knows the machine by its old address.

@@ -6,7 +6,7 @@ namespace Gossip.EndToEnd.Machines;
 [SystemTest]
 public sealed class RegistryClientsTests
 {
-    const string Registry = "192.0.2.1:6443";
+    const string Registry = "10.0.2.1:6443";
 
     const string Project = """
         mkdir shop; cd shop; echo one >file

@@ -47,7 +47,7 @@ public sealed class ServicesTests
         metadata: {name: by-hand-1, labels: {kubernetes.io/service-name: by-hand} }
         addressType: IPv4
         ports: [{port: {{nodePort}} }]
-        endpoints: [{addresses: [192.0.2.3]}]
+        endpoints: [{addresses: [10.0.2.3]}]
         ---
         apiVersion: v1
         kind: Service
@@ -57,7 +57,7 @@ public sealed class ServicesTests
         apiVersion: v1
         kind: Endpoints
         metadata: {name: way-round}
-        subsets: [{addresses: [{ip: 192.0.2.2}], ports: [{port: 7373}]}]
+        subsets: [{addresses: [{ip: 10.0.2.2}], ports: [{port: 7373}]}]
         """;
 
     [Fact]

@@ -75,15 +75,15 @@ public sealed class SleepingServicesTests
         await using var cluster = await StartAsync(link);
         var near = link.Machines[0];
         await cluster.CreateAsync(Sleeper("web", 1, "node-2"));
-        await near.RunAsync(GossipProgram.Executable, "address", "add", "192.0.2.50", "--server", "http://127.0.0.1:8080");
+        await near.RunAsync(GossipProgram.Executable, "address", "add", "10.0.2.50", "--server", "http://127.0.0.1:8080");
         HashSet<string> runs = [];
-        foreach (var (host, port) in new[] { ("10.96.1.1", 9001), ("192.0.2.2", 30001), ("127.0.0.1", 9001), ("192.0.2.2", 80) })
+        foreach (var (host, port) in new[] { ("10.96.1.1", 9001), ("10.0.2.2", 30001), ("127.0.0.1", 9001), ("10.0.2.2", 80) })
         {
             await UntilAsleepAsync(cluster, "web");
             Assert.True(runs.Add(await GetAsync(near, host, port, "web")));
         }
         await UntilAsleepAsync(cluster, "web");
-        await Command.OkAsync("nsenter", [.. link.EnterOutside[1..], "curl", "-fsm30", "--noproxy", "*", "192.0.2.50:9001"]);
+        await Command.OkAsync("nsenter", [.. link.EnterOutside[1..], "curl", "-fsm30", "--noproxy", "*", "10.0.2.50:9001"]);
 
         // The first is held and then proxied. The second takes the kernel's path.
         await UntilAsleepAsync(cluster, "web");
@@ -107,7 +107,7 @@ public sealed class SleepingServicesTests
         await UntilAsleepAsync(cluster, "web");
         Assert.Empty(await cluster.NetworkProblemsAsync());
         await cluster.KubectlAsync(1, "patch", "configmap", "web", "-p", """{"data":{"SCRIPT":"\u0000"}}""");
-        var failure = await Assert.ThrowsAsync<IOException>(() => GetAsync(near, "192.0.2.1", 80, "web"));
+        var failure = await Assert.ThrowsAsync<IOException>(() => GetAsync(near, "10.0.2.1", 80, "web"));
         Assert.Contains("cannot start (CreateContainerConfigError)", failure.Message, StringComparison.Ordinal);
         await Assert.ThrowsAsync<IOException>(() => GetAsync(near, "10.96.1.1", 9001));
         Assert.Contains("FailedWake", await cluster.KubectlAsync(0, "get", "events"), StringComparison.Ordinal);
@@ -131,9 +131,9 @@ public sealed class SleepingServicesTests
 
         await UntilAsleepAsync(cluster, "web");
         Assert.Contains("awake", await GossipAsync("exec", "web", "--", "echo", "awake"), StringComparison.Ordinal);
-        using var open = await near.ConnectAsync("192.0.2.2", 30001);
+        using var open = await near.ConnectAsync("10.0.2.2", 30001);
         await LocalCluster.UntilAsync("why names the caller", async () =>
-            (await GossipAsync("why", "web")).Contains("kept awake by 192.0.2.1 through node node-2", StringComparison.Ordinal));
+            (await GossipAsync("why", "web")).Contains("kept awake by 10.0.2.1 through node node-2", StringComparison.Ordinal));
 
         Task<string> GossipAsync(string verb, params string[] words) =>
             near.RunAsync([GossipProgram.Executable, verb, "--server", "http://127.0.0.1:8080", .. words]);
@@ -179,9 +179,9 @@ public sealed class SleepingServicesTests
 
         Assert.Equal("failed", (await QueryThroughAsync(4))[1]);
         Assert.Equal("failed", (await QueryThroughAsync(5))[1]);
-        await Assert.ThrowsAsync<IOException>(() => GetAsync(machine, "192.0.2.2", 30001));
-        await Assert.ThrowsAsync<IOException>(() => GetAsync(machine, "192.0.2.2", 80, "db"));
-        await Assert.ThrowsAsync<IOException>(() => GetAsync(machine, "192.0.2.2", 80, "alias"));
+        await Assert.ThrowsAsync<IOException>(() => GetAsync(machine, "10.0.2.2", 30001));
+        await Assert.ThrowsAsync<IOException>(() => GetAsync(machine, "10.0.2.2", 80, "db"));
+        await Assert.ThrowsAsync<IOException>(() => GetAsync(machine, "10.0.2.2", 80, "alias"));
         Assert.DoesNotContain("Woke", await EventsOfAsync(cluster, "db"), StringComparison.Ordinal);
 
         foreach (var app in (int[])[2, 3])
@@ -192,7 +192,7 @@ public sealed class SleepingServicesTests
         }
 
         async Task<string[]> QueryThroughAsync(int app) =>
-            (await GetAsync(machine, "192.0.2.1", NodePorts + app, path: "/cgi-bin/run")).Split('\n');
+            (await GetAsync(machine, "10.0.2.1", NodePorts + app, path: "/cgi-bin/run")).Split('\n');
     }
 
     [Theory]

@@ -68,7 +68,7 @@ public sealed class TunnelsTests
         // What the machine itself calls comes back by the same way.
         Assert.Equal(PageLength, (await link.Machines[0].Browser.GetByteArrayAsync($"http://{pods[1].Ip}:8080/page")).Length);
         Assert.InRange(await HeardAsync(link.Machines[0]) - before, 2 * PageLength, 3 * PageLength);
-        Assert.Contains("192.0.2.2, encrypted", (await GossipProgram.RunAsync(
+        Assert.Contains("10.0.2.2, encrypted", (await GossipProgram.RunAsync(
             link.Machines[0].Around(GossipProgram.With("net", "--server", "http://127.0.0.1:8080")))).Output, StringComparison.Ordinal);
 
         Assert.Contains(

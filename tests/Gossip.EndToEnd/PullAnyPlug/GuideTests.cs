@@ -6,7 +6,7 @@ namespace Gossip.EndToEnd.PullAnyPlug;
 [SystemTest]
 public sealed class GuideTests
 {
-    const string Address = "192.0.2.200";
+    const string Address = "10.0.2.200";
 
     public GuideTests() => Assert.SkipWhen(Shop.Obstacle is not null, Shop.Obstacle ?? "");
 

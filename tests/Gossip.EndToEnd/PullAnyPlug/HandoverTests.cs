@@ -4,7 +4,7 @@ namespace Gossip.EndToEnd.PullAnyPlug;
 [SystemTest]
 public sealed class HandoverTests
 {
-    const string Floating = "192.0.2.150";
+    const string Floating = "10.0.2.150";
 
     [Fact]
     public async Task A_cut_off_holder_yields_the_address_and_a_machine_that_shuts_down_hands_everything_over()

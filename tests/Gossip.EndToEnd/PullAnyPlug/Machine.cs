@@ -108,7 +108,7 @@ sealed partial class Machine(Link link, int index, string directory, string[] ar
         boot = null;
 
         // The network namespace outlives the machine's memory, so it must forget too.
-        await link.Machines[index].RunAsync("sh", "-c", "nft flush ruleset; conntrack -F; ip address flush dev eth0 to 192.0.2.128/25");
+        await link.Machines[index].RunAsync("sh", "-c", "nft flush ruleset; conntrack -F; ip address flush dev eth0 to 10.0.2.128/25");
     }
 
     /// <summary>Stops or continues every process of the machine.</summary>

@@ -12,7 +12,7 @@ sealed class Layout(Link link) : IAsyncDisposable
     public List<FreshMachine> Machines { get; } = [];
 
     /// <summary>The address that the other two join.</summary>
-    public string Seed { get; private set; } = "192.0.2.1";
+    public string Seed { get; private set; } = link.Machines[0].Address;
 
     /// <summary>What each machine must be told, because it cannot know.</summary>
     public string[] Options { get; private set; } = ["", "", ""];
@@ -22,7 +22,7 @@ sealed class Layout(Link link) : IAsyncDisposable
 
     public static async Task<Layout> CreateAsync(LayoutKind kind, string? release = null)
     {
-        var layout = new Layout(await Link.CreateAsync(3));
+        var layout = new Layout(await Link.CreateAsync(3, kind == LayoutKind.OneNetwork ? Link.Private : Link.Internet));
         try
         {
             foreach (var network in await layout.WireAsync(kind))

@@ -14,7 +14,7 @@ public sealed class LayoutTests
     [InlineData(LayoutKind.OneNat, "a-b route, a-server wireguard, b-server wireguard")]
     [InlineData(LayoutKind.TwoNats, Encrypted)]
     [InlineData(LayoutKind.SymmetricNat, "a-b relay, a-server wireguard, b-server wireguard")]
-    [InlineData(LayoutKind.SmallMtu, "a-b wireguard, a-server route, b-server wireguard")]
+    [InlineData(LayoutKind.SmallMtu, "a-b wireguard, a-server wireguard, b-server wireguard")]
     [InlineData(LayoutKind.Vpn, "a-b vxlan, a-server vxlan, b-server vxlan")]
     [InlineData(LayoutKind.Ipv6Only, Encrypted)]
     public async Task Pods_Services_the_Ingress_logs_exec_images_and_volumes_work(LayoutKind kind, string paths)

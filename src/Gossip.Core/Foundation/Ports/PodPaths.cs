@@ -70,12 +70,19 @@ sealed record NetworkStatus(string Machine)
     /// <summary>In order of peer. Paths that work as expected are left out, so a cluster on one network stores none.</summary>
     public ImmutableArray<PathStatus> Paths { get; init; } = [];
 
+    /// <summary>Peers from before an upgrade, which may get plain text at public addresses until WireGuard works. In order.</summary>
+    public ImmutableArray<string> PlainPeers { get; init; } = [];
+
+    /// <summary>A release that had no <see cref="PlainPeers"/> wrote it.</summary>
+    public bool IsFromEarlierRelease { get; init; }
+
     public PathStatus? PathTo(string peer) => Paths.FirstOrDefault(path => path.Peer == peer);
 
     /// <inheritdoc/>
     public bool Equals(NetworkStatus? other) => other is not null && Machine == other.Machine && HasResponder == other.HasResponder
         && Key == other.Key && Port == other.Port && KeyProblem == other.KeyProblem && IsMapped == other.IsMapped
-        && UsesPodAddress == other.UsesPodAddress && IsPortTaken == other.IsPortTaken && Paths.SequenceEqual(other.Paths);
+        && UsesPodAddress == other.UsesPodAddress && IsPortTaken == other.IsPortTaken && Paths.SequenceEqual(other.Paths)
+        && PlainPeers.SequenceEqual(other.PlainPeers) && IsFromEarlierRelease == other.IsFromEarlierRelease;
 
     /// <inheritdoc/>
     public override int GetHashCode() => Paths.Length;

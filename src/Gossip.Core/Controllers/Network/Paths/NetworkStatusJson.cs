@@ -26,6 +26,7 @@ static class NetworkStatusJson
     {
         if (JsonTexts.TryParse(json) is not { ValueKind: JsonValueKind.Object } status) return null;
         var paths = JsonTexts.Member(status, "paths", JsonValueKind.Array);
+        var plain = JsonTexts.Member(status, "plain", JsonValueKind.Array);
         return new NetworkStatus(Text(status, "machine"))
         {
             HasResponder = JsonTexts.IsTrue(status, "responder"),
@@ -36,6 +37,8 @@ static class NetworkStatusJson
             IsMapped = JsonTexts.IsTrue(status, "mapped"),
             UsesPodAddress = JsonTexts.IsTrue(status, "podAddress"),
             Paths = paths is { } list ? [.. list.EnumerateArray().Select(ReadPath).OfType<PathStatus>()] : [],
+            PlainPeers = plain is { } names ? [.. names.EnumerateArray().Select(name => name.ToString())] : [],
+            IsFromEarlierRelease = plain is null,
         };
     }
 
@@ -50,6 +53,9 @@ static class NetworkStatusJson
         if (status.IsMapped) json["mapped"] = true;
         if (status.UsesPodAddress) json["podAddress"] = true;
         if (!status.Paths.IsEmpty) json["paths"] = new JsonArray([.. status.Paths.Select(WritePath)]);
+
+        // Even an empty list is written, because its absence marks an earlier release.
+        if (!status.IsFromEarlierRelease) json["plain"] = new JsonArray([.. status.PlainPeers.Select(name => (JsonNode)name)]);
         return Encoding.UTF8.GetBytes(json.ToJsonString());
     }
 

@@ -21,7 +21,7 @@ static class PathDiagnosis
         List<string> tried = [.. path.Options.Kinds.Select(kind => Describe(kind, path.Peer))];
         if (path.Kind == PathKind.Relay) tried.Add($"WireGuard through {path.Relay}");
         var cause = tried.Count == 0
-            ? "only WireGuard may connect them, across NAT, IPv6 or the Internet"
+            ? "only WireGuard may connect them, across NAT, IPv6 or public addresses"
             : $"test packets get no response by {string.Join(", or by ", tried)}";
         return path.Options.CanEncrypt ? cause : $"{cause}, and {WithoutKey(local, path.Peer)}";
     }

@@ -26,6 +26,9 @@ sealed record PeerLocation(int LinkMtu)
 
     /// <summary>How the kernel routes its pods at present, perhaps since an earlier release; null unless that is in plain text.</summary>
     public PathKind? RoutedBy { get; init; }
+
+    /// <summary>It is one of the <see cref="NetworkStatus.PlainPeers"/>.</summary>
+    public bool KeepsPlainText { get; init; }
 }
 
 /// <summary>The kinds of path that may lead to one peer, and their sizes.</summary>
@@ -48,24 +51,27 @@ sealed class PathOptions
         var isRequired = peer.RequiredKey.Length > 0;
         HasIpv4 = local.Address.IsV4 && peer.Address.IsV4;
         CanEncrypt = isRequired || (peer.IsTested && local.Status.Key.Length > 0 && peer.Key.Length > 0 && peer.Key != local.Status.Key);
-        var isPublic = HasIpv4 && (local.Address.IsPublicIpv4() || peer.Address.IsPublicIpv4());
+        IsPublic = HasIpv4 && (local.Address.IsPublicIpv4() || peer.Address.IsPublicIpv4());
         var isMapped = local.Status.IsMapped || peer.Status is { IsMapped: true };
         var isOnOwnNetwork = location is { IsAdjacent: true, IsOnLink: false };
-        LeavesPrivateNetwork = (isPublic || isMapped) && !isOnOwnNetwork;
+        LeavesPrivateNetwork = IsPublic || (isMapped && !isOnOwnNetwork);
 
         List<PathKind> kinds = [];
 
         // Across NAT, a private address is nobody's or a stranger's. But gossip only hints at a NAT, so a path that is in use stays.
-        var allowsPlainText = HasIpv4 && !isRequired && !crossesNat;
+        var mustEncrypt = IsPublic && (wasEncrypted || !location.KeepsPlainText);
+        var allowsPlainText = HasIpv4 && !isRequired && !crossesNat && !mustEncrypt;
         var isNear = location.SeenAt is null;
         var mayHaveTwoAddresses = location.SeenAt is { } seen && seen != peer.Address && !seen.IsPublicIpv4();
         var isLastResort = mayHaveTwoAddresses && !CanEncrypt && !LeavesPrivateNetwork && !wasEncrypted;
         var allowsVxlan = allowsPlainText && (isNear || location.RoutedBy == PathKind.Vxlan || isLastResort);
-        if (allowsPlainText && location.IsOnLink && (isNear || location.RoutedBy == PathKind.Route)) kinds.Add(PathKind.Route);
+        var allowsRoute = allowsPlainText && location.IsOnLink && (isNear || location.RoutedBy == PathKind.Route);
+        if (allowsRoute && !IsPublic) kinds.Add(PathKind.Route);
         if (allowsVxlan && !LeavesPrivateNetwork) kinds.Add(PathKind.Vxlan);
         if (CanEncrypt) kinds.Add(PathKind.WireGuard);
 
         // A cluster of an earlier release may have only VXLAN's port open. It keeps working, with a warning.
+        if (allowsRoute && IsPublic) kinds.Add(PathKind.Route);
         var isRolledBack = peer.Status is null;
         if (allowsVxlan && LeavesPrivateNetwork && (!wasEncrypted || isRolledBack)) kinds.Add(PathKind.Vxlan);
         Kinds = peer.IsTested ? kinds : [.. kinds.Take(1)];
@@ -83,6 +89,9 @@ sealed class PathOptions
 
     public bool CanEncrypt { get; }
 
+    /// <summary>One of the two has a public IPv4 address. Their link may then be a provider's, which strangers share.</summary>
+    public bool IsPublic { get; }
+
     public bool LeavesPrivateNetwork { get; }
 
     public bool Allows(PathKind kind) => Kinds.Contains(kind == PathKind.Relay ? PathKind.WireGuard : kind);
@@ -90,7 +99,7 @@ sealed class PathOptions
     /// <summary>Lower is better. A relay comes right after direct WireGuard.</summary>
     public int RankOf(PathKind kind) => kind == PathKind.Relay ? RankOf(PathKind.WireGuard) + 1 : 2 * Kinds.IndexOf(kind);
 
-    public bool IsExposed(PathKind kind) => kind == PathKind.Vxlan && LeavesPrivateNetwork;
+    public bool IsExposed(PathKind kind) => kind == PathKind.Vxlan ? LeavesPrivateNetwork : kind == PathKind.Route && IsPublic;
 
     /// <summary>The largest packet that the path's devices take.</summary>
     public int MtuOf(PathKind kind) => kind switch

@@ -62,6 +62,7 @@ sealed class PathSelector
     readonly SortedDictionary<string, PodPath> paths = new(StringComparer.Ordinal);
     readonly Dictionary<Ipv4, PodPath> byRange = []; // looked up only
     List<PathStatus> remembered = [];
+    HashSet<string> plainPeers = [];
     LocalMachine? local;
     long idleAt, idleRounds;
 
@@ -88,10 +89,12 @@ sealed class PathSelector
                select new PathStatus(path.Peer, PathKind.WireGuard) { WasEncrypted = true, Endpoint = path.Endpoint },
         ];
         byRange.Clear();
+        plainPeers = PlainPeersOf(plan, locate).ToHashSet(StringComparer.Ordinal);
         foreach (var peer in plan.Peers)
         {
-            if (paths.TryGetValue(peer.Name, out var path)) path.Update(local, peer, locate(peer), now);
-            else paths[peer.Name] = path = new PodPath(local, peer, locate(peer), plan.Stored?.PathTo(peer.Name), now);
+            var location = locate(peer) with { KeepsPlainText = plainPeers.Contains(peer.Name) };
+            if (paths.TryGetValue(peer.Name, out var path)) path.Update(local, peer, location, now);
+            else paths[peer.Name] = path = new PodPath(local, peer, location, plan.Stored?.PathTo(peer.Name), now);
             foreach (var range in peer.Ranges) byRange[range.First] = path;
         }
         DecideSource(now);
@@ -134,9 +137,20 @@ sealed class PathSelector
             .. paths.Values.Where(IsWorthPublishing).Select(path => StatusOf(path, now)).Concat(remembered)
                 .OrderBy(path => path.Peer, StringComparer.Ordinal),
         ],
+        PlainPeers = [.. plainPeers.Where(MayNeedPlainText).Order(StringComparer.Ordinal)],
     };
 
     public (string Problem, string Remedy)? Diagnose(PodPath path) => PathDiagnosis.Of(local!, path);
+
+    /// <summary>An upgrade cuts no pair. The list is made once, from the peers of the earlier release, and then only shrinks.</summary>
+    static IEnumerable<string> PlainPeersOf(PathPlan plan, Func<PodPeer, PeerLocation> locate)
+    {
+        if (plan.Stored is not { } stored) return plan.Peers.Where(peer => locate(peer).RoutedBy is not null).Select(peer => peer.Name);
+        var known = plan.Peers.Select(peer => peer.Name).Concat(plan.Absent);
+        return stored.IsFromEarlierRelease ? known : stored.PlainPeers.Intersect(known);
+    }
+
+    bool MayNeedPlainText(string peer) => Find(peer) is null or { Options.IsPublic: true, WasEncrypted: false };
 
     void CheckIdlePath(long now)
     {

@@ -240,6 +240,52 @@ public sealed class PathSelectorTests
         Assert.Equal(!isOpen, a.Published.PathTo("b").Problem.Contains("unencrypted", StringComparison.Ordinal));
     }
 
+    [Theory, InlineData("203.0.113.6"), InlineData("198.51.100.7")]
+    public void Public_servers_have_WireGuard_or_no_path_even_on_one_link(string address)
+    {
+        var (a, b) = (world.Add("a", "203.0.113.5"), world.Add("b", address));
+        void AssertNoPlainText() => Assert.DoesNotContain(
+            a.Routes.Concat(b.Routes), route => route.Kind < PathKind.WireGuard || route.TestsRoute || route.NeedsVxlan);
+
+        b.HasWireGuard = false;
+        world.Run(20, inUse: true, each: AssertNoPlainText);
+        Assert.StartsWith("Install wireguard-tools on b", a.Published.PathTo("b").Remedy, StringComparison.Ordinal);
+
+        b.HasWireGuard = true;
+        world.Allows = (kind, _, _) => kind == PathKind.WireGuard ? 0 : 1500;
+        world.Refresh();
+        world.Run(30, inUse: true, each: AssertNoPlainText);
+        Assert.True(a.Published.PathTo("b").IsDown);
+
+        world.Allows = (_, _, _) => 1500;
+        world.Run(10, inUse: true, each: AssertNoPlainText);
+        Assert.True(world.Works(a, b));
+    }
+
+    [Theory, InlineData("203.0.113.6"), InlineData("198.51.100.7")]
+    public void An_upgraded_pair_is_reported_and_outlasts_reboots_but_a_new_server_gets_no_plain_text(string address)
+    {
+        var (a, b) = (world.Add("a", "203.0.113.5"), world.Add("b", address));
+        foreach (var machine in (PathMachine[])[a, b])
+        {
+            machine.HasWireGuard = false;
+            machine.Published = new NetworkStatus(machine.Name) { HasResponder = true, IsFromEarlierRelease = true };
+        }
+        world.Run(5);
+        var added = world.Add("added", "203.0.113.9");
+        a.Selector = new PathSelector();
+
+        world.Run(20, inUse: true, each: () => Assert.True(world.Works(a, b)));
+        Assert.Contains("unencrypted", a.Published.PathTo("b").Problem, StringComparison.Ordinal);
+        Assert.Null(a.RouteTo(added).Kind);
+
+        a.HasWireGuard = b.HasWireGuard = true;
+        world.Refresh();
+        world.Run(20, inUse: true);
+        Assert.Equal((true, PathKind.WireGuard), (world.Works(a, b), a.RouteTo(b).Kind));
+        Assert.Empty(a.Published.PlainPeers);
+    }
+
     [Fact]
     public void Blocking_WireGuard_does_not_turn_an_encrypted_path_into_plain_text_even_after_an_absence()
     {
