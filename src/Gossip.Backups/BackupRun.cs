@@ -81,7 +81,7 @@ sealed class BackupRun(
         var view = await context.Cluster.LookAsync(cancel);
         index.NodePathClaims = BackupScope.NodePathClaims(all);
         index.Addresses = [.. FloatingPool.Of(view).Select(address => address.ToString())];
-        var objects = BackupScope.Without(all, BackupScope.Finished(view));
+        var objects = BackupScope.WithoutFinished(all);
         index.Objects = objects.Length;
         await sources.SaveObjects(objects, index, write => SaveAsync(BackupIndex.ObjectsFile, "objects", write, cancel), cancel);
         return objects;

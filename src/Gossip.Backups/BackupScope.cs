@@ -12,10 +12,11 @@ using Gossip.Volumes.Backups;
 
 namespace Gossip.Backups;
 
-/// <summary>What a backup to a repository leaves out on purpose.</summary>
+/// <summary>What a backup leaves out on purpose.</summary>
 static class BackupScope
 {
-    static readonly string[] Dependencies = [AnnotationReader.AfterJobs, AnnotationReader.AfterStarted];
+    static readonly string[] Dependencies =
+        [AnnotationReader.AfterJobs, AnnotationReader.AfterStarted, PodRelations.RequiresKey, PodRelations.BindsToKey];
 
     /// <summary>Files that pods use and no backup covers.</summary>
     public static IEnumerable<string> Uncovered(ClusterView view) => view.ObjectIndex.OfKind(PersistentVolumeClaimKind.Kind)
@@ -47,17 +48,12 @@ static class BackupScope
             .Any(claim => new VolumeExclusions([pattern]).Contains($"{claim.Name.Namespace}/{claim.Name.Name}"))
         select $"--exclude-volume {pattern} matches no claim: 'gossip volume list' shows them";
 
-    /// <summary>Jobs and bare pods that have ended.</summary>
-    public static HashSet<ObjectName> Finished(ClusterView view) =>
-    [
-        .. view.ObjectIndex.OfKind(JobKind.Kind).Where(job => job.Job?.EndedAt is not null).Select(job => job.Name),
-        .. view.Pods.Where(pod => pod.HasEnded && pod.Owner.Kind == PodKind.Kind).Select(pod => pod.Owner),
-    ];
-
-    /// <summary>A backup has no status, so these would run again on the restored volumes. Those that others wait for must.</summary>
-    public static JsonObject[] Without(IReadOnlyList<JsonObject> documents, IEnumerable<ObjectName> finished)
+    /// <summary>Leaves out the Jobs and bare pods with a <see cref="FinishedMark"/>, except for Jobs that others depend on.</summary>
+    public static JsonObject[] WithoutFinished(IReadOnlyList<JsonObject> documents)
     {
-        var dropped = finished.ToHashSet();
+        var dropped = documents.Where(one => one.Annotation(FinishedMark.Key) is FinishedMark.Complete or FinishedMark.Failed)
+            .Where(one => (one["apiVersion"].AsText(), one["kind"].AsText()) is ("batch/v1", JobKind.Kind) or ("v1", PodKind.Kind))
+            .Select(NameOf).ToHashSet();
         while (true)
         {
             JsonObject[] kept = [.. documents.Where(document => !dropped.Contains(NameOf(document)))];

@@ -300,9 +300,10 @@ static class NodeHost
     {
         var options = string.Join(' ', settings.Arguments.Select(ShellWord.Quote));
         var key = settings.KeyFile is { } file ? $" --key-file {ShellWord.Quote(file)}" : "";
+        var data = settings.Options.DataFolder is { } folder ? ShellWord.Quote(folder) : "DIRECTORY";
         return
         [
-            $"To see what is damaged: gossip doctor --data {ShellWord.Quote(settings.Options.DataFolder!)}{key}",
+            $"To see what is damaged: gossip doctor --data {data}{key}",
             $"To recover the missing data from another node: gossip run --join HOST:PORT {options}",
             $"To continue with the data that is left: gossip run --accept-loss {options}",
         ];

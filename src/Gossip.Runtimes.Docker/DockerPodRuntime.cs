@@ -268,6 +268,8 @@ sealed class DockerPodRuntime : IPodRuntime, IPodStatistics, IPodSockets, IEngin
         return LocalCgroup.Find(pod.Pause, pause.Pid).IsHere ? pause.Pid : null;
     }
 
+    bool IPodRuntime.HasFiles(PodRun pod, string volume) => pods.TryGetValue(pod, out var held) && DiskMeter.HasFiles(held.Folder, volume);
+
     Task<ImmutableArray<PodStatistics>> IPodStatistics.ReadStatisticsAsync(CancellationToken cancel) =>
         new PodStatisticsReader(pods, new ContainerAccess(engine)).ReadAsync(cancel);
 

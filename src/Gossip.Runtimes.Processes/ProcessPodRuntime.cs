@@ -215,6 +215,9 @@ sealed class ProcessPodRuntime : IPodRuntime, IPodStatistics, IPodSockets
     /// <inheritdoc/>
     public Task<RuntimeUse?> MeasureAsync(bool countsProcesses, CancellationToken cancel) => access.MeasureAsync(countsProcesses, cancel);
 
+    bool IPodRuntime.HasFiles(PodRun pod, string volume) =>
+        context.Pods.TryGetValue(pod, out var held) && Pods.DiskMeter.HasFiles(held.Folder, volume);
+
     /// <inheritdoc/>
     public ValueTask DisposeAsync()
     {

@@ -7,12 +7,12 @@ using Gossip.Runtimes.Processes;
 namespace Gossip.EndToEnd;
 
 /// <summary>What a node is started with; the same again after a kill makes it the same member.</summary>
-/// <param name="Data">Its data folder; of a node with a temporary one, a folder that this is below.</param>
+/// <param name="Data">Its data folder; of a node with a default one, a folder that this is below.</param>
 /// <param name="Join">A gossip port on loopback; its own is fine.</param>
 public sealed record NodeSetup(string Name, string Data, string KeyFile, int Port, int Join, IReadOnlyList<string> More)
 {
-    /// <summary>Started without <c>--data</c>, and with <see cref="Data"/> as the system's folder for what is temporary.</summary>
-    public bool IsTemporary { get; init; }
+    /// <summary>Started without <c>--data</c>, and with <see cref="Data"/> as the parent of the default directories.</summary>
+    public bool HasDefaultData { get; init; }
 
     /// <summary>Its API has TLS and users, as a node's has unless it is told otherwise.</summary>
     public bool HasUsers { get; init; }
@@ -31,7 +31,7 @@ public sealed record NodeSetup(string Name, string Data, string KeyFile, int Por
 
     public IEnumerable<string> Arguments => Words ??
     [
-        "run", "--name", Name, .. IsTemporary ? [] : (string[])["--data", Data],
+        "run", "--name", Name, .. HasDefaultData ? [] : (string[])["--data", Data],
         "--key-file", KeyFile, "--cluster", "end-to-end", .. More.Contains("--profile") ? [] : (string[])["--profile", Profile],
         "--port", Port.ToString(CultureInfo.InvariantCulture), "--api", "127.0.0.1:0", .. HasUsers ? [] : (string[])["--insecure-api"],
         "--join", string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{Join}"),
@@ -76,7 +76,7 @@ public sealed class NodeProcess : IAsyncDisposable
         if (setup.Release is not null) start.FileName = Path.Combine(setup.Release, "gossip");
         if (setup.Trusts is not null) start.Environment["SSL_CERT_FILE"] = setup.Trusts;
         start.Environment["PATH"] += $"{Path.PathSeparator}{Machines.BackupTools.Programs}";
-        if (setup.IsTemporary) start.Environment["TMPDIR"] = setup.Data;
+        if (setup.HasDefaultData) start.Environment["STATE_DIRECTORY"] = setup.Data;
         var node = new NodeProcess(setup, around is null ? start : around(start));
         TestProcess.Start(node.process);
         node.process.StandardInput.Close();

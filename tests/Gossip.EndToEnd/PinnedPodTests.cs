@@ -60,6 +60,10 @@ public sealed class PinnedPodTests
         Assert.DoesNotContain(Warning, (await kubectl.RunAsync("uncordon node-1")).Error);
 
         var drain = await GossipProgram.RunAsync("drain", "node-1", "--server", cluster[0].Api.BaseAddress!.ToString());
+        Assert.Equal(1, drain.ExitCode);
+        Assert.Contains("its volumes are on this node", drain.Error);
+        Assert.Contains("Running", await kubectl.OkAsync("get pods"));
+        drain = await GossipProgram.RunAsync("drain", "node-1", "--stop-first", "--server", cluster[0].Api.BaseAddress!.ToString());
         Assert.True(drain.ExitCode == 0, drain.Error);
         Assert.Contains(Warning, drain.Error);
 
@@ -71,7 +75,7 @@ public sealed class PinnedPodTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_drain_moves_a_pod_before_it_stops_the_database_that_the_pod_depends_on(bool isAsleep)
+    public async Task A_drain_moves_a_pod_and_leaves_the_database_that_the_pod_depends_on(bool isAsleep)
     {
         Assert.SkipUnless(Kubectl.IsThere, Kubectl.Absent);
         await using var cluster = await LocalCluster.StartAsync(2);
@@ -88,7 +92,8 @@ public sealed class PinnedPodTests
 
         var drain = await GossipProgram.RunAsync("drain", "node-1", "--timeout", "60s", "--server", $"{cluster[0].Api.BaseAddress}");
 
-        Assert.True(drain.ExitCode == 0, drain.Output + drain.Error);
+        Assert.True(drain.ExitCode == 1, drain.Output + drain.Error);
+        Assert.Contains("its volumes are on this node", drain.Error);
         Assert.Contains("depends on it, and moves first", drain.Output + drain.Error);
         Assert.Matches("1/1 +Running .* node-2", await kubectl.OkAsync("get pods -l app=web -o wide"));
     }

@@ -92,7 +92,7 @@ public sealed class VolumeTests
         Assert.Equal(["moved node-1", "moved node-1"], drained.Select(volume => $"{volume!["state"]} {volume["node"]}"));
         await user.UntilStartedAsync(4, "node-1");
         Assert.Contains("no other node can take it", (await user.RunAsync("drain", "node-1", "--move-volumes")).Error);
-        Assert.Contains("volume/data -n default stays on node-1", await user.OkAsync("drain", "node-1"));
+        Assert.Contains("volume/data -n default stays on node-1", await user.OkAsync("drain", "node-1", "--stop-first"));
 
         var copy = Path.Combine(cluster.Folder, "copy");
         await user.OkAsync("volume", "cp", "default/data:/", copy);

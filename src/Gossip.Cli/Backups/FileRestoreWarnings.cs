@@ -33,7 +33,7 @@ static class FileRestoreWarnings
             var at = ClaimDocuments.NodeOf(hasVolume ? held! : document);
             if (nodes?.Contains(at) == false)
                 warnings.Add($"the backup lacks the files of claim {claim}, and its pods wait for node {at}, which the cluster lacks. "
-                    + $"To start empty, delete the claim and restore with '--node {at}=NODE'");
+                    + $"If that node will not join, delete the claim and restore with '--node {at}=NODE'");
             else if (!hasVolume)
                 warnings.Add($"the backup lacks the files of claim {claim}, so it starts "
                     + (document.Annotation(ClaimBinding.ReclaimAnnotation) == "Delete" ? "empty" : "with what it finds")

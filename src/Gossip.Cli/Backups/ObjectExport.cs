@@ -15,7 +15,7 @@ sealed class ObjectExport(KubernetesApi api, ApiSecurity? security)
     {
         await using var server = await ApiServer.StartAsync(api, ct: cancel);
         using var node = Connect(server);
-        return (await ClusterBackup.OfAsync(node, cancel)).Documents;
+        return await ClusterBackup.ListAsync(node, cancel);
     }
 
     /// <summary>restic encrypts the file, so a restore needs no cluster key.</summary>

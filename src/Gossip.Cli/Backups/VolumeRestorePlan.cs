@@ -143,7 +143,7 @@ sealed class VolumeRestorePlan(NodeClient node, BackupClient client, BackupIndex
                 + $"now, which in a replicated volume may be only a part, remove its annotation {ClaimRestore.Unfinished}."
         : (held.Below("status", "conditions") as JsonArray ?? []).Any(one => one.Below("type").AsText() == "Replicated"
             && one.Below("message").AsText().Contains("gossip volume promote", StringComparison.Ordinal))
-            ? "Its node has no usable copy: see 'kubectl describe pvc'. To give up its copies, delete the claim and run the restore again."
+            ? "Its node has no usable copy: see 'kubectl describe pvc'. If no copy will return, delete the claim and restore again."
         : null;
 
     /// <summary>For each group of claims that pods use together and that is restored only in part, the rest.</summary>

@@ -129,7 +129,11 @@ sealed record ClusterBackup(IReadOnlyList<JsonObject> Documents)
 
     static bool IsSecret(JsonObject document) => document.Text("kind") == "Secret";
 
-    public static async Task<ClusterBackup> OfAsync(NodeClient node, CancellationToken cancel)
+    public static async Task<ClusterBackup> OfAsync(NodeClient node, CancellationToken cancel) =>
+        new(Gossip.Backups.BackupScope.WithoutFinished(await ListAsync(node, cancel)));
+
+    /// <summary>With the finished work, which has a <see cref="FinishedMark"/>.</summary>
+    public static async Task<IReadOnlyList<JsonObject>> ListAsync(NodeClient node, CancellationToken cancel)
     {
         List<JsonObject> documents = [];
         var pinned = await PinnedPodsAsync(node, cancel);
@@ -149,13 +153,15 @@ sealed record ClusterBackup(IReadOnlyList<JsonObject> Documents)
                 foreach (var item in (await node.GetAsync($"{root}/{plural}", cancel)).Items("items"))
                 {
                     if (Wanted(item.Fields(), apiVersion, kind, pinned) is not { } document) continue;
+                    if (!isCustom && kind is PodKind.Kind or JobKind.Kind && DerivedObjects.EndOf(item.Fields()) is { } end)
+                        MarkFinished(document, end);
                     if (isStatusData && item.Below("status") is { } status) document["status"] = status.DeepClone();
                     ObjectDetails.Attach(document, item.Fields(), hasStatus: isCustom && !isStatusData);
                     documents.Add(document);
                 }
             }
         }
-        return new ClusterBackup([.. documents.OrderByDescending(document => NeededFirst.Contains(document.Text("kind")))]);
+        return [.. documents.OrderByDescending(document => NeededFirst.Contains(document.Text("kind")))];
     }
 
     /// <summary>The pods whose authors named their node, as <c>NAMESPACE/NAME</c>.</summary>
@@ -182,12 +188,10 @@ sealed record ClusterBackup(IReadOnlyList<JsonObject> Documents)
         ];
     }
 
-    /// <summary>A pod of a kind that has ended or was cancelled must not run after a restore, and a pool makes its own pods.</summary>
-    static bool MustNotRunAgain(JsonObject pod)
+    static void MarkFinished(JsonObject document, string end)
     {
-        var annotations = pod.Below("metadata", "annotations");
-        var hasEnded = pod.Below("status", "phase").AsText() is "Succeeded" or "Failed";
-        return annotations?[KindPod.PoolAnnotation] is not null || hasEnded && annotations?[KindPod.KeepForAnnotation] is not null;
+        var annotations = document["metadata"]!["annotations"] ??= new JsonObject();
+        annotations[FinishedMark.Key] = end;
     }
 
     /// <summary>Null for what the cluster made by itself.</summary>
@@ -195,7 +199,8 @@ sealed record ClusterBackup(IReadOnlyList<JsonObject> Documents)
     {
         var metadata = shown.Part("metadata").Fields();
         if (metadata["deletionTimestamp"] is not null || DerivedObjects.Includes(shown, apiVersion, kind)) return null;
-        if (kind == PodKind.Kind && apiVersion == "v1" && MustNotRunAgain(shown)) return null;
+        var isWarmPod = (apiVersion, kind) is ("v1", PodKind.Kind) && metadata.Below("annotations", KindPod.PoolAnnotation) is not null;
+        if (isWarmPod) return null; // its pool makes another
         // A copy of the cluster must not write to the original's repository, and age its backups out.
         var name = new ObjectName(kind, metadata.TextOrNone("namespace"), metadata.TextOrNone("name"));
         if (name == BackupSchedule.Settings || name == BackupStatus.Name) return null;

@@ -17,7 +17,7 @@ static class DerivedObjects
         if (owners.Length > 0 && Array.TrueForAll(owners, owner => ServedKinds.Of(owner) is PodKind)) return true;
         return ServedKinds.Find(apiVersion, kind) switch
         {
-            PodKind or JobKind => Array.Exists(owners, IsWorkloadController) || owners.Length > 0 && HasEnded(shown),
+            PodKind or JobKind => Array.Exists(owners, IsWorkloadController) || owners.Length > 0 && EndOf(shown) is not null,
             ReplicaSetKind or ControllerRevisionKind => Array.Exists(owners, IsWorkloadController),
             ServiceKind => owners.Length > 0 && shown.Annotation(Declaration.TextAnnotation).Length > 0,
             EndpointsKind => shown.Label(EndpointsKind.ManagedBy) == EndpointsKind.Controller,
@@ -33,8 +33,12 @@ static class DerivedObjects
     static bool IsWorkloadController(JsonObject owner) => owner["controller"]?.ToJsonString() == "true"
         && (ServedKinds.Of(owner) is WorkloadKind or CronJobKind || owner["apiVersion"].AsText() == Core.Kinds.InstanceSetKind.ApiVersion);
 
-    /// <summary>Restored without its status, it would repeat an operator's step, such as the creation of a database.</summary>
-    static bool HasEnded(JsonObject shown) => shown.Below("status", "phase").AsText() is "Succeeded" or "Failed"
-        || (shown.Below("status", "conditions") as JsonArray ?? [])
-            .Any(one => one.Below("type").AsText() is "Complete" or "Failed" && one.Below("status").AsText() == "True");
+    /// <summary>How a Job or pod has ended, as a <see cref="Core.Kinds.FinishedMark"/>; null if it has not.</summary>
+    public static string? EndOf(JsonObject shown) => shown.Below("status", "phase").AsText() switch
+    {
+        "Succeeded" => Core.Kinds.FinishedMark.Complete,
+        "Failed" => Core.Kinds.FinishedMark.Failed,
+        _ => (shown.Below("status", "conditions") as JsonArray ?? []).Where(one => one.Below("status").AsText() == "True")
+            .Select(one => one.Below("type").AsText()).FirstOrDefault(type => type is "Complete" or "Failed"),
+    };
 }

@@ -21,6 +21,8 @@ sealed class NodeDrain(NodeClient client, string node)
 {
     static readonly TimeSpan Look = TimeSpan.FromMilliseconds(250), TryAgain = TimeSpan.FromSeconds(1);
 
+    const string RunsOnce = "it must not run a second time, so it would fail for good. Drain again when it has ended";
+
     /// <summary>Five seconds. A node that was only slow is called dead as well, and refutes that within moments.</summary>
     const int LooksAtTheDead = 20;
 
@@ -40,6 +42,12 @@ sealed class NodeDrain(NodeClient client, string node)
 
     /// <summary>Evicts pods without waiting for their replacements, as kubectl drain does.</summary>
     public bool StopsFirst { get; init; }
+
+    /// <summary>The user has agreed that the pods whose volumes are on the node stop.</summary>
+    public bool StopsPinned { get; init; }
+
+    /// <summary>Without it, the caller has made the <see cref="EmptyDirCheck"/>.</summary>
+    public bool DeletesFiles { get; init; }
 
     /// <summary>Everything that was on the node since the drain began, in order of namespace and name.</summary>
     public IReadOnlyList<DrainedPod> Pods =>
@@ -78,8 +86,9 @@ sealed class NodeDrain(NodeClient client, string node)
             var there = await client.GetAsync($"gossip/v1/nodes/{Uri.EscapeDataString(node)}/pods", cancel);
             var isDown = there.Text("state") is "Dead" or "Left";
             var dependents = DependentsAmong(isDown ? [] : there.Items("pods"));
+            var stranded = StrandedSleepers(isDown ? null : there["strandedSleepers"]);
             // A replacement may have to wake one of them first.
-            if (there["hasSleepers"] is not null && there.Flag("hasSleepers") && dependents.Count == 0)
+            if (there.FlagOrFalse("hasSleepers") && dependents.Count == 0 && stranded.Length == 0)
                 await client.PostAsync($"gossip/v1/nodes/{Uri.EscapeDataString(node)}/evict-sleepers", new JsonObject(), cancel);
             if (isDown)
             {
@@ -103,11 +112,21 @@ sealed class NodeDrain(NodeClient client, string node)
                 var dependent = evictions.ContainsKey(uid) ? null : dependents[pod.TextOrNone("owner")].FirstOrDefault();
                 Pursue(uid, pod, dependent, changed, cancel);
             }
-            if (left.Count == 0) return;
+            if (left.Count == 0 && stranded.Length == 0) return;
             if (left.Keys.All(uid => pods[uid].State == "failed"))
-                throw Failure([.. left.Keys.Select(uid => pods[uid])]);
+                throw Failure([.. left.Keys.Select(uid => pods[uid]), .. stranded]);
         }
     }
+
+    DrainedPod[] StrandedSleepers(JsonNode? listed) =>
+    [
+        .. from sleeper in listed as JsonArray ?? []
+           where !StopsAtOnce(sleeper)
+           let cause = sleeper.Flag("isPinned") ? "its volumes are on this node" : "no other node can take it"
+           select new DrainedPod(sleeper.Text("namespace"), sleeper.Text("name"), "failed", $"it is asleep, and {cause}"),
+    ];
+
+    bool StopsAtOnce(JsonNode? pod) => StopsFirst || (StopsPinned && pod.FlagOrFalse("isPinned"));
 
     CliFailure Failure(List<DrainedPod> failed)
     {
@@ -115,7 +134,10 @@ sealed class NodeDrain(NodeClient client, string node)
 
         // Several budgets forbid any eviction.
         if (!StopsFirst && failed.Exists(pod => !pod.Why.Contains("PodDisruptionBudget", StringComparison.Ordinal)))
-            details.Add($"They keep running. To stop them without a replacement, run 'gossip drain {node} --stop-first'.");
+            details.Add($"They keep running. To stop them without a replacement, add --stop-first.");
+        if (failed.Exists(pod => pod.Why.EndsWith("its volumes are on this node", StringComparison.Ordinal)))
+            details.Add("To move volumes with their pods, add --move-volumes.");
+        details.Add($"{node} is cordoned: 'gossip uncordon {node}' undoes that.");
         var count = failed.Count == 1 ? "1 pod" : $"{failed.Count} pods";
         return new CliFailure($"{count} on {node} cannot be evicted: {failed[0].Name}: {failed[0].Why}", 1, details);
     }
@@ -150,6 +172,11 @@ sealed class NodeDrain(NodeClient client, string node)
             Note(uid, new DrainedPod(ns, name, "waiting", $"{dependent} depends on it, and moves first"), changed);
             return;
         }
+        if (pod.FlagOrFalse("mustNotRepeat") && !StopsAtOnce(pod))
+        {
+            Note(uid, new DrainedPod(ns, name, "failed", RunsOnce), changed);
+            return;
+        }
         losses[uid] = string.Join(", and ", LossesOf(pod));
         if (evictions.TryGetValue(uid, out var eviction))
         {
@@ -165,7 +192,7 @@ sealed class NodeDrain(NodeClient client, string node)
             if (clock.Elapsed < eviction.Again) return;
         }
         else Note(uid, new DrainedPod(ns, name, "evicting", ""), changed);
-        evictions[uid] = (EvictAsync(ns, name, uid, cancel), clock.Elapsed + TryAgain);
+        evictions[uid] = (EvictAsync(pod, cancel), clock.Elapsed + TryAgain);
     }
 
     IEnumerable<string> LossesOf(JsonNode pod)
@@ -173,23 +200,23 @@ sealed class NodeDrain(NodeClient client, string node)
         var leftGap = !pod.Flag("hasReplacement") && pod.Flag("ready") && !StopsFirst;
         if (pod.FlagOrFalse("mustNotRepeat")) yield return "it starts nowhere else, because it must not run a second time";
         else if (leftGap) yield return "it stopped before a replacement started";
-        if (pod.Flag("hasEmptyDir")) yield return "the files of its emptyDir were deleted";
+        if (DeletesFiles && pod.Flag("hasEmptyDir")) yield return "the files of its emptyDir were deleted";
     }
 
-    Task<(HttpStatusCode Code, string Message)?> EvictAsync(string ns, string name, string uid, CancellationToken cancel) =>
+    Task<(HttpStatusCode Code, string Message)?> EvictAsync(JsonNode pod, CancellationToken cancel) =>
     client.TryPostAsync(
-        $"api/v1/namespaces/{Uri.EscapeDataString(ns)}/pods/{Uri.EscapeDataString(name)}/eviction",
+        $"api/v1/namespaces/{Uri.EscapeDataString(pod.Text("namespace"))}/pods/{Uri.EscapeDataString(pod.Text("name"))}/eviction",
         new JsonObject
         {
             ["apiVersion"] = "policy/v1",
             ["kind"] = "Eviction",
             ["metadata"] = new JsonObject
             {
-                ["name"] = name,
-                ["namespace"] = ns,
-                ["annotations"] = new JsonObject { [AnnotationReader.Handover] = StopsFirst ? "stop-first" : "start-first" },
+                ["name"] = pod.Text("name"),
+                ["namespace"] = pod.Text("namespace"),
+                ["annotations"] = new JsonObject { [AnnotationReader.Handover] = StopsAtOnce(pod) ? "stop-first" : "start-first" },
             },
-            ["deleteOptions"] = new JsonObject { ["preconditions"] = new JsonObject { ["uid"] = uid } },
+            ["deleteOptions"] = new JsonObject { ["preconditions"] = new JsonObject { ["uid"] = pod.Text("uid") } },
         }, cancel, isIdempotent: true);
 
     void Note(string uid, DrainedPod pod, Action<DrainedPod> changed)

@@ -25,6 +25,12 @@ sealed class ClusterDeparture(NodeClient client, ApiCredentials credentials, str
     /// <summary>The user has chosen to delete the volumes that stay.</summary>
     public bool DeletesData { get; init; }
 
+    /// <summary>The user has agreed that the files of emptyDirs are deleted.</summary>
+    public bool DeletesFiles { get; init; }
+
+    /// <inheritdoc cref="NodeDrain.StopsFirst"/>
+    public bool StopsFirst { get; init; }
+
     /// <summary>The cluster has no other member.</summary>
     public bool IsLast { get; private set; }
 
@@ -47,6 +53,10 @@ sealed class ClusterDeparture(NodeClient client, ApiCredentials credentials, str
         var warned = new HashSet<string>(StringComparer.Ordinal);
         await StepAsync(async () => others = await CheckAsync(cancel));
         if (others.Length > 0) await StepAsync(() => PlanAsync(cancel)); // fail before any pod is moved
+        string[] withFiles = [];
+        if (!DeletesFiles && !isWitness)
+            await StepAsync(async () => withFiles = await EmptyDirCheck.ListAsync(client, name, stopsDaemons: true, cancel));
+        EmptyDirCheck.Reject(name, withFiles); // --force deletes no data
         // Volumes that were to move and did not must not be deleted, even by force.
         if (Volumes == VolumeChoice.Move && DeletesData) await MoveVolumesAsync(others.Length > 0, cancel);
         else if (others.Length > 0 || !DeletesData) await StepAsync(() => MoveVolumesAsync(others.Length > 0, cancel));
@@ -130,7 +140,9 @@ sealed class ClusterDeparture(NodeClient client, ApiCredentials credentials, str
         if (timeout > TimeSpan.Zero) limit.CancelAfter(timeout);
         // No timeout: the response to an eviction comes when the pod is gone.
         using var drainClient = new NodeClient(client.Server, Timeout.InfiniteTimeSpan, credentials);
-        var drain = new NodeDrain(drainClient, name);
+
+        // The step before has asked about the pods whose volumes stay.
+        var drain = new NodeDrain(drainClient, name) { StopsFirst = StopsFirst, StopsPinned = true, DeletesFiles = DeletesFiles };
         try
         {
             await drain.RunAsync(pod => Output.Detail(pod.ToString()), limit.Token);
@@ -141,6 +153,9 @@ sealed class ClusterDeparture(NodeClient client, ApiCredentials credentials, str
                 $"{name} still has pods after {timeout.TotalSeconds:0} s. It is cordoned: 'gossip uncordon {name}' undoes that",
                 1, drain.Pods.Where(pod => pod.State is not ("gone" or "stays")).Select(pod => pod.ToString()));
         }
+        string[] staying = [.. drain.Pods.Where(pod => pod.State == "stays").Select(pod => pod.ToString())];
+        if (staying.Length > 0 && !StopsFirst)
+            throw new CliFailure($"leaving would stop pods that run only on {name}. Move them, or add --stop-first", 1, staying);
     }
 
     /// <summary>Other nodes copy the images of a cordoned node by themselves.</summary>

@@ -20,6 +20,12 @@ sealed class NodeRemoval(NodePaths paths, InstalledNode node)
 
     public required bool DeletesData { get; init; }
 
+    /// <inheritdoc cref="ClusterDeparture.DeletesFiles"/>
+    public bool DeletesFiles { get; init; }
+
+    /// <inheritdoc cref="NodeDrain.StopsFirst"/>
+    public bool StopsFirst { get; init; }
+
     public VolumeChoice Volumes { get; init; }
 
     public async Task<LeaveReport> RunAsync(CancellationToken cancel)
@@ -70,7 +76,13 @@ sealed class NodeRemoval(NodePaths paths, InstalledNode node)
         var credentials = ApiCredentials.Of(ClusterKey.Read(paths.KeyFile, paths.KeyFile).Keyring);
         using var client = new NodeClient(node.ApiUrl.ToString(), credentials: credentials);
         if (!service.IsRunning) await StartAsync(client, cancel);
-        var departure = new ClusterDeparture(client, credentials, node.Name, DrainTimeout) { Volumes = Volumes, DeletesData = DeletesData };
+        var departure = new ClusterDeparture(client, credentials, node.Name, DrainTimeout)
+        {
+            Volumes = Volumes,
+            DeletesData = DeletesData,
+            DeletesFiles = DeletesFiles,
+            StopsFirst = StopsFirst,
+        };
         await departure.RunAsync(IsForced, cancel);
         return departure;
     }

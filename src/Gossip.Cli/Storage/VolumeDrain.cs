@@ -13,7 +13,7 @@ sealed record DrainedVolume(string Namespace, string Name, string State, string 
     {
         "moved" => $"moved to {Node}",
         "failed" => $"cannot be moved: {Why}",
-        _ => $"stays on {Node}" + (Pods.Count > 0 ? $", so these pods cannot run: {string.Join(", ", Pods)}" : "")
+        _ => $"stays on {Node}" + (Pods.Count > 0 ? $", so these pods cannot move: {string.Join(", ", Pods)}" : "")
             + (Why.Length > 0 ? $" ({Why})" : ""),
     };
 }

@@ -14,11 +14,13 @@ static class DrainVerb
         Cordon a node and move its pods to other nodes.
 
         A pod's replacement starts first wherever its workload allows a surge. If that
-        fails, the pod keeps running and the drain fails, unless you pass --stop-first.
+        fails, or no other node can take the pod, it keeps running and the drain fails,
+        unless you pass --stop-first. Nothing is evicted if an emptyDir has files,
+        unless you pass --delete-emptydir-data.
         Respects disruption budgets, and moves bare pods too. Returns when all pods on
         the node have ended and its singletons, shards and queues have moved, so that it
         can be stopped. Those that no other host can take stay, and are listed.
-        So do volumes that are not replicated, whose pods then wait for the node.
+        So do volumes that are not replicated, unless you pass --move-volumes.
         It also waits until replicated volumes have two current copies elsewhere,
         and fails if one stays degraded, unless you pass --allow-degraded.
         'gossip uncordon' makes the node schedulable again.
@@ -43,9 +45,10 @@ static class DrainVerb
         {
             Description = "Do not wait for new replicas, and only warn about volumes with one current copy",
         };
-        var stopFirst = new Option<bool>("--stop-first") { Description = "Evict pods before their replacements start, as kubectl does" };
+        var stopFirst = StopFirstOption();
+        var deleteFiles = DeleteFilesOption();
         var (server, json) = (ServerOption.Create(), ServerOption.Json());
-        var command = new Command("drain", Help) { node, timeout, move, allowDegraded, stopFirst, server, json };
+        var command = new Command("drain", Help) { node, timeout, move, allowDegraded, stopFirst, deleteFiles, server, json };
         command.SetAction(async (parsed, cancel) =>
         {
             var name = parsed.GetValue(node)!;
@@ -57,6 +60,7 @@ static class DrainVerb
             var drain = new NodeDrain(client, name)
             {
                 StopsFirst = parsed.GetValue(stopFirst),
+                DeletesFiles = parsed.GetValue(deleteFiles),
                 Cordoned = most > TimeSpan.Zero ? () => patience.CancelAfter(most) : null,
             };
             var needsTwoCopies = !parsed.GetValue(allowDegraded);
@@ -66,15 +70,14 @@ static class DrainVerb
             var asJson = parsed.GetValue(json);
             try
             {
+                if (!drain.DeletesFiles)
+                    EmptyDirCheck.Reject(name, await EmptyDirCheck.ListAsync(client, name, stopsDaemons: false, patience.Token));
                 await groups.NoteAsync(patience.Token);
                 await MoveVolumesAsync(drain, volumes, parsed.GetValue(move), asJson, patience.Token);
                 if (asJson && volumes.Volumes.Any(volume => volume.State == "failed"))
                     Write(name, false, drain, groups, volumes, replicas);
                 volumes.CheckMoved();
-                if (asJson) await drain.RunAsync(_ => { }, patience.Token);
-                else if (!Screen.IsLive) await drain.RunAsync(pod => Output.Line(pod.ToString()), patience.Token);
-                else await new LiveDisplay(Screen.Console, Table(drain.Pods).Draw())
-                    .StartAsync(live => drain.RunAsync(_ => live.UpdateTarget(Table(drain.Pods).Draw()), patience.Token));
+                await MovePodsAsync(drain, asJson, patience.Token);
                 await groups.WaitAsync(asJson ? _ => { } : group => Output.Line(group.ToString()), patience.Token);
                 if (!needsTwoCopies) await replicas.WarnAsync(patience.Token);
                 else await replicas.WaitAsync(isOnlyOwn: false, asJson ? _ => { } : one => Output.Line(one.ToString()), patience.Token);
@@ -96,6 +99,24 @@ static class DrainVerb
             return 0;
         });
         return command;
+    }
+
+    internal static Option<bool> StopFirstOption() => new("--stop-first")
+    {
+        Description = "Evict pods before their replacements start, even if no other node can take them, as kubectl does",
+    };
+
+    internal static Option<bool> DeleteFilesOption() => new(EmptyDirCheck.Option)
+    {
+        Description = "Also evict pods that have files in an emptyDir, which deletes those files",
+    };
+
+    static Task MovePodsAsync(NodeDrain drain, bool asJson, CancellationToken cancel)
+    {
+        if (asJson) return drain.RunAsync(_ => { }, cancel);
+        if (!Screen.IsLive) return drain.RunAsync(pod => Output.Line(pod.ToString()), cancel);
+        return new LiveDisplay(Screen.Console, Table(drain.Pods).Draw())
+            .StartAsync(live => drain.RunAsync(_ => live.UpdateTarget(Table(drain.Pods).Draw()), cancel));
     }
 
     /// <summary>A timer of .NET runs for 49 days at most, which is 1,176 hours.</summary>

@@ -7,6 +7,23 @@ namespace Gossip.Cli.Verbs;
 /// <summary>Undoes <c>gossip init</c> or <c>gossip join</c>.</summary>
 static class LeaveVerb
 {
+    const string Help = """
+        Drain this machine's node and remove it from the cluster.
+
+        Undoes 'gossip init' or 'gossip join': moves the pods, hands the node's vote
+        to another node, and removes the service, network rules, routes, devices,
+        mounts, key and data. The key and data are kept if they hold claims or the
+        last copy of the cluster. If pods would stop because their volumes are here,
+        it asks first; without a terminal it needs --move-volumes, --keep-volumes
+        or --delete-data. Like 'gossip drain', it fails if no other node can take a pod,
+        or if an emptyDir has files. The last node stops its pods.
+
+        Examples:
+          sudo gossip leave
+          sudo gossip leave --move-volumes
+          sudo gossip leave --delete-data
+        """;
+
     public static Command Create()
     {
         var timeout = new Option<string>("--timeout")
@@ -24,22 +41,10 @@ static class LeaveVerb
         };
         var move = new Option<bool>("--move-volumes") { Description = "Move the node's volumes, with their pods, to other nodes" };
         var keep = new Option<bool>("--keep-volumes") { Description = "Leave the volumes on this machine, though their pods then stop" };
+        var stopFirst = DrainVerb.StopFirstOption();
+        var deleteFiles = DrainVerb.DeleteFilesOption();
         var json = ServerOption.Json();
-        var command = new Command("leave", """
-            Drain this machine's node and remove it from the cluster.
-
-            Undoes 'gossip init' or 'gossip join': moves the pods, hands the node's vote
-            to another node, and removes the service, network rules, routes, devices,
-            mounts, key and data. The key and data are kept if they hold claims or the
-            last copy of the cluster. If pods would stop because their volumes are here,
-            it asks first; without a terminal it needs --move-volumes, --keep-volumes
-            or --delete-data.
-
-            Examples:
-              sudo gossip leave
-              sudo gossip leave --move-volumes
-              sudo gossip leave --delete-data
-            """) { timeout, force, delete, move, keep, json };
+        var command = new Command("leave", Help) { timeout, force, delete, move, keep, stopFirst, deleteFiles, json };
         command.SetAction(async (parsed, cancel) =>
         {
             var (paths, drainTimeout) = (NodePaths.Current, DrainVerb.ReadTimeout(parsed.GetValue(timeout)!));
@@ -54,6 +59,8 @@ static class LeaveVerb
                     DrainTimeout = drainTimeout,
                     IsForced = parsed.GetValue(force),
                     DeletesData = parsed.GetValue(delete),
+                    DeletesFiles = parsed.GetValue(deleteFiles) || parsed.GetValue(delete),
+                    StopsFirst = parsed.GetValue(stopFirst),
                     Volumes = parsed.GetValue(move) ? VolumeChoice.Move
                         : parsed.GetValue(keep) || parsed.GetValue(force) ? VolumeChoice.Keep
                         : VolumeChoice.Ask,

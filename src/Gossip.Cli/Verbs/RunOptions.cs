@@ -64,7 +64,7 @@ sealed class RunOptions
     {
         Description = "Get Ingress certificates from this ACME directory URL. This accepts the authority's terms",
     };
-    readonly Option<string?> data = new("--data") { Description = "The data directory; default: a temporary one, deleted on exit" };
+    readonly Option<string?> data = new("--data") { Description = "The data directory; default: one in ~/.local/share/gossip-nodes" };
     readonly Option<int?> expect = new("--expect")
     {
         Description = "For nodes that all have the same --join or --discover: how many must meet before they create the first voter list",

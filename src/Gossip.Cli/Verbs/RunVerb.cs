@@ -16,7 +16,9 @@ static class RunVerb
             Run a node in the foreground.
 
             With --data, pods keep running while the node is stopped, and the next start
-            adopts them. To install a node as a service, use 'gossip init' or 'gossip join'.
+            adopts them. Without it, the node stops its pods, and keeps its objects and
+            volumes in a directory of this user, which the next start finds again.
+            To install a node as a service, use 'gossip init' or 'gossip join'.
 
             Examples:
               gossip run
@@ -34,7 +36,7 @@ static class RunVerb
     {
         var paths = NodePaths.Current;
         if (AddressChange.FindInstalled(parsed.GetValue<string?>("--key-file"), parsed.GetValue<string?>("--data"), paths) is not { } node)
-            return options.Read(parsed);
+            return DefaultData.Apply(options.Read(parsed));
         var current = node.AtCurrentAddress(LocalAddress.All()).Bind.Address;
         if (IPAddress.TryParse(parsed.GetValue<string>("--bind"), out var named) && !MachineFacts.HasAddress(named)
             && MachineFacts.HasAddress(current) && node.Device is not null)

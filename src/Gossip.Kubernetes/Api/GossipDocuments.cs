@@ -59,8 +59,26 @@ static class GossipDocuments
             ["state"] = node.Member.State.ToString(),
             ["unschedulable"] = node.Unschedulable,
             ["hasSleepers"] = view.Sleepers.All.Any(sleeper => sleeper.HasPlacementOn(name)),
+            ["strandedSleepers"] = new JsonArray([.. StrandedSleepers(name, view)]),
             ["pods"] = new JsonArray([.. view.Pods.SelectMany(pod => RunsOn(node.Member.Id, pod, pinned, view))]),
         };
+    }
+
+    /// <summary>The sleeping workloads that no other node could wake.</summary>
+    static IEnumerable<JsonNode> StrandedSleepers(string node, ClusterView view)
+    {
+        var tied = NodeSleepers.TiedTo(node, view).Select(sleeper => sleeper.Name).ToHashSet();
+        var hasOther = view.Nodes.Any(other => other is { Unschedulable: false, Member: { IsLive: true, IsWitness: false } }
+            && other.Member.Name != node);
+        return
+            from sleeper in view.Sleepers.All
+            where sleeper.State.Phase == SleepPhase.Asleep && sleeper.HasPlacementOn(node) && (tied.Contains(sleeper.Name) || !hasOther)
+            select new JsonObject
+            {
+                ["namespace"] = sleeper.Name.Namespace,
+                ["name"] = sleeper.Name.Name,
+                ["isPinned"] = tied.Contains(sleeper.Name),
+            };
     }
 
     /// <param name="pinned">The owners of pods that can run only on this node.</param>
@@ -83,6 +101,7 @@ static class GossipDocuments
             // It belongs to the node.
             ["stays"] = ObjectKinds.WorkloadOf(pod.Owner) is { IsOnEveryNode: true },
             ["ignoresCordon"] = pod.Template.NamesNode || pod.Template.Tolerates(Taint.Cordon),
+            ["isPinned"] = pod.IsPinned,
             ["hasEmptyDir"] = pod.Template.Volumes.Any(volume => volume is EmptyDirVolume),
             ["hasReplacement"] = pod.Admissions.Any(run => run.IsReplacing(held) && !run.Status.HasEnded),
             ["mustNotRepeat"] = pod.MustNotRepeat,

@@ -30,6 +30,8 @@ sealed class GossipEndpoints(ClusterAccess node)
         routes.Get(Root + "why/{namespace}/{name}", async context => await ExplainAsync(context));
         Show("ready/{namespace}/{kind}/{name}", (context, cluster) => new ApiAnswer(200, Ready(context, cluster)));
         Find("nodes/{name}/pods", NodeKind.Instance, (cluster, _, name) => GossipDocuments.PodsOn(cluster.View, name));
+        routes.Get(Root + "nodes/{name}/files", async context =>
+            await EmptyDirFiles.ListAsync(node, context.Routed("name"), context.RequestAborted));
         Show("placements/{namespace?}", (context, cluster) =>
             new ApiAnswer(200, MoveDocuments.Placements(cluster.View, context.Routed("namespace"))));
         Show("moves", (_, cluster) => new ApiAnswer(200, MoveDocuments.Status(cluster)));

@@ -179,8 +179,7 @@ sealed class PersistentVolumeClaimKind : ServedKind
             return ("NodeLost", ReplicaCondition.WithoutOwner(replicated, report));
         if (node.Length > 0)
             return cluster.View.Nodes.Any(one => one.Member.Name == node && one.Member.IsLive) ? null : (
-                "NodeLost", $"its files are on node {node}, which is gone: its pods wait for that node. To start without the files, delete "
-                + "and recreate this claim");
+                "NodeLost", $"its files are on node {node}, which is down: its pods start when that node is back");
         if (phase != "Pending") return null;
         var storage = StorageOf(held, cluster);
         return storage.IsForVolumes

@@ -79,6 +79,21 @@ sealed class PodAccess
         ? handler.PerformAsync(question, Only(output), cancel)
         : calls.AskAsync(node.Name, node.Address, question, Only(output), cancel);
 
+    /// <summary>Whether an emptyDir has files. True if the node does not say, as one of an earlier release cannot.</summary>
+    internal async Task<bool> HasFilesAsync(Member node, FilesQuestion question, CancellationToken cancel)
+    {
+        try
+        {
+            return 0 != await (node.Id == self
+                ? handler.PerformAsync(question, Only(Stream.Null), cancel)
+                : calls.AskAsync(node.Name, node.Address, question, Only(Stream.Null), cancel)).ConfigureAwait(false);
+        }
+        catch (PodAccessException)
+        {
+            return true;
+        }
+    }
+
     /// <summary>Runs a command in a running container.</summary>
     /// <returns>Its exit code.</returns>
     /// <param name="cancel">Ends the command.</param>

@@ -137,6 +137,8 @@ sealed class PodRequestHandler(
             case CopyQuestion copy:
                 await Of(copy.At).CopyOutAsync(copy.At.Pod, copy.Container, copy.Path, console.Output, cancel).ConfigureAwait(false);
                 return 0;
+            case FilesQuestion files:
+                return Of(files.At).HasFiles(files.At.Pod, files.Volume) ? 1 : 0;
             case ForwardQuestion forward:
                 await PodConnection.JoinAsync(
                     await addressOf(forward.At.Pod, cancel).ConfigureAwait(false), forward.Port, console, cancel).ConfigureAwait(false);

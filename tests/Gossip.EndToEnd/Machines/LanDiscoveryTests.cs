@@ -33,7 +33,8 @@ public sealed class LanDiscoveryTests
         Assert.DoesNotContain("10.0.2.1", others[0].Said(), StringComparison.Ordinal);
 
         var twin = await GossipProgram.RunAsync(link.Machines[4].Around(GossipProgram.With(
-            "run", "--discover", "--name", "a", "--key-file", nodes.KeyFile, "--network", "none", "--docker", "none")));
+            "run", "--discover", "--name", "a", "--key-file", nodes.KeyFile, "--network", "none", "--docker", "none",
+            "--data", $"{nodes.KeyFile}.twin")));
         Assert.Contains("a node named 'a' is already running at 10.0.2.1:7373", twin.Error, StringComparison.Ordinal);
     }
 

@@ -123,7 +123,7 @@ public sealed class NatTests
         var clone = await GossipProgram.RunAsync(office.Around(GossipProgram.With(
         [
             "run", "--name", "pi", .. TransportFlags, "--bind", office.Address, "--join", "192.0.2.1", "--key-file", nodes.KeyFile,
-            "--network", "none", "--docker", "none",
+            "--network", "none", "--docker", "none", "--data", $"{nodes.KeyFile}.clone",
         ])));
 
         Assert.Contains("a node named 'pi' is already running at 192.168.1.2:7373", clone.Error, StringComparison.Ordinal);

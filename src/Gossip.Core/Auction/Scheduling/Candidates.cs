@@ -207,7 +207,7 @@ sealed class Candidates(IMemberList members, Hearsay hearsay, SchedulingRules ru
         options.Sort();
     }
 
-    const string VolumesAreThere = "is down and holds the pod's volumes: bring that node back, or recreate the claims";
+    const string VolumesAreThere = "is down and holds the pod's volumes: the pod starts when that node is back";
 
     /// <summary>It is asked whatever is heard of it: there is no other.</summary>
     Invitation ChooseHome(NodeId home) => members.Find(home) is { IsLive: true }

@@ -32,12 +32,16 @@ sealed class OwnNode(NodeConfig config, SlotTable slots, PlacedPods placed, Typi
         MindsPressure(slot.Template) ? "it is low on memory"
         : !IsHostServing && slot.Template.RuntimeClass == RuntimeNames.InProcess ? "its host app is still starting"
         : room.KeepsRestarting && slot.Template.RuntimeClass == RuntimeNames.InProcess ? "its host app keeps restarting"
-        : WouldWaitForGuest(slot) ? "it is a guest and the pod could not move while it is off"
+        : WouldWaitForGuest(slot) ? "it is a guest and the pod would be down while it is off"
         : room.Failures.Against(slot.Id, now);
 
     /// <summary>A pod's own preference for nodes counts more.</summary>
     bool WouldWaitForGuest(Slot slot) => GuestRole.Is(config.Card) && slot.Template.NodeAffinity.Preferred.IsEmpty
-        && PodWork.LockOf(slot, slots.Objects) is not null;
+        && (PodWork.LockOf(slot, slots.Objects) is not null || slot.Claims?.NeedsNewVolume(slot) == true || IsSingleReplica(slot));
+
+    /// <summary>Jobs and instances do not count: they are the work that a guest is there for.</summary>
+    bool IsSingleReplica(Slot slot) => slot is { Instance: null, Home: null, Template.RestartPolicy: PodRestartPolicy.Always }
+        && slots.Objects.Find(slot.Id.Workload)?.Spec?.Keys.Count == 1;
 
     bool MindsPressure(PodTemplate pod) => room.Load.IsMemoryLow && !pod.Tolerates(MemoryPressure);
 

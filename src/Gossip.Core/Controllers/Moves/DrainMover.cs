@@ -18,7 +18,7 @@ sealed class DrainMover(SlotTable slots, IMemberList members, Outbox outbox, Fun
     /// <summary>Nodes on which the replacement may fail before the fault is taken to be its own.</summary>
     const int MaxFailedNodes = 2;
 
-    /// <summary>Auctions without a winner, after which the pod stops first. One may fail only because gossip lags.</summary>
+    /// <summary>Auctions without a winner, after which the drain fails. One may fail only because gossip lags.</summary>
     const int MaxVainAuctions = 3;
 
     /// <summary>A drain that was silent for so long has ended, and the next one starts afresh.</summary>
@@ -32,6 +32,12 @@ sealed class DrainMover(SlotTable slots, IMemberList members, Outbox outbox, Fun
 
     /// <summary>A pod that is to stop first has been evicted by then, unless its budget refuses that.</summary>
     static readonly TimeSpan EvictionTime = TimeSpan.FromSeconds(5);
+
+    /// <summary>So many nodes' objections fit into a response.</summary>
+    const int MaxObjections = 3;
+
+    /// <summary>Where a pod that stops first is expected to go. Others must not count on that capacity too.</summary>
+    sealed record Reservation(NodeId Node, Instant Until);
 
     sealed class Progress
     {
@@ -47,6 +53,7 @@ sealed class DrainMover(SlotTable slots, IMemberList members, Outbox outbox, Fun
     }
 
     readonly Dictionary<PodRun, Progress> pods = []; // looked up, and pruned in any order
+    readonly Dictionary<PodRun, Reservation> reservations = []; // summed, and pruned in any order
     readonly Queue<PodRun> due = [];
 
     public ReadOnlySpan<MessageKind> Messages => [MessageKind.ReplaceRequest];
@@ -85,8 +92,12 @@ sealed class DrainMover(SlotTable slots, IMemberList members, Outbox outbox, Fun
             if (now >= old.ForgetAt && !old.IsInAuction) pods.Remove(known);
         if (slots.Find(run.Pod) is not { } slot || OwnRun(slot)?.Run != run) return (EvictionVerdict.Granted, "");
         if (!pods.TryGetValue(run, out var progress)) pods[run] = progress = new Progress();
-        progress.ForgetAt = now + (progress.HasFailed ? FailureMemory : Memory);
-        if (progress.HasFailed) return (EvictionVerdict.Failed, progress.Failure);
+        if (progress.HasFailed)
+        {
+            if (now + FailureMemory < progress.ForgetAt) progress.ForgetAt = now + FailureMemory;
+            return (EvictionVerdict.Failed, progress.Failure);
+        }
+        progress.ForgetAt = now + Memory;
         if (slots.Runs.Active(slot).FirstOrDefault(other => other.Run.Epoch > run.Epoch) is { } next)
             return (EvictionVerdict.NotYet, $"its replacement {slot.NameOf(next)} is starting on {members.NameOf(next.Node)}"
                 + (next.Status.Message.Length > 0 ? $": {next.Status.Message}" : ""));
@@ -102,13 +113,48 @@ sealed class DrainMover(SlotTable slots, IMemberList members, Outbox outbox, Fun
 
     void Attempt(PodRun run, Progress progress, Turn turn)
     {
-        var board = newBoard(turn.Now);
+        var board = BoardFor(run, turn.Now);
         if (slots.Find(run.Pod) is not { } slot || OwnRun(slot) is not { } own || board.Hold(slot, own) is not { } pod)
             End(progress, MoveResult.Postponed, "another of its runs is still terminating", turn);
+        else if (slot.IsPinned && slot.Home == members.Self && IsRunning(pod))
+            End(progress, MoveResult.Failed, "its volumes are on this node", turn);
+        else if (progress.FailedOn.Count == 0 && WhyStranded(board, pod, turn) is { } cause)
+            End(progress, MoveResult.NoWinner, cause, turn);
         else if (MoveRules.WhyNot(MoveCause.Drain, pod, MovePolicy.All) is { } why) End(progress, MoveResult.Forbidden, why, turn);
         else if (progress.FailedOn.Count < MaxFailedNodes && board.Find(MoveCause.Drain, pod, progress.FailedOn) is { } move)
             auction.Begin(move, (result, reason, later) => End(progress, result, reason, later), turn);
-        else End(progress, MoveResult.Forbidden, "no other node can take it", turn);
+        else End(progress, progress.FailedOn.Count > 0 ? MoveResult.Forbidden : MoveResult.NoWinner, "no other node can take it", turn);
+    }
+
+    static bool IsRunning(HeldPod pod) => pod.Slot.IsDesired && pod.Placement.Status.Phase == PodPhase.Running;
+
+    /// <summary>The cluster as it will be once the other pods that stop first have been placed.</summary>
+    MoveBoard BoardFor(PodRun run, Now now)
+    {
+        var board = newBoard(now);
+        reservations.Remove(run);
+        foreach (var (other, reservation) in reservations)
+        {
+            var isDue = now.Monotonic < reservation.Until && members.Find(reservation.Node) is not null;
+            if (isDue && slots.Find(other.Pod) is { } slot && slot.GreatestEpoch <= other.Epoch) board.Reserve(reservation.Node, slot);
+            else reservations.Remove(other);
+        }
+        return board;
+    }
+
+    /// <summary>Why the pod would stay down if it stopped now. If it would not, its next node's capacity is reserved.</summary>
+    string? WhyStranded(MoveBoard board, HeldPod pod, Turn turn)
+    {
+        // A pod that has a home, or names its node, starts there again.
+        if (!IsRunning(pod) || pod.Slot.Home is not null || pod.Slot.Template.NamesNode) return null;
+        List<string> objections = [];
+        if (board.FindSuccessor(pod, objections) is { } node)
+        {
+            reservations[pod.Run] = new Reservation(node, turn.Monotonic + pod.Slot.Template.TerminationGrace + Memory);
+            return null;
+        }
+        if (objections.Count == 0) return "there is no other node";
+        return $"no other node can take it ({string.Join("; ", objections.Take(MaxObjections))})";
     }
 
     static void End(Progress progress, MoveResult result, string why, Turn turn)
@@ -116,12 +162,13 @@ sealed class DrainMover(SlotTable slots, IMemberList members, Outbox outbox, Fun
         progress.IsInAuction = false;
         if (why.Length > 0) progress.Status = why;
         progress.VainAuctions = result == MoveResult.NoWinner ? progress.VainAuctions + 1 : 0;
-        var isImpossible = result == MoveResult.Forbidden || progress.VainAuctions >= MaxVainAuctions;
-        if (result == MoveResult.Failed) progress.Failure = why;
+        var isStranded = progress.VainAuctions >= MaxVainAuctions;
+        var hasFailedElsewhere = progress.FailedOn.Count > 0;
+        if (result == MoveResult.Failed || isStranded && !hasFailedElsewhere) progress.Failure = why;
 
-        // Once a replacement has failed, stopping the pod would turn maintenance into an outage.
-        progress.HasFailed = result == MoveResult.Failed || isImpossible && progress.FailedOn.Count > 0;
-        progress.MustStopFirst = isImpossible && !progress.HasFailed;
+        // Without a node for it, or once a replacement has failed, stopping the pod would turn maintenance into an outage.
+        progress.HasFailed = result == MoveResult.Failed || isStranded || result == MoveResult.Forbidden && hasFailedElsewhere;
+        progress.MustStopFirst = result == MoveResult.Forbidden && !progress.HasFailed;
         progress.NextAttempt = turn.Monotonic + (progress.MustStopFirst ? EvictionTime : Pause);
     }
 

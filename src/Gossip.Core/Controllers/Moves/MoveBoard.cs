@@ -104,6 +104,31 @@ sealed class MoveBoard(
         return first;
     }
 
+    /// <summary>The best other node for a pod that has stopped; null if there is none.</summary>
+    /// <param name="objections">Takes what speaks against each node.</param>
+    public NodeId? FindSuccessor(HeldPod pod, List<string> objections)
+    {
+        var slot = pod.Slot;
+        List<Site> sites = [];
+        foreach (var member in members.All)
+        {
+            if (member.Id == pod.Placement.Node || member.IsWitness || member.State == MemberState.Left) continue;
+            if (member.State != MemberState.Alive)
+            {
+                objections.Add($"{member.Name}: does not respond");
+                continue;
+            }
+            var facts = FactsOf(member.Id, slot) with { Taken = hearsay.PortsOf(member.Id), OfWorkload = pod.Replicas.On(member.Id) };
+            var objection = Filtering.Object(slot.Template, facts)?.Verdict.Reason ?? slot.Claims?.ObjectionsTo(slot)?.Invoke(member.Id);
+            if (objection is null) sites.Add(new Site(member.Id, facts, 0));
+            else objections.Add($"{member.Name}: {objection}");
+        }
+        return sites.Count == 0 ? null : criteria.InOrder(pod, sites).First().Node;
+    }
+
+    /// <summary>Takes the capacity of a pod that will arrive on a node.</summary>
+    public void Reserve(NodeId node, Slot slot) => nodes[node] = FactsOf(node) with { Free = FactsOf(node).Free - slot.Template.Requests };
+
     /// <summary>The name of a node that would have a better place for the pod if it were not cordoned; null for none.</summary>
     public string? CordonedNodeFor(HeldPod pod)
     {

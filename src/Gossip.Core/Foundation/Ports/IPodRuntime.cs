@@ -60,6 +60,9 @@ public interface IPodRuntime : IAsyncDisposable
     /// <param name="countsProcesses">While the machine is short of processes; else their numbers may be 0.</param>
     internal Task<RuntimeUse?> MeasureAsync(bool countsProcesses, CancellationToken cancel) => Task.FromResult<RuntimeUse?>(null);
 
+    /// <summary>Whether an emptyDir of a pod holds anything but directories. True if that is not known.</summary>
+    internal bool HasFiles(PodRun pod, string volume) => true;
+
     /// <summary>
     /// Lets nothing of a singleton live beyond that, unless this is called again, even when this process is paused or gone. One
     /// that cannot promise that does nothing: then a singleton is safe only while its node's process lives.

@@ -37,7 +37,8 @@ sealed class StateLosses(NodeConfig config, StateHolders holders, GroupRecords r
             lost = (holders.Version, [.. orphans.SelectMany(one => one.Value.InSync).Distinct().Select(CodeOf)]);
         }
         var code = string.Join('-', record.InSync.Select(CodeOf).Union(lost.Value.Codes).Order(StringComparer.Ordinal));
-        return $"restore a backup, or start the hosts with Gossip:AcceptStateLoss={code} to continue with what is left";
+        return "if those disks will not return, "
+            + $"restore a backup, or start the hosts with Gossip:AcceptStateLoss={code} to continue with what is left";
     }
 
     /// <summary>Code usually throws when its state is lost, and then no owner is left to report that.</summary>

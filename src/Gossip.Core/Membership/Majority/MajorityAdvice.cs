@@ -34,6 +34,6 @@ static class MajorityAdvice
             .Where(member => member is { IsLive: false, IsGuest: false, State: not MemberState.Left } && !members.IsDeleted(member.Id))
             .Select(member => member.Name).Order(StringComparer.Ordinal).ToArray();
         var names = lost.Length is 0 or > MaxNames ? "NAME" : string.Join(' ', lost);
-        return $"restore the network or remove nodes that are off with 'kubectl delete node {names}'";
+        return $"restore the network or remove nodes that are off for good with 'kubectl delete node {names}'";
     }
 }

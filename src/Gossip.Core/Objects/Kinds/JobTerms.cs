@@ -24,6 +24,9 @@ readonly record struct JobTerms(
     /// <summary>It names no completions: once a pod has succeeded the work is done, and no failed pod is replaced.</summary>
     public bool IsWorkQueue { get; init; }
 
+    /// <summary>Its <see cref="FinishedMark"/>; null for none.</summary>
+    public string? Finished { get; init; }
+
     public const string CompletionsField = "spec.completions", ParallelismField = "spec.parallelism", SuspendField = "spec.suspend";
 
     /// <param name="json">The value of a field; empty when the object does not have it.</param>
@@ -37,6 +40,7 @@ readonly record struct JobTerms(
             json("spec.completionMode").Span.SequenceEqual("\"Indexed\""u8), json(SuspendField).Span.SequenceEqual("true"u8),
             Seconds(json("spec.activeDeadlineSeconds")), Seconds(json("spec.ttlSecondsAfterFinished")))
         {
+            Finished = FinishedMark.In(json(Replication.Fields.Annotations)),
             IsWorkQueue = json(CompletionsField).IsEmpty,
             BackoffLimitPerIndex = ofIndex < 0 ? null : ofIndex,
             FailedIndexesMost = WorkloadSpec.ReadNumber(json("spec.maxFailedIndexes"), int.MaxValue),

@@ -67,7 +67,12 @@ sealed class Dependencies(SlotTable slots, IMemberList members)
         slots.Objects.Find(service) is { } held && SelectorOf(held) is { IsEmpty: false } selector
         && (slots.Slots.Any(slot => slot.Workload.Namespace == service.Namespace && selector.Matches(slot.Labels)
                 && (slot.Succeeded || slot.IsDesired && slots.Standing(slot, now) is { Status.Phase: PodPhase.Running }))
-            || ServesOnDemand(service.Namespace, selector));
+            || ServesOnDemand(service.Namespace, selector) || WasRestoredComplete(service.Namespace, selector));
+
+    /// <summary>Such a Job has no pods.</summary>
+    bool WasRestoredComplete(string @namespace, Selector selector) => slots.Objects.OfKind(JobKind.Kind, @namespace).Any(job =>
+        job is { End.Failure: "", Spec.Template: { } template } && JobTerms.Read(job.Json).Finished is not null
+        && selector.Matches(template.Labels));
 
     bool ServesOnDemand(string @namespace, Selector selector) =>
         slots.Objects.OfKind(DeploymentKind.Kind, @namespace).Concat(slots.Objects.OfKind(StatefulSetKind.Kind, @namespace))

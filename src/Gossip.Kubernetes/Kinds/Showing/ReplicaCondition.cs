@@ -34,7 +34,7 @@ static class ReplicaCondition
     public static string WithoutOwner(LocalVolume volume, ClaimReport report) => report.Replica is { } replica
         ? report.Find(VolumeTrouble.NodeDown)?.Message ?? $"node {volume.Node} is stopped. Node {replica} takes over if it stays away"
         : volume.Replica is { IsInSync: true } stored
-        ? $"nodes {volume.Node} and {stored.Node}, which have its copies, are both gone: its pods wait for either"
-        : $"its only current copy is on node {volume.Node}, which is gone: its pods wait for that node. To go on from an older copy and "
-            + "lose the writes since, run 'gossip volume promote CLAIM NODE --accept-loss'";
+        ? $"nodes {volume.Node} and {stored.Node}, which have its copies, are both down: its pods wait for either"
+        : $"its only current copy is on node {volume.Node}, which is down: its pods wait for that node. Only if that machine is lost "
+            + "for good, see 'gossip volume promote --help'";
 }

@@ -1,4 +1,5 @@
 using System.Net;
+using Gossip.Core.Kinds;
 using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
 using Gossip.Core.Tables.Claims;
@@ -69,12 +70,16 @@ sealed partial class FolderDrain(
 
         // After a crash, a vote can take longer to hand over than a shutdown waits.
         await UntilAsync(node, seen => HasMetHost(seen) && seen.Voters?.Has(seen.Self) == false, stop).ConfigureAwait(false);
+        var hasPushedImages = (await node.LookAsync(stop).ConfigureAwait(false)).ObjectIndex.OfKind(ImageKinds.Manifest).Any();
         await node.StopAsync(stop).ConfigureAwait(false);
         stop.ThrowIfCancellationRequested();
         if (!running.HasHandedOverData) return "no other host could take all of its jobs and state";
         var claims = Path.Combine(path, LocalClaims.Folder);
-        return Directory.Exists(claims) && Directory.EnumerateFileSystemEntries(claims).Any() ? $"it has volumes in {claims}" : null;
+        if (HasEntries(claims)) return $"it has volumes in {claims}";
+        return hasPushedImages && HasEntries(Path.Combine(path, "images", "blobs")) ? "it may have the only copy of a pushed image" : null;
     }
+
+    static bool HasEntries(string directory) => Directory.Exists(directory) && Directory.EnumerateFileSystemEntries(directory).Any();
 
     bool HasMetHost(ClusterView view) => view.Nodes.Any(seen => seen.Member.IsLive && seen.Member.Id == NodeId.Of(host.Name));
 

@@ -20,12 +20,13 @@ sealed record LastingStorage(string? Path, string Obstacle = "")
 
     /// <param name="isDevelopment">A developer's container outlives the app's restarts, so any writable directory will do.</param>
     /// <param name="variable">Reads an environment variable.</param>
-    public static LastingStorage Find(bool isDevelopment, Func<string, string?> variable)
+    /// <param name="directory">Nodes take over the data of others only within it.</param>
+    public static LastingStorage Find(bool isDevelopment, Func<string, string?> variable, string directory = DirectoryName)
     {
         foreach (var (name, platform) in isDevelopment ? [] : Platforms)
             if (variable(name) is { Length: > 0 } and not "false") return None($"it runs {platform}, whose own files go with it");
 
-        if (PathOf(variable) is not { } path) return None("its user has no directory for application data");
+        if (PathOf(variable, directory) is not { } path) return None("its user has no directory for application data");
         try
         {
             OwnerOnly.CreateFolder(path);
@@ -38,13 +39,13 @@ sealed record LastingStorage(string? Path, string Obstacle = "")
     }
 
     /// <summary>Where the directories would be. It checks and creates nothing.</summary>
-    public static string? PathOf(Func<string, string?> variable)
+    public static string? PathOf(Func<string, string?> variable, string directory = DirectoryName)
     {
         // systemd lists all of a unit's state directories.
         var parent = variable("STATE_DIRECTORY")?.Split(':')[0] is { Length: > 0 } state
             ? state
             : Environment.GetFolderPath(Environment.SpecialFolder.LocalApplicationData, Environment.SpecialFolderOption.DoNotVerify);
-        return System.IO.Path.IsPathRooted(parent) ? System.IO.Path.Combine(parent, DirectoryName) : null;
+        return System.IO.Path.IsPathRooted(parent) ? System.IO.Path.Combine(parent, directory) : null;
     }
 
     public static LastingStorage Unwritable(string path, Exception error) =>

@@ -138,14 +138,46 @@ public sealed class SafeMoveTests
         Assert.Contains(View(cluster).Events, one => one is { Reason: "Killing", Message: "Stopping on n00: n00 is being drained" });
     }
 
-    [Theory, InlineData("StatefulSet", 9, 4), InlineData("Deployment", 1, 4), InlineData("Deployment", 9, 1)]
-    public void A_drain_evicts_a_pod_that_cannot_have_a_second_run(string kind, int quota, int otherCores)
+    [Theory, InlineData("StatefulSet", 9), InlineData("Deployment", 1)]
+    public void A_drain_evicts_a_pod_that_cannot_have_a_second_run(string kind, int quota)
     {
-        var cluster = new LoadedCluster([4, otherCores]);
+        var cluster = new LoadedCluster([4, 4]);
         cluster.Quota(quota);
         cluster.OnlyOn(0, () => cluster.Deploy("db", cpu: 2000, kind: kind)).Operators.Drain(0, startsFirst: true);
 
         Assert.Equal(0, cluster.Run(8, () => cluster.Runs.Length <= 1).Counts()[0]);
+    }
+
+    [Theory, InlineData("StatefulSet", true), InlineData("StatefulSet", false)]
+    [InlineData("Deployment", true), InlineData("Deployment", false)]
+    public void A_drain_fails_and_stops_nothing_if_no_other_node_can_take_the_pod(string kind, bool isCordoned)
+    {
+        var cluster = new LoadedCluster([4, isCordoned ? 4 : 1]);
+        var old = Assert.Single(View(cluster.OnlyOn(0, () => cluster.Deploy("db", cpu: 2000, kind: kind))).Pods);
+        cluster.Operators.Cordon(0);
+        if (isCordoned) cluster.Operators.Cordon(1);
+        var eviction = new EvictPod(new ObjectName("Pod", "default", old.Name)) { StartsFirst = true };
+        Reply? last = null;
+        for (var request = 0; request < 10 && last is not Refused { Because: RefusedBecause.Invalid }; request++)
+        {
+            cluster.Run(1).World.Nodes[1].Ask(eviction, reply => last = reply);
+            cluster.Run(2, () => cluster.AreReady(1));
+        }
+
+        var why = Assert.IsType<Refused>(last).Message;
+        Assert.Matches($@"^no other node can take it \(n01: .*{(isCordoned ? "cordoned" : "cpu")}", why);
+        Assert.Equal([old.Run], cluster.Runs);
+    }
+
+    [Fact]
+    public void Two_pods_that_stop_first_do_not_count_on_the_same_free_capacity()
+    {
+        var cluster = new LoadedCluster([4, 3]);
+        foreach (var name in (string[])["one", "other"]) cluster.OnlyOn(0, () => cluster.Deploy(name, cpu: 2000, kind: "StatefulSet"));
+
+        cluster.Operators.Drain(0, startsFirst: true);
+
+        Assert.Equal([1, 1], cluster.Run(30).Counts());
     }
 
     [Theory, InlineData(true), InlineData(false)]

@@ -51,6 +51,18 @@ public sealed class GuestTests
     }
 
     [Fact]
+    public void Single_replicas_go_to_a_guest_only_if_no_server_can_take_them()
+    {
+        var site = Start(1, 2);
+        foreach (var name in (string[])["a", "b", "c"]) Apply(site, $"Deployment/{name}", Spec(1));
+        Assert.Equal(3, PodsOn(site.Run(20), ..1).Length);
+
+        Apply(site, "Deployment/desktop", Spec(1, pod: """ "nodeSelector":{"kubernetes.io/hostname":"n01"}, """));
+
+        Assert.Single(PodsOn(site.Run(20), 1..));
+    }
+
+    [Fact]
     public void Guests_give_no_majority_to_the_server_on_their_side()
     {
         var site = Start(3, 4).Cut(2..).Run(60);

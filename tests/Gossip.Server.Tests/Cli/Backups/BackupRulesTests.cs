@@ -11,7 +11,13 @@ public sealed class BackupRulesTests
     public void Finished_jobs_are_left_out_unless_something_that_stays_waits_for_them()
     {
         JsonObject[] jobs = [Workload("Job", "migrate", "seed"), Workload("Job", "seed"), Workload("Job", "a", "b"), Workload("Job", "b")];
-        var kept = BackupScope.Without([Workload("Deployment", "web", "migrate"), .. jobs], jobs.Select(BackupScope.NameOf));
+        foreach (var job in jobs)
+        {
+            job["apiVersion"] = "batch/v1";
+            job["metadata"]!["annotations"] = new JsonObject { ["gossip.dev/finished"] = "Complete" };
+        }
+
+        var kept = BackupScope.WithoutFinished([Workload("Deployment", "web", "migrate"), .. jobs]);
 
         Assert.Equal(["web", "migrate", "seed"], kept.Select(one => BackupScope.NameOf(one).Name));
     }

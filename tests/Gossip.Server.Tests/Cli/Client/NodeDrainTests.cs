@@ -24,6 +24,8 @@ public sealed class NodeDrainTests
         public string WithEmptyDir { get; init; } = "";
         public string RunsOnce { get; init; } = "";
 
+        public Answer Files { get; init; } = new("""{"volumes": []}""");
+
         public List<string> Log { get; } = [];
         public Func<string, int, Answer> Evict { get; set; } = (_, _) => new Answer("{}", 201);
 
@@ -31,6 +33,7 @@ public sealed class NodeDrainTests
         {
             if (asked.Path.EndsWith("/groups", StringComparison.Ordinal)) return new Answer("""{"groups": []}""");
             if (asked.Path.StartsWith("/gossip/v1/volumes", StringComparison.Ordinal)) return new Answer("""{"volumes": []}""");
+            if (asked.Path.EndsWith("/files", StringComparison.Ordinal)) return Files;
             if (asked.Path == "/gossip/v1/addresses") return new Answer("""{"addresses": [], "pending": []}""");
             lock (gate)
             {
@@ -62,11 +65,11 @@ public sealed class NodeDrainTests
         }
     }
 
-    static async Task<(NodeDrain Drain, List<DrainedPod> Seen)> DrainAsync(Cluster cluster)
+    static async Task<(NodeDrain Drain, List<DrainedPod> Seen)> DrainAsync(Cluster cluster, bool isAllowed = false)
     {
         await using var fake = await FakeNode.StartAsync(cluster.Tell);
         using var client = new NodeClient(fake.Url, Timeout.InfiniteTimeSpan);
-        var drain = new NodeDrain(client, "node-1");
+        var drain = new NodeDrain(client, "node-1") { StopsFirst = isAllowed, DeletesFiles = isAllowed };
         var seen = new List<DrainedPod>();
         await drain.RunAsync(seen.Add, TestContext.Current.CancellationToken);
         return (drain, seen);
@@ -95,17 +98,46 @@ public sealed class NodeDrainTests
     [Fact]
     public async Task A_pod_whose_emptyDir_was_deleted_is_named()
     {
-        var (drain, _) = await DrainAsync(new Cluster("cache", "web") { WithEmptyDir = "cache" });
+        var (drain, _) = await DrainAsync(new Cluster("cache", "web") { WithEmptyDir = "cache" }, isAllowed: true);
 
         Assert.Equal(
             ["pod/cache -n default gone: the files of its emptyDir were deleted", "pod/web -n default gone"],
             drain.Pods.Select(pod => pod.ToString()));
     }
 
-    [Fact]
-    public async Task A_pod_that_must_not_repeat_is_named_as_failed()
+    [Theory]
+    [InlineData("""{"volumes": [{"podUid": "uid-cache", "name": "tmp"}]}""", 200, "pod/cache -n default has files in the emptyDir tmp")]
+    [InlineData("{}", 404, "pod/cache -n default has an emptyDir")]
+    public async Task Nothing_is_changed_while_an_emptyDir_may_have_files(string files, int code, string line)
     {
-        var (drain, _) = await DrainAsync(new Cluster("migrate", "web") { RunsOnce = "migrate" });
+        var cluster = new Cluster("cache", "web") { WithEmptyDir = "cache", Files = new Answer(files, code) };
+        await using var fake = await FakeNode.StartAsync(cluster.Tell);
+
+        var rejected = await VerbRun.RunAsync(fake.Url, "drain", "node-1");
+
+        Assert.Equal(1, rejected.ExitCode);
+        Assert.Contains(line, rejected.Error, StringComparison.Ordinal);
+        Assert.Empty(cluster.Log);
+        Assert.Equal(0, (await VerbRun.RunAsync(fake.Url, "drain", "node-1", "--delete-emptydir-data")).ExitCode);
+    }
+
+    [Fact]
+    public async Task An_emptyDir_without_files_needs_no_option()
+    {
+        await using var fake = await FakeNode.StartAsync(new Cluster("cache") { WithEmptyDir = "cache" }.Tell);
+
+        Assert.Equal(0, (await VerbRun.RunAsync(fake.Url, "drain", "node-1")).ExitCode);
+    }
+
+    [Fact]
+    public async Task A_pod_that_must_not_repeat_keeps_running_unless_the_user_lets_it_fail()
+    {
+        var cluster = new Cluster("migrate", "web") { RunsOnce = "migrate" };
+        var failure = await Assert.ThrowsAsync<CliFailure>(() => DrainAsync(cluster));
+        Assert.Contains("migrate: it must not run a second time", failure.Message, StringComparison.Ordinal);
+        Assert.Equal(["evict web"], cluster.Log[1..]);
+
+        var (drain, _) = await DrainAsync(new Cluster("migrate", "web") { RunsOnce = "migrate" }, isAllowed: true);
 
         Assert.Equal(
             ["pod/migrate -n default gone: it starts nowhere else, because it must not run a second time", "pod/web -n default gone"],

@@ -98,7 +98,9 @@ public sealed class SleepingServiceTests : IDisposable
         await using var node = await StartAsync();
         await OkAsync(node, "apply", "-f", Write(), "--wait");
         await UntilAsleepAsync(node);
-        await OkAsync(node, "drain", Assert.Single(await NodesAsync()));
+        var only = Assert.Single(await NodesAsync());
+        Assert.Contains("it is asleep, and no other node can take it", (await node.RunAsync("drain", only)).Error);
+        await OkAsync(node, "drain", Assert.Single(await NodesAsync()), "--stop-first");
         Assert.Empty(await NodesAsync());
 
         async Task<IEnumerable<string>> NodesAsync() => Assert.Single((await node.Node.LookAsync()).Sleepers.All).Nodes;

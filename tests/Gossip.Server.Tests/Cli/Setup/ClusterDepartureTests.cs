@@ -25,16 +25,41 @@ public sealed class ClusterDepartureTests
         Assert.Equal(["cordon", "replace", """{"remove":["n1"]}"""], steps);
     }
 
+    [Fact]
+    public async Task Not_even_a_forced_leave_deletes_files_without_the_option()
+    {
+        List<string> steps = [];
+        await using var node = await FakeNode.StartAsync(asked =>
+        {
+            lock (steps)
+            {
+                if (asked.Method != "GET") steps.Add(asked.Body.Contains("stop-first") ? "replace" : StepOf(asked));
+                if (asked.Path.EndsWith("/files")) return new Answer("""{"volumes": [{"podUid": "u", "name": "tmp"}]}""");
+                return Respond(asked.Path, steps, hasEmptyDir: "true");
+            }
+        });
+        using var client = new NodeClient(node.Url, Timeout.InfiniteTimeSpan);
+        var careful = new ClusterDeparture(client, new ApiCredentials([]), "n1", TimeSpan.Zero);
+        var allowed = new ClusterDeparture(client, new ApiCredentials([]), "n1", TimeSpan.Zero) { DeletesFiles = true, StopsFirst = true };
+
+        var failure = await Assert.ThrowsAsync<CliFailure>(() => careful.RunAsync(isForced: true, default));
+
+        Assert.Contains("--delete-emptydir-data", failure.Message);
+        Assert.Empty(steps);
+        await allowed.RunAsync(isForced: false, default);
+        Assert.Equal(3, steps.Count);
+    }
+
     static string StepOf(Asked asked) => asked.Body.Contains("\"unschedulable\":true", StringComparison.Ordinal) ? "cordon"
         : asked.Body.Contains("start-first", StringComparison.Ordinal) ? "replace"
         : asked.Body;
 
-    static Answer Respond(string path, List<string> steps)
+    static Answer Respond(string path, List<string> steps, string hasEmptyDir = "false")
     {
         var pods = steps.Contains("replace") ? ""
-            : """
+            : $$"""
               {"uid": "u", "namespace": "default", "name": "web", "slotName": "web", "leaves": false, "stays": false,
-                "ignoresCordon": false, "hasReplacement": true, "hasEmptyDir": false}
+                "ignoresCordon": false, "hasReplacement": true, "hasEmptyDir": {{hasEmptyDir}} }
               """;
         var voters = steps.Exists(step => step.Contains("remove", StringComparison.Ordinal)) ? "" : "\"n1\", ";
         return new Answer(path switch

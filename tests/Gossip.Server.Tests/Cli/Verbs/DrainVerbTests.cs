@@ -18,7 +18,7 @@ public sealed class DrainVerbTests
         await node.Client.PostAsync("api/v1/namespaces/default/pods", JsonNode.Parse(Pod)!.AsObject(), default);
         await ServedNode.UntilAsync(async () => await PhasesAsync() is ["Running"]);
 
-        var drain = node.RunAsync("drain", DataFixture.NodeName);
+        var drain = node.RunAsync("drain", DataFixture.NodeName, "--stop-first");
         await ServedNode.UntilAsync(async () => await PhasesAsync() is not ["Running"]);
 
         Assert.Equal(["Failed"], await PhasesAsync());

@@ -46,6 +46,23 @@ public sealed class EndedServicesTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_restore_runs_no_finished_job_again_and_starts_what_waited_for_it()
+    {
+        await ApplyAsync(Services, "--wait");
+        var file = Path.Combine(folder.FullName, "backup.json");
+        Assert.Equal(0, (await node.RunAsync("backup", "--to", file, "--plain", "--objects-only")).ExitCode);
+        var restored = new ScriptedContainers();
+        await using var target = await ServedNode.StartAsync(configure: options => options.Runtimes.Add(_ => restored));
+
+        Assert.Equal(0, (await target.RunAsync("restore", "--from", file)).ExitCode);
+
+        await ServedNode.UntilAsync(() => Task.FromResult(restored.Starts.ContainsKey("web")));
+        Assert.Equal(["web"], restored.Starts.Keys);
+        Assert.Equal(0, (await node.RunAsync("restore", "--from", file)).ExitCode);
+        Assert.Equal(1, containers.Starts["done-job"]);
+    }
+
+    [Fact]
     public async Task A_second_apply_starts_a_service_that_has_ended_and_a_host_app_does_not()
     {
         const string Ending = "services:\n  done: { image: task }\n  web: { image: web }";

@@ -60,10 +60,11 @@ sealed class PodReach
     {
         var range = RangeBook.Read(view.ObjectIndex.Find(RangeBook.NameOf(path.Peer))?[PodRangeKind.RangeField] ?? default);
 
-        // From behind NAT, a server's own address works, but in plain text.
+        // A server's own address works, but in plain text.
         bool SeesThisMachineAcrossNat() =>
             NetworkStatusJson.Of(peer, view)?.Paths.Any(back => back.CrossesNat && Local.Contains(back.Peer)) == true;
-        var needsTunnel = path.CrossesNat || !peer.Member.Address.IsV4 || (path.Kind == PathKind.WireGuard && SeesThisMachineAcrossNat());
+        var wouldBeExposed = path.Kind == PathKind.WireGuard && (peer.Member.Address.IsPublicIpv4() || SeesThisMachineAcrossNat());
+        var needsTunnel = path.CrossesNat || !peer.Member.Address.IsV4 || wouldBeExposed;
         foreach (var node in NodesOnMachineOf(peer, view))
         {
             paths[node.Member.Name] = path;

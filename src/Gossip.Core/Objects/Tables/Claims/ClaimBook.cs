@@ -182,6 +182,8 @@ sealed class ClaimBook(Catalog objects, IMemberList members) : ITableObserver
     /// <summary>What the claims of a pod ask for that its node would have to make.</summary>
     public long UnboundBytes(Slot slot) => UnboundTerms(slot).Sum(terms => Math.Clamp(terms.Storage, 0, Resources.Greatest));
 
+    public bool NeedsNewVolume(Slot slot) => UnboundTerms(slot).Any();
+
     IEnumerable<ClaimTerms> UnboundTerms(Slot slot)
     {
         foreach (var mounted in slot.Template.Volumes.OfType<ClaimVolume>())

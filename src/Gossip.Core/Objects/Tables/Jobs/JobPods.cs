@@ -11,7 +11,7 @@ static class JobPods
     public static List<SlotKey> Of(CatalogObject job, FactsBook facts)
     {
         var terms = JobTerms.Read(job.Json);
-        var free = job.End is null && !terms.IsSuspended ? terms.Parallelism : 0;
+        var free = job.End is null && terms is { IsSuspended: false, Finished: null } ? terms.Parallelism : 0;
         var keys = new List<SlotKey>();
         var begun = facts.CountBegun(job);
         foreach (var key in job.Spec!.Keys.Take(begun))

@@ -59,6 +59,8 @@ static class JobRules
     /// <param name="isLate">Its deadline has passed.</param>
     public static (string Failure, string Message)? EndOf(in JobTerms terms, in JobProgress now, bool isLate)
     {
+        if (terms.Finished is { } mark)
+            return (mark == FinishedMark.Failed ? "FailedBeforeBackup" : "", "The Job had finished when its backup was made");
         if (now.Broken.Length > 0) return ("PodFailurePolicy", now.Broken);
         if (terms.Success.Fulfilled(now.Succeeded) is { } rule)
             return ("", string.Create(CultureInfo.InvariantCulture, $"Matched rules at index {rule}"));

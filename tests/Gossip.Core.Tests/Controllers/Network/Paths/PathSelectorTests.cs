@@ -260,6 +260,7 @@ public sealed class PathSelectorTests
         world.Allows = (_, _, _) => 1500;
         world.Run(10, inUse: true, each: AssertNoPlainText);
         Assert.True(world.Works(a, b));
+        Assert.Equal(b.Range.First, new PodReach(world.ViewOf(a)).TunnelledAddressOf("b"));
     }
 
     [Theory, InlineData("203.0.113.6"), InlineData("198.51.100.7")]
