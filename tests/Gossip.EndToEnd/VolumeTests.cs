@@ -103,6 +103,36 @@ public sealed class VolumeTests
     }
 
     [Fact]
+    public async Task Neither_a_move_nor_a_drain_deletes_the_files_of_an_emptyDir_unasked()
+    {
+        Assert.SkipUnless(Kubectl.IsThere, Kubectl.Absent);
+        await using var cluster = await LocalCluster.StartAsync(3);
+        using var kubectl = new Kubectl(cluster[2].Api.BaseAddress!);
+        var user = new User(cluster, kubectl);
+        await kubectl.OkAsync("cordon node-2 node-3");
+        await kubectl.OkAsync("create -f -", Claims + """
+            apiVersion: v1
+            kind: Pod
+            metadata: {name: db}
+            spec:
+              runtimeClassName: process
+              terminationGracePeriodSeconds: 1
+              containers:
+              - name: main
+                command: [sh, -c, 'touch $GOSSIP_ROOT/used/file; echo written; exec sleep 1000']
+                volumeMounts: [{name: logs, mountPath: /logs}, {name: used, mountPath: /used}, {name: unused, mountPath: /unused}]
+              volumes: [{name: logs, persistentVolumeClaim: {claimName: logs}}, {name: used, emptyDir: {}}, {name: unused, emptyDir: {}}]
+            """);
+        await LocalCluster.UntilAsync("the file is there", async () => (await kubectl.RunAsync("logs db")).Output.Contains("written"));
+        await kubectl.OkAsync("uncordon node-2");
+
+        const string Cause = "pod/db -n default has files in the emptyDir used\n";
+        Assert.Contains(Cause, (await user.RunAsync("drain", "node-1", "--move-volumes")).Error);
+        Assert.Contains(Cause, (await user.RunAsync("volume", "move", "logs", "node-2")).Error);
+        await user.OkAsync("volume", "move", "logs", "node-2", "--delete-emptydir-data");
+    }
+
+    [Fact]
     public async Task The_claim_for_a_path_of_a_node_moves_only_when_it_is_named()
     {
         await using var cluster = await LocalCluster.StartAsync(2);

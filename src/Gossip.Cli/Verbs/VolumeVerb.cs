@@ -100,6 +100,7 @@ static class VolumeVerb
     {
         var claim = new Argument<string>("CLAIM") { Description = "The claim, as NAME or NAMESPACE/NAME" };
         var node = new Argument<string>("NODE") { Description = "The node that is to have it" };
+        var deleteFiles = DrainVerb.DeleteFilesOption();
         var command = new Command("move", """
             Move a volume and its pods to another node.
 
@@ -110,13 +111,14 @@ static class VolumeVerb
             Examples:
               gossip volume move data-db-0 node-2
               gossip volume move shop/uploads node-3 --json
-            """) { claim, node };
+            """) { claim, node, deleteFiles };
         command.SetAction(async (parsed, cancel) =>
         {
             var (name, target) = (parsed.GetValue(claim)!, parsed.GetValue(node)!);
             if (target.Length == 0) throw new CliFailure("NODE is empty: name one of 'gossip members'", 2);
             using var client = server.Connect(parsed, Timeout.InfiniteTimeSpan);
             var path = await VolumeInfo.FindAsync(client, name, parsed.GetValue(ns), cancel);
+            if (!parsed.GetValue(deleteFiles)) await EmptyDirCheck.BeforeMoveAsync(client, path, target, cancel);
             var results = await VolumeMover.MoveAsync(client, path, $"node={Uri.EscapeDataString(target)}", parsed.GetValue(json), cancel);
             VolumeMover.Warn(results);
             if (parsed.GetValue(json)) Print(results);

@@ -22,7 +22,7 @@ public sealed class OnlyCopyTests
         Assert.Equal(1, run.ExitCode);
         Assert.Contains("no pod was evicted", run.Error, StringComparison.Ordinal);
         Assert.Contains("--allow-degraded", run.Error, StringComparison.Ordinal);
-        Assert.DoesNotContain(node.Asked, asked => asked.Path.Contains("/pods", StringComparison.Ordinal));
+        Assert.DoesNotContain(node.Asked, asked => asked.Path.Contains("/evict", StringComparison.Ordinal));
     }
 
     [Theory, InlineData("a", "no current copy"), InlineData("another", "fewer than two current copies")]

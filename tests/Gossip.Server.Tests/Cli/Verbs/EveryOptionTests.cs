@@ -152,7 +152,7 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
         ("init", "--floating-address", "FloatingAddressTests"), ("join", "--floating-address", "FloatingAddressTests"),
         ("drain", "--allow-degraded", "OnlyCopyTests"), ("backup", "--ignore-exclude-label", "ExcludeLabelTests"),
         ("drain", "--delete-emptydir-data", "NodeDrainTests"), ("leave", "--delete-emptydir-data", "ClusterDepartureTests"),
-        ("leave", "--stop-first", "ClusterDepartureTests"),
+        ("leave", "--stop-first", "ClusterDepartureTests"), ("volume move", "--delete-emptydir-data", "VolumeTests"),
         ("drain", "--stop-first", "DrainTests"), ("join", "--witness", "WitnessTests"), ("rebalance", "--dry-run", "RebalanceTests"),
         ("logs", "--no-prefix", "EverydayTests"), ("join", "--guest", "GuestTests"),
         ("restore", "--dry-run", "RestoreVerbTests"), ("restore", "--existing-volumes", "BackupTests"),
