@@ -123,7 +123,7 @@ public sealed class VolumeTests
                 volumeMounts: [{name: logs, mountPath: /logs}, {name: used, mountPath: /used}, {name: unused, mountPath: /unused}]
               volumes: [{name: logs, persistentVolumeClaim: {claimName: logs}}, {name: used, emptyDir: {}}, {name: unused, emptyDir: {}}]
             """);
-        await LocalCluster.UntilAsync("the file is there", async () => (await kubectl.RunAsync("logs db")).Output.Contains("written"));
+        await LocalCluster.UntilAsync("the file is there", async () => $"{await kubectl.RunAsync("logs db")}".Contains("written"));
         await kubectl.OkAsync("uncordon node-2");
 
         const string Cause = "pod/db -n default has files in the emptyDir used\n";
