@@ -75,11 +75,30 @@ sealed class RequestHandler : IDisposable
 
     LocalReply? Redirect(Call call, Site site)
     {
-        if (!call.Request.IsHttps && site.Options.Access.RequiresTls(call.Cluster.Sites.SecretOf(call.Host) is not null))
-            // A caller that names no port came through port 80, and 443 is forwarded in the same way.
-            return Moved(call, "https", call.Request.Host.Port is null || TlsPort == 443 ? new(call.Host) : new(call.Host, TlsPort));
+        if (!call.Request.IsHttps && RequiresTls(call, site))
+        {
+            // A caller that names no port came through port 80. If that is forwarded to another port, so is 443.
+            var isForwarded = call.Request.Host.Port is null && call.Context.Connection.LocalPort != 80;
+            return Moved(call, "https", isForwarded || TlsPort == 443 ? new(call.Host) : new(call.Host, TlsPort));
+        }
         return site.Options.Redirect is { } rule ? LocalReply.Redirect(rule.Code, call.Expand(rule.To)) : null;
     }
+
+    /// <summary>Neither the certificate nor this node's HTTPS port needs to exist yet: a password must not travel in plain text.</summary>
+    static bool RequiresTls(Call call, Site site)
+    {
+        var (access, sites) = (site.Options.Access, call.Cluster.Sites);
+        if (access.RequiresTls(sites.SecretOf(call.Host) is not null)) return true;
+        // A canary follows the Ingress whose requests it shares.
+        var followsOther = site.Options.Canary is not null && !access.Authenticates;
+        if (access.AllowsPlainHttp || followsOther || !sites.HasTls(call.Host, site)) return false;
+        return access.Authenticates || !IsAcmeChallenge(call.RawPath);
+    }
+
+    /// <summary>Another ACME client, such as cert-manager, serves these before the host has a certificate.</summary>
+    static bool IsAcmeChallenge(string rawPath) =>
+        rawPath.Split('/') is ["", ".well-known", "acme-challenge", var token]
+        && token.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_');
 
     static LocalReply Moved(Call call, string scheme, HostString host) =>
         LocalReply.Redirect(StatusCodes.Status308PermanentRedirect, $"{scheme}://{host.ToUriComponent()}{call.RawPath}{call.Query}");

@@ -28,6 +28,9 @@ sealed record Site(string Ingress, IngressOptions Options, ServiceRef Service)
     /// <summary>Null for a literal path.</summary>
     public Regex? Pattern { get; private init; }
 
+    /// <summary>The hosts in its Ingress's <c>spec.tls</c>. An entry without hosts is the empty name, and stands for all.</summary>
+    public string[] TlsHosts { get; init; } = [];
+
     /// <summary>Takes some of its requests.</summary>
     public Site? Canary { get; init; }
 

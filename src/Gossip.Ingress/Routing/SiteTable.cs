@@ -44,6 +44,9 @@ sealed class SiteTable
         public Site? Fallback { get; set; }
 
         public string? AppRoot { get; set; }
+
+        /// <summary>An Ingress with a rule for it also has TLS for it.</summary>
+        public bool HasTls { get; set; }
     }
 
     /// <summary>The hosts that a certificate is to be ordered for, by its Secret.</summary>
@@ -119,6 +122,13 @@ sealed class SiteTable
         return null;
     }
 
+    /// <summary>Whether the site's Ingress, or another for the same host, asks for TLS there.</summary>
+    /// <remarks>A certificate for all hosts or for a wildcard does not count for Ingresses that never asked for it.</remarks>
+    public bool HasTls(string host, Site site) =>
+        HostOf(host) is { HasTls: true } || host.Length > 0 && secrets.ContainsKey(host) || Covers(site, host);
+
+    static bool Covers(Site site, string host) => CandidatesFor(host).Intersect(site.TlsHosts, StringComparer.OrdinalIgnoreCase).Any();
+
     /// <summary>The annotations of another controller's Ingress are never read.</summary>
     static Parsed Parse(ObjectView held)
     {
@@ -126,7 +136,11 @@ sealed class SiteTable
         var @namespace = held.Name.Namespace;
         return new(held, root, new(() => new Site(
             $"{@namespace}/{held.Name.Name}", new IngressOptions(root, @namespace),
-            ServiceRef.Of(@namespace, root.Below("spec", "defaultBackend")))));
+            ServiceRef.Of(@namespace, root.Below("spec", "defaultBackend")))
+        {
+            TlsHosts = [.. Items(root.Below("spec", "tls")).SelectMany(tls => Items(tls.Below("hosts")).DefaultIfEmpty())
+                .Select(host => host.AsText())],
+        }));
     }
 
     IEnumerable<Site> SitesOf(string host) =>
@@ -173,6 +187,7 @@ sealed class SiteTable
             }
             if (!hosts.TryGetValue(name, out var host)) hosts[name] = host = new VirtualHost();
             if (root.Below("spec", "defaultBackend") is not null) host.Fallback ??= ingress;
+            host.HasTls |= Covers(ingress, name);
             host.AppRoot ??= ingress.Options.AppRoot;
             foreach (var site in sites)
                 if (!host.Paths.Exists(known => known.HasPathOf(site) && known.Pattern is null == site.Pattern is null))

@@ -36,7 +36,10 @@ sealed class AccessRules
     {
         allowLists = [.. new[] { read.Ranges("allowlist-source-range"), read.Ranges("whitelist-source-range") }.OfType<IPNetwork[]>()];
         denied = read.Ranges("denylist-source-range") ?? [];
-        (forcesTls, prefersTls) = (read.Flag("force-ssl-redirect"), read.Flag("ssl-redirect"));
+        forcesTls = read.Flag("force-ssl-redirect");
+        var redirect = read.Text("ssl-redirect");
+        prefersTls = !AnnotationReader.IsOff(redirect);
+        AllowsPlainHttp = redirect.Length > 0 && !prefersTls;
         Basic = ReadBasic(read, @namespace);
         External = ReadExternal(read);
         Limits = ReadLimits(read);
@@ -61,6 +64,9 @@ sealed class AccessRules
 
     /// <summary>A caller needs only one of the allowed address, the password and the external service's consent.</summary>
     public bool IsAnyEnough { get; }
+
+    /// <summary>It opts out of the redirect that a host with TLS has by default, as behind a proxy that terminates TLS.</summary>
+    public bool AllowsPlainHttp { get; }
 
     public bool HasAllowList => allowLists.Length > 0;
 

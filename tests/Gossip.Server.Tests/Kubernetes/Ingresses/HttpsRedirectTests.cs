@@ -1,0 +1,73 @@
+namespace Gossip.Kubernetes.Tests.Ingresses;
+
+/// <summary>A host with TLS redirects plain HTTP. No Secret exists here, as before the first certificate is issued.</summary>
+public sealed class HttpsRedirectTests : IAsyncLifetime
+{
+    const string Challenge = "/.well-known/acme-challenge/a-B_1";
+
+    IngressRig rig = null!;
+
+    public async ValueTask InitializeAsync()
+    {
+        rig = await IngressRig.StartAsync();
+        await rig.ServeAsync("web");
+    }
+
+    public ValueTask DisposeAsync() => rig.DisposeAsync();
+
+    Task<string> SecureAsync(string tlsHosts, string ruleHost, string annotations = "") => rig.CreateAsync(IngressRig.Ingresses, $$"""
+        {"metadata": {"name": "secure", "annotations": { {{annotations}} } }, "spec": {
+         "tls": [{"hosts": [{{tlsHosts}}], "secretName": "none"}],
+         "rules": [{"host": "{{ruleHost}}", "http": {"paths": [
+          {"path": "/", "pathType": "Prefix", "backend": {"service": {"name": "web", "port": {"number": 80} } } }] } }] } }
+        """);
+
+    [Theory]
+    [InlineData("\"shop.test\"", "shop.test")]
+    [InlineData("\"*.test\"", "shop.test")]
+    [InlineData("\"*.test\"", "*.test")]
+    [InlineData("\"shop.test\"", "*.test")]
+    [InlineData("\"shop.test\"", "")]
+    [InlineData("", "shop.test")]
+    public async Task Plain_http_is_redirected_except_for_an_acme_challenge(string tlsHosts, string ruleHost)
+    {
+        await SecureAsync(tlsHosts, ruleHost);
+
+        Assert.Contains("Location: https://shop.test/a?b\n", await rig.SendAsync("/a?b"), StringComparison.Ordinal);
+        Assert.Contains(
+            $"Location: https://shop.test:{(await rig.UrlsAsync())[1].Port}/\n", await rig.SendAsync("/", host: "shop.test:8080"),
+            StringComparison.Ordinal);
+        Assert.Equal("200", await rig.StatusAsync(Challenge));
+        Assert.Equal("308", await rig.StatusAsync("/.well-known/acme-challenge/..%2f..%2fa"));
+    }
+
+    [Fact]
+    public async Task No_ingress_of_the_host_asks_for_a_password_in_plain_text()
+    {
+        await SecureAsync("", "shop.test");
+        await rig.RouteAsync("/admin", "web", "auth-type=basic", "auth-secret=users");
+        await rig.RouteAsync("/.well-known", "web", "auth-type=basic", "auth-secret=users");
+
+        Assert.Equal(("308", "308"), (await rig.StatusAsync("/admin", "X-Forwarded-Proto: https\n"), await rig.StatusAsync(Challenge)));
+    }
+
+    [Fact]
+    public async Task An_ingress_behind_a_proxy_opts_out_for_its_canary_too()
+    {
+        await SecureAsync("\"shop.test\"", "shop.test", """ "nginx.ingress.kubernetes.io/ssl-redirect": "false" """);
+        await rig.RouteAsync("/", "web", "canary=true", "canary-weight=100");
+
+        Assert.Equal("200", await rig.StatusAsync("/"));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("\"*.test\"")]
+    public async Task A_certificate_for_many_hosts_does_not_redirect_another_ingress(string tlsHosts)
+    {
+        await SecureAsync(tlsHosts, "other.test");
+        await rig.RouteAsync("/", "web");
+
+        Assert.Equal("200", await rig.StatusAsync("/"));
+    }
+}
