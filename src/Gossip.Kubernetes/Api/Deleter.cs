@@ -54,6 +54,7 @@ sealed class Deleter(ClusterAccess node)
         var orphans = options.Orphans || Terminating.FinalizersOf(shown).Contains("orphan");
         var review = new AdmissionRequest(cluster, Operation.Delete, kind, name) { OldObject = shown, DryRun = options.DryRun };
         if (path.Subresource.Length == 0) await node.Admission.ReviewAsync(review, ct); // An eviction has had its own.
+        await CascadeAdmission.ReviewDeleteAsync(node, kind, found, orphans, options.DryRun, ct);
         if (options.DryRun) return Statuses.Success(kind, path.Name, uid);
         if (orphans && await DisownAsync(uid, cluster, ct) is { } lost) return lost;
         foreach (var first in kind.DeletedWith(name, cluster).Concat(orphans ? [] : UncollectedDependents(found, uid)))

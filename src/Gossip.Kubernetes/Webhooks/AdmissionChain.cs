@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Kinds;
+using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Kubernetes.Patching;
 using Gossip.Kubernetes.Policies;
@@ -27,6 +28,11 @@ sealed class AdmissionChain(ClusterAccess node)
         get => requester.Value;
         set => requester.Value = value;
     }
+
+    /// <summary>Whether the cluster has any policy or webhook that could deny a request.</summary>
+    public static bool HasValidation(ClusterIndex cluster) => PolicyBinding.All(cluster).Any()
+        || AdmissionWebhook.All(WebhookConfigurationKind.Validating, cluster).Any()
+        || AdmissionWebhook.All(WebhookConfigurationKind.Mutating, cluster).Any();
 
     /// <summary>Whether a webhook's or a policy's rules name a request. Its objects are not looked at.</summary>
     public bool Intercepts(AdmissionRequest request) =>

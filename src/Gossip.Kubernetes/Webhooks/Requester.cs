@@ -48,6 +48,13 @@ sealed record Requester(Caller Caller)
         return requester;
     }
 
+    /// <summary>Another user within the same request. Its warnings and audit annotations are this one's.</summary>
+    public Requester As(Caller other)
+    {
+        annotations ??= new();
+        return this with { Caller = other };
+    }
+
     public static bool IsAboutExpression(string warning) =>
         warning.StartsWith(NotEnforced, StringComparison.Ordinal) || warning.StartsWith(PolicyFailed, StringComparison.Ordinal);
 
@@ -75,7 +82,7 @@ sealed record Requester(Caller Caller)
 
     public void WriteAnnotations(Utf8JsonWriter json)
     {
-        if (annotations is null) return;
+        if (annotations is not { IsEmpty: false }) return;
         json.WriteStartObject("annotations");
         foreach (var values in annotations.Distinct().GroupBy(one => one.Key, one => one.Value))
         {
