@@ -20,7 +20,7 @@ static class PodInstances
             last = pod;
             var awaited = AwaitedBy(pod, cluster);
             if (awaited is not null) yield return SharesName(awaited, pod) ? awaited with { Name = pod.Name } : awaited;
-            else if (!pod.IsForbidden && !IsAwaited(pod, cluster) && !AwaitsItsTurn(pod, cluster)) yield return pod;
+            else if (!IsUncreated(pod) && !IsAwaited(pod, cluster) && !AwaitsItsTurn(pod, cluster)) yield return pod;
             if (pod.Others.IsEmpty) continue;
             foreach (var other in pod.OtherPods)
                 if (other.Uid != awaited?.Uid) yield return other;
@@ -48,6 +48,9 @@ static class PodInstances
     /// <summary>Kubernetes would not have created the pod yet, so it is hidden.</summary>
     public static bool AwaitsItsTurn(PodView pod, ClusterIndex cluster) =>
         IsDaemon(pod) ? AwaitsOldDaemon(pod, cluster) : IsOfSet(pod) && AwaitsLowerOrdinal(pod, cluster);
+
+    /// <summary>Kubernetes would have rejected its creation. A bare pod is stored all the same, so it stays visible.</summary>
+    static bool IsUncreated(PodView pod) => pod.IsForbidden && !Core.Kinds.PodKind.IsOf(pod.Owner);
 
     static bool IsUnstarted(PodView pod) => pod.Phase == PodPhase.Pending
         && (pod.Standing is { Status.Containers: var containers }

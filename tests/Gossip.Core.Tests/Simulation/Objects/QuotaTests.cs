@@ -48,6 +48,24 @@ public class QuotaTests
     }
 
     [Fact]
+    public void The_pods_that_a_host_app_starts_get_defaults_and_wait_for_the_quota()
+    {
+        var cluster = WithQuota("""{"hard":{"limits.cpu":"30m"}}""")
+            .Apply("LimitRange/l", """{"limits":[{"type":"Container","default":{"cpu":"20m"} }]}""").For(1.Seconds());
+        foreach (var name in (string[])["a", "b"])
+            cluster.Send<ObjectStored>(0, new CreateObject(new ObjectName("Pod", "default", name), "v1",
+            [
+                new("metadata.labels", """{"gossip.dev/kind":"build"}"""u8.ToArray()),
+                new("spec.containers", """[{"name":"main","image":"i"}]"""u8.ToArray()),
+                new("spec.runtimeClassName", "\"process\""u8.ToArray()),
+            ]));
+
+        Assert.Single(cluster.Watch(5.Seconds(), AtMost(1)).RunningNow);
+        Assert.Single(cluster.View().Pods, pod => pod.PendingBecause.Contains("exceeded quota", StringComparison.Ordinal));
+        Assert.Equal(2, cluster.Apply(Quota, """{"hard":{"limits.cpu":"40m"}}""").For(5.Seconds()).RunningNow.Count());
+    }
+
+    [Fact]
     public void A_quota_with_a_scope_counts_only_the_pods_in_it()
     {
         var cluster = WithQuota("""{"hard":{"pods":1},"scopes":["BestEffort"]}""").Apply(Web, Spec("\"replicas\":2"))

@@ -2,6 +2,7 @@ using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
+using Gossip.Core.Templates;
 using Gossip.Core.Turns;
 
 namespace Gossip.Core.Tables.Quotas;
@@ -91,8 +92,8 @@ sealed class QuotaBook(SlotTable slots, IMemberList members) : INodePart, IRowOb
         Admission? placed = null;
         foreach (var admission in slot.Admissions)
             if (slot.Counts(admission)) placed ??= admission;
-        // The API has judged a bare pod, and has written its defaults into it.
-        var isBare = PodKind.IsOf(slot.Workload);
+        // The API has judged a bare pod, and has written its defaults into it. A host app writes the pods of its kinds without the API.
+        var isBare = PodKind.IsOf(slot.Workload) && KindPod.KindOf(slot.Template) is null;
         var needsRun = slot is { IsDesired: true, Succeeded: false, IsLost: false } && placed is null;
         if (!isBare && (needsRun || placed is not null && slot.IsDesired))
             slot = WithDefaults(slot, placed?.Defaults ?? slot.Wake?.Defaults ?? ledger?.Limits.Defaults ?? "", now);
