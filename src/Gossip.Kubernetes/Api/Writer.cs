@@ -220,7 +220,7 @@ sealed class Writer(ClusterAccess node)
     static bool IsOnlyEnding(ServedKind kind, ObjectView? held) =>
         kind.HasDerived && held is { Deleting: true } && held[Fields.Finalizers] is null;
 
-    /// <summary>What its namespace says to it: it is refused, or goes on with warnings.</summary>
+    /// <summary>What its namespace says to it, and whether Gossip supports it: it is rejected, or goes on with warnings.</summary>
     /// <param name="root">As it would be.</param>
     (Submission Submission, ApiAnswer? Refused) Bound(Submission submission, JsonObject root, JsonObject? present, ClusterIndex cluster)
     {
@@ -230,7 +230,9 @@ sealed class Writer(ClusterAccess node)
             submission = submission with { Warnings = [.. submission.Warnings, forbidden] };
         var security = PodSecurity.Judge(root, present, kind, name, cluster, node.PodSecurity, node.Admission.Requester);
         if (security.Warning.Length > 0) submission = submission with { Warnings = [.. submission.Warnings, security.Warning] };
-        return (submission with { Note = security.Note }, security.Refused is { } no ? no with { Note = security.Note } : null);
+        submission = submission with { Note = security.Note };
+        if (security.Refused is { } insecure) return (submission, insecure with { Note = security.Note });
+        return (submission, UnsupportedWrites.Reject(submission, root, present, cluster, node.Admission.Requester));
     }
 
     /// <summary>Where the status is after a write that is not one of the status alone.</summary>

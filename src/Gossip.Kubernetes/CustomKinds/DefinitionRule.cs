@@ -44,11 +44,8 @@ sealed class DefinitionRule : ManifestRule
         for (var i = 0; i < versions.Length; i++)
         {
             findings.FaultIf(Names.Label(versions[i]["name"].AsText()), $"spec.versions[{i}].name", versions[i]);
-            if (versions[i].Below("schema", "openAPIV3Schema") is not JsonObject schema)
+            if (versions[i].Below("schema", "openAPIV3Schema") is not JsonObject)
                 findings.Fault($"spec.versions[{i}].schema.openAPIV3Schema", versions[i], FaultReason.Missing, "schemas are required");
-            else if (Validations.SchemaRules.HasMisplaced(schema))
-                findings.Warn($"spec.versions[{i}].schema", schema, FaultReason.Unsupported,
-                    "has CEL rules under allOf, anyOf, oneOf or not, which are not enforced: move them to the field itself");
         }
     }
 }

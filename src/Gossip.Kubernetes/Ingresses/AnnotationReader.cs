@@ -31,6 +31,17 @@ sealed class AnnotationReader
         "basic-auth-secret", "jwt-key", "location-snippets", "server-snippets", "router.middlewares", "plugins", "inbound-cidrs",
     ];
 
+    /// <summary>
+    /// These restrict too. Earlier releases served an Ingress that had them, so they do not close it: a write that adds one is rejected.
+    /// </summary>
+    static readonly string[] Limiting =
+    [
+        "limit-rate", "limit-rps", "limit-rpm", "limit-connections", "limit-req-rate", "rate-limit-requests", "rate-limit",
+        "proxy-ssl-ciphers", "proxy-ssl-protocols", "ssl-protocols", "tls-minimum-protocol-version", "router.tls.options", "client-ca",
+        "mutual-authentication", "oauth", "policies", "waf", "waf-acl-id", "wafv2-acl-arn", "waf-policy-for-path", "security-groups",
+        "use-private-ip", "config-backend", "backend-config-snippet", "force-ssl-redirect", "redirect-to-https",
+    ];
+
     /// <summary>A match that takes longer fails its request.</summary>
     static readonly TimeSpan MatchTimeout = TimeSpan.FromSeconds(1);
 
@@ -47,6 +58,9 @@ sealed class AnnotationReader
 
     /// <summary>Why no request is served; null if requests are.</summary>
     public string? Problem { get; private set; }
+
+    /// <summary>The keys of the restrictions and limits that have no effect, although requests are served.</summary>
+    public List<string> Unenforced { get; } = [];
 
     /// <summary>Empty if it is not set.</summary>
     public string Text(string name)
@@ -95,13 +109,14 @@ sealed class AnnotationReader
     }
 
     /// <summary>Bytes, as nginx writes them: <c>8m</c>.</summary>
-    public long? Size(string name)
+    public long? Size(string name, bool isLimit = false)
     {
         if (Text(name) is not { Length: > 0 } text) return null;
         var shift = 10 * ("kmg".IndexOf(char.ToLowerInvariant(text[^1]), StringComparison.Ordinal) + 1);
         if (long.TryParse(shift > 0 ? text[..^1] : text, NumberStyles.None, CultureInfo.InvariantCulture, out var size)
             && size <= long.MaxValue >> shift) return size << shift;
         Reject(name, "a size such as 8m", restricts: false);
+        if (isLimit) Unenforced.Add(keys[name]);
         return null;
     }
 
@@ -171,9 +186,14 @@ sealed class AnnotationReader
     {
         List<string> ignored = [];
         foreach (var (key, value) in unread.OrderBy(one => one.Key, StringComparer.Ordinal))
-            if (!Restricting.Contains(key[(key.IndexOf('/', StringComparison.Ordinal) + 1)..])) ignored.Add(key);
+        {
+            var name = key[(key.IndexOf('/', StringComparison.Ordinal) + 1)..];
+            var isInternal = name == "scheme" && value == "internal";
+            if (isInternal || Limiting.Contains(name) && !IsOff(value)) Unenforced.Add(key);
+            if (!Restricting.Contains(name)) ignored.Add(key);
             else if (!IsOff(value))
                 Close($"Gossip cannot enforce {key}: remove it, or name the class of another controller in spec.ingressClassName");
+        }
         return ignored.Count == 0 ? invalid : [.. invalid, $"these annotations have no effect: {string.Join(", ", ignored)}"];
     }
 

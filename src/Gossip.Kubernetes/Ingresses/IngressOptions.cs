@@ -47,12 +47,16 @@ sealed class IngressOptions
             read.Close("with ssl-passthrough Gossip sees no paths: use the path /");
         Warnings = [.. read.Finish(), .. warnings];
         Problem = read.Problem;
+        Unenforced = read.Unenforced;
     }
 
     /// <summary>Why no request is served; null if requests are.</summary>
     public string? Problem { get; }
 
     public IReadOnlyList<string> Warnings { get; }
+
+    /// <inheritdoc cref="AnnotationReader.Unenforced"/>
+    public IReadOnlyList<string> Unenforced { get; }
 
     public AccessRules Access { get; }
 

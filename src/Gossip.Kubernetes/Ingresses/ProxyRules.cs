@@ -19,7 +19,7 @@ sealed class ProxyRules
         FollowsClient = protocol == "AUTO_HTTP";
         ConnectTimeout = read.Seconds("proxy-connect-timeout");
         (ReadTimeout, SendTimeout) = (read.Seconds("proxy-read-timeout"), read.Seconds("proxy-send-timeout"));
-        MaxBodySize = read.Size("proxy-body-size") is > 0 and var size ? size : null;
+        MaxBodySize = read.Size("proxy-body-size", isLimit: true) is > 0 and var size ? size : null;
         Host = read.Template("upstream-vhost");
         ForwardedPrefix = read.Header("x-forwarded-prefix");
         HashBy = read.Template("upstream-hash-by");

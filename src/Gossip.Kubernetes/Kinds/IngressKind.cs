@@ -34,6 +34,16 @@ sealed class IngressKind() : StoredKind(typeof(V1Ingress), "ing")
     public override IEnumerable<string> ChangeWarnings(JsonObject present, JsonObject wanted, ClusterView cluster) =>
         Warnings(wanted, new ClusterIndex(cluster));
 
+    public override IEnumerable<ForbiddenChange> UnsupportedChanges(JsonObject? present, JsonObject wanted, ClusterIndex cluster)
+    {
+        IEnumerable<string> UnenforcedIn(JsonObject? ingress) => ingress is not null && IngressClasses.IsOurs(ingress, cluster)
+            ? new IngressOptions(ingress, ingress.Below("metadata", "namespace").AsText()).Unenforced
+            : [];
+        return UnenforcedIn(wanted).Except(UnenforcedIn(present)).Select(key => new ForbiddenChange(
+            $"metadata.annotations[{key}]", FaultReason.Forbidden,
+            "is invalid, or Gossip cannot enforce it: correct or remove it, or name another controller's class in spec.ingressClassName"));
+    }
+
     /// <summary>A new Ingress without a class gets the default one.</summary>
     public override bool CompleteNew(JsonObject root, ClusterIndex cluster)
     {

@@ -45,7 +45,9 @@ sealed class PersistentVolumeClaimKind : ServedKind
     {
         var fields = ManifestMapper.ToFields(root, this);
         var name = Name(root.Below("metadata", "namespace").AsText(), root.Below("metadata", "name").AsText());
-        return new ClaimStorage(name, path => ObjectRules.Json(fields, path), cluster).Warning;
+        var storage = new ClaimStorage(name, path => ObjectRules.Json(fields, path), cluster);
+        var isRestoredBound = NodeOf(root).Length > 0 && storage.WhyUnusable is not null;
+        return isRestoredBound ? storage.WhySubstitute ?? "" : storage.Warning;
     }
 
     public override IEnumerable<ForbiddenChange> ForbiddenChanges(JsonObject present, JsonObject wanted)
@@ -55,6 +57,22 @@ sealed class PersistentVolumeClaimKind : ServedKind
         var capacity = VolumeSpec.ReadStorage(JsonTexts.TryParse(shown) ?? default);
         if (NodeOf(present).Length > 0 && SizeOf(wanted) < SizeOf(present) && (capacity <= 0 || SizeOf(wanted) < capacity))
             yield return new ForbiddenChange("spec.resources.requests.storage", FaultReason.Forbidden, "a bound claim can only grow");
+    }
+
+    /// <summary>A bound claim cannot wait for its class, as a new one does.</summary>
+    public override IEnumerable<ForbiddenChange> UnsupportedChanges(JsonObject? present, JsonObject wanted, ClusterIndex cluster)
+    {
+        if (present is null || NodeOf(present).Length == 0) yield break;
+        var fields = ManifestMapper.ToFields(wanted, this);
+        var storage = new ClaimStorage(Name("", ""), path => ObjectRules.Json(fields, path), cluster.View);
+        var name = wanted.Below("spec", "storageClassName").AsText();
+        var changesClass = name.Length > 0 && name != present.Below("spec", "storageClassName").AsText();
+        if (changesClass && storage.WhyUnusable is { } unusable)
+            yield return new ForbiddenChange("spec.storageClassName", FaultReason.Forbidden, unusable);
+        var expands = cluster.Find(StorageClassKind.Instance.Name("", storage.Terms.Class ?? ""))?["allowVolumeExpansion"];
+        if (SizeOf(wanted) > SizeOf(present) && expands is { } flag && flag.Span.SequenceEqual("false"u8))
+            yield return new ForbiddenChange(
+                "spec.resources.requests.storage", FaultReason.Forbidden, "cannot grow: its StorageClass has allowVolumeExpansion: false");
     }
 
     public override IEnumerable<string> ChangeWarnings(JsonObject present, JsonObject wanted, ClusterView cluster)

@@ -133,6 +133,10 @@ abstract class ServedKind
     /// <param name="wanted">As <see cref="AsShown"/> makes it.</param>
     public virtual IEnumerable<ForbiddenChange> ForbiddenChanges(JsonObject present, JsonObject wanted) => [];
 
+    /// <summary>What a write newly asks for and would not get, where that depends on other objects.</summary>
+    /// <param name="present">Null for a create.</param>
+    public virtual IEnumerable<ForbiddenChange> UnsupportedChanges(JsonObject? present, JsonObject wanted, ClusterIndex cluster) => [];
+
     /// <summary>What an update does that Kubernetes would do otherwise, in sentences for whoever sent it.</summary>
     /// <param name="wanted">As <see cref="AsShown"/> makes it.</param>
     public virtual IEnumerable<string> ChangeWarnings(JsonObject present, JsonObject wanted, ClusterView cluster) => [];

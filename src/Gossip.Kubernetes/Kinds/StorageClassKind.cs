@@ -18,8 +18,8 @@ sealed class StorageClassKind() : StoredKind(typeof(V1StorageClass), "sc", names
     public override string CaveatOf(JsonObject root, ClusterView cluster) =>
         root["provisioner"].AsText() is not (Classes.LocalProvisioner or Classes.ReplicatedProvisioner or Classes.NoProvisioner)
             and var provisioner
-            ? $"the provisioner {provisioner} is not supported: a claim gets a PersistentVolume of its class, or where there is none a "
-            + "local volume on the node that first runs a pod with it"
+            ? $"the provisioner {provisioner} is not supported: a claim waits for a PersistentVolume of its class. "
+            + $"To have volumes created, use {Classes.LocalProvisioner} or {Classes.ReplicatedProvisioner}"
             : "";
 
     public override IReadOnlyList<Column> Columns { get; } =

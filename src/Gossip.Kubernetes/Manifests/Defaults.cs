@@ -180,7 +180,7 @@ static class Defaults
     };
 
     /// <summary>A headless Service without a selector. It takes endpoints of both IP families, whatever the cluster has.</summary>
-    public static bool IsOnlyAName(JsonObject spec) =>
+    static bool IsOnlyAName(JsonObject spec) =>
         spec["clusterIP"].AsText() == "None" && spec["selector"] is not JsonObject { Count: > 0 };
 
     /// <summary>Writes into a document what it leaves out, and returns it.</summary>

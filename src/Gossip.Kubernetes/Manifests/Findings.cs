@@ -5,7 +5,7 @@ namespace Gossip.Kubernetes.Manifests;
 /// <summary>Collects what is wrong with one document, up to a bound that a reader can still take in.</summary>
 sealed class Findings(Manifest manifest)
 {
-    const int Max = 32;
+    public const int Max = 32;
 
     /// <summary>Of a message, which may quote a value.</summary>
     public const int MaxLength = 4_000;

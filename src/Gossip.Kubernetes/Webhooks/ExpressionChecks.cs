@@ -28,7 +28,6 @@ static class ExpressionChecks
             var root = kind.Normalize(old is null ? submission.Root : result());
             if (old is null && kind.StatusIs == StatusRole.WrittenApart) root.Remove(ManifestMapper.Status); // its default
             var check = new RuleCheck(rules, root, old is null ? null : kind.Normalize(old));
-            foreach (var rule in rules.Skipped) requester?.WarnSkipped($"a rule of {kind.Resource}", rule.Program);
             foreach (var warning in check.Warnings) requester?.Warn($"{warning}");
             var isWaived = requester?.MaySkipRulesOf(kind, cluster) == true;
             Report(check.Errors, isWaived, submission, requester);
@@ -41,15 +40,14 @@ static class ExpressionChecks
         var requester = node.Admission.Requester;
         if (submission.Kind is AdmissionPolicyKind && requester is not null)
             Report([.. ParamAccess.Problems(submission, old, requester.Caller, node, cluster)], isWaived: false, submission, requester);
-        var problems = Problems(submission.Kind, submission.Root, requester);
+        var problems = Problems(submission.Kind, submission.Root);
         if (problems.Count == 0) return;
-        var known = (old is null ? [] : Problems(submission.Kind, old, null)).Select(problem => problem.Message).ToHashSet();
+        var known = (old is null ? [] : Problems(submission.Kind, old)).Select(problem => problem.Message).ToHashSet();
         Report(problems.FindAll(problem => known.Contains(problem.Message)), isWaived: true, submission, requester);
         Report(problems.FindAll(problem => !known.Contains(problem.Message)), requester is { IsRestoring: true }, submission, requester);
     }
 
-    /// <param name="requester">Is warned of rules with missing functions.</param>
-    static List<FieldError> Problems(ServedKind kind, JsonObject root, Requester? requester)
+    static List<FieldError> Problems(ServedKind kind, JsonObject root)
     {
         if (kind == AdmissionPolicyKind.Policy) return [.. PolicyProblems.OfPolicy(root["spec"])];
         if (kind == AdmissionPolicyKind.Binding) return [.. PolicyProblems.OfBinding(root["spec"])];
@@ -57,10 +55,14 @@ static class ExpressionChecks
             return [.. (root["webhooks"] as JsonArray ?? [])
                 .SelectMany((hook, i) => MatchConditions.Problems(hook, $"webhooks[{i}]", AdmissionVariables.Types))];
         if (kind is not CustomResourceDefinitionKind) return [];
-        var rules = SchemaRules.OfDefinition(root).SelectMany(version => version.All).ToArray();
-        foreach (var rule in rules.Where(rule => rule.Program.MissingFunction is not null))
-            requester?.WarnSkipped(rule.Field, rule.Program);
-        return [.. rules.SelectMany(rule => rule.Problems).Take(StructuralSchema.MaxFindings)];
+        var problems = SchemaRules.OfDefinition(root).SelectMany(version => version.All).SelectMany(rule => rule.Problems);
+        var misplaced =
+            from version in (root.Below("spec", "versions") as JsonArray ?? []).Index()
+            where SchemaRules.HasMisplaced(version.Item.Below("schema", "openAPIV3Schema"))
+            select FieldError.Forbidden(
+                $"spec.versions[{version.Index}].schema",
+                "CEL rules under allOf, anyOf, oneOf or not would not be enforced: move them to the field itself");
+        return [.. problems.Concat(misplaced).Take(StructuralSchema.MaxFindings)];
     }
 
     static void Report(List<FieldError> errors, bool isWaived, Submission submission, Requester? requester)

@@ -128,6 +128,8 @@ sealed class ChangePlan
                     $"namespace '{name.Namespace}' does not exist: create it first, or put it into the same input"));
             if (WhyTaken(application, manifest, present, others) is { } taken)
                 diagnostics.Error(new(manifest.Source, 0, manifest.Where(manifest.Root), "", "", FaultReason.Duplicate, $"{name} {taken}"));
+            foreach (var use in UnsupportedFields.Added(name.Kind, manifest.Root, present))
+                diagnostics.Error(manifest.Fault(use.Field, FaultReason.Unsupported, use.Message) with { At = manifest.Where(use.Value) });
             var change = new PlannedChange(name, default, manifest.Root, present)
             {
                 RunsAgain = restartsEnded && application.Format == FileFormats.Compose,

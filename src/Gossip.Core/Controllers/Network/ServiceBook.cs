@@ -88,7 +88,7 @@ sealed class ServiceBook(RangeBook? ranges = null) : ITableObserver
             missing.Add(spec.HasAddress
                 ? new ObjectField(ServiceSpec.AddressField, Encoding.UTF8.GetBytes($"\"{address}\""))
                 : new ObjectField(Fields.Annotations, WithAssigned(json(Fields.Annotations), address)));
-        if (spec.HasNodePorts && spec.Ports.Any(port => port.NodePort == 0 || !ports.IsFreeFor(port.NodePort, name))
+        if (spec.HasNodePorts && spec.Ports.Any(port => port.NodePort == 0 ? !spec.DeclinesNodePorts : !ports.IsFreeFor(port.NodePort, name))
             && WithNodePorts(name, spec, json(ServiceSpec.PortsField), before) is { } completed)
             missing.Add(new ObjectField(ServiceSpec.PortsField, completed));
         return missing.DrainToImmutable();
@@ -165,7 +165,8 @@ sealed class ServiceBook(RangeBook? ranges = null) : ITableObserver
         foreach (var item in items)
         {
             if (item is not JsonObject port) continue;
-            if ((port["nodePort"] as JsonValue)?.TryGetValue<ushort>(out var has) == true && taken.Contains(has)) continue;
+            var has = (port["nodePort"] as JsonValue)?.TryGetValue<ushort>(out var named) == true ? named : default;
+            if (has == 0 ? spec.DeclinesNodePorts : taken.Contains(has)) continue;
             if (NodePortFor(name, port, before, taken) is not { } free) continue;
             taken.Add(free);
             port["nodePort"] = JsonValue.Create((int)free);

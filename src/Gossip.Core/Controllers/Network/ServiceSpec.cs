@@ -117,6 +117,9 @@ sealed record ServiceSpec(
     /// <summary>It wants ports of the nodes.</summary>
     public bool HasNodePorts => Type is ServiceType.NodePort or ServiceType.LoadBalancer;
 
+    /// <summary>A load balancer that gets only the node ports which it names.</summary>
+    public bool DeclinesNodePorts { get; init; }
+
     public static ServiceSpec Of(ObjectView service) => Read(path => service[path] ?? default);
 
     /// <param name="json">The value of a field; empty when the object does not have it.</param>
@@ -142,6 +145,8 @@ sealed record ServiceSpec(
             StableAddress = isStable ? Ipv4.TryParse(Annotation(AssignedAnnotation)) : null,
             IsPublished = Annotation(PublishedAnnotation) == "true",
             IsOnLoopbackOnly = Annotation(PublishedAnnotation) == Loopback && Text(json("spec.type")) is "" or "ClusterIP",
+            DeclinesNodePorts = Text(json("spec.type")) == "LoadBalancer"
+                && json("spec.allocateLoadBalancerNodePorts").Span.SequenceEqual("false"u8),
             KeepsClients = Text(json("spec.sessionAffinity")) == "ClientIP",
             IsLocalOutside = Text(json("spec.externalTrafficPolicy")) == "Local",
             IsLocalInside = Text(json("spec.internalTrafficPolicy")) == "Local",

@@ -74,8 +74,8 @@ sealed class VolumeReader(TemplateFaults faults)
     EmptyDirVolume ReadEphemeral(JsonElement of, string name, string path)
     {
         var (claim, field) = (Below(Below(of, "volumeClaimTemplate"), "spec"), $"{path}.volumeClaimTemplate.spec");
-        if (JsonTexts.Text(claim, "volumeMode") == "Block" || Below(claim, "dataSource").ValueKind == JsonValueKind.Object
-            || Below(claim, "dataSourceRef").ValueKind == JsonValueKind.Object)
+        if (JsonTexts.Text(claim, "volumeMode") == "Block" || JsonTexts.Text(Below(claim, "dataSource"), "name") is { Length: > 0 }
+            || JsonTexts.Text(Below(claim, "dataSourceRef"), "name") is { Length: > 0 })
             faults.Obstruct(field, "must ask for an empty file system: block volumes and data sources are not supported");
         var requests = Below(Below(claim, "resources"), "requests");
         return new EmptyDirVolume(name, false, Size(requests, "storage", $"{field}.resources.requests"));

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 
@@ -22,8 +23,31 @@ sealed class StorageClassKind : ObjectKind
 
     public static ObjectName NameOf(string storageClass) => new(Kind, "", storageClass);
 
-    /// <summary>Nobody makes volumes for its claims: they wait for those that there are.</summary>
-    public static bool MakesNone(Func<string, ReadOnlyMemory<byte>> json) => ProvisionerOf(json) == NoProvisioner;
+    /// <summary>Whether the nodes create volumes for its claims. Other claims wait for a PersistentVolume, as in Kubernetes.</summary>
+    /// <param name="name">Null for a claim that names no class.</param>
+    /// <param name="provisioner">Of the stored class of that name; null if there is none.</param>
+    public static bool Provisions(string? name, string? provisioner) =>
+        provisioner is null ? name is null or Local or Replicated : provisioner is LocalProvisioner or ReplicatedProvisioner;
+
+    /// <summary>Why it does not, and the remedy. Null if it does, or if the class is meant for PersistentVolumes.</summary>
+    /// <inheritdoc cref="Provisions" path="/param"/>
+    public static string? WhyUnusable(string? name, string? provisioner)
+    {
+        const string Provisioners = $"the provisioner {LocalProvisioner} or {ReplicatedProvisioner}";
+        if (Provisions(name, provisioner) || name is "" || provisioner is NoProvisioner) return null;
+        return provisioner is null
+            ? $"storage class \"{name}\" does not exist: use {Local} or {Replicated}, or create that StorageClass with {Provisioners}"
+            : $"the provisioner {provisioner} is not supported: give the StorageClass {name} {Provisioners}";
+    }
+
+    /// <summary>The class of a claim or a volume; null if it names none. Old manifests name it in an annotation.</summary>
+    public static string? NamedBy(Func<string, ReadOnlyMemory<byte>> json)
+    {
+        if (JsonTexts.TryParse(json("spec.storageClassName")) is { ValueKind: JsonValueKind.String } name) return JsonTexts.Scalar(name);
+        var annotations = json(Fields.Annotations);
+        if (annotations.Span.IndexOf("storage-class"u8) < 0) return null; // Most have none, and need no parsing.
+        return JsonTexts.Text(JsonTexts.TryParse(annotations) ?? default, "volume.beta.kubernetes.io/storage-class");
+    }
 
     /// <param name="provisioner">Of the stored class of that name; null if there is none.</param>
     public static bool Replicates(string? name, string? provisioner) =>

@@ -66,9 +66,10 @@ sealed class RuleCheck
         foreach (var rule in rules.Rules)
         {
             var needsOldSelf = rule.IsTransition && !rule.HasOptionalOldSelf;
-            if (hasStopped || rule.Program.Error is not null || needsOldSelf && old is null) continue;
+            if (hasStopped || needsOldSelf && old is null) continue;
             var before = rule.HasOptionalOldSelf ? new CelOptional(oldSelf) : oldSelf;
-            var result = rule.Program.Evaluate(Variables, budget);
+            // A stored definition can have a rule that does not compile. It fails, so that no value passes unchecked.
+            var result = rule.Program.Error is null ? rule.Program.Evaluate(Variables, budget) : false;
             if (result is true) continue;
             if (budget.IsSpent)
             {
@@ -88,7 +89,9 @@ sealed class RuleCheck
     }
 
     /// <summary>Every write changes the root, so a rule there is judged by the top-level fields that it reads.</summary>
+    /// <remarks>What a rule that does not compile reads is unknown. Status writes pass, so that controllers keep working.</remarks>
     bool ReadsNoChange(ValidationRule rule, CelSchema schema) => ChangesOnlyMetadata
+        || oldRoot is not null && rule.Program.Error is not null && ChangedFields is [ManifestMapper.Status]
         || oldRoot is not null && rule.Program.FieldsRead is { } read && !read.Select(schema.Unescape).Intersect(ChangedFields).Any();
 
     static IEnumerable<string> Finalizers(JsonObject? of) =>

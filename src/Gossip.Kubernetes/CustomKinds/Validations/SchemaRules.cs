@@ -38,9 +38,6 @@ sealed class SchemaRules
     /// <summary>Of the whole tree.</summary>
     public IEnumerable<ValidationRule> All => Rules.Concat(Properties.Values.Append(Element).SelectMany(inner => inner?.All ?? []));
 
-    /// <summary>The rules that cannot be evaluated. Only a missing function lets a new definition have one.</summary>
-    public ValidationRule[] Skipped => field ??= [.. All.Where(rule => rule.Program.Error is not null)];
-
     /// <summary>Null if the kind has no rules.</summary>
     public static SchemaRules? Of(CustomKind kind) => Compiled.GetValue(kind.Schema, schema => Compile(schema, ""));
 

@@ -42,7 +42,7 @@ sealed class ValidationRule
 
     public bool IsTransition => Program.Uses("oldSelf");
 
-    /// <summary>What Kubernetes would reject its definition for, except a function that is missing here.</summary>
+    /// <summary>What Kubernetes would reject its definition for, except a function that only its message needs.</summary>
     public IReadOnlyList<FieldError> Problems { get; }
 
     /// <summary>As errors call it.</summary>
@@ -51,6 +51,9 @@ sealed class ValidationRule
     /// <summary>The error for a result other than true.</summary>
     public FieldError Explain(object result, string path, Func<string, object?> variables, CostBudget budget)
     {
+        if (Program.Error is not null)
+            return Invalid(
+                path, $"rule compile error ({Program.Problem}), so correct the CustomResourceDefinition: {Program.Source.Trim()}");
         if (result is CelError error) return Invalid(path, Explain(error));
         if (fieldPath is { Length: > 0 }) path = path.Length == 0 ? fieldPath : $"{path}.{fieldPath}";
         var detail = messageExpression?.EvaluateMessage(variables, budget) ?? (message.Length > 0 ? message : $"failed rule: {Title}");
@@ -88,7 +91,7 @@ sealed class ValidationRule
 
     IEnumerable<FieldError> CompileProblems(JsonObject rule, string? uncorrelated)
     {
-        if (Program is { Error: { } error, MissingFunction: null })
+        if (Program.Error is { } error)
             yield return FieldError.Invalid(
                 $"{Field}.rule", Program.Source, Program.HasWrongType ? "cel expression must evaluate to a bool" : error);
         if (Program.Error is not null) yield break;

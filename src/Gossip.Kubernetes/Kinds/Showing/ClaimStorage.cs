@@ -26,9 +26,12 @@ sealed class ClaimStorage
     public ClaimTerms Terms { get; }
 
     /// <summary>It waits for a PersistentVolume, and gets no local one.</summary>
-    public bool IsForVolumes => VolumeChoice.IsFor(name, Terms, AllVolumes, provisioner == Classes.NoProvisioner);
+    public bool IsForVolumes => VolumeChoice.IsFor(name, Terms, AllVolumes, !Classes.Provisions(Terms.Class, provisioner));
 
-    public string WhyNoVolume => VolumeChoice.WhyNone(name, Terms, [.. AllVolumes]);
+    public string WhyNoVolume => VolumeChoice.WhyNone(name, Terms, [.. AllVolumes], provisioner);
+
+    /// <inheritdoc cref="Classes.WhyUnusable"/>
+    public string? WhyUnusable => Classes.WhyUnusable(Terms.Class, provisioner);
 
     /// <summary>Whichever PersistentVolume it gets ties its pods to a node.</summary>
     public bool FitsOnlyMachinePaths =>
@@ -43,7 +46,9 @@ sealed class ClaimStorage
     public string? WhySubstitute => LocalClaims.WhySubstitute(Terms, provisioner);
 
     /// <summary>For whoever creates the claim; empty if it gets what it asks for.</summary>
-    public string Warning => WhySubstitute is { } why && !IsForVolumes ? why : "";
+    public string Warning => VolumeChoice.IsFor(name, Terms, AllVolumes, provisioner == Classes.NoProvisioner) ? ""
+        : WhyUnusable is { } why ? $"the claim waits, because {why}"
+        : WhySubstitute ?? "";
 
     IEnumerable<VolumeSpec> AllVolumes => view.ObjectIndex.OfKind(Volumes.Kind).Where(one => !one.NameConflict)
         .Select(one => VolumeSpec.Read(one.Uid, one.Name.Name, path => one[path] ?? default, new TemplateFaults()));

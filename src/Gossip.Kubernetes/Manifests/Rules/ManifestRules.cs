@@ -12,7 +12,8 @@ static class ManifestRules
         new AnnotationKeysRule(),
     ];
 
-    static readonly ManifestRule[] Last = [new NotActedOnRule(), new ObjectSizeRule(), new KubernetesLimitsRule(), new IdleTimeoutRule()];
+    static readonly ManifestRule[] Last =
+        [new NotActedOnRule(), new UnsupportedFieldsRule(), new ObjectSizeRule(), new KubernetesLimitsRule(), new IdleTimeoutRule()];
 
     /// <summary>Every rule there is.</summary>
     public static IEnumerable<ManifestRule> All => [.. First, .. ServedKinds.All.SelectMany(kind => kind.Rules), .. Last];

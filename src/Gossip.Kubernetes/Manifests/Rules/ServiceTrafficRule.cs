@@ -30,20 +30,9 @@ sealed class ServiceTrafficRule : ManifestRule
         foreach (var (address, i) in (spec["externalIPs"] as JsonArray ?? []).Select((address, i) => (address, i)))
             if (!IPAddress.TryParse(address.AsText(), out _))
                 findings.Fault($"spec.externalIPs[{i}]", address, FaultReason.Invalid, "is not an IP address");
-        WarnOfIpv6(spec, findings);
         if (spec["type"].AsText() == "LoadBalancer" && spec["loadBalancerClass"].AsText().Length > 0)
             findings.Warn(
                 "spec.loadBalancerClass", spec["loadBalancerClass"], FaultReason.Unsupported,
                 "leaves this Service to the controller of that class: remove it to have the nodes serve it");
-    }
-
-    static void WarnOfIpv6(JsonObject spec, Findings findings)
-    {
-        if (Defaults.IsOnlyAName(spec)) return;
-        const string Message = "has no effect: Services have only IPv4 addresses";
-        if (spec["ipFamilyPolicy"].AsText() == "RequireDualStack")
-            findings.Warn("spec.ipFamilyPolicy", spec["ipFamilyPolicy"], FaultReason.Unsupported, Message);
-        if (spec["ipFamilies"] is JsonArray families && families.Any(family => family.AsText() != "IPv4"))
-            findings.Warn("spec.ipFamilies", families, FaultReason.Unsupported, Message);
     }
 }

@@ -63,17 +63,6 @@ public class ToleratedWriteTests(TwoNodes nodes)
         Assert.Contains("taken from manager", scaled.Warnings, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task Finalizers_in_a_pod_template_get_a_warning()
-    {
-        var created = await nodes.OkAsync("POST", $"{(await nodes.NamespaceAsync()).Core}/replicationcontrollers", """
-            {"metadata": {"name": "a"}, "spec": {"replicas": 0, "template": {"spec": {"containers": [{"name": "c", "image": "i"}]},
-             "metadata": {"labels": {"app": "a"}, "finalizers": ["example.com/wait"]}}}}
-            """);
-
-        Assert.Contains("spec.template.metadata.finalizers has no effect", created.Warnings, StringComparison.Ordinal);
-    }
-
     /// <summary>As kube-apiserver 1.32 judges them.</summary>
     [Theory]
     [InlineData("uri", "https://a.b/c|/path|mailto:a@b|*|a:|/a b", "a b|example.com||http://a b/|/%zz")]

@@ -64,16 +64,19 @@ public sealed class ValidationRuleTests : ExpressionTest
     }
 
     [Fact]
-    public async Task A_rule_with_a_missing_function_is_named_on_each_write_and_the_others_hold()
+    public async Task A_rule_with_a_missing_function_is_never_skipped()
     {
-        const string Skipped = "is skipped (Gossip lacks the function isSemver): isSemver(self.kind)";
-        var definition = Definition("{rule: isSemver(self.kind)}, {rule: self.spec.size < 5}");
+        const string Lacks = "Gossip lacks the function isSemver";
+        var definition = Definition("{rule: isSemver(self.kind)}");
 
-        Assert.EndsWith(Skipped, await WarningsAsync(HttpMethod.Post, Definitions, definition), StringComparison.Ordinal);
-        Assert.EndsWith(
-            Skipped, await WarningsAsync(HttpMethod.Post, Things, "{metadata: {name: a}, spec: {size: 1}}"), StringComparison.Ordinal);
-        Assert.EndsWith(Skipped, await WarningsAsync(HttpMethod.Patch, $"{Things}/a", "{spec: {size: 2}}"), StringComparison.Ordinal);
-        await FailsAsync(422, "failed rule", PatchAsync($"{Things}/a", "{spec: {size: 5}}"));
+        await FailsAsync(422, "undeclared reference to 'isSemver'", PostAsync(Definitions, definition));
+        await StoreAsync(Definitions, definition);
+        await FailsAsync(422, Lacks, PostAsync(Things, "{metadata: {name: a}, spec: {size: 1}}"));
+        await StoreAsync(Things, "{metadata: {name: a}, spec: {size: 1}}");
+        await FailsAsync(422, Lacks, PatchAsync($"{Things}/a", "{spec: {size: 2}}"));
+        await OkAsync(PatchAsync($"{Things}/a", "{metadata: {labels: {a: b}}}"));
+        await OkAsync(PatchAsync($"{Things}/a/status", "{status: {size: 1}}"));
+        await OkAsync(SendAsync(HttpMethod.Delete, $"{Things}/a"));
     }
 
     [Fact]
@@ -86,8 +89,7 @@ public sealed class ValidationRuleTests : ExpressionTest
         await FailsAsync(
             422, "undefined field 'other'",
             SendAsync(HttpMethod.Put, $"{Definitions}/things.example.com", Definition("{rule: self.other}")));
-        Assert.Contains(
-            "undefined field 'nope'", await WarningsAsync(HttpMethod.Post, Things, "{metadata: {name: a}}"), StringComparison.Ordinal);
+        await FailsAsync(422, "undefined field 'nope'", PostAsync(Things, "{metadata: {name: a}}"));
     }
 
     [Fact]
@@ -103,10 +105,10 @@ public sealed class ValidationRuleTests : ExpressionTest
     }
 
     [Fact]
-    public async Task A_rule_in_a_place_where_it_is_not_evaluated_gets_a_warning()
+    public async Task A_rule_in_a_place_where_it_is_not_evaluated_is_rejected()
     {
         var definition = Definition("").Replace("x-kubernetes-validations: []", "allOf: [{x-kubernetes-validations: [{rule: 'false'}]}]");
-        Assert.Contains("not enforced", await WarningsAsync(HttpMethod.Post, Definitions, definition), StringComparison.Ordinal);
+        await FailsAsync(422, "would not be enforced", PostAsync(Definitions, definition));
     }
 
     static string Definition(string rootRules) => $$"""

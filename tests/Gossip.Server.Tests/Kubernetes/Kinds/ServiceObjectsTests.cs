@@ -63,6 +63,19 @@ public sealed class ServiceObjectsTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_load_balancer_that_declines_node_ports_gets_only_those_that_it_names()
+    {
+        var made = await CreateAsync($"{Core}/services", """
+            {"metadata":{"name":"web"},"spec":{"type":"LoadBalancer","allocateLoadBalancerNodePorts":false,
+             "ports":[{"name":"a","port":80},{"name":"b","port":81,"nodePort":30081}]}}
+            """);
+        Assert.Equal([null, 30081], made["spec"]!["ports"]!.AsArray().Select(port => (int?)port!["nodePort"]));
+
+        var removed = await PatchAsync($"{Core}/services/web", """{"spec":{"ports":[{"name":"b","port":81}]}}""");
+        Assert.Null(removed["spec"]!["ports"]![0]!["nodePort"]);
+    }
+
+    [Fact]
     public async Task Slices_have_the_services_labels_a_name_for_each_port_and_at_most_100_endpoints()
     {
         await CreateAsync($"{Core}/services", """

@@ -70,14 +70,34 @@ public sealed class StandardObjectsTests(TwoNodes nodes)
     }
 
     [Theory]
-    [InlineData(""" "storageClassName":"gp3", """, "does not exist")]
-    [InlineData(""" "storageClassName":"foreign", """, "the provisioner example.com/disks is not supported")]
+    [InlineData("gp3", "does not exist")]
+    [InlineData("foreign", "the provisioner example.com/disks is not supported")]
+    public async Task A_claim_of_an_unusable_class_waits_until_a_class_stands_for_it(string name, string cause)
+    {
+        const string Classes = "/apis/storage.k8s.io/v1/storageclasses";
+        var space = await nodes.NamespaceAsync();
+        var claim = $"{space.Core}/persistentvolumeclaims/data-db-0";
+        if (name == "foreign")
+            await nodes.OkAsync("POST", Classes, """{"metadata":{"name":"foreign"},"provisioner":"example.com/disks"}""");
+        var starting = nodes.StartSetAsync(space, claim: $""" "storageClassName":"{name}", """);
+
+        await nodes.UntilAsync(claim, shown => shown["status", "conditions"].Contains(cause));
+        Assert.Equal("Pending", (await nodes.OkAsync("GET", claim))["status", "phase"]);
+        await nodes.SendAsync("DELETE", $"{Classes}/{name}");
+        await nodes.OkAsync(
+            "POST", Classes, $$"""{"metadata":{"name":"{{name}}"},"provisioner":"gossip.dev/local","allowVolumeExpansion":false}""");
+
+        Assert.Contains(cause, (await starting).Warnings);
+        var grown = await nodes.SendAsync("PATCH", claim, """{"spec":{"resources":{"requests":{"storage":"2Mi"}}}}""");
+        Assert.Contains("allowVolumeExpansion", grown["message"]);
+        Assert.Contains("does not exist", (await nodes.SendAsync("PATCH", claim, """{"spec":{"storageClassName":"typo"}}"""))["message"]);
+    }
+
+    [Theory]
     [InlineData(""" "accessModes":["ReadWriteMany"], """, "provides ReadWriteMany")]
     public async Task A_substitute_for_the_storage_that_was_asked_for_is_reported(string asked, string cause)
     {
         var space = await nodes.NamespaceAsync();
-        await nodes.SendAsync(
-            "POST", "/apis/storage.k8s.io/v1/storageclasses", """{"metadata":{"name":"foreign"},"provisioner":"example.com/disks"}""");
 
         var alone = await nodes.OkAsync("POST", $"{space.Core}/persistentvolumeclaims",
             $$$$$"""{"metadata":{"name":"alone"},"spec":{ {{{{{asked}}}}} "resources":{"requests":{"storage":"1Mi"}}}}""");

@@ -12,15 +12,24 @@ using k8s.Models;
 namespace Gossip.Kubernetes.Tests.Manifests;
 
 /// <summary>
-/// Every field of every served kind is acted on, or the user is told. The models are walked, so a field that a later
-/// version of Kubernetes adds is found here: warn of it in <see cref="NotActedOnRule"/>, or do what it says. The outcome is fields.md:
-/// with GOSSIP_WRITE_DOCS=1 it is written, else compared.
+/// Every field of every served kind takes effect, is a hint, makes its object wait, or is rejected. The models are walked, so a field
+/// that a later version of Kubernetes adds is found here: implement it, or list it in UnsupportedFields or <see cref="NotActedOnRule"/>.
+/// The outcome is fields.md: with GOSSIP_WRITE_DOCS=1 it is written, else compared.
 /// </summary>
 public class FieldCensusTests
 {
     const string Page = "docs/reference/fields.md";
 
     static readonly string IdleRule = new NotActedOnRule().Name, BlockingRule = new PodTemplateRule().Name;
+    static readonly string RejectingRule = new UnsupportedFieldsRule().Name;
+
+    /// <summary>No code needs to read these. Clients write them for other clients, and <c>os</c> holds only a hint.</summary>
+    static readonly string[] Records =
+        ["related", "series", "lastObservedTime", "acquireTime", "leaseDurationSeconds", "leaseTransitions", "renewTime", "timeAdded", "os"];
+
+    /// <summary>These name fields without acting on them.</summary>
+    static readonly string[] Tables =
+        ["Defaults", "OmittedValues", "ListMerging", "Shape", "RelatedFields", "NotActedOnRule", "UnsupportedFields"];
 
     /// <summary>The least document of a kind; an empty one where none is named.</summary>
     static readonly Dictionary<string, string> Documents = new()
@@ -39,6 +48,7 @@ public class FieldCensusTests
         ["Service"] = """{"spec":{"ports":[{"port":80}],"selector":{"a":"b"}}}""",
         ["PodDisruptionBudget"] = """{"spec":{"selector":{"matchLabels":{"a":"b"}},"minAvailable":1}}""",
         ["PriorityClass"] = """{"value":1}""",
+        ["StorageClass"] = """{"provisioner":"gossip.dev/local"}""",
     };
 
     const string Workload = """
@@ -51,7 +61,7 @@ public class FieldCensusTests
         """;
 
     /// <summary>The findings of each document without the field under test. The fields of one type mostly share it.</summary>
-    static readonly ConcurrentDictionary<string, (ManifestFault Finding, bool IsError)[]> Baselines = [];
+    static readonly ConcurrentDictionary<string, (ManifestFault Finding, Support Support)[]> Baselines = [];
 
     static readonly Lazy<SortedDictionary<string, SortedDictionary<string, Support>>> Census = new(() =>
     {
@@ -62,14 +72,15 @@ public class FieldCensusTests
     });
 
     /// <summary>The page's columns, best first.</summary>
-    public enum Support { HasEffect, NoEffect, Rejected }
+    public enum Support { HasEffect, Hint, Waits, Rejected }
 
     [Theory]
-    [InlineData("Volume", "csi", Support.Rejected)]
+    [InlineData("Volume", "csi", Support.Waits)]
     [InlineData("VolumeProjection", "podCertificate", Support.Rejected)]
     [InlineData("Container", "volumeDevices", Support.Rejected)]
     [InlineData("ResourceQuotaSpec", "scopes", Support.HasEffect)]
-    [InlineData("PersistentVolumeSpec", "csi", Support.NoEffect)]
+    [InlineData("PersistentVolumeSpec", "csi", Support.Waits)]
+    [InlineData("PodSpec", "hostUsers", Support.Rejected)]
     [InlineData("ContainerPort", "hostIP", Support.HasEffect)]
     [InlineData("ServiceAccount", "imagePullSecrets", Support.HasEffect)]
     [InlineData("Volume", "nfs", Support.HasEffect)]
@@ -80,7 +91,22 @@ public class FieldCensusTests
         Assert.Equal(expected, Census.Value[model][field]);
 
     [Fact]
-    public void Every_field_is_acted_on_or_warned_of()
+    public void A_field_that_is_accepted_silently_is_read_somewhere()
+    {
+        var named =
+            from project in (string[])["Gossip.Core", "Gossip.Kubernetes", "Gossip.Ingress", "Gossip.Node"]
+            from file in Directory.EnumerateFiles(Path.Combine(Root(), "src", project), "*.cs", SearchOption.AllDirectories)
+            where !Tables.Contains(Path.GetFileNameWithoutExtension(file))
+            from literal in File.ReadAllText(file).Split('"')
+            where !literal.Contains('\n', StringComparison.Ordinal)
+            from word in literal.Split('.', '[')
+            select word;
+        var silent = Census.Value.Values.SelectMany(fields => fields).Where(field => field.Value == Support.HasEffect);
+        Assert.Equal([], silent.Select(field => field.Key).Except(Records).Except(named));
+    }
+
+    [Fact]
+    public void Every_field_is_sorted_as_the_page_says()
     {
         var page = new StringBuilder("""
             # Supported fields
@@ -90,11 +116,15 @@ public class FieldCensusTests
 
             - **Has an effect**: accepted without a warning. This includes fields that are only a record for clients, such as an Event's.
               Some values or combinations may still be rejected.
-            - **No effect**: stored and returned, with a warning.
-            - **Rejected**: a manifest that sets the field is not accepted. A volume's type gets a warning instead, and its pod waits.
+            - **Hint**: stored and returned without effect, with a warning. None of these is about data, isolation or a limit.
+            - **Waits**: accepted with a warning. The pod does not start, the volume is not bound, or the Ingress rejects the request.
+            - **Rejected**: a write that sets the field fails, unless its value asks for nothing, as `hostUsers: true` does.
+              An object from an earlier release or from a backup keeps the field, without effect, and can be updated in other fields.
 
-            | Type | Has an effect | No effect | Rejected |
-            |---|---|---|---|
+            [Some values and annotations](conformance.md#rejected-values) are rejected too.
+
+            | Type | Has an effect | Hint | Waits | Rejected |
+            |---|---|---|---|---|
 
             """);
         foreach (var (model, fields) in Census.Value)
@@ -128,9 +158,7 @@ public class FieldCensusTests
             string[] at = [.. path, field];
             var told = Told(kind, document, at, FieldSamples.Value(name, field, property.PropertyType));
             if (property.PropertyType == typeof(bool?) && told.Length == 0) told = Told(kind, document, at, false);
-            var support = told.Any(one => one.IsError && IsAbout(one.Finding, field)) ? Support.Rejected
-                : told.Any(one => one.Finding.Rule == IdleRule && IsAbout(one.Finding, field)) ? Support.NoEffect
-                : Support.HasEffect;
+            var support = told.Where(one => IsAbout(one.Finding, field)).Select(one => one.Support).DefaultIfEmpty().Max();
             if (!fields.TryGetValue(name, out var known)) fields[name] = known = new(StringComparer.Ordinal);
             if (support <= known.GetValueOrDefault(field, Support.Rejected)) known[field] = support; // the best of all its uses
             if (field == "openAPIV3Schema") continue; // a language of its own: docs/reference/api.md
@@ -146,11 +174,11 @@ public class FieldCensusTests
         || (told.Field.EndsWith("]", StringComparison.Ordinal) && told.Message.Contains(field, StringComparison.Ordinal));
 
     /// <summary>What is said to a document with the field and not without it.</summary>
-    static (ManifestFault Finding, bool IsError)[] Told(ServedKind kind, string document, string[] path, JsonNode sample)
+    static (ManifestFault Finding, Support Support)[] Told(ServedKind kind, string document, string[] path, JsonNode sample)
     {
         var root = (JsonObject)JsonNode.Parse(document)!;
         (root["apiVersion"], root["kind"]) = (kind.ApiVersion, kind.Kind);
-        root["metadata"] = new JsonObject { ["name"] = "x" };
+        root["metadata"] = new JsonObject { ["name"] = kind is RuntimeClassKind ? "oci" : "x" };
         JsonNode holder = root;
         var owner = kind.Model;
         foreach (var step in path[..^1])
@@ -173,15 +201,22 @@ public class FieldCensusTests
         return [.. with.Except(without)];
     }
 
-    static (ManifestFault Finding, bool IsError)[] Findings(JsonObject root)
+    static (ManifestFault Finding, Support Support)[] Findings(JsonObject root)
     {
         var set = ManifestValidator.Check(ManifestReader.Read("test", root.ToJsonString()));
         return
         [
-            .. set.Warnings.Select(warning => (warning with { At = default }, warning.Rule == BlockingRule)),
-            .. set.Faults.Select(error => (error with { At = default }, true)),
+            .. set.Warnings.Select(warning => (warning with { At = default }, SupportOf(warning))),
+            .. set.Faults.Select(error => (error with { At = default }, Support.Rejected)),
         ];
     }
+
+    static Support SupportOf(ManifestFault warning) =>
+        warning.Rule == RejectingRule ? Support.Rejected
+        : warning.Rule == BlockingRule ? Support.Waits
+        : warning.Rule != IdleRule ? Support.HasEffect
+        : warning.Message.StartsWith("is not supported", StringComparison.Ordinal) ? Support.Waits
+        : Support.Hint;
 
     static bool IsObject(Type model) => typeof(IKubernetesObject).IsAssignableFrom(model);
 }

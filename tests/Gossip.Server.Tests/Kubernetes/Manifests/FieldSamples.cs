@@ -114,6 +114,8 @@ static class FieldSamples
         ["internalTrafficPolicy"] = "Local",
         ["ipFamilyPolicy"] = "SingleStack",
         ["loadBalancerSourceRanges"] = """["192.0.2.0/24"]""",
+        ["ipFamilies"] = """["IPv4"]""",
+        ["SeccompProfile.type"] = "RuntimeDefault",
         ["sessionAffinity"] = "ClientIP",
         ["trafficDistribution"] = "PreferClose",
         ["Sysctl.name"] = "net.ipv4.ip_local_port_range",

@@ -174,8 +174,8 @@ public class ManifestValidatorTests
     [Theory]
     [InlineData("volumes:", "hostUsers: false\n  volumes:", "spec.hostUsers")]
     [InlineData(
-        "image: nginx:1", "image: nginx:1\n    securityContext: {seccompProfile: {type: Localhost, localhostProfile: x}}",
-        "spec.containers[0].securityContext.seccompProfile.localhostProfile")]
+        "image: nginx:1", "image: nginx:1\n    securityContext: {procMount: Unmasked}",
+        "spec.containers[0].securityContext.procMount")]
     public void What_is_not_done_yet_is_said(string good, string bad, string field) =>
         Assert.Equal(field, Assert.Single(Check(Pod.Replace(good, bad, StringComparison.Ordinal)).Warnings).Field);
 

@@ -78,10 +78,7 @@ sealed class ClaimBook(Catalog objects, IMemberList members) : ITableObserver
     public static bool Mounts(Slot slot, ObjectName claim) =>
         slot.Template.Volumes.Any(volume => volume is ClaimVolume mounted && NameOf(mounted, slot) == claim);
 
-    public bool AsksForReplication(ClaimTerms terms) => StorageClassKind.Replicates(
-        terms.Class,
-        terms.Class is { } named && objects.Find(StorageClassKind.NameOf(named)) is { } its
-            ? StorageClassKind.ProvisionerOf(its.Json) : null);
+    public bool AsksForReplication(ClaimTerms terms) => StorageClassKind.Replicates(terms.Class, ProvisionerOf(terms));
 
     /// <summary>The node's local volumes whose claims were given a replicated class after they were bound.</summary>
     public IEnumerable<LocalVolume> AwaitingReplication(NodeId node) =>
@@ -122,7 +119,7 @@ sealed class ClaimBook(Catalog objects, IMemberList members) : ITableObserver
 
     /// <summary>Whether a claim is for a PersistentVolume, and not for a folder of its first node.</summary>
     public bool IsForVolumes(ObjectName claim, ClaimTerms terms) =>
-        VolumeChoice.IsFor(claim, terms, volumes.Values, Says(terms, StorageClassKind.MakesNone));
+        VolumeChoice.IsFor(claim, terms, volumes.Values, !StorageClassKind.Provisions(terms.Class, ProvisionerOf(terms)));
 
     public ClaimState StateOf(CatalogObject claim)
     {
@@ -134,7 +131,8 @@ sealed class ClaimBook(Catalog objects, IMemberList members) : ITableObserver
                 : new(null, $"its PersistentVolume {name} belongs to claim {volume.Claim?.Name} now");
         if (NodeOf(claim) is { Length: > 0 }) return default;
         var terms = TermsOf(claim.Json);
-        return IsForVolumes(claim.Name, terms) ? new(null, VolumeChoice.WhyNone(claim.Name, terms, volumes.Values)) : default;
+        if (!IsForVolumes(claim.Name, terms)) return default;
+        return new(null, VolumeChoice.WhyNone(claim.Name, terms, volumes.Values, ProvisionerOf(terms)));
     }
 
     /// <summary>
@@ -269,6 +267,11 @@ sealed class ClaimBook(Catalog objects, IMemberList members) : ITableObserver
                 if (Mounts(slot, claim)) return nodes.GetValueOrDefault(admission.Node);
         return null;
     }
+
+    string? ProvisionerOf(ClaimTerms terms) =>
+        terms.Class is { } named && objects.Find(StorageClassKind.NameOf(named)) is { } its
+            ? StorageClassKind.ProvisionerOf(its.Json)
+            : null;
 
     bool Says(ClaimTerms terms, Func<Func<string, ReadOnlyMemory<byte>>, bool> what) =>
         terms.Class is { Length: > 0 } named && objects.Find(StorageClassKind.NameOf(named)) is { } its && what(its.Json);

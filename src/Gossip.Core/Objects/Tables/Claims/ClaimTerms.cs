@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json;
+using Gossip.Core.Kinds;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
 
@@ -19,7 +20,7 @@ sealed record ClaimTerms(
         JsonElement Of(string field) => JsonTexts.TryParse(json(field)) ?? default;
         return new ClaimTerms(
             VolumeSpec.ReadStorage(JsonTexts.Member(Of("spec.resources"), "requests", JsonValueKind.Object) ?? default),
-            VolumeSpec.Texts(Of("spec.accessModes")), VolumeSpec.Text(Of("spec.storageClassName")),
+            VolumeSpec.Texts(Of("spec.accessModes")), StorageClassKind.NamedBy(json),
             json("spec.selector") is { IsEmpty: false } selector ? Selector.TryRead(selector, out _) : null,
             VolumeSpec.Text(Of("spec.volumeName")) ?? "", VolumeSpec.Text(Of("spec.volumeMode")) == "Block");
     }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Gossip.Core.Kinds;
 using Gossip.Core.Primitives;
 
 namespace Gossip.Core.Tables.Claims;
@@ -15,7 +16,7 @@ static class VolumeChoice
     /// <summary>
     /// Whether a claim gets a volume that somebody made, or waits for one; else it gets a folder of the node that first runs a pod with it.
     /// </summary>
-    /// <param name="makesNone">Its StorageClass says that nobody makes volumes for it.</param>
+    /// <param name="makesNone">The nodes create no volumes for its class.</param>
     public static bool IsFor(ObjectName claim, ClaimTerms terms, IEnumerable<VolumeSpec> volumes, bool makesNone) =>
         makesNone || terms.Class is "" || terms.VolumeName.Length > 0 || terms.Selector is not null
         || volumes.Any(volume => volume.Claim == (claim.Namespace, claim.Name) || terms.Class is { } named && volume.Class == named);
@@ -27,13 +28,16 @@ static class VolumeChoice
         .ThenBy(volume => volume.Name, StringComparer.Ordinal);
 
     /// <summary>Why there is none for a claim: what is wrong with those that there are.</summary>
-    public static string WhyNone(ObjectName claim, ClaimTerms terms, IReadOnlyCollection<VolumeSpec> volumes)
+    /// <param name="provisioner">Of the claim's class; null if there is no such class.</param>
+    public static string WhyNone(ObjectName claim, ClaimTerms terms, IReadOnlyCollection<VolumeSpec> volumes, string? provisioner = null)
     {
         if (Fitting(claim, terms, volumes).Any()) return "it is about to be bound to a PersistentVolume";
         if (terms.VolumeName.Length > 0)
             return volumes.FirstOrDefault(volume => volume.Name == terms.VolumeName) is { } wanted
                 ? $"PersistentVolume {wanted.Name} {Objection(claim, terms, wanted)}"
                 : $"there is no PersistentVolume {terms.VolumeName}";
+        if (volumes.All(volume => volume.Class != terms.Class) && StorageClassKind.WhyUnusable(terms.Class, provisioner) is { } unusable)
+            return unusable;
         if (volumes.Count == 0) return "there is no PersistentVolume";
         var reasons = volumes.Take(Told).Select(volume => $"{volume.Name} {Objection(claim, terms, volume)}");
         var more = volumes.Count > Told ? string.Create(CultureInfo.InvariantCulture, $", and {volumes.Count - Told} more") : "";

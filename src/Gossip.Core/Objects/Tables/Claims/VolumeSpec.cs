@@ -37,7 +37,7 @@ sealed record VolumeSpec(
             : NodeAffinity.None;
         var claim = Of("spec.claimRef");
         return new VolumeSpec(
-            row, name, ReadStorage(Of("spec.capacity")), Texts(Of("spec.accessModes")), Text(Of("spec.storageClassName")) ?? "",
+            row, name, ReadStorage(Of("spec.capacity")), Texts(Of("spec.accessModes")), Core.Kinds.StorageClassKind.NamedBy(json) ?? "",
             Of("metadata.labels") is { ValueKind: JsonValueKind.Object } labels && JsonTexts.TryReadLabels(labels) is { } read
                 ? read
                 : Labels.Empty,
