@@ -45,6 +45,46 @@ public class ComposeServiceTests
         Assert.Equal(ContainerStage.Terminated, Assert.Single(Pods(cluster)).Standing!.Status.Containers[0].Stage);
     }
 
+    [Theory]
+    [InlineData("drain"), InlineData("loss"), InlineData("deletion")]
+    public void A_task_that_has_ended_stays_so_when_its_node_goes(string how)
+    {
+        var cluster = Cluster.Of(3).For(5.Seconds()).Apply("Deployment/seed", Task("once", "1")).For(20.Seconds());
+        var before = Assert.Single(Pods(cluster));
+        var node = cluster.World.NodeOf(before.Standing!.Node)!.Index;
+
+        _ = how == "drain" ? cluster.Drain(node) : cluster.LoseMachine(node);
+        if (how == "deletion") cluster.For(15.Seconds()).DeleteNodes((node + 1) % 3, node);
+
+        Assert.Equal(0, cluster.RunsWithin(120.Seconds()));
+        var after = cluster.View().PodIndex.All.Single().Standing!;
+        Assert.NotEqual(before.Standing.Node, after.Node);
+        Assert.Equal(ContainerStage.Terminated, after.Status.Containers[0].Stage);
+    }
+
+    /// <summary>The simulator lets a command fail with 1, or kills it with 137.</summary>
+    [Fact]
+    public void A_task_that_failed_runs_again_after_a_drain_only_if_it_was_killed()
+    {
+        HashSet<(int Code, int Runs)> seen = [];
+        for (var seed = 1UL; seed <= 6; seed++)
+        {
+            var cluster = Cluster.Of(2).Seed(seed).For(5.Seconds()).Apply("Deployment/seed", Task("fail", "1")).For(10.Seconds());
+            var ended = Assert.Single(Pods(cluster)).Standing!;
+            cluster.Drain(cluster.World.NodeOf(ended.Node)!.Index);
+            seen.Add((ended.Status.Containers[0].ExitCode, cluster.RunsWithin(20.Seconds())));
+        }
+        Assert.True(seen.SetEquals([(1, 0), (137, 1)]), string.Join(' ', seen));
+    }
+
+    [Fact]
+    public void A_task_runs_again_when_an_earlier_version_returns()
+    {
+        var cluster = Cluster.Of(1).For(5.Seconds());
+        foreach (var version in (string[])["1", "2", "1"])
+            Assert.Equal(1, cluster.Apply("Deployment/seed", Task("once", version)).RunsWithin(20.Seconds()));
+    }
+
     [Fact]
     public void Restarts_end_at_their_limit()
     {
