@@ -18,12 +18,18 @@ sealed class InputBinder(Component component, Neighbours neighbours)
         foreach (var param in given.Sorted)
         {
             var value = scope.Expand(param);
-            if (!declared[param.Name].Exists)
-                param.Warn(
-                    $"has no effect: the inputs of {component.Name} are {Field.List(declared.Children.Select(input => input.Name))}");
+            if (!declared[param.Name].Exists) ReportUnknown(param);
             else if (Convert(value, declared[param.Name], param) is { } converted) result[param.Name] = converted;
         }
         return result;
+    }
+
+    /// <summary>It may be meant for another implementation of Score. But a misspelt size or class would put data at risk.</summary>
+    void ReportUnknown(Field param)
+    {
+        var known = $"the inputs of {component.Name} are {Field.List(declared.Children.Select(input => input.Name))}";
+        if (declared["storageClass"].Exists) param.Error($"is unknown: {known}");
+        else param.Warn($"has no effect: {known}");
     }
 
     /// <summary>Every input, with the defaults, and with ports as numbers.</summary>

@@ -155,6 +155,7 @@ public sealed class WorkloadTests
     [InlineData("db: { type: redis }", "volumes: { /a: { source: '${resources.db.url}' } }", "is no volume")]
     [InlineData("", "before: { main: { ready: started } }", "cycle (main -> main)")]
     [InlineData("", "livenessProbe: {}", "must have httpGet or exec")]
+    [InlineData("db: { type: redis, params: { sise: 2Gi } }", "", "params.sise: is unknown: the inputs of redis are image, size")]
     public void A_mistake_is_one_error_with_its_place(string resources, string container, string expected)
     {
         var error = Assert.Single(Convert(Workload("web", resources, container)).Errors);
@@ -164,7 +165,7 @@ public sealed class WorkloadTests
     }
 
     [Theory]
-    [InlineData("db: { type: redis, params: { sise: 2Gi } }", "", "params.sise: has no effect: the inputs of redis are image, size")]
+    [InlineData("db: { type: dns, params: { hots: a } }", "", "params.hots: has no effect: the inputs of dns are host")]
     [InlineData("db: { type: redis, class: large }", "", "db.class: has no component of its own")]
     [InlineData("db: { type: redis, metadata: { a: b } }", "", "db.metadata: has no effect")]
     [InlineData("r: { type: route, params: { host: a, port: 80, path: '/a/[0-9]+' } }", "", "is matched literally")]
