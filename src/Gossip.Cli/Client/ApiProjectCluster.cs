@@ -5,6 +5,7 @@ using Gossip.Cli.Storage;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables.Claims;
+using Gossip.Core.Templates;
 using Gossip.Formats;
 using Gossip.Formats.Applying;
 using Gossip.Formats.Compose.Lookup;
@@ -38,7 +39,9 @@ sealed class ApiProjectCluster(NodeClient node, bool pushes, bool json) : IProje
 
     public async Task<string?> NodeOfAsync(Application application, string service, CancellationToken cancel)
     {
-        var selector = Uri.EscapeDataString($"app.kubernetes.io/part-of={application.Name},app.kubernetes.io/name={service}");
+        var selector = Uri.EscapeDataString(application.Format == FileFormats.Unit
+            ? $"{PodRelations.UnitLabel}={service}"
+            : $"app.kubernetes.io/part-of={application.Name},app.kubernetes.io/name={service}");
         var (_, pods) = await node.TryAsync(
             HttpMethod.Get, $"api/v1/namespaces/{application.Namespace}/pods?labelSelector={selector}", null, [], cancel);
         return pods.Items("items").Select(pod => pod.Part("spec").TextOrNone("nodeName")).FirstOrDefault(name => name.Length > 0)

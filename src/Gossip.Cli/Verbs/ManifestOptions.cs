@@ -6,6 +6,7 @@ using Gossip.Formats;
 using Gossip.Formats.Applying;
 using Gossip.Formats.Compose.Lookup;
 using Gossip.Formats.Input;
+using Gossip.Formats.Units;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Manifests;
 
@@ -98,6 +99,8 @@ sealed class ManifestOptions
             if (conversion.Diagnostics.Errors.Count == 0 && (needsCluster || IsServerNamed(parsed))) throw unreachable;
             Output.Note($"converted without the cluster's units and components: {unreachable.Message}");
         }
+        var pinsUnits = needsCluster && preparation != Preparation.None && conversion.Diagnostics.Errors.Count == 0;
+        if (pinsUnits) await UnitState.KeepNodesAsync(conversion.Applications, new ApiProjectCluster(node, false, false), cancel);
         if (preparation == Preparation.None || builds.All.Count == 0 && conversion.Project is null
             || !new CheckedFiles(conversion, Namespace(parsed)).Offline.IsSound) return conversion;
 
@@ -123,7 +126,10 @@ sealed class ManifestOptions
         {
             Output.Note($"converted without what the images declare, and without the files for volumes: {failure.Message}");
         }
-        return Conversion.Of(input, options, applied, new ImageBuilds(digests) { Unpullable = builds.Unpullable }, trustsNamespace, facts);
+        builds = new ImageBuilds(digests) { Unpullable = builds.Unpullable };
+        conversion = Conversion.Of(input, options, applied, builds, trustsNamespace, facts);
+        if (pinsUnits) await UnitState.KeepNodesAsync(conversion.Applications, new ApiProjectCluster(node, false, false), cancel);
+        return conversion;
     }
 
     /// <summary>None without a node or a builder: the images are then left to the nodes, and the lookup says what is wrong.</summary>

@@ -3,6 +3,7 @@ using Gossip.Core.Primitives;
 using Gossip.Core.Tables.Claims;
 using Gossip.Core.Templates;
 using Gossip.Formats.Score;
+using Gossip.Formats.Units;
 using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Formats.Applying;
@@ -86,12 +87,17 @@ sealed class ChangePlan
         var manifests = PlanWrites(applications, name => present[name], store.Matches, others, diagnostics, restartsEnded);
         for (var i = 0; i < Writes.Count; i++) Writes[i] = await CheckAsync(store, Writes[i], manifests, diagnostics, cancel);
         var written = Writes.Select(write => write.Name).ToHashSet();
-        foreach (var after in tracked)
+        foreach (var application in applications.Where(application => application.IsTracked))
         {
+            var after = Inventory.Of(application);
             var stored = before.GetValueOrDefault(after.StoredAs);
             var removals = await PlanRemovalsAsync(store, after, (stored?.Objects ?? []).Except(written), others, volumes: false, cancel);
+            var disabled = DisabledServices.Among(removals, application);
+            foreach (var each in disabled) Removals[Removals.IndexOf(each)] = each with { Action = ObjectAction.Kept };
+            // Their images keep their digests until their profile is applied again.
+            if (disabled.Length > 0) after = after with { Record = after.Record.UnionBy(stored!.Record, each => each.Key).ToDictionary() };
             // Data that is kept stays listed, so that deleting the application with its volumes finds it.
-            var kept = removals.Where(each => HoldsData(each.Present!) || IsLeftByRollback(each.Name));
+            var kept = removals.Where(each => HoldsData(each.Present!) || IsLeftByRollback(each.Name)).Union(disabled);
             var revision = stored is null ? 0 : PlanRevision(stored, after);
             Inventories.Add((stored, after with { Objects = [.. after.Objects, .. kept.Select(each => each.Name)], Revision = revision }));
         }
@@ -126,7 +132,7 @@ sealed class ChangePlan
             if (find is not null && !namespaces.Contains(name.Namespace) && find(NamespaceOf(name.Namespace)) is null)
                 diagnostics.Error(manifest.Fault("metadata.namespace", FaultReason.Invalid,
                     $"namespace '{name.Namespace}' does not exist: create it first, or put it into the same input"));
-            if (WhyTaken(application, manifest, present, others) is { } taken)
+            if ((WhyTaken(application, manifest, present, others) ?? DisabledServices.WhyNotWritable(present, application)) is { } taken)
                 diagnostics.Error(new(manifest.Source, 0, manifest.Where(manifest.Root), "", "", FaultReason.Duplicate, $"{name} {taken}"));
             foreach (var use in UnsupportedFields.Added(name.Kind, manifest.Root, present))
                 diagnostics.Error(manifest.Fault(use.Field, FaultReason.Unsupported, use.Message) with { At = manifest.Where(use.Value) });
@@ -134,11 +140,16 @@ sealed class ChangePlan
             {
                 RunsAgain = restartsEnded && application.Format == FileFormats.Compose,
                 ResetsReplicas = IsRollback || application.Format == FileFormats.Compose,
+                HasSameSource = name.Kind == "Job" && IsUnchangedUnit(application),
             };
             Writes.Add(change with { Action = ObjectUpdate.Decide(change, matches).Action });
         }
         return objects.ToDictionary(each => each.application.NameOf(each.manifest), each => each.manifest);
     }
+
+    bool IsUnchangedUnit(Application application) => application.Format == FileFormats.Unit
+        && before.GetValueOrDefault(Inventory.Of(application).StoredAs) is { IsPending: false } stored
+        && stored.Record.GetValueOrDefault(AppliedUnit.TextKey) == application.Record.GetValueOrDefault(AppliedUnit.TextKey);
 
     /// <summary>Asks the cluster whether the object may be replaced, and which of its pods have ended.</summary>
     static async Task<PlannedChange> CheckAsync(
@@ -168,7 +179,7 @@ sealed class ChangePlan
 
         bool IsNew(PlannedChange change) => change.Wanted is null
             ? change.Action == ObjectAction.Deleted
-            : !listed.Contains(change.Name) || change.Present is { } present
+            : !listed.Contains(change.Name) || change is { HasSameSource: false, Present: { } present }
                 && present.Annotation(ObjectMeta.Checksum) != change.Wanted.Annotation(ObjectMeta.Checksum);
     }
 

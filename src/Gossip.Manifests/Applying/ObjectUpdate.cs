@@ -55,6 +55,7 @@ static class ObjectUpdate
         var isSame = checksum.Length > 0
             ? present.Annotation(ObjectMeta.Checksum) == checksum
             : AppliedKeys.HashOf(present) == ObjectMeta.HashOf(wanted) && present.Below("metadata", "deletionTimestamp") is null;
+        if (change.HasSameSource) return ObjectAction.Unchanged;
         if (checksum.Length > 0 && change.Name.Kind is ("Job" or "Pod"))
             return isSame && !(change.RunsAgain && HasEnded(present)) ? ObjectAction.Unchanged : ObjectAction.Recreated;
         return isSame && matches ? ObjectAction.Unchanged : ObjectAction.Replaced;

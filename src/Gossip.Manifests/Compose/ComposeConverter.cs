@@ -57,7 +57,8 @@ static class ComposeConverter
         {
             var key = ComposeKeys.Find(ComposeKeys.Join(path, name))!;
             if (key.Path == "services.platform" && Builds.IsBuilt(section, context)) continue; // the builder gets it
-            if (key.Support == Support.Warning) diagnostics.Warn(value, $"{Ignored(key, value)} no effect: {key.Note}");
+            if (ComposeKeys.WhyNoHint(key, value) is { } why) diagnostics.Error(value, $"is not supported with this value: {why}");
+            else if (key.Support == Support.Warning) diagnostics.Warn(value, $"{Ignored(key, value)} no effect: {key.Note}");
             if (key.Support == Support.Rejected && !(key.Shape == Shape.Flag && !value.IsTrue))
                 diagnostics.Error(value, $"is not supported: {key.Note}");
             IEnumerable<Entry> below = key.Shape switch

@@ -31,6 +31,9 @@ sealed class Application(string format, string name, string @namespace)
     /// <summary>Null unless it is a Compose project.</summary>
     public ProjectNeeds? Needs { get; set; }
 
+    /// <summary>The Compose services whose profiles are off. An apply leaves those that run as they are.</summary>
+    public HashSet<string> DisabledServices { get; } = new(StringComparer.Ordinal);
+
     /// <summary>In the order in which they are written.</summary>
     public List<Manifest> Objects { get; } = [];
 

@@ -24,6 +24,9 @@ static class ObjectMeta
     /// <summary>Of a claim that stands for a bind mount, which <c>docker compose down --volumes</c> does not touch either.</summary>
     public const string BindMount = "gossip.dev/bind-mount";
 
+    /// <summary>On an empty claim that keeps pods with the files of their node. Moving it alone would start them without those.</summary>
+    public const string NodePath = "gossip.dev/node-path";
+
     /// <summary>Annotation, <c>true</c>: several applications may have the object. It is removed with the last one.</summary>
     public const string Shared = "gossip.dev/shared";
 

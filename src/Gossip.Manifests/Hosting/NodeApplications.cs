@@ -98,6 +98,7 @@ sealed partial class NodeApplications(GossipNode node, NodeObjectStore store) : 
             var facts = await new ProjectLookup(new NodeProjectCluster(node, store), input.Files, project).FindAsync(pull: false, cancel);
             conversion = Conversion.Of(input, files.Options, applied, builds: null, facts: facts);
         }
+        if (looksUp) await Units.UnitState.KeepNodesAsync(conversion.Applications, new NodeProjectCluster(node, store), cancel);
         // A file that is applied at every start cannot mean the version that it was once exported with.
         foreach (var manifest in conversion.Objects) manifest.Metadata?.RemoveWhere((field, _) => field is "resourceVersion" or "uid");
         return Validate(conversion, files.Options.Namespace ?? ObjectMeta.DefaultNamespace);

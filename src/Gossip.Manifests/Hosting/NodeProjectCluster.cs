@@ -1,4 +1,5 @@
 using Gossip.Core.Ports;
+using Gossip.Core.Templates;
 using Gossip.Formats.Applying;
 using Gossip.Formats.Compose.Lookup;
 
@@ -15,7 +16,8 @@ sealed class NodeProjectCluster(GossipNode node, IObjectStore store) : IProjectC
     public async Task<string?> NodeOfAsync(Application application, string service, CancellationToken cancel)
     {
         var view = await node.LookAsync(cancel);
-        return view.PodIndex.Placed.FirstOrDefault(pod => pod.Namespace == application.Namespace && pod.Owner.Name == service)?.NodeName
+        var pods = view.PodIndex.Placed.Where(pod => pod.Namespace == application.Namespace);
+        return pods.FirstOrDefault(pod => pod.Owner.Name == service || pod.Template.Labels[PodRelations.UnitLabel] == service)?.NodeName
             ?? view.Sleepers.Find(new("Deployment", application.Namespace, service))?.Nodes.FirstOrDefault();
     }
 

@@ -109,7 +109,7 @@ static class CommandPlanner
           directory = setting["WorkingDirectory"]; optional = sub(/^-/, "", directory)
           if (directory == "~") directory = ENVIRON["HOME"]
           script = script "cd /\n" (directory == "" ? "" : "cd " quote(directory) (optional ? " 2>/dev/null\n" : " || exit 200\n"))
-          script = script "exec " (index(prefixes, "@") ? "bash -c " quote("exec -a \"$1\" \"$0\" \"${@:2}\"") " " : "")
+          script = script "exec \"$@\" " (index(prefixes, "@") ? "bash -c " quote("exec -a \"$1\" \"$0\" \"${@:2}\"") " " : "")
           script = script quote(specifiers(ARGV[first]))
           for (i = first + 1; ARGV[i] != ";"; i++)
             script = script (index(prefixes, ":") ? " " quote(specifiers(ARGV[i])) : variables(specifiers(ARGV[i])))

@@ -17,14 +17,18 @@ sealed class RestartRules
         Policy = unit.Choice("Restart", "no", "always", "on-success", "on-failure", "on-abnormal", "on-abort", "on-watchdog");
         if (isOneshot && Policy is "always" or "on-success")
             unit.Error(unit.Last("Restart"), $"cannot be {Policy} with Type=oneshot, as in systemd: use on-failure, or a timer");
+        StartLimit = StartLimitOf(unit);
         restarting = [.. Enumerable.Range(0, 256).Where(Restarts).Union(Statuses(unit, "RestartForceExitStatus"))
-            .Except(Statuses(unit, "RestartPreventExitStatus"))
+            .Except(Statuses(unit, "RestartPreventExitStatus")).Except(StartLimit is null ? [] : [UnitRunner.StartLimitHit])
             .Except(skipped).Except(hasAssertions ? [UnitRunner.AssertionFailed] : []).Order()];
     }
 
     public string Policy { get; }
 
     public int[] Clean { get; }
+
+    /// <summary><c>STARTS/SECONDS</c>, which the runner enforces. Null unless the unit sets a limit.</summary>
+    public string? StartLimit { get; }
 
     /// <summary>Overrides the pod's policy, which is Always for a service and Never for a Job.</summary>
     public void ApplyTo(JsonObject container, bool isJob)
@@ -40,6 +44,16 @@ sealed class RestartRules
             ["action"] = "Restart",
             ["exitCodes"] = new JsonObject { ["operator"] = isShort ? "In" : "NotIn", ["values"] = new JsonArray([.. values]) },
         });
+    }
+
+    static string? StartLimitOf(Unit unit)
+    {
+        const int DefaultBurst = 5, DefaultSeconds = 10;
+        var burst = unit.Value(unit.Last("StartLimitBurst"), text => UnitValues.Integer(text, 0, int.MaxValue), "a number");
+        var interval = unit.Span(unit.Last("StartLimitIntervalSec", "StartLimitInterval"));
+        if (burst is null && interval is null || burst == 0 || interval == TimeSpan.Zero) return null;
+        var seconds = (int)Math.Min(Math.Ceiling(interval?.TotalSeconds ?? DefaultSeconds), int.MaxValue);
+        return FormattableString.Invariant($"{burst ?? DefaultBurst}/{seconds}");
     }
 
     bool Restarts(int code) => Policy switch

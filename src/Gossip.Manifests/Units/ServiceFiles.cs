@@ -1,10 +1,11 @@
 using System.Text.Json.Nodes;
+using Gossip.Core.Templates;
 
 namespace Gossip.Formats.Units;
 
 /// <summary>
 /// Which of the machine's files a service can change. An isolated pod writes to memory, while a unit expects to write to its machine, so
-/// the usual places are mounted unless the unit asks for protection.
+/// the machine's directories are mounted unless the unit asks for protection. The rest is read-only.
 /// </summary>
 sealed class ServiceFiles(Unit unit, UnitPod pod)
 {
@@ -19,7 +20,7 @@ sealed class ServiceFiles(Unit unit, UnitPod pod)
     static readonly string[] ImpliedByIsolation =
     [
         "PrivateDevices", "PrivateIPC", "PrivateMounts", "ProtectClock", "ProtectControlGroups", "ProtectHostname", "ProtectKernelLogs",
-        "ProtectKernelModules", "ProtectKernelTunables",
+        "ProtectKernelModules", "ProtectKernelTunables", "RemoveIPC", "PrivatePIDs",
     ];
 
     /// <summary>By their paths in the pod. A later one replaces an earlier one.</summary>
@@ -31,6 +32,9 @@ sealed class ServiceFiles(Unit unit, UnitPod pod)
     /// <param name="Source">A path of the machine, or null for an empty directory.</param>
     sealed record Mount(string? Source, bool IsReadOnly = false);
 
+    /// <summary>The paths of the machine that the unit names as its own to write.</summary>
+    public List<string> Written { get; } = [];
+
     public void Apply()
     {
         var isDynamic = unit.IsTrue("DynamicUser");
@@ -40,28 +44,52 @@ sealed class ServiceFiles(Unit unit, UnitPod pod)
         if (isDynamic || readOnly.Remove("/")) system = "strict";
         if (isDynamic && home == "no") home = "read-only";
 
-        MountUsual(system, home, hasPrivateTmp: unit.IsTrue("PrivateTmp") || isDynamic);
+        MountUsual(system, home, hasPrivateTmp: unit.Choice("PrivateTmp", "no", "yes", "disconnected") != "no" || isDynamic);
+        if (!isDynamic && !unit.IsTrue("PrivateIPC") && !unit.IsTrue("RemoveIPC")) mounts["/dev/shm"] = new Mount("/dev/shm");
         // Outside the mounts, the root file system is read-only already.
         foreach (var path in readOnly.Where(path => !IsHidden(path)))
             if (mounts.Keys.Any(other => other == path || IsBelow(path, other) || IsBelow(other, path)))
                 Replace(path, new Mount(path, IsReadOnly: true));
         foreach (var path in Paths("TemporaryFileSystem")) Replace(path, new Mount(null));
         foreach (var path in Paths("InaccessiblePaths", "InaccessibleDirectories")) Replace(path, new Mount(null, IsReadOnly: true));
-        foreach (var path in ServiceDirectories.ApplyTo(pod, unit).Concat(Paths("ReadWritePaths", "ReadWriteDirectories")))
-            mounts[path] = new Mount(path);
+        Written.AddRange([.. ServiceDirectories.ApplyTo(pod, unit), .. Paths("ReadWritePaths", "ReadWriteDirectories")]);
+        foreach (var path in Written) mounts[path] = new Mount(path);
         Bind();
         // A directory that only these last settings mount may have a read-only part.
         foreach (var path in readOnly.Where(path => !mounts.ContainsKey(path)))
             if (mounts.LastOrDefault(parent => IsBelow(path, parent.Key)) is { Value: { Source: { } source, IsReadOnly: false } } above)
                 mounts[path] = new Mount(source + path[above.Key.Length..], IsReadOnly: true);
+        ProtectEmptyDirectories(home);
 
         // Otherwise a write outside the mounts would go to memory and be lost, where systemd rejects it.
         var isReadOnly = system != "no" || home == "read-only" || readOnly.Count > 0;
         if (isReadOnly) UnitPod.At(pod.Container, "securityContext")["readOnlyRootFilesystem"] = true;
-        var isConfined = ImpliedByIsolation.Count(unit.IsTrue) > 0;
+        var isConfined = ImpliedByIsolation.Count(IsOn) > 0;
         if (LimitsDevices() || isConfined || isReadOnly || mounts.Any(each => !IsShared(each.Key, each.Value))) pod.RequireIsolation();
         // In a plain pod a mount is a link, and one below another would be made in the machine's own directory.
         foreach (var (path, mount) in mounts.Where(each => !IsImplied(each.Key, each.Value))) Add(path, mount);
+        var protectsTheRest = system == "strict" || readOnly.Exists(path => !mounts.ContainsKey(path) && !IsHidden(path));
+        if (!protectsTheRest) AddMachineRoot();
+    }
+
+    /// <summary>Newer releases of systemd have stronger forms of some settings, which a pod has too.</summary>
+    bool IsOn(string key) => unit.Last(key)?.Value is "private" or "strict" || unit.IsTrue(key);
+
+    void AddMachineRoot()
+    {
+        const string Name = "machine";
+        UnitPod.Append(pod.Spec, "volumes", new JsonObject { ["name"] = Name, ["hostPath"] = new JsonObject { ["path"] = "/" } });
+        pod.Annotations[PodRelations.MachineRootKey] = Name;
+    }
+
+    /// <summary>What is written to one would be lost. One with mounts below it stays writable, so that their places can be made.</summary>
+    void ProtectEmptyDirectories(string home)
+    {
+        var temporary = unit.Words(unit.All("TemporaryFileSystem")).Select(each => each.Word.Split(':', ','))
+            .Where(parts => parts.Contains("ro")).Select(parts => Normal(parts[0])).OfType<string>();
+        foreach (var path in temporary.Concat(home is "yes" or "tmpfs" ? Homes : []))
+            if (mounts.GetValueOrDefault(path) is { Source: null } && !mounts.Keys.Any(other => IsBelow(other, path)))
+                mounts[path] = new Mount(null, IsReadOnly: true);
     }
 
     /// <summary>Whether the nearest mount above it shows the same files in the same way.</summary>
@@ -79,7 +107,7 @@ sealed class ServiceFiles(Unit unit, UnitPod pod)
         mounts["/etc"] = new Mount("/etc", IsReadOnly: system is "full" or "strict");
         foreach (var path in Homes)
             mounts[path] = home is "yes" or "tmpfs" ? new Mount(null) : new Mount(path, IsReadOnly: system == "strict" || home != "no");
-        if (system != "strict" && !hasPrivateTmp) mounts["/tmp"] = new Mount("/tmp");
+        if (!hasPrivateTmp) mounts["/tmp"] = new Mount("/tmp", IsReadOnly: system == "strict");
         if (hasPrivateTmp) mounts["/var/tmp"] = new Mount(null);
     }
 
@@ -95,6 +123,7 @@ sealed class ServiceFiles(Unit unit, UnitPod pod)
             else if (source != "/dev/log")
             {
                 mounts[target] = new Mount(source, IsReadOnly: entry.Key == "BindReadOnlyPaths");
+                if (entry.Key == "BindPaths") Written.Add(source);
                 if (word.StartsWith('-')) optional[target] = entry;
             }
             else if (target != source)
@@ -133,8 +162,7 @@ sealed class ServiceFiles(Unit unit, UnitPod pod)
             var path = Normal(entry.Key == "TemporaryFileSystem" ? word.Split(':')[0] : word.TrimStart('-', '+'));
             if (path is null || path == "/" && !entry.Key.StartsWith("ReadOnly", StringComparison.Ordinal))
                 unit.Invalid(entry, word, "an absolute path below /");
-            else if (OfKernel.Any(own => path == own || IsBelow(path, own)))
-                unit.Warn(entry, $"has no effect for {path}: an isolated pod has its own /dev, /proc and /sys");
+            else if (OfKernel.Any(own => path == own || IsBelow(path, own)) && path != "/dev/shm") ReportKernelPath(entry, path);
             else if (!paths.Contains(path))
             {
                 paths.Add(path);
@@ -144,8 +172,16 @@ sealed class ServiceFiles(Unit unit, UnitPod pod)
         return paths;
     }
 
+    void ReportKernelPath(UnitEntry entry, string path)
+    {
+        const string Why = "an isolated pod has its own /dev, /proc and /sys";
+        if (entry.Key.StartsWith("Inaccessible", StringComparison.Ordinal)) unit.Error(entry, $"cannot hide {path}: {Why}, so remove it");
+        else if (entry.Key.StartsWith("ReadOnly", StringComparison.Ordinal)) pod.RequireIsolation();
+        else unit.Warn(entry, $"has no effect for {path}: {Why}");
+    }
+
     /// <summary>Null unless it is absolute, without dots. <c>/var/run</c> is a link to <c>/run</c> wherever systemd runs.</summary>
-    static string? Normal(string path) =>
+    public static string? Normal(string path) =>
         path == "/" ? path
         : path is not ['/', .. var rest] || !ServiceDirectories.IsNormal(rest) ? null
         : IsBelow($"{path}/", "/var/run") ? path["/var".Length..].TrimEnd('/')

@@ -55,6 +55,7 @@ sealed class ServiceLifecycle
         // A DaemonSet has no pod that is complete, so a global oneshot stays ready.
         pod.Set("Completion", IsJob ? "exit" : isOneshot && !remains ? "hold" : null);
         pod.Set("Success", string.Join(' ', Restarts.Clean));
+        pod.Set("StartLimit", Restarts.StartLimit);
         ApplyTimeouts(pod);
         Restarts.ApplyTo(pod.Container, IsJob);
         if (unit.Span(unit.Last("RestartSec")) is { } delay && delay >= RestartAnnotations.MinDelay)
@@ -83,6 +84,8 @@ sealed class ServiceLifecycle
     void ApplyTimeouts(UnitPod pod)
     {
         var stop = Timeout(DefaultTimeout, "TimeoutStopSec", "TimeoutSec");
+        // No process outlives its pod, so the pod waits for one that must not be killed.
+        if (unit.Last("SendSIGKILL") is not null && !unit.IsTrue("SendSIGKILL")) stop = TimeSpan.Zero;
         pod.Set("TimeoutStartSec", Seconds(Timeout(isOneshot ? TimeSpan.Zero : DefaultTimeout, "TimeoutStartSec", "TimeoutSec")));
         pod.Set("TimeoutStopSec", Seconds(stop));
         if (Timeout(TimeSpan.Zero, "RuntimeMaxSec") is { Ticks: > 0 } runtime)

@@ -21,6 +21,7 @@ sealed partial class ServiceProcess(Unit unit, UnitPod pod)
         ApplyEnvironment();
         ApplyUser();
         ApplyLimits();
+        ServiceLimits.ApplyTo(pod, unit);
         pod.Set("WorkingDirectory", Text(unit.Last("WorkingDirectory"), Directory(), "an absolute path or ~"));
         pod.Set("UMask", Text(unit.Last("UMask"), Mode(), "an octal mode such as 0027"));
         pod.Set("Nice", unit.Value(unit.Last("Nice"), text => UnitValues.Integer(text, -20, 19), "from -20 to 19")
@@ -28,6 +29,7 @@ sealed partial class ServiceProcess(Unit unit, UnitPod pod)
         if (unit.Last("Nice")?.Value[0] == '-') pod.AddCapability("SYS_NICE");
         pod.Set("Files", Text(unit.Last("LimitNOFILE"), FileLimit(), "a number, SOFT:HARD or infinity")
             ?.Replace("infinity", "1048576", StringComparison.Ordinal));
+        pod.Set("StandardInput", Text(unit.Last("StandardInput"), Input(), "null, or file: with an absolute path"));
         foreach (var key in (string[])["StandardOutput", "StandardError"])
             pod.Set(key, Text(unit.Last(key), Output(), "journal, inherit, null, or file:, append: or truncate: with an absolute path"));
     }
@@ -68,7 +70,8 @@ sealed partial class ServiceProcess(Unit unit, UnitPod pod)
 
     void ApplyCapabilities()
     {
-        if (List("AmbientCapabilities", Capability(), "a capability such as CAP_NET_BIND_SERVICE") is not { } listed) return;
+        var listed = List("AmbientCapabilities", ServiceSandbox.Capability(), "a capability such as CAP_NET_BIND_SERVICE");
+        if (listed is null || ServiceSandbox.HasPrivateUsers(unit)) return;
         string[] names = [.. listed.ToUpperInvariant().Split(' ').Select(name => name["CAP_".Length..]).Distinct()];
         foreach (var name in names) pod.AddCapability(name);
         pod.Set("Capabilities", string.Join(',', names.Select(name => $"+{name.ToLowerInvariant()}")));
@@ -78,7 +81,7 @@ sealed partial class ServiceProcess(Unit unit, UnitPod pod)
     {
         if (unit.Value(unit.Last("CPUQuota"), UnitValues.MilliCpu, "a percentage such as 50%") is { } cpu)
             UnitPod.At(pod.Container, "resources", "limits")["cpu"] = $"{cpu}m";
-        var limit = Size("MemoryMax", "MemoryLimit");
+        var limit = MemoryLimit();
         if (limit is not null) UnitPod.At(pod.Container, "resources", "limits")["memory"] = Quantity(limit.Value);
         if (((long?[])[Size("MemoryLow"), Size("MemoryMin")]).Max() is { } request)
             UnitPod.At(pod.Container, "resources", "requests")["memory"] = Quantity(Math.Min(request, limit ?? request));
@@ -86,6 +89,24 @@ sealed partial class ServiceProcess(Unit unit, UnitPod pod)
         pod.Annotations[AnnotationReader.PidsLimit] = $"{Math.Min(tasks + RunnerProcesses, MaxProcesses)}";
         if (unit.Last("TasksMax") is { Value: [.., '%'] } share && Tasks(share.Value) is not null)
             unit.Warn(share, $"counts as {tasks}, which is {share.Value} of Linux's default of {UsualPidMax} processes");
+        // Plain processes have no such limits.
+        var hasLimit = pod.Container["resources"]?["limits"] is not null
+            || unit.Last("TasksMax") is { Value: not ("infinity" or [.., '%']) };
+        if (hasLimit) pod.RequireIsolation();
+    }
+
+    /// <summary>A pod has one limit, and with it no swap.</summary>
+    long? MemoryLimit()
+    {
+        var limit = Size("MemoryMax", "MemoryLimit");
+        if (Size("MemoryHigh") is { } high && !(limit <= high))
+        {
+            unit.Warn(unit.Last("MemoryHigh")!, "counts as MemoryMax=: the unit is killed if it needs more, and not slowed down");
+            limit = high;
+        }
+        if (limit is null && unit.Last("MemorySwapMax") is { Value: not "infinity" } swap)
+            unit.Error(swap, "needs MemoryMax=, with which a unit gets no swap");
+        return limit;
     }
 
     static int? Tasks(string text) => text == "infinity" ? MaxProcesses
@@ -97,7 +118,9 @@ sealed partial class ServiceProcess(Unit unit, UnitPod pod)
         if (unit.Last(keys) is not { Value: not ("infinity" or "0") } entry) return null;
         if (UnitValues.MilliCpu(entry.Value) is not <= 1000)
             return unit.Value(entry, UnitValues.Size, "a size such as 512M, or a percentage");
-        unit.Warn(entry, "has no effect: a pod's memory is reserved before its machine is known, so write a size such as 512M");
+        const string Why = "a pod's memory is reserved before its machine is known, so write a size such as 512M";
+        if (entry.Key is "MemoryLow" or "MemoryMin" || entry.Value == "100%") unit.Warn(entry, $"has no effect: {Why}");
+        else unit.Error(entry, $"cannot be a percentage: {Why}");
         return null;
     }
 
@@ -132,8 +155,8 @@ sealed partial class ServiceProcess(Unit unit, UnitPod pod)
     [GeneratedRegex(@"\A[A-Za-z0-9_][A-Za-z0-9_.@-]*\$?\z")]
     private static partial Regex Account();
 
-    [GeneratedRegex(@"\A(CAP|cap)_[A-Za-z_]+\z")]
-    private static partial Regex Capability();
+    [GeneratedRegex(@"\A(null\z|file:/)")]
+    private static partial Regex Input();
 
     [GeneratedRegex(@"\A-?(/|~\z)")]
     private static partial Regex Directory();

@@ -19,7 +19,8 @@ sealed class Unit
             var (words, specifiers) = (1L + value.AsSpan().CountAny(' ', '\t'), value.AsSpan().Count('%'));
             budget.Spend(words * ExpansionBudget.ValueBytes + (long)specifiers * $"{name}".Length, file, at, key);
         }
-        Entries = [.. entries.Where(IsSupported)];
+        var resets = entries.Index().Where(each => each.Item.Value.Length == 0).ToLookup(each => each.Item.Key, each => each.Index);
+        Entries = [.. entries.Where((entry, index) => IsSupported(entry, isReset: resets[entry.Key].LastOrDefault() > index))];
     }
 
     public UnitName Name { get; }
@@ -81,6 +82,15 @@ sealed class Unit
            select (entry, expanded),
     ];
 
+    /// <summary>The assignments of a key whose list a leading <c>~</c> inverts.</summary>
+    public List<(UnitEntry Entry, bool IsInverted, string[] Words)> Lists(string key) => All(key).ConvertAll(ListOf);
+
+    public (UnitEntry Entry, bool IsInverted, string[] Words) ListOf(UnitEntry entry)
+    {
+        var words = Split(entry with { Value = entry.Value.TrimStart('~') }).Select(word => word.Text).Where(word => word.Length > 0);
+        return (entry, entry.Value is ['~', ..], [.. words]);
+    }
+
     /// <inheritdoc cref="Specifiers.Expand"/>
     public string? Expand(UnitEntry entry, string text, bool forRunner = false)
     {
@@ -98,16 +108,21 @@ sealed class Unit
 
     public void Warn(UnitEntry entry, string message) => diagnostics.Warn(entry.File, entry.At, entry.Key, message);
 
-    bool IsSupported(UnitEntry entry)
+    /// <summary>systemd leaves these to other programs. A misspelt key of Fleet would let the unit run anywhere.</summary>
+    static bool IsExtension(UnitEntry entry) => entry.Key is ['X', '-', ..] || entry.Section is ['X', '-', ..] and not "X-Fleet";
+
+    /// <param name="isReset">A later assignment empties it, as a drop-in can for a file that belongs to a package.</param>
+    bool IsSupported(UnitEntry entry, bool isReset)
     {
         var known = UnitKeys.Find(entry.Section, entry.Key);
         if (entry.Section == (Name.Type == UnitName.Timer ? "Service" : "Timer"))
             Warn(entry, $"has no effect: a .{Name.Type} file has no [{entry.Section}] section");
-        else if (known is null) Warn(entry, $"has no effect: it is not a known key of [{entry.Section}]");
+        else if (known is null && IsExtension(entry)) Warn(entry, $"has no effect: it is not a known key of [{entry.Section}]");
+        else if (known is null)
+            Error(entry, $"is not a known key of [{entry.Section}]: check its spelling and its section, or put X- before it");
         else if (known.Support == Support.Supported) return true;
         else if (known.Support == Support.Warning) Warn(entry, $"has no effect: {known.Note}");
-        else if (entry.Value.Length == 0 || entry.Section == "Service" && UnitValues.Boolean(entry.Value) == false)
-            Warn(entry, "has no effect: it is off already");
+        else if (UnitKeys.IsOff(entry) || isReset) Warn(entry, "has no effect: it is off already");
         else if (entry is { Key: "AppArmorProfile" or "SELinuxContext" or "SmackProcessLabel", Value: ['-', ..] })
             Warn(entry, "has no effect: this hardening is NOT enforced, which its - allows");
         else Error(entry, $"is not supported: {known.Note}");

@@ -2,18 +2,24 @@ namespace Gossip.Formats.Units;
 
 /// <summary>
 /// Turns each service, with its timer, into an application. Its objects do not depend on which other units exist: the nodes resolve
-/// references when they place and start pods. Units applied earlier only supply a missing half of such a pair, and serve for checks.
+/// references when they place and start pods. Units applied earlier only supply a missing half of such a pair, serve for checks, and
+/// show where the files are that a new unit shares with them.
 /// </summary>
 static class UnitConverter
 {
+    /// <summary>What each unit counts for its copy of the runner. That is larger, but 1,000 units must fit the budget.</summary>
+    const int RunnerBytes = 14 << 10;
+
     public static IReadOnlyList<Application> Convert(IReadOnlyList<SourceFile> files, ConvertContext context)
     {
         AppliedUnit[] applied =
             [.. context.Applied.Where(each => each.Namespace == context.Namespace).Select(AppliedUnit.Of).OfType<AppliedUnit>()];
         var pairs = Pair(files, applied, context);
+        foreach (var (service, _) in pairs) context.Budget.Spend(RunnerBytes, service.Files[0].Path, default, "");
         var known = pairs.SelectMany(pair => new[] { pair.Service.Name, pair.Timer?.Name })
             .Concat(applied.SelectMany(unit => new[] { unit.Service, unit.Timer })).ToHashSet();
-        var workloads = pairs.ConvertAll(pair => new UnitWorkload(pair.Service, pair.Timer, context.Namespace, known.Contains));
+        var workloads = pairs.ConvertAll(pair =>
+            new UnitWorkload(pair.Service, pair.Timer, context.Namespace, known.Contains, ZoneOf(pair.Timer, applied, context)));
 
         var all = applied.DistinctBy(unit => unit.Workload.Name).ToDictionary(unit => unit.Workload.Name, StringComparer.Ordinal);
         foreach (var (record, service) in workloads.Zip(pairs, (workload, pair) => (workload.Record, pair.Service)))
@@ -23,8 +29,21 @@ static class UnitConverter
             all[record.Workload.Name] = record;
         }
         foreach (var workload in workloads) CheckLinks(workload, all);
+        foreach (var workload in workloads.Where(workload => workload.Record.Data.Length > 0))
+        {
+            var pinned = Array.Find(applied, unit => unit.Service == workload.Record.Service && unit.Data.Length > 0);
+            workload.StartBeside(pinned?.Companions ?? UnitState.CompanionsOf(workload.Record, all.Values));
+        }
         return workloads.ConvertAll(workload => workload.ToApplication());
     }
+
+    /// <summary>A timer that is not applied again keeps its zone, wherever its service is applied from.</summary>
+    static string ZoneOf(Unit? timer, AppliedUnit[] applied, ConvertContext context) =>
+        timer is not null && timer.Files[0].Path == StoredPath(timer.Name)
+            ? applied.First(unit => unit.Timer == timer.Name).Zone
+            : UnitTimer.LocalZone(context.Environment);
+
+    static string StoredPath(UnitName name) => $"{name} (as applied)";
 
     static List<(Unit Service, Unit? Timer)> Pair(IReadOnlyList<SourceFile> files, AppliedUnit[] applied, ConvertContext context)
     {
@@ -50,7 +69,7 @@ static class UnitConverter
                     : null)))];
 
         Unit? Stored(UnitName name, string? text) =>
-            text is null ? null : new Unit(name, [new SourceFile($"{name} (as applied)", text)], context.Diagnostics, context.Budget);
+            text is null ? null : new Unit(name, [new SourceFile(StoredPath(name), text)], context.Diagnostics, context.Budget);
     }
 
     static void CheckLinks(UnitWorkload workload, Dictionary<string, AppliedUnit> all)

@@ -71,7 +71,7 @@ static class UnitLinks
         if (target.Type is not (UnitName.Service or UnitName.Timer))
         {
             if (isPlacement) unit.Error(entry, $"names {target}, but only services and timers run in the cluster");
-            else unit.Warn(entry, $"has no effect for {target}, which belongs to the machine");
+            else if (target.Type != "mount" || kind == After) unit.Warn(entry, $"has no effect for {target}, which belongs to the machine");
             return false;
         }
         var isOfMachine = !isPlacement

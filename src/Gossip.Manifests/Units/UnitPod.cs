@@ -11,6 +11,7 @@ sealed partial class UnitPod
 
     readonly List<string> arguments = [];
     readonly SortedDictionary<string, string> environment = new(StringComparer.Ordinal);
+    bool hasLimits;
 
     public UnitPod(UnitName name)
     {
@@ -43,6 +44,9 @@ sealed partial class UnitPod
     /// <summary>Only then does the pod carry <see cref="UnitHelpers.Reaper"/>.</summary>
     public bool Forks { get; set; }
 
+    /// <summary>Only then does the pod carry <see cref="RequiredMounts.Script"/>.</summary>
+    public bool NeedsMounts { get; set; }
+
     /// <summary>The object at a path, made if it is absent.</summary>
     public static JsonObject At(JsonObject root, params string[] path) =>
         path.Aggregate(root, (parent, key) => (JsonObject)(parent[key] ??= new JsonObject()));
@@ -54,7 +58,9 @@ sealed partial class UnitPod
     /// <summary>A setting of <see cref="UnitRunner"/>, with a percent sign as <c>%%</c>. Nothing happens for null.</summary>
     public void Set(string key, string? value)
     {
-        if (value is not null) arguments.Add($"{key}={value}");
+        if (value is null) return;
+        arguments.Add($"{key}={value}");
+        hasLimits |= UnitRunner.LimitSettings.Contains(key);
     }
 
     public void Add(ExecCommand command) =>
@@ -76,9 +82,10 @@ sealed partial class UnitPod
     {
         Container["args"] = Texts(arguments.Select(Literal));
         var checks = HasChecks ? UnitConditions.Script(ChecksVirtualization) : "";
+        if (NeedsMounts) checks = RequiredMounts.Script + checks;
         List<KeyValuePair<string, string>> own =
         [
-            new(UnitRunner.ScriptVariable, UnitRunner.Script(checks).ReplaceLineEndings("\n")),
+            new(UnitRunner.ScriptVariable, UnitRunner.Script(checks, hasLimits).ReplaceLineEndings("\n")),
             new(UnitRunner.PlannerVariable, CommandPlanner.Program.ReplaceLineEndings("\n")),
             new(UnitHelpers.ListenerVariable, UnitHelpers.Listener.ReplaceLineEndings("\n")),
         ];

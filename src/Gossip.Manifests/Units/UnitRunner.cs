@@ -12,15 +12,21 @@ static class UnitRunner
     /// <summary>In the container's working directory while the unit counts as started.</summary>
     public const string StartedFile = "started";
 
-    public const int TimedOut = 124, Skipped = 250, AssertionFailed = 251;
+    public const int TimedOut = 124, Skipped = 250, AssertionFailed = 251, StartLimitHit = 252;
+
+    /// <summary>A pod carries the code for these only if it has one.</summary>
+    public static readonly string[] LimitSettings = ["StartLimit", "Limits", "Bounding", "Filter", "NoExec"];
 
     /// <param name="checks">Runs first, and may end the unit with <c>conclude</c>.</param>
-    public static string Script(string checks) => Settings + Processes + Lifecycle + checks + Setup + Start;
+    /// <param name="hasLimits">Whether the unit has one of <see cref="LimitSettings"/>.</param>
+    public static string Script(string checks, bool hasLimits) =>
+        Settings + Processes + Lifecycle + checks + Setup + (hasLimits ? Limits : "") + Start;
 
     // Its own variables start with u_, and are not exported. Commands get the PATH that the container was given.
     const string Settings = """
         u_planner=$GOSSIP_UNIT_PLANNER u_listen=$GOSSIP_UNIT_LISTENER u_reap=$GOSSIP_UNIT_REAPER u_path=$PATH u_unit=$0
-        unset GOSSIP_UNIT_RUNNER GOSSIP_UNIT_PLANNER GOSSIP_UNIT_LISTENER GOSSIP_UNIT_REAPER NOTIFY_SOCKET
+        u_guard=$GOSSIP_UNIT_GUARD
+        unset GOSSIP_UNIT_RUNNER GOSSIP_UNIT_PLANNER GOSSIP_UNIT_LISTENER GOSSIP_UNIT_REAPER GOSSIP_UNIT_GUARD NOTIFY_SOCKET
         PATH=/usr/sbin:/usr/bin:/sbin:/bin:$PATH
         say() { printf '%s: %s\n' "$u_unit" "$1" >&2; }
         die() { say "$2"; exit "$1"; }
@@ -71,7 +77,7 @@ static class UnitRunner
         elif [ "$u_Type" = notify ] || [ -n "$u_Logs" ]; then
           trap '[ -z "$u_listener" ] || { kill "$u_listener"; wait "$u_listener"; }; [ -z "$u_sockets" ] || rm -rf "$u_sockets"' EXIT
           if [ "$u_Type" = notify ]; then
-            u_sockets=$(mktemp -d /tmp/gossip-notify.XXXXXX) || exit 238
+            u_sockets=$(mktemp -d /tmp/gossip-notify.XXXXXX 2>/dev/null || mktemp -d /dev/gossip-notify.XXXXXX) || exit 238
             export NOTIFY_SOCKET="$u_sockets/socket"
           fi
           PERL_BADLANG=0 perl -e "$u_listen" -- "$NOTIFY_SOCKET" $u_Logs >/dev/null &
@@ -82,6 +88,29 @@ static class UnitRunner
         [ -z "$u_UMask" ] || umask "$u_UMask"
         [ -z "$u_Files" ] || { ulimit -n "${u_Files#*:}" && ulimit -S -n "${u_Files%:*}"; } || ulimit -n "$(ulimit -H -n)"
         env --default-signal true 2>/dev/null && u_signals='env --default-signal'
+
+        """;
+
+    // As in systemd, a limit that cannot be raised so far becomes the highest possible. Who is not root cannot shrink the bounding set,
+    // and is kept from gaining capabilities instead.
+    const string Limits = """
+        if [ -n "$u_StartLimit" ]; then
+          u_x=$(date +%s) u_y=$(tail -n "${u_StartLimit%/*}" starts 2>/dev/null)
+          [ "$(echo "$u_y" | awk -v since=$((u_x - ${u_StartLimit#*/})) 'NF && $1 > since' | wc -l)" -lt "${u_StartLimit%/*}" ] ||
+            die 252 'has been started too often, and StartLimitBurst= forbids another start'
+          printf '%s\n' $u_y "$u_x" >starts
+        fi
+        lower() { if [ "$2" = unlimited ] || { [ "$1" != unlimited ] && [ "$1" -le "$2" ]; }; then echo "$1"; else echo "$2"; fi; }
+        for u_x in $u_Limits; do
+          u_y=${u_x#*=} u_max=$(prlimit "--${u_x%=*}" --output HARD --noheadings --raw) || die 205 'Limit settings need prlimit'
+          prlimit "--$u_x" true 2>/dev/null || u_x=${u_x%=*}=$(lower "${u_y%:*}" "$u_max"):$(lower "${u_y#*:}" "$u_max")
+          u_prlimit="${u_prlimit:-prlimit} --$u_x"
+        done
+        if [ -n "$u_Bounding" ]; then
+          if [ "$(id -u)" = 0 ]; then u_bound="--bounding-set $u_Bounding"; else u_bound=--no-new-privs; fi
+          u_setpriv="${u_setpriv:-setpriv} $u_bound"
+        fi
+        [ -z "$u_guard" ] || u_perl=$(command -v perl) || die 228 'its filter of system calls or NoExecPaths= needs perl on this machine'
 
         """;
 
@@ -104,8 +133,11 @@ static class UnitRunner
           u_plan=$(eval "awk \"\$u_planner\" $1 $2 \"\$u_path\" $u_words") || { say "$u_plan"; u_code=1; return 2; }
           [ -n "$u_plan" ] || return 1
           eval "$u_plan"
-          case $u_prefixes in *!!*) u_drop=$u_setpriv ;; *[+!]*) u_drop= ;; *) u_drop=$u_setpriv ;; esac
+          case $u_prefixes in
+            *+*) u_drop= ;; *!!*) u_drop=$u_setpriv ;; *!*) u_drop=${u_bound:+setpriv $u_bound} ;; *) u_drop=$u_setpriv ;;
+          esac
           (
+            case $u_StandardInput in file:*) exec <"${u_StandardInput#*:}" ;; esac
             [ "$u_StandardOutput" = inherit ] || redirect 1 "$u_StandardOutput"
             [ -z "$u_StandardOutput$u_StandardError" ] || redirect 2 "${u_StandardError:-inherit}"
             export GOSSIP_UNIT_COMMAND="$u_script"
@@ -114,7 +146,12 @@ static class UnitRunner
                 "$u_PIDFile" "$u_GuessMainPID" "$u_prefixes" "$u_KillSignal" "$u_KillMode" "$u_TimeoutStopSec" ;;
               *) set -- ;;
             esac
-            exec setsid $u_signals ${u_Nice:+nice -n $u_Nice} "$@" $u_drop /bin/sh -c 'eval "$GOSSIP_UNIT_COMMAND"' "$u_unit"
+            set -- "$@" ${u_Cpus:+taskset -c $u_Cpus} $u_prlimit $u_drop /bin/sh -c 'eval "$GOSSIP_UNIT_COMMAND"' "$u_unit"
+            case $u_perl:$u_prefixes in
+              :* | *:*+*) ;;
+              *) set -- "$@" /usr/bin/env PERL_BADLANG=0 "$u_perl" -e "$u_guard" -- "$u_Filter" "$u_NoExec" "$u_Runnable" ;;
+            esac
+            exec setsid $u_signals ${u_Nice:+nice -n $u_Nice} "$@"
           ) &
           u_child=$!
         }

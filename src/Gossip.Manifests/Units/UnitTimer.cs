@@ -6,6 +6,8 @@ namespace Gossip.Formats.Units;
 /// <summary>The <c>[Timer]</c> section.</summary>
 static class UnitTimer
 {
+    public const string Utc = "UTC";
+
     /// <summary>The 30th of February. A schedule is required, and a node that ignores the annotation must not use a wrong one.</summary>
     const string Never = "0 0 30 2 *";
 
@@ -25,7 +27,17 @@ static class UnitTimer
         return null;
     }
 
-    public static void ApplyTo(JsonObject cronJob, Unit timer)
+    /// <summary>The IANA name of this machine's zone, which <c>TZ</c> overrides as it does for any program.</summary>
+    public static string LocalZone(IReadOnlyDictionary<string, string> environment)
+    {
+        var named = environment.GetValueOrDefault("TZ", "").TrimStart(':');
+        var zone = TimeZoneInfo.TryFindSystemTimeZoneById(named, out var found) ? found : TimeZoneInfo.Local;
+        if (zone.BaseUtcOffset == TimeSpan.Zero && zone.GetAdjustmentRules().Length == 0) return Utc;
+        return !zone.HasIanaId && TimeZoneInfo.TryConvertWindowsIdToIanaId(zone.Id, out var iana) ? iana : zone.Id;
+    }
+
+    /// <param name="zone">For the times that name none.</param>
+    public static void ApplyTo(JsonObject cronJob, Unit timer, string zone)
     {
         var entries = timer.All("OnCalendar", "OnActiveSec", "OnBootSec", "OnStartupSec", "OnUnitActiveSec", "OnUnitInactiveSec");
         if (entries.Count == 0) timer.Error(null, "never elapses: add OnCalendar= or OnUnitActiveSec= to its [Timer] section");
@@ -39,6 +51,12 @@ static class UnitTimer
             {
                 timer.Invalid(entry, text, "a calendar event in whole seconds, such as 'daily' or 'Mon..Fri *-*-* 08:30 Europe/Berlin'");
                 continue;
+            }
+            if (zone != Utc && !calendar.NamesZone && text[0] != '@')
+            {
+                text = $"{text} {zone}";
+                if (CalendarEvent.Parse(text) is { } local) calendar = local;
+                else timer.Error(entry, $"is in this machine's time zone, whose name '{zone}' is unknown: add one such as Europe/Berlin");
             }
             if (calendar.NextAfter(DateTimeOffset.UnixEpoch) is null) timer.Warn(entry, "names a day that does not exist");
             times.Add(text);

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
+using Gossip.Core.Tables.Claims;
 using Gossip.Core.Templates;
 
 namespace Gossip.Formats.Units;
@@ -14,21 +15,31 @@ sealed class UnitWorkload
 
     readonly Unit service;
     readonly Unit? timer;
-    readonly JsonObject? policy;
+    readonly JsonObject? policy, claim;
+    readonly UnitPod pod;
+    readonly string zone;
 
     /// <param name="isKnown">Whether a unit is applied, now or earlier.</param>
-    public UnitWorkload(Unit service, Unit? timer, string @namespace, Func<UnitName, bool> isKnown)
+    /// <param name="zone">For the timer's times that name none.</param>
+    public UnitWorkload(Unit service, Unit? timer, string @namespace, Func<UnitName, bool> isKnown, string zone)
     {
+        this.zone = timer is null ? UnitTimer.Utc : zone;
         (this.service, this.timer) = (service, timer);
         Unit[] parts = timer is null ? [service] : [service, timer];
         var global = parts.Where(part => part.IsTrue("Global")).ToArray().FirstOrDefault();
         if (timer is not null) global?.Error(global.Last("Global"), "is not supported with a timer, which starts one Job for the cluster");
-        var (pod, lifecycle) = (new UnitPod(service.Name), new ServiceLifecycle(parts, global is not null));
+        pod = new UnitPod(service.Name);
+        var lifecycle = new ServiceLifecycle(parts, global is not null);
         Links = UnitLinks.Read(parts, isKnown);
         UnitConditions.ApplyTo(pod, parts);
         lifecycle.ApplyTo(pod);
         new ServiceProcess(service, pod).Apply();
-        new ServiceFiles(service, pod).Apply();
+        new ServiceSandbox(service, pod).Apply();
+        var files = new ServiceFiles(service, pod);
+        files.Apply();
+        var required = RequiredMounts.ApplyTo(pod, parts);
+        var data = global is null ? UnitState.DataAmong([.. files.Written, .. required]) : [];
+        if (data.Length > 0) claim = UnitState.Pin(pod, service.Name);
         policy = ServiceNetwork.ApplyTo(pod, service);
         new FleetPlacement(parts, Links, pod).Apply(global is not null);
         UnitLinks.ApplyTo(pod, Links);
@@ -41,18 +52,32 @@ sealed class UnitWorkload
         Record = new AppliedUnit(
             new ObjectName(Root["kind"]!.GetValue<string>(), @namespace, service.Name.ObjectName), service.Name, service.Text, timer?.Name,
             timer?.Text ?? "", UnitLinks.TargetsOf(Links, UnitLinks.After, UnitLinks.BindsTo, UnitLinks.MachineOf),
-            lifecycle.Restarts.Clean);
+            lifecycle.Restarts.Clean)
+        {
+            Data = data,
+            Zone = this.zone,
+        };
     }
 
     public JsonObject Root { get; }
 
     public List<UnitLink> Links { get; }
 
-    public AppliedUnit Record { get; }
+    public AppliedUnit Record { get; private set; }
+
+    /// <summary>A unit that chooses its machine itself means that machine's files.</summary>
+    public void StartBeside(string[] claims)
+    {
+        var choosesMachine = pod.Spec["affinity"] is not null || pod.Annotations.ContainsKey(PodRelations.ConflictsKey);
+        if (claims.Length == 0 || claim is null || choosesMachine) return;
+        pod.Annotations[ClaimBook.CompanionsAnnotation] = string.Join(',', claims);
+        Record = Record with { Companions = claims };
+    }
 
     public Application ToApplication()
     {
         var application = new Application(FileFormats.Unit, Record.Workload.Name, Record.Workload.Namespace);
+        if (claim is not null) application.Add(claim, service.Files[0].Path, new(1, 1));
         // The validation reads numbers as parsed JSON has them, whatever their width.
         application.Add(JsonNode.Parse(Root.ToJsonString())!.AsObject(), service.Files[0].Path, new(1, 1));
         if (policy is not null) application.Add(policy, service.Files[0].Path, new(1, 1));
@@ -73,7 +98,7 @@ sealed class UnitWorkload
     JsonObject Batch(JsonObject template)
     {
         var root = New("batch/v1", timer is null ? "Job" : "CronJob");
-        if (timer is not null) UnitTimer.ApplyTo(root, timer);
+        if (timer is not null) UnitTimer.ApplyTo(root, timer, zone);
         var spec = timer is null ? UnitPod.At(root, "spec") : UnitPod.At(root, "spec", "jobTemplate", "spec");
         (spec["backoffLimit"], spec["template"]) = (0, template);
         return root;

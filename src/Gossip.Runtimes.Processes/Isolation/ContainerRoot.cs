@@ -55,11 +55,12 @@ sealed class ContainerRoot(ContainerFolder folder, ImmutableArray<string> hidden
         Add(At("tmp"), "/tmp", Bind, "bind,nosuid,nodev");
         AddProgram(machine, hidden);
         Add(folder.WorkPath, folder.WorkPath, Bind, "bind");
-        var masks = volumes.MasksOf(spec);
+        bool IsOfMachine(VolumeMount mount) => MachineDirectories.Includes(mount, launch.Template);
+        var masks = volumes.MasksOf(spec, mount => IsOfMachine(mount) ? mount.Path : volumes.Source(mount));
         var parentsFirst = spec.Mounts.Index().OrderBy(each => each.Item.Path.TrimEnd('/').Count(letter => letter == '/'));
         foreach (var (index, mount) in parentsFirst)
         {
-            var source = volumes.PinnedSource(mount, volumes.PinPath(spec, index));
+            var source = IsOfMachine(mount) ? mount.Path : volumes.PinnedSource(mount, volumes.PinPath(spec, index));
             Add(source, mount.Path, Bind, (Directory.Exists(source) ? "rbind" : "bind")
                 + (volumes.IsReadOnly(mount) ? ",ro" : ""), mount.Propagation);
         }

@@ -58,6 +58,7 @@ static class IsolatedContainer
         ContainerStart asked, ContainerSpec spec, ContainerFolder folder, ProcessPod pod, Cgroup group, ProcessContext context)
     {
         spec = InlineFiles.InDirectory(spec, DirectoryOf(spec, folder));
+        spec = MachineDirectories.AddTo(spec, pod.Launch.Template, context.Hidden);
         var variables = PodEnvironment.Build(pod.Launch, asked, folder.Path, root: "");
         CleanStart.AddAliases(variables);
         string[] own = [.. OwnProgram.Resolve([Expansion.Expand(spec.Command[0], variables)])];

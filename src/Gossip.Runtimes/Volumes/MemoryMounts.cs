@@ -11,11 +11,11 @@ static class MemoryMounts
     public static bool Possible { get; } = OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess;
 
     /// <param name="size">Bytes; null for the kernel's own bound, half of the machine's memory.</param>
-    public static void Mount(string folder, int mode, long? size)
+    public static void Mount(string folder, int mode, long? size, bool isNoExec = false)
     {
         if (!Possible) return;
         var bound = size is { } most ? FormattableString.Invariant($",size={most}") : "";
-        VolumeCalls.MountMemory(folder, $"mode={Convert.ToString(mode, 8)}{bound}");
+        VolumeCalls.MountMemory(folder, $"mode={Convert.ToString(mode, 8)}{bound}", isNoExec);
     }
 
     /// <summary>No more than the pod's memory limit, as in Kubernetes. Null if nothing limits it.</summary>

@@ -60,13 +60,15 @@ sealed class PodVolumes(PodFolder folder, PodTemplate template, PodPolicy policy
                 {
                     var path = folder.VolumePath(volume.Name);
                     VolumeCalls.Unmount(path);
-                    MemoryMounts.Mount(path, owner.Mode, volume.SizeLimit?.Value);
+                    var isNoExec = ContainerAnnotations.Split(template.Annotations[VolumeOwner.NoExecKey]).Contains(volume.Name);
+                    MemoryMounts.Mount(path, owner.Mode, volume.SizeLimit?.Value, isNoExec);
                     VolumeCalls.ChangeOwner(path, owner.User, owner.Group);
                 });
     }
 
     /// <inheritdoc cref="HostPathMasks.Of"/>
-    public List<(string Path, bool IsFolder)> MasksOf(ContainerSpec container) => masks.Of(container, Source);
+    public List<(string Path, bool IsFolder)> MasksOf(ContainerSpec container, Func<VolumeMount, string>? source = null) =>
+        masks.Of(container, source ?? Source);
 
     /// <summary>For masks.</summary>
     public string EmptyDirectory()

@@ -9,6 +9,7 @@ static partial class VolumeCalls
     const string Library = "libc";
     const int Detach = 2; // MNT_DETACH: gone for everybody new, whoever has it open keeps it
     const nuint NoSetUidNoDevices = 2 | 4; // MS_NOSUID | MS_NODEV
+    const nuint NoExec = 8; // MS_NOEXEC
     const nuint BindOnly = 0x1000, AllPrivate = 0x4000 | 0x40000; // MS_BIND; MS_REC | MS_PRIVATE
     const uint Unchanged = uint.MaxValue;
 
@@ -38,8 +39,8 @@ static partial class VolumeCalls
         Throw(SystemCalls.fsync(directory), path, "fsync");
     }
 
-    public static void MountMemory(string path, string options) =>
-        Throw(Mount("gossip", path, "tmpfs", NoSetUidNoDevices, options), path, "mount tmpfs");
+    public static void MountMemory(string path, string options, bool isNoExec = false) =>
+        Throw(Mount("gossip", path, "tmpfs", NoSetUidNoDevices | (isNoExec ? NoExec : 0), options), path, "mount tmpfs");
 
     public static void MountOverlay(string path, string options) =>
         Throw(Mount("overlay", path, "overlay", 0, options), path, "mount overlayfs");

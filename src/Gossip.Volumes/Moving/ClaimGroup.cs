@@ -23,7 +23,7 @@ sealed record ClaimGroup(IReadOnlyList<ObjectView> Claims, IReadOnlyList<PodView
         let users = Pods.Where(pod => MountedBy(pod).Contains(claim.Name.Name)).ToArray()
         where users.Length > 0
             ? !users.Any(pod => Reads(pod.Template, claim.Name.Name))
-            : JsonTexts.Text(annotations, ProjectFacts.FirstNode) is not null
+            : (JsonTexts.Text(annotations, ObjectMeta.NodePath) ?? JsonTexts.Text(annotations, ProjectFacts.FirstNode)) is not null
         select claim;
 
     public static IEnumerable<string> MountedBy(PodView pod) =>

@@ -21,6 +21,9 @@ sealed record PodRelations(
         ReplacesKey = "gossip.dev/replaces", ConflictsKey = "gossip.dev/conflicts", FollowKey = "gossip.dev/follow",
         UnitNameKey = "gossip.dev/unit-name", UnitLabel = "gossip.dev/unit", NodeLabel = "kubernetes.io/hostname";
 
+    /// <summary>Names a unit's <c>hostPath</c> volume of <c>/</c>, whose directories an isolated process gets at their own paths.</summary>
+    public const string MachineRootKey = "gossip.dev/machine-root";
+
     public const int MaxNames = PodSetReader.Most, MaxNameLength = 255;
 
     public static readonly PodRelations None = new([], [], [], [], [], false);

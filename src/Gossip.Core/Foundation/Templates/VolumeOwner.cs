@@ -9,6 +9,9 @@ readonly record struct VolumeOwner(string Volume, int User, int Group, int Mode)
     /// <summary>Lists volumes in memory that are like Docker's tmpfs: each start of the container finds them empty.</summary>
     public const string TmpfsKey = "gossip.dev/tmpfs";
 
+    /// <summary>Lists the names of those among them from which no program may run.</summary>
+    public const string NoExecKey = "gossip.dev/noexec";
+
     /// <summary>Lists volumes of a ConfigMap's or Secret's files.</summary>
     public const string FilesKey = "gossip.dev/file-owners";
 

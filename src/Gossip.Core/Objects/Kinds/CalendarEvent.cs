@@ -19,6 +19,8 @@ sealed class CalendarEvent
     /// <summary>UTC unless the text names another.</summary>
     public TimeZoneInfo Zone { get; private set; } = TimeZoneInfo.Utc;
 
+    public bool NamesZone { get; private set; }
+
     /// <summary>Null if the text is not valid.</summary>
     public static CalendarEvent? Parse(string text)
     {
@@ -28,6 +30,7 @@ sealed class CalendarEvent
         if (words.Count > 1 && FindZone(words[^1]) is { } zone)
         {
             read.Zone = zone;
+            read.NamesZone = true;
             words.RemoveAt(words.Count - 1);
         }
         if (words is [['@', .. var epoch]])

@@ -26,7 +26,7 @@ sealed class Resolver(Project project, Interpolator interpolator, ConvertContext
         CheckDependencies(services);
         var root = project.Root.With("services", services).With("name", project.Root["name"].AsText(project.Name));
         foreach (var kind in (string[])["networks", "volumes", "secrets", "configs"]) root = root.With(kind, Used(kind, services));
-        return project with { Root = root };
+        return project with { Root = root, Disabled = [.. all.Fields.Keys.Except(services.Fields.Keys)] };
     }
 
     HashSet<string> Profiles()

@@ -97,7 +97,9 @@ sealed class ShortSyntax(Diagnostics diagnostics, ExpansionBudget budget)
             else if (option == "nocopy") mount = Set("volume", "nocopy", "true");
             else if (option is "z" or "Z") mount = Set("bind", "selinux", option);
             else if (option.TrimStart('r') is "private" or "shared" or "slave") mount = Set("bind", "propagation", option);
-            else diagnostics.Warn(item, $"has the option '{option}', which has no effect");
+            else if (option is "cached" or "delegated" or "consistent" or "")
+                diagnostics.Warn(item, $"has the option '{option}', which has no effect");
+            else diagnostics.Error(item, $"has the option '{option}', which is not supported: use ro, rw, nocopy or a propagation");
         }
         return [mount];
     }

@@ -67,7 +67,7 @@ sealed class Claims(Target target)
     /// <summary>See <see cref="NodePaths"/>.</summary>
     public string OfNodePath(Service service, Mount mount, string name, string path)
     {
-        var claim = New(name).WithAnnotation(ObjectMeta.BindMount, "true");
+        var claim = New(name).WithAnnotation(ObjectMeta.BindMount, "true").WithAnnotation(ObjectMeta.NodePath, "true");
         if (target.Context.Facts?.FirstNodes.GetValueOrDefault(name) is { } node)
             claim.WithAnnotation(ProjectFacts.FirstNode, node).WithAnnotation(ClaimBinding.NodeAnnotation, node);
         AddOnce(claim, mount, $"the services that mount {path} stay with its files, on");

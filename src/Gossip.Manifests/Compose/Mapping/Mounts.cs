@@ -10,6 +10,9 @@ namespace Gossip.Formats.Compose.Mapping;
 /// <summary>Everything that a service mounts.</summary>
 sealed class Mounts
 {
+    /// <summary>Those that protect the files or their users. The others only tune the connection.</summary>
+    static readonly string[] StrictNfsOptions = ["sec", "xprtsec", "noexec", "nosuid", "nodev", "sync", "noac", "port"];
+
     readonly Service service;
     readonly Target target;
     readonly ProjectStorage storage;
@@ -18,7 +21,7 @@ sealed class Mounts
     readonly HashSet<string> paths = new(StringComparer.Ordinal);
     readonly SortedSet<string> filled = new(StringComparer.Ordinal); // the volumes that start with the image's files
     readonly List<VolumeSeed> seeds = [];
-    readonly List<string> devices = [];
+    readonly List<string> devices = [], noExec = [];
     readonly List<VolumeOwner> tmpfses = [], fileOwners = [];
     readonly SortedSet<string> mountPoints = new(StringComparer.Ordinal);
 
@@ -59,6 +62,7 @@ sealed class Mounts
         (ContainerAnnotations.SeedsKey, seeds.Count == 0 ? null : string.Join('\n', seeds.Distinct())),
         (ContainerAnnotations.DevicesKey, Joined(devices)),
         (VolumeOwner.TmpfsKey, Joined(tmpfses.Select(owner => owner.ToString()))),
+        (VolumeOwner.NoExecKey, Joined(noExec)),
         (VolumeOwner.FilesKey, Joined(fileOwners.Select(owner => owner.ToString()))),
         (ClaimBook.CompanionsAnnotation, Joined(storage.Claims.GroupOf(service).Claims.Except(
             Volumes.Select(volume => volume["persistentVolumeClaim"]?["claimName"]?.ToString() ?? "")))),
@@ -107,14 +111,17 @@ sealed class Mounts
         if (options["type"].Text == "tmpfs")
         {
             diagnostics.Warn(options["type"], "gives each pod a volume of its own");
-            return InMemory(Scalars.Bytes(Option("size") ?? ""));
+            var size = Scalars.Bytes(Option("size") ?? "");
+            foreach (var flag in flags.Where(flag => flag == "noexec" || size is null && flag.Split('=')[0] == "size"))
+                ReportOption(options["o"], flag, isHint: false, ": list the path under the service's tmpfs, with a size such as 64m");
+            return InMemory(size);
         }
         HoldsData |= !mount.IsReadOnly;
         if (mount.NodePath is not null) return OnNode(mount);
         if (options["type"].Text is "nfs" or "nfs4" && options["device"].Text?.Split(':', 2) is [var host, ['/', ..] export])
         {
             foreach (var flag in flags.Select(flag => flag.Split('=')[0]).Except(["", "ro", "rw", "addr"]))
-                diagnostics.Warn(options["o"], $"has the option '{flag}', which has no effect: for mount options, use a PersistentVolume");
+                ReportOption(options["o"], flag, isHint: !StrictNfsOptions.Contains(flag), ": for mount options, use a PersistentVolume");
             return ("nfs", Map(("server", Option("addr") ?? host), ("path", export), ("readOnly", IfTrue(flags.Contains("ro"))))!);
         }
         return OfClaim(mount.IsAnonymous ? storage.Claims.OfAnonymous(service, mount) : storage.Claims.OfNamed(service, mount));
@@ -189,16 +196,24 @@ sealed class Mounts
     {
         var parts = tmpfs.Text!.Split(':', 2);
         decimal? size = null;
+        string[] options = [.. parts.Skip(1).SelectMany(list => list.Split(','))];
         var owner = new VolumeOwner("", 0, 0, VolumeOwner.AllModes);
-        foreach (var option in parts.Skip(1).SelectMany(options => options.Split(',')).Except(["rw", "exec", ""]))
+        foreach (var option in options.Except(["rw", "ro", "exec", "noexec", "nosuid", "nodev", ""]))
         {
             if (option.Split('=') is ["size", var text] && Scalars.Bytes(text) is { } bytes) size = bytes;
             else if (option.Split('=') is ["mode", var octal] && VolumeOwner.ModeOf(octal) is { } mode) owner = owner with { Mode = mode };
             else if (option.Split('=') is ["uid", var uid] && Scalars.Count(uid) is { } user) owner = owner with { User = user };
             else if (option.Split('=') is ["gid", var gid] && Scalars.Count(gid) is { } group) owner = owner with { Group = group };
-            else diagnostics.Warn(tmpfs, $"has the option '{option}', which has no effect");
+            else ReportOption(tmpfs, option, isHint: option.Split('=')[0] is not ("size" or "mode" or "uid" or "gid" or "nr_inodes"), "");
         }
-        tmpfses.Add(owner with { Volume = Add(tmpfs, parts[0], InMemory(size)) });
+        tmpfses.Add(owner with { Volume = Add(tmpfs, parts[0], InMemory(size), isReadOnly: options.Contains("ro")) });
+        if (options.Contains("noexec")) noExec.Add(tmpfses[^1].Volume);
+    }
+
+    void ReportOption(Entry at, string option, bool isHint, string remedy)
+    {
+        if (isHint) diagnostics.Warn(at, $"has the option '{option}', which has no effect{remedy}");
+        else diagnostics.Error(at, $"has the option '{option}', which is not supported{remedy}");
     }
 
     void AddFile(Entry use, string kind, string directory)

@@ -24,7 +24,7 @@ sealed class SharedPods(Target target)
     static readonly string[] ListAnnotations =
     [
         .. Gates, AnnotationReader.FillVolumes, ContainerAnnotations.DevicesKey, ClaimBook.CompanionsAnnotation, VolumeOwner.TmpfsKey,
-        VolumeOwner.FilesKey, Workload.InputsKey,
+        VolumeOwner.NoExecKey, VolumeOwner.FilesKey, Workload.InputsKey,
     ];
 
     readonly Diagnostics diagnostics = target.Diagnostics;

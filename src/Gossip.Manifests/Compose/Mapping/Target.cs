@@ -18,6 +18,7 @@ sealed class Target
         (Project, Context) = (project, context);
         var name = LabelOf(project.Name);
         Application = new Application(FileFormats.Compose, name, context.Options.Namespace ?? name);
+        Application.DisabledServices.UnionWith(project.Disabled.Select(ServiceNameOf));
         Services = [.. project.Services.Fields.Select(each => new Service(each.Key, ServiceNameOf(each.Key), name, each.Value, project))];
     }
 

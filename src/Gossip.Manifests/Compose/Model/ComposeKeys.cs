@@ -57,6 +57,30 @@ static class ComposeKeys
 
     public static ComposeKey? Find(string path) => ByPath.GetValueOrDefault(path);
 
+    /// <summary>A key that is usually a hint can ask for data, isolation or a limit with some values, which must not be ignored.</summary>
+    /// <returns>Why the value is rejected. Null for a hint.</returns>
+    public static string? WhyNoHint(ComposeKey key, Entry value) => key.Path switch
+    {
+        "services.logging" when value["driver"].Text is not (null or "" or "json-file" or "local" or "journald") =>
+            "the output is always kept on the node, and sent nowhere else, so remove the driver",
+        "services.volumes.bind.recursive" when value.Text is "disabled" or "readonly" =>
+            "mounts below the path would be shown as they are, so remove it or mount a narrower path",
+        "networks.enable_ipv4" when !value.IsTrue => "all pods are on the cluster's IPv4 network, so remove it",
+        "networks.driver_opts" or "services.networks.driver_opts" when value.Fields.FirstOrDefault(Restricts).Key is { } option =>
+            $"the network would run without {option}, so remove it. Use `internal`, or an address in `ports`, to restrict calls",
+        _ => null,
+    };
+
+    static bool Restricts(KeyValuePair<string, Entry> option) => option.Key.Split('.')[^1] switch
+    {
+        "encrypted" => option.Value.Text != "false",
+        "enable_icc" or "enable_ip_masquerade" => Scalars.Flag(option.Value.Text ?? "") != true,
+        "host_binding_ipv4" or "host_binding_ipv6" => option.Value.Text is not ("0.0.0.0" or "::"),
+        "gateway_mode_ipv4" or "gateway_mode_ipv6" => option.Value.Text != "nat",
+        "inhibit_ipv4" or "sysctls" or "trusted_host_interfaces" => true,
+        _ => false,
+    };
+
     public static string Join(string parent, string key) => parent.Length == 0 ? key : $"{parent}.{key}";
 
     static ComposeKey[] Project() =>
@@ -130,7 +154,8 @@ static class ComposeKeys
         .. Warn("services", "a container with a memory limit gets no swap", ("memswap_limit", Size), ("mem_swappiness", Count)),
         .. Yes("services", "Up to what the node may grant, and without `nice`, `rtprio` and `rttime`", ("ulimits", Named),
             ("ulimits.soft", Text), ("ulimits.hard", Text)),
-        .. Warn("services", Engine, ("oom_kill_disable", Flag), ("oom_score_adj", Number)),
+        .. Warn("services", Engine, ("oom_score_adj", Number)),
+        .. No("services", "remove it, and give the service enough memory with `mem_limit`", ("oom_kill_disable", Flag)),
         .. No("services", "remove it, or limit the service with `cpus` and `mem_limit`", ("cpuset", Text), ("cpu_count", Count),
             ("cpu_percent", Count), ("cpu_rt_period", Text), ("cpu_rt_runtime", Text), ("blkio_config", Opaque), ("storage_opt", Opaque)),
         .. No("services", "remove it, or reserve a GPU under `devices`", ("deploy.resources.reservations.generic_resources", Opaque)),

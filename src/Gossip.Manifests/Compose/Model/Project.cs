@@ -6,6 +6,9 @@ namespace Gossip.Formats.Compose.Model;
 sealed record Project(string Name, string Directory, Entry Root, IReadOnlyDictionary<string, string> Variables)
 {
     public Entry Services => Root["services"];
+
+    /// <summary>The services whose profiles are off.</summary>
+    public IReadOnlyList<string> Disabled { get; init; } = [];
 }
 
 /// <summary>The limits that docs/guides/compose.md states.</summary>

@@ -63,6 +63,24 @@ public sealed class EndedServicesTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_apply_leaves_the_services_of_other_profiles_with_all_that_they_use()
+    {
+        const string Web = "services:\n  web: { image: web }\n";
+        const string Both = Web + """
+              tools: { image: tools, profiles: [debug], networks: [back], configs: [own], ports: ['8099:80'] }
+            networks: { back: }
+            configs: { own: { content: a } }
+            """;
+        await ApplyAsync(Both, "--profile", "debug");
+
+        Assert.DoesNotContain("deleted", (await ApplyAsync(Both)).Output);
+        Assert.DoesNotMatch("created|replaced", (await ApplyAsync(Both, "--profile", "debug")).Output);
+        Assert.DoesNotContain("deleted", (await ApplyAsync(Both.Replace("image: web", "image: web2"))).Output);
+        Assert.DoesNotContain("deleted", (await node.RunAsync("rollback", "shop")).Output);
+        Assert.Contains("Deployment/shop/tools deleted", (await ApplyAsync(Web)).Output);
+    }
+
+    [Fact]
     public async Task A_second_apply_starts_a_service_that_has_ended_and_a_host_app_does_not()
     {
         const string Ending = "services:\n  done: { image: task }\n  web: { image: web }";

@@ -25,6 +25,9 @@ public class ComposeDiagnosticsTests
     [InlineData("env_file: gone.env", "services.web.env_file: names /app/gone.env")]
     [InlineData("security_opt: ['seccomp=strict.json']", "is not supported")]
     [InlineData("network_mode: 'service:vpn'", "another service of this project")]
+    [InlineData("logging: {driver: none}", "remove the driver"), InlineData("volumes: ['/srv:/d:r0']", "which is not supported")]
+    [InlineData("volumes: [{type: bind, source: /srv, target: /d, bind: {recursive: disabled}}]", "narrower path")]
+    [InlineData("tmpfs: '/a:size=5%'", "which is not supported")]
     [InlineData("restart: sometimes", "must be \"no\", always")]
     [InlineData("deploy: {placement: {constraints: [engine.labels.a==b]}}", "compare node.hostname")]
     public void An_error_has_its_file_its_line_and_a_remedy(string keys, string message)
@@ -51,6 +54,7 @@ public class ComposeDiagnosticsTests
     [InlineData("services: {a: {image: a, ports: ['80:80']}, b: {image: a, ports: ['80:81']}}", "so does the service 'a'")]
     [InlineData("services: {a: {image: a, profiles: [p]}}", "pass --profile")]
     [InlineData("include: [compose.yaml]", "remove the cycle")]
+    [InlineData("services: {a: {image: a}}\nnetworks: {default: {driver_opts: {encrypted: ''}}}", "without encrypted")]
     [InlineData("services: {}", "has no services")]
     public void A_project_that_cannot_work_is_rejected(string text, string message) =>
         Assert.Contains(Convert(text).Errors, error => error.Contains(message));
@@ -76,12 +80,12 @@ public class ComposeDiagnosticsTests
     public void A_warning_names_the_ignored_option_and_appears_once_with_its_other_lines()
     {
         var services = Enumerable.Range(0, 20).Select(i =>
-            $"  s{i}: {{image: a, volumes: ['v:/v:{(i % 2 == 0 ? "z" : "ro,Z")}'], user: $WHO, oom_score_adj: 1, oom_kill_disable: true}}");
+            $"  s{i}: {{image: a, volumes: ['v:/v:{(i % 2 == 0 ? "z" : "ro,Z")}'], user: $WHO, oom_score_adj: 1, cpu_shares: 2}}");
 
         var warnings = Convert($"services:\n{string.Join('\n', services)}\nvolumes: {{v: }}").Valid().Warnings;
 
         Assert.Equal(4, warnings.Length);
-        foreach (var option in (string[])["SELinux option z or Z", "variable WHO", ".oom_score_adj: ", ".oom_kill_disable: "])
+        foreach (var option in (string[])["SELinux option z or Z", "variable WHO", ".oom_score_adj: ", ".cpu_shares: "])
             Assert.Matches(@"\(also at lines 3, 4, .*, 17 and 4 more\)$", Assert.Single(warnings, warning => warning.Contains(option)));
     }
 
@@ -98,6 +102,29 @@ public class ComposeDiagnosticsTests
             var said = key.Support == Support.Warning ? converted.Warnings : converted.Errors;
             Assert.True(said.Any(line => line.Contains(name) && line.Contains(key.Note)), key.Path);
         }
+    }
+
+    /// <summary>A key about data, isolation or a limit takes effect or is rejected. Add one here only if it is none of these.</summary>
+    [Fact]
+    public void Only_hints_are_ignored()
+    {
+        const string Hints = """
+            version develop attach logging platform pull_refresh_after cpu_shares memswap_limit mem_swappiness oom_score_adj name
+            external_links mac_address ipv4_address ipv6_address link_local_ips interface_name driver_opts priority gw_priority ipam
+            enable_ipv4 enable_ipv6 attachable selinux consistency recursive labels delay window monitor max_failure_ratio rollback_config
+            """;
+        var ignored = ComposeKeys.All.Where(key => key.Support == Support.Warning).Select(key => key.Path.Split('.')[^1]);
+        Assert.Empty(ignored.Except(Hints.Split([' ', '\r', '\n'])));
+    }
+
+    [Fact]
+    public void A_tmpfs_keeps_its_restrictions()
+    {
+        var converted = Web("tmpfs: ['/a:noexec,nosuid,ro']").Valid();
+        var template = converted["Deployment", "web"]["spec"]!["template"]!;
+        var mount = template["spec"]!["containers"]![0]!["volumeMounts"]![0]!;
+        Assert.Equal($"{mount["name"]} true", $"{template["metadata"]!["annotations"]!["gossip.dev/noexec"]} {mount["readOnly"]}");
+        Assert.Empty(converted.Warnings);
     }
 
     /// <summary>A file whose one service uses all that it declares, with this key at its depth.</summary>

@@ -30,6 +30,10 @@ public sealed class UnitConverterTests
     [InlineData("User=a b", "user's name")]
     [InlineData("IPAddressDeny=10.0.0.0/8", "only as 'any'"), InlineData("BindPaths=a:/b", "absolute paths")]
     [InlineData("RootDirectory=/srv", "is not supported"), InlineData("StateDirectory=../etc", "relative path")]
+    [InlineData("ProtectSytem=strict", "not a known key"), InlineData("MemoryMax=50%", "cannot be a percentage")]
+    [InlineData("SystemCallFilter=~@mounts", "a set such as"), InlineData("RestrictAddressFamilies=AF_NET", "address family")]
+    [InlineData("IOWriteIOPSMax=/dev/sda 1", "is not supported"), InlineData("MemorySwapMax=0", "needs MemoryMax=")]
+    [InlineData("StandardInput=socket", "file:"), InlineData("InaccessiblePaths=/proc/a", "cannot hide"), InlineData("LimitAS=2:1", "SOFT")]
     [InlineData("just words", "is not Key=value"), InlineData("[X-Fleet", "section header"), InlineData("RemainAfterExit=2", "yes or no")]
     public void A_mistake_is_reported_with_its_line(string line, string expected)
     {
@@ -48,12 +52,12 @@ public sealed class UnitConverterTests
         Assert.Contains(expected, Assert.Single(Service($"[X-Fleet]\n{rules}").Errors));
 
     [Theory]
-    [InlineData("Restrat=always", "Restrat: has no effect"), InlineData("[Timer]\nOnCalendar=daily", "no [Timer] section")]
+    [InlineData("X-Own=always", "X-Own: has no effect"), InlineData("[Timer]\nOnCalendar=daily", "no [Timer] section")]
     [InlineData("ExecStop=/usr/bin/docker run --rm a", "outside the unit's pod"), InlineData("ExecStop=/bin/a >log", "/bin/sh -c")]
     [InlineData("[Unit]\nRequires=docker.service", "machine's own"), InlineData("[Unit]\nBindsTo=db.service", "waits for it")]
     [InlineData("[Unit]\nAfter=network.target", "belongs to the machine"), InlineData("[X-Fleet]\nConflicts=web", "matches no unit")]
-    [InlineData("MemoryMax=50%", "has no effect"), InlineData("TasksMax=99%", "counts as 32440")]
-    [InlineData("PrivateUsers=yes", "NOT enforced"), InlineData("AppArmorProfile=-web", "NOT enforced")]
+    [InlineData("MemoryLow=50%", "has no effect"), InlineData("TasksMax=99%", "counts as 32440")]
+    [InlineData("ProcSubset=all", "off already"), InlineData("AppArmorProfile=-web", "NOT enforced")]
     [InlineData("DeviceAllow=/dev/sda r", "does not have"), InlineData("ReadWritePaths=/sys/a", "has no effect for /sys/a")]
     [InlineData("[Unit]\nConditionCPUs=>1", "systemd-analyze")]
     public void What_has_no_effect_is_named(string more, string expected) =>
@@ -151,25 +155,27 @@ public sealed class UnitConverterTests
     }
 
     [Theory]
-    [InlineData("", "/etc /home /mnt /opt /root /run /srv /tmp /usr /var")]
-    [InlineData("ProtectSystem=strict\nStateDirectory=a a/b", $"{Protected} /run:ro /srv:ro /usr:ro /var:ro /var/lib/a")]
+    [InlineData("", "/dev/shm /etc /home /mnt /opt /root /run /srv /tmp /usr /var and the rest")]
+    [InlineData("ProtectSystem=strict\nStateDirectory=a a/b", $"/dev/shm {Protected} /run:ro /srv:ro /tmp:ro /usr:ro /var:ro /var/lib/a")]
     [InlineData("ProtectSystem=full\nProtectHome=yes\nPrivateTmp=1\nReadWritePaths=/data /var/a",
-        "/data /etc:ro /home:empty /mnt /opt /root:empty /run /srv /usr:ro /var /var/tmp:empty")]
+        "/data /dev/shm /etc:ro /home:empty:ro /mnt /opt /root:empty:ro /run /srv /usr:ro /var /var/tmp:empty and the rest")]
     [InlineData("ReadOnlyDirectories=/ /var/b\nReadWriteDirectories=-/var/run/a\nInaccessiblePaths=/srv/b",
-        $"{Protected} /run:ro /run/a /srv:ro /srv/b:empty:ro /usr:ro /var:ro")]
+        $"/dev/shm {Protected} /run:ro /run/a /srv:ro /srv/b:empty:ro /tmp:ro /usr:ro /var:ro")]
     [InlineData("DynamicUser=yes\nBindReadOnlyPaths=/a:/b /dev/log:/z/dev/log",
         $"/b:ro {Protected} /run:ro /srv:ro /usr:ro /var:ro /var/tmp:empty /z/dev:empty")]
     [InlineData("ProtectSystem=yes\nProtectHome=read-only\nReadOnlyPaths=/var /srv/a /b\nReadWritePaths=/var/c",
-        "/etc /home:ro /mnt /opt /root:ro /run /srv /srv/a:ro /tmp /usr:ro /var:ro /var/c")]
-    [InlineData("ProtectHome=yes\nReadOnlyPaths=/home /root/a", "/etc /home:empty /mnt /opt /root:empty /run /srv /tmp /usr /var")]
+        "/dev/shm /etc /home:ro /mnt /opt /root:ro /run /srv /srv/a:ro /tmp /usr:ro /var:ro /var/c")]
+    [InlineData("ProtectHome=yes\nReadOnlyPaths=/home /root/a",
+        "/dev/shm /etc /home:empty:ro /mnt /opt /root:empty:ro /run /srv /tmp /usr /var and the rest")]
     [InlineData("ReadWritePaths=/data\nReadOnlyPaths=/data/keys",
-        "/data /data/keys:ro /etc /home /mnt /opt /root /run /srv /tmp /usr /var")]
+        "/data /data/keys:ro /dev/shm /etc /home /mnt /opt /root /run /srv /tmp /usr /var and the rest")]
     public void A_unit_writes_to_its_machine_unless_it_asks_for_protection(string more, string expected)
     {
         var spec = Service(more)["Deployment", "web"].Template()["spec"]!;
         var container = spec["containers"]![0]!;
+        var rest = spec.Parent.Below("metadata", "annotations", "gossip.dev/machine-root") is null ? "" : " and the rest";
         Assert.Equal(expected, string.Join(' ', container["volumeMounts"]!.AsArray().Zip(spec["volumes"]!.AsArray(), (mount, volume) =>
-            $"{mount!["mountPath"]}{(volume!["emptyDir"] is null ? "" : ":empty")}{(mount["readOnly"] is null ? "" : ":ro")}")));
+            $"{mount!["mountPath"]}{(volume!["emptyDir"] is null ? "" : ":empty")}{(mount["readOnly"] is null ? "" : ":ro")}")) + rest);
         Assert.Equal(more.Length > 0, container.Below("securityContext", "readOnlyRootFilesystem") is not null);
         Assert.Equal(more.Length > 0, spec.Below("nodeSelector", "gossip.dev/process-isolation") is not null);
     }
@@ -220,14 +226,16 @@ public sealed class UnitConverterTests
     public void Every_supported_key_changes_the_objects()
     {
         string[] values = ["yes", "7", "0", "/x", "db.service", "a=b", "70%", "always", "oneshot", "mixed", "CAP_CHOWN", "null", "daily",
-            "any", "closed", "no"];
+            "any", "closed", "no", "EPERM", "AF_UNIX", "invisible", "private"];
         foreach (var key in UnitKeys.All.Where(key => key.Support == Support.Supported).Select(key => key.Key.Split('.')))
         {
-            if (key[1] is "Unit" or "DefaultInstance") continue;
+            // A memory limit implies MemorySwapMax=, which is an error without one.
+            if (key[1] is "Unit" or "DefaultInstance" or "MemorySwapMax") continue;
             var beside = key[1] switch
             {
                 "PIDFile" or "GuessMainPID" => "Type=forking\n",
                 "IPAddressAllow" => "IPAddressDeny=any\n",
+                "SystemCallErrorNumber" => "SystemCallFilter=~@mount\n",
                 var name => name.EndsWith("DirectoryMode", StringComparison.Ordinal) ? $"{name[..^"Mode".Length]}=a\n" : "",
             };
             var plain = Objects(key[0], beside);
@@ -246,6 +254,28 @@ public sealed class UnitConverterTests
             return conversion.Diagnostics.Errors.Count > 0 ? null
                 : string.Concat(conversion.Objects.Select(each => each.Root.ToJsonString()));
         }
+    }
+
+    /// <summary>SystemdTests compares the table with systemd's own list, which a pattern would satisfy unseen.</summary>
+    [Fact]
+    public void Only_hints_are_ignored_and_each_is_named()
+    {
+        var ignored = UnitKeys.All.Where(key => key.Support == Support.Warning).Select(key => key.Key).ToArray();
+        Assert.DoesNotContain(ignored, key => key.EndsWith('*'));
+        Assert.All(ignored, key => Assert.DoesNotMatch(
+            @"^Service[.](Protect|Private|Restrict|Limit|Capabilit|Allowed|SystemCall[AEF]|.*(Paths|Directory|Credential)$)", key));
+    }
+
+    [Theory]
+    [InlineData("daily", "Asia/Tokyo", "daily Asia/Tokyo"), InlineData("daily UTC", "Asia/Tokyo", "daily UTC")]
+    [InlineData("daily", "Etc/UTC", "daily"), InlineData("@1900000000", "Asia/Tokyo", "@1900000000")]
+    public void A_timer_has_the_zone_of_the_machine_that_applied_it(string time, string zone, string expected)
+    {
+        TestSystem.RequireUnix("time zone names without ICU");
+        var files = new MemoryFiles().Add("a.service", Minimal).Add("a.timer", $"[Timer]\nOnCalendar={time}");
+        var applied = Converted.Of(files, ["a.timer"], In(zone));
+        Assert.Equal(expected, applied["CronJob", "a"].Annotation("gossip.dev/calendar"));
+        Assert.Equal(expected, Convert(applied.Inventories, ("a.service", Minimal))["CronJob", "a"].Annotation("gossip.dev/calendar"));
     }
 
     [Fact]

@@ -15,7 +15,9 @@ static class UnitFiles
 
     public static Converted Convert(Inventory[] applied, params (string Name, string Text)[] files) => Converted.Of(
         files.Aggregate(new MemoryFiles(), (all, file) => all.Add(file.Name, file.Text)),
-        [.. files.Select(file => file.Name).Where(name => !name.EndsWith(".conf", StringComparison.Ordinal))], applied: applied);
+        [.. files.Select(file => file.Name).Where(name => !name.EndsWith(".conf", StringComparison.Ordinal))], In("UTC"), applied);
+
+    public static ApplicationOptions In(string zone) => new() { Environment = new Dictionary<string, string> { ["TZ"] = zone } };
 
     public static Converted Service(string more) => Convert(("web.service", Minimal + more));
 

@@ -30,10 +30,56 @@ public sealed class UnitRunnerTests : IDisposable
     [InlineData("UMask=0027\nLimitNOFILE=99:200\nExecStart=@sh name -c 'echo $0; umask; ulimit -n'", 0, "name 0027 99")]
     [InlineData("Environment=A=1 HOME=/h\nUnsetEnvironment=A\nExecStart=:sh -c 'echo ${A}$HOME'", 0, "/h")]
     [InlineData("StandardOutput=null\nExecStart=echo a", 0, "")]
+    [InlineData("LimitCPU=1min:infinity\nLimitCORE=0\nCPUAffinity=0\nExecStart=sh -c 'ulimit -t; ulimit -Hc; nproc'", 0, "60 0 1")]
+    [InlineData("StandardInput=file:/etc/passwd\nExecStart=head -c 4", 0, "root")]
+    [InlineData("ExecStart=echo a\n[Unit]\nRequires=proc.mount\nRequiresMountsFor=/absent", 0, "a")]
     public async Task Commands_run_in_the_order_of_systemd(string settings, int code, string output)
     {
         using var unit = Start(settings);
         Assert.Equal((code, output), await EndAsync(unit));
+    }
+
+    /// <summary>The script prints the error of a call, or 0.</summary>
+    [Theory]
+    [InlineData("SystemCallFilter=@system-service\nSystemCallFilter=~@privileged @resources", "mkdir 'a'", 0, "0")]
+    [InlineData("SystemCallFilter=@system-service\nSystemCallFilter=~@resources", "setpriority 0, 0, 5", 159, "")]
+    [InlineData("SystemCallFilter=~mkdir mkdirat\nSystemCallErrorNumber=EROFS", "mkdir 'a'", 0, "30")]
+    [InlineData("SystemCallFilter=~mkdir:EIO mkdirat:5\nExecStartPre=+mkdir b", "mkdir 'a'", 0, "5")]
+    [InlineData("RestrictAddressFamilies=AF_UNIX AF_INET6", "socket my $s, 2, 1, 0", 0, "97")]
+    [InlineData("RestrictAddressFamilies=AF_UNIX AF_INET", "socket my $s, 2, 1, 0", 0, "0")]
+    [InlineData("RestrictAddressFamilies=~AF_UNIX", "socket my $s, 1, 1, 0", 0, "97")]
+    [InlineData("RestrictSUIDSGID=yes", "chmod 04755, 'call'", 0, "1"), InlineData("RestrictSUIDSGID=yes", "chmod 0755, 'call'", 0, "0")]
+    [InlineData("RestrictNamespaces=yes", "$! = 1, !system 'unshare --user true'", 0, "1")]
+    [InlineData("LockPersonality=yes", "$! = 1, !system 'setarch -R true'", 0, "1")]
+    [InlineData("RestrictRealtime=yes\nMemoryDenyWriteExecute=yes", "!system 'chrt --batch 0 true'", 0, "0")]
+    [InlineData("NoExecPaths=/usr/bin/true", "exec '/usr/bin/true'", 0, "13")]
+    [InlineData("NoExecPaths=/\nExecPaths=/usr/bin/perl /usr/lib", "exec '/bin/sh'", 0, "13")]
+    [InlineData("NoExecPaths=/usr/bin/true", "mkdir('a') && rename 'call', 'a/call'", 0, "0")]
+    public async Task A_command_is_restricted_as_its_unit_asks(string settings, string call, int code, string output)
+    {
+        await File.WriteAllTextAsync(Path.Combine(directory.FullName, "call"), $"print do {{ {call} }} ? 0 : $! + 0");
+        using var unit = Start($"WorkingDirectory={directory.FullName}\nExecStart=perl call\n{settings}");
+        Assert.Equal((code, output), await EndAsync(unit));
+    }
+
+    [Theory]
+    [InlineData("CapabilityBoundingSet=CAP_CHOWN CAP_KILL\nCapabilityBoundingSet=~CAP_KILL", 1), InlineData("CapabilityBoundingSet=", 0)]
+    [InlineData("User=nobody\nCapabilityBoundingSet=CAP_CHOWN", 1), InlineData("PrivateUsers=yes", 0)]
+    public async Task A_command_keeps_only_the_capabilities_of_its_bounding_set(string settings, int bits)
+    {
+        Assert.SkipUnless(Environment.IsPrivilegedProcess, "only root has capabilities");
+        using var unit = Start($"ExecStart=grep CapBnd /proc/self/status\n{settings}");
+        Assert.Equal((0, $"CapBnd:\t{bits:x16}"), await EndAsync(unit));
+    }
+
+    [Fact]
+    public async Task A_start_over_the_limit_fails()
+    {
+        foreach (var expected in (int[])[0, 0, 252])
+        {
+            using var unit = Start("ExecStart=true\n[Unit]\nStartLimitBurst=2\nStartLimitIntervalSec=infinity");
+            Assert.Equal(expected, (await EndAsync(unit)).Code);
+        }
     }
 
     [Theory]
@@ -164,7 +210,7 @@ public sealed class UnitRunnerTests : IDisposable
 
     Process Start(string settings)
     {
-        var container = Convert(("a.service", $"[Service]\n{settings}")).Valid().Objects[0].Container();
+        var container = Convert(("a.service", $"[Service]\n{settings}")).Valid().Objects[^1].Container();
         var start = new ProcessStartInfo("/bin/sh", [.. container.Words("command")[1..], .. container.Words("args")])
         {
             WorkingDirectory = directory.FullName,
