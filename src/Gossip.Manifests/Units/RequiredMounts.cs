@@ -15,8 +15,11 @@ static class RequiredMounts
           [ -d "$1" ] || return 1
           [ "$(stat -Lc %d "$1")" != "$(stat -Lc %d "${u_y:-/etc}")" ] || { [ -n "$u_y" ] && mountpoint -q "$1"; }
         }
-        for u_x in $(cat /etc/fstab /etc/systemd/system/*.mount 2>/dev/null | awk '
-          sub(/^Where=/, "") { $2 = $1; $4 = "" } $1 !~ /^#/ && $2 ~ /^\/./ && $4 !~ /bind/ { sub(/\/$/, "", $2); print $2 }'); do
+        points() {
+          awk '$1 !~ /^#/ && $2 ~ /^\/./ && $4 !~ /bind/ { sub(/\/$/, "", $2); print $2 }' /etc/fstab
+          sed -n 's/^Where=//p' /etc/systemd/system/*.mount
+        } 2>/dev/null
+        for u_x in $(points); do
           for u_y in $u_MountsFor; do case $u_y/ in /etc/*) ;; "$u_x"/*) u_Mounts="$u_Mounts $u_x" ;; esac; done
         done
         u_left=90
