@@ -134,15 +134,17 @@ sealed class ChangePlan
                     $"namespace '{name.Namespace}' does not exist: create it first, or put it into the same input"));
             if ((WhyTaken(application, manifest, present, others) ?? DisabledServices.WhyNotWritable(present, application)) is { } taken)
                 diagnostics.Error(new(manifest.Source, 0, manifest.Where(manifest.Root), "", "", FaultReason.Duplicate, $"{name} {taken}"));
-            foreach (var use in UnsupportedFields.Added(name.Kind, manifest.Root, present))
-                diagnostics.Error(manifest.Fault(use.Field, FaultReason.Unsupported, use.Message) with { At = manifest.Where(use.Value) });
             var change = new PlannedChange(name, default, manifest.Root, present)
             {
                 RunsAgain = restartsEnded && application.Format == FileFormats.Compose,
                 ResetsReplicas = IsRollback || application.Format == FileFormats.Compose,
                 HasSameSource = name.Kind == "Job" && IsUnchangedUnit(application),
             };
-            Writes.Add(change with { Action = ObjectUpdate.Decide(change, matches).Action });
+            var action = ObjectUpdate.Decide(change, matches).Action;
+            var updated = action is ObjectAction.Created or ObjectAction.Recreated ? null : present;
+            foreach (var use in UnsupportedFields.Added(name.Kind, manifest.Root, updated))
+                diagnostics.Error(manifest.Fault(use.Field, FaultReason.Unsupported, use.Message) with { At = manifest.Where(use.Value) });
+            Writes.Add(change with { Action = action });
         }
         return objects.ToDictionary(each => each.application.NameOf(each.manifest), each => each.manifest);
     }
