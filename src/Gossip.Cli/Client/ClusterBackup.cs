@@ -136,6 +136,7 @@ sealed record ClusterBackup(IReadOnlyList<JsonObject> Documents)
     public static async Task<IReadOnlyList<JsonObject>> ListAsync(NodeClient node, CancellationToken cancel)
     {
         List<JsonObject> documents = [];
+        var finished = new FinishedWork();
         var pinned = await PinnedPodsAsync(node, cancel);
         HashSet<(string Group, string Plural)> saved = [];
         foreach (var (apiVersion, root) in await RootsAsync(node, cancel))
@@ -152,9 +153,9 @@ sealed record ClusterBackup(IReadOnlyList<JsonObject> Documents)
                 var isStatusData = isCustom && resources.All(other => other.Text("name") != $"{plural}/status");
                 foreach (var item in (await node.GetAsync($"{root}/{plural}", cancel)).Items("items"))
                 {
-                    if (Wanted(item.Fields(), apiVersion, kind, pinned) is not { } document) continue;
-                    if (!isCustom && kind is PodKind.Kind or JobKind.Kind && DerivedObjects.EndOf(item.Fields()) is { } end)
-                        MarkFinished(document, end);
+                    var document = Wanted(item.Fields(), apiVersion, kind, pinned);
+                    if (!isCustom) finished.Mark(kind, item.Fields(), document);
+                    if (document is null) continue;
                     if (isStatusData && item.Below("status") is { } status) document["status"] = status.DeepClone();
                     ObjectDetails.Attach(document, item.Fields(), hasStatus: isCustom && !isStatusData);
                     documents.Add(document);
@@ -186,12 +187,6 @@ sealed record ClusterBackup(IReadOnlyList<JsonObject> Documents)
                 .SelectMany(group => group.Items("versions").Prepend(group.Part("preferredVersion")))
                 .Select(version => version.Text("groupVersion")).Distinct().Select(version => (version, $"apis/{version}")),
         ];
-    }
-
-    static void MarkFinished(JsonObject document, string end)
-    {
-        var annotations = document["metadata"]!["annotations"] ??= new JsonObject();
-        annotations[FinishedMark.Key] = end;
     }
 
     /// <summary>Null for what the cluster made by itself.</summary>

@@ -81,6 +81,25 @@ public sealed class EndedServicesTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_service_that_has_ended_stays_so_through_a_restore_until_the_next_apply()
+    {
+        const string Ending = "services:\n  done: { image: task }\n  web: { image: web }";
+        await ApplyAsync(Ending, "--wait");
+        var file = Path.Combine(folder.FullName, "backup.json");
+        Assert.Equal(0, (await node.RunAsync("backup", "--to", file, "--plain", "--objects-only")).ExitCode);
+        await node.DisposeAsync();
+        var restored = new ScriptedContainers();
+        node = await ServedNode.StartAsync(configure: options => options.Runtimes.Add(_ => restored));
+
+        Assert.Equal(0, (await node.RunAsync("restore", "--from", file)).ExitCode);
+
+        await ServedNode.UntilAsync(async () => (await node.RunAsync("ps", "done")).Output.Contains("exited (0)"));
+        Assert.DoesNotContain("done", restored.Starts.Keys);
+        await ApplyAsync(Ending, "--wait");
+        Assert.Equal(1, restored.Starts["done"]);
+    }
+
+    [Fact]
     public async Task A_second_apply_starts_a_service_that_has_ended_and_a_host_app_does_not()
     {
         const string Ending = "services:\n  done: { image: task }\n  web: { image: web }";
