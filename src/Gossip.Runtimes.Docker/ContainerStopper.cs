@@ -9,6 +9,10 @@ sealed class ContainerStopper(Engine engine, EngineWatch watch, ContainerEnds en
     const int MaxSignalAttempts = 3;
     static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(200);
 
+    /// <inheritdoc cref="StopAsync"/>
+    public Task StopAllAsync(DockerPod pod, TimeSpan grace, CancellationToken cancel) =>
+        Task.WhenAll(pod.Containers().Where(one => one.End is null).Select(one => StopAsync(pod, one, grace, cancel)));
+
     /// <summary>Sends the stop signal, kills after the grace period, and returns when the end was reported.</summary>
     /// <exception cref="EngineFault">The container may still run.</exception>
     public async Task StopAsync(DockerPod pod, DockerContainer container, TimeSpan grace, CancellationToken cancel)

@@ -22,6 +22,12 @@ sealed class DockerContainer(string name, int attempt, string id)
     /// <summary>The id of its image.</summary>
     public string Image { get; set; } = "";
 
+    /// <summary>Where this attempt begins in the engine's log. Null unless the engine's container had an attempt before it.</summary>
+    public WallTime? LogStart { get; init; }
+
+    /// <summary>It ended when its pod was suspended, or before. No start is answered with that end.</summary>
+    public bool IsOfEarlierSandbox { get; set; }
+
     /// <summary>Null until it is needed.</summary>
     public LocalCgroup? Cgroup { get; set; }
 

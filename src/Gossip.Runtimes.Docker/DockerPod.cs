@@ -37,6 +37,27 @@ sealed class DockerPod(PodLaunch launch, string run, PodFolder folder, PodPolicy
     /// <summary>Being taken apart, or reported as failed: what happens to its containers now is no news.</summary>
     public bool IsEnding { get; set; }
 
+    /// <inheritdoc cref="SurvivingPod.IsSuspended"/>
+    public bool IsSuspended { get; private set; }
+
+    /// <summary>Call it once none of its containers runs.</summary>
+    public void Suspend()
+    {
+        IsEnding = true;
+        IsSuspended = true;
+        Ip = "";
+        foreach (var container in Containers()) container.IsOfEarlierSandbox = true;
+        folder.Suspend();
+    }
+
+    /// <summary>Takes over the ended containers of the suspended pod that this one continues.</summary>
+    public void Resume(DockerPod suspended)
+    {
+        lock (attempts)
+            foreach (var (name, list) in suspended.attempts) attempts[name] = [.. list];
+        folder.Resume();
+    }
+
     /// <summary>Takes in a container that it was not prepared with, or another image. A later life of the node finds it too.</summary>
     public void Follow(ContainerStart start)
     {
@@ -69,7 +90,7 @@ sealed class DockerPod(PodLaunch launch, string run, PodFolder folder, PodPolicy
         lock (attempts)
         {
             if (!attempts.TryGetValue(container.Name, out var list)) attempts[container.Name] = list = [];
-            list.RemoveAll(one => one.Attempt == container.Attempt);
+            list.RemoveAll(one => one.Attempt == container.Attempt || one.Id == container.Id);
             list.Add(container);
             list.Sort((one, other) => one.Attempt.CompareTo(other.Attempt));
             var old = list.GetRange(0, Math.Max(0, list.Count - 2));

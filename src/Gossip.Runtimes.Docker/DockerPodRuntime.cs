@@ -35,6 +35,7 @@ sealed class DockerPodRuntime : IPodRuntime, IPodStatistics, IPodSockets, IEngin
     readonly ClusterImages images;
     readonly BuiltInImage pauseImage;
     readonly LeaseWatchdog watchdog;
+    readonly PodSuspender suspender;
 
     /// <summary>Asks the engine nothing yet: one that is away is reported when the node starts.</summary>
     public DockerPodRuntime(DockerRuntimeOptions options)
@@ -50,6 +51,7 @@ sealed class DockerPodRuntime : IPodRuntime, IPodStatistics, IPodSockets, IEngin
         watchdog = new LeaseWatchdog(options, engine, labels, reports);
         watch = new EngineWatch(options, root, engine, labels, pods, reports, ends, bridges, watchdog, stop.Token);
         stopper = new ContainerStopper(engine, watch, ends, options.KillTimeout);
+        suspender = new PodSuspender(engine, labels, stopper, watchdog, bridges);
         collector = new ImageCollector(options, root, engine, pods, reports, stop.Token);
         images = new ClusterImages(engine, collector, options.Images);
         access = new PodAccess(pods, new ContainerAccess(engine));
@@ -89,7 +91,7 @@ sealed class DockerPodRuntime : IPodRuntime, IPodStatistics, IPodSockets, IEngin
     public async Task PrepareAsync(PodLaunch launch, ImmutableArray<VolumeFiles> files, CancellationToken cancel)
     {
         var run = launch.Pod;
-        if (pods.TryGetValue(run, out var known))
+        if (pods.TryGetValue(run, out var known) && !known.IsSuspended)
         {
             if (known.Ip.Length > 0) reports.Report(new PodPrepared(run, known.Ip));
             else reports.Report(new PodFailed(run, "FailedCreatePodSandBox", "it is being prepared or stopped already"));
@@ -103,6 +105,7 @@ sealed class DockerPodRuntime : IPodRuntime, IPodStatistics, IPodSockets, IEngin
                 throw new VolumeError($"'{nameless.Name}' is not a valid container name");
             folder.Write(new PodFile("", launch));
             pods[run] = pod;
+            if (known is not null) await suspender.ResumeAsync(pod, known, cancel).ConfigureAwait(false);
             pod.Volumes.Create(files);
             await StartPauseAsync(pod, cancel).ConfigureAwait(false);
             folder.Write(new PodFile(pod.Ip, launch));
@@ -146,7 +149,8 @@ sealed class DockerPodRuntime : IPodRuntime, IPodStatistics, IPodSockets, IEngin
             reports.Report(NeverRan(run, name, attempt, $"the pod has no container '{name}'"));
             return;
         }
-        if (pod.Find(name) is { } last && (last.End is null || last.Attempt >= attempt))
+        var last = pod.Find(name);
+        if (last is { IsOfEarlierSandbox: false } && (last.End is null || last.Attempt >= attempt))
         {
             RepeatNews(run, last);
             return;
@@ -174,8 +178,13 @@ sealed class DockerPodRuntime : IPodRuntime, IPodStatistics, IPodSockets, IEngin
             if (!pod.Launch.Template.HostProcesses && pod.Find(spec.Target) is { End: null } target)
                 recipe.HostConfig!.PidMode = $"container:{target.Id}";
             await VolumeFiller.FillAsync(engine, pod, expanded, image, recipe, cancel).ConfigureAwait(false);
-            var id = await engine.CreateAsync(recipe, warning => Warn(pod, name, attempt, warning), cancel).ConfigureAwait(false);
-            var container = new DockerContainer(name, attempt, id) { Image = image.ID };
+            var container = await new KeptContainers(engine).TryReuseAsync(pod, last, attempt, image.ID, cancel).ConfigureAwait(false);
+            if (container is null)
+            {
+                await suspender.RemoveFromAsync(pod, name, attempt, cancel).ConfigureAwait(false);
+                var id = await engine.CreateAsync(recipe, warning => Warn(pod, name, attempt, warning), cancel).ConfigureAwait(false);
+                container = new DockerContainer(name, attempt, id) { Image = image.ID };
+            }
             if (new[] { spec.StopSignal, image.Config?.StopSignal }.FirstOrDefault(one => !string.IsNullOrEmpty(one)) is { } signal)
                 container.StopSignal = signal;
             try
@@ -188,6 +197,7 @@ sealed class DockerPodRuntime : IPodRuntime, IPodStatistics, IPodSockets, IEngin
             {
                 // A stop must not wait for a container whose start was never reported. It finds this one by its labels.
                 if (!container.Announced.IsCompleted) pod.Forget(container);
+                if (!container.Announced.IsCompleted && container.Id == last?.Id) pod.Put(last);
             }
         }
         catch (Exception fault) when (fault is NotStarted or VolumeError or EngineFault or IOException)
@@ -228,8 +238,7 @@ sealed class DockerPodRuntime : IPodRuntime, IPodStatistics, IPodSockets, IEngin
             pod.IsEnding = true;
             var stopped = await watch.PersistAsync(async () =>
             {
-                var running = pod.Containers().Where(container => container.End is null);
-                await Task.WhenAll(running.Select(container => stopper.StopAsync(pod, container, grace, cancel))).ConfigureAwait(false);
+                await stopper.StopAllAsync(pod, grace, cancel).ConfigureAwait(false);
                 var left = await engine.ListAsync(labels.Filter(pod.Run), cancel).ConfigureAwait(false);
                 await engine.RemoveAllAsync(left, cancel).ConfigureAwait(false);
             }, cancel).ConfigureAwait(false);
@@ -240,6 +249,11 @@ sealed class DockerPodRuntime : IPodRuntime, IPodStatistics, IPodSockets, IEngin
         }
         reports.Report(new PodStopped(run));
     }
+
+    /// <inheritdoc/>
+    public async Task<bool> TrySuspendAsync(PodRun run, TimeSpan grace, CancellationToken cancel) =>
+        pods.TryGetValue(run, out var pod) && !pod.Folder.Rests
+        && await watch.PersistAsync(() => suspender.SuspendAsync(pod, grace, cancel), cancel).ConfigureAwait(false);
 
     /// <inheritdoc/>
     public Task ReadLogsAsync(PodRun pod, string container, LogQuery query, Stream output, CancellationToken cancel) =>

@@ -109,6 +109,9 @@ sealed class Engine : IDisposable
             await Task.WhenAll(group.Select(container => RemoveAsync(container.ID, cancel))).ConfigureAwait(false);
     }
 
+    public Task KillAllAsync(IEnumerable<ContainerListResponse> containers, CancellationToken cancel) =>
+        Task.WhenAll(containers.Where(ContainerLabels.IsRunning).Select(container => SignalAsync(container.ID, "SIGKILL", cancel)));
+
     public Task StartAsync(string id, CancellationToken cancel) =>
         AskAsync(token => client.Containers.StartContainerAsync(id, new ContainerStartParameters(), token), cancel);
 

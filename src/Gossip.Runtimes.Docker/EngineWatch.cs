@@ -181,28 +181,29 @@ sealed class EngineWatch(
             await watchdog.RestoreAsync(pod, stop).ConfigureAwait(false);
     }
 
-    /// <returns>Null for a pod that has no network any more, or never had: what is left of it is removed.</returns>
+    /// <returns>Null for a pod that has neither a network nor a container: what is left of it is removed.</returns>
     async Task<SurvivingPod?> AdoptAsync(DockerPod pod, ContainerListResponse[] listed, CancellationToken cancel)
     {
         pod.IsEnding = false; // a stop that the engine did not hear is asked for again
         var pause = Array.Find(listed, one => ContainerLabels.Label(one, ContainerLabels.ContainerLabel).Length == 0);
+        var own = listed.Where(one => one != pause && !ContainerLabels.IsWatchdog(one)).OrderBy(ContainerLabels.Attempt).ToArray();
         if (pod.Ip.Length == 0 || pause is null || !ContainerLabels.IsRunning(pause) && !pod.Folder.Rests)
         {
+            if (pause is not null && own.Length > 0) return await SuspendAsync(pod, listed, own, cancel).ConfigureAwait(false);
             await engine.RemoveAllAsync(listed, cancel).ConfigureAwait(false);
             pod.Folder.Delete(options.Note);
             pods.TryRemove(pod.Launch.Pod, out _);
             return null;
         }
         pod.Pause = pause.ID;
-        foreach (var one in listed.Where(one => one != pause && !ContainerLabels.IsWatchdog(one)).OrderBy(ContainerLabels.Attempt))
+        foreach (var one in own)
         {
             if (one.State is "created" or "configured" or "initialized")
             {
                 await engine.RemoveAsync(one.ID, cancel).ConfigureAwait(false); // the start that should have followed never came
                 continue;
             }
-            var (name, attempt) = (ContainerLabels.Label(one, ContainerLabels.ContainerLabel), ContainerLabels.Attempt(one));
-            var container = pod.Find(name, attempt) ?? new DockerContainer(name, attempt, one.ID);
+            var container = ContainerOf(pod, one);
             if (container.End is null)
             {
                 var found = await engine.InspectAsync(one.ID, cancel).ConfigureAwait(false);
@@ -224,5 +225,27 @@ sealed class EngineWatch(
                     Reason = one.End?.Reason ?? "", Message = one.End?.Message ?? "",
                 }),
         ]);
+    }
+
+    /// <summary>Its network went with the machine or the engine. Its containers stay, for their logs and files.</summary>
+    async Task<SurvivingPod> SuspendAsync(
+        DockerPod pod, ContainerListResponse[] listed, ContainerListResponse[] own, CancellationToken cancel)
+    {
+        await engine.KillAllAsync(listed, cancel).ConfigureAwait(false);
+        foreach (var container in own.Select(one => ContainerOf(pod, one)))
+        {
+            container.Conclude(new ContainerEnd(ContainerEnd.KilledCode, ContainerEnd.Failed, "", RuntimeNews.Now()));
+            container.MarkEnded();
+            foreach (var old in pod.Put(container)) await engine.RemoveAsync(old.Id, cancel).ConfigureAwait(false);
+        }
+        pod.Suspend();
+        return SurvivingPod.Suspended(options.Name, pod.Launch);
+    }
+
+    static DockerContainer ContainerOf(DockerPod pod, ContainerListResponse listed)
+    {
+        var name = ContainerLabels.Label(listed, ContainerLabels.ContainerLabel);
+        var recalled = KeptContainers.Recall(pod, name, ContainerLabels.Attempt(listed), listed.ID);
+        return pod.Find(name, recalled.Attempt) ?? recalled;
     }
 }

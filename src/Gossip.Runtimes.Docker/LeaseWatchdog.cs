@@ -26,14 +26,14 @@ sealed class LeaseWatchdog(DockerRuntimeOptions options, Engine engine, Containe
     }
 
     /// <summary>Call it between creating and starting a container, so that none ever runs unwatched.</summary>
-    /// <exception cref="NotStarted">The lease has ended, or the watchdog cannot run. The container was removed.</exception>
+    /// <exception cref="NotStarted">The lease has ended, or the watchdog cannot run. A new container was removed.</exception>
     public async Task WatchAsync(DockerPod pod, DockerContainer container, CancellationToken cancel)
     {
         try
         {
             await EnsureAsync(pod, cancel).ConfigureAwait(false);
         }
-        catch (NotStarted)
+        catch (NotStarted) when (container.LogStart is null)
         {
             await engine.RemoveAsync(container.Id, cancel).ConfigureAwait(false);
             throw;

@@ -11,10 +11,19 @@ namespace Gossip.Runtimes.Docker;
 sealed class PodAccess(ConcurrentDictionary<PodRun, DockerPod> pods, ContainerAccess access)
 {
     public Task ReadLogsAsync(PodRun pod, string container, LogQuery query, Stream output, CancellationToken cancel) =>
-        AnswerAsync(() =>
+        AnswerAsync(async () =>
         {
+            if (query.Previous && Find(pod, container).LogStart is not null)
+            {
+                var path = KeptContainers.PreviousLogPath(FindPod(pod), container);
+                var copy = await File.ReadAllBytesAsync(path, cancel).ConfigureAwait(false);
+                await output.WriteAsync(StampedLog.Select(copy, query), cancel).ConfigureAwait(false);
+                return;
+            }
             var which = query.Previous ? FindPrevious(pod, container) : Find(pod, container);
-            return access.ReadLogsAsync(which.Id, query, output, cancel);
+            var isLater = query.Since?.UnixMilliseconds > which.LogStart?.UnixMilliseconds;
+            var since = isLater ? query.Since : which.LogStart ?? query.Since;
+            await access.ReadLogsAsync(which.Id, query with { Since = since }, output, cancel).ConfigureAwait(false);
         });
 
     public async Task<int> ExecAsync(

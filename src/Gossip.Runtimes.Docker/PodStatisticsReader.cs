@@ -14,7 +14,7 @@ sealed class PodStatisticsReader(ConcurrentDictionary<PodRun, DockerPod> pods, C
     public async Task<ImmutableArray<PodStatistics>> ReadAsync(CancellationToken cancel)
     {
         var read = new ConcurrentQueue<PodStatistics>();
-        var started = pods.Values.Where(pod => pod.Containers().Length > 0 && !pod.Folder.Rests);
+        var started = pods.Values.Where(pod => pod.Containers().Length > 0 && !pod.Folder.Rests && !pod.IsSuspended);
         await Parallel.ForEachAsync(
             started, new ParallelOptions { MaxDegreeOfParallelism = PodsAtOnce, CancellationToken = cancel },
             async (pod, token) => read.Enqueue(await ReadAsync(pod, token).ConfigureAwait(false))).ConfigureAwait(false);

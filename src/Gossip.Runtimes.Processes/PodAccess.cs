@@ -18,7 +18,7 @@ sealed class PodAccess(ProcessContext context, IContainerDriver driver)
 
     public async Task ReadLogsAsync(PodRun run, string container, LogQuery query, Stream output, CancellationToken cancel)
     {
-        var pod = PodOf(run);
+        var pod = context.Suspended.GetValueOrDefault(run) ?? PodOf(run);
         CheckContainer(pod, container);
         var folder = ContainerFolder.Of(pod.Folder, container);
         var (path, times) = query.Previous ? (folder.PreviousLogPath, folder.PreviousTimesPath) : (folder.LogPath, folder.TimesPath);

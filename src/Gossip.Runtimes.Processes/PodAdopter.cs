@@ -24,9 +24,11 @@ sealed class PodAdopter(ProcessContext context, PodRemover remover, ContainerLiv
             var folder = new PodFolder(path);
             if (folder.TryRead() is not { } file || PodFolder.Of(context.Root, file.Launch.Pod).Path != path)
                 await remover.ClearAsync(folder).ConfigureAwait(false);
-            else if (!folder.Rests && PodSandbox.IsIn(folder) && remover.FindSandbox(folder) is null)
-                // What its containers shared is gone: there is nothing to adopt.
-                await remover.FreeAsync(folder, file.Ip).ConfigureAwait(false);
+            else if (folder.IsSuspended || HasLostSandbox(folder))
+            {
+                await remover.SuspendAsync(file.Launch, folder, file.Ip).ConfigureAwait(false);
+                survivors.Add(SurvivingPod.Suspended(driver.Classes[0], file.Launch));
+            }
             else
                 survivors.Add(await AdoptAsync(folder, file).ConfigureAwait(false));
         }
@@ -38,9 +40,11 @@ sealed class PodAdopter(ProcessContext context, PodRemover remover, ContainerLiv
         if (context.Pods.IsEmpty) context.Groups?.RemoveEmpty();
         context.Groups?.UpdateWeight();
         context.ReportPlainPods();
-        driver.Images?.ReleaseAllBut(context.Pods.Where(pod => !pod.Value.Folder.Rests).Select(pod => pod.Key));
+        driver.Images?.ReleaseAllBut(context.Pods.Concat(context.Suspended).Where(pod => !pod.Value.Folder.Rests).Select(pod => pod.Key));
         return survivors.DrainToImmutable();
     }
+
+    bool HasLostSandbox(PodFolder folder) => !folder.Rests && PodSandbox.IsIn(folder) && remover.FindSandbox(folder) is null;
 
     /// <summary>Releases up to 0.4.0 left the default weight, with which an old pod would outweigh the new ones.</summary>
     void SetWeight(ProcessPod pod)

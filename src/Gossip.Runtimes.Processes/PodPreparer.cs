@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Runtimes.Pods;
+using Gossip.Runtimes.Processes.Containers;
 using Gossip.Runtimes.Processes.Isolation;
 using Gossip.Runtimes.Processes.Network;
 using Gossip.Runtimes.Volumes;
@@ -39,14 +40,16 @@ sealed class PodPreparer(ProcessContext context, PodRemover remover, IContainerD
                 if (pod.Sandbox is { } sandbox)
                     await DockerResolver.RedirectAsync(launch, sandbox.HolderPid, pod.Ip, context.Reports).ConfigureAwait(false);
                 pod.Volumes.Create(files);
+                if (context.Suspended.ContainsKey(run)) Resume(pod);
                 pod.HostPorts = HostPorts.Open(pod, launch.HostIp ?? context.Options.HostAddress, context.Options);
             }
             catch
             {
-                await remover.FreeAsync(folder, pod.Ip).ConfigureAwait(false);
+                await UndoAsync(launch, folder, pod.Ip).ConfigureAwait(false);
                 throw;
             }
             context.Pods[run] = pod;
+            context.Suspended.TryRemove(run, out _);
             context.Reports.Report(new PodPrepared(run, pod.Ip));
         }
         catch (Exception fault) when (fault is PrepareError or VolumeError or HostPortError or IOException or UnauthorizedAccessException)
@@ -57,6 +60,26 @@ sealed class PodPreparer(ProcessContext context, PodRemover remover, IContainerD
         {
             context.Turns.Release();
         }
+    }
+
+    static void Resume(ProcessPod pod)
+    {
+        PodLease.Forget(pod.Folder);
+        foreach (var container in pod.Launch.Template.AllContainers) ContainerFolder.Of(pod.Folder, container.Name).ForgetAttempt();
+        if (pod.Sandbox is null) PodSandbox.Forget(pod.Folder); // The node may have isolated its pods before.
+        pod.Folder.Resume();
+    }
+
+    /// <summary>A pod that cannot be resumed keeps its logs until it is stopped.</summary>
+    async Task UndoAsync(PodLaunch launch, PodFolder folder, string ip)
+    {
+        if (!context.Suspended.ContainsKey(launch.Pod))
+        {
+            await remover.FreeAsync(folder, ip).ConfigureAwait(false);
+            return;
+        }
+        await remover.SuspendAsync(launch, folder, ip).ConfigureAwait(false);
+        context.Addresses.Free(ip);
     }
 
     static string ReasonOf(Exception fault) => fault switch
@@ -86,7 +109,7 @@ sealed class PodPreparer(ProcessContext context, PodRemover remover, IContainerD
             }
             catch
             {
-                await remover.FreeAsync(folder, ip).ConfigureAwait(false);
+                await UndoAsync(launch, folder, ip).ConfigureAwait(false);
                 throw;
             }
         }

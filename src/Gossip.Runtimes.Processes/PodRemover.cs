@@ -1,3 +1,4 @@
+using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Runtimes.Pods;
 using Gossip.Runtimes.Processes.Isolation;
@@ -36,6 +37,14 @@ sealed class PodRemover(ProcessContext context)
         await EndSandboxAsync(folder, ip).ConfigureAwait(false);
         folder.Rest();
         context.Addresses.Free(ip);
+    }
+
+    /// <summary>Kills what is left of a pod and frees its mounts. Its files stay, and its address is the caller's to free.</summary>
+    public async Task SuspendAsync(PodLaunch launch, PodFolder folder, string ip)
+    {
+        await EndSandboxAsync(folder, ip).ConfigureAwait(false);
+        folder.Suspend();
+        context.Suspended[launch.Pod] = new ProcessPod(launch, "", folder, sandbox: null, context.Policy);
     }
 
     async Task EndSandboxAsync(PodFolder folder, string ip)

@@ -56,6 +56,9 @@ sealed class ProcessContext : IDisposable
     public RuntimeNews Reports { get; }
     public ConcurrentDictionary<PodRun, ProcessPod> Pods { get; } = new();
 
+    /// <summary>These have only their folders: no address, sandbox or process.</summary>
+    public ConcurrentDictionary<PodRun, ProcessPod> Suspended { get; } = new();
+
     /// <summary>
     /// What a start waits for is the kernel and small programs: more of them at once make none earlier, and hold a thread each.
     /// </summary>

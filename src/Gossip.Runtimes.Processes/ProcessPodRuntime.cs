@@ -155,7 +155,26 @@ sealed class ProcessPodRuntime : IPodRuntime, IPodStatistics, IPodSockets
             if (pod.Sandbox is null) context.ReportPlainPods();
             if (context.Pods.IsEmpty) context.Groups?.RemoveEmpty();
         }
+        if (context.Suspended.TryRemove(run, out var suspended))
+        {
+            suspended.Folder.Delete(context.Options.Note);
+            driver.Images?.Release(run);
+        }
         context.Reports.Report(new PodStopped(run));
+    }
+
+    /// <inheritdoc/>
+    public async Task<bool> TrySuspendAsync(PodRun run, TimeSpan grace, CancellationToken cancel)
+    {
+        if (!context.Pods.TryGetValue(run, out var pod) || pod.Folder.Rests) return context.Suspended.ContainsKey(run);
+        await containers.EndAsync(pod, pod.Containers(), grace, cancel).ConfigureAwait(false);
+        pod.HostPorts?.Dispose();
+        await remover.SuspendAsync(pod.Launch, pod.Folder, pod.Ip).ConfigureAwait(false);
+        context.Addresses.Free(pod.Ip);
+        context.Pods.TryRemove(run, out _);
+        if (pod.Sandbox is null) context.ReportPlainPods();
+        if (context.Pods.IsEmpty) context.Groups?.RemoveEmpty();
+        return true;
     }
 
     /// <inheritdoc/>

@@ -8,7 +8,7 @@ using Gossip.Runtimes.Pods;
 namespace Gossip.Tests.Runtimes;
 
 /// <summary>What the node decides for its containers: hidden files, OOM scores and devices.</summary>
-public abstract class PodPolicyContract : PodVolumesContract
+public abstract class PodPolicyContract : PodSuspensionContract
 {
     readonly DirectoryInfo machine = Directory.CreateTempSubdirectory("gossip-machine-");
 

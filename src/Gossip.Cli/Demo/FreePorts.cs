@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using System.Net.NetworkInformation;
 using System.Net.Sockets;
 
 namespace Gossip.Cli.Demo;
@@ -40,10 +41,10 @@ static class FreePorts
         try
         {
             using var tcp = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-            using var udp = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
             tcp.Bind(new IPEndPoint(IPAddress.Loopback, port));
-            udp.Bind(new IPEndPoint(IPAddress.Loopback, port));
-            return true;
+
+            // A UDP socket that was bound here could live on in a child process that is just starting, and keep the port.
+            return IPGlobalProperties.GetIPGlobalProperties().GetActiveUdpListeners().All(listener => listener.Port != port);
         }
         catch (SocketException)
         {

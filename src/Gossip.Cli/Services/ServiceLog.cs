@@ -46,12 +46,18 @@ sealed class ServiceLog(NodeClient node, Workload service, LogRequest request, S
     async Task<int> MergeAsync(CancellationToken cancel)
     {
         var all = await ContainersAsync(cancel);
-        var started = all.FindAll(container => container.HasStarted && (!request.Previous || container.Restarts > 0));
-        if (started.Count == 0)
-            throw service.NoPod($"no container of {service} has {(request.Previous ? "restarted" : "started")}");
+        var asked = all.FindAll(container => container.HasStarted || request.Previous);
         var isComplete = true;
+        var absent = 0;
         var next = new PriorityQueue<(ContainerLog Log, IAsyncEnumerator<TimedLine> Lines), DateTimeOffset>();
-        foreach (var log in started.ConvertAll(LogOf)) await AdvanceAsync(log, log.ReadAsync(request, cancel).GetAsyncEnumerator(cancel));
+        foreach (var container in asked)
+        {
+            // Only the nodes know whether a replica had an earlier pod.
+            var log = LogOf(container);
+            var mayBeAbsent = request.Previous && container.Restarts == 0;
+            await AdvanceAsync(log, log.ReadAsync(request, cancel).GetAsyncEnumerator(cancel), mayBeAbsent);
+        }
+        if (absent == asked.Count) throw service.NoPod($"no container of {service} has {(request.Previous ? "restarted" : "started")}");
         while (next.TryDequeue(out var first, out _))
         {
             Print(first.Lines.Current);
@@ -59,11 +65,15 @@ sealed class ServiceLog(NodeClient node, Workload service, LogRequest request, S
         }
         return isComplete ? 0 : 1;
 
-        async Task AdvanceAsync(ContainerLog log, IAsyncEnumerator<TimedLine> lines)
+        async Task AdvanceAsync(ContainerLog log, IAsyncEnumerator<TimedLine> lines, bool mayBeAbsent = false)
         {
             try
             {
                 if (await lines.MoveNextAsync()) next.Enqueue((log, lines), lines.Current.Time);
+            }
+            catch (CliFailure error) when (mayBeAbsent && error.Status == System.Net.HttpStatusCode.BadRequest)
+            {
+                absent++;
             }
             catch (Exception error) when (error is CliFailure or IOException or HttpRequestException)
             {

@@ -135,6 +135,7 @@ sealed class RunningNode
     {
         Metrics = metrics,
         History = usage,
+        LastLogs = runtimes.Logs?.Store,
         Readings = Readings,
         Volumes = Volumes,
         ApiUrl = async cancel => (await LookAsync(cancel).ConfigureAwait(false)).Nodes
@@ -147,6 +148,7 @@ sealed class RunningNode
         {
             Time = app.Time,
             IsInSandbox = app.Sandbox is not null,
+            Logs = folder is null ? null : new LogSaver(new LastLogs(Folder, app.Time), new PodCalls(OpenSessionAsync), app.Time, note),
         };
 
     WorkRunner CreateRunner() => new(Name, app, meter)

@@ -49,6 +49,9 @@ sealed partial class RuntimeHost : IAsyncDisposable
     /// <summary>Nothing is really bound there: every port is free, and a container that has started passes its probes.</summary>
     public bool IsInSandbox { private get; init; }
 
+    /// <summary>Null on a node without files.</summary>
+    public LogSaver? Logs { get; init; }
+
     Now Now => Loop.Clocks.Read(Time);
 
     /// <summary>Asks every runtime what survived this node's last life, and reports it: the first report that the core gets.</summary>
@@ -71,6 +74,7 @@ sealed partial class RuntimeHost : IAsyncDisposable
         var engines = runtimes.Where(runtime => runtime.Classes.Contains(RuntimeNames.Containers, StringComparer.Ordinal)).ToArray();
         if (engines.Length > 0) _ = TellImagesAsync(engines);
         foreach (var runtime in runtimes) _ = MeasureAsync(runtime);
+        if (Logs is not null) _ = Task.Run(() => Logs.SweepAsync(stop.Token), CancellationToken.None);
     }
 
     /// <summary>
@@ -153,7 +157,7 @@ sealed partial class RuntimeHost : IAsyncDisposable
             var beforeStop = lane.BeforeStop;
             Task Begin(Task before) => PerformAfterAsync(before, command, beforeStop);
             var task = container is null ? lane.AddForAll(Begin) : lane.AddFor(container, Begin);
-            if (command is StopPod)
+            if (command is StopPod { KeepsFiles: false })
                 _ = task.ContinueWith(
                     _ => Forget(command.Pod, task), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously,
                     TaskScheduler.Default);
@@ -201,7 +205,7 @@ sealed partial class RuntimeHost : IAsyncDisposable
     void TakeOver(SurvivingPod pod)
     {
         LaneOf(pod.Launch.Pod, pod.Runtime);
-        if (!IsInSandbox) ports.Restore(pod.Launch.Pod, FreePortAnnotation.ChosenIn(pod.Launch.Template));
+        if (!IsInSandbox && !pod.IsSuspended) ports.Restore(pod.Launch.Pod, FreePortAnnotation.ChosenIn(pod.Launch.Template));
     }
 
     bool TryReservePorts(PreparePod prepare) =>
@@ -248,7 +252,7 @@ sealed partial class RuntimeHost : IAsyncDisposable
                 StartContainer start => runtime.StartContainerAsync(start.Pod, start.Start, cancel.Token),
                 StopContainer one => runtime.StopContainerAsync(one.Pod, one.Container, one.Attempt, one.Grace, cancel.Token),
                 RestPod rest => runtime.RestAsync(rest.Pod, cancel.Token),
-                StopPod end => runtime.StopAsync(end.Pod, end.Grace, cancel.Token),
+                StopPod end => StopAsync(runtime, end, cancel.Token),
                 _ => throw new InvariantBroken($"no runtime does {command.GetType().Name}"),
             }).ConfigureAwait(false);
             if (command is RestPod) ports.Release(command.Pod);
@@ -261,6 +265,20 @@ sealed partial class RuntimeHost : IAsyncDisposable
             Broken(runtime.Classes[0], command.GetType().Name, fault);
             if (command is not StopPod) Answer(command.WithoutRuntime(fault.Message, Now.Wall));
         }
+    }
+
+    async Task StopAsync(IPodRuntime runtime, StopPod end, CancellationToken cancel)
+    {
+        var keepsSomething = end.KeepsFiles || end.Logs is not null;
+        var isSuspended = keepsSomething && await runtime.TrySuspendAsync(end.Pod, end.Grace, cancel).ConfigureAwait(false);
+        if (isSuspended && end.KeepsFiles)
+        {
+            reports.Report(new PodStopped(end.Pod));
+            return;
+        }
+        if (isSuspended && Logs is not null)
+            await Logs.SaveAsync(runtime, new PodPlace(end.Pod, end.Runtime), end.Logs!, cancel).ConfigureAwait(false);
+        await runtime.StopAsync(end.Pod, end.Grace, cancel).ConfigureAwait(false);
     }
 
     /// <summary>At once: a stop that takes its time must not outlive the lease unnoticed.</summary>

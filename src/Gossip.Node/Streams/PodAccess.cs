@@ -70,9 +70,22 @@ sealed class PodAccess
 
     /// <summary>Writes a container's output as it was. Followed, it ends with the container.</summary>
     /// <param name="container">Null for the only one.</param>
-    public Task ReadLogsAsync(
-        string ns, string pod, string? container, LogQuery query, Stream output, CancellationToken cancel = default) =>
-        AskAsync(ns, pod, container, (at, name) => new LogsQuestion(at, name, query), Only(output), cancel);
+    public async Task ReadLogsAsync(
+        string ns, string pod, string? container, LogQuery query, Stream output, CancellationToken cancel = default)
+    {
+        if (query.Previous && await FindLastLogAsync(ns, pod, container, cancel).ConfigureAwait(false) is { } saved)
+            await output.WriteAsync(StampedLog.Select(saved.Lines.Span, query), cancel).ConfigureAwait(false);
+        else
+            await AskAsync(ns, pod, container, (at, name) => new LogsQuestion(at, name, query), Only(output), cancel).ConfigureAwait(false);
+    }
+
+    async Task<Runtimes.LastLog?> FindLastLogAsync(string ns, string pod, string? container, CancellationToken cancel)
+    {
+        var view = await look(cancel).ConfigureAwait(false);
+        if (view.PodIndex.Resolve(ns, pod) is not { } listed) return null;
+        var found = view.PodIndex.WithContainers(listed);
+        return await new LastLogSearch(handler, calls).FindAsync(view, found, Container(found, container), cancel).ConfigureAwait(false);
+    }
 
     /// <summary>The same for a caller that knows the run and its node, and so needs no view of the cluster.</summary>
     internal Task ReadLogsAsync(Member node, LogsQuestion question, Stream output, CancellationToken cancel) => node.Id == self

@@ -5,6 +5,7 @@ using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Wire;
 using Gossip.Node.Metrics;
+using Gossip.Node.Runtimes;
 using Gossip.Node.Scaling;
 using MessagePack;
 
@@ -42,6 +43,9 @@ sealed class PodRequestHandler(
 
     /// <inheritdoc cref="Metrics"/>
     public MetricReader? Readings { get; init; }
+
+    /// <summary>Null on a node without files.</summary>
+    public LastLogs? LastLogs { get; init; }
 
     /// <summary>Asks the node. Null where there is none.</summary>
     public Func<Request, CancellationToken, Task<Reply>>? Ask { get; init; }
@@ -129,6 +133,12 @@ sealed class PodRequestHandler(
             case LogsQuestion logs:
                 await Of(logs.At).ReadLogsAsync(logs.At.Pod, logs.Container, logs.Query, console.Output, cancel).ConfigureAwait(false);
                 return 0;
+            case LastLogQuestion last:
+                await console.Output.WriteAsync(LastLogs?.Find(last.At.Pod.Pod, last.Container)?.ToBytes(), cancel).ConfigureAwait(false);
+                return 0;
+            case SaveLogQuestion save:
+                await SaveAsync(save, console.Input!, cancel).ConfigureAwait(false);
+                return 0;
             case ExecQuestion exec:
                 return await Of(exec.At).ExecAsync(exec.At.Pod, exec.Container, exec.Command, console, cancel).ConfigureAwait(false);
             case AttachQuestion attach:
@@ -185,6 +195,13 @@ sealed class PodRequestHandler(
         }
     }
 
+    async Task SaveAsync(SaveLogQuestion request, Stream input, CancellationToken cancel)
+    {
+        using var bytes = new BoundedStream(LastLog.MaxBytes);
+        await input.CopyToAsync(bytes, cancel).ConfigureAwait(false);
+        if (LastLog.Read(bytes.ToArray()) is { } log) LastLogs?.Save(request.At.Pod.Pod, request.Container, log);
+    }
+
     /// <summary>In the order of the question; empty for a pod that cannot say.</summary>
     public async Task<ImmutableArray<ImmutableArray<ContainerUsage>>> UsageAsync(UsageQuestion question, CancellationToken cancel)
     {
@@ -212,7 +229,7 @@ sealed class PodRequestHandler(
         {
             ExecQuestion exec => (exec.HasInput, exec.Terminal),
             AttachQuestion attach => (attach.HasInput, attach.Terminal),
-            ForwardQuestion or ApiTunnelQuestion => (true, false),
+            ForwardQuestion or ApiTunnelQuestion or SaveLogQuestion => (true, false),
             _ => (false, false),
         };
         var console = new PodConsole(hasInput ? session.Input : null, session.Output, session.Errors, terminal ? session.Sizes : null)

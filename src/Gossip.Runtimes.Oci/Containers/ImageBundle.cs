@@ -81,6 +81,10 @@ static class ImageBundle
         static string Text(JsonNode? value) => (string?)value ?? "";
     }
 
+    /// <summary>Whether the container's last attempt is known to have had another image than this.</summary>
+    public static bool RanOtherImage(ContainerFolder folder, UnpackedImage image) =>
+        Read(folder).ImageId is { Length: > 0 } last && last != Short(image.Id);
+
     static JsonObject Rlimit(Ulimit limit) => new()
     {
         ["type"] = $"RLIMIT_{limit.Name.ToUpperInvariant()}",

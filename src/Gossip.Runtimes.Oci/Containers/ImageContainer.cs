@@ -45,12 +45,14 @@ sealed class ImageContainer(ProcessContext context, ProcessPod pod, string name)
         // The scratch directory counts as the pod's ephemeral storage. The mounted image must not, so it is elsewhere.
         var (root, scratch) = (memory.RootOf(name), $"{Folder.Path}/scratch");
         Unmount(); // the node may have died during the last start
-        Directories.Delete(scratch);
+        var keepsFiles = ContainerAnnotations.KeepsImageVolumes(pod.Launch.Template.Annotations);
+        if (keepsFiles && !ImageBundle.RanOtherImage(Folder, image)) Overlay.KeepOnlyLayer(scratch);
+        else Directories.Delete(scratch);
         Directories.Delete(State);
         OwnerOnly.CreateFolder(State);
         try
         {
-            Overlay.Mount(root, image.Layers.Select(layer => Path.Combine(image.LayerDirectory, layer)), scratch);
+            Overlay.Mount(root, image.Layers.Select(layer => Path.Combine(image.LayerDirectory, layer)), scratch, keepsFiles);
             var config = ImageBundle.Build(pod, spec, start, image, Group, root, scratch, Staging);
             if (shim is null && !spec.Terminal) ImageBundle.ShareOutput(config);
             if (ContainerAnnotations.HasInit(pod.Launch.Template.Annotations, name) && !InitProcess.TryAdd(config))

@@ -90,6 +90,12 @@ sealed class ContainerFolder(string path)
         if (File.Exists(TimesPath)) File.Move(TimesPath, PreviousTimesPath);
     }
 
+    /// <summary>For a pod that is resumed: the node's next start must not take the old attempt for one of the new sandbox.</summary>
+    public void ForgetAttempt()
+    {
+        if (File.Exists(PidPath)) File.Delete(PidPath);
+    }
+
     static string[] ReadLines(string path, out WallTime writtenAt)
     {
         writtenAt = default;

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Gossip.Runtimes.Pods;
 
 namespace Gossip.Runtimes.Processes.Containers;
 
@@ -9,7 +10,12 @@ namespace Gossip.Runtimes.Processes.Containers;
 static class PodLease
 {
     /// <summary>The file; empty for a pod that needs none.</summary>
-    public static string Of(ProcessPod pod) => pod.Launch.Template.IsSingleton ? Path.Combine(pod.Folder.Path, "lease") : "";
+    public static string Of(ProcessPod pod) => pod.Launch.Template.IsSingleton ? PathIn(pod.Folder) : "";
+
+    /// <summary>Its uptime would mean a later moment after a reboot.</summary>
+    public static void Forget(PodFolder folder) => File.Delete(PathIn(folder));
+
+    static string PathIn(PodFolder folder) => Path.Combine(folder.Path, "lease");
 
     /// <exception cref="IOException">It cannot be written.</exception>
     public static void Extend(ProcessPod pod, Func<TimeSpan> left)

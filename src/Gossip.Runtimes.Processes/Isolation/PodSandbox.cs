@@ -49,6 +49,9 @@ sealed class PodSandbox(ProcessStat holder)
     /// <summary>A folder whose pod is, or was, isolated.</summary>
     public static bool IsIn(PodFolder folder) => File.Exists(HoldPath(folder));
 
+    /// <summary>After this, <see cref="IsIn"/> is false.</summary>
+    public static void Forget(PodFolder folder) => File.Delete(HoldPath(folder));
+
     /// <summary>What the pod shares, by its type in the OCI runtime specification, and where it is to be entered.</summary>
     public IEnumerable<(string Type, string Path)> Namespaces =>
         [("network", $"/proc/{HolderPid}/ns/net"), ("ipc", $"/proc/{HolderPid}/ns/ipc"), ("uts", $"/proc/{HolderPid}/ns/uts")];

@@ -190,6 +190,10 @@ sealed class PodVolumes(PodFolder folder, PodTemplate template, PodPolicy policy
         }
         if (!PodFolder.IsName(volume.Name)) throw new VolumeError($"'{volume.Name}' is not a valid volume name");
         var path = folder.VolumePath(volume.Name);
+
+        // A suspended pod has both. Its own files stay as it left them, and the cluster's may not have reached the disk.
+        if (volume is EmptyDirVolume { InMemory: false } && Directory.Exists(path)) return;
+        if (volume is FilesVolume) Directories.Delete(path);
         OwnerOnly.CreateFolder(path);
         if (volume is ClaimVolume claim)
         {

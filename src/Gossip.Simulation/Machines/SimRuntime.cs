@@ -18,10 +18,14 @@ internal sealed class SimRuntime(SimNode node, RandomStream random, Sometimes so
 
     readonly Dictionary<PodRun, SimPod> pods = [];
     readonly Dictionary<PodRun, TimeSpan> busyUntil = [];
+    readonly Dictionary<PodRun, SurvivingPod> suspended = [];
     int addresses, listings;
 
     /// <summary>In the order in which they were prepared.</summary>
     public IReadOnlyDictionary<PodRun, SimPod> Pods => pods;
+
+    /// <summary>The pods of which only the files are on the machine.</summary>
+    public IReadOnlyCollection<PodRun> Suspended => suspended.Keys;
 
     public RuntimeFaults Faults { get; set; } = RuntimeFaults.None;
 
@@ -91,6 +95,7 @@ internal sealed class SimRuntime(SimNode node, RandomStream random, Sometimes so
     public void LosePower()
     {
         if (pods.Count > 0) sometimes.Count("a machine is lost with its pods");
+        foreach (var pod in pods.Values) Suspend(pod);
         pods.Clear();
         IsLost = false; // it is back when the machine is
     }
@@ -119,7 +124,10 @@ internal sealed class SimRuntime(SimNode node, RandomStream random, Sometimes so
 
     RuntimeLost Lost() => new(RuntimeNames.Process, Why) { Classes = node.Config.Card.Runtimes };
 
-    IEnumerable<SurvivingPod> All() => pods.Values.Select(pod => new SurvivingPod(pod.Runtime, pod.Launch, pod.Ip, [.. pod.Containers]));
+    IEnumerable<SurvivingPod> All() =>
+        pods.Values.Select(pod => new SurvivingPod(pod.Runtime, pod.Launch, pod.Ip, [.. pod.Containers])).Concat(suspended.Values);
+
+    void Suspend(SimPod pod) => suspended[pod.Launch.Pod] = SurvivingPod.Suspended(pod.Runtime, pod.Launch);
 
     void Prepare(PreparePod prepare)
     {
@@ -142,6 +150,7 @@ internal sealed class SimRuntime(SimNode node, RandomStream random, Sometimes so
         }
         if (!pods.TryGetValue(prepare.Pod, out var pod))
         {
+            suspended.Remove(prepare.Pod);
             addresses++;
             var ip = Ipv4Range.TryParse(prepare.Launch.Range)?[addresses % 250 + 2].ToString()
                 ?? string.Create(CultureInfo.InvariantCulture, $"127.{node.Index / 250 + 1}.{node.Index % 250}.{addresses % 250 + 1}");
@@ -254,7 +263,8 @@ internal sealed class SimRuntime(SimNode node, RandomStream random, Sometimes so
     void Stop(StopPod stop)
     {
         if (IsLost) return;
-        pods.Remove(stop.Pod);
+        if (pods.Remove(stop.Pod, out var pod)) Suspend(pod);
+        if (!stop.KeepsFiles) suspended.Remove(stop.Pod);
         node.Report(new PodStopped(stop.Pod));
     }
 

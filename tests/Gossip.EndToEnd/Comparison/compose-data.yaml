@@ -71,8 +71,6 @@
       touch /tmp/of-process-$(cut -d' ' -f22 /proc/1/stat)
       echo "processes=$(ls /tmp | grep -c of-process)"
       stat -c '%n %a %u:%g' / /tmp /data /etc/hosts /etc/resolv.conf /etc/hostname
-  differs:
-    'web: processes': A restarted container starts from its image again
 
 - name: read-only-binds
   compose: |

@@ -27,7 +27,8 @@ public sealed class ComposeDataTests
 
     /// <summary>The container exits when it finds the file, and is healthy only while that is absent.</summary>
     const string Settings = """
-        {"Cmd": ["sh", "-c", "until test -e /tmp/crash; do sleep 0.2; done; exit 1"], "Env": ["PATH=/bin"], "StopSignal": "SIGKILL",
+        {"Cmd": ["sh", "-c", "until test -e /tmp/crash; do sleep 0.2; done; rm /tmp/crash; exit 1"],
+         "Env": ["PATH=/bin"], "StopSignal": "SIGKILL",
          "Volumes": {"/cache": {}, "/outer/inner": {}},
          "Healthcheck": {"Test": ["CMD-SHELL", "test ! -e /tmp/crash"], "Interval": 1000000000}}
         """;
@@ -73,13 +74,13 @@ public sealed class ComposeDataTests
         const string Write =
             "for file in /data/base/rows /app.db /cache/rows /outer/inner/rows; do echo two >$file; done; rm /data/.hidden";
         await InAsync("db", Write);
-        await InAsync("replicas", "echo two >/cache/rows; touch /tmp/crash");
+        await InAsync("replicas", "echo two >/cache/rows; echo own >/tmp/file; touch /tmp/crash");
         await InAsync("db", "touch /tmp/crash");
         await LocalCluster.UntilAsync("both have restarted", async () =>
             (await cluster.GetAsync(0, "api/v1/namespaces/shop/pods"))["items"]!.AsArray().Count(pod =>
                 pod!["status"]!["containerStatuses"]?[0] is { } status
                 && (int)status["restartCount"]! == 1 && (bool)status["ready"]!) == 2);
-        Assert.Equal("two", await InAsync("replicas", "cat /cache/rows"));
+        Assert.Equal("two own", await InAsync("replicas", "echo $(cat /cache/rows /tmp/file)"));
 
         await shell("echo second >conf/level; rm -r conf/old");
         Assert.Contains("filled only once", await shell("echo three >data/base/rows; echo second >site/page; VERSION=2 apply"));

@@ -343,6 +343,22 @@ public abstract class EngineContract(EngineFixture fixture) : PodPolicyContract
     }
 
     [Fact]
+    public async Task A_pod_whose_containers_ended_with_the_machine_is_suspended_and_has_its_log()
+    {
+        var launch = await RunUntilReadyAsync(Behaviour.RunsUntilAsked);
+        var log = await LogAsync(launch.Pod, "main");
+        await Runtime.DisposeAsync();
+        await Engine.Client.Containers.KillContainerAsync(await IdAsync(launch, ""), new ContainerKillParameters());
+        await RestartRuntimeAsync();
+
+        Assert.True(Assert.Single(Survivors).IsSuspended);
+        Assert.DoesNotContain(await ListAsync(launch), ContainerLabels.IsRunning);
+        await PrepareAsync(launch);
+        await StartAsync(launch, attempt: 1);
+        Assert.Equal(log, await LogAsync(launch.Pod, "main", new LogQuery(Previous: true)));
+    }
+
+    [Fact]
     public async Task An_engine_that_is_not_there_at_the_start_is_told_at_once()
     {
         var reports = new Reports();

@@ -278,7 +278,7 @@ public class IsolatedRuntimeTests : ProcessRuntimeContract
     }
 
     [Fact]
-    public async Task A_pod_whose_holder_died_with_the_node_is_no_survivor_and_leaves_nothing()
+    public async Task A_pod_whose_holder_died_with_the_node_keeps_only_its_files()
     {
         var launch = await RunUntilReadyAsync(Behaviour.RunsUntilAsked);
         var ip = (await Reports.Await<PodPrepared>()).Ip;
@@ -288,7 +288,8 @@ public class IsolatedRuntimeTests : ProcessRuntimeContract
         await UntilAsync(() => !holder.IsAlive);
         await RestartRuntimeAsync();
 
-        Assert.Empty(Survivors);
+        Assert.True(Assert.Single(Survivors).IsSuspended);
+        Assert.Equal("ready\n", await LogAsync(launch.Pod, "main"));
 
         // The holder's death ended the network namespace, and the kernel removes its devices asynchronously.
         await UntilAsync(() => !Directory.Exists($"/sys/class/net/{PodNetwork.Device(ip)}"));
@@ -298,7 +299,7 @@ public class IsolatedRuntimeTests : ProcessRuntimeContract
     }
 
     [Fact]
-    public async Task A_pulled_plug_leaves_nothing_of_isolated_pods()
+    public async Task A_pulled_plug_leaves_only_the_files_of_isolated_pods()
     {
         await RunUntilReadyAsync(Behaviour.IgnoresBeingAsked);
         var ip = (await Reports.Await<PodPrepared>()).Ip;
@@ -308,7 +309,7 @@ public class IsolatedRuntimeTests : ProcessRuntimeContract
         await UntilAsync(() => !Directory.Exists($"/sys/class/net/{PodNetwork.Device(ip)}")); // the kernel takes it away in its own time
         AssertNothingLeft(ip);
         await RestartRuntimeAsync();
-        Assert.Empty(Survivors);
+        Assert.True(Assert.Single(Survivors).IsSuspended);
     }
 
     void AssertNothingLeft(string ip)

@@ -50,6 +50,13 @@ public interface IPodRuntime : IAsyncDisposable
     /// <param name="cancel">Also when the pod is to stop sooner than within this grace: that is asked for next.</param>
     internal Task StopAsync(PodRun pod, TimeSpan grace, CancellationToken cancel);
 
+    /// <summary>
+    /// Ends all of a pod like <see cref="StopAsync"/>, but reports no <see cref="PodStopped"/>, and keeps its files on disk. Its logs can
+    /// still be read, and it goes on with those files if it is prepared again.
+    /// </summary>
+    /// <returns>False if the pod is unknown or rests, or the runtime keeps no files.</returns>
+    internal Task<bool> TrySuspendAsync(PodRun pod, TimeSpan grace, CancellationToken cancel) => Task.FromResult(false);
+
     /// <summary>Which images it has, in no order; a runtime without images has none.</summary>
     internal Task<ImmutableArray<HeldImage>> ImagesAsync(CancellationToken cancel) => Task.FromResult(ImmutableArray<HeldImage>.Empty);
 

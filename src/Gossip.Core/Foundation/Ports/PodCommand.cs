@@ -48,7 +48,24 @@ sealed record RunAction(
 /// End every container (SIGTERM, then SIGKILL to the whole group once the grace is over) and free whatever the pod
 /// held. Answered by <see cref="PodStopped"/>, also for a pod that the runtime does not know.
 /// </summary>
-sealed record StopPod(PodRun Pod, string Runtime, TimeSpan Grace) : PodCommand(Pod, Runtime);
+sealed record StopPod(PodRun Pod, string Runtime, TimeSpan Grace) : PodCommand(Pod, Runtime)
+{
+    /// <summary>The pod starts here again after the boot, so it is only suspended.</summary>
+    public bool KeepsFiles { get; init; }
+
+    /// <summary>Null if nobody could ask for its logs afterwards.</summary>
+    public LogsToSave? Logs { get; init; }
+}
+
+/// <summary>The containers whose last log outlives their pod, as the previous log of their replica.</summary>
+sealed record LogsToSave(ImmutableArray<string> Containers)
+{
+    /// <summary>A peer that gets a copy, because this machine is about to be switched off.</summary>
+    public Membership.Member? CopyTo { get; init; }
+
+    /// <summary>The pod ended with its machine or engine, at a time that only its last line tells.</summary>
+    public bool WasLost { get; init; }
+}
 
 /// <summary>All containers have ended for good: free what the pod holds, but for its logs. No answer.</summary>
 sealed record RestPod(PodRun Pod, string Runtime) : PodCommand(Pod, Runtime);

@@ -85,4 +85,10 @@ sealed record SurvivingContainer(string Name, int Attempt, WallTime StartedAt, i
 }
 
 /// <param name="Runtime">The runtime's first class.</param>
-sealed record SurvivingPod(string Runtime, PodLaunch Launch, string Ip, ImmutableArray<SurvivingContainer> Containers);
+sealed record SurvivingPod(string Runtime, PodLaunch Launch, string Ip, ImmutableArray<SurvivingContainer> Containers)
+{
+    /// <summary>Only its files and logs are left, as after a reboot. It waits to be prepared again, or stopped.</summary>
+    public bool IsSuspended { get; init; }
+
+    public static SurvivingPod Suspended(string runtime, PodLaunch launch) => new(runtime, launch, "", []) { IsSuspended = true };
+}

@@ -50,7 +50,7 @@ static class ContainerAnnotations
     public static string? DeviceAccess(Labels annotations, string volume) =>
         Split(annotations[DevicesKey]).Select(ReadDevice).FirstOrDefault(device => device?.Volume == volume)?.Access;
 
-    /// <summary>Whether the volumes that images declare last as long as the pod, and not only as long as one container.</summary>
+    /// <summary>Whether a container's own files, and the volumes that its image declares, last through its restarts.</summary>
     public static bool KeepsImageVolumes(Labels annotations) => annotations[ImageVolumesKey] == "pod";
 
     public static ImmutableArray<VolumeSeed> Seeds(Labels annotations) => [.. Lines(annotations).Select(ReadSeed).OfType<VolumeSeed>()];

@@ -117,7 +117,7 @@ sealed class PodProblems
     {
         foreach (var container in pod.Standing?.Status.Containers ?? [])
         {
-            if (container is not { Restarts: > 0, Last.ExitCode: not 0 }) continue;
+            if (container is not { Restarts: > 0, Last: { ExitCode: not 0, Reason: not PodReasons.StatusUnknown } }) continue;
             if (container.Stage == ContainerStage.Waiting) return container;
             if (container is { Stage: ContainerStage.Running, Restarts: > 1 } && now - container.Since.UnixMilliseconds < StableAfter)
                 return container;
