@@ -59,7 +59,7 @@ sealed class ContainerEnds(Engine engine, RuntimeNews reports, CancellationToken
     {
         try
         {
-            if (pod.IsEnding || pod.Pause.Length == 0 || pod.Folder.Rests) return;
+            if (pod.IsEnding || pod.Ip.Length == 0 || pod.Folder.Rests) return;
             if ((await engine.InspectAsync(pod.Pause, stop).ConfigureAwait(false)).IsRunning) return;
         }
         catch (EngineFault fault) when (!fault.IsNotFound)

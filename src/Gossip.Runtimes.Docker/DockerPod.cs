@@ -55,6 +55,7 @@ sealed class DockerPod(PodLaunch launch, string run, PodFolder folder, PodPolicy
     {
         lock (attempts)
             foreach (var (name, list) in suspended.attempts) attempts[name] = [.. list];
+        Pause = suspended.Pause;
         folder.Resume();
     }
 

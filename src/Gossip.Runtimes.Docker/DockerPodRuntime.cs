@@ -315,7 +315,8 @@ sealed class DockerPodRuntime : IPodRuntime, IPodStatistics, IPodSockets, IEngin
     {
         var network = await bridges.EnsureAsync(pod.Launch, cancel).ConfigureAwait(false);
         var recipe = Recipe.Pause(pod.Launch, pod.Run, labels, options, network, await engine.VersionAsync(cancel).ConfigureAwait(false));
-        pod.Pause = await pauseImage.CreateContainerAsync(recipe, warning => Warn(pod, "", 0, warning), cancel).ConfigureAwait(false);
+        if (pod.Pause.Length == 0)
+            pod.Pause = await pauseImage.CreateContainerAsync(recipe, warning => Warn(pod, "", 0, warning), cancel).ConfigureAwait(false);
         await engine.StartAsync(pod.Pause, cancel).ConfigureAwait(false);
         var pause = await engine.InspectAsync(pod.Pause, cancel).ConfigureAwait(false);
         pod.IsLabelled = pause.IsLabelled;

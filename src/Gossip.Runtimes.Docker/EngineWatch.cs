@@ -189,6 +189,7 @@ sealed class EngineWatch(
         var own = listed.Where(one => one != pause && !ContainerLabels.IsWatchdog(one)).OrderBy(ContainerLabels.Attempt).ToArray();
         if (pod.Ip.Length == 0 || pause is null || !ContainerLabels.IsRunning(pause) && !pod.Folder.Rests)
         {
+            pod.Pause = pause?.ID ?? "";
             if (pause is not null && own.Length > 0) return await SuspendAsync(pod, listed, own, cancel).ConfigureAwait(false);
             await engine.RemoveAllAsync(listed, cancel).ConfigureAwait(false);
             pod.Folder.Delete(options.Note);

@@ -16,7 +16,7 @@ sealed class PodSuspender(Engine engine, ContainerLabels labels, ContainerStoppe
         pod.Suspend();
     }
 
-    /// <summary>The pause container is then found by its name, and the others still name it as their network.</summary>
+    /// <summary>The pod keeps its pause container, which the others name as their network.</summary>
     public async Task ResumeAsync(DockerPod pod, DockerPod suspended, CancellationToken cancel)
     {
         var (before, now) = (suspended.Launch, pod.Launch);

@@ -57,16 +57,17 @@ public sealed class LastLogTests
     [Fact]
     public void A_scale_down_saves_the_log_on_its_node_and_a_deletion_saves_none()
     {
-        var cluster = Start(nodes: 2).Scale(0, 2).For(10.Seconds()).Scale(0, 1).For(10.Seconds());
+        var cluster = Start(nodes: 2);
+        foreach (var replicas in (int[])[2, 1]) cluster.Apply("Deployment/web", $"{{\"replicas\":{replicas}}}").For(10.Seconds());
         Assert.True(Assert.Single(stops.All).Logs is { WasLost: false, CopyTo: null });
 
-        cluster.Delete(0).For(10.Seconds());
+        cluster.DeleteUnchecked(0, "Deployment/web").For(10.Seconds());
         Assert.Equal([true, false], stops.All.Select(stop => stop.Logs is not null));
     }
 
     Cluster Start(int nodes)
     {
-        var cluster = Cluster.Of(nodes).Pods(1).For(20.Seconds());
+        var cluster = Cluster.Of(nodes).For(5.Seconds()).Apply("Deployment/web", Workloads.Spec("\"replicas\":1")).For(15.Seconds());
         cluster.World.Add(stops = new Stops(cluster.World));
         return cluster;
     }
