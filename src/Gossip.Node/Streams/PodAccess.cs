@@ -22,9 +22,6 @@ namespace Gossip.Node;
 /// </summary>
 sealed class PodAccess
 {
-    /// <summary>Like kubectl: which container is meant when there are several.</summary>
-    const string DefaultContainer = "kubectl.kubernetes.io/default-container";
-
     /// <summary>Each of them asks all others.</summary>
     const int NodesAtOnce = 16;
 
@@ -84,22 +81,20 @@ sealed class PodAccess
         var view = await look(cancel).ConfigureAwait(false);
         if (view.PodIndex.Resolve(ns, pod) is not { } listed) return null;
         var found = view.PodIndex.WithContainers(listed);
-        return await new LastLogSearch(handler, calls).FindAsync(view, found, Container(found, container), cancel).ConfigureAwait(false);
+        var name = ContainerChoice.Of(found, container);
+        return await new LastLogSearch(handler, calls).FindAsync(view, found, name, cancel).ConfigureAwait(false);
     }
 
     /// <summary>The same for a caller that knows the run and its node, and so needs no view of the cluster.</summary>
-    internal Task ReadLogsAsync(Member node, LogsQuestion question, Stream output, CancellationToken cancel) => node.Id == self
-        ? handler.PerformAsync(question, Only(output), cancel)
-        : calls.AskAsync(node.Name, node.Address, question, Only(output), cancel);
+    internal Task ReadLogsAsync(Member node, LogsQuestion question, Stream output, CancellationToken cancel) =>
+        AskAsync(node, question, output, cancel);
 
     /// <summary>Whether an emptyDir has files. True if the node does not say, as one of an earlier release cannot.</summary>
     internal async Task<bool> HasFilesAsync(Member node, FilesQuestion question, CancellationToken cancel)
     {
         try
         {
-            return 0 != await (node.Id == self
-                ? handler.PerformAsync(question, Only(Stream.Null), cancel)
-                : calls.AskAsync(node.Name, node.Address, question, Only(Stream.Null), cancel)).ConfigureAwait(false);
+            return 0 != await AskAsync(node, question, Stream.Null, cancel).ConfigureAwait(false);
         }
         catch (PodAccessException)
         {
@@ -253,8 +248,7 @@ sealed class PodAccess
         using var text = new BoundedStream(maxBytes);
         try
         {
-            if (node.Id == self) await handler.PerformAsync(question, Only(text), timeout.Token).ConfigureAwait(false);
-            else await calls.AskAsync(node.Name, node.Address, question, Only(text), timeout.Token).ConfigureAwait(false);
+            await AskAsync(node, question, text, timeout.Token).ConfigureAwait(false);
             return text.ToArray();
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
@@ -279,9 +273,7 @@ sealed class PodAccess
         using var answer = new BoundedStream(NetworkAnswer.BytesMax);
         try
         {
-            var question = new NetworkQuestion();
-            if (node.Id == self) await handler.PerformAsync(question, Only(answer), cancel).ConfigureAwait(false);
-            else await calls.AskAsync(node.Name, node.Address, question, Only(answer), cancel).ConfigureAwait(false);
+            await AskAsync(node, new NetworkQuestion(), answer, cancel).ConfigureAwait(false);
             return (node.Name, NetworkAnswer.Read(answer.ToArray()));
         }
         catch (Exception refused) when (refused is PodAccessException or MessagePackSerializationException)
@@ -295,14 +287,18 @@ sealed class PodAccess
     {
         var view = await look(cancel).ConfigureAwait(false);
         var found = Find(view, ns, pod);
-        Container(found, container);
+        ContainerChoice.Of(found, container);
         if (found.Standing!.Node != self) Address(view, found.Standing.Node);
     }
 
     Task<int> AskAsync(
         string ns, string pod, string? container, Func<PodPlace, string, PodQuestion> question, PodConsole console,
         CancellationToken cancel) =>
-        AskAsync(ns, pod, found => question(PlaceOf(found), Container(found, container)), console, cancel);
+        AskAsync(ns, pod, found => question(PlaceOf(found), ContainerChoice.Of(found, container)), console, cancel);
+
+    Task<int> AskAsync(Member node, PodQuestion question, Stream output, CancellationToken cancel) => node.Id == self
+        ? handler.PerformAsync(question, Only(output), cancel)
+        : calls.AskAsync(node.Name, node.Address, question, Only(output), cancel);
 
     internal Task RelayAsync(FarPod pod, int port, PodConsole console, bool isCounted, CancellationToken cancel) =>
         AskAsync(pod.Namespace, pod.Name, found => new ForwardQuestion(PlaceOf(found), (ushort)port), console, cancel, isCounted);
@@ -389,19 +385,6 @@ sealed class PodAccess
             : null;
 
     static PodPlace PlaceOf(PodView pod) => new(pod.Standing!.Run, pod.Template.RuntimeClass);
-
-    /// <summary>The one that was named, or the only one, or the one that the manifest calls its default.</summary>
-    static string Container(PodView pod, string? named)
-    {
-        var all = pod.Template.AllContainers.Select(container => container.Name);
-        if (!string.IsNullOrEmpty(named))
-            return pod.Template.Find(named) is not null ? named
-                : throw new PodAccessException($"pod {pod.Name} has no container {named}; it has: {string.Join(", ", all)}");
-        if (pod.Template.Annotations[DefaultContainer] is { } preferred && pod.Template.Find(preferred) is not null) return preferred;
-        return pod.Template.Containers is [var only] ? only.Name
-            : throw new PodAccessException(
-                $"pod {pod.Name} has {pod.Template.Containers.Length} containers: choose one with -c: {string.Join(", ", all)}");
-    }
 
     static PodConsole Only(Stream output) => new(null, output, Stream.Null, null);
 }
