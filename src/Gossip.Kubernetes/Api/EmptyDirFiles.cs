@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Pods.Access;
-using Gossip.Core.Tables;
 using Gossip.Core.Templates;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Kinds;

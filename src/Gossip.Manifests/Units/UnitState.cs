@@ -4,7 +4,6 @@ using Gossip.Core.Survival;
 using Gossip.Core.Tables.Claims;
 using Gossip.Formats.Compose.Lookup;
 using Gossip.Formats.Compose.Mapping;
-using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Formats.Units;
 
