@@ -57,13 +57,14 @@ let otherPages;
 
 function Page({ path }) {
   const [crash] = useErrorBoundary(error => console.error(error));
-  const [{ error = crash }, setLoaded] = useState({});
+  const [loaded, setLoaded] = useState(/** @type {{error?: Error}} */ ({}));
   useEffect(() => {
     if (otherPages) return;
     const load = () => import('./pages.js').then(pages => setLoaded(otherPages = pages), error => setLoaded({ error }));
     const timer = setTimeout(load, path.length ? 0 : 500);
     return () => clearTimeout(timer);
   }, []);
+  const error = crash ?? (path.length ? loaded.error : undefined);
   if (error) return html`<${Empty} title="This page cannot be shown">${error.message} Reload to try again.<//>`;
   return path.length ? otherPages?.pageFor(path) ?? html`<p class="loading">Loading…</p>` : html`<${MapPage} />`;
 }
