@@ -59,7 +59,7 @@ static class ComposeConverter
             if (key.Path == "services.platform" && Builds.IsBuilt(section, context)) continue; // the builder gets it
             if (ComposeKeys.WhyNoHint(key, value) is { } why) diagnostics.Error(value, $"is not supported with this value: {why}");
             else if (key.Support == Support.Warning) diagnostics.Warn(value, $"{Ignored(key, value)} no effect: {key.Note}");
-            if (key.Support == Support.Rejected && !(key.Shape == Shape.Flag && !value.IsTrue))
+            if (key.Support == Support.Rejected && !ComposeKeys.AsksForNothing(key, value))
                 diagnostics.Error(value, $"is not supported: {key.Note}");
             IEnumerable<Entry> below = key.Shape switch
             {

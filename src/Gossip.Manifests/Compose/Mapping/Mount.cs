@@ -29,7 +29,7 @@ sealed record Mount(Service Owner, Entry Entry, bool IsReadOnly)
         : null;
 
     /// <summary>The mount options of a named volume.</summary>
-    public string[] Flags => (Volume["driver_opts"]["o"].Text ?? "").Split(',');
+    public string[] Flags => (Volume["driver_opts"]["o"].Text ?? "").Split(',', StringSplitOptions.TrimEntries);
 
     /// <summary>Every service's mounts, by its key.</summary>
     public static Dictionary<string, List<Mount>> Of(Target target, ServiceImages images)
@@ -42,7 +42,7 @@ sealed record Mount(Service Owner, Entry Entry, bool IsReadOnly)
         List<Mount> Find(Service service)
         {
             if (all.TryGetValue(service.Key, out var mounts)) return mounts;
-            all[service.Key] = mounts = [.. service["volumes"].Items.Select(entry => new Mount(service, entry, entry["read_only"].IsTrue))];
+            all[service.Key] = mounts = [.. service["volumes"].Items.Select(entry => Declared(service, entry))];
             foreach (var from in service["volumes_from"].Items.Reverse())
             {
                 var parts = from.Text!.Split(':');
@@ -67,6 +67,13 @@ sealed record Mount(Service Owner, Entry Entry, bool IsReadOnly)
     /// <summary>In the container, of these mounts and of the service's <c>tmpfs</c>.</summary>
     public static string[] PathsOf(Service service, IEnumerable<Mount> mounts) =>
         [.. mounts.Select(mount => mount.Path), .. service["tmpfs"].Texts.Select(text => text.Split(':')[0])];
+
+    /// <summary>A named volume's own options can make it read-only for every service.</summary>
+    static Mount Declared(Service service, Entry entry)
+    {
+        var mount = new Mount(service, entry, entry["read_only"].IsTrue);
+        return mount.Flags.LastOrDefault(flag => flag is "ro" or "rw") == "ro" ? mount with { IsReadOnly = true } : mount;
+    }
 
     bool IsAt(string path) => Path.TrimEnd('/') == path.TrimEnd('/');
 }

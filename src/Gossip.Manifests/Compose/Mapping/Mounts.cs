@@ -13,6 +13,10 @@ sealed class Mounts
     /// <summary>Those that protect the files or their users. The others only tune the connection.</summary>
     static readonly string[] StrictNfsOptions = ["sec", "xprtsec", "noexec", "nosuid", "nodev", "sync", "noac", "port"];
 
+    /// <summary>Those that restrict a bind mount, or share the mounts below it. The others tune it at most.</summary>
+    static readonly string[] StrictBindOptions =
+        ["noexec", "nosuid", "nodev", "nosymfollow", "sync", "dirsync", "shared", "rshared", "slave", "rslave"];
+
     readonly Service service;
     readonly Target target;
     readonly ProjectStorage storage;
@@ -83,12 +87,41 @@ sealed class Mounts
         else if (mount.IsLocal) AddLocal(mount);
         else if (mount.Type == "bind") Add(entry, mount.Path, OnNode(mount), isReadOnly: mount.IsReadOnly);
         else if (mount.Type != "volume") diagnostics.Error(entry["type"], "is not supported: use volume, bind or tmpfs");
-        else if (SourceOf(mount) is { } source)
-        {
-            var name = Add(entry, mount.Path, source, entry["volume"]["subpath"].Text, mount.IsReadOnly, sharedAs: mount.Source);
-            // The image of the service that lends a volume fills it.
-            if (!entry["volume"]["nocopy"].IsTrue && !entry["volume"]["subpath"].IsSet && mount.Owner == service) filled.Add(name);
-        }
+        else if (mount.Volume["driver_opts"]["type"].Text == "tmpfs") AddTmpfsVolume(mount);
+        else if (SourceOf(mount) is { } source) AddNamed(mount, source);
+    }
+
+    string AddNamed(Mount mount, (string, JsonObject) source)
+    {
+        var settings = mount.Entry["volume"];
+        var name = Add(mount.Entry, mount.Path, source, settings["subpath"].Text, mount.IsReadOnly, sharedAs: mount.Source);
+        // The image of the service that lends a volume fills it.
+        if (!settings["nocopy"].IsTrue && !settings["subpath"].IsSet && mount.Owner == service) filled.Add(name);
+        return name;
+    }
+
+    void AddTmpfsVolume(Mount mount)
+    {
+        var options = mount.Volume["driver_opts"];
+        CheckDriver(mount.Volume);
+        diagnostics.Warn(options["type"], "gives each pod a volume of its own");
+        var (owner, size) = ReadTmpfsOptions(options["o"], mount.Flags);
+        var name = AddNamed(mount, InMemory(size));
+        if (tmpfses.Exists(known => known.Volume == name)) return;
+        tmpfses.Add(owner with { Volume = name });
+        if (mount.Flags.Contains("noexec")) noExec.Add(name);
+    }
+
+    void CheckDriver(Entry volume)
+    {
+        var options = volume["driver_opts"];
+        if (volume["driver"].Text is not (null or "local" or Claims.ReplicatedDriver))
+            diagnostics.Error(volume["driver"],
+                "is not supported: use local or replicated, or create a claim of this name and set external: true");
+        if (volume["driver"].Text == Claims.ReplicatedDriver && options.Fields.Keys.Any(key => key != "size"))
+            diagnostics.Error(options, "of a replicated volume can only give a size");
+        else if (options["device"].IsSet && options["size"].IsSet)
+            diagnostics.Error(options["size"], "cannot limit a device: remove it. For a tmpfs, write o: size=64m");
     }
 
     (string, JsonObject)? SourceOf(Mount mount)
@@ -101,23 +134,16 @@ sealed class Mounts
         }
         if (!mount.IsAnonymous && !mount.Volume.IsSet) return null;
         var options = mount.Volume["driver_opts"];
-        if (mount.Volume["driver"].Text is not (null or "local" or Claims.ReplicatedDriver))
-            diagnostics.Error(mount.Volume["driver"],
-                "is not supported: use local or replicated, or create a claim of this name and set external: true");
-        if (mount.Volume["driver"].Text == Claims.ReplicatedDriver && options.Fields.Keys.Any(key => key != "size"))
-            diagnostics.Error(options, "of a replicated volume can only give a size");
+        CheckDriver(mount.Volume);
         var flags = mount.Flags;
         string? Option(string name) => flags.FirstOrDefault(flag => flag.StartsWith($"{name}=", StringComparison.Ordinal))?.Split('=')[1];
-        if (options["type"].Text == "tmpfs")
-        {
-            diagnostics.Warn(options["type"], "gives each pod a volume of its own");
-            var size = Scalars.Bytes(Option("size") ?? "");
-            foreach (var flag in flags.Where(flag => flag == "noexec" || size is null && flag.Split('=')[0] == "size"))
-                ReportOption(options["o"], flag, isHint: false, ": list the path under the service's tmpfs, with a size such as 64m");
-            return InMemory(size);
-        }
         HoldsData |= !mount.IsReadOnly;
-        if (mount.NodePath is not null) return OnNode(mount);
+        if (mount.NodePath is not null)
+        {
+            foreach (var flag in flags.Except(["", "bind", "rbind", "ro", "rw", "defaults", "exec", "suid", "dev", "private", "rprivate"]))
+                ReportOption(options["o"], flag, isHint: !StrictBindOptions.Contains(flag), ": remove it");
+            return OnNode(mount);
+        }
         if (options["type"].Text is "nfs" or "nfs4" && options["device"].Text?.Split(':', 2) is [var host, ['/', ..] export])
         {
             foreach (var flag in flags.Select(flag => flag.Split('=')[0]).Except(["", "ro", "rw", "addr"]))
@@ -195,8 +221,15 @@ sealed class Mounts
     void AddTmpfs(Entry tmpfs)
     {
         var parts = tmpfs.Text!.Split(':', 2);
-        decimal? size = null;
         string[] options = [.. parts.Skip(1).SelectMany(list => list.Split(','))];
+        var (owner, size) = ReadTmpfsOptions(tmpfs, options);
+        tmpfses.Add(owner with { Volume = Add(tmpfs, parts[0], InMemory(size), isReadOnly: options.Contains("ro")) });
+        if (options.Contains("noexec")) noExec.Add(tmpfses[^1].Volume);
+    }
+
+    (VolumeOwner Owner, decimal? Size) ReadTmpfsOptions(Entry tmpfs, string[] options)
+    {
+        decimal? size = null;
         var owner = new VolumeOwner("", 0, 0, VolumeOwner.AllModes);
         foreach (var option in options.Except(["rw", "ro", "exec", "noexec", "nosuid", "nodev", ""]))
         {
@@ -206,8 +239,7 @@ sealed class Mounts
             else if (option.Split('=') is ["gid", var gid] && Scalars.Count(gid) is { } group) owner = owner with { Group = group };
             else ReportOption(tmpfs, option, isHint: option.Split('=')[0] is not ("size" or "mode" or "uid" or "gid" or "nr_inodes"), "");
         }
-        tmpfses.Add(owner with { Volume = Add(tmpfs, parts[0], InMemory(size), isReadOnly: options.Contains("ro")) });
-        if (options.Contains("noexec")) noExec.Add(tmpfses[^1].Volume);
+        return (owner, size);
     }
 
     void ReportOption(Entry at, string option, bool isHint, string remedy)

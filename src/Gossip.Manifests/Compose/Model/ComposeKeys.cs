@@ -71,6 +71,17 @@ static class ComposeKeys
         _ => null,
     };
 
+    /// <summary>A key that is rejected passes with a value that is empty, or that names what every container gets.</summary>
+    public static bool AsksForNothing(ComposeKey key, Entry value) => (key.Path, value.Text) switch
+    {
+        (_, null) => value.Items.Count == 0 && value.Fields.Count == 0,
+        (_, "") => true,
+        ("services.runtime", "runc" or "io.containerd.runc.v2") or ("services.isolation", "default") => true,
+        ("services.cgroup", "private") or ("services.userns_mode", "host") => true,
+        ("services.cpu_count" or "services.cpu_percent" or "services.cpu_rt_period" or "services.cpu_rt_runtime", "0") => true,
+        _ => key.Shape == Flag && !value.IsTrue,
+    };
+
     static bool Restricts(KeyValuePair<string, Entry> option) => option.Key.Split('.')[^1] switch
     {
         "encrypted" => option.Value.Text != "false",

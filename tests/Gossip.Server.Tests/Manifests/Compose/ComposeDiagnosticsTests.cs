@@ -98,7 +98,8 @@ public class ComposeDiagnosticsTests
             if (key.Shape != Shape.Opaque)
                 Assert.Contains(Convert(FileWith(key, "[[{a: b}]]")).Errors, error => error.Contains(name[..^2]));
             if (key.Support == Support.Supported) continue;
-            var converted = Convert(FileWith(key, key.Shape switch { Shape.Flag => "true", Shape.Pairs => "[a=b]", _ => "0" }));
+            var number = key.Support == Support.Rejected ? "1" : "0";
+            var converted = Convert(FileWith(key, key.Shape switch { Shape.Flag => "true", Shape.Pairs => "[a=b]", _ => number }));
             var said = key.Support == Support.Warning ? converted.Warnings : converted.Errors;
             Assert.True(said.Any(line => line.Contains(name) && line.Contains(key.Note)), key.Path);
         }

@@ -25,6 +25,14 @@ public class ProcessSettingsTests
         Assert.Contains(message, Assert.Single(Web(keys).Errors), StringComparison.Ordinal);
 
     [Fact]
+    public void Only_a_value_that_asks_for_something_is_rejected()
+    {
+        Assert.Empty(Web("runtime: runc, isolation: default, cgroup: private, userns_mode: host, ipc: private").Errors);
+        Assert.Empty(Web("cpuset: '', uts: '', cpu_count: 0, storage_opt: {}, device_cgroup_rules: []").Errors);
+        Assert.Equal(4, Web("runtime: runsc, cgroup: host, cpuset: '0', cpu_count: 1").Errors.Count());
+    }
+
+    [Fact]
     public void A_container_gets_no_real_time_priority()
     {
         var converted = Web("ulimits: {rtprio: 99}");
