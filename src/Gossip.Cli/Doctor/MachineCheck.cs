@@ -62,10 +62,14 @@ static class MachineCheck
         }
     }
 
-    static async Task<IReadOnlyList<Finding>> NetworkAsync(RunFlags flags, NodeHost.Settings node) =>
-    [
-        .. await KernelCheck.RunAsync(flags.Has("--encrypt"), NetworkCheck.NeedsWireGuard(node.Options)),
-        KernelCheck.Forwarding(),
-        .. await NetworkCheck.RunAsync(flags, node),
-    ];
+    static async Task<IReadOnlyList<Finding>> NetworkAsync(RunFlags flags, NodeHost.Settings node)
+    {
+        var needsWireGuard = await NetworkCheck.NeedsWireGuardAsync(node.Options, NetworkCheck.ResolveAsync);
+        return
+        [
+            .. await KernelCheck.RunAsync(flags.Has("--encrypt"), needsWireGuard),
+            KernelCheck.Forwarding(),
+            .. await NetworkCheck.RunAsync(flags, node, needsWireGuard),
+        ];
+    }
 }

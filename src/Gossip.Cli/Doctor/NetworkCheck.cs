@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using Gossip.Cli.Client;
 using Gossip.Cli.Setup;
 using Gossip.Core.Ports;
@@ -27,17 +28,44 @@ static class NetworkCheck
     }
 
     /// <summary>The node or one of its seeds has a public or an IPv6 address.</summary>
-    public static bool NeedsWireGuard(GossipOptions options)
+    /// <param name="resolve">Returns the addresses of a host name.</param>
+    public static async Task<bool> NeedsWireGuardAsync(GossipOptions options, Func<string, Task<IPAddress[]>> resolve)
     {
-        foreach (var text in options.Seeds.Append(options.Advertise ?? options.BindAddress ?? ""))
-        {
-            if (!IPEndPoint.TryParse(text, out var at) || IPAddress.IsLoopback(at.Address) || at.Address.Equals(IPAddress.Any)) continue;
-            if (Ipv4.TryParse(at.Address.ToString()) is not { } address || NodeAddress.V4(address.Value, 0).IsPublicIpv4()) return true;
-        }
-        return false;
+        var hosts = options.Seeds.Append(options.Advertise ?? options.BindAddress ?? "");
+        var addresses = await Task.WhenAll(hosts.Select(text => AddressesOfAsync(text, resolve)));
+        return addresses.SelectMany(found => found).Any(IsPublicOrIpv6);
     }
 
-    public static async Task<IReadOnlyList<Finding>> RunAsync(RunFlags flags, NodeHost.Settings node)
+    /// <summary>Returns none for a name that does not resolve in time, which joining reports.</summary>
+    public static async Task<IPAddress[]> ResolveAsync(string host)
+    {
+        try
+        {
+            return await Dns.GetHostAddressesAsync(host).WaitAsync(TimeSpan.FromSeconds(5));
+        }
+        catch (Exception failure) when (failure is SocketException or TimeoutException or ArgumentException)
+        {
+            return [];
+        }
+    }
+
+    static async Task<IPAddress[]> AddressesOfAsync(string text, Func<string, Task<IPAddress[]>> resolve)
+    {
+        if (IPEndPoint.TryParse(text, out var at)) return [at.Address];
+        if (text.Split(':')[0] is not { Length: > 0 } host) return [];
+        var addresses = await resolve(host);
+        // Machines on a private network often have IPv6 addresses too, so those count only for a name without any other.
+        var ipv4 = Array.FindAll(addresses, address => address.AddressFamily == AddressFamily.InterNetwork);
+        return ipv4.Length > 0 ? ipv4 : addresses;
+    }
+
+    static bool IsPublicOrIpv6(IPAddress at)
+    {
+        if (IPAddress.IsLoopback(at) || at.Equals(IPAddress.Any)) return false;
+        return Ipv4.TryParse(at.ToString()) is not { } address || NodeAddress.V4(address.Value, 0).IsPublicIpv4();
+    }
+
+    public static async Task<IReadOnlyList<Finding>> RunAsync(RunFlags flags, NodeHost.Settings node, bool needsWireGuard)
     {
         var (options, routes) = (node.Options, await MachineRoutes.ReadAsync());
         var ranges = ClusterRanges.Choose(
@@ -50,7 +78,7 @@ static class NetworkCheck
         var isPublic = Ipv4.TryParse((flags["--advertise"] ?? flags["--bind"])?.Split(':')[0]) is { } address
             && NodeAddress.V4(address.Value, 0).IsPublicIpv4();
         int?[] tcp = [options.Port, isPublic ? null : node.Api.Port, node.Ingress?.Port, node.IngressTls?.Port];
-        int[] udp = [options.Port!.Value, NeedsWireGuard(options) || flags.Has("--encrypt") ? WireGuardPort : VxlanPort];
+        int[] udp = [options.Port!.Value, needsWireGuard || flags.Has("--encrypt") ? WireGuardPort : VxlanPort];
         var firewalls = (await Firewalls.InspectAsync(ranges, tcp.OfType<int>(), udp)).Select(report => report.Problem.Length == 0
             ? Finding.Ok("firewall", $"{report.Name} allows pods and the node's ports")
             : Finding.Error("firewall", report.Problem + guess, report.Command));
