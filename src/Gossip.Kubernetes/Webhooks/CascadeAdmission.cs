@@ -26,6 +26,9 @@ sealed class CascadeAdmission(ClusterAccess node, ClusterIndex cluster, bool dry
     readonly HashSet<ObjectName> seen = [];
     readonly HashSet<string> goneOwners = new(StringComparer.Ordinal);
 
+    /// <summary>The object that the request creates, which is not stored yet.</summary>
+    (ObjectName Name, Func<JsonObject> Show)? created;
+
     /// <param name="orphans">Its dependents stay. Its contents still go.</param>
     /// <exception cref="RequestRejected"/>
     public static async Task ReviewDeleteAsync(
@@ -41,32 +44,79 @@ sealed class CascadeAdmission(ClusterAccess node, ClusterIndex cluster, bool dry
         await cascade.ReviewAsync(ct);
     }
 
-    /// <summary>An update deletes too, if it scales a StatefulSet that deletes its claims, or names only owners that are gone.</summary>
+    /// <summary>
+    /// A write deletes too, if it names only owners that are gone or that expire, or if it scales a workload. What it only lets the nodes
+    /// delete later, by an autoscaler or a Job's time to live, is reviewed as a dry run.
+    /// </summary>
+    /// <param name="result">Makes the object as it would be stored.</param>
+    /// <param name="present">Null for a create.</param>
     /// <exception cref="RequestRejected"/>
-    public static async Task ReviewUpdateAsync(
-        ClusterAccess node, Submission update, JsonObject wanted, JsonObject present, ClusterIndex cluster, CancellationToken ct)
+    public static async Task ReviewWriteAsync(
+        ClusterAccess node, Submission write, Func<JsonObject> result, JsonObject? present, ClusterIndex cluster, CancellationToken ct)
     {
-        if (update.OfStatus || !IsNeeded(node, cluster)) return;
-        var losesOwners = await LosesOwnersAsync(node, update, wanted, present, cluster, ct);
-        var remedy = losesOwners ? "Its owners are gone: remove them from metadata.ownerReferences" : "To keep it, set whenScaled: Retain";
-        var cascade = new CascadeAdmission(node, cluster, update.DryRun, remedy);
-        if (losesOwners) cascade.Add(update.Name, Collector);
-        if (update.Kind is Served.StatefulSetKind)
-            foreach (var claim in ScaledAwayClaims(update.Name, wanted, present, cluster)) cascade.Add(claim, Collector);
-        await cascade.ReviewAsync(ct);
+        if (write.OfStatus || !IsNeeded(node, cluster)) return;
+        var wanted = write.Root;
+        if (await LosesOwnersAsync(node, write, wanted, present, cluster, ct))
+        {
+            const string Remedy = "Its owners are gone or will expire: remove them from metadata.ownerReferences";
+            var owners = wanted.Below("metadata", "ownerReferences")!.AsArray();
+            var isLater = present is null || owners.Any(owner => Expires(owner.Below("uid").AsText(), cluster));
+            var cascade = new CascadeAdmission(node, cluster, write.DryRun || isLater, Remedy);
+            if (present is null) cascade.created = (write.Name, result);
+            cascade.Add(write.Name, Collector);
+            await cascade.ReviewAsync(ct);
+        }
+        if (write.Kind is Served.HorizontalPodAutoscalerKind) await ReviewAutoscalerAsync(node, write, present, cluster, ct);
+        if (present is null) return;
+        if (write.Kind is Served.StatefulSetKind)
+            await ReviewClaimsAsync(node, ScaledAwayClaims(write.Name, wanted, present, cluster), write.DryRun, cluster, ct);
+        if (cluster.Find(write.Name) is not { } held) return;
+        var expires = write.Kind is Served.JobKind && HasTimeToLive(wanted) && !HasTimeToLive(present);
+        var stopsPods = wanted.Below("spec", "replicas").AsInteger() == 0 && present.Below("spec", "replicas").AsInteger() > 0;
+        if (!expires && !stopsPods) return;
+        var owned = new CascadeAdmission(node, cluster, write.DryRun || expires, "To keep it, remove its metadata.ownerReferences");
+        if (expires) owned.AddDependents(held.ShownUid, null);
+        foreach (var pod in owned.PodNames(cluster.PodsOf(held.Uid).Where(pod => pod.Ownership is null))) owned.AddDependentsOfPod(pod);
+        await owned.ReviewAsync(ct);
     }
+
+    static async Task ReviewAutoscalerAsync(
+        ClusterAccess node, Submission write, JsonObject? present, ClusterIndex cluster, CancellationToken ct)
+    {
+        var target = write.Root.Below("spec", "scaleTargetRef");
+        var isAsBefore = JsonNode.DeepEquals(target, present.Below("spec", "scaleTargetRef")) && MinOf(write.Root) >= MinOf(present);
+        if (isAsBefore || target.Below("kind").AsText() != "StatefulSet") return;
+        var name = Served.StatefulSetKind.Instance.Name(write.Name.Namespace, target.Below("name").AsText());
+        if (cluster.Find(name) is not { } set) return;
+        var (current, smallest) = (ManifestMapper.ToJson(set), ManifestMapper.ToJson(set));
+        smallest["spec"]!["replicas"] = MinOf(write.Root);
+        await ReviewClaimsAsync(node, ScaledAwayClaims(name, smallest, current, cluster), dryRun: true, cluster, ct);
+    }
+
+    static Task ReviewClaimsAsync(
+        ClusterAccess node, IEnumerable<ObjectName> claims, bool dryRun, ClusterIndex cluster, CancellationToken ct)
+    {
+        var cascade = new CascadeAdmission(node, cluster, dryRun, "To keep it, set whenScaled: Retain");
+        foreach (var claim in claims) cascade.Add(claim, Collector);
+        return cascade.ReviewAsync(ct);
+    }
+
+    static long MinOf(JsonObject? autoscaler) => autoscaler.Below("spec", "minReplicas").AsInteger() ?? 1;
+
+    static bool HasTimeToLive(JsonObject job) => job.Below("spec", "ttlSecondsAfterFinished") is not null;
 
     static bool IsNeeded(ClusterAccess node, ClusterIndex cluster) =>
         node.Admission.Requester is not null && AdmissionChain.HasValidation(cluster);
 
     static async Task<bool> LosesOwnersAsync(
-        ClusterAccess node, Submission update, JsonObject wanted, JsonObject present, ClusterIndex cluster, CancellationToken ct)
+        ClusterAccess node, Submission update, JsonObject wanted, JsonObject? present, ClusterIndex cluster, CancellationToken ct)
     {
         if (wanted.Below("metadata", "ownerReferences") is not JsonArray { Count: > 0 } owners) return false;
         if (JsonNode.DeepEquals(owners, present.Below("metadata", "ownerReferences"))) return false;
         foreach (var owner in owners)
         {
             var uid = owner.Below("uid").AsText();
+            if (Expires(uid, cluster)) continue;
             if (IsStored(uid, cluster)) return false;
             var kind = node.KindsOf(cluster).Find(owner.Below("apiVersion").AsText(), owner.Below("kind").AsText());
             // The nodes do not collect for an owner that an extension server holds.
@@ -96,6 +146,9 @@ sealed class CascadeAdmission(ClusterAccess node, ClusterIndex cluster, bool dry
     }
 
     static bool IsStored(string uid, ClusterIndex cluster) => Uid.TryParse(uid) is { } row && cluster.Object(row) is { Deleting: false };
+
+    static bool Expires(string uid, ClusterIndex cluster) =>
+        Uid.TryParse(uid) is { } row && cluster.Object(row) is { Name.Kind: "Job" } job && HasTimeToLive(ManifestMapper.ToJson(job));
 
     static Caller Controller(string account) => new(
         $"system:serviceaccount:kube-system:{account}",
@@ -127,6 +180,11 @@ sealed class CascadeAdmission(ClusterAccess node, ClusterIndex cluster, bool dry
         foreach (var pod in PodNames(cluster.PodsOf(held.Uid).Where(pod => pod.Ownership is null))) Add(pod, Collector);
     }
 
+    void AddDependentsOfPod(ObjectName name)
+    {
+        if (node.Read(cluster).Look(Served.PodKind.Instance, name.Namespace, name.Name) is { } pod) AddDependents(pod.Uid, null);
+    }
+
     IEnumerable<ObjectName> PodNames(IEnumerable<PodView> pods) =>
         PodInstances.Of(pods, cluster).Select(pod => Served.PodKind.Instance.Name(pod.Namespace, pod.Name));
 
@@ -140,8 +198,7 @@ sealed class CascadeAdmission(ClusterAccess node, ClusterIndex cluster, bool dry
             node.Admission.Requester = requester.As(next.By); // The change ends with this method, because the value is async-local.
             AddContents(name);
             if (held is not null) AddDependents(held.ShownUid, held);
-            else if (name.Kind == PodKind.Kind && node.Read(cluster).Look(Served.PodKind.Instance, name.Namespace, name.Name) is { } pod)
-                AddDependents(pod.Uid, null);
+            else if (name.Kind == PodKind.Kind) AddDependentsOfPod(name);
             if (held is { Deleting: true }) continue;
             var requests = versions[name.Kind].Select(kind => new AdmissionRequest(cluster, Operation.Delete, kind, name));
             if (requests.FirstOrDefault(node.Admission.Intercepts) is { } request) await ReviewAsync(request, ct);
@@ -151,8 +208,10 @@ sealed class CascadeAdmission(ClusterAccess node, ClusterIndex cluster, bool dry
     async Task ReviewAsync(AdmissionRequest request, CancellationToken ct)
     {
         var (kind, name) = (request.Kind, request.Name);
-        if (node.Read(cluster).Look(kind, name.Namespace, name.Name) is not { } stored) return;
-        var shown = (await node.ShowAsync(kind, stored, ct)).Parse();
+        var shown = node.Read(cluster).Look(kind, name.Namespace, name.Name) is { } stored
+            ? (await node.ShowAsync(kind, stored, ct)).Parse()
+            : created?.Name == name ? created.Value.Show() : null;
+        if (shown is null) return;
         try
         {
             await node.Admission.ReviewAsync(request with { OldObject = shown, DryRun = dryRun }, ct);

@@ -36,7 +36,7 @@ static class WriteAdmission
             cluster, old is null ? Operation.Create : Operation.Update, submission.Kind, submission.Name, submission.Manager.Subresource);
         if (node.Admission.Intercepts(request))
             await node.Admission.ValidateAsync(WithObjects(request, result(), old) with { DryRun = submission.DryRun }, ct);
-        if (old is not null) await CascadeAdmission.ReviewUpdateAsync(node, submission, submission.Root, old, cluster, ct);
+        await CascadeAdmission.ReviewWriteAsync(node, submission, result, old, cluster, ct);
     }
 
     /// <summary>Webhooks compare the two objects, so what an update cannot change is the same in both.</summary>

@@ -73,6 +73,53 @@ public sealed class CascadeAdmissionTests : ExpressionTest
         await OkAsync(PatchAsync($"{Apps}/statefulsets/db/scale", "{spec: {replicas: 2}}"));
         await FailsAsync(403, $"{Kept}data-db-1", PatchAsync($"{Apps}/statefulsets/db/scale", "{spec: {replicas: 1}}"));
         await FailsAsync(403, $"{Kept}data-db-1", PatchAsync($"{Apps}/statefulsets/db", "{spec: {ordinals: {start: 2}}}"));
+
+        const string Autoscalers = "/apis/autoscaling/v2/namespaces/shop/horizontalpodautoscalers";
+        const string Target = "scaleTargetRef: {apiVersion: apps/v1, kind: StatefulSet, name: db}, maxReplicas: 3";
+        await FailsAsync(403, $"{Kept}data-db-1", PostAsync(Autoscalers, $"{{metadata: {{name: db}}, spec: {{{Target}}}}}"));
+        await CreateAsync(Autoscalers, $"{{metadata: {{name: db}}, spec: {{{Target}, minReplicas: 2}}}}");
+        await FailsAsync(403, $"{Kept}data-db-1", PatchAsync($"{Autoscalers}/db", "{spec: {minReplicas: 1}}"));
+    }
+
+    [Fact]
+    public async Task A_protected_object_is_not_created_for_an_owner_that_is_gone_or_going()
+    {
+        await ForbidAsync("persistentvolumeclaims", "!has(oldObject.metadata.labels)");
+        foreach (var finalizers in (string[])["", "a.example/b"])
+        {
+            var owner = await CreateAsync(Maps, $"{{metadata: {{name: owner, finalizers: [{finalizers}]}}}}");
+            await OkAsync(DeleteAsync($"{Maps}/owner"));
+
+            await FailsAsync(403, Kept, PostAsync(Claims, $"{{metadata: {{name: a, labels: {{a: b}}, {OwnedBy(owner)}}}, spec: {{}}}}"));
+            await CreateAsync(Claims, $"{{metadata: {{generateName: free, {OwnedBy(owner)}}}, spec: {{}}}}");
+        }
+    }
+
+    [Fact]
+    public async Task A_job_cannot_both_expire_and_own_a_protected_object()
+    {
+        const string Jobs = "/apis/batch/v1/namespaces/shop/jobs", Expires = "{spec: {ttlSecondsAfterFinished: 1}}";
+        await ForbidAsync("persistentvolumeclaims");
+        var job = await CreateAsync(
+            Jobs, "{metadata: {name: j}, spec: {template: {spec: {restartPolicy: Never, containers: [{name: c, image: i}]}}}}");
+        await CreateAsync(Claims, $"{{metadata: {{name: a, {OwnedBy(job)}}}, spec: {{}}}}");
+
+        await FailsAsync(403, Kept, PatchAsync($"{Jobs}/j", Expires));
+        await OkAsync(PatchAsync($"{Claims}/a", "{metadata: {ownerReferences: null}}"));
+        await OkAsync(PatchAsync($"{Jobs}/j", Expires));
+        await FailsAsync(403, Kept, PostAsync(Claims, $"{{metadata: {{name: b, {OwnedBy(job)}}}, spec: {{}}}}"));
+    }
+
+    [Fact]
+    public async Task A_workload_is_not_scaled_to_zero_while_its_pod_owns_a_protected_object()
+    {
+        await ForbidAsync("persistentvolumeclaims");
+        await CreateAsync($"{Apps}/deployments", $"{{metadata: {{name: web}}, spec: {{{Pods}}}}}");
+        var pod = (await SendAsync(HttpMethod.Get, $"{Shop}/pods")).Body["items"]![0]!;
+        (pod["apiVersion"], pod["kind"]) = ("v1", "Pod");
+        await CreateAsync(Claims, $"{{metadata: {{name: a, {OwnedBy(pod)}}}, spec: {{}}}}");
+
+        await FailsAsync(403, Kept, PatchAsync($"{Apps}/deployments/web/scale", "{spec: {replicas: 0}}"));
     }
 
     [Fact]
@@ -88,8 +135,9 @@ public sealed class CascadeAdmissionTests : ExpressionTest
 
     Task<(System.Net.HttpStatusCode Code, JsonNode Body)> DeleteAsync(string path) => SendAsync(HttpMethod.Delete, path);
 
-    static string OwnedBy(params JsonNode[] maps) => "ownerReferences: [" + string.Join(", ", maps.Select(map =>
-        $"{{apiVersion: v1, kind: ConfigMap, name: {map["metadata"]!["name"]}, uid: '{map["metadata"]!["uid"]}'}}")) + "]";
+    static string OwnedBy(params JsonNode[] owners) => "ownerReferences: [" + string.Join(", ", owners.Select(owner =>
+        $"{{apiVersion: {owner["apiVersion"]}, kind: {owner["kind"]}, name: {owner["metadata"]!["name"]}, "
+        + $"uid: '{owner["metadata"]!["uid"]}'}}")) + "]";
 
     async Task ForbidAsync(string resources, string unless = "false")
     {
