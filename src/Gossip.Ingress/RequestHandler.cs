@@ -91,8 +91,10 @@ sealed class RequestHandler : IDisposable
         if (access.RequiresTls(sites.SecretOf(call.Host) is not null)) return true;
         // A canary follows the Ingress whose requests it shares.
         var followsOther = site.Options.Canary is not null && !access.Authenticates;
-        if (access.AllowsPlainHttp || followsOther || !sites.HasTls(call.Host, site)) return false;
-        return access.Authenticates || !IsAcmeChallenge(call.RawPath);
+        if (access.AllowsPlainHttp || followsOther) return false;
+        var hasTls = sites.HasTls(call.Host, site);
+        // A host that spec.tls leaves out is no reason to ask for a password in plain text.
+        return access.Authenticates ? hasTls || site.TlsHosts.Length > 0 : hasTls && !IsAcmeChallenge(call.RawPath);
     }
 
     /// <summary>Another ACME client, such as cert-manager, serves these before the host has a certificate.</summary>

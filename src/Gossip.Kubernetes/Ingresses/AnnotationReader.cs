@@ -39,7 +39,7 @@ sealed class AnnotationReader
         "limit-rate", "limit-rps", "limit-rpm", "limit-connections", "limit-req-rate", "rate-limit-requests", "rate-limit",
         "proxy-ssl-ciphers", "proxy-ssl-protocols", "ssl-protocols", "tls-minimum-protocol-version", "router.tls.options", "client-ca",
         "mutual-authentication", "oauth", "policies", "waf", "waf-acl-id", "wafv2-acl-arn", "waf-policy-for-path", "security-groups",
-        "use-private-ip", "config-backend", "backend-config-snippet", "force-ssl-redirect", "redirect-to-https",
+        "use-private-ip", "config-backend", "backend-config-snippet",
     ];
 
     /// <summary>A match that takes longer fails its request.</summary>
@@ -51,9 +51,17 @@ sealed class AnnotationReader
 
     public AnnotationReader(JsonNode? ingress)
     {
-        foreach (var (key, value) in ingress.Below("metadata", "annotations") as JsonObject ?? [])
-            if (Prefixes.Concat(OtherControllers).Any(prefix => key.StartsWith(prefix, StringComparison.Ordinal)))
-                unread[key] = value.AsText().Trim();
+        List<(string Name, string Value)> translated = [];
+        foreach (var (key, node) in ingress.Below("metadata", "annotations") as JsonObject ?? [])
+        {
+            var value = node.AsText().Trim();
+            if (HasPrefix(key, Prefixes)) unread[key] = value;
+            else if (ForeignAnnotations.Translate(key, value) is { } same) translated.Add(same);
+            else if (HasPrefix(key, OtherControllers)) unread[key] = value;
+            else if (ForeignAnnotations.MayRestrict(key, value)) Unenforced.Add(key);
+        }
+        foreach (var (name, value) in translated)
+            if (!Prefixes.Any(prefix => unread.ContainsKey(prefix + name))) unread[Prefixes[0] + name] = value;
     }
 
     /// <summary>Why no request is served; null if requests are.</summary>
@@ -189,7 +197,8 @@ sealed class AnnotationReader
         {
             var name = key[(key.IndexOf('/', StringComparison.Ordinal) + 1)..];
             var isInternal = name == "scheme" && value == "internal";
-            if (isInternal || Limiting.Contains(name) && !IsOff(value)) Unenforced.Add(key);
+            var isUnknownRestriction = !Restricting.Contains(name) && ForeignAnnotations.MayRestrict(key, value);
+            if (isInternal || isUnknownRestriction || Limiting.Contains(name) && !IsOff(value)) Unenforced.Add(key);
             if (!Restricting.Contains(name)) ignored.Add(key);
             else if (!IsOff(value))
                 Close($"Gossip cannot enforce {key}: remove it, or name the class of another controller in spec.ingressClassName");
@@ -198,6 +207,8 @@ sealed class AnnotationReader
     }
 
     public static bool IsOff(string value) => value.ToUpperInvariant() is "" or "0" or "F" or "FALSE" or "OFF" or "NONE";
+
+    static bool HasPrefix(string key, string[] prefixes) => prefixes.Any(prefix => key.StartsWith(prefix, StringComparison.Ordinal));
 
     static bool IsDottedDecimal(string text) => IPAddress.TryParse(text, out var address) && address.ToString() == text;
 }

@@ -29,6 +29,9 @@ static class UnsupportedFields
     sealed record Entry(string[] Steps, string Remedy, string[] Harmless)
     {
         public Func<JsonObject, bool> AppliesTo { get; init; } = _ => true;
+
+        /// <summary>Chooses among what the steps find, by its path and its value.</summary>
+        public Func<string, string, bool> Selects { get; init; } = (_, _) => true;
     }
 
     static readonly Entry[] OfClaim =
@@ -116,11 +119,8 @@ static class UnsupportedFields
         [
             Field("spec.ipFamilyPolicy", UseIpv4, "SingleStack", "PreferDualStack") with { AppliesTo = HasAddresses },
             Field("spec.ipFamilies", UseIpv4, "IPv4") with { AppliesTo = HasAddresses },
-            Annotation(
-                "service.beta.kubernetes.io/aws-load-balancer-internal|service.beta.kubernetes.io/azure-load-balancer-internal"
-                + "|service.beta.kubernetes.io/aws-load-balancer-scheme|networking.gke.io/load-balancer-type",
-                "the nodes would accept any client. Set spec.loadBalancerSourceRanges", "false", "internet-facing", "External")
-                with { AppliesTo = IsOpenBalancer },
+            Annotation("*", BalancerAnnotations.Remedy)
+                with { AppliesTo = BalancerAnnotations.IsOpen, Selects = BalancerAnnotations.Restricts },
         ],
         ["ServiceAccount"] = [Annotation("kubernetes.io/enforce-mountable-secrets", "use a ValidatingAdmissionPolicy")],
         ["Namespace"] = [Field("spec.finalizers", "use metadata.finalizers", "kubernetes")],
@@ -132,7 +132,7 @@ static class UnsupportedFields
         from entry in ByKind.GetValueOrDefault(kind, [])
         where entry.AppliesTo(document)
         from found in Find(document, entry.Steps, 0, "", "")
-        where AsksForSomething(found.Value, entry.Harmless)
+        where AsksForSomething(found.Value, entry.Harmless) && entry.Selects(found.Field, found.Value.ToString())
         select new UnsupportedUse(found.Field, found.Value, entry.Remedy, $"{found.Keys}={Spelling(found.Value)}");
 
     /// <summary>Those that the present object does not have.</summary>
@@ -207,13 +207,5 @@ static class UnsupportedFields
         var spec = service["spec"];
         var isOnlyEndpoints = spec.Below("clusterIP").AsText() == "None" && spec.Below("selector") is not JsonObject { Count: > 0 };
         return spec.Below("type").AsText() != "ExternalName" && !isOnlyEndpoints;
-    }
-
-    static bool IsOpenBalancer(JsonObject service)
-    {
-        var spec = service["spec"];
-        var hasRanges = spec.Below("loadBalancerSourceRanges") is JsonArray { Count: > 0 }
-            || service.Below("metadata", "annotations", "service.beta.kubernetes.io/load-balancer-source-ranges") is not null;
-        return spec.Below("type").AsText() == "LoadBalancer" && spec.Below("loadBalancerClass").AsText().Length == 0 && !hasRanges;
     }
 }

@@ -74,6 +74,13 @@ public sealed class UnsupportedWriteTests : ExpressionTest
     [InlineData("nginx.ingress.kubernetes.io/limit-rate: '100'")]
     [InlineData("nginx.ingress.kubernetes.io/proxy-body-size: 1MB")]
     [InlineData("alb.ingress.kubernetes.io/scheme: internal")]
+    [InlineData("nginx.ingress.kubernetes.io/whitelist-source-ranges: 10.0.0.0/8")]
+    [InlineData("k8s.apisix.apache.org/auth-type: basicAuth")]
+    [InlineData("haproxy.router.openshift.io/ip_whitelist: 10.0.0.0/8")]
+    [InlineData("zalando.org/skipper-filter: basicAuth()")]
+    [InlineData("ingress.pomerium.io/allowed_domains: a.example")]
+    [InlineData("traefik.ingress.kubernetes.io/router.entrypoints: internal")]
+    [InlineData("new.example/denyList: 10.0.0.0/8")]
     public async Task An_ingress_cannot_gain_a_limit_that_would_be_ignored(string annotation)
     {
         var ingress = $"{{metadata: {{name: a, annotations: {{{annotation}}}}}, "
@@ -83,6 +90,29 @@ public sealed class UnsupportedWriteTests : ExpressionTest
         await StoreAsync(Ingresses, ingress);
         await OkAsync(PatchAsync($"{Ingresses}/a", "{metadata: {labels: {a: b}}}"));
     }
+
+    [Theory]
+    [InlineData("load-balancer.hetzner.cloud/disable-public-network: 'true'")]
+    [InlineData("service.beta.kubernetes.io/do-loadbalancer-network: INTERNAL")]
+    [InlineData("service.beta.kubernetes.io/do-loadbalancer-allow-rules: 'cidr:10.0.0.0/8'")]
+    [InlineData("service.beta.kubernetes.io/azure-allowed-ip-ranges: 10.0.0.0/8")]
+    [InlineData("oci.oraclecloud.com/oci-load-balancer-internal: 'true'")]
+    [InlineData("networking.gke.io/load-balancer-type: Internal")]
+    public async Task An_internal_load_balancer_needs_source_ranges_and_no_node_ports(string annotation)
+    {
+        const string Ranges = "loadBalancerSourceRanges: [10.0.0.0/8],", Closed = "allocateLoadBalancerNodePorts: false,";
+        foreach (var open in (string[])["", Ranges, Closed])
+            await FailsAsync(422, "any client", PostAsync($"{Core}/services", Balancer(annotation, open)));
+        await CreateAsync($"{Core}/services", Balancer(annotation, Ranges + Closed));
+    }
+
+    [Fact]
+    public Task A_load_balancers_other_annotations_are_accepted() => CreateAsync($"{Core}/services", Balancer(
+        "metallb.io/allow-shared-ip: a, load-balancer.hetzner.cloud/use-private-ip: 'true', "
+        + "service.beta.kubernetes.io/azure-load-balancer-internal: 'false', service.beta.kubernetes.io/aws-load-balancer-type: nlb", ""));
+
+    static string Balancer(string annotations, string spec) =>
+        $"{{metadata: {{name: a, annotations: {{{annotations}}}}}, spec: {{{spec} type: LoadBalancer, ports: [{{port: 80}}]}}}}";
 
     [Fact]
     public void A_plan_rejects_the_field_before_anything_is_written()

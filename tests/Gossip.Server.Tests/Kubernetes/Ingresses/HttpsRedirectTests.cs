@@ -52,6 +52,36 @@ public sealed class HttpsRedirectTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_host_that_tls_leaves_out_is_not_asked_for_a_password_in_plain_text()
+    {
+        const string Password = """ "ingress.kubernetes.io/auth-type": "basic", "ingress.kubernetes.io/auth-secret": "users" """;
+        await SecureAsync("\"other.test\"", "shop.test", Password);
+
+        Assert.Equal("308", await rig.StatusAsync("/"));
+    }
+
+    [Theory]
+    [InlineData("kubernetes.io/ingress.allow-http", "false", "308")]
+    [InlineData("kubernetes.io/ingress.allow-http", "true", "200")]
+    [InlineData("ingress.cilium.io/force-https", "enabled", "308")]
+    [InlineData("ingress.cilium.io/force-https", "disabled", "200")]
+    [InlineData("konghq.com/protocols", "https", "308")]
+    [InlineData("konghq.com/protocols", "http,https", "200")]
+    [InlineData("haproxy.org/ssl-redirect", "true", "308")]
+    [InlineData("traefik.ingress.kubernetes.io/router.entrypoints", "websecure", "308")]
+    [InlineData("traefik.ingress.kubernetes.io/router.entrypoints", "web, websecure", "200")]
+    [InlineData("nginx.ingress.kubernetes.io/auth-cache-key", "a", "200")]
+    [InlineData("nginx.ingress.kubernetes.io/cors-allow-origin", "*", "200")]
+    [InlineData("cert-manager.io/revision-history-limit", "1", "200")]
+    [InlineData("a.example/author", "Ann", "200")]
+    public async Task Another_controllers_annotation_redirects_only_if_it_asks_for_https(string key, string value, string status)
+    {
+        await SecureAsync("\"other.test\"", "shop.test", $"\"{key}\": \"{value}\"");
+
+        Assert.Equal(status, await rig.StatusAsync("/"));
+    }
+
+    [Fact]
     public async Task An_ingress_behind_a_proxy_opts_out_for_its_canary_too()
     {
         await SecureAsync("\"shop.test\"", "shop.test", """ "nginx.ingress.kubernetes.io/ssl-redirect": "false" """);
