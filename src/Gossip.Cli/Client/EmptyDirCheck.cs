@@ -50,7 +50,7 @@ static class EmptyDirCheck
     {
         if (pods.Length == 0) return;
         throw new CliFailure(
-            $"stopping pods on {node} would delete files, so none was evicted. Save them with 'gossip cp', or add {Option}", 1, pods);
+            $"stopping pods on {node} would delete files, so none was evicted. Save them first, or add {Option}", 1, pods);
     }
 
     static string NameOf(JsonNode? pod) => $"pod/{pod.Text("name")} -n {pod.Text("namespace")}";

@@ -46,7 +46,7 @@ sealed class ServiceLog(NodeClient node, Workload service, LogRequest request, S
     async Task<int> MergeAsync(CancellationToken cancel)
     {
         var all = await ContainersAsync(cancel);
-        var asked = all.FindAll(container => container.HasStarted || request.Previous);
+        var asked = all.FindAll(container => container.HasStarted || container.Pod.HasEnded || request.Previous);
         var isComplete = true;
         var absent = 0;
         var next = new PriorityQueue<(ContainerLog Log, IAsyncEnumerator<TimedLine> Lines), DateTimeOffset>();

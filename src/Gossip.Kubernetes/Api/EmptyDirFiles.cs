@@ -19,7 +19,7 @@ static class EmptyDirFiles
             from placement in pod.Admissions
             where placement.Node == node.Id && !placement.Status.HasEnded
             from volume in pod.Template.Volumes.OfType<EmptyDirVolume>()
-            where IsWritable(volume, pod.Template)
+            where IsWritable(volume, pod.Template) && !IsTmpfs(volume, pod.Template)
             select (placement.Identity.Uid, Request: new FilesQuestion(new(placement.Run, pod.Template.RuntimeClass), volume.Name));
         JsonArray volumes = [];
         foreach (var (uid, request) in candidates)
@@ -27,6 +27,9 @@ static class EmptyDirFiles
                 volumes.Add((JsonNode)new JsonObject { ["podUid"] = uid, ["name"] = request.Volume });
         return new ApiAnswer(200, new JsonObject { ["volumes"] = volumes });
     }
+
+    /// <summary>Each restart empties it, so no program keeps data there.</summary>
+    static bool IsTmpfs(Volume volume, PodTemplate pod) => VolumeOwner.Find(pod.Annotations, VolumeOwner.TmpfsKey, volume.Name) is not null;
 
     /// <summary>Any other has only a copy of files that the next pod gets too.</summary>
     static bool IsWritable(Volume volume, PodTemplate pod) =>

@@ -36,7 +36,7 @@ static class UnsupportedFields
 
     static readonly Entry[] OfClaim =
     [
-        Field("spec.dataSource|dataSourceRef", "the volume would start empty. Remove it, and fill the claim with 'gossip volume cp'"),
+        Field("spec.dataSource|dataSourceRef", "the volume would start empty. Remove it, and see 'gossip volume cp --help'"),
         Field("spec.volumeMode", "there are no block volumes, so use Filesystem", "Filesystem"),
         Field("spec.volumeAttributesClassName", Remove),
     ];

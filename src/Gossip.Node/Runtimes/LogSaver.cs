@@ -6,7 +6,7 @@ using Gossip.Node.Streams;
 
 namespace Gossip.Node.Runtimes;
 
-/// <summary>Copies a suspended pod's logs to the node's <see cref="LastLogs"/> and to a peer's. A failure never prevents a stop.</summary>
+/// <summary>Copies an ended pod's logs to the node's <see cref="LastLogs"/> and to a peer's. A failure never prevents a stop.</summary>
 sealed class LogSaver(LastLogs store, PodCalls calls, TimeProvider time, Action<NodeNote> note)
 {
     /// <summary>The pod's replacement may be waiting.</summary>

@@ -276,8 +276,8 @@ sealed partial class RuntimeHost : IAsyncDisposable
             reports.Report(new PodStopped(end.Pod));
             return;
         }
-        if (isSuspended && Logs is not null)
-            await Logs.SaveAsync(runtime, new PodPlace(end.Pod, end.Runtime), end.Logs!, cancel).ConfigureAwait(false);
+        if (end.Logs is not null && Logs is not null)
+            await Logs.SaveAsync(runtime, new PodPlace(end.Pod, end.Runtime), end.Logs, cancel).ConfigureAwait(false);
         await runtime.StopAsync(end.Pod, end.Grace, cancel).ConfigureAwait(false);
     }
 

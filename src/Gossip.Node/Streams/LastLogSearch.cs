@@ -3,6 +3,7 @@ using Gossip.Core.Membership;
 using Gossip.Core.Pods.Access;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Core.Tables;
 using Gossip.Core.Upgrades;
 using Gossip.Core.View;
 using Gossip.Node.Runtimes;
@@ -10,15 +11,30 @@ using Gossip.Node.Runtimes;
 namespace Gossip.Node.Streams;
 
 /// <summary>Finds the log of a replica's last removed pod. No table says which node has saved it, so all are asked.</summary>
-sealed class LastLogSearch(PodRequestHandler handler, PodCalls calls)
+sealed class LastLogSearch(ClusterView view, PodRequestHandler handler, PodCalls calls)
 {
     const int NodesAtOnce = 16;
 
     /// <summary>A node that has just died is still listed as live.</summary>
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
 
-    /// <returns>Null if no node has one, or if the container has restarted in the present pod since.</returns>
-    public async Task<LastLog?> FindAsync(ClusterView view, PodView pod, string container, CancellationToken cancel)
+    /// <summary>It is the previous log, unless the container has restarted since. If that ended elsewhere, it is its own too.</summary>
+    /// <returns>False if no saved log is what the query means.</returns>
+    public async Task<bool> TryCopyAsync(string ns, string name, string? named, LogQuery query, Stream output, CancellationToken cancel)
+    {
+        if (view.PodIndex.Resolve(ns, name) is not { } pod) return false;
+        var container = ContainerChoice.Of(view.PodIndex.WithContainers(pod), named);
+        var state = pod.Standing?.Status.Containers.FirstOrDefault(state => state.Name == container);
+        var endedElsewhere = pod.Standing is null ? pod.HasEnded : state is { Stage: ContainerStage.Terminated, Id: "" };
+        if (!query.Previous && !endedElsewhere) return false;
+        if (await FindAsync(pod, container, cancel).ConfigureAwait(false) is not { } saved) return false;
+        var hasRestartedSince = state is { Restarts: > 0, Last: { } last } && last.At.UnixMilliseconds > saved.EndedAt.UnixMilliseconds;
+        if (hasRestartedSince) return false;
+        await output.WriteAsync(StampedLog.Select(saved.Lines.Span, query), cancel).ConfigureAwait(false);
+        return true;
+    }
+
+    async Task<LastLog?> FindAsync(PodView pod, string container, CancellationToken cancel)
     {
         var request = new LastLogQuestion(new PodPlace(new PodRun(pod.Id, Epoch.First), pod.Template.RuntimeClass), container);
         var peers = view.Nodes.Select(node => node.Member)
@@ -26,11 +42,7 @@ sealed class LastLogSearch(PodRequestHandler handler, PodCalls calls)
         ConcurrentBag<LastLog?> found = [handler.LastLogs?.Find(pod.Id, container)];
         var options = new ParallelOptions { MaxDegreeOfParallelism = NodesAtOnce, CancellationToken = cancel };
         await Parallel.ForEachAsync(peers, options, AddAsync).ConfigureAwait(false);
-
-        var newest = found.OfType<LastLog>().MaxBy(log => log.EndedAt.UnixMilliseconds);
-        var state = pod.Standing?.Status.Containers.FirstOrDefault(state => state.Name == container);
-        var hasRestartedSince = state is { Restarts: > 0, Last: { } last } && last.At.UnixMilliseconds > newest?.EndedAt.UnixMilliseconds;
-        return hasRestartedSince ? null : newest;
+        return found.OfType<LastLog>().MaxBy(log => log.EndedAt.UnixMilliseconds);
 
         async ValueTask AddAsync(Member peer, CancellationToken stop) =>
             found.Add(await ReadAsync(peer, request, stop).ConfigureAwait(false));

@@ -70,19 +70,18 @@ sealed class PodAccess
     public async Task ReadLogsAsync(
         string ns, string pod, string? container, LogQuery query, Stream output, CancellationToken cancel = default)
     {
-        if (query.Previous && await FindLastLogAsync(ns, pod, container, cancel).ConfigureAwait(false) is { } saved)
-            await output.WriteAsync(StampedLog.Select(saved.Lines.Span, query), cancel).ConfigureAwait(false);
-        else
+        if (query.Previous && await TryReadSavedAsync().ConfigureAwait(false)) return;
+        try
+        {
             await AskAsync(ns, pod, container, (at, name) => new LogsQuestion(at, name, query), Only(output), cancel).ConfigureAwait(false);
-    }
+        }
+        catch (PodAccessException) when (!query.Previous)
+        {
+            if (!await TryReadSavedAsync().ConfigureAwait(false)) throw;
+        }
 
-    async Task<Runtimes.LastLog?> FindLastLogAsync(string ns, string pod, string? container, CancellationToken cancel)
-    {
-        var view = await look(cancel).ConfigureAwait(false);
-        if (view.PodIndex.Resolve(ns, pod) is not { } listed) return null;
-        var found = view.PodIndex.WithContainers(listed);
-        var name = ContainerChoice.Of(found, container);
-        return await new LastLogSearch(handler, calls).FindAsync(view, found, name, cancel).ConfigureAwait(false);
+        async Task<bool> TryReadSavedAsync() => await new LastLogSearch(await look(cancel).ConfigureAwait(false), handler, calls)
+            .TryCopyAsync(ns, pod, container, query, output, cancel).ConfigureAwait(false);
     }
 
     /// <summary>The same for a caller that knows the run and its node, and so needs no view of the cluster.</summary>

@@ -21,8 +21,8 @@ static class PodJudge
     /// When ours is not needed, because another copy comes before it, stands and is ready; null when there is none. One that
     /// does nothing yet but wait for what it depends on gives way to a first that waits as well: neither may ever be ready if
     /// the two take the room of what they wait for. Of a node that has only just come back, from a restart or a partition, the
-    /// rows may be of before it went, and their pods have ended since: it is believed once it has told them anew, or after
-    /// <paramref name="patience"/>, since draining is final.
+    /// rows may be of before it went, and their pods have ended since: it is believed once it has told them anew, since draining is
+    /// final. After a partition, <paramref name="patience"/> is enough too. After a restart it is not, because a start can take any time.
     /// </summary>
     /// <param name="ours">With the status that was last told, though the log may not have confirmed it.</param>
     public static Instant? DrainsAt(Slot slot, Admission ours, IMemberList members, TimeSpan patience)
@@ -36,6 +36,7 @@ static class PodJudge
             var member = members.Find(other.Node)!;
             if (member.State == MemberState.Suspect) continue; // ours may be all that is left
             var isTold = other.Node == ours.Node || other.Status.ToldAs >= member.Incarnation;
+            if (!isTold && other.Status.ToldAs.Boot < member.Incarnation.Boot) continue;
             var believed = isTold ? default : member.Since + patience;
             if (first is null || believed < first) first = believed;
         }

@@ -65,6 +65,17 @@ public sealed class LastLogTests
         Assert.Equal([true, false], stops.All.Select(stop => stop.Logs is not null));
     }
 
+    [Fact]
+    public void A_peer_gets_the_log_of_a_finished_Job_when_its_node_leaves()
+    {
+        var cluster = Start(nodes: 2).Apply("Job/done", Workloads.Job("once", "\"backoffLimit\":0")).For(20.Seconds());
+        var placement = cluster.View().Pods.Single(pod => pod.HasEnded).Standing!;
+        cluster.World.Handle(cluster.World.NodeOf(placement.Node)!, NodeInput.LeaveRequested());
+        cluster.For(20.Seconds());
+
+        Assert.NotNull(Assert.Single(stops.All, stop => stop.Pod == placement.Run).Logs?.CopyTo);
+    }
+
     Cluster Start(int nodes)
     {
         var cluster = Cluster.Of(nodes).For(5.Seconds()).Apply("Deployment/web", Workloads.Spec("\"replicas\":1")).For(15.Seconds());
