@@ -36,12 +36,16 @@ static class PodJudge
             var member = members.Find(other.Node)!;
             if (member.State == MemberState.Suspect) continue; // ours may be all that is left
             var isTold = other.Node == ours.Node || other.Status.ToldAs >= member.Incarnation;
-            if (!isTold && other.Status.ToldAs.Boot < member.Incarnation.Boot) continue;
+            if (!isTold && IsUnconfirmed(other, members)) continue;
             var believed = isTold ? default : member.Since + patience;
             if (first is null || believed < first) first = believed;
         }
         return first;
     }
+
+    /// <summary>Its node has restarted since it wrote the status. After a loss of power, the pod does not run.</summary>
+    public static bool IsUnconfirmed(Admission admission, IMemberList members) =>
+        admission.Status.ToldAs.Boot is > 0 and var boot && boot < members.Find(admission.Node)?.Incarnation.Boot;
 
     /// <summary>The first in order that stands.</summary>
     public static Admission? First(Slot slot, IMemberList members)

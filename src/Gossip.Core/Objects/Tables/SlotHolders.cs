@@ -35,9 +35,8 @@ sealed class SlotHolders(Catalog catalog, NodeBook nodes, IMemberList members, N
         return null;
     }
 
-    /// <summary>Its node has restarted since it wrote the status. After a loss of power, nothing is left of the pod.</summary>
-    public bool IsUnconfirmed(Admission admission) =>
-        admission.Status.ToldAs.Boot is > 0 and var boot && boot < members.Find(admission.Node)?.Incarnation.Boot;
+    /// <inheritdoc cref="PodJudge.IsUnconfirmed"/>
+    public bool IsUnconfirmed(Admission admission) => PodJudge.IsUnconfirmed(admission, members);
 
     public bool IsDoubtful(Admission admission) => IsSilent(admission.Node) || IsUnconfirmed(admission);
 

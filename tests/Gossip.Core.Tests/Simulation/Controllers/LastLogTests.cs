@@ -1,3 +1,4 @@
+using Gossip.Core;
 using Gossip.Core.Ports;
 using Gossip.Core.Tables;
 using Gossip.Simulation.Checkers;
