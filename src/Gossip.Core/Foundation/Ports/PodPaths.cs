@@ -73,6 +73,12 @@ sealed record NetworkStatus(string Machine)
     /// <summary>Peers from before an upgrade, which may get plain text at public addresses until WireGuard works. In order.</summary>
     public ImmutableArray<string> PlainPeers { get; init; } = [];
 
+    /// <summary>
+    /// Peers with public addresses from before an upgrade, in order. Services go on calling their <c>hostNetwork</c> pods at those
+    /// addresses, because such a pod may listen on no other.
+    /// </summary>
+    public ImmutableArray<string> EarlierPeers { get; init; } = [];
+
     /// <summary>A release that had no <see cref="PlainPeers"/> wrote it.</summary>
     public bool IsFromEarlierRelease { get; init; }
 
@@ -82,7 +88,8 @@ sealed record NetworkStatus(string Machine)
     public bool Equals(NetworkStatus? other) => other is not null && Machine == other.Machine && HasResponder == other.HasResponder
         && Key == other.Key && Port == other.Port && KeyProblem == other.KeyProblem && IsMapped == other.IsMapped
         && UsesPodAddress == other.UsesPodAddress && IsPortTaken == other.IsPortTaken && Paths.SequenceEqual(other.Paths)
-        && PlainPeers.SequenceEqual(other.PlainPeers) && IsFromEarlierRelease == other.IsFromEarlierRelease;
+        && PlainPeers.SequenceEqual(other.PlainPeers) && EarlierPeers.SequenceEqual(other.EarlierPeers)
+        && IsFromEarlierRelease == other.IsFromEarlierRelease;
 
     /// <inheritdoc/>
     public override int GetHashCode() => Paths.Length;

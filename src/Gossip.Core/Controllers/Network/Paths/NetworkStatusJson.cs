@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -37,7 +38,8 @@ static class NetworkStatusJson
             IsMapped = JsonTexts.IsTrue(status, "mapped"),
             UsesPodAddress = JsonTexts.IsTrue(status, "podAddress"),
             Paths = paths is { } list ? [.. list.EnumerateArray().Select(ReadPath).OfType<PathStatus>()] : [],
-            PlainPeers = plain is { } names ? [.. names.EnumerateArray().Select(name => name.ToString())] : [],
+            PlainPeers = Names(plain),
+            EarlierPeers = Names(JsonTexts.Member(status, "earlier", JsonValueKind.Array)),
             IsFromEarlierRelease = plain is null,
         };
     }
@@ -53,6 +55,7 @@ static class NetworkStatusJson
         if (status.IsMapped) json["mapped"] = true;
         if (status.UsesPodAddress) json["podAddress"] = true;
         if (!status.Paths.IsEmpty) json["paths"] = new JsonArray([.. status.Paths.Select(WritePath)]);
+        if (!status.EarlierPeers.IsEmpty) json["earlier"] = new JsonArray([.. status.EarlierPeers.Select(name => (JsonNode)name)]);
 
         // Even an empty list is written, because its absence marks an earlier release.
         if (!status.IsFromEarlierRelease) json["plain"] = new JsonArray([.. status.PlainPeers.Select(name => (JsonNode)name)]);
@@ -93,6 +96,9 @@ static class NetworkStatusJson
     {
         if (text.Length > 0) json[name] = text;
     }
+
+    static ImmutableArray<string> Names(JsonElement? list) =>
+        list is { } names ? [.. names.EnumerateArray().Select(name => name.ToString())] : [];
 
     static string Text(JsonElement of, string name) => JsonTexts.Text(of, name) ?? "";
 

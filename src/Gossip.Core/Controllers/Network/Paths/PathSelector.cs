@@ -62,7 +62,7 @@ sealed class PathSelector
     readonly SortedDictionary<string, PodPath> paths = new(StringComparer.Ordinal);
     readonly Dictionary<Ipv4, PodPath> byRange = []; // looked up only
     List<PathStatus> remembered = [];
-    HashSet<string> plainPeers = [];
+    HashSet<string> plainPeers = [], earlierPeers = [];
     LocalMachine? local;
     long idleAt, idleRounds;
 
@@ -89,7 +89,8 @@ sealed class PathSelector
                select new PathStatus(path.Peer, PathKind.WireGuard) { WasEncrypted = true, Endpoint = path.Endpoint },
         ];
         byRange.Clear();
-        plainPeers = PlainPeersOf(plan, locate).ToHashSet(StringComparer.Ordinal);
+        plainPeers = PeersBeforeUpgrade(plan, locate, stored => stored.PlainPeers).ToHashSet(StringComparer.Ordinal);
+        earlierPeers = PeersBeforeUpgrade(plan, locate, stored => stored.EarlierPeers).ToHashSet(StringComparer.Ordinal);
         foreach (var peer in plan.Peers)
         {
             var location = locate(peer) with { KeepsPlainText = plainPeers.Contains(peer.Name) };
@@ -138,19 +139,23 @@ sealed class PathSelector
                 .OrderBy(path => path.Peer, StringComparer.Ordinal),
         ],
         PlainPeers = [.. plainPeers.Where(MayNeedPlainText).Order(StringComparer.Ordinal)],
+        EarlierPeers = [.. earlierPeers.Where(MayBePublic).Order(StringComparer.Ordinal)],
     };
 
     public (string Problem, string Remedy)? Diagnose(PodPath path) => PathDiagnosis.Of(local!, path);
 
-    /// <summary>An upgrade cuts no pair. The list is made once, from the peers of the earlier release, and then only shrinks.</summary>
-    static IEnumerable<string> PlainPeersOf(PathPlan plan, Func<PodPeer, PeerLocation> locate)
+    /// <summary>An upgrade cuts no pair. Each list is made once, from the peers of the earlier release, and then only shrinks.</summary>
+    static IEnumerable<string> PeersBeforeUpgrade(
+        PathPlan plan, Func<PodPeer, PeerLocation> locate, Func<NetworkStatus, ImmutableArray<string>> listOf)
     {
         if (plan.Stored is not { } stored) return plan.Peers.Where(peer => locate(peer).RoutedBy is not null).Select(peer => peer.Name);
         var known = plan.Peers.Select(peer => peer.Name).Concat(plan.Absent);
-        return stored.IsFromEarlierRelease ? known : stored.PlainPeers.Intersect(known);
+        return stored.IsFromEarlierRelease ? known : listOf(stored).Intersect(known);
     }
 
     bool MayNeedPlainText(string peer) => Find(peer) is null or { Options.IsPublic: true, WasEncrypted: false };
+
+    bool MayBePublic(string peer) => Find(peer) is not { } path || path.Peer.Address.IsPublicIpv4();
 
     void CheckIdlePath(long now)
     {

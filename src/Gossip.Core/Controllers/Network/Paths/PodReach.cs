@@ -23,7 +23,7 @@ sealed class PodReach
         if (managers.FirstOrDefault(status => status is { HasResponder: true }) is not { Paths.IsEmpty: false } published) return;
         var nodes = view.Nodes.ToDictionary(node => node.Member.Name, StringComparer.Ordinal);
         foreach (var path in published.Paths)
-            if (nodes.TryGetValue(path.Peer, out var peer)) Add(peer, path, view);
+            if (nodes.TryGetValue(path.Peer, out var peer)) Add(peer, path, published, view);
     }
 
     /// <summary>The names of the nodes on this machine. Looked up only.</summary>
@@ -56,14 +56,16 @@ sealed class PodReach
     bool Covers(PodReach other) => other.paths.All(pair => IsDown(pair.Key) == pair.Value.IsDown)
         && other.tunnelled.All(pair => tunnelled.GetValueOrDefault(pair.Key) == pair.Value);
 
-    void Add(NodeView peer, PathStatus path, ClusterView view)
+    void Add(NodeView peer, PathStatus path, NetworkStatus own, ClusterView view)
     {
         var range = RangeBook.Read(view.ObjectIndex.Find(RangeBook.NameOf(path.Peer))?[PodRangeKind.RangeField] ?? default);
 
         // A server's own address works, but in plain text.
         bool SeesThisMachineAcrossNat() =>
             NetworkStatusJson.Of(peer, view)?.Paths.Any(back => back.CrossesNat && Local.Contains(back.Peer)) == true;
-        var wouldBeExposed = path.Kind == PathKind.WireGuard && (peer.Member.Address.IsPublicIpv4() || SeesThisMachineAcrossNat());
+        var isFromBeforeUpgrade = own.IsFromEarlierRelease || own.EarlierPeers.Contains(path.Peer);
+        var isNewServer = peer.Member.Address.IsPublicIpv4() && !isFromBeforeUpgrade;
+        var wouldBeExposed = path.Kind == PathKind.WireGuard && (isNewServer || SeesThisMachineAcrossNat());
         var needsTunnel = path.CrossesNat || !peer.Member.Address.IsV4 || wouldBeExposed;
         foreach (var node in NodesOnMachineOf(peer, view))
         {

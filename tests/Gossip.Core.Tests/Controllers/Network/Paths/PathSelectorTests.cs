@@ -3,6 +3,7 @@
 using Gossip.Core.Membership;
 using Gossip.Core.Network;
 using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
 
 namespace Gossip.Core.Tests.Network;
 
@@ -285,6 +286,36 @@ public sealed class PathSelectorTests
         world.Run(20, inUse: true);
         Assert.Equal((true, PathKind.WireGuard), (world.Works(a, b), a.RouteTo(b).Kind));
         Assert.Empty(a.Published.PlainPeers);
+    }
+
+    [Fact]
+    public void An_upgraded_pair_goes_on_calling_host_network_pods_at_the_servers_address_but_other_peers_use_the_tunnel()
+    {
+        var (a, b) = (world.Add("a", "203.0.113.5"), world.Add("b", "198.51.100.7"));
+        var home = world.Add("home", "192.168.1.2", nat: "198.51.100.1");
+        Ipv4? Tunnelled(PathMachine from, PathMachine to) => new PodReach(world.ViewOf(from)).TunnelledAddressOf(to.Name);
+        void AssertKept() => Assert.Equal((null, null), (Tunnelled(a, b), Tunnelled(b, a)));
+        world.Run(15);
+        foreach (var machine in (PathMachine[])[a, b, home])
+        {
+            machine.Published = machine.Published with { IsFromEarlierRelease = true };
+            machine.Selector = new PathSelector();
+        }
+        AssertKept();
+        world.Refresh();
+        world.Run(5, each: AssertKept);
+
+        var added = world.Add("added", "203.0.113.9");
+        Become(b, MemberState.Dead);
+        world.Run(5);
+        a.Selector = new PathSelector();
+        Become(b, MemberState.Alive);
+        world.Run(20, inUse: true, each: AssertKept);
+
+        Assert.Equal((true, PathKind.WireGuard), (world.Works(a, b), a.RouteTo(b).Kind));
+        Assert.Equal("b", Assert.Single(a.Published.EarlierPeers));
+        Assert.Equal((added.Range.First, a.Range.First), (Tunnelled(a, added), Tunnelled(added, a)));
+        Assert.Equal((home.Range.First, a.Range.First), (Tunnelled(a, home), Tunnelled(home, a)));
     }
 
     [Fact]
