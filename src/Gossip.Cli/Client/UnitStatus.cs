@@ -37,6 +37,8 @@ sealed record UnitStatus(string Unit, string State, string Machine, string Pod, 
     static UnitStatus OfTimer(string name, JsonObject cronJob, DateTimeOffset now)
     {
         if (IsStopped(cronJob)) return new(name, "stopped", "", "", "");
+        if (cronJob.Annotation(TimerSchedule.FromEndKey) == "true" && cronJob.Below("status", "lastScheduleTime") is not null)
+            return new(name, "waiting", "", "", "counts from the end of the last run");
         DateTimeOffset.TryParse(cronJob.Below("metadata", "creationTimestamp").AsText(), CultureInfo.InvariantCulture, out var created);
         return TimerSchedule.Parse(cronJob.Annotation(TimerSchedule.Key))?.NextAfter(now, created) is { } next
             ? new(name, "waiting", "", "", $"next at {next.ToString("u", CultureInfo.InvariantCulture)}")

@@ -65,9 +65,19 @@ static class UnitTimer
             if (calendar.Zone.Id != TimeZoneInfo.Utc.Id) spec["timeZone"] = calendar.Zone.Id;
         }
         cronJob.WithAnnotation(TimerSchedule.Key, string.Join("; ", times));
+        if (CountsFromEnd(timer, entries)) cronJob.WithAnnotation(TimerSchedule.FromEndKey, "true");
         spec["concurrencyPolicy"] = "Forbid";
         var hasCalendar = entries.Exists(entry => entry.Key == "OnCalendar");
         if (!timer.IsTrue("Persistent") && hasCalendar) spec["startingDeadlineSeconds"] = MaxLateSeconds;
+    }
+
+    /// <summary>A schedule has one repeating interval, so it counts either from starts or from ends.</summary>
+    static bool CountsFromEnd(Unit timer, List<UnitEntry> entries)
+    {
+        if (entries.Find(entry => entry.Key == "OnUnitInactiveSec") is not { } inactive) return false;
+        if (entries.Exists(entry => entry.Key == "OnUnitActiveSec"))
+            timer.Error(inactive, "cannot be combined with OnUnitActiveSec=: remove one of them");
+        return true;
     }
 
     /// <summary>A cluster does not boot, so every delay counts from when the timer is first applied.</summary>
@@ -80,8 +90,8 @@ static class UnitTimer
             if (timer.Span(entry) is not { } span) continue;
             if (span > MaxInterval || repeats && span.TotalSeconds < 1) timer.Invalid(entry, entry.Value, "between a second and a year");
             else (repeats ? periods : delays).Add(Math.Max(1, (long)Math.Ceiling(span.TotalSeconds)));
-            if (entry.Key == "OnUnitInactiveSec") timer.Warn(entry, "counts from one start to the next, not from the end of a run");
-            if (repeats && entries.Exists(other => other.Key == "OnCalendar")) timer.Warn(entry, "is not reset by the runs of OnCalendar=");
+            if (entry.Key == "OnUnitActiveSec" && entries.Exists(other => other.Key == "OnCalendar"))
+                timer.Warn(entry, "is not reset by the runs of OnCalendar=");
         }
         delays.Sort();
         if (periods.Count == 0) return delays.ConvertAll(delay => $"+{delay}s");

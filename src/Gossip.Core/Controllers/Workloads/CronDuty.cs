@@ -55,6 +55,8 @@ sealed class CronDuty(SlotTable slots, IMemberList members, IRowWriter writer, W
         var stored = cron.LastTick ?? new WallTime(cron.CreatedAt.UnixMilliseconds);
         var last = future.Correct(cron.Uid, stored, turn.Now).ToDateTimeOffset();
         if (last != stored.ToDateTimeOffset() && now - last < FutureTimes.ConfirmAfter) return turn.Monotonic + FutureTimes.ConfirmAfter;
+        if (terms.FromEnd is { } timer && cron.LastTick is not null)
+            terms = terms with { Next = (timer with { IdleSince = IdleSince(jobs, last, turn.Wall) }).NextAfter };
         if (terms.LastWithin(last, now) is { } tick)
         {
             var work = terms.MayOverlap ? WorkClass.AtLeastOnce : WorkClass.NeverTwice;
@@ -67,6 +69,17 @@ sealed class CronDuty(SlotTable slots, IMemberList members, IRowWriter writer, W
         EndConfirmation(cron.Uid);
         var next = terms.NextAfter(now) - now;
         return turn.Monotonic + (next < LookAgain ? next.Value : LookAgain);
+    }
+
+    /// <summary>
+    /// When the last run ended, rounded up to a second. A Job that still runs ends now at the earliest. The last tick stands in for one
+    /// that was deleted, or whose end a wrong clock wrote.
+    /// </summary>
+    static DateTimeOffset IdleSince(CatalogObject[] jobs, DateTimeOffset lastTick, WallTime now)
+    {
+        var end = jobs.Select(job => (job.End?.At ?? now).UnixMilliseconds).Where(at => !FutureTimes.IsFuture(at, now.UnixMilliseconds))
+            .Append(lastTick.ToUnixTimeMilliseconds()).Max();
+        return DateTimeOffset.FromUnixTimeSeconds((end + 999) / 1000);
     }
 
     /// <summary>The tick is left to the other side, or made up for later.</summary>

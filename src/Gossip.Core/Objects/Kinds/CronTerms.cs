@@ -35,6 +35,9 @@ sealed record CronTerms(
     /// <summary>When the CronJob was created. Intervals count from there.</summary>
     public DateTimeOffset Created { get; init; }
 
+    /// <summary>The calendar, if its intervals repeat from the end of the last run; else null.</summary>
+    public TimerSchedule? FromEnd { get; private init; }
+
     /// <summary>Null with the problem when the schedule cannot be read.</summary>
     /// <param name="json">The value of a field; empty when the object does not have it.</param>
     public static CronTerms? Read(Func<string, ReadOnlyMemory<byte>> json, out TemplateProblem problem)
@@ -61,6 +64,13 @@ sealed record CronTerms(
                 $"metadata.annotations[{TimerSchedule.Key}]", "is not valid: write calendar events such as 'Mon *-*-* 08:00:30; hourly'");
             return null;
         }
+        var fromEnd = Annotation(json(Fields.Annotations), TimerSchedule.FromEndKey);
+        if (fromEnd is not (null or "false") && (fromEnd != "true" || timer is null))
+        {
+            problem = new TemplateProblem(
+                $"metadata.annotations[{TimerSchedule.FromEndKey}]", $"must be true or false, and needs {TimerSchedule.Key}");
+            return null;
+        }
         var requiresMajority = RequiresMajority(json);
         if (requiresMajority is not (null or "true" or "false"))
         {
@@ -80,6 +90,7 @@ sealed record CronTerms(
             WorkloadSpec.ReadNumber(json("spec.failedJobsHistoryLimit"), 1), json(JobField))
         {
             Zone = zone,
+            FromEnd = fromEnd == "true" ? timer : null,
             MayOverlap = concurrency == CronConcurrency.Allow || requiresMajority == "false",
         };
     }

@@ -11,7 +11,16 @@ sealed record TimerSchedule(ImmutableArray<CalendarEvent> Events, ImmutableArray
 {
     public const string Key = "gossip.dev/calendar";
 
+    /// <summary>
+    /// With the value <c>true</c>, intervals repeat from the end of the last run. It is not part of <see cref="Key"/>, because a node of
+    /// 0.6.0 starts nothing for a calendar that it cannot read.
+    /// </summary>
+    public const string FromEndKey = "gossip.dev/repeat-from-end";
+
     public const int MaxEntries = 32;
+
+    /// <summary>Where repetitions count from, in whole seconds; null for each interval's first time.</summary>
+    public DateTimeOffset? IdleSince { get; init; }
 
     /// <summary>Null if the text is not valid.</summary>
     public static TimerSchedule? Parse(string text)
@@ -32,7 +41,14 @@ sealed record TimerSchedule(ImmutableArray<CalendarEvent> Events, ImmutableArray
 
     /// <param name="created">Where intervals start, in whole seconds.</param>
     public DateTimeOffset? NextAfter(DateTimeOffset time, DateTimeOffset created) => Events.Select(calendar => calendar.NextAfter(time))
-        .Concat(Intervals.Select(interval => NextAfter(time, created + interval.First, interval.Every))).Min();
+        .Concat(Intervals.Select(interval => NextOfInterval(time, created + interval.First, interval.Every))).Min();
+
+    DateTimeOffset? NextOfInterval(DateTimeOffset time, DateTimeOffset first, TimeSpan? every)
+    {
+        if (IdleSince + every is not { } again) return NextAfter(time, first, every);
+        var repeated = NextAfter(time, again, every);
+        return time < first && first < repeated ? first : repeated;
+    }
 
     static DateTimeOffset? NextAfter(DateTimeOffset time, DateTimeOffset first, TimeSpan? every) =>
         time < first ? first : every is { Ticks: var step } ? first.AddTicks(((time - first).Ticks / step + 1) * step) : null;

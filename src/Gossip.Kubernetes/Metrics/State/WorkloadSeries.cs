@@ -113,7 +113,7 @@ static class WorkloadSeries
     static DateTimeOffset? NextTick(ObjectView cron)
     {
         var created = DateTimeOffset.FromUnixTimeMilliseconds(cron.CreatedAt.UnixMilliseconds);
-        return Core.Kinds.CronTerms.Read(path => cron[path] ?? default, out _) is { IsSuspended: false } terms
+        return Core.Kinds.CronTerms.Read(path => cron[path] ?? default, out _) is { IsSuspended: false, FromEnd: null } terms
             ? (terms with { Created = created }).NextAfter(cron.LastTick?.ToDateTimeOffset() ?? created)
             : null;
     }

@@ -180,6 +180,45 @@ public class JobTests
         Assert.Equal(Enumerable.Range(0, Math.Max(3, ticks.Length)).Select(index => ticks[0] / 20 * 20 + 5 + 20 * index), ticks);
     }
 
+    static ObjectField FromEnd(string calendar) =>
+        Field("metadata.annotations", $$"""{"gossip.dev/calendar":"{{calendar}}","gossip.dev/repeat-from-end":"true"}""");
+
+    int JobsAfter(int seconds)
+    {
+        cluster.Pass(TimeSpan.FromSeconds(seconds));
+        Look();
+        return Jobs.Length;
+    }
+
+    [Theory]
+    [InlineData(100, true), InlineData(1000, true), InlineData(1000, false)]
+    public void An_interval_can_count_from_the_end_of_the_last_job(int runSeconds, bool succeeds)
+    {
+        Schedule("0 0 30 2 *", FromEnd("+5s/300s"), Field("spec.concurrencyPolicy", "\"Forbid\""));
+        Assert.Equal(1, JobsAfter(0));
+        Assert.Equal(1, JobsAfter(runSeconds));
+        if (succeeds) Tell(cluster.Wanted[0], Core.Replication.Fields.Succeeded);
+        else cluster.Admit(cluster.Wanted[0], "n0", ready: false, status => status with { Phase = PodPhase.Failed });
+        Look();
+        var end = Assert.Single(Jobs).End!.At.ToDateTimeOffset();
+
+        Assert.Equal(1, JobsAfter(270));
+        Assert.Equal(2, JobsAfter(30));
+        Assert.InRange((cluster.View.ObjectIndex.Find(Nightly)!.LastTick!.Value.ToDateTimeOffset() - end).TotalSeconds, 300, 301);
+    }
+
+    [Fact]
+    public void An_interval_from_the_end_goes_on_after_a_deleted_job_and_a_missed_tick()
+    {
+        Schedule("0 0 30 2 *", FromEnd("+5s/300s"), Field("spec.startingDeadlineSeconds", "60"));
+        for (var look = 0; look < 30 && Jobs.Length == 0; look++) JobsAfter(10);
+        cluster.Do(new Core.Requests.DeleteObject(Assert.Single(Jobs).Name, null));
+
+        Assert.Equal(0, JobsAfter(0));
+        Assert.Equal(0, JobsAfter(450));
+        Assert.Equal(1, JobsAfter(150));
+    }
+
     [Fact]
     public void A_clock_that_is_behind_the_last_tick_waits_for_the_next()
     {

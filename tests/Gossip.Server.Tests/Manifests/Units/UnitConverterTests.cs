@@ -154,6 +154,19 @@ public sealed class UnitConverterTests
         Assert.Equal((expected, "0 0 30 2 *"), (cronJob.Annotation("gossip.dev/calendar"), cronJob.Below("spec", "schedule").AsText()));
     }
 
+    [Fact]
+    public void Only_OnUnitInactiveSec_counts_from_the_end_of_a_run()
+    {
+        static Converted Timer(string times) => Convert(("a.service", Minimal), ("a.timer", $"[Timer]\nOnBootSec=1\n{times}"));
+        var inactive = Timer("OnUnitInactiveSec=5min");
+
+        Assert.Empty(inactive.Warnings);
+        Assert.Equal("+1s/300s", inactive["CronJob", "a"].Annotation("gossip.dev/calendar"));
+        Assert.Equal("true", inactive["CronJob", "a"].Annotation("gossip.dev/repeat-from-end"));
+        Assert.Empty(Timer("OnUnitActiveSec=5min")["CronJob", "a"].Annotation("gossip.dev/repeat-from-end"));
+        Assert.Contains("remove one of them", Assert.Single(Timer("OnUnitActiveSec=1h\nOnUnitInactiveSec=5min").Errors));
+    }
+
     [Theory]
     [InlineData("", "/dev/shm /etc /home /mnt /opt /root /run /srv /tmp /usr /var and the rest")]
     [InlineData("ProtectSystem=strict\nStateDirectory=a a/b", $"/dev/shm {Protected} /run:ro /srv:ro /tmp:ro /usr:ro /var:ro /var/lib/a")]
