@@ -205,7 +205,10 @@ sealed class PathSelector
     {
         if (!path.Peer.IsTested) return false;
         if (path.IsDown || path.LoweredMtu > 0 || path.Endpoint.Length > 0 || path.Kind is not { } kind) return true;
-        var isExpected = kind == PathKind.WireGuard ? path.Peer.RequiredKey.Length > 0 : !path.Options.IsExposed(kind);
+
+        // Services call a public server's hostNetwork pods through the tunnel only if they know of it.
+        var isRequiredInPrivate = path.Peer.RequiredKey.Length > 0 && !path.Peer.Address.IsPublicIpv4();
+        var isExpected = kind == PathKind.WireGuard ? isRequiredInPrivate : !path.Options.IsExposed(kind);
         return !isExpected || path.Options.RankOf(kind) > 0;
     }
 
