@@ -37,6 +37,12 @@ static class ContainerConfig
         return config;
     }
 
+    /// <summary>runc makes these paths read-only after it has mounted everything. Mounts below them stay as they are.</summary>
+    public static void Protect(JsonObject config, IEnumerable<string> paths)
+    {
+        foreach (var path in paths) (config["linux"]!["readonlyPaths"] ??= new JsonArray()).AsArray().Add((JsonNode)path);
+    }
+
     public static void Write(ContainerFolder folder, JsonObject config) => OwnerOnly.Write(PathIn(folder), config.ToJsonString());
 
     /// <exception cref="IOException">There is none.</exception>

@@ -36,6 +36,9 @@ sealed class ContainerRoot(ContainerFolder folder, ImmutableArray<string> hidden
     readonly JsonArray mounts = [];
     string upper = "", empty = "";
 
+    /// <summary>Read-only empty directories that are mounted writable at first, so that runc can make the mount points in them.</summary>
+    public List<string> ProtectedLast { get; } = [];
+
     /// <summary>Makes the folders that are mounted.</summary>
     /// <returns>What is mounted, in order, as the OCI runtime specification has it.</returns>
     /// <exception cref="VolumeError">A mount cannot be had.</exception>
@@ -61,17 +64,25 @@ sealed class ContainerRoot(ContainerFolder folder, ImmutableArray<string> hidden
         foreach (var (index, mount) in parentsFirst)
         {
             var source = IsOfMachine(mount) ? mount.Path : volumes.PinnedSource(mount, volumes.PinPath(spec, index));
+            var isProtectedLast = volumes.IsReadOnly(mount) && IsEmptyDir(mount, launch.Template);
+            if (isProtectedLast) ProtectedLast.Add(mount.Path);
             Add(source, mount.Path, Bind, (Directory.Exists(source) ? "rbind" : "bind")
-                + (volumes.IsReadOnly(mount) ? ",ro" : ""), mount.Propagation);
+                + (volumes.IsReadOnly(mount) && !isProtectedLast ? ",ro" : ""), mount.Propagation);
         }
         Hide(masks);
         // A unit mounts /var, in which the mask of the data directory covers these again.
         bool IsMasked(string path) => masks.Exists(mask => HiddenPaths.Below(path, mask.Path) is not null);
         if (IsMasked(VolumeCalls.RealPath(AppContext.BaseDirectory))) AddProgram(machine, hidden);
-        if (IsMasked(folder.WorkPath)) Add(folder.WorkPath, folder.WorkPath, Bind, "bind");
+        // ProtectHome= covers a data directory that is in a home.
+        var isCovered = spec.Mounts.Any(
+            mount => IsEmptyDir(mount, launch.Template) && HiddenPaths.Below(folder.WorkPath, mount.Path) is not null);
+        if (isCovered || IsMasked(folder.WorkPath)) Add(folder.WorkPath, folder.WorkPath, Bind, "bind");
         if (!spec.Mounts.Any(mount => mount.Path == spec.MessagePath)) Add(MessageFile.Make(folder.Path), spec.MessagePath, Bind, "bind");
         return mounts;
     }
+
+    static bool IsEmptyDir(VolumeMount mount, PodTemplate pod) =>
+        pod.Volumes.Any(volume => volume is EmptyDirVolume && volume.Name == mount.Volume);
 
     /// <summary>The machine's file systems without what is hidden. Those below the container's own folders would not be seen.</summary>
     void AddMachine(ImmutableArray<MountPoint> machine, HiddenPaths hidden)

@@ -75,9 +75,11 @@ static class IsolatedContainer
         var state = memory.StateOf(spec.Name);
         if (Directory.Exists(state)) Directory.Delete(state, recursive: true); // of the attempt before
         var layer = memory.NewLayer(spec.Name);
-        var mounts = new ContainerRoot(folder, context.Hidden).Make(pod.Launch, spec, pod.Volumes, pod.Ip, memory, layer);
+        var root = new ContainerRoot(folder, context.Hidden);
+        var mounts = root.Make(pod.Launch, spec, pod.Volumes, pod.Ip, memory, layer);
         var config = ContainerConfig.Build(
             spec, pod.Launch.Template.FsGroup, first, variables, (layer.Root, mounts), Entered(pod, spec), group.Path);
+        ContainerConfig.Protect(config, root.ProtectedLast);
         ContainerConfig.Write(folder, ContainerConfig.Complete(config, context, pod, spec, asked));
         group.Remove();
         group.Create();
