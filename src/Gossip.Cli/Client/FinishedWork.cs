@@ -12,14 +12,14 @@ sealed class FinishedWork
     /// <summary>A higher code stands for a failed start or a signal, so the service has not finished its work.</summary>
     const int MaxOwnExitCode = 125;
 
-    /// <summary>The pods of Compose services that may end.</summary>
+    /// <summary>The pods of Compose services and units that may end.</summary>
     readonly List<JsonObject> remaining = [];
 
     /// <param name="shown">An object of a built-in kind, with its status.</param>
     /// <param name="document">What the backup has of it; null for nothing.</param>
     public void Mark(string kind, JsonObject shown, JsonObject? document)
     {
-        if (kind == PodKind.Kind && shown.Annotation(RestartAnnotations.RerunKey) == "false") remaining.Add(shown);
+        if (kind == PodKind.Kind && shown.Annotation(RestartAnnotations.RemainKey) == "true") remaining.Add(shown);
         if (document?["metadata"] is not JsonObject metadata) return;
 
         // A service that was restored as ended may have been started since.
@@ -50,5 +50,17 @@ sealed class FinishedWork
 
     /// <summary>Null stands for a container that has not ended.</summary>
     static IEnumerable<long?> ExitCodesOf(JsonObject pod) => (pod.Below("status", "containerStatuses") as JsonArray ?? [])
-        .Select(status => status.Below("state", "terminated", "exitCode").AsInteger()).DefaultIfEmpty();
+        .Select(status => IsIdleOneshot(pod, status) ? 0 : status.Below("state", "terminated", "exitCode").AsInteger()).DefaultIfEmpty();
+
+    /// <summary>
+    /// With <c>RemainAfterExit=</c> the pod runs on after its commands have succeeded. A unit with stop commands keeps something active,
+    /// such as a tunnel, which a restore must bring back.
+    /// </summary>
+    static bool IsIdleOneshot(JsonObject pod, JsonNode? status)
+    {
+        if (pod.Label(PodRelations.UnitLabel).Length == 0 || !status.FlagOrFalse("ready")) return false;
+        var container = (pod.Below("spec", "containers") as JsonArray)?.FirstOrDefault();
+        var settings = (container.Below("args") as JsonArray ?? []).Select(word => word.AsText()).ToList();
+        return settings.Contains("Type=oneshot") && !settings.Exists(word => word.StartsWith("ExecStop", StringComparison.Ordinal));
+    }
 }

@@ -23,6 +23,28 @@ public sealed class BackupRulesTests
     }
 
     [Theory]
+    [InlineData("\"Type=oneshot\"", "true", "", "Complete"), InlineData("\"Type=oneshot\"", "false", "", null)]
+    [InlineData("\"Type=oneshot\", \"ExecStop=\"", "true", "", null), InlineData("", "true", "", null)]
+    [InlineData("", "false", "\"terminated\": {\"exitCode\": 0}", "Complete")]
+    public void A_unit_that_has_done_its_work_is_marked_as_finished(string settings, string isReady, string state, string? mark)
+    {
+        var pod = JsonNode.Parse($$"""
+            { "metadata": { "labels": { "gossip.dev/unit": "a" }, "annotations": { "gossip.dev/remain": "true" } },
+              "spec": { "containers": [{ "args": [{{settings}}] }] },
+              "status": { "containerStatuses": [{ "ready": {{isReady}}, "state": { {{state}} } }] } }
+            """)!.AsObject();
+        var deployment = JsonNode.Parse("""
+            { "metadata": {}, "spec": { "replicas": 1, "selector": { "matchLabels": { "gossip.dev/unit": "a" } } } }
+            """)!.AsObject();
+        var work = new Cli.Client.FinishedWork();
+
+        work.Mark("Pod", pod, null);
+        work.Mark("Deployment", deployment, deployment);
+
+        Assert.Equal(mark, (string?)deployment["metadata"]!["annotations"]?["gossip.dev/finished"]);
+    }
+
+    [Theory]
     [InlineData("NodeDown", null, true), InlineData("Lost", null, true)]
     [InlineData("NodeDown", "n2", false), InlineData("Bound", null, false), InlineData("Degraded", null, false)]
     public void A_restore_deletes_a_claim_only_if_no_running_node_has_its_files(string status, string? replica, bool isDeleted)
