@@ -148,7 +148,7 @@ static class NodeHost
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            await StopAsync(started, options, machine);
+            await StopAsync(started, options, machine, mayReturn: input is not { HasEnded: true });
             if (input is { HasEnded: true } && options.DataFolder is { } data) await ProcessPodRuntime.EndAllAsync(data);
             return 0;
         }
@@ -167,12 +167,16 @@ static class NodeHost
         options.MetricsApi = api.Adapters.ReadAsync;
     }
 
-    static async Task StopAsync(GossipNode node, GossipOptions options, MachineShutdownWatch machine)
+    static async Task StopAsync(GossipNode node, GossipOptions options, MachineShutdownWatch machine, bool mayReturn)
     {
         if (options.DataFolder is { } own && File.Exists(NodePaths.LeaveMarker(own))) options.LeaveOnStop = true;
 
+        // Leaving would delete the files of pods that no other node can take, so the last node suspends them instead.
+        var isLast = node.Current is { LastingFolder: not null, Loop.LiveMembers: <= 1 };
+        options.SuspendsOnStop = mayReturn && options.DataFolder is null && isLast;
+
         // A node that leaves stops its pods anyway.
-        if (!options.LeavesOnStop && await machine.IsShuttingDownAsync())
+        if (options.SuspendsOnStop || !options.LeavesOnStop && await machine.IsShuttingDownAsync())
         {
             await MachineShutdownWatch.ShutDownAsync(node);
             return;

@@ -77,6 +77,21 @@ public sealed class DefaultDataTests : IAsyncLifetime
         await a.StopAsync();
     }
 
+    [Fact]
+    public async Task The_only_node_keeps_an_emptyDir_through_its_stop()
+    {
+        var a = await StartAsync("a", seed);
+        var manifest = Database.Replace("data, mountPath: /data}]", "own, mountPath: /data}]\n      volumes: [{name: own, emptyDir: {}}]");
+        await ApplyAsync(a, manifest);
+        await UntilStartedAsync(a, times: 1);
+        await a.StopAsync();
+
+        a = await StartAsync("a", seed);
+
+        await UntilStartedAsync(a, times: 2);
+        await a.StopAsync();
+    }
+
     async Task<NodeProcess> StartAsync(string name, int port)
     {
         var setup = new NodeSetup(name, folder.FullName, KeyFile, port, seed, ["--process-isolation", "none"]) { HasDefaultData = true };
@@ -86,10 +101,10 @@ public sealed class DefaultDataTests : IAsyncLifetime
         return node;
     }
 
-    async Task ApplyAsync(NodeProcess node)
+    async Task ApplyAsync(NodeProcess node, string text = Database)
     {
         var manifest = Path.Combine(folder.FullName, "db.yaml");
-        await File.WriteAllTextAsync(manifest, Database);
+        await File.WriteAllTextAsync(manifest, text);
         var applied = await GossipProgram.RunAsync("apply", "-f", manifest, "--server", $"{node.Api.BaseAddress}");
         Assert.True(applied.ExitCode == 0, applied.Error);
     }

@@ -64,7 +64,7 @@ sealed partial class DataFolder : IDisposable
         var all = DefaultFolder.List(root, app, options);
         var fitting = options.Name is { } name
             ? all.FindAll(path => StoredName(path) == name)
-            : [.. all.OrderByDescending(path => DefaultFolder.IsOf(app, path))];
+            : [.. all.OrderByDescending(path => DefaultFolder.IsOf(app, path)).ThenBy(DefaultFolder.IsNamed)];
 
         // Any host can take a directory of its own, but only one at a time can have a given name.
         if (options.Name is not null) await wait.UntilFreeAsync(fitting.FirstOrDefault(), cancel).ConfigureAwait(false);
@@ -74,7 +74,7 @@ sealed partial class DataFolder : IDisposable
             fitting = [old, .. fitting];
         }
         var claimed = fitting.Select(DefaultFolder.TryClaim).FirstOrDefault(folder => folder is not null)
-            ?? DefaultFolder.Create(root, app, options.Cluster);
+            ?? DefaultFolder.Create(root, app, options.Cluster, isNamed: options.Name is not null);
         return new DataFolder { claimed = claimed, LastingPath = claimed.Path, Siblings = all.FindAll(path => path != claimed.Path) };
     }
 

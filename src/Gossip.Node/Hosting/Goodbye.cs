@@ -50,6 +50,7 @@ sealed class Goodbye(RunningNode node, GossipOptions options, InProcessRuntime? 
         }
         if (node.LastingFolder is not null)
             await SendAsync(new ShutdownStep.Send(new SaveGrants(), SaveTimeout), CancellationToken.None).ConfigureAwait(false);
+        if (options.SuspendsOnStop) await node.RemovePodsAsync().ConfigureAwait(false);
         await node.EndAsync().ConfigureAwait(false);
     }
 

@@ -238,7 +238,10 @@ public sealed class GossipOptions
     /// </summary>
     public bool? LeaveOnStop { get; set; }
 
-    internal bool LeavesOnStop => LeaveOnStop ?? DataFolder is null;
+    /// <summary>The node stays a member and suspends its pods. As when it leaves, nothing of it stays in the machine's network.</summary>
+    internal bool SuspendsOnStop { get; set; }
+
+    internal bool LeavesOnStop => !SuspendsOnStop && (LeaveOnStop ?? DataFolder is null);
 
     /// <summary>
     /// How long stopping may take before what still runs here is killed, or given up where that is the host app's own code.

@@ -320,11 +320,11 @@ sealed class RunningNode
 
     public Task WithdrawConditionsAsync(CancellationToken hurry) => conditions.WithdrawAsync(Name, Loop, hurry);
 
-    /// <summary>After the node has left: ends what still runs, and removes the pod network.</summary>
+    /// <summary>Ends the pods unless they are suspended for the next start, and removes the pod network.</summary>
     public async Task RemovePodsAsync()
     {
         inProcess?.EndGraces();
-        await runtimes.StopAllAsync().ConfigureAwait(false);
+        if (!options.SuspendsOnStop) await runtimes.StopAllAsync().ConfigureAwait(false);
         if (network is not null) await network.RemoveAsync().ConfigureAwait(false);
     }
 

@@ -13,6 +13,8 @@ sealed class DefaultFolder : IDisposable
     /// <summary>Held from the choice of the directory on. The store takes its own lock later.</summary>
     const string ClaimFile = "claim";
 
+    const string NamedSuffix = "-named";
+
     readonly FileStream claim;
 
     DefaultFolder(string path, FileStream claim)
@@ -39,10 +41,14 @@ sealed class DefaultFolder : IDisposable
     /// <summary>A host prefers the directories that its own app has made.</summary>
     public static bool IsOf(string app, string path) => System.IO.Path.GetFileName(path).StartsWith($"{app}.", StringComparison.Ordinal);
 
+    /// <summary>Whether a host made it that was given its name. A host without one takes it only if no other is free.</summary>
+    public static bool IsNamed(string path) => path.EndsWith(NamedSuffix, StringComparison.Ordinal);
+
     /// <param name="app">A DNS label.</param>
-    public static DefaultFolder Create(string storage, string app, string cluster)
+    public static DefaultFolder Create(string storage, string app, string cluster, bool isNamed)
     {
-        var path = System.IO.Path.Combine(storage, $"{app}.{TagOf(cluster)}.{RandomNumberGenerator.GetHexString(8, lowercase: true)}");
+        var id = RandomNumberGenerator.GetHexString(8, lowercase: true);
+        var path = System.IO.Path.Combine(storage, $"{app}.{TagOf(cluster)}.{id}{(isNamed ? NamedSuffix : "")}");
         OwnerOnly.CreateFolder(path);
         return new DefaultFolder(path, OpenClaim(path));
     }

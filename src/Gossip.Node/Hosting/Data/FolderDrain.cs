@@ -75,7 +75,7 @@ sealed partial class FolderDrain(
         stop.ThrowIfCancellationRequested();
         if (!running.HasHandedOverData) return "no other host could take all of its jobs and state";
         var claims = Path.Combine(path, LocalClaims.Folder);
-        if (HasEntries(claims)) return $"it has volumes in {claims}";
+        if (HasEntries(claims)) return $"it has volumes in {claims}. To use them, start a node with the name {running.Name}";
         return hasPushedImages && HasEntries(Path.Combine(path, "images", "blobs")) ? "it may have the only copy of a pushed image" : null;
     }
 

@@ -92,6 +92,18 @@ public sealed class DefaultFolderTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_host_without_a_name_returns_to_its_directory_after_one_with_a_name_has_run()
+    {
+        var first = await apps.StartAsync();
+        var own = LocalApps.NodeOf(first).DataFolder;
+        var other = await apps.StartAsync(options => options.Name = "other");
+        await first.StopAsync();
+        using (DefaultFolder.TryClaim(own)) await other.StopAsync();
+
+        Assert.Equal(own, LocalApps.NodeOf(await apps.StartAsync()).DataFolder);
+    }
+
+    [Fact]
     public async Task A_host_that_gets_a_DataFolder_keeps_its_jobs()
     {
         var first = await apps.StartAsync();
