@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Gossip.Core.Network;
 using Gossip.Core.Ports;
 using Gossip.Core.Templates;
 
@@ -23,6 +24,7 @@ static class ServiceNetwork
         pod.RequireIsolation();
         UnitPod.At(pod.Spec, "nodeSelector")[NetworkTerms.PoliciesLabel] = "true";
         var policy = ObjectMeta.New("networking.k8s.io/v1", "NetworkPolicy", unit.Name.ObjectName);
+        policy.WithAnnotation(Policy.OfflineKey, "true");
         UnitPod.At(policy, "spec", "podSelector", "matchLabels")[PodRelations.UnitLabel] = unit.Name.ObjectName;
         policy["spec"]!["policyTypes"] = UnitPod.Texts(["Ingress", "Egress"]);
         return policy;

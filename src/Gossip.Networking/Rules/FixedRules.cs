@@ -20,7 +20,7 @@ static class FixedRules
     /// address are decided once, at their first packet: those that are open go on. Names are answered to pods and to this machine only.
     /// What a pod may reach is judged by where a service has led it. Pods do not get to where nodes gossip, nor into the tunnels between
     /// machines, which believe what comes. Nor do other hosts get into VXLAN. Policies let through what belongs to an open connection,
-    /// and of a pod's calls to its own machine they judge only those for names.
+    /// and of a pod's calls to its own machine they judge only those for names, unless the pod is offline.
     /// </summary>
     public static string Script(ClusterRanges ranges) => $$"""
         add table ip gossip
@@ -38,6 +38,7 @@ static class FixedRules
           set ranges { type ipv4_addr; }
           set machines { type ipv4_addr; }
           set dnsservers { type ipv4_addr; }
+          set offline { type ipv4_addr; }
           set floating { type ipv4_addr; }
           map ingress { type ipv4_addr : verdict; }
           map egress { type ipv4_addr : verdict; }
@@ -78,6 +79,7 @@ static class FixedRules
             ip saddr {{Mask}} @ranges meta l4proto . th dport @nodeports drop
             ip saddr {{Mask}} @ranges udp dport {{VxlanTunnel.Port}} drop
             ct state established,related accept
+            ip saddr @offline reject with icmp type admin-prohibited
             {{WakeRules.Match(ranges)}} accept
             ip daddr {{ranges.Resolver}} ip saddr vmap @egress
           }

@@ -6,7 +6,7 @@ namespace Gossip.Networking.Rules;
 static class ReadRules
 {
     /// <summary>The fixed part has so many rules.</summary>
-    const int FixedRules = 67;
+    const int FixedRules = 68;
 
     /// <summary>Whether the machine has these rules and no others of ours.</summary>
     /// <param name="json">Of <c>nft -j list table ip gossip</c>; empty when there is no such table.</param>

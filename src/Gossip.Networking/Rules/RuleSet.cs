@@ -104,6 +104,7 @@ sealed class RuleSet
         {
             var pods = alike.Pods.Select(pod => pod.ToString());
             AddChain(alike.Way == Traffic.Ingress ? "ingress" : "egress", pods, PolicyRules.Of(alike), alike.Policies);
+            foreach (var pod in alike.IsOffline ? pods : []) Add("offline", pod);
         }
         foreach (var port in plan.HostPorts.GroupBy(port => (port.Protocol, port.Port)))
         {

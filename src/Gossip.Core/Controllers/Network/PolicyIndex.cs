@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Gossip.Core.Kinds;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Core.Replication;
 using Gossip.Core.Tables.Topology;
 using Gossip.Core.Templates;
 using Gossip.Core.View;
@@ -9,7 +10,13 @@ using Gossip.Core.View;
 namespace Gossip.Core.Network;
 
 /// <summary>A NetworkPolicy and its name.</summary>
-sealed record Policy(ObjectName Name, PolicySpec Says);
+sealed record Policy(ObjectName Name, PolicySpec Says)
+{
+    /// <summary>On the policy of pods that ask for no network: they cannot even call their own machine.</summary>
+    public const string OfflineKey = "gossip.dev/offline";
+
+    public bool IsOffline { get; init; }
+}
 
 /// <summary>The NetworkPolicies of a view, for decisions about single pods. Thread-safe.</summary>
 sealed class PolicyIndex
@@ -58,7 +65,9 @@ sealed class PolicyIndex
     {
         if (ObjectKinds.RoleOf(stored.Name) != KindRole.NetworkPolicy || stored.NameConflict || stored.Deleting) return [];
         var spec = PolicySpec.Read(path => stored[path] ?? default);
-        return [new(KeyOf(stored.Name.Namespace, spec.Pods.RequiredLabels().FirstOrDefault()), stored, new Policy(stored.Name, spec))];
+        var annotations = JsonTexts.TryParse(stored[Fields.Annotations] ?? default) ?? default;
+        var policy = new Policy(stored.Name, spec) { IsOffline = JsonTexts.Text(annotations, Policy.OfflineKey) == "true" };
+        return [new(KeyOf(stored.Name.Namespace, spec.Pods.RequiredLabels().FirstOrDefault()), stored, policy)];
     }
 
     static string KeyOf(string @namespace, KeyValuePair<string, string> label) => $"{@namespace} {label.Key}={label.Value}";

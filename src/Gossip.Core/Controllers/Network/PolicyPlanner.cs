@@ -120,7 +120,10 @@ sealed class PolicyPlanner
         Party? called = way == Traffic.Ingress ? pod : null;
         return new IsolatedPods(
             way, alike[0].Policies, [.. alike.Select(one => one.Pod.Address).Distinct().OrderBy(address => address)],
-            [.. alike[0].Rules.SelectMany(rule => peers.Passages(rule, by[0].Name.Namespace, called)).Distinct()]);
+            [.. alike[0].Rules.SelectMany(rule => peers.Passages(rule, by[0].Name.Namespace, called)).Distinct()])
+        {
+            IsOffline = way == Traffic.Egress && by.Any(policy => policy.IsOffline),
+        };
     }
 
     /// <summary>

@@ -21,8 +21,12 @@ enum Traffic : byte
 /// <param name="Pods">In order.</param>
 sealed record IsolatedPods(Traffic Way, string Policies, ImmutableArray<Ipv4> Pods, ImmutableArray<Passage> Passages)
 {
+    /// <summary>They cannot call their machine either. It can still call them, as its probes do.</summary>
+    public bool IsOffline { get; init; }
+
     /// <inheritdoc/>
     public bool Equals(IsolatedPods? other) => other is not null && Way == other.Way && Policies == other.Policies
+        && IsOffline == other.IsOffline
         && Pods.AsSpan().SequenceEqual(other.Pods.AsSpan()) && Passages.AsSpan().SequenceEqual(other.Passages.AsSpan());
 
     /// <inheritdoc/>

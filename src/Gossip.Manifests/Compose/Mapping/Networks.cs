@@ -57,7 +57,7 @@ sealed class Networks(Target target)
         var open = List(ports.Where(port => port.IsPublic).DistinctBy(port => (port.Number, port.Last, port.Protocol))
             .Select(port => Map(("port", port.Number), ("endPort", port.Last), ("protocol", port.NamedProtocol))));
         if (IsInternal(service))
-            AddPolicy($"service-{service.Name}", service.Entry, service.Selector(), null, Egress(service));
+            AddPolicy($"service-{service.Name}", service.Entry, service.Selector(), null, Egress(service), isOffline: mode.Text == "none");
         else if (open is not null || mode.Text is "bridge" or "default")
             AddPolicy($"service-{service.Name}", service.Entry, service.Selector(), Map(("ports", open)));
     }
@@ -76,12 +76,14 @@ sealed class Networks(Target target)
         ("namespaceSelector", IsShared(target.Project, key) ? new JsonObject() : null));
 
     /// <param name="egress">Null if calls to others are not restricted.</param>
-    void AddPolicy(string name, Entry source, JsonObject? pods, JsonObject? ingress, JsonArray? egress = null)
+    void AddPolicy(string name, Entry source, JsonObject? pods, JsonObject? ingress, JsonArray? egress = null, bool isOffline = false)
     {
         var spec = Map(
             ("podSelector", pods), ("policyTypes", TextList(egress is null ? ["Ingress"] : ["Ingress", "Egress"])),
             ("ingress", List(ingress)), ("egress", egress is [] ? null : egress));
-        target.Add(ObjectMeta.New("networking.k8s.io/v1", "NetworkPolicy", $"{target.Application.Name}-{name}").Set("spec", spec), source);
+        var policy = ObjectMeta.New("networking.k8s.io/v1", "NetworkPolicy", $"{target.Application.Name}-{name}").Set("spec", spec);
+        if (isOffline) policy.WithAnnotation(Policy.OfflineKey, "true");
+        target.Add(policy, source);
     }
 
     IEnumerable<string> Aliases(Service service)

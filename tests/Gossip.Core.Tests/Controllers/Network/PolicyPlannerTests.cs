@@ -95,6 +95,14 @@ public class PolicyPlannerTests
     public void Without_types_ingress_is_meant_and_egress_where_it_has_a_rule(string spec, string ways) =>
         Assert.Equal(ways, string.Join(' ', World().Policy("default", "one", spec).Plan().Select(one => one.Way)));
 
+    [Theory, InlineData("{}", false), InlineData("""{"gossip.dev/offline": "true"}""", true)]
+    public void Only_an_offline_policy_keeps_a_pod_from_its_machine(string annotations, bool isOffline)
+    {
+        var plan = new PolicyWorld().Pod("default", "a", "100.64.0.2", "{}").Policy("default", "none", DenyBoth, annotations).Plan();
+
+        Assert.Equal([(Traffic.Ingress, false), (Traffic.Egress, isOffline)], plan.Select(pods => (pods.Way, pods.IsOffline)));
+    }
+
     [Fact]
     public void What_one_policy_allows_no_other_forbids()
     {

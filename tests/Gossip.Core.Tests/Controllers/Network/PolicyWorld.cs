@@ -28,9 +28,12 @@ sealed class PolicyWorld
     public PolicyWorld Namespace(string name, string labels) => Put("Namespace", "", name, ("metadata.labels", labels));
 
     /// <param name="spec">In JSON.</param>
-    public PolicyWorld Policy(string @namespace, string name, string spec) => Put(
+    public PolicyWorld Policy(string @namespace, string name, string spec, string annotations = "{}") => Put(
         "NetworkPolicy", @namespace, name,
-        [.. JsonNode.Parse(spec)!.AsObject().Select(field => ($"spec.{field.Key}", field.Value?.ToJsonString() ?? "null"))]);
+        [
+            ("metadata.annotations", annotations),
+            .. JsonNode.Parse(spec)!.AsObject().Select(field => ($"spec.{field.Key}", field.Value?.ToJsonString() ?? "null")),
+        ]);
 
     PolicyWorld Put(string kind, string @namespace, string name, params (string Path, string Json)[] fields)
     {

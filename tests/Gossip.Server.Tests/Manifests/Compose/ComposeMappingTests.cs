@@ -135,6 +135,8 @@ public class ComposeMappingTests
         Assert.Equal("", converted.Template("db").At("metadata/labels/network.gossip.dev~app-front"));
         var alone = converted["NetworkPolicy", "app-service-alone"];
         Assert.Equal(("['Ingress','Egress']", "", ""), (alone.At("spec/policyTypes"), alone.At("spec/ingress"), alone.At("spec/egress")));
+        Assert.Contains("gossip.dev/offline", alone.At("metadata/annotations"));
+        Assert.DoesNotContain("gossip.dev/offline", converted["NetworkPolicy", "app-service-db"].At("metadata/annotations"));
         Assert.Empty(converted.Warnings);
     }
 
