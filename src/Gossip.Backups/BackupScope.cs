@@ -2,11 +2,13 @@ using System.Text.Json.Nodes;
 using Gossip.Core.Kinds;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
+using Gossip.Core.Survival;
 using Gossip.Core.Tables.Claims;
 using Gossip.Core.Templates;
 using Gossip.Core.View;
 using Gossip.Formats;
 using Gossip.Formats.Compose.Lookup;
+using Gossip.Formats.Units;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Volumes.Backups;
 
@@ -116,8 +118,17 @@ static class BackupScope
     /// <summary>Those that may hold data: a pod writes there, and it is not one of the machine's own directories.</summary>
     static IEnumerable<string> HostPaths(ClusterView view) => (
         from pod in view.Pods.Concat(SleepingPods.All(view))
+        from path in pod.Template.Labels[PodRelations.UnitLabel] is null ? WrittenPaths(pod) : UnitPaths(pod, view)
+        select $"the node's path {path}, which {pod.Owner} mounts").Distinct();
+
+    /// <summary>Every unit mounts the machine's usual directories, so its claim tells where in them its data is.</summary>
+    static IEnumerable<string> UnitPaths(PodView pod, ClusterView view) => PodStorage.ClaimsOf(pod, view)
+        .SelectMany(used => Annotation(used.Claim, ObjectMeta.DataPaths).Split(',', StringSplitOptions.RemoveEmptyEntries))
+        .Concat(WrittenPaths(pod).Where(path => !ServiceFiles.IsUsual(path)));
+
+    static IEnumerable<string> WrittenPaths(PodView pod) =>
         from host in pod.Template.Volumes.OfType<HostPathVolume>()
         where host.Path.Split('/') is not (["", "dev" or "proc" or "sys" or "run" or "tmp", ..] or ["", "var", "run" or "log", ..])
         where pod.Template.AllContainers.Any(container => container.Mounts.Any(mount => mount.Volume == host.Name && !mount.ReadOnly))
-        select $"the node's path {host.Path}, which {pod.Owner} mounts").Distinct();
+        select host.Path;
 }

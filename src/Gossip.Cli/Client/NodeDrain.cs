@@ -46,6 +46,9 @@ sealed class NodeDrain(NodeClient client, string node)
     /// <summary>The user has agreed that the pods whose volumes are on the node stop.</summary>
     public bool StopsPinned { get; init; }
 
+    /// <summary>False if <c>--move-volumes</c> would be refused, so that no message advises it.</summary>
+    public bool CanMoveVolumes { get; set; } = true;
+
     /// <summary>Without it, the caller has made the <see cref="EmptyDirCheck"/>.</summary>
     public bool DeletesFiles { get; init; }
 
@@ -135,7 +138,7 @@ sealed class NodeDrain(NodeClient client, string node)
         // Several budgets forbid any eviction.
         if (!StopsFirst && failed.Exists(pod => !pod.Why.Contains("PodDisruptionBudget", StringComparison.Ordinal)))
             details.Add($"They keep running. To stop them without a replacement, add --stop-first.");
-        if (failed.Exists(pod => pod.Why.EndsWith("its volumes are on this node", StringComparison.Ordinal)))
+        if (CanMoveVolumes && failed.Exists(pod => pod.Why.EndsWith("its volumes are on this node", StringComparison.Ordinal)))
             details.Add("To move volumes with their pods, add --move-volumes.");
         details.Add($"{node} is cordoned: 'gossip uncordon {node}' undoes that.");
         var count = failed.Count == 1 ? "1 pod" : $"{failed.Count} pods";

@@ -61,16 +61,19 @@ sealed class VolumeDeparture(NodeClient client, string node, VolumeChoice choice
         var found = await drain.ListAsync(isRequired: choice == VolumeChoice.Move, cancel);
         if (found.Length == 0) return;
         var local = found.Where(volume => !volume.IsReplicated || !hasOthers)
-            .Select(one => new DrainedVolume(one.Namespace, one.Name, "stays", node, one.Pods, ""));
+            .Select(one => new DrainedVolume(one.Namespace, one.Name, "stays", node, one.Pods, hasOthers ? one.MoveAdvice : ""));
+        var canMove = hasOthers && !found.Any(volume => volume.IsNodePath);
         // A script that says --delete-data has answered already, and so has one that removes the last node.
-        if (!IsUnattended || !DeletesData && hasOthers) await DecideAsync(local, hasOthers, cancel);
+        if (!IsUnattended || !DeletesData && hasOthers) await DecideAsync(local, canMove, cancel);
         if (!hasOthers && choice != VolumeChoice.Move) return;
         if (!hasOthers) throw new CliFailure($"there is no other node to take the volumes of {node}: join one, or use --keep-volumes");
         await NodeDrain.CordonAsync(client, node, on: true, cancel, warns: false);
         await MoveAsync(cancel);
         if (choice != VolumeChoice.Ask) return;
         // A replicated volume may have failed to move.
-        await DecideAsync(drain.Volumes.Where(volume => volume.Why.Length > 0), hasOthers, cancel);
+        var paths = found.Where(volume => volume.IsNodePath).Select(volume => (volume.Namespace, volume.Name)).ToList();
+        var failed = drain.Volumes.Where(volume => volume.Why.Length > 0 && !paths.Contains((volume.Namespace, volume.Name)));
+        await DecideAsync(failed, canMove, cancel);
         if (choice == VolumeChoice.Move) await MoveAsync(cancel);
     }
 

@@ -50,7 +50,7 @@ sealed class VolumeDrain(NodeClient client, string node)
     public async Task RunAsync(VolumeInfo[] found, bool movesLocal, bool isQuiet, CancellationToken cancel)
     {
         volumes.Clear();
-        volumes.AddRange(found.Select(volume => new DrainedVolume(volume.Namespace, volume.Name, "stays", node, volume.Pods, "")));
+        volumes.AddRange(found.Select(one => new DrainedVolume(one.Namespace, one.Name, "stays", node, one.Pods, one.MoveAdvice)));
         foreach (var (index, volume) in found.Index())
             try
             {

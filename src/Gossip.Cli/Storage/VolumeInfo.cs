@@ -18,6 +18,14 @@ sealed record VolumeInfo(JsonNode Json)
 
     public bool IsReplicated => Json.Flag("replicated");
 
+    /// <summary>The claim is empty and stands for a path of its node, so no drain moves it.</summary>
+    public bool IsNodePath => Json.FlagOrFalse("nodePath");
+
+    /// <summary>What the user must do to move such a claim; empty for any other.</summary>
+    public string MoveAdvice => IsNodePath
+        ? $"it stands for a path of the node: copy the files, then run 'gossip volume move {Namespace}/{Name} NODE'"
+        : "";
+
     /// <summary>Of a replicated one: it has fewer than two current copies.</summary>
     public bool IsDegraded => Json.Text("status") is "Degraded" or "NodeDown";
 

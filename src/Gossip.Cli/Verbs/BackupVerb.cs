@@ -8,6 +8,7 @@ using Gossip.Cli.Client;
 using Gossip.Cli.Display;
 using Gossip.Cli.Pushing;
 using Gossip.Core.Ports;
+using Gossip.Formats;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Volumes;
 using Gossip.Volumes.Backups;
@@ -146,7 +147,11 @@ static class BackupVerb
         if (isPlain) Output.Note($"{secret} in this file are not encrypted. Store it as safely as you store them");
         else if (backup.HasSecrets || hasHostApps)
             Output.Note($"{secret} are encrypted. Keep a copy of {key!.File ?? $"${ClusterKey.Variable}"}, even after a key rotation");
-        var claims = backup.Documents.Count(one => ClaimDocuments.IsClaim(one) && ClaimDocuments.NodeOf(one).Length > 0);
+        var nodePaths = backup.Documents.Where(one => one.Annotation(ObjectMeta.NodePath) == "true").Select(ClaimDocuments.NameOf)
+            .Union(BackupScope.NodePathClaims(backup.Documents)).ToList();
+        var claims = backup.Documents.Where(one => ClaimDocuments.IsClaim(one) && ClaimDocuments.NodeOf(one).Length > 0)
+            .Count(one => !nodePaths.Contains(ClaimDocuments.NameOf(one)));
+        foreach (var claim in nodePaths) Output.Note($"claim {claim} stands for paths of a node, whose files no backup saves");
         if (claims > 0) Output.Note($"the file lacks the contents of {Count(claims, "volume")}. To save those too, pass --repository");
         foreach (var document in backup.Documents) ObjectDetails.WarnOfRollout(ObjectDetails.AttachedTo(document));
         Report(path, backup, hasHostApps ? download.Summary : null, [.. lacks, .. download.LeftOut], json);

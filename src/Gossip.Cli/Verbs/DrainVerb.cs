@@ -128,10 +128,12 @@ static class DrainVerb
     {
         var found = await volumes.ListAsync(isRequired: movesLocal, cancel);
         if (found.Any(volume => movesLocal || volume.IsReplicated)) await drain.BeginAsync(warns: false, cancel);
+        drain.CanMoveVolumes = !found.Any(volume => volume.IsNodePath);
         await volumes.RunAsync(found, movesLocal, asJson, cancel);
         if (asJson) return;
         foreach (var volume in volumes.Volumes.Where(volume => volume.State != "failed")) Output.Line(volume.ToString());
-        if (volumes.Volumes.Any(volume => volume.State == "stays")) Output.Note("to move the volumes that stay, add --move-volumes");
+        if (drain.CanMoveVolumes && volumes.Volumes.Any(volume => volume.State == "stays"))
+            Output.Note("to move the volumes that stay, add --move-volumes");
     }
 
     static CliFailure Unfinished(string node, TimeSpan time, NodeDrain drain, GroupDrain groups, VolumeDrain volumes, ReplicaDrain replicas)

@@ -27,6 +27,9 @@ static class ObjectMeta
     /// <summary>On an empty claim that keeps pods with the files of their node. Moving it alone would start them without those.</summary>
     public const string NodePath = "gossip.dev/node-path";
 
+    /// <summary>On a unit's claim: the paths of the node that it stands for, for messages.</summary>
+    public const string DataPaths = "gossip.dev/data-paths";
+
     /// <summary>Annotation, <c>true</c>: several applications may have the object. It is removed with the last one.</summary>
     public const string Shared = "gossip.dev/shared";
 

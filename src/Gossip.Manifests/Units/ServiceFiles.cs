@@ -13,6 +13,9 @@ sealed class ServiceFiles(Unit unit, UnitPod pod)
 
     static readonly string[] OfKernel = ["/dev", "/proc", "/sys"];
 
+    /// <summary>A working directory in one of these holds a program or its settings, which each machine has.</summary>
+    static readonly string[] OfPrograms = ["/bin", "/boot", "/etc", "/lib", "/lib64", "/nix", "/opt", "/sbin", "/snap", "/usr"];
+
     /// <summary>All that an isolated pod has.</summary>
     static readonly string[] PseudoDevices =
         ["/dev/null", "/dev/zero", "/dev/full", "/dev/random", "/dev/urandom", "/dev/tty", "/dev/ptmx"];
@@ -70,6 +73,25 @@ sealed class ServiceFiles(Unit unit, UnitPod pod)
         foreach (var (path, mount) in mounts.Where(each => !IsImplied(each.Key, each.Value))) Add(path, mount);
         var protectsTheRest = system == "strict" || readOnly.Exists(path => !mounts.ContainsKey(path) && !IsHidden(path));
         if (!protectsTheRest) AddMachineRoot();
+        if (WorkingDirectory() is { } directory && MayHoldData(directory, protectsTheRest)) Written.Add(directory);
+    }
+
+    /// <summary>Only the machine knows a user's home, so the usual place stands for it.</summary>
+    string? WorkingDirectory()
+    {
+        string? Expanded(string key) =>
+            unit.Last(key) is { } entry ? Specifiers.Expand(entry.Value, unit.Name, forRunner: true, out _) : null;
+
+        var path = Expanded("WorkingDirectory")?.TrimStart('-');
+        if (path == "~") path = Expanded("User") is { } user and not ("root" or "0") ? $"/home/{user}" : "/root";
+        return path is null ? null : Normal(path);
+    }
+
+    bool MayHoldData(string path, bool protectsTheRest)
+    {
+        if (path == "/" || OfPrograms.Any(other => path == other || IsBelow(path, other))) return false;
+        var nearest = mounts.LastOrDefault(parent => path == parent.Key || IsBelow(path, parent.Key));
+        return nearest.Value is null ? !protectsTheRest : IsShared(nearest.Key, nearest.Value);
     }
 
     /// <summary>Newer releases of systemd have stronger forms of some settings, which a pod has too.</summary>
@@ -82,14 +104,13 @@ sealed class ServiceFiles(Unit unit, UnitPod pod)
         pod.Annotations[PodRelations.MachineRootKey] = Name;
     }
 
-    /// <summary>What is written to one would be lost. One with mounts below it stays writable, so that their places can be made.</summary>
+    /// <summary>What is written to one would be lost.</summary>
     void ProtectEmptyDirectories(string home)
     {
         var temporary = unit.Words(unit.All("TemporaryFileSystem")).Select(each => each.Word.Split(':', ','))
             .Where(parts => parts.Contains("ro")).Select(parts => Normal(parts[0])).OfType<string>();
         foreach (var path in temporary.Concat(home is "yes" or "tmpfs" ? Homes : []))
-            if (mounts.GetValueOrDefault(path) is { Source: null } && !mounts.Keys.Any(other => IsBelow(other, path)))
-                mounts[path] = new Mount(null, IsReadOnly: true);
+            if (mounts.GetValueOrDefault(path) is { Source: null }) mounts[path] = new Mount(null, IsReadOnly: true);
     }
 
     /// <summary>Whether the nearest mount above it shows the same files in the same way.</summary>
@@ -208,7 +229,7 @@ sealed class ServiceFiles(Unit unit, UnitPod pod)
     }
 
     /// <summary>Whether every machine has it.</summary>
-    static bool IsUsual(string path) => Data.Contains(path) || Homes.Contains(path) || path is "/etc" or "/tmp" or "/usr";
+    public static bool IsUsual(string path) => Data.Contains(path) || Homes.Contains(path) || path is "/etc" or "/tmp" or "/usr";
 
     /// <summary>Whether a plain process has the same without any mount.</summary>
     static bool IsShared(string path, Mount mount) => mount == new Mount(path);

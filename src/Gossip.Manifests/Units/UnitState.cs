@@ -23,13 +23,13 @@ static class UnitState
     ];
 
     /// <returns>The claim.</returns>
-    public static JsonObject Pin(UnitPod pod, UnitName unit)
+    public static JsonObject Pin(UnitPod pod, UnitName unit, string[] paths)
     {
         var name = ClaimOf(unit);
         var source = new JsonObject { ["claimName"] = name };
         UnitPod.Append(pod.Spec, "volumes", new JsonObject { ["name"] = "state", ["persistentVolumeClaim"] = source });
         var claim = ObjectMeta.New("v1", ClaimKind, name).WithAnnotation(ObjectMeta.BindMount, "true");
-        claim.WithAnnotation(ObjectMeta.NodePath, "true");
+        claim.WithAnnotation(ObjectMeta.NodePath, "true").WithAnnotation(ObjectMeta.DataPaths, string.Join(',', paths));
         var spec = UnitPod.At(claim, "spec");
         spec["accessModes"] = UnitPod.Texts(["ReadWriteOnce"]);
         spec["storageClassName"] = StorageClassKind.Local;

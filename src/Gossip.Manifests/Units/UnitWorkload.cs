@@ -39,7 +39,7 @@ sealed class UnitWorkload
         files.Apply();
         var required = RequiredMounts.ApplyTo(pod, parts);
         var data = global is null ? UnitState.DataAmong([.. files.Written, .. required]) : [];
-        if (data.Length > 0) claim = UnitState.Pin(pod, service.Name);
+        if (data.Length > 0) claim = UnitState.Pin(pod, service.Name, data);
         policy = ServiceNetwork.ApplyTo(pod, service);
         new FleetPlacement(parts, Links, pod).Apply(global is not null);
         UnitLinks.ApplyTo(pod, Links);

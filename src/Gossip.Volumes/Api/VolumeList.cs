@@ -6,6 +6,7 @@ using Gossip.Core.Primitives;
 using Gossip.Core.Survival;
 using Gossip.Core.Tables.Claims;
 using Gossip.Core.View;
+using Gossip.Formats;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Volumes.Files;
 using Gossip.Volumes.Moving;
@@ -54,6 +55,7 @@ static class VolumeList
         row["persistentVolume"] = claim.Volume.Length > 0 ? claim.Volume : null;
         row["nextReplica"] = NextReplicaOf(claim.LocalVolume, cluster);
         row["pods"] = new JsonArray([.. pods.Distinct().Select(pod => (JsonNode)pod)]);
+        if (PodStorage.Annotation(claim, ObjectMeta.NodePath) == "true") row["nodePath"] = true;
         row["lastBackup"] = saved.TryGetValue(claim.Uid.ToString(), out var at) ? ShownTime.Of(at) : null;
         return row.WithRisks(cluster.Survival.OfClaim(claim));
     }

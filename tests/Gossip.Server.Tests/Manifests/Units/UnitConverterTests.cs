@@ -180,6 +180,8 @@ public sealed class UnitConverterTests
         "/dev/shm /etc /home:ro /mnt /opt /root:ro /run /srv /srv/a:ro /tmp /usr:ro /var:ro /var/c")]
     [InlineData("ProtectHome=yes\nReadOnlyPaths=/home /root/a",
         "/dev/shm /etc /home:empty:ro /mnt /opt /root:empty:ro /run /srv /tmp /usr /var and the rest")]
+    [InlineData("ProtectSystem=yes\nProtectHome=tmpfs\nTemporaryFileSystem=/srv:ro\nBindPaths=/root/a /srv/a",
+        "/dev/shm /etc /home:empty:ro /mnt /opt /root:empty:ro /root/a /run /srv:empty:ro /srv/a /tmp /usr:ro /var and the rest")]
     [InlineData("ReadWritePaths=/data\nReadOnlyPaths=/data/keys",
         "/data /data/keys:ro /dev/shm /etc /home /mnt /opt /root /run /srv /tmp /usr /var and the rest")]
     public void A_unit_writes_to_its_machine_unless_it_asks_for_protection(string more, string expected)
@@ -208,6 +210,7 @@ public sealed class UnitConverterTests
         Assert.Equal(
             "true", converted["Deployment", "web"].Template().Below("spec", "nodeSelector", "gossip.dev/network-policies").AsText());
         Assert.Equal(["Ingress", "Egress"], converted["NetworkPolicy", "web"]["spec"]!.Words("policyTypes"));
+        Assert.Equal("true", converted["NetworkPolicy", "web"].Annotation("gossip.dev/offline"));
         Assert.Equal("Deployment", AppliedUnit.Of(converted.Inventories.Single())!.Workload.Kind);
     }
 

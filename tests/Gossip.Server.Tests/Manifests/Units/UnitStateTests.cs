@@ -14,6 +14,9 @@ public sealed class UnitStateTests
     [InlineData("[Unit]\nRequires=srv-a.mount", true), InlineData("StateDirectory=a\nType=oneshot", true)]
     [InlineData("CacheDirectory=a\nLogsDirectory=a\nRuntimeDirectory=a", false), InlineData("BindReadOnlyPaths=/srv/a", false)]
     [InlineData("StateDirectory=a\n[X-Fleet]\nGlobal=true", false)]
+    [InlineData("WorkingDirectory=/srv/a", true), InlineData("WorkingDirectory=-/data", true), InlineData("WorkingDirectory=%S/a", true)]
+    [InlineData("WorkingDirectory=~\nUser=a", true), InlineData("WorkingDirectory=/", false), InlineData("WorkingDirectory=/opt/a", false)]
+    [InlineData("WorkingDirectory=/tmp/a", false), InlineData("WorkingDirectory=/srv/a\nProtectSystem=strict", false)]
     public void A_unit_with_data_is_tied_to_its_machine(string more, bool isTied)
     {
         var converted = Service(more).Valid();
