@@ -4,6 +4,7 @@ using Gossip.Cli.Client;
 using Gossip.Cli.Display;
 using Gossip.Formats;
 using Gossip.Formats.Applying;
+using Gossip.Formats.Units;
 
 namespace Gossip.Cli.Verbs;
 
@@ -38,6 +39,7 @@ static class RollbackVerb
             var current = await FindAsync(store, parsed.GetValue(name)!, parsed.GetValue(ns), cancel);
             var previous = (await PreviousVersion.FindAsync(store, current, cancel))?.ToApplication() ?? throw new CliFailure(
                 $"{current.Name} has no previous version: one is saved when an apply changes it. Apply the earlier files instead");
+            await UnitState.KeepPinAsync(previous, store, cancel);
             var diagnostics = new Diagnostics();
             var plan = await ChangePlan.OfRollbackAsync(store, previous, diagnostics, cancel);
             if (diagnostics.Errors.Count > 0) throw CheckedFiles.Conflicts(diagnostics.Errors);

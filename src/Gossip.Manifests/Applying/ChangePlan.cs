@@ -85,7 +85,13 @@ sealed class ChangePlan
         var present = new Dictionary<ObjectName, JsonObject?>();
         foreach (var name in names.Union(namespaces)) present[name] = await store.FindAsync(name, cancel);
         var manifests = PlanWrites(applications, name => present[name], store.Matches, others, diagnostics, restartsEnded);
-        for (var i = 0; i < Writes.Count; i++) Writes[i] = await CheckAsync(store, Writes[i], manifests, diagnostics, cancel);
+        var unchangedUnits = applications.Where(IsUnchangedUnit).SelectMany(unit => unit.Objects.Select(unit.NameOf)).ToHashSet();
+        for (var i = 0; i < Writes.Count; i++)
+        {
+            Writes[i] = unchangedUnits.Contains(Writes[i].Name) && await FinishedUnits.WouldRunAgainAsync(store, Writes[i], cancel)
+                ? Writes[i] with { HasSameSource = true, Action = ObjectAction.Unchanged }
+                : await CheckAsync(store, Writes[i], manifests, diagnostics, cancel);
+        }
         var written = Writes.Select(write => write.Name).ToHashSet();
         foreach (var application in applications.Where(application => application.IsTracked))
         {

@@ -8,7 +8,7 @@ namespace Gossip.Formats.Applying;
 /// <param name="Present">Null if the cluster has none.</param>
 sealed record PlannedChange(ObjectName Name, ObjectAction Action, JsonObject? Wanted, JsonObject? Present)
 {
-    /// <summary>A oneshot unit's Job, whose file is the same. That a new release converts it differently must not rerun it.</summary>
+    /// <summary>A oneshot or an ended unit, whose file is the same. That a new release converts it differently must not rerun it.</summary>
     public bool HasSameSource { get; init; }
 
     /// <summary>It comes from no file, as an item of a backup does: it is always written, and nothing is generated or recorded.</summary>

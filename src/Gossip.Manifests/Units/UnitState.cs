@@ -2,8 +2,10 @@ using System.Text.Json.Nodes;
 using Gossip.Core.Kinds;
 using Gossip.Core.Survival;
 using Gossip.Core.Tables.Claims;
+using Gossip.Formats.Applying;
 using Gossip.Formats.Compose.Lookup;
 using Gossip.Formats.Compose.Mapping;
+using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Formats.Units;
 
@@ -26,8 +28,7 @@ static class UnitState
     public static JsonObject Pin(UnitPod pod, UnitName unit, string[] paths)
     {
         var name = ClaimOf(unit);
-        var source = new JsonObject { ["claimName"] = name };
-        UnitPod.Append(pod.Spec, "volumes", new JsonObject { ["name"] = "state", ["persistentVolumeClaim"] = source });
+        AddVolume(pod.Spec, name);
         var claim = ObjectMeta.New("v1", ClaimKind, name).WithAnnotation(ObjectMeta.BindMount, "true");
         claim.WithAnnotation(ObjectMeta.NodePath, "true").WithAnnotation(ObjectMeta.DataPaths, string.Join(',', paths));
         var spec = UnitPod.At(claim, "spec");
@@ -57,6 +58,27 @@ static class UnitState
             if (stored is null) claim.Root.WithAnnotation(ClaimBinding.NodeAnnotation, node);
             else claim.Root.WithAnnotation(ClaimBinding.NodeAnnotation, stored.Annotation(ClaimBinding.NodeAnnotation));
         }
+    }
+
+    /// <summary>A version that release 0.6.0 stored lacks the claim, so a rollback to it would let the unit leave its data.</summary>
+    public static async Task KeepPinAsync(Application previous, IObjectStore store, CancellationToken cancel)
+    {
+        if (AppliedUnit.Of(Inventory.Of(previous)) is not { Data: [] } unit) return;
+        var service = new Unit(unit.Service, [new SourceFile($"{unit.Service}", unit.ServiceText)], new Diagnostics(), new());
+        var data = new UnitWorkload(service, timer: null, previous.Namespace, _ => true, unit.Zone).Record.Data;
+        var claim = ClaimOf(unit.Service);
+        if (data.Length == 0 || await store.FindAsync(new(ClaimKind, previous.Namespace, claim), cancel) is null) return;
+        var workload = previous.Objects.First(manifest => previous.NameOf(manifest) == unit.Workload).Root;
+        var spec = workload.Below("spec", "jobTemplate", "spec") ?? workload.Below("spec");
+        if (spec.Below("template", "spec") is not JsonObject pod) return;
+        AddVolume(pod, claim);
+        (unit with { Data = data }).WriteTo(previous.Record);
+    }
+
+    static void AddVolume(JsonObject pod, string claim)
+    {
+        var source = new JsonObject { ["claimName"] = claim };
+        UnitPod.Append(pod, "volumes", new JsonObject { ["name"] = "state", ["persistentVolumeClaim"] = source });
     }
 
     static string ClaimOf(UnitName unit) => $"{unit.ObjectName}-state";
