@@ -58,8 +58,8 @@ sealed class ClusterDeparture(NodeClient client, ApiCredentials credentials, str
             await StepAsync(async () => withFiles = await EmptyDirCheck.ListAsync(client, name, stopsDaemons: true, cancel));
         EmptyDirCheck.Reject(name, withFiles); // --force deletes no data
         // Volumes that were to move and did not must not be deleted, even by force.
-        if (Volumes == VolumeChoice.Move && DeletesData) await MoveVolumesAsync(others.Length > 0, cancel);
-        else if (others.Length > 0 || !DeletesData) await StepAsync(() => MoveVolumesAsync(others.Length > 0, cancel));
+        if (Volumes == VolumeChoice.Move && DeletesData) await MoveVolumesAsync(others.Length > 0, leavesAnyway: false, cancel);
+        else if (others.Length > 0 || !DeletesData) await StepAsync(() => MoveVolumesAsync(others.Length > 0, isForced, cancel));
         if (others.Length == 0) return;
         if (!isWitness) await StepAsync(() => DrainAsync(cancel));
         await StepAsync(() => HandOverImagesAsync(isForced, cancel));
@@ -117,11 +117,11 @@ sealed class ClusterDeparture(NodeClient client, ApiCredentials credentials, str
                 : $"Start them. If they are gone for good, run 'gossip voters found {others.FirstOrDefault(name)}'"));
     }
 
-    async Task MoveVolumesAsync(bool hasOthers, CancellationToken cancel)
+    async Task MoveVolumesAsync(bool hasOthers, bool leavesAnyway, CancellationToken cancel)
     {
         if (isWitness) return;
         using var mover = new NodeClient(client.Server, Timeout.InfiniteTimeSpan, credentials);
-        var departure = new VolumeDeparture(mover, name, Volumes, timeout) { DeletesData = DeletesData };
+        var departure = new VolumeDeparture(mover, name, Volumes, timeout) { DeletesData = DeletesData, LeavesAnyway = leavesAnyway };
         await departure.RunAsync(hasOthers, cancel);
         Volumes = departure.Choice;
     }

@@ -24,6 +24,9 @@ sealed class VolumeDeparture(NodeClient client, string node, VolumeChoice choice
     /// <summary>The volumes that stay will be deleted.</summary>
     public bool DeletesData { get; init; }
 
+    /// <summary>The node leaves even if this fails, so each volume that can move should.</summary>
+    public bool LeavesAnyway { get; init; }
+
     static bool IsUnattended => Console.IsInputRedirected || Console.IsErrorRedirected;
 
     /// <exception cref="CliFailure">A pod would stop without the user's consent.</exception>
@@ -67,6 +70,7 @@ sealed class VolumeDeparture(NodeClient client, string node, VolumeChoice choice
         if (!IsUnattended || !DeletesData && hasOthers) await DecideAsync(local, canMove, cancel);
         if (!hasOthers && choice != VolumeChoice.Move) return;
         if (!hasOthers) throw new CliFailure($"there is no other node to take the volumes of {node}: join one, or use --keep-volumes");
+        if (choice == VolumeChoice.Move && !LeavesAnyway) drain.CheckMovable(found);
         await NodeDrain.CordonAsync(client, node, on: true, cancel, warns: false);
         await MoveAsync(cancel);
         if (choice != VolumeChoice.Ask) return;

@@ -46,6 +46,16 @@ sealed class VolumeDrain(NodeClient client, string node)
         }
     }
 
+    /// <summary>Moving the others would restart their pods for a drain that cannot succeed.</summary>
+    /// <exception cref="CliFailure">A claim stands for a path of the node.</exception>
+    public void CheckMovable(VolumeInfo[] found)
+    {
+        if (Array.FindAll(found, volume => volume.IsNodePath) is not [_, ..] paths) return;
+        throw new CliFailure(
+            $"{node} has volumes that cannot be moved, so nothing was changed", 1,
+            paths.Select(one => new DrainedVolume(one.Namespace, one.Name, "failed", node, one.Pods, one.MoveAdvice).ToString()));
+    }
+
     /// <param name="movesLocal">Also copy those that are not replicated.</param>
     public async Task RunAsync(VolumeInfo[] found, bool movesLocal, bool isQuiet, CancellationToken cancel)
     {
@@ -79,9 +89,12 @@ sealed class VolumeDrain(NodeClient client, string node)
     /// <exception cref="CliFailure">One that was to move did not. Its pods still run.</exception>
     public void CheckMoved()
     {
-        if (volumes.FindAll(volume => volume.State == "failed") is [_, ..] failed)
-            throw new CliFailure(
-                $"{node} still has volumes, so no pod was evicted. It is cordoned: 'gossip uncordon {node}' undoes that", 1,
-                failed.Select(volume => volume.ToString()));
+        if (volumes.FindAll(volume => volume.State == "failed") is not [_, ..] failed) return;
+        var outcome = volumes.Exists(volume => volume.State == "moved")
+            ? "only the pods of the moved ones have left it"
+            : "no pod was evicted";
+        throw new CliFailure(
+            $"{node} still has volumes, so {outcome}. It is cordoned: 'gossip uncordon {node}' undoes that", 1,
+            failed.Select(volume => volume.ToString()));
     }
 }

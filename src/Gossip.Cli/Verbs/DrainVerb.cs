@@ -127,6 +127,7 @@ static class DrainVerb
     static async Task MoveVolumesAsync(NodeDrain drain, VolumeDrain volumes, bool movesLocal, bool asJson, CancellationToken cancel)
     {
         var found = await volumes.ListAsync(isRequired: movesLocal, cancel);
+        if (movesLocal) volumes.CheckMovable(found);
         if (found.Any(volume => movesLocal || volume.IsReplicated)) await drain.BeginAsync(warns: false, cancel);
         drain.CanMoveVolumes = !found.Any(volume => volume.IsNodePath);
         await volumes.RunAsync(found, movesLocal, asJson, cancel);
