@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Gossip.Core.Survival;
 using Gossip.Core.Templates;
 
 namespace Gossip.Formats.Units;
@@ -229,7 +230,7 @@ sealed class ServiceFiles(Unit unit, UnitPod pod)
     }
 
     /// <summary>Whether every machine has it.</summary>
-    public static bool IsUsual(string path) => Data.Contains(path) || Homes.Contains(path) || path is "/etc" or "/tmp" or "/usr";
+    public static bool IsUsual(string path) => PodStorage.UsualPaths.Contains(path);
 
     /// <summary>Whether a plain process has the same without any mount.</summary>
     static bool IsShared(string path, Mount mount) => mount == new Mount(path);

@@ -14,6 +14,9 @@ static class PodStorage
     public static readonly string[] MachinePaths =
         ["/dev", "/proc", "/sys", "/run", "/tmp", "/var/run", "/var/log", "/lib/modules", "/etc/localtime", "/etc/timezone"];
 
+    /// <summary>Every machine has these, and every unit mounts them, whether or not it keeps data there.</summary>
+    public static readonly string[] UsualPaths = ["/etc", "/home", "/mnt", "/opt", "/root", "/run", "/srv", "/tmp", "/usr", "/var"];
+
     /// <summary>Those that exist.</summary>
     public static IEnumerable<(ClaimVolume Volume, ObjectView Claim)> ClaimsOf(PodView pod, ClusterView view)
     {
@@ -39,6 +42,16 @@ static class PodStorage
             && MountsOf(pod, volume).Any(mount => !mount.ReadOnly)
             && !Array.Exists(MachinePaths, directory => $"{volume.Path}/".StartsWith($"{directory}/", StringComparison.Ordinal))
         select volume.Path;
+
+    /// <summary>The paths of its node that hold its data. A unit's claim, if it has one, stands for those in the usual places.</summary>
+    public static IEnumerable<string> DataPaths(PodTemplate pod)
+    {
+        if (pod.Labels[PodRelations.UnitLabel] is null) return WrittenHostPaths(pod);
+        var own = WrittenHostPaths(pod).Except(UsualPaths);
+        if (pod.Volumes.Any(volume => volume is ClaimVolume)) return own;
+        var state = pod.Containers.SelectMany(container => container.Environment).Where(variable => variable.Name == "STATE_DIRECTORY");
+        return own.Union(state.SelectMany(variable => variable.Value.Split(':', StringSplitOptions.RemoveEmptyEntries)));
+    }
 
     /// <summary>A Compose file does not name all of its claims, so this says where one comes from.</summary>
     /// <param name="path">In the container; null if that is not known.</param>

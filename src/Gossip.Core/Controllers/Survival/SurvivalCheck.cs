@@ -73,7 +73,7 @@ sealed class SurvivalCheck(ClusterView view)
             if (claim.LocalVolume is { IsReplicated: true } replicated) found.AddRange(OfReplicated(replicated));
             else if (PodStorage.NodeOf(claim) is not null) found.Add(OfLocal(claim, PodStorage.PathOf(pod.Template, volume)));
         }
-        foreach (var path in PodStorage.WrittenHostPaths(pod.Template))
+        foreach (var path in PodStorage.DataPaths(pod.Template))
             found.Add(new LossRisk(home, LossReason.LocalVolume, $"the files that it writes to {path} are only on node {home}"));
         if (!found.Exists(risk => risk.Node == home && risk.Reason is LossReason.LocalVolume or LossReason.OneCopy))
             found.AddRange(OfRestart(pod, home));

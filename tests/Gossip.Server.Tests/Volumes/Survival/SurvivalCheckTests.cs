@@ -59,6 +59,22 @@ public sealed class SurvivalCheckTests
     [Fact]
     public void The_machine_s_own_paths_are_no_data() => Assert.Empty(Database(Template(["data", "/var/run/docker.sock"])).RisksOf("db"));
 
+    [Theory]
+    [InlineData("/usr", "", "")]
+    [InlineData("/data", "", "the files that it writes to /data are only on node n1")]
+    [InlineData("/usr", "/var/lib/db", "the files that it writes to /var/lib/db are only on node n1")]
+    [InlineData("db-state", "/var/lib/db", "the volume db-state (at /db-state) is only on node n1")]
+    public void The_directories_that_every_unit_mounts_are_no_data(string volume, string state, string expected)
+    {
+        var container = $"'image':'db','env':[{{'name':'STATE_DIRECTORY','value':'{state}'}}]";
+        var unit = Template(["/etc", "/home", "/var", volume], container: container)
+            .Replace("'metadata':{", "'metadata':{'labels':{'gossip.dev/unit':'db'},", StringComparison.Ordinal);
+
+        var risks = new Scene().Claim("db-state", "n1").Service("db", unit, "n1").RisksOf("db");
+
+        Assert.Equal(expected, string.Join('\n', risks.Select(risk => risk.Message)));
+    }
+
     [Theory, InlineData("n1", "n2"), InlineData("n2", "n1")]
     public void Two_machines_need_a_witness_whichever_has_the_volume(string owner, string replica)
     {
