@@ -52,8 +52,8 @@ sealed record UnitStatus(string Unit, string State, string Machine, string Pod, 
         var (state, detail) = container.Below("state") switch
         {
             _ when isStopping || pod.Below("metadata", "deletionTimestamp") is not null => ("deactivating", ""),
-            _ when machine.Length == 0 => ("pending", WhyUnscheduled(pod)),
             var found when found.Below("terminated") is { } end => OfExit(unit, end),
+            _ when machine.Length == 0 => ("pending", WhyUnscheduled(pod)),
             var found when found.Below("running") is not null =>
                 (container.Below("ready")?.ToString() == "true" ? "active" : "activating", ""),
             var found => ("activating", found.Below("waiting", "message").AsText()),

@@ -39,7 +39,7 @@ sealed record Replica(JsonObject Pod)
 
     /// <summary>Why it does not run, or an empty text.</summary>
     public string Problem =>
-        Node.Length == 0 ? Condition("PodScheduled").Below("message").AsText()
+        Node.Length == 0 ? HasEnded ? "" : Condition("PodScheduled").Below("message").AsText()
         : AllStatuses.Select(ProblemOf).Append(Pod.Below("status", "message").AsText()).FirstOrDefault(text => text.Length > 0, "");
 
     IEnumerable<JsonObject> AllStatuses => Objects(Pod.Below("status", "initContainerStatuses")).Concat(Statuses);

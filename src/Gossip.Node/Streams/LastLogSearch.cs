@@ -25,7 +25,9 @@ sealed class LastLogSearch(ClusterView view, PodRequestHandler handler, PodCalls
         if (view.PodIndex.Resolve(ns, name) is not { } pod) return false;
         var container = ContainerChoice.Of(view.PodIndex.WithContainers(pod), named);
         var state = pod.Standing?.Status.Containers.FirstOrDefault(state => state.Name == container);
-        var endedElsewhere = pod.Standing is null ? pod.HasEnded : state is { Stage: ContainerStage.Terminated, Id: "" };
+        var endedElsewhere = pod.Standing is null
+            ? pod.HasEnded || !pod.EarlierExitCodes.IsEmpty
+            : state is { Stage: ContainerStage.Terminated, Id: "" };
         if (!query.Previous && !endedElsewhere) return false;
         if (await FindAsync(pod, container, cancel).ConfigureAwait(false) is not { } saved) return false;
         var hasRestartedSince = state is { Restarts: > 0, Last: { } last } && last.At.UnixMilliseconds > saved.EndedAt.UnixMilliseconds;

@@ -2,6 +2,7 @@ using Gossip.Core.Disruption;
 using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
+using Gossip.Core.Templates;
 using Gossip.Core.Turns;
 using Gossip.Core.Wire;
 
@@ -116,7 +117,7 @@ sealed class DrainMover(SlotTable slots, IMemberList members, Outbox outbox, Fun
         var board = BoardFor(run, turn.Now);
         if (slots.Find(run.Pod) is not { } slot || OwnRun(slot) is not { } own || board.Hold(slot, own) is not { } pod)
             End(progress, MoveResult.Postponed, "another of its runs is still terminating", turn);
-        else if (slot.IsPinned && slot.Home == members.Self && IsRunning(pod))
+        else if (slot.IsPinned && slot.Home == members.Self && IsRunning(pod) && !HasEnded(pod))
             End(progress, MoveResult.Failed, "its volumes are on this node", turn);
         else if (progress.FailedOn.Count == 0 && WhyStranded(board, pod, turn) is { } cause)
             End(progress, MoveResult.NoWinner, cause, turn);
@@ -127,6 +128,11 @@ sealed class DrainMover(SlotTable slots, IMemberList members, Outbox outbox, Fun
     }
 
     static bool IsRunning(HeldPod pod) => pod.Slot.IsDesired && pod.Placement.Status.Phase == PodPhase.Running;
+
+    /// <summary>A Compose service or a unit stays in the phase Running after its end. Evicting it stops nothing.</summary>
+    static bool HasEnded(HeldPod pod) =>
+        RestartAnnotations.Remains(pod.Slot.Template.Annotations) && pod.Placement.Status.Containers is { IsEmpty: false } containers
+        && containers.All(container => container.Stage == ContainerStage.Terminated);
 
     /// <summary>The cluster as it will be once the other pods that stop first have been placed.</summary>
     MoveBoard BoardFor(PodRun run, Now now)
@@ -153,6 +159,7 @@ sealed class DrainMover(SlotTable slots, IMemberList members, Outbox outbox, Fun
             reservations[pod.Run] = new Reservation(node, turn.Monotonic + pod.Slot.Template.TerminationGrace + Memory);
             return null;
         }
+        if (HasEnded(pod)) return null;
         if (objections.Count == 0) return "there is no other node";
         return $"no other node can take it ({string.Join("; ", objections.Take(MaxObjections))})";
     }

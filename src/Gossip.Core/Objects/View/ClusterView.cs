@@ -273,6 +273,9 @@ sealed record PodView(
     /// <summary>It has begun its only run, so it fails if it is stopped.</summary>
     internal bool MustNotRepeat { get; init; }
 
+    /// <summary>Of a pod without a node that will not start, because it has ended earlier. See <see cref="RecordedEnd"/>.</summary>
+    internal ImmutableArray<int> EarlierExitCodes { get; init; } = [];
+
     /// <inheritdoc cref="Slot.ShownOwnerUid"/>
     internal string ShownOwnerUid => OwnerUid.Shown(IsOwnerSinceV6);
 

@@ -137,6 +137,7 @@ sealed class PodViews(SlotTable slots, IMemberList members, Func<Slot, bool>? in
     static bool IsSame(PodView before, PodView now) =>
         before.Standing?.Uid == now.Standing?.Uid && before.Priority == now.Priority && before.Deleting == now.Deleting
         && before.IsPinned == now.IsPinned && before.Others.SequenceEqual(now.Others)
+        && before.EarlierExitCodes.SequenceEqual(now.EarlierExitCodes)
         && string.Equals(before.Name, now.Name, StringComparison.Ordinal)
         && string.Equals(before.NodeName, now.NodeName, StringComparison.Ordinal)
         && string.Equals(before.Gang, now.Gang, StringComparison.Ordinal)
@@ -167,6 +168,7 @@ sealed class PodViews(SlotTable slots, IMemberList members, Func<Slot, bool>? in
             SlotName = name,
             IsOwnerSinceV6 = slot.IsSinceV6,
             MustNotRepeat = !slot.Begun.IsEmpty,
+            EarlierExitCodes = standing is null ? RecordedEnd.ExitCodesFor(epoch, slot, slots) : [],
             Others = slots.Runs.Beside(slot, standing),
             Gang = gang?.ToString() ?? "",
             Priority = standing?.Priority ?? slots.PriorityOf(slot),

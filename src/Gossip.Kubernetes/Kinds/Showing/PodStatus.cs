@@ -19,6 +19,7 @@ static class PodStatus
                 (status["reason"], status["message"]) = (PodConditions.Unplaced(pod), cluster.WhyPending(pod));
             if (pod.Written?.Failure is { } failure) (status["reason"], status["message"]) = (failure.Reason, failure.Message);
             if (pod.Error is { } error) (status["reason"], status["message"]) = ("Error", error);
+            if (!pod.EarlierExitCodes.IsEmpty) status["containerStatuses"] = EndedEarlier(pod);
             return status;
         }
         if (standing.Status.Reason.Length > 0) status["reason"] = standing.Status.Reason;
@@ -42,6 +43,15 @@ static class PodStatus
 
         JsonArray Containers(IEnumerable<ContainerSpec> specs, Admission standing) =>
             new([.. specs.Select(spec => (JsonNode)Container(spec, pod, standing.Status))]);
+    }
+
+    /// <summary>What the pod's next node will report, so that a service that has ended does not seem to wait for its start.</summary>
+    static JsonArray EndedEarlier(PodView pod)
+    {
+        var states = pod.Template.Containers.Zip(pod.EarlierExitCodes, (spec, code) =>
+            new ContainerState(spec.Name, ContainerStage.Terminated, 0, pod.CreatedAt, code, "", RecordedEnd.TakenOver));
+        var status = AdmissionStatus.Admitted with { Containers = [.. states] };
+        return new([.. pod.Template.Containers.Select(spec => (JsonNode)Container(spec, pod, status))]);
     }
 
     /// <summary>How a container does, as its node told last; nothing was told of one that is new.</summary>
