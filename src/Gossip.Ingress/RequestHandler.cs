@@ -88,13 +88,14 @@ sealed class RequestHandler : IDisposable
     static bool RequiresTls(Call call, Site site)
     {
         var (access, sites) = (site.Options.Access, call.Cluster.Sites);
-        if (access.RequiresTls(sites.SecretOf(call.Host) is not null)) return true;
+        var hasCertificate = sites.SecretOf(call.Host) is not null;
+        if (access.RequiresTls(hasCertificate)) return true;
         // A canary follows the Ingress whose requests it shares.
         var followsOther = site.Options.Canary is not null && !access.Authenticates;
         if (access.AllowsPlainHttp || followsOther) return false;
         var hasTls = sites.HasTls(call.Host, site);
         // A host that spec.tls leaves out is no reason to ask for a password in plain text.
-        return access.Authenticates ? hasTls || site.TlsHosts.Length > 0 : hasTls && !IsAcmeChallenge(call.RawPath);
+        return access.Authenticates ? hasTls || hasCertificate || site.TlsHosts.Length > 0 : hasTls && !IsAcmeChallenge(call.RawPath);
     }
 
     /// <summary>Another ACME client, such as cert-manager, serves these before the host has a certificate.</summary>

@@ -41,6 +41,42 @@ public sealed class LastLogTests
         }
     }
 
+    [Fact]
+    public async Task A_migration_that_was_restored_runs_in_its_next_version_whose_log_outlives_a_rollback()
+    {
+        await using var cluster = await LocalCluster.StartAsync(1);
+        var file = Path.Combine(cluster.Folder, "migrate.service");
+        const string Job = "apis/batch/v1/namespaces/default/jobs/migrate";
+        await ApplyAsync("echo good", "Complete");
+        const string Mark = """{"metadata": {"annotations": {"gossip.dev/finished": "Complete"}}}""";
+        using var marked = await cluster[0].Api.PatchAsync(Job, new StringContent(Mark, null, "application/merge-patch+json"));
+        marked.EnsureSuccessStatusCode();
+
+        await ApplyAsync("echo the cause; exit 1", "Failed");
+        await OkAsync("rollback", "migrate");
+        await UntilJobIsAsync("Complete");
+
+        Assert.Equal("good\n", await OkAsync("logs", "migrate", "--no-prefix"));
+        Assert.Equal("the cause\n", await OkAsync("logs", "migrate", "--previous", "--no-prefix"));
+
+        async Task ApplyAsync(string script, string end)
+        {
+            await File.WriteAllTextAsync(file, $"[Service]\nType=oneshot\nExecStart=/bin/sh -c '{script}'\n");
+            await OkAsync("apply", "-f", file);
+            await UntilJobIsAsync(end);
+        }
+
+        Task UntilJobIsAsync(string end) => LocalCluster.UntilAsync($"the Job is {end}", async () =>
+            (await cluster[0].GetAsync(Job))["status"]?["conditions"]?.AsArray().Any(one => (string?)one!["type"] == end) == true);
+
+        async Task<string> OkAsync(params string[] words)
+        {
+            var ran = await GossipProgram.RunAsync([.. words, "--server", $"{cluster[0].Api.BaseAddress}"]);
+            Assert.True(ran.ExitCode == 0, ran.Error);
+            return ran.Output;
+        }
+    }
+
     static string Web(string script) => $$"""
         apiVersion: apps/v1
         kind: Deployment

@@ -72,16 +72,16 @@ sealed class VolumeDeparture(NodeClient client, string node, VolumeChoice choice
         if (!hasOthers) throw new CliFailure($"there is no other node to take the volumes of {node}: join one, or use --keep-volumes");
         if (choice == VolumeChoice.Move && !LeavesAnyway) drain.CheckMovable(found);
         await NodeDrain.CordonAsync(client, node, on: true, cancel, warns: false);
-        await MoveAsync(cancel);
+        var paths = found.Where(volume => volume.IsNodePath).Select(volume => (volume.Namespace, volume.Name)).ToList();
+        await MoveAsync(paths, cancel);
         if (choice != VolumeChoice.Ask) return;
         // A replicated volume may have failed to move.
-        var paths = found.Where(volume => volume.IsNodePath).Select(volume => (volume.Namespace, volume.Name)).ToList();
         var failed = drain.Volumes.Where(volume => volume.Why.Length > 0 && !paths.Contains((volume.Namespace, volume.Name)));
         await DecideAsync(failed, canMove, cancel);
-        if (choice == VolumeChoice.Move) await MoveAsync(cancel);
+        if (choice == VolumeChoice.Move) await MoveAsync(paths, cancel);
     }
 
-    async Task MoveAsync(CancellationToken cancel)
+    async Task MoveAsync(List<(string Namespace, string Name)> paths, CancellationToken cancel)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         if (timeout > TimeSpan.Zero && choice != VolumeChoice.Move) limit.CancelAfter(timeout);
@@ -94,7 +94,13 @@ sealed class VolumeDeparture(NodeClient client, string node, VolumeChoice choice
         {
             throw new CliFailure($"{node} still has replicated volumes after {timeout.TotalSeconds:0} s: see 'gossip volume list'");
         }
-        foreach (var volume in drain.Volumes.Where(volume => volume.State != "failed")) Output.Detail(volume.ToString());
+        foreach (var volume in drain.Volumes.Where(volume => volume.State != "failed"))
+        {
+            // The files at a path of the node are outside its data directory.
+            var isNodePath = paths.Contains((volume.Namespace, volume.Name));
+            var isDeleted = DeletesData && volume.State == "stays" && !isNodePath;
+            Output.Detail((isDeleted ? volume with { State = "deleted" } : volume).ToString());
+        }
         drain.CheckMoved();
     }
 

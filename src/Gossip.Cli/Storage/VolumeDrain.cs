@@ -4,7 +4,7 @@ using Gossip.Cli.Display;
 
 namespace Gossip.Cli.Storage;
 
-/// <param name="State">moved, stays or failed.</param>
+/// <param name="State">moved, stays, failed, or deleted with its node.</param>
 /// <param name="Node">Where it is now.</param>
 /// <param name="Why">Why a move failed.</param>
 sealed record DrainedVolume(string Namespace, string Name, string State, string Node, IReadOnlyList<string> Pods, string Why)
@@ -12,6 +12,8 @@ sealed record DrainedVolume(string Namespace, string Name, string State, string 
     public override string ToString() => $"volume/{Name} -n {Namespace} " + State switch
     {
         "moved" => $"moved to {Node}",
+        "deleted" => $"will be deleted with the data of {Node}"
+            + (Pods.Count > 0 ? $". These pods then wait until you restore or recreate the claim: {string.Join(", ", Pods)}" : ""),
         "failed" => $"cannot be moved: {Why}",
         _ => $"stays on {Node}" + (Pods.Count > 0 ? $", so these pods cannot move: {string.Join(", ", Pods)}" : "")
             + (Why.Length > 0 ? $" ({Why})" : ""),

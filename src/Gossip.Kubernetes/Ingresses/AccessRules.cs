@@ -49,6 +49,7 @@ sealed class AccessRules
             read.Close("with ssl-passthrough Gossip sees no requests, and so cannot authenticate or limit them");
         IsAnyEnough = read.OneOf("satisfy", "any", "all") == "any";
         read.Accept("enable-global-auth", _ => true); // there is none
+        read.Accept("ssl-protocols", versions => versions.Contains("TLSv1.2") && versions.Contains("TLSv1.3"));
     }
 
     public BasicAuthRule? Basic { get; }

@@ -55,11 +55,16 @@ sealed class AnnotationReader
         foreach (var (key, node) in ingress.Below("metadata", "annotations") as JsonObject ?? [])
         {
             var value = node.AsText().Trim();
-            if (HasPrefix(key, Prefixes)) unread[key] = value;
+            // ingress-nginx has no client-max-body-size, but many charts give it that prefix.
+            var isOwn = HasPrefix(key, Prefixes) && !key.EndsWith("/client-max-body-size", StringComparison.Ordinal);
+            if (isOwn) unread[key] = value;
             else if (ForeignAnnotations.Translate(key, value) is { } same) translated.Add(same);
             else if (HasPrefix(key, OtherControllers)) unread[key] = value;
             else if (ForeignAnnotations.MayRestrict(key, value)) Unenforced.Add(key);
         }
+        var optsOutOfRedirect = Prefixes.Any(prefix => unread.TryGetValue($"{prefix}ssl-redirect", out var redirect)
+            && redirect.Length > 0 && IsOff(redirect));
+        if (optsOutOfRedirect) translated.RemoveAll(annotation => annotation.Name == "force-ssl-redirect");
         foreach (var (name, value) in translated)
             if (!Prefixes.Any(prefix => unread.ContainsKey(prefix + name))) unread[Prefixes[0] + name] = value;
     }

@@ -61,12 +61,14 @@ static partial class ForeignAnnotations
 
     /// <summary>These permit more, or only tune a restriction that another annotation sets.</summary>
     [GeneratedRegex(
-        @"\bcors\b|^limit-(whitelist|allowlist|burst-multiplier|rate-after)$|^enable-global-auth$"
+        @"\bcors\b|^limit-(whitelist|allowlist|burst-multiplier|rate-after|(req|conn)-status-code)$|^enable-global-auth$"
         + "|^auth-(realm|secret-type|cache-|keepalive|method|signin|response-headers|request-redirect|always-set-cookie)"
         + "|^auth-tls-(error-page|verify-depth|pass-certificate-to-upstream)$")]
     private static partial Regex Auxiliary();
 
     /// <summary>They annotate Ingresses, and never see a request.</summary>
-    [GeneratedRegex(@"^[^/]*\b(cert-manager|external-dns|helm|argoproj|fluxcd|kyverno|kube-linter|gethomepage|checksum)\b[^/]*/")]
+    [GeneratedRegex(
+        @"^[^/]*\b(cert-manager|external-dns|helm|argoproj|fluxcd|keel|kyverno|kube-linter|checksum"
+        + @"|gethomepage|homer|hajimari|stakater)\b[^/]*/")]
     private static partial Regex OtherTools();
 }

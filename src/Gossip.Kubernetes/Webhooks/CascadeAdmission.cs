@@ -69,7 +69,12 @@ sealed class CascadeAdmission(ClusterAccess node, ClusterIndex cluster, bool dry
         if (write.Kind is Served.HorizontalPodAutoscalerKind) await ReviewAutoscalerAsync(node, write, present, cluster, ct);
         if (present is null) return;
         if (write.Kind is Served.StatefulSetKind)
+        {
             await ReviewClaimsAsync(node, ScaledAwayClaims(write.Name, wanted, present, cluster), write.DryRun, cluster, ct);
+            if (DeletesScaledClaims(wanted) && !DeletesScaledClaims(present))
+                foreach (var autoscaler in AutoscalersOf(write.Name, cluster))
+                    await ReviewScaleDownAsync(node, write.Name, wanted, MinOf(autoscaler), cluster, ct);
+        }
         if (cluster.Find(write.Name) is not { } held) return;
         var expires = write.Kind is Served.JobKind && HasTimeToLive(wanted) && !HasTimeToLive(present);
         var stopsPods = wanted.Below("spec", "replicas").AsInteger() == 0 && present.Below("spec", "replicas").AsInteger() > 0;
@@ -88,10 +93,26 @@ sealed class CascadeAdmission(ClusterAccess node, ClusterIndex cluster, bool dry
         if (isAsBefore || target.Below("kind").AsText() != "StatefulSet") return;
         var name = Served.StatefulSetKind.Instance.Name(write.Name.Namespace, target.Below("name").AsText());
         if (cluster.Find(name) is not { } set) return;
-        var (current, smallest) = (ManifestMapper.ToJson(set), ManifestMapper.ToJson(set));
-        smallest["spec"]!["replicas"] = MinOf(write.Root);
-        await ReviewClaimsAsync(node, ScaledAwayClaims(name, smallest, current, cluster), dryRun: true, cluster, ct);
+        await ReviewScaleDownAsync(node, name, ManifestMapper.ToJson(set), MinOf(write.Root), cluster, ct);
     }
+
+    static Task ReviewScaleDownAsync(
+        ClusterAccess node, ObjectName name, JsonObject set, long replicas, ClusterIndex cluster, CancellationToken ct)
+    {
+        var smallest = set.DeepClone().AsObject();
+        smallest["spec"]!["replicas"] = replicas;
+        return ReviewClaimsAsync(node, ScaledAwayClaims(name, smallest, set, cluster), dryRun: true, cluster, ct);
+    }
+
+    static IEnumerable<JsonObject> AutoscalersOf(ObjectName set, ClusterIndex cluster) =>
+        from held in cluster.View.ObjectIndex.OfKind(HorizontalPodAutoscalerKind.Kind, set.Namespace)
+        let autoscaler = ManifestMapper.ToJson(held)
+        let target = autoscaler.Below("spec", "scaleTargetRef")
+        where target.Below("kind").AsText() == set.Kind && target.Below("name").AsText() == set.Name
+        select autoscaler;
+
+    static bool DeletesScaledClaims(JsonObject set) =>
+        set.Below("spec", "persistentVolumeClaimRetentionPolicy", "whenScaled").AsText() == "Delete";
 
     static Task ReviewClaimsAsync(
         ClusterAccess node, IEnumerable<ObjectName> claims, bool dryRun, ClusterIndex cluster, CancellationToken ct)
@@ -129,7 +150,7 @@ sealed class CascadeAdmission(ClusterAccess node, ClusterIndex cluster, bool dry
 
     static IEnumerable<ObjectName> ScaledAwayClaims(ObjectName set, JsonObject wanted, JsonObject present, ClusterIndex cluster)
     {
-        if (wanted.Below("spec", "persistentVolumeClaimRetentionPolicy", "whenScaled").AsText() != "Delete") return [];
+        if (!DeletesScaledClaims(wanted)) return [];
         return from template in present.Below("spec", "volumeClaimTemplates") as JsonArray ?? []
                let prefix = $"{template.Below("metadata", "name").AsText()}-{set.Name}-"
                from claim in cluster.View.ObjectIndex.OfKind(PersistentVolumeClaimKind.Kind, set.Namespace)

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
+using Gossip.Core.Kinds;
 using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Formats.Applying;
@@ -36,6 +37,9 @@ static class ObjectUpdate
         if (!change.IsVerbatim)
             AppliedKeys.Record(document, wanted.Annotation(ObjectMeta.Checksum).Length > 0 ? "" : ObjectMeta.HashOf(wanted));
         if ((present ?? predecessor) is { } merged) AppliedKeys.KeepAdded(document, merged, isFromFile: !change.IsVerbatim);
+        // A restore may have marked the predecessor as finished, and its successor has yet to run.
+        if (present is null && wanted.Annotation(FinishedMark.Key).Length == 0)
+            (document.Below("metadata", "annotations") as JsonObject)?.Remove(FinishedMark.Key);
         if (present is null) return (action, document);
         // A file without a replica count leaves it to kubectl scale or an autoscaler.
         if (!change.IsVerbatim && document["spec"] is JsonObject spec && present.Below("spec", "replicas") is { } replicas

@@ -16,7 +16,7 @@ static class ObjectMeta
     public const string ApplicationName = "gossip.dev/application";
 
     /// <summary>Annotation: a hash of the object as it was converted.</summary>
-    public const string Checksum = "gossip.dev/checksum";
+    public const string Checksum = Core.Kinds.JobKind.ChecksumKey;
 
     /// <summary>Annotation, <c>true</c>: the object is removed only together with volumes. A claim needs no annotation.</summary>
     public const string Keep = "gossip.dev/keep";
@@ -25,7 +25,7 @@ static class ObjectMeta
     public const string BindMount = "gossip.dev/bind-mount";
 
     /// <summary>On an empty claim that keeps pods with the files of their node. Moving it alone would start them without those.</summary>
-    public const string NodePath = "gossip.dev/node-path";
+    public const string NodePath = Core.Tables.Claims.ClaimFiles.NodePathKey;
 
     /// <summary>On a unit's claim: the paths of the node that it stands for, for messages.</summary>
     public const string DataPaths = "gossip.dev/data-paths";

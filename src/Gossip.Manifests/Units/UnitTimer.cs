@@ -32,6 +32,10 @@ static class UnitTimer
     {
         var named = environment.GetValueOrDefault("TZ", "").TrimStart(':');
         var zone = TimeZoneInfo.TryFindSystemTimeZoneById(named, out var found) ? found : TimeZoneInfo.Local;
+
+        // .NET takes a POSIX rule, such as JST-9, for UTC. A timer that needs this zone is rejected for its unknown name.
+        var isPosixRule = found is null && !named.StartsWith('/') && named.AsSpan().ContainsAnyInRange('1', '9');
+        if (isPosixRule) return named;
         if (zone.BaseUtcOffset == TimeSpan.Zero && zone.GetAdjustmentRules().Length == 0) return Utc;
         return !zone.HasIanaId && TimeZoneInfo.TryConvertWindowsIdToIanaId(zone.Id, out var iana) ? iana : zone.Id;
     }

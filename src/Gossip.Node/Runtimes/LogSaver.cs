@@ -32,9 +32,10 @@ sealed class LogSaver(LastLogs store, PodCalls calls, TimeProvider time, Action<
                 if (await ReadAsync(runtime, pod.Pod, container, timeout.Token).ConfigureAwait(false) is not { } lines) return;
                 var now = new WallTime(time.GetUtcNow().ToUnixTimeMilliseconds());
                 var log = new LastLog(logs.WasLost ? StampedLog.TimeOfLastLine(lines) ?? default : now, lines);
-                store.Save(pod.Pod.Pod, container, log);
+                store.Save(logs.Replica, container, log);
                 if (logs.CopyTo is not { } peer) return;
-                await CopyAsync(new SaveLogQuestion(pod, container), log, peer, timeout.Token).ConfigureAwait(false);
+                var replica = pod with { Pod = pod.Pod with { Pod = logs.Replica } };
+                await CopyAsync(new SaveLogQuestion(replica, container), log, peer, timeout.Token).ConfigureAwait(false);
             }
             catch (Exception error) when (error is IOException or UnauthorizedAccessException or PodAccessException
                 or OperationCanceledException)

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Gossip.Core.Membership;
 using Gossip.Core.Pods.Access;
+using Gossip.Core.Pods.Ending;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
@@ -31,17 +32,20 @@ sealed class LastLogSearch(ClusterView view, PodRequestHandler handler, PodCalls
         if (!query.Previous && !endedElsewhere) return false;
         if (await FindAsync(pod, container, cancel).ConfigureAwait(false) is not { } saved) return false;
         var hasRestartedSince = state is { Restarts: > 0, Last: { } last } && last.At.UnixMilliseconds > saved.EndedAt.UnixMilliseconds;
-        if (hasRestartedSince) return false;
+        var isOfEarlierJob = view.ObjectIndex.Find(pod.OwnerUid)?.CreatedAt.UnixMilliseconds > saved.EndedAt.UnixMilliseconds;
+        if (hasRestartedSince || isOfEarlierJob && !query.Previous) return false;
         await output.WriteAsync(StampedLog.Select(saved.Lines.Span, query), cancel).ConfigureAwait(false);
         return true;
     }
 
     async Task<LastLog?> FindAsync(PodView pod, string container, CancellationToken cancel)
     {
-        var request = new LastLogQuestion(new PodPlace(new PodRun(pod.Id, Epoch.First), pod.Template.RuntimeClass), container);
+        var workload = view.ObjectIndex.Find(pod.Id.Workload)?.Name ?? pod.Owner;
+        var replica = SavedLogs.ReplicaOf(pod.Id, workload, view.ObjectIndex.Find(SavedLogs.NamespaceOf(workload))?.Uid);
+        var request = new LastLogQuestion(new PodPlace(new PodRun(replica, Epoch.First), pod.Template.RuntimeClass), container);
         var peers = view.Nodes.Select(node => node.Member)
             .Where(node => node.Id != view.Self && node is { IsLive: true, IsWitness: false } && Gates.KeepsLastLogs(node.Release));
-        ConcurrentBag<LastLog?> found = [handler.LastLogs?.Find(pod.Id, container)];
+        ConcurrentBag<LastLog?> found = [handler.LastLogs?.Find(replica, container)];
         var options = new ParallelOptions { MaxDegreeOfParallelism = NodesAtOnce, CancellationToken = cancel };
         await Parallel.ForEachAsync(peers, options, AddAsync).ConfigureAwait(false);
         return found.OfType<LastLog>().MaxBy(log => log.EndedAt.UnixMilliseconds);

@@ -58,7 +58,7 @@ sealed record StopPod(PodRun Pod, string Runtime, TimeSpan Grace) : PodCommand(P
 }
 
 /// <summary>The containers whose last log outlives their pod, as the previous log of their replica.</summary>
-sealed record LogsToSave(ImmutableArray<string> Containers)
+sealed record LogsToSave(PodId Replica, ImmutableArray<string> Containers)
 {
     /// <summary>A peer that gets a copy, because this machine is about to be switched off.</summary>
     public Membership.Member? CopyTo { get; init; }

@@ -10,6 +10,9 @@ sealed class JobKind : ReplicatedKind
 {
     public const string Kind = "Job", UidLabel = "batch.kubernetes.io/controller-uid";
 
+    /// <summary>An application's objects have this annotation. Its Jobs are deleted and created again when it changes.</summary>
+    public const string ChecksumKey = "gossip.dev/checksum";
+
     /// <summary>The labels that Kubernetes derives from a Job's uid and name, each with its older form.</summary>
     public static readonly string[] UidLabels = [UidLabel, "controller-uid"], NameLabels = ["batch.kubernetes.io/job-name", "job-name"];
 

@@ -146,7 +146,7 @@ sealed class Mounts
         }
         if (options["type"].Text is "nfs" or "nfs4" && options["device"].Text?.Split(':', 2) is [var host, ['/', ..] export])
         {
-            foreach (var flag in flags.Select(flag => flag.Split('=')[0]).Except(["", "ro", "rw", "addr"]))
+            foreach (var flag in flags.Except(["sec=sys"]).Select(flag => flag.Split('=')[0]).Except(["", "ro", "rw", "addr"]))
                 ReportOption(options["o"], flag, isHint: !StrictNfsOptions.Contains(flag), ": for mount options, use a PersistentVolume");
             return ("nfs", Map(("server", Option("addr") ?? host), ("path", export), ("readOnly", IfTrue(flags.Contains("ro"))))!);
         }

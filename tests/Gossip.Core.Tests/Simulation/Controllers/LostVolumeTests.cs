@@ -55,6 +55,20 @@ public sealed class LostVolumeTests
     }
 
     [Fact]
+    public void Nobody_is_advised_to_delete_a_claim_that_stands_for_a_path_of_the_node()
+    {
+        var held = Assert.Single(View.Objects, held => held.Name == Claim);
+        var marked = Field(Fields.Annotations, $$"""{"{{ClaimFiles.NodePathKey}}":"true"}""");
+        Ask(other, new ReplaceObject(Claim, held.Version, [.. held.Fields.Where(field => field.Path != marked.Path), marked]));
+
+        LoseFiles(losesWholeDisk: true);
+
+        var why = Why.Explain(Assert.Single(View.Pods), View).ToText();
+        Assert.Contains($"create the empty directory claims/{path}", why);
+        Assert.DoesNotContain("delete", why);
+    }
+
+    [Fact]
     public void The_pod_starts_on_a_new_volume_when_the_claim_is_deleted()
     {
         LoseFiles(losesWholeDisk: true);

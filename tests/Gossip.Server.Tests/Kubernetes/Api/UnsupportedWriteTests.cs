@@ -73,6 +73,8 @@ public sealed class UnsupportedWriteTests : ExpressionTest
     [Theory]
     [InlineData("nginx.ingress.kubernetes.io/limit-rate: '100'")]
     [InlineData("nginx.ingress.kubernetes.io/proxy-body-size: 1MB")]
+    [InlineData("nginx.ingress.kubernetes.io/client-max-body-size: 1MB")]
+    [InlineData("nginx.ingress.kubernetes.io/ssl-protocols: TLSv1.3")]
     [InlineData("alb.ingress.kubernetes.io/scheme: internal")]
     [InlineData("nginx.ingress.kubernetes.io/whitelist-source-ranges: 10.0.0.0/8")]
     [InlineData("k8s.apisix.apache.org/auth-type: basicAuth")]

@@ -74,11 +74,26 @@ public sealed class HttpsRedirectTests : IAsyncLifetime
     [InlineData("nginx.ingress.kubernetes.io/cors-allow-origin", "*", "200")]
     [InlineData("cert-manager.io/revision-history-limit", "1", "200")]
     [InlineData("a.example/author", "Ann", "200")]
+    [InlineData("keel.sh/policy", "minor", "200")]
+    [InlineData("forecastle.stakater.com/network-restricted", "true", "200")]
+    [InlineData("nginx.ingress.kubernetes.io/ssl-protocols", "TLSv1.2 TLSv1.3", "200")]
+    [InlineData("nginx.ingress.kubernetes.io/limit-req-status-code", "429", "200")]
+    [InlineData("nginx.ingress.kubernetes.io/client-max-body-size", "8m", "200")]
     public async Task Another_controllers_annotation_redirects_only_if_it_asks_for_https(string key, string value, string status)
     {
         await SecureAsync("\"other.test\"", "shop.test", $"\"{key}\": \"{value}\"");
 
         Assert.Equal(status, await rig.StatusAsync("/"));
+    }
+
+    [Fact]
+    public async Task The_opt_out_wins_over_another_controllers_annotation()
+    {
+        await SecureAsync("\"shop.test\"", "shop.test", """
+            "nginx.ingress.kubernetes.io/ssl-redirect": "false", "traefik.ingress.kubernetes.io/router.tls": "true"
+            """);
+
+        Assert.Equal("200", await rig.StatusAsync("/"));
     }
 
     [Fact]
@@ -93,11 +108,12 @@ public sealed class HttpsRedirectTests : IAsyncLifetime
     [Theory]
     [InlineData("")]
     [InlineData("\"*.test\"")]
-    public async Task A_certificate_for_many_hosts_does_not_redirect_another_ingress(string tlsHosts)
+    public async Task A_certificate_for_many_hosts_redirects_another_ingress_only_for_a_password(string tlsHosts)
     {
         await SecureAsync(tlsHosts, "other.test");
         await rig.RouteAsync("/", "web");
+        await rig.RouteAsync("/admin", "web", "auth-type=basic", "auth-secret=users");
 
-        Assert.Equal("200", await rig.StatusAsync("/"));
+        Assert.Equal(("200", "308"), (await rig.StatusAsync("/"), await rig.StatusAsync("/admin")));
     }
 }

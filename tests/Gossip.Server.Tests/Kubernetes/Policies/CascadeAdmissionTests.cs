@@ -79,6 +79,13 @@ public sealed class CascadeAdmissionTests : ExpressionTest
         await FailsAsync(403, $"{Kept}data-db-1", PostAsync(Autoscalers, $"{{metadata: {{name: db}}, spec: {{{Target}}}}}"));
         await CreateAsync(Autoscalers, $"{{metadata: {{name: db}}, spec: {{{Target}, minReplicas: 2}}}}");
         await FailsAsync(403, $"{Kept}data-db-1", PatchAsync($"{Autoscalers}/db", "{spec: {minReplicas: 1}}"));
+
+        await OkAsync(SetWhenScaledAsync("Retain"));
+        await OkAsync(PatchAsync($"{Autoscalers}/db", "{spec: {minReplicas: 1}}"));
+        await FailsAsync(403, $"{Kept}data-db-1", SetWhenScaledAsync("Delete"));
+
+        Task<(System.Net.HttpStatusCode, JsonNode)> SetWhenScaledAsync(string policy) =>
+            PatchAsync($"{Apps}/statefulsets/db", $"{{spec: {{persistentVolumeClaimRetentionPolicy: {{whenScaled: {policy}}}}}}}");
     }
 
     [Fact]

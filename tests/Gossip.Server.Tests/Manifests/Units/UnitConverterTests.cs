@@ -294,6 +294,15 @@ public sealed class UnitConverterTests
         Assert.Equal(expected, Convert(applied.Inventories, ("a.service", Minimal))["CronJob", "a"].Annotation("gossip.dev/calendar"));
     }
 
+    [Theory, InlineData("JST-9"), InlineData("CET-1CEST,M3.5.0,M10.5.0/3")]
+    public void A_zone_that_is_given_as_a_rule_is_not_taken_for_UTC(string zone)
+    {
+        var files = new MemoryFiles().Add("a.service", Minimal).Add("a.timer", "[Timer]\nOnCalendar=03:00");
+
+        Assert.Contains($"'{zone}' is unknown", Assert.Single(Converted.Of(files, ["a.timer"], In(zone)).Errors));
+        Assert.Empty(Converted.Of(files, ["a.service"], In(zone)).Errors);
+    }
+
     [Fact]
     public void A_template_may_name_its_default_instance() =>
         Assert.NotNull(Convert(("a@.service", Minimal + "[Install]\nDefaultInstance=x"))["Deployment", "a-at-x"]);

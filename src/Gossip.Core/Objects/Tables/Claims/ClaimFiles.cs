@@ -26,7 +26,13 @@ enum FilesState
 /// </summary>
 static class ClaimFiles
 {
+    /// <summary>Marks a claim whose own volume is empty. It only records which node has the files.</summary>
+    public const string NodePathKey = "gossip.dev/node-path";
+
     const string Prefix = "gossip.files.";
+
+    public static bool IsNodePath(CatalogObject claim) =>
+        JsonTexts.TryParse(claim.Json(Fields.Annotations)) is { } annotations && JsonTexts.Text(annotations, NodePathKey) == "true";
 
     /// <summary>Of the binding that counts; <see cref="FilesState.New"/> for a claim without one.</summary>
     public static FilesState StateOf(CatalogObject claim) =>
@@ -47,6 +53,10 @@ static class ClaimFiles
     public static string? WhyLost(CatalogObject claim)
     {
         if (ClaimBinding.Of(claim) is not { } binding || StateIn(claim.Row, NodeId.Of(binding.Node)) != FilesState.Lost) return null;
+        // A new claim could go to another node, away from files that may well be intact.
+        if (IsNodePath(claim))
+            return $"it stands for a path of node {binding.Node}, which has lost its data directory. Check or restore the files at that "
+                + $"path, then create the empty directory {LocalClaims.Folder}/{LocalClaims.PathOf(claim)} in the node's data directory";
         return VolumeBinding.Of(claim) is { } given
             ? $"the path of PersistentVolume {given.Volume} is gone from node {binding.Node}. Restore it, or create it to start empty"
             : $"its files are gone from node {binding.Node}. Move a restored copy to {LocalClaims.Folder}/{LocalClaims.PathOf(claim)} in "
