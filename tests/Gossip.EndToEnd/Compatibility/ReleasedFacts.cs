@@ -9,6 +9,8 @@ static class ReleasedFacts
     static readonly string[] Corrected =
     [
         " .peak", // `gossip why` repeated its forecast under this name.
+        "[pair].restarts = 0", // A start after the machine was off counts as a restart.
+        ".pod = \"idle-317b8184-0\"", // A unit's pod mounts more of its machine, and its name follows from its template.
     ];
 
     public static string[] Lost(IEnumerable<string> released, IEnumerable<string> current) =>

@@ -32,7 +32,7 @@ public sealed class WitnessTests
         Assert.Matches(@"w +Ready +witness", await a.OkAsync("kubectl get nodes"));
         Assert.DoesNotContain("warning", await w.OkAsync("gossip doctor | grep -v clock | grep -v fix:"));
         Assert.Contains("serves no API", (await w.RunAsync("gossip ps")).Error);
-        Assert.Equal("127.0.0.1:6443\n10.0.2.3:7373\n", await w.OkAsync("ss -Htln | awk '{print $4}' | sort; nft list tables"));
+        Assert.Equal("10.0.2.3:7373\n127.0.0.1:6443\n", await w.OkAsync("ss -Htln | awk '{print $4}' | sort; nft list tables"));
 
         await link.PlugAsync(0, isIn: false);
         await b.UntilAsync(Lease, "created");
