@@ -137,7 +137,8 @@ public class DemoTests
         await tab.SeeAsync("[data-node=node-1].is-dead");
         await tab.SeeAsync(".activity", "moved from node-1");
 
-        await tab.ClickAsync("[aria-label='Start node-1']");
+        // The button ignores clicks until the kill has ended the node's pods too.
+        await tab.ClickAsync("[aria-label='Start node-1']:not([aria-disabled=true])");
         await tab.SeeAsync("[data-node=node-1].is-ready");
     }
 

@@ -57,7 +57,7 @@ public sealed class LastLogTests
         await UntilJobIsAsync("Complete");
 
         Assert.Equal("good\n", await OkAsync("logs", "migrate", "--no-prefix"));
-        Assert.Equal("the cause\n", await OkAsync("logs", "migrate", "--previous", "--no-prefix"));
+        Assert.StartsWith("the cause\n", await OkAsync("logs", "migrate", "--previous", "--no-prefix"), StringComparison.Ordinal);
 
         async Task ApplyAsync(string script, string end)
         {

@@ -10,7 +10,7 @@ sealed class JobKind : ReplicatedKind
 {
     public const string Kind = "Job", UidLabel = "batch.kubernetes.io/controller-uid";
 
-    /// <summary>An application's objects have this annotation. Its Jobs are deleted and created again when it changes.</summary>
+    /// <summary>An application's objects have this annotation.</summary>
     public const string ChecksumKey = "gossip.dev/checksum";
 
     /// <summary>The labels that Kubernetes derives from a Job's uid and name, each with its older form.</summary>
@@ -19,6 +19,8 @@ sealed class JobKind : ReplicatedKind
     /// <summary>Of a pod of an indexed Job: its variable, its annotation.</summary>
     const string IndexVariable = "JOB_COMPLETION_INDEX";
     internal const string IndexAnnotation = "batch.kubernetes.io/job-completion-index";
+
+    public override bool IsRecreated => true;
 
     public override bool IsScaled => false;
 

@@ -94,6 +94,9 @@ class ObjectKind
     /// <summary>The finalizer that keeps a deleted object while it is in use or has contents; null for none.</summary>
     public virtual string? Finalizer => null;
 
+    /// <summary>When an application changes such a workload, it deletes it and creates another of the same name.</summary>
+    public virtual bool IsRecreated => false;
+
     /// <summary>Which objects are inside one, and so are deleted before it; null for a kind that contains none.</summary>
     /// <param name="json">The value of a field; empty when the object does not have it, or it is null.</param>
     public virtual Predicate<ObjectName>? ContentsOf(ObjectName name, Func<string, ReadOnlyMemory<byte>> json) => null;

@@ -64,7 +64,8 @@ public sealed class LostVolumeTests
         LoseFiles(losesWholeDisk: true);
 
         var why = Why.Explain(Assert.Single(View.Pods), View).ToText();
-        Assert.Contains($"create the empty directory claims/{path}", why);
+        Assert.Contains($"create the empty directory claims/{path}", ClaimFiles.WhyLost(Stored));
+        Assert.Contains("must be checked: see kubectl describe pvc", why);
         Assert.DoesNotContain("delete", why);
     }
 
