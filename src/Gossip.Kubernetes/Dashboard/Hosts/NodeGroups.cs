@@ -40,8 +40,9 @@ sealed class NodeGroups(NodeView node, ClusterView cluster, HostsSurveyed found)
         var own = host.Bid.Tier == BidTier.Ready ? (BidTier.Reserved, host.Bid.Penalty) : host.Bid.Order;
         HostPlacement[] others = [.. group.Hosts.Where(one => one.Node != host.Node)];
         if (host.Owned > 0 && group.Kind != GroupKind.Queue && others.Any(one => one.Bid.Order.CompareTo(own) < 0)) return null;
-        if (group.Kind != GroupKind.Queue && host.Copies > 0 && group.Hosts.Any(one => one.Owned > 0) && CountStores(others) >= 2)
-            return null;
+        // During a handover nobody owns it for a moment, and its next owner will move the copy.
+        var hasOwnerSoon = group.Hosts.Any(one => one.Owned > 0) || others.Any(one => one.Bid.Tier == BidTier.Ready);
+        if (group.Kind != GroupKind.Queue && host.Copies > 0 && hasOwnerSoon && CountStores(others) >= 2) return null;
         if (host.Owned == 0) return "no other host can take the copy";
         return others.Length == 0
             ? "no other host can run it"

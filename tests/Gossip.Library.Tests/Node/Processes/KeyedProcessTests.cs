@@ -6,6 +6,7 @@ namespace Gossip.Node.Tests.Processes;
 
 /// <summary>Only a real kernel shows the difference between a process that was killed and one that is silent.</summary>
 [SystemTest]
+[Collection(typeof(BusyHosts))]
 public sealed class KeyedProcessTests : IDisposable
 {
     readonly DirectoryInfo data = Directory.CreateTempSubdirectory("gossip-keys-");

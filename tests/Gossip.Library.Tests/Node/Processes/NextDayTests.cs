@@ -5,6 +5,7 @@ namespace Gossip.Node.Tests.Processes;
 
 /// <summary>Three hosts without a <c>DataFolder</c> run on one machine and end. Then one starts alone.</summary>
 [SystemTest]
+[Collection(typeof(BusyHosts))]
 public sealed class NextDayTests : IDisposable
 {
     const int Items = 10;

@@ -5,6 +5,7 @@ namespace Gossip.Node.Tests.Processes;
 
 /// <summary>The library's promises with real processes, under kill -9, SIGSTOP and a deployment that replaces every host.</summary>
 [SystemTest]
+[Collection(typeof(BusyHosts))]
 public sealed class RealProcessTests : IDisposable
 {
     const int Items = 10_000, Ticks = 100, TickInterval = 250, Phases = 5, Shards = 6, Parked = 250;
