@@ -187,23 +187,28 @@ sealed class DockerPodRuntime : IPodRuntime, IPodStatistics, IPodSockets, IEngin
             }
             if (new[] { spec.StopSignal, image.Config?.StopSignal }.FirstOrDefault(one => !string.IsNullOrEmpty(one)) is { } signal)
                 container.StopSignal = signal;
-            try
-            {
-                foreach (var old in pod.Put(container)) await engine.RemoveAsync(old.Id, cancel).ConfigureAwait(false);
-                await watchdog.WatchAsync(pod, container, cancel).ConfigureAwait(false);
-                await StartAsync(pod, container, cancel).ConfigureAwait(false);
-            }
-            finally
-            {
-                // A stop must not wait for a container whose start was never reported. It finds this one by its labels.
-                if (!container.Announced.IsCompleted) pod.Forget(container);
-                if (!container.Announced.IsCompleted && container.Id == last?.Id) pod.Put(last);
-            }
+            await ReplaceAsync(pod, last, container, cancel).ConfigureAwait(false);
         }
         catch (Exception fault) when (fault is NotStarted or VolumeError or EngineFault or IOException)
         {
             var reason = (fault as NotStarted)?.Reason ?? NotStarted.CannotCreate;
             reports.Report(new ContainerNotStarted(run, name, attempt, reason, fault.Message, RuntimeNews.Now()));
+        }
+    }
+
+    async Task ReplaceAsync(DockerPod pod, DockerContainer? last, DockerContainer container, CancellationToken cancel)
+    {
+        try
+        {
+            foreach (var old in pod.Put(container)) await engine.RemoveAsync(old.Id, cancel).ConfigureAwait(false);
+            await watchdog.WatchAsync(pod, container, cancel).ConfigureAwait(false);
+            await StartAsync(pod, container, cancel).ConfigureAwait(false);
+        }
+        finally
+        {
+            // A stop must not wait for a container whose start was never reported. It finds this one by its labels.
+            if (!container.Announced.IsCompleted) pod.Forget(container);
+            if (!container.Announced.IsCompleted && container.Id == last?.Id) pod.Put(last);
         }
     }
 

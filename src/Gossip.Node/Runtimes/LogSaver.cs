@@ -1,4 +1,3 @@
-using Gossip.Core.Membership;
 using Gossip.Core.Pods.Access;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
@@ -93,7 +92,7 @@ sealed class LogSaver(LastLogs store, PodCalls calls, TimeProvider time, Action<
         }
     }
 
-    async Task CopyAsync(SaveLogQuestion request, LastLog log, Member peer, CancellationToken cancel)
+    async Task CopyAsync(SaveLogQuestion request, LastLog log, (string Name, NodeAddress Address) peer, CancellationToken cancel)
     {
         var console = new PodConsole(new MemoryStream(log.ToBytes()), Stream.Null, Stream.Null, null);
         await calls.AskAsync(peer.Name, peer.Address, request, console, cancel).ConfigureAwait(false);

@@ -60,7 +60,8 @@ public sealed class BehaviourTests
     [
         "members --json", "voters --json", "why web --json", "why missing", "net --json", "dns web --json", "top --json",
         "plan -f manifests.yaml --json", "apply -f manifests.yaml --dry-run --json", "apply -f missing.yaml", "members --no-such-flag",
-        "backup --to backup --key-file key --json", "restore --from backup --key-file key", "drain one --json", "uncordon one",
+        "backup --to backup --key-file key --json", "restore --from backup --key-file key",
+        "drain one --stop-first --json", "uncordon one",
     ];
 
     [Fact]

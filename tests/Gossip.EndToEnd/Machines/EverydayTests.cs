@@ -117,10 +117,11 @@ public sealed class EverydayTests
         await machine.OkAsync($"cd shop; {await AdviceAsync(machine, "gossip convert -f shop", "(kubectl create .+)")}");
         await machine.OkAsync("kubectl get secret db -n shop");
 
+        // Without --data, the survivor would take over the votes of the nodes that are killed.
         await machine.OkAsync("""
             for n in 1 2 3; do
               gossip run --name n$n --bind 10.0.2.1 --port 740$n --api 10.0.2.1:650$n --join 10.0.2.1 --key-file 'my key' \
-                --profile local --network none --docker none --oci off --process-isolation none >/dev/null 2>&1 &
+                --data /var/lib/n$n --profile local --network none --docker none --oci off --process-isolation none >/dev/null 2>&1 &
               echo $! >n$n.pid
             done
             """);

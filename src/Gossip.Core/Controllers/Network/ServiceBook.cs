@@ -88,8 +88,9 @@ sealed class ServiceBook(RangeBook? ranges = null) : ITableObserver
             missing.Add(spec.HasAddress
                 ? new ObjectField(ServiceSpec.AddressField, Encoding.UTF8.GetBytes($"\"{address}\""))
                 : new ObjectField(Fields.Annotations, WithAssigned(json(Fields.Annotations), address)));
-        if (spec.HasNodePorts && spec.Ports.Any(port => port.NodePort == 0 ? !spec.DeclinesNodePorts : !ports.IsFreeFor(port.NodePort, name))
-            && WithNodePorts(name, spec, json(ServiceSpec.PortsField), before) is { } completed)
+        var lacksNodePort = spec.HasNodePorts
+            && spec.Ports.Any(port => port.NodePort == 0 ? !spec.DeclinesNodePorts : !ports.IsFreeFor(port.NodePort, name));
+        if (lacksNodePort && WithNodePorts(name, spec, json(ServiceSpec.PortsField), before) is { } completed)
             missing.Add(new ObjectField(ServiceSpec.PortsField, completed));
         return missing.DrainToImmutable();
     }

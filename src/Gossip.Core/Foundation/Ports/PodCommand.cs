@@ -61,7 +61,7 @@ sealed record StopPod(PodRun Pod, string Runtime, TimeSpan Grace) : PodCommand(P
 sealed record LogsToSave(PodId Replica, ImmutableArray<string> Containers)
 {
     /// <summary>A peer that gets a copy, because this machine is about to be switched off.</summary>
-    public Membership.Member? CopyTo { get; init; }
+    public (string Name, NodeAddress Address)? CopyTo { get; init; }
 
     /// <summary>The pod ended with its machine or engine, at a time that only its last line tells.</summary>
     public bool WasLost { get; init; }

@@ -1,5 +1,6 @@
 using Gossip.Core;
 using Gossip.Core.Ports;
+using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
 using Gossip.Simulation.Checkers;
 using Gossip.Simulation.Machines;
@@ -52,7 +53,7 @@ public sealed class LastLogTests
         else cluster.Drain(machine.Index);
         cluster.For(40.Seconds());
 
-        Assert.Equal(cluster.World.Nodes[1 - machine.Index].Id, stops.All[^1].Logs?.CopyTo?.Id);
+        Assert.Equal(cluster.World.Nodes[1 - machine.Index].Id, NodeId.Of(stops.All[^1].Logs!.CopyTo!.Value.Name));
     }
 
     [Fact]

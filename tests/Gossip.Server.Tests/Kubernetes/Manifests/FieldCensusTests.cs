@@ -25,7 +25,9 @@ public class FieldCensusTests
 
     /// <summary>No code needs to read these. Clients write them for other clients, and <c>os</c> holds only a hint.</summary>
     static readonly string[] Records =
-        ["related", "series", "lastObservedTime", "acquireTime", "leaseDurationSeconds", "leaseTransitions", "renewTime", "timeAdded", "os"];
+    [
+        "related", "series", "lastObservedTime", "acquireTime", "leaseDurationSeconds", "leaseTransitions", "renewTime", "timeAdded", "os",
+    ];
 
     /// <summary>These name fields without acting on them.</summary>
     static readonly string[] Tables =
