@@ -65,7 +65,7 @@ static class CommandLine
             DemoVerb.Create(), InitVerb.Create(), JoinVerb.Create(), LeaveVerb.Create(), RunVerb.Create(),
             ApplyVerb.Create(), PlanVerb.Create(), DeleteVerb.Create(), ConvertVerb.Create(), ComponentsVerb.Create(),
             RollbackVerb.Create(), ImageVerb.Create(), VolumeVerb.Create(), UiVerb.Create(), UiLinkVerb.Create(),
-            PsVerb.Create(), WhyVerb.Create(), LogsVerb.Create(), ExecVerb.Create(),
+            PsVerb.Create(), RestartVerb.Create(), ScaleVerb.Create(), WhyVerb.Create(), LogsVerb.Create(), ExecVerb.Create(),
             AttachVerb.Create(), CpVerb.Create(), TopVerb.Create(), UnitsVerb.Create(),
             AddressVerb.Create(),
             MembersVerb.Create(), VotersVerb.Create(), NetVerb.Create(), DnsVerb.Create(), DrainVerb.Create(), UncordonVerb.Create(),

@@ -118,6 +118,7 @@ static class NodeHost
         await using var audit = settings.AuditLog is { } noted ? OpenAudit(noted) : null;
         var clock = new Gossip.Node.Loop.ClusterTime(() => node?.Current?.Loop);
         using var registry = new RegistryApi(() => node, clock);
+        var siteStatus = new Ingress.Status.SitesApi(cancel => node?.LookAsync(cancel), clock);
         var api = new KubernetesApi((request, cancel) => node?.AskAsync(request, cancel)
             ?? Task.FromResult<Reply>(new Refused(RefusedBecause.Unavailable, "the node is starting: try again in a moment")),
             clock, pods: () => node?.Pods,
@@ -126,7 +127,7 @@ static class NodeHost
                 ?? throw new InvalidOperationException("the node is starting"),
             security: security, audit: audit, podSecurity: settings.PodSecurity, keys: keys)
         {
-            Modules = [registry, new Volumes.Api.VolumesApi(() => node), new BackupApi(() => node)],
+            Modules = [registry, new Volumes.Api.VolumesApi(() => node), new BackupApi(() => node), siteStatus],
             Filter = options.IsWitness ? request => WitnessPaths.Reject(request, node?.Name ?? "this node") : null,
         };
         if (!options.IsWitness) UseApi(options, api, security, () => node);

@@ -1,8 +1,8 @@
 using System.Net;
 using Gossip;
-using Gossip.Core.Network;
 using Gossip.Ingress;
 using Gossip.Ingress.Acme;
+using Gossip.Kubernetes.Ingresses;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -24,7 +24,7 @@ public static partial class IngressServices
         this IServiceCollection services, IPEndPoint? http, IPEndPoint? https = null, Uri? acme = null)
     {
         if (http is null && https is null) throw new ArgumentException("Give an address for HTTP, for HTTPS, or for both.", nameof(http));
-        services.PostConfigure<GossipOptions>(options => options.Labels.TryAdd(LoadBalancers.IngressLabel, "true"));
+        services.PostConfigure<GossipOptions>(options => IngressNodes.Label(options.Labels, https is not null, acme is not null));
         return services.AddHostedService(provider => new Hosted(async () =>
         {
             var (node, logger) = (provider.GetRequiredService<GossipNode>(), provider.GetRequiredService<ILogger<IngressServer>>());

@@ -92,7 +92,7 @@ sealed class RequestHandler : IDisposable
         if (access.RequiresTls(hasCertificate)) return true;
         // A canary follows the Ingress whose requests it shares.
         var followsOther = site.Options.Canary is not null && !access.Authenticates;
-        if (access.AllowsPlainHttp || followsOther) return false;
+        if (access.AllowsPlainHttp || followsOther || sites.ServesPlainHttp(call.Host, site, call.Cluster.View)) return false;
         var hasTls = sites.HasTls(call.Host, site);
         // A host that spec.tls leaves out is no reason to ask for a password in plain text.
         return access.Authenticates ? hasTls || hasCertificate || site.TlsHosts.Length > 0 : hasTls && !IsAcmeChallenge(call.RawPath);

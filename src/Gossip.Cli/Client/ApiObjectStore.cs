@@ -4,6 +4,7 @@ using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Formats;
 using Gossip.Formats.Applying;
+using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Embedding;
 using Gossip.Kubernetes.Kinds;
 
@@ -13,6 +14,8 @@ namespace Gossip.Cli.Client;
 /// <param name="collections">The paths of objects whose kinds only the cluster knows.</param>
 sealed class ApiObjectStore(NodeClient node, IReadOnlyDictionary<ObjectName, string>? collections = null) : IObjectStore
 {
+    static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(200), MaxDeletion = TimeSpan.FromMinutes(5);
+
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
     public bool Matches(JsonObject present, JsonObject document) => WriterObjectStore.MatchesShown(present, document);
@@ -50,18 +53,37 @@ sealed class ApiObjectStore(NodeClient node, IReadOnlyDictionary<ObjectName, str
         HttpMethod.Put, PathOf(name, document.TextOrNone("apiVersion")) + (hasPrecondition ? "" : "?mayMerge=true"), document,
         [HttpStatusCode.NotFound, HttpStatusCode.Conflict], cancel);
 
-    /// <summary>Other rejections, as by a quota, may be lifted by an earlier object of the same apply.</summary>
-    public async Task<string?> CheckReplaceAsync(ObjectName name, JsonObject document, CancellationToken cancel)
+    public Task<Rejection?> CheckReplaceAsync(ObjectName name, JsonObject document, CancellationToken cancel) =>
+        CheckAsync(node.PutAsync($"{PathOf(name, document.TextOrNone("apiVersion"))}?dryRun=All", document, cancel));
+
+    public Task<Rejection?> CheckCreateAsync(ObjectName name, JsonObject document, JsonObject? @namespace, CancellationToken cancel)
+    {
+        var planned = $"{PlannedCreate.Parameter}={Uri.EscapeDataString(PlannedCreate.In(@namespace).NamespaceLabels)}";
+        return CheckAsync(node.PostAsync($"{CollectionOf(name, document.TextOrNone("apiVersion"))}?dryRun=All&{planned}", document, cancel));
+    }
+
+    public Task<Rejection?> CheckDeleteAsync(ObjectName name, CancellationToken cancel) =>
+        CheckAsync(node.DeleteAsync($"{PathOf(name)}?dryRun=All", cancel));
+
+    static async Task<Rejection?> CheckAsync(Task dryRun)
     {
         try
         {
-            await node.PutAsync($"{PathOf(name, document.TextOrNone("apiVersion"))}?dryRun=All", document, cancel);
+            await dryRun;
             return null;
         }
         catch (CliFailure rejected) when (rejected.Status is not null)
         {
-            return rejected.Status == HttpStatusCode.UnprocessableEntity ? rejected.Message : null;
+            return new Rejection(rejected.Message, IsInvalid: rejected.Status == HttpStatusCode.UnprocessableEntity);
         }
+    }
+
+    /// <summary>A Job runs once, so a new one takes the place of any of this name.</summary>
+    public async Task RecreateAsync(ObjectName name, JsonObject job, CancellationToken cancel)
+    {
+        await DeleteAsync(name, cancel);
+        for (var started = Time.GetTimestamp(); !await CreateAsync(name, job, cancel); await Task.Delay(RetryDelay, cancel))
+            if (Time.GetElapsedTime(started) > MaxDeletion) throw new CliFailure($"{name} is still being deleted: apply its file again");
     }
 
     public Task<bool> DeleteAsync(ObjectName name, CancellationToken cancel) =>

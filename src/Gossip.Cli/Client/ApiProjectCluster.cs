@@ -1,7 +1,10 @@
+using System.Net;
 using System.Text;
+using System.Text.Json.Nodes;
 using Gossip.Cli.Display;
 using Gossip.Cli.Pushing;
 using Gossip.Cli.Storage;
+using Gossip.Core.Network;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables.Claims;
@@ -20,6 +23,22 @@ sealed class ApiProjectCluster(NodeClient node, bool pushes, bool json) : IProje
     public bool OnlyConverts { get; init; }
 
     public IObjectStore Store { get; } = new ApiObjectStore(node);
+
+    public bool IsUnattended => false;
+
+    public async Task<bool> HasIngressNodesAsync(CancellationToken cancel) =>
+        await ListAsync("nodes", LoadBalancers.IngressLabel, cancel) is not { Count: 0 };
+
+    public async Task<IEnumerable<string>> ImagesOfPodsAsync(string label, CancellationToken cancel) =>
+        (await ListAsync("pods", label, cancel) ?? []).SelectMany(pod => pod.Part("spec").Items("containers"))
+        .Select(container => container.TextOrNone("image"));
+
+    /// <summary>Null if the user may not list them.</summary>
+    async Task<JsonArray?> ListAsync(string resource, string label, CancellationToken cancel)
+    {
+        var path = $"api/v1/{resource}?labelSelector={Uri.EscapeDataString(label)}";
+        return (await node.TryAsync(HttpMethod.Get, path, null, [HttpStatusCode.Forbidden], cancel)).Body?.Items("items");
+    }
 
     public async Task<ImageDescription> DescribeAsync(ImageQuery query, CancellationToken cancel)
     {

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text.Json.Nodes;
 using Gossip.Cli.Display;
 using Gossip.Formats.Applying;
@@ -40,10 +41,8 @@ sealed class CheckedFiles(Conversion conversion, string defaultNamespace)
     /// <param name="place">Whether the node also says where the pods would run.</param>
     public async Task<JsonObject> ReportAsync(NodeClient node, bool place, CancellationToken cancel)
     {
-        // Without inventories the node's plan is the whole plan, and needs no right to read the objects.
-        if (!conversion.Applications.Any(each => each.IsTracked))
-            return await AskNodeAsync(node, conversion.Objects.Select(manifest => manifest.Root.DeepClone()), place, cancel);
         var store = new ApiObjectStore(node);
+        if (!conversion.Applications.Any(each => each.IsTracked)) return await ReportUntrackedAsync(node, store, place, cancel);
         var plan = await ChangePlan.OfApplyAsync(store, conversion.Applications, conversion.Diagnostics, restartsEnded: true, cancel);
         // The node reports the other errors itself.
         if (conversion.Diagnostics.Errors.Any(error => error.Reason == FaultReason.Duplicate))
@@ -61,6 +60,31 @@ sealed class CheckedFiles(Conversion conversion, string defaultNamespace)
             var fields = change.Action == ObjectAction.Replaced ? detail.SelectMany(step => step.Texts("changes")) : [];
             return PlanReport.Step(change, fields, detail.SelectMany(step => step.Texts("outlook")));
         })]);
+        return WithDenials(report);
+    }
+
+    /// <summary>Without inventories the node's plan is the whole plan. Only admission needs the right to read the objects.</summary>
+    async Task<JsonObject> ReportUntrackedAsync(NodeClient node, ApiObjectStore store, bool place, CancellationToken cancel)
+    {
+        var report = await AskNodeAsync(node, conversion.Objects.Select(manifest => manifest.Root.DeepClone()), place, cancel);
+        try
+        {
+            await ChangePlan.OfApplyAsync(store, conversion.Applications, conversion.Diagnostics, restartsEnded: true, cancel);
+        }
+        catch (CliFailure denied) when (denied.Status == HttpStatusCode.Forbidden)
+        {
+            Output.Note($"admission policies were not asked: {denied.Message}");
+        }
+        return WithDenials(report);
+    }
+
+    /// <summary>The node's plan has the other errors, but it does not ask admission.</summary>
+    JsonObject WithDenials(JsonObject report)
+    {
+        var denials = conversion.Diagnostics.Errors.Where(error => new Rejection(error.Message, IsInvalid: false).IsDenial).ToArray();
+        if (denials.Length == 0) return report;
+        foreach (var denial in PlanReport.Lines(denials)) report.Items("faults").Add(denial!.DeepClone());
+        if (report.ContainsKey("placement")) report["placement"] = null;
         return report;
     }
 

@@ -14,8 +14,6 @@ enum UnitAction : byte { Start, Stop, Restart }
 /// <summary>The units of a namespace. Whether one is stopped is stored in its workload, as kubectl would store it.</summary>
 sealed class ClusterUnits(NodeClient node, string @namespace)
 {
-    static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(200), MaxDeletion = TimeSpan.FromMinutes(5);
-
     readonly ApiObjectStore store = new(node);
 
     public async Task<AppliedUnit[]> ListAsync(CancellationToken cancel) =>
@@ -100,7 +98,6 @@ sealed class ClusterUnits(NodeClient node, string @namespace)
         await RunAsync(new("Job", @namespace, $"{name.Name}-manual"), source, cronJob.Below("spec", "jobTemplate", "spec"), cancel);
     }
 
-    /// <summary>A Job runs once, so a new one takes the place of any of this name.</summary>
     async Task RunAsync(ObjectName name, JsonObject source, JsonNode? spec, CancellationToken cancel)
     {
         var job = ObjectMeta.New("batch/v1", "Job", name.Name);
@@ -111,10 +108,7 @@ sealed class ClusterUnits(NodeClient node, string @namespace)
             ["backoffLimit"] = spec.Below("backoffLimit")?.DeepClone(),
             ["template"] = spec.Below("template")?.DeepClone(),
         };
-        await store.DeleteAsync(name, cancel);
-        for (var started = store.Time.GetTimestamp(); !await store.CreateAsync(name, job, cancel); await Task.Delay(RetryDelay, cancel))
-            if (store.Time.GetElapsedTime(started) > MaxDeletion)
-                throw new CliFailure($"{name} is still being deleted: apply the unit again");
+        await store.RecreateAsync(name, job, cancel);
     }
 
     static bool HasEnded(JsonObject job) => job.Below("status", "conditions") is JsonArray conditions

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Network;
 using Gossip.Formats;
+using Gossip.Ingress.Status;
 using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Cli.Services;
@@ -11,9 +12,11 @@ namespace Gossip.Cli.Services;
 sealed record PublishedPort(string[] Addresses, int Port, string TargetPort, string Protocol);
 
 /// <summary>Finds the load balancers, node ports, external addresses, host ports and Ingresses that lead to a workload.</summary>
-sealed class PublishedAddresses(JsonObject[] services, JsonObject[] ingresses)
+/// <param name="sites">What the node says about the Ingresses that Gossip serves.</param>
+sealed class PublishedAddresses(JsonObject[] services, JsonObject[] ingresses, SiteStatus[] sites)
 {
     readonly ILookup<string, JsonObject> servicesIn = services.ToLookup(NamespaceOf), ingressesIn = ingresses.ToLookup(NamespaceOf);
+    readonly ILookup<(string, string), SiteStatus> sitesOf = sites.ToLookup(site => (site.Namespace, site.Service));
 
     public PublishedPort[] PortsOf(Workload workload, Replica[] pods)
     {
@@ -34,9 +37,14 @@ sealed class PublishedAddresses(JsonObject[] services, JsonObject[] ingresses)
                    where names.Contains(path.Below("backend", "service", "name").AsText())
                    let host = rule["host"].AsText() is { Length: > 0 } named ? named : BalancersOf(ingress).FirstOrDefault("*")
                    let isSecure = Replica.Objects(ingress.Below("spec", "tls")).Any(tls => Texts(tls["hosts"]).Contains(host))
+                       && !SitesOf(workload).Any(site => site.Url.StartsWith($"http://{host}/", StringComparison.Ordinal))
                    select $"{(isSecure ? "https" : "http")}://{host}{path["path"].AsText()}";
         return [.. urls.Distinct()];
     }
+
+    public IEnumerable<SiteStatus> SitesOf(Workload workload) => sites.Length == 0
+        ? []
+        : ServicesOf(workload).SelectMany(service => sitesOf[(workload.Namespace, Workload.NameOf(service))]);
 
     IEnumerable<JsonObject> ServicesOf(Workload workload) => servicesIn[workload.Namespace].Where(service =>
         service.Below("spec", "selector") is JsonObject { Count: > 0 } selector

@@ -3,6 +3,7 @@ using Gossip.Cli.Client;
 using Gossip.Cli.Storage;
 using Gossip.Core.View;
 using Gossip.Formats;
+using Gossip.Ingress.Status;
 using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Cli.Services;
@@ -11,7 +12,7 @@ namespace Gossip.Cli.Services;
 /// <param name="Application">Empty for an object that belongs to none.</param>
 /// <param name="State">One of <see cref="Replica.State"/>, or degraded (only some are ready), asleep, stopped or scheduled.</param>
 /// <param name="ExitCode">Null unless it has exited.</param>
-/// <param name="Message">Why a replica does not run, or else the worst problem of a volume, or an empty text.</param>
+/// <param name="Message">Why a replica does not run, or else a problem of a site or a volume, or an empty text.</param>
 sealed record ServiceStatus(
     string Namespace, string Application, string Service, string Kind, string State, int? ExitCode, int Ready, int Desired, int Restarts,
     string[] Nodes, string[] Pods, PublishedPort[] Ports, string[] Urls, string Message)
@@ -39,17 +40,23 @@ sealed record ServiceStatus(
                 objects[kind] = await reader.ListAsync(kind, scope, cancel, isRequired: kind == "Pod");
             var survival = (await SurvivalInfo.ReadAsync(node, scope, cancel))?.Items("workloads") ?? [];
             var byName = survival.ToLookup(one => (one.Text("kind"), one.Text("namespace"), one.Text("name")));
-            rows.AddRange(Of(objects, DateTimeOffset.UtcNow)
+            var sites = objects["Ingress"].Length > 0 ? await SiteReport.ReadAsync(node, scope, cancel) : [];
+            // These have no row that could show their problem.
+            var services = objects["Service"].Where(service => service.Below("spec", "selector") is not null)
+                .Select(service => (service.Below("metadata", "namespace").AsText(), Workload.NameOf(service))).ToHashSet();
+            foreach (var site in sites.Where(site => site.Problem.Length > 0 && !services.Contains((site.Namespace, site.Service))))
+                Display.Output.Note($"warning: {site}");
+            rows.AddRange(Of(objects, DateTimeOffset.UtcNow, sites)
                 .Select(row => byName[(row.Kind, row.Namespace, row.Service)].FirstOrDefault() is { } its ? row.With(its) : row));
         }
         return [.. rows.OrderBy(row => $"{row.Namespace} {row.Application} {row.Service}", StringComparer.Ordinal)];
     }
 
     /// <param name="objects">By kind: pods, workloads, Services and Ingresses.</param>
-    public static IEnumerable<ServiceStatus> Of(Dictionary<string, JsonObject[]> objects, DateTimeOffset now)
+    public static IEnumerable<ServiceStatus> Of(Dictionary<string, JsonObject[]> objects, DateTimeOffset now, params SiteStatus[] sites)
     {
         var pods = objects["Pod"].ToLookup(Workload.OwnerKeyOf);
-        var published = new PublishedAddresses(objects["Service"], objects["Ingress"]);
+        var published = new PublishedAddresses(objects["Service"], objects["Ingress"], sites);
         return from kind in WorkloadReader.Kinds.Append("Pod")
                from root in objects[kind]
                where !IsPartOfAnother(root)
@@ -77,7 +84,7 @@ sealed record ServiceStatus(
         };
     }
 
-    static bool IsPartOfAnother(JsonObject root) =>
+    public static bool IsPartOfAnother(JsonObject root) =>
         Replica.Objects(root.Below("metadata", "ownerReferences")).Any(owner => WorkloadReader.Kinds.Contains(owner["kind"].AsText()));
 
     /// <summary>Without pods that are going away. Of a Job's or CronJob's ended pods, only the last counts.</summary>
@@ -97,6 +104,8 @@ sealed record ServiceStatus(
             ? pods.Select(pod => pod.ExitCode).OrderBy(code => code == 0).FirstOrDefault()
             : null;
         var obstacle = workload.Sleep is { Reason: SleepStatus.CannotSleep } sleep ? sleep.Message : "";
+        var unserved = published.SitesOf(workload).FirstOrDefault(site => site.Problem.Length > 0);
+        if (unserved is not null) obstacle = $"{unserved}";
         return new ServiceStatus(
             workload.Namespace, workload.Root.Label(ObjectMeta.ApplicationName), workload.Name, workload.Kind, state, exitCode,
             pods.Count(pod => pod.IsReady), desired, pods.Sum(pod => pod.Restarts),

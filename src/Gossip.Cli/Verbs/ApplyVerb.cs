@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
+using Gossip.Cli.Services;
 using Gossip.Cli.Storage;
 using Gossip.Kubernetes.Manifests;
 
@@ -47,6 +48,7 @@ static class ApplyVerb
             if (parsed.GetValue(wait)) await WaitPrinter.WaitAsync(store, conversion.Applications, limit, json, cancel);
             else await WaitPrinter.WarnOfTakenPortsAsync(store, conversion.Applications, cancel);
             await ApiProjectCluster.NotePlacesAsync(store, conversion.Project, cancel);
+            await SiteReport.PrintAsync(node, conversion.Project, parsed.GetValue(wait) ? limit : null, store.Time, cancel);
             return 0;
         });
         return command;

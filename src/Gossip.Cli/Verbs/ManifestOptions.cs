@@ -92,7 +92,7 @@ sealed class ManifestOptions
         {
             unreachable = failure;
         }
-        var conversion = Conversion.Of(input, options, applied, builds, trustsNamespace);
+        var conversion = Conversion.Of(input, options, applied, builds, trustsNamespace, awaitsFacts: true);
         if (unreachable is not null)
         {
             // A mistake in the files is worth telling even when no node answers.
@@ -109,7 +109,7 @@ sealed class ManifestOptions
             && await FindUnpullableAsync(node, input.Files, mixed, pushes, cancel) is [_, ..] lacking)
         {
             builds = new ImageBuilds { Unpullable = lacking };
-            conversion = Conversion.Of(input, options, applied, builds, trustsNamespace);
+            conversion = Conversion.Of(input, options, applied, builds, trustsNamespace, awaitsFacts: true);
             if (conversion.Project is null) return conversion;
         }
         var digests = builds.All.Count == 0 ? null

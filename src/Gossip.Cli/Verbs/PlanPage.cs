@@ -63,6 +63,8 @@ static class PlanPage
         {
             var name = $"{step.TextOrNone("namespace")}/{step.TextOrNone("name")}".TrimStart('/');
             yield return new Row($"{step.TextOrNone("action")} {step.TextOrNone("kind")} {name}", "", "");
+            var publishes = step.TextOrNone("kind") == "Ingress" && step.TextOrNone("action") is "create" or "replace";
+            foreach (var site in publishes ? step.Texts("outlook") : []) yield return new Row("", "publishes", site, Tone.Waiting);
         }
     }
 

@@ -213,7 +213,8 @@ sealed class RunOptions
         var at = ApiAddress(parsed.GetValue(api)!, parsed.GetValue(insecureApi));
         var sites = Listen("--ingress", parsed.GetValue(ingress));
         var securedSites = Listen("--ingress-tls", parsed.GetValue(ingressTls));
-        if (sites is not null || securedSites is not null) options.Labels.TryAdd(LoadBalancers.IngressLabel, "true");
+        if (sites is not null || securedSites is not null)
+            Kubernetes.Ingresses.IngressNodes.Label(options.Labels, securedSites is not null, parsed.GetValue(acme) is not null);
         if (options.IsWitness) CheckWitness(parsed, at, options);
         var forPods = options.IsWitness ? null : ApiForPods(parsed, at, address, hasContainers);
         return new NodeHost.Settings(at, options)

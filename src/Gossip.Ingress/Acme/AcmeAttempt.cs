@@ -13,6 +13,8 @@ sealed record AcmeAttempt(int Failures, DateTimeOffset NotBefore)
 {
     public const string Kind = "AcmeAttempt";
 
+    const int MaxErrorLength = 1000;
+
     public static readonly AcmeAttempt None = new(0, DateTimeOffset.UnixEpoch);
 
     static readonly TimeSpan FirstWait = TimeSpan.FromMinutes(15), MaxWait = TimeSpan.FromDays(1);
@@ -20,10 +22,20 @@ sealed record AcmeAttempt(int Failures, DateTimeOffset NotBefore)
     /// <summary>Let's Encrypt's longest limit refills in a week. A longer <c>Retry-After</c> is taken for a mistake.</summary>
     static readonly TimeSpan MaxRetryAfter = TimeSpan.FromDays(8);
 
+    /// <summary>The name of the Secret that the certificate is for.</summary>
+    public string Secret { get; init; } = "";
+
+    /// <summary>Why the last order failed; empty while one runs.</summary>
+    public string Error { get; init; } = "";
+
     public static AcmeAttempt Read(ObjectView stored)
     {
         var json = ManifestMapper.ToJson(stored);
-        return new((int)(json["failures"].AsInteger() ?? 0), DateTimeOffset.FromUnixTimeSeconds(json["notBefore"].AsInteger() ?? 0));
+        return new((int)(json["failures"].AsInteger() ?? 0), DateTimeOffset.FromUnixTimeSeconds(json["notBefore"].AsInteger() ?? 0))
+        {
+            Secret = json["secret"].AsText(),
+            Error = json["error"].AsText(),
+        };
     }
 
     public AcmeAttempt Started(DateTimeOffset now)
@@ -43,5 +55,11 @@ sealed record AcmeAttempt(int Failures, DateTimeOffset NotBefore)
     /// <summary>Nobody has used it for so long that its certificate was issued or is not wanted.</summary>
     public bool IsStale(DateTimeOffset now) => now > NotBefore + MaxWait;
 
-    public JsonObject ToJson() => new() { ["failures"] = Failures, ["notBefore"] = NotBefore.ToUnixTimeSeconds() + 1 };
+    public JsonObject ToJson() => new()
+    {
+        ["failures"] = Failures,
+        ["notBefore"] = NotBefore.ToUnixTimeSeconds() + 1,
+        ["secret"] = Secret,
+        ["error"] = Names.Shorten(Error, MaxErrorLength),
+    };
 }

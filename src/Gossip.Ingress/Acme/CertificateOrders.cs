@@ -113,7 +113,7 @@ sealed class CertificateOrders(
         var stored = cluster.Find(name);
         var attempt = stored is null ? AcmeAttempt.None : AcmeAttempt.Read(stored);
         if (clock.GetUtcNow() < attempt.NotBefore) return;
-        attempt = attempt.Started(clock.GetUtcNow());
+        attempt = attempt.Started(clock.GetUtcNow()) with { Secret = secret.Name };
         var claim = await ask(
             stored is null ? StrongObjects.Create(name, attempt.ToJson()) : StrongObjects.Replace(stored, attempt.ToJson()), stop);
         if (claim is Refused { Because: not (RefusedBecause.AlreadyExists or RefusedBecause.Conflict or RefusedBecause.NotFound) } refused)
@@ -126,15 +126,16 @@ sealed class CertificateOrders(
         try
         {
             await OrderAsync(secret, hosts, cluster.Find(secret), deadline.Token);
-            attempt = AcmeAttempt.Succeeded(clock.GetUtcNow());
+            attempt = AcmeAttempt.Succeeded(clock.GetUtcNow()) with { Secret = secret.Name };
         }
         catch (Exception failed) when (!stop.IsCancellationRequested) // whatever an authority answers, the next order is tried
         {
             attempt = attempt.Delayed((failed as AcmeException)?.RetryAfter ?? TimeSpan.Zero, clock.GetUtcNow());
             var why = failed is OperationCanceledException ? "the authority did not finish in time" : failed.GetBaseException().Message;
-            tell(secret, string.Create(CultureInfo.InvariantCulture,
-                $"{why.TrimEnd('.')}. Next attempt at {attempt.NotBefore:u}, ")
-                + $"or when the Ingress gets a new {SiteTable.RetryAnnotation} annotation");
+            var error = string.Create(CultureInfo.InvariantCulture, $"{why.TrimEnd('.')}. Next attempt at {attempt.NotBefore:u}, ")
+                + $"or when the Ingress gets a new {SiteTable.RetryAnnotation} annotation";
+            attempt = attempt with { Error = error };
+            tell(secret, error);
         }
         await ask(StrongObjects.Replace(claimed, attempt.ToJson()), stop);
     }

@@ -105,7 +105,8 @@ sealed class Forwarder(IHttpForwarder yarp, HttpMessageInvoker client)
             var host = rules.Host is { } own ? call.Expand(own) : call.Authority;
             if (host.Length > 0) request.Headers.TryAddWithoutValidation("Host", host);
             CallerHeaders.Add(call, request);
-            if (rules.ForwardedPrefix is { } prefix) request.Headers.TryAddWithoutValidation("X-Forwarded-Prefix", prefix);
+            if ((rules.ForwardedPrefix ?? Rewriter.StrippedPrefixOf(call, site)) is { } prefix)
+                request.Headers.TryAddWithoutValidation("X-Forwarded-Prefix", prefix);
             HeaderChanges.Apply(site.Options.Headers, call, request);
         }
 

@@ -20,6 +20,9 @@ sealed record Backend(ImmutableArray<Destination> Servers, string AppProtocol = 
     /// <summary>Why it has none.</summary>
     public string Problem { get; init; } = "";
 
+    /// <summary>It has no ready pod, which may change soon.</summary>
+    public bool IsStarting { get; init; }
+
     /// <summary>Set if the servers are outside the cluster: their DNS name and port.</summary>
     public DnsEndPoint? External { get; init; }
 
@@ -50,19 +53,21 @@ sealed class Backends(ClusterView view, TargetGuard guard)
 
     public ValueTask<Backend> OfAsync(ServiceRef service, CancellationToken cancel) => ResolveAsync(Cached(service), cancel);
 
-    Backend Cached(ServiceRef service) => found.GetOrAdd(service, wanted => Checked(Find(wanted, MaxAliases)));
+    Backend Cached(ServiceRef service) =>
+        found.GetOrAdd(service, wanted => Checked(Find(wanted, MaxAliases, wanted.Namespace), wanted.Namespace));
 
     /// <summary>For the host of a URL: a Service's DNS name, or a name outside the cluster.</summary>
     public ValueTask<Backend> OfAsync(string host, int port, CancellationToken cancel) =>
-        ResolveAsync(Checked(Named(host, port, MaxAliases)), cancel);
+        ResolveAsync(Checked(Named(host, port, MaxAliases, from: ""), from: ""), cancel);
 
     /// <summary>Only the servers that the node may call for a user.</summary>
-    Backend Checked(Backend backend)
+    /// <param name="from">The namespace of the Ingress whose backend this is; empty for any other call.</param>
+    Backend Checked(Backend backend, string from)
     {
         if (backend.Servers.IsEmpty) return backend;
-        return backend.Servers.RemoveAll(server => guard.Objection((IPEndPoint)server.At) is not null) is [_, ..] allowed
+        return backend.Servers.RemoveAll(server => guard.Objection((IPEndPoint)server.At, from) is not null) is [_, ..] allowed
             ? backend with { Servers = allowed }
-            : Backend.None(guard.Objection((IPEndPoint)backend.Servers[0].At)!);
+            : Backend.None(guard.Objection((IPEndPoint)backend.Servers[0].At, from)!);
     }
 
     /// <summary>
@@ -82,7 +87,7 @@ sealed class Backends(ClusterView view, TargetGuard guard)
             ];
             return servers.IsEmpty
                 ? Backend.None($"{name.Host} has only loopback or link-local addresses")
-                : Checked(backend with { Servers = servers });
+                : Checked(backend with { Servers = servers }, from: "");
         }
         catch (Exception unknown) when (unknown is SocketException or ArgumentException)
         {
@@ -93,20 +98,20 @@ sealed class Backends(ClusterView view, TargetGuard guard)
     static bool IsElsewhere(IPAddress address) => !IPAddress.IsLoopback(address) && !address.IsIPv6LinkLocal
         && !address.Equals(IPAddress.IPv6Any) && address.GetAddressBytes() is not ([0, _, _, _] or [169, 254, _, _]);
 
-    Backend Named(string host, int port, int aliases)
+    Backend Named(string host, int port, int aliases, string from)
     {
         var name = host.TrimEnd('.').ToLowerInvariant();
         if (name.EndsWith($".svc.{AddressPlan.Domain}", StringComparison.Ordinal)) name = name[..^(AddressPlan.Domain.Length + 1)];
         return name.Split('.') switch
         {
-            [var service, var @namespace, "svc"] => Find(new ServiceRef(@namespace, service, Port: port), aliases),
-            [var pod, var service, var @namespace, "svc"] => Find(new ServiceRef(@namespace, service, Port: port), aliases, pod),
+            [var service, var @namespace, "svc"] => Find(new ServiceRef(@namespace, service, Port: port), aliases, from),
+            [var pod, var service, var @namespace, "svc"] => Find(new ServiceRef(@namespace, service, Port: port), aliases, from, pod),
             _ => new Backend([]) { External = new DnsEndPoint(name.Length > 0 ? name : ".", port) },
         };
     }
 
     /// <param name="hostname">Of the one pod that is meant; null for all.</param>
-    Backend Find(ServiceRef wanted, int aliases, string? hostname = null)
+    Backend Find(ServiceRef wanted, int aliases, string from, string? hostname = null)
     {
         if (wanted.Name.Length == 0) return Backend.None("its backend is a resource, and Gossip serves only Services");
         var name = new ObjectName(ServiceKind.Kind, wanted.Namespace, wanted.Name);
@@ -123,25 +128,31 @@ sealed class Backends(ClusterView view, TargetGuard guard)
         {
             if (aliases == 0) return Backend.None($"the service {wanted} is part of a loop of ExternalNames");
             var target = ushort.TryParse(port.Target, CultureInfo.InvariantCulture, out var number) && number > 0 ? number : port.Number;
-            var aliased = Named(spec.Alias, target, aliases - 1);
+            var aliased = Named(spec.Alias, target, aliases - 1, from);
             return protocol.Length > 0 ? aliased with { AppProtocol = protocol } : aliased;
         }
         var endpoints = ServiceEndpoint.Awake(name, view, ServiceEndpoint.Of(name, spec, view, GivenEndpoints.Of(name, view)));
         var backend = OfEndpoints(wanted, spec, port, protocol, endpoints.Where(one => hostname is null || one.Hostname == hostname));
         if (!view.Sleepers.MaySleep(name)) return backend with { Service = name };
-        if (backend.Servers.IsEmpty && guard.ObjectionToWaking(name, port.Number) is { } objection) return Backend.None(objection);
+        if (backend.Servers.IsEmpty && guard.ObjectionToWaking(name, port.Number, from) is { } objection)
+            return Backend.None(objection);
         return backend with
         {
             Service = name,
             Port = port.Number,
-            FindAgain = later => hostname is null ? later.Cached(wanted) : later.Checked(later.Find(wanted, aliases, hostname)),
+            FindAgain = later => hostname is null && from == wanted.Namespace
+                ? later.Cached(wanted)
+                : later.Checked(later.Find(wanted, aliases, from, hostname), from),
         };
     }
 
     Backend OfEndpoints(ServiceRef wanted, ServiceSpec spec, ServicePort port, string protocol, IEnumerable<ServiceEndpoint> endpoints)
     {
-        var usable = ServiceEndpoint.Usable(endpoints.Where(one => one.On(port) != 0));
-        if (usable.Length == 0) return Backend.None($"no pod behind the service {wanted} is ready") with { AppProtocol = protocol };
+        ServiceEndpoint[] listening = [.. endpoints.Where(one => one.On(port) != 0)];
+        // A Compose service lists its unready pods too, and a visitor must not get one while another is healthy.
+        var usable = spec.HasStableAddress ? ServiceEndpoint.Healthiest(listening) : ServiceEndpoint.Usable(listening);
+        if (usable.Length == 0)
+            return Backend.None($"no pod behind the service {wanted} is ready") with { AppProtocol = protocol, IsStarting = true };
         var servers = Destination.Of(usable, spec, port, view);
         return new Backend(servers.RemoveAll(server => server.IsSuspect) is [_, ..] sure ? sure : servers, protocol);
     }

@@ -6,7 +6,7 @@ static class Rewriter
     /// <returns>The path and query that the pod gets, or a URL to redirect to. Null if a capture would climb out of the target.</returns>
     public static string? TargetOf(Call call, Site site)
     {
-        if (site.Options.Rewrite is not { } rewrite || rewrite.Text == site.Path) return call.RawPath + call.Query;
+        if (site.Options.Rewrite is not { } rewrite || rewrite.Text == site.Path) return WithoutPrefix(call, site);
         var normal = site.Pattern?.Match(call.Path).Groups;
         // Where the path as it was sent has the same captures, they keep their encoding, and %2F stays %2F.
         var raw = site.Pattern?.Match(call.RawPath).Groups;
@@ -26,6 +26,21 @@ static class Rewriter
         var parts = new[] { query?.TrimEnd('?'), rewrite.Text.EndsWith('?') ? "" : call.Query.TrimStart('?') };
         var joined = string.Join('&', parts.Where(part => !string.IsNullOrEmpty(part))).Replace(" ", "%20", StringComparison.Ordinal);
         return joined.Length > 0 ? $"{path}?{joined}" : path;
+    }
+
+    /// <summary>The prefix that the pod does not get; null for none. Case is ignored, as it is by a pattern that routes.</summary>
+    public static string? StrippedPrefixOf(Call call, Site site) =>
+        Array.Find(site.Options.StrippedPrefixes, prefix => call.Path.StartsWith(prefix, StringComparison.OrdinalIgnoreCase));
+
+    static string? WithoutPrefix(Call call, Site site)
+    {
+        if (StrippedPrefixOf(call, site) is not { } prefix) return call.RawPath + call.Query;
+        // Where the path as it was sent has the prefix too, the rest keeps its encoding.
+        var rest = call.RawPath.StartsWith(prefix, StringComparison.OrdinalIgnoreCase)
+            ? call.RawPath[prefix.Length..]
+            : RequestPath.Escape(call.Path[prefix.Length..]);
+        var path = rest.StartsWith('/') ? rest : $"/{rest}";
+        return RequestPath.Climbs(path) ? null : path + call.Query;
     }
 
     static bool IsUrl(string target) => target.Split("://") is ["http" or "https" or "$scheme", _, ..];

@@ -16,6 +16,11 @@ readonly record struct ServiceRef(string Namespace, string Name, string PortName
     public override string ToString() => $"{Namespace}/{Name}:{(PortName.Length > 0 ? PortName : Port)}";
 }
 
+/// <summary>A site at one of its hosts.</summary>
+/// <param name="Host">Empty for every host.</param>
+/// <param name="TakenBy">The older Ingress that gets these requests instead; null for none.</param>
+sealed record HostRoute(string Host, Site Site, string? TakenBy = null);
+
 /// <summary>A path of an Ingress, or its default backend.</summary>
 /// <param name="Ingress">As <c>namespace/name</c>.</param>
 sealed record Site(string Ingress, IngressOptions Options, ServiceRef Service)

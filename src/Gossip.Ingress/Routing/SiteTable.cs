@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Primitives;
 using Gossip.Core.View;
+using Gossip.Formats;
 using Gossip.Kubernetes.Ingresses;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Kinds.Showing;
@@ -54,6 +55,19 @@ sealed class SiteTable
 
     /// <summary>The hosts whose certificates their owners supply, each with its Secret.</summary>
     public IEnumerable<KeyValuePair<string, ObjectName>> Supplied => secrets.Where(one => !ordered.Contains(one.Key));
+
+    /// <summary>Every rule and default backend, but not those of canaries.</summary>
+    public List<HostRoute> Routes { get; } = [];
+
+    public bool IsOrdered(string host) => ordered.Contains(host);
+
+    /// <summary>Whether the site does without TLS, because it may and no certificate is in sight.</summary>
+    public bool ServesPlainHttp(string host, Site site, ClusterView view)
+    {
+        if (!site.Options.HasOptionalTls || site.Options.Access.Authenticates) return false;
+        var hasCertificate = SecretOf(host) is { } secret && view.ObjectIndex.Find(secret) is not null;
+        return !hasCertificate && !(IsOrdered(host) && new IngressNodes(view).OrderCertificates);
+    }
 
     public string[] HostsOf(ObjectName secret) => [.. ordered.Where(host => secrets[host] == secret)];
 
@@ -156,7 +170,7 @@ sealed class SiteTable
     /// <remarks>As in ingress-nginx, a certificate for another namespace's host needs a rule for that host.</remarks>
     void AddSecrets(JsonObject ingress, string @namespace)
     {
-        var asks = ingress.Below("metadata", "annotations", "kubernetes.io/tls-acme").AsText() == "true";
+        var asks = ingress.Below("metadata", "annotations", SiteAnnotations.Acme).AsText() == "true";
         var ruled = Items(ingress.Below("spec", "rules")).Select(rule => rule.Below("host").AsText())
             .ToHashSet(StringComparer.OrdinalIgnoreCase);
         foreach (var tls in Items(ingress.Below("spec", "tls")))
@@ -166,15 +180,20 @@ sealed class SiteTable
                     continue;
                 var secret = SecretKind.Instance.Name(@namespace, tls.Below("secretName").AsText());
                 if (!secrets.TryAdd(host, secret) || !asks || namespaces.GetValueOrDefault(host) != @namespace
-                    || Uri.CheckHostName(host) != UriHostNameType.Dns || Names.Subdomain(secret.Name) is not null) continue;
+                    || !IsCertifiable(host) || Names.Subdomain(secret.Name) is not null) continue;
                 ordered.Add(host);
                 retries[secret] = RetryOf(secret) + ingress.Below("metadata", "annotations", RetryAnnotation).AsText();
             }
     }
 
+    /// <summary>A name under localhost leads an authority to its own machine.</summary>
+    static bool IsCertifiable(string host) =>
+        Uri.CheckHostName(host) == UriHostNameType.Dns && !$".{host}".EndsWith(".localhost", StringComparison.OrdinalIgnoreCase);
+
     /// <param name="ingress">Its site is that of its default backend.</param>
     void AddRules(JsonObject root, Site ingress)
     {
+        if (root.Below("spec", "defaultBackend") is not null && ingress.Options.Canary is null) Routes.Add(new HostRoute("", ingress));
         foreach (var rule in Items(root.Below("spec", "rules")))
         {
             var name = rule.Below("host").AsText();
@@ -190,8 +209,11 @@ sealed class SiteTable
             host.HasTls |= Covers(ingress, name);
             host.AppRoot ??= ingress.Options.AppRoot;
             foreach (var site in sites)
-                if (!host.Paths.Exists(known => known.HasPathOf(site) && known.Pattern is null == site.Pattern is null))
-                    host.Paths.Add(site);
+            {
+                var older = host.Paths.Find(known => known.HasPathOf(site) && known.Pattern is null == site.Pattern is null);
+                if (older is null) host.Paths.Add(site);
+                if (older?.Ingress != site.Ingress) Routes.Add(new HostRoute(name, site, older?.Ingress));
+            }
         }
     }
 

@@ -8,6 +8,7 @@ using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
 using Gossip.Core.Templates;
 using Gossip.Core.View;
+using Gossip.Kubernetes.Ingresses;
 using Gossip.Node;
 
 namespace Gossip.Ingress.Routing;
@@ -24,7 +25,7 @@ sealed class TargetGuard
     readonly ClusterRanges ranges;
     readonly PolicyIndex? policies;
     readonly string here;
-    readonly ConcurrentDictionary<IPEndPoint, string?> objections = [];
+    readonly ConcurrentDictionary<(IPEndPoint At, string Namespace), string?> objections = [];
     readonly ConcurrentDictionary<(IPAddress, int), bool> callers = [];
     readonly Lazy<ILookup<string, (Party Pod, string Machine)>> pods;
     readonly Lazy<ILookup<int, string>> machinesByPort;
@@ -50,17 +51,21 @@ sealed class TargetGuard
         });
     }
 
+    /// <summary>It judges for every node that serves Ingresses, and not for this one.</summary>
+    public bool IsOfAnyNode { get; init; }
+
     IEnumerable<NodeCard> Nodes => view.Nodes.Select(node => node.Member.Card);
 
     /// <summary>Why the Ingress must not connect there; null if it may.</summary>
-    public string? Objection(IPEndPoint target) => objections.GetOrAdd(target, at =>
-        IsOfNode(at) ? "the backend is a node's API or gossip port, which no Ingress may lead to"
-        : policies is not null && !IsAdmitted(at) ? NotAdmitted
+    /// <param name="namespace">Of the Ingress, if the target is its backend. Some pods admit only their own namespace's.</param>
+    public string? Objection(IPEndPoint target, string @namespace = "") => objections.GetOrAdd((target, @namespace), key =>
+        IsOfNode(key.At) ? "the backend is a node's API or gossip port, which no Ingress may lead to"
+        : policies is not null && !IsAdmitted(key.At, key.Namespace) ? NotAdmitted
         : null);
 
     /// <summary>Why the Ingress must not wake a Service; null if it may.</summary>
-    public string? ObjectionToWaking(ObjectName service, ushort port) =>
-        policies is null || HeldCallers.TargetsOf(view, service, port).Any(target => Allows(target.Pod, Traffic.Ingress, target.Port))
+    public string? ObjectionToWaking(ObjectName service, ushort port, string @namespace) =>
+        policies is null || HeldCallers.TargetsOf(view, service, port).Any(target => Admits(target.Pod, target.Port, @namespace))
             ? null
             : NotAdmitted;
 
@@ -91,9 +96,9 @@ sealed class TargetGuard
         card => RangeBook.Read(view.ObjectIndex.Find(RangeBook.NameOf(card.Name))?[PodRangeKind.RangeField] ?? default)?.First.ToString());
 
     /// <summary>Follows the address as the kernel and the proxies of host ports would: every pod that it may lead to must agree.</summary>
-    bool IsAdmitted(IPEndPoint at)
+    bool IsAdmitted(IPEndPoint at, string @namespace)
     {
-        if (pods.Value.Contains(at.Address.ToString())) return IsAdmittedByPods(at);
+        if (pods.Value.Contains(at.Address.ToString())) return IsAdmittedByPods(at, @namespace);
         var address = Ipv4.TryParse(at.Address.ToString());
         var services = plan.Value.Balancers
             .Where(service => service.Protocol == PortProtocol.Tcp && service.At.Any(front => (front.Port == 0 || front.Port == at.Port)
@@ -102,26 +107,32 @@ sealed class TargetGuard
 
         // A sleeping Service has no pod to ask, and would take the Ingress for any program of this machine.
         foreach (var sleeping in services.Where(service => service.MaySleep))
-            if (ObjectionToWaking(sleeping.Service!.Value, sleeping.KeepsPort ? (ushort)at.Port : sleeping.ServicePort) is not null)
-                return false;
+        {
+            var port = sleeping.KeepsPort ? (ushort)at.Port : sleeping.ServicePort;
+            if (ObjectionToWaking(sleeping.Service!.Value, port, @namespace) is not null) return false;
+        }
         return services.SelectMany(service => service.TargetsOf((ushort)at.Port))
             .Select(to => new IPEndPoint(IPAddress.Parse(to.Address.ToString()), to.Port))
-            .Append(at).All(IsAdmittedByPods);
+            .Append(at).All(target => IsAdmittedByPods(target, @namespace));
     }
 
     bool IsOfAnyMachine(IPAddress address) => Nodes.Any(card => IsAddressOf(card.Address.Host, address));
 
-    bool IsAdmittedByPods(IPEndPoint at)
+    bool IsAdmittedByPods(IPEndPoint at, string @namespace)
     {
         if (pods.Value[at.Address.ToString()].ToArray() is [_, ..] owners)
-            return owners.All(one => Allows(one.Pod, Traffic.Ingress, at.Port));
+            return owners.All(one => Admits(one.Pod, at.Port, @namespace));
         var behindHostPort =
             from one in pods.Value.SelectMany(same => same)
             from port in one.Pod.PublishedPorts
             where port.HostPort == at.Port && port.Protocol == PortProtocol.Tcp && IsAddressOf(one.Machine, at.Address)
-            select Allows(one.Pod, Traffic.Ingress, port.Number);
+            select Admits(one.Pod, port.Number, @namespace);
         return !behindHostPort.Contains(false);
     }
+
+    /// <summary>Another namespace's Ingress must not get around the access rules of the pod's own.</summary>
+    bool Admits(Party pod, int port, string @namespace) => Allows(pod, Traffic.Ingress, port)
+        && (pod.Namespace == @namespace || !sources.Value.All(source => policies!.IsOnlyOwnBackend(pod, source, (ushort)port)));
 
     bool Allows(Party pod, Traffic way, int port) =>
         sources.Value.Any(source => policies!.TcpPorts(pod, way, source, isIngress: true).Any(ports => ports.Contains((uint)port)));
@@ -130,7 +141,8 @@ sealed class TargetGuard
     Ipv4[] SourceAddresses() =>
     [
         Ipv4.TryParse(here) ?? default,
-        .. NodeTraffic.IngressRanges(view).Where(one => one.IsHere)
+        .. (IsOfAnyNode ? new IngressNodes(view).Alive : []).Select(node => Ipv4.TryParse(node.Member.Address.Host) ?? default),
+        .. NodeTraffic.IngressRanges(view).Where(one => one.IsHere || IsOfAnyNode)
             .SelectMany(one => (Ipv4[])[one.Range.First, NodeTraffic.IngressAddress(one.Range)]),
     ];
 

@@ -18,6 +18,7 @@ sealed record ApiCall(HttpContext Context, ResourcePath Path, ClusterAccess Clus
         new(Path, FieldManager.Of(Request, Path.Subresource), Query["dryRun"].ToString(), Query["fieldValidation"].ToString())
         {
             MayMerge = QueryValues.IsTrue(Query["mayMerge"]),
+            Planned = Query.TryGetValue(PlannedCreate.Parameter, out var labels) ? new(labels.ToString()) : null,
         };
 
     /// <summary>The connection is gone, or the server stops.</summary>

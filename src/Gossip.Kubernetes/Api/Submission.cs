@@ -26,6 +26,9 @@ sealed record Submission(
     /// <summary>The client itself named a resourceVersion or a uid, or tested a value.</summary>
     public bool HasPrecondition { get; init; }
 
+    /// <inheritdoc cref="WriteRequest.Planned"/>
+    public PlannedCreate? Planned { get; init; }
+
     /// <summary>For the audit log.</summary>
     public string Note { get; init; } = "";
 
@@ -69,8 +72,9 @@ sealed record Submission(
         if (refused is not null) return (null, refused);
 
         var (isUpdate, dryRun) = (path.Name.Length > 0 && !creates, write.DryRun == "All");
+        var cluster = await node.LookAsync(ct);
         var request = new AdmissionRequest(
-            await node.LookAsync(ct), isUpdate ? Operation.Update : Operation.Create, kind,
+            write.Planned?.Assume(cluster, path.Namespace) ?? cluster, isUpdate ? Operation.Update : Operation.Create, kind,
             kind.Name(path.Namespace, set.Manifests[0].Name), path.Subresource) { DryRun = dryRun };
         var isIntercepted = node.Admission.Intercepts(request);
         if (isUpdate && (isIntercepted || kind.Schema is not null && !set.Faults.IsEmpty || set.Faults.Any(IdleTimeoutRule.IsBadValue)))
@@ -90,7 +94,8 @@ sealed record Submission(
         if (faults.Count > 0 && !isWaived) return (null, Statuses.Invalid(kind, manifest.Name, faults));
         foreach (var fault in faults)
             requester?.Warn($"{Requester.NotEnforced}{kind.Kind} {manifest.Name} is invalid: {fault.Field}: {fault.Message}");
-        return (new Submission(kind, kind.Name(path.Namespace, manifest.Name), manifest, warnings, write.Manager, dryRun), null);
+        var name = kind.Name(path.Namespace, manifest.Name);
+        return (new Submission(kind, name, manifest, warnings, write.Manager, dryRun) { Planned = write.Planned }, null);
     }
 
     /// <summary>The same write of another document, which webhooks made of this one.</summary>

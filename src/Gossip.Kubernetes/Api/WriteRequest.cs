@@ -11,4 +11,7 @@ sealed record WriteRequest(ResourcePath Path, FieldManager Manager, string DryRu
 {
     /// <summary>The object's resourceVersion and uid need only be checked on this side of a partition, as a patch's are.</summary>
     public bool MayMerge { get; init; }
+
+    /// <summary>Null unless this is the dry run of a create in a plan.</summary>
+    public PlannedCreate? Planned { get => DryRun == "All" ? field : null; init; }
 }

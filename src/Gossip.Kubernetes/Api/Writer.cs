@@ -50,12 +50,13 @@ sealed class Writer(ClusterAccess node)
     {
         var (kind, name) = (submission.Kind, submission.Name);
         var cluster = await LookBeforeCreateAsync(submission, ct);
-        if (IsOnlyEnding(kind, cluster.Find(name)))
+        if (submission.Planned is null && IsOnlyEnding(kind, cluster.Find(name)))
             await node.UntilAsync(now => !IsOnlyEnding(kind, (cluster = now).Find(name)), Deleter.DependentsWithin, ct);
         if (Terminating.RejectCreate(kind, name, cluster) is { } closed) return closed;
         if (!cluster.HasNamespace(name.Namespace)) return Statuses.NotFound(NamespaceKind.Instance, name.Namespace);
         var isStrong = kind.IsStrong || StrongWrites.Asks(submission.Manifest.Fields);
-        var present = isStrong && !submission.DryRun ? null : node.Read(cluster).Find(kind, name.Namespace, name.Name); // the voters know
+        var isLeftToOthers = isStrong && !submission.DryRun || submission.Planned is not null; // the voters know, or the plan does
+        var present = isLeftToOthers ? null : node.Read(cluster).Find(kind, name.Namespace, name.Name);
         if (present is not null && !(kind.TakesSettings && cluster.Find(name) is null))
             return Statuses.AlreadyExists(kind, name.Name, isBeingDeleted: cluster.Find(name) is { Deleting: true });
         if (present is not null && kind is ServiceAccountKind or ConfigMapKind) submission = submission.WithWarning(AlreadyThere);
@@ -107,6 +108,7 @@ sealed class Writer(ClusterAccess node)
     {
         var name = submission.Name;
         var cluster = await node.LookAsync(ct);
+        if (submission.Planned is { } planned) return planned.Assume(cluster, name.Namespace);
         if (!cluster.HasNamespace(name.Namespace)) cluster = await node.RefreshAsync(NamespaceKind.Instance.Name("", name.Namespace), ct);
         return cluster.Find(name) is not null || submission.DryRun ? await node.RefreshAsync(name, ct) : cluster;
     }

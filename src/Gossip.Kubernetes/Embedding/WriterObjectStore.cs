@@ -49,24 +49,36 @@ sealed class WriterObjectStore(GossipNode node) : NodeObjectStore(node)
     public override async Task<bool> ReplaceAsync(ObjectName name, JsonObject document, bool hasPrecondition, CancellationToken cancel) =>
         (await CallAsync(name, [404, 409], () => WriteAsync(name, document, "", cancel, mayMerge: !hasPrecondition), cancel)).Code < 300;
 
-    public override async Task<string?> CheckReplaceAsync(ObjectName name, JsonObject document, CancellationToken cancel) =>
-        await CallAsync(name, [403, 404, 409, 422], () => WriteAsync(name, document, "All", cancel), cancel) is { Code: 422 } invalid
-            ? invalid.Body["message"].AsText()
-            : null;
+    public override Task<Rejection?> CheckReplaceAsync(ObjectName name, JsonObject document, CancellationToken cancel) =>
+        CheckAsync(name, () => WriteAsync(name, document, "All", cancel), cancel);
 
-    public override async Task<bool> DeleteAsync(ObjectName name, CancellationToken cancel)
+    public override Task<Rejection?> CheckCreateAsync(ObjectName name, JsonObject document, JsonObject? @namespace, CancellationToken cancel) =>
+        CheckAsync(name, () => WriteAsync(name with { Name = "" }, document, "All", cancel, planned: PlannedCreate.In(@namespace)), cancel);
+
+    public override Task<Rejection?> CheckDeleteAsync(ObjectName name, CancellationToken cancel) =>
+        CheckAsync(name, () => DeleteAsync(name, dryRun: true, cancel), cancel);
+
+    public override async Task<bool> DeleteAsync(ObjectName name, CancellationToken cancel) =>
+        (await CallAsync(name, [404], () => DeleteAsync(name, dryRun: false, cancel), cancel)).Code < 300;
+
+    Task<ApiAnswer> DeleteAsync(ObjectName name, bool dryRun, CancellationToken cancel)
     {
         var path = new ResourcePath(ServedKinds.Of(name.Kind)!, name.Namespace, name.Name, "");
-        var options = new DeleteOptions(Grace: null, Uid: "", Version: "", DryRun: false, Orphans: false);
-        return (await CallAsync(name, [404], () => new Deleter(cluster.Value).DeleteAsync(path, options, cancel), cancel)).Code < 300;
+        return new Deleter(cluster.Value).DeleteAsync(path, new DeleteOptions(Grace: null, Uid: "", Version: "", dryRun, Orphans: false), cancel);
     }
 
-    Task<ApiAnswer> WriteAsync(ObjectName name, JsonObject document, string dryRun, CancellationToken cancel, bool mayMerge = false)
+    Task<ApiAnswer> WriteAsync(
+        ObjectName name, JsonObject document, string dryRun, CancellationToken cancel, bool mayMerge = false, PlannedCreate? planned = null)
     {
         var path = new ResourcePath(ServedKinds.Of(document)!, name.Namespace, name.Name, "");
-        var request = new WriteRequest(path, Manager, dryRun) { MayMerge = mayMerge };
+        var request = new WriteRequest(path, Manager, dryRun) { MayMerge = mayMerge, Planned = planned };
         return new Writer(cluster.Value).WriteAsync(request, JsonBytes.Plain(document), cancel);
     }
+
+    async Task<Rejection?> CheckAsync(ObjectName name, Func<Task<ApiAnswer>> dryRun, CancellationToken cancel) =>
+        await CallAsync(name, [400, 401, 403, 404, 409, 413, 422], dryRun, cancel) is { Code: >= 300 } rejected
+            ? new Rejection(rejected.Body["message"].AsText(), IsInvalid: rejected.Code == 422)
+            : null;
 
     /// <param name="expected">The status codes that are results. Other errors are thrown.</param>
     async Task<ApiAnswer> CallAsync(ObjectName name, int[] expected, Func<Task<ApiAnswer>> call, CancellationToken cancel)

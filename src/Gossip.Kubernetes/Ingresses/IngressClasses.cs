@@ -9,7 +9,7 @@ namespace Gossip.Kubernetes.Ingresses;
 static class IngressClasses
 {
     /// <summary>Ingresses of this class are ours, beside those that name none.</summary>
-    public const string Name = "gossip";
+    public const string Name = Formats.SiteAnnotations.ClassName;
 
     /// <summary>An IngressClass of any name is ours when it names this controller.</summary>
     public const string Controller = "gossip.dev/ingress";

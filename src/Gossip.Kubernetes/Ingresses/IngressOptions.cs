@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using Gossip.Formats;
 using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Kubernetes.Ingresses;
@@ -31,6 +32,11 @@ sealed class IngressOptions
         Aliases = [.. read.List("server-alias").SelectMany(names => names.Split(' ', StringSplitOptions.RemoveEmptyEntries))];
         Headers = [.. HeaderSnippet.Read(read, "server-snippet"), .. HeaderSnippet.Read(read, "configuration-snippet")];
         RedirectsWww = read.Flag("from-to-www-redirect");
+        string Own(string key) => ingress.Below("metadata", "annotations", key).AsText();
+        HasOptionalTls = Own(SiteAnnotations.OptionalTls) == "true";
+        StrippedPrefixes = Own(SiteAnnotations.StripPrefix).Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        if (!StrippedPrefixes.All(prefix => prefix.StartsWith('/') && prefix.All(IsPrintable)))
+            read.Close($"{SiteAnnotations.StripPrefix} must be paths with commas between them");
         List<string> warnings = [];
         foreach (var path in PathsOf(ingress))
         {
@@ -75,6 +81,12 @@ sealed class IngressOptions
 
     /// <summary>More names for its hosts.</summary>
     public string[] Aliases { get; }
+
+    /// <inheritdoc cref="SiteAnnotations.OptionalTls"/>
+    public bool HasOptionalTls { get; }
+
+    /// <inheritdoc cref="SiteAnnotations.StripPrefix"/>
+    public string[] StrippedPrefixes { get; }
 
     public bool RedirectsWww { get; }
 

@@ -1,6 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Nodes;
-using Gossip.Core.Membership;
 using Gossip.Core.Network;
 using Gossip.Core.Primitives;
 using Gossip.Core.Templates;
@@ -20,7 +19,19 @@ sealed class IngressKind() : StoredKind(typeof(V1Ingress), "ing")
     public static readonly IngressKind Instance = new();
 
     public override string CaveatIn(ClusterView cluster) =>
-        Entrances(cluster).Any() ? "" : "no node serves Ingresses: start one with --ingress 0.0.0.0:80";
+        new IngressNodes(cluster).Serve ? "" : IngressNodes.NoneServes;
+
+    public override IEnumerable<string> Outlook(Manifest manifest, ClusterView? view, IEnumerable<Manifest> all)
+    {
+        var secured = (manifest.Spec.Below("tls") as JsonArray ?? []).SelectMany(tls => tls.Below("hosts") as JsonArray ?? [])
+            .Select(host => host.AsText()).ToHashSet();
+        return from rule in manifest.Spec.Below("rules") as JsonArray ?? []
+               let host = rule.Below("host").AsText()
+               from path in rule.Below("http", "paths") as JsonArray ?? []
+               let url = $"{(secured.Contains(host) ? "https" : "http")}://{(host.Length > 0 ? host : "*")}{path.Below("path").AsText()}"
+               let service = path.Below("backend", "service")
+               select $"{url} to {service.Below("name").AsText()}:{service.Below("port", "number") ?? service.Below("port", "name")}";
+    }
 
     public override IReadOnlyList<ManifestRule> Rules { get; } = [new IngressRoutesRule()];
 
@@ -105,7 +116,8 @@ sealed class IngressKind() : StoredKind(typeof(V1Ingress), "ing")
         (root["status"] ??= new JsonObject())["loadBalancer"] ??= new JsonObject();
         // Two controllers may both serve an Ingress without a class. Hiding the other's status would make it write again and again.
         if (IngressClasses.Of(root).Length == 0 && root.Below("status", "loadBalancer", "ingress") is JsonArray { Count: > 0 }) return root;
-        var hosts = NatPeers.PreferReachable(Entrances(cluster.View).Select(node => node.Member.Card.Address.Host), cluster.View);
+        var hosts = NatPeers.PreferReachable(
+            new IngressNodes(cluster.View).Alive.Select(node => node.Member.Card.Address.Host), cluster.View);
         JsonNode[] addresses = [.. hosts.Select(host => new JsonObject { ["ip"] = host })];
         if (addresses.Length > 0 && FloatingPool.FirstOf(cluster.View) is { } first) addresses = [new JsonObject { ["ip"] = $"{first}" }];
         if (addresses.Length > 0 && IngressClasses.IsOurs(root, cluster))
@@ -141,7 +153,4 @@ sealed class IngressKind() : StoredKind(typeof(V1Ingress), "ing")
 
     static IEnumerable<JsonObject> BackendsOf(JsonObject root) =>
         PathsOf(root).Select(path => path["backend"]).Append(root.Below("spec", "defaultBackend")).OfType<JsonObject>();
-
-    static IEnumerable<NodeView> Entrances(ClusterView cluster) => cluster.Nodes.Where(node =>
-        node.Member.State == MemberState.Alive && node.Member.Card.Labels[LoadBalancers.IngressLabel] is not null);
 }

@@ -90,7 +90,7 @@ sealed class ChangePlan
         {
             Writes[i] = unchangedUnits.Contains(Writes[i].Name) && await FinishedUnits.WouldRunAgainAsync(store, Writes[i], cancel)
                 ? Writes[i] with { HasSameSource = true, Action = ObjectAction.Unchanged }
-                : await CheckAsync(store, Writes[i], manifests, diagnostics, cancel);
+                : await WithEndedPodsAsync(store, Writes[i], cancel);
         }
         var written = Writes.Select(write => write.Name).ToHashSet();
         foreach (var application in applications.Where(application => application.IsTracked))
@@ -112,6 +112,7 @@ sealed class ChangePlan
             await PlanRemovalsAsync(store, gone, gone.Objects.Except(written), others, volumes: false, cancel);
             Inventories.Add((gone, null));
         }
+        await CheckAsync(store, manifests, diagnostics, cancel);
         return this;
     }
 
@@ -159,14 +160,17 @@ sealed class ChangePlan
         && before.GetValueOrDefault(Inventory.Of(application).StoredAs) is { IsPending: false } stored
         && stored.Record.GetValueOrDefault(AppliedUnit.TextKey) == application.Record.GetValueOrDefault(AppliedUnit.TextKey);
 
-    /// <summary>Asks the cluster whether the object may be replaced, and which of its pods have ended.</summary>
-    static async Task<PlannedChange> CheckAsync(
-        IObjectStore store, PlannedChange write, Dictionary<ObjectName, Manifest> manifests, Diagnostics diagnostics,
-        CancellationToken cancel)
+    async Task CheckAsync(IObjectStore store, Dictionary<ObjectName, Manifest> manifests, Diagnostics diagnostics, CancellationToken cancel)
     {
-        if (write.Action == ObjectAction.Replaced
-            && await store.CheckReplaceAsync(write.Name, ObjectUpdate.Decide(write, store.Matches).Document, cancel) is { } problem)
-            diagnostics.Error(manifests[write.Name].Fault("", FaultReason.Forbidden, problem));
+        var newInventories = Inventories.Where(each => each.Before is null).Select(each => each.After!)
+            .Select(inventory => PlannedChange.Verbatim(inventory.StoredAs, inventory.ToConfigMap(), null));
+        foreach (var (name, reason) in await AdmissionCheck.RunAsync(store, [.. Writes, .. newInventories, .. Removals], cancel))
+            diagnostics.Error(manifests.GetValueOrDefault(name)?.Fault("", FaultReason.Forbidden, reason)
+                ?? new($"{name}", 0, default, "", "", FaultReason.Forbidden, reason));
+    }
+
+    static async Task<PlannedChange> WithEndedPodsAsync(IObjectStore store, PlannedChange write, CancellationToken cancel)
+    {
         var remains = write.Present.Below("spec", "template", "metadata", "annotations", RestartAnnotations.RemainKey).AsText() == "true";
         if (!write.RunsAgain || !remains || (await store.ReadinessAsync(write.Name, cancel)).EndedPods is not [_, ..] ended) return write;
         return write with { EndedPods = ended, Action = write.Action == ObjectAction.Unchanged ? ObjectAction.Restarted : write.Action };

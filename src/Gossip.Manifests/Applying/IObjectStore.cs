@@ -24,8 +24,14 @@ interface IObjectStore
     /// <returns>False if the object is gone, or no longer has the document's <c>resourceVersion</c>.</returns>
     Task<bool> ReplaceAsync(ObjectName name, JsonObject document, bool hasPrecondition, CancellationToken cancel);
 
-    /// <summary>Why the object cannot be replaced by this document, as for an immutable field. Null if it can. Changes nothing.</summary>
-    Task<string?> CheckReplaceAsync(ObjectName name, JsonObject document, CancellationToken cancel);
+    /// <summary>A dry run, like the next two. Null if the object can be replaced by this document.</summary>
+    Task<Rejection?> CheckReplaceAsync(ObjectName name, JsonObject document, CancellationToken cancel);
+
+    /// <summary>As if the name were free.</summary>
+    /// <param name="namespace">The Namespace that will be created before it; null for none.</param>
+    Task<Rejection?> CheckCreateAsync(ObjectName name, JsonObject document, JsonObject? @namespace, CancellationToken cancel);
+
+    Task<Rejection?> CheckDeleteAsync(ObjectName name, CancellationToken cancel);
 
     /// <returns>False if there was none.</returns>
     Task<bool> DeleteAsync(ObjectName name, CancellationToken cancel);

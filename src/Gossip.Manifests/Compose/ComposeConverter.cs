@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Gossip.Formats.Compose.Loading;
 using Gossip.Formats.Compose.Mapping;
 using Gossip.Formats.Compose.Model;
+using Gossip.Formats.Compose.Sites;
 
 namespace Gossip.Formats.Compose;
 
@@ -12,19 +13,22 @@ static class ComposeConverter
     {
         if (new ProjectLoader(context).Load(files) is not { } project) return [];
         ReportUnsupported(project.Root, "", context);
+        SwarmTemplates.RejectInVolumes(project, context.Diagnostics);
         var target = new Target(project, context);
-        var (networks, ports) = (new Networks(target), new PublishedPorts(target));
         var images = new ServiceImages(target);
+        var sites = new ProjectSites(target, images);
+        var (networks, ports) = (new Networks(target, admitsIngress: !sites.IsHeldBack), new PublishedPorts(target));
         networks.AddPolicies();
         var storage = new ProjectStorage(target, images);
         List<(Service, JsonObject)> workloads = [];
         foreach (var service in InStartOrder(target.Services))
         {
-            var containerPorts = ports.Publish(service, networks.IsInternal(service));
+            var containerPorts = ports.Publish(service, networks.IsInternal(service), sites.PortsOf(service));
             networks.AddName(service, containerPorts);
             workloads.Add((service, new Workload(service, target, storage.Of(service), containerPorts, images).ToJson()));
         }
         new SharedPods(target).Add(workloads);
+        SiteIngresses.Add(sites.All, target);
         // Objects that were made from invalid keys would only repeat those errors in other words.
         return context.Diagnostics.Errors.Count == 0 ? [target.Application] : [];
     }

@@ -16,6 +16,9 @@ sealed record ConvertContext(ApplicationOptions Options, IFileSystem Files, IRea
     /// <summary>Null until a Compose project's needs have been looked up, and without a cluster.</summary>
     public ProjectFacts? Facts { get; init; }
 
+    /// <summary>This conversion only collects the needs, and another one follows if they matter.</summary>
+    public bool AwaitsFacts { get; init; }
+
     public ExpansionBudget Budget { get; } = new();
 
     /// <summary>What users can write in the namespace is used with all the rights of whoever applies the files, as in 0.2.0.</summary>

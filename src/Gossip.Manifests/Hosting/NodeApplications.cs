@@ -92,7 +92,7 @@ sealed partial class NodeApplications(GossipNode node, NodeObjectStore store) : 
         ThrowIfInvalid(input.Diagnostics);
         await new NodeGossip(node).JoinedAsync(cancel);
         var applied = await new Applier(store).ReadAppliedAsync(files.Options.Namespace, cancel);
-        var conversion = Conversion.Of(input, files.Options, applied, builds: null);
+        var conversion = Conversion.Of(input, files.Options, applied, builds: null, awaitsFacts: true);
         if (looksUp && conversion.Project is { } project)
         {
             var facts = await new ProjectLookup(new NodeProjectCluster(node, store), input.Files, project).FindAsync(pull: false, cancel);

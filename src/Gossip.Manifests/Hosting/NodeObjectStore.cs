@@ -105,10 +105,26 @@ class NodeObjectStore(GossipNode node) : IObjectStore
         return await AskAsync(name, new ReplaceObject(name, version, FieldsOf(document)) { HasPrecondition = hasPrecondition }, cancel);
     }
 
-    public virtual async Task<string?> CheckReplaceAsync(ObjectName name, JsonObject document, CancellationToken cancel) =>
-        await node.AskAsync(new CheckWrite(name, FieldsOf(document)), cancel) is Refused { Because: RefusedBecause.Invalid } invalid
+    public virtual async Task<Rejection?> CheckReplaceAsync(ObjectName name, JsonObject document, CancellationToken cancel)
+    {
+        var problem = await node.AskAsync(new CheckWrite(name, FieldsOf(document)), cancel) is Refused { Because: RefusedBecause.Invalid } invalid
             ? invalid.Message
             : CommonErrors.InChange(await FindAsync(name, cancel), NormalForms.Of(document));
+        return problem is null ? await CheckCreateAsync(name, document, null, cancel) : new Rejection(problem, IsInvalid: true);
+    }
+
+    /// <summary>Of admission, this store has only Pod Security.</summary>
+    public virtual async Task<Rejection?> CheckCreateAsync(
+        ObjectName name, JsonObject document, JsonObject? @namespace, CancellationToken cancel)
+    {
+        if (PodTemplates.Of(document) is null) return null;
+        @namespace ??= await FindAsync(new("Namespace", "", name.Namespace), cancel);
+        return UserPods.Violations(document, @namespace, SecurityLevel.Privileged) is { Length: > 0 } violations
+            ? new Rejection($"it violates PodSecurity, at its namespace's Pod Security level: {violations}", IsInvalid: false)
+            : null;
+    }
+
+    public virtual Task<Rejection?> CheckDeleteAsync(ObjectName name, CancellationToken cancel) => Task.FromResult<Rejection?>(null);
 
     public virtual Task<bool> DeleteAsync(ObjectName name, CancellationToken cancel) =>
         AskAsync(name, new DeleteObject(name, null), cancel);
@@ -132,10 +148,8 @@ class NodeObjectStore(GossipNode node) : IObjectStore
 
     async Task EnforcePodSecurityAsync(ObjectName name, JsonObject document, CancellationToken cancel)
     {
-        if (PodTemplates.Of(document) is null) return;
-        var @namespace = await FindAsync(new("Namespace", "", name.Namespace), cancel);
-        if (UserPods.Violations(document, @namespace, SecurityLevel.Privileged) is { Length: > 0 } violations)
-            throw new GossipRefusedException($"{name} was rejected: it violates its namespace's Pod Security level: {violations}");
+        if (await CheckCreateAsync(name, document, null, cancel) is { } rejection)
+            throw new GossipRefusedException($"{name} was rejected: {rejection.Message}");
     }
 
     static ImmutableArray<ObjectField> FieldsOf(JsonObject document) => DocumentFields.Of(NormalForms.Of(document));

@@ -1,3 +1,4 @@
+using Gossip.Core.Network;
 using Gossip.Core.Ports;
 using Gossip.Core.Templates;
 using Gossip.Formats.Applying;
@@ -9,6 +10,15 @@ namespace Gossip.Formats.Hosting;
 sealed class NodeProjectCluster(GossipNode node, IObjectStore store) : IProjectCluster
 {
     public IObjectStore Store => store;
+
+    public bool IsUnattended => true;
+
+    public async Task<bool> HasIngressNodesAsync(CancellationToken cancel) =>
+        (await node.LookAsync(cancel)).Nodes.Any(one => one.Member.Card.Labels[LoadBalancers.IngressLabel] is not null);
+
+    public async Task<IEnumerable<string>> ImagesOfPodsAsync(string label, CancellationToken cancel) =>
+        (await node.LookAsync(cancel)).PodIndex.Placed.Where(pod => pod.Template.Labels[label] is not null)
+        .SelectMany(pod => pod.Template.AllContainers).Select(container => container.Image);
 
     public Task<ImageDescription> DescribeAsync(ImageQuery query, CancellationToken cancel) =>
         node.Current?.DescribeImageAsync(query, cancel) ?? throw new ImageUnavailable(ImageUnavailable.PullFailed, "the node has stopped");

@@ -43,9 +43,10 @@ sealed record Conversion(IReadOnlyList<Application> Applications, Diagnostics Di
 
     /// <param name="applied">As <see cref="ConvertContext.Applied"/>.</param>
     /// <param name="trustsNamespace">As <see cref="ConvertContext.TrustsNamespace"/>.</param>
+    /// <param name="awaitsFacts">As <see cref="ConvertContext.AwaitsFacts"/>.</param>
     public static Conversion Of(
         InputFiles input, ApplicationOptions options, IReadOnlyList<Inventory> applied, ImageBuilds? builds = null,
-        bool trustsNamespace = false, ProjectFacts? facts = null)
+        bool trustsNamespace = false, ProjectFacts? facts = null, bool awaitsFacts = false)
     {
         try
         {
@@ -54,6 +55,7 @@ sealed record Conversion(IReadOnlyList<Application> Applications, Diagnostics Di
                 Builds = builds,
                 TrustsNamespace = trustsNamespace,
                 Facts = facts,
+                AwaitsFacts = awaitsFacts,
             });
         }
         catch (BudgetExceededException exceeded)

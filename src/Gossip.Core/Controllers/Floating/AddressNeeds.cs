@@ -46,7 +46,7 @@ sealed class AddressNeeds(IMemberList members, ReachMeter reach, IRowWriter writ
     }
 
     static bool Matters(ObjectView changed) =>
-        ObjectKinds.RoleOf(changed.Name) is KindRole.Service or KindRole.FloatingPool || IngressBackends.IsIngress(changed.Name);
+        ObjectKinds.RoleOf(changed.Name) is KindRole.Service or KindRole.FloatingPool or KindRole.Ingress;
 
     bool LacksPod(ObjectName service, ClusterView view) =>
         view.EndpointIndex.Find(service) is { Ready: [_, ..] ready } && !ready.Any(pod => NodeId.Of(pod.NodeName) == members.Self)

@@ -26,9 +26,9 @@ sealed class ReachMeter(IMemberList members, SlotTable slots, VoterBook voters, 
                 else if (spec.HasNodePorts) found.Add((first, service.Name));
                 found.AddRange(spec.ExternalIps.Select(address => (address, service.Name)));
             }
-            foreach (var ingress in view.ObjectIndex.OfKind(IngressBackends.Kind))
-                foreach (var backend in IngressBackends.Of(ingress.Fields))
-                    found.Add((first, new ObjectName(ServiceKind.Kind, ingress.Name.Namespace, backend)));
+            foreach (var ingress in view.ObjectIndex.OfKind(IngressKind.Kind))
+                foreach (var backend in IngressKind.BackendsOf(ingress.Fields))
+                    found.Add((first, new ObjectName(ServiceKind.Kind, ingress.Name.Namespace, backend.Service)));
         }
         services = found.Distinct().ToLookup(one => one.Address, one => one.Service);
     }

@@ -147,7 +147,7 @@ sealed class BalancerPlanner
     /// <summary>Docker connects to a container whatever its health. Preferring the healthy ones lets a rollout lose no request.</summary>
     ImmutableArray<Backend> Healthiest(ServiceSpec spec, ServiceEndpoint[] endpoints)
     {
-        var best = Prefer(Prefer(Prefer(endpoints, one => one.IsServing), one => !one.IsTerminating), IsReachable);
+        var best = Prefer(ServiceEndpoint.Healthiest(endpoints), IsReachable);
         return
         [
             .. from one in distribution.Nearest(best, spec)

@@ -80,7 +80,7 @@ sealed class NetworkPlanner
         view.Nodes == last.Nodes || view.Nodes.Select(PeerPlanner.IsResponsive).SequenceEqual(last.Nodes.Select(PeerPlanner.IsResponsive));
 
     static bool IsInput(ObjectView stored) => PolicyPlanner.IsInput(stored)
-        || ObjectKinds.RoleOf(stored.Name) is KindRole.Service or KindRole.GivenEndpoints or KindRole.FloatingPool;
+        || ObjectKinds.RoleOf(stored.Name) is KindRole.GivenEndpoints or KindRole.FloatingPool;
 
     NetworkPlan Replan(ClusterView view, bool nodesMoved, bool haveDockerPodsMoved, bool mayIsolateOthers)
     {

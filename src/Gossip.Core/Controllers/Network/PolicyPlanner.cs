@@ -82,7 +82,8 @@ sealed class PolicyPlanner
     }
 
     public static bool IsInput(ObjectView stored) => ObjectKinds.RoleOf(stored.Name)
-        is KindRole.NetworkPolicy or KindRole.NamespaceLabels or KindRole.ClusterRanges or KindRole.PodRange;
+        is KindRole.NetworkPolicy or KindRole.NamespaceLabels or KindRole.ClusterRanges or KindRole.PodRange or KindRole.Ingress
+        or KindRole.Service;
 
     /// <summary>Whether a pod differs in what <see cref="PartiesOf"/> reads. Readiness, restarts and usage are not part of that.</summary>
     public static bool HavePodsChanged(ClusterView before, ClusterView after) => after.PodIndex.Placed.Since(before.PodIndex.Placed)

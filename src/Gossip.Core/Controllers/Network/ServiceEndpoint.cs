@@ -75,6 +75,13 @@ sealed record ServiceEndpoint(string Ip, string Hostname, string NodeName, bool 
             : Array.FindAll(all, one => one is { IsServing: true, IsTerminating: true });
     }
 
+    /// <summary>For a Service with a stable address: the healthy endpoints, or any while none is healthy.</summary>
+    public static ServiceEndpoint[] Healthiest(ServiceEndpoint[] endpoints)
+    {
+        var serving = Array.FindAll(endpoints, one => one.IsServing) is [_, ..] healthy ? healthy : endpoints;
+        return Array.FindAll(serving, one => !one.IsTerminating) is [_, ..] staying ? staying : serving;
+    }
+
     /// <summary>Its port for one of the Service's; 0 for none.</summary>
     public ushort On(in ServicePort port) => Pod is null ? Given!.On(port) : port.On(Pod.Template);
 }

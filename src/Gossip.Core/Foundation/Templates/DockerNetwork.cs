@@ -15,6 +15,9 @@ static class DockerNetwork
 
     public const string HostGateway = "gossip.dev/host-gateway", Hostname = "gossip.dev/hostname", Domain = "gossip.dev/domain";
 
+    /// <summary>In <see cref="Hostname"/>, these stand for the names of the node and the pod.</summary>
+    public const string NodeName = "$(NODE_NAME)", PodName = "$(POD_NAME)";
+
     /// <summary>As many as resolv.conf takes.</summary>
     public const int MaxServers = 3;
 
@@ -31,7 +34,16 @@ static class DockerNetwork
     public static IEnumerable<string> HostGatewayOf(PodTemplate pod) => Items(pod, HostGateway).Where(IsName);
 
     /// <summary>Unlike <c>spec.hostname</c>, it may have dots, underscores and capitals.</summary>
-    public static string? HostnameOf(PodTemplate pod) => pod.Annotations[Hostname] is { } name && IsName(name) ? name : null;
+    public static string? HostnameOf(PodTemplate pod, string nodeName, string podName)
+    {
+        if (pod.Annotations[Hostname] is not { } written) return null;
+        var name = Fill(written, nodeName, podName);
+        if (name != written && name.Length > MaxName) name = name[..MaxName];
+        return IsName(name) ? name : null;
+    }
+
+    public static string Fill(string hostname, string nodeName, string podName) =>
+        hostname.Replace(NodeName, nodeName, StringComparison.Ordinal).Replace(PodName, podName, StringComparison.Ordinal);
 
     public static string? DomainOf(PodTemplate pod) => pod.Annotations[Domain] is { } name && IsName(name) ? name : null;
 

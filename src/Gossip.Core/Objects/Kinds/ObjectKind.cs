@@ -60,6 +60,9 @@ enum KindRole
 
     /// <summary>It lists the floating addresses.</summary>
     FloatingPool,
+
+    /// <summary>It names the Services that the Ingress calls.</summary>
+    Ingress,
 }
 
 /// <summary>

@@ -39,6 +39,7 @@ static class ObjectKinds
         [PodRangeKind.Kind] = new PodRangeKind(),
         [ClusterRangesKind.Kind] = new ClusterRangesKind(),
         [NetworkPolicyKind.Kind] = new NetworkPolicyKind(),
+        [IngressKind.Kind] = new IngressKind(),
         [LeaseKind.Kind] = new LeaseKind(),
         [ResourceQuotaKind.Kind] = new ResourceQuotaKind(),
         [LimitRangeKind.Kind] = new LimitRangeKind(),
@@ -51,7 +52,7 @@ static class ObjectKinds
     static readonly string[] OfApi =
     [
         "ClusterRole", "ClusterRoleBinding", "ControllerRevision", "Event",
-        "Ingress", "IngressClass", "Role", "RoleBinding", "RuntimeClass",
+        "IngressClass", "Role", "RoleBinding", "RuntimeClass",
         "APIService", "CertificateSigningRequest", "CSIDriver", "CSINode", "CSIStorageCapacity", "FlowSchema",
         "MutatingWebhookConfiguration", "PodTemplate", "PriorityLevelConfiguration", "ValidatingAdmissionPolicy",
         "ValidatingAdmissionPolicyBinding", "ValidatingWebhookConfiguration", "VolumeAttachment",

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Gossip.Formats.Compose.Model;
+using Gossip.Formats.Compose.Sites;
 using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Formats.Compose.Loading;
@@ -49,12 +50,14 @@ sealed class FileReader(
 
     static bool IsExtension(string key) => key.StartsWith("x-", StringComparison.Ordinal) && key != ComposeKeys.Replicated;
 
+    static bool IsSites(string path, string key) => path == "services" && key == ComposeKeys.Sites;
+
     Entry? Section(Entry entry, string path)
     {
         if (!entry.IsSet) return entry;
         if (entry.Map is null) return Fail(entry, "must be a mapping: write lines of the form 'key: value' under it");
         List<(string, Entry)> fields = [];
-        foreach (var (name, value) in entry.Map.Where(field => !IsExtension(field.Key)))
+        foreach (var (name, value) in entry.Map.Where(field => !IsExtension(field.Key) || IsSites(path, field.Key)))
         {
             var key = name.Contains('.', StringComparison.Ordinal) ? null : ComposeKeys.Find(ComposeKeys.Join(path, name));
             if (key is null) Fail(value, "is not a key of Compose: check its spelling and indentation, or start its name with x-");
@@ -154,7 +157,9 @@ sealed class FileReader(
         return path switch
         {
             "include" => Paths(Paths(section, "path"), "env_file"),
-            "services" => Build(Paths(section, "label_file")),
+            "services" when context.Facts is { MayAddSites: false } => Build(Paths(section, "label_file")),
+            "services" => UncloudPorts.MoveHostPorts(
+                Build(Paths(section, "label_file")), ports => shortSyntax.Expand("services.ports", ports)),
             "services.ports" => section.WithDefault("protocol", "tcp").WithDefault("mode", "ingress"),
             "services.depends_on" => section.WithDefault("condition", "service_started").WithDefault("required", "true"),
             "services.secrets" => section.WithDefault("target", $"/run/secrets/{section["source"].Text}"),

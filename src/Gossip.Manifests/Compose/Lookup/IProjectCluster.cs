@@ -8,6 +8,15 @@ interface IProjectCluster
 {
     IObjectStore Store { get; }
 
+    /// <summary>It applies by itself, as a host app does at every start.</summary>
+    bool IsUnattended { get; }
+
+    /// <summary>Also true if the caller may not find out.</summary>
+    Task<bool> HasIngressNodesAsync(CancellationToken cancel);
+
+    /// <summary>The images of the pods with this label, in all namespaces. None if the caller may not list those.</summary>
+    Task<IEnumerable<string>> ImagesOfPodsAsync(string label, CancellationToken cancel);
+
     /// <exception cref="ImageUnavailable">Says why the image cannot be read.</exception>
     Task<ImageDescription> DescribeAsync(ImageQuery query, CancellationToken cancel);
 

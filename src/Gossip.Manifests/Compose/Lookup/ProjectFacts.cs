@@ -14,6 +14,11 @@ sealed class ProjectNeeds
     /// <summary>The images that a service can also build.</summary>
     public SortedSet<string> Buildable { get; } = new(StringComparer.Ordinal);
 
+    public bool HasTraefikLabels { get; set; }
+
+    /// <summary>The shared networks of the services with Traefik labels. Another project's Traefik may be on one.</summary>
+    public SortedSet<string> ProxyNetworks { get; } = new(StringComparer.Ordinal);
+
     public List<LocalFiles> Files { get; } = [];
 
     /// <summary>In bytes, of the claims for <see cref="Files"/> that have a limit.</summary>
@@ -74,6 +79,15 @@ sealed class ProjectFacts
     public const string FirstNode = "gossip.dev/first-node";
 
     public Dictionary<string, ImageDescription> Images { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>Those of <see cref="ProjectNeeds.ProxyNetworks"/> on which a Traefik runs.</summary>
+    public HashSet<string> ProxyNetworks { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>Also true if it is not known.</summary>
+    public bool HasIngressNodes { get; set; } = true;
+
+    /// <summary>False if nobody attends this apply, and the stored project is older than the reading of sites.</summary>
+    public bool MayAddSites { get; set; } = true;
 
     /// <summary>What the last apply noted in the application's inventory.</summary>
     public IReadOnlyDictionary<string, string>? Record { get; set; }

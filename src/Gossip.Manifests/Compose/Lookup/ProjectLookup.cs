@@ -6,6 +6,7 @@ using Gossip.Core.Primitives;
 using Gossip.Core.Tables.Claims;
 using Gossip.Core.Templates;
 using Gossip.Formats.Compose.Mapping;
+using Gossip.Formats.Compose.Sites;
 
 namespace Gossip.Formats.Compose.Lookup;
 
@@ -54,7 +55,17 @@ sealed class ProjectLookup(IProjectCluster cluster, IFileSystem disk, Applicatio
                     + $"Remove :ro, or fetch that with 'gossip volume cp {application.Namespace}/{files.Claim}:/{files.Path} DIRECTORY'",
                     IsError: false));
         foreach (var (claim, services) in needs.NodeClaims) await FindFirstNodeAsync(claim, services, cancel);
+        facts.MayAddSites = !cluster.IsUnattended || record is null || record.ContainsKey(ProjectSites.RecordKey);
+        if (needs.HasTraefikLabels) await FindProxiesAsync(cancel);
         return facts;
+    }
+
+    async Task FindProxiesAsync(CancellationToken cancel)
+    {
+        facts.HasIngressNodes = await cluster.HasIngressNodesAsync(cancel);
+        foreach (var network in needs.ProxyNetworks)
+            if ((await cluster.ImagesOfPodsAsync(Networks.LabelPrefix + network, cancel)).Any(ProjectSites.IsTraefik))
+                facts.ProxyNetworks.Add(network);
     }
 
     /// <summary>Which images to build, with the reason. One that was pulled before is kept, also while its registry is down.</summary>

@@ -60,9 +60,12 @@ sealed class Container(Service service, Diagnostics diagnostics, ServiceImages i
 
     IEnumerable<JsonNode?> Variables()
     {
+        var templates = new SwarmTemplates(service, diagnostics);
+        foreach (var variable in templates.Variables()) yield return variable;
         foreach (var (name, value) in service["environment"].Fields)
         {
             if (name.Length == 0 || name.AsSpan().ContainsAny('=', '\0')) diagnostics.Error(value, "needs a name, without '=' in it");
+            else if (SwarmTemplates.IsTemplate(value)) yield return Map(("name", name), ("value", templates.ValueOf(value)));
             else if (value.Text is { } text) yield return Map(("name", name), ("value", Literal(text)));
         }
     }

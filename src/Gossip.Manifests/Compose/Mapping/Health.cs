@@ -46,7 +46,8 @@ sealed class Health(Service service, ImageDescription? image)
     StartCheckTerms StartCheck(IReadOnlyList<PodPort> ports)
     {
         if (IsDisabled) return new StartCheckTerms([], AreOptional: false);
-        var published = ports.Where(port => port is { Protocol: "tcp" } && (port.IsPublic || port.HostPort is not null)).ToList();
+        var published = ports.Where(port => port is { Protocol: "tcp" } && (port.IsPublic || port.IsOfSite || port.HostPort is not null))
+            .ToList();
         var exposed = (image?.Ports ?? []).Select(port => port.Split('/')).Where(parts => parts is [_] or [_, "tcp"])
             .Select(parts => Scalars.Count(parts[0]) ?? 0);
         var numbers = published.Count > 0 ? published.Select(port => port.Number)

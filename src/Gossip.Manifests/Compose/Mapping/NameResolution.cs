@@ -29,7 +29,7 @@ sealed class NameResolution(Service service, Diagnostics diagnostics)
         (DockerNetwork.Enabled, service.UsesHostNetwork ? null : "true"),
         (DockerNetwork.SharedNetworks, Joined(Networks.SharedOf(service))),
         (DockerNetwork.Servers, Joined(service["dns"].Items.Where(IsUsableServer).Select(server => server.Text!))),
-        (DockerNetwork.Hostname, IsLabel(service["hostname"]) ? null : NameOf(service["hostname"])),
+        (DockerNetwork.Hostname, HostnameOf(service["hostname"])),
         (DockerNetwork.Domain, NameOf(service["domainname"])),
         (DockerNetwork.HostGateway,
             Joined(service["extra_hosts"].Items.Where(IsGateway)
@@ -39,6 +39,14 @@ sealed class NameResolution(Service service, Diagnostics diagnostics)
     static bool IsLabel(Entry name) => name.Text is { Length: > 0 } text && Names.Label(text) is null;
 
     static bool IsGateway(Entry host) => host.Text!.EndsWith(HostGateway, StringComparison.Ordinal);
+
+    string? HostnameOf(Entry written)
+    {
+        if (!SwarmTemplates.IsTemplate(written)) return IsLabel(written) ? null : NameOf(written);
+        var name = new SwarmTemplates(service, diagnostics).HostnameOf(written);
+        // The node completes the name, so a sample is checked.
+        return NameOf(written.AsText(DockerNetwork.Fill(name, "n", "p"))) is null ? null : name;
+    }
 
     string? NameOf(Entry name)
     {

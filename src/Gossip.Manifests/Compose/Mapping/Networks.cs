@@ -6,10 +6,14 @@ using static Gossip.Formats.Compose.Mapping.Json;
 namespace Gossip.Formats.Compose.Mapping;
 
 /// <summary>How services find each other, and who may call whom. A network is a pod label and a policy for its members.</summary>
-sealed class Networks(Target target)
+/// <param name="admitsIngress">Whether the namespace's Ingresses reach their backends.</param>
+sealed class Networks(Target target, bool admitsIngress)
 {
+    public const string LabelPrefix = "network.gossip.dev/";
+
     readonly Entry declared = target.Project.Root["networks"];
     readonly Diagnostics diagnostics = target.Diagnostics;
+    readonly bool hasStackNames = SwarmTemplates.NamesStack(target.Project);
 
     public static IEnumerable<(string, string?)> LabelsOf(Service service) => service["networks"].Fields.Keys
         .Select(key => (LabelOf(service.Project.Root["networks"][key]), (string?)"true"));
@@ -22,7 +26,7 @@ sealed class Networks(Target target)
     /// <summary>A network with a name of its own is shared with the projects that use that name.</summary>
     static bool IsShared(Project project, string key) => project.Root["networks"][key]["name"].Text != $"{project.Name}_{key}";
 
-    static string LabelOf(Entry network) => $"network.gossip.dev/{Target.LabelOf(network["name"].Text ?? "")}";
+    static string LabelOf(Entry network) => LabelPrefix + Target.LabelOf(network["name"].Text ?? "");
 
     public bool IsInternal(Service service) => service["network_mode"].Text == "none"
         || service["networks"].Fields.Count > 0 && service["networks"].Fields.Keys.All(key => declared[key]["internal"].IsTrue);
@@ -83,6 +87,7 @@ sealed class Networks(Target target)
             ("ingress", List(ingress)), ("egress", egress is [] ? null : egress));
         var policy = ObjectMeta.New("networking.k8s.io/v1", "NetworkPolicy", $"{target.Application.Name}-{name}").Set("spec", spec);
         if (isOffline) policy.WithAnnotation(Policy.OfflineKey, "true");
+        else if (admitsIngress) policy.WithAnnotation(Policy.AdmitsIngressKey, "true");
         target.Add(policy, source);
     }
 
@@ -97,7 +102,8 @@ sealed class Networks(Target target)
         Entry[] names =
         [
             service.Entry.AsText(service.Key), service["container_name"].Or(service.Entry.AsText($"{target.Project.Name}-{service.Key}-1")),
-            service["hostname"],
+            SwarmTemplates.IsTemplate(service["hostname"]) ? service.Entry.AsText(null) : service["hostname"],
+            service.Entry.AsText(hasStackNames ? $"{target.Project.Name}_{service.Key}" : null),
             .. service["networks"].Fields.Values.SelectMany(network => network["aliases"].Items), .. links,
         ];
         var others = target.Services.Where(other => other.Key != service.Key).Select(other => other.Name).ToHashSet(StringComparer.Ordinal);

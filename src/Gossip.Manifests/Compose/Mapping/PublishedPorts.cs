@@ -14,6 +14,9 @@ sealed record PodPort(int Number, string Protocol, bool IsPublic = false, int? H
     /// <summary>The end of the range that starts here; null for a single port.</summary>
     public int? Last { get; init; }
 
+    /// <summary>An Ingress of the project leads to it.</summary>
+    public bool IsOfSite { get; init; }
+
     public string? NamedProtocol => Protocol == "tcp" ? null : Protocol.ToUpperInvariant();
 
     public JsonObject? ToContainerPort() =>
@@ -39,7 +42,7 @@ sealed class PublishedPorts(Target target)
     static readonly Front Loopback = new("loopback", null);
 
     /// <returns>The container's ports.</returns>
-    public IReadOnlyList<PodPort> Publish(Service service, bool isInternal)
+    public IReadOnlyList<PodPort> Publish(Service service, bool isInternal, IEnumerable<int> sitePorts)
     {
         var written = service["ports"].Items;
         if (written.Count > 0 && (service.UsesHostNetwork || isInternal))
@@ -70,7 +73,9 @@ sealed class PublishedPorts(Target target)
             if (front.Key == Balanced && ranges.Any()) root.WithAnnotation(ServiceSpec.PortRangesAnnotation, string.Join(',', ranges));
             target.Add(root, service["ports"]);
         }
-        var exposed = Exposed(service).ExceptBy(ports.Select(port => (port.Number, port.Protocol)), port => (port.Number, port.Protocol));
+        var ofSites = service.UsesHostNetwork ? [] : sitePorts.Select(number => new PodPort(number, "tcp") { IsOfSite = true });
+        var exposed = ofSites.Concat(Exposed(service))
+            .ExceptBy(ports.Select(port => (port.Number, port.Protocol)), port => (port.Number, port.Protocol));
         return [.. ports.Distinct().Concat(exposed).Take(ComposeLimits.PortsPerService)];
     }
 

@@ -29,7 +29,8 @@ sealed record Service(string Key, string Name, string Application, Entry Entry, 
     public bool IsJob => Deploy["mode"].Text == "replicated-job" || Conditions.Contains(Completed)
         || NeverRestarts && !MayBeServer;
 
-    public bool MayBeServer => IsGlobal || Conditions.Any() || Entry["ports"].IsSet || Entry["expose"].IsSet || Entry["healthcheck"].IsSet;
+    public bool MayBeServer => IsGlobal || Conditions.Any() || Entry["ports"].IsSet || Entry["expose"].IsSet || Entry["healthcheck"].IsSet
+        || Entry[ComposeKeys.Sites].IsSet;
 
     public bool HasReplicas => Replicas.Number > 1;
 

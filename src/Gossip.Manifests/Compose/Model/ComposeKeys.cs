@@ -45,8 +45,8 @@ sealed record ComposeKey(string Path, Shape Shape, Support Support, string Note,
 /// <summary>Every key of the Compose specification. The loader, the warnings and docs/guides/compose.md all follow this table.</summary>
 static class ComposeKeys
 {
-    /// <summary>The one extension that is read. Docker ignores it, so the file still runs there.</summary>
-    public const string Replicated = "x-gossip-replicated";
+    /// <summary>The extensions that are read. Docker ignores them, so the file still runs there.</summary>
+    public const string Replicated = "x-gossip-replicated", Sites = "x-ports";
 
     const string Engine = "the runtime has no such setting";
 
@@ -177,6 +177,7 @@ static class ComposeKeys
         .. Yes("services", "See [ports](#ports)", ("ports", Sections), ("ports.target", Text), ("ports.published", Text),
             ("ports.host_ip", Text), ("ports.protocol=tcp|udp|sctp", Text), ("ports.mode=ingress|host", Text),
             ("ports.app_protocol", Text), ("expose", Texts)),
+        .. Yes("services", "See [sites](#publish-a-site)", (Sites, Texts)),
         .. Warn("services", "a port is named by its protocol and number", ("ports.name", Text)),
         .. Yes("services", "See [names and networks](#names-and-networks)", ("networks", Named), ("networks.aliases", Texts),
             ("container_name", Text), ("hostname", Text), ("domainname", Text), ("links", Texts),

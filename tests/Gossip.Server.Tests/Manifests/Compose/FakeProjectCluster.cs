@@ -30,6 +30,13 @@ sealed class FakeProjectCluster : IProjectCluster, IObjectStore
     /// <summary>Further lines of the Compose file.</summary>
     public string Rest { get; set; } = "";
 
+    public bool IsUnattended { get; set; }
+
+    public bool HasIngressNodes { get; set; } = true;
+
+    /// <summary>The images of other projects' pods, by a label of theirs.</summary>
+    public Dictionary<string, string> OtherPods { get; } = [];
+
     public IObjectStore Store => this;
 
     public TimeProvider Time => TimeProvider.System;
@@ -44,7 +51,7 @@ sealed class FakeProjectCluster : IProjectCluster, IObjectStore
         var files = new MemoryFiles().Add("compose.yaml", $"services: {{{services}}}\n{Rest}");
         foreach (var (path, text) in others) files.Add(path, text);
         var options = new ApplicationOptions { Environment = new Dictionary<string, string> { ["HOME"] = "/home/ann" } };
-        var first = Converted.Of(files, ["compose.yaml"], options, builds: new ImageBuilds()).Valid();
+        var first = Converted.Of(files, ["compose.yaml"], options, builds: new ImageBuilds(), awaitsFacts: true).Valid();
         var facts = await new ProjectLookup(this, files, first.Conversion.Project!).FindAsync(pull, default);
         var converted = Converted.Of(files, ["compose.yaml"], options, builds: new ImageBuilds(), facts: facts).Valid();
         var project = converted.Conversion.Project!;
@@ -62,6 +69,13 @@ sealed class FakeProjectCluster : IProjectCluster, IObjectStore
     }
 
     public void DeleteClaim(string name) => Assert.True(objects.Remove(new ObjectName("PersistentVolumeClaim", "app", name)));
+
+    public void ForgetRecord(string key) => objects[new("ConfigMap", "app", "gossip.compose.app")]["data"]!.AsObject().Remove($"record.{key}");
+
+    public Task<bool> HasIngressNodesAsync(CancellationToken cancel) => Task.FromResult(HasIngressNodes);
+
+    public Task<IEnumerable<string>> ImagesOfPodsAsync(string label, CancellationToken cancel) =>
+        Task.FromResult(OtherPods.Where(pod => pod.Key == label).Select(pod => pod.Value));
 
     public Task<ImageDescription> DescribeAsync(ImageQuery query, CancellationToken cancel) =>
         Images.TryGetValue(query.Image, out var image) && (query.Policy != PullPolicy.Never || image.Origin != ImageOrigin.Registry)
@@ -106,7 +120,12 @@ sealed class FakeProjectCluster : IProjectCluster, IObjectStore
     public Task<bool> ReplaceAsync(ObjectName name, JsonObject document, bool hasPrecondition, CancellationToken cancel) =>
         throw new NotSupportedException();
 
-    public Task<string?> CheckReplaceAsync(ObjectName name, JsonObject document, CancellationToken cancel) =>
+    public Task<Rejection?> CheckCreateAsync(ObjectName name, JsonObject document, JsonObject? @namespace, CancellationToken cancel) =>
+        throw new NotSupportedException();
+
+    public Task<Rejection?> CheckDeleteAsync(ObjectName name, CancellationToken cancel) => throw new NotSupportedException();
+
+    public Task<Rejection?> CheckReplaceAsync(ObjectName name, JsonObject document, CancellationToken cancel) =>
         throw new NotSupportedException();
 
     public Task<bool> DeleteAsync(ObjectName name, CancellationToken cancel) => throw new NotSupportedException();

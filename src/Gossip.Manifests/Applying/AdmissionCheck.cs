@@ -1,0 +1,70 @@
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using Gossip.Core.Primitives;
+
+namespace Gossip.Formats.Applying;
+
+/// <summary>Why the cluster rejected a dry run.</summary>
+/// <param name="IsInvalid">The object itself is at fault, as with a changed immutable field.</param>
+sealed partial record Rejection(string Message, bool IsInvalid)
+{
+    /// <summary>By a policy, a webhook or Pod Security. A policy's missing parameters may be among the objects of the same apply.</summary>
+    public bool IsDenial => Denial().IsMatch(Message);
+
+    [GeneratedRegex("denied request: (?!failed to configure)|denied the request|violates PodSecurity")]
+    private static partial Regex Denial();
+}
+
+/// <summary>
+/// Asks the cluster about each step of a plan before the first is made, so that an apply does not stop half way. Other rejections, as by
+/// a quota, may be lifted by an earlier step, and are left to the write itself.
+/// </summary>
+static class AdmissionCheck
+{
+    const int Concurrency = 8;
+
+    /// <param name="Namespace">The Namespace that an earlier step writes for it; null for none.</param>
+    /// <param name="MayBeAllowedByThen">An earlier step changes what admission decides.</param>
+    sealed record Step(PlannedChange Change, JsonObject? Namespace, bool MayBeAllowedByThen);
+
+    /// <returns>The reason for each object that would be rejected, in the order of the steps.</returns>
+    public static async Task<(ObjectName Name, string Reason)[]> RunAsync(
+        IObjectStore store, IReadOnlyList<PlannedChange> changes, CancellationToken cancel)
+    {
+        Step[] steps = [.. StepsOf(changes)];
+        var reasons = new string?[steps.Length];
+        var options = new ParallelOptions { MaxDegreeOfParallelism = Concurrency, CancellationToken = cancel };
+        await Parallel.ForAsync(0, steps.Length, options, async (index, stop) => reasons[index] = await CheckAsync(store, steps[index], stop));
+        return [.. steps.Zip(reasons).Where(each => each.Second is not null).Select(each => (each.First.Change.Name, each.Second!))];
+    }
+
+    static IEnumerable<Step> StepsOf(IReadOnlyList<PlannedChange> changes)
+    {
+        Dictionary<string, PlannedChange> namespaces = [];
+        var haveRulesChanged = false;
+        foreach (var change in changes.Where(change => change.Action is not (ObjectAction.Unchanged or ObjectAction.Kept)))
+        {
+            var @namespace = namespaces.GetValueOrDefault(change.Name.Namespace);
+            yield return new Step(change, @namespace?.Wanted, haveRulesChanged || @namespace?.Action == ObjectAction.Replaced);
+            if (change.Name.Kind == "Namespace") namespaces[change.Name.Name] = change;
+            haveRulesChanged |= IsAdmissionRule(change.Name.Kind) && change.Action != ObjectAction.Created || change.Name.Kind == "LimitRange";
+        }
+    }
+
+    static bool IsAdmissionRule(string kind) => kind is "ValidatingAdmissionPolicy" or "ValidatingAdmissionPolicyBinding"
+        or "ValidatingWebhookConfiguration" or "MutatingWebhookConfiguration";
+
+    static async Task<string?> CheckAsync(IObjectStore store, Step step, CancellationToken cancel)
+    {
+        var (change, name) = (step.Change, step.Change.Name);
+        JsonObject Document(PlannedChange of) => ObjectUpdate.Decide(of, store.Matches).Document;
+        Rejection? rejection = null;
+        if (change.Action == ObjectAction.Replaced) rejection = await store.CheckReplaceAsync(name, Document(change), cancel);
+        if (rejection is { IsInvalid: true, IsDenial: false }) return rejection.Message;
+        if (step.MayBeAllowedByThen) return null;
+        if (change.Action is ObjectAction.Deleted or ObjectAction.Recreated) rejection = await store.CheckDeleteAsync(name, cancel);
+        if (change.Action is ObjectAction.Created or ObjectAction.Recreated)
+            rejection ??= await store.CheckCreateAsync(name, Document(change with { Present = null }), step.Namespace, cancel);
+        return rejection is { IsDenial: true } ? rejection.Message : null;
+    }
+}

@@ -1,0 +1,99 @@
+using Gossip.Formats.Compose.Lookup;
+using Gossip.Formats.Compose.Mapping;
+using Gossip.Formats.Compose.Model;
+using Gossip.Kubernetes.Manifests;
+
+namespace Gossip.Formats.Compose.Sites;
+
+/// <summary>Decides which sites a project publishes, from its <c>x-ports</c> and its Traefik labels.</summary>
+sealed class ProjectSites
+{
+    /// <summary>In the inventory's record. Without it, the project was applied by a release that published no sites.</summary>
+    public const string RecordKey = "publishes-sites";
+
+    readonly Target target;
+    readonly Diagnostics diagnostics;
+
+    public ProjectSites(Target target, ServiceImages images)
+    {
+        this.target = target;
+        diagnostics = target.Diagnostics;
+        Service[] labelled = target.Services.Any(RunsTraefik) ? [] : [.. target.Services.Where(TraefikLabels.AreOn)];
+        target.Needs.ProxyNetworks.UnionWith(labelled.SelectMany(Networks.SharedOf));
+        target.Needs.HasTraefikLabels = labelled.Length > 0;
+        var declaring = target.Services.FirstOrDefault(service => service[ComposeKeys.Sites].IsSet) ?? labelled.FirstOrDefault();
+        if (declaring is not null && target.Context.Facts is { MayAddSites: false })
+        {
+            IsHeldBack = true;
+            diagnostics.Warn(declaring.Entry, "is not published, because this project was applied before Gossip read sites: "
+                + "apply it once with 'gossip apply', or delete it and apply it again");
+            return;
+        }
+        target.Application.Record[RecordKey] = "true";
+        // Whether the labels are Gossip's to read depends on the cluster, and their port may depend on the image.
+        if (target.Context.AwaitsFacts) return;
+        All.AddRange(target.Services.SelectMany(service => UncloudPorts.SitesOf(service, diagnostics)));
+        All.AddRange(FromLabels(labelled.Where(service => !IsServedByOwnProxy(service)), images));
+        Check();
+    }
+
+    public List<Site> All { get; } = [];
+
+    /// <summary>A host app applies at every start, so its upgrade alone would publish what the files have always said.</summary>
+    public bool IsHeldBack { get; }
+
+    public IEnumerable<int> PortsOf(Service service) => All.Where(site => site.Backend == service).Select(site => site.Port).Distinct();
+
+    /// <summary>A host as part of an object's name.</summary>
+    public static string NameOf(string host)
+    {
+        const int MaxLength = 180;
+        var name = host.Replace("*", "wildcard", StringComparison.Ordinal);
+        return name.Length <= MaxLength ? name : ObjectMeta.HashOf(host);
+    }
+
+    public static bool IsTraefik(string image) => image.Split('@')[0].Split('/')[^1].Split(':')[0] == "traefik";
+
+    static bool RunsTraefik(Service service) => IsTraefik(service["image"].Text ?? "")
+        || service["command"].Texts.Any(word => word.StartsWith("--providers.", StringComparison.OrdinalIgnoreCase));
+
+    bool IsServedByOwnProxy(Service service) => target.Context.Facts?.ProxyNetworks.Overlaps(Networks.SharedOf(service)) == true;
+
+    List<Site> FromLabels(IEnumerable<Service> services, ServiceImages images)
+    {
+        // Without an Ingress node, the labels may be meant for a proxy outside the cluster, and must not stop the apply.
+        var found = target.Context.Facts is { HasIngressNodes: false } ? new Diagnostics() : diagnostics;
+        var sites = new TraefikRouters(new TraefikLabels(services, found), images, found).ToSites();
+        if (found == diagnostics) return sites;
+        foreach (var warning in found.Warnings) diagnostics.Warn(warning);
+        foreach (var error in found.Errors)
+            diagnostics.Warn(error with { Reason = FaultReason.Unsupported, Message = $"{error.Message}. No labelled site is published" });
+        return found.Errors.Count == 0 ? sites : [];
+    }
+
+    void Check()
+    {
+        foreach (var site in All.Where(site => site.Backend["network_mode"].Text == "none"))
+            diagnostics.Error(site.Source, "leads to a service with network_mode: none, which nothing can call: remove one");
+        foreach (var ofHost in All.SelectMany(site => site.Routes, (site, route) => (Site: site, Route: route)).GroupBy(each => each.Route.Host))
+        {
+            var routes = ofHost.OrderBy(each => each.Route.Path.Length).ThenBy(each => each.Route.IsExact).ToArray();
+            foreach (var (index, (site, route)) in routes.Index())
+                foreach (var wider in routes.Take(index).Where(other => other.Site != site && Covers(other.Route, route)))
+                {
+                    if (wider.Route == route)
+                        diagnostics.Error(site.Source, $"routes {route.Host}{route.Path}, and so does {wider.Site.Source.Origin.Key}: remove one");
+                    else if (Outranks(wider.Site, site))
+                        diagnostics.Error(site.Source, $"has a lower priority than {wider.Site.Source.Origin.Key}, but the longer path "
+                            + "always wins here: remove this router, or the priorities");
+                }
+        }
+    }
+
+    static bool Covers(SiteRoute wider, SiteRoute route) =>
+        wider == route || !wider.IsExact && route.Path.StartsWith(wider.Path, StringComparison.Ordinal);
+
+    /// <summary>Traefik's default priority is the length of the rule.</summary>
+    static bool Outranks(Site one, Site other) => (one.Priority ?? other.Priority) is not null
+        && (one.Priority ?? one.Source.Text!.Length) > (other.Priority ?? other.Source.Text!.Length);
+}
