@@ -44,6 +44,19 @@ public sealed class AcmeTests : IDisposable
                 return (await browser.GetAsync($"https://{secured}/")).StatusCode == HttpStatusCode.ServiceUnavailable; // it has no pod
             });
         Assert.Single(said, line => line.Contains("Added order", StringComparison.Ordinal));
+
+        var compose = Path.Combine(folder.Path, "compose.yaml");
+        await File.WriteAllTextAsync(compose, "{name: blog, services: {web: {image: gossip.internal/web, x-ports: [blog.example:8000]}}}");
+        var apply = await GossipProgram.RunAsync(GossipProgram.With("apply", "-f", compose, "--server", $"{cluster[1].Api.BaseAddress}"));
+        Assert.True(apply.ExitCode == 0, apply.Error);
+        await LocalCluster.UntilAsync("one apply has given the Compose site its certificate", async () =>
+        {
+            using var handler = new HttpClientHandler();
+            handler.ServerCertificateCustomValidationCallback = (_, shown, _, _) => shown!.MatchesHostname("blog.example");
+            using var browser = new HttpClient(handler) { DefaultRequestHeaders = { Host = "blog.example" } };
+            using var response = await browser.GetAsync($"https://{ports[2]}/");
+            return (await response.Content.ReadAsStringAsync()).Contains("blog/web:8000", StringComparison.Ordinal);
+        });
     }
 
     /// <param name="asks">Where it finds every host.</param>

@@ -59,7 +59,8 @@ sealed class ApiObjectStore(NodeClient node, IReadOnlyDictionary<ObjectName, str
     public Task<Rejection?> CheckCreateAsync(ObjectName name, JsonObject document, JsonObject? @namespace, CancellationToken cancel)
     {
         var planned = $"{PlannedCreate.Parameter}={Uri.EscapeDataString(PlannedCreate.In(@namespace).NamespaceLabels)}";
-        return CheckAsync(node.PostAsync($"{CollectionOf(name, document.TextOrNone("apiVersion"))}?dryRun=All&{planned}", document, cancel));
+        return CheckAsync(
+            node.PostAsync($"{CollectionOf(name, document.TextOrNone("apiVersion"))}?dryRun=All&{planned}", document, cancel));
     }
 
     public Task<Rejection?> CheckDeleteAsync(ObjectName name, CancellationToken cancel) =>

@@ -46,7 +46,8 @@ sealed class ServiceRestart(NodeClient node, ApiObjectStore store, TimeSpan time
     {
         var now = store.Time.GetUtcNow().ToString("o", CultureInfo.InvariantCulture);
         var template = new JsonObject().WithAnnotation("kubectl.kubernetes.io/restartedAt", now);
-        return node.PatchAsync(service.Path, new JsonObject { ["spec"] = new JsonObject { ["template"] = template } }, cancel, warns: false);
+        return node.PatchAsync(
+            service.Path, new JsonObject { ["spec"] = new JsonObject { ["template"] = template } }, cancel, warns: false);
     }
 
     async Task RestartUnitAsync(SelectedService service, CancellationToken cancel)

@@ -11,7 +11,8 @@ sealed record SelectedService(Workload Workload, bool IsNamed)
 {
     public ObjectName Name => new(Workload.Kind, Workload.Namespace, Workload.Name);
 
-    public string Path => $"{ServedKinds.Of(Name.Kind)!.CollectionPath(Uri.EscapeDataString(Name.Namespace))}/{Uri.EscapeDataString(Name.Name)}";
+    public string Path =>
+        $"{ServedKinds.Of(Name.Kind)!.CollectionPath(Uri.EscapeDataString(Name.Namespace))}/{Uri.EscapeDataString(Name.Name)}";
 
     /// <summary>What a wait for it needs.</summary>
     public Application ToApplication()
@@ -37,7 +38,7 @@ sealed class ServiceSelection(Workload[] all)
         return new ServiceSelection([.. all]);
     }
 
-    /// <summary>A name that is both an application and one of its services means the service. <c>APPLICATION/</c> means all of it.</summary>
+    /// <summary>A service wins over an application of its name. <c>APPLICATION/</c> always means the application.</summary>
     /// <exception cref="CliFailure">Nothing has this name, or several things have.</exception>
     public SelectedService[] Find(string text)
     {
@@ -60,5 +61,6 @@ sealed class ServiceSelection(Workload[] all)
     static bool Is(string written, string name) => written.Length > 0 && PodTarget.Spellings(written).Contains(name);
 
     static bool IsIn(Workload workload, string owner) => Is(owner, ApplicationOf(workload))
-        || ServedKinds.Of(workload.Kind) is { } kind && new[] { kind.Kind, kind.Plural, kind.ShortName }.Contains(owner, StringComparer.OrdinalIgnoreCase);
+        || ServedKinds.Of(workload.Kind) is { } kind
+            && new[] { kind.Kind, kind.Plural, kind.ShortName }.Contains(owner, StringComparer.OrdinalIgnoreCase);
 }

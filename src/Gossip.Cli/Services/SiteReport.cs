@@ -16,13 +16,15 @@ static class SiteReport
     public static async Task<SiteStatus[]> ReadAsync(NodeClient node, string @namespace, CancellationToken cancel)
     {
         HttpStatusCode[] untold = [HttpStatusCode.NotFound, HttpStatusCode.Forbidden, HttpStatusCode.ServiceUnavailable];
-        var (_, body) = await node.TryAsync(HttpMethod.Get, $"gossip/v1/sites?namespace={Uri.EscapeDataString(@namespace)}", null, untold, cancel);
+        var (_, body) = await node.TryAsync(
+            HttpMethod.Get, $"gossip/v1/sites?namespace={Uri.EscapeDataString(@namespace)}", null, untold, cancel);
         return body is null ? [] : [.. body.Items("sites").Select(SiteStatus.Read)];
     }
 
     /// <summary>Names the sites of a Compose project that was just applied.</summary>
     /// <param name="timeout">How long to wait for certificates; null if the pods were not awaited either.</param>
-    public static async Task PrintAsync(NodeClient node, Application? project, TimeSpan? timeout, TimeProvider time, CancellationToken cancel)
+    public static async Task PrintAsync(
+        NodeClient node, Application? project, TimeSpan? timeout, TimeProvider time, CancellationToken cancel)
     {
         var names = project?.Objects.Where(manifest => manifest.Kind == "Ingress").Select(manifest => manifest.Name).ToHashSet() ?? [];
         if (names.Count == 0) return;

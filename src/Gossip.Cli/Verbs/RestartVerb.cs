@@ -44,7 +44,8 @@ static class RestartVerb
                 if (!asJson) Output.Line(lines[^1]);
             }
             if (asJson) Output.Json([.. lines], ReportJson.Default.StringArray);
-            if (parsed.GetValue(wait)) await WaitPrinter.WaitAsync(store, [.. services.Select(one => one.ToApplication())], limit, asJson, cancel);
+            if (parsed.GetValue(wait))
+                await WaitPrinter.WaitAsync(store, [.. services.Select(one => one.ToApplication())], limit, asJson, cancel);
             return 0;
         });
         return command;
@@ -56,7 +57,8 @@ static class RestartVerb
         var services = selected.OrderByDescending(service => service.IsNamed).DistinctBy(service => service.Name).ToArray();
         var left = Array.FindAll(services, service => ServiceRestart.WhyNot(service) is not null);
         var reasons = left.Select(service => $"{service.Name} {ServiceRestart.WhyNot(service)}");
-        if (left.Any(service => service.IsNamed) || left.Length == services.Length) throw new CliFailure("nothing was restarted:", 1, reasons);
+        if (left.Any(service => service.IsNamed) || left.Length == services.Length)
+            throw new CliFailure("nothing was restarted:", 1, reasons);
         foreach (var reason in reasons) Output.Note($"skipped: {reason}");
         return [.. services.Except(left)];
     }

@@ -40,12 +40,14 @@ static class ScaleVerb
             using var node = server.Connect(parsed);
             var selection = await ServiceSelection.ReadAsync(node, parsed.GetValue(ns), cancel);
             var changes = Array.ConvertAll(wanted, each => new Change(OnlyService(selection, each.Name), each.Replicas));
-            string[] problems = [.. changes.Select(change => WhyNot(change) is { } why ? $"{change.Service.Name} {why}" : null).OfType<string>()];
+            string[] problems =
+                [.. changes.Select(change => WhyNot(change) is { } why ? $"{change.Service.Name} {why}" : null).OfType<string>()];
             if (problems.Length > 0) throw new CliFailure("nothing was scaled:", 1, problems);
             List<string> lines = [];
             foreach (var (service, replicas) in changes)
             {
-                await node.PatchAsync($"{service.Path}/scale", new JsonObject { ["spec"] = new JsonObject { ["replicas"] = replicas } }, cancel);
+                await node.PatchAsync(
+                    $"{service.Path}/scale", new JsonObject { ["spec"] = new JsonObject { ["replicas"] = replicas } }, cancel);
                 lines.Add(string.Create(CultureInfo.InvariantCulture, $"{service.Name} scaled to {replicas}"));
                 if (!asJson) Output.Line(lines[^1]);
                 await NoteOtherWritersAsync(node, service, cancel);
@@ -79,7 +81,8 @@ static class ScaleVerb
 
     static string? WhyNot(Change change) => change.Service.Workload switch
     {
-        var unit when ServiceRestart.IsUnit(unit) => "is a unit, which runs once: use 'gossip units stop', or apply more instances of a template",
+        var unit when ServiceRestart.IsUnit(unit) =>
+            "is a unit, which runs once: use 'gossip units stop', or apply more instances of a template",
         { Kind: "DaemonSet" } => "runs once on each node: remove mode: global, or change its placement",
         { Kind: "Job" or "CronJob" or "Pod" } => "has no replicas that are kept running",
         var workload when change.Replicas > 1 && HasFilesOfOneReplica(workload) =>
@@ -91,7 +94,8 @@ static class ScaleVerb
     static bool HasFilesOfOneReplica(Workload workload)
     {
         var spec = workload.Template.Below("spec");
-        var lasting = Replica.Objects(spec.Below("volumes")).Where(volume => (volume["persistentVolumeClaim"] ?? volume["hostPath"]) is not null)
+        var lasting = Replica.Objects(spec.Below("volumes"))
+            .Where(volume => (volume["persistentVolumeClaim"] ?? volume["hostPath"]) is not null)
             .Select(volume => volume["name"].AsText()).ToHashSet();
         var writes = Replica.Objects(spec.Below("containers")).SelectMany(container => Replica.Objects(container["volumeMounts"]))
             .Any(mount => lasting.Contains(mount["name"].AsText()) && mount["readOnly"]?.ToString() != "true");
@@ -103,9 +107,11 @@ static class ScaleVerb
     static async Task NoteOtherWritersAsync(NodeClient node, SelectedService service, CancellationToken cancel)
     {
         var name = service.Name;
-        if (AppliedKeys.HadReplicas(service.Workload.Root)) Output.Note($"the file of {name} has a number of replicas, which the next apply sets");
+        if (AppliedKeys.HadReplicas(service.Workload.Root))
+            Output.Note($"the file of {name} has a number of replicas, which the next apply sets");
         foreach (var autoscaler in await new WorkloadReader(node).ListAsync("HorizontalPodAutoscaler", name.Namespace, cancel))
-            if (autoscaler.Below("spec", "scaleTargetRef") is var target && (target.Below("kind").AsText(), target.Below("name").AsText()) == (name.Kind, name.Name))
+            if (autoscaler.Below("spec", "scaleTargetRef") is var target
+                && (target.Below("kind").AsText(), target.Below("name").AsText()) == (name.Kind, name.Name))
                 Output.Note($"warning: the autoscaler {Workload.NameOf(autoscaler)} also sets the replicas of {name}: change its bounds");
     }
 }

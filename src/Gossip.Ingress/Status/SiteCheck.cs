@@ -36,7 +36,8 @@ sealed class SiteCheck(ClusterView view, DateTimeOffset now)
         var path = site.Pattern is null ? site.Path : site.Path.Replace(@"\.", ".", StringComparison.Ordinal);
         var url = $"{(isSecure ? "https" : "http")}://{(host.Length > 0 ? host : "*")}{path}";
         return new SiteStatus(
-            site.Service.Namespace, site.Ingress.Split('/')[1], site.Service.Name, url, obstacle?.Message ?? "", obstacle?.IsPending == true);
+            site.Service.Namespace, site.Ingress.Split('/')[1], site.Service.Name, url,
+                obstacle?.Message ?? "", obstacle?.IsPending == true);
     }
 
     Obstacle? OfRoute(HostRoute route) =>
@@ -73,7 +74,8 @@ sealed class SiteCheck(ClusterView view, DateTimeOffset now)
     {
         if (site.Options.Access.PassesTlsThrough || table.SecretOf(host) is not { } secret) return null;
         if (!nodes.ServeTls) return new("no node serves HTTPS: start one with --ingress-tls 0.0.0.0:443");
-        if (certificates.Find(host, table, view)?.TargetCertificate is { } certificate && certificate.NotAfter > now.LocalDateTime) return null;
+        if (certificates.Find(host, table, view)?.TargetCertificate is { } certificate && certificate.NotAfter > now.LocalDateTime)
+            return null;
         var isOrdered = nodes.OrderCertificates && table.IsOrdered(host);
         if (!isOrdered) return new($"it has no valid certificate: {RemedyFor(host)}put one into the Secret {secret.Name}");
         return LastFailureOf(secret) is { } failure

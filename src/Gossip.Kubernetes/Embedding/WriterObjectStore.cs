@@ -52,7 +52,8 @@ sealed class WriterObjectStore(GossipNode node) : NodeObjectStore(node)
     public override Task<Rejection?> CheckReplaceAsync(ObjectName name, JsonObject document, CancellationToken cancel) =>
         CheckAsync(name, () => WriteAsync(name, document, "All", cancel), cancel);
 
-    public override Task<Rejection?> CheckCreateAsync(ObjectName name, JsonObject document, JsonObject? @namespace, CancellationToken cancel) =>
+    public override Task<Rejection?> CheckCreateAsync(
+        ObjectName name, JsonObject document, JsonObject? @namespace, CancellationToken cancel) =>
         CheckAsync(name, () => WriteAsync(name with { Name = "" }, document, "All", cancel, planned: PlannedCreate.In(@namespace)), cancel);
 
     public override Task<Rejection?> CheckDeleteAsync(ObjectName name, CancellationToken cancel) =>
@@ -64,7 +65,8 @@ sealed class WriterObjectStore(GossipNode node) : NodeObjectStore(node)
     Task<ApiAnswer> DeleteAsync(ObjectName name, bool dryRun, CancellationToken cancel)
     {
         var path = new ResourcePath(ServedKinds.Of(name.Kind)!, name.Namespace, name.Name, "");
-        return new Deleter(cluster.Value).DeleteAsync(path, new DeleteOptions(Grace: null, Uid: "", Version: "", dryRun, Orphans: false), cancel);
+        return new Deleter(cluster.Value).DeleteAsync(
+            path, new DeleteOptions(Grace: null, Uid: "", Version: "", dryRun, Orphans: false), cancel);
     }
 
     Task<ApiAnswer> WriteAsync(

@@ -12,7 +12,8 @@ sealed class IngressNodes(ClusterView view)
     const string TlsLabel = "gossip.dev/ingress-tls", Orders = "acme";
 
     public NodeView[] Alive { get; } =
-        [.. view.Nodes.Where(node => node.Member.State == MemberState.Alive && node.Member.Card.Labels[LoadBalancers.IngressLabel] is not null)];
+        [.. view.Nodes.Where(node => node.Member.State == MemberState.Alive
+            && node.Member.Card.Labels[LoadBalancers.IngressLabel] is not null)];
 
     public bool Serve => Alive.Length > 0;
 

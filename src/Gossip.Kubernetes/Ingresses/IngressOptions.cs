@@ -34,7 +34,8 @@ sealed class IngressOptions
         RedirectsWww = read.Flag("from-to-www-redirect");
         string Own(string key) => ingress.Below("metadata", "annotations", key).AsText();
         HasOptionalTls = Own(SiteAnnotations.OptionalTls) == "true";
-        StrippedPrefixes = Own(SiteAnnotations.StripPrefix).Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        StrippedPrefixes = Own(SiteAnnotations.StripPrefix)
+            .Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
         if (!StrippedPrefixes.All(prefix => prefix.StartsWith('/') && prefix.All(IsPrintable)))
             read.Close($"{SiteAnnotations.StripPrefix} must be paths with commas between them");
         List<string> warnings = [];

@@ -34,7 +34,8 @@ static class AdmissionCheck
         Step[] steps = [.. StepsOf(changes)];
         var reasons = new string?[steps.Length];
         var options = new ParallelOptions { MaxDegreeOfParallelism = Concurrency, CancellationToken = cancel };
-        await Parallel.ForAsync(0, steps.Length, options, async (index, stop) => reasons[index] = await CheckAsync(store, steps[index], stop));
+        await Parallel.ForAsync(
+            0, steps.Length, options, async (index, stop) => reasons[index] = await CheckAsync(store, steps[index], stop));
         return [.. steps.Zip(reasons).Where(each => each.Second is not null).Select(each => (each.First.Change.Name, each.Second!))];
     }
 
@@ -47,7 +48,8 @@ static class AdmissionCheck
             var @namespace = namespaces.GetValueOrDefault(change.Name.Namespace);
             yield return new Step(change, @namespace?.Wanted, haveRulesChanged || @namespace?.Action == ObjectAction.Replaced);
             if (change.Name.Kind == "Namespace") namespaces[change.Name.Name] = change;
-            haveRulesChanged |= IsAdmissionRule(change.Name.Kind) && change.Action != ObjectAction.Created || change.Name.Kind == "LimitRange";
+            haveRulesChanged |= IsAdmissionRule(change.Name.Kind) && change.Action != ObjectAction.Created
+                || change.Name.Kind == "LimitRange";
         }
     }
 

@@ -107,7 +107,8 @@ class NodeObjectStore(GossipNode node) : IObjectStore
 
     public virtual async Task<Rejection?> CheckReplaceAsync(ObjectName name, JsonObject document, CancellationToken cancel)
     {
-        var problem = await node.AskAsync(new CheckWrite(name, FieldsOf(document)), cancel) is Refused { Because: RefusedBecause.Invalid } invalid
+        var problem = await node.AskAsync(new CheckWrite(name, FieldsOf(document)), cancel)
+            is Refused { Because: RefusedBecause.Invalid } invalid
             ? invalid.Message
             : CommonErrors.InChange(await FindAsync(name, cancel), NormalForms.Of(document));
         return problem is null ? await CheckCreateAsync(name, document, null, cancel) : new Rejection(problem, IsInvalid: true);

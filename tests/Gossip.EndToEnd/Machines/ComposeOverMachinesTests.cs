@@ -62,6 +62,24 @@ public sealed class ComposeOverMachinesTests
         secrets: {word: {file: word.txt}}
         """;
 
+    /// <summary>Its new pod listens late, so a visitor who got it too early would fail.</summary>
+    const string Site = """
+        name: site
+        services:
+          web:
+            image: busybox:1.37
+            stop_signal: SIGKILL
+            hostname: "{{.Node.Hostname}}"
+            environment: {NODE: "{{.Node.Hostname}}"}
+            command: sh -c 'echo $$NODE on $$(cat /etc/hostname) > /tmp/index.html; sleep 2; httpd -p 8001 -h /tmp; httpd -fp 8000 -h /tmp'
+            healthcheck: {test: nc 127.0.0.1 8000 </dev/null, interval: 1s}
+            deploy:
+              placement: {constraints: [node.hostname == node-2]}
+              labels:
+                traefik.http.routers.shop.rule: Host(`shop.example`)
+                traefik.http.services.shop.loadbalancer.server.port: 8000
+        """;
+
     [Fact]
     public Task The_example_answers_on_every_node_also_after_the_machine_of_a_web_replica_died() => RunAsync(async (cluster, engines) =>
     {
@@ -112,6 +130,32 @@ public sealed class ComposeOverMachinesTests
                 .Count(volume => (string?)volume!["status"]!["phase"] == "Released") == 1);
     });
 
+    [Fact]
+    public Task A_labelled_site_is_served_from_another_machine_and_loses_no_visit_in_a_restart() => RunAsync(async (cluster, _) =>
+    {
+        var (front, file) = (cluster.Link.Machines[0], Path.Combine(cluster.Folder, "compose.yaml"));
+        await File.WriteAllTextAsync(file, Site);
+        async Task<string> VisitSiteAsync(string host = "shop.example")
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Get, $"http://{front.Address}/") { Headers = { Host = host } };
+            using var response = await front.Browser.SendAsync(request);
+            return $"{(int)response.StatusCode} {await response.Content.ReadAsStringAsync()}".Trim();
+        }
+
+        await GossipAsync(cluster, "apply", "--wait", "-f", file);
+        await LocalCluster.UntilAsync("the site is served", async () => await VisitSiteAsync() == "200 node-2 on node-2");
+        var restart = GossipAsync(cluster, "restart", "web", "--wait");
+        for (; !restart.IsCompleted; await Task.Delay(50)) Assert.Equal("200 node-2 on node-2", await VisitSiteAsync());
+        await restart;
+
+        await cluster.KubectlAsync(0, "-n", "site", "create", "ingress", "own", "--rule=own.example/*=web:8001");
+        await cluster.KubectlAsync(0, "-n", "site", "create", "ingress", "typo", "--rule=typo.example/*=web:8002");
+        await LocalCluster.UntilAsync("an unpublished port is served", async () =>
+            await VisitSiteAsync("own.example") == "200 node-2 on node-2");
+        await LocalCluster.UntilAsync("ps names the port that nothing listens on", async () =>
+            (await GossipAsync(cluster, "ps", "--json")).Contains("http://typo.example/ is not served", StringComparison.Ordinal));
+    });
+
     /// <summary>Waits until that many calls in a row succeed, each with a higher count from redis.</summary>
     static async Task<int> VisitAsync(NetworkNamespace machine, int visits, int times)
     {
@@ -160,7 +204,9 @@ public sealed class ComposeOverMachinesTests
                 await engine.Client.ImportAsync("busybox:1.37", new MemoryStream(tools));
             }));
             await engines[0].Client.ImportAsync("redis:7.4", redis);
-            await using var cluster = await MachineCluster.StartAsync(link, node => ["--docker", engines[node].Endpoint.ToString()]);
+            string[] ingress = ["--ingress", "0.0.0.0:80"];
+            await using var cluster = await MachineCluster.StartAsync(
+                link, node => ["--docker", engines[node].Endpoint.ToString(), .. node == 0 ? ingress : []]);
             await test(cluster, engines);
         }
         finally

@@ -37,11 +37,12 @@ sealed class Converted
     /// <summary>The environment is empty unless the options have one.</summary>
     public static Converted Of(
         IFileSystem files, string[] paths, ApplicationOptions? options = null, Inventory[]? applied = null, ImageBuilds? builds = null,
-        ProjectFacts? facts = null)
+        ProjectFacts? facts = null, bool awaitsFacts = false)
     {
         options ??= new ApplicationOptions();
         options.Environment ??= new Dictionary<string, string>();
-        return new Converted(Conversion.Of(InputFiles.Read(paths, files), options, applied ?? [], builds, facts: facts));
+        var input = InputFiles.Read(paths, files);
+        return new Converted(Conversion.Of(input, options, applied ?? [], builds, facts: facts, awaitsFacts: awaitsFacts));
     }
 
     public Converted Valid()

@@ -16,7 +16,8 @@ namespace Gossip.Core.Network;
 sealed class IngressPolicies(ObjectIndex objects)
 {
     static readonly DerivedIndex<ObjectView, Reference> References = new(
-        ReferencesOf, (one, other) => ObjectIndex.ByName(one.Ingress, other.Ingress) is not 0 and var order ? order : one.Index - other.Index);
+        ReferencesOf, (one, other) => ObjectIndex.ByName(one.Ingress, other.Ingress) is not 0 and var order
+            ? order : one.Index - other.Index);
 
     static readonly Selector Every = new(Labels.Empty, []);
 

@@ -19,7 +19,8 @@ sealed partial class SwarmTemplates(Service service, Diagnostics diagnostics)
     /// <param name="Text">For a variable, its name.</param>
     readonly record struct Part(string Text, bool IsVariable = false);
 
-    public static bool IsTemplate(Entry value) => value.Text is { } text && text.Contains("{{", StringComparison.Ordinal) && SwarmField().IsMatch(text);
+    public static bool IsTemplate(Entry value) =>
+        value.Text is { } text && text.Contains("{{", StringComparison.Ordinal) && SwarmField().IsMatch(text);
 
     /// <summary>Such a project builds names of the form STACK_SERVICE, which then have to resolve.</summary>
     public static bool NamesStack(Project project) => project.Services.Fields.Values
@@ -31,7 +32,8 @@ sealed partial class SwarmTemplates(Service service, Diagnostics diagnostics)
     {
         var used = service["environment"].Fields.Values.Where(IsTemplate).SelectMany(PartsOf).Where(part => part.IsVariable);
         return used.Select(part => part.Text).Distinct().Select(name => Map(
-            ("name", name), ("valueFrom", Map(("fieldRef", Map(("fieldPath", name == NodeVariable ? "spec.nodeName" : "metadata.name")))))));
+            ("name", name), ("valueFrom", Map(
+                ("fieldRef", Map(("fieldPath", name == NodeVariable ? "spec.nodeName" : "metadata.name")))))));
     }
 
     /// <summary>A template as the value of a container's variable, in which a dollar sign is doubled.</summary>
@@ -47,9 +49,11 @@ sealed partial class SwarmTemplates(Service service, Diagnostics diagnostics)
     {
         var ofMounts = project.Services.Fields.Values.SelectMany(service => service["volumes"].Items)
             .SelectMany(mount => new[] { mount["source"], mount["target"], mount["volume"]["subpath"] });
-        var ofVolumes = project.Root["volumes"].Fields.Values.SelectMany(volume => volume["driver_opts"].Fields.Values.Append(volume["name"]));
+        var ofVolumes = project.Root["volumes"].Fields.Values
+            .SelectMany(volume => volume["driver_opts"].Fields.Values.Append(volume["name"]));
         foreach (var value in ofMounts.Concat(ofVolumes).Where(IsTemplate))
-            diagnostics.Error(value, "has a Swarm template, which a volume cannot have: write the name out, with a service for each volume");
+            diagnostics.Error(value, "has a Swarm template, which a volume cannot have: "
+                + "write the name out, with a service for each volume");
     }
 
     IEnumerable<Part> PartsOf(Entry template)

@@ -75,14 +75,16 @@ sealed class ProjectSites
     {
         foreach (var site in All.Where(site => site.Backend["network_mode"].Text == "none"))
             diagnostics.Error(site.Source, "leads to a service with network_mode: none, which nothing can call: remove one");
-        foreach (var ofHost in All.SelectMany(site => site.Routes, (site, route) => (Site: site, Route: route)).GroupBy(each => each.Route.Host))
+        foreach (var ofHost in All.SelectMany(site => site.Routes, (site, route) => (Site: site, Route: route))
+            .GroupBy(each => each.Route.Host))
         {
             var routes = ofHost.OrderBy(each => each.Route.Path.Length).ThenBy(each => each.Route.IsExact).ToArray();
             foreach (var (index, (site, route)) in routes.Index())
                 foreach (var wider in routes.Take(index).Where(other => other.Site != site && Covers(other.Route, route)))
                 {
                     if (wider.Route == route)
-                        diagnostics.Error(site.Source, $"routes {route.Host}{route.Path}, and so does {wider.Site.Source.Origin.Key}: remove one");
+                        diagnostics.Error(
+                            site.Source, $"routes {route.Host}{route.Path}, and so does {wider.Site.Source.Origin.Key}: remove one");
                     else if (Outranks(wider.Site, site))
                         diagnostics.Error(site.Source, $"has a lower priority than {wider.Site.Source.Origin.Key}, but the longer path "
                             + "always wins here: remove this router, or the priorities");

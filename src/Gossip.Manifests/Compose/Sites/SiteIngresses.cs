@@ -27,7 +27,8 @@ static class SiteIngresses
         var rules = site.Routes.GroupBy(route => route.Host).Select(routes =>
             Map(("host", routes.Key), ("http", Map(("paths", List(routes.Select(route => PathOf(site, route, usesPatterns))))))));
         // Each host has its own certificate, so that a name without a DNS record does not block the others.
-        var certificates = HostsOf(site).Select(host => Map(("hosts", TextList([host])), ("secretName", $"{ProjectSites.NameOf(host)}-tls")));
+        var certificates = HostsOf(site)
+            .Select(host => Map(("hosts", TextList([host])), ("secretName", $"{ProjectSites.NameOf(host)}-tls")));
         var root = ObjectMeta.New("networking.k8s.io/v1", "Ingress", $"{site.Backend.Name}.{site.Name}").Set("spec", Map(
             ("ingressClassName", SiteAnnotations.ClassName), ("tls", site.Scheme == SiteScheme.Http ? null : List(certificates)),
             ("rules", List(rules))));

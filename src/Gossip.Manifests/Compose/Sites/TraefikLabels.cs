@@ -81,7 +81,8 @@ sealed class TraefikLabels
             if (problem is not null) diagnostics.Error(label.Value, problem);
         }
         if (!hasRouters && labels.FirstOrDefault(label => label.Words is ["enable"]) is { } enable && !IsReferenced(service))
-            diagnostics.Warn(enable.Value, "has no effect without a router: name the site in traefik.http.routers.NAME.rule, or in x-ports");
+            diagnostics.Warn(enable.Value, "has no effect without a router: "
+                + "name the site in traefik.http.routers.NAME.rule, or in x-ports");
     }
 
     bool IsReferenced(Service service) => Middlewares.Exists(middleware => middleware.Owner == service);

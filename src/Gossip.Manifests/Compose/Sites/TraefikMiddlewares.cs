@@ -9,7 +9,8 @@ namespace Gossip.Formats.Compose.Sites;
 /// </summary>
 sealed class TraefikMiddlewares(TraefikLabels labels, Diagnostics diagnostics)
 {
-    const string Remedy = "remove the router, and write an Ingress with the annotations for that. To publish nothing, set traefik.enable=false";
+    const string Remedy = "remove the router, and write an Ingress with the annotations for that. "
+        + "To publish nothing, set traefik.enable=false";
 
     /// <param name="list">The label that names them.</param>
     public void Apply(TraefikSetting list, SiteOptions options) => Apply(list, options, applied: []);
@@ -22,7 +23,8 @@ sealed class TraefikMiddlewares(TraefikLabels labels, Diagnostics diagnostics)
             if (!applied.Add(name)) continue;
             var definitions = labels.Middlewares.FindAll(middleware => middleware.Name == name);
             if (definitions.Count == 0)
-                diagnostics.Error(list.Value, $"names the middleware {written}, which no label of this project defines: define it, or {Remedy}");
+                diagnostics.Error(list.Value, $"names the middleware {written}, which no label of this project defines: "
+                    + $"define it, or {Remedy}");
             // Services often repeat one definition.
             foreach (var definition in definitions.DistinctBy(TextOf)) Apply(definition, options, applied);
         }
@@ -60,7 +62,8 @@ sealed class TraefikMiddlewares(TraefikLabels labels, Diagnostics diagnostics)
                     diagnostics.Warn(setting.Value, "has no effect: responses are passed on as the service sends them");
                     break;
                 default:
-                    diagnostics.Error(setting.Value, $"asks for {setting.Key}, which labels cannot give, so the site would be served without it: {Remedy}");
+                    diagnostics.Error(setting.Value, $"asks for {setting.Key}, which labels cannot give, "
+                        + $"so the site would be served without it: {Remedy}");
                     break;
             }
         }
@@ -82,7 +85,8 @@ sealed class TraefikMiddlewares(TraefikLabels labels, Diagnostics diagnostics)
     void AllowOnly(TraefikSetting setting, SiteOptions options)
     {
         // The Ingress takes an empty list for none at all.
-        var isValid = setting.Items.Length > 0 && setting.Items.All(range => IPNetwork.TryParse(range, out _) || IPAddress.TryParse(range, out _));
+        var isValid = setting.Items.Length > 0
+            && setting.Items.All(range => IPNetwork.TryParse(range, out _) || IPAddress.TryParse(range, out _));
         if (isValid) SetOnce(setting, options, SiteOptions.AllowList, string.Join(',', setting.Items));
         else diagnostics.Error(setting.Value, "must be addresses or ranges with commas between them, such as 10.0.0.0/8,192.0.2.7");
     }

@@ -16,7 +16,8 @@ sealed class TraefikRouters(TraefikLabels labels, ServiceImages images, Diagnost
         Router[] routers = [.. labels.Routers.Select(Read).OfType<Router>()];
         // A plain router beside one with TLS is there to redirect, which the Ingress does by itself.
         var secured = routers.Where(router => router.Scheme != SiteScheme.Http).SelectMany(router => router.Routes).ToHashSet();
-        var needed = routers.Select(router => router.Scheme == SiteScheme.Http ? router with { Routes = [.. router.Routes.Except(secured)] } : router);
+        var needed = routers.Select(router =>
+            router.Scheme == SiteScheme.Http ? router with { Routes = [.. router.Routes.Except(secured)] } : router);
         return [.. needed.Where(router => router.Routes.Length > 0).Select(ToSite).OfType<Site>()];
     }
 
@@ -26,7 +27,8 @@ sealed class TraefikRouters(TraefikLabels labels, ServiceImages images, Diagnost
             diagnostics.Error(setting.Value, $"asks for {setting.Key}, which a router cannot have here: check its spelling, or remove it");
         if (router["rule"] is not { } rule)
         {
-            diagnostics.Error(router.Source, $"belongs to the router {router.Name}, which has no rule: add one, or check the router's name");
+            diagnostics.Error(router.Source, $"belongs to the router {router.Name}, which has no rule: "
+                + "add one, or check the router's name");
             return null;
         }
         try
@@ -108,7 +110,8 @@ sealed class TraefikRouters(TraefikLabels labels, ServiceImages images, Diagnost
                 break;
             case ["loadbalancer", "sticky", .. var rest]:
                 Annotate("affinity", "cookie");
-                if (rest is ["cookie", "name" or "secure" or "samesite" or "path" or "domain"]) Annotate($"session-cookie-{rest[1]}", setting.Text);
+                if (rest is ["cookie", "name" or "secure" or "samesite" or "path" or "domain"])
+                    Annotate($"session-cookie-{rest[1]}", setting.Text);
                 break;
             case ["loadbalancer", "healthcheck", ..]:
                 diagnostics.Warn(setting.Value, "has no effect: requests go to the replicas that pass the service's healthcheck");

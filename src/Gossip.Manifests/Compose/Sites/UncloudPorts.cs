@@ -43,7 +43,8 @@ static class UncloudPorts
                 + "share the Ingress's ports: remove it"
             : SiteRoute.WhyNoHost(host);
         if (problem is null)
-            return new Site(ProjectSites.NameOf(host), entry, service, port, protocol == "https" ? SiteScheme.Https : SiteScheme.Http, [new(host)]);
+            return new Site(
+                ProjectSites.NameOf(host), entry, service, port, protocol == "https" ? SiteScheme.Https : SiteScheme.Http, [new(host)]);
         diagnostics.Error(entry, problem);
         return null;
     }

@@ -70,7 +70,8 @@ sealed class FakeProjectCluster : IProjectCluster, IObjectStore
 
     public void DeleteClaim(string name) => Assert.True(objects.Remove(new ObjectName("PersistentVolumeClaim", "app", name)));
 
-    public void ForgetRecord(string key) => objects[new("ConfigMap", "app", "gossip.compose.app")]["data"]!.AsObject().Remove($"record.{key}");
+    public void ForgetRecord(string key) =>
+        objects[new("ConfigMap", "app", "gossip.compose.app")]["data"]!.AsObject().Remove($"record.{key}");
 
     public Task<bool> HasIngressNodesAsync(CancellationToken cancel) => Task.FromResult(HasIngressNodes);
 
