@@ -154,9 +154,13 @@ public sealed class EverydayVerbTests : IAsyncLifetime
         await DenyAsync("configmaps", "CREATE", "false", "{matchExpressions: [{key: exempt, operator: DoesNotExist}]}");
 
         var plan = await WithFileAsync("plan", $$"""
-            {apiVersion: v1, kind: Namespace, metadata: {name: lab, labels: {{labels}} } }
+            apiVersion: v1
+            kind: Namespace
+            metadata: {name: lab, labels: {{labels}} }
             ---
-            {apiVersion: v1, kind: ConfigMap, metadata: {name: settings, namespace: lab} }
+            apiVersion: v1
+            kind: ConfigMap
+            metadata: {name: settings, namespace: lab}
             """);
 
         Assert.True(plan.ExitCode == exitCode, plan.Error);

@@ -21,7 +21,7 @@ public sealed class OwnBackendTests
         {
             Member = node.Member with
             {
-                Card = node.Member.Card with { Labels = Core.Primitives.Labels.Of((LoadBalancers.IngressLabel, "true")) },
+                Card = node.Member.Card with { Labels = Labels.Of((LoadBalancers.IngressLabel, "true")) },
             },
         });
         return await new SiteCheck(view with { Nodes = [.. serving] }, DateTimeOffset.UtcNow).RunAsync("", default);

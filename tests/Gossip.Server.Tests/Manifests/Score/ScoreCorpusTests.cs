@@ -45,7 +45,7 @@ public sealed partial class ScoreCorpusTests
         Assert.All(results.Values.SelectMany(each => each.Errors), error => Assert.Matches(Lack(), error));
         Assert.All(results.Values.SelectMany(each => each.Warnings),
             warning => Assert.Matches(@":\d+:\d+: (resources|containers|metadata)\.", warning));
-        Assert.Equal(46, results.Values.Count(each => each.Errors.Length == 0));
+        Assert.Equal(55, results.Values.Count(each => each.Errors.Length == 0));
 
         // This one names a port of the workload beside it.
         static string[] Peers(string file) =>
