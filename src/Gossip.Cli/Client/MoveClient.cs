@@ -13,7 +13,7 @@ sealed record MoveStatus(string Setting, IReadOnlyList<string> Colocated, IReadO
 
 /// <param name="Obstacle">Why no pod moves at the moment; null if pods may.</param>
 /// <param name="MaxWaitSeconds">How long a pod may have to wait for its turn.</param>
-sealed record MovePlan(IReadOnlyList<PodMove> Moves, string? Obstacle, int MaxWaitSeconds = 0);
+sealed record MovePlan(IReadOnlyList<PodMove> Moves, string? Obstacle, int MaxWaitSeconds = 0, IReadOnlyList<SkippedPod>? Skipped = null);
 
 /// <summary>Reads plans of moves, and writes the ConfigMaps of <see cref="MoveSettings"/>.</summary>
 sealed class MoveClient(NodeClient node)

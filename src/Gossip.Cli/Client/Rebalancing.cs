@@ -18,6 +18,9 @@ sealed class Rebalancing(NodeClient node, TimeProvider time, Action<PodMove> rep
 
     public IReadOnlyList<PodMove> Moves => moves;
 
+    /// <summary>The pods that the first plan was not allowed to move, in order of namespace and name.</summary>
+    public IReadOnlyList<SkippedPod> Skipped { get; private set; } = [];
+
     /// <summary>Why no pod could move at the last plan; null if pods could.</summary>
     public string? Obstacle { get; private set; }
 
@@ -53,6 +56,7 @@ sealed class Rebalancing(NodeClient node, TimeProvider time, Action<PodMove> rep
             var waits = !isDryRun && plan.Obstacle is not null;
             if (waits && Obstacle is null) Output.Note($"waiting, because {plan.Obstacle}");
             Obstacle = plan.Obstacle;
+            if (moves.Count == 0) Skipped = [.. (plan.Skipped ?? []).OrderBy(pod => $"{pod.Namespace} {pod.Name}", StringComparer.Ordinal)];
             maxWaitForTurn = TimeSpan.FromSeconds(plan.MaxWaitSeconds);
             if (!waits || time.GetElapsedTime(began) > MoveBoard.MaxMeasuring) return plan.Moves;
         }

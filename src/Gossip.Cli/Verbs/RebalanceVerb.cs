@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
+using Gossip.Core.Moves;
 
 namespace Gossip.Cli.Verbs;
 
@@ -13,6 +14,7 @@ static class RebalanceVerb
 
         Prints the moves with their reasons, makes them and waits. A new pod is ready
         before the old one ends, unless it must never run twice. Disruption budgets hold.
+        Lists the pods that it skipped because they may not move, and why.
         Exits with 1 if a planned pod stays, or is still moving at the timeout.
 
         Which pods may move is none, replicas (those with a ready sibling) or all (that
@@ -24,6 +26,8 @@ static class RebalanceVerb
           gossip rebalance --pods all --timeout 5m
           gossip rebalance --set replicas
         """;
+
+    const int MaxSkippedShown = 50;
 
     public static Command Create()
     {
@@ -65,7 +69,7 @@ static class RebalanceVerb
             }
             if (run.Moves.Count == 0 && policy != "all" && (await client.PlanAsync("all", evensOut: true, cancel)).Moves is [var other, ..])
                 Output.Note($"with '--pods all', {other}");
-            return Report(new RebalanceReport(setting, policy, isDryRun, hasTimedOut, run.Obstacle, run.Moves), asJson);
+            return Report(new RebalanceReport(setting, policy, isDryRun, hasTimedOut, run.Obstacle, run.Moves, run.Skipped), asJson);
         });
         return command;
     }
@@ -81,9 +85,16 @@ static class RebalanceVerb
         return 0;
     }
 
+    static void ShowSkipped(IReadOnlyList<SkippedPod> pods)
+    {
+        foreach (var pod in pods.Take(MaxSkippedShown)) Output.Line($"{pod.Namespace}/{pod.Name} on {pod.Node} is skipped: {pod.Why}");
+        if (pods.Count > MaxSkippedShown) Output.Line($"{pods.Count - MaxSkippedShown} more pods are skipped: --json lists them all");
+    }
+
     static int Report(RebalanceReport report, bool asJson)
     {
         if (asJson) Output.Json(report, ReportJson.Default.RebalanceReport);
+        else ShowSkipped(report.Skipped);
         var summary = $"{report.Moves.Count(move => move.State == PodMove.Moved)} of {report.Moves.Count} pods moved";
         if (report.Obstacle is { } obstacle)
         {

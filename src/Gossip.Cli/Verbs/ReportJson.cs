@@ -7,6 +7,7 @@ using Gossip.Cli.Doctor;
 using Gossip.Cli.Services;
 using Gossip.Cli.Setup;
 using Gossip.Cli.Storage;
+using Gossip.Core.Moves;
 using Gossip.Formats.Score;
 
 namespace Gossip.Cli.Verbs;
@@ -32,7 +33,9 @@ sealed record PodUse(string Namespace, string Name, long MilliCpu, long Memory)
     public MoveInfo? Move { get; init; }
 }
 
-sealed record RebalanceReport(string Setting, string Pods, bool DryRun, bool TimedOut, string? Obstacle, IReadOnlyList<PodMove> Moves);
+sealed record RebalanceReport(
+    string Setting, string Pods, bool DryRun, bool TimedOut, string? Obstacle, IReadOnlyList<PodMove> Moves,
+    IReadOnlyList<SkippedPod> Skipped);
 
 /// <summary>What commands print with <c>--json</c>.</summary>
 [JsonSourceGenerationOptions(

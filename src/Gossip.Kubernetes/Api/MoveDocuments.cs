@@ -52,6 +52,13 @@ static class MoveDocuments
                 ["why"] = move.Why,
                 ["stopsFirst"] = move.StopsFirst,
             })]),
+            ["skipped"] = new JsonArray([.. plan.Skipped.Select(pod => (JsonNode)new JsonObject
+            {
+                ["namespace"] = pod.Namespace,
+                ["name"] = pod.Name,
+                ["node"] = pod.Node,
+                ["why"] = pod.Why,
+            })]),
         });
     }
 

@@ -103,7 +103,13 @@ sealed record PlanMoves(MovePolicy Policy) : DisklessRequest
 
 /// <param name="Obstacle">Why no pod moves at the moment; null if pods may.</param>
 /// <param name="MaxWait">How long a requested pod may have to wait for its holder's turn.</param>
-sealed record MovesPlanned(ImmutableArray<PlannedMove> Moves, string? Obstacle, TimeSpan MaxWait) : Reply;
+sealed record MovesPlanned(ImmutableArray<PlannedMove> Moves, string? Obstacle, TimeSpan MaxWait) : Reply
+{
+    public ImmutableArray<SkippedPod> Skipped { get; init; } = [];
+}
+
+/// <summary>A pod that a plan did not consider, because it may not move.</summary>
+sealed record SkippedPod(string Namespace, string Name, string Node, string Why);
 
 /// <summary>Asks whether the mover may take a pod to another node. The response is <see cref="MoveExplained"/>.</summary>
 sealed record ExplainMove(PodRun Run) : DisklessRequest;

@@ -121,8 +121,20 @@ sealed class Mover(
         var obstacle = Obstacle();
         if (moves.Find(move => move.AwaitsFigures) is { } early)
             obstacle ??= $"node {early.Targets[0].Facts.Name} is still measuring its load";
-        return new MovesPlanned([.. planned], obstacle, maxWait);
+        var moving = moves.Select(move => move.Pod.Run).ToHashSet();
+        return new MovesPlanned([.. planned], obstacle, maxWait) { Skipped = [.. Skipped(request.Policy, moving, newBoard(turn.Now))] };
     }
+
+    /// <summary>Leaves out what nobody expects to move: the pods of DaemonSets, and those that end or have ended.</summary>
+    IEnumerable<SkippedPod> Skipped(MovePolicy policy, HashSet<PodRun> moving, MoveBoard board) =>
+        from slot in slots.Slots
+        where slot.IsDesired && (slot.Home is null || slot.IsPinned)
+        from placement in slot.Admissions
+        where !placement.Status.HasEnded && !moving.Contains(placement.Run)
+        let pod = board.Hold(slot, placement)
+        let why = pod is null ? null : MoveRules.WhyNot(MoveCause.Spread, pod, policy)
+        where why is not null
+        select new SkippedPod(slot.Workload.Namespace, slot.NameOf(placement), members.NameOf(placement.Node), why);
 
     /// <summary>For a pod that runs well. Of those causes, spread is the one that may move the most pods.</summary>
     MoveExplained Explain(PodRun run, Turn turn)

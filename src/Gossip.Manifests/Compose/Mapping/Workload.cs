@@ -24,6 +24,10 @@ sealed class Workload(Service service, Target target, Mounts mounts, IReadOnlyLi
     /// <summary>A second pod could not have the same ports.</summary>
     bool HoldsNodePorts => service.UsesHostNetwork || ports.Any(port => port.HostPort is not null);
 
+    /// <summary>A worker often has the image of a server, with a command of its own.</summary>
+    bool ServesOnlyImagePorts => ports.Count == 0 && service is { IsGlobal: false, HasReplicas: false }
+        && !service["command"].IsSet && !service["entrypoint"].IsSet && images.Describe(service)?.Ports.Any() == true;
+
     /// <summary>Replicas get no claims for a VOLUME anyway, and a one-off task is often a database's image run as a client.</summary>
     bool MayLackClaims => service is { IsJob: false, IsGlobal: false, HasReplicas: false }
         && target.Services.Any(member => images.IsUnread(member) && SharedPods.OwnerOf(member, target) == service);
@@ -78,7 +82,8 @@ sealed class Workload(Service service, Target target, Mounts mounts, IReadOnlyLi
         if ((mounts.HoldsData || service.UsesHostNetwork) && !service.IsGlobal && !(update.IsSet && service.Replicas.Number > 1))
             return Map(("type", "Recreate"));
         var mustStopFirst = mounts.HoldsData || HoldsNodePorts || placement.IsOnePerNode;
-        if (!update.IsSet && !mustStopFirst) return null;
+        // The template does not show an image's ports, so the strategy tells a drain that this is no worker.
+        if (!update.IsSet && !mustStopFirst) return ServesOnlyImagePorts ? Map(("rollingUpdate", Map(("maxUnavailable", 0)))) : null;
         JsonNode batch = update["parallelism"].Number is 0 ? "100%" : (JsonNode)(int)(update["parallelism"].Number ?? 1);
         var startsFirst = update["order"].Text == "start-first" && !mustStopFirst;
         return Map(("rollingUpdate", Map(("maxSurge", startsFirst ? batch : 0), ("maxUnavailable", startsFirst ? 0 : batch))));

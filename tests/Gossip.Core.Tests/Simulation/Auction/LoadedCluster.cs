@@ -58,10 +58,12 @@ sealed class LoadedCluster
 
     public LoadedCluster Deploy(
         string name, int replicas = 1, int cpu = 0, string spec = "", string annotations = "", string container = "",
-        string @namespace = "default", string kind = "Deployment", string command = "server", string workloadAnnotations = "")
+        string @namespace = "default", string kind = "Deployment", string command = "server", string workloadAnnotations = "",
+        string labels = "")
     {
         var template = $$"""
-            {"metadata":{"labels":{"app":"{{name}}"},"annotations":{ {{annotations}} } },"spec":{ {{spec}} "runtimeClassName":"process",
+            {"metadata":{"labels":{ {{labels}} "app":"{{name}}"},"annotations":{ {{annotations}} } },
+            "spec":{ {{spec}} "runtimeClassName":"process",
             "containers":[{ {{container}} "name":"main","command":["{{command}}"],"resources":{"requests":{"cpu":"{{cpu}}m"} } }]} }
             """;
         Ask(new CreateObject(new ObjectName(kind, @namespace, name), "apps/v1",
