@@ -1,4 +1,6 @@
 using System.Text.Json.Nodes;
+using Gossip.Core.Floating;
+using Gossip.Core.Network;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Requests;
@@ -20,6 +22,8 @@ static class Evictions
 {
     static readonly TimeSpan Slack = TimeSpan.FromSeconds(5), WaitMost = TimeSpan.FromSeconds(60), Look = TimeSpan.FromMilliseconds(100);
 
+    const string AddressMoves = "the floating address of this connection is moving to another node";
+
     public static async Task<ApiAnswer?> EvictAsync(ApiCall call)
     {
         var (path, node, ct) = (call.Path, call.Cluster, call.Gone);
@@ -39,12 +43,17 @@ static class Evictions
         var cluster = await node.LookAsync(ct);
         if (PodInstances.Find(path.Kind.Name(path.Namespace, path.Name), cluster) is not { } pod)
             return Statuses.NotFound(path.Kind, path.Name);
+        if (await IsAddressAboutToMoveAsync(call, cluster))
+        {
+            call.Context.Response.Headers.Connection = "close";
+            return Statuses.Disrupted($"Cannot evict pod yet: {AddressMoves}", AddressMoves);
+        }
         if (pod.Deleting) return Done(); // As in Kubernetes, no budget holds back what is already terminating.
         if (pod.Phase is PodPhase.Succeeded or PodPhase.Failed) return await DeleteAsync(call, options);
         var warnings = options.Grace is null
             ? (string[])[]
             : ["evicted pods use their own terminationGracePeriodSeconds: the given grace period is ignored"];
-        if (pod is { IsPinned: true, Standing: { } placed } && cluster.Node(placed.Node) is { Unschedulable: true })
+        if (pod.Standing is { } placed && cluster.Node(placed.Node) is { Unschedulable: true } && VolumeTies.KeepOnNode(pod, cluster.View))
             warnings = [.. warnings, Kinds.NodeKind.CannotMove(pod)];
         var handover = root.Below("metadata", "annotations", AnnotationReader.Handover).AsText();
         var request = new EvictPod(path.Kind.Name(path.Namespace, path.Name), options.Uid, options.DryRun)
@@ -67,6 +76,14 @@ static class Evictions
             Refused { Because: RefusedBecause.Conflict } other => Statuses.Conflict(path.Kind, path.Name, other.Message),
             var reply => Statuses.From((Refused)reply, path.Kind, path.Name),
         };
+    }
+
+    /// <summary>The response comes when the pod has ended. By then the address would have taken the connection with it.</summary>
+    static async Task<bool> IsAddressAboutToMoveAsync(ApiCall call, ClusterIndex cluster)
+    {
+        if (call.Context.Connection.LocalIpAddress is not { } local || FloatingPool.FirstOf(cluster.View) is null) return false;
+        return await call.Cluster.AskAsync(new ListAddresses(), call.Gone) is AddressesListed listed
+            && listed.Addresses.Any(one => one.IsAboutToMove && $"{one.Address}" == $"{local.MapToIPv4()}");
     }
 
     /// <summary>A bare Pod that must not repeat gets no next run, and kubectl would wait for ever for its uid to go.</summary>

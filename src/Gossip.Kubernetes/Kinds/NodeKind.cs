@@ -56,8 +56,9 @@ sealed class NodeKind : ServedKind
     {
         var name = present.Below("metadata", "name").AsText();
         return wanted.Below("spec", "unschedulable")?.GetValueKind() == System.Text.Json.JsonValueKind.True
-            ? cluster.Pods.Where(pod => pod is { IsPinned: true, HasEnded: false } && pod.NodeName == name).Take(PinnedPodsNamed)
-                .Select(CannotMove).Concat(NodeSleepers.Warnings(name, cluster).Take(PinnedPodsNamed)).Concat(RelayWarnings(name, cluster))
+            ? cluster.Pods.Where(pod => !pod.HasEnded && pod.NodeName == name && VolumeTies.KeepOnNode(pod, cluster))
+                .Take(PinnedPodsNamed).Select(CannotMove)
+                .Concat(NodeSleepers.Warnings(name, cluster).Take(PinnedPodsNamed)).Concat(RelayWarnings(name, cluster))
             : [];
     }
 

@@ -37,6 +37,9 @@ sealed class AddressElection(IMemberList members, SlotTable slots, VoterBook vot
     /// </summary>
     static readonly TimeSpan ReachDelay = TimeSpan.FromSeconds(3), MinorityDelay = TimeSpan.FromSeconds(10);
 
+    /// <summary>The cordon may have come through the address itself, and its response must get out before the address goes.</summary>
+    static readonly TimeSpan CordonDelay = TimeSpan.FromSeconds(2);
+
     /// <summary>Outlasts two announcements of a machine that repeats them every 10 s.</summary>
     static readonly TimeSpan StrangerTimeout = TimeSpan.FromSeconds(25);
 
@@ -48,9 +51,9 @@ sealed class AddressElection(IMemberList members, SlotTable slots, VoterBook vot
     readonly List<RequestId> handovers = [];
     ImmutableArray<AddressClaim> reported = [];
     Instant listensUntil, isolatedUntil, nextBeat, lastRun;
-    Instant? stoppingSince, wakesAt;
+    Instant? stoppingSince, cordonedSince, wakesAt;
     ulong takeovers, timer;
-    bool isSynced, isDirty, isCordoned, hasLeft;
+    bool isSynced, isDirty, hasLeft;
 
     public ReadOnlySpan<MessageKind> Messages => [MessageKind.AddressReport];
 
@@ -169,7 +172,10 @@ sealed class AddressElection(IMemberList members, SlotTable slots, VoterBook vot
 
     AddressesListed List(Instant now) => new([.. addresses.Select(one => new AddressStatus(
         one.Key, one.Value.Holding is not null ? Self.Name : peers.HolderOf(one.Key) is { } other ? members.NameOf(other.Node) : "",
-        one.Value.ProblemSince(now - 2 * Interval, Self.Name)?.Message ?? ""))]);
+        one.Value.ProblemSince(now - 2 * Interval, Self.Name)?.Message ?? "")
+    {
+        IsAboutToMove = one.Value.Holding is not null && members.Live.Length > 1 && now < cordonedSince + CordonDelay + HandoverTimeout,
+    })]);
 
     void Run(Turn turn)
     {
@@ -177,7 +183,7 @@ sealed class AddressElection(IMemberList members, SlotTable slots, VoterBook vot
         if (!IsActive) lastRun = turn.Monotonic;
         var view = views.Build(turn.Now, ViewScope.NetworkPods);
         Needs.Update(view, turn);
-        isCordoned = slots.SettingsOf(members.Self).Unschedulable;
+        cordonedSince = slots.SettingsOf(members.Self).Unschedulable ? cordonedSince ?? turn.Monotonic : null;
         Ipv4[] unused = [.. addresses.Keys.Except(Needs.All.Select(need => need.Address))];
         foreach (var address in unused) addresses.Remove(address);
         foreach (var need in Needs.All)
@@ -271,7 +277,7 @@ sealed class AddressElection(IMemberList members, SlotTable slots, VoterBook vot
     TimeSpan DelayOf(AddressState state, AddressClaim? holder, Instant now)
     {
         var position = peers.Position;
-        var turns = Math.Min(position, 2 + int.Log2(position)) + (PenaltyOf(state) > 0 ? 3 : 0);
+        var turns = Math.Min(position, 2 + int.Log2(position)) + (PenaltyOf(state, now) > 0 ? 3 : 0);
         if (holder is { } claim && claim.IsDecidedByReach(ClaimOf(state, now)))
             return turns * Stagger + (claim.Reach.HasQuorum && !state.Reach.HasQuorum ? MinorityDelay : ReachDelay);
         // Nodes learn of a pod or a Service at different moments, so a holder may only seem to lack it.
@@ -308,11 +314,14 @@ sealed class AddressElection(IMemberList members, SlotTable slots, VoterBook vot
         turn.Note(new NodeNote(NoteLevel.Information, "FloatingAddressReleased", $"{state.Need.Address}", why));
     }
 
-    int PenaltyOf(AddressState state) =>
-        state.Penalty + (isCordoned ? Penalties.Cordoned : 0) + (stoppingSince is null ? 0 : Penalties.Stopping);
+    int PenaltyOf(AddressState state, Instant now)
+    {
+        var isCordoned = now >= cordonedSince + (state.Holding is null ? TimeSpan.Zero : CordonDelay);
+        return state.Penalty + (isCordoned ? Penalties.Cordoned : 0) + (stoppingSince is null ? 0 : Penalties.Stopping);
+    }
 
     AddressClaim ClaimOf(AddressState state, Instant now) =>
-        new(state.Need.Address, state.Holding?.Epoch ?? 0, PenaltyOf(state), now < isolatedUntil) { Reach = state.Reach };
+        new(state.Need.Address, state.Holding?.Epoch ?? 0, PenaltyOf(state, now), now < isolatedUntil) { Reach = state.Reach };
 
     void WakeAt(Instant at, Turn turn)
     {

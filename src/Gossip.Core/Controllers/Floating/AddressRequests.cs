@@ -18,4 +18,8 @@ sealed record AddressesListed(ImmutableArray<AddressStatus> Addresses) : Reply;
 
 /// <param name="Holder">Empty while no node holds it.</param>
 /// <param name="Problem">What this node knows to be wrong; empty for nothing.</param>
-readonly record struct AddressStatus(Ipv4 Address, string Holder, string Problem);
+readonly record struct AddressStatus(Ipv4 Address, string Holder, string Problem)
+{
+    /// <summary>This node holds it, and has just been cordoned.</summary>
+    public bool IsAboutToMove { get; init; }
+}

@@ -1,8 +1,4 @@
-using Gossip.Core.Primitives;
-using Gossip.Core.Replication;
 using Gossip.Core.Tables;
-using Gossip.Core.Tables.Claims;
-using Gossip.Core.Templates;
 using Gossip.Core.View;
 
 namespace Gossip.Kubernetes.Kinds.Showing;
@@ -12,7 +8,7 @@ static class NodeSleepers
 {
     /// <summary>Those that cannot wake while the node is off.</summary>
     public static IEnumerable<Sleeper> TiedTo(string node, ClusterView view) =>
-        view.Sleepers.All.Where(sleeper => SleepingPods.Of(sleeper.Uid, view).Any(pod => NeedsVolumeOn(node, pod, view)));
+        view.Sleepers.All.Where(sleeper => SleepingPods.Of(sleeper.Uid, view).Any(pod => VolumeTies.NeedNode(node, pod, view)));
 
     /// <summary>For a cordon, the most serious first.</summary>
     public static IEnumerable<string> Warnings(string node, ClusterView view)
@@ -27,17 +23,4 @@ static class NodeSleepers
                 + "Gossip's own drain and leave do that, and a cordon or kubectl's drain does not. "
                 + "No replacement is tried: call it afterwards, to see that another node can start it";
     }
-
-    static bool NeedsVolumeOn(string node, PodView pod, ClusterView view) => pod.Template.Volumes.OfType<ClaimVolume>()
-        .Select(volume => volume.IsOfPod ? $"{volume.Name}-{pod.Name}" : volume.Claim)
-        .Select(claim => view.ObjectIndex.Find(new ObjectName(Core.Kinds.PersistentVolumeClaimKind.Kind, pod.Namespace, claim)))
-        .Any(claim => claim is not null && OnlyNodeOf(claim) == node);
-
-    /// <summary>Null if another node has a current copy, or can reach its PersistentVolume.</summary>
-    static string? OnlyNodeOf(ObjectView claim) => claim.LocalVolume switch
-    {
-        { Replica.IsInSync: true } => null,
-        { } volume => volume.Node,
-        null => JsonTexts.Text(JsonTexts.TryParse(claim[Fields.Annotations] ?? default) ?? default, ClaimBinding.NodeAnnotation),
-    };
 }

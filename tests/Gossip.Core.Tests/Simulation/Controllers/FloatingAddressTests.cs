@@ -109,7 +109,11 @@ public class FloatingAddressTests
         var cordoned = Holder;
         var name = new ObjectName(NodeKind.Kind, "", cordoned.Config.Card.Name);
         cordoned.Ask(new CreateObject(name, "v1", [Field("spec.unschedulable", "true")]), _ => { });
-        world.RunFor(1.Seconds());
+
+        // The response to the cordon may have to leave through the address.
+        world.RunFor(1500.Milliseconds());
+        Assert.Same(cordoned, Holder);
+        world.RunFor(2.Seconds());
         Assert.NotSame(cordoned, Holder);
 
         Holder.LosePower();
