@@ -107,6 +107,8 @@ sealed class GroupAuction(IMemberList members, SlotTable slots) : INodePart, IMe
             CopyCandidate.RankOf(seed, member.Id));
     }
 
+    public bool IsCordoned(NodeId node) => slots.SettingsOf(node).Unschedulable;
+
     public string ZoneOf(NodeId node) => Siblings.ZoneOf(slots.SettingsOf(node).Labels);
 
     bool Runs(Member member, PodTerm term) => slots.AdmissionsOf(member.Id).Any(placed =>

@@ -27,7 +27,9 @@ sealed class LocalQueue(string name, QueueHost host)
 
     public bool IsHandedOver => Replica.IsHandedOver && Worker is not { HasReported: false } && !Client.HasWrites;
 
-    public QueueInfo Describe()
+    public QueueInfo Describe() => Count() with { RunningHere = Worker?.Running ?? 0 };
+
+    QueueInfo Count()
     {
         if (Replica.Owner is not { Takeover.IsDone: true }) return new QueueInfo(name, Worker is not null, IsOwner: false, 0, 0, 0, 0);
         var store = Replica.Store;

@@ -167,7 +167,7 @@ sealed class QueueDispatcher(string queue, QueueHost host, QueueReplica replica,
 
     /// <summary>A host that hears of waiting items keeps capacity for them, which its other queues then lack.</summary>
     bool WouldGetItem(WorkerSession session, Instant now) =>
-        session.Results.MayGetJob(now) && (!hasOnlyDeferred || Choice.HasDeferredFor(session, now));
+        session.Results.MayGetJob(now) && !Choice.IsSpared(session) && (!hasOnlyDeferred || Choice.HasDeferredFor(session, now));
 
     /// <returns>What keeps the next item from starting.</returns>
     QueueObstacle GrantReady(Turn turn)

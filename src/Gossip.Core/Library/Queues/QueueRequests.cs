@@ -54,4 +54,8 @@ sealed record QueueCounted(string Queue, int Depth, int DeadLetters) : HostEvent
 
 /// <summary>A host's part in a queue. Only an owner has counts, of its own shards.</summary>
 /// <param name="Waiting">Items that are due.</param>
-readonly record struct QueueInfo(string Name, bool HasHandler, bool IsOwner, int Waiting, int Delayed, int Running, int Failed);
+readonly record struct QueueInfo(string Name, bool HasHandler, bool IsOwner, int Waiting, int Delayed, int Running, int Failed)
+{
+    /// <summary>The items that this host's own handler runs.</summary>
+    public int RunningHere { get; init; }
+}

@@ -96,7 +96,7 @@ sealed class WorkerChoice(QueueHost host, QueueStore store, List<WorkerSession> 
     bool MustWait(DeferredRetry retry, WorkerSession offered, Turn turn)
     {
         if (Accepts(retry, offered, turn.Monotonic)) return false;
-        var hasAlternative = sessions.Exists(other => !retry.Avoids.Contains(other.Worker)
+        var hasAlternative = sessions.Exists(other => !retry.Avoids.Contains(other.Worker) && !IsSpared(other)
             && (retry.IsLastChance ? failing.IsCandidate(other) : failing.IsWorking(other)));
         return hasAlternative || (retry.IsLastChance && AwaitsReturn(retry, offered, turn.Wall));
     }
@@ -136,5 +136,12 @@ sealed class WorkerChoice(QueueHost host, QueueStore store, List<WorkerSession> 
             !session.Results.IsDue(now),
             Array.FindLastIndex(item.Details.Runs, run => run.IsFailure && run.IsOn(host.NameOf(session.Worker)))));
 
-    bool CanStart(WorkerSession session, Instant now) => session.HasRoom && session.Results.MayGetJob(now) && host.IsLive(session.Worker);
+    /// <summary>A cordoned host is about to go off, so it gets jobs only if no other host can run them.</summary>
+    public bool IsSpared(WorkerSession session) =>
+        IsCordoned(session) && sessions.Exists(other => !IsCordoned(other) && failing.IsCandidate(other));
+
+    bool IsCordoned(WorkerSession session) => host.Auction.IsCordoned(session.Worker);
+
+    bool CanStart(WorkerSession session, Instant now) =>
+        session.HasRoom && session.Results.MayGetJob(now) && host.IsLive(session.Worker) && !IsSpared(session);
 }

@@ -38,7 +38,8 @@ sealed record HostReport(
 
     const int Fields = 5, LockFields = 4, ScheduleFields = 3, QueueFields = 7, LockNameBytes = 1040, SpecBytes = 256;
 
-    delegate T EntryReader<T>(ref MessagePackReader reader);
+    /// <param name="unread">The fields beyond the known ones. It counts down those that it reads.</param>
+    delegate T EntryReader<T>(ref MessagePackReader reader, ref int unread);
 
     public static MessageKind Kind => MessageKind.HostReport;
 
@@ -67,11 +68,12 @@ sealed record HostReport(
         writer.WriteArrayHeader(message.Queues.Length);
         foreach (var one in message.Queues)
         {
-            writer.WriteArrayHeader(QueueFields);
+            writer.WriteArrayHeader(QueueFields + 1);
             writer.Write(one.Name);
             writer.Write(one.HasHandler);
             writer.Write(one.IsOwner);
             foreach (var count in (ReadOnlySpan<int>)[one.Waiting, one.Delayed, one.Running, one.Failed]) writer.Write(count);
+            writer.Write(one.RunningHere);
         }
     }
 
@@ -91,21 +93,27 @@ sealed record HostReport(
         var entries = new T[Codec.ReadCount(ref reader, MaxEntries, field)];
         for (var i = 0; i < entries.Length; i++)
         {
-            var fields = Codec.ReadArray(ref reader, knownFields, field);
-            entries[i] = read(ref reader);
-            Codec.SkipRest(ref reader, fields - knownFields);
+            var unread = Codec.ReadArray(ref reader, knownFields, field) - knownFields;
+            entries[i] = read(ref reader, ref unread);
+            Codec.SkipRest(ref reader, unread);
         }
         return [.. entries];
     }
 
-    static LockInfo ReadLock(ref MessagePackReader reader) =>
+    static LockInfo ReadLock(ref MessagePackReader reader, ref int _) =>
         new(Codec.ReadText(ref reader, LockNameBytes, "hostReport.lock"), reader.ReadBoolean(), reader.ReadInt64(), reader.ReadInt64());
 
-    static ScheduleInfo ReadSchedule(ref MessagePackReader reader) => new(
+    static ScheduleInfo ReadSchedule(ref MessagePackReader reader, ref int _) => new(
         Codec.ReadText(ref reader, Limits.Label, "hostReport.schedule"), Codec.ReadText(ref reader, SpecBytes, "hostReport.spec"),
         reader.ReadInt64() is not 0 and var next ? next : null);
 
-    static QueueInfo ReadQueue(ref MessagePackReader reader) => new(
-        QueueCodec.ReadName(ref reader), reader.ReadBoolean(), reader.ReadBoolean(), QueueCodec.ReadCount(ref reader),
-        QueueCodec.ReadCount(ref reader), QueueCodec.ReadCount(ref reader), QueueCodec.ReadCount(ref reader));
+    static QueueInfo ReadQueue(ref MessagePackReader reader, ref int unread)
+    {
+        var queue = new QueueInfo(
+            QueueCodec.ReadName(ref reader), reader.ReadBoolean(), reader.ReadBoolean(), QueueCodec.ReadCount(ref reader),
+            QueueCodec.ReadCount(ref reader), QueueCodec.ReadCount(ref reader), QueueCodec.ReadCount(ref reader));
+        if (unread == 0) return queue;
+        unread--;
+        return queue with { RunningHere = QueueCodec.ReadCount(ref reader) };
+    }
 }

@@ -185,7 +185,8 @@ static class WireSamples
         Of(new FragmentAck(new TunnelId(7, new Instant(8)), 10, 9)),
         Of(new HostQuery(7)),
         Of(new HostReport(7, true,
-            [new("lock/a", true, 8, 9)], [new("report", "every 5 ms", 10)], [new("mail", true, false, 1, 2, 3, 4)])),
+            [new("lock/a", true, 8, 9)], [new("report", "every 5 ms", 10)],
+            [new("mail", true, false, 1, 2, 3, 4) { RunningHere = 5 }])),
         Of(new TickStarted(21, 1_767_225_600_000)),
         Of(new WorkRecords(7, true, [new("shard carts/3", 2, 1000, new(
             new(new(11), 12), WorkState.Running, default, new(9, 3, 1, 4, 900, new(new(11), 12), 800, 21, 22)))])),

@@ -37,6 +37,27 @@ public sealed class QueuePlacementTests
     }
 
     [Fact]
+    public void A_cordoned_host_starts_jobs_only_if_no_other_host_can()
+    {
+        var cluster = HostCluster.Start(3);
+        var started = new int[2];
+        cluster.Serve(cluster.Nodes[0], _ => started[0]++);
+        cluster.Serve(cluster.Nodes[1], _ => started[1]++);
+        cluster.Cordon(cluster.Nodes[0]);
+        cluster.Run(5);
+
+        cluster.EnqueueMany(cluster.Nodes[2], 10);
+        cluster.Run(5);
+        Assert.Equal([0, 10], started);
+
+        cluster.Cordon(cluster.Nodes[1]);
+        cluster.Run(5);
+        cluster.EnqueueMany(cluster.Nodes[2], 4, first: 10);
+        cluster.Run(5);
+        Assert.Equal(14, started.Sum());
+    }
+
+    [Fact]
     public void Only_matching_hosts_store_items_and_an_enqueue_fails_below_the_minimum()
     {
         var cluster = HostCluster.Start(5);
