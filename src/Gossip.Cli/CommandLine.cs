@@ -4,6 +4,7 @@ using System.CommandLine.Invocation;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
 using Gossip.Cli.Verbs;
+using Gossip.Kubernetes.Draining;
 
 namespace Gossip.Cli;
 
@@ -31,11 +32,11 @@ static class CommandLine
                     : TimeSpan.FromSeconds(20),
             });
         }
-        catch (CliFailure failure)
+        catch (ActionFailure failure)
         {
             Output.Note(failure.Message);
             foreach (var detail in failure.Details) Output.Detail(detail);
-            return failure.ExitCode;
+            return (failure as CliFailure)?.ExitCode ?? 1;
         }
         catch (OperationCanceledException)
         {

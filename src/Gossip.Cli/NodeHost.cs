@@ -136,6 +136,7 @@ static class NodeHost
         if (security is not null) GivePodsCredentials(options, security, server.PodUrl);
         await using var started = await StartAsync(settings, options, logs);
         node = started;
+        api.Relay.ServePeers();
         await using var follower = new ApiFollower(api, server, started);
         await using var sites = settings is { Ingress: null, IngressTls: null } ? null : await AnswerAsync(settings, started);
         await using var floating = new FloatingListeners(api, server.Url, settings, started);

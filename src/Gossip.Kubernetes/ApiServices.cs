@@ -58,6 +58,7 @@ public static class ApiServices
                 node.AskAsync, node.ClusterTime, pods: () => node.Pods, hosts: [new Uri(options.Value.ApiUrl).Authority],
                 changes: node.ChangesSinceAsync, security: new ApiSecurity(() => node.Keyring));
             adapters.Client = api.Adapters;
+            api.Relay.ServePeers();
             server = await ApiServer.StartAsync(api, new IPEndPoint(IPAddress.Loopback, port), ct);
         }
 

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Net;
 using System.Text.Json.Nodes;
 
 namespace Gossip.Cli.Client;
@@ -40,24 +39,6 @@ sealed record AddressPool(IReadOnlyList<AddressInfo> Addresses, IReadOnlyList<Pe
             var pool = await ReadAsync(node, cancel);
             if (pool.Addresses.All(one => !one.Used || one.Holder.Length > 0) || clock.Elapsed > HolderTimeout) return pool;
             if (clock.Elapsed > HandoverTimeout && pool.Addresses.Any(one => one.Problem.Length > 0)) return pool;
-        }
-    }
-
-    /// <summary>Waits a few seconds at most, until other nodes have the addresses of a cordoned one.</summary>
-    public static async Task UntilHandedOverAsync(NodeClient node, string holder, CancellationToken cancel)
-    {
-        for (var clock = Stopwatch.StartNew(); clock.Elapsed < HandoverTimeout; await Task.Delay(100, cancel))
-        {
-            try
-            {
-                var (_, body) = await node.TryAsync(
-                    HttpMethod.Get, Path, null, [HttpStatusCode.NotFound, HttpStatusCode.Forbidden], cancel);
-                if (body is null || body.Items("addresses").All(one => one.Text("holder") != holder)) return;
-            }
-            catch (CliFailure)
-            {
-                // The connection was to the address that has just moved.
-            }
         }
     }
 

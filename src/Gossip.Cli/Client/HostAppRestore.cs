@@ -2,6 +2,7 @@ using System.Net.Http.Headers;
 using Gossip.Cli.Display;
 using Gossip.Kubernetes.Dashboard.Hosts;
 using Gossip.Node.Backup;
+using Gossip.Node.Draining;
 
 namespace Gossip.Cli.Client;
 
@@ -24,7 +25,7 @@ sealed class HostAppRestore(BackupFile backup, NodeClient node, string? state, b
         string[] used = [.. target.Texts("states").Where(saved.ContainsKey)];
         if (used.Length > 0 && state is null)
             throw new CliFailure(
-                $"the cluster already has state for {GroupExplanation.Names(used)}. Nothing was changed.", 2,
+                $"the cluster already has state for {GroupTexts.Names(used)}. Nothing was changed.", 2,
                 "Pass '--state replace' to roll it back to the backup, or '--state keep' to restore everything else.");
         var kept = state == "keep" ? used : [];
         return new RestoredHostApps(summary with { States = summary.States - kept.Length }, kept.Length, kept);

@@ -5,6 +5,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Gossip.Kubernetes.Api;
+using Gossip.Kubernetes.Draining;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Kubernetes.Security;
 using Gossip.Kubernetes.Webhooks;
@@ -26,9 +27,6 @@ sealed class NodeClient : IDisposable
 
     /// <summary>How long a node may be silent before a client that can move checks it.</summary>
     static readonly TimeSpan CheckAfter = TimeSpan.FromSeconds(3);
-
-    /// <summary>Marks a write that does no harm if it arrives twice.</summary>
-    static readonly HttpRequestOptionsKey<bool> Idempotent = new("Gossip.Idempotent");
 
     readonly HttpClient http;
     readonly SocketsHttpHandler handler;
@@ -69,6 +67,9 @@ sealed class NodeClient : IDisposable
     public Uri Address => failover?.Current ?? http.BaseAddress!;
 
     public ApiCredentials Credentials { get; }
+
+    /// <summary>This client, for the code that nodes run too.</summary>
+    public ApiClient Api => field ??= new((request, cancel) => SendAsync(request, cancel, HttpCompletionOption.ResponseHeadersRead));
 
     /// <summary>False for manifests that the user did not write.</summary>
     public bool WarnsAboutSleep { get; init; } = true;
@@ -146,10 +147,9 @@ sealed class NodeClient : IDisposable
     }
 
     /// <summary>POST whose refusal is an answer: null when it was taken, else the status code and the server's words.</summary>
-    public async Task<(HttpStatusCode Code, string Message)?> TryPostAsync(
-        string path, JsonNode body, CancellationToken cancel, bool isIdempotent = false)
+    public async Task<(HttpStatusCode Code, string Message)?> TryPostAsync(string path, JsonNode body, CancellationToken cancel)
     {
-        using var response = await SendAsync(HttpMethod.Post, path, body, cancel, isIdempotent: isIdempotent);
+        using var response = await SendAsync(HttpMethod.Post, path, body, cancel);
         if (response.IsSuccessStatusCode) return null;
         var status = Parse(await response.Content.ReadAsStringAsync(cancel)) as JsonObject;
         if (status?["details"] is JsonObject details && details["causes"] is JsonArray and [.., JsonObject last]
@@ -227,7 +227,7 @@ sealed class NodeClient : IDisposable
         HttpCompletionOption until = HttpCompletionOption.ResponseContentRead, string type = "application/json", bool isIdempotent = false)
     {
         using var request = new HttpRequestMessage(method, path);
-        request.Options.Set(Idempotent, isIdempotent);
+        request.Options.Set(ApiClient.Idempotent, isIdempotent);
         if (savedLevels?.GetValueOrDefault(body.Below("metadata", "namespace").AsText()) is { } level)
             request.Headers.Add(Requester.SavedLevelHeader, level);
         if (body is not null) request.Content = new StringContent(body.ToJsonString(JsonBytes.PlainOptions), Encoding.UTF8, type);
@@ -243,7 +243,7 @@ sealed class NodeClient : IDisposable
     {
         await ChooseNodeAsync(cancel);
         var isRead = request.Method == HttpMethod.Get || request.Method == HttpMethod.Head;
-        var mayRepeat = isRead || request.Options.TryGetValue(Idempotent, out var isIdempotent) && isIdempotent;
+        var mayRepeat = isRead || request.Options.TryGetValue(ApiClient.Idempotent, out var isIdempotent) && isIdempotent;
         var mayBeDone = false;
         for (var moves = 0; ; moves++)
         {

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
+using Gossip.Kubernetes.Draining;
 
 namespace Gossip.Cli.Setup;
 
@@ -28,7 +29,7 @@ sealed class ClusterDeparture(NodeClient client, ApiCredentials credentials, str
     /// <summary>The user has agreed that the files of emptyDirs are deleted.</summary>
     public bool DeletesFiles { get; init; }
 
-    /// <inheritdoc cref="NodeDrain.StopsFirst"/>
+    /// <summary>Evicts pods without waiting for their replacements.</summary>
     public bool StopsFirst { get; init; }
 
     /// <summary>The cluster has no other member.</summary>
@@ -55,7 +56,7 @@ sealed class ClusterDeparture(NodeClient client, ApiCredentials credentials, str
         if (others.Length > 0) await StepAsync(() => PlanAsync(cancel)); // fail before any pod is moved
         string[] withFiles = [];
         if (!DeletesFiles && !isWitness)
-            await StepAsync(async () => withFiles = await EmptyDirCheck.ListAsync(client, name, stopsDaemons: true, cancel));
+            await StepAsync(async () => withFiles = await EmptyDirCheck.ListAsync(client.Api, name, stopsDaemons: true, cancel));
         EmptyDirCheck.Reject(name, withFiles); // --force deletes no data
         // Volumes that were to move and did not must not be deleted, even by force.
         if (Volumes == VolumeChoice.Move && DeletesData) await MoveVolumesAsync(others.Length > 0, leavesAnyway: false, cancel);
@@ -74,7 +75,7 @@ sealed class ClusterDeparture(NodeClient client, ApiCredentials credentials, str
             {
                 await step();
             }
-            catch (CliFailure failure)
+            catch (ActionFailure failure)
             {
                 if (!isForced) throw new CliFailure(failure.Message, 1, failure.Details.Append("To leave anyway, add --force."));
                 if (warned.Add(failure.Message)) Output.Note($"warning: {failure.Message}");
@@ -136,24 +137,11 @@ sealed class ClusterDeparture(NodeClient client, ApiCredentials credentials, str
     async Task DrainAsync(CancellationToken cancel)
     {
         Output.Note($"draining {name}");
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        if (timeout > TimeSpan.Zero) limit.CancelAfter(timeout);
-        // No timeout: the response to an eviction comes when the pod is gone.
         using var drainClient = new NodeClient(client.Server, Timeout.InfiniteTimeSpan, credentials);
-
-        // The step before has asked about the pods whose volumes stay.
-        var drain = new NodeDrain(drainClient, name) { StopsFirst = StopsFirst, StopsPinned = true, DeletesFiles = DeletesFiles };
-        try
-        {
-            await drain.RunAsync(pod => Output.Detail(pod.ToString()), limit.Token);
-        }
-        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
-        {
-            throw new CliFailure(
-                $"{name} still has pods after {timeout.TotalSeconds:0} s. It is cordoned: 'gossip uncordon {name}' undoes that",
-                1, drain.Pods.Where(pod => pod.State is not ("gone" or "stays")).Select(pod => pod.ToString()));
-        }
-        string[] staying = [.. drain.Pods.Where(pod => pod.State == "stays").Select(pod => pod.ToString())];
+        var options = new DrainOptions(StopsFirst, DeletesFiles, TimeoutSeconds: timeout.TotalSeconds, Part: DrainPart.Pods);
+        var end = await new DrainPrinter(new DrainClient(drainClient, name, options)) { IsPartOfCommand = true }.RunAsync(cancel);
+        end.CheckDrained();
+        string[] staying = [.. end.Pods.Where(pod => pod.State == "stays").Select(pod => pod.ToString())];
         if (staying.Length > 0 && !StopsFirst)
             throw new CliFailure($"leaving would stop pods that run only on {name}. Move them, or add --stop-first", 1, staying);
     }

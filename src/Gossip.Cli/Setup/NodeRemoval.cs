@@ -23,7 +23,7 @@ sealed class NodeRemoval(NodePaths paths, InstalledNode node)
     /// <inheritdoc cref="ClusterDeparture.DeletesFiles"/>
     public bool DeletesFiles { get; init; }
 
-    /// <inheritdoc cref="NodeDrain.StopsFirst"/>
+    /// <summary>Evicts pods without waiting for their replacements.</summary>
     public bool StopsFirst { get; init; }
 
     public VolumeChoice Volumes { get; init; }

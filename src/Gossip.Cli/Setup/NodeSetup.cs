@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
 using Gossip.Cli.Doctor;
+using Gossip.Kubernetes.Draining;
 using Gossip.Node.Transport;
 
 namespace Gossip.Cli.Setup;
@@ -139,7 +140,7 @@ sealed class NodeSetup(NodePaths paths, SetupPlan plan, string[] floating)
                     + $"and check that the seed can reach {node.Bind}");
         // A node of this name that left earlier was drained, and its cordon is still there.
         if (plan.IsNew && !node.IsWitness && (await client.GetAsync($"gossip/v1/nodes/{node.Name}/pods", cancel)).Flag("unschedulable"))
-            await NodeDrain.CordonAsync(client, node.Name, on: false, cancel);
+            await client.PatchAsync(Drain.PathOfNode(node.Name), Drain.CordonPatch(isOn: false), cancel);
     }
 
     async Task UndoAsync()

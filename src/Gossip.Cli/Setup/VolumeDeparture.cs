@@ -1,6 +1,6 @@
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
-using Gossip.Cli.Storage;
+using Gossip.Kubernetes.Draining;
 
 namespace Gossip.Cli.Setup;
 
@@ -17,7 +17,7 @@ enum VolumeChoice
 /// <param name="timeout">Zero for none. It does not limit copying, which takes as long as the volumes are large.</param>
 sealed class VolumeDeparture(NodeClient client, string node, VolumeChoice choice, TimeSpan timeout)
 {
-    readonly VolumeDrain drain = new(client, node);
+    IReadOnlyList<DrainedVolume> volumes = [];
 
     public VolumeChoice Choice => choice;
 
@@ -29,7 +29,7 @@ sealed class VolumeDeparture(NodeClient client, string node, VolumeChoice choice
 
     static bool IsUnattended => Console.IsInputRedirected || Console.IsErrorRedirected;
 
-    /// <exception cref="CliFailure">A pod would stop without the user's consent.</exception>
+    /// <exception cref="ActionFailure">A pod would stop without the user's consent.</exception>
     public async Task RunAsync(bool hasOthers, CancellationToken cancel)
     {
         await MoveOwnAsync(hasOthers, cancel);
@@ -39,69 +39,59 @@ sealed class VolumeDeparture(NodeClient client, string node, VolumeChoice choice
     /// <summary>The node keeps its replicas current until others are.</summary>
     async Task ReplaceReplicasAsync(CancellationToken cancel)
     {
-        var all = await VolumeDrain.ListAsync(client, null, isRequired: false, cancel);
+        var all = await ClaimInfo.ListAsync(client.Api, null, isRequired: false, cancel);
 
         // The list may not show yet that the node has become the replica of what it handed over.
-        if (!all.Any(volume => volume.Replica == node) && !drain.Volumes.Any(volume => volume.State == "moved")) return;
-        await NodeDrain.CordonAsync(client, node, on: true, cancel, warns: false);
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        if (timeout > TimeSpan.Zero && choice != VolumeChoice.Move) limit.CancelAfter(timeout);
-        var replicas = new ReplicaDrain(client, node);
-        try
-        {
-            await replicas.WaitAsync(isOnlyOwn: true, replica => Output.Detail(replica.ToString()), limit.Token);
-        }
-        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
-        {
-            throw new CliFailure($"{node} still has replicas after {timeout.TotalSeconds:0} s. They are being copied: run this again");
-        }
-        foreach (var replica in replicas.Replicas.Where(replica => replica.State == "stays"))
+        if (!all.Any(volume => volume.Replica == node) && !volumes.Any(volume => volume.State == "moved")) return;
+        var end = await DrainAsync(DrainPart.Replicas, cancel);
+        end.CheckDrained();
+        foreach (var replica in end.Replicas.Where(replica => replica.State == "stays"))
             Output.Note($"warning: without {node}, the volume {replica.Namespace}/{replica.Name} has only one copy");
     }
 
     async Task MoveOwnAsync(bool hasOthers, CancellationToken cancel)
     {
-        var found = await drain.ListAsync(isRequired: choice == VolumeChoice.Move, cancel);
+        var found = await ClaimInfo.ListAsync(client.Api, node, isRequired: choice == VolumeChoice.Move, cancel);
         if (found.Length == 0) return;
-        var local = found.Where(volume => !volume.IsReplicated || !hasOthers)
+        var local = found.Where(volume => !volume.Replicated || !hasOthers)
             .Select(one => new DrainedVolume(one.Namespace, one.Name, "stays", node, one.Pods, hasOthers ? one.MoveAdvice : ""));
-        var canMove = hasOthers && !found.Any(volume => volume.IsNodePath);
+        var canMove = hasOthers && !found.Any(volume => volume.NodePath);
         // A script that says --delete-data has answered already, and so has one that removes the last node.
         if (!IsUnattended || !DeletesData && hasOthers) await DecideAsync(local, canMove, cancel);
         if (!hasOthers && choice != VolumeChoice.Move) return;
         if (!hasOthers) throw new CliFailure($"there is no other node to take the volumes of {node}: join one, or use --keep-volumes");
-        if (choice == VolumeChoice.Move && !LeavesAnyway) drain.CheckMovable(found);
-        await NodeDrain.CordonAsync(client, node, on: true, cancel, warns: false);
-        var paths = found.Where(volume => volume.IsNodePath).Select(volume => (volume.Namespace, volume.Name)).ToList();
+        if (choice == VolumeChoice.Move && !LeavesAnyway) VolumeDrain.CheckMovable(node, found);
+        var paths = found.Where(volume => volume.NodePath).Select(volume => (volume.Namespace, volume.Name)).ToList();
         await MoveAsync(paths, cancel);
         if (choice != VolumeChoice.Ask) return;
         // A replicated volume may have failed to move.
-        var failed = drain.Volumes.Where(volume => volume.Why.Length > 0 && !paths.Contains((volume.Namespace, volume.Name)));
+        var failed = volumes.Where(volume => volume.Why.Length > 0 && !paths.Contains((volume.Namespace, volume.Name)));
         await DecideAsync(failed, canMove, cancel);
         if (choice == VolumeChoice.Move) await MoveAsync(paths, cancel);
     }
 
     async Task MoveAsync(List<(string Namespace, string Name)> paths, CancellationToken cancel)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        if (timeout > TimeSpan.Zero && choice != VolumeChoice.Move) limit.CancelAfter(timeout);
-        try
-        {
-            var found = await drain.ListAsync(isRequired: false, cancel);
-            await drain.RunAsync(found, choice == VolumeChoice.Move, isQuiet: false, limit.Token);
-        }
-        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
-        {
-            throw new CliFailure($"{node} still has replicated volumes after {timeout.TotalSeconds:0} s: see 'gossip volume list'");
-        }
-        foreach (var volume in drain.Volumes.Where(volume => volume.State != "failed"))
+        var end = await DrainAsync(DrainPart.Volumes, cancel);
+        volumes = end.Volumes;
+        foreach (var volume in volumes.Where(volume => volume.State != "failed"))
         {
             // The files at a path of the node are outside its data directory.
             var isNodePath = paths.Contains((volume.Namespace, volume.Name));
             var isDeleted = DeletesData && volume.State == "stays" && !isNodePath;
             Output.Detail((isDeleted ? volume with { State = "deleted" } : volume).ToString());
         }
-        drain.CheckMoved();
+        end.CheckDrained();
+    }
+
+    Task<DrainStatus> DrainAsync(DrainPart part, CancellationToken cancel)
+    {
+        var moves = choice == VolumeChoice.Move;
+
+        // The user is asked about a volume that stays, so one with a single copy is no error here.
+        var options = new DrainOptions(
+            MovesVolumes: moves, AllowsDegraded: true, TimeoutSeconds: moves ? 0 : timeout.TotalSeconds, Part: part);
+        return new DrainPrinter(new DrainClient(client, node, options)) { IsPartOfCommand = true }.RunAsync(cancel);
     }
 
     async Task DecideAsync(IEnumerable<DrainedVolume> staying, bool canMove, CancellationToken cancel)

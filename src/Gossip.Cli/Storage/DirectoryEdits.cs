@@ -3,6 +3,7 @@ using Gossip.Cli.Client;
 using Gossip.Cli.Display;
 using Gossip.Formats;
 using Gossip.Formats.Compose.Lookup;
+using Gossip.Kubernetes.Draining;
 using Gossip.Volumes.Peers;
 
 namespace Gossip.Cli.Storage;
@@ -54,7 +55,7 @@ static class DirectoryEdits
             if (!json) Output.Note($"copying {files.Name}");
             await MarkAsync(node, project.Namespace, files.Claim, files.Path, cancel);
             if (edit.Removed.Length > 0) await RemoveAsync(patient, project.Namespace, edit, cancel);
-            var claim = VolumeInfo.PathOf(project.Namespace, files.Claim);
+            var claim = ClaimInfo.PathOf(project.Namespace, files.Claim);
             await new VolumeCopy(patient, claim, files.Path, $"{files.Source}/.", _ => { }).UploadAsync(null, cancel);
             await MarkAsync(node, project.Namespace, files.Claim, null, cancel);
         }
@@ -87,5 +88,5 @@ static class DirectoryEdits
     }
 
     static string PathOf(string @namespace, string claim, string path) =>
-        $"{VolumeInfo.PathOf(@namespace, claim)}/files?path={Uri.EscapeDataString(path)}";
+        $"{ClaimInfo.PathOf(@namespace, claim)}/files?path={Uri.EscapeDataString(path)}";
 }

@@ -3,6 +3,7 @@ using System.Net;
 using System.Text.Json.Nodes;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
+using Gossip.Kubernetes.Draining;
 using Gossip.Node.Streams;
 using Gossip.Volumes.Files;
 using Gossip.Volumes.Peers;
@@ -11,7 +12,7 @@ using Libc = Gossip.Images.Layers.Libc;
 namespace Gossip.Cli.Storage;
 
 /// <summary>Copies between this machine and a volume. The local path <c>-</c> is a tar archive on standard input or output.</summary>
-/// <param name="claim">See <see cref="VolumeInfo.PathOf"/>.</param>
+/// <param name="claim">See <see cref="ClaimInfo.PathOf"/>.</param>
 /// <param name="progress">Takes the bytes so far.</param>
 sealed class VolumeCopy(NodeClient client, string claim, string path, string local, Action<long> progress)
 {

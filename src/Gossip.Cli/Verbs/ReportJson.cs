@@ -6,9 +6,10 @@ using Gossip.Cli.Demo;
 using Gossip.Cli.Doctor;
 using Gossip.Cli.Services;
 using Gossip.Cli.Setup;
-using Gossip.Cli.Storage;
 using Gossip.Core.Moves;
 using Gossip.Formats.Score;
+using Gossip.Kubernetes.Draining;
+using Gossip.Node.Draining;
 
 namespace Gossip.Cli.Verbs;
 

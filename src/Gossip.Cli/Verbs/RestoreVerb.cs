@@ -5,6 +5,7 @@ using Gossip.Cli.Backups;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
 using Gossip.Kubernetes.Dashboard.Hosts;
+using Gossip.Node.Draining;
 using Gossip.Volumes.Backups;
 
 namespace Gossip.Cli.Verbs;
@@ -268,7 +269,7 @@ sealed class RestoreVerb
         if (hostApps is not null) Output.Line($"{BackupVerb.Describe(hostApps.Restored)} {(isDry ? "can be restored" : "restored")}.");
         if (hostApps?.Kept > 0)
             Output.Line($"The cluster keeps its own state for {hostApps.Kept} of the singletons, shards and instances.");
-        if (hostApps?.KeptNames is [_, ..] names) Output.Line($"Kept: {GroupExplanation.Names(names)}");
+        if (hostApps?.KeptNames is [_, ..] names) Output.Line($"Kept: {GroupTexts.Names(names)}");
         if (isDry) Output.Line($"{objects} objects can be restored. Nothing was changed.");
     }
 }

@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Gossip.Cli.Client;
 using Gossip.Cli.Display;
+using Gossip.Kubernetes.Draining;
 
 namespace Gossip.Cli.Verbs;
 
@@ -15,6 +15,7 @@ static class UncordonVerb
             Make a node schedulable again.
 
             Undoes 'gossip drain' or 'kubectl cordon'. Pods that were moved do not move back.
+            A drain that still runs is stopped.
 
             Examples:
               gossip uncordon node-3
@@ -22,7 +23,7 @@ static class UncordonVerb
         command.SetAction(async (parsed, cancel) =>
         {
             using var client = server.Connect(parsed);
-            await NodeDrain.CordonAsync(client, parsed.GetValue(node)!, on: false, cancel);
+            await client.PatchAsync(Drain.PathOfNode(parsed.GetValue(node)!), Drain.CordonPatch(isOn: false), cancel);
             Output.Line($"node/{parsed.GetValue(node)} uncordoned");
             return 0;
         });

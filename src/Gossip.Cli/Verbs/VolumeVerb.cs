@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
 using Gossip.Cli.Storage;
+using Gossip.Kubernetes.Draining;
 using Gossip.Kubernetes.Kinds.Showing;
 
 namespace Gossip.Cli.Verbs;
@@ -83,12 +84,12 @@ static class VolumeVerb
                 {
                     if (clock.Elapsed < ProgressGap) return;
                     clock.Restart();
-                    show($"copying: {VolumeInfo.Size(bytes)}");
+                    show($"copying: {VolumeMove.Size(bytes)}");
                 });
                 return isOut ? copy.DownloadAsync(cancel) : copy.UploadAsync(parsed.GetValue(node), cancel);
             }, isJson);
             foreach (var skipped in result.Texts("skipped")) Output.Note($"warning: {skipped} is a device or pipe: skipped");
-            var (files, size) = ((long)result["files"]!, VolumeInfo.Size((long)result["bytes"]!));
+            var (files, size) = ((long)result["files"]!, VolumeMove.Size((long)result["bytes"]!));
             if (isJson) Print(result);
             else if (to != VolumeCopy.Standard) Output.Line($"{files} {(files == 1 ? "file" : "files")} ({size}) copied to {to}");
             return 0;
@@ -118,9 +119,8 @@ static class VolumeVerb
             if (target.Length == 0) throw new CliFailure("NODE is empty: name one of 'gossip members'", 2);
             using var client = server.Connect(parsed, Timeout.InfiniteTimeSpan);
             var path = await VolumeInfo.FindAsync(client, name, parsed.GetValue(ns), cancel);
-            if (!parsed.GetValue(deleteFiles)) await EmptyDirCheck.BeforeMoveAsync(client, path, target, cancel);
+            if (!parsed.GetValue(deleteFiles)) await EmptyDirCheck.BeforeMoveAsync(client.Api, path, target, cancel);
             var results = await VolumeMover.MoveAsync(client, path, $"node={Uri.EscapeDataString(target)}", parsed.GetValue(json), cancel);
-            VolumeMover.Warn(results);
             if (parsed.GetValue(json)) Print(results);
             else if (results.Count == 0) Output.Line($"volume/{name} is already on {target}");
             else
@@ -161,8 +161,8 @@ static class VolumeVerb
             var json = volume.Json;
             table.Add(
                 volume.Namespace, volume.Name, StatusOf(json),
-                (long?)json["size"] is > 0 and var size ? VolumeInfo.Size(size) : "-",
-                (long?)json["used"] is { } used ? VolumeInfo.Size(used) : "-",
+                (long?)json["size"] is > 0 and var size ? VolumeMove.Size(size) : "-",
+                (long?)json["used"] is { } used ? VolumeMove.Size(used) : "-",
                 (string?)json["node"] ?? "-", (string?)json["replica"] ?? "-",
                 volume.Pods.Length > 0 ? string.Join(",", volume.Pods) : "-",
                 json["lastBackup"] is { } time ? $"{Ages.Since(time, DateTimeOffset.UtcNow)} ago" : "never",

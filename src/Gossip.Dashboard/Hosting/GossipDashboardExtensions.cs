@@ -8,6 +8,7 @@ using Microsoft.AspNetCore.OutputCaching;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.WebSockets;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 
@@ -37,6 +38,7 @@ public static class GossipDashboardExtensions
         var node = services.GetService<GossipNode>() ?? throw new InvalidOperationException(
             "MapGossipDashboard needs a node. Call builder.Services.AddGossip(...) before building the app.");
         var gateway = new HostGateway(node, isReadOnly, services);
+        services.GetRequiredService<IHostApplicationLifetime>().ApplicationStarted.Register(() => _ = gateway.ServePeersAsync());
         // The app need not call UseWebSockets for the terminal.
         var sockets = new WebSocketMiddleware(HandleAsync, Options.Create(ConsoleSocket.Options), NullLoggerFactory.Instance);
         return endpoints.Map($"{path.TrimEnd('/')}/{{**{Rest}}}", sockets.Invoke)

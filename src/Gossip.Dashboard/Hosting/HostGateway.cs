@@ -26,6 +26,16 @@ sealed class HostGateway(GossipNode node, Func<HttpContext, bool>? isReadOnly, I
     /// <summary>A proxy on the same machine can make any visitor look local, so only Development trusts that.</summary>
     bool AdmitsLocal => services.GetRequiredService<IHostEnvironment>().IsDevelopment();
 
+    /// <summary>Lets this host run its own drain, whichever host's page begins it. The API of <c>AddGossipApi</c> comes first.</summary>
+    public async Task ServePeersAsync()
+    {
+        var stopping = services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
+        var started = node.StartedAsync(stopping).AsTask();
+        await started.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (started.IsCompletedSuccessfully && node.Current is { } running)
+            running.Pods.Api ??= (input, output, cancel) => api.Value.Relay.ServeAsync(input, output, cancel);
+    }
+
     protected override async Task<ApiAnswer?> AnswerAsync(HttpContext context, string path, string sessionToken)
     {
         var mount = MountOf(context.Request, path);

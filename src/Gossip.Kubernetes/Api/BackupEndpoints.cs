@@ -12,6 +12,7 @@ using Gossip.Kubernetes.Dashboard.Rows;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Kubernetes.Security.Access;
 using Gossip.Node.Backup;
+using Gossip.Node.Draining;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
@@ -74,7 +75,7 @@ sealed class BackupEndpoints(ClusterAccess node, Authorizer authorizer)
     {
         var hasHostApps = hasState || !found.Groups.IsEmpty || !found.Schedules.IsEmpty;
         if (found.Silent.IsEmpty || hasHostApps) return found;
-        leftOut.Add($"any queues on {GroupExplanation.Names(found.Silent)}, which did not respond");
+        leftOut.Add($"any queues on {GroupTexts.Names(found.Silent)}, which did not respond");
         return found with { Silent = [] };
     }
 

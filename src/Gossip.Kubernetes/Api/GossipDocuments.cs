@@ -104,12 +104,19 @@ static class GossipDocuments
             ["isPinned"] = pod.IsPinned,
             ["hasEmptyDir"] = pod.Template.Volumes.Any(volume => volume is EmptyDirVolume),
             ["hasReplacement"] = pod.Admissions.Any(run => run.IsReplacing(held) && !run.Status.HasEnded),
+            ["nextNode"] = NextNodeOf(pod, held, view),
             ["mustNotRepeat"] = pod.MustNotRepeat,
             ["phase"] = held.Status.Phase.ToString(),
             ["ready"] = held.Status.Ready,
             ["leaves"] = other?.IsTerminating ?? (pod.Deleting || pod.Standing?.Uid != held.Uid),
             ["needs"] = new JsonArray([.. needs.Select(owner => (JsonNode)owner.ToString())]),
         };
+
+    static string NextNodeOf(PodView pod, Admission held, ClusterView view)
+    {
+        var next = pod.Admissions.LastOrDefault(run => run.Run.Epoch > held.Run.Epoch && run.Node != held.Node && !run.Status.HasEnded);
+        return view.Nodes.FirstOrDefault(node => node.Member.Id == next?.Node)?.Member.Name ?? "";
+    }
 
     /// <summary>The workloads and bare pods that a replacement of this pod would wait for.</summary>
     static IEnumerable<ObjectName> DependenciesOf(PodView pod, ClusterView view)

@@ -6,6 +6,7 @@ using Gossip.Kubernetes.Aggregation;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Api.Pods;
 using Gossip.Kubernetes.Dashboard;
+using Gossip.Kubernetes.Draining;
 using Gossip.Kubernetes.Metrics;
 using Gossip.Kubernetes.Security;
 using Gossip.Kubernetes.Security.Access;
@@ -70,7 +71,7 @@ sealed class KubernetesApi
             PodSecurity = podSecurity,
             Credentials = (security ?? keys) is { } known ? () => known.Now : null,
         };
-        cluster.Relay = new ReadRelay(cluster, RouteAsync);
+        cluster.Relay = Relay = new ReadRelay(cluster, RouteAsync);
         authorizer = cluster.Authorizer;
         admission = cluster.Admission;
         aggregator = new Aggregator(cluster);
@@ -82,7 +83,7 @@ sealed class KubernetesApi
         };
         Histories = cluster.Histories;
         Adapters = new MetricsClient(cluster, aggregator);
-        dashboard = new DashboardEndpoints(cluster, authorizer);
+        dashboard = new DashboardEndpoints(cluster, authorizer, new NodeDrains(cluster, RouteAsync));
         route = new(() => Routes.Build(routes =>
         {
             new ServerEndpoints(cluster, aggregator).Map(routes);
@@ -103,6 +104,9 @@ sealed class KubernetesApi
 
     /// <summary>Sees each request first, and returns null to let it pass.</summary>
     public Func<HttpRequest, ApiAnswer?>? Filter { get; init; }
+
+    /// <summary>Serves the requests that other nodes pass on to this one.</summary>
+    internal ReadRelay Relay { get; }
 
     internal Histories Histories { get; }
 

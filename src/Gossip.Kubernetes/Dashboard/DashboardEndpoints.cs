@@ -4,14 +4,15 @@ using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Dashboard.Details;
 using Gossip.Kubernetes.Dashboard.Hosts;
 using Gossip.Kubernetes.Dashboard.Streaming;
+using Gossip.Kubernetes.Draining;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Security.Access;
 using Microsoft.AspNetCore.Http;
 
 namespace Gossip.Kubernetes.Dashboard;
 
-/// <summary>The paths under <c>/gossip/v1/dashboard/</c>. Without a request in progress it has no timer, and keeps no data.</summary>
-sealed class DashboardEndpoints(ClusterAccess node, Authorizer authorizer)
+/// <summary>The paths under <c>/gossip/v1/dashboard/</c>. Only a drain goes on after its request has ended.</summary>
+sealed class DashboardEndpoints(ClusterAccess node, Authorizer authorizer, NodeDrains drains)
 {
     readonly UsageSampler usage = new(node);
     readonly HostPage hosts = new(node);
@@ -33,6 +34,7 @@ sealed class DashboardEndpoints(ClusterAccess node, Authorizer authorizer)
             case DashboardPage.Stream:
                 await new SummaryStream(context, node, authorizer, visitor, usage).RunAsync();
                 return null;
+            case DashboardPage.Drain: return await new DrainEndpoint(context, node, drains, visitor, route).RespondAsync();
             case DashboardPage.Host: return new ApiAnswer(200, await hosts.ShowAsync(visitor, context.RequestAborted));
             case DashboardPage.Group when route.Subject.Kind == InstancePages.Resource:
                 return await InstancePages.ExplainAsync(node, name, context.Request.Query["key"].ToString(), context.RequestAborted);

@@ -9,7 +9,7 @@ enum DashboardPage : byte
 {
     Stream, Pod, PodUsage, Workload, Node, NodeUsage, Service, Host, Group, NodeGroups, ChangeJob, Schedule,
     ChangeSchedule, Queue, PauseQueue, Jobs, Job, JobSchedules, JobSchedule, ChangeJobSchedule, Servers, Namespaces, ChangeFailed,
-    AllJobs, RunJobAgain,
+    AllJobs, RunJobAgain, Drain,
 }
 
 /// <summary>
@@ -41,6 +41,9 @@ sealed record DashboardRoute(DashboardPage Page, Permission Permission, ObjectNa
         ("GET", ["pods", var ns, var name, "usage"]) => OfUsage(DashboardPage.PodUsage, PodKind.Instance, ns, name),
         ("GET", ["nodes", var name, "usage"]) => OfUsage(DashboardPage.NodeUsage, NodeKind.Instance, "", name),
         ("GET", ["nodes", var name, "groups"]) => OfObject(DashboardPage.NodeGroups, NodeKind.Instance, "", name),
+        ("GET", ["nodes", var name, "drain"]) => OfDrain(name, DrainEndpoint.Show) with { Permission = DrainEndpoint.ToFollow },
+        ("POST", ["nodes", var name, "drain"]) => OfDrain(name, DrainEndpoint.Start),
+        ("POST", ["nodes", var name, "drain", "stop"]) => OfDrain(name, DrainEndpoint.Stop),
         ("GET", ["groups", ("singletons" or "shards" or "queues" or "instances") and var resource, var name]) =>
             new(DashboardPage.Group, Visitor.OnHosts("list", resource), new ObjectName(resource, "", name)),
         ("GET", ["workloads", var kind, var ns, var name]) when WorkloadKindOf(kind) is { } served =>
@@ -80,6 +83,9 @@ sealed record DashboardRoute(DashboardPage Page, Permission Permission, ObjectNa
 
     static DashboardRoute OfObject(DashboardPage page, ServedKind kind, string ns, string name) =>
         new(page, Visitor.On("get", kind, ns, name), kind.Name(ns, name));
+
+    static DashboardRoute OfDrain(string node, string action) =>
+        new(DashboardPage.Drain, Visitor.On("patch", NodeKind.Instance, name: node), NodeKind.Instance.Name("", node), action);
 
     static DashboardRoute OfUsage(DashboardPage page, ServedKind kind, string ns, string name) =>
         new(page, new Permission("get", "metrics.k8s.io", kind.Plural, ns, name), kind.Name(ns, name));

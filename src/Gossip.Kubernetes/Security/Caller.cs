@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json.Nodes;
+using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Kubernetes.Security;
 
@@ -33,6 +34,15 @@ sealed record Caller(string Name, ImmutableArray<string> Groups)
         foreach (var (key, value) in Extra) (info["extra"] ??= new JsonObject())[key] = new JsonArray(value);
         return info;
     }
+
+    /// <summary>The reverse of <see cref="ToUserInfo"/>, for a user whom another node has authenticated.</summary>
+    public static Caller FromUserInfo(JsonNode? info) =>
+        new(info.Below("username").AsText(), [.. (info.Below("groups") as JsonArray ?? []).Select(group => group.AsText())])
+        {
+            Uid = info.Below("uid").AsText(),
+            Extra = (info.Below("extra") as JsonObject ?? [])
+                .ToImmutableDictionary(extra => extra.Key, extra => ((extra.Value as JsonArray)?.FirstOrDefault()).AsText()),
+        };
 
     public bool IsAnonymous => ReferenceEquals(this, Anonymous);
 

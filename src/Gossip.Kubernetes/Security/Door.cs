@@ -35,6 +35,7 @@ sealed class Door(RequestGuard guard, Identities? identities, Authorizer authori
     public async ValueTask<ApiAnswer?> AnswerAsync(HttpContext context)
     {
         if (context.Features.Get<HostedCaller>() is { } hosted) return Enter(context, hosted.Caller);
+        if (context.Features.Get<DelegatedCaller>() is { } delegated) return await EnterForAsync(context, delegated.Caller);
         var hasRoom = connections.TryBegin(context);
         var takesAnyType = context.Features.Get<ModuleRequest>() is not null;
         var refused = guard.Refuse(context, takesAnyType);
@@ -65,6 +66,13 @@ sealed class Door(RequestGuard guard, Identities? identities, Authorizer authori
         Enter(context, caller);
         return await ShareAsync(context, caller)
             ?? (AccessReviews.IsOne(request) ? await AccessReviews.AnswerAsync(context, caller, table, Tokens) : null);
+    }
+
+    async ValueTask<ApiAnswer?> EnterForAsync(HttpContext context, Caller caller)
+    {
+        audit?.Follow(context, caller);
+        var refused = caller.IsMaster ? null : Refuse(context.Request, caller, await authorizer.LookAsync(context.RequestAborted));
+        return refused ?? Enter(context, caller);
     }
 
     async ValueTask<bool> IsAuthenticatedAsync(HttpContext context)

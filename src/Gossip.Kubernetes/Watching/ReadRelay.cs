@@ -2,7 +2,6 @@ using Gossip.Core.Membership;
 using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Manifests;
-using Gossip.Kubernetes.Security;
 using Microsoft.AspNetCore.Http;
 
 namespace Gossip.Kubernetes.Watching;
@@ -22,14 +21,18 @@ sealed class ReadRelay(ClusterAccess node, RequestDelegate serve)
 
     int served;
 
+    /// <summary>A host app may have a second API for its dashboard, and only one gets the requests of other nodes.</summary>
+    public bool ServesPeers => node.Pods.Api?.Target == this;
+
+    /// <summary>Called once the node has started.</summary>
+    public void ServePeers() => node.Pods.Api = ServeAsync;
+
     /// <summary>True if another node has answered the request, and the response is over.</summary>
     /// <param name="life">Of this node's history of the kind.</param>
     /// <exception cref="RequestRejected">The request was relayed here, and its version is not from here either.</exception>
     public async Task<bool> TryRelayAsync(ApiCall call, KindLife life)
     {
         if (!node.HasPodAccess) return false;
-        // A host app's dashboard has an API of its own, which clients do not use.
-        if (call.Context.Features.Get<HostedCaller>() is null) node.Pods.Api ??= ServeAsync;
         var version = call.Query["continue"].ToString() is { Length: > 0 } token ? token.Split('-')[0] : $"{call.Query["resourceVersion"]}";
         if (!life.TryRead(version, out var number) || number is not null) return false;
         if (call.Context.Features.Get<RelayedRequest>() is not null)
@@ -83,7 +86,7 @@ sealed class ReadRelay(ClusterAccess node, RequestDelegate serve)
     }
 
     /// <summary>Beyond the limit it sends nothing, and the other node has its client list again.</summary>
-    async Task ServeAsync(Stream input, Stream output, CancellationToken ct)
+    public async Task ServeAsync(Stream input, Stream output, CancellationToken ct)
     {
         try
         {

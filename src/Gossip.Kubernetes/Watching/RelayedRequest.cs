@@ -1,5 +1,7 @@
 using System.Buffers.Binary;
+using System.Text;
 using System.Text.Json.Nodes;
+using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Kubernetes.Security;
 using Gossip.Node.Streams;
@@ -9,7 +11,7 @@ using Microsoft.AspNetCore.Http.Features;
 namespace Gossip.Kubernetes.Watching;
 
 /// <summary>
-/// A GET that another node has authenticated and authorized. On the stream between the nodes, the request and the head of the response are
+/// A request that another node has authenticated and authorized. On the stream between the nodes, it and the head of the response are
 /// each a length and a JSON object. The response's body follows to the end of the stream.
 /// </summary>
 sealed record RelayedRequest(string Path, string Query, string Accept, Caller Caller)
@@ -17,36 +19,51 @@ sealed record RelayedRequest(string Path, string Query, string Accept, Caller Ca
     /// <summary>Kestrel takes 8 kB of request line and 32 kB of headers.</summary>
     const int MaxHeadBytes = 256 << 10;
 
+    public string Method { get; init; } = HttpMethods.Get;
+
+    /// <summary>JSON, and small enough for the head.</summary>
+    public string Body { get; init; } = "";
+
     public static RelayedRequest Of(HttpContext context) => new(
         context.Request.Path.Value!, context.Request.QueryString.Value ?? "", context.Request.Headers.Accept.ToString(),
-        context.Features.GetRequiredFeature<Caller>());
+        context.Features.GetRequiredFeature<Caller>())
+    {
+        Method = context.Request.Method,
+    };
 
     public Task WriteAsync(Stream to, CancellationToken ct) => WriteHeadAsync(to, new JsonObject
     {
         ["path"] = Path,
         ["query"] = Query,
         ["accept"] = Accept,
+        ["method"] = Method,
+        ["body"] = Body,
         ["user"] = Caller.ToUserInfo(),
     }, ct);
 
     public static async Task<RelayedRequest> ReadAsync(Stream from, CancellationToken ct)
     {
         var head = await ReadHeadAsync(from, ct);
-        var groups = (head.Below("user", "groups") as JsonArray ?? []).Select(group => group.AsText());
-        var caller = new Caller(head.Below("user", "username").AsText(), [.. groups]);
-        return new RelayedRequest(head["path"].AsText(), head["query"].AsText(), head["accept"].AsText(), caller);
+        var caller = Caller.FromUserInfo(head["user"]);
+        return new RelayedRequest(head["path"].AsText(), head["query"].AsText(), head["accept"].AsText(), caller)
+        {
+            Method = head["method"].AsText() == HttpMethods.Post ? HttpMethods.Post : HttpMethods.Get,
+            Body = head["body"].AsText(),
+        };
     }
 
     /// <summary>A request to this node's API, whose response goes to the stream.</summary>
     public HttpContext ToContext(Stream output, CancellationToken ct)
     {
         var context = new DefaultHttpContext { RequestAborted = ct };
-        context.Request.Method = HttpMethods.Get;
+        context.Request.Method = Method;
+        context.Request.ContentType = MediaTypes.Json;
+        context.Request.Body = new MemoryStream(Encoding.UTF8.GetBytes(Body));
         context.Request.Path = new PathString(Path);
         context.Request.QueryString = new QueryString(Query);
         context.Request.Headers.Accept = Accept;
         context.Features.Set(this);
-        context.Features.Set(new HostedCaller(Caller, IsReadOnly: true));
+        context.Features.Set(new HostedCaller(Caller, IsReadOnly: Method == HttpMethods.Get));
         context.Features.Set<IHttpResponseBodyFeature>(new StreamResponseBodyFeature(new ResponseBody(context.Response, output)));
         return context;
     }

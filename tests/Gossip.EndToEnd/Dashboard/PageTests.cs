@@ -77,13 +77,19 @@ public sealed class PageTests(DashboardCluster cluster) : BrowserTest(cluster)
     }
 
     [Fact]
-    public async Task A_drain_waits_for_a_disruption_budget_and_says_so()
+    public async Task A_drain_keeps_a_pod_that_has_no_other_node_and_waits_for_a_disruption_budget()
     {
         await OpenAsync("#/nodes/node-1");
         await Tab.SeeAsync("tr:has(.badge.good)", "guarded");
         await Tab.ClickAsync("button", "Drain");
         await Tab.ClickAsync("dialog button", "Drain");
         await Tab.SeeAsync(".heading .badge", "Cordoned");
+        await Tab.SeeAsync(".drain .badge", "Failed");
+        await Tab.SeeAsync(".drain td", "no other node can take it");
+
+        await Tab.ClickAsync("button", "Drain");
+        await Tab.ClickAsync("dialog input[name=stopsFirst]");
+        await Tab.ClickAsync("dialog button", "Drain");
         await Tab.SeeAsync(".drain td", "budget");
 
         await Cluster.PostAsync("workloads/Deployment/default/guarded/scale", new() { ["replicas"] = 0 });

@@ -74,6 +74,7 @@ public sealed class FloatingAddressTests
 
         await AssertNoIngressLeadsToTheApiAsync(b, link);
 
+        await b.OkAsync("kubectl cordon a");
         await a.OkAsync("gossip drain a");
         await LocalCluster.UntilAsync("b alone holds both addresses", async () =>
             (await b.JsonAsync("gossip address --json"))["addresses"]!.AsArray().Count(one => $"{one!["holder"]}" == "b") == 2

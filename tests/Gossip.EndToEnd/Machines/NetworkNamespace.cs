@@ -20,12 +20,7 @@ public sealed partial class NetworkNamespace : IAsyncDisposable
     NetworkNamespace(string name, string address)
     {
         (Name, Address) = (name, address);
-        browser = new Lazy<HttpClient>(() => new HttpClient(new SocketsHttpHandler
-        {
-            ConnectCallback = async (context, cancel) => new NetworkStream(
-                await ConnectAsync(context.DnsEndPoint.Host, context.DnsEndPoint.Port, cancel: cancel), ownsSocket: true),
-            PooledConnectionLifetime = TimeSpan.Zero, // each request is a new connection, which may go to another pod
-        }) { Timeout = TimeSpan.FromSeconds(5) });
+        browser = new Lazy<HttpClient>(() => NewClient(TimeSpan.FromSeconds(5)));
     }
 
     /// <summary>As <c>ip netns</c> knows it.</summary>
@@ -35,6 +30,14 @@ public sealed partial class NetworkNamespace : IAsyncDisposable
 
     /// <summary>A client that is on this machine. Names are not looked up: it wants addresses.</summary>
     public HttpClient Browser => browser.Value;
+
+    /// <summary>As <see cref="Browser"/>, with another timeout. The caller disposes it.</summary>
+    public HttpClient NewClient(TimeSpan timeout) => new(new SocketsHttpHandler
+    {
+        ConnectCallback = async (context, cancel) => new NetworkStream(
+            await ConnectAsync(context.DnsEndPoint.Host, context.DnsEndPoint.Port, cancel: cancel), ownsSocket: true),
+        PooledConnectionLifetime = TimeSpan.Zero, // each request is a new connection, which may go to another pod
+    }) { Timeout = timeout };
 
     public static async Task<NetworkNamespace> CreateAsync(string name, string address)
     {

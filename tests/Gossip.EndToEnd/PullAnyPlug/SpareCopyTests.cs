@@ -15,6 +15,9 @@ public sealed class SpareCopyTests
         var third = shop.Machines.Except([owner, replica]).Single();
         await shop.UseApiAtAsync(owner.Address);
         var mount = await MountOfAsync(owner);
+        var kubectl = $"kubectl --kubeconfig {shop.PathOf("kubeconfig")} --cache-dir {shop.PathOf("kubectl")}";
+        var cordon = await shop.OutsideAsync("sh", "-ec", $"{kubectl} cordon {owner.Name} 2>&1; {kubectl} uncordon {owner.Name}");
+        Assert.DoesNotContain("cannot move", cordon);
 
         await owner.FilterAsync($"ip daddr {third.Address} tcp dport 7400-7499 limit rate over 2 mbytes/second drop");
         var draining = shop.GossipAsync("drain", replica.Name);

@@ -18,6 +18,8 @@ sealed record Asked(string Method, string Path, string Body)
     /// <summary>From the client's certificate.</summary>
     public string? User { get; init; }
 
+    public bool IsForDrain => Path.Contains("/drain?", StringComparison.Ordinal);
+
     public override string ToString() => $"{Method} {Path} {Body}";
 }
 
@@ -40,6 +42,10 @@ sealed class FakeNode : IAsyncDisposable
     public IReadOnlyList<Asked> Asked => [.. asked];
 
     public void Forget() => asked.Clear();
+
+    /// <summary>It runs no drains, as a node of 0.6.0. So the command runs them, and the function gets each of their steps.</summary>
+    public static Task<FakeNode> StartWithoutDrainsAsync(Func<Asked, Answer> answer) =>
+        StartAsync(asked => asked.IsForDrain ? new Answer("{}", 404) : answer(asked));
 
     /// <param name="key">Of the cluster whose certificate it shows; null for plain HTTP.</param>
     public static async Task<FakeNode> StartAsync(Func<Asked, Answer> answer, Keyring? key = null)

@@ -50,6 +50,7 @@ sealed class ServedNode : IAsyncDisposable
         {
             Modules = [new RegistryApi(() => node, TimeProvider.System)],
         };
+        api.Relay.ServePeers();
         return new ServedNode(node, await ApiServer.StartAsync(api));
     }
 

@@ -5,24 +5,25 @@ import { FailingHosts, isAboutFailingHosts } from '../jobs/failing-hosts.js';
 import { PodTable } from '../pod/table.js';
 import { ActionButton } from '../ui/actions.js';
 import { Events } from '../ui/events.js';
-import { useResource, useSignal } from '../ui/hooks.js';
+import { useResource } from '../ui/hooks.js';
 import { html } from '../ui/html.js';
 import { CpuMeter, MemoryMeter } from '../ui/meter.js';
 import { Card, Empty, Facts, Forbidden, Heading, labels, Missing, Notice, Outdated, tags } from '../ui/parts.js';
 import { Badge, isDown, nodeState } from '../ui/status.js';
 import { UsageCharts } from '../ui/usage.js';
 import { DemoButton } from './demo-button.js';
-import { askToDrain, DrainProgress } from './drain-view.js';
-import { drainChanged, drains } from './drain.js';
+import { askToDrain, drainPath, DrainProgress } from './drain-view.js';
 
 const parent = ['Nodes', 'nodes'];
+const DRAIN_POLL = 1_000;
 
 export function NodePage({ id: name }) {
   const path = `nodes/${escapeKey(name)}`;
   const { data: node, error } = useResource(path);
-  useSignal(drainChanged);
+  const { data: last, refresh } = useResource(drainPath(name), DRAIN_POLL);
   if (!node) return html`<${Missing} title=${name} parent=${parent} error=${error} />`;
-  const progress = drains.get(name);
+  const drain = last?.isOutdated ? null : last?.drain;
+  const isDraining = drain?.state === 'Running';
   const pods = podsOn(name);
   const usage = cluster.usage.get(name);
   const [verb, done] = node.cordoned ? ['Uncordon', `${name} takes new pods again.`] : ['Cordon', `${name} takes no new pods.`];
@@ -30,16 +31,16 @@ export function NodePage({ id: name }) {
     <${Heading} title=${name} parent=${parent}
       badges=${html`<${Badge} state=${nodeState(node)} />${node.voter && html`<span class="tag">voter</span>`}`}>
       <${DemoButton} node=${node} />
-      ${node.can.cordon && progress?.state !== 'running' && html`
+      ${node.can.cordon && !isDraining && html`
         <${ActionButton} run=${() => post(`${path}/${verb.toLowerCase()}`)} done=${done}>${verb}<//>`}
-      ${node.can.drain && progress?.state !== 'running' && html`<button onClick=${() => askToDrain(node)}>Drain</button>`}
+      ${node.can.drain && !isDraining && html`<button onClick=${() => askToDrain(node, refresh)}>Drain</button>`}
     <//>
     <${Outdated} error=${error} />
     ${node.conditions.filter(condition => !isAboutFailingHosts(condition)).map(condition => html`<${Notice}>${condition}<//>`)}
     <${FailingHosts} host=${name} />
     <div class="columns">
       <div class="stack">
-        ${progress && (node.cordoned || progress.state === 'failed') && html`<${DrainProgress} name=${name} progress=${progress} />`}
+        ${drain && html`<${DrainProgress} name=${name} drain=${drain} changed=${refresh} mayStop=${node.can.cordon} />`}
         ${!isDown(node) && html`
           <div class="card totals"><${CpuMeter} node=${node} usage=${usage} /><${MemoryMeter} node=${node} usage=${usage} /></div>
           <${UsageCharts} path=${path} />`}

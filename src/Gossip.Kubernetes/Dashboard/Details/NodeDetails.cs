@@ -11,7 +11,7 @@ namespace Gossip.Kubernetes.Dashboard.Details;
 /// <summary>A node's page, with what a drain has to do.</summary>
 static class NodeDetails
 {
-    /// <summary>Those that a drain waits for come first, so it ends only when none is left.</summary>
+    /// <summary>Those that a drain would evict come first.</summary>
     const int MaxPods = 1000;
 
     public static JsonObject? Of(string name, ClusterIndex cluster, Visitor visitor)

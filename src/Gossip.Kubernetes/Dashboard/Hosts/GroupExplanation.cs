@@ -1,24 +1,16 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Groups;
 using Gossip.Kubernetes.Dashboard.Rows;
+using static Gossip.Node.Draining.GroupTexts;
 
 namespace Gossip.Kubernetes.Dashboard.Hosts;
 
 /// <summary>Says where a singleton, shard set or queue is, and why it is not on the other hosts.</summary>
 static class GroupExplanation
 {
-    const int MaxNodesNamed = 5;
-
     /// <summary>As in roles and paths.</summary>
     public static string ResourceOf(GroupKind kind) =>
         kind switch { GroupKind.Singleton => "singletons", GroupKind.Shards => "shards", _ => "queues" };
-
-    /// <summary>As <c>gossip why</c> takes it.</summary>
-    public static string KindOf(GroupKind kind) =>
-        kind switch { GroupKind.Singleton => "singleton", GroupKind.Shards => "shards", _ => "queue" };
-
-    public static string Names(IReadOnlyCollection<string> names) => string.Join(", ", names.Take(MaxNodesNamed))
-        + (names.Count > MaxNodesNamed ? $" and {names.Count - MaxNodesNamed} more" : "");
 
     /// <param name="maxHosts">Those that own or store something come first.</param>
     public static JsonObject Of(GroupInfo group, int maxHosts = int.MaxValue) => new()
@@ -38,19 +30,6 @@ static class GroupExplanation
         })),
         ["remarks"] = Json.Texts(Remarks(group, maxHosts)),
     };
-
-    /// <summary>Empty if the host has no part of it.</summary>
-    public static string Has(GroupInfo group, HostPlacement host)
-    {
-        var data = group.Kind == GroupKind.Queue ? "items" : "state";
-        if (group.Shards == 1) return host.Owned > 0 ? "owns it" : host.Copies > 0 ? $"has a copy of its {data}" : "";
-        string?[] parts =
-        [
-            host.Owned > 0 ? $"owns {host.Owned} of {group.Shards} shards" : null,
-            host.Copies > 0 ? $"stores the {data} of {host.Copies} {(host.Copies == 1 ? "shard" : "shards")}" : null,
-        ];
-        return string.Join(", ", parts.OfType<string>());
-    }
 
     static string Headline(GroupInfo group)
     {

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Gossip.Core.Groups;
 using Gossip.Core.Kinds;
@@ -12,7 +13,9 @@ using Gossip.Core.Survey;
 using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Dashboard.Rows;
+using Gossip.Kubernetes.Draining;
 using Gossip.Kubernetes.Kinds.Showing;
+using Gossip.Node.Draining;
 
 namespace Gossip.Kubernetes.Dashboard.Hosts;
 
@@ -71,10 +74,10 @@ sealed class HostPage(ClusterAccess node)
     {
         var found = await SurveyAsync(cancel);
         GroupInfo[] alike = [.. found.Groups.Where(group => GroupExplanation.ResourceOf(group.Kind) == resource)];
-        string[] unknown = found.Silent.IsEmpty ? [] : [$"No response from {GroupExplanation.Names(found.Silent)}."];
+        string[] unknown = found.Silent.IsEmpty ? [] : [$"No response from {GroupTexts.Names(found.Silent)}."];
         if (Array.Find(alike, group => group.Name == name) is not { } named)
         {
-            var known = alike.Length == 0 ? "There are none." : $"There are: {GroupExplanation.Names([.. alike.Select(one => one.Name)])}.";
+            var known = alike.Length == 0 ? "There are none." : $"There are: {GroupTexts.Names([.. alike.Select(one => one.Name)])}.";
             return Statuses.Missing(string.Join(' ', [$"{resource} \"{name}\" not found on any live host.", known, .. unknown]));
         }
         var json = GroupExplanation.Of(named);
@@ -88,13 +91,10 @@ sealed class HostPage(ClusterAccess node)
     {
         if (cluster.Node(NodeId.Of(name)) is not { } host) return null;
         var found = IsVisibleTo(visitor) ? await SurveyAsync(cancel) : HostsSurveyed.None;
-        var seen = found.Groups.Where(group => Sees(GroupExplanation.ResourceOf(group.Kind), visitor));
-        return new JsonObject { ["groups"] = Json.Array(seen.Select(new NodeGroups(host, cluster.View, found).Of).OfType<JsonObject>()) };
+        var groups = new NodeGroups(host, cluster.View, found);
+        var seen = new GroupList(groups.List(kind => Sees(GroupExplanation.ResourceOf(kind), visitor)), groups.IsKnown);
+        return JsonSerializer.SerializeToNode(seen, DrainJson.Default.GroupList)!.AsObject();
     }
-
-    /// <summary>Whether an owner is silent, or still collects its items. One that does not list the queue has none.</summary>
-    public static bool LacksCounts(GroupInfo queue, HostsSurveyed found) => queue.Hosts.Any(host => host.Owned > 0
-        && (!found.Reports.TryGetValue(host.Node, out var report) || report.Queues.Any(one => one.Name == queue.Name && !one.IsOwner)));
 
     static IEnumerable<JsonObject> Placed(GroupKind kind, IEnumerable<JsonObject> rows, HostsSurveyed found)
     {
@@ -136,9 +136,9 @@ sealed class HostPage(ClusterAccess node)
     {
         if (found.WhyNoMajority is { } why) yield return $"Singletons, locks, schedules and exclusive shards cannot proceed: {why}.";
         if (!found.Silent.IsEmpty)
-            yield return $"No response from {GroupExplanation.Names(found.Silent)}: locks and queues there are missing.";
+            yield return $"No response from {GroupTexts.Names(found.Silent)}: locks and queues there are missing.";
         if (found.Reports.Where(report => report.Value.IsCut).Select(report => report.Key).ToArray() is [_, ..] cut)
-            yield return $"Only the first {HostReport.MaxEntries} locks, schedules and queues of {GroupExplanation.Names(cut)} are known.";
+            yield return $"Only the first {HostReport.MaxEntries} locks, schedules and queues of {GroupTexts.Names(cut)} are known.";
         else if (locks > MaxLocks) yield return $"Only {MaxLocks} of {locks} locks are listed.";
     }
 
@@ -225,7 +225,7 @@ sealed class HostPage(ClusterAccess node)
                 ["name"] = parts.Key,
                 ["owners"] = Json.Texts(owners.Select(owner => owner.Node).Union(chosen).Order(StringComparer.Ordinal)),
                 ["paused"] = cluster.Find(QueuePause.NameOf(parts.Key))?[QueuePause.Field] is { } paused && QueuePause.Read(paused),
-                ["partial"] = placed is not null && LacksCounts(placed, found),
+                ["partial"] = placed is not null && NodeGroups.LacksCounts(placed, found),
                 ["waiting"] = Sum(queue => queue.Waiting),
                 ["delayed"] = Sum(queue => queue.Delayed),
                 ["running"] = Sum(queue => queue.Running),

@@ -39,6 +39,7 @@ public interface IGossipHost
 
     /// <summary>
     /// Cordons the host, and waits until the pods of <c>AddPods</c> on it have ended. It stops none that was started or claimed.
+    /// As any drain, it also waits until its running jobs have ended, and other hosts have the singletons, shards and queues that can move.
     /// </summary>
     /// <param name="cancel">Ends the wait. The host stays cordoned.</param>
     Task DrainAsync(CancellationToken cancel = default);

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Gossip.Cli.Client;
+using Gossip.Kubernetes.Draining;
 
 namespace Gossip.Cli.Tests.Client;
 
@@ -58,22 +59,24 @@ public sealed class NodeDrainTests
             {
                 uid = $"uid-{pod}", @namespace = "default", name = pod, leaves = leaving.Contains(pod), stays = pod == Daemon,
                 hasEmptyDir = pod == WithEmptyDir, slotName = pod, ignoresCordon = false, hasReplacement = true,
-                mustNotRepeat = pod == RunsOnce ? true : (bool?)null,
+                mustNotRepeat = pod == RunsOnce,
             }).ToList();
             there.RemoveAll(leaving.Contains);
             return new Answer(JsonSerializer.Serialize(new { state = DeadForLooks-- > 0 ? "Dead" : State, pods = shown }));
         }
     }
 
-    static async Task<(NodeDrain Drain, List<DrainedPod> Seen)> DrainAsync(Cluster cluster, bool isAllowed = false)
+    static async Task<DrainStatus> DrainAsync(Cluster cluster, bool isAllowed = false)
     {
         await using var fake = await FakeNode.StartAsync(cluster.Tell);
         using var client = new NodeClient(fake.Url, Timeout.InfiniteTimeSpan);
-        var drain = new NodeDrain(client, "node-1") { StopsFirst = isAllowed, DeletesFiles = isAllowed };
-        var seen = new List<DrainedPod>();
-        await drain.RunAsync(seen.Add, TestContext.Current.CancellationToken);
-        return (drain, seen);
+        var drain = new Drain(client.Api, "node-1", new DrainOptions(StopsFirst: isAllowed, DeletesFiles: isAllowed));
+        await drain.RunAsync();
+        return drain.Status;
     }
+
+    static string[] LinesOf(DrainStatus drain, string pod) =>
+        [.. drain.Log.SelectMany(line => line.Text.Split($"pod/{pod} -n default ").Skip(1))];
 
     static Answer Refuse(int code, string because) => new(JsonSerializer.Serialize(new { message = because }), code);
 
@@ -89,16 +92,16 @@ public sealed class NodeDrainTests
     public async Task Every_pod_is_evicted_once_and_followed_until_it_is_gone()
     {
         var cluster = new Cluster("a", "b");
-        var (drain, seen) = await DrainAsync(cluster);
+        var drain = await DrainAsync(cluster);
         Assert.Equal(["evict a", "evict b"], cluster.Log[1..].Order(StringComparer.Ordinal));
-        Assert.Equal(["evicting", "leaving", "gone"], seen.Where(pod => pod.Name == "a").Select(pod => pod.State));
+        Assert.Equal(["evicting", "leaving", "gone"], LinesOf(drain, "a"));
         Assert.All(drain.Pods, pod => Assert.Equal("gone", pod.State));
     }
 
     [Fact]
     public async Task A_pod_whose_emptyDir_was_deleted_is_named()
     {
-        var (drain, _) = await DrainAsync(new Cluster("cache", "web") { WithEmptyDir = "cache" }, isAllowed: true);
+        var drain = await DrainAsync(new Cluster("cache", "web") { WithEmptyDir = "cache" }, isAllowed: true);
 
         Assert.Equal(
             ["pod/cache -n default gone: the files of its emptyDir were deleted", "pod/web -n default gone"],
@@ -111,7 +114,7 @@ public sealed class NodeDrainTests
     public async Task Nothing_is_changed_while_an_emptyDir_may_have_files(string files, int code, string line)
     {
         var cluster = new Cluster("cache", "web") { WithEmptyDir = "cache", Files = new Answer(files, code) };
-        await using var fake = await FakeNode.StartAsync(cluster.Tell);
+        await using var fake = await FakeNode.StartWithoutDrainsAsync(cluster.Tell);
 
         var rejected = await VerbRun.RunAsync(fake.Url, "drain", "node-1");
 
@@ -124,7 +127,7 @@ public sealed class NodeDrainTests
     [Fact]
     public async Task An_emptyDir_without_files_needs_no_option()
     {
-        await using var fake = await FakeNode.StartAsync(new Cluster("cache") { WithEmptyDir = "cache" }.Tell);
+        await using var fake = await FakeNode.StartWithoutDrainsAsync(new Cluster("cache") { WithEmptyDir = "cache" }.Tell);
 
         Assert.Equal(0, (await VerbRun.RunAsync(fake.Url, "drain", "node-1")).ExitCode);
     }
@@ -133,11 +136,11 @@ public sealed class NodeDrainTests
     public async Task A_pod_that_must_not_repeat_keeps_running_unless_the_user_lets_it_fail()
     {
         var cluster = new Cluster("migrate", "web") { RunsOnce = "migrate" };
-        var failure = await Assert.ThrowsAsync<CliFailure>(() => DrainAsync(cluster));
+        var failure = Assert.Throws<ActionFailure>((await DrainAsync(cluster)).CheckDrained);
         Assert.Contains("migrate: it must not run a second time", failure.Message, StringComparison.Ordinal);
         Assert.Equal(["evict web"], cluster.Log[1..]);
 
-        var (drain, _) = await DrainAsync(new Cluster("migrate", "web") { RunsOnce = "migrate" }, isAllowed: true);
+        var drain = await DrainAsync(new Cluster("migrate", "web") { RunsOnce = "migrate" }, isAllowed: true);
 
         Assert.Equal(
             ["pod/migrate -n default gone: it starts nowhere else, because it must not run a second time", "pod/web -n default gone"],
@@ -160,17 +163,17 @@ public sealed class NodeDrainTests
     public async Task What_is_forbidden_for_now_is_asked_again_and_says_why_it_waits(int code)
     {
         var cluster = new Cluster("a") { Evict = (_, time) => time == 1 ? Refuse(code, "the budget allows none") : new Answer("{}", 201) };
-        var (_, seen) = await DrainAsync(cluster);
+        var drain = await DrainAsync(cluster);
         Assert.Equal(2, cluster.Log.Count(line => line == "evict a"));
-        Assert.Contains(new DrainedPod("default", "a", "waiting", "the budget allows none"), seen);
-        Assert.Equal("gone", seen[^1].State);
+        Assert.Contains("waiting: the budget allows none", LinesOf(drain, "a"));
+        Assert.Equal("gone", LinesOf(drain, "a")[^1]);
     }
 
     [Fact]
     public async Task One_that_cannot_be_evicted_does_not_hold_up_the_others_and_is_named_at_the_end()
     {
         var cluster = new Cluster("bad", "good") { Evict = (pod, _) => pod == "bad" ? Refuse(422, "never") : new Answer("{}", 201) };
-        var failure = await Assert.ThrowsAsync<CliFailure>(() => DrainAsync(cluster));
+        var failure = Assert.Throws<ActionFailure>((await DrainAsync(cluster)).CheckDrained);
         Assert.Contains("1 pod on node-1 cannot be evicted: bad: never", failure.Message, StringComparison.Ordinal);
         Assert.Equal(["evict bad", "evict good"], cluster.Log[1..].Order(StringComparer.Ordinal)); // a final refusal is not asked again
     }
@@ -182,23 +185,23 @@ public sealed class NodeDrainTests
     public async Task Pods_of_a_dead_node_move_without_anybody_asking(string state)
     {
         var cluster = new Cluster("a") { State = state };
-        var (drain, _) = await DrainAsync(cluster);
+        var drain = await DrainAsync(cluster);
         Assert.DoesNotContain("evict a", cluster.Log);
-        Assert.Equal(1, drain.Unconfirmed);
+        Assert.Contains("its 1 pods may still be running", drain.Error, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task A_node_that_is_called_dead_for_a_moment_is_emptied_all_the_same()
     {
-        var (drain, seen) = await DrainAsync(new Cluster("a") { DeadForLooks = 3 });
-        Assert.Equal(("gone", 0), (seen[^1].State, drain.Unconfirmed));
+        var drain = await DrainAsync(new Cluster("a") { DeadForLooks = 4 });
+        Assert.Equal(("gone", DrainState.Drained), (LinesOf(drain, "a")[^1], drain.State));
     }
 
     [Fact]
     public async Task Giving_up_says_what_is_left_and_where_it_stands()
     {
         var cluster = new Cluster("a") { Evict = (_, _) => Refuse(429, "the budget [allows]\nnone") };
-        await using var fake = await FakeNode.StartAsync(cluster.Tell);
+        await using var fake = await FakeNode.StartWithoutDrainsAsync(cluster.Tell);
         var run = await VerbRun.RunAsync(fake.Url, "drain", "node-1", "--timeout", "1s");
         Assert.Equal(1, run.ExitCode);
         Assert.Contains("gossip: node-1 is cordoned, but still has pods after 1 s:", run.Error, StringComparison.Ordinal);
@@ -209,7 +212,7 @@ public sealed class NodeDrainTests
     [Fact]
     public async Task A_script_is_not_told_that_a_dead_node_with_pods_is_drained()
     {
-        await using var fake = await FakeNode.StartAsync(new Cluster("a") { State = "Dead" }.Tell);
+        await using var fake = await FakeNode.StartWithoutDrainsAsync(new Cluster("a") { State = "Dead" }.Tell);
         var run = await VerbRun.RunAsync(fake.Url, "drain", "node-1", "--json");
         Assert.Equal((1, false), (run.ExitCode, (bool)JsonNode.Parse(run.Output)!["drained"]!));
         Assert.Contains("may still be running", run.Error, StringComparison.Ordinal);

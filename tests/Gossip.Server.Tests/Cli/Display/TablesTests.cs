@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Gossip.Cli.Client;
 using Gossip.Cli.Demo;
 using Gossip.Cli.Verbs;
+using Gossip.Kubernetes.Draining;
 using Spectre.Console.Rendering;
 
 namespace Gossip.Cli.Tests.Display;
@@ -39,7 +40,7 @@ public sealed class TablesTests
     [Theory]
     [MemberData(nameof(Hostile))]
     public void What_is_drained(string hostile, string shown) =>
-        AssertShown(DrainVerb.Table([new DrainedPod(hostile, hostile, hostile, hostile)]).Draw(), shown, times: 4);
+        AssertShown(DrainPrinter.Table([new DrainedPod(hostile, hostile, hostile, hostile)]).Draw(), shown, times: 4);
 
     [Theory]
     [MemberData(nameof(Hostile))]

@@ -1,5 +1,6 @@
 using Gossip.Cli.Client;
 using Gossip.Cli.Setup;
+using Gossip.Kubernetes.Draining;
 
 namespace Gossip.Cli.Tests.Setup;
 
@@ -10,7 +11,7 @@ public sealed class ClusterDepartureTests
     public async Task A_node_that_leaves_replaces_its_pods_before_it_gives_up_its_vote()
     {
         List<string> steps = [];
-        await using var node = await FakeNode.StartAsync(asked =>
+        await using var node = await FakeNode.StartWithoutDrainsAsync(asked =>
         {
             lock (steps)
             {
@@ -29,7 +30,7 @@ public sealed class ClusterDepartureTests
     public async Task Not_even_a_forced_leave_deletes_files_without_the_option()
     {
         List<string> steps = [];
-        await using var node = await FakeNode.StartAsync(asked =>
+        await using var node = await FakeNode.StartWithoutDrainsAsync(asked =>
         {
             lock (steps)
             {
@@ -42,7 +43,7 @@ public sealed class ClusterDepartureTests
         var careful = new ClusterDeparture(client, new ApiCredentials([]), "n1", TimeSpan.Zero);
         var allowed = new ClusterDeparture(client, new ApiCredentials([]), "n1", TimeSpan.Zero) { DeletesFiles = true, StopsFirst = true };
 
-        var failure = await Assert.ThrowsAsync<CliFailure>(() => careful.RunAsync(isForced: true, default));
+        var failure = await Assert.ThrowsAsync<ActionFailure>(() => careful.RunAsync(isForced: true, default));
 
         Assert.Contains("--delete-emptydir-data", failure.Message);
         Assert.Empty(steps);

@@ -1,5 +1,6 @@
 using Gossip.Cli.Client;
 using Gossip.Cli.Setup;
+using Gossip.Kubernetes.Draining;
 
 namespace Gossip.Cli.Tests.Storage;
 
@@ -15,23 +16,23 @@ public sealed class NodePathTests
     [Fact]
     public async Task A_drain_that_is_to_move_volumes_changes_nothing()
     {
-        await using var node = await FakeNode.StartAsync(Respond);
+        await using var node = await FakeNode.StartWithoutDrainsAsync(Respond);
 
         var run = await VerbRun.RunAsync(null, "drain", "a", "--move-volumes", "--delete-emptydir-data", "--server", node.Url);
 
         Assert.Equal(1, run.ExitCode);
         Assert.Contains("then run 'gossip volume move shop/state NODE'", run.Error, StringComparison.Ordinal);
-        Assert.All(node.Asked, asked => Assert.Equal("GET", asked.Method));
+        Assert.All(node.Asked.Where(asked => !asked.IsForDrain), asked => Assert.Equal("GET", asked.Method));
     }
 
     [Theory, InlineData(false), InlineData(true)]
     public async Task A_departure_moves_the_others_only_if_the_node_leaves_anyway(bool leavesAnyway)
     {
-        await using var node = await FakeNode.StartAsync(Respond);
+        await using var node = await FakeNode.StartWithoutDrainsAsync(Respond);
         using var client = new NodeClient(node.Url);
         var departure = new VolumeDeparture(client, "a", VolumeChoice.Move, TimeSpan.Zero) { LeavesAnyway = leavesAnyway };
 
-        await Assert.ThrowsAsync<CliFailure>(() => departure.RunAsync(hasOthers: true, default));
+        await Assert.ThrowsAsync<ActionFailure>(() => departure.RunAsync(hasOthers: true, default));
 
         Assert.Equal(leavesAnyway, node.Asked.Any(asked => asked.Method == "PATCH"));
         Assert.Equal(leavesAnyway, node.Asked.Any(asked => asked.Path.Contains("/data/move?", StringComparison.Ordinal)));

@@ -15,7 +15,7 @@ public sealed class OnlyCopyTests
     [Fact]
     public async Task A_drain_fails_before_it_evicts_a_pod()
     {
-        await using var node = await FakeNode.StartAsync(Respond);
+        await using var node = await FakeNode.StartWithoutDrainsAsync(Respond);
 
         var run = await VerbRun.RunAsync(node.Url, "drain", "a");
 
@@ -28,7 +28,7 @@ public sealed class OnlyCopyTests
     [Theory, InlineData("a", "no current copy"), InlineData("another", "fewer than two current copies")]
     public async Task A_drain_that_allows_degraded_volumes_warns_and_succeeds(string drained, string left)
     {
-        await using var node = await FakeNode.StartAsync(Respond);
+        await using var node = await FakeNode.StartWithoutDrainsAsync(Respond);
 
         var run = await VerbRun.RunAsync(node.Url, "drain", drained, "--allow-degraded", "--json");
 
@@ -41,7 +41,7 @@ public sealed class OnlyCopyTests
     [Fact]
     public async Task A_node_that_is_told_to_keep_its_volumes_may_leave()
     {
-        await using var node = await FakeNode.StartAsync(Respond);
+        await using var node = await FakeNode.StartWithoutDrainsAsync(Respond);
         using var client = new NodeClient(node.Url);
         var departure = new VolumeDeparture(client, "a", VolumeChoice.Keep, TimeSpan.Zero);
 

@@ -1,11 +1,10 @@
-using System.Text.Json.Nodes;
-using Gossip.Cli.Storage;
+using Gossip.Kubernetes.Draining;
 
 namespace Gossip.Cli.Tests.Storage;
 
 public sealed class ReplicaDrainTests
 {
-    readonly ReplicaDrain drain = new(null!, "b");
+    readonly ReplicaDrain drain = new(null!, "b", new DrainLog());
 
     [Fact]
     public void It_waits_for_as_long_as_a_successor_catches_up()
@@ -28,21 +27,12 @@ public sealed class ReplicaDrainTests
         Assert.Equal("waiting", After(1000, status, next: "c"));
         Assert.Equal("degraded", After(100, status));
 
-        Assert.Contains("only one current copy", Assert.Throws<CliFailure>(drain.CheckWhole).Message);
+        Assert.Contains("only one current copy", Assert.Throws<ActionFailure>(drain.CheckWhole).Message);
     }
 
     string After(int polls, string status, string? replica = null, string? next = null)
     {
-        var volume = new VolumeInfo(new JsonObject
-        {
-            ["namespace"] = "shop",
-            ["name"] = "data",
-            ["replicated"] = true,
-            ["node"] = "a",
-            ["status"] = status,
-            ["replica"] = replica,
-            ["nextReplica"] = next,
-        });
+        var volume = new ClaimInfo("shop", "data", status, Replicated: true, Pods: [], Node: "a", replica, next);
         for (var i = 0; i < polls; i++) drain.Observe([volume], isOnlyOwn: false);
         return Assert.Single(drain.Replicas).State;
     }

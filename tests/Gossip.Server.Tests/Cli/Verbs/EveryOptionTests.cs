@@ -92,7 +92,7 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
         new("attach", "--container", ["pod"], "main"),
         new("cp", "--container", ["pod:/file", "{folder}"], "main"),
         new("logs", "--tail", ["pod"], "5"), new("logs", "--since", ["pod"], "5m"),
-        new("drain", "--timeout", ["node"], "soon"), // refused: how long it waits is NodeDrain's own test
+        new("drain", "--timeout", ["node"], "soon"), // refused: how long it waits is in NodeDrainTests
         new("rebalance", "--timeout", [], "soon"), new("rebalance", "--pods", [], "all"), new("rebalance", "--set", [], "all"),
         new("sim", "--nodes", Small, "4"), new("sim", "--pods", Small, "3"), new("sim", "--seeds", Small, "2"),
         new("sim", "--seed", ["--nodes", "3", "--pods", "2", "--seed", "4"], "5"),
@@ -320,13 +320,15 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
         "/gossip/v1/plan" => new("""
             {"faults": [], "warnings": [], "steps": [], "placement": {"workloads": [], "evictions": 0, "fits": true}}
             """),
-        "/gossip/v1/nodes/node/pods" => new("""{"state": "Alive", "pods": []}"""),
         "/gossip/v1/moves" => new("""{"setting": "none", "colocated": [], "overloaded": []}"""),
         "/gossip/v1/moves/plan" => new("""{"moves": [], "obstacle": null}"""),
         var path when path.StartsWith("/gossip/v1/placements", StringComparison.Ordinal) => new("""{"pods": []}"""),
         "/gossip/v1/volumes" => new("""{"volumes": []}"""),
         "/gossip/v1/survival" => new("""{"workloads": [], "warnings": []}"""),
-        "/gossip/v1/dashboard/nodes/node/groups" => new("""{"groups": []}"""),
+        "/gossip/v1/dashboard/nodes/node/drain" => new("""
+            {"drain": {"id": "1", "state": "Drained", "isEvicting": false, "activity": "", "error": "", "details": [], "pods": [],
+              "hostApps": [], "volumes": [], "replicas": [], "log": []}}
+            """),
         "/gossip/v1/backup" => new("\0" + """{"items": 0, "schedules": 0, "states": 0, "leftOut": []}"""),
         "/gossip/v1/network/check" => new("""{"findings": []}"""),
         "/gossip/v1/network" => new("""{"ranges": [], "services": [], "problems": []}"""),

@@ -51,6 +51,7 @@ sealed class RealCluster : IAsyncDisposable
             await node.StartAsync(default);
             var api = new KubernetesApi(node.AskAsync, pods: () => node.Pods, changes: node.ChangesSinceAsync,
                 keys: new ApiSecurity(() => node.Keyring));
+            api.Relay.ServePeers();
             cluster.members.Add((node, await ApiServer.StartAsync(api)));
             // Leases need the voter list, which the first node creates shortly after its start.
             await cluster.UntilAsync("it knows the voters", views => views.All(view => view.Objects.Any(IsVoters)));

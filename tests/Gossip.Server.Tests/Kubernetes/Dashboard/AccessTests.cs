@@ -120,6 +120,39 @@ public sealed class AccessTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_drain_has_only_the_permissions_of_its_user_and_each_step_is_audited()
+    {
+        await admin.CreateAsync("/apis/rbac.authorization.k8s.io/v1/clusterroles", """
+            metadata: {name: cordons}
+            rules: [{apiGroups: [""], resources: [nodes, pods], verbs: [get, list]}, {apiGroups: [""], resources: [nodes], verbs: [patch]}]
+            """);
+        await admin.BindAsync("eve", "cordons");
+        using var eve = Page.Of(server.Url, "eve");
+        Assert.Equal(403, (await viewer.SendAsync("POST", "nodes/n1/drain", "{}")).Code);
+        Assert.Equal(403, (await tenant.SendAsync("GET", "nodes/n1/drain")).Code);
+
+        await eve.PostAsync("nodes/n1/drain");
+
+        var drain = (await viewer.UntilAsync("nodes/n1/drain", shown => shown["drain"].Of("state") != "Running"))["drain"];
+        Assert.Equal("Failed", drain.Of("state"));
+        Assert.Contains("User \"eve\" cannot create resource \"pods/eviction\"", drain.Of("error"), StringComparison.Ordinal);
+        Assert.DoesNotContain(cluster.Asked, request => request is Core.Requests.EvictPod);
+        Assert.Equal(403, (await viewer.SendAsync("POST", "nodes/n1/drain/stop", "{}")).Code);
+        await StopAsync();
+        var lines = File.ReadLines(AuditPath).Select(line => JsonNode.Parse(line).Of("user", "verb", "resource", "code"));
+        Assert.Superset(new HashSet<string> { "eve patch nodes 200", "eve create pods/eviction 403" }, lines.ToHashSet());
+    }
+
+    [Theory]
+    [InlineData("n2", "{}"), InlineData("n1", """{"stopsFirst":"yes"}""")]
+    [InlineData("n1", """{"timeoutSeconds":-1}"""), InlineData("n1", """{"timeoutSeconds":1e9}"""), InlineData("n1", """{"part":9}""")]
+    public async Task A_drain_of_an_unknown_node_or_with_bad_options_does_not_begin(string node, string options)
+    {
+        Assert.Equal(400, (await admin.SendAsync("POST", $"nodes/{node}/drain", options)).Code);
+        Assert.Null((await admin.GetAsync($"nodes/{node}/drain"))["drain"]);
+    }
+
+    [Fact]
     public async Task Actions_are_audited_as_the_requests_of_kubectl()
     {
         await admin.PostAsync($"{Web}/scale", """{"replicas":2}""");

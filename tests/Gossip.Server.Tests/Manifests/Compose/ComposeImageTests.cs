@@ -68,6 +68,13 @@ public class ComposeImageTests
         Assert.Equal(terms, (await cluster.ApplyAsync($"web: {{image: web, {keys}}}")).Template().At(StartCheck));
     }
 
+    [Theory, InlineData("tty: true", "{'rollingUpdate':{'maxUnavailable':0}}"), InlineData("command: [work]", "")]
+    public async Task A_service_that_runs_its_images_server_may_move_start_first(string keys, string strategy)
+    {
+        cluster.Images["web"] = Image('1') with { Ports = ["3000/tcp"] };
+        Assert.Equal(strategy, (await cluster.ApplyAsync($"web: {{image: web, {keys}}}"))["Deployment", "web"].At("spec/strategy"));
+    }
+
     [Fact]
     public async Task Waiting_for_the_health_of_a_service_that_has_no_check_gets_a_warning()
     {
