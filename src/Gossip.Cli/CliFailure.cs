@@ -1,4 +1,4 @@
-using Gossip.Kubernetes.Draining;
+using Gossip.Node.Draining;
 
 namespace Gossip.Cli;
 

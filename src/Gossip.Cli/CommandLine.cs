@@ -4,7 +4,7 @@ using System.CommandLine.Invocation;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
 using Gossip.Cli.Verbs;
-using Gossip.Kubernetes.Draining;
+using Gossip.Node.Draining;
 
 namespace Gossip.Cli;
 

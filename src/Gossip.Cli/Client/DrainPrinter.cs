@@ -1,5 +1,6 @@
 using Gossip.Cli.Display;
 using Gossip.Kubernetes.Draining;
+using Gossip.Node.Draining;
 using Spectre.Console;
 
 namespace Gossip.Cli.Client;

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
 using Gossip.Kubernetes.Draining;
+using Gossip.Node.Draining;
 
 namespace Gossip.Cli.Setup;
 

@@ -1,6 +1,7 @@
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
 using Gossip.Kubernetes.Draining;
+using Gossip.Node.Draining;
 
 namespace Gossip.Cli.Setup;
 

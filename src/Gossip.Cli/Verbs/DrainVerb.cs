@@ -3,6 +3,7 @@ using Gossip.Cli.Client;
 using Gossip.Cli.Display;
 using Gossip.Core.Primitives;
 using Gossip.Kubernetes.Draining;
+using Gossip.Node.Draining;
 
 namespace Gossip.Cli.Verbs;
 

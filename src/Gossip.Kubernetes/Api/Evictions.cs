@@ -11,6 +11,7 @@ using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Kubernetes.Webhooks;
+using Gossip.Node.Draining;
 
 namespace Gossip.Kubernetes.Api;
 

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Gossip.Core.Moves;
 using Gossip.Core.Ports;
@@ -5,10 +6,12 @@ using Gossip.Core.Primitives;
 using Gossip.Formats.Applying;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Api.Pods;
+using Gossip.Kubernetes.Draining;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Kubernetes.Plans;
+using Gossip.Node.Draining;
 using Microsoft.AspNetCore.Http;
 
 namespace Gossip.Kubernetes.Api;
@@ -29,7 +32,8 @@ sealed class GossipEndpoints(ClusterAccess node)
         Find("names/{namespace}/{name}", ServiceKind.Instance, (cluster, ns, name) => NetworkDocuments.Find(cluster.View, ns, name));
         routes.Get(Root + "why/{namespace}/{name}", async context => await ExplainAsync(context));
         Show("ready/{namespace}/{kind}/{name}", (context, cluster) => new ApiAnswer(200, Ready(context, cluster)));
-        Find("nodes/{name}/pods", NodeKind.Instance, (cluster, _, name) => GossipDocuments.PodsOn(cluster.View, name));
+        Find("nodes/{name}/pods", NodeKind.Instance, (cluster, _, name) =>
+            JsonSerializer.SerializeToNode(NodePods.Of(cluster.View, name)!, DrainJson.Default.NodePods)?.AsObject());
         routes.Get(Root + "nodes/{name}/files", async context =>
             await EmptyDirFiles.ListAsync(node, context.Routed("name"), context.RequestAborted));
         Show("placements/{namespace?}", (context, cluster) =>

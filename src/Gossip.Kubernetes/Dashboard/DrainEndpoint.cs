@@ -7,6 +7,7 @@ using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Draining;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Security.Access;
+using Gossip.Node.Draining;
 using Microsoft.AspNetCore.Http;
 
 namespace Gossip.Kubernetes.Dashboard;
@@ -92,10 +93,8 @@ sealed class DrainEndpoint(HttpContext context, ClusterAccess cluster, NodeDrain
         var staying = done.Pods.Count(pod => pod.State == "stays");
         for (var clock = Stopwatch.StartNew(); clock.Elapsed < CatchUpTimeout; await Task.Delay(50, Cancel))
         {
-            var view = (await cluster.LookAsync(Cancel)).View;
-            if (GossipDocuments.PodsOn(view, node) is not { } shown) return;
-            var left = shown.Deserialize(DrainJson.Default.NodePods)!.Pods.Count(pod => !pod.Stays);
-            if ((bool)shown["unschedulable"]! && left <= staying) return;
+            if (NodePods.Of((await cluster.LookAsync(Cancel)).View, node) is not { } shown) return;
+            if (shown.Unschedulable && shown.Pods.Count(pod => !pod.Stays) <= staying) return;
         }
     }
 }

@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
 using Gossip.Kubernetes.Manifests;
+using Gossip.Node.Draining;
 
 namespace Gossip.Kubernetes.Draining;
 

@@ -1,4 +1,5 @@
 using System.Net;
+using Gossip.Node.Draining;
 
 namespace Gossip.Kubernetes.Draining;
 

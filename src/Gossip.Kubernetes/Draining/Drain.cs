@@ -40,7 +40,7 @@ sealed class Drain
         this.node = node;
         Options = options;
         timeoutSeconds = options.TimeoutSeconds;
-        pods = new PodDrain(client, node, options, log);
+        pods = new PodDrain(new ApiEvictions(client, node), node, options, log, TimeProvider.System);
         groups = new GroupDrain(node, ListGroupsAsync, TimeProvider.System);
         volumes = new VolumeDrain(client, node, options, log);
         replicas = new ReplicaDrain(client, node, log);

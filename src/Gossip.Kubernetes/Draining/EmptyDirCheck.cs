@@ -1,4 +1,5 @@
 using System.Net;
+using Gossip.Node.Draining;
 
 namespace Gossip.Kubernetes.Draining;
 
@@ -34,7 +35,7 @@ static class EmptyDirCheck
 
     static async Task<string[]> ListAsync(ApiClient client, string node, Func<PlacedPod, bool> stops, CancellationToken cancel)
     {
-        var there = await client.FindAsync(NodePods.PathOf(node), DrainJson.Default.NodePods, [HttpStatusCode.NotFound], cancel);
+        var there = await client.FindAsync(ApiEvictions.PathOfPods(node), DrainJson.Default.NodePods, [HttpStatusCode.NotFound], cancel);
         if (there is null || there.IsDown) return [];
         var pods = there.Pods.Where(pod => pod.HasEmptyDir && !pod.Leaves && stops(pod)).ToList();
         if (pods.Count == 0) return [];

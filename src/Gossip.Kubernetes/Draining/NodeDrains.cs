@@ -4,6 +4,7 @@ using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Security;
+using Gossip.Node.Draining;
 using Microsoft.AspNetCore.Http;
 
 namespace Gossip.Kubernetes.Draining;

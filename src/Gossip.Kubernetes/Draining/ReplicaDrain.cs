@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Gossip.Node.Draining;
 
 namespace Gossip.Kubernetes.Draining;
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Gossip.Kubernetes.Manifests;
+using Gossip.Node.Draining;
 
 namespace Gossip.Kubernetes.Draining;
 

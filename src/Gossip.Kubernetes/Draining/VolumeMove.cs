@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Gossip.Kubernetes.Manifests;
+using Gossip.Node.Draining;
 
 namespace Gossip.Kubernetes.Draining;
 

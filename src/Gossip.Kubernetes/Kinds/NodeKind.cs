@@ -10,6 +10,7 @@ using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Kubernetes.Manifests.Rules;
 using Gossip.Kubernetes.Metrics;
+using Gossip.Node.Draining;
 using k8s.Models;
 
 namespace Gossip.Kubernetes.Kinds;

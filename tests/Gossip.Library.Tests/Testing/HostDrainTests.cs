@@ -7,7 +7,7 @@ public sealed class HostDrainTests
     {
         var mayEnd = new TaskCompletionSource();
         var started = 0;
-        await using var cluster = await GossipTestCluster.StartAsync(3, gossip => gossip
+        await using var cluster = await Clusters.StartAsync(gossip => gossip
             .AddSingleton("leader", (_, stop) => Clusters.Idle(stop))
             .AddQueue<int>("work", (_, _, stop) =>
             {
@@ -28,5 +28,29 @@ public sealed class HostDrainTests
         await cluster.RunAsync(drain);
         Assert.NotEqual(retiring, Assert.Single(cluster.HostsRunning("leader")));
         await cluster.AdvanceUntilAsync(() => started == 13);
+    }
+
+    [Fact]
+    public async Task A_drain_moves_a_workload_and_fails_on_the_last_host_that_can_run_it()
+    {
+        await using var cluster = await Clusters.StartAsync(gossip => gossip.AddWorkload("mailer", 1, Clusters.Idle));
+        for (var drained = 0; drained < 2; drained++)
+        {
+            var retiring = await RunnerAsync();
+            await cluster.RunAsync(retiring.Get<IGossipHost>().DrainAsync());
+            Assert.DoesNotContain(retiring, cluster.HostsRunning("mailer"));
+        }
+        var last = await RunnerAsync();
+
+        var failure = await Assert.ThrowsAsync<GossipRefusedException>(() => cluster.RunAsync(last.Get<IGossipHost>().DrainAsync()));
+
+        Assert.Contains("no other node can take it", failure.Message, StringComparison.Ordinal);
+        Assert.Equal(last, Assert.Single(cluster.HostsRunning("mailer")));
+
+        async Task<TestHost> RunnerAsync()
+        {
+            await cluster.AdvanceUntilAsync(() => cluster.HostsRunning("mailer").Any());
+            return Assert.Single(cluster.HostsRunning("mailer"));
+        }
     }
 }

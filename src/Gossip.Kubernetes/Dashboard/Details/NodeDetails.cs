@@ -5,6 +5,7 @@ using Gossip.Core.View;
 using Gossip.Kubernetes.Dashboard.Rows;
 using Gossip.Kubernetes.Kinds;
 using Gossip.Kubernetes.Kinds.Showing;
+using Gossip.Node.Draining;
 
 namespace Gossip.Kubernetes.Dashboard.Details;
 
@@ -31,7 +32,7 @@ static class NodeDetails
         page["taints"] = Json.Texts(node.Taints.Select(taint => taint.ToString()));
         page["details"] = NodeConditions.Of(node, cluster);
         page["pods"] = seesPods ? Json.Array(pods.OrderBy(Stays).Take(MaxPods).Select(pod => Pod(pod, cluster))) : null;
-        var tied = seesPods ? NodeSleepers.TiedTo(name, cluster.View).Take(MaxPods) : [];
+        var tied = seesPods ? VolumeTies.SleepersOn(name, cluster.View).Take(MaxPods) : [];
         page["tiedSleepers"] = Json.Texts(tied.Select(sleeper => $"{sleeper.Name.Namespace}/{sleeper.Name.Name}"));
         page["events"] = EventList.Of(NodeKind.Instance.Name("", name), cluster, visitor);
         page["can"] = new JsonObject { ["cordon"] = mayCordon, ["drain"] = mayCordon && seesPods && mayEvict };

@@ -1,19 +1,16 @@
 using Gossip.Core.Tables;
 using Gossip.Core.View;
+using Gossip.Node.Draining;
 
 namespace Gossip.Kubernetes.Kinds.Showing;
 
 /// <summary>The workloads that sleep on a node. They have no pods, so a drain that lists pods would not mention them.</summary>
 static class NodeSleepers
 {
-    /// <summary>Those that cannot wake while the node is off.</summary>
-    public static IEnumerable<Sleeper> TiedTo(string node, ClusterView view) =>
-        view.Sleepers.All.Where(sleeper => SleepingPods.Of(sleeper.Uid, view).Any(pod => VolumeTies.NeedNode(node, pod, view)));
-
     /// <summary>For a cordon, the most serious first.</summary>
     public static IEnumerable<string> Warnings(string node, ClusterView view)
     {
-        var tied = TiedTo(node, view).Select(sleeper => sleeper.Name).ToArray();
+        var tied = VolumeTies.SleepersOn(node, view).Select(sleeper => sleeper.Name).ToArray();
         foreach (var name in tied)
             yield return $"{name.Namespace}/{name.Name} is asleep with a volume on node {node}, and cannot wake while that is off: "
                 + "see 'gossip drain --help' for how to move it";

@@ -1,8 +1,6 @@
 using Gossip.Core.Membership;
 using Gossip.Core.Pods;
 using Gossip.Core.Ports;
-using Gossip.Core.Requests;
-using Gossip.Core.Survey;
 using Gossip.Core.Templates;
 using Gossip.Node.Draining;
 using Gossip.Node.Workloads;
@@ -55,14 +53,7 @@ sealed class GossipHost(GossipNode node) : IGossipHost
         await CordonAsync(cancel).ConfigureAwait(false);
         while (await AskAsync(new FindKindPods(), cancel).ConfigureAwait(false) is KindPodsFound { AreLeft: true })
             await Task.Delay(DrainPollInterval, node.App.Time, cancel).ConfigureAwait(false);
-        await new GroupDrain(node.Name, ListGroupsAsync, node.App.Time).WaitAsync(changed: null, cancel).ConfigureAwait(false);
-    }
-
-    async Task<GroupPart[]?> ListGroupsAsync(CancellationToken cancel)
-    {
-        var found = (HostsSurveyed)await AskAsync(new SurveyHosts(), cancel).ConfigureAwait(false);
-        var view = ((Seen)await AskAsync(Look.Around, cancel).ConfigureAwait(false)).View;
-        return new NodeGroups(view.Nodes.First(one => one.Member.Id == view.Self), view, found).List(_ => true);
+        await new HostDrain(node).RunAsync(cancel).ConfigureAwait(false);
     }
 
     static void CheckLabelName(string name)

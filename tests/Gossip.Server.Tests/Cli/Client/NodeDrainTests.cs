@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Gossip.Cli.Client;
 using Gossip.Kubernetes.Draining;
+using Gossip.Node.Draining;
 
 namespace Gossip.Cli.Tests.Client;
 

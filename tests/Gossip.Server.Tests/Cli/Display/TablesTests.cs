@@ -2,7 +2,7 @@ using System.Text.Json.Nodes;
 using Gossip.Cli.Client;
 using Gossip.Cli.Demo;
 using Gossip.Cli.Verbs;
-using Gossip.Kubernetes.Draining;
+using Gossip.Node.Draining;
 using Spectre.Console.Rendering;
 
 namespace Gossip.Cli.Tests.Display;

@@ -1,6 +1,6 @@
 using Gossip.Cli.Client;
 using Gossip.Cli.Setup;
-using Gossip.Kubernetes.Draining;
+using Gossip.Node.Draining;
 
 namespace Gossip.Cli.Tests.Setup;
 

@@ -1,4 +1,5 @@
 using Gossip.Kubernetes.Draining;
+using Gossip.Node.Draining;
 
 namespace Gossip.Cli.Tests.Storage;
 

@@ -1,6 +1,6 @@
 using System.Net;
 
-namespace Gossip.Kubernetes.Draining;
+namespace Gossip.Node.Draining;
 
 /// <summary>Something that a person can act on: what went wrong, and what to do next.</summary>
 /// <param name="message">One line, which may quote text from outside.</param>

@@ -5,7 +5,7 @@ using Gossip.Core.Tables.Claims;
 using Gossip.Core.Templates;
 using Gossip.Core.View;
 
-namespace Gossip.Kubernetes.Kinds.Showing;
+namespace Gossip.Node.Draining;
 
 /// <summary>Whether a pod's volumes tie it to a node.</summary>
 static class VolumeTies
@@ -18,8 +18,12 @@ static class VolumeTies
         return !hasReplica || NeedNode(pod.NodeName, pod, view);
     }
 
+    /// <summary>The sleeping workloads that cannot wake while the node is off.</summary>
+    public static IEnumerable<Sleeper> SleepersOn(string node, ClusterView view) =>
+        view.Sleepers.All.Where(sleeper => SleepingPods.Of(sleeper.Uid, view).Any(pod => NeedNode(node, pod, view)));
+
     /// <summary>That node has the only current copy of one of them.</summary>
-    public static bool NeedNode(string node, PodView pod, ClusterView view) => ClaimsOf(pod, view).Any(claim => OnlyNodeOf(claim) == node);
+    static bool NeedNode(string node, PodView pod, ClusterView view) => ClaimsOf(pod, view).Any(claim => OnlyNodeOf(claim) == node);
 
     static IEnumerable<ObjectView> ClaimsOf(PodView pod, ClusterView view) => pod.Template.Volumes.OfType<ClaimVolume>()
         .Select(volume => volume.IsOfPod ? $"{volume.Name}-{pod.Name}" : volume.Claim)

@@ -1,10 +1,7 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Net;
-using System.Text.Json.Nodes;
-using Gossip.Core.Templates;
 
-namespace Gossip.Kubernetes.Draining;
+namespace Gossip.Node.Draining;
 
 /// <summary>How far one pod of a node that is drained has come.</summary>
 /// <param name="State">evicting, waiting (for its replacement or its budget), leaving, gone, stays or failed.</param>
@@ -19,7 +16,7 @@ sealed record DrainedPod(string Namespace, string Name, string State, string Why
 /// Evicts each pod of a cordoned node, which waits for its replacement and its budget. It is done when nothing is left there, not even
 /// what is terminating.
 /// </summary>
-sealed class PodDrain(ApiClient client, string node, DrainOptions options, DrainLog log)
+sealed class PodDrain(IEvictions evictions, string node, DrainOptions options, DrainLog log, TimeProvider time)
 {
     static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250), RetryInterval = TimeSpan.FromSeconds(1);
 
@@ -30,13 +27,11 @@ sealed class PodDrain(ApiClient client, string node, DrainOptions options, Drain
     const string ComesBack = "it was evicted once and has come back, because it names this node or tolerates the cordon";
 
     /// <param name="Rejection">Gives null if it was accepted.</param>
-    sealed record Eviction(Task<ActionFailure?> Rejection, TimeSpan RetryAt);
-
-    readonly Stopwatch clock = Stopwatch.StartNew();
+    sealed record Eviction(Task<ActionFailure?> Rejection, long SentAt);
 
     // These three are by uid.
     readonly ConcurrentDictionary<string, DrainedPod> pods = new(StringComparer.Ordinal);
-    readonly Dictionary<string, Eviction> evictions = new(StringComparer.Ordinal);
+    readonly Dictionary<string, Eviction> sent = new(StringComparer.Ordinal);
     readonly Dictionary<string, string> nextNodes = new(StringComparer.Ordinal);
 
     /// <summary>What is lost if the pod stops now, by uid.</summary>
@@ -58,14 +53,15 @@ sealed class PodDrain(ApiClient client, string node, DrainOptions options, Drain
     /// <exception cref="ActionFailure">The node is unknown, or a pod cannot be evicted at all.</exception>
     public async Task RunAsync(CancellationToken cancel)
     {
-        for (var silent = 0; ; await Task.Delay(PollInterval, cancel))
+        for (var silent = 0; ; await Task.Delay(PollInterval, time, cancel).ConfigureAwait(false))
         {
-            var there = await client.GetAsync(NodePods.PathOf(node), DrainJson.Default.NodePods, cancel);
+            var there = await evictions.ListAsync(cancel).ConfigureAwait(false);
             var dependents = DependentsAmong(there.IsDown ? [] : there.Pods);
             var stranded = StrandedSleepers(there.IsDown ? null : there.StrandedSleepers);
 
             // A replacement may have to wake one of them first.
-            if (there.HasSleepers && dependents.Count == 0 && stranded.Length == 0) await EvictSleepersAsync(cancel);
+            if (there.HasSleepers && dependents.Count == 0 && stranded.Length == 0)
+                await evictions.EvictSleepersAsync(cancel).ConfigureAwait(false);
 
             // The pods of a dead node move without anybody's help.
             unconfirmed = there.IsDown ? there.Pods.Count(pod => !pod.Stays) : 0;
@@ -74,7 +70,7 @@ sealed class PodDrain(ApiClient client, string node, DrainOptions options, Drain
             if (there.IsDown) return;
 
             var left = Observe(there.Pods);
-            foreach (var pod in left) Pursue(pod, evictions.ContainsKey(pod.Uid) ? null : dependents[pod.Owner].FirstOrDefault(), cancel);
+            foreach (var pod in left) Pursue(pod, sent.ContainsKey(pod.Uid) ? null : dependents[pod.Owner].FirstOrDefault(), cancel);
             if (left.Count == 0 && stranded.Length == 0) return;
             if (left.TrueForAll(pod => pods[pod.Uid].State == "failed")) throw Failure([.. left.Select(pod => pods[pod.Uid]), .. stranded]);
         }
@@ -154,7 +150,7 @@ sealed class PodDrain(ApiClient client, string node, DrainOptions options, Drain
     void Evict(PlacedPod pod, CancellationToken cancel)
     {
         losses[pod.Uid] = string.Join(", and ", LossesOf(pod));
-        if (evictions.TryGetValue(pod.Uid, out var eviction))
+        if (sent.TryGetValue(pod.Uid, out var eviction))
         {
             if (!eviction.Rejection.IsCompleted) return;
             if (eviction.Rejection.GetAwaiter().GetResult() is { } rejection) // what it threw is thrown here
@@ -165,10 +161,10 @@ sealed class PodDrain(ApiClient client, string node, DrainOptions options, Drain
                 Update(pod, isFinal ? "failed" : "waiting", rejection.Message);
                 if (isFinal) return;
             }
-            if (clock.Elapsed < eviction.RetryAt) return;
+            if (time.GetElapsedTime(eviction.SentAt) < RetryInterval) return;
         }
         else Update(pod, "evicting", "");
-        evictions[pod.Uid] = new Eviction(SendEvictionAsync(pod, cancel), clock.Elapsed + RetryInterval);
+        sent[pod.Uid] = new Eviction(evictions.EvictAsync(pod, StopsAtOnce(pod.IsPinned), cancel), time.GetTimestamp());
     }
 
     IEnumerable<string> LossesOf(PlacedPod pod)
@@ -178,28 +174,6 @@ sealed class PodDrain(ApiClient client, string node, DrainOptions options, Drain
         else if (leftGap) yield return "it stopped before a replacement started";
         if (options.DeletesFiles && pod.HasEmptyDir) yield return "the files of its emptyDir were deleted";
     }
-
-    async Task<ActionFailure?> SendEvictionAsync(PlacedPod pod, CancellationToken cancel)
-    {
-        var eviction = new JsonObject
-        {
-            ["apiVersion"] = "policy/v1",
-            ["kind"] = "Eviction",
-            ["metadata"] = new JsonObject
-            {
-                ["name"] = pod.Name,
-                ["namespace"] = pod.Namespace,
-                ["annotations"] = new JsonObject { [AnnotationReader.Handover] = StopsAtOnce(pod.IsPinned) ? "stop-first" : "start-first" },
-            },
-            ["deleteOptions"] = new JsonObject { ["preconditions"] = new JsonObject { ["uid"] = pod.Uid } },
-        };
-        var path = $"api/v1/namespaces/{Uri.EscapeDataString(pod.Namespace)}/pods/{Uri.EscapeDataString(pod.Name)}/eviction";
-        using var response = await client.SendAsync(HttpMethod.Post, path, eviction, cancel);
-        return await ApiClient.FailureOfAsync(response, cancel, prefersCause: true);
-    }
-
-    Task<string[]> EvictSleepersAsync(CancellationToken cancel) =>
-        client.WriteAsync(HttpMethod.Post, $"gossip/v1/nodes/{Uri.EscapeDataString(node)}/evict-sleepers", new JsonObject(), cancel);
 
     void Update(PlacedPod pod, string state, string why) => Update(pod.Uid, new DrainedPod(pod.Namespace, pod.Name, state, why));
 
