@@ -42,5 +42,9 @@ static class SiteReport
         }
         foreach (var site in sites)
             Output.Note(site.Problem.Length == 0 || site.IsPending && timeout is null ? $"published {site.Url}" : $"warning: {site}");
+        var optional = project!.Objects.Where(manifest => manifest.Root.Annotation(SiteAnnotations.OptionalTls) == "true")
+            .Select(manifest => manifest.Name).ToHashSet();
+        var lacksHttps = sites.Any(site => optional.Contains(site.Ingress) && site.Url.StartsWith("http:", StringComparison.Ordinal));
+        if (lacksHttps) Output.Note("for HTTPS, use a public name, and start the Ingress's nodes with --ingress-tls and --acme");
     }
 }

@@ -13,7 +13,10 @@ static class DisabledServices
         PlannedChange[] workloads = [.. removals.Where(each =>
             each.Name.Kind is "Deployment" or "DaemonSet" or "Job" && application.DisabledServices.Contains(each.Name.Name))];
         var templates = Array.ConvertAll(workloads, workload => workload.Present.Below("spec", "template"));
-        return [.. workloads, .. removals.Where(each => templates.Any(template => Uses(template, each)))];
+        // A site's Ingress is named SERVICE.SITE.
+        var sites = removals.Where(each => each.Name.Kind == "Ingress")
+            .Where(each => workloads.Any(one => one.Name.Name == each.Name.Name.Split('.')[0]));
+        return [.. workloads, .. sites, .. removals.Where(each => templates.Any(template => Uses(template, each)))];
     }
 
     /// <summary>A service that shares a pod cannot stay as it is while that pod is written without it.</summary>

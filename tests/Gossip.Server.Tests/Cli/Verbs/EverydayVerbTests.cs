@@ -127,6 +127,18 @@ public sealed class EverydayVerbTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_site_stays_while_its_profile_is_off_and_goes_with_its_entry()
+    {
+        var profiled = Shop.Replace("web: {", "web: {profiles: [front], ");
+        await OkAsync(WithFileAsync("apply", profiled, "--profile", "front"));
+
+        var (off, removed) = (await WithFileAsync("apply", profiled), await WithFileAsync("apply", Shop.Replace("x-ports", "x-old")));
+
+        Assert.Contains("Ingress/shop/web.shop.example kept", off.Output);
+        Assert.Contains("Ingress/shop/web.shop.example deleted", removed.Output);
+    }
+
+    [Fact]
     public async Task A_plan_shows_each_name_that_an_apply_would_publish() =>
         Assert.Contains("publishes: https://shop.example/ to web:8000", (await WithFileAsync("plan", Shop)).Output);
 
