@@ -65,10 +65,10 @@ static class PodProbe
 
     static string HintFor(PodRoute route, NetworkPlan plan)
     {
-        if (plan.Paths.Peers.FirstOrDefault(peer => peer.IsTested && peer.Ranges.Contains(route.To)) is { } tested)
-            return $"; if the path to {tested.Name} passes, a firewall there drops forwarded packets";
+        var peer = plan.Paths.Peers.FirstOrDefault(one => one.Ranges.Contains(route.To));
+        if (peer is { IsTested: true }) return $"; if the path to {peer.Name} passes, a firewall there drops forwarded packets";
         return route.Key.Length > 0
-            ? FormattableString.Invariant($"; UDP port {NetworkStatus.DefaultPort} must be open to and from {route.Via}")
+            ? FormattableString.Invariant($"; UDP port {peer?.Port ?? NetworkStatus.DefaultPort} must be open to and from {route.Via}")
             : FormattableString.Invariant($"; pod addresses, or UDP port {VxlanTunnel.Port}, must pass to and from {route.Via}");
     }
 

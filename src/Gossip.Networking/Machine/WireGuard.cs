@@ -18,8 +18,8 @@ sealed class WireGuard
     /// <summary>See <see cref="ProbeAddress"/>. It is part of a block that is reserved, and used on no network.</summary>
     public static readonly Ipv4Range ProbeAddresses = new(new Ipv4(0xF000_0000), 9);
 
-    /// <summary>The machine's own VPN may have the usual port.</summary>
-    const int PortsTried = 10;
+    /// <summary>For when another program has the tunnel's port.</summary>
+    const ushort SparePort = NetworkStatus.DefaultPort + 1;
 
     const int DefaultMtu = 1440;
 
@@ -27,6 +27,7 @@ sealed class WireGuard
     readonly SystemTool wg;
     readonly WireGuardKey key;
     readonly WireGuardPeers peers = new();
+    bool hasPort, leavesVpnPort;
 
     WireGuard(SystemTool ip, SystemTool wg, WireGuardKey key)
     {
@@ -87,6 +88,20 @@ sealed class WireGuard
         return Problem = (await program.RunAsync([Device]).ConfigureAwait(false)).Problem;
     }
 
+    /// <summary>Goes on with the port that the node had before its restart, unless a pod needs it.</summary>
+    public void ChoosePort(PathPlan plan)
+    {
+        if (!hasPort && plan.Stored is { } stored)
+        {
+            Port = stored.Port;
+            hasPort = true;
+        }
+        leavesVpnPort |= plan.NeedsVpnPort;
+        if (!MayUse(Port)) Port = NetworkStatus.DefaultPort;
+    }
+
+    bool MayUse(ushort port) => port != NetworkStatus.VpnPort || !leavesVpnPort;
+
     /// <summary>Makes the other ends these, whatever they were. Who is there already keeps its open session.</summary>
     /// <returns>What went wrong; empty when nothing did.</returns>
     public async Task<string> ReplaceAsync(RouteLayout layout, Underlay underlay)
@@ -125,32 +140,33 @@ sealed class WireGuard
     {
         var lines = Lines(dump);
         var words = new List<string>();
-        if (lines is [[var has, _, var port, ..], ..] && has == key.Secret) Port = ushort.Parse(port, CultureInfo.InvariantCulture);
+        var held = lines is [[_, _, var port, ..], ..] ? ushort.Parse(port, CultureInfo.InvariantCulture) : default;
+        var isSetUp = lines is [[var secret, ..], ..] && secret == key.Secret;
+        if (isSetUp && MayUse(held)) Port = held;
         else
         {
-            Port = FreePort(lines is [[_, _, var held, ..], ..] ? held : "");
+            ushort[] candidates = [Port, NetworkStatus.DefaultPort, SparePort];
+            // If all are taken, wg reports that.
+            Port = candidates.FirstOrDefault(candidate => candidate == held || IsFree(candidate), NetworkStatus.DefaultPort);
             words.AddRange(["listen-port", Port.ToString(CultureInfo.InvariantCulture), "private-key", "/dev/stdin"]);
         }
+        hasPort = true;
         words.AddRange(peers.Changes(lines.Skip(1), wanted));
         return words;
     }
 
-    /// <param name="held">The port that the device has now.</param>
-    static ushort FreePort(string held)
+    static bool IsFree(ushort port)
     {
-        for (var port = NetworkStatus.DefaultPort; port < NetworkStatus.DefaultPort + PortsTried; port++)
-            try
-            {
-                if (held == port.ToString(CultureInfo.InvariantCulture)) return port;
-                using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
-                socket.Bind(new IPEndPoint(IPAddress.Any, port));
-                return port;
-            }
-            catch (SocketException)
-            {
-                // Try the next. If all are taken, wg reports that.
-            }
-        return NetworkStatus.DefaultPort;
+        try
+        {
+            using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
+            socket.Bind(new IPEndPoint(IPAddress.Any, port));
+            return true;
+        }
+        catch (SocketException)
+        {
+            return false;
+        }
     }
 
     static string[][] Lines(string text) => [.. text.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => line.Split('\t'))];

@@ -65,10 +65,13 @@ sealed class PathMonitor(SystemTool ip, WireGuard? wireGuard, RuntimeFacts facts
             if (plan is null || isCheck) await FindWireGuardAsync().ConfigureAwait(false);
             var isStale = underlay is null || isCheck || next.Paths.Address != plan!.Paths.Address;
             if (isStale) underlay = await Underlay.ReadAsync(ip).ConfigureAwait(false);
+            var formerPort = wireGuard?.Port;
+            wireGuard?.ChoosePort(next.Paths);
+            var isForced = isCheck || routeProblem.Length > 0 || wireGuard?.Port != formerPort;
             plan = next;
             OpenProber(next);
             UpdateSelector();
-            await WriteRoutesAsync(isForced: isCheck || routeProblem.Length > 0, isUnderlayFresh: isStale).ConfigureAwait(false);
+            await WriteRoutesAsync(isForced, isUnderlayFresh: isStale).ConfigureAwait(false);
             PublishPaths();
         }
         finally
@@ -217,7 +220,7 @@ sealed class PathMonitor(SystemTool ip, WireGuard? wireGuard, RuntimeFacts facts
             IsPortTaken = portProblem.Length > 0,
             Key = problem.Length == 0 ? wireGuard!.Key : "",
             KeyProblem = problem,
-            Port = wireGuard?.Port ?? NetworkStatus.DefaultPort,
+            Port = wireGuard?.Port ?? paths.Stored?.Port ?? NetworkStatus.DefaultPort,
             IsMapped = !underlay!.Has(paths.Address) && !System.Net.IPAddress.IsLoopback(paths.Address.ToIPAddress()),
         };
         var machine = new LocalMachine(paths.Name, paths.Address, own, Math.Min(underlay.MtuAt(paths.Address), ProbeSizes.Max))

@@ -39,7 +39,7 @@ public sealed class LayoutTests
         await using var layout = await Layout.CreateAsync(LayoutKind.TwoNats);
         var cluster = new SiteCluster(layout);
         await layout.Uplink(2).RunAsync("nft", "add chain ip home wall { type filter hook forward priority 1; }");
-        await layout.Uplink(2).RunAsync("nft", "add rule ip home wall udp sport 51820 drop");
+        await layout.Uplink(2).RunAsync("nft", "add rule ip home wall udp sport 7371 drop");
         await cluster.FormAsync();
         await cluster.DeployAsync();
 
@@ -51,7 +51,7 @@ public sealed class LayoutTests
             var (code, output, _) = await cluster.Server.RunAsync(command);
             Assert.Equal(1, code);
             Assert.Matches("does not pass between (b and server|server and b): .*WireGuard", output);
-            Assert.Contains("Open UDP port 51820 of ", output, StringComparison.Ordinal);
+            Assert.Contains("Open UDP port 7371 of ", output, StringComparison.Ordinal);
         }
         await cluster.Server.UntilAsync(SiteCluster.Visit("a"), "200000");
         Assert.Equal("200000\n", await cluster.Server.OkAsync($"for call in $(seq 12); do {SiteCluster.Visit("all")}; done | sort -u"));

@@ -24,7 +24,7 @@ static class ExternalAddresses
         var claimed = view.ObjectIndex.OfRole(KindRole.PodRange).Select(one => RangeBook.Read(one[PodRangeKind.RangeField] ?? default))
             .OfType<Ipv4Range>().ToHashSet();
         var reserved = view.Nodes.Select(node => node.Member.Card).GroupBy(card => Ipv4.TryParse(card.Address.Host) ?? default)
-            .ToDictionary(machine => machine.Key, LoadBalancers.ReservedBy);
+            .ToDictionary(machine => machine.Key, machine => LoadBalancers.ReservedBy(machine, view));
         var owners = new Dictionary<(Frontend, PortProtocol), string>(); // namespaces
         foreach (var service in services.Where(one => LoadBalancers.HasExternalIps(one) || IsBalanced(one))
             .OrderBy(one => one.CreatedAt).ThenBy(one => one.Name))

@@ -47,7 +47,7 @@ sealed class FloatingAssignment
         if (FloatingPool.Of(view) is not [var first, ..] pool) return Empty;
         var assignment = new FloatingAssignment(pool);
         assignment.used.Add(first);
-        foreach (var ((port, protocol), owner) in LoadBalancers.ReservedBy(view.Nodes.Select(node => node.Member.Card)))
+        foreach (var ((port, protocol), owner) in LoadBalancers.ReservedBy(view.Nodes.Select(node => node.Member.Card), view))
             assignment.taken[(first, port, protocol)] = owner;
         ObjectView[] services = [.. view.ObjectIndex.Get(LoadBalancers.Exposed).OrderBy(one => one.CreatedAt).ThenBy(one => one.Name)];
         List<Applicant> waiting = [];

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
+using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 using Gossip.Core.Templates;
@@ -23,6 +24,10 @@ static class LoadBalancers
     public static readonly DerivedIndex<ObjectView, ObjectView> Exposed = ObjectIndex.Subset(stored =>
         ObjectKinds.RoleOf(stored.Name) == KindRole.Service && (IsOne(stored) || IsOnLoopbackOnly(stored) || HasExternalIps(stored)));
 
+    static readonly DerivedIndex<ObjectView, ObjectView> TunnelsOnVpnPort = ObjectIndex.Subset(stored =>
+        ObjectKinds.RoleOf(stored.Name) == KindRole.PodRange
+        && NetworkStatusJson.Read(stored[PodRangeKind.NetworkField] ?? default) is { Port: NetworkStatus.VpnPort });
+
     /// <summary>For each Service of the type why it does not have its ports; empty where it has them.</summary>
     public static Dictionary<ObjectName, string> Judge(ClusterView view)
     {
@@ -31,7 +36,7 @@ static class LoadBalancers
         var services = view.ObjectIndex.Get(Exposed).Where(service => IsOne(service) || IsOnLoopbackOnly(service));
         foreach (var service in services.OrderBy(held => held.CreatedAt).ThenBy(held => held.Name))
         {
-            taken ??= ReservedBy(view.Nodes.Select(node => node.Member.Card));
+            taken ??= ReservedBy(view.Nodes.Select(node => node.Member.Card), view);
             (int Number, PortProtocol)[] ports =
                 [.. ServiceSpec.Of(service).Ports.SelectMany(port => port.Numbers, (port, number) => (number, port.Protocol))];
             var lost = Array.Find(ports, port => taken.ContainsKey(port) || IsNodePort(port.Number));
@@ -58,13 +63,21 @@ static class LoadBalancers
     public static bool IsNodePort(int port) => (uint)(port - AddressPlan.FirstNodePort) < AddressPlan.NodePorts;
 
     /// <summary>The ports that these nodes need, each with its purpose.</summary>
+    public static Dictionary<(int, PortProtocol), string> ReservedBy(IEnumerable<NodeCard> nodes, ClusterView view)
+    {
+        var taken = ReservedBy(nodes);
+        if (view.ObjectIndex.Get(TunnelsOnVpnPort).Any()) taken[(NetworkStatus.VpnPort, Udp)] = "WireGuard";
+        return taken;
+    }
+
+    /// <summary>Those that they need in any cluster.</summary>
     public static Dictionary<(int, PortProtocol), string> ReservedBy(IEnumerable<NodeCard> nodes)
     {
         Dictionary<(int, PortProtocol), string> taken = new()
         {
             [(22, Tcp)] = "SSH",
             [(4789, Udp)] = "VXLAN",
-            [(51820, Udp)] = "WireGuard",
+            [(NetworkStatus.DefaultPort, Udp)] = "WireGuard",
         };
         foreach (var card in nodes)
         {

@@ -51,7 +51,10 @@ sealed class NetworkPlanner
         var haveDockerPodsMoved = nodesMoved
             || view.PodIndex.Placed.Since(last.PodIndex.Placed).Any(pod => DockerNetwork.IsOn((pod.After ?? pod.Before)!.Template));
         var mayIsolateOthers = lastPlan is { HasPolicies: true } && PolicyPlanner.HavePodsChanged(last, view);
-        lastPlan = lastPlan is not null && !mayIsolateOthers && !haveDockerPodsMoved && DiffersOnlyInPods(view)
+        var hasVpnMoved = view.PodIndex.Placed.Since(last.PodIndex.Placed)
+            .Any(pod => NetworkStatus.HasVpnPort((pod.After ?? pod.Before)!.Template));
+        var doPodsMatter = mayIsolateOthers || haveDockerPodsMoved || hasVpnMoved;
+        lastPlan = lastPlan is not null && !doPodsMatter && DiffersOnlyInPods(view)
             ? lastPlan with { Running = view.PodAddresses }
             : Replan(view, nodesMoved, haveDockerPodsMoved, mayIsolateOthers);
         last = view;

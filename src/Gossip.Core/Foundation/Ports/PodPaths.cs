@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Gossip.Core.Primitives;
+using Gossip.Core.Templates;
 
 namespace Gossip.Core.Ports;
 
@@ -45,7 +46,14 @@ sealed record PathStatus(string Peer, PathKind Kind)
 /// <param name="Machine">Tells apart two machines that have the same private address.</param>
 sealed record NetworkStatus(string Machine)
 {
-    public const ushort DefaultPort = 51820;
+    /// <summary>The tunnel's own UDP port.</summary>
+    public const ushort DefaultPort = 7371;
+
+    /// <summary>
+    /// WireGuard's usual port, which the owner's VPN wants. A node that has it from an earlier release keeps it until a pod needs it,
+    /// because its firewall may let in no other.
+    /// </summary>
+    public const ushort VpnPort = 51820;
 
     /// <summary>This node manages its machine's network, and responds to probes.</summary>
     public bool HasResponder { get; init; }
@@ -81,6 +89,9 @@ sealed record NetworkStatus(string Machine)
 
     /// <summary>A release that had no <see cref="PlainPeers"/> wrote it.</summary>
     public bool IsFromEarlierRelease { get; init; }
+
+    public static bool HasVpnPort(PodTemplate pod) =>
+        !pod.HostPorts.IsDefaultOrEmpty && pod.HostPorts.Any(port => port is { Number: VpnPort, Protocol: PortProtocol.Udp });
 
     public PathStatus? PathTo(string peer) => Paths.FirstOrDefault(path => path.Peer == peer);
 
@@ -153,9 +164,13 @@ sealed record PathPlan(string Name, NodeAddress Address, NetworkStatus? Stored, 
     /// <summary>The nodes that hold a range and are down. What is known about the paths to them is kept.</summary>
     public ImmutableArray<string> Absent { get; init; } = [];
 
+    /// <summary>A pod of this machine has <see cref="NetworkStatus.VpnPort"/> as a host port.</summary>
+    public bool NeedsVpnPort { get; init; }
+
     /// <inheritdoc/>
     public bool Equals(PathPlan? other) => ReferenceEquals(this, other) || (other is not null && Name == other.Name
-        && Address == other.Address && Stored == other.Stored && Peers.SequenceEqual(other.Peers) && Absent.SequenceEqual(other.Absent));
+        && Address == other.Address && Stored == other.Stored && Peers.SequenceEqual(other.Peers) && Absent.SequenceEqual(other.Absent)
+        && NeedsVpnPort == other.NeedsVpnPort);
 
     /// <inheritdoc/>
     public override int GetHashCode() => Peers.Length;

@@ -1,5 +1,6 @@
 using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
+using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
 using Gossip.Core.Templates;
@@ -60,6 +61,8 @@ sealed class NetworkPods
         var hasStarted = false;
         foreach (var placement in slot.Admissions)
         {
+            // Such a pod cannot start until the tunnel has left its port.
+            if (placement.Node == self && NetworkStatus.HasVpnPort(slot.Template)) return true;
             if (placement.Status.StartedAt == default && placement.Status.Ip.Length == 0) continue;
             if (placement.Node == self) return true;
             hasStarted = true;

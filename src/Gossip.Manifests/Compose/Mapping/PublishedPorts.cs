@@ -30,7 +30,7 @@ sealed record PodPort(int Number, string Protocol, bool IsPublic = false, int? H
 sealed class PublishedPorts(Target target)
 {
     /// <summary>No LoadBalancer gets these.</summary>
-    static readonly int[] Reserved = [22, 4789, 7373, 51820];
+    static readonly int[] Reserved = [22, 4789, 7371, 7373, 51820];
 
     readonly Dictionary<(int Port, string Protocol), Service> owners = [];
     readonly Diagnostics diagnostics = target.Diagnostics;

@@ -9,7 +9,7 @@ using Gossip.Core.View;
 
 namespace Gossip.Core.Network;
 
-/// <summary>The stored form of a <see cref="NetworkStatus"/>. Members that have their default value are left out.</summary>
+/// <summary>The stored form of a <see cref="NetworkStatus"/>. Members that are empty or false are left out.</summary>
 static class NetworkStatusJson
 {
     static readonly string[] KindNames = ["route", "vxlan", "wireguard", "relay"];
@@ -33,7 +33,7 @@ static class NetworkStatusJson
             HasResponder = JsonTexts.IsTrue(status, "responder"),
             IsPortTaken = JsonTexts.IsTrue(status, "portTaken"),
             Key = Text(status, "key"),
-            Port = Number(status, "port") is > 0 and var port ? port : NetworkStatus.DefaultPort,
+            Port = Number(status, "port") is > 0 and var port ? port : NetworkStatus.VpnPort,
             KeyProblem = Text(status, "keyProblem"),
             IsMapped = JsonTexts.IsTrue(status, "mapped"),
             UsesPodAddress = JsonTexts.IsTrue(status, "podAddress"),
@@ -50,7 +50,7 @@ static class NetworkStatusJson
         if (status.HasResponder) json["responder"] = true;
         if (status.IsPortTaken) json["portTaken"] = true;
         Add(json, "key", status.Key);
-        if (status.Port != NetworkStatus.DefaultPort) json["port"] = (int)status.Port;
+        json["port"] = (int)status.Port;
         Add(json, "keyProblem", status.KeyProblem);
         if (status.IsMapped) json["mapped"] = true;
         if (status.UsesPodAddress) json["podAddress"] = true;

@@ -47,6 +47,8 @@ sealed class PeerPlanner
         return new PathPlan(self.Name, self.Node.Member.Address, self.Status, sorted)
         {
             Absent = [.. ranges.Keys.Except(present).Order(StringComparer.Ordinal)],
+            NeedsVpnPort = self.Status is { Port: NetworkStatus.VpnPort }
+                && view.PodIndex.Placed.Any(pod => NetworkStatus.HasVpnPort(pod.Template) && local.Contains(pod.NodeName)),
         };
     }
 

@@ -34,7 +34,7 @@ public sealed class PathSelectorTests
         world.Run(5, each: () => Assert.DoesNotContain(server.Routes.Concat(home.Routes), route => route.Kind < PathKind.WireGuard));
 
         Assert.True(world.Works(server, home));
-        Assert.Equal("198.51.100.1:51820", server.Published.PathTo("home").Endpoint);
+        Assert.Equal("198.51.100.1:7371", server.Published.PathTo("home").Endpoint);
         Assert.False(server.RouteTo(home).NeedsVxlan);
     }
 
@@ -61,7 +61,7 @@ public sealed class PathSelectorTests
         Assert.True(world.Works(a, b));
 
         world.Run(20, inUse: true);
-        Assert.Equal((PathKind.WireGuard, "198.51.100.99:51820"), (b.RouteTo(a).Kind, b.Published.PathTo("a").Endpoint));
+        Assert.Equal((PathKind.WireGuard, "198.51.100.99:7371"), (b.RouteTo(a).Kind, b.Published.PathTo("a").Endpoint));
     }
 
     [Fact]
@@ -201,7 +201,7 @@ public sealed class PathSelectorTests
     }
 
     [Theory]
-    [InlineData(true, "Open UDP port 51820 of server or home"), InlineData(false, "Install wireguard-tools on home")]
+    [InlineData(true, "Open UDP port 7371 of server or home"), InlineData(false, "Install wireguard-tools on home")]
     public void A_path_that_cannot_work_is_avoided_and_reported_with_its_remedy(bool hasWireGuard, string remedy)
     {
         world.Allows = (_, _, _) => hasWireGuard ? 0 : 1500;

@@ -37,7 +37,7 @@ sealed class PathMachine(string name, string address, int number)
     public int Writes { get; set; }
     public long ProbeBytes { get; set; }
 
-    public string Endpoint => $"{Nat ?? Address.Host}:{(IsSymmetric ? 40_000 : 51_820)}";
+    public string Endpoint => $"{Nat ?? Address.Host}:{(IsSymmetric ? 40_000 : NetworkStatus.DefaultPort)}";
 
     public PeerRoute RouteTo(PathMachine other) => Routes.FirstOrDefault(route => route.Name == other.Name);
 }
@@ -189,7 +189,7 @@ sealed class PathWorld(int seed = 1)
 
     static NodeAddress EndpointOf(PathMachine peer, PathMachine seenBy)
     {
-        var parts = (peer.Nat == seenBy.Nat ? $"{peer.Address.Host}:51820" : peer.Endpoint).Split(':');
+        var parts = (peer.Nat == seenBy.Nat ? $"{peer.Address.Host}:7371" : peer.Endpoint).Split(':');
         return NodeAddress.V4(Ipv4.TryParse(parts[0])!.Value.Value, ushort.Parse(parts[1]));
     }
 
