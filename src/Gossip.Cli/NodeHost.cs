@@ -85,6 +85,9 @@ static class NodeHost
         public bool UntilInputEnds { get; init; }
 
         public Action<GossipNode>? OnStarted { get; init; }
+
+        /// <summary>Runs when the key file has new keys, and the node uses them.</summary>
+        public Func<Task> OnKeyChanged { get; init; } = () => Task.CompletedTask;
     }
 
     /// <summary>Announces itself on standard output (<see cref="RunAnnouncement"/>), logs to standard error.</summary>
@@ -107,12 +110,7 @@ static class NodeHost
         var keys = new ApiSecurity(() => node?.Keyring ?? options.Keyring!)
         {
             StaticTokens = settings.Tokens,
-            Change = settings.KeyFile is not { } file ? null : next =>
-            {
-                ClusterKey.Write(file, next);
-                options.Keyring = next;
-                node?.Use(next);
-            },
+            Change = settings.KeyFile is not { } file ? null : next => UseKeyAsync(next, file, settings, node),
         };
         var security = settings.HasNoUsers ? null : keys;
         await using var audit = settings.AuditLog is { } noted ? OpenAudit(noted) : null;
@@ -159,6 +157,14 @@ static class NodeHost
             throw new CliFailure($"node {started.Name} stopped after an error: {fault.Message}");
         }
         return 1;
+    }
+
+    static Task UseKeyAsync(Keyring next, string file, Settings settings, GossipNode? node)
+    {
+        ClusterKey.Write(file, next);
+        settings.Options.Keyring = next;
+        node?.Use(next);
+        return settings.OnKeyChanged();
     }
 
     /// <summary>Backups and autoscalers read through the node's own API.</summary>

@@ -11,7 +11,7 @@ static class WitnessPaths
 
     /// <summary>Null for a request that it serves.</summary>
     public static ApiAnswer? Reject(HttpRequest request, string node) =>
-        request.Path.Value is var path && (path is "/gossip/v1/voters" or "/gossip/v1/keys" or ApiTunnel.Path
+        request.Path.Value is var path && (path is "/gossip/v1/voters" or "/gossip/v1/keys" or "/gossip/v1/invite" or ApiTunnel.Path
             || HttpMethods.IsGet(request.Method) && (Status.Contains(path) || path == $"/api/v1/nodes/{node}"))
             ? null
             : Statuses.Missing($"{node} is a witness, which serves no API: use another node");

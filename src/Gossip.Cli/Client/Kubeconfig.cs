@@ -28,7 +28,7 @@ static class Kubeconfig
 
     /// <summary>The server that kubectl talks to now; null when it has none.</summary>
     public static string? CurrentServer =>
-        Load().Select(file => file.Config).FirstOrDefault(config => Current(config).Length > 0) is { } config
+        Load(Files).Select(file => file.Config).FirstOrDefault(config => Current(config).Length > 0) is { } config
             ? ServerOf(config, Current(config))
             : null;
 
@@ -38,7 +38,9 @@ static class Kubeconfig
         Logins().Where(login => IsSame(login.Server, server)).OrderByDescending(login => login.IsCurrent).FirstOrDefault()?.Read();
 
     /// <summary>The contexts of all the user's kubeconfig files.</summary>
-    public static IEnumerable<KubeconfigLogin> Logins() => Load().SelectMany(file => LoginsOf(file.Config, file.Path));
+    public static IEnumerable<KubeconfigLogin> Logins() => Files.SelectMany(LoginsIn);
+
+    public static IEnumerable<KubeconfigLogin> LoginsIn(string path) => Load([path]).SelectMany(file => LoginsOf(file.Config, file.Path));
 
     public static IEnumerable<KubeconfigLogin> LoginsOf(JsonObject config, string file)
     {
@@ -163,9 +165,9 @@ static class Kubeconfig
             : throw new CliFailure($"{failure}: it holds {set.Manifests.Length} documents, and a kubeconfig is one");
     }
 
-    static IEnumerable<(string Path, JsonObject Config)> Load()
+    static IEnumerable<(string Path, JsonObject Config)> Load(IEnumerable<string> files)
     {
-        foreach (var file in Files.Select(name => new FileInfo(name)).Where(file => file.Exists && file.Length > 0))
+        foreach (var file in files.Select(name => new FileInfo(name)).Where(file => file.Exists && file.Length > 0))
         {
             JsonObject? config;
             try

@@ -20,9 +20,6 @@ sealed class MoveClient(NodeClient node)
 {
     const string ConfigMaps = "api/v1/namespaces/kube-system/configmaps";
 
-    /// <summary>A key that marks the setting as the default of a new cluster, which nobody has chosen.</summary>
-    const string IsDefault = "isDefault";
-
     string? requestUid;
 
     public async Task<MoveStatus> StatusAsync(CancellationToken cancel) =>
@@ -43,19 +40,19 @@ sealed class MoveClient(NodeClient node)
     public async Task SetAsync(string pods, CancellationToken cancel)
     {
         if (await CreateAsync(MoveSettings.Policy, new() { [MoveSettings.Key] = pods }, cancel) is not null) return;
-        var data = new JsonObject { [MoveSettings.Key] = pods, [IsDefault] = null };
+        var data = new JsonObject { [MoveSettings.Key] = pods, [MoveSettings.IsDefault] = null };
         await node.PatchAsync(PathOf(MoveSettings.Policy), new JsonObject { ["data"] = data }, cancel);
     }
 
     public Task SetDefaultAsync(CancellationToken cancel) =>
-        CreateAsync(MoveSettings.Policy, new() { [MoveSettings.Key] = "replicas", [IsDefault] = "true" }, cancel);
+        CreateAsync(MoveSettings.Policy, new() { [MoveSettings.Key] = "replicas", [MoveSettings.IsDefault] = "true" }, cancel);
 
     /// <summary>For a cluster without the setting that is restored on new machines, and must behave as it did.</summary>
     public async Task RemoveDefaultAsync(bool isDryRun, CancellationToken cancel)
     {
         var (_, setting) = await node.TryAsync(
             HttpMethod.Get, PathOf(MoveSettings.Policy), null, [HttpStatusCode.NotFound, HttpStatusCode.Forbidden], cancel);
-        if (setting.Below("data", IsDefault) is null || setting.Below("data", MoveSettings.Key).AsText() != "replicas") return;
+        if (setting.Below("data", MoveSettings.IsDefault) is null || setting.Below("data", MoveSettings.Key).AsText() != "replicas") return;
         // A cluster that is in use keeps its behaviour.
         var (_, pods) = await node.TryAsync(HttpMethod.Get, "api/v1/pods?limit=1", null, [HttpStatusCode.Forbidden], cancel);
         if (pods is null || pods.Items("items").Any()) return;

@@ -1,3 +1,5 @@
+using Gossip.Core.Ports;
+
 namespace Gossip.Cli.Client;
 
 /// <summary>The network as <c>/gossip/v1/network</c> tells it.</summary>
@@ -10,6 +12,12 @@ sealed record NetworkInfo(IReadOnlyList<RangeInfo> Ranges, IReadOnlyList<Service
     public string? ServiceRange { get; init; }
 
     public required IReadOnlyList<PathProblemInfo> Problems { get; init; }
+
+    /// <summary>This node's UDP port for WireGuard. A node of 0.6.0 does not send it.</summary>
+    public int TunnelPort { get; set; } = NetworkStatus.VpnPort;
+
+    public static async Task<NetworkInfo> ReadAsync(NodeClient client, CancellationToken cancel) =>
+        (await client.GetAsync("gossip/v1/network", cancel)).As(ResponseJson.Default.NetworkInfo);
 }
 
 /// <summary>Which addresses a node gives to its pods, and its own.</summary>

@@ -11,7 +11,7 @@ namespace Gossip.Cli.Doctor;
 /// <summary>Whether the machine's firewall and routes leave room for a node and its pods.</summary>
 static class NetworkCheck
 {
-    const int VxlanPort = 4789, WireGuardPort = 51820, MaxListed = 5;
+    const int VxlanPort = 4789, MaxListed = 5;
 
     /// <summary>What the nodes' own tests of the pod network have found. Both ends report a failure, so one of them is shown.</summary>
     public static IEnumerable<Finding> OfPaths(IReadOnlyList<PathProblemInfo> problems)
@@ -65,7 +65,7 @@ static class NetworkCheck
         return Ipv4.TryParse(at.ToString()) is not { } address || NodeAddress.V4(address.Value, 0).IsPublicIpv4();
     }
 
-    public static async Task<IReadOnlyList<Finding>> RunAsync(RunFlags flags, NodeHost.Settings node, bool needsWireGuard)
+    public static async Task<IReadOnlyList<Finding>> RunAsync(RunFlags flags, NodeHost.Settings node, bool needsWireGuard, int tunnelPort)
     {
         var (options, routes) = (node.Options, await MachineRoutes.ReadAsync());
         var ranges = ClusterRanges.Choose(
@@ -78,7 +78,7 @@ static class NetworkCheck
         var isPublic = Ipv4.TryParse((flags["--advertise"] ?? flags["--bind"])?.Split(':')[0]) is { } address
             && NodeAddress.V4(address.Value, 0).IsPublicIpv4();
         int?[] tcp = [options.Port, isPublic ? null : node.Api.Port, node.Ingress?.Port, node.IngressTls?.Port];
-        int[] udp = [options.Port!.Value, needsWireGuard || flags.Has("--encrypt") ? WireGuardPort : VxlanPort];
+        int[] udp = [options.Port!.Value, needsWireGuard || flags.Has("--encrypt") ? tunnelPort : VxlanPort];
         var firewalls = (await Firewalls.InspectAsync(ranges, tcp.OfType<int>(), udp)).Select(report => report.Problem.Length == 0
             ? Finding.Ok("firewall", $"{report.Name} allows pods and the node's ports")
             : Finding.Error("firewall", report.Problem + guess, report.Command));

@@ -31,6 +31,9 @@ sealed record InstalledNode(RunFlags Flags, ServiceKind Service, bool OwnsData)
     /// <summary>The user who installed it through sudo, and has a kubeconfig for it beside root's.</summary>
     public string? SudoUser { get; init; }
 
+    /// <summary>The file that <c>KUBECONFIG</c> named when the login was written. A service does not have that variable.</summary>
+    public string? KubeconfigFile { get; init; }
+
     /// <summary>The cluster's first floating address, once a node has held it. The running node keeps this current.</summary>
     public string? FloatingAddress { get; init; }
 

@@ -12,29 +12,38 @@ sealed record KeyInput(Keyring Keyring, string Source)
         file == "-" ? await ReadInputAsync(cancel)
         : file is not null ? new KeyInput(ClusterKey.Read(file, $"--key-file {file}").Keyring, file)
         : ClusterKey.OfEnvironment() is { } variable ? new KeyInput(variable.Keyring, $"${ClusterKey.Variable}")
-        : File.Exists(paths.KeyFile) ? new KeyInput(ClusterKey.Read(paths.KeyFile, paths.KeyFile).Keyring, paths.KeyFile)
-        : null;
+        : Installed(paths);
+
+    /// <summary>Null if there is no key file.</summary>
+    public static KeyInput? Installed(NodePaths paths) =>
+        File.Exists(paths.KeyFile) ? new KeyInput(ClusterKey.Read(paths.KeyFile, paths.KeyFile).Keyring, paths.KeyFile) : null;
 
     /// <summary>From standard input; on a terminal, from a prompt that does not echo.</summary>
-    public static async Task<KeyInput> ReadInputAsync(CancellationToken cancel)
+    public static async Task<KeyInput> ReadInputAsync(CancellationToken cancel) => await TryReadInputAsync(cancel)
+        ?? throw new CliFailure($"no cluster key was given. Copy {NodePaths.Machine.KeyFile} from a node of the cluster, "
+            + "and pass it on standard input or with --key-file", 2);
+
+    /// <summary>Null if the input is empty.</summary>
+    public static async Task<KeyInput?> TryReadInputAsync(CancellationToken cancel)
     {
         var source = Console.IsInputRedirected ? "standard input" : "the prompt";
         var text = await Task.Run(() => Console.IsInputRedirected ? SecretFile.Read(Console.OpenStandardInput(), source) : Prompt(), cancel)
             .WaitAsync(cancel);
-        if (string.IsNullOrWhiteSpace(text))
-            throw new CliFailure($"no cluster key was given. Copy {NodePaths.Machine.KeyFile} from a node of the cluster, "
-                + "and pass it on standard input or with --key-file", 2);
-        return new KeyInput(ClusterKey.Parse(text, source), source);
+        return string.IsNullOrWhiteSpace(text) ? null : new KeyInput(ClusterKey.Parse(text, source), source);
     }
 
-    /// <summary>A key file is never replaced by another key: it may be the only one that opens a data directory or a backup.</summary>
+    /// <summary>They have a key in common, as two steps of a rotation do.</summary>
+    public bool IsRelatedTo(KeyInput other) => Keyring.Ids.Intersect(other.Keyring.Ids).Any();
+
+    /// <summary>Another cluster's key never replaces the file: it may be the only one that opens a data directory or a backup.</summary>
     /// <exception cref="CliFailure">Another key is installed.</exception>
     public void CheckAgainst(NodePaths paths)
     {
-        if (File.Exists(paths.KeyFile) && !ClusterKey.Read(paths.KeyFile, paths.KeyFile).Keyring.Ids.Intersect(Keyring.Ids).Any())
+        if (Installed(paths) is { } installed && !IsRelatedTo(installed))
             throw new CliFailure($"{paths.KeyFile} holds another key than {Source}, so this machine belongs to another cluster. "
                 + (File.Exists(paths.SettingsFile)
-                    ? "Run 'gossip leave --delete-data' first. That also deletes its volumes: copy any that you need"
+                    ? "If the cluster's key was rotated, run 'gossip join SEED' with the new one. To start over, "
+                        + "run 'gossip leave --delete-data' first. That also deletes its volumes: copy any that you need"
                     : "Move that file away first"));
     }
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Gossip.Cli.Client;
+using Gossip.Node.Transport;
 
 namespace Gossip.Cli.Setup;
 
@@ -17,6 +18,9 @@ sealed class NodeReadiness(NodeService service, NodeClient client, string name)
 
     /// <summary>Why it was last not ready, after a colon; empty if it did not say.</summary>
     public string Reason { get; private set; } = "";
+
+    public static string NotJoined(SeedCheck seed, InstalledNode node) => $"seed {seed.Seed} accepts the key, but the node did not join. "
+        + $"Open the gossip port of both machines for {node.Flags.Transport.Protocols()}, and check that the seed can reach {node.Bind}";
 
     /// <summary>Waits until the node's API responds.</summary>
     /// <exception cref="CliFailure">The node ended, or did not respond in time.</exception>

@@ -17,6 +17,9 @@ sealed record SetupReport(
     public string? FloatingAddress { get; init; }
 
     public bool Witness { get; init; }
+
+    /// <summary>The UDP port of WireGuard; 0 for a witness.</summary>
+    public int TunnelPort { get; init; }
 }
 
 /// <summary>Performs a <see cref="SetupPlan"/>. If the node does not come up, the machine is put back as it was.</summary>
@@ -35,7 +38,7 @@ sealed class NodeSetup(NodePaths paths, SetupPlan plan, string[] floating)
     /// <summary>Data that no installed node has left behind may be that of a member, which must stay one.</summary>
     bool IsNewMember => plan is { IsNew: true, Seed: not null } && (!hadData || plan.Before is { HasLeft: true });
 
-    bool IsUpdate => !plan.IsNew && !plan.Before!.Words(paths).SequenceEqual(node.Words(paths));
+    bool IsUpdate => !plan.IsNew && (plan.ReplacesKey || !plan.Before!.Words(paths).SequenceEqual(node.Words(paths)));
 
     public async Task<SetupReport> RunAsync(CancellationToken cancel)
     {
@@ -46,6 +49,7 @@ sealed class NodeSetup(NodePaths paths, SetupPlan plan, string[] floating)
         try
         {
             await StartAsync(client, cancel);
+            await new JoinedCheck(plan, paths, client).RunAsync(cancel);
             members = await client.MembersAsync(cancel);
             // With discovery, even init may have found an existing cluster.
             if (CreatesCluster && members.Count == 1) await new MoveClient(client).SetDefaultAsync(cancel);
@@ -75,6 +79,7 @@ sealed class NodeSetup(NodePaths paths, SetupPlan plan, string[] floating)
         {
             FloatingAddress = first,
             Witness = node.IsWitness,
+            TunnelPort = node.IsWitness ? 0 : (await NetworkInfo.ReadAsync(client, cancel)).TunnelPort,
         };
     }
 
@@ -124,7 +129,8 @@ sealed class NodeSetup(NodePaths paths, SetupPlan plan, string[] floating)
     {
         if (IsUpdate) await new NodeService(paths, plan.Before!).StopAsync();
         if (!service.IsRunning) Output.Note($"starting node {node.Name} on {node.Bind}");
-        plan.Key.Install(paths);
+        if (plan.ReplacesKey) MissedRotation.Install(plan.Key, node, paths);
+        else plan.Key.Install(paths);
         node.Save(paths);
         OwnerOnly.CreateFolder(node.Data);
         File.Delete(NodePaths.LeaveMarker(node.Data));
@@ -135,9 +141,7 @@ sealed class NodeSetup(NodePaths paths, SetupPlan plan, string[] floating)
         if (!await readiness.UntilReadyAsync(needsPeer: plan.Seed is not null, cancel))
             throw new CliFailure(plan.Seed is null || readiness.HasPeer
                 ? $"the node did not become ready{readiness.Reason}"
-                : $"seed {plan.Seed.Seed} accepts the key, but the node did not join. "
-                    + $"Open the gossip port of both machines for {node.Flags.Transport.Protocols()}, "
-                    + $"and check that the seed can reach {node.Bind}");
+                : NodeReadiness.NotJoined(plan.Seed, node));
         // A node of this name that left earlier was drained, and its cordon is still there.
         if (plan.IsNew && !node.IsWitness && (await client.GetAsync($"gossip/v1/nodes/{node.Name}/pods", cancel)).Flag("unschedulable"))
             await client.PatchAsync(Drain.PathOfNode(node.Name), Drain.CordonPatch(isOn: false), cancel);

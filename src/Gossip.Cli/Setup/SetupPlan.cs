@@ -20,6 +20,12 @@ sealed record SetupPlan(InstalledNode Node, KeyInput Key, InstalledNode? Before,
     /// <summary>The seed is known to have no record of a node of this name.</summary>
     public bool HasNewName { get; private init; }
 
+    /// <summary>All seeds that accept the key, also those that the node had before.</summary>
+    public IReadOnlyList<SeedCheck> Seeds { get; private init; } = [];
+
+    /// <summary>The node has missed a key rotation.</summary>
+    public bool ReplacesKey { get; private init; }
+
     /// <param name="given">The user's options. With <c>--join</c> the node joins a cluster; without, it founds one.</param>
     public static async Task<SetupPlan> MakeAsync(RunFlags given, NodePaths paths, CancellationToken cancel)
     {
@@ -38,21 +44,27 @@ sealed record SetupPlan(InstalledNode Node, KeyInput Key, InstalledNode? Before,
         var found = await KeyInput.FindAsync(given["--key-file"], paths, cancel);
         var isEmpty = CheckData(flags["--data"]!, isKnown: before is not null, hasKey: found is not null || joins);
         var key = found ?? (joins ? await KeyInput.ReadInputAsync(cancel) : new KeyInput(Keyring.Generate(), "this command"));
-        key.CheckAgainst(paths);
+        if (!joins || before is null) key.CheckAgainst(paths);
 
-        // A member that starts again needs no seed: it remembers its peers.
-        var seed = joins && !given.Values["--join"].SequenceEqual(kept.Values.GetValueOrDefault("--join") ?? [])
-            ? await FindSeedAsync(flags, key, before, cancel)
-            : null;
+        var hasNewSeeds = joins && !given.Values["--join"].SequenceEqual(kept.Values.GetValueOrDefault("--join") ?? []);
+        var search = joins ? await FindSeedsAsync(flags, key, before, paths, hasNewSeeds, cancel) : null;
+        var replacesKey = search is { Accepted: [_, ..] } && before is not null
+            && await MissedRotation.IsNeededAsync(search, flags, before, paths, cancel);
+        var seed = hasNewSeeds ? search!.Accepted[0] : null;
         flags = flags.WithDefault("--bind", () => (seed?.Source ?? PickAddress()).ToString());
         flags = flags.With("--name", await PickNameAsync(flags, before is { HasLeft: false } ? null : seed, cancel));
         var service = before is { HasLeft: false } ? before.Service : NodeService.Detect();
         var node = new InstalledNode(flags, service, before?.OwnsData ?? isEmpty)
         {
             SudoUser = AdminKubeconfig.SudoUser ?? before?.SudoUser,
+            KubeconfigFile = AdminKubeconfig.NamedFile,
             FloatingAddress = before is { HasLeft: false } ? before.FloatingAddress : null,
         };
-        var plan = new SetupPlan(node.AtCurrentAddress(LocalAddress.All()), key, before, seed);
+        var plan = new SetupPlan(node.AtCurrentAddress(LocalAddress.All()), search?.Key ?? key, before, seed)
+        {
+            Seeds = search?.Accepted ?? [],
+            ReplacesKey = replacesKey,
+        };
         if (plan.IsNew) CheckPorts(plan.Node);
         if (seed is not null && !IPAddress.IsLoopback(seed.Source) && IPAddress.IsLoopback(plan.Node.Bind.Address))
             throw new CliFailure($"--bind {flags["--bind"]} is loopback, which the seed cannot reach. Use --bind {seed.Source}", 2);
@@ -124,19 +136,19 @@ sealed record SetupPlan(InstalledNode Node, KeyInput Key, InstalledNode? Before,
         return false;
     }
 
-    static async Task<SeedCheck> FindSeedAsync(RunFlags flags, KeyInput key, InstalledNode? before, CancellationToken cancel)
+    static async Task<SeedSearch> FindSeedsAsync(
+        RunFlags flags, KeyInput key, InstalledNode? before, NodePaths paths, bool hasNewSeeds, CancellationToken cancel)
     {
-        try
-        {
-            return await SeedCheck.FindAsync(
-                flags.Values["--join"], key.Keyring, key.Source, flags["--cluster"] ?? "gossip", flags.Transport, cancel);
-        }
-        catch (CliFailure failure) when (before is not null)
-        {
-            throw new CliFailure(failure.Message, 1, failure.Details.Append(
-                $"This machine has the data of node {before.Name}. To join another cluster, run 'gossip leave --delete-data' first."
-                + " That also deletes its volumes: copy any that you need."));
-        }
+        var search = await SeedSearch.RunAsync(flags, key, cancel);
+        var mayHaveOldKey = before is not null && key.Source == paths.KeyFile;
+        if (mayHaveOldKey && await MissedRotation.ReadKeyAsync(search, flags.Transport, cancel) is { } newKey)
+            search = await SeedSearch.RunAsync(flags, newKey, cancel);
+        if (search.Accepted.Length > 0) return search;
+        var hasOtherKey = KeyInput.Installed(paths) is { } installed && !search.Key.IsRelatedTo(installed);
+        if (hasNewSeeds || search.IsKeyRejected || hasOtherKey) throw search.Failure(before, paths);
+        // A member that starts again needs no seed: it remembers its peers.
+        Output.Note($"warning: {search.Problems[0]}");
+        return search;
     }
 
     static IPAddress PickAddress()

@@ -28,9 +28,10 @@ static class DoctorVerb
             Check this machine, or a data directory, without changing it.
 
             Checks the container engine, runc, cgroups, kernel features, forwarding,
-            the firewall, address ranges, ports, the clock and restic, and prints a fix
-            for each problem. It uses the options of the installed node, or else the
-            defaults of 'gossip init'. Exit code: 1 if there is an error, else 0.
+            the firewall, address ranges, ports, the clock, free disk space, restic and
+            your login, and prints a fix for each problem. It uses the options of the
+            installed node, or else the defaults of 'gossip init'.
+            Exit code: 1 if there is an error, else 0.
             It also shows the version of .NET that this executable runs on, which pods
             the cluster moves by itself, replicas that needlessly share one node, and
             nodes whose pods cannot reach each other.
@@ -66,11 +67,13 @@ static class DoctorVerb
         var node = installed ?? new InstalledNode(RunFlags.None.With("--bind", "0.0.0.0"), ServiceKind.None, OwnsData: false);
         var isRunning = installed is not null && new NodeService(paths, installed).IsRunning;
         var network = isRunning && !node.IsWitness ? await ReadNetworkAsync(node, paths, cancel) : null;
-        var findings = await MachineCheck.RunAsync(WithClusterRanges(node.AllFlags, network), checksPorts: !isRunning, cancel);
+        var findings = await MachineCheck.RunAsync(
+            WithClusterRanges(node.AllFlags, network), checksPorts: !isRunning, network?.TunnelPort ?? NetworkStatus.DefaultPort, cancel);
         if (network?.Problems is { } problems) findings = [.. findings, .. NetworkCheck.OfPaths(problems)];
         if (!node.IsWitness) findings = [.. findings, await ResticCheck.RunAsync()];
         findings = [.. findings, DotnetCheck.Run()];
         if (isRunning && !node.IsWitness) findings = [.. findings, .. await CheckMovesAsync(node, paths, cancel)];
+        findings = [.. findings, .. await KubeconfigCheck.RunAsync(installed)];
         var isHealthy = findings.All(finding => finding.Status != Severity.Error);
         if (asJson) Output.Json(new DoctorReport(isHealthy, findings), ReportJson.Default.DoctorReport);
         else
@@ -104,7 +107,7 @@ static class DoctorVerb
         try
         {
             using var client = Connect(node, paths);
-            return (await client.GetAsync("gossip/v1/network", cancel)).As(ResponseJson.Default.NetworkInfo);
+            return await NetworkInfo.ReadAsync(client, cancel);
         }
         catch (CliFailure failure)
         {

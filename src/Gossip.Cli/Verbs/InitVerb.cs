@@ -19,6 +19,9 @@ static class InitVerb
             Also takes the options of 'gossip run', such as --label and --ingress.
             Run it again to start a stopped node or to change an option.
 
+            To replace a lost server whose other nodes are behind NAT, pass the cluster's
+            key with --key-file. Then run the printed 'gossip join' on one of those nodes.
+
             Examples:
               sudo gossip init
               sudo gossip init --floating-address 10.0.0.50

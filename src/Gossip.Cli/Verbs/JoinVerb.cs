@@ -21,7 +21,8 @@ static class JoinVerb
             If the node cannot join, nothing stays installed.
 
             Also takes the options of 'gossip run', such as --label and --ingress.
-            Run it again to start a stopped node or to change an option.
+            Run it again to start a stopped node, to change an option or the seed, or to
+            give the new key to a node that missed a rotation. The node keeps its data.
 
             Examples:
               sudo gossip join 10.0.0.5

@@ -21,9 +21,10 @@ static class KeyVerb
         var rotate = new Command("rotate", """
             Replace the key of a running cluster, without downtime.
 
-            Certificates and tokens from the old key stop working. Every node must be up,
-            with its API reachable from here. If the rotation is interrupted, run the
-            command again to resume it.
+            Certificates and tokens from the old key stop working, but each node renews
+            the logins that 'gossip init' or 'gossip join' wrote on its machine. Every
+            node must be up, with its API reachable from here. If the rotation is
+            interrupted, run the command again to resume it.
 
             Examples:
               gossip key rotate --key-file cluster.key
@@ -35,8 +36,11 @@ static class KeyVerb
                 ?? throw new CliFailure("--key-file is required: this user has no installed node on this machine", 2);
             var api = await new KeyRotation(file, Output.Line)
                 .PerformAsync(parsed.GetValue(server)!, parsed.GetValue(without) ?? [], cancel);
-            Output.Line($"{file} holds the new key. Old certificates no longer work. To get a new one, run:");
+            Output.Line($"{file} holds the new key. Old certificates no longer work.");
+            Output.Line("Nodes renew the logins that 'gossip init' and 'gossip join' wrote. To renew another, run:");
             Output.Line($"  gossip kubeconfig --merge --key-file {ShellWord.Quote(file)} --server {api}");
+            if (parsed.GetValue(without) is [_, ..])
+                Output.Line("To bring an excluded node back, run 'gossip join' on it with the new key.");
             return 0;
         });
         return new Command("key", "Rotate the key of a running cluster.") { rotate };

@@ -13,6 +13,21 @@ namespace Gossip.Cli.Verbs;
 /// <summary>A kubeconfig made of the cluster's key: no node is asked.</summary>
 static class KubeconfigVerb
 {
+    const string Help = """
+        Create a kubeconfig with a client certificate.
+
+        Needs the cluster key, but no running node. Roles decide what the user may do.
+        Rotating the key revokes all certificates. On a machine that ran 'gossip init'
+        or 'gossip join', the key and the server default to those of its node.
+
+        --merge renews your login, or adds one. Another login of the same name that may
+        still work is kept as NAME-old.
+
+        Examples:
+          gossip kubeconfig --key-file cluster.key --merge
+          gossip kubeconfig --user ann --group dev --for 8h > ann.yaml
+        """;
+
     public static Command Create()
     {
         var keyFile = new Option<string?>("--key-file")
@@ -29,23 +44,14 @@ static class KubeconfigVerb
         var life = Text("How long the certificate is valid, such as 8h or 720h", "8760h", "--for");
         var context = new Option<string?>("--context") { Description = "The name of the context; default: the cluster label" };
         var merge = new Option<bool>("--merge") { Description = "Merge it into your kubeconfig file and make it the current context" };
-        // For an installed node, which runs this as each of its users when its address has changed.
+        // For an installed node, which runs this as each of its users when its address or its key has changed.
         var movedFrom = new Option<string?>("--moved-from") { Hidden = true };
+        var renew = new Option<bool>("--renew") { Hidden = true };
         var remove = new Option<bool>("--remove") { Description = "Remove the context from your kubeconfig file, if it names --server" };
-        var command = new Command("kubeconfig", """
-            Create a kubeconfig with a client certificate.
-
-            Needs the cluster key, but no running node. Roles decide what the user may do.
-            Rotating the key revokes all certificates. On a machine that ran 'gossip init'
-            or 'gossip join', the key and the server default to those of its node.
-
-            --merge renews your login, or adds one. Another login of the same name that may
-            still work is kept as NAME-old.
-
-            Examples:
-              gossip kubeconfig --key-file cluster.key --merge
-              gossip kubeconfig --user ann --group dev --for 8h > ann.yaml
-            """) { keyFile, cluster, server, user, group, life, context, merge, remove, movedFrom };
+        var command = new Command("kubeconfig", Help)
+        {
+            keyFile, cluster, server, user, group, life, context, merge, remove, movedFrom, renew,
+        };
         command.SetAction(parsed =>
         {
             if (parsed.GetValue(movedFrom) is { } old)
@@ -68,6 +74,11 @@ static class KubeconfigVerb
                 return;
             }
             var key = ClusterKey.Find(null, node is null ? parsed.GetValue(keyFile) : NodePaths.Current.KeyFile, IPAddress.Loopback, label);
+            if (parsed.GetValue(renew))
+            {
+                KubeconfigRenewal.Run(label, url, key.Keyring, Kubeconfig.Files[0]);
+                return;
+            }
             var config = Kubeconfig.Create(
                 parsed.GetValue(context) ?? label, url, key.Keyring, name, groups, DateTimeOffset.UtcNow, ReadLife(parsed.GetValue(life)!));
             var isKeyGuessed = node is null && parsed.GetValue(keyFile) is null && key.File is not null;

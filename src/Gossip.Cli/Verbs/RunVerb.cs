@@ -44,6 +44,10 @@ static class RunVerb
             Output.Note($"this machine no longer has the address {named}, so the node uses {current}");
             (options, parsed) = RunOptions.Parse(RunFlags.Given(parsed, options.All).Moved(named, current).Words);
         }
-        return options.Read(parsed) with { OnStarted = running => _ = AddressChange.FollowAsync(running, paths, stop) };
+        return options.Read(parsed) with
+        {
+            OnStarted = running => _ = AddressChange.FollowAsync(running, paths, stop),
+            OnKeyChanged = new LoginRenewal(paths).RunAsync,
+        };
     }
 }

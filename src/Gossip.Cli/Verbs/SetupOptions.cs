@@ -3,7 +3,6 @@ using System.Net;
 using Gossip.Cli.Display;
 using Gossip.Cli.Setup;
 using Gossip.Core.Network;
-using Gossip.Core.Ports;
 using Gossip.Node.Transport;
 
 namespace Gossip.Cli.Verbs;
@@ -60,12 +59,13 @@ sealed class SetupOptions
         var report = await SetupLock.RunAsync(
             paths, async () => await new NodeSetup(paths, await SetupPlan.MakeAsync(flags, paths, cancel), pool).RunAsync(cancel));
         if (parsed.GetValue(json)) Output.Json(report, ReportJson.Default.SetupReport);
-        else Print(report, joined: seeds.Length > 0, flags.Transport.Protocols());
+        else Print(report, flags);
         return 0;
     }
 
-    static void Print(SetupReport report, bool joined, string protocols)
+    static void Print(SetupReport report, RunFlags given)
     {
+        var joined = given.Has("--join");
         var sudo = AdminKubeconfig.SudoUser is null ? "" : "sudo ";
         Output.Line($"Node {report.Node} " + report.Status switch
         {
@@ -92,10 +92,12 @@ sealed class SetupOptions
         Output.Line();
         Output.Line($"It asks for the cluster key. Show the key here with: {sudo}cat {report.KeyFile}");
         Output.Line("In a script, pass the key on standard input or with --key-file.");
+        if (report is { Status: "created", Members: 1 } && given.Has("--key-file"))
+            Output.Line("If this machine replaces a lost server, first run that command on one node of each site.");
         var own = IPEndPoint.Parse(report.Address);
         if (IPAddress.IsLoopback(own.Address)) return;
-        Output.Line($"A firewall here must let in port {own.Port} for {protocols}, "
-            + $"and UDP port {NetworkStatus.DefaultPort} for pod traffic.");
+        Output.Line($"A firewall here must let in port {own.Port} for {given.Transport.Protocols()}, "
+            + $"and UDP port {report.TunnelPort} for pod traffic.");
         Output.Line("A machine behind NAT needs no open port.");
         if (IsPrivate(own.Address))
             Output.Line($"{own.Address} is a private address. On a machine in another network, give this one's public address instead.");

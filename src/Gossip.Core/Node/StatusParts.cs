@@ -17,7 +17,7 @@ sealed class StatusParts
         var swim = membership.Swim;
         var rows = tables.Replicator;
         Clock = new ClockMonitor(swim, rows.Stamps);
-        Identity = new ClusterIdentity(config.Timings, swim, objects.Voters, rows.Own);
+        Identity = new ClusterIdentity(config.Timings, swim, objects.Slots.Objects, objects.Voters, rows.Own);
         Authority = new AuthorityWatch(
             config, swim, objects.HasMetOthers, controllers.Alone.HadPeers, () => objects.Voters.List?.Ids ?? [])
         {

@@ -1,8 +1,11 @@
+using System.Net;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Gossip.Core.Moves;
+using Gossip.Core.Nodes;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Core.Requests;
 using Gossip.Formats.Applying;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Api.Pods;
@@ -12,6 +15,7 @@ using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Kubernetes.Plans;
 using Gossip.Node.Draining;
+using Gossip.Node.Transport;
 using Microsoft.AspNetCore.Http;
 
 namespace Gossip.Kubernetes.Api;
@@ -48,6 +52,7 @@ sealed class GossipEndpoints(ClusterAccess node)
             PodStreams.CopyAsync(context, node.Pods, context.Routed("namespace"), context.Routed("name")));
         routes.Map(Root + "voters", async context =>
             await VotersEndpoint.AnswerAsync(context.Request, node, context.RequestAborted), "GET", "POST");
+        routes.Map(Root + "invite", async context => await InviteAsync(context.Request, context.RequestAborted), "POST");
         routes.Map(Root + "addresses", async context =>
             await AddressesEndpoint.AnswerAsync(context.Request, node, context.RequestAborted), "GET", "POST");
         routes.Map(Root + "plan", async context => await PlanAsync(context.Request, context.RequestAborted), "POST");
@@ -66,6 +71,14 @@ sealed class GossipEndpoints(ClusterAccess node)
         var cluster = await node.LookAsync(cancel);
         var own = node.HasPodAccess ? await node.AskAsync(new ReadPresentUse(), cancel) as PresentUse : null;
         return new ApiAnswer(200, GossipDocuments.Members(cluster.View, own?.Node.Used));
+    }
+
+    async Task<ApiAnswer> InviteAsync(HttpRequest request, CancellationToken cancel)
+    {
+        if (!IPEndPoint.TryParse(request.Query["seed"].ToString(), out var seed)) return Statuses.BadRequest("seed must be IP:PORT");
+        return await node.AskAsync(new InviteSeed(seed.ToNodeAddress()), cancel) is Refused refused
+            ? Statuses.Unavailable(refused.Message)
+            : new ApiAnswer(200, new JsonObject());
     }
 
     async Task<ApiAnswer> SyncAsync(CancellationToken cancel) => await node.AskAsync(new ReadHealth(), cancel) is HealthProblems health

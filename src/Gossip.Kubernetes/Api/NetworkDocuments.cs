@@ -14,8 +14,10 @@ static class NetworkDocuments
     {
         var report = NetworkReport.Of(view);
         var ranges = RangesRecord.Of(view)?.Ranges;
+        var own = view.Nodes.Where(node => node.Member.Id == view.Self).Select(node => NetworkStatusJson.Of(node, view)).FirstOrDefault();
         return new JsonObject
         {
+            ["tunnelPort"] = (int)(own?.Port ?? NetworkStatus.DefaultPort),
             ["podRange"] = ranges?.Pods.ToString(),
             ["serviceRange"] = ranges?.Services.ToString(),
             ["ranges"] = new JsonArray([.. report.Ranges.Select(range => (JsonNode)new JsonObject

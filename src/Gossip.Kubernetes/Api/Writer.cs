@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json.Nodes;
+using Gossip.Core.Moves;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Registers;
@@ -81,7 +82,8 @@ sealed class Writer(ClusterAccess node)
         if (submission.DryRun) return await CheckAsync(submission, fields, ct) ?? submission.Answer(201, WouldBe(submission, allocated));
         fields = await node.Conversions.StoreAsync(kind, name, fields, ct);
         var parent = cluster.Find(NamespaceKind.Instance.Name("", name.Namespace))?.Uid ?? default;
-        var request = new CreateObject(name, kind.StoredApiVersion, fields) { Template = template, Parent = parent };
+        var isDefault = name == MoveSettings.Policy && fields.Any(field => field.Path == $"data.{MoveSettings.IsDefault}");
+        var request = new CreateObject(name, kind.StoredApiVersion, fields) { Template = template, Parent = parent, IsDefault = isDefault };
         if (kind.IsMadeOnce(submission.Root) && await NameClaims.TakeAsync(node, name, ct) is { } unclaimed)
         {
             if (unclaimed.Because != RefusedBecause.Unavailable) return Statuses.AlreadyExists(kind, name.Name);

@@ -12,7 +12,7 @@ sealed class ApiSecurity(Func<Keyring> keyring)
     public Keyring Keyring => keyring();
 
     /// <summary>Has the node use another ring, also after its next start; null when it could not write it down.</summary>
-    public Action<Keyring>? Change { get; init; }
+    public Func<Keyring, Task>? Change { get; init; }
 
     /// <summary>Those of the keys as they are now; the same object while they are the same.</summary>
     public Authorities Authorities => Now.Authorities;

@@ -32,7 +32,7 @@ static class ClusterKeys
             return Statuses.NotAllowed("this node has no key file (--key-file), so a new one would be lost at its next start");
         try
         {
-            security.Change(next);
+            await security.Change(next);
         }
         catch (Exception unwritable) when (unwritable is IOException or UnauthorizedAccessException)
         {

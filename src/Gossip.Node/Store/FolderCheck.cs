@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
+using Gossip.Core.Tables;
 
 namespace Gossip.Node.Store;
 
@@ -61,6 +62,16 @@ sealed record FolderCheck(
         {
             throw new StoreFault($"the data directory {folder} cannot be read: {unreadable.Message}", unreadable);
         }
+    }
+
+    /// <summary>The id of the cluster that a directory belongs to; 0 for none. Its node may be running.</summary>
+    /// <exception cref="IOException">It cannot be read, or not with this key.</exception>
+    public static ulong ClusterOf(string folder, Keyring keyring)
+    {
+        var found = new FolderFiles(folder).Read(out var card);
+        var contents = StoreReading.Of(found, OwnerOf(found, card)).Contents;
+        using var seal = FolderSeal.Find(folder, keyring);
+        return VoterList.Read(seal?.Open(contents) ?? contents)?.Cluster ?? 0;
     }
 
     static FolderCheck Of(FolderFiles files, Keyring? keyring, StoreContents contents, ulong generation, long tornBytes)

@@ -18,8 +18,8 @@ public sealed class DoctorTests
         Assert.True((bool)healthy["healthy"]!, healthy.ToJsonString());
         Assert.Equal(
             [
-                "images", "runc", "cgroups", "kernel", "forwarding", "firewall", "ranges", "ports", "clock", "volumes", "queues", "backups",
-                "dotnet",
+                "images", "runc", "cgroups", "kernel", "forwarding", "firewall", "ranges", "ports", "clock", "disk", "volumes", "queues",
+                "backups", "dotnet",
             ],
             healthy["checks"]!.AsArray().Select(check => (string)check!["check"]!).Distinct());
         Assert.Equal("", await machine.TracesAsync());
@@ -29,6 +29,7 @@ public sealed class DoctorTests
             mount --bind -o ro /proc/sys/net /proc/sys/net
             nft 'add table inet wall; add chain inet wall through { type filter hook forward priority 0; policy drop; }'
             ip link add office up type bridge; ip route add 10.96.5.0/24 dev office
+            mkdir /var/lib/gossip; mount -t tmpfs -o size=10m none /var/lib/gossip; fallocate -l 9800k /var/lib/gossip/file
             busybox nc -l -p 6443 >/dev/null 2>&1 &
             until ss -ltn | grep -q :6443; do sleep 0.05; done
             gossip doctor --json
@@ -37,7 +38,7 @@ public sealed class DoctorTests
         var fixes = JsonNode.Parse(broken.Output)!["checks"]!.AsArray().ToLookup(check => (string)check!["check"]!, check => check!["fix"]);
         foreach (var (check, fix) in ((string, string)[])[
             ("runc", "--process-isolation none"), ("forwarding", "privileged"), ("firewall", "nft "), ("ranges", "--service-range"),
-            ("ports", "--api"), ("images", "--privileged")])
+            ("ports", "--api"), ("images", "--privileged"), ("disk", "enlarge the disk")])
             Assert.Contains(fix, string.Join('\n', fixes[check]), StringComparison.Ordinal);
     }
 }

@@ -86,20 +86,6 @@ public sealed class EverydayTests
     }
 
     [Fact]
-    public async Task The_advice_after_a_key_rotation_works()
-    {
-        await using var link = await Link.CreateAsync(2);
-        await using var a = await FreshMachine.StartAsync(link.Machines[0]);
-        await using var b = await FreshMachine.StartAsync(link.Machines[1]);
-        await FormAsync(a, b);
-
-        await a.OkAsync(await AdviceAsync(a, "gossip key rotate", "(gossip kubeconfig .+)"));
-        Assert.Equal("gossip\n", await a.OkAsync("kubectl get nodes >/dev/null; kubectl config get-contexts -o name"));
-        var renewal = await AdviceAsync(b, "gossip members", "(gossip kubeconfig .+)");
-        await b.OkAsync($"{renewal.Replace("FILE", "/etc/gossip/cluster.key", StringComparison.Ordinal)}; gossip members");
-    }
-
-    [Fact]
     public async Task The_advice_on_keys_secrets_and_lost_voters_works()
     {
         await using var link = await Link.CreateAsync(1);

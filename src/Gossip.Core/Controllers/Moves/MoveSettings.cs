@@ -21,6 +21,9 @@ static class MoveSettings
 {
     public const string Key = "pods", Field = "data." + Key;
 
+    /// <summary>A key that marks the setting as the default of a new cluster, which nobody has chosen.</summary>
+    public const string IsDefault = "isDefault";
+
     /// <summary>Its key has <c>none</c>, <c>replicas</c> or <c>all</c>.</summary>
     public static readonly ObjectName Policy = new(ConfigMapKind.Kind, "kube-system", "gossip-rebalance");
 

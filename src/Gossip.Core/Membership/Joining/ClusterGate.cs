@@ -30,6 +30,9 @@ sealed class ClusterGate(NodeConfig config, Beliefs beliefs, FormerMembers forme
     /// <summary>The hash of the last seed address that a member had; 0 for none. It survives restarts.</summary>
     public ulong ReachedSeed { get; set; }
 
+    /// <summary>Whether users have stored anything in this node's cluster.</summary>
+    public Func<bool> HasObjects { get; set; } = () => true;
+
     /// <summary>A node that does not found clusters belongs to none until it has been given voters.</summary>
     bool IsOpen => Cluster == 0 && !config.KeepsVoters;
 
@@ -56,7 +59,9 @@ sealed class ClusterGate(NodeConfig config, Beliefs beliefs, FormerMembers forme
         }
         if (!beliefs.Rejected.Admits(sender, sync.Members.ToArray(), turn)) return SyncReason.Rejected;
         foreignSeeds.Remove(sync.ReplyTo);
-        if (Seeds.Contains(sync.ReplyTo) && !HasReachedSeed()) ReachedSeed = HashOf(sync.ReplyTo);
+        // Until its members have arrived, the seed's cluster must still be asked to merge.
+        var isMergeUnfinished = IsOther(theirs) && sync.Members.IsEmpty;
+        if (Seeds.Contains(sync.ReplyTo) && !HasReachedSeed() && !isMergeUnfinished) ReachedSeed = HashOf(sync.ReplyTo);
         if (Cluster == 0) Cluster = theirs;
         return IsOther(theirs) ? SyncReason.Merged : SyncReason.Accepted;
     }
@@ -113,10 +118,14 @@ sealed class ClusterGate(NodeConfig config, Beliefs beliefs, FormerMembers forme
         if (!IsOther(origin.Cluster)) return origin.Reason != SyncReason.Repair || knowsSender || isSeed || (isListed && Cluster == 0);
         // Nodes that know each other are one cluster, even if both sides of a partition were given voters.
         if (isListed && knowsSender) return true;
+        if (origin.Reason == SyncReason.Invite) return IsUnused(sender);
         // A seed that lost its data and founded again returns to the members that still look for it.
         var isLostSeed = isListed && records.Count(one => one.State <= MemberState.Suspect) >= beliefs.Table.Live.Length;
         return origin.Reason is SyncReason.Join or SyncReason.Merged || (origin.Reason == SyncReason.Seed && (isSeed || isLostSeed));
     }
+
+    /// <summary>It knows the sender already if an earlier exchange was lost half way.</summary>
+    bool IsUnused(NodeId sender) => (beliefs.Table.All.Length == 1 || beliefs.Table.Find(sender) is not null) && !HasObjects();
 
     void RemoveAliases(NodeAddress address) => aliases.RemoveAll(alias => alias.Address == address || !Seeds.Contains(alias.Address));
 

@@ -162,7 +162,8 @@ sealed class Reunion(
         }
         hasResponse |= !sync.Asks;
         var isNewcomer = IsNewcomer(sender, sync);
-        if (isNewcomer && sync is { Asks: true, Origin.Reason: SyncReason.Join or SyncReason.Seed or SyncReason.Repair })
+        var isRequest = sync.Origin.Reason is SyncReason.Join or SyncReason.Seed or SyncReason.Repair or SyncReason.Invite;
+        if (isNewcomer && sync.Asks && isRequest)
         {
             Challenge(sender, sync, response, turn);
             return;
@@ -173,7 +174,8 @@ sealed class Reunion(
         if (sync.Clock is { } reading) clock.OnReading(reading, turn.Now, turn.Effects.Waited + (4 * health.LagWith(sender)));
         beliefs.RememberedAddresses.AddOldest(sync.RememberedAddresses.ToArray().DistinctBy(one => one.Node).Where(one =>
             beliefs.Table.Find(one.Node) is null && !beliefs.RememberedAddresses.Has(one.Node) && !beliefs.Deleted.Contains(one.Node)));
-        if (sync.Asks || (isNewcomer && challenged.Remove(sender))) Exchange(sync.ReplyTo, asks: false, turn, response);
+        // A node that has restarted may have met its own peers since the challenge, and still needs this list.
+        if (sync.Asks || challenged.Remove(sender)) Exchange(sync.ReplyTo, asks: false, turn, response);
         if (sync.Asks && IsStillAlone(sender, sync, turn.Monotonic)) SendListByDatagram(sync.ReplyTo, response, turn);
         if (sync.Members.IsEmpty) return; // a challenge: the list is still to come
         if (awaitsList && beliefs.Table.Live.Length <= MaxGreeted) Greet(turn);

@@ -22,6 +22,9 @@ enum SyncReason : byte
 
     /// <summary>The sender belongs to another cluster, or rejects a release. It sends no members.</summary>
     Rejected,
+
+    /// <summary>An operator has named the receiver as the sender's seed again. It may replace a lost seed, if it has nothing yet.</summary>
+    Invite,
 }
 
 /// <summary>Follows the array of a <see cref="MemberSync"/>.</summary>

@@ -1,3 +1,4 @@
+using Gossip.Core.Kinds;
 using Gossip.Core.Membership;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
@@ -8,8 +9,13 @@ using Gossip.Core.Wire;
 
 namespace Gossip.Core.Nodes;
 
+/// <summary>Has a seed join this node's cluster, if it has founded one of its own that nobody has used.</summary>
+sealed record InviteSeed(NodeAddress Seed) : DisklessRequest;
+
+sealed record SeedInvited : Reply;
+
 /// <summary>Connects the <see cref="ClusterGate"/> to the stored cluster id, and screens the envelopes of strangers with it.</summary>
-sealed class ClusterIdentity(NodeTimings timings, Swim members, VoterBook voters, OwnRecords own) : INodePart
+sealed class ClusterIdentity(NodeTimings timings, Swim members, Catalog objects, VoterBook voters, OwnRecords own) : INodePart
 {
     const string SeedKey = "reached-seed";
 
@@ -19,10 +25,13 @@ sealed class ClusterIdentity(NodeTimings timings, Swim members, VoterBook voters
 
     public ReadOnlySpan<MessageKind> Messages => [MessageKind.Greeting];
 
+    public ReadOnlySpan<Type> Questions => new[] { typeof(InviteSeed) };
+
     /// <summary>Runs before membership starts, whose first messages carry the id.</summary>
     public void Start(Turn turn)
     {
         gate.ReachedSeed = storedSeed;
+        gate.HasObjects = () => objects.All.Any(IsOfUser);
         OnSettled(turn);
     }
 
@@ -36,6 +45,16 @@ sealed class ClusterIdentity(NodeTimings timings, Swim members, VoterBook voters
 
     /// <summary>A greeting has done its work in <see cref="Screen"/>.</summary>
     public void OnMessage(in Message message, Turn turn) => Codec.Read<Greeting>(message.Body);
+
+    public void OnQuestion(RequestId id, Request question, Turn turn)
+    {
+        members.Reunion.Exchange(((InviteSeed)question).Seed, asks: true, turn, SyncReason.Invite);
+        turn.Reply(id, new SeedInvited());
+    }
+
+    /// <summary>A provisional object does not count, because it replaces none of the other cluster.</summary>
+    static bool IsOfUser(CatalogObject stored) => !stored.Birth.IsProvisional
+        && ObjectKinds.RoleOf(stored.Name) is not (KindRole.Voters or KindRole.PodRange or KindRole.ClusterRanges or KindRole.NodeSettings);
 
     public void CheckHealth(List<HealthProblem> problems, Now now) => gate.CheckHealth(problems, now);
 

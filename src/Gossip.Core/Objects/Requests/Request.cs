@@ -21,6 +21,9 @@ sealed record CreateObject(ObjectName Name, string ApiVersion, ImmutableArray<Ob
 
     /// <inheritdoc cref="ReplaceObject.HasPrecondition"/>
     internal bool HasPrecondition { get; init; }
+
+    /// <summary>Nobody has chosen it, so it loses to an object of its name in a cluster that this one merges with.</summary>
+    internal bool IsDefault { get; init; }
 }
 
 /// <summary>

@@ -143,7 +143,7 @@ sealed class RequestHandler(
                 ?? Replace(id, new ReplaceObject(create.Name, 0, create.Fields) { Template = create.Template }, turn, earlier);
         var parent = create.Parent != Uid.None || create.Name.Namespace.Length == 0 ? create.Parent
             : slots.Objects.Find(new ObjectName(NamespaceKind.Kind, "", create.Name.Namespace))?.Uid ?? Uid.None;
-        var isProvisional = guard?.CreatesProvisionally(busy[create.Name].Locks) == true;
+        var isProvisional = create.IsDefault || guard?.CreatesProvisionally(busy[create.Name].Locks) == true;
         var birth = new ObjectBirth(create.Name, create.ApiVersion) { Parent = parent, IsProvisional = isProvisional };
         if (ObjectKinds.WorkloadOf(create.Name) is not null) birth = birth with { IsSinceV3 = true };
         var given = fields.RemoveAll(field => ObjectRules.IsNull(field));

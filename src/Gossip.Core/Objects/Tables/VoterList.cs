@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Gossip.Core.Kinds;
 using Gossip.Core.Leases;
+using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
 
@@ -58,6 +59,16 @@ sealed record VoterList(Uid Row, uint Version, ImmutableArray<string> Names)
         foreach (var held in catalog.Every(VotersKind.Name))
             if (Read(held) is not null && (first is null || held.CreatedAt.CompareTo(first.CreatedAt) < 0)) first = held;
         return first is null ? null : Read(first);
+    }
+
+    /// <summary>The list in a node's store; null when there is none.</summary>
+    internal static VoterList? Read(StoreContents contents)
+    {
+        var table = new RowTable();
+        new Recovery(table, new HybridClock()).Read(contents);
+        var catalog = new Catalog();
+        foreach (var row in table.Rows(RowKind.Object)) catalog.Apply(new RowChange(row.Uid, row.Kind, null, row));
+        return Read(catalog);
     }
 
     static VoterList? Read(CatalogObject held) =>

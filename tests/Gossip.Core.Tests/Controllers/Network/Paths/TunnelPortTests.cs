@@ -3,6 +3,7 @@ using Gossip.Core.Membership;
 using Gossip.Core.Network;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
+using Gossip.Core.Tables;
 using Gossip.Core.Tests.Tables;
 using Gossip.Core.View;
 using static Gossip.Core.Tests.Tables.TestCluster;

@@ -1,5 +1,8 @@
 using Gossip.Core;
+using Gossip.Core.Nodes;
 using Gossip.Core.Ports;
+using Gossip.Core.Requests;
+using Gossip.Simulation.Scenarios;
 
 namespace Gossip.Simulation.Tests.Identity;
 
@@ -45,6 +48,37 @@ public sealed class ClusterIdTests
         site.Cut(..1).Start(..1).Heal().Run(10);
 
         AssertOneCluster();
+    }
+
+    /// <summary>In some runs the host meets its own peer again before the seed's challenge arrives.</summary>
+    [Theory, InlineData(1), InlineData(2), InlineData(3), InlineData(4), InlineData(5), InlineData(6)]
+    public void A_host_that_restarts_with_a_new_seed_brings_that_seed_into_its_cluster(ulong seed)
+    {
+        var homes = new Site(4, isOneCluster: false, seed);
+        var cluster = homes.Start(..3).Voters(1).Cluster;
+        homes.Unplug(..1).Seed(3..).Start(3..).Stop(1..2);
+
+        homes.Seed(1..2, 3).Start(1..2, seconds: 10);
+
+        Assert.All(homes.World.Nodes[1..], node => Assert.Equal(3, node.Machine!.LiveMembers));
+        Assert.Equal(cluster, homes.Voters(3).Cluster);
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public void An_invited_cluster_at_the_address_of_a_lost_seed_joins_unless_it_is_in_use(bool isInUse)
+    {
+        var cluster = site.Start(..3).Voters(1).Cluster;
+        site.Unplug(..1)[0].LoseDisk();
+        site.Seed(..1).Configure(..1, config => config with { Card = config.Card with { Name = "new" } });
+        site.Cut(..1).Start(..1).Heal().Run(10);
+        if (isInUse) Assert.IsType<ObjectStored>(site.Ask(0, Manifests.Rebalancing("all")));
+        Assert.Equal(1, site[0].Machine!.LiveMembers);
+
+        site.Ask(1, new InviteSeed(site[0].Address));
+        site.Run(10);
+
+        Assert.Equal(isInUse ? 1 : 3, site[0].Machine!.LiveMembers);
+        Assert.Equal(!isInUse, site.Voters(0).Cluster == cluster);
     }
 
     [Fact]
