@@ -7,6 +7,9 @@ static class LoginWatch
 {
     static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
 
+    /// <summary>Five minutes, for a login that cannot be checked again. The app checks the page's next request.</summary>
+    const int MaxUncheckedTicks = 60;
+
     /// <summary>Whether the request may stay open for long.</summary>
     public static bool IsNeeded(HttpContext context, string path) =>
         context.WebSockets.IsWebSocketRequest || path == "stream" || path.EndsWith("/log", StringComparison.Ordinal);
@@ -29,10 +32,10 @@ static class LoginWatch
     /// <param name="hasPassed">A login that only the app's middleware or the web server can check never passes here.</param>
     static async Task WatchAsync(HttpContext context, PeriodicTimer timer, Func<Task<bool>> isLoggedIn, bool hasPassed)
     {
-        while (await timer.WaitForNextTickAsync())
+        for (var ticks = 1; await timer.WaitForNextTickAsync(); ticks++)
         {
             var passes = await PassesAsync(isLoggedIn);
-            if (hasPassed && !passes) context.Abort();
+            if (!passes && (hasPassed || ticks >= MaxUncheckedTicks)) context.Abort();
             hasPassed |= passes;
         }
     }

@@ -82,7 +82,9 @@ static class MoveDocuments
     public static JsonObject? Amount(Load? load) =>
         load is { } known ? new JsonObject { ["milliCpu"] = known.Cpu, ["memory"] = known.Memory } : null;
 
-    public static JsonObject? Move(PodView pod, ClusterView view) => Why.MoveOf(pod, view) is not { } move ? null : new JsonObject
+    public static JsonObject? Move(PodView pod, ClusterView view) => Move(Why.MoveOf(pod, view));
+
+    public static JsonObject? Move(WhyMove? move) => move is null ? null : new JsonObject
     {
         ["state"] = move.State.ToString().ToLowerInvariant(),
         ["from"] = move.From,

@@ -17,6 +17,8 @@ namespace Gossip.Kubernetes.Dashboard;
 /// </summary>
 sealed record DashboardAction(string Verb, ServedKind Kind, ObjectName Subject)
 {
+    public const string RestartedAt = "kubectl.kubernetes.io/restartedAt";
+
     /// <summary>Null if the request is no action, and then it stays as it is.</summary>
     public static DashboardAction? Rewrite(HttpRequest request)
     {
@@ -91,7 +93,7 @@ sealed record DashboardAction(string Verb, ServedKind Kind, ObjectName Subject)
         if (Verb == "restart")
         {
             var now = ShownTime.Of(node.Clock.GetUtcNow().ToUnixTimeMilliseconds());
-            return Spec("template", new JsonObject { ["metadata"] = Annotation("kubectl.kubernetes.io/restartedAt", now) });
+            return Spec("template", new JsonObject { ["metadata"] = Annotation(RestartedAt, now) });
         }
         var listing = Visitor.On("list", history, Subject.Namespace);
         if (!visitor.May(listing)) throw new RequestRejected(AccessAnswers.Forbidden(visitor.Caller, AccessRequest.Of(listing)));

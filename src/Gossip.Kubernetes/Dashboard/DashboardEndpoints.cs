@@ -36,6 +36,8 @@ sealed class DashboardEndpoints(ClusterAccess node, Authorizer authorizer, NodeD
                 return null;
             case DashboardPage.Drain: return await new DrainEndpoint(context, node, drains, visitor, route).RespondAsync();
             case DashboardPage.Host: return new ApiAnswer(200, await hosts.ShowAsync(visitor, context.RequestAborted));
+            case DashboardPage.HostProblems: return new ApiAnswer(200, await hosts.ListProblemsAsync(visitor, context.RequestAborted));
+            case DashboardPage.Instances: return await InstancePages.SearchAsync(node, context.Request.Query, context.RequestAborted);
             case DashboardPage.Group when route.Subject.Kind == InstancePages.Resource:
                 return await InstancePages.ExplainAsync(node, name, context.Request.Query["key"].ToString(), context.RequestAborted);
             case DashboardPage.Group: return await hosts.ExplainAsync(route.Subject.Kind, name, context.RequestAborted);
@@ -45,7 +47,7 @@ sealed class DashboardEndpoints(ClusterAccess node, Authorizer authorizer, NodeD
             case DashboardPage.Queue or DashboardPage.PauseQueue or DashboardPage.Jobs or DashboardPage.Job or DashboardPage.ChangeFailed:
             case DashboardPage.AllJobs or DashboardPage.RunJobAgain:
             case DashboardPage.JobSchedules or DashboardPage.JobSchedule or DashboardPage.ChangeJobSchedule:
-                return await new JobEndpoints(context, node, visitor, route).RespondAsync();
+                return await new JobEndpoints(context, node, hosts, visitor, route).RespondAsync();
         }
         var cluster = await node.LookAsync(context.RequestAborted);
         JsonObject? details = route.Page switch

@@ -9,7 +9,7 @@ enum DashboardPage : byte
 {
     Stream, Pod, PodUsage, Workload, Node, NodeUsage, Service, Host, Group, NodeGroups, ChangeJob, Schedule,
     ChangeSchedule, Queue, PauseQueue, Jobs, Job, JobSchedules, JobSchedule, ChangeJobSchedule, Servers, Namespaces, ChangeFailed,
-    AllJobs, RunJobAgain, Drain,
+    AllJobs, RunJobAgain, Drain, HostProblems, Instances,
 }
 
 /// <summary>
@@ -30,9 +30,10 @@ sealed record DashboardRoute(DashboardPage Page, Permission Permission, ObjectNa
     /// <summary>Null for any other request, also for one below <see cref="Root"/>.</summary>
     public static DashboardRoute? Of(HttpRequest request) => (request.Method, SegmentsOf(request)) switch
     {
-        // Every user may open these four, and each part of them has a permission of its own.
+        // Every user may open these five, and each part of them has a permission of its own.
         ("GET", ["stream"]) => new(DashboardPage.Stream, new Permission("get", Path: request.Path.Value!)),
         ("GET", ["host"]) => new(DashboardPage.Host, new Permission("get", Path: request.Path.Value!)),
+        ("GET", ["host", "problems"]) => new(DashboardPage.HostProblems, new Permission("get", Path: $"{Root}host")),
         ("GET", ["servers"]) => new(DashboardPage.Servers, new Permission("get", Path: request.Path.Value!)),
         ("GET", ["namespaces"]) => new(DashboardPage.Namespaces, new Permission("get", Path: request.Path.Value!)),
         ("GET", ["pods", var ns, var name]) => OfObject(DashboardPage.Pod, PodKind.Instance, ns, name),
@@ -48,6 +49,7 @@ sealed record DashboardRoute(DashboardPage Page, Permission Permission, ObjectNa
             new(DashboardPage.Group, Visitor.OnHosts("list", resource), new ObjectName(resource, "", name)),
         ("GET", ["workloads", var kind, var ns, var name]) when WorkloadKindOf(kind) is { } served =>
             OfObject(DashboardPage.Workload, served, ns, name),
+        ("GET", ["instances"]) => OfHost(DashboardPage.Instances, Visitor.OnHosts("list", "instances")),
         ("GET", ["queues", var name]) => OfHost(DashboardPage.Queue, Visitor.OnHosts("list", "queues", name: name)),
         ("GET", ["queues", var name, "jobs", var state]) =>
             OfHost(DashboardPage.Jobs, Visitor.OnHosts("get", "queues", state == "failed" ? "failed" : "jobs", name), state),

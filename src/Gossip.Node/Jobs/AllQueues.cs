@@ -13,6 +13,8 @@ sealed class AllQueues(GossipJobs jobs, QueueCaller caller, HostsSurveyed hosts)
 
     readonly string[] names = [.. hosts.Queues.Order(StringComparer.Ordinal)];
 
+    public HostsSurveyed Hosts => hosts;
+
     /// <summary>Waits until each host has responded or is declared dead.</summary>
     public static async Task<AllQueues> SurveyAsync(GossipJobs jobs, QueueCaller caller, TimeProvider time, CancellationToken cancel)
     {

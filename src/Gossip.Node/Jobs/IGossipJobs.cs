@@ -108,6 +108,9 @@ public sealed record JobQuery
     /// about 50,000 entries, so it can be empty although more follow.
     /// </summary>
     public string? Search { get; init; }
+
+    /// <summary>Each word of <see cref="Search"/> must occur, in any order and any of those texts.</summary>
+    internal bool MatchesWords { get; init; }
 }
 
 /// <summary>A page of jobs or schedules.</summary>

@@ -37,17 +37,24 @@ static class JobPages
     public static async Task<ListedItems> ListAsync(
         QueueCaller caller, string queue, ItemStage? stage, JobQuery query, QueueCursor start, CancellationToken cancel)
     {
-        var search = Codec.Cut(query.Search ?? "", QueueLimits.IdBytes);
+        var text = Codec.Cut(query.Search ?? "", QueueLimits.IdBytes);
+        string[] terms = query.MatchesWords ? text.Split(default(char[]), StringSplitOptions.RemoveEmptyEntries) : [text];
+        // An owner searches for one text. The longest is likely the rarest, and the others are checked here.
+        var search = terms.MaxBy(term => term.Length) ?? "";
         QueueCursor? next = start;
-        List<(QueueItem, QueueCursor)> items = [];
+        List<(QueueItem Item, QueueCursor After)> items = [];
         for (var calls = 0; next is { } cursor && items.Count < query.Limit && (search.Length == 0 || calls < MaxSearchCalls); calls++)
         {
-            var call = cursor.Call(QueueOperation.List) with { Id = search, Stage = stage, Limit = query.Limit - items.Count };
+            var limit = terms.Length > 1 ? MaxLimit : query.Limit - items.Count;
+            var call = cursor.Call(QueueOperation.List) with { Id = search, Stage = stage, Limit = limit };
             var page = (await caller.CallAsync(new CallQueue(queue, call), cancel).ConfigureAwait(false)).Result;
-            items.AddRange(page.Items.Select(item => (item, new QueueCursor(cursor.Remaining, page.Slots & cursor.Current, item.Key))));
+            var matches = page.Items.Where(item => terms.All(term => QueueListing.Matches(item, term)));
+            items.AddRange(matches.Select(item => (item, new QueueCursor(cursor.Remaining, page.Slots & cursor.Current, item.Key))));
             next = cursor.Next(page);
         }
-        return new ListedItems(items, next);
+        return items.Count > query.Limit
+            ? new ListedItems(items[..query.Limit], items[query.Limit - 1].After)
+            : new ListedItems(items, next);
     }
 
     public static string? Format(QueueCursor? cursor)

@@ -28,12 +28,16 @@ sealed class LinuxMachine(Func<string, string?> file, bool includesOwnGroup = fa
     /// <summary>Null if /proc is missing or hidden.</summary>
     public MachineSample? Read()
     {
-        var cpu = Groups("cpu").Select(LimitedCpu).Append(WholeCpu()).OfType<Cpu>().MinBy(one => one.Cores);
+        var allCores = WholeCpu();
+        var cpu = Groups("cpu").Select(LimitedCpu).Append(allCores).OfType<Cpu>().MinBy(one => one.Cores);
         if (cpu is null || WholeMemory() is not { } whole) return null;
         Memory[] levels = [whole, .. Groups("memory").Select(group => LimitedMemory(group, whole.Total)).OfType<Memory>()];
         var memory = levels.MinBy(level => level.Total)!;
+        var isLimited = cpu != allCores || memory != whole;
+        var limitedPart = isLimited ? $"{Environment.MachineName} {string.Join(' ', ownGroups)}" : "";
         return new MachineSample(cpu.Busy, memory.WorkingSet, cpu.Cores, memory.Total)
         {
+            Identity = file("/proc/sys/kernel/random/boot_id") + limitedPart,
             Unreclaimable = memory.Unreclaimable,
             IsMemoryLow = levels.Any(level => level.IsLow),
         };

@@ -15,7 +15,10 @@ sealed record MachineSample(TimeSpan Cpu, long WorkingSet, double Cores, long Me
     /// <summary>Bytes that the kernel cannot reclaim.</summary>
     public long Unreclaimable { get; init; } = WorkingSet;
 
-    public MachineUsage Usage => new(Cpu, new Bytes(Unreclaimable), at);
+    /// <summary>Tells this machine from others. A container or a unit with limits is a machine of its own.</summary>
+    public string Identity { get; init; } = Environment.MachineName;
+
+    public MachineUsage Usage => new(Cpu, new Bytes(Unreclaimable), at) { Machine = StableHash.Of($"{Identity} {Size}"), Size = Size };
 
     public Load Size => new((long)Math.Round(Cores * 1000), Memory);
 

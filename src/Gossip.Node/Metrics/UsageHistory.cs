@@ -75,6 +75,11 @@ sealed class UsageHistory(IReadOnlyList<IPodRuntime> runtimes, Func<PodPlace[]> 
         return new LoadMeasured(sample.Size, used, [.. figures]) { IsMemoryLow = sample.IsMemoryLow };
     }
 
+    /// <summary>The machine at this moment, as the node's bids see it. Null if the system does not tell.</summary>
+    public MachineUsage? ReadUsage() => ReadMachine() is { } sample
+        ? sample.Usage with { OfPods = pods.Values.Aggregate(default(Load), (sum, series) => sum + (series.Current ?? default)) }
+        : null;
+
     /// <summary>The history up to this moment.</summary>
     /// <param name="pod">Null for the machine.</param>
     public async Task<List<UsagePoint>> ReadAsync(PodPlace? pod, CancellationToken cancel)

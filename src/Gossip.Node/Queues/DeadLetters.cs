@@ -10,14 +10,14 @@ static class DeadLetters
 
     /// <returns>How many it has changed.</returns>
     public static async Task<int> ChangeAllAsync(
-        QueueCaller caller, string queue, QueueOperation operation, string? search, CancellationToken cancel)
+        QueueCaller caller, string queue, QueueOperation operation, JobQuery query, CancellationToken cancel)
     {
         QueueArguments.CheckQueue(queue);
         // A listing cuts a long text, which would here change more jobs than were meant.
-        if (search is { Length: > 0 }) QueueArguments.CheckText(search, nameof(search));
+        if (query.Search is { Length: > 0 } search) QueueArguments.CheckText(search, nameof(search));
 
         // All are found first, so a job that fails again is not met twice.
-        var jobs = await FindAsync(caller, queue, search, cancel).ConfigureAwait(false);
+        var jobs = await FindAsync(caller, queue, query, cancel).ConfigureAwait(false);
         jobs.Reverse(); // Oldest first, so the jobs of one key run again in their order.
         var changed = 0;
         foreach (var chunk in jobs.Chunk(MaxOpenCalls))
@@ -41,10 +41,10 @@ static class DeadLetters
         bool Matches(string text) => text.Contains(search ?? "", StringComparison.OrdinalIgnoreCase);
     }
 
-    static async Task<List<JobRef>> FindAsync(QueueCaller caller, string queue, string? search, CancellationToken cancel)
+    static async Task<List<JobRef>> FindAsync(QueueCaller caller, string queue, JobQuery query, CancellationToken cancel)
     {
         List<JobRef> jobs = [];
-        var query = new JobQuery { Search = search, Limit = PageSize };
+        query = query with { Limit = PageSize, Cursor = null };
         do
         {
             var page = await JobPages.ReadAsync(caller, queue, ItemStage.Failed, query, RefOf, cancel).ConfigureAwait(false);

@@ -133,7 +133,8 @@ sealed class GossipQueues(GossipNode node) : IGossipQueues
     async Task<int> ChangeAllAsync(QueueOperation operation, string queue, string? search, CancellationToken cancel)
     {
         var feature = await FeatureAsync(cancel).ConfigureAwait(false);
-        return await DeadLetters.ChangeAllAsync(feature.Caller, queue, operation, search, cancel).ConfigureAwait(false);
+        var query = new JobQuery { Search = search };
+        return await DeadLetters.ChangeAllAsync(feature.Caller, queue, operation, query, cancel).ConfigureAwait(false);
     }
 
     public async ValueTask<QueueFeature> FeatureAsync(CancellationToken cancel) => running is { HasEnded: false } feature

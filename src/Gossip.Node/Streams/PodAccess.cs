@@ -165,7 +165,7 @@ sealed class PodAccess
     /// <summary>Null from a node that is not live, cannot measure its machine, or does not respond in 2 s.</summary>
     internal async Task<MachineUsage?> MachineUsageAsync(Member node, CancellationToken cancel)
     {
-        if (node.Id == self) return MachineMeter.Read()?.Usage;
+        if (node.Id == self) return handler.History?.ReadUsage();
         if (!node.IsLive) return null;
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         timeout.CancelAfter(MachineTimeout);

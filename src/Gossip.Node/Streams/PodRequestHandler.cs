@@ -169,8 +169,8 @@ sealed class PodRequestHandler(
                     NetworkAnswer.Write(await network.CheckAsync(cancel).ConfigureAwait(false)), cancel).ConfigureAwait(false);
                 return 0;
             case MachineQuestion:
-                var machine = MachineMeter.Read() ?? throw new PodAccessException("the node cannot measure its machine");
-                await console.Output.WriteAsync(machine.Usage.Write(), cancel).ConfigureAwait(false);
+                var machine = History?.ReadUsage() ?? throw new PodAccessException("the node cannot measure its machine");
+                await console.Output.WriteAsync(machine.Write(), cancel).ConfigureAwait(false);
                 return 0;
             case PresentUseQuestion:
                 var reply = Ask is null ? null : await Ask(new ReadPresentUse(), cancel).ConfigureAwait(false);

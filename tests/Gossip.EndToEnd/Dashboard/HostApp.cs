@@ -33,6 +33,7 @@ sealed class HostApp : IAsyncDisposable
             gossip.AddWorkload("indexer", copies: 1, (_, stop) => Task.Delay(Timeout.Infinite, stop));
             gossip.AddSingleton("outbox", (_, stop) => Task.Delay(Timeout.Infinite, stop));
             gossip.AddShards("tenants", count: 8, (_, stop) => Task.Delay(Timeout.Infinite, stop));
+            gossip.AddInstances<int>("room", (_, _, stop) => Task.Delay(Timeout.Infinite, stop));
             gossip.AddSchedule("report", "0 3 29 2 *", (_, _) => Task.FromResult(Reported.TrySetResult()));
             gossip.AddQueue<string, string>("echo", (item, _, _) => Task.FromResult($"echo {item}"));
             gossip.AddQueue<string, string>("kept", (item, _, _) => Task.FromResult($"kept {item}"), queue => queue.KeepPayloads = true);
@@ -48,6 +49,7 @@ sealed class HostApp : IAsyncDisposable
     public string Dashboard => $"{app.Urls.Single()}/ops/gossip/";
     public IGossipQueues Queues => app.Services.GetRequiredService<IGossipQueues>();
     public IGossipJobs Jobs => app.Services.GetRequiredService<IGossipJobs>();
+    public IGossipInstances Instances => app.Services.GetRequiredService<IGossipInstances>();
     public IGossipLocks Locks => app.Services.GetRequiredService<IGossipLocks>();
     public TaskCompletionSource Reported { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 

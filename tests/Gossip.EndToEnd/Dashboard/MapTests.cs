@@ -27,9 +27,46 @@ public sealed class MapTests(DashboardCluster cluster) : BrowserTest(cluster)
         await Tab.SeeAsync(tile);
         await Tab.UntilGoneAsync("[data-node=doomed] .pod");
         await Tab.SeeAsync(".problems", "doomed");
-        await Tab.SeeAsync(".activity", "moved from doomed to node-2");
+        await Tab.SeeAsync(".activity", "moved from doomed to node-2: doomed stopped responding");
         Assert.True((bool?)await Tab.EvaluateAsync($"flown.has(document.querySelector(`{tile}`).dataset.pod)"));
+        await Tab.ClickAsync(tile);
+        await Tab.SeeAsync(".why", "doomed stopped responding");
     }
+
+    [Fact]
+    public async Task The_total_counts_a_machine_with_several_nodes_once()
+    {
+        await OpenAsync("#/");
+        await Tab.SeeAsync(".totals .meter .used");
+        // The host app offers the whole machine.
+        var capacity = await Tab.TextAsync("[data-node=shop] .meter:last-child .meter-label");
+
+        await Tab.SeeAsync(".totals .meter:last-child .meter-label", capacity);
+    }
+
+    /// <summary>The server's side has tests of its own, so this one puts a loss into the responses.</summary>
+    [Fact]
+    public async Task What_is_not_known_is_not_shown_as_zero_or_as_healthy()
+    {
+        await Tab.Tools.CallAsync("Page.enable");
+        await Tab.Tools.CallAsync("Page.addScriptToEvaluateOnNewDocument", new { source = Losses });
+        await Tab.Tools.CallAsync("Network.setBlockedURLs", new { urls = (string[])["*/host/problems"] });
+
+        await OpenAsync("#/");
+        await Tab.SeeAsync(".problem", "Not checked");
+        await Tab.SeeAsync(".totals .meter", "? used");
+        await OpenAsync("#/host/queues/kept?state=failed");
+        await Tab.SeeAsync(".notice", "Not all jobs are known: h1 is lost.");
+        await Tab.SeeAsync(".states a", "Failed ?");
+        await Tab.SeeAsync(".jobs .empty", "Unknown");
+        Assert.DoesNotContain("No fail", await Tab.TextAsync("main"));
+    }
+
+    const string Losses = """
+        const parse = JSON.parse;
+        JSON.parse = text => ({ ...parse(text), usage: {}, problems: null, gap: 'h1 is lost', counts: { failed: null } });
+        Response.prototype.json = function () { return this.text().then(JSON.parse); };
+        """;
 
     [Fact]
     public async Task A_sleeping_workload_stays_on_the_map()
@@ -46,6 +83,8 @@ public sealed class MapTests(DashboardCluster cluster) : BrowserTest(cluster)
         await Tab.SeeAsync("[data-node=node-1] .meter .used");
         await Tab.ClickAsync(".problem", "too-big");
         await Tab.SeeAsync(".why .causes", "cpu");
+        await Tab.SeeAsync(".why", "ran the auction");
+        Assert.DoesNotContain("0 nodes", await Tab.TextAsync(".why p.muted"));
 
         await Tab.EvaluateAsync("history.back()");
         await Tab.ClickAsync("[data-pod='default/talker']");
@@ -146,6 +185,7 @@ public sealed class MapTests(DashboardCluster cluster) : BrowserTest(cluster)
             ("pods/default/too-big", "Why it is pending"), ("pods/default/talker/logs", "Previous run"), ("nodes", "node-2"),
             ("nodes/node-2", "Conditions"), ("services", "talker"), ("services/default/talker", "Endpoints"), ("host", "Schedules"),
             ("pods/default/absent", "Not found"), ("nodes/..", "Not found"), ("nowhere", "No such page"),
+            ("host/queues/maill", "Not found"), ("host/instances", "Instances"),
         ])
         {
             await OpenAsync($"#/{view}");

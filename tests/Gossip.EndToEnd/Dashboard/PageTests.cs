@@ -22,6 +22,43 @@ public sealed class PageTests(DashboardCluster cluster) : BrowserTest(cluster)
         await File.AppendAllLinesAsync(Cluster.Said, Enumerable.Range(1, 6000).Select(number => $"line {number}"));
         await Tab.SeeAsync(".log div:last-child", "line 6000");
         await Tab.SeeAsync(".log div:first-child", "line 1001");
+        await Tab.SeeAsync(".console footer", "The log is cut");
+
+        await OpenAsync("#/pods/default/verbose/logs?find=needle");
+        await Tab.SeeAsync(".log div", "needle");
+        await Tab.SeeAsync(".console footer", "1 matching line");
+        await OpenAsync("#/pods/default/talker/logs?find=first");
+        await Tab.SeeAsync(".console footer", "No line matches. The log is cut: only its last 5,000 lines");
+    }
+
+    [Fact]
+    public async Task Logs_open_with_the_container_that_crashes_and_its_terminal_says_why_it_cannot_connect()
+    {
+        await OpenAsync("#/pods/default/bad-second");
+        await Tab.SeeAsync(".entries li", "CrashLoopBackOff");
+        await Tab.ClickAsync(".tabs a", "Logs");
+        await Tab.SeeAsync(".log", "the second has crashed");
+
+        await OpenAsync("#/pods/default/bad-init/terminal");
+        await Tab.SeeAsync(".console .notice", "Container migrate is not running: CrashLoopBackOff, exit code 4");
+        await Tab.SeeAsync("button:disabled", "Connect");
+        await OpenAsync("#/pods/default/bad-init");
+        await Tab.ClickAsync(".tabs a", "Logs");
+        await Tab.SeeAsync(".log", "the migration has crashed");
+    }
+
+    [Fact]
+    public async Task An_instance_is_found_by_its_key()
+    {
+        await Cluster.Host.Instances.StartAsync("room", "東京", 0);
+        await OpenAsync("#/host");
+        await Tab.ClickAsync(".host-instances a", "room");
+        await Tab.SeeAsync("tbody tr", $"東京roomRunning{HostApp.Name}");
+
+        await OpenAsync("#/host?q=東京");
+        await Tab.ClickAsync(".host-matches a", "room-");
+        await Tab.SeeAsync(".facts", "Key東京");
+        await Cluster.Host.Instances.StopAsync("room", "東京");
     }
 
     [Fact]
@@ -71,9 +108,20 @@ public sealed class PageTests(DashboardCluster cluster) : BrowserTest(cluster)
         await Tab.ClickAsync("dialog button", "Restart");
         await Tab.SeeAsync(".revisions tr", "2current2 of 2 ready");
 
+        await Tab.SeeAsync(".revisions tr:has(time) .changes", "a restart");
+
         await Tab.ClickAsync("button", "Undo");
+        await Tab.SeeAsync("dialog:has(time) .changes", "a restart");
         await Tab.ClickAsync("dialog button", "Roll back");
         await Tab.SeeAsync(".revisions tr", "3current2 of 2 ready");
+
+        await Tab.UntilAsync("document.querySelectorAll('td a[href*=web-]').length == 2");
+        await Tab.ClickAsync("td a", "web-");
+        await Tab.ClickAsync(".actions button", "Evict");
+        await Tab.ClickAsync("dialog button", "Evict");
+        await Tab.SeeAsync(".notice", "no longer exists");
+        await Tab.ClickAsync(".notice a", "web-");
+        await Tab.SeeAsync(".heading .badge", "Ready");
     }
 
     [Fact]
@@ -144,7 +192,9 @@ public sealed class PageTests(DashboardCluster cluster) : BrowserTest(cluster)
         await Tab.SeeAsync(".host-schedules tr", "Succeeded");
         Assert.True(host.Reported.Task.IsCompleted);
 
-        await Tab.ClickAsync(".host-queues a", "1 failed");
+        await Tab.SeeAsync(".host-queues a", "1 failed");
+        await OpenAsync($"{host.Dashboard}#/?problems=all");
+        await Tab.ClickAsync(".problem", "1 job has used up its attempts");
         await Tab.SeeAsync("td .error", Markup);
         await Tab.SeeAsync("td code", Markup);
         await Tab.ClickAsync("td button", "Retry");
@@ -225,7 +275,9 @@ public sealed class PageTests(DashboardCluster cluster) : BrowserTest(cluster)
 
         await Tab.ClickAsync("td a", $"{HostApp.Queue} {later.Id}");
         await Tab.SeeAsync("p", "its payload was not kept");
-        await OpenAsync($"#/host/jobs?q={named.Id}");
+        await OpenAsync("#/host/jobs?q=onerror+injected+img");
+        await Tab.SeeAsync("tbody tr", $"{named.Id}Cancelled");
+        await OpenAsync($"#/host/jobs?state=ready&q={named.Id}");
         await Tab.ClickAsync(".notice a", named.Id);
         await Tab.SeeAsync("h1", Markup);
         await Tab.ClickAsync("button", "Run again");

@@ -153,3 +153,33 @@ spec:
       terminationGracePeriodSeconds: 0
       nodeSelector: {kubernetes.io/hostname: node-2}
       containers: [{name: main, command: [sleep, "3600"], readinessProbe: {exec: {command: ["true"]}}}]
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: bad-second}
+spec:
+  runtimeClassName: process
+  terminationGracePeriodSeconds: 0
+  nodeSelector: {kubernetes.io/hostname: node-2}
+  containers:
+  - {name: main, command: [sleep, "3600"]}
+  - {name: second, command: [sh, -c, "echo the second has crashed; exit 3"]}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: bad-init}
+spec:
+  runtimeClassName: process
+  terminationGracePeriodSeconds: 0
+  nodeSelector: {kubernetes.io/hostname: node-2}
+  initContainers: [{name: migrate, command: [sh, -c, "echo the migration has crashed; exit 4"]}]
+  containers: [{name: main, command: [sleep, "3600"]}]
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: verbose}
+spec:
+  runtimeClassName: process
+  terminationGracePeriodSeconds: 0
+  nodeSelector: {kubernetes.io/hostname: node-2}
+  containers: [{name: main, command: [sh, -c, "echo needle; seq 3000; exec sleep 3600"]}]

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Text;
 using Gossip.Core.Kinds;
+using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Scheduling;
 using Gossip.Core.Tables;
@@ -116,6 +117,23 @@ static class Why
         if (last is null || last.From != pod.Run.Epoch && last.To != pod.Run.Epoch) return null;
         if (pod.NodeName == last.Node) return new(MoveState.Stayed, last.Node, "", last.Why);
         return new(pod.Standing is null ? MoveState.Moving : MoveState.Moved, last.Node, pod.NodeName, last.Why);
+    }
+
+    /// <summary>The move that the loss of a node has forced. Null once that node is back, and has removed its placement.</summary>
+    public static WhyMove? LossOf(PodView pod, ClusterView view)
+    {
+        if (pod is not { Deleting: false, Standing: { } standing, Admissions.Length: > 1 }) return null;
+        var previous = pod.Admissions.FirstOrDefault(one => one.Run.Epoch.Value + 1 == standing.Run.Epoch.Value);
+        if (previous is null || previous.Node == standing.Node) return null;
+        var from = NameIn(view, previous.Node);
+        var why = view.Nodes.FirstOrDefault(node => node.Member.Id == previous.Node)?.Member switch
+        {
+            { IsLive: true } => null,
+            { State: MemberState.Dead, HasStopped: false } => $"{from} stopped responding",
+            { State: MemberState.Dead or MemberState.Away } => $"{from} was stopped",
+            _ => $"{from} left the cluster",
+        };
+        return why is null ? null : new(MoveState.Moved, from, pod.NodeName, why);
     }
 
     static bool IsReplacement(Admission copy, PodView pod) => pod.Standing is { } shown && copy.IsReplacing(shown) && !copy.Status.Draining;
@@ -233,7 +251,7 @@ static class Why
     static IEnumerable<string> Remarks(PodView pod, ClusterView view, Func<NodeId, string> nameOf)
     {
         var move = MoveOf(pod, view);
-        if (move is not null) yield return move.ToString();
+        if ((move ?? LossOf(pod, view)) is { } shown) yield return shown.ToString();
         if (Eviction(pod, view) is { } eviction) yield return eviction;
         if (pod.RuntimeFailure is { } failure) yield return failure;
         if (pod.Standing?.Status is { Phase: PodPhase.Pending or PodPhase.Failed, Message.Length: > 0 } held)

@@ -10,4 +10,8 @@ sealed record HostPlacement(string Node, string Zone, GroupBid Bid, int Owned, i
 /// <summary>Where a singleton, shard set or queue is, and why.</summary>
 /// <param name="Hosts">The bidders, best first.</param>
 /// <param name="Remark">What the bids do not explain, or null.</param>
-sealed record GroupInfo(GroupKind Kind, string Name, int Shards, HostPlacement[] Hosts, string? Remark = null);
+sealed record GroupInfo(GroupKind Kind, string Name, int Shards, HostPlacement[] Hosts, string? Remark = null)
+{
+    /// <summary>Of a queue: the missing hosts that may have the only copies of some jobs.</summary>
+    public string[] LostHomes { get; init; } = [];
+}

@@ -68,7 +68,7 @@ static class QueueListing
         return result with { Items = [.. page], Key = index < next.Length ? next[index - 1] : Dot.None };
     }
 
-    static bool Matches(QueueItem item, string text) =>
+    public static bool Matches(QueueItem item, string text) =>
         item.Id.Contains(text, StringComparison.OrdinalIgnoreCase) || item.Error.Contains(text, StringComparison.OrdinalIgnoreCase)
         || item.Details.Name.Contains(text, StringComparison.OrdinalIgnoreCase)
         || (item.Details.Recurrence?.OrderKey ?? item.Details.OrderKey).Contains(text, StringComparison.OrdinalIgnoreCase)

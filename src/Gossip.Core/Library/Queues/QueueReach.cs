@@ -11,8 +11,8 @@ sealed class QueueReach(QueueHost host)
     public void OnMember(in MemberChange change, Instant now)
     {
         if (!change.ChangesLiveness) return;
-        foreach (var (node, at) in lostAt)
-            if (node == change.Node || !IsRecent(at, now)) lostAt.Remove(node);
+        foreach (var node in lostAt.Keys)
+            if (node == change.Node || host.Members.Find(node) is null) lostAt.Remove(node);
         if (change is { Before.IsLive: true, After: { State: MemberState.Dead, IsWitness: false } }) lostAt[change.Node] = now;
     }
 
@@ -31,6 +31,21 @@ sealed class QueueReach(QueueHost host)
         var minCopies = queues.Select(queue => host.SpecOf(queue).Copies).DefaultIfEmpty(QueueSpec.Default.Copies).Min();
         return lost.Length < minCopies ? [] : lost.Select(host.Members.NameOf).Order(StringComparer.Ordinal);
     }
+
+    /// <summary>
+    /// The names of the hosts that are still missing, and were lost too close together for the others to replace a job's copies.
+    /// </summary>
+    public string[] LostHomes(int copies)
+    {
+        Member[] missing = [.. host.Members.Missing().Where(member => !member.IsWitness)];
+        var homes = missing.Where(one => missing.Count(other => MayBeLostTogether(one.Id, other.Id)) >= copies);
+        return [.. homes.Select(member => member.Name).Order(StringComparer.Ordinal)];
+    }
+
+    /// <summary>This host does not know the time of a loss from before its start.</summary>
+    bool MayBeLostTogether(NodeId one, NodeId other) =>
+        !lostAt.TryGetValue(one, out var first) || !lostAt.TryGetValue(other, out var second)
+        || (first < second ? IsRecent(first, second) : IsRecent(second, first));
 
     /// <summary>Hosts can be gone for good, so they count only as long as the cluster waits for the other side of a partition.</summary>
     bool IsRecent(Instant at, Instant now) => now - at < host.Timings.PartitionGrace;

@@ -69,7 +69,10 @@ sealed class GroupPlacements(IMemberList members, GroupAuction auction, ShardCon
             bid.Member.Name, bid.Bid, placement.Shards.Count(homes => homes is [var owner, ..] && owner.Id == bid.Member.Id),
             placement.Shards.Count(homes => Array.Exists(homes, home => home.Id == bid.Member.Id))));
         var remark = placement.IsShort ? $"Enqueues fail until {placement.Spec.MinCopies} hosts can store it (MinCopies)." : null;
-        return new GroupInfo(GroupKind.Queue, name, placement.Spec.Shards, Sorted(hosts), remark);
+        return new GroupInfo(GroupKind.Queue, name, placement.Spec.Shards, Sorted(hosts), remark)
+        {
+            LostHomes = queues.Reach.LostHomes(placement.Spec.Copies),
+        };
     }
 
     HostPlacement Of(string node, GroupBid bid, int owned, int copies) => new(node, auction.ZoneOf(NodeId.Of(node)), bid, owned, copies);

@@ -33,6 +33,9 @@ sealed record HostsSurveyed(
     /// <inheritdoc cref="QueueReach.MissingHomes"/>
     public ImmutableArray<string> MissingHomes { get; init; } = [];
 
+    /// <summary>The missing hosts that may have job schedules, or queues that no live host knows.</summary>
+    public string[] LostHomes { get; init; } = [];
+
     public IEnumerable<string> Queues => Reports.Values.SelectMany(host => host.Queues).Select(queue => queue.Name).Distinct();
 
     /// <summary>A host that has more queues than it has listed, or null.</summary>
@@ -126,6 +129,7 @@ sealed class HostSurvey(
         {
             Groups = groups.List(reports),
             HasJoined = survey.HasJoined,
+            LostHomes = queues.Reach.LostHomes(QueueSpec.Default.Copies),
         };
         turn.Reply(survey.Request, found with { MissingHomes = [.. queues.Reach.MissingHomes(found.Queues, turn.Monotonic)] });
     }

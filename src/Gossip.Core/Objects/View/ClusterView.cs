@@ -354,6 +354,9 @@ sealed record PodView(
     /// <summary>It brought the pod here if its <see cref="LastMove.To"/> is this run, and its node is another.</summary>
     internal LastMove? LastMove { get; init; }
 
+    /// <summary>Null unless it runs an instance of a host app.</summary>
+    internal string? InstanceKey { get; init; }
+
     /// <summary>A quota or LimitRange does not allow it, so in Kubernetes it would not exist.</summary>
     internal bool IsForbidden => PendingBecause.StartsWith(PendingReason.Forbidden, StringComparison.Ordinal);
 
@@ -386,15 +389,4 @@ readonly record struct EndpointView(string Ip, string PodName, string NodeName, 
 
     /// <summary>Its containers pass their readiness probes. A terminating pod is never ready, but may be serving.</summary>
     internal bool IsServing { get; init; }
-}
-
-/// <summary>Something that happened to an object, as this node saw it. Every node derives its own from the rows it sees change.</summary>
-sealed record EventView(
-    ulong Number, ObjectName About, string AboutUid, bool Warning, string Reason, string Message, WallTime First, WallTime Last, int Count)
-{
-    /// <summary>Of what a pod's own node reports: that node. Null for other events.</summary>
-    internal string? Node { get; init; }
-
-    /// <summary>The container that it is about; empty for none.</summary>
-    internal string Container { get; init; } = "";
 }

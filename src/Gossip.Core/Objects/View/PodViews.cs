@@ -176,6 +176,7 @@ sealed class PodViews(SlotTable slots, IMemberList members, Func<Slot, bool>? in
             Error = error,
             RuntimeFailure = RuntimeFailureBefore(slot, epoch),
             LastMove = LastMove.Of(slot),
+            InstanceKey = slot.Instance?.Key,
             NextEpoch = epoch,
             InitialLabels = slot.InitialLabels,
             Edits = slot.Edits,

@@ -4,7 +4,7 @@ import { Signal } from './signal.js';
 import { followSlots } from './slots.js';
 import { Table } from './table.js';
 
-/** @import { Frame, Node, Pod } from './types.js' */
+/** @import { Frame, Node, Pod, Usage } from './types.js' */
 
 /**
  * What one frame did. `nodes` and `pods` are pairs of a row before and after; one is undefined if the row is new or gone.
@@ -24,7 +24,7 @@ export const cluster = {
   podsByNode: new Map(),
   /** @type {Map<string, number>} How many pods each namespace has, if it has any. */
   podCounts: new Map(),
-  /** @type {Map<string, ?[number, number]>} */
+  /** @type {Map<string, ?Usage>} */
   usage: new Map(),
   problems: { total: 0, items: [] },
 };
@@ -97,6 +97,9 @@ function count({ key }, change) {
   if (total) cluster.podCounts.set(namespace, total);
   else cluster.podCounts.delete(namespace);
 }
+
+/** @returns {Pod|undefined} The pod that is running in a slot, or is about to. */
+export const podInSlot = slot => cluster.pods.rows.findLast(pod => pod.slot === slot && pod.state !== 'terminating');
 
 const none = [];
 

@@ -88,12 +88,11 @@ async function follow(abort) {
   }
 }
 
-/** Throws when the login has ended. A sign-out may only delete the browser's cookie, which the open stream cannot notice. */
+/** Throws unless the login is confirmed. A sign-out may only delete the browser's cookie, which the open stream cannot notice. */
 async function watchLogin(signal) {
   while (!signal.aborted) {
     await sleep(LOGIN_CHECK, signal);
-    const error = await get('session', signal).then(() => null, error => error);
-    if (error && isDenial(error)) throw error;
+    await get('session', signal);
   }
 }
 

@@ -9,8 +9,13 @@
  * @property {boolean} voter
  * @property {string} version
  * @property {string[]} conditions Only what is wrong.
- * @property {{capacity: number, reserved: number}} cpu
- * @property {{capacity: number, reserved: number}} memory
+ * @property {{capacity: number, reserved: ?number}} cpu `reserved` is null until the node has reported it.
+ * @property {{capacity: number, reserved: ?number}} memory
+ */
+
+/**
+ * What is used of a node's capacity, and the machine that the node is on. Its pairs are CPU and memory too.
+ * @typedef {[cpu: number, memory: number, machine?: {id: string, used: [number, number], size: [number, number]}]} Usage
  */
 
 /**
@@ -22,14 +27,14 @@
  * @property {'pending'|'starting'|'ready'|'unready'|'failing'|'terminating'|'succeeded'|'failed'} state
  * @property {string} reason
  * @property {number} restarts
- * @property {[kind: string, id: string]} [ofKind] Of a pod that a host app has started. The id of an unclaimed warm pod is empty.
+ * @property {[kind: string, id: string]} [ofKind] Of a host app's pod or instance. The id of an unclaimed warm pod is empty.
  * @property {{state: 'moving'|'moved'|'stayed', from: string, to: string, why: string, message: string}} [move]
  */
 
 /**
  * @typedef {{key: string, desired: number, ready: number, updated: number, state: string, host?: boolean}} Workload
  * @typedef {{key: string, type: string, address: string, ports: string[], ready: number, notReady: number, asleep?: boolean}} Service
- * @typedef {{type: 'pod'|'workload'|'node'|'cluster', key: string}} Subject
+ * @typedef {{type: 'pod'|'workload'|'node'|'cluster'|'host'|'queue'|'schedule', key: string}} Subject
  * @typedef {{kind: string, severity: 'critical'|'warning', subject: Subject, workload?: string, count: number, message: string}} Problem
  * @typedef {{type: 'Normal'|'Warning', reason: string, message: string, count: number, last: number, about: string}} ClusterEvent
  */
@@ -44,7 +49,7 @@
  * @property {string} [user]
  * @property {{nodes: boolean, pods: 'all'|'some'|'none', host: boolean}} [sees]
  * @property {Node[]} [nodes]
- * @property {Object<string, ?[number, number]>} [usage] CPU and memory, by node.
+ * @property {Object<string, ?Usage>} [usage] By node.
  * @property {Workload[]} [workloads]
  * @property {[string, string, string, string, string, number][]} [pods] The fields of a Pod, in order.
  * @property {Service[]} [services]

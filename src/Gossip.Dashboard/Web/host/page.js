@@ -7,13 +7,14 @@ import { queueLink, stateBadge } from '../jobs/parts.js';
 import { ActionButton } from '../ui/actions.js';
 import { DataTable } from '../ui/data-table.js';
 import { FilterBar, NoMatch, useFilter } from '../ui/filter.js';
-import { capitalize, count, number, took } from '../ui/format.js';
+import { capitalize, count, knownCount, number, took } from '../ui/format.js';
 import { useResource } from '../ui/hooks.js';
 import { html } from '../ui/html.js';
-import { Card, Empty, Forbidden, Heading, joined, Missing, nodeLink, Notice, Outdated, time } from '../ui/parts.js';
+import { Card, Empty, Forbidden, Heading, Incomplete, joined, Missing, nodeLink, Notice, Outdated, time } from '../ui/parts.js';
 import { href } from '../ui/route.js';
 import { Badge } from '../ui/status.js';
 import { HeldBack, heldBackBadge } from './held-back.js';
+import { MatchingInstances, useInstances } from './instances.js';
 import { Placement } from './placement.js';
 
 const POLL = 1_500;
@@ -26,15 +27,14 @@ const nobody = text => html`<${Badge} tone="warn" text=${text} />`;
 
 const Name = ({ name }) => html`<strong>${name}</strong>`;
 
-const holders = {
+/** `gap` is why a host's report may be missing. */
+const holders = gap => ({
   'Name': Name,
-  'Holder': ({ holder }) => holder ? nodeLink(holder) : nobody('None'),
+  'Holder': ({ holder }) => holder ? nodeLink(holder) : nobody(gap ? 'Unknown' : 'None'),
   'Since': ({ since }) => time(since),
   'Fencing token': ({ token }) => token && html`<code>${token}</code>`,
   'Waiting': ({ waiting }) => nodes(waiting),
-};
-
-const singletons = { ...holders, Placement };
+});
 
 function lastRun({ last }) {
   if (!last) return html`<span class="muted">Never</span>`;
@@ -48,36 +48,36 @@ function lastRun({ last }) {
     </div>`;
 }
 
-const nextRun = ({ name, next, running, triggered, hosts, paused }) => heldBackBadge(`schedule ${name}`) || html`
+const nextRun = ({ name, next, running, triggered, hosts, paused }, gap) => heldBackBadge(`schedule ${name}`) || html`
   <div>
-    ${paused ? stateBadge('paused') : hosts.length ? time(next) : nobody('No host runs it')}
+    ${paused ? stateBadge('paused') : hosts.length ? time(next) : nobody(gap ? 'Unknown' : 'No host runs it')}
     ${running.map(run => html`<p><${Badge} tone="busy" text="Running on ${run.host}" /></p>`)}
     ${triggered > 0 && html`<p class="message">${count(triggered, 'run')} requested</p>`}
   </div>`;
 
-const schedules = (can, refresh) => ({
+const schedules = (can, gap, refresh) => ({
   'Name': ({ name }) => html`<a href=${href(`host/schedules/${name}`)}>${name}</a>`,
   'Schedule': ({ spec }) => html`<code>${spec}</code>`,
   'Last run': lastRun,
-  'Next run': nextRun,
+  'Next run': schedule => nextRun(schedule, gap),
   '': ({ name }) => can.run && html`
     <${ActionButton} class="small" aria-label="Run now: ${name}" done="Requested a run of ${name}."
       run=${() => post(`schedules/${escapeKey(name)}/run`).finally(refresh)}>Run now<//>`,
 });
 
-const counter = field => queue => queue[field] === null ? '?' : number(queue[field]) + (queue.partial ? '+' : '');
+const counter = field => queue => knownCount(queue[field], queue.partial);
 
-const queues = can => ({
+const queues = (can, gap) => ({
   Name: ({ name, paused }) => html`<span>${queueLink(name)} ${paused && stateBadge('paused')}</span>`,
   Waiting: counter('waiting'),
   Delayed: counter('delayed'),
   Running: counter('running'),
   Failed: queue => !queue.failed ? counter('failed')(queue) : can.failed
-    ? html`<a class="badge bad" href=${href(`host/queues/${queue.name}`, { state: 'failed' })}>${number(queue.failed)} failed</a>`
-    : html`<${Badge} tone="bad" text="${number(queue.failed)} failed" />`,
+    ? html`<a class="badge bad" href=${href(`host/queues/${queue.name}`, { state: 'failed' })}>${counter('failed')(queue)} failed</a>`
+    : html`<${Badge} tone="bad" text="${counter('failed')(queue)} failed" />`,
   Owners: ({ owners }) => owners.length ? nodes(owners) : nobody('None'),
-  Handlers: ({ handlers }) => handlers.length ? nodes(handlers) : nobody('None'),
-  Placement,
+  Handlers: ({ handlers }) => handlers.length ? nodes(handlers) : nobody(gap ? 'Unknown' : 'None'),
+  Placement: ({ placement, partial }) => html`<${Placement} placement=${placement} partial=${partial} />`,
 });
 
 const shards = {
@@ -93,25 +93,36 @@ const shards = {
 };
 
 const instances = {
-  Name,
+  Name: ({ name }) => html`<a href=${href('host/instances', { name })}>${name}</a>`,
   Running: set => number(set.running),
   Asleep: set => number(set.asleep),
   Waiting: ({ waiting, reason }) => waiting ? html`<div>${nobody(number(waiting))}<p class="message">${reason}</p></div>` : '0',
 };
 
+/** A part that the user's role hides is not missing. */
+const failureOf = error => error && error.status !== 403 && error.message.replace(/\.$/, '');
+
 export function HostPage() {
   const { data: host, error, refresh } = useResource('host', POLL);
   const filter = useFilter();
-  const { data: added } = useJobSchedules();
+  const { data: added, error: addedError } = useJobSchedules();
+  const { data: found, error: foundError } = useInstances(filter.active);
   const hasAdded = added?.items.length > 0 || !!added?.next;
   if (!host) return html`<${Missing} title="Host apps" error=${error} />`;
+  const { hosts: gap, queues: queueGap } = host.gaps ?? {};
   const sections = Object.entries({
-    schedules: schedules(host.can, refresh), queues: queues(host.can), singletons, locks: holders, shards, instances,
+    schedules: schedules(host.can, gap, refresh), queues: queues(host.can, gap), singletons: { ...holders(gap), Placement },
+    locks: holders(gap), shards, instances,
   }).map(([name, columns]) => ({ name, columns, rows: host[name]?.filter(row => filter.matches(row.name)) }));
   const unused = sections.filter(({ rows }) => rows?.length === 0).map(({ name }) => name);
+  const hasFound = found?.items.length > 0;
+  const isEmpty = unused.length === sections.length && !hasAdded && !hasFound;
   return html`
     <${Heading} title="Host apps"><${FilterBar} namespaced=${false} /><//>
     <${Outdated} error=${error} />
+    <${Incomplete} what=${gap ? 'queues, locks and schedules' : 'jobs'} gap=${queueGap} />
+    ${!queueGap && html`<${Incomplete} what="job schedules" gap=${failureOf(addedError)} />`}
+    <${Incomplete} what="instances" gap=${failureOf(foundError)} />
     <${HeldBack} />
     <${FailingHosts} />
     ${host.warnings.map(warning => html`<${Notice}>${capitalize(warning)}<//>`)}
@@ -123,9 +134,11 @@ export function HostPage() {
             : html`<${Forbidden} what=${name} />`}
         <//>`)}
       ${hasAdded && html`<${JobSchedulesCard} items=${added.items} />`}
-      ${unused.length === sections.length && !hasAdded
-        ? html`<${Card}>${filter.active ? html`<${NoMatch} />` : html`<${NothingYet} />`}<//>`
-        : unused.length > 0 && !filter.active && html`<p class="muted">None at the moment: ${unused.join(', ')}.</p>`}
+      ${hasFound && html`<${MatchingInstances} ...${found} />`}
+      ${isEmpty && filter.active && html`<${Card}><${NoMatch} /><//>`}
+      ${!filter.active && unused.length > 0 && (isEmpty && !queueGap
+        ? html`<${Card}><${NothingYet} /><//>`
+        : html`<p class="muted">${queueGap ? 'None that can be reached' : 'None at the moment'}: ${unused.join(', ')}.</p>`)}
     </div>`;
 }
 

@@ -4,7 +4,7 @@ import { escapeKey } from '../cluster/api.js';
 import { capitalize, count } from '../ui/format.js';
 import { useResource } from '../ui/hooks.js';
 import { html } from '../ui/html.js';
-import { Card, nodeLink } from '../ui/parts.js';
+import { Card, Empty, nodeLink } from '../ui/parts.js';
 import { href } from '../ui/route.js';
 import { Badge } from '../ui/status.js';
 
@@ -12,14 +12,16 @@ const POLL = 3_000;
 
 const sentence = (...parts) => capitalize(parts.filter(Boolean).join('; '));
 
-function summary({ hosts }) {
+function summary({ hosts }, partial) {
   const copies = hosts.filter(host => host.copies > 0).map(host => host.node);
-  return copies.length === 0 ? 'Bids' : `Stored on ${copies.length > 2 ? count(copies.length, 'host') : copies.join(', ')}`;
+  if (copies.length === 0) return 'Bids';
+  return `${partial ? 'New jobs go to' : 'Stored on'} ${copies.length > 2 ? count(copies.length, 'host') : copies.join(', ')}`;
 }
 
-export const Placement = ({ placement }) => placement && html`
+/** `partial`: a queue may have jobs on hosts that cannot be reached. */
+export const Placement = ({ placement, partial }) => placement && html`
   <details class="placement">
-    <summary>${summary(placement)}</summary>
+    <summary>${summary(placement, partial)}</summary>
     <ul>
       ${placement.hosts.map(({ node, zone, has, why }) => html`
         <li key=${node}>
@@ -32,7 +34,9 @@ export const Placement = ({ placement }) => placement && html`
 
 /** The card on a node's page. */
 export function NodeGroups({ name }) {
-  const groups = useResource(`nodes/${escapeKey(name)}/groups`, POLL).data?.groups ?? [];
+  const { data, error } = useResource(`nodes/${escapeKey(name)}/groups`, POLL);
+  const { groups = [], gap = error?.message } = data ?? {};
+  if (gap) return html`<${Card} title="Host apps" name="node-groups"><${Empty} title="Unknown">${capitalize(gap)}<//><//>`;
   return groups.length > 0 && html`
     <${Card} title="Host apps" name="node-groups" aside=${groups.length}>
       <ul class="entries">

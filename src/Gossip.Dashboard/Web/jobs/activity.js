@@ -8,8 +8,9 @@ const sum = (intervals, value) => intervals.reduce((total, interval) => total + 
 
 const meanWait = intervals => sum(intervals, one => one.wait * one.started) / sum(intervals, one => one.started);
 
-/** A queue's throughput, failures and waiting time, from its 10-second intervals. */
-export function ActivityCharts({ activity, now }) {
+/** A queue's throughput, failures and waiting time, from its 10-second intervals. With a `gap`, some may be missing. */
+export function ActivityCharts({ activity, now, gap }) {
+  const none = text => gap ? 'Unknown' : text;
   const span = spanOf(activity[0]?.at, now);
   const step = span / BARS;
   const bars = [...Map.groupBy(activity, ({ at }) => at - at % step)];
@@ -22,9 +23,9 @@ export function ActivityCharts({ activity, now }) {
   });
   return html`
     <section class="card charts">
-      <${Chart} ...${shared} ...${counts('succeeded')} title="Throughput" tone="good" empty="No job has succeeded" />
-      <${Chart} ...${shared} ...${counts('failed')} title="Failed attempts" tone="bad" empty="No failures" />
-      <${Chart} ...${shared} title="Waiting time" format=${took} units=${[1, 1000, 60_000, 3_600_000]} empty="No job has started"
+      <${Chart} ...${shared} ...${counts('succeeded')} title="Throughput" tone="good" empty=${none('No job has succeeded')} />
+      <${Chart} ...${shared} ...${counts('failed')} title="Failed attempts" tone="bad" empty=${none('No failures')} />
+      <${Chart} ...${shared} title="Waiting time" format=${took} units=${[1, 1000, 60_000, 3_600_000]} empty=${none('No job has started')}
         points=${bars.map(([at, intervals]) => [at, meanWait(intervals)]).filter(([, wait]) => wait >= 0)}
         summary=${html`<b>${took(meanWait(activity))}</b> on average`} />
     </section>`;

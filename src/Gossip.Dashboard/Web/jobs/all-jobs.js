@@ -1,17 +1,17 @@
 import { FilterBar } from '../ui/filter.js';
 import { useResource } from '../ui/hooks.js';
 import { html } from '../ui/html.js';
-import { Heading, Outdated } from '../ui/parts.js';
+import { Heading, Incomplete, Outdated } from '../ui/parts.js';
 import { route } from '../ui/route.js';
-import { ExactMatch, jobColumns, JobTable, NoJobList, states, StateTabs } from './list.js';
+import { ANY, ExactMatch, isListable, jobColumns, JobTable, NoJobList, StateTabs } from './list.js';
 import { hostApps, jobActions, POLL, useSearch, withQuery } from './parts.js';
 
 export function AllJobsPage() {
-  const { state: chosen } = route().query;
-  const state = Object.hasOwn(states, chosen) ? chosen : 'succeeded';
+  const { state: chosen, q } = route().query;
+  const state = isListable(chosen) ? chosen : q ? ANY : 'succeeded';
   return html`
     <${Heading} title="All jobs" parent=${hostApps}><${FilterBar} namespaced=${false} label="Name, id, key or error" /><//>
-    <${StateTabs} path="host/jobs" state=${state} />
+    <${StateTabs} state=${state} />
     <${Jobs} state=${state} />`;
 }
 
@@ -23,7 +23,8 @@ function Jobs({ state }) {
   const isListed = exact => data.items.some(job => job.queue === exact.queue && job.id === exact.id);
   return html`
     <${Outdated} error=${error} />
+    <${Incomplete} what="jobs" gap=${data.gap} />
     ${data.exact?.filter(job => !isListed(job)).map(job => html`<${ExactMatch} job=${job} />`)}
-    <${JobTable} jobs=${data.items} next=${data.next} state=${state} search=${search}
+    <${JobTable} page=${data} state=${state} search=${search}
       columns=${jobColumns(state, job => jobActions(job.queue, job, job.can, refresh))} />`;
 }

@@ -7,7 +7,7 @@ import { FilterBar, NoMatch } from '../ui/filter.js';
 import { capitalize } from '../ui/format.js';
 import { useResource } from '../ui/hooks.js';
 import { html } from '../ui/html.js';
-import { Card, Empty, Facts, Heading, Missing, Notice, Outdated, time } from '../ui/parts.js';
+import { Card, Empty, Facts, Heading, Incomplete, Missing, Notice, Outdated, time } from '../ui/parts.js';
 import { href, route } from '../ui/route.js';
 import {
   CursorPager, errorText, hostApps, jobLink, JsonCard, PauseButton, POLL, queueLink, stateBadge, useSearch, withQuery,
@@ -51,11 +51,12 @@ export function JobScheduleList() {
   const { data, error } = useJobSchedules();
   return html`
     <${Heading} title=${title} parent=${hostApps}><${FilterBar} namespaced=${false} label="Search by name" /><//>
-    ${data && html`<${Outdated} error=${error} />`}
+    ${data && html`<${Outdated} error=${error} /><${Incomplete} what="job schedules" gap=${data.gap} />`}
     <${Card}>
       ${!data ? error ? html`<${Empty} title="Cannot list the schedules">${error.message}<//>` : html`<p class="loading">Loading…</p>`
         : data.items.length ? html`<${DataTable} label=${title} rows=${data.items} columns=${columns} />`
         : data.next ? html`<${Empty} title="Nothing found so far">The next page searches further.<//>`
+        : data.gap ? html`<${Empty} title="Unknown">The hosts that can be reached have none.<//>`
         : route().query.q ? html`<${NoMatch} />`
         : html`<${Empty} title="No job schedules">An app adds them with <code>IGossipJobs.ScheduleAsync</code>.<//>`}
       <${CursorPager} next=${data?.next} />

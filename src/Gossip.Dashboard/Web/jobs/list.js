@@ -1,7 +1,7 @@
 // What the lists of one queue's jobs and of all jobs share.
 
 import { DataTable } from '../ui/data-table.js';
-import { capitalize, number } from '../ui/format.js';
+import { capitalize, knownCount } from '../ui/format.js';
 import { html } from '../ui/html.js';
 import { Card, Empty, nodeLink, Notice, time } from '../ui/parts.js';
 import { href, route } from '../ui/route.js';
@@ -17,26 +17,36 @@ export const states = {
   cancelled: 'Cancelled and deleted jobs are kept for the retention time of the queue.',
 };
 
-export const StateTabs = ({ path, state, counts }) => html`
+/** In place of a state: the newest few jobs of each. */
+export const ANY = 'any';
+
+export const isListable = state => state === ANY || Object.hasOwn(states, state);
+
+const stateHref = state => href(route().path.join('/'), { state, q: route().query.q });
+
+export const StateTabs = ({ state, counts, gap }) => html`
   <nav class="tabs states" aria-label="States">
     ${Object.keys(states).map(one => html`
-      <a href=${href(path, { state: one, q: route().query.q })} aria-current=${one === state ? 'page' : null}>
-        ${capitalize(one)} ${counts && html`<b class=${one === 'failed' && counts.failed ? 'error' : ''}>${number(counts[one])}</b>`}
+      <a href=${stateHref(one)} aria-current=${one === state ? 'page' : null}>
+        ${capitalize(one)} ${counts && html`
+          <b class=${one === 'failed' && counts.failed ? 'error' : ''}>${knownCount(counts[one], gap)}</b>`}
       </a>`)}
+    <a href=${stateHref(ANY)} aria-current=${state === ANY ? 'page' : null}>Any state</a>
   </nav>`;
 
 export const jobColumns = (state, actions) => ({
   'Job': namedJobLink,
+  'State': job => state === ANY && stateBadge(job.state),
   'Queue': job => queueLink(job.queue),
   'Key': job => job.key,
   'Priority': job => job.priority || '',
   'Host': job => nodeLink(job.host),
-  'Progress': job => state === 'running' && progressBar(job.progress),
-  'Error': job => state !== 'succeeded' && job.error && html`<p class="failure error brief" title=${job.error}>${job.error}</p>`,
+  'Progress': job => job.state === 'running' && progressBar(job.progress),
+  'Error': job => job.state !== 'succeeded' && job.error && html`<p class="failure error brief" title=${job.error}>${job.error}</p>`,
   'Payload': job => job.payload && html`<details><summary>Show</summary><pre>${job.payload}</pre></details>`,
   'Failures': job => job.failures || '',
   'Enqueued': job => time(job.enqueuedAt),
-  'Due': job => state === 'delayed' && time(job.dueAt),
+  'Due': job => job.state === 'delayed' && time(job.dueAt),
   'Ended': job => time(job.endedAt ?? job.at),
   '': actions,
 });
@@ -51,11 +61,21 @@ export const ExactMatch = ({ job }) => html`
 // A job that ran again has the id of its earlier runs.
 const keyOf = job => `${job.queue}/${job.id}/${job.enqueuedAt}`;
 
-export const JobTable = ({ jobs, next, state, search, columns }) => html`
+function NoJobs({ page: { next, more, gap }, state, search }) {
+  const kind = state === ANY ? 'job' : `${state} job`;
+  if (next) return html`<${Empty} title="Nothing found so far">The next page searches further.<//>`;
+  if (more?.length) return html`<${Empty} title="Nothing found so far" />`;
+  if (gap) return html`<${Empty} title="Unknown">The hosts that can be reached have no ${search && 'matching '}${kind}.<//>`;
+  if (!search) return html`<${Empty} title="No ${kind}s">${states[state]}<//>`;
+  return html`<${Empty} title="No ${kind} matches">${state !== ANY && html`<a href=${stateHref(ANY)}>Search all states</a>`}<//>`;
+}
+
+/** `page.more` has the states of which a list of any state shows only a part. */
+export const JobTable = ({ page, state, search, columns }) => html`
   <${Card} name="jobs">
-    ${jobs.length ? html`<${DataTable} label="Jobs" rows=${jobs} keyOf=${keyOf} columns=${columns} />`
-      : next ? html`<${Empty} title="Nothing found so far">The next page searches further.<//>`
-      : search ? html`<${Empty} title="No ${state} job matches">Each state is searched by itself.<//>`
-      : html`<${Empty} title="No ${state} jobs">${states[state]}<//>`}
-    <${CursorPager} next=${next} state=${state} />
+    ${page.items.length ? html`<${DataTable} label="Jobs" rows=${page.items} keyOf=${keyOf} columns=${columns} />`
+      : html`<${NoJobs} page=${page} state=${state} search=${search} />`}
+    <${CursorPager} next=${page.next} state=${state} />
+    ${page.more?.length > 0 && html`
+      <footer class="pager">${page.more.map(one => html`<a href=${stateHref(one)}>More ${one} jobs</a>`)}</footer>`}
   <//>`;

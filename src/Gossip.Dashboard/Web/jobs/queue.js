@@ -1,15 +1,15 @@
 import { escapeKey, post } from '../cluster/api.js';
 import { confirm } from '../ui/actions.js';
 import { FilterBar } from '../ui/filter.js';
-import { capitalize, number } from '../ui/format.js';
+import { number } from '../ui/format.js';
 import { useResource } from '../ui/hooks.js';
 import { html, useRef } from '../ui/html.js';
-import { Heading, Missing, Notice, Outdated } from '../ui/parts.js';
+import { Heading, Incomplete, Missing, Notice, Outdated } from '../ui/parts.js';
 import { route } from '../ui/route.js';
 import { toast } from '../ui/toasts.js';
 import { ActivityCharts } from './activity.js';
 import { FailingHosts } from './failing-hosts.js';
-import { ExactMatch, jobColumns, JobTable, NoJobList, states, StateTabs } from './list.js';
+import { ExactMatch, isListable, jobColumns, JobTable, NoJobList, StateTabs } from './list.js';
 import { hostApps, jobActions, PauseButton, POLL, stateBadge, useSearch, withQuery } from './parts.js';
 
 const byInterest = ['failed', 'running', 'ready', 'delayed', 'blocked', 'succeeded'];
@@ -19,21 +19,22 @@ export function QueuePage({ id: name }) {
   const { data: queue, error, refresh } = useResource(path, POLL);
   // Chosen once, so that the tab does not change under the pointer.
   const first = useRef();
-  if (!queue && !error) return html`<${Missing} title=${name} parent=${hostApps} />`;
+  // A role may list a queue's jobs without its counts.
+  if (!queue && error?.status !== 403) return html`<${Missing} title=${name} parent=${hostApps} error=${error} />`;
   first.current ??= byInterest.find(state => queue?.counts[state] !== 0) ?? 'ready';
   const { state: chosen } = route().query;
-  const state = Object.hasOwn(states, chosen) ? chosen : first.current;
+  const state = isListable(chosen) ? chosen : first.current;
   return html`
     <${Heading} title=${name} parent=${hostApps} context="Queue" badges=${queue?.paused && stateBadge('paused')}>
       <${FilterBar} namespaced=${false} label="Name, id, key or error" />
       ${queue && html`<${PauseButton} name=${name} ...${queue} send=${verb => post(`${path}/${verb}`).finally(refresh)} />`}
     <//>
-    ${queue ? html`<${Outdated} error=${error} />` : error.status !== 403 && html`<${Notice}>${capitalize(error.message)}<//>`}
+    ${queue && html`<${Outdated} error=${error} /><${Incomplete} what="jobs" gap=${queue.gap} />`}
     ${queue?.paused && html`<${Notice}>No job starts until the queue is resumed. Running jobs finish, and new ones are accepted.<//>`}
     ${queue?.waitReason && !queue.paused && html`<${Notice}>Ready jobs wait: ${queue.waitReason}.<//>`}
     <${FailingHosts} queue=${name} />
     ${queue && html`<${ActivityCharts} ...${queue} />`}
-    <${StateTabs} path="host/queues/${name}" state=${state} counts=${queue?.counts} />
+    <${StateTabs} state=${state} counts=${queue?.counts} gap=${queue?.gap} />
     <${Jobs} queue=${name} state=${state} onChange=${refresh} />`;
 }
 
@@ -43,14 +44,13 @@ function Jobs({ queue, state, onChange }) {
   const path = withQuery(`queues/${escapeKey(queue)}/jobs/${state}`, { search, cursor });
   const { data, error, refresh } = useResource(path, search ? 5 * POLL : POLL);
   if (!data) return html`<${NoJobList} error=${error} />`;
-  const columns = jobColumns(state, job => jobActions(queue, { id: job.id, state }, data.can, () => [refresh(), onChange()]));
+  const columns = jobColumns(state, job => jobActions(queue, job, data.can, () => [refresh(), onChange()]));
   return html`
     <${Outdated} error=${error} />
     ${data.exact && !data.items.some(job => job.id === data.exact.id) && html`<${ExactMatch} job=${{ ...data.exact, queue }} />`}
     ${state === 'failed' && data.items.length > 0 && html`
       <${BulkActions} queue=${queue} search=${search} can=${data.can} refresh=${() => [refresh(), onChange()]} />`}
-    <${JobTable} jobs=${data.items.map(job => ({ ...job, queue }))} next=${data.next} state=${state} search=${search}
-      columns=${{ ...columns, Queue: () => null }} />`;
+    <${JobTable} page=${data} state=${state} search=${search} columns=${{ ...columns, Queue: () => null }} />`;
 }
 
 /** They act on all pages of the search. */

@@ -7,7 +7,7 @@ import { DataTable } from '../ui/data-table.js';
 import { capitalize, count, took } from '../ui/format.js';
 import { useResource } from '../ui/hooks.js';
 import { html } from '../ui/html.js';
-import { Card, Empty, Facts, Heading, joined, Missing, nodeLink, Notice, Outdated, time } from '../ui/parts.js';
+import { Card, Empty, Facts, Heading, Incomplete, joined, Missing, nodeLink, Notice, Outdated, time } from '../ui/parts.js';
 import { errorText, hostApps, PauseButton, POLL, stateBadge } from './parts.js';
 
 const columns = name => ({
@@ -32,6 +32,7 @@ export function SchedulePage({ id: name }) {
       <${PauseButton} ...${schedule} send=${send} />
     <//>
     <${Outdated} error=${error} />
+    <${Incomplete} what="hosts" gap=${schedule.gap} />
     <${HeldBack} work="schedule ${name}" />
     ${schedule.warnings.map(warning => html`<${Notice}>${capitalize(warning)}<//>`)}
     <div class="columns">
@@ -42,9 +43,9 @@ export function SchedulePage({ id: name }) {
       <${Card} title="Details">
         <${Facts} facts=${{
           'Schedule': html`<code>${schedule.spec}</code>`,
-          'Next run': schedule.paused ? 'None while it is paused' : time(schedule.next) || 'None',
+          'Next run': schedule.paused ? 'None while it is paused' : time(schedule.next) || (schedule.gap ? 'Unknown' : 'None'),
           'Requested': schedule.triggered > 0 && count(schedule.triggered, 'run'),
-          'Hosts': schedule.hosts.length ? joined(schedule.hosts.map(nodeLink)) : 'No host runs it',
+          'Hosts': schedule.hosts.length ? joined(schedule.hosts.map(nodeLink)) : schedule.gap ? 'Unknown' : 'No host runs it',
         }} />
       <//>
     </div>`;

@@ -1,3 +1,4 @@
+import { cluster } from '../cluster/store.js';
 import { DemoButton } from '../node/demo-button.js';
 import { colorOf } from '../ui/colors.js';
 import { matchesPod } from '../ui/filter.js';
@@ -24,6 +25,9 @@ function mostImportant(pods, filter) {
   return pods.filter(pod => shown.has(pod));
 }
 
+const noPods = node => cluster.sees.pods !== 'all' ? 'No pods that your role can see'
+  : node && isDown(node) ? 'Down. It has no pods.' : 'No pods';
+
 /** Without `node`, it is a node that the user may not see, or, with an empty name, the pods that have no node. */
 export const NodeCard = memo(({ name, node, usage, pods, filter, named }) => {
   const state = node ? nodeState(node) : name ? 'unknown' : 'unplaced';
@@ -44,7 +48,7 @@ export const NodeCard = memo(({ name, node, usage, pods, filter, named }) => {
           <a class="more" href=${node ? nodeHref(name) : href('pods', { q: name || 'pending' })}>
             ${number(pods.length - shown.length)} more
           </a>`}
-        ${!pods.length && html`<span class="muted">${node && isDown(node) ? 'Down. It has no pods.' : 'No pods'}</span>`}
+        ${!pods.length && html`<span class="muted">${noPods(node)}</span>`}
       </div>
     </article>`;
 });

@@ -4,6 +4,7 @@ import { FilterBar, useFilter } from '../ui/filter.js';
 import { html } from '../ui/html.js';
 import { Heading } from '../ui/parts.js';
 import { NodeGrid } from './grid.js';
+import { useHostProblems } from './host-problems.js';
 import { Problems } from './problems.js';
 import { Activity, Legend } from './sidebar.js';
 import { Sleepers } from './sleepers.js';
@@ -11,11 +12,13 @@ import { Totals } from './totals.js';
 
 export function MapPage() {
   const filter = useFilter();
+  const ofHosts = useHostProblems();
   return html`
     <${Heading} title="Cluster"><${FilterBar} /><//>
     <div class="map-page">
       <div class="stack">
-        <${Problems} problems=${cluster.problems} sees=${cluster.sees} filter=${filter} />
+        <${Problems} ofCluster=${cluster.problems} ofHosts=${ofHosts} isLive=${connection.state === 'live'} sees=${cluster.sees}
+          filter=${filter} />
         <${Totals} />
         <${NodeGrid} filter=${filter} />
         <${Sleepers} workloads=${cluster.workloads} filter=${filter} />

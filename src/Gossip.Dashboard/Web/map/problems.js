@@ -10,10 +10,13 @@ const FOLDED = 3;
 const titles = {
   majority: 'No majority', voter: 'Voter lost', node: 'Node down', condition: 'Node condition', rollout: 'Rollout stuck',
   crashloop: 'Crash loop', image: 'Image error', config: 'Config error', pending: 'Pending', unready: 'Not ready', failed: 'Failed',
-  colocated: 'Not spread',
+  colocated: 'Not spread', unknown: 'Not checked', jobs: 'Failed jobs', schedule: 'Failed schedule',
 };
 
-const links = { pod: podHref, workload: workloadHref, node: nodeHref, cluster: () => href('nodes') };
+const links = {
+  pod: podHref, workload: workloadHref, node: nodeHref, cluster: () => href('nodes'), host: () => href('host'),
+  queue: name => href(`host/queues/${name}`, { state: 'failed' }), schedule: name => href(`host/schedules/${name}`),
+};
 
 /** @param {{problem: import('../cluster/types.js').Problem}} props */
 function Problem({ problem }) {
@@ -36,19 +39,24 @@ function Problem({ problem }) {
     </li>`;
 }
 
-/** Problems of nodes and of the cluster concern every namespace, so no filter hides them. */
-export function Problems({ problems, sees, filter }) {
-  const items = problems.items.filter(({ subject }) => subject.type === 'node' || subject.type === 'cluster' || filter.has(subject.key));
-  const unlisted = problems.total - problems.items.length;
+function NoProblems({ isChecked, sees, filter }) {
+  if (!sees.nodes && sees.pods === 'none') return null;
+  if (!isChecked) return html`<p class="card problems problem quiet"><strong>Checking for problems…</strong></p>`;
+  const where = filter.namespace && ` in ${filter.namespace}`;
+  const caveat = !(sees.nodes && sees.pods === 'all' && sees.host) && ' that your role can see';
+  return html`<p class="card problems problem good"><${Icon} name="good" /><strong>No problems${where}${caveat}</strong></p>`;
+}
+
+/** Only pods and workloads have a namespace, so no filter hides the other problems. */
+export function Problems({ ofCluster, ofHosts, isLive, sees, filter }) {
+  const listed = [...ofCluster.items, ...ofHosts?.items ?? []];
+  const total = ofCluster.total + (ofHosts?.total ?? 0);
+  const items = listed.filter(({ subject }) => !['pod', 'workload'].includes(subject.type) || filter.has(subject.key));
+  const unlisted = total - listed.length;
   const open = route().query.problems === 'all';
   // The button for the rest takes as much room as one more problem.
   const folded = items.length > FOLDED + 1 ? items.length - FOLDED : 0;
-  const where = filter.namespace && ` in ${filter.namespace}`;
-  if (!items.length && !unlisted) {
-    if (!sees.nodes && sees.pods === 'none') return null;
-    const caveat = !(sees.nodes && sees.pods === 'all') && ' that your role can see';
-    return html`<p class="card problems problem good"><${Icon} name="good" /><strong>No problems${where}${caveat}</strong></p>`;
-  }
+  if (!items.length && !unlisted) return html`<${NoProblems} isChecked=${isLive && ofHosts} sees=${sees} filter=${filter} />`;
   return html`
     <section class="card problems" aria-label="Problems">
       <${ArrowKeys} label="Problems">
@@ -60,7 +68,7 @@ export function Problems({ problems, sees, filter }) {
             <button class="link" aria-expanded=${open} onClick=${() => setQuery({ problems: open ? '' : 'all' })}>
               ${open ? 'Show fewer' : `Show ${folded} more`}
             </button>`}
-          ${unlisted > 0 && html`<span class="muted">The cluster has ${number(problems.total)} problems. Only the worst are listed.</span>`}
+          ${unlisted > 0 && html`<span class="muted">The cluster has ${number(total)} problems. Only the worst are listed.</span>`}
         </footer>`}
     </section>`;
 }

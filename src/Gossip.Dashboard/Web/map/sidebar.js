@@ -1,4 +1,5 @@
 import { activity } from '../cluster/activity.js';
+import { cluster } from '../cluster/store.js';
 import { ArrowKeys } from '../ui/arrow-keys.js';
 import { matchesPod } from '../ui/filter.js';
 import { nameOf, namespaceOf, number } from '../ui/format.js';
@@ -26,6 +27,9 @@ function tally(pods, filter) {
   return [...workloads.values()].sort((a, b) => b.pods - a.pods || (a.key < b.key ? -1 : 1));
 }
 
+const noPods = () =>
+  cluster.sees.pods === 'all' ? html`No pods yet. Try <code>gossip apply -f FILE</code>.` : 'No pods that your role can see.';
+
 export function Legend({ pods, filter }) {
   const workloads = tally(pods, filter);
   const more = workloads.length - MAX_WORKLOADS;
@@ -42,7 +46,7 @@ export function Legend({ pods, filter }) {
                 <span class=${ready < pods ? 'short' : 'muted'}>${number(ready)}/${number(pods)}</span>
               </li>`)}
           </ul>
-        <//>` : html`<${Empty}>${pods.size ? 'No pod matches.' : html`No pods yet. Try <code>gossip apply -f FILE</code>.`}<//>`}
+        <//>` : html`<${Empty}>${pods.size ? 'No pod matches.' : noPods()}<//>`}
       <ul class="key" aria-hidden="true">
         ${Object.entries(states).map(([state, text]) => html`<li><i class="pod ${state}" />${text}</li>`)}
         <li><i class="sample reserved" />Reserved</li>

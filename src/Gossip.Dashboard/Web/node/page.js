@@ -8,7 +8,7 @@ import { Events } from '../ui/events.js';
 import { useResource } from '../ui/hooks.js';
 import { html } from '../ui/html.js';
 import { CpuMeter, MemoryMeter } from '../ui/meter.js';
-import { Card, Empty, Facts, Forbidden, Heading, labels, Missing, Notice, Outdated, tags } from '../ui/parts.js';
+import { Card, Empty, Facts, Forbidden, Heading, labels, Missing, Notice, Outdated, podCount, tags } from '../ui/parts.js';
 import { Badge, isDown, nodeState } from '../ui/status.js';
 import { UsageCharts } from '../ui/usage.js';
 import { DemoButton } from './demo-button.js';
@@ -43,8 +43,8 @@ export function NodePage({ id: name }) {
         ${drain && html`<${DrainProgress} name=${name} drain=${drain} changed=${refresh} mayStop=${node.can.cordon} />`}
         ${!isDown(node) && html`
           <div class="card totals"><${CpuMeter} node=${node} usage=${usage} /><${MemoryMeter} node=${node} usage=${usage} /></div>
-          <${UsageCharts} path=${path} />`}
-        <${Card} title="Pods" aside=${pods.length}>
+          <${UsageCharts} path=${path} unit="of the whole machine" />`}
+        <${Card} title="Pods" aside=${podCount(pods.length)}>
           ${pods.length ? html`<${PodTable} rows=${pods} without=${['Node']} />`
             : node.pods ? html`<${Empty}>No pods run here.<//>` : html`<${Forbidden} what="all its pods" />`}
         <//>

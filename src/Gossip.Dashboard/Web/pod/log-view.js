@@ -1,6 +1,6 @@
 import { lineElement } from './log-text.js';
 
-const MAX_LINES = 5_000;
+export const MAX_LINES = 5_000;
 const MAX_LINE_LENGTH = 16_384;
 // Long lines fill the view sooner.
 const MAX_CHARACTERS = 2_000_000;
@@ -25,23 +25,31 @@ export class LogView {
   #unfinished = '';
   #search = '';
   #timer = 0;
+  #isCut = false;
+  #report;
 
-  constructor(element) {
+  /** @param {(shown: {lines: number, matches: number, isCut: boolean}) => void} report Called after each change of the element. */
+  constructor(element, report) {
     this.#element = element;
+    this.#report = report;
   }
 
   clear() {
     this.#lines = [];
     this.#unfinished = '';
     this.#drawn = this.#dropped = 0;
+    this.#isCut = false;
     this.#element.replaceChildren();
+    this.#count();
   }
 
   append(text) {
     const lines = (this.#unfinished + text).split('\n').map(cut);
     this.#unfinished = lines.pop();
     this.#lines = this.#lines.concat(lines);
-    const dropped = Math.min(trim(this.#lines), this.#drawn);
+    const trimmed = trim(this.#lines);
+    const dropped = Math.min(trimmed, this.#drawn);
+    this.#isCut ||= trimmed > 0;
     this.#drawn -= dropped;
     this.#dropped += dropped;
     this.#timer ||= setTimeout(() => this.#draw(), DRAW_EVERY);
@@ -52,6 +60,7 @@ export class LogView {
     this.#search = text.toLowerCase();
     for (const line of this.#element.children) this.#filter(line);
     this.scrollToEnd();
+    this.#count();
   }
 
   get isAtEnd() {
@@ -78,5 +87,11 @@ export class LogView {
     this.#drawn = this.#lines.length;
     this.#timer = 0;
     if (follow) this.scrollToEnd();
+    this.#count();
+  }
+
+  #count() {
+    const matches = this.#element.querySelectorAll(':scope > :not([hidden])').length;
+    this.#report({ lines: this.#element.childElementCount, matches, isCut: this.#isCut });
   }
 }

@@ -1,15 +1,16 @@
 import { escapeKey, readText, request } from '../cluster/api.js';
 import { sleep } from '../cluster/signal.js';
-import { capitalize } from '../ui/format.js';
+import { capitalize, count, number } from '../ui/format.js';
 import { useVisible } from '../ui/hooks.js';
 import { html, useEffect, useLayoutEffect, useRef, useState } from '../ui/html.js';
 import { Notice } from '../ui/parts.js';
 import { route, setQuery } from '../ui/route.js';
 import { Badge } from '../ui/status.js';
-import { chosenContainer, ContainerChoice } from './container-choice.js';
-import { LogView } from './log-view.js';
+import { ContainerChoice, forLogs, useContainer } from './container-choice.js';
+import { LogView, MAX_LINES } from './log-view.js';
 
-const TAIL = 1_000;
+// One line more than is kept tells whether the log is cut.
+const TAIL = MAX_LINES + 1;
 const RETRY = 3_000;
 
 const states = { loading: ['quiet', 'Loading'], following: ['good', 'Following'], ended: ['quiet', 'Ended'], failed: ['warn', 'Stopped'] };
@@ -34,18 +35,26 @@ async function follow(path, isLive, view, abort, report) {
   }
 }
 
+/** Says what a search has covered, so that no match is not taken for proof. */
+const Extent = ({ lines, matches, isCut, find }) => lines > 0 && (find || isCut) && html`
+  <footer class="muted">
+    ${find && `${matches ? count(matches, 'matching line') : 'No line matches'}. `}
+    ${isCut && html`The log is cut: only its last ${number(lines)} lines are here. <code>kubectl logs</code> prints the earlier ones too.`}
+  </footer>`;
+
 export function Logs({ pod }) {
   const { previous, timestamps, find = '', wrap } = route().query;
-  const container = chosenContainer(pod);
+  const container = useContainer(pod, forLogs);
   const element = useRef();
   const view = useRef();
   const [{ state, error }, setStatus] = useState({ state: 'loading' });
   const [atEnd, setAtEnd] = useState(true);
+  const [shown, setShown] = useState({ lines: 0 });
   const visible = useVisible();
   const query = new URLSearchParams({ container: container.name, tailLines: TAIL, [previous ? 'previous' : 'follow']: true });
   if (timestamps) query.set('timestamps', true);
   const path = `pods/${escapeKey(pod.key)}/log?${query}`;
-  useLayoutEffect(() => void (view.current = new LogView(element.current)), []);
+  useLayoutEffect(() => void (view.current = new LogView(element.current, setShown)), []);
   useEffect(() => view.current.clear(), [path]);
   useEffect(() => view.current.search(find), [find]);
   const running = container.state === 'running';
@@ -62,7 +71,7 @@ export function Logs({ pod }) {
   return html`
     <section class="card console" aria-label="Logs">
       <div class="toolbar">
-        <${ContainerChoice} pod=${pod} />
+        <${ContainerChoice} pod=${pod} chosen=${container} />
         <input type="search" id="filter" placeholder="Find" aria-label="Find in the log" value=${find}
           onInput=${event => setQuery({ find: event.target.value })} />
         ${option('previous', 'Previous run', previous)}${option('timestamps', 'Timestamps', timestamps)}${option('wrap', 'Wrap', wrap)}
@@ -71,6 +80,7 @@ export function Logs({ pod }) {
       ${error && html`<${Notice}>${capitalize(error)}<//>`}
       <div ref=${element} class="log ${wrap ? 'wrap' : ''} ${state}" role="log" aria-live="off" aria-label="Log" tabindex="0"
         onScroll=${() => setAtEnd(view.current.isAtEnd)} />
+      <${Extent} ...${shown} find=${find} />
       ${!atEnd && html`<button class="primary to-end" onClick=${() => view.current.scrollToEnd()}>Go to the end</button>`}
     </section>`;
 }

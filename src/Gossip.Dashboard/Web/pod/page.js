@@ -1,16 +1,20 @@
 import { escapeKey } from '../cluster/api.js';
+import { podInSlot } from '../cluster/store.js';
 import { confirm } from '../ui/actions.js';
 import { Events } from '../ui/events.js';
 import { bytes, capitalize, cores, count, kindOf, nameOf } from '../ui/format.js';
 import { useResource } from '../ui/hooks.js';
 import { html, useRef } from '../ui/html.js';
-import { Card, Empty, Facts, Forbidden, Heading, labels, Missing, nodeLink, Notice, Outdated, time, workloadLink } from '../ui/parts.js';
+import {
+  Card, Empty, Facts, Forbidden, Heading, labels, Missing, nodeLink, Notice, Outdated, podLink, time, workloadLink,
+} from '../ui/parts.js';
 import { href, route } from '../ui/route.js';
 import { Badge, PodBadge } from '../ui/status.js';
 import { UsageCharts } from '../ui/usage.js';
+import { forLogs, useContainer } from './container-choice.js';
 import { evict } from './evict.js';
 import { Logs } from './logs.js';
-import { Terminal } from './terminal.js';
+import { NotRunning, Terminal } from './terminal.js';
 import { Why } from './why.js';
 
 const parent = ['Pods', 'pods'];
@@ -21,7 +25,7 @@ export function PodPage({ id, tab }) {
   const last = useRef();
   const gone = error?.status === 404;
   const pod = last.current = data ?? (gone ? last.current : undefined);
-  if (!pod) return html`<${Missing} title=${nameOf(id)} parent=${parent} error=${error} />`;
+  if (!pod) return html`<${Missing} title=${nameOf(id)} parent=${parent} error=${error} />${gone && html`<${Replacement} id=${id} />`}`;
   const { container } = route().query;
   const link = (name, title) => html`
     <a href=${href(`pods/${id}${name && `/${name}`}`, { container })} aria-current=${name === (tab ?? '') ? 'page' : null}>
@@ -34,6 +38,7 @@ export function PodPage({ id, tab }) {
         html`<button onClick=${() => askToEvict(pod)}>Evict</button>`}
     <//>
     ${gone ? html`<${Notice}>This pod no longer exists. This is how it last looked.<//>` : html`<${Outdated} error=${error} />`}
+    ${(gone || pod.state === 'terminating') && html`<${Replacement} id=${id} slot=${pod.slot} />`}
     <nav class="tabs" aria-label="Pod">
       ${link('', 'Overview')}${pod.can.log && link('logs', 'Logs')}${pod.can.exec && link('terminal', 'Terminal')}
     </nav>
@@ -50,12 +55,22 @@ const NoLogs = ({ pod }) => inHostApp(pod)
   ? html`<${Empty} title="No logs">This pod runs inside a host app, and writes to that app's log.<//>`
   : html`<${Forbidden} what="its logs" />`;
 
-const NoTerminal = ({ pod }) => html`
-  <${Empty} title="No terminal">
-    ${inHostApp(pod)
-      ? 'This pod runs inside a host app, and has no process of its own.'
-      : html`It needs a running container, and a role that allows <code>pods/exec</code>.`}
-  <//>`;
+function NoTerminal({ pod }) {
+  const container = useContainer(pod, forLogs);
+  return html`
+    <${Empty} title="No terminal">
+      ${inHostApp(pod) ? 'This pod runs inside a host app, and has no process of its own.'
+        : container.state !== 'running' ? html`<${NotRunning} pod=${pod} container=${container} />`
+        : html`It needs a role that allows <code>pods/exec</code>.`}
+    <//>`;
+}
+
+/** A slot's first pod has the slot's name. */
+function Replacement({ id, slot = id }) {
+  const next = podInSlot(slot);
+  return next && next.key !== id && html`
+    <${Notice} tone="good">Its replacement is ${podLink(next.key)}${next.node && html` on ${nodeLink(next.node)}`}.<//>`;
+}
 
 const askToEvict = pod => confirm({
   title: `Evict ${pod.name}?`,
@@ -68,6 +83,12 @@ const askToEvict = pod => confirm({
 
 const requests = ({ cpu, memory }) =>
   [cpu && `${cores(cpu)} CPU`, memory && `${bytes(memory)} memory`].filter(Boolean).join(', ') || 'None';
+
+function hostAppFacts({ ofKind, workload }) {
+  if (!ofKind) return {};
+  const [name, id] = ofKind;
+  return kindOf(workload) === 'Pod' ? { Kind: name, Id: id || 'None: warm, and not claimed' } : { Instance: name, Key: id };
+}
 
 const Overview = ({ pod }) => html`
   <div class="columns">
@@ -83,7 +104,7 @@ const Overview = ({ pod }) => html`
       <${Card} title="Details">
         <${Facts} facts=${{
           Workload: kindOf(pod.workload) !== 'Pod' && workloadLink(pod.workload),
-          Kind: pod.ofKind?.[0], Id: pod.ofKind && (pod.ofKind[1] || 'None: warm, and not claimed'),
+          ...hostAppFacts(pod),
           Node: nodeLink(pod.node), Address: pod.ip, Runtime: pod.runtime,
           Requests: requests(pod.requests),
           Priority: pod.priority || '', Created: time(pod.createdAt), Started: time(pod.startedAt), Labels: labels(pod.labels),
@@ -98,7 +119,7 @@ const Overview = ({ pod }) => html`
 function Container({ name, role, image, state, ready, restarts, reason, message, exitCode }) {
   const ended = state === 'terminated';
   const tone = ready ? 'good' : exitCode && state !== 'running' ? 'bad' : ended ? 'quiet' : 'warn';
-  const text = state === 'running' ? (ready ? 'Ready' : 'Not ready') : reason;
+  const text = state === 'running' ? (ready ? 'Ready' : 'Not ready') : state !== 'unknown' && reason;
   const notes = [restarts && count(restarts, 'restart'), exitCode !== undefined && `exit code ${exitCode}`, message].filter(Boolean);
   return html`
     <li>

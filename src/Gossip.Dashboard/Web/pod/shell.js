@@ -52,7 +52,7 @@ export function openShell(element, pod, container, command) {
       if (started || command.length || broken) return message ?? `Exited with code ${exitCode}.`;
       firstError ??= message;
     }
-    return `No shell started in this container. Enter a command that its image has. ${firstError ?? ''}`;
+    return `No shell started${firstError ? `: ${firstError}` : ''}. If the image has none, enter a command that it has.`;
   }
 
   const close = () => {

@@ -30,11 +30,15 @@ export function Why({ pod }) {
     <//>`;
 }
 
-const Round = ({ auctioneer, asked, bids, at, shown }) => html`
-  <p class="muted">
-    ${nodeLink(auctioneer)} ran the auction ${time(at)}. It asked ${count(asked, 'node')}, and ${bids ? number(bids) : 'none'} bid.
-    ${shown < asked && shown > 0 && ` The best ${shown === 1 ? 'response is' : `${shown} responses are`} kept.`}
-  </p>`;
+/** An auctioneer does not ask a node whose last report rules it out, but lists it with the rejections. */
+function responses({ asked, bids, shown }) {
+  if (!asked) return shown ? "The nodes' last reports ruled them out, so it needed no bids." : 'It found no node that could bid.';
+  const result = `It asked ${count(asked, 'node')}, and ${bids ? number(bids) : 'none'} bid.`;
+  if (shown > asked) return `${result} The others' last reports ruled them out.`;
+  return shown < asked && shown > 0 ? `${result} The best ${shown === 1 ? 'response is' : `${shown} responses are`} kept.` : result;
+}
+
+const Round = round => html`<p class="muted">${nodeLink(round.auctioneer)} ran the auction ${time(round.at)}. ${responses(round)}</p>`;
 
 const Bid = ({ node, score, won, parts, note, max }) => html`
   <li class=${won ? 'bid won' : 'bid'}>

@@ -5,7 +5,7 @@ import { FilterBar, matchesPod, NoMatch, useFilter } from '../ui/filter.js';
 import { kindOf, nameOf, namespaceOf, number } from '../ui/format.js';
 import { html } from '../ui/html.js';
 import { Bar, CpuMeter, MemoryMeter } from '../ui/meter.js';
-import { Card, Empty, Heading, nodeLink, workloadLink } from '../ui/parts.js';
+import { Card, Empty, Heading, nodeLink, podCount, workloadLink } from '../ui/parts.js';
 import { serviceHref } from '../ui/route.js';
 import { Badge, isDown, nodeState } from '../ui/status.js';
 
@@ -50,7 +50,7 @@ export const NodeList = () => html`
       State: node => html`<${Badge} state=${nodeState(node)} />`,
       CPU: node => !isDown(node) && html`<${CpuMeter} node=${node} usage=${cluster.usage.get(node.name)} />`,
       Memory: node => !isDown(node) && html`<${MemoryMeter} node=${node} usage=${cluster.usage.get(node.name)} />`,
-      Pods: node => cluster.podsByNode.get(node.name)?.size ?? 0,
+      Pods: node => podCount(cluster.podsByNode.get(node.name)?.size ?? 0),
       Version: node => node.version,
     }} />`;
 

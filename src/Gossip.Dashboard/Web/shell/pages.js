@@ -1,3 +1,4 @@
+import { InstanceList } from '../host/instances.js';
 import { HostPage } from '../host/page.js';
 import { AllJobsPage } from '../jobs/all-jobs.js';
 import { JobScheduleList, JobSchedulePage } from '../jobs/job-schedules.js';
@@ -24,6 +25,7 @@ const pages = {
   'services': ServiceList,
   'services/*/*': ServicePage,
   'host': HostPage,
+  'host/instances': InstanceList,
   'host/jobs': AllJobsPage,
   'host/queues/*': QueuePage,
   'host/queues/*/job': JobPage,

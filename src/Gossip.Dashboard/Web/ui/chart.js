@@ -39,18 +39,19 @@ export function Chart({ title, unit, points, now, span, format, summary, units =
   const ticks = Array.from({ length: span / every + 1 }, (_, index) => now - now % every - index * every)
     .filter(at => x(at) >= LEFT && x(at) <= width - 16);
   const line = shown.map(([at, value]) => `${x(at)},${y(value)}`).join(' ');
+  const description = shown.length ? `at most ${format(peak)}` : empty;
   return html`
     <figure class="chart ${tone}" ref=${figure}>
       <figcaption>
         <h2>${title} <span>${unit}</span></h2>
         <span>${chosen ? html`<b>${format(chosen[1])}</b> at ${clock(chosen[0], 'medium')}` : shown.length > 0 && summary}</span>
       </figcaption>
-      <svg height=${HEIGHT} role="img" aria-label="${title} in the last ${Math.round(span / MINUTE)} minutes: at most ${format(peak)}"
+      <svg height=${HEIGHT} role="img" aria-label="${title} in the last ${Math.round(span / MINUTE)} minutes: ${description}"
         onPointerMove=${event => setPointer(event.clientX - figure.current.getBoundingClientRect().x)}
         onPointerLeave=${() => setPointer(null)}>
         ${(shown.length ? [0, top / 2, top] : [0]).map(value => html`
           <line x1=${LEFT} x2=${width} y1=${y(value)} y2=${y(value)} />
-          <text x=${LEFT - 8} y=${y(value) + 4} text-anchor="end">${value ? format(value) : 0}</text>`)}
+          <text x=${LEFT - 8} y=${y(value) + 4} text-anchor="end">${value ? format(value) : shown.length > 0 && 0}</text>`)}
         ${ticks.map(at => html`<text x=${x(at)} y=${HEIGHT - 4} text-anchor="middle">${clock(at, 'short')}</text>`)}
         ${!shown.length ? html`<text x=${(LEFT + width) / 2} y=${BOTTOM / 2 + TOP} text-anchor="middle">${empty}</text>`
           : step ? shown.map(([at, value]) => html`

@@ -5,6 +5,9 @@ export const kindOf = key => key.slice(0, key.indexOf('/'));
 
 export const number = value => String(value).replace(/\B(?=(\d{3})+$)/g, ',');
 
+/** A count that is null if it is not known, and that may be only a minimum. */
+export const knownCount = (value, isMinimum) => value === null ? '?' : number(value) + (isMinimum ? '+' : '');
+
 export const count = (value, noun) => `${number(value)} ${noun}${value === 1 ? '' : 's'}`;
 
 const rounded = value => value >= 100 ? number(Math.round(value)) : String(Number(value.toFixed(value >= 10 ? 1 : 2)));

@@ -26,7 +26,7 @@ export function useVisible() {
 
 /**
  * Fetches JSON, and fetches it again when the cluster changes, or at an interval if one is given. One request runs at a time.
- * After a failure the last data stays, unless the object is gone or forbidden.
+ * After a failure the last data stays, unless the object is gone or forbidden. Without a path it fetches nothing.
  * @returns {{data?: any, error?: Error, refresh: () => void}}
  */
 export function useResource(path, interval) {
@@ -35,7 +35,7 @@ export function useResource(path, interval) {
   const refresh = () => outdated.current.abort();
   const visible = useVisible();
   useLayoutEffect(() => {
-    if (!visible) return;
+    if (!visible || !path) return;
     const closed = new AbortController();
     const unlisten = updated.listen(({ changed }) => changed && !interval && refresh());
     (async () => {

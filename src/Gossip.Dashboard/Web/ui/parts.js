@@ -2,7 +2,7 @@
 
 import { cluster, now } from '../cluster/store.js';
 import { colorOf } from './colors.js';
-import { nameOf, relative } from './format.js';
+import { knownCount, nameOf, relative } from './format.js';
 import { html, useLayoutEffect } from './html.js';
 import { Icon } from './icon.js';
 import { href, nodeHref, podHref, workloadHref } from './route.js';
@@ -49,6 +49,9 @@ export const time = at => at > 0 && html`
 
 export const swatch = workload => html`<i class="swatch ${colorOf(workload)}" />`;
 
+/** A number of pods, of which the user's role may hide some. */
+export const podCount = seen => cluster.sees.pods === 'all' ? knownCount(seen) : knownCount(seen || null, true);
+
 export const podLink = key => html`<a href=${podHref(key)}>${nameOf(key)}</a>`;
 
 /** Only text if the node has no page: it is gone, or the user may not see it. */
@@ -68,6 +71,9 @@ export const Missing = ({ title, parent, error }) => html`
         ${error.message}
       <//><//>`
     : html`<p class="loading">Loading…</p>`}`;
+
+/** `gap` is the server's reason why the data may lack something. */
+export const Incomplete = ({ what, gap }) => gap && html`<${Notice}>Not all ${what} are known: ${gap}.<//>`;
 
 /** Shown above data that could not be refreshed. */
 export const Outdated = ({ error }) => error && html`<${Notice}>This page may be out of date. ${error.message}<//>`;

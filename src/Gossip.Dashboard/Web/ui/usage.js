@@ -8,13 +8,13 @@ const POLL = 3_000;
 
 const cores = millicores => String(Number((millicores / 1000).toPrecision(3)));
 
-/** The recent CPU and memory of the node or pod at an API path. */
-export function UsageCharts({ path }) {
+/** The recent CPU and memory of the node or pod at an API path. `unit` follows the titles. */
+export function UsageCharts({ path, unit }) {
   const { data, error } = useResource(`${path}/usage`, POLL);
   if ([403, 404].includes(error?.status)) return null;
-  if (error && !data) return html`<${Card} title="CPU and memory"><${Empty}>${capitalize(error.message)}<//><//>`;
+  if (error) return html`<${Card} title="CPU and memory"><${Empty}>${capitalize(error.message)}<//><//>`;
   const { points = [], now = Date.now() } = data ?? {};
-  const shared = { now, span: spanOf(points[0]?.at, now), empty: data ? 'Not measured yet' : '' };
+  const shared = { unit, now, span: spanOf(points[0]?.at, now), empty: data ? 'Not measured yet' : '' };
   const last = points.at(-1);
   return html`
     <section class="card charts">

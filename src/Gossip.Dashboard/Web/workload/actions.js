@@ -1,7 +1,7 @@
 import { escapeKey, post } from '../cluster/api.js';
 import { confirm } from '../ui/actions.js';
 import { html } from '../ui/html.js';
-import { Notice } from '../ui/parts.js';
+import { Notice, time } from '../ui/parts.js';
 
 const act = (workload, action, body) => post(`workloads/${escapeKey(workload.key)}/${action}`, body);
 
@@ -27,12 +27,15 @@ export const askToRestart = workload => confirm({
   run: () => act(workload, 'restart'),
 });
 
+export const changeList = changes => changes?.length > 0 && html`<ul class="changes">${changes.map(line => html`<li>${line}</li>`)}</ul>`;
+
 /** The request names the revision, so that it is the one that the user saw even if another rollout starts meanwhile. */
 export const askToUndo = (workload, revision) => confirm({
   title: `Roll ${workload.name} back to revision ${revision.number}?`,
   body: html`
-    <p>A rollout replaces its pods with those of that revision.</p>
-    ${revision.images.filter(Boolean).map(image => html`<p><code>${image}</code></p>`)}`,
+    <p>A rollout replaces its pods with those of that revision, which was created ${time(revision.createdAt)}.</p>
+    ${revision.cause && html`<p>Its cause: ${revision.cause}</p>`}
+    ${revision.rollback?.length > 0 && html`<div><strong>What changes</strong>${changeList(revision.rollback)}</div>`}`,
   verb: 'Roll back',
   danger: true,
   done: `Rolling ${workload.name} back.`,

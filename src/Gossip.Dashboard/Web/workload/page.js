@@ -7,9 +7,11 @@ import { capitalize, nameOf, number } from '../ui/format.js';
 import { useResource } from '../ui/hooks.js';
 import { html } from '../ui/html.js';
 import { Bar } from '../ui/meter.js';
-import { Card, Empty, Facts, Forbidden, Heading, joined, labels, Missing, Outdated, tags, time, workloadLink } from '../ui/parts.js';
+import {
+  Card, Empty, Facts, Forbidden, Heading, joined, labels, Missing, Outdated, podCount, tags, time, workloadLink,
+} from '../ui/parts.js';
 import { Badge } from '../ui/status.js';
-import { askToRestart, askToScale, askToUndo } from './actions.js';
+import { askToRestart, askToScale, askToUndo, changeList } from './actions.js';
 import { Survival, Volumes } from './survival.js';
 
 const parent = ['Workloads', 'workloads'];
@@ -34,7 +36,7 @@ export function WorkloadPage({ id }) {
         ${workload.kind !== 'CronJob' && html`<${Rollout} ...${workload} />`}
         <${Volumes} volumes=${workload.volumes} />
         ${revisions?.length !== 0 && html`<${Revisions} workload=${workload} />`}
-        <${Card} title="Pods" aside=${number(pods.length)}>
+        <${Card} title="Pods" aside=${pods.length ? number(pods.length) : podCount(0)}>
           ${pods.length ? html`<${PodTable} rows=${pods} without=${['Workload', 'Namespace']} />`
             : html`<${Empty}>${cluster.sees.pods === 'all' ? 'No pods.' : 'No pods that your role can see.'}<//>`}
         <//>
@@ -78,6 +80,8 @@ const Revisions = ({ workload }) => html`
       <${DataTable} label="Revisions" rows=${workload.revisions} keyOf=${revision => revision.number} pageKey="revisions" columns=${{
         'Revision': ({ number, current }) => html`${number}${current && html`<span class="tag">current</span>`}`,
         'Pods': ({ pods, ready }) => pods > 0 && `${ready} of ${pods} ready`,
+        'Created': ({ createdAt }) => time(createdAt),
+        'Change': ({ changes }) => changeList(changes),
         'Images': ({ images }) => images.filter(Boolean).join(', '),
         'Cause': ({ cause }) => cause,
         '': revision => workload.can.undo && !revision.current && html`

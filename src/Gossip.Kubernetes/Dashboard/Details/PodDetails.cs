@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Explain;
-using Gossip.Core.KindPods;
 using Gossip.Core.Primitives;
 using Gossip.Core.Tables;
 using Gossip.Core.Templates;
@@ -23,6 +22,7 @@ static class PodDetails
         var page = new JsonObject
         {
             ["key"] = PodRow.KeyOf(pod),
+            ["slot"] = PodRow.SlotOf(pod),
             ["name"] = pod.Name,
             ["namespace"] = pod.Namespace,
             ["uid"] = pod.Uid,
@@ -38,7 +38,7 @@ static class PodDetails
             ["priority"] = pod.Priority,
             ["labels"] = Json.Of(pod.Labels),
             ["requests"] = new JsonObject { ["cpu"] = template.Requests.Cpu.Value, ["memory"] = template.Requests.Memory.Value },
-            ["containers"] = Json.Array(template.AllContainers.Select(container => Container(container, pod))),
+            ["containers"] = Json.Array(template.AllContainers.Select(container => Container(container, pod, cluster))),
             ["why"] = Explain(pod, cluster),
             ["events"] = EventList.Of(name, cluster, visitor),
             ["can"] = new JsonObject
@@ -48,7 +48,7 @@ static class PodDetails
                 ["evict"] = !pod.Deleting && visitor.MayAct(On("create", "eviction")),
             },
         }.With("startedAt", TimeOf(pod.Standing?.Status.StartedAt));
-        if (PodIds.Of(pod, cluster.View) is var (kind, id)) page["ofKind"] = new JsonArray(kind, id);
+        if (PodRow.IdOf(pod, cluster, visitor) is var (kind, id)) page["ofKind"] = new JsonArray(kind, id);
         return page;
 
         Permission On(string verb, string below) => Visitor.On(verb, PodKind.Instance, name.Namespace, name.Name, below);
@@ -56,17 +56,18 @@ static class PodDetails
 
     static long? TimeOf(WallTime? time) => time is { UnixMilliseconds: > 0 and var known } ? known : null;
 
-    static JsonObject Container(ContainerSpec spec, PodView pod)
+    static JsonObject Container(ContainerSpec spec, PodView pod, ClusterIndex cluster)
     {
         var state = pod.Standing is { } placement ? PodStatus.StateOf(spec, placement.Status) : null;
         var stage = state?.Stage ?? ContainerStage.Waiting;
+        var isKnown = !PodRow.IsOnLostNode(pod, cluster);
         return new JsonObject
         {
             ["name"] = spec.Name,
             ["role"] = spec.Role.ToString().ToLowerInvariant(),
             ["image"] = spec.Image,
-            ["state"] = stage.ToString().ToLowerInvariant(),
-            ["ready"] = state?.Ready ?? false,
+            ["state"] = isKnown ? stage.ToString().ToLowerInvariant() : "unknown",
+            ["ready"] = isKnown && state?.Ready == true,
             ["restarts"] = state?.Restarts ?? 0,
             ["reason"] = state?.Reason ?? "",
             ["message"] = state?.Message ?? "",

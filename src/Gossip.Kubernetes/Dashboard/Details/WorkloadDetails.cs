@@ -68,14 +68,19 @@ static class WorkloadDetails
     static JsonArray RevisionsOf(ObjectView workload, ClusterIndex cluster)
     {
         var pods = cluster.PodsOf(workload.Uid).Where(pod => !pod.Deleting && !pod.IsForbidden).ToLookup(pod => pod.Id.Template);
-        return Json.Array(Revisions.Of(workload, cluster).Reverse().Take(MaxRevisions).Select(revision => new JsonObject
+        RevisionView[] newestFirst = [.. Revisions.Of(workload, cluster).Reverse()];
+        var templates = Array.ConvertAll(newestFirst, revision => JsonNode.Parse(revision.Json.Span));
+        return Json.Array(newestFirst.Take(MaxRevisions).Select((revision, at) => new JsonObject
         {
             ["number"] = revision.Number,
             ["current"] = revision.Number == Revisions.NumberOf(workload),
             ["cause"] = Revisions.CauseOf(workload, revision),
-            ["images"] = ImagesOf(JsonNode.Parse(revision.Json.Span)),
+            ["images"] = ImagesOf(templates[at]),
+            ["createdAt"] = Math.Max(workload.CreatedAt.UnixMilliseconds, revision.CreatedAt.UnixMilliseconds),
+            ["changes"] = Json.Texts(at + 1 < templates.Length ? TemplateChanges.Between(templates[at + 1], templates[at]) : []),
+            ["rollback"] = Json.Texts(TemplateChanges.Between(templates[0], templates[at])),
             ["pods"] = pods[revision.Template].Count(),
-            ["ready"] = pods[revision.Template].Count(pod => pod.Ready),
+            ["ready"] = pods[revision.Template].Count(pod => PodRow.IsReady(pod, cluster)),
         }));
     }
 

@@ -63,6 +63,7 @@ static class GroupExplanation
     static IEnumerable<string> Remarks(GroupInfo group, int maxHosts)
     {
         if (group.Remark is { } remark) yield return remark;
+        if (SurveyGaps.OfLostHomes(group.LostHomes) is { } gap) yield return $"{gap}.";
         if (group.Shards - group.Hosts.Sum(host => host.Owned) is > 0 and var free && free < group.Shards)
             yield return $"No host owns {free} of its {group.Shards} shards.";
         if (group.Hosts.Length > maxHosts)

@@ -13,6 +13,7 @@ using Gossip.Core.Survey;
 using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Dashboard.Rows;
+using Gossip.Kubernetes.Dashboard.Streaming;
 using Gossip.Kubernetes.Draining;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Node.Draining;
@@ -43,6 +44,9 @@ sealed class HostPage(ClusterAccess node)
         {
             ["now"] = node.Clock.GetUtcNow().ToUnixTimeMilliseconds(),
             ["warnings"] = Json.Texts(WarningsOf(found, LocksOf(locks, LockNames.Lock).Count())),
+            ["gaps"] = IsVisibleTo(visitor)
+                ? new JsonObject().With("hosts", SurveyGaps.OfHosts(found)).With("queues", SurveyGaps.OfAllQueues(found))
+                : [],
             ["singletons"] = IfSeen("singletons", Placed(GroupKind.Singleton, SingletonsOf(locks, found), found)),
             ["locks"] = IfSeen("locks", LocksOf(locks, LockNames.Lock).Take(MaxLocks)),
             ["schedules"] = IfSeen("schedules", SchedulesOf(found)),
@@ -58,11 +62,22 @@ sealed class HostPage(ClusterAccess node)
         };
     }
 
+    /// <summary>In the form of the stream's problems.</summary>
+    public async Task<JsonObject> ListProblemsAsync(Visitor visitor, CancellationToken cancel)
+    {
+        Problem[] problems = IsVisibleTo(visitor) ? [.. HostProblems.Of(await SurveyAsync(cancel), visitor)] : [];
+        var worst = problems.Order(Problem.WorstFirst).Take(Problem.MaxListed);
+        return new JsonObject { ["total"] = problems.Length, ["items"] = Json.Array(worst.Select(problem => problem.ToJson())) };
+    }
+
     public async Task<ApiAnswer> ShowScheduleAsync(string name, Visitor visitor, CancellationToken cancel)
     {
         var found = await SurveyAsync(cancel);
         if (SchedulesOf(found).FirstOrDefault(row => (string?)row["name"] == name) is not { } schedule)
-            return Statuses.Missing($"no live host declares a schedule '{name}'");
+            return SurveyGaps.OfHosts(found) is { } gap
+                ? Statuses.Unavailable($"it is not known whether there is a schedule '{name}': {gap}")
+                : Statuses.Missing($"no live host declares a schedule '{name}'");
+        schedule.With("gap", SurveyGaps.OfHosts(found));
         schedule["runs"] = Json.Array((found.Schedules.GetValueOrDefault(name)?.RecentRuns ?? []).Select(Run));
         schedule["warnings"] = Json.Texts(WarningsOf(found, locks: 0));
         schedule["can"] = JobJson.Allowed(visitor, "schedules", name, "run", "pause", "resume");
@@ -93,8 +108,12 @@ sealed class HostPage(ClusterAccess node)
         var found = IsVisibleTo(visitor) ? await SurveyAsync(cancel) : HostsSurveyed.None;
         var groups = new NodeGroups(host, cluster.View, found);
         var seen = new GroupList(groups.List(kind => Sees(GroupExplanation.ResourceOf(kind), visitor)), groups.IsKnown);
-        return JsonSerializer.SerializeToNode(seen, DrainJson.Default.GroupList)!.AsObject();
+        return JsonSerializer.SerializeToNode(seen, DrainJson.Default.GroupList)!.AsObject()
+            .With("gap", found.Silent.Contains(name) ? $"{name} did not respond" : null);
     }
+
+    public static bool IsPaused(string queue, ClusterIndex cluster) =>
+        cluster.Find(QueuePause.NameOf(queue))?[QueuePause.Field] is { } paused && QueuePause.Read(paused);
 
     static IEnumerable<JsonObject> Placed(GroupKind kind, IEnumerable<JsonObject> rows, HostsSurveyed found)
     {
@@ -112,7 +131,7 @@ sealed class HostPage(ClusterAccess node)
 
     static bool Sees(string resource, Visitor visitor) => visitor.May(Visitor.OnHosts("list", resource));
 
-    async Task<HostsSurveyed> SurveyAsync(CancellationToken cancel)
+    public async Task<HostsSurveyed> SurveyAsync(CancellationToken cancel)
     {
         Task<Reply> shared;
         lock (gate) shared = survey ??= Task.Run(AskAsync, CancellationToken.None);
@@ -135,8 +154,6 @@ sealed class HostPage(ClusterAccess node)
     static IEnumerable<string> WarningsOf(HostsSurveyed found, int locks)
     {
         if (found.WhyNoMajority is { } why) yield return $"Singletons, locks, schedules and exclusive shards cannot proceed: {why}.";
-        if (!found.Silent.IsEmpty)
-            yield return $"No response from {GroupTexts.Names(found.Silent)}: locks and queues there are missing.";
         if (found.Reports.Where(report => report.Value.IsCut).Select(report => report.Key).ToArray() is [_, ..] cut)
             yield return $"Only the first {HostReport.MaxEntries} locks, schedules and queues of {GroupTexts.Names(cut)} are known.";
         else if (locks > MaxLocks) yield return $"Only {MaxLocks} of {locks} locks are listed.";
@@ -217,15 +234,20 @@ sealed class HostPage(ClusterAccess node)
         foreach (var parts in named.OrderBy(parts => parts.Key, StringComparer.Ordinal))
         {
             var owners = parts.Where(part => part.Queue.IsOwner).ToArray();
-            long? Sum(Func<QueueInfo, long> count) => owners.Length == 0 ? null : owners.Sum(owner => count(owner.Queue));
+            var isPartial = SurveyGaps.OfQueue(parts.Key, found) is not null;
+            long? Sum(Func<QueueInfo, long> count)
+            {
+                var sum = owners.Sum(owner => count(owner.Queue));
+                return owners.Length == 0 || (isPartial && sum == 0) ? null : sum;
+            }
             var placed = found.Groups.FirstOrDefault(group => group.Kind == GroupKind.Queue && group.Name == parts.Key);
             var chosen = placed?.Hosts.Where(host => host.Owned > 0).Select(host => host.Node) ?? [];
             yield return new JsonObject
             {
                 ["name"] = parts.Key,
                 ["owners"] = Json.Texts(owners.Select(owner => owner.Node).Union(chosen).Order(StringComparer.Ordinal)),
-                ["paused"] = cluster.Find(QueuePause.NameOf(parts.Key))?[QueuePause.Field] is { } paused && QueuePause.Read(paused),
-                ["partial"] = placed is not null && NodeGroups.LacksCounts(placed, found),
+                ["paused"] = IsPaused(parts.Key, cluster),
+                ["partial"] = isPartial,
                 ["waiting"] = Sum(queue => queue.Waiting),
                 ["delayed"] = Sum(queue => queue.Delayed),
                 ["running"] = Sum(queue => queue.Running),

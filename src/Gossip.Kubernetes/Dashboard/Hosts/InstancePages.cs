@@ -1,20 +1,48 @@
+using System.Runtime.CompilerServices;
 using System.Text.Json.Nodes;
 using Gossip.Core.Instances;
+using Gossip.Core.Kinds;
 using Gossip.Core.Ports;
 using Gossip.Core.Tables.Instances;
 using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Dashboard.Rows;
+using Microsoft.AspNetCore.Http;
 
 namespace Gossip.Kubernetes.Dashboard.Hosts;
 
-/// <summary>Shows host apps' instances by name, and explains one. Arguments are never shown.</summary>
+/// <summary>Counts, lists and explains host apps' instances. Arguments are never shown.</summary>
 static class InstancePages
 {
     public const string Resource = "instances";
 
+    const int PageSize = 50;
+
     public static async Task<IEnumerable<JsonObject>> ListAsync(ClusterAccess node, CancellationToken cancel) =>
         (await AskAsync<InstanceCounts>(node, new CountInstances(), cancel)).Sets.Select(RowOf);
+
+    /// <summary>A page of the instances whose name, key or pod has each word of <c>search</c>.</summary>
+    /// <param name="query">It may have one <c>name</c> to list, and the <c>cursor</c> of the previous page.</param>
+    public static async Task<ApiAnswer> SearchAsync(ClusterAccess node, IQueryCollection query, CancellationToken cancel)
+    {
+        var words = query["search"].ToString().Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        var names = (await AskAsync<InstanceCounts>(node, new CountInstances(), cancel)).Sets.Select(set => set.Name);
+        if (query["name"].ToString() is { Length: > 0 } chosen)
+        {
+            if (!names.Contains(chosen)) return Statuses.Missing($"{Resource} \"{chosen}\" not found.");
+            names = [chosen];
+        }
+        var after = query["cursor"].ToString().Split('/') is [var set, var hash] ? new InstanceId(set, hash) : new InstanceId("", "");
+        var found = await ReadAsync(node, names, after, cancel).Where(Matches).Take(PageSize + 1).ToListAsync(cancel);
+        var next = found.Count > PageSize && found[PageSize - 1].Instance.Id is var last ? $"{last.Set}/{last.Hash}" : null;
+        return new ApiAnswer(200, new JsonObject { ["items"] = Json.Array(found.Take(PageSize).Select(RowOf)) }.With("next", next));
+
+        bool Matches(InstanceStatus status)
+        {
+            var text = $"{status.Instance.Id.Set} {status.Instance.Key} {status.Instance.PodName}";
+            return words.All(word => text.Contains(word, StringComparison.OrdinalIgnoreCase));
+        }
+    }
 
     /// <param name="key">Empty for all instances of the name.</param>
     public static async Task<ApiAnswer> ExplainAsync(ClusterAccess node, string name, string key, CancellationToken cancel)
@@ -31,6 +59,30 @@ static class InstancePages
             RowOf(set), $"{Resource}/{name}: {set.Running} running, {set.Waiting} waiting, {set.Asleep} asleep.",
             set.FirstWaiting is { } waiting ? [Headline(waiting), .. Bids(waiting)] : []);
     }
+
+    static async IAsyncEnumerable<InstanceStatus> ReadAsync(
+        ClusterAccess node, IEnumerable<string> names, InstanceId after, [EnumeratorCancellation] CancellationToken cancel)
+    {
+        foreach (var name in names.Where(name => string.CompareOrdinal(name, after.Set) >= 0))
+        {
+            var request = new ListInstances(name, name == after.Set ? after.Hash : "");
+            while ((await AskAsync<InstancePage>(node, request, cancel)).Items is [.., var last] page)
+            {
+                foreach (var status in page) yield return status;
+                request = request with { After = last.Instance.Id.Hash };
+            }
+        }
+    }
+
+    static JsonObject RowOf(InstanceStatus status) => new()
+    {
+        ["name"] = status.Instance.Id.Set,
+        ["key"] = status.Instance.Key,
+        ["state"] = status.Phase.ToString().ToLowerInvariant(),
+        ["host"] = status.Host?.Name,
+        ["reason"] = status.Reason,
+        ["slot"] = $"{InstanceSetKind.Namespace}/{status.Instance.PodName}",
+    };
 
     static JsonObject RowOf(InstanceSetCount set) => new()
     {

@@ -8,11 +8,14 @@ static class JobJson
 {
     public static string NameOf(JobState state) => state.ToString().ToLowerInvariant();
 
-    public static JsonObject Queue(QueueSummary queue) => new()
+    /// <param name="gap">Why jobs may be missing. A count is then a minimum, and null in place of zero.</param>
+    public static JsonObject Queue(QueueSummary queue, string? gap) => new()
     {
+        ["gap"] = gap,
         ["paused"] = queue.IsPaused,
         ["waitReason"] = queue.WaitReason,
-        ["counts"] = new JsonObject(queue.Counts.Select(count => KeyValuePair.Create(NameOf(count.Key), (JsonNode?)count.Value))),
+        ["counts"] = new JsonObject(queue.Counts.Select(count =>
+            KeyValuePair.Create(NameOf(count.Key), gap is not null && count.Value == 0 ? null : (JsonNode?)count.Value))),
         ["activity"] = Json.Array(queue.Activity.Select(interval => new JsonObject
         {
             ["at"] = interval.At.ToUnixTimeMilliseconds(),

@@ -13,7 +13,7 @@ static class NodeRow
     public static JsonObject ToJson(NodeView node, ClusterView view, Visitor visitor)
     {
         var (member, total) = (node.Member, node.Member.Card.Allocatable);
-        var free = member.HasPods && member.Capacity.IsNewerThan(Capacity.Unknown) ? member.Capacity.Free : total;
+        Resources? free = member.HasPods && member.Capacity.IsNewerThan(Capacity.Unknown) ? member.Capacity.Free : null;
         return new JsonObject
         {
             ["name"] = member.Name,
@@ -23,10 +23,11 @@ static class NodeRow
             ["voter"] = SeesVoters(visitor) && view.Voters?.Has(member.Id) == true,
             ["version"] = member.Release,
             ["conditions"] = Json.Texts(NodeConditions.Troubles(node, view)),
-            ["cpu"] = Amount(total.Cpu.Value, free.Cpu.Value),
-            ["memory"] = Amount(total.Memory.Value, free.Memory.Value),
+            ["cpu"] = Amount(total.Cpu.Value, free?.Cpu.Value),
+            ["memory"] = Amount(total.Memory.Value, free?.Memory.Value),
         };
     }
 
-    static JsonObject Amount(long capacity, long free) => new() { ["capacity"] = capacity, ["reserved"] = Math.Max(0, capacity - free) };
+    static JsonObject Amount(long capacity, long? free) =>
+        new() { ["capacity"] = capacity, ["reserved"] = free is { } known ? Math.Max(0, capacity - known) : null };
 }

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Gossip.Core.Explain;
 using Gossip.Core.KindPods;
 using Gossip.Core.Ports;
 using Gossip.Core.Tables;
@@ -26,17 +27,32 @@ readonly record struct PodRow(PodRowState State, string Reason = "", string Mess
 
     public static string KeyOf(PodView pod) => $"{pod.Namespace}/{pod.Name}";
 
+    /// <summary>The same for a pod and its replacements.</summary>
+    public static string SlotOf(PodView pod) => $"{pod.Namespace}/{pod.SlotName}";
+
+    /// <summary>What a host app calls the pod: its kind and id, or its instance's name and key. Null for other pods.</summary>
+    public static (string Kind, string Id)? IdOf(PodView pod, ClusterIndex cluster, Visitor visitor) =>
+        pod.InstanceKey is { } key && visitor.May(Visitor.OnHosts("list", "instances"))
+            ? (pod.Owner.Name, key)
+            : PodIds.Of(pod, cluster.View);
+
+    /// <summary>Its last status may say that it is ready, but nobody can confirm that.</summary>
+    public static bool IsOnLostNode(PodView pod, ClusterIndex cluster) =>
+        pod is { Standing: { } placement, HasEnded: false } && cluster.Node(placement.Node) is not { Member.HasPods: true };
+
+    public static bool IsReady(PodView pod, ClusterIndex cluster) => pod.Ready && !IsOnLostNode(pod, cluster);
+
     public static int RestartsOf(PodView pod) => pod.Standing?.Status.Containers.Sum(container => container.Restarts) ?? 0;
 
-    public static JsonNode ToJson(PodView pod, ClusterIndex cluster)
+    public static JsonNode ToJson(PodView pod, ClusterIndex cluster, Visitor visitor)
     {
         var row = Of(pod, cluster);
         var json = new JsonArray(KeyOf(pod), pod.Owner.ToString(), pod.NodeName, row.StateName, row.Reason, RestartsOf(pod));
-        JsonNode? move = MoveDocuments.Move(pod, cluster.View);
+        JsonNode? move = MoveDocuments.Move(Why.MoveOf(pod, cluster.View) ?? Why.LossOf(pod, cluster.View));
         var hasOwnName = pod.Name != pod.SlotName;
-        var ofKind = PodIds.Of(pod, cluster.View);
+        var ofKind = IdOf(pod, cluster, visitor);
         if (move is not null || hasOwnName || ofKind is not null) json.Add(move);
-        if (hasOwnName || ofKind is not null) json.Add((JsonNode)$"{pod.Namespace}/{pod.SlotName}");
+        if (hasOwnName || ofKind is not null) json.Add((JsonNode)SlotOf(pod));
         if (ofKind is var (kind, id)) json.Add((JsonNode)new JsonArray(kind, id));
         return json;
     }
@@ -47,10 +63,9 @@ readonly record struct PodRow(PodRowState State, string Reason = "", string Mess
         if (pod.Deleting || pod.Standing is { Status.Draining: true }) return new(PodRowState.Terminating);
         if (pod.Phase == PodPhase.Succeeded) return new(PodRowState.Succeeded, PodReasons.Completed);
         if (pod.Phase == PodPhase.Failed) return OfFailed(pod);
-        if (pod.Standing is not { Status: var status } placement)
+        if (pod.Standing is not { Status: var status })
             return new(PodRowState.Pending, IsHeldBack(pod) ? PodConditions.Unplaced(pod) : "");
-        if (cluster.Node(placement.Node) is not { Member.HasPods: true })
-            return new(PodRowState.Unready, NodeLost, $"its node {pod.NodeName} does not respond");
+        if (IsOnLostNode(pod, cluster)) return new(PodRowState.Unready, NodeLost, $"its node {pod.NodeName} does not respond");
         if (status.Ready) return new(PodRowState.Ready);
         foreach (var container in status.Containers)
             if (IsFailing(container) && pod.Template.Find(container.Name) is not { Role: ContainerRole.Ephemeral })

@@ -61,7 +61,7 @@ sealed record WorkloadRow(ObjectView Workload, int Desired, int Ready, int Updat
         foreach (var pod in pods)
         {
             all++;
-            if (pod.Ready) ready++;
+            if (PodRow.IsReady(pod, cluster)) ready++;
             if (pod.Id.Template == template && !pod.IsForbidden) updated++;
         }
         var desired = workload.Name.Kind == DaemonSetKind.Kind

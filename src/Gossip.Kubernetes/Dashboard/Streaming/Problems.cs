@@ -4,7 +4,6 @@ using Gossip.Core.Membership;
 using Gossip.Core.Primitives;
 using Gossip.Core.Survey;
 using Gossip.Core.View;
-using Gossip.Core.Wire;
 using Gossip.Kubernetes.Dashboard.Rows;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Plans;
@@ -14,8 +13,6 @@ namespace Gossip.Kubernetes.Dashboard.Streaming;
 /// <summary>What is wrong in the part of the cluster that a visitor sees. It keeps only what is not healthy.</summary>
 sealed class Problems(Visitor visitor)
 {
-    const int MaxListed = 50, MaxMessageBytes = 500;
-
     /// <summary>Milliseconds. A diagnosis looks at every node and placed pod, which is too much for each frame.</summary>
     const int DiagnosisKept = 2_000;
 
@@ -68,7 +65,7 @@ sealed class Problems(Visitor visitor)
                       select alike.MinBy(one => one.Key, StringComparer.Ordinal)! with { Count = alike.Count() };
         var ofPods = Pods.At(now);
         Problem[] others = [.. OfVoters(cluster), .. ofNodes, .. workloads.Values, .. Colocated(cluster.View, now)];
-        var worst = others.Concat(ofPods.Take(MaxListed)).Order(Problem.WorstFirst).Take(MaxListed);
+        var worst = others.Concat(ofPods.Take(Problem.MaxListed)).Order(Problem.WorstFirst).Take(Problem.MaxListed);
         return new JsonObject
         {
             ["total"] = others.Length + ofPods.Count,
@@ -108,13 +105,6 @@ sealed class Problems(Visitor visitor)
         var message = problem.Message;
         if (problem is { Kind: ProblemKind.Pending, Pod: { Standing: null } pod } && !diagnoses.TryGetValue(pod.Id, out message))
             diagnoses[pod.Id] = message = pod.IsForbidden ? $"pod {pod.Name} {pod.PendingBecause}" : cluster.WhyPending(pod);
-        return new JsonObject
-        {
-            ["kind"] = problem.Kind.ToString().ToLowerInvariant(),
-            ["severity"] = problem.IsCritical ? "critical" : "warning",
-            ["subject"] = new JsonObject { ["type"] = problem.Type, ["key"] = problem.Key },
-            ["count"] = problem.Count,
-            ["message"] = Codec.Cut(message, MaxMessageBytes),
-        }.With("workload", problem.Pod?.Owner.ToString());
+        return (problem with { Message = message }).ToJson();
     }
 }

@@ -69,7 +69,7 @@ sealed class Summary(Visitor visitor, ClusterIndex first)
             AddWorkload(held.Name, null, Shown);
         PodView[] pods = [.. view.PodIndex.All.Where(IsVisible)];
         foreach (var pod in pods) problems.Pods.OnPod(pod.Id, pod, Shown, now, isFirstSight: true);
-        foreach (var pod in PodInstances.Of(pods, Shown)) unsent.Enqueue(("pods", "", PodRow.ToJson(pod, Shown)));
+        foreach (var pod in PodInstances.Of(pods, Shown)) unsent.Enqueue(("pods", "", PodRow.ToJson(pod, Shown, visitor)));
         var services = Shown.ObjectsOf(ServiceKind.Instance.Kind).Select(held => held.Name);
         AddServices(services.Union([SystemService.Api, SystemService.Dns]), Shown);
     }
@@ -96,8 +96,8 @@ sealed class Summary(Visitor visitor, ClusterIndex first)
         var services = change.Services.Union(after.View.Sleepers.Since(before.View.Sleepers));
         AddServices(services.Union(withWrittenEndpoints).Union(lostOrBack.Count > 0 ? [SystemService.Api] : []), after);
 
-        static JsonNode? RowOf(ObjectName name, ClusterIndex cluster) =>
-            PodInstances.Find(name, cluster) is { } pod ? PodRow.ToJson(pod, cluster) : null;
+        JsonNode? RowOf(ObjectName name, ClusterIndex cluster) =>
+            PodInstances.Find(name, cluster) is { } pod ? PodRow.ToJson(pod, cluster, visitor) : null;
     }
 
     /// <summary>Returns the nodes whose state has changed.</summary>
@@ -121,7 +121,7 @@ sealed class Summary(Visitor visitor, ClusterIndex first)
     {
         if (ReferenceEquals(usage, shownUsage)) return null;
         var changed = new JsonObject();
-        foreach (var (name, use) in usage.Except(shownUsage)) changed[name] = new JsonArray(use.Cpu.Value, use.Memory.Value);
+        foreach (var (name, use) in usage.Except(shownUsage)) changed[name] = use.ToJson();
         foreach (var name in shownUsage.Keys.Where(name => !usage.ContainsKey(name))) changed[name] = null;
         shownUsage = usage;
         return changed.Count > 0 ? changed : null;

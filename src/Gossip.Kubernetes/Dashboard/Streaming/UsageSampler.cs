@@ -6,10 +6,8 @@ using Gossip.Kubernetes.Api;
 
 namespace Gossip.Kubernetes.Dashboard.Streaming;
 
-readonly record struct NodeUse(MilliCpu Cpu, Bytes Memory);
-
 /// <summary>
-/// What the nodes' machines use, for all open streams together. It has no timer: a stream that reads it starts the next round of samples
+/// What the nodes use, for all open streams together. It has no timer: a stream that reads it starts the next round of samples
 /// when that is due. Thread-safe.
 /// </summary>
 sealed class UsageSampler(ClusterAccess node)
@@ -74,12 +72,11 @@ sealed class UsageSampler(ClusterAccess node)
         ];
         var taken = await Task.WhenAll(due.Select(MeasureAsync));
         var figures = open.Figures.RemoveRange(lost);
-        foreach (var (name, usage) in due.Select(member => member.Name).Zip(taken))
+        foreach (var (member, usage) in due.Zip(taken))
         {
+            var name = member.Name;
             var before = samples.GetValueOrDefault(name);
-            figures = before?.Usage is { } earlier && usage?.CoresSince(earlier) is { } cores
-                ? figures.SetItem(name, new NodeUse(new MilliCpu((long)Math.Round(cores * 1000)), usage.Memory))
-                : figures.Remove(name);
+            figures = NodeUse.Of(member, before?.Usage, usage) is { } use ? figures.SetItem(name, use) : figures.Remove(name);
             // CPU use takes two samples, so a node's second one goes before all others.
             samples[name] = new Sample(usage, before is null && usage is not null ? 0 : now + NodeInterval);
         }

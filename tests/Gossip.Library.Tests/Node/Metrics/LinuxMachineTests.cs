@@ -30,6 +30,28 @@ public sealed class LinuxMachineTests
     public void Idle_time_and_inactive_files_are_not_use() => Assert.Equal((9, 2, 2560 << 10, 8000 << 10), Read());
 
     [Fact]
+    public void Nodes_on_one_kernel_share_a_machine_unless_each_has_limits_of_its_own()
+    {
+        Assert.Equal(MachineOf("first", "a"), MachineOf("first", "b"));
+        Assert.NotEqual(MachineOf("first", "a"), MachineOf("second", "a"));
+
+        foreach (var unit in (string[])["a", "b"])
+        {
+            files[$"{Group}/{unit}/memory.max"] = "4096\n";
+            files[$"{Group}/{unit}/memory.current"] = "1000\n";
+            files[$"{Group}/{unit}/memory.stat"] = "anon 1\ninactive_file 100\n";
+        }
+        Assert.NotEqual(MachineOf("first", "a"), MachineOf("first", "b"));
+
+        ulong MachineOf(string boot, string unit)
+        {
+            files["/proc/sys/kernel/random/boot_id"] = boot;
+            files["/proc/self/cgroup"] = $"0::/{unit}\n";
+            return new LinuxMachine(files.GetValueOrDefault, includesOwnGroup: true).Read()!.Usage.Machine;
+        }
+    }
+
+    [Fact]
     public void Only_the_cores_that_the_node_may_use_count()
     {
         files["/proc/self/status"] = "Name:\tgossip\nCpus_allowed:\t2\nCpus_allowed_list:\t1-3,8\n";

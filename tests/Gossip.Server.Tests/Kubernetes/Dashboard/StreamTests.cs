@@ -97,6 +97,10 @@ public sealed class StreamTests(TwoNodes nodes) : IDisposable
         Assert.Equal(["3 true  one", "2 false second two"], await RevisionsAsync());
         await admin.PostAsync($"{web}/undo", """{"revision":2}""");
         Assert.Equal(["4 true second two", "3 false  one"], await RevisionsAsync());
+        var revisions = (await admin.GetAsync(web)).Items("revisions");
+        Assert.Equal("containers[main] removed, containers[other] added", string.Join(", ", revisions[0].Items("changes").AsEnumerable()));
+        Assert.Equal("containers[other] removed, containers[main] added", string.Join(", ", revisions[1].Items("rollback").AsEnumerable()));
+        Assert.InRange((long)revisions[1]["createdAt"]!, 1, (long)revisions[0]["createdAt"]!);
         Assert.Contains(
             "has no revision 9", (await admin.SendAsync("POST", $"{web}/undo", """{"revision":9}""")).Body, StringComparison.Ordinal);
 

@@ -8,6 +8,7 @@ using Gossip.Core.Tables;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Api;
 using Gossip.Kubernetes.Dashboard;
+using Gossip.Kubernetes.Dashboard.Details;
 using Gossip.Kubernetes.Dashboard.Streaming;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Security;
@@ -92,6 +93,10 @@ public sealed class SummaryTests
         var frame = Next(view = Kill(view, 0));
         Assert.Equal("n1 dead false", frame.Items("nodes").Single().Of("name", "state", "ready"));
         Assert.Equal("unready NodeLost", $"{frame["pods"]![0]![3]} {frame["pods"]![0]![4]}");
+        Assert.Equal("1 0", frame.Items("workloads").Single().Of("desired", "ready"));
+        Assert.Equal("null", frame.Items("nodes").Single()["memory"].Of("reserved"));
+        var pod = PodDetails.Of(new ObjectName("Pod", "default", "web-abcdef01-0"), summary!.Shown, VisitorOf(summary.Shown));
+        Assert.Equal("unknown false", pod.Items("containers").Single().Of("state", "ready"));
         Assert.Equal(["node", "voter", "unready"], Problems().Select(problem => problem.Split(' ')[0]));
 
         Next(Kill(view, 1));
@@ -156,11 +161,17 @@ public sealed class SummaryTests
                 $$$"""{"spec":{"runtimeClassName":"{{{runtime}}}","containers":[{"name":"main","image":"i","command":["c"]}]}}""")),
         ]), default);
 
+    static Visitor VisitorOf(ClusterIndex index)
+    {
+        var context = new DefaultHttpContext();
+        context.Features.Set(Caller.Unsecured);
+        return new Visitor(context, new AccessTable(index));
+    }
+
     JsonObject Next(ClusterView? view = null, long after = 0)
     {
-        var (index, context) = (new ClusterIndex(view ?? cluster.View()), new DefaultHttpContext());
-        context.Features.Set(Caller.Unsecured);
-        summary ??= new Summary(new Visitor(context, new AccessTable(index)), index);
+        var index = new ClusterIndex(view ?? cluster.View());
+        summary ??= new Summary(VisitorOf(index), index);
         var frame = summary.Next(index, usage, Start + after, maxRows: 100);
         problems = frame["problems"] ?? problems;
         return frame;

@@ -5,6 +5,7 @@ using Gossip.Dashboard.Hosting;
 using Gossip.Node.Sealing;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.HttpLogging;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -106,6 +107,18 @@ public sealed class HostLoginTests : IAsyncDisposable, IClaimsTransformation, IL
         await AssertEndsAsync(stream);
     }
 
+    [Fact]
+    public async Task A_request_whose_login_cannot_be_checked_again_does_not_stay_open()
+    {
+        var ended = new TaskCompletionSource();
+        var context = new DefaultHttpContext();
+        context.Features.Set<IHttpRequestLifetimeFeature>(new Lifetime(ended));
+
+        await LoginWatch.ServeAsync(context, () => ended.Task.WaitAsync(TestTimeout.Hang), () => Task.FromResult(false), time);
+
+        Assert.True(ended.Task.IsCompleted);
+    }
+
     Task<ClaimsPrincipal> IClaimsTransformation.TransformAsync(ClaimsPrincipal principal) =>
         Task.FromResult(isSignedOut ? new ClaimsPrincipal() : principal);
 
@@ -150,6 +163,13 @@ public sealed class HostLoginTests : IAsyncDisposable, IClaimsTransformation, IL
         LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
     {
         log.Enqueue(formatter(state, exception));
+    }
+
+    sealed class Lifetime(TaskCompletionSource aborted) : IHttpRequestLifetimeFeature
+    {
+        public CancellationToken RequestAborted { get; set; }
+
+        public void Abort() => aborted.TrySetResult();
     }
 
     sealed class ShiftedTime : TimeProvider

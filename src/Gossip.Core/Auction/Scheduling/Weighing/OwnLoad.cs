@@ -69,11 +69,15 @@ sealed class OwnLoad(Books books)
             if (++claim.Samples == MinSamples && claim.Use != default) books.SetUse(claim, MinUse);
         }
 
-        // Other programs first fill the part of the machine that the node does not offer.
-        var offer = Load.Of(books.Allocatable);
-        var taken = recent + others.Above(measured.Size.Above(offer));
-        recentTotal = new Load(Scale(taken.Cpu, offer.Cpu, measured.Size.Cpu), Scale(taken.Memory, offer.Memory, measured.Size.Memory));
+        recentTotal = UseOfOffer(recent, others, Load.Of(books.Allocatable), measured.Size);
         extra = recentTotal - recent;
+    }
+
+    /// <summary>How much of a node's offer is in use. Other programs first fill the part of the machine that it does not offer.</summary>
+    public static Load UseOfOffer(Load ofPods, Load ofOthers, Load offer, Load machine)
+    {
+        var taken = ofPods + ofOthers.Above(machine.Above(offer));
+        return new Load(Scale(taken.Cpu, offer.Cpu, machine.Cpu), Scale(taken.Memory, offer.Memory, machine.Memory));
     }
 
     void TakeOthers(Load sample)
