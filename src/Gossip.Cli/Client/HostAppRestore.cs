@@ -1,6 +1,5 @@
 using System.Net.Http.Headers;
 using Gossip.Cli.Display;
-using Gossip.Kubernetes.Dashboard.Hosts;
 using Gossip.Node.Backup;
 using Gossip.Node.Draining;
 

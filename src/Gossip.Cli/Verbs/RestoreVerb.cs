@@ -4,7 +4,6 @@ using Gossip.Backups;
 using Gossip.Cli.Backups;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
-using Gossip.Kubernetes.Dashboard.Hosts;
 using Gossip.Node.Draining;
 using Gossip.Volumes.Backups;
 

@@ -30,7 +30,7 @@ sealed class HostGateway(GossipNode node, Func<HttpContext, bool>? isReadOnly, I
     public async Task ServePeersAsync()
     {
         var stopping = services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
-        var started = node.StartedAsync(stopping).AsTask();
+        Task started = node.StartedAsync(stopping).AsTask();
         await started.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (started.IsCompletedSuccessfully && node.Current is { } running)
             running.Pods.Api ??= (input, output, cancel) => api.Value.Relay.ServeAsync(input, output, cancel);

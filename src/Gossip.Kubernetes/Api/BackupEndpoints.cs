@@ -7,7 +7,6 @@ using Gossip.Core.Templates;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Api.Pods;
 using Gossip.Kubernetes.Dashboard;
-using Gossip.Kubernetes.Dashboard.Hosts;
 using Gossip.Kubernetes.Dashboard.Rows;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Kubernetes.Security.Access;

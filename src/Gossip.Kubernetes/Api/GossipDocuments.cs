@@ -1,11 +1,8 @@
 using System.Text.Json.Nodes;
 using Gossip.Core.Explain;
 using Gossip.Core.KindPods;
-using Gossip.Core.Kinds;
 using Gossip.Core.Moves;
 using Gossip.Core.Primitives;
-using Gossip.Core.Tables;
-using Gossip.Core.Templates;
 using Gossip.Core.View;
 using Gossip.Kubernetes.Kinds.Showing;
 using Gossip.Kubernetes.Plans;

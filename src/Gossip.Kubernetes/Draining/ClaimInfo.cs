@@ -34,7 +34,8 @@ sealed record ClaimInfo(
         var path = $"{Root}?namespace=&node={Uri.EscapeDataString(node ?? "")}&measure=false";
         HttpStatusCode[] expected = isRequired ? [HttpStatusCode.NotFound] : [HttpStatusCode.NotFound, HttpStatusCode.Forbidden];
         if (await client.FindAsync(path, DrainJson.Default.ClaimList, expected, cancel) is { } list) return list.Volumes;
-        return isRequired ? throw new ActionFailure("a host app cannot move volumes: leave out --move-volumes") : [];
+        if (!isRequired) return [];
+        throw new ActionFailure("this node serves no volume commands: choose another with --server") { Status = HttpStatusCode.NotFound };
     }
 
     public static string PathOf(string @namespace, string name) =>

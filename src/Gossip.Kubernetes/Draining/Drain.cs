@@ -50,6 +50,8 @@ sealed class Drain
 
     public DrainOptions Options { get; }
 
+    public bool RunsOnItsNode { get; init; }
+
     public bool IsCordoned { get; private set; }
 
     public bool IsRunning => outcome.State == DrainState.Running;
@@ -150,7 +152,7 @@ sealed class Drain
 
     async Task MoveVolumesAsync(CancellationToken cancel)
     {
-        var found = await ClaimInfo.ListAsync(client, node, isRequired: Options.MovesVolumes, cancel);
+        var found = await ListVolumesAsync(cancel);
         if (Options.MovesVolumes) VolumeDrain.CheckMovable(node, found);
         if (found.Any(volume => Options.MovesVolumes || volume.Replicated)) await CordonAsync(warns: false, cancel);
         pods.CanMoveVolumes = !found.Any(volume => volume.NodePath);
@@ -159,6 +161,19 @@ sealed class Drain
         if (pods.CanMoveVolumes && volumes.Volumes.Any(volume => volume.State == "stays"))
             log.Add(DrainLineKind.Note, "to move the volumes that stay, add --move-volumes");
         volumes.CheckMoved();
+    }
+
+    async Task<ClaimInfo[]> ListVolumesAsync(CancellationToken cancel)
+    {
+        try
+        {
+            return await ClaimInfo.ListAsync(client, node, isRequired: Options.MovesVolumes, cancel);
+        }
+        catch (ActionFailure failure) when (failure.Status == HttpStatusCode.NotFound && RunsOnItsNode)
+        {
+            // A node that serves no volumes has none to move.
+            return [];
+        }
     }
 
     async Task MovePodsAsync(CancellationToken cancel)

@@ -41,7 +41,9 @@ sealed class NodeDrains(ClusterAccess cluster, RequestDelegate api)
                 last.Drain.LimitTo(options.TimeoutSeconds);
                 return;
             }
-            var next = drains[node] = new Entry(new Drain(new ApiClient(new LocalRequests(api, user).SendAsync), node, options), user);
+            var client = new ApiClient(new LocalRequests(api, user).SendAsync);
+            var drain = new Drain(client, node, options) { RunsOnItsNode = NodeId.Of(node) == cluster.Self };
+            var next = drains[node] = new Entry(drain, user);
             last?.Drain.Stop($"another drain of {node} has replaced this one");
             _ = Task.Run(() => RunAsync(node, next), CancellationToken.None);
         }

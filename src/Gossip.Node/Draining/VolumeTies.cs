@@ -1,6 +1,5 @@
 using Gossip.Core.Primitives;
 using Gossip.Core.Replication;
-using Gossip.Core.Tables;
 using Gossip.Core.Tables.Claims;
 using Gossip.Core.Templates;
 using Gossip.Core.View;

@@ -100,6 +100,10 @@ public sealed class DrainTests : IAsyncLifetime
         Assert.Single(end.Items("pods"), pod => pod.Of("state") == "gone");
     }
 
+    [Fact]
+    public async Task A_host_app_has_no_volumes_to_move() =>
+        Assert.Equal(0, (await nodes[1].RunAsync("drain", "a", "--move-volumes")).ExitCode);
+
     async Task DeployAsync(bool hasBudget = false)
     {
         if (hasBudget)
