@@ -8,13 +8,13 @@ namespace Gossip.Cli;
 /// <param name="standard">Prints the help of each single command.</param>
 sealed class RootHelp(SynchronousCommandLineAction standard) : SynchronousCommandLineAction
 {
-    const int RareInFirstLine = 10;
+    const int RarePerLine = 8;
 
     /// <summary>These are only named, in the last lines.</summary>
     static readonly string[] Rare =
     [
-        "address", "attach", "boot", "chaos", "components", "convert", "cp", "dns", "hello", "key", "keygen", "net", "rebalance", "restore",
-        "rollback", "sim", "top", "ui-link", "uncordon", "units", "voters",
+        "address", "attach", "boot", "chaos", "components", "convert", "cp", "dns", "hello", "key", "keygen", "kubeconfig", "net",
+        "rebalance", "restart", "restore", "rollback", "scale", "sim", "top", "ui-link", "uncordon", "units", "voters",
     ];
 
     public override bool ClearsParseErrors => true;
@@ -27,8 +27,8 @@ sealed class RootHelp(SynchronousCommandLineAction standard) : SynchronousComman
         Output.Line("Usage: gossip COMMAND [OPTIONS] | gossip COMMAND --help | gossip --version");
         foreach (var command in root.Subcommands.Where(command => !Rare.Contains(command.Name)))
             Output.Line($"  {command.Name,-11} {Summary(command)}");
-        Output.Line($"More commands: {string.Join(' ', Rare[..RareInFirstLine])}");
-        Output.Line($"  {string.Join(' ', Rare[RareInFirstLine..])}");
+        foreach (var (index, names) in Rare.Chunk(RarePerLine).Index())
+            Output.Line($"{(index == 0 ? "More commands:" : " ")} {string.Join(' ', names)}");
         return 0;
     }
 }

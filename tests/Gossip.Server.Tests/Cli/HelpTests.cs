@@ -43,7 +43,7 @@ public sealed class HelpTests
         Assert.InRange(lines.Length, 1, 23); // and the prompt
         Assert.All(lines, line => Assert.InRange(line.Length, 1, 80));
         Assert.All(CommandLine.Root().Subcommands, command => Assert.Matches(
-            new Regex($"^  {command.Name} +[A-Z]|^More commands:(.*\n)?.* {command.Name}\\b", RegexOptions.Multiline), run.Output));
+            new Regex($"^  {command.Name} +[A-Z]|^More commands:(.*\n)*.* {command.Name}\\b", RegexOptions.Multiline), run.Output));
     }
 
     [Fact]

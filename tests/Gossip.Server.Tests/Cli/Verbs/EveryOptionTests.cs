@@ -142,6 +142,9 @@ public sealed partial class EveryOptionTests(EveryOptionTests.TwoNodes nodes) : 
            select (verb, option, "InstallTests"),
         .. ((string[])["--timeout", "--force", "--delete-data", "--json"]).Select(option => ("leave", option, "InstallTests")),
         .. ((string[])["--namespace", "--wait", "--timeout", "--server", "--json"]).Select(each => ("rollback", each, "RollbackVerbTests")),
+        .. from verb in (string[])["restart", "scale"]
+           from option in (string[])["--namespace", "--wait", "--timeout", "--server", "--json"]
+           select (verb, option, "EverydayVerbTests"),
         .. ((string[])["apply", "plan"]).Select(verb => (verb, "--pull", "ComposeDataTests")),
         ("leave", "--move-volumes", "InstallTests"), ("leave", "--keep-volumes", "InstallTests"),
         .. from verb in (string[])["volume", "volume list", "volume cp", "volume move"]

@@ -112,6 +112,21 @@ public sealed class EverydayVerbTests : IAsyncLifetime
         Assert.Equal(1, (int)(await node.GetAsync($"{Deployments}/web")).Below("spec", "replicas")!);
     }
 
+    [Theory]
+    [InlineData("restart", "web", "restarted")]
+    [InlineData("scale", "web=2", "scaled to 2")]
+    public async Task A_wait_reports_pods_that_do_not_start(string verb, string argument, string done)
+    {
+        await OkAsync(WithFileAsync("apply", Shop));
+        node.Time = new HurriedTime();
+
+        var run = await node.RunAsync(verb, argument, "-n", "shop", "--json", "--wait", "--timeout", "1s");
+
+        Assert.Equal(1, run.ExitCode);
+        Assert.Equal($"Deployment/shop/web {done}", System.Text.Json.Nodes.JsonNode.Parse(run.Output)![0].AsText());
+        Assert.Contains("not ready after 1 s", run.Error);
+    }
+
     [Fact]
     public async Task A_name_in_two_namespaces_is_not_guessed()
     {
