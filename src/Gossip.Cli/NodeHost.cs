@@ -162,6 +162,7 @@ static class NodeHost
     static Task UseKeyAsync(Keyring next, string file, Settings settings, GossipNode? node)
     {
         ClusterKey.Write(file, next);
+        Setup.RetiredKeys.Record(file, settings.Options.Keyring!, next);
         settings.Options.Keyring = next;
         node?.Use(next);
         return settings.OnKeyChanged();

@@ -57,13 +57,9 @@ sealed class DrainClient(NodeClient client, string node, DrainOptions options)
         await Task.Delay(PollInterval, cancel);
         var status = local is null ? await FetchAsync(cancel) : LocalStatus();
         if (status?.Id == Status.Id) Accept(status);
-        else if (status is not { IsRunning: true }) await StartAsync(cancel);
-        else
-        {
-            // Another drain has replaced it, and has a log of its own.
-            logOffset = 0;
-            Status = Status with { Id = status.Id };
-        }
+        else if (status is null) await StartAsync(cancel);
+        // The other may have other options, or do only a part, so its result says nothing about this one.
+        else throw new CliFailure($"another drain of {node} has replaced this one: run this again to drain it with these options");
     }
 
     async Task StartAsync(CancellationToken cancel)

@@ -39,7 +39,6 @@ sealed class LoginRenewal(NodePaths paths)
         }
     }
 
-    /// <summary>False without sudo, because programs such as run0 also name their caller in SUDO_USER, and cannot be asked.</summary>
     static async Task<bool> HasLostSudoAsync(string user)
     {
         var login = SelfProcess.With("kubeconfig");
@@ -51,7 +50,15 @@ sealed class LoginRenewal(NodePaths paths)
         catch (Exception error) when (error is Win32Exception or ProgramTimeoutException)
         {
             const int NoSuchFile = 2;
-            return error is not Win32Exception { NativeErrorCode: NoSuchFile };
+            return error is not Win32Exception { NativeErrorCode: NoSuchFile } || await HasLostRun0Async(user);
         }
+    }
+
+    /// <summary>run0 also names its caller in SUDO_USER. It cannot be asked, and by default serves the administrators' groups.</summary>
+    static async Task<bool> HasLostRun0Async(string user)
+    {
+        if (!File.Exists("/usr/bin/run0")) return false;
+        var groups = await ProgramRunner.RunAsync(new ProcessStartInfo("id", ["-nG", "--", user]), SudoTimeout, input: null);
+        return !groups.Output.Split(' ', StringSplitOptions.TrimEntries).Intersect(["sudo", "wheel", "admin"]).Any();
     }
 }

@@ -35,6 +35,10 @@ static class MissedRotation
         if (KeyInput.Installed(paths) is not { } installed || installed.Keyring.Ids.SequenceEqual(search.Key.Keyring.Ids)) return false;
         // A node that missed only the end of a rotation has the new key too, but does not use it.
         if (search.Key.IsRelatedTo(installed) && (await SeedSearch.RunAsync(flags, installed, cancel)).Accepted.Length > 0) return false;
+        if (RetiredKeys.Contain(paths.KeyFile, search.Key.Keyring))
+            throw new CliFailure(
+                $"a rotation has revoked the key from {search.Key.Source}, and seed {search.Accepted[0].Seed} still has it. "
+                + "Run 'gossip join' with the new key on that machine instead");
         if (!DataDirectory.HasStore(before.Data)) return true;
         var seed = search.Accepted[0];
         var list = await seed.ListAsync(cancel) ?? throw new CliFailure(
@@ -51,8 +55,10 @@ static class MissedRotation
     /// </summary>
     public static void Install(KeyInput key, InstalledNode node, NodePaths paths)
     {
-        using (var seal = FolderSeal.Find(node.Data, key.Keyring.Then(KeyInput.Installed(paths)!.Keyring))) seal?.Use(key.Keyring);
+        var old = KeyInput.Installed(paths)!.Keyring;
+        using (var seal = FolderSeal.Find(node.Data, key.Keyring.Then(old))) seal?.Use(key.Keyring);
         ClusterKey.Write(paths.KeyFile, key.Keyring);
+        RetiredKeys.Record(paths.KeyFile, old, key.Keyring);
         Output.Note($"{paths.KeyFile} now holds the cluster's new key");
     }
 

@@ -62,7 +62,8 @@ sealed class NodeSetup(NodePaths paths, SetupPlan plan, string[] floating)
             var leftover = "";
             if (IsNewMember) leftover = await new JoinRollback(plan, service, client).RunAsync(UndoAsync);
             else await UndoAsync();
-            var outcome = $"{(plan.IsNew ? "Nothing was installed" : "The node's settings are unchanged")}.{leftover}";
+            var kept = plan.ReplacesKey ? "The node's settings are unchanged, except for its key" : "The node's settings are unchanged";
+            var outcome = $"{(plan.IsNew ? "Nothing was installed" : kept)}.{leftover}";
             if (cancel.IsCancellationRequested) throw new CliFailure($"interrupted. {outcome}", 130);
             if (error is not (CliFailure or IOException or UnauthorizedAccessException)) throw;
             throw new CliFailure($"{error.Message.TrimEnd('.')}. {outcome}", 1, [.. (error as CliFailure)?.Details ?? [], .. log]);

@@ -82,7 +82,7 @@ static class ScaleVerb
     static string? WhyNot(Change change) => change.Service.Workload switch
     {
         var unit when ServiceRestart.IsUnit(unit) =>
-            "is a unit, which runs once: use 'gossip units stop', or apply more instances of a template",
+            "is a unit, which runs once: use 'gossip units stop UNIT', or apply more instances of a template",
         { Kind: "DaemonSet" } => "runs once on each node: remove mode: global, or change its placement",
         { Kind: "Job" or "CronJob" or "Pod" } => "has no replicas that are kept running",
         var workload when change.Replicas > 1 && HasFilesOfOneReplica(workload) =>

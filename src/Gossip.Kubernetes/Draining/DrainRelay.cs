@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Gossip.Core.Primitives;
 using Gossip.Kubernetes.Api;
+using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Manifests;
 using Gossip.Kubernetes.Watching;
 using Microsoft.AspNetCore.Http;
@@ -21,9 +22,11 @@ static class DrainRelay
         if (member is not { IsLive: true } || member.Id == cluster.Self && cluster.Relay!.ServesPeers) return null;
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
         timeout.CancelAfter(ResponseTimeout);
+        var mayHaveArrived = false;
         try
         {
             await using var session = await cluster.Pods.OpenApiAsync(member, timeout.Token);
+            mayHaveArrived = true;
             await (RelayedRequest.Of(context) with { Body = body }).WriteAsync(session.Input, timeout.Token);
             var head = await RelayedRequest.ReadHeadAsync(session.Output, timeout.Token);
             if (head["code"].AsInteger() != StatusCodes.Status200OK) return null;
@@ -32,6 +35,9 @@ static class DrainRelay
         catch (Exception lost) when (lost is IOException or OperationCanceledException or TimeoutException or JsonException)
         {
             context.RequestAborted.ThrowIfCancellationRequested();
+            // A second drain here would go on when the user stops the first.
+            var isSlow = mayHaveArrived && timeout.IsCancellationRequested && HttpMethods.IsPost(context.Request.Method);
+            if (isSlow) throw new RequestRejected(Statuses.Unavailable($"{node} did not respond in time, and may be draining: try again"));
             return null;
         }
     }

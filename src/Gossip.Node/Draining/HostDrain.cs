@@ -11,7 +11,7 @@ namespace Gossip.Node.Draining;
 /// <summary>Drains a cordoned host app by its own node's requests, since it may have no API.</summary>
 sealed class HostDrain(GossipNode node) : IEvictions
 {
-    const string HasFiles = "the files of its emptyDir would be deleted, which only 'gossip drain --delete-emptydir-data' does";
+    const string HasFiles = "the files of its emptyDir would be deleted, which needs 'gossip drain NODE --delete-emptydir-data'";
 
     /// <exception cref="GossipRefusedException">A pod cannot move, and keeps running.</exception>
     public async Task RunAsync(CancellationToken cancel)

@@ -63,7 +63,9 @@ public sealed class RecoveryTests
             @"ok +login +the login gossip in /root/.+\nerror +login +the login gossip in /var/lib/ann/.+ no longer works",
             (await a.RunAsync("SUDO_USER=ann gossip doctor")).Output);
         await FailsAsync(b, $"{Join} </dev/null", "If the cluster's key was rotated");
-        var key = await a.OkAsync(Key);
+        var (key, revoked) = (await a.OkAsync(Key), await b.OkAsync(Key));
+        await FailsAsync(a, $"echo {revoked.Trim()} | gossip join 10.0.2.2", "a rotation has revoked the key");
+        Assert.Equal(key, await a.OkAsync(Key));
         await b.OkAsync($"echo {key.Trim()} | {Join}");
         Assert.Equal($"{key}row\nnode/a\nnode/b\n", await b.OkAsync($"{Key} /var/lib/missed/file; kubectl get nodes -o name"));
     }

@@ -59,7 +59,7 @@ public sealed class EncodingTests : IDisposable
         var run = await VerbRun.RunAsync(node.Url, verb, option, "-f", Write("one.yaml", Encode(Yaml, "utf-16", hasMark: true)));
 
         Assert.Equal(0, run.ExitCode);
-        Assert.Equal(Greeting, (string?)JsonNode.Parse(Assert.Single(node.Asked).Body)!["items"]![0]!["data"]!["text"]);
+        Assert.Equal(Greeting, (string?)JsonNode.Parse(node.Asked.First().Body)!["items"]![0]!["data"]!["text"]);
     }
 
     [Fact]

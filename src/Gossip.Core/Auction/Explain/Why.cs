@@ -265,9 +265,11 @@ static class Why
         if (RoundOf(pod) is { } round)
         {
             var head = round.Head;
+            var wereRuledOut = head.Asked == 0 && round.Answers.Length > 0;
+            var bids = wereRuledOut ? "no bids were needed" : FormattableString.Invariant($"asked {head.Asked}, {head.Bids} bid");
             yield return string.Create(
                 CultureInfo.InvariantCulture,
-                $"round {head.Round} of run {head.Run.Epoch}, run by {nameOf(head.Auctioneer)}: asked {head.Asked}, {head.Bids} bid, "
+                $"round {head.Round} of run {head.Run.Epoch}, run by {nameOf(head.Auctioneer)}: {bids}, "
                 + $"{round.Answers.Length} responses shown");
             if (pod.Standing is { } standing && head.Run.Epoch != standing.Run.Epoch)
                 yield return "that round was for another run; the round of this one is not known here";

@@ -1,9 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using Gossip.Core.Kinds;
-using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
-using Gossip.Core.Replication;
 using Gossip.Core.Templates;
 using Gossip.Core.View;
 
@@ -25,7 +23,8 @@ sealed class IngressPolicies(ObjectIndex objects)
 
     readonly SortedChunks<Reference> references = objects.Get(References);
 
-    ImmutableDictionary<string, ImmutableArray<Policy>> byNamespace = ImmutableDictionary<string, ImmutableArray<Policy>>.Empty;
+    ImmutableSortedDictionary<string, ImmutableArray<Policy>> byNamespace =
+        ImmutableSortedDictionary.Create<string, ImmutableArray<Policy>>(StringComparer.Ordinal);
 
     /// <param name="Index">Its position among the Ingress's backends.</param>
     /// <param name="PortName">Empty if the port is given by its number.</param>
@@ -35,7 +34,16 @@ sealed class IngressPolicies(ObjectIndex objects)
         references == other.references && Services().SequenceEqual(other.Services(), ReferenceEqualityComparer.Instance);
 
     public IEnumerable<Policy> Selecting(Party pod) =>
-        ImmutableInterlocked.GetOrAdd(ref byNamespace, pod.Namespace, PoliciesIn).Where(policy => policy.Says.Pods.Matches(pod.Labels));
+        PoliciesOf(pod.Namespace).Where(policy => policy.Says.Pods.Matches(pod.Labels));
+
+    /// <summary>Two threads may both compute an entry, and get equal ones.</summary>
+    ImmutableArray<Policy> PoliciesOf(string @namespace)
+    {
+        if (byNamespace.TryGetValue(@namespace, out var known)) return known;
+        var policies = PoliciesIn(@namespace);
+        byNamespace = byNamespace.SetItem(@namespace, policies);
+        return policies;
+    }
 
     IEnumerable<object?> Services() => references.Select(reference => objects.Find(reference.Service));
 

@@ -118,14 +118,14 @@ sealed class ClusterGate(NodeConfig config, Beliefs beliefs, FormerMembers forme
         if (!IsOther(origin.Cluster)) return origin.Reason != SyncReason.Repair || knowsSender || isSeed || (isListed && Cluster == 0);
         // Nodes that know each other are one cluster, even if both sides of a partition were given voters.
         if (isListed && knowsSender) return true;
-        if (origin.Reason == SyncReason.Invite) return IsUnused(sender);
+        if (origin.Reason == SyncReason.Invite) return IsUnused(knowsSender);
         // A seed that lost its data and founded again returns to the members that still look for it.
         var isLostSeed = isListed && records.Count(one => one.State <= MemberState.Suspect) >= beliefs.Table.Live.Length;
         return origin.Reason is SyncReason.Join or SyncReason.Merged || (origin.Reason == SyncReason.Seed && (isSeed || isLostSeed));
     }
 
     /// <summary>It knows the sender already if an earlier exchange was lost half way.</summary>
-    bool IsUnused(NodeId sender) => (beliefs.Table.All.Length == 1 || beliefs.Table.Find(sender) is not null) && !HasObjects();
+    bool IsUnused(bool knowsSender) => (beliefs.Table.All.Length == 1 || knowsSender) && !HasObjects();
 
     void RemoveAliases(NodeAddress address) => aliases.RemoveAll(alias => alias.Address == address || !Seeds.Contains(alias.Address));
 

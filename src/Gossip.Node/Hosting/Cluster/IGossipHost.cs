@@ -40,7 +40,7 @@ public interface IGossipHost
     /// <summary>
     /// Cordons the host, and waits until the pods of <c>AddPods</c> on it have ended. It stops none that was started or claimed.
     /// Then it goes on as <c>gossip drain</c> does: it moves the host's workloads and instances, and waits until its running jobs have
-    /// ended and other hosts have the singletons, shards and queues that can move.
+    /// ended and other hosts have the singletons, shards and queues that can move. So a job must not await it.
     /// </summary>
     /// <param name="cancel">Ends the wait. The host stays cordoned.</param>
     /// <exception cref="GossipRefusedException">A pod cannot move, as when no other host can take it. It keeps running.</exception>

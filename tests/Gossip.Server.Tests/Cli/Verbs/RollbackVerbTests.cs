@@ -110,9 +110,10 @@ public sealed class RollbackVerbTests : IAsyncLifetime
     public async Task A_half_applied_version_does_not_replace_the_previous_one(bool isFixed)
     {
         await ApplyAsync(Version(1));
-        var baseline = JsonNode.Parse("""{"metadata":{"labels":{"pod-security.kubernetes.io/enforce":"baseline"}}}""")!;
-        await node.Client.PatchAsync(Shop, baseline, default);
-        var rejected = await TryApplyAsync(Version(2).Replace("spec: { containers", "spec: { hostPID: true, containers"));
+        var quota = JsonNode.Parse("""{"metadata":{"name":"one"},"spec":{"hard":{"persistentvolumeclaims":"1"}}}""")!;
+        await node.Client.PostAsync($"{Shop}/resourcequotas", quota, default);
+        var rejected = await TryApplyAsync(Version(2));
+        await node.Client.DeleteAsync($"{Shop}/resourcequotas/one", default);
         Assert.Contains("Secret/shop/login replaced", rejected.Output);
         Assert.Equal(1, rejected.ExitCode);
         if (isFixed) await ApplyAsync(Version(2));
