@@ -1,5 +1,4 @@
 using Gossip.Core.Ports;
-using Gossip.Core.Primitives;
 using Gossip.Kubernetes.Draining;
 
 namespace Gossip.Cli.Doctor;

@@ -5,7 +5,6 @@ using Gossip.Core.Moves;
 using Gossip.Core.Nodes;
 using Gossip.Core.Ports;
 using Gossip.Core.Primitives;
-using Gossip.Core.Requests;
 using Gossip.Formats.Applying;
 using Gossip.Kubernetes.Api.Http;
 using Gossip.Kubernetes.Api.Pods;

@@ -1,4 +1,3 @@
-using Gossip.Formats.Compose.Lookup;
 using Gossip.Formats.Compose.Mapping;
 using Gossip.Formats.Compose.Model;
 using Gossip.Kubernetes.Manifests;

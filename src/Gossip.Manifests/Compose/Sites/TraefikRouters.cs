@@ -127,7 +127,7 @@ sealed class TraefikRouters(TraefikLabels labels, ServiceImages images, Diagnost
     {
         if (service?["loadbalancer.server.port"] is { } written)
         {
-            if (Scalars.PortRange(written.Text) is (> 0 and var number, 1)) return number;
+            if (Scalars.PortRange(written.Text) is ( > 0 and var number, 1)) return number;
             diagnostics.Error(written.Value, "must be a port from 1 to 65535");
             return null;
         }

@@ -35,7 +35,7 @@ static class UncloudPorts
         var protocol = halves.ElementAtOrDefault(1) ?? "https";
         var parts = halves[0].Split(':', 4);
         var host = parts[0].TrimEnd('.');
-        var port = Scalars.PortRange(parts[^1]) is (> 0 and var number, 1) ? number : 0;
+        var port = Scalars.PortRange(parts[^1]) is ( > 0 and var number, 1) ? number : 0;
         var problem = protocol is "tcp" or "udp" ? "is no site: publish it under 'ports', or add @host"
             : protocol is not ("http" or "https") || port == 0 || parts.Length > 3 ? "is not a site: write shop.example:8000/https"
             : parts.Length == 1 || Scalars.Count(host) is not null ? "names no domain: write shop.example:8000/https"
