@@ -116,7 +116,7 @@ static class NodeHost
         await using var audit = settings.AuditLog is { } noted ? OpenAudit(noted) : null;
         var clock = new Gossip.Node.Loop.ClusterTime(() => node?.Current?.Loop);
         using var registry = new RegistryApi(() => node, clock);
-        var siteStatus = new Ingress.Status.SitesApi(cancel => node?.LookAsync(cancel), clock);
+        var siteStatus = new Ingress.Status.SitesApi(() => node, clock);
         var api = new KubernetesApi((request, cancel) => node?.AskAsync(request, cancel)
             ?? Task.FromResult<Reply>(new Refused(RefusedBecause.Unavailable, "the node is starting: try again in a moment")),
             clock, pods: () => node?.Pods,

@@ -12,6 +12,7 @@ using Gossip.Core.Templates;
 using Gossip.Formats;
 using Gossip.Formats.Applying;
 using Gossip.Formats.Compose.Lookup;
+using Gossip.Kubernetes.Kinds;
 
 namespace Gossip.Cli.Client;
 
@@ -27,16 +28,15 @@ sealed class ApiProjectCluster(NodeClient node, bool pushes, bool json) : IProje
     public bool IsUnattended => false;
 
     public async Task<bool> HasIngressNodesAsync(CancellationToken cancel) =>
-        await ListAsync("nodes", LoadBalancers.IngressLabel, cancel) is not { Count: 0 };
+        await ListAsync("api/v1/nodes", LoadBalancers.IngressLabel, cancel) is not { Count: 0 };
 
-    public async Task<IEnumerable<string>> ImagesOfPodsAsync(string label, CancellationToken cancel) =>
-        (await ListAsync("pods", label, cancel) ?? []).SelectMany(pod => pod.Part("spec").Items("containers"))
-        .Select(container => container.TextOrNone("image"));
+    public async Task<IEnumerable<JsonNode?>> WorkloadsAsync(string kind, CancellationToken cancel) =>
+        await ListAsync($"apis/apps/v1/{ServedKinds.Of(kind)!.Plural}", ObjectMeta.ApplicationName, cancel) ?? [];
 
     /// <summary>Null if the user may not list them.</summary>
-    async Task<JsonArray?> ListAsync(string resource, string label, CancellationToken cancel)
+    async Task<JsonArray?> ListAsync(string collection, string label, CancellationToken cancel)
     {
-        var path = $"api/v1/{resource}?labelSelector={Uri.EscapeDataString(label)}";
+        var path = $"{collection}?labelSelector={Uri.EscapeDataString(label)}";
         return (await node.TryAsync(HttpMethod.Get, path, null, [HttpStatusCode.Forbidden], cancel)).Body?.Items("items");
     }
 

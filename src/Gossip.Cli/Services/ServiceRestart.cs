@@ -22,7 +22,8 @@ sealed class ServiceRestart(NodeClient node, ApiObjectStore store, TimeSpan time
     public static string? WhyNot(SelectedService service) => service.Workload switch
     {
         // A migration must not run again because its application restarts.
-        { Kind: "Job" or "CronJob" } when !service.IsNamed => "is a task, which runs again only if you name it",
+        { Kind: var kind } when !service.IsNamed && (kind is "Job" or "CronJob" || service.HasFinished) =>
+            "is a task, which runs again only if you name it",
         var unit when IsUnit(unit) => null,
         { Kind: "CronJob", Name: var name } => $"runs on a schedule: to run it now, use 'kubectl create job NAME --from=cronjob/{name}'",
         { Kind: "Pod" } => "has no workload that would replace it: delete it, and create it again",

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Gossip.Cli.Client;
 using Gossip.Core.Primitives;
 using Gossip.Formats;
@@ -9,6 +10,9 @@ namespace Gossip.Cli.Services;
 /// <param name="IsNamed">The user named this service, and not only its application.</param>
 sealed record SelectedService(Workload Workload, bool IsNamed)
 {
+    /// <summary>All its pods have exited with 0, as those of a Compose service without <c>restart</c> may.</summary>
+    public bool HasFinished { get; init; }
+
     public ObjectName Name => new(Workload.Kind, Workload.Namespace, Workload.Name);
 
     public string Path =>
@@ -24,7 +28,7 @@ sealed record SelectedService(Workload Workload, bool IsNamed)
 }
 
 /// <summary>Finds services by the names that <c>gossip ps</c> shows: SERVICE, APPLICATION, APPLICATION/SERVICE or KIND/NAME.</summary>
-sealed class ServiceSelection(Workload[] all)
+sealed class ServiceSelection(Workload[] all, ILookup<string?, JsonObject> podsByOwner)
 {
     /// <param name="namespace">Null for all that the user may read.</param>
     public static async Task<ServiceSelection> ReadAsync(NodeClient node, string? @namespace, CancellationToken cancel)
@@ -33,9 +37,9 @@ sealed class ServiceSelection(Workload[] all)
         List<Workload> all = [];
         foreach (var scope in @namespace is null ? await reader.ScopesAsync(cancel) : [@namespace])
             foreach (var kind in WorkloadReader.Kinds.Append("Pod"))
-                all.AddRange((await reader.ListAsync(kind, scope, cancel)).Where(root => !ServiceStatus.IsPartOfAnother(root))
-                    .Select(root => new Workload(kind, root)));
-        return new ServiceSelection([.. all]);
+                all.AddRange((await reader.ListAsync(kind, scope, cancel)).Select(root => new Workload(kind, root)));
+        var pods = all.Where(one => one.Kind == "Pod").Select(pod => pod.Root).ToLookup(Workload.OwnerKeyOf);
+        return new ServiceSelection([.. all.Where(one => !ServiceStatus.IsPartOfAnother(one.Root))], pods);
     }
 
     /// <summary>A service wins over an application of its name. <c>APPLICATION/</c> always means the application.</summary>
@@ -52,9 +56,13 @@ sealed class ServiceSelection(Workload[] all)
                 .Concat(members.Except(services).Select(one => $"-n {one.Namespace} {ApplicationOf(one)}/")).Distinct());
         if (services is [var only]) return [new(only, IsNamed: true)];
         return members.Length > 0
-            ? [.. members.Select(one => new SelectedService(one, IsNamed: members.Length == 1))]
+            ? [.. members.Select(one => new SelectedService(one, IsNamed: members.Length == 1) { HasFinished = HasFinished(one) })]
             : throw new CliFailure($"no application or service is named '{text}'. 'gossip ps' lists them");
     }
+
+    bool HasFinished(Workload workload) =>
+        workload.PodOwnerKeys([]).SelectMany(key => podsByOwner[key]).ToArray() is [_, ..] pods
+        && pods.All(pod => new Replica(pod).ExitCode == 0);
 
     static string ApplicationOf(Workload workload) => workload.Root.Label(ObjectMeta.ApplicationName);
 

@@ -40,7 +40,7 @@ sealed record ServiceStatus(
                 objects[kind] = await reader.ListAsync(kind, scope, cancel, isRequired: kind == "Pod");
             var survival = (await SurvivalInfo.ReadAsync(node, scope, cancel))?.Items("workloads") ?? [];
             var byName = survival.ToLookup(one => (one.Text("kind"), one.Text("namespace"), one.Text("name")));
-            var sites = objects["Ingress"].Length > 0 ? await SiteReport.ReadAsync(node, scope, cancel) : [];
+            var sites = objects["Ingress"].Length > 0 ? await SiteReport.ReadAsync(node, scope, cancel) ?? [] : [];
             // These have no row that could show their problem.
             var services = objects["Service"].Where(service => service.Below("spec", "selector") is not null)
                 .Select(service => (service.Below("metadata", "namespace").AsText(), Workload.NameOf(service))).ToHashSet();
@@ -76,8 +76,8 @@ sealed record ServiceStatus(
         var worst = stopping.Name is null ? problems.FirstOrDefault() : stopping;
         return this with
         {
-            SurvivesNodeLoss = (bool?)survival["survivesNodeLoss"],
-            Risks = SurvivalInfo.RisksOf(survival),
+            SurvivesNodeLoss = SurvivesNodeLoss ?? (bool?)survival["survivesNodeLoss"],
+            Risks = [.. SurvivalInfo.RisksOf(survival), .. Risks],
             Volumes = volumes,
             State = stopping.Name is not null && State is "healthy" or "running" or "asleep" ? "degraded" : State,
             Message = Message.Length > 0 || worst.Name is null ? Message : $"volume {worst.Name}: {worst.Message}",
@@ -105,13 +105,18 @@ sealed record ServiceStatus(
             : null;
         var obstacle = workload.Sleep is { Reason: SleepStatus.CannotSleep } sleep ? sleep.Message : "";
         var unserved = published.SitesOf(workload).FirstOrDefault(site => site.Problem.Length > 0);
+        var onlyIngress = published.SitesOf(workload).Select(site => site.OnlyNode).FirstOrDefault(name => name.Length > 0);
         if (unserved is not null) obstacle = $"{unserved}";
         return new ServiceStatus(
             workload.Namespace, workload.Root.Label(ObjectMeta.ApplicationName), workload.Name, workload.Kind, state, exitCode,
             pods.Count(pod => pod.IsReady), desired, pods.Sum(pod => pod.Restarts),
             [.. pods.Select(pod => pod.Node).Where(name => name.Length > 0).Distinct().Order(StringComparer.Ordinal)],
             [.. pods.Select(pod => pod.Name).Order(StringComparer.Ordinal)], published.PortsOf(workload, pods), published.UrlsOf(workload),
-            pods.Where(pod => !pod.IsReady).Select(pod => pod.Problem).FirstOrDefault(problem => problem.Length > 0, obstacle));
+            pods.Where(pod => !pod.IsReady).Select(pod => pod.Problem).FirstOrDefault(problem => problem.Length > 0, obstacle))
+        {
+            SurvivesNodeLoss = onlyIngress is null ? null : false,
+            Risks = onlyIngress is null ? [] : [new(onlyIngress, "OnlyIngress", "no other node serves Ingresses")],
+        };
     }
 
     static int DesiredOf(Workload workload, Replica[] pods) => workload.Kind switch

@@ -55,6 +55,7 @@ sealed class ClusterDeparture(NodeClient client, ApiCredentials credentials, str
         var warned = new HashSet<string>(StringComparer.Ordinal);
         await StepAsync(async () => others = await CheckAsync(cancel));
         if (others.Length > 0) await StepAsync(() => PlanAsync(cancel)); // fail before any pod is moved
+        if (others.Length > 0 && !isWitness) await StepAsync(() => CheckSitesAsync(cancel));
         string[] withFiles = [];
         if (!DeletesFiles && !isWitness)
             await StepAsync(async () => withFiles = await EmptyDirCheck.ListAsync(client.Api, name, stopsDaemons: true, cancel));
@@ -82,6 +83,15 @@ sealed class ClusterDeparture(NodeClient client, ApiCredentials credentials, str
                 if (warned.Add(failure.Message)) Output.Note($"warning: {failure.Message}");
             }
         }
+    }
+
+    /// <summary>A replacement often gets this machine's address, and so can serve only after it has left.</summary>
+    async Task CheckSitesAsync(CancellationToken cancel)
+    {
+        var lost = (await Services.SiteReport.ReadAsync(client, "", cancel) ?? []).Where(site => site.OnlyNode == name).ToArray();
+        if (lost.Length > 0)
+            Output.Note($"warning: no other node serves Ingresses, so all sites go down, such as {lost[0].Url}: "
+                + "start one with --ingress");
     }
 
     /// <returns>The other members that are alive.</returns>

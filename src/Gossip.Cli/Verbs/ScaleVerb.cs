@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
 using Gossip.Cli.Services;
+using Gossip.Formats;
 using Gossip.Formats.Applying;
 using Gossip.Kubernetes.Manifests;
 
@@ -85,6 +86,8 @@ static class ScaleVerb
             "is a unit, which runs once: use 'gossip units stop UNIT', or apply more instances of a template",
         { Kind: "DaemonSet" } => "runs once on each node: remove mode: global, or change its placement",
         { Kind: "Job" or "CronJob" or "Pod" } => "has no replicas that are kept running",
+        { Root: var root } when change.Replicas > 1 && root.Annotation(Formats.Compose.Mapping.SwarmTemplates.SlotKey) == "true" =>
+            "has {{.Task.Slot}} in its file, and replicas have no numbers: use {{.Task.Name}}",
         var workload when change.Replicas > 1 && HasFilesOfOneReplica(workload) =>
             "writes to a volume that its replicas would share, which corrupts a database. If it can share, set the replicas in its file",
         _ => null,
@@ -100,7 +103,7 @@ static class ScaleVerb
         var writes = Replica.Objects(spec.Below("containers")).SelectMany(container => Replica.Objects(container["volumeMounts"]))
             .Any(mount => lasting.Contains(mount["name"].AsText()) && mount["readOnly"]?.ToString() != "true");
         var isSingle = Replica.Number(workload.Root.Below("spec", "replicas"), 1) <= 1;
-        var stopsFirst = workload.Root.Below("spec", "strategy", "type").AsText() == "Recreate";
+        var stopsFirst = workload.Root.Below("spec", "strategy", "type").AsText() == "Recreate" || workload.Kind == "StatefulSet";
         return writes && isSingle && stopsFirst;
     }
 

@@ -19,7 +19,7 @@ sealed class SiteCheck(ClusterView view, DateTimeOffset now)
     readonly IngressNodes nodes = new(view);
     readonly ConcurrentDictionary<ServiceRef, Task<Obstacle?>> byBackend = [];
 
-    sealed record Obstacle(string Message, bool IsPending = false);
+    sealed record Obstacle(SiteState State, string Message);
 
     /// <param name="namespace">Empty for all.</param>
     public Task<SiteStatus[]> RunAsync(string @namespace, CancellationToken cancel) => Task.WhenAll(table.Routes
@@ -36,20 +36,23 @@ sealed class SiteCheck(ClusterView view, DateTimeOffset now)
         var path = site.Pattern is null ? site.Path : site.Path.Replace(@"\.", ".", StringComparison.Ordinal);
         var url = $"{(isSecure ? "https" : "http")}://{(host.Length > 0 ? host : "*")}{path}";
         return new SiteStatus(
-            site.Service.Namespace, site.Ingress.Split('/')[1], site.Service.Name, url,
-                obstacle?.Message ?? "", obstacle?.IsPending == true);
+            site.Service.Namespace, site.Ingress.Split('/')[1], site.Service.Name, url, obstacle?.State ?? SiteState.Served,
+            obstacle?.Message ?? "", nodes.Alive is [var only] ? only.Member.Name : "");
     }
 
-    Obstacle? OfRoute(HostRoute route) =>
-        !nodes.Serve ? new(IngressNodes.NoneServes)
-        : route.TakenBy is { } older ? new($"the older Ingress {older} has this host and path: delete or change one")
-        : route.Site.Options.Problem is { } problem ? new(problem)
-        : null;
+    Obstacle? OfRoute(HostRoute route)
+    {
+        if (!nodes.Serve) return new(SiteState.Unserved, IngressNodes.NoneServes);
+        if (route.TakenBy is not { } older) return route.Site.Options.Problem is { } problem ? new(SiteState.Failed, problem) : null;
+        var isOfSameOwner = older.StartsWith($"{route.Site.Service.Namespace}/", StringComparison.Ordinal);
+        var message = $"the older Ingress {older} has this host and path: delete or change one";
+        return new(isOfSameOwner ? SiteState.Unserved : SiteState.Failed, message);
+    }
 
     async Task<Obstacle?> OfBackendAsync(ServiceRef service, CancellationToken cancel)
     {
         var backend = await backends.OfAsync(service, cancel);
-        if (!backend.CanServe) return new(backend.Problem, backend.IsStarting);
+        if (!backend.CanServe) return new(backend.IsStarting ? SiteState.NoPod : SiteState.Failed, backend.Problem);
         // Policies admit only the nodes that serve Ingresses. A connection would also keep a service from sleeping.
         var mayConnect = nodes.IncludeSelf && backend is { FindAgain: null, External: null };
         if (!mayConnect) return null;
@@ -67,20 +70,21 @@ sealed class SiteCheck(ClusterView view, DateTimeOffset now)
                 failure = $"{server.At} accepts no connection ({failed.Message.TrimEnd('.')})";
             }
         }
-        return new($"{failure}: check the port of {service}, and that its program listens on all addresses");
+        return new(SiteState.Failed, $"{failure}: check the port of {service}, and that its program listens on all addresses");
     }
 
     Obstacle? OfCertificate(string host, Site site)
     {
         if (site.Options.Access.PassesTlsThrough || table.SecretOf(host) is not { } secret) return null;
-        if (!nodes.ServeTls) return new("no node serves HTTPS: start one with --ingress-tls 0.0.0.0:443");
+        if (!nodes.ServeTls) return new(SiteState.Unserved, "no node serves HTTPS: start one with --ingress-tls 0.0.0.0:443");
         if (certificates.Find(host, table, view)?.TargetCertificate is { } certificate && certificate.NotAfter > now.LocalDateTime)
             return null;
         var isOrdered = nodes.OrderCertificates && table.IsOrdered(host);
-        if (!isOrdered) return new($"it has no valid certificate: {RemedyFor(host)}put one into the Secret {secret.Name}");
+        if (!isOrdered)
+            return new(SiteState.Unserved, $"it has no valid certificate: {RemedyFor(host)}put one into the Secret {secret.Name}");
         return LastFailureOf(secret) is { } failure
-            ? new($"its certificate was not issued: {failure}")
-            : new("its certificate is being ordered", IsPending: true);
+            ? new(SiteState.Failed, $"its certificate was not issued: {failure}")
+            : new(SiteState.Pending, "its certificate is being ordered");
     }
 
     string RemedyFor(string host) => table.IsOrdered(host) ? "start the Ingress's nodes with --acme, or " : "";

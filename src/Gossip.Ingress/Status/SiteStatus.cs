@@ -3,15 +3,33 @@ using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Ingress.Status;
 
+enum SiteState : byte
+{
+    Served,
+
+    /// <summary>Its pods are starting, or it is scaled to none.</summary>
+    NoPod,
+
+    /// <summary>Its certificate is being ordered.</summary>
+    Pending,
+
+    /// <summary>The cluster is not set up for it, or its own namespace serves it otherwise. That may be what its owner wants.</summary>
+    Unserved,
+
+    /// <summary>The cluster tries to serve it, and cannot.</summary>
+    Failed,
+}
+
 /// <summary>One host and path of an Ingress, and whether visitors get it.</summary>
 /// <param name="Url">Its host is <c>*</c> for a rule without one.</param>
 /// <param name="Problem">The cause and the remedy; empty if it is served.</param>
-/// <param name="IsPending">The problem should end by itself within seconds.</param>
-sealed record SiteStatus(string Namespace, string Ingress, string Service, string Url, string Problem, bool IsPending)
+/// <param name="OnlyNode">The node that serves it, if no other does; else empty.</param>
+sealed record SiteStatus(string Namespace, string Ingress, string Service, string Url, SiteState State, string Problem, string OnlyNode)
 {
     public static SiteStatus Read(JsonNode? json) => new(
         json.Below("namespace").AsText(), json.Below("ingress").AsText(), json.Below("service").AsText(), json.Below("url").AsText(),
-        json.Below("problem").AsText(), json.Below("pending")?.ToString() == "true");
+        Enum.TryParse<SiteState>(json.Below("state").AsText(), out var state) ? state : SiteState.Unserved,
+        json.Below("problem").AsText(), json.Below("onlyNode").AsText());
 
     public JsonNode ToJson() => new JsonObject
     {
@@ -19,8 +37,9 @@ sealed record SiteStatus(string Namespace, string Ingress, string Service, strin
         ["ingress"] = Ingress,
         ["service"] = Service,
         ["url"] = Url,
+        ["state"] = State.ToString(),
         ["problem"] = Problem,
-        ["pending"] = IsPending,
+        ["onlyNode"] = OnlyNode,
     };
 
     public override string ToString() => Problem.Length == 0 ? Url : $"{Url} is not served: {Problem}";

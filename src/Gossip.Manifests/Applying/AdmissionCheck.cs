@@ -8,10 +8,12 @@ namespace Gossip.Formats.Applying;
 /// <param name="IsInvalid">The object itself is at fault, as with a changed immutable field.</param>
 sealed partial record Rejection(string Message, bool IsInvalid)
 {
-    /// <summary>By a policy, a webhook or Pod Security. A policy's missing parameters may be among the objects of the same apply.</summary>
+    /// <summary>By a policy, a webhook or Pod Security.</summary>
     public bool IsDenial => Denial().IsMatch(Message);
 
-    [GeneratedRegex("denied request: (?!failed to configure)|denied the request|violates PodSecurity")]
+    public bool LacksParameters => Message.Contains("denied request: failed to configure", StringComparison.Ordinal);
+
+    [GeneratedRegex("denied request: |denied the request|violates PodSecurity")]
     private static partial Regex Denial();
 }
 
@@ -25,7 +27,8 @@ static class AdmissionCheck
 
     /// <param name="Namespace">The Namespace that an earlier step writes for it; null for none.</param>
     /// <param name="MayBeAllowedByThen">An earlier step changes what admission decides.</param>
-    sealed record Step(PlannedChange Change, JsonObject? Namespace, bool MayBeAllowedByThen);
+    /// <param name="MayHaveParametersByThen">An earlier step creates an object that a policy may take its parameters from.</param>
+    sealed record Step(PlannedChange Change, JsonObject? Namespace, bool MayBeAllowedByThen, bool MayHaveParametersByThen);
 
     /// <returns>The reason for each object that would be rejected, in the order of the steps.</returns>
     public static async Task<(ObjectName Name, string Reason)[]> RunAsync(
@@ -43,15 +46,20 @@ static class AdmissionCheck
     {
         Dictionary<string, PlannedChange> namespaces = [];
         var haveRulesChanged = false;
+        var mayHaveParameters = false;
         foreach (var change in changes.Where(change => change.Action is not (ObjectAction.Unchanged or ObjectAction.Kept)))
         {
             var @namespace = namespaces.GetValueOrDefault(change.Name.Namespace);
-            yield return new Step(change, @namespace?.Wanted, haveRulesChanged || @namespace?.Action == ObjectAction.Replaced);
+            var mayBeAllowed = haveRulesChanged || @namespace?.Action == ObjectAction.Replaced;
+            yield return new Step(change, @namespace?.Wanted, mayBeAllowed, mayHaveParameters);
+            mayHaveParameters |= change is { Action: ObjectAction.Created, IsVerbatim: false } && MayHoldParameters(change.Name.Kind);
             if (change.Name.Kind == "Namespace") namespaces[change.Name.Name] = change;
             haveRulesChanged |= IsAdmissionRule(change.Name.Kind) && change.Action != ObjectAction.Created
                 || change.Name.Kind == "LimitRange";
         }
     }
+
+    static bool MayHoldParameters(string kind) => kind is "ConfigMap" or "Secret" || kind != "Namespace" && !EditRole.Writes(kind);
 
     static bool IsAdmissionRule(string kind) => kind is "ValidatingAdmissionPolicy" or "ValidatingAdmissionPolicyBinding"
         or "ValidatingWebhookConfiguration" or "MutatingWebhookConfiguration";
@@ -67,6 +75,7 @@ static class AdmissionCheck
         if (change.Action is ObjectAction.Deleted or ObjectAction.Recreated) rejection = await store.CheckDeleteAsync(name, cancel);
         if (change.Action is ObjectAction.Created or ObjectAction.Recreated)
             rejection ??= await store.CheckCreateAsync(name, Document(change with { Present = null }), step.Namespace, cancel);
+        if (rejection is { LacksParameters: true } && step.MayHaveParametersByThen) return null;
         return rejection is { IsDenial: true } ? rejection.Message : null;
     }
 }

@@ -1,8 +1,10 @@
+using System.Text.Json.Nodes;
 using Gossip.Core.Network;
 using Gossip.Core.Ports;
 using Gossip.Core.Templates;
 using Gossip.Formats.Applying;
 using Gossip.Formats.Compose.Lookup;
+using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Formats.Hosting;
 
@@ -16,9 +18,9 @@ sealed class NodeProjectCluster(GossipNode node, IObjectStore store) : IProjectC
     public async Task<bool> HasIngressNodesAsync(CancellationToken cancel) =>
         (await node.LookAsync(cancel)).Nodes.Any(one => one.Member.Card.Labels[LoadBalancers.IngressLabel] is not null);
 
-    public async Task<IEnumerable<string>> ImagesOfPodsAsync(string label, CancellationToken cancel) =>
-        (await node.LookAsync(cancel)).PodIndex.Placed.Where(pod => pod.Template.Labels[label] is not null)
-        .SelectMany(pod => pod.Template.AllContainers).Select(container => container.Image);
+    public async Task<IEnumerable<JsonNode?>> WorkloadsAsync(string kind, CancellationToken cancel) =>
+        (await node.LookAsync(cancel)).ObjectIndex.OfKind(kind)
+        .Select(held => DocumentFields.ToJson(held.Name, held.ApiVersion, held.Fields));
 
     public Task<ImageDescription> DescribeAsync(ImageQuery query, CancellationToken cancel) =>
         node.Current?.DescribeImageAsync(query, cancel) ?? throw new ImageUnavailable(ImageUnavailable.PullFailed, "the node has stopped");

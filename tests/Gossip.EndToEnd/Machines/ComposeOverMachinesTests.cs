@@ -152,8 +152,10 @@ public sealed class ComposeOverMachinesTests
         await cluster.KubectlAsync(0, "-n", "site", "create", "ingress", "typo", "--rule=typo.example/*=web:8002");
         await LocalCluster.UntilAsync("an unpublished port is served", async () =>
             await VisitSiteAsync("own.example") == "200 node-2 on node-2");
-        await LocalCluster.UntilAsync("ps names the port that nothing listens on", async () =>
-            (await GossipAsync(cluster, "ps", "--json")).Contains("http://typo.example/ is not served", StringComparison.Ordinal));
+        string[] ps = [GossipProgram.Executable, "ps", "--json", "--server", "http://127.0.0.1:8080"];
+        await LocalCluster.UntilAsync("ps names the port that nothing listens on, also on a node without an Ingress", async () =>
+            (await cluster.Link.Machines[2].RunAsync(ps)).Contains("http://typo.example/ is not served", StringComparison.Ordinal));
+        Assert.Contains("no other node serves Ingresses", await front.RunAsync(ps), StringComparison.Ordinal);
     });
 
     /// <summary>Waits until that many calls in a row succeed, each with a higher count from redis.</summary>

@@ -50,7 +50,7 @@ sealed class FileReader(
 
     static bool IsExtension(string key) => key.StartsWith("x-", StringComparison.Ordinal) && key != ComposeKeys.Replicated;
 
-    static bool IsSites(string path, string key) => path == "services" && key == ComposeKeys.Sites;
+    static bool IsSites(string path, string key) => path == "services" && key is ComposeKeys.Sites or ComposeKeys.Caddy;
 
     Entry? Section(Entry entry, string path)
     {

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Gossip.Core.Ports;
 using Gossip.Formats.Applying;
 
@@ -14,8 +15,8 @@ interface IProjectCluster
     /// <summary>Also true if the caller may not find out.</summary>
     Task<bool> HasIngressNodesAsync(CancellationToken cancel);
 
-    /// <summary>The images of the pods with this label, in all namespaces. None if the caller may not list those.</summary>
-    Task<IEnumerable<string>> ImagesOfPodsAsync(string label, CancellationToken cancel);
+    /// <summary>The workloads of a kind, in all namespaces. None if the caller may not list those.</summary>
+    Task<IEnumerable<JsonNode?>> WorkloadsAsync(string kind, CancellationToken cancel);
 
     /// <exception cref="ImageUnavailable">Says why the image cannot be read.</exception>
     Task<ImageDescription> DescribeAsync(ImageQuery query, CancellationToken cancel);

@@ -7,6 +7,7 @@ using Gossip.Core.Tables.Claims;
 using Gossip.Core.Templates;
 using Gossip.Formats.Compose.Mapping;
 using Gossip.Formats.Compose.Sites;
+using Gossip.Kubernetes.Manifests;
 
 namespace Gossip.Formats.Compose.Lookup;
 
@@ -63,9 +64,16 @@ sealed class ProjectLookup(IProjectCluster cluster, IFileSystem disk, Applicatio
     async Task FindProxiesAsync(CancellationToken cancel)
     {
         facts.HasIngressNodes = await cluster.HasIngressNodesAsync(cancel);
-        foreach (var network in needs.ProxyNetworks)
-            if ((await cluster.ImagesOfPodsAsync(Networks.LabelPrefix + network, cancel)).Any(ProjectSites.IsTraefik))
-                facts.ProxyNetworks.Add(network);
+        if (needs.ProxyNetworks.Count == 0) return;
+        // Workloads count, and not pods, so that a proxy which is stopped for a while does not hand its sites over.
+        var workloads = (await cluster.WorkloadsAsync("Deployment", cancel)).Concat(await cluster.WorkloadsAsync("DaemonSet", cancel));
+        foreach (var template in workloads.Select(workload => workload.Below("spec", "template")))
+        {
+            var images = (template.Below("spec", "containers") as JsonArray ?? []).Select(container => container.Below("image").AsText());
+            if (!images.Any(ProjectSites.IsTraefik)) continue;
+            facts.ProxyNetworks.UnionWith(
+                needs.ProxyNetworks.Where(network => template.Below("metadata", "labels", Networks.LabelPrefix + network) is not null));
+        }
     }
 
     /// <summary>Which images to build, with the reason. One that was pulled before is kept, also while its registry is down.</summary>

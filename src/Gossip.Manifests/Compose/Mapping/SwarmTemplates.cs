@@ -8,10 +8,13 @@ namespace Gossip.Formats.Compose.Mapping;
 
 /// <summary>
 /// Fills in Swarm's placeholders, such as <c>{{.Node.Hostname}}</c>. Many programs take Go templates of their own in a variable, so a
-/// value counts only if it names one of Swarm's fields.
+/// value counts only if it names one of Swarm's fields, or has the escape.
 /// </summary>
 sealed partial class SwarmTemplates(Service service, Diagnostics diagnostics)
 {
+    /// <summary>On a workload whose one replica was told that it is number 1.</summary>
+    public const string SlotKey = "gossip.dev/task-slot";
+
     const string NodeVariable = "GOSSIP_NODE_NAME", PodVariable = "GOSSIP_POD_NAME";
     const string Escape = "\"{{\"", StackLabel = "com.docker.stack.namespace";
 
@@ -21,6 +24,9 @@ sealed partial class SwarmTemplates(Service service, Diagnostics diagnostics)
 
     public static bool IsTemplate(Entry value) =>
         value.Text is { } text && text.Contains("{{", StringComparison.Ordinal) && SwarmField().IsMatch(text);
+
+    public static bool HasFixedSlot(Service service) => !service.IsGlobal && service["environment"].Fields.Values
+        .Append(service["hostname"]).Any(value => IsTemplate(value) && value.Text!.Contains(".Task.Slot", StringComparison.Ordinal));
 
     /// <summary>Such a project builds names of the form STACK_SERVICE, which then have to resolve.</summary>
     public static bool NamesStack(Project project) => project.Services.Fields.Values
@@ -96,7 +102,7 @@ sealed partial class SwarmTemplates(Service service, Diagnostics diagnostics)
         _ => service.Deploy["labels"][key].Text ?? "",
     };
 
-    [GeneratedRegex(@"(?<![\w)])\.(?:Service\.(?:ID|Name|Labels)|Node\.(?:ID|Hostname|Platform)|Task\.(?:ID|Name|Slot))\b")]
+    [GeneratedRegex("""(?<![\w)])\.(?:Service|Node|Task)\.[A-Z]|\{\{\s*"\{\{"\s*\}\}""")]
     private static partial Regex SwarmField();
 
     [GeneratedRegex(@"(?:\s*\{\{-\s|\{\{)(.*?)(?:\s-\}\}\s*|\}\})", RegexOptions.Singleline | RegexOptions.NonBacktracking)]

@@ -43,6 +43,7 @@ sealed class Workload(Service service, Target target, Mounts mounts, IReadOnlyLi
         if (update["failure_action"].Text == "rollback" && root["kind"].AsText() == "Deployment")
             root.WithAnnotation("gossip.dev/auto-rollback", "true");
         if (idle.Timeout is { } timeout) root.WithAnnotation(IdleLabel.Key, timeout);
+        if (SwarmTemplates.HasFixedSlot(service)) root.WithAnnotation(SwarmTemplates.SlotKey, "true");
         if (MayLackClaims) root.WithAnnotation(UnreadImage.Key, "true");
         return root.Set("spec", (service.IsJob ? JobSpec() : LastingSpec()).Set("template", Template()));
     }
@@ -172,8 +173,12 @@ sealed class Workload(Service service, Target target, Mounts mounts, IReadOnlyLi
     {
         List<(string, string?)> labels = [], annotations = [];
         foreach (var (key, value) in written.Fields.Remove(IdleLabel.Key))
-            if (Names.Key(key) is { } problem) diagnostics.Warn(value, $"has no effect: {problem}");
-            else (Names.Value(value.Text ?? "") is null ? labels : annotations).Add((key, value.Text ?? ""));
+        {
+            var isOfSite = key.StartsWith("traefik.", StringComparison.OrdinalIgnoreCase);
+            if (Names.Key(key) is not { } problem)
+                (Names.Value(value.Text ?? "") is null ? labels : annotations).Add((key, value.Text ?? ""));
+            else if (!isOfSite) diagnostics.Warn(value, $"has no effect: {problem}");
+        }
         return (labels, annotations);
     }
 }

@@ -46,7 +46,7 @@ sealed record ComposeKey(string Path, Shape Shape, Support Support, string Note,
 static class ComposeKeys
 {
     /// <summary>The extensions that are read. Docker ignores them, so the file still runs there.</summary>
-    public const string Replicated = "x-gossip-replicated", Sites = "x-ports";
+    public const string Replicated = "x-gossip-replicated", Sites = "x-ports", Caddy = "x-caddy";
 
     const string Engine = "the runtime has no such setting";
 
@@ -178,6 +178,7 @@ static class ComposeKeys
             ("ports.host_ip", Text), ("ports.protocol=tcp|udp|sctp", Text), ("ports.mode=ingress|host", Text),
             ("ports.app_protocol", Text), ("expose", Texts)),
         .. Yes("services", "See [sites](#publish-a-site)", (Sites, Texts)),
+        .. Warn("services", "name the site in `x-ports`, or write an Ingress", (Caddy, Opaque)),
         .. Warn("services", "a port is named by its protocol and number", ("ports.name", Text)),
         .. Yes("services", "See [names and networks](#names-and-networks)", ("networks", Named), ("networks.aliases", Texts),
             ("container_name", Text), ("hostname", Text), ("domainname", Text), ("links", Texts),

@@ -7,6 +7,9 @@ sealed record Project(string Name, string Directory, Entry Root, IReadOnlyDictio
 {
     public Entry Services => Root["services"];
 
+    /// <summary>All services, also those whose profiles are off.</summary>
+    public Entry Written { get; init; } = Root["services"];
+
     /// <summary>The services whose profiles are off.</summary>
     public IReadOnlyList<string> Disabled { get; init; } = [];
 }

@@ -17,7 +17,8 @@ sealed class ProjectSites
     {
         this.target = target;
         diagnostics = target.Diagnostics;
-        Service[] labelled = target.Services.Any(RunsTraefik) ? [] : [.. target.Services.Where(TraefikLabels.AreOn)];
+        var hasOwnTraefik = target.Project.Written.Fields.Values.Any(RunsTraefik);
+        Service[] labelled = hasOwnTraefik ? [] : [.. target.Services.Where(TraefikLabels.AreOn)];
         target.Needs.ProxyNetworks.UnionWith(labelled.SelectMany(Networks.SharedOf));
         target.Needs.HasTraefikLabels = labelled.Length > 0;
         var declaring = target.Services.FirstOrDefault(service => service[ComposeKeys.Sites].IsSet) ?? labelled.FirstOrDefault();
@@ -53,7 +54,7 @@ sealed class ProjectSites
 
     public static bool IsTraefik(string image) => image.Split('@')[0].Split('/')[^1].Split(':')[0] == "traefik";
 
-    static bool RunsTraefik(Service service) => IsTraefik(service["image"].Text ?? "")
+    static bool RunsTraefik(Entry service) => IsTraefik(service["image"].Text ?? "")
         || service["command"].Texts.Any(word => word.StartsWith("--providers.", StringComparison.OrdinalIgnoreCase));
 
     bool IsServedByOwnProxy(Service service) => target.Context.Facts?.ProxyNetworks.Overlaps(Networks.SharedOf(service)) == true;
@@ -72,6 +73,8 @@ sealed class ProjectSites
 
     void Check()
     {
+        foreach (var caddy in All.Select(site => site.Backend[ComposeKeys.Caddy]).Where(entry => entry.IsSet))
+            diagnostics.Error(caddy, "may protect the site, which would be served without it: remove it, or the site");
         foreach (var site in All.Where(site => site.Backend["network_mode"].Text == "none"))
             diagnostics.Error(site.Source, "leads to a service with network_mode: none, which nothing can call: remove one");
         foreach (var ofHost in All.SelectMany(site => site.Routes, (site, route) => (Site: site, Route: route))
@@ -86,7 +89,7 @@ sealed class ProjectSites
                             site.Source, $"routes {route.Host}{route.Path}, and so does {wider.Site.Source.Origin.Key}: remove one");
                     else if (Outranks(wider.Site, site))
                         diagnostics.Error(site.Source, $"has a lower priority than {wider.Site.Source.Origin.Key}, but the longer path "
-                            + "always wins here: remove this router, or the priorities");
+                            + "always wins here: remove this router, or give it the higher priority");
                 }
         }
     }
@@ -94,7 +97,10 @@ sealed class ProjectSites
     static bool Covers(SiteRoute wider, SiteRoute route) =>
         wider == route || !wider.IsExact && route.Path.StartsWith(wider.Path, StringComparison.Ordinal);
 
-    /// <summary>Traefik's default priority is the length of the rule.</summary>
-    static bool Outranks(Site one, Site other) => (one.Priority ?? other.Priority) is not null
+    /// <summary>
+    /// Traefik's default priority is the length of the rule. Where that alone hides a longer path, it is a mistake in the file, and
+    /// matters only if it keeps callers out.
+    /// </summary>
+    static bool Outranks(Site one, Site other) => ((one.Priority ?? other.Priority) is not null || one.Options.RestrictsCallers)
         && (one.Priority ?? one.Source.Text!.Length) > (other.Priority ?? other.Source.Text!.Length);
 }

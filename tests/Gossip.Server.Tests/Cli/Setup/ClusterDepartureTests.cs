@@ -57,6 +57,7 @@ public sealed class ClusterDepartureTests
 
     static Answer Respond(string path, List<string> steps, string hasEmptyDir = "false")
     {
+        if (path.StartsWith("/gossip/v1/sites")) return new Answer("""{"sites": []}""");
         var pods = steps.Contains("replace") ? ""
             : $$"""
               {"uid": "u", "namespace": "default", "name": "web", "slotName": "web", "leaves": false, "stays": false,

@@ -127,6 +127,53 @@ public sealed class EverydayVerbTests : IAsyncLifetime
         Assert.Contains("not ready after 1 s", run.Error);
     }
 
+    [Theory]
+    [InlineData("{name: shop, services: {web: {image: web, environment: {N: '{{.Task.Slot}}'}}}}", "Deployment", "no numbers")]
+    [InlineData("{apiVersion: score.dev/v1b1, metadata: {name: web}, containers: {web: {image: web}}, resources: {db: {type: redis}}}",
+        "StatefulSet", "corrupts a database")]
+    public async Task What_can_run_only_once_is_not_scaled(string file, string kind, string cause)
+    {
+        var created = (await OkAsync(WithFileAsync("apply", $"---\n{file}"))).Output.Split('\n').Single(line => line.StartsWith(kind));
+
+        var run = await node.RunAsync("scale", $"{created.Split('/', ' ')[2]}=2");
+
+        Assert.Equal((1, true), (run.ExitCode, run.Error.Contains(cause)));
+    }
+
+    [Fact]
+    public async Task Restarting_an_application_leaves_a_service_that_has_finished()
+    {
+        await node.DisposeAsync();
+        node = await ServedNode.StartAsync(configure: options => options.Runtimes.Add(_ => new ScriptedContainers()));
+        await OkAsync(WithFileAsync("apply", "name: shop\nservices: {web: {image: web}, done: {image: web}}"));
+        await ServedNode.UntilAsync(async () => (await node.RunAsync("ps")).Output.Contains("exited (0)"));
+
+        await OkAsync(node.RunAsync("restart", "shop"));
+
+        Assert.Equal((true, false), (await RestartedAtAsync("web") != "", await RestartedAtAsync("done") != ""));
+    }
+
+    [Fact]
+    public async Task A_policy_that_lacks_its_parameters_stops_the_plan()
+    {
+        await OkAsync(WithFileAsync("apply", """
+            apiVersion: admissionregistration.k8s.io/v1
+            kind: ValidatingAdmissionPolicy
+            metadata: {name: rule}
+            spec:
+              paramKind: {apiVersion: v1, kind: ConfigMap}
+              matchConstraints: {resourceRules: [{apiGroups: [apps], apiVersions: [v1], operations: [CREATE], resources: [deployments]}]}
+              validations: [{expression: "true"}]
+            ---
+            apiVersion: admissionregistration.k8s.io/v1
+            kind: ValidatingAdmissionPolicyBinding
+            metadata: {name: rule}
+            spec: {policyName: rule, validationActions: [Deny], paramRef: {name: limits, parameterNotFoundAction: Deny}}
+            """));
+
+        Assert.Contains("no params found", (await WithFileAsync("plan", Shop)).Error);
+    }
+
     [Fact]
     public async Task A_name_in_two_namespaces_is_not_guessed()
     {

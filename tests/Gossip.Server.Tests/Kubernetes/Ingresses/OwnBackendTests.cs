@@ -70,7 +70,7 @@ public sealed class OwnBackendTests
 
         Assert.Collection(
             await CheckAsync(rig),
-            site => Assert.Contains("accepts no connection", site.Problem),
+            site => Assert.Equal((SiteState.Failed, true), (site.State, site.Problem.Contains("accepts no connection"))),
             site => Assert.Contains("the older Ingress default/route-1", site.Problem),
             site => Assert.Contains("default/api:80 does not exist", site.Problem));
         var withoutNodes = await new SiteCheck(rig.Served.Cluster.View(), DateTimeOffset.UtcNow).RunAsync("default", default);

@@ -113,6 +113,7 @@ public class ComposeDiagnosticsTests
             version develop attach logging platform pull_refresh_after cpu_shares memswap_limit mem_swappiness oom_score_adj name
             external_links mac_address ipv4_address ipv6_address link_local_ips interface_name driver_opts priority gw_priority ipam
             enable_ipv4 enable_ipv6 attachable selinux consistency recursive labels delay window monitor max_failure_ratio rollback_config
+            x-caddy
             """;
         var ignored = ComposeKeys.All.Where(key => key.Support == Support.Warning).Select(key => key.Path.Split('.')[^1]);
         Assert.Empty(ignored.Except(Hints.Split([' ', '\r', '\n'])));

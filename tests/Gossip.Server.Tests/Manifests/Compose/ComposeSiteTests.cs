@@ -133,6 +133,18 @@ public sealed class ComposeSiteTests
     }
 
     [Fact]
+    public void A_path_that_Traefik_closes_by_a_longer_rule_is_not_opened() => Assert.Contains("lower priority", Assert.Single(Web(Labels(
+        $"{Shop} || Host(`www.shop.example`) || Host(`shop.test`)", Port, $"{Router}web.middlewares=ip",
+        $"{Middleware}ip.ipallowlist.sourcerange=10.0.0.0/8", $"{Router}open.rule=Host(`shop.example`) && PathPrefix(`/a`)")).Errors));
+
+    [Fact]
+    public void A_Caddy_configuration_is_never_dropped_silently()
+    {
+        Assert.Contains("name the site in `x-ports`", Assert.Single(Web("x-caddy: Caddyfile").Warnings));
+        Assert.Contains("may protect the site", Assert.Single(Web("x-caddy: Caddyfile, x-ports: [shop.example:80]").Errors));
+    }
+
+    [Fact]
     public void Middlewares_become_options_that_the_Ingress_enforces()
     {
         var ingress = Assert.Single(Ingresses(Web(Labels(
@@ -170,10 +182,11 @@ public sealed class ComposeSiteTests
         var web = $"web: {{image: plain, networks: [proxy], {Labels(Shop, Port, $"{Router}web.middlewares=sso@file")}}}";
         var cluster = new FakeProjectCluster { Rest = "networks: {proxy: {external: true}}" };
         var beside = await cluster.ApplyAsync($"{web}, proxy: {{image: 'docker.io/traefik:v3'}}");
-        cluster.OtherPods["network.gossip.dev/proxy"] = "traefik:v3@sha256:00";
+        var switchedOff = await cluster.ApplyAsync($"{web}, proxy: {{image: traefik, profiles: [edge]}}");
+        cluster.Others.AddRange(Convert($"services: {{t: {{image: 'traefik:v3', scale: 0, networks: [proxy]}}}}\n{cluster.Rest}").Objects);
         var elsewhere = await cluster.ApplyAsync(web);
 
-        Assert.Equal(("", ""), (Sites(beside), Sites(elsewhere)));
+        Assert.Equal(("", "", ""), (Sites(beside), Sites(switchedOff), Sites(elsewhere)));
         Assert.Empty(elsewhere.Warnings);
     }
 

@@ -45,7 +45,7 @@ public sealed class DockerComposeTests : IDisposable
         var schema = JsonNode.Parse(File.ReadAllText(path))!;
         var found = new HashSet<string>();
         Walk(schema, "");
-        found.Add(ComposeKeys.Replicated);
+        found.UnionWith([ComposeKeys.Replicated, $"services.{ComposeKeys.Sites}", $"services.{ComposeKeys.Caddy}"]);
         // The deprecated external.name is read as name.
         Assert.Equal(ComposeKeys.All.Select(key => key.Path).Order(), found.Where(key => !key.EndsWith(".external.name")).Order());
 

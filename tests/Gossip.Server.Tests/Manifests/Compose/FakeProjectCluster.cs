@@ -34,8 +34,8 @@ sealed class FakeProjectCluster : IProjectCluster, IObjectStore
 
     public bool HasIngressNodes { get; set; } = true;
 
-    /// <summary>The images of other projects' pods, by a label of theirs.</summary>
-    public Dictionary<string, string> OtherPods { get; } = [];
+    /// <summary>The objects of other projects.</summary>
+    public List<JsonObject> Others { get; } = [];
 
     public IObjectStore Store => this;
 
@@ -75,8 +75,8 @@ sealed class FakeProjectCluster : IProjectCluster, IObjectStore
 
     public Task<bool> HasIngressNodesAsync(CancellationToken cancel) => Task.FromResult(HasIngressNodes);
 
-    public Task<IEnumerable<string>> ImagesOfPodsAsync(string label, CancellationToken cancel) =>
-        Task.FromResult(OtherPods.Where(pod => pod.Key == label).Select(pod => pod.Value));
+    public Task<IEnumerable<JsonNode?>> WorkloadsAsync(string kind, CancellationToken cancel) =>
+        Task.FromResult<IEnumerable<JsonNode?>>(Others.FindAll(root => (string?)root["kind"] == kind));
 
     public Task<ImageDescription> DescribeAsync(ImageQuery query, CancellationToken cancel) =>
         Images.TryGetValue(query.Image, out var image) && (query.Policy != PullPolicy.Never || image.Origin != ImageOrigin.Registry)

@@ -13,6 +13,7 @@ public sealed class SwarmTemplateTests
     [InlineData("{{index .Service.Labels \"tier\"}} {{- .Node.ID -}} !", "gold<spec.nodeName>!")]
     [InlineData("$$(HOME)$${{.Node.Hostname}}", "$(HOME)$<spec.nodeName>")]
     [InlineData("{{\"{{\"}}.Service.Name}}", "{{.Service.Name}}")]
+    [InlineData("{{\"{{\"}}x}}", "{{x}}")]
     [InlineData("{{range .Report}}{{.Name}} {{.Entry.Node.ID}}{{end}}", "{{range .Report}}{{.Name}} {{.Entry.Node.ID}}{{end}}")]
     public void A_variable_gets_the_value_that_Swarm_gives(string written, string expected)
     {
@@ -44,6 +45,7 @@ public sealed class SwarmTemplateTests
 
     [Theory]
     [InlineData("environment: {A: '{{.Node.Platform.OS}}'}", "cannot be filled in")]
+    [InlineData("environment: {A: '{{.Node.Labels.zone}}'}", "cannot be filled in")]
     [InlineData("environment: {A: '{{lower .Node.Hostname}}'}", "cannot be filled in")]
     [InlineData("environment: {A: '{{.Task.Slot}}'}, scale: 2", "replicas have no numbers")]
     [InlineData("volumes: ['/srv/{{.Task.Slot}}:/data']", "a volume cannot have")]
