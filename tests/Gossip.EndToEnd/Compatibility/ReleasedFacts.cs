@@ -11,6 +11,7 @@ static class ReleasedFacts
         " .peak", // `gossip why` repeated its forecast under this name.
         "[pair].restarts = 0", // A start after the machine was off counts as a restart.
         ".pod = \"idle-317b8184-0\"", // A unit's pod mounts more of its machine, and its name follows from its template.
+        "[net-network-default].metadata.annotations.gossip.dev/checksum", // A Compose network admits its namespace's Ingresses.
     ];
 
     public static string[] Lost(IEnumerable<string> released, IEnumerable<string> current) =>

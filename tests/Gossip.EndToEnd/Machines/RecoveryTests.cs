@@ -64,7 +64,10 @@ public sealed class RecoveryTests
             (await a.RunAsync("SUDO_USER=ann gossip doctor")).Output);
         await FailsAsync(b, $"{Join} </dev/null", "If the cluster's key was rotated");
         var (key, revoked) = (await a.OkAsync(Key), await b.OkAsync(Key));
-        await FailsAsync(a, $"echo {revoked.Trim()} | gossip join 10.0.2.2", "a rotation has revoked the key");
+        await b.OkAsync($"setsid gossip run --bind 10.0.2.2 --key-file /etc/gossip/cluster.key --data /var/lib/stale {Options} "
+            + ">/run/stale.log 2>&1 </dev/null &");
+        await a.UntilAsync($"echo {revoked.Trim()} | gossip join 10.0.2.2 2>&1 || true", "a rotation has revoked the key");
+        await b.OkAsync("kill -9 $(cat /var/lib/stale/lock.pid)");
         Assert.Equal(key, await a.OkAsync(Key));
         await b.OkAsync($"echo {key.Trim()} | {Join}");
         Assert.Equal($"{key}row\nnode/a\nnode/b\n", await b.OkAsync($"{Key} /var/lib/missed/file; kubectl get nodes -o name"));
