@@ -35,7 +35,9 @@ static class SiteReport
         var sites = await AwaitAsync(node, project!.Namespace, [.. ingresses.Select(manifest => manifest.Name)], timeout, time, cancel);
         var failed = timeout is null ? [] : Array.FindAll(sites, site => site.State is SiteState.Failed or SiteState.Pending);
         foreach (var site in sites.Except(failed))
-            Output.Note(site.State is SiteState.Unserved or SiteState.Failed ? $"warning: {site}" : $"published {site.Url}");
+            Output.Note(site.State is SiteState.Served or SiteState.NoPod or SiteState.Pending
+                ? $"published {site.Url}"
+                : $"warning: {site}");
         var optional = ingresses.Where(manifest => manifest.Root.Annotation(SiteAnnotations.OptionalTls) == "true")
             .Select(manifest => manifest.Name).ToHashSet();
         var lacksHttps = sites.Any(site => optional.Contains(site.Ingress) && site.Url.StartsWith("http:", StringComparison.Ordinal));

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Net;
 using Gossip.Cli.Client;
 using Gossip.Cli.Display;
+using Gossip.Cli.Services;
 using Gossip.Formats;
 using Gossip.Formats.Applying;
 using Gossip.Formats.Units;
@@ -47,6 +48,8 @@ static class RollbackVerb
             if (plan.Removals.Any(removal => removal.Action == ObjectAction.Kept))
                 Output.Note("what was kept is as the last apply left it: volumes, rights and cluster-wide objects are not rolled back");
             if (parsed.GetValue(wait)) await WaitPrinter.WaitAsync(store, [previous], limit, asJson, cancel);
+            if (previous.Format == FileFormats.Compose)
+                await SiteReport.PrintAsync(node, previous, parsed.GetValue(wait) ? limit : null, store.Time, cancel);
             return 0;
         });
         return command;

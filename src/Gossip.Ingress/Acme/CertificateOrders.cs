@@ -89,6 +89,8 @@ sealed class CertificateOrders(
         secret is not null && AnnotationOf(secret, Mark) is { Length: > 0 } source && source != directory.ToString()
         && !(DateTimeOffset.TryParse(AnnotationOf(secret, IssuedMark), CultureInfo.InvariantCulture, out var issued) && issued > startedAt);
 
+    public static bool HasIssued(ObjectView secret) => AnnotationOf(secret, Mark).Length > 0;
+
     static string AnnotationOf(ObjectView secret, string key) =>
         ManifestMapper.ToJson(secret).Below("metadata", "annotations", key).AsText();
 

@@ -37,12 +37,15 @@ sealed class SiteCheck(ClusterView view, DateTimeOffset now)
         var url = $"{(isSecure ? "https" : "http")}://{(host.Length > 0 ? host : "*")}{path}";
         return new SiteStatus(
             site.Service.Namespace, site.Ingress.Split('/')[1], site.Service.Name, url, obstacle?.State ?? SiteState.Served,
-            obstacle?.Message ?? "", nodes.Alive is [var only] ? only.Member.Name : "");
+            obstacle?.Message ?? "", nodes.All is [var only] ? only.Member.Name : "");
     }
 
     Obstacle? OfRoute(HostRoute route)
     {
-        if (!nodes.Serve) return new(SiteState.Unserved, IngressNodes.NoneServes);
+        if (nodes.All.Length == 0) return new(SiteState.Unserved, IngressNodes.NoneServes);
+        if (!nodes.Serve)
+            return new(SiteState.Failed, $"its Ingress nodes are down ({string.Join(", ", nodes.All.Select(node => node.Member.Name))}): "
+                + "start one of them, or another with --ingress");
         if (route.TakenBy is not { } older) return route.Site.Options.Problem is { } problem ? new(SiteState.Failed, problem) : null;
         var isOfSameOwner = older.StartsWith($"{route.Site.Service.Namespace}/", StringComparison.Ordinal);
         var message = $"the older Ingress {older} has this host and path: delete or change one";
@@ -77,11 +80,14 @@ sealed class SiteCheck(ClusterView view, DateTimeOffset now)
     {
         if (site.Options.Access.PassesTlsThrough || table.SecretOf(host) is not { } secret) return null;
         if (!nodes.ServeTls) return new(SiteState.Unserved, "no node serves HTTPS: start one with --ingress-tls 0.0.0.0:443");
-        if (certificates.Find(host, table, view)?.TargetCertificate is { } certificate && certificate.NotAfter > now.LocalDateTime)
-            return null;
         var isOrdered = nodes.OrderCertificates && table.IsOrdered(host);
+        if (certificates.Find(host, table, view)?.TargetCertificate is { } certificate && certificate.NotAfter > now.LocalDateTime)
+        {
+            var isOrphaned = !isOrdered && table.IsOrdered(host) && CertificateOrders.HasIssued(view.ObjectIndex.Find(secret)!);
+            return isOrphaned ? new(SiteState.Unrenewed, "no node renews its certificate: start the Ingress's nodes with --acme") : null;
+        }
         if (!isOrdered)
-            return new(SiteState.Unserved, $"it has no valid certificate: {RemedyFor(host)}put one into the Secret {secret.Name}");
+            return new(SiteState.Failed, $"it has no valid certificate: {RemedyFor(host)}put one into the Secret {secret.Name}");
         return LastFailureOf(secret) is { } failure
             ? new(SiteState.Failed, $"its certificate was not issued: {failure}")
             : new(SiteState.Pending, "its certificate is being ordered");

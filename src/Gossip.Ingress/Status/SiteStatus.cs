@@ -7,6 +7,9 @@ enum SiteState : byte
 {
     Served,
 
+    /// <summary>It is served until its certificate expires, which no node renews.</summary>
+    Unrenewed,
+
     /// <summary>Its pods are starting, or it is scaled to none.</summary>
     NoPod,
 
@@ -22,7 +25,7 @@ enum SiteState : byte
 
 /// <summary>One host and path of an Ingress, and whether visitors get it.</summary>
 /// <param name="Url">Its host is <c>*</c> for a rule without one.</param>
-/// <param name="Problem">The cause and the remedy; empty if it is served.</param>
+/// <param name="Problem">The cause and the remedy; empty if there is none.</param>
 /// <param name="OnlyNode">The node that serves it, if no other does; else empty.</param>
 sealed record SiteStatus(string Namespace, string Ingress, string Service, string Url, SiteState State, string Problem, string OnlyNode)
 {
@@ -42,5 +45,10 @@ sealed record SiteStatus(string Namespace, string Ingress, string Service, strin
         ["onlyNode"] = OnlyNode,
     };
 
-    public override string ToString() => Problem.Length == 0 ? Url : $"{Url} is not served: {Problem}";
+    public override string ToString() => State switch
+    {
+        SiteState.Served => Url,
+        SiteState.Unrenewed => $"{Url}: {Problem}",
+        _ => $"{Url} is not served: {Problem}",
+    };
 }

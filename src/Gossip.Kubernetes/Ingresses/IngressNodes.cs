@@ -11,9 +11,11 @@ sealed class IngressNodes(ClusterView view)
 
     const string TlsLabel = "gossip.dev/ingress-tls", Orders = "acme";
 
-    public NodeView[] Alive { get; } =
-        [.. view.Nodes.Where(node => node.Member.State == MemberState.Alive
-            && node.Member.Card.Labels[LoadBalancers.IngressLabel] is not null)];
+    /// <summary>Also those that are down.</summary>
+    public NodeView[] All { get; } = [.. view.Nodes.Where(node => node.Member.Card.Labels[LoadBalancers.IngressLabel] is not null
+        && node.Member.State != MemberState.Left)];
+
+    public NodeView[] Alive => field ??= Array.FindAll(All, node => node.Member.State == MemberState.Alive);
 
     public bool Serve => Alive.Length > 0;
 

@@ -25,13 +25,21 @@ sealed class IngressKind() : StoredKind(typeof(V1Ingress), "ing")
     {
         var secured = (manifest.Spec.Below("tls") as JsonArray ?? []).SelectMany(tls => tls.Below("hosts") as JsonArray ?? [])
             .Select(host => host.AsText()).ToHashSet();
-        return from rule in manifest.Spec.Below("rules") as JsonArray ?? []
-               let host = rule.Below("host").AsText()
-               from path in rule.Below("http", "paths") as JsonArray ?? []
-               let url = $"{(secured.Contains(host) ? "https" : "http")}://{(host.Length > 0 ? host : "*")}{path.Below("path").AsText()}"
-               let service = path.Below("backend", "service")
-               select $"{url} to {service.Below("name").AsText()}:{service.Below("port", "number") ?? service.Below("port", "name")}";
+        var foreign = (view?.ObjectIndex.OfKind(Kind) ?? []).Where(other => other.Name.Namespace != manifest.Namespace)
+            .SelectMany(other => RoutesOf(ManifestMapper.ToJson(other))).Select(route => (route.Host, route.Path)).ToHashSet();
+        return from route in RoutesOf(manifest.Root)
+               let url = $"{(secured.Contains(route.Host) ? "https" : "http")}://{(route.Host.Length > 0 ? route.Host : "*")}{route.Path}"
+               let port = route.Service.Below("port", "number") ?? route.Service.Below("port", "name")
+               let conflict = foreign.Contains((route.Host, route.Path))
+                   ? "; another namespace routes this too, and the older one wins"
+                   : ""
+               select $"{url} to {route.Service.Below("name").AsText()}:{port}{conflict}";
     }
+
+    static IEnumerable<(string Host, string Path, JsonNode? Service)> RoutesOf(JsonObject root) =>
+        from rule in root.Below("spec", "rules") as JsonArray ?? []
+        from path in rule.Below("http", "paths") as JsonArray ?? []
+        select (rule.Below("host").AsText(), path.Below("path").AsText(), path.Below("backend", "service"));
 
     public override IReadOnlyList<ManifestRule> Rules { get; } = [new IngressRoutesRule()];
 

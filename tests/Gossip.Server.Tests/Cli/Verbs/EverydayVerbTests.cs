@@ -201,6 +201,14 @@ public sealed class EverydayVerbTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_plan_says_that_another_project_has_the_name()
+    {
+        await OkAsync(WithFileAsync("apply", Shop, "-n", "staging"));
+
+        Assert.Contains("another namespace routes this too", (await WithFileAsync("plan", Shop)).Output);
+    }
+
+    [Fact]
     public async Task A_plan_shows_each_name_that_an_apply_would_publish() =>
         Assert.Contains("publishes: https://shop.example/ to web:8000", (await WithFileAsync("plan", Shop)).Output);
 
